@@ -50,6 +50,7 @@ export const tree: NlGroup = group(
       status: async () => (await import("./cluster/status.ts")).status,
       top: async () => (await import("./ui/top.ts")).top,
       run: async () => (await import("./jobs/run.ts")).run,
+      map: async () => (await import("./map/map.ts")).map,
       submit: async () => (await import("./jobs/submit.ts")).submit,
       apply: async () => (await import("./apply/apply.ts")).apply,
       validate: async () => (await import("./validate/validate.ts")).validate,

@@ -2604,7 +2604,7 @@ components:
                       - job
                     additionalProperties: false
         array:
-          description: "Run as an array: a number, or `count`, `items` or `items_from`, with `max_parallel` and `only`"
+          description: "Run as an array: a number, or `count`, `items`, `items_from`, `items_hash` or `all_nodes`, with `max_parallel`, `max_failures`, `placeholders` and `only`"
           anyOf:
             - type: integer
               minimum: -9007199254740991
@@ -2623,10 +2623,20 @@ components:
                       - number
                 items_from:
                   type: string
+                items_hash:
+                  type: string
+                all_nodes:
+                  type: boolean
                 max_parallel:
                   type: integer
                   minimum: -9007199254740991
                   maximum: 9007199254740991
+                max_failures:
+                  type: integer
+                  minimum: -9007199254740991
+                  maximum: 9007199254740991
+                placeholders:
+                  type: boolean
                 only:
                   type: array
                   items:
@@ -2757,6 +2767,9 @@ components:
           description: The array that the job is an element of
         arrayIndex:
           type: number
+        arrayItem:
+          type: string
+          description: The item of an element
         elements:
           type: object
           properties:
@@ -3080,6 +3093,14 @@ components:
                 type: number
             itemsFrom:
               type: string
+            maxFailures:
+              type: number
+            itemsHash:
+              type: string
+            placeholders:
+              type: boolean
+            allNodes:
+              type: boolean
           required:
             - count
             - maxParallel
@@ -3532,7 +3553,7 @@ components:
                       - job
                     additionalProperties: {}
         array:
-          description: "Run as an array: a number, or `count`, `items` or `items_from`, with `max_parallel` and `only`"
+          description: "Run as an array: a number, or `count`, `items`, `items_from`, `items_hash` or `all_nodes`, with `max_parallel`, `max_failures`, `placeholders` and `only`"
           anyOf:
             - type: integer
               minimum: -9007199254740991
@@ -3551,10 +3572,20 @@ components:
                       - number
                 items_from:
                   type: string
+                items_hash:
+                  type: string
+                all_nodes:
+                  type: boolean
                 max_parallel:
                   type: integer
                   minimum: -9007199254740991
                   maximum: 9007199254740991
+                max_failures:
+                  type: integer
+                  minimum: -9007199254740991
+                  maximum: 9007199254740991
+                placeholders:
+                  type: boolean
                 only:
                   type: array
                   items:
@@ -3675,6 +3706,9 @@ components:
           description: The array that the job is an element of
         arrayIndex:
           type: number
+        arrayItem:
+          type: string
+          description: The item of an element
         elements:
           type: object
           properties:
@@ -4659,7 +4693,7 @@ components:
                       - job
                     additionalProperties: false
         array:
-          description: "Run as an array: a number, or `count`, `items` or `items_from`, with `max_parallel` and `only`"
+          description: "Run as an array: a number, or `count`, `items`, `items_from`, `items_hash` or `all_nodes`, with `max_parallel`, `max_failures`, `placeholders` and `only`"
           anyOf:
             - type: integer
               minimum: -9007199254740991
@@ -4682,11 +4716,27 @@ components:
                       - $ref: "#/components/schemas/Placeholder"
                 items_from:
                   type: string
+                items_hash:
+                  type: string
+                all_nodes:
+                  anyOf:
+                    - type: boolean
+                    - $ref: "#/components/schemas/Placeholder"
                 max_parallel:
                   anyOf:
                     - type: integer
                       minimum: -9007199254740991
                       maximum: 9007199254740991
+                    - $ref: "#/components/schemas/Placeholder"
+                max_failures:
+                  anyOf:
+                    - type: integer
+                      minimum: -9007199254740991
+                      maximum: 9007199254740991
+                    - $ref: "#/components/schemas/Placeholder"
+                placeholders:
+                  anyOf:
+                    - type: boolean
                     - $ref: "#/components/schemas/Placeholder"
                 only:
                   type: array
@@ -6345,7 +6395,7 @@ components:
                       - job
                     additionalProperties: false
         array:
-          description: "Run as an array: a number, or `count`, `items` or `items_from`, with `max_parallel` and `only`"
+          description: "Run as an array: a number, or `count`, `items`, `items_from`, `items_hash` or `all_nodes`, with `max_parallel`, `max_failures`, `placeholders` and `only`"
           anyOf:
             - type: integer
               minimum: -9007199254740991
@@ -6364,10 +6414,20 @@ components:
                       - number
                 items_from:
                   type: string
+                items_hash:
+                  type: string
+                all_nodes:
+                  type: boolean
                 max_parallel:
                   type: integer
                   minimum: -9007199254740991
                   maximum: 9007199254740991
+                max_failures:
+                  type: integer
+                  minimum: -9007199254740991
+                  maximum: 9007199254740991
+                placeholders:
+                  type: boolean
                 only:
                   type: array
                   items:
@@ -7482,7 +7542,7 @@ components:
                       - job
                     additionalProperties: false
         array:
-          description: "Run as an array: a number, or `count`, `items` or `items_from`, with `max_parallel` and `only`"
+          description: "Run as an array: a number, or `count`, `items`, `items_from`, `items_hash` or `all_nodes`, with `max_parallel`, `max_failures`, `placeholders` and `only`"
           anyOf:
             - type: integer
               minimum: -9007199254740991
@@ -7505,11 +7565,27 @@ components:
                       - $ref: "#/components/schemas/Placeholder"
                 items_from:
                   type: string
+                items_hash:
+                  type: string
+                all_nodes:
+                  anyOf:
+                    - type: boolean
+                    - $ref: "#/components/schemas/Placeholder"
                 max_parallel:
                   anyOf:
                     - type: integer
                       minimum: -9007199254740991
                       maximum: 9007199254740991
+                    - $ref: "#/components/schemas/Placeholder"
+                max_failures:
+                  anyOf:
+                    - type: integer
+                      minimum: -9007199254740991
+                      maximum: 9007199254740991
+                    - $ref: "#/components/schemas/Placeholder"
+                placeholders:
+                  anyOf:
+                    - type: boolean
                     - $ref: "#/components/schemas/Placeholder"
                 only:
                   type: array

@@ -59,9 +59,11 @@ export function checkFlags(leaf: NlCommand, words: readonly string[]): CheckedLi
   };
 }
 
-/** `-aq` means `-a -q`. Only the last letter may take a value. */
+/** `-aq` means `-a -q`, and `-j4` means `-j 4`. Only the last letter may take a value. */
 function unbundle(word: string, spellings: Spellings, { strict }: NlCommand): readonly string[] {
-  if (!/^-[A-Za-z]{2,}$/.test(word)) return [word];
+  const [, short = "", number = ""] = /^(-[A-Za-z])(\d+)$/.exec(word) ?? [];
+  if (spellings.get(short)?.sets === null) return [short, number];
+  if (!/^-[A-Za-z0]{2,}$/.test(word)) return [word];
   const letters = [...word.slice(1)].map((letter) => `-${letter}`);
   const isSwitch = (letter: string) => spellings.get(letter)?.sets ?? letter in strict.alone;
   const isBundle = letters.slice(0, -1).every(isSwitch) && spellings.has(letters.at(-1) ?? "");

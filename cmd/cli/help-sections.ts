@@ -3,6 +3,7 @@ export const SECTIONS: Readonly<Record<string, readonly string[]>> = {
   "Getting started": ["up", "down", "status", "top", "ui", "doctor"],
   "Run jobs": [
     "run",
+    "map",
     "submit",
     "wait",
     "rerun",

@@ -11,6 +11,7 @@ const CELLS: Readonly<Record<Access, string>> = { all: "yes", own: "own", none: 
  */
 export const COMMAND_OPERATIONS: Readonly<Record<string, string>> = {
   run: "Jobs.SubmitJob",
+  map: "Jobs.SubmitJob",
   submit: "Jobs.SubmitJob",
   ps: "Jobs.ListJobs",
   inspect: "Jobs.GetJob",

@@ -25,6 +25,7 @@ export const TOPICS: ReadonlyMap<string, Page> = new Map([
   ["placement", page(() => import("./placement.md", { with: { type: "text" } }))],
   ["flows", page(() => import("./flows.md", { with: { type: "text" } }))],
   ["arrays", page(() => import("./arrays.md", { with: { type: "text" } }))],
+  ["map", page(() => import("./map.md", { with: { type: "text" } }))],
   ["schedules", page(() => import("./schedules.md", { with: { type: "text" } }), scheduleFields)],
   ["notifications", page(() => import("./notifications.md", { with: { type: "text" } }))],
   ["templates", page(() => import("./templates.md", { with: { type: "text" } }))],

@@ -124,6 +124,14 @@ export type ArraySpec = {
   readonly only: readonly number[];
   /** The job in `after` whose result lists the items. `count` is 0 until it has been read. */
   readonly itemsFrom?: string | undefined;
+  /** No element starts after this many have failed; absent = no limit. */
+  readonly maxFailures?: number | undefined;
+  /** Instead of `items`: the hash of a blob that has `count` items, each followed by NUL. */
+  readonly itemsHash?: string | undefined;
+  /** `{}` and its variants in the command stand for the element's item. */
+  readonly placeholders?: boolean | undefined;
+  /** One element for each matching node. `count` is 0, and `items` empty, until it starts. */
+  readonly allNodes?: boolean | undefined;
 };
 
 /** What a job does if its key is held: wait, replace the holder, or be rejected. */

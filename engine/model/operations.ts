@@ -86,6 +86,7 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
   "Calls.Many": { roles: USERS, runsOn: "leader", retry: "never", rest: [], limitBytes: BATCH_BYTES },
   // REST clients use the event stream instead.
   "Calls.WaitAny": { roles: USERS, runsOn: "any", retry: "safe", rest: [], waits: true },
+  "Calls.WaitElements": { roles: USERS, runsOn: "any", retry: "safe", rest: [], waits: true },
   "Queue.ListQueue": { roles: USERS, runsOn: "any", retry: "safe", rest: ["GET /v1/queue"] },
   "Queue.ExplainJob": { roles: USERS, runsOn: "any", retry: "safe", rest: ["GET /v1/jobs/{id}/explain"] },
 

@@ -1,4 +1,4 @@
-import type { JobSpec } from "../../proto/gen/nl/v1/spec.ts";
+import type { ArraySpec, JobSpec } from "../../proto/gen/nl/v1/spec.ts";
 import {
   defaultAmong,
   type Field,
@@ -9,6 +9,7 @@ import {
 } from "../model/job-fields/field.ts";
 import type { CustomKey } from "../model/job-fields/field-list.ts";
 import { formatNumber } from "../model/job-fields/format-value.ts";
+import { isListedAtStart } from "../model/job-fields/items-from.ts";
 import { JOB_FIELDS } from "../model/job-fields/job-fields.ts";
 import { REDACTED } from "../model/redacted.ts";
 
@@ -91,16 +92,22 @@ const CUSTOM_PRINTERS: {
         : withoutEmpty({ to, when, format, stderr, secret }),
     ),
   after: (after) => after.map(({ job, when }) => (when === "success" ? job : { job, when })),
-  array: ({ count, items, itemsFrom, maxParallel, only }) => {
-    const limit = { max_parallel: maxParallel === 0 ? undefined : maxParallel };
-    return withoutEmpty(
-      itemsFrom === undefined
-        ? { count: items.length === 0 ? count : undefined, items, ...limit, only }
-        : { items_from: itemsFrom, ...limit },
-    );
-  },
+  array: (array) =>
+    withoutEmpty({
+      ...itemsOf(array),
+      max_parallel: array.maxParallel === 0 ? undefined : array.maxParallel,
+      max_failures: array.maxFailures,
+      placeholders: array.placeholders,
+      only: isListedAtStart(array) ? [] : array.only,
+    }),
   concurrency: (concurrency) => (concurrency.overlap === "queue" ? concurrency.key : concurrency),
 };
+
+function itemsOf({ count, items, itemsFrom, itemsHash, allNodes }: ArraySpec): Values {
+  if (itemsFrom !== undefined) return { items_from: itemsFrom };
+  if (allNodes) return { all_nodes: true };
+  return { count: items.length === 0 ? count : undefined, items, items_hash: itemsHash };
+}
 
 /** Prints valid UTF-8 as text and anything else as base64. */
 function contentOf(base64: string): string | { readonly base64: string } {

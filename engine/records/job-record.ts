@@ -28,10 +28,11 @@ export function jobRecord(job: Job): JobRecord {
 }
 
 /** Links to other jobs, present only where they apply. */
-const linksOf = ({ flow, rerunOf, array, arrayIndex, elements }: Job) => ({
+const linksOf = ({ flow, rerunOf, array, arrayIndex, arrayItem, elements }: Job) => ({
   ...(flow === "" ? {} : { flow }),
   ...(rerunOf === "" ? {} : { rerunOf }),
   ...(array === "" ? {} : { array, arrayIndex }),
+  ...(arrayItem === undefined ? {} : { arrayItem }),
   ...(elements === undefined ? {} : { elements }),
 });
 

@@ -76,6 +76,7 @@ const jobFields = z.strictObject({
   scheduledAt: time.describe("The time that the scheduled run stands for").exactOptional(),
   array: text.describe("The array that the job is an element of").exactOptional(),
   arrayIndex: number.exactOptional(),
+  arrayItem: text.describe("The item of an element").exactOptional(),
   elements: elements.describe("The progress of an array that has started").exactOptional(),
   used: used.describe("What the latest attempt used, once it has ended").exactOptional(),
   spec: spec.nullable(),

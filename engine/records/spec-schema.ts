@@ -33,6 +33,10 @@ const CUSTOM_SCHEMAS: Readonly<Record<CustomKey, z.ZodType>> = {
       items: texts,
       only: z.array(number),
       itemsFrom: text.optional(),
+      maxFailures: number.optional(),
+      itemsHash: text.optional(),
+      placeholders: boolean.optional(),
+      allNodes: boolean.optional(),
     })
     .optional(),
   concurrency: z.strictObject({ key: text, overlap: oneOf(OVERLAPS) }).optional(),

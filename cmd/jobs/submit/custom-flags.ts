@@ -66,16 +66,22 @@ function relationFlags(invocation: Invocation): SpecChange {
   const after = invocation.list("after").map(dependencyOf);
   const withArray = arrayFlag(invocation);
   const maxParallel = invocation.integer("max-parallel", 0, ARRAY_COUNT_MAX);
+  const maxFailures = invocation.integer("max-failures", 1, ARRAY_COUNT_MAX);
+  const limits = {
+    ...(maxParallel !== null && { maxParallel }),
+    ...(maxFailures !== null && { maxFailures }),
+  };
   const key = invocation.text("concurrency");
   return (spec) => {
     const array = withArray(spec.array);
-    if (array === null && maxParallel !== null) {
-      throw new UsageError("--max-parallel applies only to arrays", "--array 200");
+    if (array === null && (maxParallel ?? maxFailures) !== null) {
+      const flag = maxParallel === null ? "max-failures" : "max-parallel";
+      throw new UsageError(`--${flag} applies only to arrays`, "--array 200");
     }
     return {
       ...spec,
       after: [...spec.after, ...after],
-      array: array === null || maxParallel === null ? array : { ...array, maxParallel },
+      array: array && { ...array, ...limits },
       concurrency: key === null ? spec.concurrency : { overlap: "queue", ...spec.concurrency, key },
     };
   };
@@ -89,6 +95,8 @@ function arrayFlag(invocation: Invocation): (array: JobSpec["array"]) => JobSpec
   if (indexes !== null) {
     const { items, maxParallel } = indexes;
     return (array) => ({
+      ...(array?.maxFailures !== undefined && { maxFailures: array.maxFailures }),
+      ...(array?.placeholders && { placeholders: true }),
       count: items.length,
       items,
       only: [],

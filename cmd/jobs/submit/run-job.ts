@@ -218,7 +218,11 @@ const lastStarted = ({ attempts }: Job): number =>
   attempts.findLast(({ startedAt }) => startedAt > 0)?.number ?? 0;
 
 /** The first interrupt cancels the job, as docker run does; the second stops waiting. */
-function onInterrupt(client: Client, jobId: JobId, world: World): () => void {
+export function onInterrupt(
+  client: Pick<Client, "cancelJob">,
+  jobId: string,
+  world: World,
+): () => void {
   const { interrupted } = world;
   const cancel = () => {
     if (interrupted.reason !== UNREAD) {

@@ -4,11 +4,13 @@ import type {
   Job as JobMessage,
 } from "../../../proto/gen/nl/v1/jobs.ts";
 import { JobSpec as SpecMessage } from "../../../proto/gen/nl/v1/spec.ts";
+import { isListedAtStart } from "../../model/job-fields/items-from.ts";
 import { REDACTED } from "../../model/redacted.ts";
 import { withoutRestriction } from "../../model/restricted.ts";
 import { startProgress } from "../../scheduler/why-waiting.ts";
 import type { Attempt, ClusterView, Job, JobRun, SpecRecord } from "../../state/cluster-state.ts";
 import { sizeOf } from "../../state/flows/arrays.ts";
+import { itemOf } from "../../state/flows/element-id.ts";
 import { isElement } from "../../state/flows/job-relations.ts";
 import { usedBy } from "../usage/used-by.ts";
 
@@ -68,12 +70,17 @@ export function hideAddress(to: string): string {
   return URL.canParse(to) ? `${new URL(to).origin}/${REDACTED}` : REDACTED;
 }
 
-/** A job without its attempts. Items from a result are listed with the array, not each element. */
+/**
+ * A job without its attempts. Elements do not repeat the items of their array, except
+ * where released versions did.
+ */
 export function jobListMessage(job: Job): JobMessage {
   const spec = specMessage(job.spec);
   const { array } = spec;
-  const repeatsItems = array?.itemsFrom !== undefined && isElement(job);
-  return row(job, repeatsItems ? { ...spec, array: { ...array, items: [] } } : spec);
+  if (array === undefined || !isElement(job)) return row(job, spec);
+  if (array.itemsHash !== undefined) return row(job, { ...spec, array: { ...array, only: [] } });
+  const omitsItems = isListedAtStart(array) || array.placeholders;
+  return row(job, omitsItems ? { ...spec, array: { ...array, items: [] } } : spec);
 }
 
 /**
@@ -89,6 +96,7 @@ export const jobSummaryMessage = (job: Job, view: ClusterView): JobMessage => ({
 function row(job: Job, spec: SpecMessage): JobMessage {
   const run: Partial<JobRun> = job.run ?? {};
   const { links } = job;
+  const item = isElement(job) ? itemOf(job, specMessage(job.spec).array) : undefined;
   return {
     id: job.id,
     spec,
@@ -111,6 +119,7 @@ function row(job: Job, spec: SpecMessage): JobMessage {
     rerunOf: links?.rerunOf ?? "",
     array: links?.array ?? "",
     arrayIndex: links?.index ?? 0,
+    arrayItem: item,
     elements: progressOf(job, spec),
     schedule: job.scheduled?.schedule,
     scheduledAt: job.scheduled?.at,

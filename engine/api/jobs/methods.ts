@@ -15,6 +15,7 @@ import { signalJob } from "./signal-job.ts";
 import { readNewer, readSubmission, readSubmissions } from "./submit/submission.ts";
 import { submitJob, submitJobs, submitNewer } from "./submit/submit-job.ts";
 import { waitAny } from "./wait-any.ts";
+import { waitElements } from "./wait-elements.ts";
 import { writeInput } from "./write-input.ts";
 
 export const submitJobsMethod = method(
@@ -30,6 +31,7 @@ export const JOB_METHODS: readonly Method[] = [
   method(JobsService.listJobs, listJobs),
   method(JobsService.waitJob, waitJob),
   method(CallsService.waitAny, waitAny),
+  method(CallsService.waitElements, waitElements),
   method(JobsService.cancelJob, cancelJob),
   method(JobsService.removeJob, removeJob),
   method(JobsService.holdJob, holdJob),

@@ -104,6 +104,13 @@ const SPEC_FIELDS: readonly {
     change: async (named) => ({ upload: await named.upload() }),
   },
   {
+    field: "array.items_hash",
+    others: "nobody",
+    change: async (named) => ({
+      array: { count: 1, maxParallel: 0, items: [], only: [], itemsHash: await named.upload() },
+    }),
+  },
+  {
     field: "secrets.name",
     others: "admin",
     change: async (named) => ({ secrets: [{ name: await named.secret(), variable: "S" }] }),
@@ -174,6 +181,9 @@ const JOB_ROWS: readonly Row[] = [
   row(JobsService.getJob, "job_id", "viewer", job),
   row(JobsService.waitJob, "job_id", "viewer", job),
   row(CallsService.waitAny, "job_ids", "viewer", jobs),
+  row(CallsService.waitElements, "job_id", "viewer", async (named) => ({
+    jobId: await named.array(),
+  })),
   row(QueueService.explainJob, "job_id", "viewer", job),
   row(WatchService.watch, "job_id", "viewer", job),
   row(WatchService.watch, "array", "viewer", async (named) => ({ array: await named.job() })),

@@ -31,12 +31,17 @@ export class Objects {
   }
 
   /** Creates a finished job. */
-  async job(): Promise<string> {
+  async job(change: Partial<JobSpec> = {}): Promise<string> {
     const { jobId } = value(
-      await this.#client.submitJob({ jobId: newJobId(), spec: PRIVATE_SPEC }),
+      await this.#client.submitJob({ jobId: newJobId(), spec: { ...PRIVATE_SPEC, ...change } }),
     );
     value(await this.#client.waitJob(jobId, AbortSignal.timeout(50_000)));
     return jobId;
+  }
+
+  /** Creates a finished array. */
+  array(): Promise<string> {
+    return this.job({ array: { count: 1, maxParallel: 0, items: [], only: [] } });
   }
 
   async flow(): Promise<string> {

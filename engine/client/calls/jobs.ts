@@ -1,4 +1,9 @@
 import {
+  CallsService,
+  type WaitElementsRequest,
+  type WaitElementsResponse,
+} from "../../../proto/gen/nl/v1/calls.ts";
+import {
   type CancelJobResponse,
   type GetJobResponse,
   JobsService,
@@ -29,6 +34,8 @@ export type JobCalls = {
   /** `idOrPrefix` is a full id, or a unique prefix of at least four characters. */
   getJob(idOrPrefix: string, options?: { readonly stale?: boolean }): Answer<GetJobResponse>;
   listJobs(selection: JobSelection): Answer<ListJobsResponse>;
+  /** The next finished elements of an array. Pass `next` and `open` on to the following call. */
+  waitElements(request: WaitElementsRequest, signal: AbortSignal): Answer<WaitElementsResponse>;
   cancelJob(idOrPrefix: string): Answer<CancelJobResponse>;
   /**
    * Sends a signal such as HUP or USR1 to a running job. Never sent twice, because it is not
@@ -65,6 +72,7 @@ export function jobCalls(calls: UnaryCalls): JobCalls {
     getJob: (jobId, options) =>
       calls.call(JobsService.getJob, { jobId, stale: options?.stale ?? false }),
     listJobs: (request) => listJobs(calls, request),
+    waitElements: (request, signal) => calls.call(CallsService.waitElements, request, { signal }),
     cancelJob: (jobId) => cancelJob(calls, jobId),
     signalJob: (jobId, signal) => calls.call(JobsService.signalJob, { jobId, signal }),
     runProgram: (program) => runExec(calls, program),

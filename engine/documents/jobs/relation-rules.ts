@@ -8,6 +8,7 @@ import {
 import { NOTIFICATION_FORMATS } from "../../model/notifications/notification-format.ts";
 import { TO_COMMAND } from "../../model/notifications/notification-settings.ts";
 import { isWithin } from "./field-rules.ts";
+import { checkPlaceholders } from "./placeholder-rules.ts";
 import { isSecretName } from "./sandbox-rules.ts";
 import { notOneOf, type SpecError, specError } from "./spec-error.ts";
 
@@ -26,7 +27,9 @@ export const RELATION_RULES: readonly Rule[] = [
   checkNotify,
   checkItemsFrom,
   checkAfter,
+  checkItemsSource,
   checkArray,
+  checkPlaceholders,
   checkConcurrency,
 ];
 
@@ -87,9 +90,25 @@ function checkItemsFrom({ array }: JobSpec): SpecError | null {
     : specError("array.count", "cannot be used with items_from", "remove one of them");
 }
 
+function checkItemsSource({ array }: JobSpec): SpecError | null {
+  if (array === null) return null;
+  const { count, items, itemsFrom, itemsHash, allNodes } = array;
+  if (allNodes && ((itemsFrom ?? itemsHash) !== undefined || items.length !== count)) {
+    const message = "cannot be used with a count or with items: the nodes are the items";
+    return specError("array.all_nodes", message, "remove one of them");
+  }
+  if (itemsHash === undefined) return null;
+  if (itemsFrom !== undefined || items.length > 0) {
+    return specError("array.items_hash", "cannot be used with other items", "remove one of them");
+  }
+  return /^[0-9a-f]{64}$/.test(itemsHash)
+    ? null
+    : specError("array.items_hash", "must be the SHA-256 of an upload, in hex", "nl help map");
+}
+
 function checkArray({ array, interactive }: JobSpec): SpecError | null {
   if (array === null) return null;
-  const { count, items, only, maxParallel } = array;
+  const { count, items, only, maxParallel, maxFailures = 1 } = array;
   if (interactive) return specError("array", "cannot be used with streamed input", "leave out -i");
   if (!lacksItems(array) && !isWithin(count, 1, ARRAY_COUNT_MAX)) {
     return specError("array.count", `must be from 1 to ${ARRAY_COUNT_MAX}`, "array: 200");
@@ -100,6 +119,10 @@ function checkArray({ array, interactive }: JobSpec): SpecError | null {
   }
   if (maxParallel > ARRAY_COUNT_MAX || maxParallel < 0) {
     return specError("array.max_parallel", `must be from 0 to ${ARRAY_COUNT_MAX}`, "0 is no limit");
+  }
+  if (!isWithin(maxFailures, 1, ARRAY_COUNT_MAX)) {
+    const message = `must be from 1 to ${ARRAY_COUNT_MAX}`;
+    return specError("array.max_failures", message, "leave it out for no limit");
   }
   const isWrong = only.some(
     (index, i) => !isWithin(index, 0, count - 1) || index <= (only[i - 1] ?? -1),

@@ -15,6 +15,17 @@ import { notOneOf, type SpecError, specError } from "./spec-error.ts";
 /** Parsers for notify, after, array and concurrency, which each have a short and a long form. */
 
 const STDERR_LINES_DEFAULT = 10;
+const ARRAY_FIELDS = [
+  "count",
+  "items",
+  "items_from",
+  "items_hash",
+  "all_nodes",
+  "max_parallel",
+  "max_failures",
+  "placeholders",
+  "only",
+];
 
 /** `command`, `https://hooks.example.com/x`, `[{to: …, when: "any", secret: NAME}]`. */
 export function parseNotify(input: unknown): Result<readonly Notify[], SpecError> {
@@ -84,7 +95,7 @@ function parseDependency(field: string, item: unknown): Result<Dependency, SpecE
 export function parseArray(input: unknown, written: Written): Result<ArraySpec | null, SpecError> {
   if (input === undefined) return ok(null);
   const given = typeof input === "number" ? { count: input } : input;
-  const read = fieldsOf("array", given, ["count", "items", "items_from", "max_parallel", "only"]);
+  const read = fieldsOf("array", given, ARRAY_FIELDS);
   if (!read.ok) return read;
   const { count, items = [], max_parallel: maxParallel = 0, only = [] } = read.value;
   const texts = parseItems(items, written);
@@ -97,19 +108,42 @@ export function parseArray(input: unknown, written: Written): Result<ArraySpec |
     const field = isCount(size) ? "array.max_parallel" : "array.count";
     return err(specError(field, "must be a whole number", "array: 200"));
   }
-  const array = { count: size, maxParallel, items: texts.value, only };
-  return read.value["items_from"] === undefined ? ok(array) : withItemsFrom(array, read.value);
+  const array = withOptions({ count: size, maxParallel, items: texts.value, only }, read.value);
+  return array.ok ? withItemsSource(array.value, read.value) : array;
 }
 
-function withItemsFrom(array: ArraySpec, given: Fields): Result<ArraySpec, SpecError> {
+/** An option at its default is left out, so that the spec needs no newer feature level. */
+function withOptions(array: ArraySpec, given: Fields): Result<ArraySpec, SpecError> {
+  const { max_failures: maxFailures = 0, items_hash: itemsHash, placeholders, all_nodes } = given;
+  if (!isCount(maxFailures)) {
+    return err(specError("array.max_failures", "must be a whole number", "max_failures: 10"));
+  }
+  if (itemsHash !== undefined && typeof itemsHash !== "string") {
+    return err(specError("array.items_hash", "must be a string", "quote it"));
+  }
+  const odd = ["placeholders", "all_nodes"].find(
+    (key) => typeof (given[key] ?? true) !== "boolean",
+  );
+  if (odd !== undefined) return err(specError(`array.${odd}`, "must be true or false"));
+  return ok({
+    ...array,
+    ...(maxFailures > 0 && { maxFailures }),
+    ...(itemsHash !== undefined && { itemsHash }),
+    ...(placeholders === true && { placeholders }),
+    ...(all_nodes === true && { allNodes: true }),
+  });
+}
+
+function withItemsSource(array: ArraySpec, given: Fields): Result<ArraySpec, SpecError> {
   const itemsFrom = given["items_from"];
-  if (typeof itemsFrom !== "string" || itemsFrom === "") {
+  if (itemsFrom === undefined && !array.allNodes) return ok(array);
+  if (itemsFrom !== undefined && (typeof itemsFrom !== "string" || itemsFrom === "")) {
     return err(specError("array.items_from", "must name a job", "items_from: list"));
   }
   const other = ["count", "items", "only"].find((key) => given[key] !== undefined);
-  return other === undefined
-    ? ok({ ...array, itemsFrom })
-    : err(specError(`array.${other}`, "cannot be used with items_from", "remove one of them"));
+  if (other === undefined) return ok(itemsFrom === undefined ? array : { ...array, itemsFrom });
+  const source = itemsFrom === undefined ? "all_nodes" : "items_from";
+  return err(specError(`array.${other}`, `cannot be used with ${source}`, "remove one of them"));
 }
 
 /** Rejects a number that would not keep its spelling: 3.10 and 3.1 are different versions. */

@@ -5,14 +5,20 @@ export const ITEMS_FROM_BYTES_MAX = 256 * 1024;
 export const ITEMS_FROM_COUNT_MAX = 10_000;
 /** An item is an environment variable, which Linux limits to 128 KiB. */
 export const ITEM_BYTES_MAX = 64 * 1024;
+/** Of the blob that `items_hash` names. Each item ends up in its element's record. */
+export const ITEMS_BLOB_BYTES_MAX = 32 * 1024 * 1024;
 
-/** Whether the array takes its items from a result that has not been read yet. */
+/** Whether the leader lists the items when the array starts: from a result, or the nodes. */
+export const isListedAtStart = (array: Pick<ArraySpec, "itemsFrom" | "allNodes">): boolean =>
+  array.itemsFrom !== undefined || array.allNodes === true;
+
+/** Whether those items have not been listed yet. */
 export const lacksItems = (array: ArraySpec | null): boolean =>
-  array?.itemsFrom !== undefined && array.count === 0;
+  array !== null && isListedAtStart(array) && array.count === 0;
 
 /** The array as it was before its items were read. */
 export const withoutItems = (array: ArraySpec): ArraySpec =>
-  array.itemsFrom === undefined ? array : { ...array, count: 0, items: [], only: [] };
+  isListedAtStart(array) ? { ...array, count: 0, items: [], only: [] } : array;
 
 /** Keeps `items_from` in step with `after`, when names or old ids are replaced there. */
 export function renameItemsSource(spec: JobSpec, rename: (job: string) => string): JobSpec {

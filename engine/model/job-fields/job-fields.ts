@@ -531,14 +531,24 @@ export const JOB_FIELDS = {
     default: null,
     level: 3,
     description:
-      "Run as an array: a number, or `count`, `items` or `items_from`, with `max_parallel` and `only`",
+      "Run as an array: a number, or `count`, `items`, `items_from`, `items_hash` or `all_nodes`, with `max_parallel`, `max_failures`, `placeholders` and `only`",
     customFlags: [
       {
         name: "array",
         value: "N",
         description: "Run an array of N elements, or one for each index in a list such as 1-9,20",
       },
-      { name: "max-parallel", value: "N", description: "Maximum array elements running at once" },
+      {
+        name: "max-parallel",
+        alias: "j",
+        value: "N",
+        description: "Maximum array elements running at once",
+      },
+      {
+        name: "max-failures",
+        value: "N",
+        description: "Start no more array elements after N have failed",
+      },
     ],
   },
   concurrency: {

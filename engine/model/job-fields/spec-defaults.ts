@@ -43,9 +43,16 @@ const hasNewerOptions = ({ array, notify }: Pick<JobSpec, "array" | "notify">): 
   array?.itemsFrom !== undefined ||
   notify.some(({ format, stderr }) => (format ?? stderr) !== undefined);
 
+/** The level of `max_failures`, `items_hash`, `placeholders` and `all_nodes`. */
+const MAP_OPTIONS_LEVEL = 6;
+
+const hasMapOptions = ({ array }: Pick<JobSpec, "array">): boolean =>
+  (array?.maxFailures ?? array?.itemsHash ?? array?.placeholders ?? array?.allNodes) !== undefined;
+
 /** The lowest feature level that supports every field that the spec sets. */
 export function levelOfSpec(spec: Pick<JobSpec, NewerKey>): number {
   let highest = hasNewerOptions(spec) ? NEWER_OPTIONS_LEVEL : 1;
+  if (hasMapOptions(spec)) highest = MAP_OPTIONS_LEVEL;
   for (const { key, field } of NEWER_FIELDS) {
     const value = (spec as Values)[key];
     const isDefault = Array.isArray(value) ? value.length === 0 : value === field.default;

@@ -66,11 +66,24 @@ export function noteElementBegin(applying: Applying, element: StoredJob): void {
 export function noteElementEnd(applying: Applying, element: StoredJob): void {
   const job = arrayOf(applying, element);
   if (job === null) return;
+  const array = arrayIn(job);
   const next = withElements(job, counted(elementsOf(job), element.state));
   // Otherwise each further element would wait for its own timeout, one batch after the other.
   const givesUp = element.reason === "pending-timeout" && !isCancelling(job);
-  const array = withSpareElements(applying, element, arrayIn(job));
-  advanceArray(applying, givesUp ? { ...next, reason: element.reason } : next, array);
+  const withSpares = withSpareElements(applying, element, array);
+  advanceArray(applying, givesUp ? { ...next, reason: element.reason } : next, withSpares);
+  if (element.state === "failed" && hasFailedTooOften(next, array)) cancelUnstarted(applying, job);
+}
+
+/** Elements that have an attempt run to their end. */
+function cancelUnstarted(applying: Applying, job: StoredJob): void {
+  const { at, index } = applying;
+  const detail = "not started: the array reached max_failures";
+  const run = { ...NEVER_RUN, finishedAt: at, cancelRequestedAt: at, detail };
+  for (const element of liveElementsOf(applying, job)) {
+    if (element.state !== "pending" || (element.run?.attempt ?? 0) > 0) continue;
+    applying.putJob({ ...element, state: "cancelled", reason: "", updatedIndex: index, run });
+  }
 }
 
 /**
@@ -85,10 +98,14 @@ function withSpareElements({ state }: Applying, ended: StoredJob, array: ArraySp
 
 /** Stops creating elements. Existing elements are cancelled like any other job. */
 export function cancelArray(applying: Applying, job: StoredJob): readonly StoredJob[] {
-  const { at, index, state } = applying;
+  const { at, index } = applying;
   const run = { ...(job.run ?? NEVER_RUN), cancelRequestedAt: at };
   const cancelling = { ...job, reason: "cancelling", updatedIndex: index, run } as const;
   applying.putJob(lacksItems(arrayIn(job)) ? ended(applying, cancelling) : cancelling);
+  return liveElementsOf(applying, job);
+}
+
+function liveElementsOf({ state }: Applying, job: StoredJob): readonly StoredJob[] {
   const live: StoredJob[] = [];
   for (const id of state.relations.liveElements(job.id)) {
     const element = state.jobs.get(id);
@@ -148,11 +165,15 @@ function mayMakeOne({ state }: Applying, job: StoredJob, array: ArraySpec): bool
   return (
     !isCancelling(job) &&
     job.reason !== "pending-timeout" &&
+    !hasFailedTooOften(job, array) &&
     elements.created < sizeOf(array) &&
     liveOf(elements) < (array.maxParallel || Number.POSITIVE_INFINITY) &&
     state.relations.waitingElements(job.id) < waitingMax(state, array)
   );
 }
+
+const hasFailedTooOften = (job: StoredJob, { maxFailures }: ArraySpec): boolean =>
+  maxFailures !== undefined && elementsOf(job).failed >= maxFailures;
 
 /** At least one, so that every array makes progress. */
 function waitingMax({ elementCounts }: Applying["state"], { itemsFrom }: ArraySpec): number {
@@ -182,7 +203,6 @@ function ended(applying: Applying, job: StoredJob): StoredJob {
   const { failed, cancelled, created } = elementsOf(job);
   const state = isCancelling(job) ? "cancelled" : failed + cancelled > 0 ? "failed" : "completed";
   const lost = cancelled > 0 ? `${failed} failed and ${cancelled} cancelled` : `${failed} failed`;
-  const timedOut = job.reason === "pending-timeout" ? "; no node within pending_timeout" : "";
   return {
     ...job,
     state,
@@ -190,9 +210,14 @@ function ended(applying: Applying, job: StoredJob): StoredJob {
     run: {
       ...(job.run ?? NEVER_RUN),
       finishedAt: applying.at,
-      detail: state === "failed" ? `${lost} of ${created}${timedOut}` : "",
+      detail: state === "failed" ? `${lost} of ${created}${whyStopped(job)}` : "",
     },
   };
+}
+
+function whyStopped(job: StoredJob): string {
+  if (job.reason === "pending-timeout") return "; no node within pending_timeout";
+  return hasFailedTooOften(job, arrayIn(job)) ? "; reached max_failures" : "";
 }
 
 function counted(elements: Elements, state: JobState): Elements {

@@ -1,5 +1,6 @@
 import { BASE32, JOB_ID_LENGTH, type JobId } from "../../model/ids.ts";
 import type { ArraySpec } from "../../model/job-spec.ts";
+import type { Job } from "../cluster-state.ts";
 import { RecordHasher } from "../snapshot/record-hasher.ts";
 
 const hasher = new RecordHasher();
@@ -18,6 +19,12 @@ export function elementId(array: string, index: number): JobId {
 /** The indexes of all elements of an array, created or not. */
 export const indexesOf = ({ only, count }: Pick<ArraySpec, "only" | "count">): readonly number[] =>
   only.length > 0 ? only : Array.from({ length: count }, (_, index) => index);
+
+/** The item of an element, if its array has items. */
+export const itemOf = (
+  { links }: Job,
+  array: Pick<ArraySpec, "items"> | null | undefined,
+): string | undefined => (links?.array ? array?.items[links.index] : undefined);
 
 function lettersOf(lane: number): string {
   let letters = "";

@@ -1,8 +1,10 @@
 import { localDate, localTime } from "../../lib/local-time.ts";
+import { withItem } from "../../model/job-fields/item-placeholders.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { isRestricted, restricted } from "../../model/restricted.ts";
 import { ownerRights } from "../access/owner-rights.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
+import { itemOf } from "../flows/element-id.ts";
 import { flowById } from "../flows/flow.ts";
 import { stateBeforeFinally } from "../flows/flow-state.ts";
 import { SCHEDULE } from "../schedules/schedule.ts";
@@ -50,12 +52,16 @@ function withLinks(job: Job, spec: JobSpec): JobSpec {
     return withLinks(job, { ...spec, artifacts: [...artifacts, result] });
   }
   if (links === null) return withSchedule(job, spec);
+  const item = itemOf(job, spec.array);
   const variables = {
     ...(links.flow === "" ? {} : { NL_FLOW_ID: links.flow }),
     ...elementOf(links, spec),
+    ...(item === undefined ? {} : { NL_ARRAY_ITEM: item }),
   };
+  const fills = spec.array?.placeholders === true && item !== undefined;
+  const command = fills ? withItem(spec.command, item, links.index) : spec.command;
   // Otherwise every task would receive the items and indexes of the whole array.
-  return withSchedule(job, { ...spec, env: { ...spec.env, ...variables }, array: null });
+  return withSchedule(job, { ...spec, command, env: { ...spec.env, ...variables }, array: null });
 }
 
 function withSchedule({ scheduled }: Job, spec: JobSpec): JobSpec {
@@ -70,12 +76,5 @@ function withSchedule({ scheduled }: Job, spec: JobSpec): JobSpec {
 
 function elementOf({ array, index }: NonNullable<Job["links"]>, spec: JobSpec): JobSpec["env"] {
   if (array === "" || spec.array === null) return {};
-  const { count, items } = spec.array;
-  const item = items[index];
-  return {
-    NL_ARRAY_ID: array,
-    NL_ARRAY_INDEX: `${index}`,
-    NL_ARRAY_COUNT: `${count}`,
-    ...(item === undefined ? {} : { NL_ARRAY_ITEM: item }),
-  };
+  return { NL_ARRAY_ID: array, NL_ARRAY_INDEX: `${index}`, NL_ARRAY_COUNT: `${spec.array.count}` };
 }

@@ -52,6 +52,38 @@ export interface ManyAnswer {
   failure: Failure | undefined;
 }
 
+/** A position counts the elements in order of creation. It is the index, except in a partial rerun. */
+export interface WaitElementsRequest {
+  jobId: string;
+  /** `next` and `open` of the previous response. */
+  next: number;
+  open: number[];
+  /** Return no element before all earlier ones have finished. */
+  inOrder: boolean;
+}
+
+export interface WaitElementsResponse {
+  /** Without its spec and attempts. */
+  array: Job | undefined;
+  elements: FinishedElement[];
+  /** Every element before this position has been returned, except for those in `open`. */
+  next: number;
+  open: number[];
+  /** The array has finished, and no element is left to return. */
+  done: boolean;
+  /** Why the first unfinished element waits, if none finished in time. */
+  waitingFor: string;
+}
+
+export interface FinishedElement {
+  /** Without its spec and attempts. The state is empty if the element was deleted long ago. */
+  job:
+    | Job
+    | undefined;
+  /** False if its last attempt is known to have written nothing. */
+  hasOutput: boolean;
+}
+
 function createBaseWaitAnyRequest(): WaitAnyRequest {
   return { jobIds: [] };
 }
@@ -353,6 +385,307 @@ export const ManyAnswer: MessageFns<ManyAnswer> = {
   },
 };
 
+function createBaseWaitElementsRequest(): WaitElementsRequest {
+  return { jobId: "", next: 0, open: [], inOrder: false };
+}
+
+export const WaitElementsRequest: MessageFns<WaitElementsRequest> = {
+  encode(message: WaitElementsRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.jobId !== "") {
+      writer.uint32(10).string(message.jobId);
+    }
+    if (message.next !== 0) {
+      writer.uint32(16).uint32(message.next);
+    }
+    if (message.open.length !== 0) {
+      writer.uint32(26).fork();
+      for (const v of message.open) {
+        writer.uint32(v);
+      }
+      writer.join();
+    }
+    if (message.inOrder !== false) {
+      writer.uint32(32).bool(message.inOrder);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): WaitElementsRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseWaitElementsRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.jobId = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.next = reader.uint32();
+            continue;
+          }
+          case 3: {
+            if (tag === 24) {
+              message.open.push(reader.uint32());
+
+              continue;
+            }
+
+            if (tag === 26) {
+              const end2 = reader.uint32() + reader.pos;
+              while (reader.pos < end2) {
+                message.open.push(reader.uint32());
+              }
+
+              continue;
+            }
+
+            break;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.inOrder = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<WaitElementsRequest>): WaitElementsRequest {
+    return WaitElementsRequest.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<WaitElementsRequest>): WaitElementsRequest {
+    const message = createBaseWaitElementsRequest();
+    message.jobId = object.jobId ?? "";
+    message.next = object.next ?? 0;
+    message.open = object.open?.map((e) => e) || [];
+    message.inOrder = object.inOrder ?? false;
+    return message;
+  },
+};
+
+function createBaseWaitElementsResponse(): WaitElementsResponse {
+  return { array: undefined, elements: [], next: 0, open: [], done: false, waitingFor: "" };
+}
+
+export const WaitElementsResponse: MessageFns<WaitElementsResponse> = {
+  encode(message: WaitElementsResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.array !== undefined) {
+      Job.encode(message.array, writer.uint32(10).fork()).join();
+    }
+    for (const v of message.elements) {
+      FinishedElement.encode(v!, writer.uint32(18).fork()).join();
+    }
+    if (message.next !== 0) {
+      writer.uint32(24).uint32(message.next);
+    }
+    if (message.open.length !== 0) {
+      writer.uint32(34).fork();
+      for (const v of message.open) {
+        writer.uint32(v);
+      }
+      writer.join();
+    }
+    if (message.done !== false) {
+      writer.uint32(40).bool(message.done);
+    }
+    if (message.waitingFor !== "") {
+      writer.uint32(50).string(message.waitingFor);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): WaitElementsResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseWaitElementsResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.array = Job.decode(reader, reader.uint32());
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.elements.push(FinishedElement.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.next = reader.uint32();
+            continue;
+          }
+          case 4: {
+            if (tag === 32) {
+              message.open.push(reader.uint32());
+
+              continue;
+            }
+
+            if (tag === 34) {
+              const end2 = reader.uint32() + reader.pos;
+              while (reader.pos < end2) {
+                message.open.push(reader.uint32());
+              }
+
+              continue;
+            }
+
+            break;
+          }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.done = reader.bool();
+            continue;
+          }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.waitingFor = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<WaitElementsResponse>): WaitElementsResponse {
+    return WaitElementsResponse.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<WaitElementsResponse>): WaitElementsResponse {
+    const message = createBaseWaitElementsResponse();
+    message.array = (object.array !== undefined && object.array !== null) ? Job.fromPartial(object.array) : undefined;
+    message.elements = object.elements?.map((e) => FinishedElement.fromPartial(e)) || [];
+    message.next = object.next ?? 0;
+    message.open = object.open?.map((e) => e) || [];
+    message.done = object.done ?? false;
+    message.waitingFor = object.waitingFor ?? "";
+    return message;
+  },
+};
+
+function createBaseFinishedElement(): FinishedElement {
+  return { job: undefined, hasOutput: false };
+}
+
+export const FinishedElement: MessageFns<FinishedElement> = {
+  encode(message: FinishedElement, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.job !== undefined) {
+      Job.encode(message.job, writer.uint32(10).fork()).join();
+    }
+    if (message.hasOutput !== false) {
+      writer.uint32(16).bool(message.hasOutput);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): FinishedElement {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseFinishedElement();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.job = Job.decode(reader, reader.uint32());
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.hasOutput = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<FinishedElement>): FinishedElement {
+    return FinishedElement.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<FinishedElement>): FinishedElement {
+    const message = createBaseFinishedElement();
+    message.job = (object.job !== undefined && object.job !== null) ? Job.fromPartial(object.job) : undefined;
+    message.hasOutput = object.hasOutput ?? false;
+    return message;
+  },
+};
+
 export type CallsService = typeof CallsService;
 export const CallsService = {
   /**
@@ -381,6 +714,17 @@ export const CallsService = {
     responseSerialize: (value: WaitAnyResponse): Buffer => Buffer.from(WaitAnyResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): WaitAnyResponse => WaitAnyResponse.decode(value),
   },
+  /** Returns finished elements of an array as soon as there are any, or none after a second. */
+  waitElements: {
+    path: "/nl.v1.Calls/WaitElements" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: WaitElementsRequest): Buffer => Buffer.from(WaitElementsRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): WaitElementsRequest => WaitElementsRequest.decode(value),
+    responseSerialize: (value: WaitElementsResponse): Buffer =>
+      Buffer.from(WaitElementsResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): WaitElementsResponse => WaitElementsResponse.decode(value),
+  },
 } as const;
 
 export interface CallsServer extends UntypedServiceImplementation {
@@ -394,6 +738,8 @@ export interface CallsServer extends UntypedServiceImplementation {
    * the rest.
    */
   waitAny: handleUnaryCall<WaitAnyRequest, WaitAnyResponse>;
+  /** Returns finished elements of an array as soon as there are any, or none after a second. */
+  waitElements: handleUnaryCall<WaitElementsRequest, WaitElementsResponse>;
 }
 
 export interface CallsClient extends Client {
@@ -431,6 +777,22 @@ export interface CallsClient extends Client {
     metadata: Metadata,
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: WaitAnyResponse) => void,
+  ): ClientUnaryCall;
+  /** Returns finished elements of an array as soon as there are any, or none after a second. */
+  waitElements(
+    request: WaitElementsRequest,
+    callback: (error: ServiceError | null, response: WaitElementsResponse) => void,
+  ): ClientUnaryCall;
+  waitElements(
+    request: WaitElementsRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: WaitElementsResponse) => void,
+  ): ClientUnaryCall;
+  waitElements(
+    request: WaitElementsRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: WaitElementsResponse) => void,
   ): ClientUnaryCall;
 }
 

@@ -135,6 +135,10 @@ export interface Job {
   scheduledAt?:
     | number
     | undefined;
+  /** For an element of an array with items: its item. */
+  arrayItem?:
+    | string
+    | undefined;
   /** What its latest attempt used, once that has ended. Absent in watch rows of all jobs. */
   used?: MeasuredUse | undefined;
 }
@@ -1216,6 +1220,7 @@ function createBaseJob(): Job {
     elements: undefined,
     schedule: undefined,
     scheduledAt: undefined,
+    arrayItem: undefined,
     used: undefined,
   };
 }
@@ -1293,6 +1298,9 @@ export const Job: MessageFns<Job> = {
     }
     if (message.scheduledAt !== undefined) {
       writer.uint32(328).uint64(message.scheduledAt);
+    }
+    if (message.arrayItem !== undefined) {
+      writer.uint32(922).string(message.arrayItem);
     }
     if (message.used !== undefined) {
       MeasuredUse.encode(message.used, writer.uint32(962).fork()).join();
@@ -1505,6 +1513,14 @@ export const Job: MessageFns<Job> = {
             message.scheduledAt = longToNumber(reader.uint64());
             continue;
           }
+          case 115: {
+            if (tag !== 922) {
+              break;
+            }
+
+            message.arrayItem = reader.string();
+            continue;
+          }
           case 120: {
             if (tag !== 962) {
               break;
@@ -1556,6 +1572,7 @@ export const Job: MessageFns<Job> = {
       : undefined;
     message.schedule = object.schedule ?? undefined;
     message.scheduledAt = object.scheduledAt ?? undefined;
+    message.arrayItem = object.arrayItem ?? undefined;
     message.used = (object.used !== undefined && object.used !== null)
       ? MeasuredUse.fromPartial(object.used)
       : undefined;

@@ -127,7 +127,23 @@ export interface ArraySpec {
    * The dependency whose result lists the items; `count` is 0 until that result has been read.
    * Requires feature level 5.
    */
-  itemsFrom?: string | undefined;
+  itemsFrom?:
+    | string
+    | undefined;
+  /** The following fields require feature level 6. No element starts after this many have failed. */
+  maxFailures?:
+    | number
+    | undefined;
+  /** Instead of `items`: the SHA-256 of an upload that has `count` items, each followed by NUL. */
+  itemsHash?:
+    | string
+    | undefined;
+  /** Replace {}, {.}, {/}, {//}, {/.} and {#} in the command of each element. */
+  placeholders?:
+    | boolean
+    | undefined;
+  /** One element for each matching node; `count` is 0 until the array starts. */
+  allNodes?: boolean | undefined;
 }
 
 export interface Concurrency {
@@ -1162,7 +1178,17 @@ export const Dependency: MessageFns<Dependency> = {
 };
 
 function createBaseArraySpec(): ArraySpec {
-  return { count: 0, maxParallel: 0, items: [], only: [], itemsFrom: undefined };
+  return {
+    count: 0,
+    maxParallel: 0,
+    items: [],
+    only: [],
+    itemsFrom: undefined,
+    maxFailures: undefined,
+    itemsHash: undefined,
+    placeholders: undefined,
+    allNodes: undefined,
+  };
 }
 
 export const ArraySpec: MessageFns<ArraySpec> = {
@@ -1185,6 +1211,18 @@ export const ArraySpec: MessageFns<ArraySpec> = {
     }
     if (message.itemsFrom !== undefined) {
       writer.uint32(42).string(message.itemsFrom);
+    }
+    if (message.maxFailures !== undefined) {
+      writer.uint32(48).uint32(message.maxFailures);
+    }
+    if (message.itemsHash !== undefined) {
+      writer.uint32(58).string(message.itemsHash);
+    }
+    if (message.placeholders !== undefined) {
+      writer.uint32(64).bool(message.placeholders);
+    }
+    if (message.allNodes !== undefined) {
+      writer.uint32(72).bool(message.allNodes);
     }
     return writer;
   },
@@ -1252,6 +1290,38 @@ export const ArraySpec: MessageFns<ArraySpec> = {
             message.itemsFrom = reader.string();
             continue;
           }
+          case 6: {
+            if (tag !== 48) {
+              break;
+            }
+
+            message.maxFailures = reader.uint32();
+            continue;
+          }
+          case 7: {
+            if (tag !== 58) {
+              break;
+            }
+
+            message.itemsHash = reader.string();
+            continue;
+          }
+          case 8: {
+            if (tag !== 64) {
+              break;
+            }
+
+            message.placeholders = reader.bool();
+            continue;
+          }
+          case 9: {
+            if (tag !== 72) {
+              break;
+            }
+
+            message.allNodes = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1274,6 +1344,10 @@ export const ArraySpec: MessageFns<ArraySpec> = {
     message.items = object.items?.map((e) => e) || [];
     message.only = object.only?.map((e) => e) || [];
     message.itemsFrom = object.itemsFrom ?? undefined;
+    message.maxFailures = object.maxFailures ?? undefined;
+    message.itemsHash = object.itemsHash ?? undefined;
+    message.placeholders = object.placeholders ?? undefined;
+    message.allNodes = object.allNodes ?? undefined;
     return message;
   },
 };

@@ -1,0 +1,111 @@
+import type { Client, FinishedElement, Job, OutputChunk } from "../../engine/client/client.ts";
+import { cleanLine } from "../../engine/lib/clean-text.ts";
+import type { Result } from "../../engine/lib/result.ts";
+import type { NlError } from "../../engine/model/error-code.ts";
+import type { World } from "../cli/world.ts";
+import { gapSentence, hasGap } from "../output/output-gap.ts";
+import type { OutputTarget } from "../print/output-target.ts";
+
+/** Reads that are open at once. Flow control holds back those whose turn has not come. */
+const READS_MAX = 16;
+const STDERR_STREAM = 2;
+const NEWLINE = 10;
+
+type Options = {
+  readonly client: Pick<Client, "readOutput">;
+  readonly world: World;
+  readonly isTagged: boolean;
+  /** Called before anything is written. */
+  readonly beforeWrite: () => void;
+  /** Called with the reason if output of the element is missing. */
+  readonly onGap: (element: Job, reason: string) => void;
+};
+
+type Chunks = ReturnType<Client["readOutput"]>;
+
+/** Prints the output of finished elements, one element after the other. */
+export class ElementOutput {
+  readonly #options: Options;
+  readonly #stdout: OutputTarget;
+  readonly #stderr: OutputTarget;
+
+  constructor(options: Options) {
+    this.#options = options;
+    this.#stdout = options.world.target("stdout");
+    this.#stderr = options.world.target("stderr");
+  }
+
+  /** Makes no call for an element that wrote nothing. */
+  async print(elements: readonly FinishedElement[], signal: AbortSignal): Promise<void> {
+    const opened: (readonly [Job, Chunks])[] = [];
+    for (const { job, hasOutput } of elements) {
+      if (job === undefined || !hasOutput || signal.aborted) continue;
+      if (job.id === "") this.#options.onGap(job, "it was deleted");
+      else opened.push([job, started(this.#options.client.readOutput({ jobId: job.id }, signal))]);
+      const first = opened.length === READS_MAX ? opened.shift() : undefined;
+      if (first !== undefined) await this.#copy(...first);
+    }
+    for (const [job, chunks] of opened) await this.#copy(job, chunks);
+  }
+
+  async #copy(job: Job, chunks: Chunks): Promise<void> {
+    const { isTagged, beforeWrite, onGap } = this.#options;
+    const tag = isTagged ? `${cleanLine(job.arrayItem ?? `${job.arrayIndex}`)}\t` : "";
+    const stdout = new TaggedLines(this.#stdout, tag);
+    const stderr = new TaggedLines(this.#stderr, tag);
+    let gap = "";
+    for await (const result of chunks) {
+      gap = gapIn(result) || gap;
+      if (!result.ok || result.value.data.length === 0) continue;
+      beforeWrite();
+      await (result.value.stream === STDERR_STREAM ? stderr : stdout).write(result.value.data);
+    }
+    await stdout.end();
+    await stderr.end();
+    if (gap !== "") onGap(job, gap);
+  }
+}
+
+function gapIn(result: Result<OutputChunk, NlError>): string {
+  if (!result.ok) return result.error.message;
+  return hasGap(result.value) ? gapSentence(result.value) : "";
+}
+
+/** Sends the request now, instead of when the first chunk is needed. */
+function started(chunks: Chunks): Chunks {
+  const iterator = chunks[Symbol.asyncIterator]();
+  const first = iterator.next();
+  return (async function* () {
+    for (let next = await first; !next.done; next = await iterator.next()) yield next.value;
+  })();
+}
+
+/** One stream of one element. Without a tag, its bytes pass unchanged. */
+class TaggedLines {
+  readonly #target: OutputTarget;
+  readonly #tag: Buffer;
+  #isInLine = false;
+
+  constructor(target: OutputTarget, tag: string) {
+    this.#target = target;
+    this.#tag = Buffer.from(tag);
+  }
+
+  write(data: Uint8Array): Promise<void> {
+    if (this.#tag.length === 0) return this.#target.write(data);
+    const parts: Uint8Array[] = [];
+    for (let start = 0; start < data.length; ) {
+      const end = data.indexOf(NEWLINE, start) + 1 || data.length;
+      if (!this.#isInLine) parts.push(this.#tag);
+      parts.push(data.subarray(start, end));
+      this.#isInLine = data[end - 1] !== NEWLINE;
+      start = end;
+    }
+    return this.#target.write(Buffer.concat(parts));
+  }
+
+  /** Ends an unfinished line, so that the next tag starts its own. */
+  async end(): Promise<void> {
+    if (this.#isInLine) await this.#target.write(Buffer.of(NEWLINE));
+  }
+}

@@ -1,0 +1,154 @@
+import type {
+  Client,
+  FinishedElement,
+  Job,
+  WaitElementsResponse,
+} from "../../engine/client/client.ts";
+import { pause } from "../../engine/client/pause.ts";
+import { cleanLine } from "../../engine/lib/clean-text.ts";
+import { nlError } from "../../engine/model/error-code.ts";
+import { formatCount } from "../../engine/ui/view/format.ts";
+import { Interrupted, UNREAD } from "../cli/interrupted.ts";
+import { NlFailure } from "../cli/nl-failure.ts";
+import { asTyped } from "../cli/program-name.ts";
+import { EXIT_INTERRUPTED, EXIT_PARTLY_FAILED } from "../cli/report-error.ts";
+import type { World } from "../cli/world.ts";
+import { endSentence } from "../jobs/job-exit-code.ts";
+import { onInterrupt } from "../jobs/submit/run-job.ts";
+import { ProgressLine } from "../print/progress-line.ts";
+import { ElementProblems, failureOf, finishedCount, progressText } from "./array-report.ts";
+import { ElementOutput } from "./element-output.ts";
+
+/** The least time between calls while the array runs, so that each returns many elements. */
+const BATCH_MILLIS = 40;
+
+type Following = {
+  readonly client: Pick<Client, "waitElements" | "readOutput" | "cancelJob">;
+  readonly world: World;
+  readonly jobId: string;
+  readonly inOrder: boolean;
+  readonly isTagged: boolean;
+  /** Whether an interrupt cancels the array, or only stops following it. */
+  readonly cancels: boolean;
+};
+
+type Problems = { readonly failures: ElementProblems; readonly gaps: ElementProblems };
+
+/** Prints the output of an array's elements as they finish, and returns the exit code. */
+export async function followArray(following: Following): Promise<number> {
+  const { client, world, jobId, isTagged, cancels } = following;
+  const problems = { failures: new ElementProblems(), gaps: new ElementProblems() };
+  const progress = new Progress(world);
+  const output = new ElementOutput({
+    client,
+    world,
+    isTagged,
+    beforeWrite: () => progress.clear(),
+    onGap: (element, reason) => problems.gaps.add(element, reason),
+  });
+  if (cancels && world.errIsTerminal) {
+    const again = asTyped(`nl map --attach ${jobId}`, world.env);
+    world.err(`nl: if this terminal closes, the array keeps running: ${again}\n`);
+  }
+  const stopCancelling = cancels ? onInterrupt(client, jobId, world) : () => {};
+  try {
+    for await (const batch of batches(following)) {
+      const { array, elements, done } = batch;
+      for (const job of elements.flatMap(failed)) problems.failures.add(job, failureOf(job));
+      await output.print(elements, world.interrupted);
+      if (array === undefined) continue;
+      if (done) {
+        progress.clear();
+        return report(array, problems, world);
+      }
+      progress.show(array, batch.waitingFor);
+    }
+    throw new Interrupted(`${jobId} was not cancelled: nl map --attach ${jobId}`);
+  } finally {
+    progress.clear();
+    stopCancelling();
+  }
+}
+
+/** An element that was cancelled before it started is only counted. */
+const failed = ({ job }: FinishedElement): readonly Job[] =>
+  job?.state === "failed" || (job?.state === "cancelled" && job.startedAt > 0) ? [job] : [];
+
+async function* batches(following: Following): AsyncGenerator<WaitElementsResponse> {
+  const { client, world, jobId, inOrder, cancels } = following;
+  const signal = cancels ? new AbortController().signal : world.interrupted;
+  let position = { next: 0, open: [] as number[] };
+  while (!signal.aborted) {
+    const askedAt = performance.now();
+    const answer = await client.waitElements({ jobId, inOrder, ...position }, signal);
+    if (signal.aborted) return;
+    if (!answer.ok) {
+      const { code, hint } = answer.error;
+      const isFinal = ["invalid_argument", "not_found", "expired", "refused"].includes(code);
+      const again = `the array was not cancelled; to follow it again: nl map --attach ${jobId}`;
+      throw new NlFailure({ ...answer.error, hint: isFinal ? hint : again });
+    }
+    const { next, open, array } = answer.value;
+    position = { next, open };
+    yield answer.value;
+    const restMillis = askedAt + BATCH_MILLIS - performance.now();
+    if (restMillis > 0 && array?.finishedAt === 0) await pause(restMillis, signal);
+  }
+}
+
+/** The progress line. Without a terminal, it only prints once why nothing has finished yet. */
+class Progress {
+  readonly #world: World;
+  readonly #line: ProgressLine;
+  #start: { readonly at: number; readonly finished: number } | null = null;
+  #hasExplained = false;
+
+  constructor(world: World) {
+    this.#world = world;
+    this.#line = new ProgressLine(world);
+  }
+
+  show(array: Job, waitingFor: string): void {
+    const [at, finished] = [performance.now(), finishedCount(array)];
+    this.#start ??= { at, finished };
+    const perSecond = ((finished - this.#start.finished) * 1_000) / (at - this.#start.at || 1);
+    const why = cleanLine(waitingFor);
+    const text = [progressText(array, perSecond), why].filter(Boolean).join(": ");
+    this.#line.show(why === "" ? finished / (array.elements?.total || 1) : null, text);
+    if (why === "" || finished > 0 || this.#hasExplained || this.#world.errIsTerminal) return;
+    this.#hasExplained = true;
+    this.#world.err(`nl: ${array.id}: ${why}\n`);
+  }
+
+  clear(): void {
+    this.#line.clear();
+  }
+}
+
+function report(array: Job, { failures, gaps }: Problems, world: World): number {
+  const { aborted, reason } = world.interrupted;
+  if (aborted && reason === UNREAD) return EXIT_INTERRUPTED;
+  if (gaps.count > 0 && !aborted) world.err(`nl: output is missing from these elements:\n${gaps}`);
+  if (array.state !== "completed") {
+    world.err(`nl: ${summaryOf(array)}\n${aborted ? "" : failures}`);
+    const hint = `to run the items that did not complete: nl rerun ${array.id} --failed`;
+    if (array.elements !== undefined) world.err(`hint: ${asTyped(hint, world.env)}\n`);
+  }
+  // Output is not printed after an interrupt, so even a completed array is no success.
+  if (aborted) return EXIT_INTERRUPTED;
+  if (array.state !== "completed") return EXIT_PARTLY_FAILED;
+  if (gaps.count === 0) return 0;
+  const hint = `to read the stored output: nl logs ${array.id}`;
+  throw new NlFailure(nlError("output_incomplete", "the output is incomplete", hint));
+}
+
+function summaryOf(array: Job): string {
+  if (array.elements === undefined || array.reason === "not-started") return endSentence(array);
+  const { total, completed, failed } = array.elements;
+  const counts = [`${formatCount(failed)} of ${formatCount(total)} failed`];
+  const rest = total - completed - failed;
+  if (rest > 0) counts.push(`${formatCount(rest)} cancelled or not started`);
+  const [, ...causes] = cleanLine(array.detail).split("; ");
+  const cause = array.state === "cancelled" ? ["the array was cancelled"] : causes;
+  return [counts.join(", "), ...cause].join("; ");
+}
