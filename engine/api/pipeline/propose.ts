@@ -8,7 +8,7 @@ import type { ClusterView } from "../../state/cluster-state.ts";
 import type { Command, CommandBody, Outcome } from "../../state/command.ts";
 import { restrictJobs } from "../access/node-account.ts";
 import { hasLimits, isAddition, rejectOverLimit } from "../quotas/record-limits.ts";
-import { foreignUploads, newUploadOf, uploadsNamedBy } from "../uploads/upload-access.ts";
+import { foreignUploads, newBlobsOf, uploadsNamedBy } from "../uploads/upload-access.ts";
 import { authorOf, type Caller } from "./caller.ts";
 import type { ApiContext } from "./context.ts";
 import { notYourUpload, proposeError, rejectionError, type Unproposed } from "./errors.ts";
@@ -60,14 +60,16 @@ async function withoutUploads(
   const [first] = foreign;
   if (first === undefined) return withinLimits(context, caller, body);
   if (body.kind !== "submit-jobs") return rejected(notYourUpload(first));
-  const hashes = body.jobs.map((job) => newUploadOf(context.replica.view, job));
-  const jobs = body.jobs.filter((_, i) => !foreign.has(hashes[i] ?? ""));
+  const hashes = body.jobs.map((job) =>
+    newBlobsOf(context.replica.view, job).find((hash) => foreign.has(hash)),
+  );
+  const jobs = body.jobs.filter((_, i) => hashes[i] === undefined);
   if (jobs.length === 0) return rejected(notYourUpload(first));
   const applied = await toLog(context, caller, { ...body, jobs });
   if (!applied.ok) return applied;
   const outcomes = [...applied.value.outcomes];
   for (const [i, hash] of hashes.entries()) {
-    if (!foreign.has(hash)) continue;
+    if (hash === undefined) continue;
     outcomes.splice(i, 0, { kind: "refused", rejection: { kind: "not-your-upload", hash } });
   }
   return ok({ ...applied.value, outcomes });

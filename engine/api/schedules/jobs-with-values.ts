@@ -5,7 +5,7 @@ import { mayAccess } from "../../security/ownership.ts";
 import { isRestrictedSpec, restrictSpec } from "../../state/access/restricted-spec.ts";
 import { rejectSecrets } from "../../state/jobs/submit-jobs.ts";
 import type { Schedule, ScheduledJob } from "../../state/schedules/schedule.ts";
-import { uploadOf } from "../../state/uploads/pinned-uploads.ts";
+import { blobsOf } from "../../state/uploads/pinned-uploads.ts";
 import { nameOf } from "../access/as-owner.ts";
 import { isAdmin } from "../access/node-account.ts";
 import { ENTRY_SPEC_BYTES_MAX } from "../jobs/submit/submit-job.ts";
@@ -61,7 +61,7 @@ function rejectSize(name: string, jobs: readonly ScheduledJob[]): NlError | null
 
 /** Only the uploads of the stored jobs were checked against the owner, and only those are kept. */
 function rejectNewUpload(schedule: Schedule, jobs: readonly ScheduledJob[]): NlError | null {
-  const known = new Set(["", ...schedule.jobs.map(({ spec }) => uploadOf(spec))]);
-  const other = jobs.map(({ spec }) => uploadOf(spec)).find((hash) => !known.has(hash));
+  const known = new Set(schedule.jobs.flatMap(({ spec }) => blobsOf(spec)));
+  const other = jobs.flatMap(({ spec }) => blobsOf(spec)).find((hash) => !known.has(hash));
   return other === undefined ? null : notYourUpload(other);
 }

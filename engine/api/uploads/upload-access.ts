@@ -5,9 +5,9 @@ import type { ClusterView } from "../../state/cluster-state.ts";
 import type { CommandBody, SubmittedJob } from "../../state/command.ts";
 import { SCHEDULE } from "../../state/schedules/schedule.ts";
 import {
+  blobsOf,
+  blobsOfRecord,
   templateUploads,
-  uploadOf,
-  uploadOfRecord,
   uploadsOfTemplate,
 } from "../../state/uploads/pinned-uploads.ts";
 import { membersAfter } from "../cluster/members-after.ts";
@@ -17,27 +17,25 @@ import { hasUploadAt } from "./uploads.ts";
 
 /** The uploads that a command names for the first time: those it takes over need no permission. */
 export function uploadsNamedBy(view: ClusterView, body: CommandBody): ReadonlySet<string> {
-  const hashes = new Set(namedBy(view, body));
-  hashes.delete("");
-  return hashes;
+  return new Set(namedBy(view, body));
 }
 
 function namedBy(view: ClusterView, body: CommandBody): readonly string[] {
-  if (body.kind === "submit-jobs") return body.jobs.map((job) => newUploadOf(view, job));
-  if (body.kind === "submit-flow") return body.flow.jobs.map((job) => newUploadOf(view, job));
+  if (body.kind === "submit-jobs") return body.jobs.flatMap((job) => newBlobsOf(view, job));
+  if (body.kind === "submit-flow") return body.flow.jobs.flatMap((job) => newBlobsOf(view, job));
   if (body.kind === "put-template") return uploadsOfTemplate(body.definition);
   if (body.kind !== "put-schedule") return [];
   // A new owner needs its own permission for every upload.
   const before = body.takeOver ? [] : (view.records(SCHEDULE).get(body.name)?.jobs ?? []);
-  const kept = new Set(before.map(({ spec }) => uploadOf(spec)));
-  return body.order.jobs.map(({ spec }) => uploadOf(spec)).filter((hash) => !kept.has(hash));
+  const kept = new Set(before.flatMap(({ spec }) => blobsOf(spec)));
+  return body.order.jobs.flatMap(({ spec }) => blobsOf(spec)).filter((hash) => !kept.has(hash));
 }
 
-/** Empty for a rerun that keeps its job's upload: permission to rerun is checked elsewhere. */
-export function newUploadOf(view: ClusterView, { spec, rerunOf }: SubmittedJob): string {
-  const hash = uploadOf(spec);
+/** Without those that a rerun keeps from its job: permission to rerun is checked elsewhere. */
+export function newBlobsOf(view: ClusterView, { spec, rerunOf }: SubmittedJob): readonly string[] {
   const before = rerunOf === undefined ? undefined : view.jobs.get(rerunOf);
-  return before !== undefined && uploadOfRecord(before.spec) === hash ? "" : hash;
+  const kept = before === undefined ? [] : blobsOfRecord(before.spec);
+  return blobsOf(spec).filter((hash) => !kept.includes(hash));
 }
 
 /**
@@ -78,17 +76,19 @@ export async function foreignUploads(
  */
 function removeOwn(view: ClusterView, actor: Actor, hashes: Set<string>): ReadonlySet<string> {
   const ofOthers = new Set<string>();
-  const note = (object: Owned, hash: string): void => {
-    if (mayAccess(actor, object)) hashes.delete(hash);
-    else if (hashes.has(hash)) ofOthers.add(hash);
+  const note = (object: Owned, named: readonly string[]): void => {
+    for (const hash of named) {
+      if (mayAccess(actor, object)) hashes.delete(hash);
+      else if (hashes.has(hash)) ofOthers.add(hash);
+    }
   };
   for (const hash of templateUploads(view)) hashes.delete(hash);
   for (const schedule of view.records(SCHEDULE).values()) {
-    for (const { spec } of schedule.jobs) note(schedule, uploadOf(spec));
+    for (const { spec } of schedule.jobs) note(schedule, blobsOf(spec));
   }
   for (const job of view.newestFirst()) {
     if (hashes.size === 0) break;
-    note(job, uploadOfRecord(job.spec));
+    note(job, blobsOfRecord(job.spec));
   }
   return ofOthers;
 }

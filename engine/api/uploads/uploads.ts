@@ -16,7 +16,7 @@ import type { ForwardedCall } from "../../platform/leader-link.ts";
 import { formatPrincipal } from "../../security/identity.ts";
 import { accessOf } from "../../security/roles.ts";
 import type { NodeRecord } from "../../state/cluster-state.ts";
-import { uploadOfRecord } from "../../state/uploads/pinned-uploads.ts";
+import { blobsOfRecord } from "../../state/uploads/pinned-uploads.ts";
 import { membersAfter } from "../cluster/members-after.ts";
 import { authorOf, type Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
@@ -94,7 +94,7 @@ function mayRead({ replica, gatheredFor }: ApiContext, caller: Caller, hash: str
   if (principal.kind !== "node") return false;
   return replica.view.liveAttempts(principal.nodeId).some(({ id, jobId }) => {
     const job = replica.view.jobs.get(jobId);
-    return gatheredFor.get(id)?.has(hash) || (job && uploadOfRecord(job.spec) === hash);
+    return gatheredFor.get(id)?.has(hash) || (job && blobsOfRecord(job.spec).includes(hash));
   });
 }
 

@@ -7,7 +7,7 @@ import { isElement } from "../flows/job-relations.ts";
 import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
 import { specOf } from "../jobs/spec-of.ts";
 import { SECRET } from "../secrets/secret.ts";
-import { neededUploads, uploadOfRecord } from "../uploads/pinned-uploads.ts";
+import { blobsOfRecord, neededUploads } from "../uploads/pinned-uploads.ts";
 
 /** Bounds the recursion. The jobs of a longer chain are not run again. */
 const CHAIN_MAX = 1_000;
@@ -52,8 +52,7 @@ export function jobsToRepeat(view: ClusterView, uploads: ReadonlySet<string>): R
 export function uploadsToBackUp(view: ClusterView): ReadonlySet<string> {
   const hashes = new Set(neededUploads(view));
   for (const job of allProducersOf(view, unfinishedJobs(view)))
-    hashes.add(uploadOfRecord(job.spec));
-  hashes.delete("");
+    for (const hash of blobsOfRecord(job.spec)) hashes.add(hash);
   return hashes;
 }
 

@@ -1,24 +1,31 @@
+import { specBlobs } from "../../model/job-fields/spec-blobs.ts";
 import type { ClusterView, SpecRecord } from "../cluster-state.ts";
 import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
+import { decodeSpec } from "../jobs/spec-codec.ts";
 import { fieldsOf, SPEC_FIELD } from "../jobs/spec-wire-fields.ts";
 import { SCHEDULE } from "../schedules/schedule.ts";
 import { TEMPLATE } from "../templates/template.ts";
 
-const IN_DEFINITION = /"upload"\s*:\s*"([0-9a-f]{64})"/g;
+const IN_DEFINITION = /"(?:upload|items_hash)"\s*:\s*"([0-9a-f]{64})"/g;
 
-/** The upload hash in canonical spec bytes, or empty. */
-export function uploadOf(spec: Uint8Array): string {
-  const [hash] = fieldsOf(spec, SPEC_FIELD.upload);
-  return hash === undefined ? "" : new TextDecoder().decode(hash);
+const NONE: readonly string[] = [];
+
+/** `specBlobs` of canonical spec bytes. Most specs have no blob, and are not decoded. */
+export function blobsOf(spec: Uint8Array): readonly string[] {
+  const has = (field: number): boolean => fieldsOf(spec, field).length > 0;
+  if (!has(SPEC_FIELD.upload) && !has(SPEC_FIELD.array)) return NONE;
+  // Copied, because decoding attaches an ArrayBuffer to the bytes that would outlive the result.
+  const decoded = decodeSpec(new Uint8Array(spec));
+  return decoded.ok ? specBlobs(decoded.value) : NONE;
 }
 
-const known = new WeakMap<SpecRecord, string>();
+const known = new WeakMap<SpecRecord, readonly string[]>();
 
-/** Like `uploadOf`, for scans over all jobs: equal specs share one record. */
-export function uploadOfRecord(spec: SpecRecord): string {
-  const hash = known.get(spec) ?? uploadOf(spec.bytes);
-  known.set(spec, hash);
-  return hash;
+/** Like `blobsOf`, for scans over all jobs: equal specs share one record. */
+export function blobsOfRecord(spec: SpecRecord): readonly string[] {
+  const hashes = known.get(spec) ?? blobsOf(spec.bytes);
+  known.set(spec, hashes);
+  return hashes;
 }
 
 export const uploadsOfTemplate = (definition: string): readonly string[] =>
@@ -31,18 +38,17 @@ export const templateUploads = (view: ClusterView): readonly string[] =>
 export function pinnedUploads(view: ClusterView): Set<string> {
   const hashes = new Set<string>();
   for (const { jobs } of view.records(SCHEDULE).values()) {
-    for (const { spec } of jobs) hashes.add(uploadOf(spec));
+    for (const hash of jobs.flatMap(({ spec }) => blobsOf(spec))) hashes.add(hash);
   }
   for (const hash of templateUploads(view)) hashes.add(hash);
-  hashes.delete("");
   return hashes;
 }
 
 /** The pinned uploads, and the uploads of unfinished jobs. */
 export function neededUploads(view: ClusterView): ReadonlySet<string> {
   const hashes = pinnedUploads(view);
-  for (const job of view.jobs.values())
-    if (!isJobFinished(job)) hashes.add(uploadOfRecord(job.spec));
-  hashes.delete("");
+  for (const job of view.jobs.values()) {
+    if (!isJobFinished(job)) for (const hash of blobsOfRecord(job.spec)) hashes.add(hash);
+  }
   return hashes;
 }
