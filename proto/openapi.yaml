@@ -2276,6 +2276,12 @@ components:
                 - type: string
                   pattern: "^(\\d{1,15}(?:\\.\\d{1,6})?)\\s?(Ki|Mi|Gi|Ti|K|M|G|T|)B?$"
                 - type: number
+            memory_max:
+              description: "After an out-of-memory kill, run again with twice the memory, up to this size"
+              anyOf:
+                - type: string
+                  pattern: "^(\\d{1,15}(?:\\.\\d{1,6})?)\\s?(Ki|Mi|Gi|Ti|K|M|G|T|)B?$"
+                - type: number
             pids:
               description: Maximum number of processes (default 128)
               type: integer
@@ -2868,6 +2874,8 @@ components:
           type: number
         memoryBytes:
           type: number
+        memoryMaxBytes:
+          type: number
         pids:
           type: number
         timeoutMillis:
@@ -3035,6 +3043,8 @@ components:
           type: array
           items:
             type: string
+        submittedMemoryBytes:
+          type: number
         notify:
           type: array
           items:
@@ -3136,6 +3146,7 @@ components:
         - env
         - cpuMillis
         - memoryBytes
+        - memoryMaxBytes
         - pids
         - timeoutMillis
         - startTimeoutMillis
@@ -3170,6 +3181,7 @@ components:
         - here
         - machine
         - givenLimits
+        - submittedMemoryBytes
         - notify
         - after
         - allowFailure
@@ -3221,6 +3233,12 @@ components:
                 - type: number
             memory:
               description: "Memory to reserve, also the limit (default 256Mi)"
+              anyOf:
+                - type: string
+                  pattern: "^(\\d{1,15}(?:\\.\\d{1,6})?)\\s?(Ki|Mi|Gi|Ti|K|M|G|T|)B?$"
+                - type: number
+            memory_max:
+              description: "After an out-of-memory kill, run again with twice the memory, up to this size"
               anyOf:
                 - type: string
                   pattern: "^(\\d{1,15}(?:\\.\\d{1,6})?)\\s?(Ki|Mi|Gi|Ti|K|M|G|T|)B?$"
@@ -4315,6 +4333,13 @@ components:
                 - type: number
             memory:
               description: "Memory to reserve, also the limit (default 256Mi)"
+              anyOf:
+                - type: string
+                  pattern: "^(\\d{1,15}(?:\\.\\d{1,6})?)\\s?(Ki|Mi|Gi|Ti|K|M|G|T|)B?$"
+                - $ref: "#/components/schemas/Placeholder"
+                - type: number
+            memory_max:
+              description: "After an out-of-memory kill, run again with twice the memory, up to this size"
               anyOf:
                 - type: string
                   pattern: "^(\\d{1,15}(?:\\.\\d{1,6})?)\\s?(Ki|Mi|Gi|Ti|K|M|G|T|)B?$"
@@ -6057,6 +6082,12 @@ components:
                 - type: string
                   pattern: "^(\\d{1,15}(?:\\.\\d{1,6})?)\\s?(Ki|Mi|Gi|Ti|K|M|G|T|)B?$"
                 - type: number
+            memory_max:
+              description: "After an out-of-memory kill, run again with twice the memory, up to this size"
+              anyOf:
+                - type: string
+                  pattern: "^(\\d{1,15}(?:\\.\\d{1,6})?)\\s?(Ki|Mi|Gi|Ti|K|M|G|T|)B?$"
+                - type: number
             pids:
               description: Maximum number of processes (default 128)
               type: integer
@@ -7164,6 +7195,13 @@ components:
                 - type: number
             memory:
               description: "Memory to reserve, also the limit (default 256Mi)"
+              anyOf:
+                - type: string
+                  pattern: "^(\\d{1,15}(?:\\.\\d{1,6})?)\\s?(Ki|Mi|Gi|Ti|K|M|G|T|)B?$"
+                - $ref: "#/components/schemas/Placeholder"
+                - type: number
+            memory_max:
+              description: "After an out-of-memory kill, run again with twice the memory, up to this size"
               anyOf:
                 - type: string
                   pattern: "^(\\d{1,15}(?:\\.\\d{1,6})?)\\s?(Ki|Mi|Gi|Ti|K|M|G|T|)B?$"

@@ -156,6 +156,7 @@ function forgetDecoded(): void {
 const SPEC: SpecRecord = {
   bytes: encodeSpec(specWith()),
   hash: "",
+  hasMemoryMax: false,
   project: "",
   demandOf: () => readDemand(new Uint8Array(), ""),
 };

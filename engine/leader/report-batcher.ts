@@ -2,6 +2,7 @@ import { err, ok } from "../lib/result.ts";
 import { type NlError, nlError } from "../model/error-code.ts";
 import type { Index } from "../model/ids.ts";
 import type { Done } from "../platform/completion.ts";
+import { withAvailableMemory } from "../scheduler/available-memory.ts";
 import type { AttemptReport } from "../state/command.ts";
 import type { Leadership } from "./leadership.ts";
 import { proposeError } from "./propose-error.ts";
@@ -68,6 +69,7 @@ export class ReportBatcher {
   }
 
   #proposeOne(): void {
+    const { view } = this.#leadership.options.replica;
     const batch: Waiting[] = [];
     const reports: AttemptReport[] = [];
     let bytes = 0;
@@ -79,7 +81,7 @@ export class ReportBatcher {
       bytes += bytesOf(next.reports);
       this.#waiting.shift();
       batch.push(next);
-      for (const report of next.reports) reports.push(report);
+      for (const report of next.reports) reports.push(withAvailableMemory(view, report));
     }
     this.#waitingCount -= reports.length;
     this.#leadership.propose({ kind: "report-attempts", reports }, (proposed) => {

@@ -71,6 +71,8 @@ export type JobSpec = {
   readonly machine: string;
   /** With `here`, the limits that are enforced even at their default values. */
   readonly givenLimits: readonly string[];
+  /** The submitted `resources.memoryBytes` once the cluster has raised it; otherwise 0. */
+  readonly submittedMemoryBytes: number;
   /** Jobs that must finish before this one starts. */
   readonly after: readonly Dependency[];
   /** Runs the job as an array; null = a single job. */
@@ -176,6 +178,8 @@ export type Resources = {
   readonly cpuMillis: number;
   /** Reserved and limited. */
   readonly memoryBytes: number;
+  /** The most that `memoryBytes` grows to; 0 or absent = it does not grow. */
+  readonly memoryMaxBytes?: number;
   readonly pids: number;
 };
 

@@ -2,6 +2,7 @@ import type { AttemptId, JobId, NodeId, UnixMillis } from "../model/ids.ts";
 import type { Placement } from "../model/job-spec.ts";
 import type { ClusterView, QueuedJob } from "../state/cluster-state.ts";
 import type { Assignment } from "../state/command.ts";
+import { grownMemoryOf } from "../state/jobs/attempts/grow-memory.ts";
 import type { Demand } from "../state/store/demand.ts";
 import type { Least } from "../state/store/waiting-kinds.ts";
 import { planAhead, type Turnover } from "./ahead/plan-ahead.ts";
@@ -141,6 +142,7 @@ function place(draft: Draft, job: QueuedJob, demand: Demand): boolean {
     number: (job.run?.attempt ?? 0) + 1,
     nodeId: capacity.node.id,
     cause: job.run?.cause ?? "first",
+    grownMemoryBytes: grownMemoryOf(job.spec),
   });
   return true;
 }

@@ -87,7 +87,10 @@ export class Applying {
       rule,
       principal: this.state.featureLevel >= ACCESS_LEVEL ? job.principal : "",
       removedAt: this.at,
-      specHash: job.spec.relates ? hashBytes(submittedSpec(job.spec)).low : job.spec.low,
+      specHash:
+        job.spec.relates || job.spec.hasMemoryMax
+          ? hashBytes(submittedSpec(job.spec)).low
+          : job.spec.low,
       ordinal: ordinalOf(job.queueKey),
     });
     this.facts.push({ ...this.#position(), kind: "job-removed", jobId: id, attempts: attempt });

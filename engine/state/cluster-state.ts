@@ -92,7 +92,14 @@ export type JobRun = {
 
 export type AttemptState = "assigned" | "starting" | "running" | "exited" | "declined" | "lost";
 
-export type AttemptCause = "first" | "retry" | "node-lost" | "drain" | "declined" | "agent-fault";
+export type AttemptCause =
+  | "first"
+  | "retry"
+  | "node-lost"
+  | "drain"
+  | "declined"
+  | "agent-fault"
+  | "out-of-memory";
 
 export type Attempt = RunFacts & {
   readonly id: AttemptId;
@@ -118,6 +125,8 @@ export type SpecRecord = {
   readonly bytes: Uint8Array;
   /** `project=NAME`, or empty. */
   readonly project: string;
+  /** The job's memory may grow, which replaces its spec. */
+  readonly hasMemoryMax: boolean;
   /** The resources and node requirements of a job with this spec and owner. */
   demandOf(principal: string): Demand;
 };

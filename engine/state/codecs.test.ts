@@ -23,7 +23,12 @@ const spec = fc.record({
   image: fc.string(),
   driver: fc.constantFrom("auto" as const, "docker" as const, "process" as const, "plain" as const),
   env: words,
-  resources: fc.record({ cpuMillis: fc.nat(), memoryBytes: count, pids: fc.nat() }),
+  resources: fc.record({
+    cpuMillis: fc.nat(),
+    memoryBytes: count,
+    memoryMaxBytes: count,
+    pids: fc.nat(),
+  }),
   timeoutMillis: count,
   startTimeoutMillis: count,
   killGraceMillis: count,

@@ -53,6 +53,8 @@ export type Assignment = {
   readonly cause: AttemptCause;
   /** The attempt takes no free slot, but waits for the slot of a job with the same slot key. */
   readonly isAhead?: boolean;
+  /** The memory that the plan assumed, if the job's memory has grown. */
+  readonly grownMemoryBytes?: number | undefined;
 };
 
 export type AttemptReport = RunFacts & {
@@ -60,6 +62,8 @@ export type AttemptReport = RunFacts & {
   readonly nodeId: NodeId;
   readonly fence: Index;
   readonly phase: "starting" | "running" | "exited" | "declined";
+  /** Added by the leader to an out-of-memory kill: the most that a node can give the job. */
+  readonly memoryAvailableBytes?: number | undefined;
 };
 
 export type RegisterNode = {

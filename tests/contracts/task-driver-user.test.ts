@@ -7,6 +7,7 @@ import { plainSandbox } from "../../engine/task-host/drivers/process/plain.ts";
 import { ProcessDriver } from "../../engine/task-host/drivers/process/process-driver.ts";
 import { isMissing } from "../support/requirements.ts";
 import { DriverLab, type Ran } from "./driver-lab.ts";
+import { expectKnownLoad, KNOWN_LOAD } from "./known-load.ts";
 import { commandLines } from "./process-list.ts";
 
 setDefaultTimeout(60_000);
@@ -48,6 +49,16 @@ if (!isMissing("root")) {
       expect(status.detail).toContain("limits not enforced: memory, cpu");
     });
   });
+
+  test.concurrent.each([...names, "plain"])(
+    "the %s driver measures within 20 percent without a cgroup",
+    async (name) => {
+      const { results } = await asUser(name, [KNOWN_LOAD]);
+
+      expect(results.map(({ exit }) => exit.throttledMillis)).toEqual([null]);
+      for (const ran of results) expectKnownLoad(ran);
+    },
+  );
 
   describe.each(names)("the %s sandbox of an ordinary user", (name) => {
     test("isolates as root's does", async () => {

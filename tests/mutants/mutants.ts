@@ -1,3 +1,4 @@
+import { MEMORY_MUTANTS } from "./memory-mutants.ts";
 import type { Mutant } from "./mutant.ts";
 import { NODE_MUTANTS } from "./node-mutants.ts";
 import { NOTIFICATION_MUTANTS } from "./notification-mutants.ts";
@@ -15,4 +16,5 @@ export const MUTANTS: readonly Mutant[] = [
   ...NODE_MUTANTS,
   ...NOTIFICATION_MUTANTS,
   ...ORDER_MUTANTS,
+  ...MEMORY_MUTANTS,
 ];

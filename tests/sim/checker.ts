@@ -1,6 +1,6 @@
 import type { AttemptId, Index, JobId, NodeId, PeerId, Term } from "../../engine/model/ids.ts";
 import type { ConfState, Message, SnapshotMeta, Status } from "../../engine/raft/types.ts";
-import type { AttemptState, Job, JobState } from "../../engine/state/cluster-state.ts";
+import type { AttemptState, ClusterView, Job, JobState } from "../../engine/state/cluster-state.ts";
 import type { Schedule } from "../../engine/state/schedules/schedule.ts";
 import type { SimDisk } from "./world/disk.ts";
 import type { ChainedJob } from "./world/log-image.ts";
@@ -49,7 +49,7 @@ export type Checker = {
   readonly onStateHash?: (member: Member, index: Index, hash: string) => void;
   /** Called for every change in log order. `job` is the current record, unless it was deleted. */
   readonly onJobState?: (jobId: JobId, state: JobState, job: Job | undefined) => void;
-  readonly onAttemptState?: (attemptId: AttemptId, state: AttemptState) => void;
+  readonly onAttemptState?: (attemptId: AttemptId, state: AttemptState, view: ClusterView) => void;
   /** The cluster's feature level has risen. `understood` is the level that each node registered. */
   readonly onLevelRaised?: (level: number, understood: readonly number[]) => void;
   /** A schedule as it is after a change. */

@@ -11,6 +11,7 @@ import { finallyRunsLast } from "./checkers/jobs/finally-runs-last.ts";
 import { heldJobsWait } from "./checkers/jobs/held-jobs-wait.ts";
 import { jobsWaitForOthers } from "./checkers/jobs/jobs-wait-for-others.ts";
 import { keysAreForOne } from "./checkers/jobs/keys-are-for-one.ts";
+import { memoryGrowsAfterKills } from "./checkers/jobs/memory-grows-after-kills.ts";
 import { resultsFinal } from "./checkers/jobs/results-final.ts";
 import { schedulesFireOnce } from "./checkers/jobs/schedules-fire-once.ts";
 import { tasksEndFirst } from "./checkers/jobs/tasks-end-first.ts";
@@ -78,5 +79,6 @@ export const jobCheckers = (now: () => UnixMillis): readonly Checker[] => [
   tasksKeepLimits(),
   tasksEndFirst(),
   heldJobsWait(),
+  memoryGrowsAfterKills(),
   featureLevels(),
 ];

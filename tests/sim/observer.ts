@@ -254,7 +254,7 @@ export class Observer {
         if (fact.state === "assigned" && view.attempt(fact.attemptId)?.ahead)
           this.coverage.ahead += 1;
         if (fact.state === "lost" && !view.nodes.has(fact.nodeId)) this.#abandon(fact.attemptId);
-        this.#call.onAttemptState(fact.attemptId, fact.state);
+        this.#call.onAttemptState(fact.attemptId, fact.state, view);
         return;
       case "attempt-recalled":
         this.say(() => `attempt ${fact.attemptId} is recalled`);

@@ -22,7 +22,7 @@ export function checkFields(spec: JobSpec): SpecError | null {
 }
 
 function checkField({ field, path }: FieldEntry, value: unknown): SpecError | null {
-  if (value === field.default) return null;
+  if (value === field.default || value === undefined) return null;
   if (isNumeric(field)) return checkRange(path, field, value as number);
   if (field.type === "text") return checkFormat(path, field.format, value as string);
   if (field.type === "list") return checkList(path, field, value as readonly string[]);

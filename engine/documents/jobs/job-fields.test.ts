@@ -32,7 +32,9 @@ describe("the table of job fields", () => {
   )(
     "%s = %p survives the wire and a job file, and requires its feature level",
     (_path, value, entry) => {
-      const spec = withValue(PLAIN, entry, value);
+      // The smallest memory, because memory_max must not be below it.
+      const resources = { ...PLAIN.resources, memoryBytes: 6 * 1024 * 1024 };
+      const spec = withValue({ ...PLAIN, resources }, entry, value);
 
       const message = SpecMessage.decode(encode(spec));
 

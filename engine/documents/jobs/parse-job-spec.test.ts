@@ -90,7 +90,7 @@ describe("parseJobSpec", () => {
       image: "registry.example:5000/team/python:3.12",
       driver: "docker",
       env: { TZ: "Europe/Paris" },
-      resources: { cpuMillis: 500, memoryBytes: 256 * MIB, pids: 64 },
+      resources: { cpuMillis: 500, memoryBytes: 256 * MIB, memoryMaxBytes: 0, pids: 64 },
       timeoutMillis: 5_400_000,
       startTimeoutMillis: 300_000,
       killGraceMillis: 3_000,

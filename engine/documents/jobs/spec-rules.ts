@@ -6,6 +6,7 @@ import { isVariableName } from "../../model/variable-name.ts";
 import { checkFields, tooMany } from "./field-rules.ts";
 import { checkHere } from "./here-rules.ts";
 import { imageError } from "./image-reference.ts";
+import { checkMemoryMax, withStartingMemory } from "./memory-rules.ts";
 import { checkRedacted } from "./redacted-rule.ts";
 import { RELATION_RULES } from "./relation-rules.ts";
 import { SANDBOX_RULES } from "./sandbox-rules.ts";
@@ -45,7 +46,7 @@ export function validateSpec(given: JobSpec): Result<JobSpec, SpecError> {
     if (error !== null) return err(error);
   }
   // Streamed input cannot be replayed, so the job runs at most once.
-  return ok(spec.interactive ? { ...spec, once: true } : spec);
+  return ok(withStartingMemory(spec.interactive ? { ...spec, once: true } : spec));
 }
 
 const RULES: readonly Rule[] = [
@@ -60,6 +61,7 @@ const RULES: readonly Rule[] = [
   checkFields,
   checkExitCodes,
   checkOnce,
+  checkMemoryMax,
   checkHere,
   ...SANDBOX_RULES,
   ...RELATION_RULES,

@@ -37,7 +37,7 @@ function addEntries(fields: Fields, group: string | null, prefix: string): void 
 /** Each group is followed by its members. */
 export const ALL_FIELDS: readonly FieldEntry[] = all;
 
-/** The fields that a feature level above 1 introduced. Only top-level fields have a level. */
+/** The fields that a feature level above 1 introduced. */
 export const NEWER_FIELDS = all.filter(({ field }) => field.level !== undefined);
 
 export const valueIn = (spec: Values, { key, group }: FieldEntry): unknown =>

@@ -94,7 +94,9 @@ export interface Fields {
 }
 
 /** One row for each property of `T`, of a type that fits the property. */
-export type FieldTable<T> = { readonly [Key in keyof T]: RowFor<T[Key]> | CustomField<T[Key]> };
+export type FieldTable<T> = {
+  readonly [Key in keyof T]-?: RowFor<Required<T>[Key]> | CustomField<T[Key]>;
+};
 
 type RowFor<T> = [T] extends [boolean]
   ? BooleanField

@@ -97,6 +97,18 @@ export const JOB_FIELDS = {
         description: "Memory to reserve, also the limit",
         flag: { name: "memory", alias: "m" },
       },
+      memoryMaxBytes: {
+        type: "size",
+        name: "memory_max",
+        default: 0,
+        min: 6 * MIB,
+        max: 16 * TIB,
+        level: 6,
+        hint: (bytes) => `memory_max: ${bytes >= 6 && bytes < MIB ? bytes : 4096}Mi`,
+        description:
+          "After an out-of-memory kill, run again with twice the memory, up to this size",
+        flag: { name: "memory-max" },
+      },
       pids: {
         type: "number",
         name: "pids",
@@ -501,6 +513,14 @@ export const JOB_FIELDS = {
       hint: "cpuMillis, memoryBytes, pids or timeoutMillis",
     },
     description: "Limits of a job with `here` that are enforced even at their default values",
+  },
+  submittedMemoryBytes: {
+    type: "size",
+    default: 0,
+    min: 6 * MIB,
+    max: 16 * TIB,
+    level: 6,
+    description: "The memory that a job was submitted with, once `memory_max` has raised it",
   },
   notify: {
     type: "custom",

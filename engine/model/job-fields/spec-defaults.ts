@@ -1,6 +1,6 @@
 import type { JobSpec } from "../job-spec.ts";
 import { defaultAmong, type Field, type Fields, type Values } from "./field.ts";
-import { type KeysWith, NEWER_FIELDS } from "./field-list.ts";
+import { type KeysWith, NEWER_FIELDS, valueIn, withValue } from "./field-list.ts";
 import { JOB_FIELDS } from "./job-fields.ts";
 
 export const SPEC_DEFAULTS = defaultsOf(JOB_FIELDS) as Pick<
@@ -28,12 +28,11 @@ type NewerKey = KeysWith<{ level: number }>;
 export type SubmittedSpec = Omit<JobSpec, NewerKey> & Partial<Pick<JobSpec, NewerKey>>;
 
 export function withDefaults(spec: SubmittedSpec): JobSpec {
-  const missing = NEWER_FIELDS.filter(({ key }) => (spec as Values)[key] === undefined);
-  if (missing.length === 0) return spec as JobSpec;
-  return {
-    ...spec,
-    ...Object.fromEntries(missing.map(({ key, field }) => [key, field.default])),
-  } as JobSpec;
+  const missing = NEWER_FIELDS.filter((entry) => valueIn(spec, entry) === undefined);
+  return missing.reduce(
+    (full, entry) => withValue(full, entry, entry.field.default),
+    spec,
+  ) as JobSpec;
 }
 
 /** The level of `items_from`, `format` and `stderr`, which are newer than the fields they are in. */
@@ -50,11 +49,12 @@ const hasMapOptions = ({ array }: Pick<JobSpec, "array">): boolean =>
   (array?.maxFailures ?? array?.itemsHash ?? array?.placeholders ?? array?.allNodes) !== undefined;
 
 /** The lowest feature level that supports every field that the spec sets. */
-export function levelOfSpec(spec: Pick<JobSpec, NewerKey>): number {
+export function levelOfSpec(spec: Pick<JobSpec, NewerKey | "resources">): number {
   let highest = hasNewerOptions(spec) ? NEWER_OPTIONS_LEVEL : 1;
   if (hasMapOptions(spec)) highest = MAP_OPTIONS_LEVEL;
-  for (const { key, field } of NEWER_FIELDS) {
-    const value = (spec as Values)[key];
+  for (const entry of NEWER_FIELDS) {
+    const { field } = entry;
+    const value = valueIn(spec, entry) ?? field.default;
     const isDefault = Array.isArray(value) ? value.length === 0 : value === field.default;
     if (!isDefault) highest = Math.max(highest, field.level ?? 1);
   }

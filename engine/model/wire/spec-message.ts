@@ -8,7 +8,7 @@ import { type JobSpec, OVERLAPS, type Resources, type RetryPolicy, WHENS } from 
  * the two wherever one is passed as the other, so a field that is missing from either does not compile.
  */
 export type SpecMessage = OnWire<
-  Omit<JobSpec, "resources" | "retries"> & Resources & { retries: RetryPolicy | null }
+  Omit<JobSpec, "resources" | "retries"> & Required<Resources> & { retries: RetryPolicy | null }
 >;
 
 /** Protobuf has mutable lists, strings for choices, and undefined for null. */
@@ -46,6 +46,7 @@ const NO_RETRIES = { count: 0, backoffMillis: 0, maxBackoffMillis: 0, onExit: []
 export function specToMessage(spec: JobSpec): SpecMessage {
   const { resources, ...rest } = spec;
   const message: Record<string, unknown> = Object.assign(rest, resources);
+  message["memoryMaxBytes"] ??= 0;
   for (const { key, value, zero } of SENT_AS_ZERO) {
     if (message[key] === value) message[key] = zero;
   }
@@ -54,9 +55,9 @@ export function specToMessage(spec: JobSpec): SpecMessage {
 
 /** The error is one sentence. This checks only the types: `engine/documents` validates the values. */
 export function specFromMessage(message: SpecMessage): Result<JobSpec, string> {
-  const { cpuMillis, memoryBytes, pids, ...rest } = message;
+  const { cpuMillis, memoryBytes, memoryMaxBytes, pids, ...rest } = message;
   const spec: Record<string, unknown> = rest;
-  spec["resources"] = { cpuMillis, memoryBytes, pids } satisfies Resources;
+  spec["resources"] = { cpuMillis, memoryBytes, memoryMaxBytes, pids } satisfies Resources;
   spec["retries"] ??= NO_RETRIES;
   for (const { key, value, zero } of SENT_AS_ZERO) {
     if (spec[key] === zero) spec[key] = value;

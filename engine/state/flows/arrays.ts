@@ -10,6 +10,7 @@ import {
   mayAssignAhead,
   QUEUED_PER_SLOT_MAX,
 } from "../jobs/attempts/assigned-ahead.ts";
+import { inheritMemory } from "../jobs/attempts/grow-memory.ts";
 import { NEVER_RUN } from "../jobs/attempts/never-run.ts";
 import type { Elements, JobLinks } from "../jobs/job-fields.ts";
 import { specOf } from "../jobs/spec-of.ts";
@@ -67,7 +68,10 @@ export function noteElementEnd(applying: Applying, element: StoredJob): void {
   const job = arrayOf(applying, element);
   if (job === null) return;
   const array = arrayIn(job);
-  const next = withElements(job, counted(elementsOf(job), element.state));
+  const next = withElements(
+    inheritMemory(applying, job, element),
+    counted(elementsOf(job), element.state),
+  );
   // Otherwise each further element would wait for its own timeout, one batch after the other.
   const givesUp = element.reason === "pending-timeout" && !isCancelling(job);
   const withSpares = withSpareElements(applying, element, array);

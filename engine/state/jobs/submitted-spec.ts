@@ -1,4 +1,5 @@
 import { withoutItems } from "../../model/job-fields/items-from.ts";
+import type { JobSpec } from "../../model/job-spec.ts";
 import type { SpecRecord } from "../cluster-state.ts";
 import { encodeSpec } from "./spec-codec.ts";
 import { specOf } from "./spec-of.ts";
@@ -6,12 +7,25 @@ import { fieldsOf, SPEC_FIELD } from "./spec-wire-fields.ts";
 
 /**
  * The bytes that were submitted, by which a repeated submission is recognized. They differ from the
- * stored spec once `fan-out` has added items. A partial rerun was submitted with its items.
+ * stored spec once `fan-out` has added items or the memory has grown.
  */
 export function submittedSpec(record: SpecRecord): Uint8Array {
-  if (fieldsOf(record.bytes, SPEC_FIELD.array).length === 0) return record.bytes;
-  const spec = specOf(record);
+  const isArray = fieldsOf(record.bytes, SPEC_FIELD.array).length > 0;
+  if (!isArray && !record.hasMemoryMax) return record.bytes;
+  const stored = specOf(record);
+  const submitted = beforeFanOut(beforeGrowth(stored));
+  return submitted === stored ? record.bytes : encodeSpec(submitted);
+}
+
+/** A partial rerun was submitted with its items. */
+function beforeFanOut(spec: JobSpec): JobSpec {
   const { array } = spec;
-  if (array?.itemsFrom === undefined || array.only.length > 0) return record.bytes;
-  return encodeSpec({ ...spec, array: withoutItems(array) });
+  if (array?.itemsFrom === undefined || array.only.length > 0) return spec;
+  return { ...spec, array: withoutItems(array) };
+}
+
+function beforeGrowth(spec: JobSpec): JobSpec {
+  if (spec.submittedMemoryBytes === 0) return spec;
+  const resources = { ...spec.resources, memoryBytes: spec.submittedMemoryBytes };
+  return { ...spec, resources, submittedMemoryBytes: 0 };
 }

@@ -64,6 +64,7 @@ export const CAUSE_NUMBERS: Readonly<Record<AttemptCause, number>> = {
   drain: 4,
   declined: 5,
   "agent-fault": 6,
+  "out-of-memory": 7,
 };
 
 export const RULE_NUMBERS: Readonly<Record<ExpiryRule, number>> = { age: 1, room: 2, request: 3 };

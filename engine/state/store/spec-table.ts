@@ -10,7 +10,13 @@ import { RecentMap } from "./recent-map.ts";
 /** How many distinct specs are cached. Equal specs usually arrive close together. */
 const REMEMBERED_MIN = 4096;
 
-const TRAITS = { relates: 1, notifies: 2, hasProject: 4, hasPendingTimeout: 8 } as const;
+const TRAITS = {
+  relates: 1,
+  notifies: 2,
+  hasProject: 4,
+  hasPendingTimeout: 8,
+  hasMemoryMax: 64,
+} as const;
 /** The hash is two numbers, because a string would double the size of the record. */
 export class InternedSpec implements SpecRecord {
   readonly bytes: Uint8Array;
@@ -32,6 +38,7 @@ export class InternedSpec implements SpecRecord {
       (relatesToOthers(bytes) ? TRAITS.relates : 0) +
       (fieldsOf(bytes, SPEC_FIELD.notify).length > 0 ? TRAITS.notifies : 0) +
       (numberIn(bytes, SPEC_FIELD.pendingTimeoutMillis) > 0 ? TRAITS.hasPendingTimeout : 0) +
+      (numberIn(bytes, SPEC_FIELD.memoryMaxBytes) > 0 ? TRAITS.hasMemoryMax : 0) +
       (projectOf(bytes) !== "" ? TRAITS.hasProject : 0);
   }
 
@@ -43,6 +50,10 @@ export class InternedSpec implements SpecRecord {
   /** The job has notifications. */
   get notifies(): boolean {
     return (this.#traits & TRAITS.notifies) !== 0;
+  }
+
+  get hasMemoryMax(): boolean {
+    return (this.#traits & TRAITS.hasMemoryMax) !== 0;
   }
 
   /** 0 = no limit. */

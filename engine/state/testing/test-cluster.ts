@@ -18,6 +18,7 @@ import type { AttemptReport, CommandBody, Outcome, RegisterNode } from "../comma
 import { encodeCommand } from "../command-codec.ts";
 import { type ClusterState, createState } from "../create-state.ts";
 import { FEATURE_LEVEL_FIRST } from "../feature-level.ts";
+import { grownMemoryOf } from "../jobs/attempts/grow-memory.ts";
 import { encodeSpec } from "../jobs/spec-codec.ts";
 import { STATE_LIMITS, type StateLimits, type StoredJob } from "../store/state-store.ts";
 
@@ -134,6 +135,7 @@ export class TestCluster {
           number: (run?.attempt ?? 0) + 1,
           nodeId: node(nodeNumber),
           cause: run?.cause ?? "first",
+          grownMemoryBytes: grownMemoryOf(this.job(number).spec),
         },
       ],
     });

@@ -5,7 +5,7 @@ import type { Logger } from "../../../engine/platform/logger.ts";
 import { FakeSnapshotNetwork } from "../../../engine/replica/testing/fake-snapshot-network.ts";
 import type { ClusterView } from "../../../engine/state/cluster-state.ts";
 import type { Fact } from "../../../engine/state/fact.ts";
-import { FEATURE_LEVEL_FIRST } from "../../../engine/state/feature-level.ts";
+import { FEATURE_LEVEL_FIRST, STORE_LEVEL } from "../../../engine/state/feature-level.ts";
 import { BACKFILL } from "../../../engine/state/schedules/backfill.ts";
 import { SCHEDULE } from "../../../engine/state/schedules/schedule.ts";
 import { type Member, must } from "../checker.ts";
@@ -124,6 +124,7 @@ export class NodeSimulation implements World {
     this.#workload.start({ jobs, withinMillis: FAULTY_MILLIS - 1_000 });
     if (this.#profile.featureLevel >= SCHEDULE.level) this.#workload.schedule(jobs);
     if (this.#profile.featureLevel >= BACKFILL.level) this.#workload.backfill();
+    if (this.#profile.featureLevel >= STORE_LEVEL) this.#workload.growMemory();
     this.#operator?.start();
     this.#nemesis.start();
     if (this.#profile.isUpgraded) this.#raiseLater();

@@ -12,6 +12,8 @@ export type Script = {
   readonly runMillis: number;
   readonly exitCode: number;
   readonly obeysTerm: boolean;
+  /** With less memory than this, the program ends with an out-of-memory kill. */
+  readonly needsBytes?: number;
 };
 
 export const scriptCommand = (script: Script): readonly string[] => [
@@ -19,14 +21,16 @@ export const scriptCommand = (script: Script): readonly string[] => [
   String(script.runMillis),
   String(script.exitCode),
   String(script.obeysTerm),
+  ...(script.needsBytes === undefined ? [] : [String(script.needsBytes)]),
 ];
 
 function scriptOf(command: readonly string[]): Script {
-  const [, runMillis, exitCode, obeysTerm] = command;
+  const [, runMillis, exitCode, obeysTerm, needsBytes = "0"] = command;
   return {
     runMillis: Number(runMillis),
     exitCode: Number(exitCode),
     obeysTerm: obeysTerm === "true",
+    needsBytes: Number(needsBytes),
   };
 }
 
@@ -146,7 +150,9 @@ export class SimTask {
   }
 
   #exit(): void {
-    this.#end({ end: "exited", exitCode: this.#script.exitCode });
+    const { exitCode, needsBytes = 0 } = this.#script;
+    const fits = needsBytes <= this.request.spec.resources.memoryBytes;
+    this.#end(fits ? { end: "exited", exitCode } : { end: "oom-killed", exitCode: 137 });
   }
 
   #end(how: Pick<TaskStatus, "end" | "exitCode"> & Partial<TaskStatus>): void {

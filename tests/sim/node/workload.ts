@@ -9,6 +9,7 @@ import type { SimCluster } from "../cluster.ts";
 import { EPOCH_MILLIS } from "../world/sim-process.ts";
 import type { SimRandom } from "../world/sim-random.ts";
 import { startBackfill } from "./backfill-workload.ts";
+import { growingJob } from "./memory-workload.ts";
 import { contendingJobs, OUTLASTING_MILLIS, relatedJobs, type Submission } from "./related-jobs.ts";
 import { RepeatedCommands } from "./repeated-commands.ts";
 import type { SimNode } from "./sim-node.ts";
@@ -128,6 +129,12 @@ export class Workload {
         },
       },
       () => {},
+    );
+  }
+
+  growMemory(): void {
+    this.#cluster.time.after(this.#random.between(200, 4_000), () =>
+      this.#untilAcked(growingJob(this.#random), () => {}),
     );
   }
 

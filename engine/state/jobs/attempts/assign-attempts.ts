@@ -10,6 +10,7 @@ import { parseEnum } from "../../parse-enum.ts";
 import { isParked } from "../../store/pending-queue.ts";
 import type { StoredJob } from "../../store/state-store.ts";
 import { QUEUED_PER_NODE_MAX, QUEUED_PER_SLOT_MAX, slotKeyOf } from "./assigned-ahead.ts";
+import { grownMemoryOf, memoryOf } from "./grow-memory.ts";
 
 type AssignAttempts = {
   readonly kind: "assign-attempts";
@@ -53,6 +54,7 @@ const holds = (job: StoredJob, node: NodeRecord, assignment: Assignment): boolea
   job.state === "pending" &&
   !isParked(job) &&
   assignment.number === (job.run?.attempt ?? 0) + 1 &&
+  assignment.grownMemoryBytes === grownMemoryOf(job.spec) &&
   acceptsWork(node);
 
 /** A queued attempt needs a slot to wait for. Any other counts against its array's limit. */
@@ -91,9 +93,9 @@ function assign(applying: Applying, { job, node, assignment }: Chosen): void {
     state: "assigned",
     cause: assignment.cause,
     assignedAt: applying.at,
-    memoryBytes: null,
     ahead: assignment.isAhead ? "queued" : "",
     isRecalled: false,
+    memoryBytes: job.spec.hasMemoryMax ? memoryOf(job.spec) : null,
     ...NOTHING_RAN,
   };
   applying.putJob({
@@ -132,6 +134,7 @@ const assignmentFromWire = (assignment: WireAssignment): Assignment => ({
   nodeId: assignment.nodeId as NodeId,
   cause: parseEnum(CAUSES, assignment.cause),
   ...(assignment.ahead ? { isAhead: true } : {}),
+  grownMemoryBytes: assignment.grownMemoryBytes,
 });
 
 const CAUSES = [
@@ -141,4 +144,5 @@ const CAUSES = [
   "drain",
   "declined",
   "agent-fault",
+  "out-of-memory",
 ] as const satisfies readonly AttemptCause[];

@@ -19,6 +19,7 @@ export type Ending =
       readonly end: AttemptEnd;
       readonly exitCode: number | null;
       readonly signal: string;
+      readonly memoryAvailableBytes?: number | undefined;
     }
   | { readonly kind: "declined"; readonly declinesInARow: number }
   | { readonly kind: "node-lost" }
@@ -35,6 +36,8 @@ export type Charges = {
   readonly drainsCount: boolean;
   /** From feature level 4: the full backoff applies, and every failure has an exit code. */
   readonly hasExactRetries: boolean;
+  /** The attempt ran out of memory, and the next one can have more. */
+  readonly getsMoreMemory: boolean;
 };
 
 /** The job's next state. */
@@ -93,6 +96,11 @@ function exitOutcome(
   const loss = lossBehind(ending.end);
   if (loss !== null) return lossOutcome(spec, charges, loss);
   if (ending.end === "exited" && ending.exitCode === 0) return { kind: "completed" };
+
+  if (charges.getsMoreMemory) {
+    const { failures, losses } = charges;
+    return { kind: "again", cause: "out-of-memory", failures, losses, delayMillis: 0 };
+  }
 
   const failures = charges.failures + 1;
   const { losses, hasExactRetries } = charges;

@@ -88,6 +88,7 @@ function take(applying: Applying, before: Attempt, report: AttemptReport): void 
           end: attempt.end ?? "agent-fault",
           exitCode: attempt.exitCode,
           signal: attempt.signal,
+          memoryAvailableBytes: report.memoryAvailableBytes,
         });
       break;
     default:
@@ -189,6 +190,7 @@ export const reportToWire = (report: AttemptReport): WireReport => ({
   peakMemoryBytes: report.peakMemoryBytes,
   cpuTimeMillis: report.cpuTimeMillis ?? undefined,
   throttledMillis: report.throttledMillis ?? undefined,
+  memoryAvailableBytes: report.memoryAvailableBytes,
 });
 
 export const reportFromWire = (report: WireReport): AttemptReport => ({
@@ -209,6 +211,7 @@ export const reportFromWire = (report: WireReport): AttemptReport => ({
   peakMemoryBytes: report.peakMemoryBytes,
   cpuTimeMillis: report.cpuTimeMillis ?? null,
   throttledMillis: report.throttledMillis ?? null,
+  memoryAvailableBytes: report.memoryAvailableBytes,
 });
 
 const PHASES = ["starting", "running", "exited", "declined"] as const;

@@ -8,6 +8,7 @@ import { isParked } from "../../store/pending-queue.ts";
 import type { StoredJob } from "../../store/state-store.ts";
 import { specOf } from "../spec-of.ts";
 import { attemptOutcome, type Ending, type Verdict } from "./attempt-outcome.ts";
+import { grownSpec } from "./grow-memory.ts";
 
 /** Updates a job after its latest attempt has ended. */
 export function settleJob(applying: Applying, attempt: Attempt, ending: Ending): void {
@@ -19,6 +20,7 @@ export function settleJob(applying: Applying, attempt: Attempt, ending: Ending):
   assert(run !== null, "a job with an attempt has a run");
   assert(run.attempt === attempt.number, "only a job's newest attempt can settle it");
 
+  const grown = grownSpec(applying, job, ending);
   const charges = {
     attemptId: attempt.id,
     failures: run.failures,
@@ -27,11 +29,15 @@ export function settleJob(applying: Applying, attempt: Attempt, ending: Ending):
     isCancelling: run.cancelRequestedAt !== null,
     drainsCount: applying.state.featureLevel < RETENTION_LEVEL,
     hasExactRetries: applying.state.featureLevel >= ACCESS_LEVEL,
+    getsMoreMemory: grown !== null,
   };
   const verdict = attemptOutcome(specOf(job.spec), charges, ending);
   applying.putJob(
     verdict.kind === "again"
-      ? waitingAgain({ applying, job, run, attempt }, verdict)
+      ? waitingAgain(
+          { applying, job: grown === null ? job : { ...job, spec: grown }, run, attempt },
+          verdict,
+        )
       : finished({ applying, job, run: { ...run, losses: charges.losses }, attempt }, verdict),
   );
 }

@@ -322,8 +322,11 @@ describe("a container that exited while its daemon was down has no result", () =
   test("when the daemon crashed in the middle of its responses", async () => {
     let output: ServerResponse | null = null;
     let isAway = false;
+    // The usage meter inspects the container once, before its first request for statistics.
+    const measured = Promise.withResolvers<void>();
 
     const exit = await exitOf({
+      "/containers/one/stats": () => measured.resolve(),
       "/containers/one/json": (response) => {
         if (isAway) response.destroy();
         else response.end(container);
@@ -333,13 +336,12 @@ describe("a container that exited while its daemon was down has no result", () =
         output = response;
         response.write(chunk("one\n"));
       },
-      "/containers/one/wait": (response) => {
+      "/containers/one/wait": async (response) => {
         response.flushHeaders();
-        setTimeout(() => {
-          isAway = true;
-          response.destroy();
-          output?.destroy();
-        }, 50);
+        await measured.promise;
+        isAway = true;
+        response.destroy();
+        output?.destroy();
       },
     });
 

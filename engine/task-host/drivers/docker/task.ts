@@ -2,6 +2,7 @@ import type Dockerode from "dockerode";
 import type { TaskSignal } from "../../../model/task-signals.ts";
 import { NOT_MEASURED } from "../../../model/usage/measured-use.ts";
 import { meterContainer } from "../../usage/container-meter.ts";
+import { largerUse } from "../../usage/usage-sample.ts";
 import { signalOf } from "../exit-signal.ts";
 import type { RunningTask, TaskExit } from "../task-driver.ts";
 import { openInContainer } from "./exec.ts";
@@ -31,7 +32,8 @@ export function containerTask(parts: Parts): RunningTask {
   const exited = async (): Promise<TaskExit> => {
     const exiting = exitOf(parts);
     const outputEnded = readToEnd(parts, exiting);
-    const exit = { ...(await exiting), ...meter.stop() };
+    const ended = await exiting;
+    const exit = { ...ended, ...largerUse(ended, meter.stop()) };
     await Promise.race([outputEnded, Bun.sleep(STREAM_END_MILLIS)]);
     return exit;
   };
@@ -103,13 +105,15 @@ const mayHaveEnded = ({ container, output }: Parts, life: DaemonLife): Promise<u
   ]);
 
 async function exitNow(container: Dockerode.Container): Promise<TaskExit | null> {
-  const { State: state } = await container.inspect();
+  const { State: state, HostConfig: config } = await container.inspect();
   if (state.Running || state.Paused || state.Restarting) return null;
   return {
     exitCode: state.ExitCode,
     signal: signalOf(state.ExitCode),
     oomKilled: state.OOMKilled,
     ...NOT_MEASURED,
+    // The last sample may be from before the container reached its limit.
+    peakMemoryBytes: state.OOMKilled ? (config.Memory ?? 0) : 0,
     lostDetail: "",
   };
 }

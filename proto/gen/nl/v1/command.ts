@@ -197,10 +197,15 @@ export interface Assignment {
   jobId: string;
   number: number;
   nodeId: string;
-  /** Why this attempt begins: "first", "retry", "node-lost", "drain", "declined", "agent-fault". */
+  /**
+   * Why this attempt begins: "first", "retry", "node-lost", "drain", "declined", "agent-fault",
+   * "out-of-memory".
+   */
   cause: string;
   /** The attempt waits on its node for the slot of a similar job; since feature level 6. */
   ahead: boolean;
+  /** The memory that the plan assumed, if the job's memory has grown. */
+  grownMemoryBytes?: number | undefined;
 }
 
 /** Requests that nodes decline attempts that were assigned ahead; since feature level 6. */
@@ -234,7 +239,11 @@ export interface AttemptReport {
   peakMemoryBytes: number;
   /** Absent = not measured. */
   cpuTimeMillis?: number | undefined;
-  throttledMillis?: number | undefined;
+  throttledMillis?:
+    | number
+    | undefined;
+  /** Added by the leader to an out-of-memory kill: the most memory that a node can give the job. */
+  memoryAvailableBytes?: number | undefined;
 }
 
 export interface RegisterNode {
@@ -2503,7 +2512,7 @@ export const AssignAttempts: MessageFns<AssignAttempts> = {
 };
 
 function createBaseAssignment(): Assignment {
-  return { jobId: "", number: 0, nodeId: "", cause: "", ahead: false };
+  return { jobId: "", number: 0, nodeId: "", cause: "", ahead: false, grownMemoryBytes: undefined };
 }
 
 export const Assignment: MessageFns<Assignment> = {
@@ -2522,6 +2531,9 @@ export const Assignment: MessageFns<Assignment> = {
     }
     if (message.ahead !== false) {
       writer.uint32(40).bool(message.ahead);
+    }
+    if (message.grownMemoryBytes !== undefined) {
+      writer.uint32(72).uint64(message.grownMemoryBytes);
     }
     return writer;
   },
@@ -2579,6 +2591,14 @@ export const Assignment: MessageFns<Assignment> = {
             message.ahead = reader.bool();
             continue;
           }
+          case 9: {
+            if (tag !== 72) {
+              break;
+            }
+
+            message.grownMemoryBytes = longToNumber(reader.uint64());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2601,6 +2621,7 @@ export const Assignment: MessageFns<Assignment> = {
     message.nodeId = object.nodeId ?? "";
     message.cause = object.cause ?? "";
     message.ahead = object.ahead ?? false;
+    message.grownMemoryBytes = object.grownMemoryBytes ?? undefined;
     return message;
   },
 };
@@ -2734,6 +2755,7 @@ function createBaseAttemptReport(): AttemptReport {
     peakMemoryBytes: 0,
     cpuTimeMillis: undefined,
     throttledMillis: undefined,
+    memoryAvailableBytes: undefined,
   };
 }
 
@@ -2789,6 +2811,9 @@ export const AttemptReport: MessageFns<AttemptReport> = {
     }
     if (message.throttledMillis !== undefined) {
       writer.uint32(136).uint64(message.throttledMillis);
+    }
+    if (message.memoryAvailableBytes !== undefined) {
+      writer.uint32(144).uint64(message.memoryAvailableBytes);
     }
     return writer;
   },
@@ -2942,6 +2967,14 @@ export const AttemptReport: MessageFns<AttemptReport> = {
             message.throttledMillis = longToNumber(reader.uint64());
             continue;
           }
+          case 18: {
+            if (tag !== 144) {
+              break;
+            }
+
+            message.memoryAvailableBytes = longToNumber(reader.uint64());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2976,6 +3009,7 @@ export const AttemptReport: MessageFns<AttemptReport> = {
     message.peakMemoryBytes = object.peakMemoryBytes ?? 0;
     message.cpuTimeMillis = object.cpuTimeMillis ?? undefined;
     message.throttledMillis = object.throttledMillis ?? undefined;
+    message.memoryAvailableBytes = object.memoryAvailableBytes ?? undefined;
     return message;
   },
 };

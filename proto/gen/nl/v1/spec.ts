@@ -61,6 +61,11 @@ export interface JobSpec {
   placement: string;
   /** 0 = no limit. Requires feature level 5. */
   pendingTimeoutMillis: number;
+  /**
+   * The most that `memory_bytes` grows to after out-of-memory kills; 0 = it does not grow. Requires
+   * feature level 6.
+   */
+  memoryMaxBytes: number;
   /** The directory of a job that runs as its owner's Unix account; since feature level 5. */
   here: string;
   /** The host name of the machine that has that directory; empty = only shared storage. */
@@ -70,6 +75,8 @@ export interface JobSpec {
    * or timeoutMillis.
    */
   givenLimits: string[];
+  /** Set by the cluster once `memory_bytes` has grown: its submitted value. Ignored in a submission. */
+  submittedMemoryBytes: number;
   /** Add new fields above, in numerical order: 50 and higher mean a relation to other jobs. */
   result: string;
   notify: Notify[];
@@ -216,9 +223,11 @@ function createBaseJobSpec(): JobSpec {
     prefer: [],
     placement: "",
     pendingTimeoutMillis: 0,
+    memoryMaxBytes: 0,
     here: "",
     machine: "",
     givenLimits: [],
+    submittedMemoryBytes: 0,
     result: "",
     notify: [],
     after: [],
@@ -343,6 +352,9 @@ export const JobSpec: MessageFns<JobSpec> = {
     if (message.pendingTimeoutMillis !== 0) {
       writer.uint32(296).uint64(message.pendingTimeoutMillis);
     }
+    if (message.memoryMaxBytes !== 0) {
+      writer.uint32(304).uint64(message.memoryMaxBytes);
+    }
     if (message.here !== "") {
       writer.uint32(322).string(message.here);
     }
@@ -351,6 +363,9 @@ export const JobSpec: MessageFns<JobSpec> = {
     }
     for (const v of message.givenLimits) {
       writer.uint32(338).string(v!);
+    }
+    if (message.submittedMemoryBytes !== 0) {
+      writer.uint32(376).uint64(message.submittedMemoryBytes);
     }
     if (message.result !== "") {
       writer.uint32(386).string(message.result);
@@ -694,6 +709,14 @@ export const JobSpec: MessageFns<JobSpec> = {
             message.pendingTimeoutMillis = longToNumber(reader.uint64());
             continue;
           }
+          case 38: {
+            if (tag !== 304) {
+              break;
+            }
+
+            message.memoryMaxBytes = longToNumber(reader.uint64());
+            continue;
+          }
           case 40: {
             if (tag !== 322) {
               break;
@@ -716,6 +739,14 @@ export const JobSpec: MessageFns<JobSpec> = {
             }
 
             message.givenLimits.push(reader.string());
+            continue;
+          }
+          case 47: {
+            if (tag !== 376) {
+              break;
+            }
+
+            message.submittedMemoryBytes = longToNumber(reader.uint64());
             continue;
           }
           case 48: {
@@ -854,9 +885,11 @@ export const JobSpec: MessageFns<JobSpec> = {
     message.prefer = object.prefer?.map((e) => e) || [];
     message.placement = object.placement ?? "";
     message.pendingTimeoutMillis = object.pendingTimeoutMillis ?? 0;
+    message.memoryMaxBytes = object.memoryMaxBytes ?? 0;
     message.here = object.here ?? "";
     message.machine = object.machine ?? "";
     message.givenLimits = object.givenLimits?.map((e) => e) || [];
+    message.submittedMemoryBytes = object.submittedMemoryBytes ?? 0;
     message.result = object.result ?? "";
     message.notify = object.notify?.map((e) => Notify.fromPartial(e)) || [];
     message.after = object.after?.map((e) => Dependency.fromPartial(e)) || [];

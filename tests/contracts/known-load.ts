@@ -1,0 +1,23 @@
+import { expect } from "bun:test";
+import type { Ran } from "./driver-lab.ts";
+
+const HELD_BYTES = 200 * 1024 * 1024;
+
+/**
+ * Holds 200 MiB for two seconds, because `dd` blocks on the pipe with its buffer filled. Burns one
+ * second of CPU at the very end, where sampling loses the most. Then prints its own CPU time, which
+ * also includes filling the buffer.
+ */
+export const KNOWN_LOAD = `
+dd if=/dev/zero bs=${HELD_BYTES} count=1 2>/dev/null | {
+  head -c 1 >/dev/null; sleep 1; sh -c 'ulimit -t 1; while :; do :; done'; :; } 2>/dev/null
+times`;
+
+/** Both measurements of a run of `KNOWN_LOAD` are within 20 %. */
+export function expectKnownLoad({ exit, stdout }: Ran): void {
+  const times = [...stdout.matchAll(/(\d+)m ?([\d.]+)s/g)];
+  const cpuMillis = times.reduce((sum, [, m, s]) => sum + Number(m) * 60_000 + Number(s) * 1000, 0);
+  expect(cpuMillis).toBeGreaterThan(800);
+  expect(Math.abs((exit.cpuTimeMillis ?? 0) / cpuMillis - 1)).toBeLessThan(0.2);
+  expect(Math.abs(exit.peakMemoryBytes / HELD_BYTES - 1)).toBeLessThan(0.2);
+}
