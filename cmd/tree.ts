@@ -217,6 +217,15 @@ export const tree: NlGroup = group(
           },
         }),
       usage: async () => (await import("./quotas/usage.ts")).usage,
+      resource: () =>
+        group({
+          meta: { name: "resource", description: "Manage GPUs and named resources" },
+          subCommands: {
+            ls: async () => (await import("./resources/resource.ts")).resourceLs,
+            set: async () => (await import("./resources/resource.ts")).resourceSet,
+            rm: async () => (await import("./resources/resource.ts")).resourceRm,
+          },
+        }),
       quota: () =>
         group({
           meta: { name: "quota", description: "Manage resource quotas" },

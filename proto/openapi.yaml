@@ -1665,6 +1665,57 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+  /v1/resources:
+    get:
+      operationId: listResources
+      tags:
+        - resources
+      summary: "List GPUs and named resources, and the jobs that hold them"
+      parameters: []
+      responses:
+        2XX:
+          description: done
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/ListResourcesResponse"
+        default:
+          description: error
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+  "/v1/resources/{id}":
+    post:
+      operationId: setResource
+      tags:
+        - resources
+      summary: Set or remove amounts of a named resource
+      parameters:
+        - name: id
+          in: path
+          required: true
+          schema:
+            type: string
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/SetResourceRequest"
+      responses:
+        2XX:
+          description: done
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/SetResourceResponse"
+        default:
+          description: error
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
   /v1/templates:
     get:
       operationId: listTemplates
@@ -2404,6 +2455,12 @@ components:
             - type: string
               pattern: "^(\\d{1,15}(?:\\.\\d{1,6})?)\\s?(Ki|Mi|Gi|Ti|K|M|G|T|)B?$"
             - type: number
+        shm:
+          description: "Size of /dev/shm, in addition to `memory`; without it, /dev/shm has 64Mi that count toward `memory`"
+          anyOf:
+            - type: string
+              pattern: "^(\\d{1,15}(?:\\.\\d{1,6})?)\\s?(Ki|Mi|Gi|Ti|K|M|G|T|)B?$"
+            - type: number
         pull:
           description: "When to pull the image: `missing`, `always` or `never`"
           type: string
@@ -2468,6 +2525,17 @@ components:
         gpus:
           description: "Number of GPUs to reserve, or `all`"
           type: string
+        reserve:
+          description: "Named resources that each attempt holds, such as `{licence: 1}` (`nl help resources`)"
+          anyOf:
+            - type: array
+              items:
+                type: string
+            - type: object
+              propertyNames:
+                type: string
+              additionalProperties:
+                type: string
         require:
           description: "Labels that the node must have, such as `{gpu: a100}`; `node` matches the node's name"
           anyOf:
@@ -2944,6 +3012,8 @@ components:
             - host
         tmpBytes:
           type: number
+        shmBytes:
+          type: number
         pull:
           type: string
           enum:
@@ -3017,6 +3087,10 @@ components:
             type: string
         gpus:
           type: string
+        reserve:
+          type: array
+          items:
+            type: string
         require:
           type: array
           items:
@@ -3163,6 +3237,7 @@ components:
         - user
         - network
         - tmpBytes
+        - shmBytes
         - pull
         - stdin
         - interactive
@@ -3175,6 +3250,7 @@ components:
         - result
         - devices
         - gpus
+        - reserve
         - require
         - prefer
         - placement
@@ -3365,6 +3441,12 @@ components:
             - type: string
               pattern: "^(\\d{1,15}(?:\\.\\d{1,6})?)\\s?(Ki|Mi|Gi|Ti|K|M|G|T|)B?$"
             - type: number
+        shm:
+          description: "Size of /dev/shm, in addition to `memory`; without it, /dev/shm has 64Mi that count toward `memory`"
+          anyOf:
+            - type: string
+              pattern: "^(\\d{1,15}(?:\\.\\d{1,6})?)\\s?(Ki|Mi|Gi|Ti|K|M|G|T|)B?$"
+            - type: number
         pull:
           description: "When to pull the image: `missing`, `always` or `never`"
           type: string
@@ -3429,6 +3511,17 @@ components:
         gpus:
           description: "Number of GPUs to reserve, or `all`"
           type: string
+        reserve:
+          description: "Named resources that each attempt holds, such as `{licence: 1}` (`nl help resources`)"
+          anyOf:
+            - type: array
+              items:
+                type: string
+            - type: object
+              propertyNames:
+                type: string
+              additionalProperties:
+                type: string
         require:
           description: "Labels that the node must have, such as `{gpu: a100}`; `node` matches the node's name"
           anyOf:
@@ -3883,6 +3976,15 @@ components:
           type:
             - number
             - "null"
+        reserved:
+          type: object
+          propertyNames:
+            type: string
+          additionalProperties:
+            type: array
+            items:
+              type: string
+          description: The ids of the GPUs (gpu) and named units that a live attempt holds
       required:
         - id
         - number
@@ -3905,6 +4007,7 @@ components:
         - cpuTimeMillis
         - throttledMillis
         - memoryBytes
+        - reserved
       additionalProperties: {}
     GetJobResponse:
       type: object
@@ -4492,6 +4595,13 @@ components:
               pattern: "^(\\d{1,15}(?:\\.\\d{1,6})?)\\s?(Ki|Mi|Gi|Ti|K|M|G|T|)B?$"
             - $ref: "#/components/schemas/Placeholder"
             - type: number
+        shm:
+          description: "Size of /dev/shm, in addition to `memory`; without it, /dev/shm has 64Mi that count toward `memory`"
+          anyOf:
+            - type: string
+              pattern: "^(\\d{1,15}(?:\\.\\d{1,6})?)\\s?(Ki|Mi|Gi|Ti|K|M|G|T|)B?$"
+            - $ref: "#/components/schemas/Placeholder"
+            - type: number
         pull:
           description: "When to pull the image: `missing`, `always` or `never`"
           anyOf:
@@ -4560,6 +4670,17 @@ components:
         gpus:
           description: "Number of GPUs to reserve, or `all`"
           type: string
+        reserve:
+          description: "Named resources that each attempt holds, such as `{licence: 1}` (`nl help resources`)"
+          anyOf:
+            - type: array
+              items:
+                type: string
+            - type: object
+              propertyNames:
+                type: string
+              additionalProperties:
+                type: string
         require:
           description: "Labels that the node must have, such as `{gpu: a100}`; `node` matches the node's name"
           anyOf:
@@ -5065,6 +5186,43 @@ components:
                   - principal
                   - message
                 additionalProperties: {}
+              resources:
+                type: array
+                items:
+                  type: object
+                  properties:
+                    name:
+                      type: string
+                      description: "The name of the resource, or gpu"
+                    node:
+                      type: string
+                      description: Empty for the cluster
+                    amount:
+                      type: number
+                    used:
+                      type: number
+                    holders:
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          jobId:
+                            type: string
+                          ids:
+                            type: array
+                            items:
+                              type: string
+                        required:
+                          - jobId
+                          - ids
+                        additionalProperties: {}
+                  required:
+                    - name
+                    - node
+                    - amount
+                    - used
+                    - holders
+                  additionalProperties: {}
             required:
               - id
               - peerId
@@ -5084,6 +5242,7 @@ components:
               - version
               - lastHeardMillis
               - lowDisk
+              - resources
             additionalProperties: {}
         index:
           type: number
@@ -6210,6 +6369,12 @@ components:
             - type: string
               pattern: "^(\\d{1,15}(?:\\.\\d{1,6})?)\\s?(Ki|Mi|Gi|Ti|K|M|G|T|)B?$"
             - type: number
+        shm:
+          description: "Size of /dev/shm, in addition to `memory`; without it, /dev/shm has 64Mi that count toward `memory`"
+          anyOf:
+            - type: string
+              pattern: "^(\\d{1,15}(?:\\.\\d{1,6})?)\\s?(Ki|Mi|Gi|Ti|K|M|G|T|)B?$"
+            - type: number
         pull:
           description: "When to pull the image: `missing`, `always` or `never`"
           type: string
@@ -6274,6 +6439,17 @@ components:
         gpus:
           description: "Number of GPUs to reserve, or `all`"
           type: string
+        reserve:
+          description: "Named resources that each attempt holds, such as `{licence: 1}` (`nl help resources`)"
+          anyOf:
+            - type: array
+              items:
+                type: string
+            - type: object
+              propertyNames:
+                type: string
+              additionalProperties:
+                type: string
         require:
           description: "Labels that the node must have, such as `{gpu: a100}`; `node` matches the node's name"
           anyOf:
@@ -7001,6 +7177,116 @@ components:
       required:
         - index
       additionalProperties: {}
+    ListResourcesResponse:
+      type: object
+      properties:
+        resources:
+          type: array
+          items:
+            type: object
+            properties:
+              name:
+                type: string
+              amounts:
+                type: array
+                items:
+                  type: object
+                  properties:
+                    node:
+                      type: string
+                      description: "a node's name, * for each node, or empty for the cluster"
+                    amount:
+                      type: number
+                  required:
+                    - node
+                    - amount
+                  additionalProperties: {}
+              principal:
+                type: string
+                description: the user who last changed it
+            required:
+              - name
+              - amounts
+              - principal
+            additionalProperties: {}
+        pools:
+          type: array
+          items:
+            type: object
+            properties:
+              name:
+                type: string
+                description: "The name of the resource, or gpu"
+              node:
+                type: string
+                description: Empty for the cluster
+              amount:
+                type: number
+              used:
+                type: number
+              holders:
+                type: array
+                items:
+                  type: object
+                  properties:
+                    jobId:
+                      type: string
+                    ids:
+                      type: array
+                      items:
+                        type: string
+                  required:
+                    - jobId
+                    - ids
+                  additionalProperties: {}
+            required:
+              - name
+              - node
+              - amount
+              - used
+              - holders
+            additionalProperties: {}
+      required:
+        - resources
+        - pools
+      additionalProperties: {}
+    SetResourceRequest:
+      type: object
+      properties:
+        changes:
+          type: array
+          items:
+            type: object
+            properties:
+              node:
+                default: ""
+                type: string
+                description: "a node's name, * for each node, or empty for the cluster"
+              amount:
+                anyOf:
+                  - type: integer
+                    minimum: 0
+                    maximum: 1000000
+                  - type: "null"
+                description: null removes the amount
+            required:
+              - amount
+            additionalProperties: false
+        replace:
+          default: false
+          description: also remove the amounts that are not listed
+          type: boolean
+      required:
+        - changes
+      additionalProperties: false
+    SetResourceResponse:
+      type: object
+      properties:
+        index:
+          type: number
+      required:
+        - index
+      additionalProperties: {}
     ListTemplatesResponse:
       type: object
       properties:
@@ -7354,6 +7640,13 @@ components:
               pattern: "^(\\d{1,15}(?:\\.\\d{1,6})?)\\s?(Ki|Mi|Gi|Ti|K|M|G|T|)B?$"
             - $ref: "#/components/schemas/Placeholder"
             - type: number
+        shm:
+          description: "Size of /dev/shm, in addition to `memory`; without it, /dev/shm has 64Mi that count toward `memory`"
+          anyOf:
+            - type: string
+              pattern: "^(\\d{1,15}(?:\\.\\d{1,6})?)\\s?(Ki|Mi|Gi|Ti|K|M|G|T|)B?$"
+            - $ref: "#/components/schemas/Placeholder"
+            - type: number
         pull:
           description: "When to pull the image: `missing`, `always` or `never`"
           anyOf:
@@ -7422,6 +7715,17 @@ components:
         gpus:
           description: "Number of GPUs to reserve, or `all`"
           type: string
+        reserve:
+          description: "Named resources that each attempt holds, such as `{licence: 1}` (`nl help resources`)"
+          anyOf:
+            - type: array
+              items:
+                type: string
+            - type: object
+              propertyNames:
+                type: string
+              additionalProperties:
+                type: string
         require:
           description: "Labels that the node must have, such as `{gpu: a100}`; `node` matches the node's name"
           anyOf:

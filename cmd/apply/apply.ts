@@ -16,7 +16,7 @@ type Step = Change & {
 
 export const apply = command({
   name: "apply",
-  summary: "Create or update schedules and templates from a file",
+  summary: "Create or update schedules, templates and named resources from a file",
   examples: ["nl apply -f jobs.yaml", "nl apply -f jobs.yaml --dry-run"],
   args: {
     file: {

@@ -37,6 +37,7 @@ export const SECTIONS: Readonly<Record<string, readonly string[]>> = {
     "secret",
     "notify",
     "quota",
+    "resource",
     "usage",
     "audit",
   ],

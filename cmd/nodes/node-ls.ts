@@ -13,7 +13,7 @@ export const nodeLs = command({
     withClient({ invocation, world }, async (client) => {
       const { nodes } = orFail(await client.listNodes());
       const sorted = [...nodes].sort((a, b) => (a.id < b.id ? -1 : 1));
-      printRows(sorted, nodePrinting, { invocation, world });
+      printRows(sorted, printingFor(sorted), { invocation, world });
       if (isForPeople(formatOf(invocation))) {
         for (const note of nodeNotes(sorted, world.now())) world.err(`! ${note}\n`);
       }
@@ -27,6 +27,16 @@ const labelsOf = ({ labels }: Node): string =>
     .filter(([name]) => !name.startsWith("nl."))
     .map(([name, value]) => (value === "" ? name : `${name}=${value}`))
     .join(",");
+
+const resourcesOf = ({ resources }: Node): string =>
+  resources.map(({ name, used, amount }) => `${name}=${used}/${amount}`).join(",");
+
+/** Has a column for GPUs and named resources only if some node has any. */
+function printingFor(nodes: readonly Node[]): Printing<Node> {
+  if (nodes.every(({ resources }) => resources.length === 0)) return nodePrinting;
+  const columns = [...nodePrinting.columns, { title: "RESOURCES", value: resourcesOf }];
+  return { ...nodePrinting, columns };
+}
 
 const nodePrinting: Printing<Node> = {
   columns: [

@@ -22,6 +22,7 @@ import type { MaintenanceCalls } from "./calls/maintenance.ts";
 import type { MemberCalls } from "./calls/members.ts";
 import type { NotificationCalls } from "./calls/notifications.ts";
 import type { QuotaCalls } from "./calls/quotas.ts";
+import type { ResourceCalls } from "./calls/resources.ts";
 import type { ScheduleCalls } from "./calls/schedules.ts";
 import type { SecretCalls } from "./calls/secrets.ts";
 import type { TemplateCalls } from "./calls/templates.ts";
@@ -42,7 +43,7 @@ export type { ArtifactPiece, Attempt, Job, OutputChunk } from "../../proto/gen/n
 export type { Node } from "../../proto/gen/nl/v1/nodes.ts";
 export type { QueuedJob } from "../../proto/gen/nl/v1/queue.ts";
 export type { Backfill, Schedule, ScheduleFiring } from "../../proto/gen/nl/v1/schedules.ts";
-export type { QuotaInfo, UsageOfDay } from "../../proto/gen/nl/v1/shares.ts";
+export type { QuotaInfo, ResourcePool, UsageOfDay } from "../../proto/gen/nl/v1/shares.ts";
 export type { Template } from "../../proto/gen/nl/v1/templates.ts";
 export type { ClusterEvent } from "../../proto/gen/nl/v1/watch.ts";
 export type { Secret };
@@ -82,6 +83,7 @@ export interface Client
     MemberCalls,
     NotificationCalls,
     QuotaCalls,
+    ResourceCalls,
     ScheduleCalls,
     SecretCalls,
     TemplateCalls {

@@ -8,6 +8,7 @@ import { maintenanceCalls } from "./calls/maintenance.ts";
 import { memberCalls } from "./calls/members.ts";
 import { notificationCalls } from "./calls/notifications.ts";
 import { quotaCalls } from "./calls/quotas.ts";
+import { resourceCalls } from "./calls/resources.ts";
 import { saveSnapshot } from "./calls/save-snapshot.ts";
 import { scheduleCalls } from "./calls/schedules.ts";
 import { secretCalls } from "./calls/secrets.ts";
@@ -55,6 +56,7 @@ export function connect(options: ConnectOptions): GrpcClient {
     ...secretCalls(calls),
     ...notificationCalls(calls),
     ...quotaCalls(calls),
+    ...resourceCalls(calls),
     ...maintenanceCalls(calls),
     waitJob: (idOrPrefix, signal): Answer<Job> => waitJob(calls, idOrPrefix, signal),
     waitJobs: (ids, signal) => waitJobs(calls, ids, signal),

@@ -4,6 +4,7 @@ import type { Assignment, CommandBody } from "../state/command.ts";
 import type { Fact } from "../state/fact.ts";
 import { STORE_LEVEL } from "../state/feature-level.ts";
 import { QUOTA } from "../state/quotas/quota.ts";
+import { RESOURCE } from "../state/resources/resource.ts";
 import type { Leadership } from "./leadership.ts";
 import { RecentTurnover } from "./recent-turnover.ts";
 
@@ -120,7 +121,7 @@ function concernsPlacement(fact: Fact): boolean {
     case "stale-ignored":
       return true;
     case "record-changed":
-      return fact.recordKind === QUOTA.name;
+      return fact.recordKind === QUOTA.name || fact.recordKind === RESOURCE.name;
     case "attempt-recalled":
     case "job-removed":
     case "members-changed":

@@ -1,4 +1,5 @@
 import type { JobSpec, Volume } from "./job-spec.ts";
+import { gpuLabels } from "./node/gpus.ts";
 import { type PlainAccess, plainLabels } from "./node/plain-access.ts";
 import type { Permissions } from "./permissions.ts";
 
@@ -57,7 +58,7 @@ export function labelsOfNode(
     ...plainLabels(plainFor),
     ...(rootUser ? { [ROOT_USER]: "" } : {}),
     ...(hostNetwork ? { [HOST_NETWORK]: "" } : {}),
-    ...(gpus ? { [GPUS]: "" } : {}),
+    ...(gpus ? { [GPUS]: "", ...gpuLabels(permissions.offeredGpus) } : {}),
     ...Object.fromEntries(devices.map((path) => [deviceLabel(path), ""])),
     ...Object.fromEntries(
       directories.map(({ path, readOnly }) => [directoryLabel(path), readOnly ? "ro" : "rw"]),
@@ -115,7 +116,7 @@ const ROOT_NEED: Need = {
   remedy: "nl agent --allow root-user",
 };
 
-const GPUS_NEED: Need = {
+export const GPUS_NEED: Need = {
   ...NEED,
   label: GPUS,
   field: "gpus",

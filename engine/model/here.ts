@@ -1,4 +1,4 @@
-import { type Need, type NodeLabels, plainPath } from "./constraints.ts";
+import { GPUS_NEED, type Need, type NodeLabels, plainPath } from "./constraints.ts";
 import { SPEC_DEFAULTS } from "./job-fields/spec-defaults.ts";
 import type { JobSpec, Resources } from "./job-spec.ts";
 import type { Permissions } from "./permissions.ts";
@@ -48,7 +48,8 @@ export function hereNeeds(spec: JobSpec, principal: string): readonly Need[] {
     what: machine === "" ? `the directory ${here}` : `the directory ${here} of ${machine}`,
     remedy: `if it is on shared storage, nl agent --shared ${here}`,
   };
-  return isRestricted(spec) ? [account, unprivileged, directory] : [account, directory];
+  const needs = isRestricted(spec) ? [account, unprivileged, directory] : [account, directory];
+  return spec.gpus === "" ? needs : [...needs, GPUS_NEED];
 }
 
 function isShared(directory: string, labels: NodeLabels): boolean {

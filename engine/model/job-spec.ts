@@ -36,6 +36,8 @@ export type JobSpec = {
   readonly network: Network;
   /** Size of /tmp, in addition to `memoryBytes`; 0 = the default size, counted within it. */
   readonly tmpBytes: number;
+  /** Size of /dev/shm, in addition to `memoryBytes`; 0 = the default size, counted within it. */
+  readonly shmBytes: number;
   readonly pull: PullPolicy;
   /** What the task reads from its standard input, in base64. */
   readonly stdin: string;
@@ -55,6 +57,8 @@ export type JobSpec = {
   readonly devices: readonly string[];
   /** A number, or `all`; empty = none. */
   readonly gpus: string;
+  /** Named resources that each attempt holds: `NAME=AMOUNT`, or `NAME` for one unit. */
+  readonly reserve: readonly string[];
   /** A file with a JSON value that is passed to dependent jobs; empty = none. */
   readonly result: string;
   /** Where to send notifications when the job finishes. */

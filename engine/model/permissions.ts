@@ -1,9 +1,12 @@
+import { NO_GPUS, type NodeGpus } from "./node/gpus.ts";
+
 /** What a node allows jobs beyond their own sandbox. Anything not listed here is denied. */
 export type Permissions = {
   /** Jobs may run as uid 0 of their container. */
   readonly rootUser: boolean;
   readonly hostNetwork: boolean;
   readonly gpus: boolean;
+  readonly offeredGpus: NodeGpus;
   /** Such as /dev/fuse. */
   readonly devices: readonly string[];
   /** Directories that any job may mount. Subdirectories are excluded, because jobs control them. */
@@ -49,6 +52,7 @@ export const NO_PERMISSIONS: Permissions = {
   rootUser: false,
   hostNetwork: false,
   gpus: false,
+  offeredGpus: NO_GPUS,
   devices: [],
   folders: [],
   volumes: {},

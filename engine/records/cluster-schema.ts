@@ -8,6 +8,7 @@ import type {
   PeerStatus,
 } from "../../proto/gen/nl/v1/cluster.ts";
 import type { Drain, Node } from "../../proto/gen/nl/v1/nodes.ts";
+import type { ResourcePool } from "../../proto/gen/nl/v1/shares.ts";
 import { boolean, number, oneOf, type ShapeOf, text, texts } from "./schema-parts.ts";
 
 /** These records are the protobuf messages themselves, as JSON. */
@@ -56,6 +57,14 @@ const counts = z.strictObject({
   cancelled: number,
 } satisfies ShapeOf<JobCounts>);
 
+export const resourcePool = z.strictObject({
+  name: text.describe("The name of the resource, or gpu"),
+  node: text.describe("Empty for the cluster"),
+  amount: number,
+  used: number,
+  holders: z.array(z.strictObject({ jobId: text, ids: texts })),
+} satisfies ShapeOf<ResourcePool>);
+
 export const node = z.strictObject({
   id: text,
   peerId: number,
@@ -76,6 +85,7 @@ export const node = z.strictObject({
   lastHeardMillis: number,
   lowDisk: boolean,
   drain: drain.optional(),
+  resources: z.array(resourcePool),
 } satisfies ShapeOf<Node>);
 
 export const status = z.strictObject({

@@ -52,6 +52,7 @@ const attemptRecord = (attempt: Attempt): AttemptRecord => ({
   ...attempt,
   ...usedRecord(attempt),
   memoryBytes: attempt.memoryBytes ?? null,
+  reserved: Object.fromEntries(attempt.reserved?.units.map(({ name, ids }) => [name, ids]) ?? []),
   exitCode: attempt.exitCode ?? null,
   assignedAt: timeOrNull(attempt.assignedAt),
   startedAt: timeOrNull(attempt.startedAt),

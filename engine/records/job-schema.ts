@@ -40,6 +40,9 @@ const attempt = z
     driver: text,
     ...used.shape,
     memoryBytes: number.nullable().describe("The memory reserved, if the job has memory_max"),
+    reserved: z
+      .record(text, z.array(text))
+      .describe("The ids of the GPUs (gpu) and named units that a live attempt holds"),
   } satisfies ShapeOf<Attempt>)
   .meta({ id: "Attempt" });
 

@@ -3,6 +3,7 @@ import { isPlainReserved } from "../model/node/plain-access.ts";
 import type { NodeRecord } from "../state/cluster-state.ts";
 import type { Demand, NodeRequirements } from "../state/store/demand.ts";
 import type { Capacity } from "./capacity.ts";
+import type { UnitObstacle } from "./missing-units.ts";
 
 /** Why a job cannot start on a node now. The first three groups need a change, not just time. */
 export type Obstacle =
@@ -14,6 +15,7 @@ export type Obstacle =
   | { readonly kind: "unlabelled"; readonly label: string }
   | { readonly kind: "too-small"; readonly missing: Missing }
   | { readonly kind: "full"; readonly missing: Missing }
+  | UnitObstacle
   | { readonly kind: "reserved" };
 
 /** The missing amount, in the resource's unit. */

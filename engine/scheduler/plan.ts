@@ -8,6 +8,7 @@ import type { Least } from "../state/store/waiting-kinds.ts";
 import { planAhead, type Turnover } from "./ahead/plan-ahead.ts";
 import { QueuedAttempts } from "./ahead/queued-attempts.ts";
 import { type Capacity, capacitiesOf, demandOf } from "./capacity.ts";
+import { CountedUnits } from "./counted-units.ts";
 import { FairShare } from "./fair-share.ts";
 import { FreeCapacity } from "./free-capacity.ts";
 import { type Head, JobsInOrder } from "./jobs-in-order.ts";
@@ -57,6 +58,7 @@ type Draft = {
   readonly queued: QueuedAttempts;
   readonly inFlight: ReadonlySet<JobId>;
   readonly shares: FairShare;
+  readonly units: CountedUnits;
   keptCount: number;
 };
 
@@ -71,6 +73,7 @@ export function plan(input: PlanInput): Plan {
     input,
     rooms: new FreeCapacity(capacities),
     shares: new FairShare(input.view, capacities, input.inFlight),
+    units: new CountedUnits(input.view, input.inFlight),
     assignments: [],
     placed: new Map(),
     queued: new QueuedAttempts(input.view),
@@ -108,6 +111,7 @@ const isFull = ({ rooms: capacities, assignments, input }: Draft): boolean =>
 
 /** False when no job with this demand can be placed or reserve a node. */
 function isOpen(draft: Draft, demand: Least): boolean {
+  if (draft.units.areExhaustedFor(demand.asks)) return false;
   const openings = draft.rooms.for(demand.asks);
   return openings.mayFit(demand) || (mayKeep(draft) && openings.mayHold(demand));
 }
@@ -136,6 +140,7 @@ function place(draft: Draft, job: QueuedJob, demand: Demand): boolean {
   if (capacity === undefined) return false;
   draft.rooms.take(capacity, demand);
   draft.shares.take(job);
+  draft.units.take(job, capacity.node);
   draft.placed.set(job.id, job);
   draft.assignments.push({
     jobId: job.id,
@@ -151,10 +156,12 @@ function bestFor(draft: Draft, job: QueuedJob, demand: Demand): Capacity | undef
   const { policy, unanswering: unreachablePeers } = draft.input;
   const openings = draft.rooms.for(demand.asks);
   if (!openings.mayFit(demand)) return undefined;
-  const isLikeOthers = job.run === null && unreachablePeers.size === 0;
+  const isLikeOthers =
+    job.run === null && unreachablePeers.size === 0 && !draft.units.areClaimedBy(demand.asks);
   const score = isLikeOthers ? commonScore(demand, policy) : null;
   if (score !== null) return openings.best(demand, score);
-  const wanted = awayFromLast(answering(draft, openings.fitting(demand)), job);
+  const fitting = draft.units.fitting(openings.fitting(demand), demand.asks);
+  const wanted = awayFromLast(answering(draft, fitting), job);
   return bestOf(wanted, { job, demand }, policy);
 }
 
@@ -174,9 +181,11 @@ function awayFromLast(fitting: readonly Capacity[], job: QueuedJob): readonly Ca
 
 /** Reserves the node that is closest to having enough capacity for the job. */
 function keep(draft: Draft, demand: Demand): boolean {
-  if (!mayKeep(draft)) return false;
-  const capacity = closestTo(draft.rooms.for(demand.asks).holding(demand), demand);
+  const openings = draft.rooms.for(demand.asks);
+  if (draft.units.awaitUnits(openings, demand) || !mayKeep(draft)) return false;
+  const capacity = closestTo(draft.units.fitting(openings.holding(demand), demand.asks), demand);
   if (capacity === undefined) return false;
+  draft.units.setAside(capacity.node, demand.asks);
   draft.rooms.keep(capacity);
   draft.keptCount += 1;
   return true;

@@ -8,7 +8,15 @@ import { QUOTA, quotaOf, quotaSubjectsOf } from "../state/quotas/quota.ts";
 import type { Demand } from "../state/store/demand.ts";
 import { blockedBy } from "./blocked-by.ts";
 import { type Capacity, capacitiesOf, demandOf } from "./capacity.ts";
-import { closedTo, hasLabel, type Missing, type Obstacle, obstacleFor } from "./feasibility.ts";
+import {
+  closedTo,
+  hasLabel,
+  type Missing,
+  type Obstacle,
+  obstacleFor,
+  permanentObstacle,
+} from "./feasibility.ts";
+import { MissingUnits } from "./missing-units.ts";
 import { unavailableInput } from "./unavailable-input.ts";
 
 /** Why a job is waiting: a summary, and the obstacle on each node. */
@@ -31,11 +39,13 @@ type Reasons = Omit<Waiting, "position"> & { readonly isForRoom: boolean };
 /** Explains many jobs at one point in time. Jobs with the same demand share their reasons. */
 export class WhyWaiting {
   readonly #input: WhyInput;
+  readonly #units: MissingUnits;
   readonly #reasons = new Map<string, Reasons>();
   #rooms: readonly Capacity[] | null = null;
 
   constructor(input: WhyInput) {
     this.#input = input;
+    this.#units = new MissingUnits(input.view);
   }
 
   /** Null when the job is unknown or does not wait. */
@@ -62,7 +72,7 @@ export class WhyWaiting {
     const known = this.#reasons.get(demand.key);
     if (known !== undefined) return known;
     this.#rooms ??= capacitiesOf({ ...this.#input, inFlight: [] });
-    const reasons = reasonsFor(this.#rooms, demand);
+    const reasons = reasonsFor(this.#rooms, demand, this.#units);
     this.#reasons.set(demand.key, reasons);
     return reasons;
   }
@@ -109,10 +119,13 @@ function keptByArray(view: ClusterView, job: Job): string | null {
 }
 
 /** The obstacle to a demand on each node. */
-function reasonsFor(capacities: readonly Capacity[], demand: Demand): Reasons {
+function reasonsFor(capacities: readonly Capacity[], demand: Demand, units: MissingUnits): Reasons {
   const obstacles = capacities.map((capacity) => ({
     room: capacity,
-    obstacle: obstacleFor(capacity, demand),
+    obstacle:
+      permanentObstacle(capacity, demand) ??
+      units.on(capacity.node, demand.asks.claims) ??
+      obstacleFor(capacity, demand),
   }));
   const nodes = obstacles.map(({ room: capacity, obstacle }) => ({
     nodeId: capacity.node.id,
@@ -121,6 +134,10 @@ function reasonsFor(capacities: readonly Capacity[], demand: Demand): Reasons {
   const open = obstacles.filter(({ room: capacity }) => closedTo(capacity) === null);
   const isForRoom = open.some(({ obstacle }) => obstacle === null || obstacle.kind === "full");
   if (isForRoom) return { isForRoom, words: "waits for capacity", nodes };
+  for (const kind of ["units-held", "too-few-units"]) {
+    const found = open.find(({ obstacle }) => obstacle?.kind === kind)?.obstacle;
+    if (found && "summary" in found) return { isForRoom, words: found.summary, nodes };
+  }
   const every = open.length === capacities.length ? "every node" : "every node that accepts jobs";
   const missing = open.map(({ obstacle }) => obstacle);
   const labels = (): string => labelsAwaited(capacities, demand.asks.requires);
@@ -202,6 +219,9 @@ function reasonFor(obstacle: Obstacle): string {
       return `is too small: it lacks ${amount(obstacle.missing)}`;
     case "full":
       return `is full: it lacks ${amount(obstacle.missing)}`;
+    case "units-held":
+    case "too-few-units":
+      return obstacle.reason;
     case "reserved":
       return "is reserved for a job ahead in the queue";
     default:

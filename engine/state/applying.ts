@@ -6,11 +6,12 @@ import type { Outcome } from "./command.ts";
 import type { ClusterState } from "./create-state.ts";
 import type { Fact } from "./fact.ts";
 import { ACCESS_LEVEL } from "./feature-level.ts";
-import { isJobFinished } from "./jobs/attempts/attempt-lifecycle.ts";
+import { isFinished, isJobFinished } from "./jobs/attempts/attempt-lifecycle.ts";
 import { DEAD_LETTER } from "./jobs/dead-letter.ts";
 import { withWaitStart } from "./jobs/pending-deadline.ts";
 import { submittedSpec } from "./jobs/submitted-spec.ts";
 import { NODE } from "./nodes/node.ts";
+import { RESERVATION } from "./resources/reservation.ts";
 import type { RunLink } from "./schedules/schedule-link.ts";
 import { hashBytes } from "./snapshot/record-hash.ts";
 import type { ExpiryRule } from "./store/expired-jobs.ts";
@@ -98,6 +99,7 @@ export class Applying {
 
   putAttempt(attempt: Attempt): void {
     this.state.putAttempt(attempt);
+    if (isFinished(attempt)) this.remove(RESERVATION, attempt.id);
     this.facts.push({
       ...this.#position(),
       kind: "attempt-changed",

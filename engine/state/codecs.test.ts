@@ -49,6 +49,7 @@ const spec = fc.record({
   user: fc.string(),
   network: fc.constantFrom(...NETWORKS),
   tmpBytes: count,
+  shmBytes: count,
   pull: fc.constantFrom(...PULLS),
   stdin: fc.string(),
   interactive: fc.boolean(),
@@ -62,6 +63,7 @@ const spec = fc.record({
   artifacts: fc.array(fc.string()),
   devices: fc.array(fc.string()),
   gpus: fc.string(),
+  reserve: fc.array(fc.string()),
   result: fc.string(),
   notify: fc.array(
     fc.record({

@@ -33,6 +33,7 @@ import { UNDRAIN_NODE } from "./nodes/undrain-node.ts";
 import { DROP_NOTIFICATIONS } from "./notifications/drop-notifications.ts";
 import { RECORD_DELIVERY } from "./notifications/record-delivery.ts";
 import { SET_QUOTA } from "./quotas/set-quota.ts";
+import { SET_RESOURCE } from "./resources/set-resource.ts";
 import { ADVANCE_BACKFILL } from "./schedules/advance-backfill.ts";
 import { CANCEL_BACKFILL, START_BACKFILL } from "./schedules/change-backfill.ts";
 import { PAUSE_SCHEDULE, REMOVE_SCHEDULE } from "./schedules/change-schedule.ts";
@@ -82,6 +83,7 @@ export const COMMANDS = {
   resealSecret: RESEAL_SECRET,
 
   setQuota: SET_QUOTA,
+  setResource: SET_RESOURCE,
 
   setUser: SET_USER,
   removeUser: REMOVE_USER,

@@ -7,6 +7,7 @@ import type { COMMANDS } from "./command-table.ts";
 import type { JobRejection } from "./jobs/rejection.ts";
 import type { NodeRejection } from "./nodes/rejection.ts";
 import type { QuotaRejection } from "./quotas/rejection.ts";
+import type { ResourceRejection } from "./resources/set-resource.ts";
 import type { ScheduleRejection } from "./schedules/rejection.ts";
 import type { SecretRejection } from "./secrets/rejection.ts";
 import type { TemplateRejection } from "./templates/rejection.ts";
@@ -105,6 +106,7 @@ export type Rejection =
   | ClusterRejection
   | AccessRejection
   | QuotaRejection
+  | ResourceRejection
   | SecretRejection
   | TemplateRejection
   | ScheduleRejection;

@@ -8,10 +8,12 @@ import {
   templateDocument,
   templateFile,
 } from "../../engine/documents/published-schemas.ts";
+import { resourceDocument } from "../../engine/documents/resource-document.ts";
 import type { SchemaKind } from "../../engine/documents/schema-files.ts";
 import { assert } from "../../engine/lib/assert.ts";
 
 const SECTION_SCHEMAS: Readonly<Record<string, z.ZodType>> = {
+  resources: resourceDocument,
   templates: templateDocument,
   schedules: scheduleDocument,
 };

@@ -4,6 +4,7 @@ import { NODE_MUTANTS } from "./node-mutants.ts";
 import { NOTIFICATION_MUTANTS } from "./notification-mutants.ts";
 import { ORDER_MUTANTS } from "./order-mutants.ts";
 import { OWN_MUTANTS } from "./own-mutants.ts";
+import { RESOURCE_MUTANTS } from "./resource-mutants.ts";
 import { TABLE_MUTANTS } from "./table-mutants.ts";
 
 /**
@@ -17,4 +18,5 @@ export const MUTANTS: readonly Mutant[] = [
   ...NOTIFICATION_MUTANTS,
   ...ORDER_MUTANTS,
   ...MEMORY_MUTANTS,
+  ...RESOURCE_MUTANTS,
 ];

@@ -1,4 +1,5 @@
 import type { AttemptId, Index, JobId, NodeId, PeerId, Term } from "../../engine/model/ids.ts";
+import type { JobSpec } from "../../engine/model/job-spec.ts";
 import type { ConfState, Message, SnapshotMeta, Status } from "../../engine/raft/types.ts";
 import type { AttemptState, ClusterView, Job, JobState } from "../../engine/state/cluster-state.ts";
 import type { Schedule } from "../../engine/state/schedules/schedule.ts";
@@ -27,6 +28,8 @@ export type TaskEvent = {
   readonly attemptId: AttemptId;
   readonly fence: number;
   readonly jobId: JobId;
+  /** The spec that the task was started with. */
+  readonly spec: JobSpec;
 };
 
 /**

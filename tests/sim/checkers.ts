@@ -16,6 +16,7 @@ import { resultsFinal } from "./checkers/jobs/results-final.ts";
 import { schedulesFireOnce } from "./checkers/jobs/schedules-fire-once.ts";
 import { tasksEndFirst } from "./checkers/jobs/tasks-end-first.ts";
 import { tasksKeepLimits } from "./checkers/jobs/tasks-keep-limits.ts";
+import { unitsAreHeldOnce } from "./checkers/jobs/units-are-held-once.ts";
 import { ackedEntriesDurable } from "./checkers/raft/acked-entries-durable.ts";
 import { applyOnce } from "./checkers/raft/apply-once.ts";
 import { CommittedLog } from "./checkers/raft/committed-log.ts";
@@ -76,6 +77,7 @@ export const jobCheckers = (now: () => UnixMillis): readonly Checker[] => [
   arraysKeepTheirLimit(),
   fanOutHappensOnce(),
   keysAreForOne(),
+  unitsAreHeldOnce(),
   tasksKeepLimits(),
   tasksEndFirst(),
   heldJobsWait(),

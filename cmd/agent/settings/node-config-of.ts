@@ -15,6 +15,7 @@ import { UsageError } from "../../cli/usage-error.ts";
 import { parseAddresses } from "../../connection/connect.ts";
 import { accountFlags } from "./account-flags.ts";
 import { compatFlags } from "./compat-flags.ts";
+import { nodeGpusOf } from "./gpu-flags.ts";
 import { issuerFlags } from "./issuer-flags.ts";
 import { labelFlags } from "./label-flags.ts";
 import { notificationFlags } from "./notification-flags.ts";
@@ -82,7 +83,8 @@ function plainAccessOf(given: Invocation): PlainAccess {
 function permissionsOf(given: Invocation): NodeConfig["permissions"] {
   const permissions = permissionFlags(given);
   const owner = profileOf(given) === "development" ? permissions.owner : null;
-  return { ...permissions, ...accountFlags(given, owner?.principal) };
+  const offeredGpus = permissions.gpus ? nodeGpusOf(given) : permissions.offeredGpus;
+  return { ...permissions, offeredGpus, ...accountFlags(given, owner?.principal) };
 }
 
 export function imageOf(given: Invocation): string | null {

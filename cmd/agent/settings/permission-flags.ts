@@ -7,6 +7,7 @@ import { isName } from "../../../engine/security/identity.ts";
 import type { Invocation } from "../../cli/invocation.ts";
 import { UsageError } from "../../cli/usage-error.ts";
 import { clientDirectory } from "../../dev-cluster/cluster-file.ts";
+import { gpuFlag } from "./gpu-flags.ts";
 
 /** Flags that control what jobs may use on this machine. */
 export const PERMISSION_ARGS = {
@@ -15,6 +16,12 @@ export const PERMISSION_ARGS = {
     valueHint: "LIST",
     description:
       "Privileges that jobs may use: root-user, host-network, device=/dev/NAME, gpus, plain, none",
+  },
+  gpu: {
+    type: "string",
+    valueHint: "ID",
+    description:
+      "Index or UUID of a GPU that jobs may use; may be repeated (default: all, with --allow gpus)",
   },
   volume: {
     type: "string",
@@ -34,7 +41,7 @@ export const PERMISSION_ARGS = {
   },
 } as const satisfies ArgsDef;
 
-export const PERMISSION_REPEAT: readonly string[] = ["allow", "volume", "folder"];
+export const PERMISSION_REPEAT: readonly string[] = ["allow", "gpu", "volume", "folder"];
 
 /** The user `nobody`: jobs must not get root's privileges on this machine. */
 const NOBODY_ID = 65534;
@@ -47,8 +54,9 @@ export function allowFlag(invocation: Invocation): readonly string[] {
 }
 
 export function permissionFlags(invocation: Invocation): Permissions {
+  const declared = { ...NO_PERMISSIONS, gpus: gpuFlag(invocation).length > 0 };
   return {
-    ...allowFlag(invocation).reduce(allow, NO_PERMISSIONS),
+    ...allowFlag(invocation).reduce(allow, declared),
     volumes: Object.fromEntries(invocation.list("volume").map(volumeOf)),
     folders: invocation.list("folder").map((text) => {
       const readOnly = text.endsWith(":ro");

@@ -25,7 +25,7 @@ const PLAIN_FIELDS =
   `command cron cursor driver entrypoint gpus image items labels message network node_id note
   on_lost overlap path placement prefer pull request_pem require result role signal since_revision
   states stdin timezone variable when workdir artifacts devices content source target to
-  format here machine given_limits`.split(/\s+/);
+  format here machine given_limits reserve`.split(/\s+/);
 
 /** The same, for field names that do name an object in other places. */
 const PLAIN_PATHS = [
@@ -34,6 +34,8 @@ const PLAIN_PATHS = [
   /^(Jobs\.ListJobs|Flows\.ListFlows|Flows\.SubmitFlow) name$/,
   // Shared by all users on purpose: a key is a lock across the cluster.
   /spec\.concurrency\.key$/,
+  // Named resources and nodes have no owner.
+  /^Shares\.SetResource /,
   // Dates, and an id that is compared only with the last backfill of the same schedule.
   /^Schedules\.BackfillSchedule (from|backfill_id)$/,
   // Only within the job that `job_id` names.

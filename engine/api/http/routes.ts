@@ -8,6 +8,7 @@ import { MAINTENANCE_ROUTES } from "../nodes/maintenance-routes.ts";
 import { NOTIFICATION_ROUTES } from "../notifications/routes.ts";
 import { ARTIFACT_ROUTES } from "../output/artifact-routes.ts";
 import { QUOTA_ROUTES } from "../quotas/routes.ts";
+import { RESOURCE_ROUTES } from "../resources/routes.ts";
 import { SCHEDULE_ROUTES } from "../schedules/routes.ts";
 import { SECRET_ROUTES } from "../secrets/routes.ts";
 import { TEMPLATE_ROUTES } from "../templates/routes.ts";
@@ -26,6 +27,7 @@ export const ROUTES: readonly Route[] = [
   ...SECRET_ROUTES,
   ...NOTIFICATION_ROUTES,
   ...QUOTA_ROUTES,
+  ...RESOURCE_ROUTES,
   ...TEMPLATE_ROUTES,
   ...ACCESS_ROUTES,
   ...MAINTENANCE_ROUTES,

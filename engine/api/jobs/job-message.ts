@@ -12,6 +12,7 @@ import type { Attempt, ClusterView, Job, JobRun, SpecRecord } from "../../state/
 import { sizeOf } from "../../state/flows/arrays.ts";
 import { itemOf } from "../../state/flows/element-id.ts";
 import { isElement } from "../../state/flows/job-relations.ts";
+import { reservedUnits } from "../resources/pool-messages.ts";
 import { usedBy } from "../usage/used-by.ts";
 
 /** In a summary a command is cut after about this many characters. */
@@ -42,7 +43,7 @@ function specMessage(spec: SpecRecord): SpecMessage {
 export function jobMessage(job: Job, view: ClusterView, waitingFor = ""): JobMessage {
   return {
     ...row(job, specMessage(job.spec)),
-    attempts: view.attemptsOf(job.id).map(attemptMessage),
+    attempts: view.attemptsOf(job.id).map((attempt) => attemptMessage(attempt, view)),
     used: usedBy(job, view),
     waitingFor,
   };
@@ -169,7 +170,7 @@ function cut(command: readonly string[]): string[] {
   return words;
 }
 
-function attemptMessage(attempt: Attempt): AttemptMessage {
+function attemptMessage(attempt: Attempt, view: ClusterView): AttemptMessage {
   return {
     id: attempt.id,
     number: attempt.number,
@@ -177,6 +178,7 @@ function attemptMessage(attempt: Attempt): AttemptMessage {
     fence: attempt.fence,
     state: attempt.state,
     cause: attempt.cause,
+    reserved: reservedUnits(view, attempt.id),
     end: attempt.end ?? "",
     exitCode: attempt.exitCode ?? undefined,
     signal: attempt.signal,

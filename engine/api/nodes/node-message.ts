@@ -28,6 +28,7 @@ export function nodeMessage(
     drivers: [...node.drivers],
     labels: { ...node.labels },
     version: node.version,
+    resources: [],
     lowDisk: hearing?.lowOnDisk ?? false,
     drain: node.drain ?? undefined,
     lastHeardMillis: Math.max(0, Math.round(hearing?.lastHeardMillis ?? 0)),

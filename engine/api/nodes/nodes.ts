@@ -11,10 +11,12 @@ import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import type { NodeId } from "../../model/ids.ts";
 import { isName } from "../../security/identity.ts";
+import { Ledger } from "../../state/resources/ledger.ts";
 import { type Caller, rejectNode } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { proposeOne } from "../pipeline/propose.ts";
 import { readView } from "../pipeline/read.ts";
+import { nodePools } from "../resources/pool-messages.ts";
 import { nodeMessage } from "./node-message.ts";
 
 /** The time allowed for running jobs to finish. */
@@ -31,9 +33,13 @@ export async function listNodes(
   if (!reading.ok) return reading;
   const { view } = reading.value;
   const hearings = context.digests.hearings();
+  const ledger = new Ledger(view);
   const nodes = [...view.nodes.values()]
     .sort((a, b) => (a.id < b.id ? -1 : 1))
-    .map((node) => nodeMessage(node, view, hearings.get(node.id)));
+    .map((node) => ({
+      ...nodeMessage(node, view, hearings.get(node.id)),
+      resources: nodePools(view, ledger, node),
+    }));
   return ok({ nodes, index: view.appliedIndex });
 }
 

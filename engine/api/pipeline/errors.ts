@@ -137,6 +137,7 @@ export function rejectionError(rejection: Rejection): NlError {
     case "queue-full":
     case "over-quota":
     case "too-many-quotas":
+    case "too-many-resources":
       return capacityRejection(rejection);
     case "too-many-secrets":
     case "unknown-secret":
@@ -239,7 +240,7 @@ const jobsLeft = (count: number): string =>
 
 type CapacityRejection = Extract<
   Rejection,
-  { kind: "queue-full" | "over-quota" | "too-many-quotas" }
+  { kind: "queue-full" | "over-quota" | "too-many-quotas" | "too-many-resources" }
 >;
 
 function capacityRejection(rejection: CapacityRejection): NlError {
@@ -258,6 +259,12 @@ function capacityRejection(rejection: CapacityRejection): NlError {
           `${jobsLeft(rejection.limit)}`,
         "wait for jobs to finish, or ask an operator to raise the quota: nl quota set",
         1_000,
+      );
+    case "too-many-resources":
+      return nlError(
+        "refused",
+        `the cluster has reached its limit of ${rejection.limit} resource amounts`,
+        "remove one with nl resource rm NAME; --node '*' covers every node",
       );
     case "too-many-quotas":
       return nlError(

@@ -5,6 +5,7 @@ import { JOB_METHODS } from "../jobs/methods.ts";
 import { NODE_METHODS } from "../nodes/methods.ts";
 import { NOTIFICATION_METHODS } from "../notifications/methods.ts";
 import { QUOTA_METHODS } from "../quotas/methods.ts";
+import { RESOURCE_METHODS } from "../resources/methods.ts";
 import { SCHEDULE_METHODS } from "../schedules/methods.ts";
 import { SECRET_METHODS } from "../secrets/methods.ts";
 import { TEMPLATE_METHODS } from "../templates/methods.ts";
@@ -23,6 +24,7 @@ const FEATURE_METHODS: readonly Method[] = [
   ...NODE_METHODS,
   ...NOTIFICATION_METHODS,
   ...QUOTA_METHODS,
+  ...RESOURCE_METHODS,
   ...SCHEDULE_METHODS,
   ...SECRET_METHODS,
   ...TEMPLATE_METHODS,

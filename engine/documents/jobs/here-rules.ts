@@ -23,7 +23,7 @@ const CONFLICTS: readonly (readonly [string, (spec: JobSpec) => boolean, string]
   ["artifacts", ({ artifacts }) => artifacts.length > 0, USE_DIRECTORY],
   ["result", ({ result }) => result !== "", USE_DIRECTORY],
   ["devices", ({ devices }) => devices.length > 0, "remove it: the job has its account's devices"],
-  ["gpus", ({ gpus }) => gpus !== "", "select a node that has GPUs with require"],
+  ["shm", ({ shmBytes }) => shmBytes > 0, "remove it: the job uses the host's /dev/shm"],
 ];
 
 export function checkHere(spec: JobSpec): SpecError | null {

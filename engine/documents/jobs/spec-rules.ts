@@ -9,6 +9,7 @@ import { imageError } from "./image-reference.ts";
 import { checkMemoryMax, withStartingMemory } from "./memory-rules.ts";
 import { checkRedacted } from "./redacted-rule.ts";
 import { RELATION_RULES } from "./relation-rules.ts";
+import { checkReserve } from "./resource-rules.ts";
 import { SANDBOX_RULES } from "./sandbox-rules.ts";
 import { type SpecError, specError } from "./spec-error.ts";
 
@@ -63,6 +64,7 @@ const RULES: readonly Rule[] = [
   checkOnce,
   checkMemoryMax,
   checkHere,
+  checkReserve,
   ...SANDBOX_RULES,
   ...RELATION_RULES,
   checkTotal,

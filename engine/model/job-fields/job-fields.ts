@@ -300,6 +300,18 @@ export const JOB_FIELDS = {
       "Size of /tmp, in addition to `memory`; without it, /tmp has 64Mi that count toward `memory`",
     flag: { name: "tmp", description: "Size of /tmp, in addition to --memory" },
   },
+  shmBytes: {
+    type: "size",
+    name: "shm",
+    default: 0,
+    min: MIB,
+    max: TIB,
+    hint: () => "shm: 1Gi",
+    level: 6,
+    description:
+      "Size of /dev/shm, in addition to `memory`; without it, /dev/shm has 64Mi that count toward `memory`",
+    flag: { name: "shm", description: "Size of /dev/shm, in addition to --memory" },
+  },
   pull: {
     type: "choice",
     name: "pull",
@@ -445,6 +457,17 @@ export const JOB_FIELDS = {
     },
     description: "Number of GPUs to reserve, or `all`",
     flag: { name: "gpus", value: "N|all" },
+  },
+  reserve: {
+    type: "list",
+    name: "reserve",
+    default: [],
+    maxItems: 8,
+    acceptsMapping: true,
+    level: 6,
+    description:
+      "Named resources that each attempt holds, such as `{licence: 1}` (`nl help resources`)",
+    flag: { name: "reserve", value: "NAME[=N]", description: "Reserve units of a named resource" },
   },
   require: {
     ...NODE_LABELS,

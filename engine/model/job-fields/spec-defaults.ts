@@ -38,6 +38,9 @@ export function withDefaults(spec: SubmittedSpec): JobSpec {
 /** The level of `items_from`, `format` and `stderr`, which are newer than the fields they are in. */
 const NEWER_OPTIONS_LEVEL = 5;
 
+/** Earlier versions would run a job with `here` without keeping it to its GPUs. */
+const GPUS_HERE_LEVEL = 6;
+
 const hasNewerOptions = ({ array, notify }: Pick<JobSpec, "array" | "notify">): boolean =>
   array?.itemsFrom !== undefined ||
   notify.some(({ format, stderr }) => (format ?? stderr) !== undefined);
@@ -52,6 +55,7 @@ const hasMapOptions = ({ array }: Pick<JobSpec, "array">): boolean =>
 export function levelOfSpec(spec: Pick<JobSpec, NewerKey | "resources">): number {
   let highest = hasNewerOptions(spec) ? NEWER_OPTIONS_LEVEL : 1;
   if (hasMapOptions(spec)) highest = MAP_OPTIONS_LEVEL;
+  if (spec.here !== "" && spec.gpus !== "") highest = GPUS_HERE_LEVEL;
   for (const entry of NEWER_FIELDS) {
     const { field } = entry;
     const value = valueIn(spec, entry) ?? field.default;

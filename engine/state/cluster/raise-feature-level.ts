@@ -1,6 +1,7 @@
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
 import type { LogCommand } from "../log-command.ts";
+import { countsResources, reserveUncountedGpus } from "../resources/reserve-units.ts";
 
 type RaiseFeatureLevel = { readonly kind: "raise-feature-level"; readonly featureLevel: number };
 
@@ -25,6 +26,8 @@ function applyRaiseFeatureLevel(applying: Applying, command: RaiseFeatureLevel):
       return { kind: "refused", rejection };
     }
   }
+  const wasCounting = countsResources(state);
   applying.raiseFeatureLevel(featureLevel);
+  if (!wasCounting && countsResources(state)) reserveUncountedGpus(applying);
   return applying.done();
 }

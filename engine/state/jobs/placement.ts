@@ -4,7 +4,7 @@ import { SPEC_FIELD, VARINT, varintAt } from "./spec-wire-fields.ts";
 /** The fields of a spec that the scheduler needs. */
 export type Placement = {
   readonly cpuMillis: number;
-  /** Includes the requested size of /tmp, which is backed by memory. */
+  /** Includes the requested sizes of /tmp and /dev/shm, which are backed by memory. */
   readonly memoryBytes: number;
   /** A spec with an image requires Docker. */
   readonly driver: DriverChoice;
@@ -33,6 +33,7 @@ export function placementOf(bytes: Uint8Array): Placement {
         break;
       case SPEC_FIELD.memoryBytes:
       case SPEC_FIELD.tmpBytes:
+      case SPEC_FIELD.shmBytes:
         memoryBytes += value.value;
         break;
       case SPEC_FIELD.user:
@@ -40,6 +41,7 @@ export function placementOf(bytes: Uint8Array): Placement {
       case SPEC_FIELD.volumes:
       case SPEC_FIELD.devices:
       case SPEC_FIELD.gpus:
+      case SPEC_FIELD.reserve:
       case SPEC_FIELD.require:
       case SPEC_FIELD.prefer:
       case SPEC_FIELD.placement:

@@ -7,12 +7,14 @@ import type { ClusterView, Job } from "../cluster-state.ts";
 import { itemOf } from "../flows/element-id.ts";
 import { flowById } from "../flows/flow.ts";
 import { stateBeforeFinally } from "../flows/flow-state.ts";
+import { withUnitVariables } from "../resources/unit-variables.ts";
 import { SCHEDULE } from "../schedules/schedule.ts";
 
 /** The spec that a task starts with: the job's spec, limited to its owner's current rights. */
 export function taskSpec(view: ClusterView, job: Job, spec: JobSpec): JobSpec {
   const keepsRights = isRestricted(spec) || hasAdminRights(view, job);
-  return withLinks(job, withFlowState(view, job, fenced(keepsRights ? spec : restricted(spec))));
+  const allowed = withUnitVariables(view, job, fenced(keepsRights ? spec : restricted(spec)));
+  return withLinks(job, withFlowState(view, job, allowed));
 }
 
 /** A `finally` step that is rerun by itself gets the state of the flow that it came from. */

@@ -5,6 +5,7 @@ import { PLAIN_FOR_EVERYONE } from "../../model/node/plain-access.ts";
 import { isRestrictedSpec } from "../access/restricted-spec.ts";
 import { placementOf } from "../jobs/placement.ts";
 import { decodeSpec } from "../jobs/spec-codec.ts";
+import { type Claim, claimsOf } from "../resources/claims.ts";
 import { RecentMap } from "./recent-map.ts";
 
 /** What a job requires of its node while it has a live attempt there. */
@@ -21,6 +22,8 @@ export type NodeRequirements = {
   /** Any of these drivers will do; empty = any driver at all. */
   readonly drivers: readonly string[];
   readonly needs: readonly Need[];
+  /** GPUs and named resources. */
+  readonly claims: readonly Claim[];
   /** The job's owner if eligibility depends on the user; otherwise empty. */
   readonly principal: string;
   /** Submitted without the admin role: it cannot use a plain driver that a node reserves. */
@@ -38,6 +41,7 @@ const SANDBOXES = ["process", "bubblewrap", "unshare"];
 const NOTHING: NodeRequirements = {
   drivers: [],
   needs: [],
+  claims: [],
   principal: "",
   isRestricted: false,
   requires: [],
@@ -114,18 +118,20 @@ function readAsks(
   const mayBeOwner = !isRestricted && needs.some(({ isFreeToOwner }) => isFreeToOwner);
   const principal = mayBeOwner || isHere ? submitter : "";
   const labels = needs.map(({ label, writes }) => [label, writes]);
+  const claims = claimsOf(decoded.value);
   const key = JSON.stringify([
     driver,
     isRestricted,
     principal,
     labels,
+    claims,
     requires,
     prefers,
     placement,
   ]);
   const known = recentAsks.get(key);
   if (known !== undefined) return { asks: known, key };
-  const asks = { ...base, needs, principal, requires, prefers, placement };
+  const asks = { ...base, needs, claims, principal, requires, prefers, placement };
   recentAsks.set(key, asks);
   return { asks, key };
 }

@@ -10,6 +10,8 @@ import { FAILING_RECEIVER } from "../notifications/failing-receiver.ts";
 import { NOTIFICATION } from "../notifications/notification.ts";
 import { QUOTA } from "../quotas/quota.ts";
 import { LABEL_USAGE, USAGE } from "../quotas/usage.ts";
+import { RESERVATION } from "../resources/reservation.ts";
+import { RESOURCE } from "../resources/resource.ts";
 import { BACKFILL } from "../schedules/backfill.ts";
 import { SCHEDULE } from "../schedules/schedule.ts";
 import { UNSTARTED_RUN } from "../schedules/unstarted-run.ts";
@@ -38,4 +40,6 @@ export const RECORD_KINDS: readonly RecordKind[] = [
   RUNNING_FLOW,
   SCHEDULE_HEALTH,
   FAILING_RECEIVER,
+  RESOURCE,
+  RESERVATION,
 ];

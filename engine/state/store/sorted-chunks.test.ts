@@ -112,6 +112,7 @@ const DEMAND: Demand = {
   asks: {
     drivers: [],
     needs: [],
+    claims: [],
     principal: "",
     isRestricted: false,
     requires: [],

@@ -54,6 +54,8 @@ export type TaskLaunch = {
   readonly mayBeRoot: boolean;
   /** Set for a job with `here`, after the node's settings have been checked. */
   readonly account?: Account;
+  /** The device files of the attempt's GPUs, which a process sandbox adds to its /dev. */
+  readonly gpuDevices?: readonly string[];
 };
 
 export type TaskExit = MeasuredUse & {

@@ -23,6 +23,7 @@ import {
   type StartFailure,
   type TaskLaunch,
 } from "../drivers/task-driver.ts";
+import { withOwnGpus } from "../gpus/assigned-gpus.ts";
 import { hasLinkBelow } from "./job-directory.ts";
 import { sealedWithin } from "./sealed.ts";
 import type { GivenSecrets, SecretFiles } from "./secret-files.ts";
@@ -61,6 +62,13 @@ type User = { readonly uid: number; readonly gid: number };
 export async function prepareSandbox(
   preparing: Preparing,
 ): Promise<Result<PreparedSandbox, StartFailure>> {
+  const { request, permissions } = preparing;
+  const spec = withOwnGpus(request.spec, permissions.offeredGpus);
+  if (!spec.ok) return refused("gpus", spec.error, "nl agent --gpu ID");
+  return prepare({ ...preparing, request: { ...request, spec: spec.value } });
+}
+
+async function prepare(preparing: Preparing): Promise<Result<PreparedSandbox, StartFailure>> {
   const { request, permissions } = preparing;
   const { spec, principal, missing = "" } = request;
   if (missing !== "") return err({ kind: "not-started", detail: missing });
@@ -104,8 +112,10 @@ function prepareHere({
   secrets,
 }: Preparing): Result<PreparedSandbox, StartFailure> {
   const { spec, principal, attemptId } = request;
-  const lack = firstLack(hereNeeds(spec, principal), hereLabels(permissions), "");
-  if (lack !== null) return refused("here", `this node does not offer ${lack.what}`, lack.remedy);
+  const labels = { ...labelsOfNode(permissions), ...hereLabels(permissions) };
+  const lack = firstLack(hereNeeds(spec, principal), labels, "");
+  if (lack !== null)
+    return refused(lack.field, `this node does not offer ${lack.what}`, lack.remedy);
   const account = permissions.accounts.find((one) => one.principal === principal);
   assert(account !== undefined, "an account label comes from an account");
   const given = secrets.give(attemptId, spec);

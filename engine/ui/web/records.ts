@@ -16,6 +16,7 @@ export function jobOf(record: JobRow & Partial<JobDetail>): Job {
     ...ALONE,
     ...record,
     spec: record.spec ?? undefined,
+    used: record.used && usedOf(record.used),
     submittedOrder: record.submittedOrder ?? 0,
     nodeId: record.node ?? "",
     principal: record.by,
@@ -33,10 +34,19 @@ export function jobOf(record: JobRow & Partial<JobDetail>): Job {
 
 const attemptOf = (record: AttemptRecord): Attempt => ({
   ...record,
+  ...usedOf(record),
+  memoryBytes: record.memoryBytes ?? undefined,
+  reserved: { units: Object.entries(record.reserved).map(([name, ids]) => ({ name, ids })) },
   exitCode: record.exitCode ?? undefined,
   assignedAt: millisOf(record.assignedAt),
   startedAt: millisOf(record.startedAt),
   finishedAt: millisOf(record.finishedAt),
+});
+
+const usedOf = (used: NonNullable<JobRecord["used"]>) => ({
+  peakMemoryBytes: used.peakMemoryBytes ?? 0,
+  cpuTimeMillis: used.cpuTimeMillis ?? undefined,
+  throttledMillis: used.throttledMillis ?? undefined,
 });
 
 const millisOf = (time: string | null): number => (time === null ? 0 : Date.parse(time));

@@ -27,6 +27,7 @@ import { Machine } from "./machine.ts";
 import { CLOCK_JUMP_MILLIS_MAX, nodeFaults } from "./node-faults.ts";
 import { NodeOperator } from "./node-operator.ts";
 import { type NodeProfile, nodeProfile } from "./node-profile.ts";
+import { gpuLabelsOf } from "./resource-workload.ts";
 import { simControlLink } from "./sim-control-link.ts";
 import { simHostLink } from "./sim-host-link.ts";
 import { ELECTION_TICKS, SimNode } from "./sim-node.ts";
@@ -125,6 +126,7 @@ export class NodeSimulation implements World {
     if (this.#profile.featureLevel >= SCHEDULE.level) this.#workload.schedule(jobs);
     if (this.#profile.featureLevel >= BACKFILL.level) this.#workload.backfill();
     if (this.#profile.featureLevel >= STORE_LEVEL) this.#workload.growMemory();
+    if (this.#profile.featureLevel >= STORE_LEVEL) this.#workload.contendForUnits();
     this.#operator?.start();
     this.#nemesis.start();
     if (this.#profile.isUpgraded) this.#raiseLater();
@@ -220,6 +222,7 @@ export class NodeSimulation implements World {
       heartbeatTicks: this.#profile.heartbeatTicks,
       campaigns: peerId !== this.#profile.reluctant,
       featureLevel: this.#levelOf(peerId, life),
+      labels: gpuLabelsOf(nodeId, life),
       clock: machine.clock,
       timers: machine.clock.timersOf(process),
       random: new SimRandom(this.#seed, `node ${peerId} life ${life}`),

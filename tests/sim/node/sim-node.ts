@@ -37,6 +37,7 @@ export type SimNodeOptions = {
   readonly campaigns: boolean;
   /** The feature level of the nl version that this process runs. */
   readonly featureLevel: number;
+  readonly labels: Readonly<Record<string, string>>;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly random: Random;
@@ -151,7 +152,7 @@ function executorOf(options: SimNodeOptions, replica: Replica): Executor {
       cpuMillis: 4_000,
       memoryBytes: 8 * 2 ** 30,
       slots: 6,
-      labels: {},
+      labels: options.labels,
       featureLevel: options.featureLevel,
       version: VERSION,
     },

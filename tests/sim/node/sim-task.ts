@@ -67,8 +67,8 @@ export class SimTask {
     this.request = request;
     this.#world = world;
     this.#script = scriptOf(request.spec.command);
-    const { attemptId, fence } = request;
-    this.#event = { nodeId, attemptId, fence, jobId: parseAttemptId(attemptId).jobId };
+    const { attemptId, fence, spec } = request;
+    this.#event = { nodeId, attemptId, fence, spec, jobId: parseAttemptId(attemptId).jobId };
     this.status = {
       attemptId,
       fence,

@@ -12,6 +12,7 @@ import { startBackfill } from "./backfill-workload.ts";
 import { growingJob } from "./memory-workload.ts";
 import { contendingJobs, OUTLASTING_MILLIS, relatedJobs, type Submission } from "./related-jobs.ts";
 import { RepeatedCommands } from "./repeated-commands.ts";
+import { claimingSpecs, SET_RESOURCES } from "./resource-workload.ts";
 import type { SimNode } from "./sim-node.ts";
 import { scriptCommand } from "./sim-task.ts";
 import { DOWNLOAD_MILLIS } from "./sim-task-host.ts";
@@ -143,6 +144,14 @@ export class Workload {
     this.#cluster.time.after(delayMillis, () => startBackfill(this.#commands, this.#random));
   }
 
+  contendForUnits(): void {
+    const { time } = this.#cluster;
+    for (const body of SET_RESOURCES) time.after(100, () => this.#commands.until(body, () => {}));
+    for (const spec of claimingSpecs(this.#random)) {
+      time.after(this.#random.between(200, LONG_JOBS_UNTIL_MILLIS), () => this.#submitSpec(spec));
+    }
+  }
+
   #submit(mix: JobMix): void {
     if (mix.relatedShare > 0 && this.#random.chance(mix.relatedShare))
       this.#submitRelated(relatedJobs(this.#random));
@@ -150,11 +159,13 @@ export class Workload {
   }
 
   #submitOne(mix: JobMix): void {
+    const mayBeLong = this.#cluster.time.now < LONG_JOBS_UNTIL_MILLIS;
+    this.#submitSpec(randomSpec(this.#random, mayBeLong, mix));
+  }
+
+  #submitSpec(spec: JobSpec): void {
     const jobId = mintJobId((n) => this.#random.below(n));
-    const spec = encodeSpec(
-      randomSpec(this.#random, this.#cluster.time.now < LONG_JOBS_UNTIL_MILLIS, mix),
-    );
-    const body = { kind: "submit-jobs", jobs: [{ jobId, spec }] } as const;
+    const body = { kind: "submit-jobs", jobs: [{ jobId, spec: encodeSpec(spec) }] } as const;
     this.#untilAcked({ body, jobIds: [jobId] }, () => {
       if (this.#random.chance(0.12)) this.#cancelLater(jobId);
     });

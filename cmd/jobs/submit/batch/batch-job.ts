@@ -1,8 +1,6 @@
-import { specError } from "../../../../engine/documents/jobs/spec-error.ts";
 import { SPEC_DEFAULTS } from "../../../../engine/model/job-fields/spec-defaults.ts";
 import type { JobSpec } from "../../../../engine/model/job-spec.ts";
 import type { World } from "../../../cli/world.ts";
-import { rejection } from "../spec-values.ts";
 
 /** Slurm's name for the copy of the script that it runs. */
 export const SCRIPT_PATH = "/tmp/slurm_script";
@@ -42,10 +40,6 @@ export function completeBatchJob(spec: JobSpec, world: Pick<World, "err">): JobS
     return { ...spec, env: { ...variablesOf(spec), ...spec.env } };
   }
   if (spec.command[2] !== START) return spec;
-  if (spec.gpus !== "" && spec.driver !== "docker" && spec.driver !== "auto") {
-    const message = `the script needs --gpus ${spec.gpus}, and only containers can use GPUs`;
-    throw rejection(specError("", message, "add --image IMAGE"));
-  }
   const keepsAll = spec.artifacts.length === 0 && startsInWorkDirectory(spec);
   const defaults = defaultsOf(spec);
   world.err("the script does not run in your directory; to run it as sbatch does, add --here\n");

@@ -118,6 +118,7 @@ test.each([
   "--deadline=now+1hour",
   "--test-only",
   "--gres=gpu:100",
+  "--licenses=a|b",
   "\u2013array=1-3",
   "hetjob",
 ])("%s is rejected, because ignoring it would change what runs", async (option) => {
@@ -130,11 +131,15 @@ test.each([
   "--gpus=2080ti:2",
   "--gpus-per-node=2",
   "--gpus-per-task 2",
-])("%s reserves GPUs, which needs an image", async (option) => {
+])("%s reserves GPUs, with or without an image", async (option) => {
   const { job } = await submit(scriptOf(option), { image: "cuda" });
 
   expect(job).toMatchObject({ gpus: "2", driver: "docker" });
-  await expect(jobOf(option)).rejects.toThrow("only containers can use GPUs");
+  expect(await jobOf(option)).toMatchObject({ gpus: "2", driver: "process" });
+});
+
+test("licences become named resources", async () => {
+  expect(await jobOf("-L Matlab@flex:2,db")).toMatchObject({ reserve: ["matlab-flex=2", "db=1"] });
 });
 
 test("words after -- are the script's arguments", async () => {

@@ -55,6 +55,7 @@ export function readBatchScript(
     resources: takeResources(take, gpus),
     timeout: take("time", (value) => timeoutOf(value, notes)),
     gpus: gpus === 0 ? undefined : `${gpus}`,
+    reserve: take("licenses", licencesOf),
     on_lost: take("no-requeue", () => "fail"),
     array: take("array", arrayOf),
     ...take("dependency", (value) => dependencyOf(value, name)),
@@ -86,7 +87,7 @@ function optionError([option, value]: readonly [string, string]): SpecError | nu
     specError("", `${asWritten(option, value)} is not supported`, hint);
   const isGpu = GPU_OPTIONS.includes(option) || (option === "gres" && /\bgpu/.test(value));
   if (isGpu) return rejected(INSTEAD["gres"]);
-  if (DECISIVE.includes(option)) return rejected(INSTEAD[option]);
+  if (DECISIVE.includes(option) || option === "licenses") return rejected(INSTEAD[option]);
   const meant = isKnownOption(option) ? "" : decisiveLike(option);
   return meant === "" ? null : rejected(`did you mean --${meant}?`);
 }
@@ -138,6 +139,15 @@ function takeGpus(take: Take, notes: string[]): number {
     ...GPU_OPTIONS.map((option) => take(option, (text) => read(text.replace(/^gpu:/, ""))) ?? 0),
     ...["gres", "tres-per-task"].map((option) => take(option, readResources) ?? 0),
   );
+}
+
+/** `NAME[@SERVER][:COUNT]`, joined by commas. `matlab@flex` becomes the resource `matlab-flex`. */
+function licencesOf(text: string): readonly string[] | null {
+  const claims = text.split(",").map((licence) => {
+    const [, name, count = "1"] = /^([\w.@-]+)(?:[:*](\d+))?$/.exec(licence) ?? [];
+    return name && `${name.toLowerCase().replace(/[_.@]/g, "-")}=${count}`;
+  });
+  return claims.every((claim) => claim !== undefined) ? claims : null;
 }
 
 function takeResources(take: Take, gpus: number): Fields {
@@ -226,7 +236,8 @@ const INSTEAD: Readonly<Record<string, string>> = {
   "mail-user": "use notify: in a job file",
   chdir: "use --upload DIR, or --volume DIR:DIR --workdir DIR",
   export: "use --env NAME",
-  gres: "use --gpus N for GPUs, and --require KEY=VALUE for other resources",
+  gres: "use --gpus N for GPUs, and --reserve NAME=N for other resources",
+  licenses: "write NAME:COUNT, joined by commas (nl help resources)",
   mem: "use --memory SIZE",
   time: "use --timeout TIME, at most 720h",
   hold: "remove it, and submit the script when it should run",

@@ -7,6 +7,7 @@ import { STORE_LEVEL } from "../../feature-level.ts";
 import { freeParallel } from "../../flows/max-parallel.ts";
 import { type LogCommand, summarize, type WireMessage } from "../../log-command.ts";
 import { parseEnum } from "../../parse-enum.ts";
+import { UnitReserver } from "../../resources/reserve-units.ts";
 import { isParked } from "../../store/pending-queue.ts";
 import type { StoredJob } from "../../store/state-store.ts";
 import { QUEUED_PER_NODE_MAX, QUEUED_PER_SLOT_MAX, slotKeyOf } from "./assigned-ahead.ts";
@@ -37,14 +38,16 @@ export const ASSIGN_ATTEMPTS: LogCommand<AssignAttempts, "assignAttempts"> = {
  * assignment is checked again. A stale one is ignored, and the scheduler plans again (S3, S5).
  */
 function applyAssignAttempts(applying: Applying, command: AssignAttempts): Outcome {
+  const units = new UnitReserver(applying);
   for (const assignment of command.assignments) {
     const job = applying.state.jobs.get(assignment.jobId);
     const node = applying.state.nodes.get(assignment.nodeId);
+    const id = attemptId(assignment.jobId, assignment.number);
     const isValid = job !== undefined && node !== undefined && holds(job, node, assignment);
-    if (isValid && hasSlot(applying, job, assignment)) {
+    if (isValid && hasSlot(applying, job, assignment) && units.reserve(id, job, node)) {
       assign(applying, { job, node, assignment });
     } else {
-      applying.ignore(attemptId(assignment.jobId, assignment.number));
+      applying.ignore(id);
     }
   }
   return applying.done();

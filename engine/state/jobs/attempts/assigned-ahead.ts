@@ -19,6 +19,8 @@ export const mayAssignAhead = (spec: JobSpec): boolean =>
   !spec.once &&
   spec.onLost === "rerun" &&
   spec.concurrency === null &&
+  spec.gpus === "" &&
+  spec.reserve.length === 0 &&
   // An element may get more memory until it starts.
   !spec.resources.memoryMaxBytes &&
   spec.pendingTimeoutMillis === 0;

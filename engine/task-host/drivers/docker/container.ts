@@ -1,5 +1,7 @@
 import type { ContainerCreateOptions, MountSettings } from "dockerode";
 import { parseAttemptId } from "../../../model/ids.ts";
+import type { JobSpec } from "../../../model/job-spec.ts";
+import { assignedGpus, withRenumberedGpus } from "../../gpus/assigned-gpus.ts";
 import type { TaskLaunch } from "../task-driver.ts";
 import type { DaemonCapabilities } from "./capabilities.ts";
 import { chosenUser } from "./user.ts";
@@ -28,7 +30,7 @@ const MEMORY_MINIMUM_BYTES = 6 * 1024 * 1024;
 const CPU_MINIMUM_MILLIS = 10;
 /** Docker's init process does not count against the job's limit. */
 const INIT_PIDS = 1;
-/** The size of /dev/shm, and of a /tmp that counts against the task's memory. */
+/** The default size of /tmp and /dev/shm, which counts against the task's memory. */
 const TMPFS_BYTES = 64 * 1024 * 1024;
 const BYTES_PER_INODE = 4096;
 
@@ -49,6 +51,7 @@ export function containerOptions(plan: ContainerPlan): ContainerCreateOptions {
   const { hostKey, launch, image, capabilities } = plan;
   const { spec } = launch;
   const hasInput = launch.stdin !== null;
+  const env = withRenumberedGpus(launch.env, assignedGpus(spec));
   const home = image.env.some((line) => line.startsWith("HOME=")) ? {} : { HOME: "/tmp" };
   return {
     name: containerName(launch),
@@ -56,7 +59,7 @@ export function containerOptions(plan: ContainerPlan): ContainerCreateOptions {
     Cmd: [...spec.command],
     // A single empty string is how Docker clears the entrypoint.
     ...(spec.entrypoint.length === 0 ? {} : { Entrypoint: [...spec.entrypoint] }),
-    Env: Object.entries({ ...home, ...launch.env }).map(([name, value]) => `${name}=${value}`),
+    Env: Object.entries({ ...home, ...env }).map(([name, value]) => `${name}=${value}`),
     User: chosenUser(launch, image.user),
     WorkingDir: spec.workdir || image.workdir || "/tmp",
     Labels: labelsOf(hostKey, launch),
@@ -85,7 +88,7 @@ function hostConfig({ launch, capabilities }: ContainerPlan): ContainerCreateOpt
     CapDrop: ["ALL"],
     SecurityOpt: ["no-new-privileges", `seccomp=${capabilities.seccomp}`],
     IpcMode: "private",
-    ShmSize: TMPFS_BYTES,
+    ShmSize: spec.shmBytes || TMPFS_BYTES,
     Ulimits: [
       { Name: "nofile", Soft: 1024, Hard: 1024 },
       { Name: "core", Soft: 0, Hard: 0 },
@@ -102,14 +105,14 @@ function hostConfig({ launch, capabilities }: ContainerPlan): ContainerCreateOpt
       PathInContainer: path,
       CgroupPermissions: "rwm",
     })),
-    DeviceRequests: gpusOf(spec.gpus),
+    DeviceRequests: gpuRequests(spec),
   };
 }
 
-/** A requested /tmp size is added to the requested memory. */
+/** Requested sizes of /tmp and /dev/shm are added to the requested memory. */
 function limits({ launch, capabilities }: ContainerPlan): ContainerCreateOptions["HostConfig"] {
-  const { tmpBytes, resources } = launch.spec;
-  const memory = Math.max(resources.memoryBytes, MEMORY_MINIMUM_BYTES) + tmpBytes;
+  const { tmpBytes, shmBytes, resources } = launch.spec;
+  const memory = Math.max(resources.memoryBytes, MEMORY_MINIMUM_BYTES) + tmpBytes + shmBytes;
   const cpuMillis = Math.max(resources.cpuMillis, CPU_MINIMUM_MILLIS);
   return {
     ...(capabilities.limits.includes("memory") ? { Memory: memory, MemorySwap: memory } : {}),
@@ -131,5 +134,10 @@ function mountsOf({ spec, mounts }: TaskLaunch, hostsFile: string | null): Mount
   }));
 }
 
-const gpusOf = (gpus: string): object[] =>
-  gpus === "" ? [] : [{ Count: gpus === "all" ? -1 : Number(gpus), Capabilities: [["gpu"]] }];
+/** A count always selects the machine's first GPUs, so it is used only if the node lists none. */
+function gpuRequests(spec: JobSpec): object[] {
+  if (spec.gpus === "") return [];
+  const ids = assignedGpus(spec);
+  const count = spec.gpus === "all" ? -1 : Number(spec.gpus);
+  return [{ ...(ids.length > 0 ? { DeviceIDs: ids } : { Count: count }), Capabilities: [["gpu"]] }];
+}

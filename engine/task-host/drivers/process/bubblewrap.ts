@@ -18,8 +18,8 @@ import {
   isRoot,
   type Sandbox,
   type SandboxEntry,
-  SHARED_MEMORY_BYTES,
   SYSTEM_PATH,
+  shmBytesOf,
   tmpBytesOf,
 } from "./sandbox.ts";
 import { mergedDirectories, ownSystemFiles, SYSTEM_FILES } from "./system-files.ts";
@@ -140,7 +140,8 @@ function files(launch: TaskLaunch, ownNames: readonly string[]): readonly string
     ...[
       "--dev",
       "/dev",
-      ...directoryInMemory("/dev/shm", SHARED_MEMORY_BYTES),
+      ...(launch.gpuDevices ?? []).flatMap((path) => ["--dev-bind", path, path]),
+      ...directoryInMemory("/dev/shm", shmBytesOf(launch.spec)),
       "--remount-ro",
       "/dev",
     ],

@@ -57,8 +57,8 @@ function plainError({ spec, mounts, uid }: TaskLaunch): string | null {
     return "a job without a sandbox cannot mount directories, files or secrets";
   if (spec.network === "bridge") return "a job without a sandbox always uses the host network";
   if (spec.tmpBytes > 0) return "a job without a sandbox has no private /tmp";
-  if (spec.devices.length > 0 || spec.gpus !== "")
-    return "devices are available only in containers";
+  if (spec.shmBytes > 0) return "a job without a sandbox has no private /dev/shm";
+  if (spec.devices.length > 0) return "devices are available only in containers";
   if (isRoot() && uid === 0) return "a job without a sandbox cannot run as root";
   if (isImageUser(spec.user)) return "a job without a sandbox needs a numeric user ID";
   return !isRoot() && spec.user !== "" ? "a job without a sandbox runs as nl's own user" : null;

@@ -1,6 +1,7 @@
 import { err, ok, type Result } from "../../../lib/result.ts";
 import { enforcedLimit } from "../../../model/here.ts";
 import type { AttemptId } from "../../../model/ids.ts";
+import { withGpuAccess } from "../../gpus/gpu-devices.ts";
 import type {
   DriverProbe,
   ExecLaunch,
@@ -48,9 +49,12 @@ export class ProcessDriver implements TaskDriver {
   }
 
   async start(
-    launch: TaskLaunch,
+    requested: TaskLaunch,
     gate: { readonly mayStart: () => boolean; readonly signal: AbortSignal },
   ): Promise<Result<RunningTask, StartFailure>> {
+    const withGpus = withGpuAccess(requested, { hasOwnDevices: this.#sandbox.isNamespace });
+    if (!withGpus.ok) return err({ kind: "not-started", detail: withGpus.error });
+    const launch = withGpus.value;
     const cgroup = this.#limit(launch);
     if (!cgroup.ok) return cgroup;
     if (gate.signal.aborted || !gate.mayStart()) {
@@ -99,11 +103,11 @@ export class ProcessDriver implements TaskDriver {
   }
 
   #limit({ attemptId, spec }: TaskLaunch): Result<TaskCgroup | null, StartFailure> {
-    const { resources, tmpBytes } = spec;
+    const { resources, tmpBytes, shmBytes } = spec;
     const limits = {
       cpuMillis: enforcedLimit(spec, "cpuMillis", resources.cpuMillis),
-      // Files in /tmp also count as memory.
-      memoryBytes: enforcedLimit(spec, "memoryBytes", resources.memoryBytes) + tmpBytes,
+      // Files in /tmp and /dev/shm also count as memory.
+      memoryBytes: enforcedLimit(spec, "memoryBytes", resources.memoryBytes) + tmpBytes + shmBytes,
       pids: enforcedLimit(spec, "pids", resources.pids),
     };
     try {

@@ -50,11 +50,12 @@ export const SYSTEM_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/s
 
 export const STATUS_FD = 3;
 
-/** Both are in memory and count against the job's limit. Only /tmp can be given extra space. */
+/** Both are in memory, and at these default sizes count against the job's limit. */
 const TMP_BYTES = 64 * 1024 * 1024;
-export const SHARED_MEMORY_BYTES = 64 * 1024 * 1024;
+const SHARED_MEMORY_BYTES = 64 * 1024 * 1024;
 
 export const tmpBytesOf = ({ tmpBytes }: JobSpec): number => tmpBytes || TMP_BYTES;
+export const shmBytesOf = ({ shmBytes }: JobSpec): number => shmBytes || SHARED_MEMORY_BYTES;
 
 type User = Pick<TaskLaunch, "uid" | "gid">;
 

@@ -1,4 +1,4 @@
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { err, ok } from "../../../lib/result.ts";
 import type { Mount, TaskLaunch } from "../task-driver.ts";
 import {
@@ -12,7 +12,7 @@ import {
 } from "./main-program.ts";
 import { nsenterCommand } from "./nsenter.ts";
 import { pastaError, pastaNetwork } from "./pasta.ts";
-import { GIVE_UP, isRoot, type Sandbox, SHARED_MEMORY_BYTES, tmpBytesOf } from "./sandbox.ts";
+import { GIVE_UP, isRoot, type Sandbox, shmBytesOf, tmpBytesOf } from "./sandbox.ts";
 import { SYSTEM_FILES, writeSystemFiles } from "./system-files.ts";
 import { unsupportedOption } from "./unsupported-options.ts";
 
@@ -129,7 +129,7 @@ for path in ${SYSTEM_FILES.join(" ")}; do
   if [ -d $path ]; then place $path $path ro; elif [ -e $path ]; then files="$files $path"; fi
 done
 cp -L $files ${writeSystemFiles(launch).map(quoted).join(" ")} etc
-for name in null zero full random urandom; do
+for name in null zero full random urandom ${(launch.gpuDevices ?? []).map((path) => basename(path)).join(" ")}; do
   : > dev/$name; mount --bind /dev/$name dev/$name
 done
 ln -s /proc/self/fd dev/fd
@@ -137,7 +137,7 @@ ln -s /proc/self/fd/0 dev/stdin
 ln -s /proc/self/fd/1 dev/stdout
 ln -s /proc/self/fd/2 dev/stderr
 mkdir dev/shm
-mount -t tmpfs -o nosuid,nodev,size=${SHARED_MEMORY_BYTES},mode=1777 shm dev/shm
+mount -t tmpfs -o nosuid,nodev,size=${shmBytesOf(launch.spec)},mode=1777 shm dev/shm
 mount -t proc -o nosuid,nodev,noexec proc proc
 for name in sys sysrq-trigger irq bus; do
   if [ -e proc/$name ]; then mount --bind proc/$name proc/$name

@@ -1,5 +1,6 @@
 import { posix } from "node:path";
 import { hasLinkBelow } from "../../files/job-directory.ts";
+import { assignedGpus } from "../../gpus/assigned-gpus.ts";
 import { enclosingMount, type Mount, type TaskLaunch } from "../task-driver.ts";
 import { isRoot } from "./sandbox.ts";
 import { SYSTEM_FILES } from "./system-files.ts";
@@ -17,7 +18,8 @@ const LOADED_BY_ROOT = /^\/etc\/(?:nsswitch\.conf|ld-musl.*|alternatives(?:\/.*)
 export function unsupportedOption({ spec, uid, mounts }: TaskLaunch): string | null {
   if (spec.devices.length > 0)
     return "devices are available only in containers: use --driver docker";
-  if (spec.gpus !== "") return "GPUs are available only in containers: use --driver docker";
+  if (spec.gpus !== "" && assignedGpus(spec).length === 0)
+    return "this node lists no GPUs: declare them with nl agent --gpu ID, or use --driver docker";
   if (isImageUser(spec.user))
     return `user: the name ${spec.user} can only be resolved in an image: use --user UID`;
   if (uid === 0 && isRoot()) {

@@ -120,6 +120,7 @@ export const sampleNode = (id: string, change: Partial<Node> = {}): Node => ({
   labels: {},
   version: "0.1.0",
   lastHeardMillis: 100,
+  resources: [],
   lowDisk: false,
   drain: undefined,
   ...change,
@@ -191,6 +192,7 @@ export const sampleAttempt = (id: string, change: Partial<Attempt> = {}): Attemp
   outputAtLeast: false,
   driver: "docker",
   peakMemoryBytes: 0,
+  reserved: undefined,
   ...change,
 });
 

@@ -58,6 +58,7 @@ export interface Command {
     | { $case: "addCredential"; value: AddCredential }
     | { $case: "revokeCredential"; value: RevokeCredential }
     | { $case: "setQuota"; value: SetQuota }
+    | { $case: "setResource"; value: SetResource }
     | { $case: "resealSecret"; value: ResealSecret }
     | { $case: "submitFlow"; value: SubmitFlow }
     | { $case: "holdJob"; value: HoldJob }
@@ -121,6 +122,21 @@ export interface SetQuota {
   running: number;
   jobs: number;
   share: number;
+}
+
+/** Changes the amounts of a named resource. Without any amount left, the resource is removed. */
+export interface SetResource {
+  name: string;
+  changes: SetResource_Change[];
+  /** Also remove the amounts that are not listed. */
+  replace: boolean;
+}
+
+export interface SetResource_Change {
+  /** A node's name, * for each node, or empty for the cluster. */
+  node: string;
+  /** Absent removes the amount. */
+  amount?: number | undefined;
 }
 
 /** Jobs that are submitted atomically. Each comes after its dependencies. */
@@ -495,6 +511,9 @@ export const Command: MessageFns<Command> = {
       case "setQuota":
         SetQuota.encode(message.kind.value, writer.uint32(274).fork()).join();
         break;
+      case "setResource":
+        SetResource.encode(message.kind.value, writer.uint32(1002).fork()).join();
+        break;
       case "resealSecret":
         ResealSecret.encode(message.kind.value, writer.uint32(314).fork()).join();
         break;
@@ -797,6 +816,14 @@ export const Command: MessageFns<Command> = {
             }
 
             message.kind = { $case: "setQuota", value: SetQuota.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 125: {
+            if (tag !== 1002) {
+              break;
+            }
+
+            message.kind = { $case: "setResource", value: SetResource.decode(reader, reader.uint32()) };
             continue;
           }
           case 39: {
@@ -1135,6 +1162,12 @@ export const Command: MessageFns<Command> = {
       case "setQuota": {
         if (object.kind?.value !== undefined && object.kind?.value !== null) {
           message.kind = { $case: "setQuota", value: SetQuota.fromPartial(object.kind.value) };
+        }
+        break;
+      }
+      case "setResource": {
+        if (object.kind?.value !== undefined && object.kind?.value !== null) {
+          message.kind = { $case: "setResource", value: SetResource.fromPartial(object.kind.value) };
         }
         break;
       }
@@ -1715,6 +1748,152 @@ export const SetQuota: MessageFns<SetQuota> = {
     message.running = object.running ?? 0;
     message.jobs = object.jobs ?? 0;
     message.share = object.share ?? 0;
+    return message;
+  },
+};
+
+function createBaseSetResource(): SetResource {
+  return { name: "", changes: [], replace: false };
+}
+
+export const SetResource: MessageFns<SetResource> = {
+  encode(message: SetResource, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.name !== "") {
+      writer.uint32(10).string(message.name);
+    }
+    for (const v of message.changes) {
+      SetResource_Change.encode(v!, writer.uint32(18).fork()).join();
+    }
+    if (message.replace !== false) {
+      writer.uint32(24).bool(message.replace);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SetResource {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSetResource();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.changes.push(SetResource_Change.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.replace = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<SetResource>): SetResource {
+    return SetResource.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<SetResource>): SetResource {
+    const message = createBaseSetResource();
+    message.name = object.name ?? "";
+    message.changes = object.changes?.map((e) => SetResource_Change.fromPartial(e)) || [];
+    message.replace = object.replace ?? false;
+    return message;
+  },
+};
+
+function createBaseSetResource_Change(): SetResource_Change {
+  return { node: "", amount: undefined };
+}
+
+export const SetResource_Change: MessageFns<SetResource_Change> = {
+  encode(message: SetResource_Change, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.node !== "") {
+      writer.uint32(10).string(message.node);
+    }
+    if (message.amount !== undefined) {
+      writer.uint32(16).uint32(message.amount);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SetResource_Change {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSetResource_Change();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.node = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.amount = reader.uint32();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<SetResource_Change>): SetResource_Change {
+    return SetResource_Change.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<SetResource_Change>): SetResource_Change {
+    const message = createBaseSetResource_Change();
+    message.node = object.node ?? "";
+    message.amount = object.amount ?? undefined;
     return message;
   },
 };

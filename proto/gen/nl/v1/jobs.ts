@@ -22,6 +22,7 @@ import {
   type ServiceError,
   type UntypedServiceImplementation,
 } from "@grpc/grpc-js";
+import { ReservedUnits } from "./shares.ts";
 import { JobSpec } from "./spec.ts";
 
 export const protobufPackage = "nl.v1";
@@ -186,7 +187,11 @@ export interface Attempt {
     | number
     | undefined;
   /** The memory that the attempt reserved; absent unless the job has `memory_max`. */
-  memoryBytes?: number | undefined;
+  memoryBytes?:
+    | number
+    | undefined;
+  /** Absent unless the attempt is live and holds GPUs or named resources. */
+  reserved: ReservedUnits | undefined;
 }
 
 export interface ListJobsRequest {
@@ -1785,6 +1790,7 @@ function createBaseAttempt(): Attempt {
     cpuTimeMillis: undefined,
     throttledMillis: undefined,
     memoryBytes: undefined,
+    reserved: undefined,
   };
 }
 
@@ -1852,6 +1858,9 @@ export const Attempt: MessageFns<Attempt> = {
     }
     if (message.memoryBytes !== undefined) {
       writer.uint32(976).uint64(message.memoryBytes);
+    }
+    if (message.reserved !== undefined) {
+      ReservedUnits.encode(message.reserved, writer.uint32(1002).fork()).join();
     }
     return writer;
   },
@@ -2037,6 +2046,14 @@ export const Attempt: MessageFns<Attempt> = {
             message.memoryBytes = longToNumber(reader.uint64());
             continue;
           }
+          case 125: {
+            if (tag !== 1002) {
+              break;
+            }
+
+            message.reserved = ReservedUnits.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2075,6 +2092,9 @@ export const Attempt: MessageFns<Attempt> = {
     message.cpuTimeMillis = object.cpuTimeMillis ?? undefined;
     message.throttledMillis = object.throttledMillis ?? undefined;
     message.memoryBytes = object.memoryBytes ?? undefined;
+    message.reserved = (object.reserved !== undefined && object.reserved !== null)
+      ? ReservedUnits.fromPartial(object.reserved)
+      : undefined;
     return message;
   },
 };

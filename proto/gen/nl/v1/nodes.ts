@@ -18,6 +18,7 @@ import {
   type ServiceError,
   type UntypedServiceImplementation,
 } from "@grpc/grpc-js";
+import { ResourcePool } from "./shares.ts";
 import { GetLiveUsageRequest, GetLiveUsageResponse, ReadUsageRequest, ReadUsageResponse } from "./usage.ts";
 
 export const protobufPackage = "nl.v1";
@@ -57,7 +58,11 @@ export interface Node {
   /** Too low on disk space for new jobs. Comes from the leader, like `last_heard_millis`. */
   lowDisk: boolean;
   /** Absent while the node accepts jobs. */
-  drain: Drain | undefined;
+  drain:
+    | Drain
+    | undefined;
+  /** Its GPUs and its amounts of named resources. Only `ListNodes` sets them. */
+  resources: ResourcePool[];
 }
 
 export interface Node_LabelsEntry {
@@ -233,6 +238,7 @@ function createBaseNode(): Node {
     lastHeardMillis: 0,
     lowDisk: false,
     drain: undefined,
+    resources: [],
   };
 }
 
@@ -294,6 +300,9 @@ export const Node: MessageFns<Node> = {
     }
     if (message.drain !== undefined) {
       Drain.encode(message.drain, writer.uint32(154).fork()).join();
+    }
+    for (const v of message.resources) {
+      ResourcePool.encode(v!, writer.uint32(1002).fork()).join();
     }
     return writer;
   },
@@ -466,6 +475,14 @@ export const Node: MessageFns<Node> = {
             message.drain = Drain.decode(reader, reader.uint32());
             continue;
           }
+          case 125: {
+            if (tag !== 1002) {
+              break;
+            }
+
+            message.resources.push(ResourcePool.decode(reader, reader.uint32()));
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -510,6 +527,7 @@ export const Node: MessageFns<Node> = {
     message.lastHeardMillis = object.lastHeardMillis ?? 0;
     message.lowDisk = object.lowDisk ?? false;
     message.drain = (object.drain !== undefined && object.drain !== null) ? Drain.fromPartial(object.drain) : undefined;
+    message.resources = object.resources?.map((e) => ResourcePool.fromPartial(e)) || [];
     return message;
   },
 };

@@ -84,6 +84,79 @@ export interface SetQuotaResponse {
   existed: boolean;
 }
 
+export interface ListResourcesRequest {
+}
+
+export interface ListResourcesResponse {
+  /** The named resources as they were set. */
+  resources: NamedResource[];
+  /** The resulting amounts in the cluster and on each node, and the GPUs. */
+  pools: ResourcePool[];
+  index: number;
+}
+
+export interface NamedResource {
+  name: string;
+  amounts: NamedResource_Amount[];
+  /** The user who last changed it. */
+  principal: string;
+}
+
+export interface NamedResource_Amount {
+  /** A node's name, * for each node, or empty for the cluster. */
+  node: string;
+  amount: number;
+}
+
+export interface ResourcePool {
+  /** "gpu" for GPUs. */
+  name: string;
+  /** Empty for the cluster. */
+  node: string;
+  amount: number;
+  /** More than the amount if that was lowered while attempts held units. */
+  used: number;
+  holders: ResourcePool_Holder[];
+}
+
+export interface ResourcePool_Holder {
+  jobId: string;
+  ids: string[];
+}
+
+/** The GPUs and named units that a live attempt holds. */
+export interface ReservedUnits {
+  units: ReservedUnits_Units[];
+}
+
+export interface ReservedUnits_Units {
+  name: string;
+  /** For "gpu", empty means all GPUs of the node. */
+  ids: string[];
+}
+
+/** Requires feature level 6. Without any amount left, the resource is removed. */
+export interface SetResourceRequest {
+  name: string;
+  changes: SetResourceRequest_Change[];
+  /** Also remove the amounts that are not listed. */
+  replace: boolean;
+  /** Only validate the request. */
+  dryRun: boolean;
+}
+
+export interface SetResourceRequest_Change {
+  /** A node's name, * for each node, or empty for the cluster. */
+  node: string;
+  /** Absent removes the amount. */
+  amount?: number | undefined;
+}
+
+export interface SetResourceResponse {
+  index: number;
+  existed: boolean;
+}
+
 function createBaseListUsageRequest(): ListUsageRequest {
   return { since: 0, byLabel: false };
 }
@@ -740,7 +813,792 @@ export const SetQuotaResponse: MessageFns<SetQuotaResponse> = {
   },
 };
 
-/** Resource usage and quotas. */
+function createBaseListResourcesRequest(): ListResourcesRequest {
+  return {};
+}
+
+export const ListResourcesRequest: MessageFns<ListResourcesRequest> = {
+  encode(_: ListResourcesRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ListResourcesRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseListResourcesRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ListResourcesRequest>): ListResourcesRequest {
+    return ListResourcesRequest.fromPartial(base ?? {});
+  },
+  fromPartial(_: DeepPartial<ListResourcesRequest>): ListResourcesRequest {
+    const message = createBaseListResourcesRequest();
+    return message;
+  },
+};
+
+function createBaseListResourcesResponse(): ListResourcesResponse {
+  return { resources: [], pools: [], index: 0 };
+}
+
+export const ListResourcesResponse: MessageFns<ListResourcesResponse> = {
+  encode(message: ListResourcesResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.resources) {
+      NamedResource.encode(v!, writer.uint32(10).fork()).join();
+    }
+    for (const v of message.pools) {
+      ResourcePool.encode(v!, writer.uint32(18).fork()).join();
+    }
+    if (message.index !== 0) {
+      writer.uint32(24).uint64(message.index);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ListResourcesResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseListResourcesResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.resources.push(NamedResource.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.pools.push(ResourcePool.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.index = longToNumber(reader.uint64());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ListResourcesResponse>): ListResourcesResponse {
+    return ListResourcesResponse.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ListResourcesResponse>): ListResourcesResponse {
+    const message = createBaseListResourcesResponse();
+    message.resources = object.resources?.map((e) => NamedResource.fromPartial(e)) || [];
+    message.pools = object.pools?.map((e) => ResourcePool.fromPartial(e)) || [];
+    message.index = object.index ?? 0;
+    return message;
+  },
+};
+
+function createBaseNamedResource(): NamedResource {
+  return { name: "", amounts: [], principal: "" };
+}
+
+export const NamedResource: MessageFns<NamedResource> = {
+  encode(message: NamedResource, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.name !== "") {
+      writer.uint32(10).string(message.name);
+    }
+    for (const v of message.amounts) {
+      NamedResource_Amount.encode(v!, writer.uint32(18).fork()).join();
+    }
+    if (message.principal !== "") {
+      writer.uint32(26).string(message.principal);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): NamedResource {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseNamedResource();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.amounts.push(NamedResource_Amount.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.principal = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<NamedResource>): NamedResource {
+    return NamedResource.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<NamedResource>): NamedResource {
+    const message = createBaseNamedResource();
+    message.name = object.name ?? "";
+    message.amounts = object.amounts?.map((e) => NamedResource_Amount.fromPartial(e)) || [];
+    message.principal = object.principal ?? "";
+    return message;
+  },
+};
+
+function createBaseNamedResource_Amount(): NamedResource_Amount {
+  return { node: "", amount: 0 };
+}
+
+export const NamedResource_Amount: MessageFns<NamedResource_Amount> = {
+  encode(message: NamedResource_Amount, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.node !== "") {
+      writer.uint32(10).string(message.node);
+    }
+    if (message.amount !== 0) {
+      writer.uint32(16).uint32(message.amount);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): NamedResource_Amount {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseNamedResource_Amount();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.node = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.amount = reader.uint32();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<NamedResource_Amount>): NamedResource_Amount {
+    return NamedResource_Amount.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<NamedResource_Amount>): NamedResource_Amount {
+    const message = createBaseNamedResource_Amount();
+    message.node = object.node ?? "";
+    message.amount = object.amount ?? 0;
+    return message;
+  },
+};
+
+function createBaseResourcePool(): ResourcePool {
+  return { name: "", node: "", amount: 0, used: 0, holders: [] };
+}
+
+export const ResourcePool: MessageFns<ResourcePool> = {
+  encode(message: ResourcePool, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.name !== "") {
+      writer.uint32(10).string(message.name);
+    }
+    if (message.node !== "") {
+      writer.uint32(18).string(message.node);
+    }
+    if (message.amount !== 0) {
+      writer.uint32(24).uint32(message.amount);
+    }
+    if (message.used !== 0) {
+      writer.uint32(32).uint32(message.used);
+    }
+    for (const v of message.holders) {
+      ResourcePool_Holder.encode(v!, writer.uint32(42).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ResourcePool {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseResourcePool();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.node = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.amount = reader.uint32();
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.used = reader.uint32();
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.holders.push(ResourcePool_Holder.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ResourcePool>): ResourcePool {
+    return ResourcePool.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ResourcePool>): ResourcePool {
+    const message = createBaseResourcePool();
+    message.name = object.name ?? "";
+    message.node = object.node ?? "";
+    message.amount = object.amount ?? 0;
+    message.used = object.used ?? 0;
+    message.holders = object.holders?.map((e) => ResourcePool_Holder.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBaseResourcePool_Holder(): ResourcePool_Holder {
+  return { jobId: "", ids: [] };
+}
+
+export const ResourcePool_Holder: MessageFns<ResourcePool_Holder> = {
+  encode(message: ResourcePool_Holder, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.jobId !== "") {
+      writer.uint32(10).string(message.jobId);
+    }
+    for (const v of message.ids) {
+      writer.uint32(18).string(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ResourcePool_Holder {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseResourcePool_Holder();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.jobId = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.ids.push(reader.string());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ResourcePool_Holder>): ResourcePool_Holder {
+    return ResourcePool_Holder.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ResourcePool_Holder>): ResourcePool_Holder {
+    const message = createBaseResourcePool_Holder();
+    message.jobId = object.jobId ?? "";
+    message.ids = object.ids?.map((e) => e) || [];
+    return message;
+  },
+};
+
+function createBaseReservedUnits(): ReservedUnits {
+  return { units: [] };
+}
+
+export const ReservedUnits: MessageFns<ReservedUnits> = {
+  encode(message: ReservedUnits, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.units) {
+      ReservedUnits_Units.encode(v!, writer.uint32(10).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ReservedUnits {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseReservedUnits();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.units.push(ReservedUnits_Units.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ReservedUnits>): ReservedUnits {
+    return ReservedUnits.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ReservedUnits>): ReservedUnits {
+    const message = createBaseReservedUnits();
+    message.units = object.units?.map((e) => ReservedUnits_Units.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBaseReservedUnits_Units(): ReservedUnits_Units {
+  return { name: "", ids: [] };
+}
+
+export const ReservedUnits_Units: MessageFns<ReservedUnits_Units> = {
+  encode(message: ReservedUnits_Units, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.name !== "") {
+      writer.uint32(10).string(message.name);
+    }
+    for (const v of message.ids) {
+      writer.uint32(18).string(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ReservedUnits_Units {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseReservedUnits_Units();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.ids.push(reader.string());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ReservedUnits_Units>): ReservedUnits_Units {
+    return ReservedUnits_Units.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ReservedUnits_Units>): ReservedUnits_Units {
+    const message = createBaseReservedUnits_Units();
+    message.name = object.name ?? "";
+    message.ids = object.ids?.map((e) => e) || [];
+    return message;
+  },
+};
+
+function createBaseSetResourceRequest(): SetResourceRequest {
+  return { name: "", changes: [], replace: false, dryRun: false };
+}
+
+export const SetResourceRequest: MessageFns<SetResourceRequest> = {
+  encode(message: SetResourceRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.name !== "") {
+      writer.uint32(10).string(message.name);
+    }
+    for (const v of message.changes) {
+      SetResourceRequest_Change.encode(v!, writer.uint32(18).fork()).join();
+    }
+    if (message.replace !== false) {
+      writer.uint32(24).bool(message.replace);
+    }
+    if (message.dryRun !== false) {
+      writer.uint32(32).bool(message.dryRun);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SetResourceRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSetResourceRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.changes.push(SetResourceRequest_Change.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.replace = reader.bool();
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.dryRun = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<SetResourceRequest>): SetResourceRequest {
+    return SetResourceRequest.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<SetResourceRequest>): SetResourceRequest {
+    const message = createBaseSetResourceRequest();
+    message.name = object.name ?? "";
+    message.changes = object.changes?.map((e) => SetResourceRequest_Change.fromPartial(e)) || [];
+    message.replace = object.replace ?? false;
+    message.dryRun = object.dryRun ?? false;
+    return message;
+  },
+};
+
+function createBaseSetResourceRequest_Change(): SetResourceRequest_Change {
+  return { node: "", amount: undefined };
+}
+
+export const SetResourceRequest_Change: MessageFns<SetResourceRequest_Change> = {
+  encode(message: SetResourceRequest_Change, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.node !== "") {
+      writer.uint32(10).string(message.node);
+    }
+    if (message.amount !== undefined) {
+      writer.uint32(16).uint32(message.amount);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SetResourceRequest_Change {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSetResourceRequest_Change();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.node = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.amount = reader.uint32();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<SetResourceRequest_Change>): SetResourceRequest_Change {
+    return SetResourceRequest_Change.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<SetResourceRequest_Change>): SetResourceRequest_Change {
+    const message = createBaseSetResourceRequest_Change();
+    message.node = object.node ?? "";
+    message.amount = object.amount ?? undefined;
+    return message;
+  },
+};
+
+function createBaseSetResourceResponse(): SetResourceResponse {
+  return { index: 0, existed: false };
+}
+
+export const SetResourceResponse: MessageFns<SetResourceResponse> = {
+  encode(message: SetResourceResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.index !== 0) {
+      writer.uint32(8).uint64(message.index);
+    }
+    if (message.existed !== false) {
+      writer.uint32(16).bool(message.existed);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SetResourceResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSetResourceResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.index = longToNumber(reader.uint64());
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.existed = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<SetResourceResponse>): SetResourceResponse {
+    return SetResourceResponse.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<SetResourceResponse>): SetResourceResponse {
+    const message = createBaseSetResourceResponse();
+    message.index = object.index ?? 0;
+    message.existed = object.existed ?? false;
+    return message;
+  },
+};
+
+/** Resource usage, quotas and countable resources. */
 export type SharesService = typeof SharesService;
 export const SharesService = {
   listUsage: {
@@ -770,12 +1628,33 @@ export const SharesService = {
     responseSerialize: (value: SetQuotaResponse): Buffer => Buffer.from(SetQuotaResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): SetQuotaResponse => SetQuotaResponse.decode(value),
   },
+  listResources: {
+    path: "/nl.v1.Shares/ListResources" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: ListResourcesRequest): Buffer => Buffer.from(ListResourcesRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): ListResourcesRequest => ListResourcesRequest.decode(value),
+    responseSerialize: (value: ListResourcesResponse): Buffer =>
+      Buffer.from(ListResourcesResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): ListResourcesResponse => ListResourcesResponse.decode(value),
+  },
+  setResource: {
+    path: "/nl.v1.Shares/SetResource" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: SetResourceRequest): Buffer => Buffer.from(SetResourceRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): SetResourceRequest => SetResourceRequest.decode(value),
+    responseSerialize: (value: SetResourceResponse): Buffer => Buffer.from(SetResourceResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): SetResourceResponse => SetResourceResponse.decode(value),
+  },
 } as const;
 
 export interface SharesServer extends UntypedServiceImplementation {
   listUsage: handleUnaryCall<ListUsageRequest, ListUsageResponse>;
   listQuotas: handleUnaryCall<ListQuotasRequest, ListQuotasResponse>;
   setQuota: handleUnaryCall<SetQuotaRequest, SetQuotaResponse>;
+  listResources: handleUnaryCall<ListResourcesRequest, ListResourcesResponse>;
+  setResource: handleUnaryCall<SetResourceRequest, SetResourceResponse>;
 }
 
 export interface SharesClient extends Client {
@@ -823,6 +1702,36 @@ export interface SharesClient extends Client {
     metadata: Metadata,
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: SetQuotaResponse) => void,
+  ): ClientUnaryCall;
+  listResources(
+    request: ListResourcesRequest,
+    callback: (error: ServiceError | null, response: ListResourcesResponse) => void,
+  ): ClientUnaryCall;
+  listResources(
+    request: ListResourcesRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: ListResourcesResponse) => void,
+  ): ClientUnaryCall;
+  listResources(
+    request: ListResourcesRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: ListResourcesResponse) => void,
+  ): ClientUnaryCall;
+  setResource(
+    request: SetResourceRequest,
+    callback: (error: ServiceError | null, response: SetResourceResponse) => void,
+  ): ClientUnaryCall;
+  setResource(
+    request: SetResourceRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: SetResourceResponse) => void,
+  ): ClientUnaryCall;
+  setResource(
+    request: SetResourceRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: SetResourceResponse) => void,
   ): ClientUnaryCall;
 }
 

@@ -66,6 +66,8 @@ export interface JobSpec {
    * feature level 6.
    */
   memoryMaxBytes: number;
+  /** The size of /dev/shm; 0 = the default. Requires feature level 6. */
+  shmBytes: number;
   /** The directory of a job that runs as its owner's Unix account; since feature level 5. */
   here: string;
   /** The host name of the machine that has that directory; empty = only shared storage. */
@@ -75,6 +77,8 @@ export interface JobSpec {
    * or timeoutMillis.
    */
   givenLimits: string[];
+  /** Named resources for each attempt, as NAME=AMOUNT or NAME for 1. Requires feature level 6. */
+  reserve: string[];
   /** Set by the cluster once `memory_bytes` has grown: its submitted value. Ignored in a submission. */
   submittedMemoryBytes: number;
   /** Add new fields above, in numerical order: 50 and higher mean a relation to other jobs. */
@@ -224,9 +228,11 @@ function createBaseJobSpec(): JobSpec {
     placement: "",
     pendingTimeoutMillis: 0,
     memoryMaxBytes: 0,
+    shmBytes: 0,
     here: "",
     machine: "",
     givenLimits: [],
+    reserve: [],
     submittedMemoryBytes: 0,
     result: "",
     notify: [],
@@ -355,6 +361,9 @@ export const JobSpec: MessageFns<JobSpec> = {
     if (message.memoryMaxBytes !== 0) {
       writer.uint32(304).uint64(message.memoryMaxBytes);
     }
+    if (message.shmBytes !== 0) {
+      writer.uint32(312).uint64(message.shmBytes);
+    }
     if (message.here !== "") {
       writer.uint32(322).string(message.here);
     }
@@ -363,6 +372,9 @@ export const JobSpec: MessageFns<JobSpec> = {
     }
     for (const v of message.givenLimits) {
       writer.uint32(338).string(v!);
+    }
+    for (const v of message.reserve) {
+      writer.uint32(346).string(v!);
     }
     if (message.submittedMemoryBytes !== 0) {
       writer.uint32(376).uint64(message.submittedMemoryBytes);
@@ -717,6 +729,14 @@ export const JobSpec: MessageFns<JobSpec> = {
             message.memoryMaxBytes = longToNumber(reader.uint64());
             continue;
           }
+          case 39: {
+            if (tag !== 312) {
+              break;
+            }
+
+            message.shmBytes = longToNumber(reader.uint64());
+            continue;
+          }
           case 40: {
             if (tag !== 322) {
               break;
@@ -739,6 +759,14 @@ export const JobSpec: MessageFns<JobSpec> = {
             }
 
             message.givenLimits.push(reader.string());
+            continue;
+          }
+          case 43: {
+            if (tag !== 346) {
+              break;
+            }
+
+            message.reserve.push(reader.string());
             continue;
           }
           case 47: {
@@ -886,9 +914,11 @@ export const JobSpec: MessageFns<JobSpec> = {
     message.placement = object.placement ?? "";
     message.pendingTimeoutMillis = object.pendingTimeoutMillis ?? 0;
     message.memoryMaxBytes = object.memoryMaxBytes ?? 0;
+    message.shmBytes = object.shmBytes ?? 0;
     message.here = object.here ?? "";
     message.machine = object.machine ?? "";
     message.givenLimits = object.givenLimits?.map((e) => e) || [];
+    message.reserve = object.reserve?.map((e) => e) || [];
     message.submittedMemoryBytes = object.submittedMemoryBytes ?? 0;
     message.result = object.result ?? "";
     message.notify = object.notify?.map((e) => Notify.fromPartial(e)) || [];

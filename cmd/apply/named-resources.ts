@@ -1,0 +1,66 @@
+import type { Client } from "../../engine/client/client.ts";
+import {
+  RESOURCE_AMOUNT_MAX,
+  resourceNameError,
+} from "../../engine/documents/jobs/resource-rules.ts";
+import { specError } from "../../engine/documents/jobs/spec-error.ts";
+import type { ResourceDocument } from "../../engine/documents/resource-document.ts";
+import { err, ok } from "../../engine/lib/result.ts";
+import { orFail } from "../cli/nl-failure.ts";
+import type { DesiredResource, Section } from "./desired-resource.ts";
+
+/** By node; the key of the cluster's amount is empty. */
+type Amounts = ReadonlyMap<string, number>;
+
+const SHAPE = `must be an amount from 0 to ${RESOURCE_AMOUNT_MAX}, or a mapping with cluster, nodes or both`;
+
+/** `db: 10`, or `licence: {cluster: 6, nodes: {n1: 4, "*": 1}}`. */
+export const namedResources: Section = {
+  noun: "resource",
+  read: async (name, value) => {
+    const { resourceDocument } = await import("../../engine/documents/resource-document.ts");
+    const parsed = resourceDocument.safeParse(value);
+    const amounts = parsed.success ? amountsOf(parsed.data) : new Map();
+    const wrongName = resourceNameError(name);
+    if (amounts.size > 0 && wrongName === null) return ok(desiredFor(name, amounts));
+    const fault = specError("", wrongName ?? SHAPE, "db: 10, or licence: {nodes: {n1: 4}}");
+    return err({ kind: "written", path: [], fault });
+  },
+  ownNames: async (client) => {
+    const listed = await client.listResources();
+    // A server of an earlier version rejects the call, and has no named resources.
+    if (!listed.ok && listed.error.code === "refused") return [];
+    const { user } = orFail(await client.whoAmI());
+    const own = orFail(listed).resources.filter(({ principal }) => principal === `user/${user}`);
+    return own.map(({ name }) => name);
+  },
+  remove: async (client, name) => {
+    orFail(await client.setResource({ name, changes: [], replace: true, dryRun: false }));
+  },
+};
+
+function amountsOf(written: ResourceDocument): Amounts {
+  const { cluster, nodes = {} } = typeof written === "number" ? { cluster: written } : written;
+  return new Map(Object.entries({ ...(cluster === undefined ? {} : { "": cluster }), ...nodes }));
+}
+
+function desiredFor(name: string, amounts: Amounts): DesiredResource {
+  const changes = [...amounts].map(([node, amount]) => ({ node, amount }));
+  const set = async (client: Client, dryRun: boolean): Promise<void> => {
+    orFail(await client.setResource({ name, changes, replace: true, dryRun }));
+  };
+  return {
+    plan: async (client) => {
+      await set(client, true);
+      const { resources } = orFail(await client.listResources());
+      const stored = resources.find((one) => one.name === name)?.amounts;
+      if (stored === undefined) return { change: "created", fields: [], note: "" };
+      const before: Amounts = new Map(stored.map(({ node, amount }) => [node, amount]));
+      const fields = [...new Set([...before.keys(), ...amounts.keys()])]
+        .filter((node) => before.get(node) !== amounts.get(node))
+        .map((node) => (node === "" ? "cluster" : `nodes.${node}`));
+      return { change: fields.length === 0 ? "same" : "changed", fields, note: "" };
+    },
+    apply: (client) => set(client, false),
+  };
+}

@@ -1,0 +1,102 @@
+import type { ResourcePool } from "../../engine/client/client.ts";
+import { RESOURCE_AMOUNT_MAX } from "../../engine/documents/jobs/resource-rules.ts";
+import { nlError } from "../../engine/model/error-code.ts";
+import { command } from "../cli/command.ts";
+import type { Invocation } from "../cli/invocation.ts";
+import { NlFailure, orFail } from "../cli/nl-failure.ts";
+import { UsageError } from "../cli/usage-error.ts";
+import { withClient } from "../connection/with-client.ts";
+import { type Printing, printRows } from "../print/print.ts";
+
+export const resourceLs = command({
+  name: "ls",
+  summary: "List GPUs and named resources, and the jobs that hold them",
+  examples: ["nl resource ls"],
+  run: (invocation, world) =>
+    withClient({ invocation, world }, async (client) => {
+      printRows(orFail(await client.listResources()).pools, PRINTING, { invocation, world });
+      return 0;
+    }),
+});
+
+export const resourceSet = command({
+  name: "set",
+  summary: "Set the amount of a named resource in the cluster or on a node",
+  examples: ["nl resource set db=10", "nl resource set licence=4 --node n1"],
+  args: {
+    node: {
+      type: "string",
+      valueHint: "NAME",
+      description: "Set the amount on this node, or on each node with *",
+    },
+  },
+  positionals: { name: "NAME=AMOUNT", min: 1, max: 1 },
+  run: (invocation, world) => {
+    const [, name = "", digits] = /^([^=]+)=(\d+)$/.exec(invocation.first()) ?? [];
+    const amount = Number(digits);
+    if (!(amount <= RESOURCE_AMOUNT_MAX)) {
+      const hint = `for example db=10; the amount is a whole number up to ${RESOURCE_AMOUNT_MAX}`;
+      throw new UsageError(`"${invocation.first()}" is not NAME=AMOUNT`, hint);
+    }
+    const node = nodeOf(invocation);
+    return withClient({ invocation, world }, async (client) => {
+      const changes = [{ node, amount }];
+      orFail(await client.setResource({ name, changes, replace: false, dryRun: false }));
+      world.err(`${name}: ${amount} ${scopeOf(node)}\n`);
+      return 0;
+    });
+  },
+});
+
+export const resourceRm = command({
+  name: "rm",
+  summary: "Remove a named resource, or its amount on a node",
+  examples: ["nl resource rm db", "nl resource rm licence --node n1"],
+  args: {
+    node: { type: "string", valueHint: "NAME", description: "Remove only this node's amount" },
+  },
+  positionals: { name: "NAME", min: 1, max: 1 },
+  run: (invocation, world) => {
+    const [name, node] = [invocation.first(), nodeOf(invocation)];
+    const isWhole = node === "";
+    const what = isWhole ? `resource ${name}` : `amount of ${name} ${scopeOf(node)}`;
+    return withClient({ invocation, world }, async (client) => {
+      const { resources } = orFail(await client.listResources());
+      const amounts = resources.find((one) => one.name === name)?.amounts ?? [];
+      if (!amounts.some((one) => isWhole || one.node === node)) {
+        throw new NlFailure(nlError("not_found", `there is no ${what}`, "nl resource ls"));
+      }
+      const changes = isWhole ? [] : [{ node, amount: undefined }];
+      orFail(await client.setResource({ name, changes, replace: isWhole, dryRun: false }));
+      world.err(`removed the ${what}\n`);
+      return 0;
+    });
+  },
+});
+
+/** Empty for the cluster. An empty flag, as from an unset variable, must not select that. */
+function nodeOf(invocation: Invocation): string {
+  const node = invocation.text("node");
+  if (node === "") throw new UsageError("--node is empty", "omit it for the whole cluster");
+  return node ?? "";
+}
+
+function scopeOf(node: string): string {
+  if (node === "") return "in the cluster";
+  return node === "*" ? "on each node" : `on ${node}`;
+}
+
+const PRINTING: Printing<ResourcePool> = {
+  columns: [
+    { title: "RESOURCE", value: ({ name }) => name },
+    { title: "NODE", value: ({ node }) => node || "(cluster)" },
+    { title: "USED", value: ({ used, amount }) => `${used}/${amount}`, alignRight: true },
+    {
+      title: "HELD BY",
+      value: ({ holders }) => holders.map(({ jobId }) => jobId).join(","),
+      shrinks: true,
+    },
+  ],
+  data: (pool) => pool,
+  name: ({ name }) => name,
+};

@@ -1,0 +1,82 @@
+import type {
+  ListResourcesRequest,
+  ListResourcesResponse,
+  SetResourceRequest,
+  SetResourceResponse,
+} from "../../../proto/gen/nl/v1/shares.ts";
+import { RESOURCE_AMOUNT_MAX, resourceNameError } from "../../documents/jobs/resource-rules.ts";
+import { err, ok, type Result } from "../../lib/result.ts";
+import { type NlError, nlError } from "../../model/error-code.ts";
+import type { NodeId } from "../../model/ids.ts";
+import type { ClusterView } from "../../state/cluster-state.ts";
+import { STORE_LEVEL } from "../../state/feature-level.ts";
+import { Ledger } from "../../state/resources/ledger.ts";
+import { EACH_NODE, RESOURCE, WHOLE_CLUSTER } from "../../state/resources/resource.ts";
+import { needsLevel } from "../access/errors.ts";
+import type { Caller } from "../pipeline/caller.ts";
+import type { ApiContext } from "../pipeline/context.ts";
+import { proposeOne } from "../pipeline/propose.ts";
+import { readView } from "../pipeline/read.ts";
+import { clusterPools, nodePools } from "./pool-messages.ts";
+
+export async function listResources(
+  context: ApiContext,
+  caller: Caller,
+  _request: ListResourcesRequest,
+): Promise<Result<ListResourcesResponse, NlError>> {
+  const reading = await readView(context, caller, false);
+  if (!reading.ok) return reading;
+  const { view } = reading.value;
+  const ledger = new Ledger(view);
+  const resources = [...view.records(RESOURCE).values()]
+    .map(({ id: name, amounts, principal }) => ({ name, amounts: [...amounts], principal }))
+    .sort((a, b) => (a.name < b.name ? -1 : 1));
+  const pools = [
+    ...clusterPools(view, ledger),
+    ...[...view.nodes.values()].flatMap((node) => nodePools(view, ledger, node)),
+  ].sort((a, b) => (`${a.name} ${a.node}` < `${b.name} ${b.node}` ? -1 : 1));
+  return ok({ resources, pools, index: view.appliedIndex });
+}
+
+export async function setResource(
+  context: ApiContext,
+  caller: Caller,
+  request: SetResourceRequest,
+): Promise<Result<SetResourceResponse, NlError>> {
+  const { view } = context.replica;
+  const { name, changes, replace, dryRun } = request;
+  const error =
+    needsLevel(view, "a named resource", { level: STORE_LEVEL }) ?? requestError(view, request);
+  if (error !== null) return err(error);
+  if (dryRun) return ok({ index: view.appliedIndex, existed: view.records(RESOURCE).has(name) });
+  const set = await proposeOne(context, caller, {
+    body: { kind: "set-resource", name, changes, replace },
+    subject: `setting the resource ${name}`,
+  });
+  return set.ok ? ok({ index: set.value.index, existed: set.value.existed }) : set;
+}
+
+function requestError(view: ClusterView, { name, changes }: SetResourceRequest): NlError | null {
+  const wrongName = resourceNameError(name);
+  if (wrongName !== null) return nlError("invalid_argument", wrongName, "nl help resources");
+  const stored = view.records(RESOURCE).get(name)?.amounts ?? [];
+  // The amount of a node that has left can still be removed, or applied again from a file.
+  const scopes = new Set([WHOLE_CLUSTER, EACH_NODE, ...stored.map(({ node }) => node)]);
+  const seen = new Set<string>();
+  for (const { node, amount = 0 } of changes) {
+    if (!scopes.has(node) && !view.nodes.has(node as NodeId)) {
+      const hint = "nl node ls lists the nodes; * stands for each node";
+      return nlError("invalid_argument", `${name}: the cluster has no node ${node}`, hint);
+    }
+    if (amount > RESOURCE_AMOUNT_MAX || seen.has(node)) {
+      const hint = `specify one amount from 0 to ${RESOURCE_AMOUNT_MAX}`;
+      return nlError(
+        "invalid_argument",
+        `${name}: invalid amount for ${node || "the cluster"}`,
+        hint,
+      );
+    }
+    seen.add(node);
+  }
+  return null;
+}

@@ -1,0 +1,34 @@
+import type { UnixMillis } from "../../model/ids.ts";
+import { STORE_LEVEL } from "../feature-level.ts";
+import { group, list, number, word } from "../store/record-fields.ts";
+import { recordKind } from "../store/record-kind.ts";
+
+export const WHOLE_CLUSTER = "";
+/** Each node that has no amount of its own. */
+export const EACH_NODE = "*";
+
+/** `node` is a node's name, `EACH_NODE` or `WHOLE_CLUSTER`. */
+export type ResourceAmount = { readonly node: string; readonly amount: number };
+
+/** A named resource, such as a licence. A job must fit both the cluster's and its node's amount. */
+export type Resource = {
+  readonly id: string;
+  /** Sorted by node; never empty. */
+  readonly amounts: readonly ResourceAmount[];
+  readonly updatedAt: UnixMillis;
+  readonly principal: string;
+};
+
+export const RESOURCE = recordKind<Resource>({
+  name: "resource",
+  number: 76,
+  level: STORE_LEVEL,
+  deletion: "by-command",
+  isRestored: true,
+  fields: {
+    id: word(),
+    amounts: list(group<ResourceAmount>({ node: word(), amount: number() })),
+    updatedAt: number(),
+    principal: word(),
+  },
+});

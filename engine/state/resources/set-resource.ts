@@ -1,0 +1,59 @@
+import type { Applying } from "../applying.ts";
+import type { Outcome } from "../command.ts";
+import { STORE_LEVEL } from "../feature-level.ts";
+import type { LogCommand } from "../log-command.ts";
+import { RESOURCE, type ResourceAmount } from "./resource.ts";
+
+export type ResourceRejection = { readonly kind: "too-many-resources"; readonly limit: number };
+
+type SetResource = {
+  readonly kind: "set-resource";
+  readonly name: string;
+  /** A change without an amount removes the amount of that node. */
+  readonly changes: readonly { readonly node: string; readonly amount?: number | undefined }[];
+  /** Also removes the amounts that `changes` does not list. */
+  readonly replace: boolean;
+};
+
+export const SET_RESOURCE: LogCommand<SetResource, "setResource"> = {
+  kind: "set-resource",
+  wireCase: "setResource",
+  level: STORE_LEVEL,
+  encode: (body) => ({ ...body, changes: [...body.changes] }),
+  decode: (message) => ({ kind: "set-resource", ...message }),
+  describe: ({ name }) => `set the resource ${name}`,
+  apply: applySetResource,
+};
+
+/** Of all resources together. */
+const AMOUNTS_MAX = 10_000;
+
+/** Attempts keep their units when an amount is lowered or removed. */
+function applySetResource(applying: Applying, command: SetResource): Outcome {
+  const resources = applying.state.records(RESOURCE);
+  const { name: id } = command;
+  const before = resources.get(id)?.amounts ?? [];
+  const amounts = changed(before, command);
+  const total = [...resources.values()].reduce((sum, one) => sum + one.amounts.length, 0);
+  if (total - before.length + amounts.length > AMOUNTS_MAX) {
+    return { kind: "refused", rejection: { kind: "too-many-resources", limit: AMOUNTS_MAX } };
+  }
+  const { at: updatedAt, principal } = applying;
+  if (amounts.length === 0) applying.remove(RESOURCE, id);
+  else applying.put(RESOURCE, { id, amounts, updatedAt, principal });
+  return applying.done(before.length > 0);
+}
+
+function changed(
+  before: readonly ResourceAmount[],
+  { changes, replace }: SetResource,
+): readonly ResourceAmount[] {
+  const amounts = new Map(replace ? [] : before.map(({ node, amount }) => [node, amount]));
+  for (const { node, amount } of changes) {
+    if (amount === undefined) amounts.delete(node);
+    else amounts.set(node, amount);
+  }
+  return [...amounts]
+    .map(([node, amount]) => ({ node, amount }))
+    .sort((a, b) => (a.node < b.node ? -1 : 1));
+}

@@ -1,0 +1,52 @@
+import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { err, ok, type Result } from "../../lib/result.ts";
+import { isGpuIndex } from "../../model/node/gpus.ts";
+import type { TaskLaunch } from "../drivers/task-driver.ts";
+import { assignedGpus, withHostGpus, withRenumberedGpus } from "./assigned-gpus.ts";
+
+const CONTROL = "/dev/nvidiactl";
+const SHARED_DEVICES = [CONTROL, "/dev/nvidia-uvm", "/dev/nvidia-uvm-tools"];
+const DRIVER_DIRECTORY = "/proc/driver/nvidia/gpus";
+
+/**
+ * Adds what a process needs to use its GPUs: the variables and, for a sandbox with its own /dev, the
+ * device files. Without an NVIDIA driver there are no such files, and the ids are passed unchanged.
+ */
+export function withGpuAccess(
+  launch: TaskLaunch,
+  { hasOwnDevices, root = "/" }: { readonly hasOwnDevices: boolean; readonly root?: string },
+): Result<TaskLaunch, string> {
+  const ids = assignedGpus(launch.spec);
+  if (ids.length === 0) return ok(launch);
+  if (!hasOwnDevices || !existsSync(join(root, CONTROL))) {
+    return ok({ ...launch, env: withHostGpus(launch.env, ids) });
+  }
+  const cards = cardsOf(root);
+  const devices = SHARED_DEVICES.filter((path) => existsSync(join(root, path)));
+  for (const id of ids) {
+    const card = isGpuIndex(id) ? cards[Number(id)] : cards.find(({ uuid }) => uuid === id);
+    if (card === undefined) return err(`GPU ${id} has no device file: use --driver docker`);
+    devices.push(card.device);
+  }
+  return ok({ ...launch, gpuDevices: devices, env: withRenumberedGpus(launch.env, ids) });
+}
+
+type Card = { readonly uuid: string; readonly device: string };
+
+/** In PCI bus order, like the indexes of nvidia-smi. The number in a device's name can differ. */
+function cardsOf(root: string): readonly Card[] {
+  const directory = join(root, DRIVER_DIRECTORY);
+  try {
+    return readdirSync(directory)
+      .sort()
+      .map((bus) => {
+        const text = readFileSync(join(directory, bus, "information"), "utf8");
+        const minor = /^Device Minor:\s*(\d+)/m.exec(text)?.[1];
+        return { uuid: /^GPU UUID:\s*(\S+)/m.exec(text)?.[1] ?? "", device: `/dev/nvidia${minor}` };
+      })
+      .filter(({ device }) => existsSync(join(root, device)));
+  } catch (_unreadable) {
+    return [];
+  }
+}

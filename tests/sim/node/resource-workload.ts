@@ -1,0 +1,49 @@
+import { labelsOfNode, type NodeLabels } from "../../../engine/model/constraints.ts";
+import type { JobSpec } from "../../../engine/model/job-spec.ts";
+import { NO_PERMISSIONS } from "../../../engine/model/permissions.ts";
+import type { CommandBody } from "../../../engine/state/command.ts";
+import { specWith } from "../../../engine/state/testing/test-cluster.ts";
+import { DB_AMOUNT, LICENCE_AMOUNT, machineOf } from "../checkers/jobs/units-are-held-once.ts";
+import type { SimRandom } from "../world/sim-random.ts";
+import { scriptCommand } from "./sim-task.ts";
+
+const JOB_COUNT = 8;
+
+/** A node returns from every other restart with fewer GPUs. */
+export function gpuLabelsOf(nodeId: string, life: number): NodeLabels {
+  const ids = life % 2 === 0 ? ["1", "2"] : ["0", "1", "2"];
+  const offeredGpus = { ids, machine: machineOf(nodeId) };
+  return labelsOfNode({ ...NO_PERMISSIONS, gpus: true, offeredGpus });
+}
+
+const setResource = (name: string, node: string, amount: number): CommandBody => ({
+  kind: "set-resource",
+  name,
+  changes: [{ node, amount }],
+  replace: true,
+});
+
+export const SET_RESOURCES = [
+  setResource("db", "", DB_AMOUNT),
+  setResource("licence", "*", LICENCE_AMOUNT),
+];
+
+/** Jobs that contend for GPUs and named units. Some outlive a lease, or ignore TERM. */
+export const claimingSpecs = (random: SimRandom): readonly JobSpec[] =>
+  Array.from({ length: JOB_COUNT }, () =>
+    specWith({
+      name: "claiming",
+      driver: "plain",
+      command: scriptCommand({
+        runMillis: random.pick([50, 300, 300, 700, 1_200, 4_000]),
+        exitCode: random.chance(0.8) ? 0 : 1,
+        obeysTerm: random.chance(0.5),
+      }),
+      gpus: random.pick(["", "1", "1", "2", "all"]),
+      reserve: random.pick([[], ["db"], ["db=2"], ["licence"], ["db", "licence"]]),
+      killGraceMillis: 400,
+      retries: { count: 1, backoffMillis: 50, maxBackoffMillis: 50, onExit: [], notOnExit: [] },
+      onLost: random.pick(["rerun", "rerun", "fail", "wait"]),
+      priority: random.below(101),
+    }),
+  );
