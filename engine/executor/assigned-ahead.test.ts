@@ -16,6 +16,8 @@ const SLOTS = 8;
 /** Every commit takes at least this long, so an attempt that waits for one leaves its slot idle. */
 const SYNC_MILLIS = 15;
 
+const ELEMENTS = { count: 40, maxParallel: 0, items: [], only: [] };
+
 type Machine = { nodeId: NodeId; host: FakeTaskHost; isLinked: boolean };
 
 let cluster: WorkCluster;
@@ -33,7 +35,7 @@ const runningOn = ({ host }: Machine): number =>
   [...host.tasks.values()].filter(({ phase }) => phase !== "exited").length;
 
 function submitArray(count: number, maxParallel = 0, spec: Partial<JobSpec> = {}): void {
-  cluster.submit(ARRAY, { ...spec, array: { count, maxParallel, items: [], only: [] } });
+  cluster.submit(ARRAY, { array: { ...ELEMENTS, count, maxParallel }, ...spec });
 }
 
 /** Returns the time that it took. */
@@ -247,6 +249,7 @@ describe.each(["servers", "worker nodes"] as const)("attempts assigned ahead on 
     ["on_lost: fail", { onLost: "fail" }, 100],
     ["on_lost: wait", { onLost: "wait" }, 100],
     ["a pending_timeout", { pendingTimeoutMillis: 60_000 }, 100],
+    ["max_failures", { array: { ...ELEMENTS, maxFailures: 1 } }, 100],
     ["long runs", {}, 600],
   ])("are not made for jobs with %s", (_, spec, runMillis) => {
     runMillisOf = () => runMillis;

@@ -111,3 +111,29 @@ describe("new jobs after a node's process exited", () => {
     expect(placedOn).not.toContain(gone.nodeId);
   });
 });
+
+test("a plan whose outcome is unknown is not followed by another for the same slot", () => {
+  const cluster = new LedCluster(3);
+  cluster.register("n1");
+  const { replica } = cluster.leading().node;
+  const propose = replica.propose.bind(replica);
+  const submit = (number: number, priority: number): void => {
+    const jobs = [{ jobId: numbered(number), spec: encodeSpec(specWith({ priority })) }];
+    propose({ principal: "user/alice", body: { kind: "submit-jobs", jobs } }, () => {});
+  };
+  replica.propose = (proposal, done) => {
+    replica.propose = propose;
+    // The next plan would see this job, but not yet the assignment of the first.
+    submit(2, 100);
+    cluster.world.timers.after(20, () => {
+      for (const { store } of cluster.nodes) store.writeMillis = 400;
+      propose(proposal, () => {});
+      cluster.world.timers.after(50, () => done(err({ kind: "indefinite" })));
+    });
+  };
+
+  submit(1, 0);
+  cluster.world.advance(3_000);
+
+  expect(replica.view.counts.assigned).toBe(1);
+});

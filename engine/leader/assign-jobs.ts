@@ -29,6 +29,8 @@ export class AssignJobs {
   readonly #unfit: () => Unfit;
   readonly #turnover: RecentTurnover;
   #isInFlight = false;
+  /** A plan whose outcome is unknown may still be applied up to this index. */
+  #uncertainIndex = 0;
   #isPlanDue = false;
   #isDirty = false;
   #cancelDue: () => void = () => {};
@@ -57,9 +59,14 @@ export class AssignJobs {
   #plan(): void {
     this.#isPlanDue = false;
     if (!this.#isDirty) return;
+    const { replica, onPlanned, settings } = this.#leadership.options;
+    if (replica.view.appliedIndex < this.#uncertainIndex) {
+      this.#planAfter(settings.planRetryMillis);
+      return;
+    }
     this.#isDirty = false;
     const made = plan({
-      view: this.#leadership.options.replica.view,
+      view: replica.view,
       now: this.#now(),
       ...this.#unfit(),
       inFlight: NOTHING,
@@ -67,8 +74,7 @@ export class AssignJobs {
       policy: this.#leadership.options.placement ?? "least-loaded",
       limits: PLAN_LIMITS,
     });
-    const { replica, onPlanned } = this.#leadership.options;
-    if (replica.view.counts.pending > 0) onPlanned?.(made.assignments.length);
+    if (replica.view.counts.pending > 0) onPlanned?.(made);
     this.#wakeAt(made.nextDueAt);
     const { assignments, recalls } = made;
     // A recall is rare, so it goes alone. The next plan repeats the assignments.
@@ -82,6 +88,9 @@ export class AssignJobs {
     this.#leadership.propose(body, (proposed) => {
       this.#isInFlight = false;
       if (this.#leadership.isOver) return;
+      if (!proposed.ok && proposed.error.kind === "indefinite") {
+        this.#uncertainIndex = this.#leadership.options.replica.status().raft.lastIndex;
+      }
       // A full plan may have left jobs unassigned. A rejected plan has left all of them.
       if (proposed.ok) this.planSoon();
       else this.#planAfter(this.#leadership.options.settings.planRetryMillis);

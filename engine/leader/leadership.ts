@@ -8,6 +8,7 @@ import type { Random } from "../platform/random.ts";
 import type { ResultReader } from "../platform/result-reader.ts";
 import type { Timers } from "../platform/timers.ts";
 import type { Replica } from "../replica/replica.ts";
+import type { Plan } from "../scheduler/plan.ts";
 import type { CommandBody } from "../state/command.ts";
 import type { LeaderSettings } from "./settings.ts";
 
@@ -28,8 +29,8 @@ export type LeaderDutiesOptions = {
   readonly placement?: Placement;
   /** Whether this node is low on disk space, so that it leads only if no other node can. */
   readonly isDiskLow: () => boolean;
-  /** Receives the number of jobs that a scheduling pass assigned. */
-  readonly onPlanned?: (placed: number) => void;
+  /** Receives the result of each scheduling pass that had pending jobs. */
+  readonly onPlanned?: (plan: Plan) => void;
   /** Counts notifications after each delivery attempt. `failed` ones are retried. */
   readonly onDelivery?: (result: "delivered" | "failed" | "dropped", count: number) => void;
 };

@@ -267,7 +267,7 @@ function dutiesOf(
     },
     results,
     leaderLink: links.leader,
-    onPlanned: metrics.jobs.onPlanned,
+    onPlanned: ({ assignments }) => metrics.jobs.onPlanned(assignments.length),
     isDiskLow: () => parts.disk.shortage() !== null,
     onDelivery: metrics.onDelivery,
     notifier,

@@ -82,8 +82,8 @@ export function plan(input: PlanInput): Plan {
   };
   do fill(draft);
   while (draft.shares.giveTheRest());
-  const { assignments, placed, shares } = draft;
-  const ahead = planAhead(input, { capacities, assignments, placed, shares });
+  const { assignments, placed, shares, units } = draft;
+  const ahead = planAhead(input, { capacities, assignments, placed, shares, units });
   return {
     assignments: [...assignments, ...ahead.assignments],
     recalls: ahead.recalls,

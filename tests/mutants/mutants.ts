@@ -1,3 +1,4 @@
+import { AHEAD_MUTANTS } from "./ahead-mutants.ts";
 import { MEMORY_MUTANTS } from "./memory-mutants.ts";
 import type { Mutant } from "./mutant.ts";
 import { NODE_MUTANTS } from "./node-mutants.ts";
@@ -19,4 +20,5 @@ export const MUTANTS: readonly Mutant[] = [
   ...ORDER_MUTANTS,
   ...MEMORY_MUTANTS,
   ...RESOURCE_MUTANTS,
+  ...AHEAD_MUTANTS,
 ];

@@ -1,6 +1,7 @@
 import type { AttemptId, Index, JobId, NodeId, PeerId, Term } from "../../engine/model/ids.ts";
 import type { JobSpec } from "../../engine/model/job-spec.ts";
 import type { ConfState, Message, SnapshotMeta, Status } from "../../engine/raft/types.ts";
+import type { Plan } from "../../engine/scheduler/plan.ts";
 import type { AttemptState, ClusterView, Job, JobState } from "../../engine/state/cluster-state.ts";
 import type { Schedule } from "../../engine/state/schedules/schedule.ts";
 import type { SimDisk } from "./world/disk.ts";
@@ -55,6 +56,8 @@ export type Checker = {
   readonly onAttemptState?: (attemptId: AttemptId, state: AttemptState, view: ClusterView) => void;
   /** The cluster's feature level has risen. `understood` is the level that each node registered. */
   readonly onLevelRaised?: (level: number, understood: readonly number[]) => void;
+  /** A leader has made this plan from this view. */
+  readonly onPlan?: (plan: Plan, view: ClusterView) => void;
   /** A schedule as it is after a change. */
   readonly onSchedule?: (schedule: Schedule) => void;
   readonly onTaskStarted?: (task: TaskEvent) => void;

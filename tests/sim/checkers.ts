@@ -12,9 +12,11 @@ import { heldJobsWait } from "./checkers/jobs/held-jobs-wait.ts";
 import { jobsWaitForOthers } from "./checkers/jobs/jobs-wait-for-others.ts";
 import { keysAreForOne } from "./checkers/jobs/keys-are-for-one.ts";
 import { memoryGrowsAfterKills } from "./checkers/jobs/memory-grows-after-kills.ts";
+import { queuesKeepOrder } from "./checkers/jobs/queues-keep-order.ts";
 import { resultsFinal } from "./checkers/jobs/results-final.ts";
 import { schedulesFireOnce } from "./checkers/jobs/schedules-fire-once.ts";
 import { tasksEndFirst } from "./checkers/jobs/tasks-end-first.ts";
+import { tasksFitTheirNode } from "./checkers/jobs/tasks-fit-their-node.ts";
 import { tasksKeepLimits } from "./checkers/jobs/tasks-keep-limits.ts";
 import { unitsAreHeldOnce } from "./checkers/jobs/units-are-held-once.ts";
 import { ackedEntriesDurable } from "./checkers/raft/acked-entries-durable.ts";
@@ -79,6 +81,8 @@ export const jobCheckers = (now: () => UnixMillis): readonly Checker[] => [
   keysAreForOne(),
   unitsAreHeldOnce(),
   tasksKeepLimits(),
+  tasksFitTheirNode(),
+  queuesKeepOrder(),
   tasksEndFirst(),
   heldJobsWait(),
   memoryGrowsAfterKills(),

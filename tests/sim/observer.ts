@@ -1,5 +1,6 @@
 import type { AttemptId, Index, JobId, NodeId, PeerId, Term } from "../../engine/model/ids.ts";
 import type { Message, SnapshotMeta, Status } from "../../engine/raft/types.ts";
+import type { Plan } from "../../engine/scheduler/plan.ts";
 import type {
   Attempt,
   ClusterView,
@@ -197,6 +198,10 @@ export class Observer {
     for (const fact of facts) if (fact.index > seenTo) this.#fact(fact, view);
   }
 
+  planned(plan: Plan, view: ClusterView): void {
+    this.#call.onPlan(plan, view);
+  }
+
   taskStarted(task: TaskEvent): void {
     this.say(() => `${task.nodeId} runs ${task.attemptId}, fence ${task.fence}`);
     this.#fold(task.fence, 1, 0, 0, 0);
@@ -381,6 +386,7 @@ function callsOf(checkers: readonly Checker[]) {
     onJobState: broadcast(checkers, "onJobState"),
     onAttemptState: broadcast(checkers, "onAttemptState"),
     onLevelRaised: broadcast(checkers, "onLevelRaised"),
+    onPlan: broadcast(checkers, "onPlan"),
     onSchedule: broadcast(checkers, "onSchedule"),
     onTaskStarted: broadcast(checkers, "onTaskStarted"),
     onTaskEnded: broadcast(checkers, "onTaskEnded"),

@@ -98,6 +98,8 @@ const MINIMA: Readonly<Record<string, Minima>> = {
       followed: 40,
       givenUp: 30,
       elements: 200,
+      ahead: 100,
+      recalled: 10,
       held: 30,
       drains: 10,
       snapshots: 200,

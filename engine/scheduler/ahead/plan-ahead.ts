@@ -10,6 +10,7 @@ import type { Demand } from "../../state/store/demand.ts";
 import { isBefore, priorityOf } from "../../state/store/pending-queue.ts";
 import type { QueueMember } from "../../state/store/slot-queues.ts";
 import type { Capacity } from "../capacity.ts";
+import type { CountedUnits } from "../counted-units.ts";
 import type { FairShare } from "../fair-share.ts";
 import { closedTo, permanentObstacle } from "../feasibility.ts";
 import { JobsInOrder } from "../jobs-in-order.ts";
@@ -32,6 +33,7 @@ type Filled = {
   readonly assignments: readonly Assignment[];
   readonly placed: ReadonlyMap<JobId, QueuedJob>;
   readonly shares: FairShare;
+  readonly units: CountedUnits;
 };
 
 /** A slot queue as this plan changes it. */
@@ -147,13 +149,15 @@ class AheadDraft {
 
   /** No later job may be queued for a slot that this job waits for. */
   #yieldTo(job: QueuedJob, demand: Demand): void {
-    const { shares } = this.#filled;
+    const { shares, units } = this.#filled;
+    if (units.areExhaustedFor(demand.asks)) return;
     const reached = shares.limitsReached(job);
     for (const queue of this.#queues) {
       const isInTheWay =
         reached.length > 0
           ? reached.every((limit) => shares.countsAgainst(queue.job, limit))
-          : permanentObstacle(queue.capacity, demand) === null;
+          : permanentObstacle(queue.capacity, demand) === null &&
+            units.fitting([queue.capacity], demand.asks).length > 0;
       if (!isInTheWay) continue;
       queue.isOpen = false;
       if (priorityOf(job) <= priorityOf(queue.job)) continue;

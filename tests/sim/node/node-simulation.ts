@@ -127,6 +127,7 @@ export class NodeSimulation implements World {
     if (this.#profile.featureLevel >= BACKFILL.level) this.#workload.backfill();
     if (this.#profile.featureLevel >= STORE_LEVEL) this.#workload.growMemory();
     if (this.#profile.featureLevel >= STORE_LEVEL) this.#workload.contendForUnits();
+    if (this.#profile.featureLevel >= STORE_LEVEL) this.#workload.shortJobs();
     this.#operator?.start();
     this.#nemesis.start();
     if (this.#profile.isUpgraded) this.#raiseLater();
@@ -236,6 +237,7 @@ export class NodeSimulation implements World {
       taskHost: machine.host.connect(process),
       controlLink: simControlLink(this.#cluster, peerId, { process, machine }),
       onFacts: (facts, view) => this.#onFacts(peerId, facts, view),
+      onPlan: (plan, view) => this.observer.planned(plan, view),
       onRestored: (view) => this.#onRestored(member, view),
       onStopped: (reason, error) => {
         if (error === null) this.#dismiss(member, reason);

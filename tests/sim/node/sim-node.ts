@@ -16,6 +16,7 @@ import type { Status } from "../../../engine/raft/types.ts";
 import { createReplica } from "../../../engine/replica/create-replica.ts";
 import type { Replica, SnapshotPolicy } from "../../../engine/replica/replica.ts";
 import type { FakeSnapshotNetwork } from "../../../engine/replica/testing/fake-snapshot-network.ts";
+import type { Plan } from "../../../engine/scheduler/plan.ts";
 import type { ClusterView } from "../../../engine/state/cluster-state.ts";
 import type { Fact } from "../../../engine/state/fact.ts";
 import { specOf } from "../../../engine/state/jobs/spec-of.ts";
@@ -23,6 +24,7 @@ import {
   MemorySnapshots,
   type SnapshotMemory,
 } from "../../../engine/storage/snapshots/memory-snapshots.ts";
+import { NODE_SIZE } from "../checkers/jobs/tasks-fit-their-node.ts";
 import type { Driver } from "../cluster.ts";
 import { CLUSTER_ID, httpAddressOf, rpcAddressOf, storeIdOf } from "../founding.ts";
 import { simResults } from "./sim-results.ts";
@@ -51,6 +53,7 @@ export type SimNodeOptions = {
   readonly notifier: Notifier;
   readonly controlLink: ControlLink;
   readonly onFacts: (facts: readonly Fact[], view: ClusterView) => void;
+  readonly onPlan: (plan: Plan, view: ClusterView) => void;
   readonly onRestored: (view: ClusterView) => void;
   /** The process is about to exit: its disk has failed, or (null) it was removed from the cluster. */
   readonly onStopped: (reason: string, error: StorageError | null) => void;
@@ -106,6 +109,7 @@ export class SimNode implements Driver {
       settings: { ...tenth(LEADER_DEFAULTS), reportBatchMillis: 5, ...SOON_GONE },
       leaderLink: { greet: (_node, done) => timers.soon(done) },
       notifier: options.notifier,
+      onPlanned: (plan) => options.onPlan(plan, this.replica.view),
       isDiskLow: () => false,
       results: simResults(timers, random),
     });
@@ -149,9 +153,8 @@ function executorOf(options: SimNodeOptions, replica: Replica): Executor {
       roles: ["server", "worker"],
       rpcAddress: rpcAddressOf(nodeId),
       httpAddress: httpAddressOf(nodeId),
-      cpuMillis: 4_000,
+      ...NODE_SIZE,
       memoryBytes: 8 * 2 ** 30,
-      slots: 6,
       labels: options.labels,
       featureLevel: options.featureLevel,
       version: VERSION,

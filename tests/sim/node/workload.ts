@@ -13,6 +13,7 @@ import { growingJob } from "./memory-workload.ts";
 import { contendingJobs, OUTLASTING_MILLIS, relatedJobs, type Submission } from "./related-jobs.ts";
 import { RepeatedCommands } from "./repeated-commands.ts";
 import { claimingSpecs, SET_RESOURCES } from "./resource-workload.ts";
+import { shortJobs } from "./short-jobs.ts";
 import type { SimNode } from "./sim-node.ts";
 import { scriptCommand } from "./sim-task.ts";
 import { DOWNLOAD_MILLIS } from "./sim-task-host.ts";
@@ -150,6 +151,11 @@ export class Workload {
     for (const spec of claimingSpecs(this.#random)) {
       time.after(this.#random.between(200, LONG_JOBS_UNTIL_MILLIS), () => this.#submitSpec(spec));
     }
+  }
+
+  shortJobs(): void {
+    const submit = (): void => this.#submitRelated(shortJobs(this.#random));
+    this.#cluster.time.after(this.#random.between(200, 5_000), submit);
   }
 
   #submit(mix: JobMix): void {

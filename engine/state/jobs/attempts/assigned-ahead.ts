@@ -23,7 +23,10 @@ export const mayAssignAhead = (spec: JobSpec): boolean =>
   spec.reserve.length === 0 &&
   // An element may get more memory until it starts.
   !spec.resources.memoryMaxBytes &&
-  spec.pendingTimeoutMillis === 0;
+  spec.pendingTimeoutMillis === 0 &&
+  // Queued elements would start after the failure that is to stop the array.
+  spec.array?.maxFailures === undefined &&
+  spec.array?.allNodes !== true;
 
 /**
  * Equal for jobs that can take over each other's slot, because they reserve the same resources and

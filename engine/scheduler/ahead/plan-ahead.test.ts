@@ -1,0 +1,137 @@
+import { beforeEach, expect, test } from "bun:test";
+import { attemptId } from "../../model/ids.ts";
+import type { JobSpec } from "../../model/job-spec.ts";
+import { STORE_LEVEL } from "../../state/feature-level.ts";
+import { QUEUED_PER_SLOT_MAX, slotKeyOf } from "../../state/jobs/attempts/assigned-ahead.ts";
+import { encodeSpec } from "../../state/jobs/spec-codec.ts";
+import { job, node, nodeInfo, specWith, TestCluster } from "../../state/testing/test-cluster.ts";
+import { PLAN_LIMITS, type Plan, plan } from "../plan.ts";
+import { WhyWaiting } from "../why-waiting.ts";
+
+const SLOTS = 4;
+const HEALTHY = { suspects: new Set([]), lowOnDisk: new Set([]) };
+
+/** One node, whose slots are held by the jobs 1 to 4. */
+let cluster: TestCluster;
+
+beforeEach(() => {
+  cluster = new TestCluster({ nodes: 1, featureLevel: STORE_LEVEL });
+  for (let number = 1; number <= SLOTS; number++) cluster.start(number);
+});
+
+function submit(from: number, to: number, spec: Partial<JobSpec> = {}): void {
+  for (let number = from; number <= to; number++) cluster.submit(number, spec);
+}
+
+/** Plans and applies the assignments, after `turnover` jobs like the first have ended. */
+function schedule(turnover: number): Plan {
+  const counts = new Map([[node(1), new Map([[slotKeyOf(cluster.job(1), 1) ?? "", turnover]])]]);
+  const made = plan({
+    ...HEALTHY,
+    view: cluster.state,
+    now: cluster.now,
+    unanswering: new Set(),
+    inFlight: [],
+    turnover: { windowMillis: 1_000, counts },
+    policy: "least-loaded",
+    limits: PLAN_LIMITS,
+  });
+  cluster.run({ kind: "assign-attempts", assignments: made.assignments });
+  return made;
+}
+
+const assigned = ({ assignments }: Plan): number[] => assignments.map(({ jobId }) => Number(jobId));
+const firstAttempts = (...numbers: number[]) => numbers.map((number) => attemptId(job(number), 1));
+
+function submitAsBob(number: number): void {
+  const jobs = [{ jobId: job(number), spec: encodeSpec(specWith()) }];
+  cluster.change({ kind: "submit-jobs", jobs }, { principal: "user/bob" });
+}
+
+test("queues half of the recent turnover, up to a limit per slot", () => {
+  submit(5, 100);
+
+  expect(assigned(schedule(6))).toEqual([5, 6, 7]);
+  schedule(1_000);
+
+  expect(cluster.state.slotQueues.queuedOn(node(1))).toBe(SLOTS * QUEUED_PER_SLOT_MAX);
+});
+
+test("a queued attempt holds nothing, is explained, and gets the next slot", () => {
+  submit(5, 6);
+  schedule(10);
+  const why = new WhyWaiting({ ...HEALTHY, view: cluster.state, now: cluster.now });
+  expect(why.inWords(job(5))).toBe("waits for a slot on n1");
+
+  cluster.finish(2, 0);
+
+  expect([5, 6].map((number) => cluster.newest(number).ahead)).toEqual(["promoted", "queued"]);
+  expect(cluster.state.heldOn(node(1)).slots).toBe(SLOTS);
+  expect(cluster.state.owners.of("user/alice").running).toBe(SLOTS);
+});
+
+test("ignores an assignment whose slots became free before it was committed", () => {
+  cluster.submit(5);
+  cluster.finishAll([1, 2, 3, 4]);
+
+  const ahead = { jobId: job(5), number: 1, nodeId: node(1), cause: "first" } as const;
+  cluster.run({ kind: "assign-attempts", assignments: [{ ...ahead, isAhead: true }] });
+
+  expect(cluster.job(5).state).toBe("pending");
+});
+
+test("queues nothing behind a job that needs a free slot", () => {
+  cluster.submit(5);
+  cluster.submit(6, { concurrency: { key: "k", overlap: "queue" } });
+  cluster.submit(7);
+
+  expect(assigned(schedule(100))).toEqual([5]);
+});
+
+test("a job that no node can run is not in the way", () => {
+  cluster.submit(5, { require: ["gpu"], priority: 100 });
+  cluster.submit(6);
+
+  expect(assigned(schedule(100))).toEqual([6]);
+});
+
+test("recalls for a higher priority that waits for the same quota", () => {
+  cluster.run({ kind: "set-quota", user: "alice", running: SLOTS, jobs: 0, share: 0 });
+  submit(5, 6);
+  schedule(100);
+
+  cluster.submit(7, { priority: 100 });
+
+  expect(schedule(100).recalls).toEqual(firstAttempts(5, 6));
+});
+
+test("a later job leaves new slots to the queued attempts", () => {
+  submit(5, 7);
+  schedule(100);
+  submit(8, 9, { priority: 10 });
+
+  cluster.run({
+    kind: "register-node",
+    node: nodeInfo(1, { featureLevel: STORE_LEVEL, slots: 8 }),
+  });
+
+  expect(assigned(schedule(100))).toEqual([8]);
+});
+
+test("recalls when a quota is lowered", () => {
+  submit(5, 6);
+  schedule(100);
+  cluster.submit(7);
+
+  cluster.run({ kind: "set-quota", user: "alice", running: 1, jobs: 0, share: 0 });
+
+  expect(schedule(100)).toMatchObject({ assignments: [], recalls: firstAttempts(5, 6) });
+});
+
+test("queues nothing for a user above their fair share", () => {
+  cluster.run({ kind: "set-quota", user: "*", running: 0, jobs: 0, share: 1 });
+  cluster.submit(5);
+  submitAsBob(6);
+
+  expect(assigned(schedule(100))).toEqual([]);
+});

@@ -1,0 +1,110 @@
+import type { Edit, Mutant } from "./mutant.ts";
+
+const RULES = "engine/state/jobs/attempts/assigned-ahead.ts";
+const PLAN = "engine/scheduler/ahead/plan-ahead.ts";
+const PLAN_TESTS = "engine/scheduler/ahead/plan-ahead.test.ts";
+const NODE_TESTS = "engine/executor/assigned-ahead.test.ts";
+
+const node = (id: string, what: string, ...edits: Edit[]): Mutant => ({
+  id,
+  what,
+  noticedBy: "node",
+  edits,
+});
+
+const tested = (tests: string, ...mutant: Parameters<typeof node>): Mutant => ({
+  ...node(...mutant),
+  noticedBy: { tests },
+});
+
+/** Bugs of the rules for attempts that are assigned ahead of free slots. */
+export const AHEAD_MUTANTS: readonly Mutant[] = [
+  node("A1", "a node starts more queued attempts than tasks have ended", {
+    file: "engine/executor/slot-turns.ts",
+    find: "freeSlots -= 1;",
+    replace: "freeSlots -= 0;",
+  }),
+  node("A2", "a slot becomes free although an attempt is queued for it", {
+    file: "engine/state/jobs/attempts/report-attempts.ts",
+    find: "    passSlotOn(applying, attempt);",
+    replace: "    void passSlotOn;",
+  }),
+  node(
+    "A3",
+    "a recall releases the attempt before its node has confirmed it",
+    {
+      file: "engine/state/jobs/attempts/recall-attempts.ts",
+      find: "else applying.recallAttempt(attempt);",
+      replace: `else if (attempt.ahead === "queued") {
+      applying.putAttempt({ ...attempt, state: "declined" });
+      settleJob(applying, attempt, { kind: "declined", declinesInARow: 1 });
+    }`,
+    },
+    {
+      file: "engine/state/jobs/attempts/recall-attempts.ts",
+      find: "type RecallAttempts =",
+      replace: 'import { settleJob } from "./settle-job.ts";\ntype RecallAttempts =',
+    },
+  ),
+  node("A4", "an element takes over the slot of another array", {
+    file: RULES,
+    find: 'job.links?.array ?? ""',
+    replace: '""',
+  }),
+  node("A5", "a job takes over the slot of a smaller one", {
+    file: RULES,
+    find: "const { cpuMillis, memoryBytes } = job.spec.demandOf(job.principal);",
+    replace: "const [cpuMillis, memoryBytes] = [0, 0];",
+  }),
+  node("A6", "a job takes over the slot of another project", {
+    file: RULES,
+    find: "job.spec.project",
+    replace: '""',
+  }),
+  node("A7", "spare elements get slots beyond max_parallel", {
+    file: "engine/state/flows/max-parallel.ts",
+    find: "limit - view.owners.runningElements(links.array)",
+    replace: "limit",
+  }),
+  node("A8", "a queue is filled although an earlier job waits for its slots", {
+    file: PLAN,
+    find: "if (!isInTheWay) continue;",
+    replace: "if (!isInTheWay || priorityOf(job) >= 0) continue;",
+  }),
+  node("A9", "a once job is assigned ahead", { file: RULES, find: "!spec.once &&", replace: "" }),
+  tested(NODE_TESTS, "A10", "queued attempts stay in the way of a higher priority", {
+    file: PLAN,
+    find: "isBefore(job, member.job)",
+    replace: "isBefore(member.job, member.job)",
+  }),
+  tested(NODE_TESTS, "A11", "queued attempts stay behind long jobs", {
+    file: PLAN,
+    find: "queued.slice(EXCESS * turnover)",
+    replace: "queued.slice(EXCESS * QUEUED_PER_NODE_MAX)",
+  }),
+  tested(NODE_TESTS, "A12", "a worker node keeps its queued starts after its lease has expired", {
+    file: "engine/executor/remote-executor.ts",
+    find: "this.#queued.clear();",
+    replace: "",
+  }),
+  tested("engine/leader/assign-jobs.test.ts", "A16", "two plans fill the same slot", {
+    file: "engine/leader/assign-jobs.ts",
+    find: "replica.view.appliedIndex < this.#uncertainIndex",
+    replace: "this.#uncertainIndex < 0",
+  }),
+  tested(PLAN_TESTS, "A13", "a later job takes the free slot that a queued attempt could use", {
+    file: "engine/scheduler/plan.ts",
+    find: "(earlier) => reserve(draft, earlier)",
+    replace: "() => !reserve",
+  }),
+  tested(PLAN_TESTS, "A14", "a queue keeps its slots above a lowered quota", {
+    file: PLAN,
+    find: " || shares.isAboveQuota(job)",
+    replace: "",
+  }),
+  tested(PLAN_TESTS, "A15", "a queue keeps its slots above a fair share", {
+    file: PLAN,
+    find: " || shares.isAboveShare(job)",
+    replace: "",
+  }),
+];

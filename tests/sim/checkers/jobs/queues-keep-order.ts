@@ -1,0 +1,36 @@
+import type { Job } from "../../../../engine/state/cluster-state.ts";
+import { specOf } from "../../../../engine/state/jobs/spec-of.ts";
+import { type Checker, must } from "../../checker.ts";
+
+const NAME = "queues keep order";
+
+/**
+ * No job is assigned ahead while an earlier one waits only for capacity, and no job at all that a
+ * lost node would harm. O(ready jobs)
+ */
+export function queuesKeepOrder(): Checker {
+  return {
+    name: NAME,
+    onPlan: ({ assignments }, view) => {
+      if (!assignments.some(({ isAhead }) => isAhead)) return;
+      const planned = new Map(assignments.map((one) => [one.jobId, one]));
+      let passed: Job | null = null;
+      for (const job of view.ready(view.appliedAt)) {
+        const assignment = planned.get(job.id);
+        if (assignment === undefined && needsOnlyCapacity(job)) passed ??= job;
+        if (!assignment?.isAhead) continue;
+        must(passed === null, NAME, () => `${job.id} is assigned ahead before ${passed?.id}`);
+        const { once, onLost, concurrency } = specOf(job.spec);
+        const isAllowed = !once && onLost === "rerun" && concurrency === null;
+        must(isAllowed, NAME, () => `${job.id} must not be assigned ahead`);
+      }
+    },
+  };
+}
+
+/** The jobs with these names fit on every idle node. */
+function needsOnlyCapacity({ spec }: Job): boolean {
+  const { name, array, gpus, reserve } = specOf(spec);
+  const hasLimit = spec.project !== "" || array?.maxParallel || gpus !== "" || reserve.length > 0;
+  return (name === "short" || name === "sim") && !hasLimit;
+}
