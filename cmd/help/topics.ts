@@ -32,6 +32,7 @@ export const TOPICS: ReadonlyMap<string, Page> = new Map([
   ["templates", page(() => import("./templates.md", { with: { type: "text" } }))],
   ["scripting", page(() => import("./scripting.md", { with: { type: "text" } }))],
   ["rest-api", page(() => import("./rest-api.md", { with: { type: "text" } }))],
+  ["typescript", page(() => import("./typescript.md", { with: { type: "text" } }))],
   ["dashboard", page(() => import("./dashboard.md", { with: { type: "text" } }))],
   ["nodes", page(() => import("./nodes.md", { with: { type: "text" } }))],
   ["config", page(() => import("./config.md", { with: { type: "text" } }), settings)],

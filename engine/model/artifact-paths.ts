@@ -1,5 +1,5 @@
-import { plainPath } from "./constraints.ts";
 import type { JobSpec } from "./job-spec.ts";
+import { plainPath } from "./plain-path.ts";
 
 /** Where a job finds its uploaded directory and leaves its artifacts. */
 export const WORK_DIRECTORY = "/work";

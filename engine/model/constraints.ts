@@ -2,6 +2,7 @@ import type { JobSpec, Volume } from "./job-spec.ts";
 import { gpuLabels } from "./node/gpus.ts";
 import { type PlainAccess, plainLabels } from "./node/plain-access.ts";
 import type { Permissions } from "./permissions.ts";
+import { plainPath } from "./plain-path.ts";
 
 /**
  * What a job needs from its node besides capacity. Each need is a node label, which the leader
@@ -32,13 +33,6 @@ const GPUS = "nl.gpus";
 const deviceLabel = (path: string): string => `nl.device/${path}`;
 const directoryLabel = (path: string): string => `nl.folder/${plainPath(path)}`;
 const volumeLabel = (name: string): string => `nl.volume/${name}`;
-
-/** Normalizes a path: no `//`, no `/./`, no trailing slash. */
-export const plainPath = (path: string): string =>
-  `/${path
-    .split("/")
-    .filter((part) => part !== "" && part !== ".")
-    .join("/")}`;
 
 export function labelsOfNode(
   permissions: Permissions,

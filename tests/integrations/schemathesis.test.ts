@@ -19,35 +19,59 @@ afterAll(() => lab.close());
 const LONG_RUN = process.env["NL_FUZZ"];
 const SHORT_RUN = "--phases=fuzzing --max-examples=2 --generation-deterministic";
 
-/** Event streams never end, and a job that never runs is waited for until the timeout. */
-const ENDLESS = "watch|waitJob|readOutput|writeInput";
+/** The event stream never ends, and a new CA would reject all later requests. */
+const EXCLUDED = ["watch", "rotateAuthority"];
+
+/** Existing objects, so that requests get past the lookup. The first matching row applies. */
+const IDS = [
+  // These would wait for a job that never runs.
+  ["^/v1/jobs/.*/(wait|output|input)$", "000000000001"],
+  ["^/v1/jobs/.*/", "000000000002"],
+  ["^/v1/(flows|schedules|templates)/.*/", "seed"],
+  ["^/v1/nodes/", "n1"],
+];
+
+const FILES = {
+  "schemathesis.toml": IDS.map(
+    ([path, id]) =>
+      `[[operations]]\ninclude-path-regex = "${path}"\nparameters = { "path.id" = "${id}" }\n`,
+  ).join(""),
+  "flow.yaml": "{name: seed, jobs: {a: {run: 'true'}}}",
+  "apply.yaml": "{templates: {seed: {run: 'true'}}, schedules: {seed: {every: 1h, type: seed}}}",
+};
 
 const SCRIPT = `
 ip link set lo up
 nl() { ${cluster.shellCommand()} "$@"; }
-NL_ROLES=server nl up --nodes 1 --port-base ${cluster.portBase} >&2
-trap 'nl down >&2' EXIT
-nl node ls -o json >nodes.json
-grep -q '"slots": *0' nodes.json
+NL_ROLES=server nl up --nodes 1 --port-base ${cluster.portBase}
+trap 'nl down' EXIT
+nl node ls -o json | grep '"slots": *0'
+for id in 000000000001 000000000002; do nl submit --id $id -- true; done
+nl cancel 000000000001
+nl flow run flow.yaml
+nl apply -f apply.yaml
 url=$(nl status -o json | sed -n 's/.*"webAddress": *"\\([^"]*\\)".*/\\1/p')
 ${toolPath("schemathesis")} run "$url/v1/openapi.json" --no-color \\
   --header "Authorization: Bearer $(nl token create)" \\
   --checks not_a_server_error,response_schema_conformance,content_type_conformance \\
-  --suppress-health-check all --exclude-operation-id-regex '^(${ENDLESS})$' \\
+  --suppress-health-check all --exclude-operation-id-regex '^(${EXCLUDED.join("|")})$' \\
   ${LONG_RUN ?? SHORT_RUN}
-nl whoami >&2
+# The requests were still authenticated at the end.
+nl whoami
 `;
 
 test.skipIf(isMissing("schemathesis", "root"))(
   "schemathesis finds no server error and no response that differs from its schema",
   async () => {
+    for (const [name, text] of Object.entries(FILES)) await Bun.write(lab.path(name), text);
+
     const { stdout } = await runProgram(["unshare", "--net", "sh", "-ec", SCRIPT], {
       cwd: lab.directory,
       env: cluster.env,
     });
 
     if (LONG_RUN !== undefined) console.log(stdout);
-    expect(stdout).toContain(`Tested: ${ROUTES.length - ENDLESS.split("|").length}\n`);
+    expect(stdout).toContain(`Tested: ${ROUTES.length - EXCLUDED.length}\n`);
   },
   LONG_RUN === undefined ? 240_000 : 3_600_000,
 );

@@ -1,8 +1,8 @@
 import { chmodSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { artifactPath, artifactPattern, WORK_DIRECTORY } from "../../model/artifact-paths.ts";
-import { plainPath } from "../../model/constraints.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
+import { plainPath } from "../../model/plain-path.ts";
 import type { Mount } from "../drivers/task-driver.ts";
 import { UPLOAD_DIRECTORY } from "../files/unpack-upload.ts";
 

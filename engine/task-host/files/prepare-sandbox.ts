@@ -2,17 +2,12 @@ import { realpathSync } from "node:fs";
 import { assert } from "../../lib/assert.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { startDirectory, WORK_DIRECTORY } from "../../model/artifact-paths.ts";
-import {
-  firstLack,
-  isDirectory,
-  labelsOfNode,
-  needsOf,
-  plainPath,
-} from "../../model/constraints.ts";
+import { firstLack, isDirectory, labelsOfNode, needsOf } from "../../model/constraints.ts";
 import { hereLabels, hereNeeds } from "../../model/here.ts";
 import type { JobSpec, Volume } from "../../model/job-spec.ts";
 import { RUNTIME_PATH } from "../../model/node/runtime-path.ts";
 import type { Owner, Permissions } from "../../model/permissions.ts";
+import { plainPath } from "../../model/plain-path.ts";
 import { privilegedPrincipal } from "../../model/restricted.ts";
 import { hasIdOutOfRange, USER_ID_MAX } from "../../model/user-ids.ts";
 import type { TaskRequest } from "../../platform/task-host.ts";

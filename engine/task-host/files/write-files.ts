@@ -1,8 +1,8 @@
 import { closeSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { err, ok, type Result } from "../../lib/result.ts";
-import { plainPath } from "../../model/constraints.ts";
 import type { SpecFile } from "../../model/job-spec.ts";
+import { plainPath } from "../../model/plain-path.ts";
 import { enclosingMount, type Mount } from "../drivers/task-driver.ts";
 import { type Creation, type Ids, JobDirectory, pathError } from "./job-directory.ts";
 

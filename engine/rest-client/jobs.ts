@@ -1,0 +1,78 @@
+import { createHash } from "node:crypto";
+import { resultName } from "../model/artifact-paths.ts";
+import { hasCode, NlError } from "./errors.ts";
+import type { Artifact, CallOptions, Job } from "./index.d.ts";
+import { type Servers, segment } from "./servers.ts";
+
+/** How long a server holds a request that waits for a job. */
+const LONG_POLL_MILLIS = 30_000;
+/** The slowest upload that does not time out. */
+const UPLOAD_BYTES_PER_MILLI = 100;
+
+export const jobPath = (id: string, rest = ""): string => `/v1/jobs/${segment(id)}${rest}`;
+
+export const isFinished = ({ state }: Pick<Job, "state">): boolean =>
+  state === "completed" || state === "failed" || state === "cancelled";
+
+export async function getJob(servers: Servers, id: string, options: CallOptions): Promise<Job> {
+  return (await servers.get<{ job: Job }>(jobPath(id), options)).job;
+}
+
+export async function waitJob(servers: Servers, id: string, { signal }: CallOptions): Promise<Job> {
+  for (let wanted = id; ; ) {
+    const path = jobPath(wanted, "/wait");
+    const request = { method: "GET", path, pausesMillis: LONG_POLL_MILLIS, signal } as const;
+    const { job } = await servers.json<{ job: Job }>(request);
+    if (isFinished(job)) return job;
+    // A prefix may become ambiguous.
+    wanted = job.id;
+  }
+}
+
+export async function cancelJob(servers: Servers, id: string, { signal }: CallOptions) {
+  try {
+    await servers.json({ method: "POST", path: jobPath(id, "/cancel"), signal });
+  } catch (error) {
+    // This is also the response to a retry whose first try took effect.
+    if (!hasCode(error, "already_over")) throw error;
+  }
+}
+
+export async function listArtifacts(servers: Servers, id: string, options: CallOptions) {
+  const path = jobPath(id, "/artifacts");
+  return (await servers.get<{ artifacts: readonly Artifact[] }>(path, options)).artifacts;
+}
+
+export async function readArtifact(
+  servers: Servers,
+  { id, path }: { readonly id: string; readonly path: string },
+  { signal }: CallOptions,
+): Promise<Buffer> {
+  return servers.bytes({ method: "GET", path: jobPath(id, `/artifacts/${segment(path)}`), signal });
+}
+
+export async function readResult(servers: Servers, id: string, options: CallOptions) {
+  const { spec } = await getJob(servers, id, options);
+  const path = spec === null ? "" : resultName(spec);
+  if (path === "") throw new NlError("wrong_state", `job ${id} has no result`, "set result: FILE");
+  const text = (await readArtifact(servers, { id, path }, options)).toString();
+  try {
+    return JSON.parse(text) as unknown;
+  } catch {
+    const hint = `read it with artifact("${id}", "${path}")`;
+    throw new NlError("wrong_state", `job ${id} wrote a result that is not JSON`, hint);
+  }
+}
+
+export async function upload(servers: Servers, body: Uint8Array, { signal }: CallOptions) {
+  const hash = createHash("sha256").update(body).digest("hex");
+  await servers.json({
+    method: "POST",
+    path: `/v1/uploads/${hash}`,
+    headers: { "content-type": "application/octet-stream" },
+    body,
+    pausesMillis: Math.ceil(body.length / UPLOAD_BYTES_PER_MILLI),
+    signal,
+  });
+  return hash;
+}

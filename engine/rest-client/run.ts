@@ -1,0 +1,173 @@
+import { hasCode, JobError, NlError } from "./errors.ts";
+import type { CallOptions, Job, JobDocument, MapOptions, Outcome, RunOptions } from "./index.d.ts";
+import { cancelJob, getJob, isFinished, waitJob } from "./jobs.ts";
+import { readLogs } from "./logs.ts";
+import { type Servers, sleep } from "./servers.ts";
+
+/** Each reader holds one connection, and one of the waits that a server allows a user. */
+const ELEMENT_READERS = 8;
+const ELEMENT_POLL_MILLIS = 200;
+const CANCEL_MILLIS = 5_000;
+const STDERR_LINES_SHOWN = 5;
+
+export async function runJob(servers: Servers, job: JobDocument, options: RunOptions) {
+  if (job.array !== undefined) {
+    throw new NlError("invalid_argument", "run cannot return the output of an array", "use map");
+  }
+  const outcome = await supervised(servers, { job, options }, async (id) =>
+    outcomeOf(servers, await waitJob(servers, id, options), options),
+  );
+  if (options.check !== false) requireSuccess([outcome]);
+  return outcome;
+}
+
+export async function mapItems(
+  servers: Servers,
+  { items, job }: { readonly items: Iterable<string | number>; readonly job: JobDocument },
+  options: MapOptions,
+): Promise<Outcome[]> {
+  if (job.array !== undefined) {
+    throw new NlError("invalid_argument", "the job of map cannot have an array", "use maxParallel");
+  }
+  const texts = textsOf(items);
+  if (texts.length === 0) return [];
+  const array = { items: texts, max_parallel: options.maxParallel ?? 0 };
+  const outcomes = await supervised(servers, { job: { ...job, array }, options }, (id) =>
+    readElements(servers, { id, count: texts.length }, options),
+  );
+  if (options.check !== false) requireSuccess(outcomes);
+  return outcomes;
+}
+
+function textsOf(items: Iterable<string | number>): readonly string[] {
+  // A string is iterable too, but nobody means its characters.
+  if (typeof items === "string") throw new NlError("invalid_argument", "items must be a list");
+  return Array.from(items, (item, at) => {
+    // Neither NUL nor half of a surrogate pair can be in an environment variable.
+    if (typeof item === "string" ? !/[\0\p{Cs}]/u.test(item) : Number.isFinite(item)) {
+      return `${item}`;
+    }
+    const message = `item ${at} must be a number, or valid text without NUL`;
+    throw new NlError("invalid_argument", message, "use JSON.stringify for other values");
+  });
+}
+
+/** Submits a job for `collect`, and cancels it if the caller aborts. */
+async function supervised<T>(
+  servers: Servers,
+  { job, options }: { readonly job: JobDocument; readonly options: RunOptions },
+  collect: (id: string) => Promise<T>,
+): Promise<T> {
+  options.signal?.throwIfAborted();
+  // An aborted submission could leave a job whose id is unknown.
+  const id = await servers.create("/v1/jobs", job, { idempotencyKey: options.idempotencyKey });
+  try {
+    return await collect(id);
+  } catch (error) {
+    if (options.signal?.aborted) {
+      // The caller gets the reason of the abort, even if the cluster cannot be reached.
+      await cancelJob(servers, id, { signal: AbortSignal.timeout(CANCEL_MILLIS) }).catch(() => {});
+    } else if (error instanceof NlError) {
+      throw new NlError(error.code, `job ${id}: ${error.message}`, error.hint);
+    }
+    throw error;
+  }
+}
+
+/** Reads elements as they finish, because the cluster keeps a limited number of finished jobs. */
+async function readElements(
+  servers: Servers,
+  { id, count }: { readonly id: string; readonly count: number },
+  { signal }: CallOptions,
+): Promise<Outcome[]> {
+  const outcomes: Outcome[] = [];
+  const failure = new AbortController();
+  const abort = (): void => failure.abort(signal?.reason);
+  const options = { signal: failure.signal };
+  const array = { id, hasFinished: false };
+  let next = 0;
+  const read = async (): Promise<void> => {
+    for (let index = next++; index < count; index = next++) {
+      outcomes[index] = await readElement(servers, { array, index }, options);
+    }
+  };
+  signal?.throwIfAborted();
+  signal?.addEventListener("abort", abort);
+  try {
+    await Promise.all(Array.from({ length: ELEMENT_READERS }, read));
+    return outcomes;
+  } finally {
+    // Stops the other readers if one has failed.
+    abort();
+    signal?.removeEventListener("abort", abort);
+  }
+}
+
+type Element = {
+  readonly array: { readonly id: string; hasFinished: boolean };
+  readonly index: number;
+};
+
+/** An element exists only once earlier ones have finished, and never if its array ends first. */
+async function readElement(servers: Servers, { array, index }: Element, options: CallOptions) {
+  const id = `${array.id}/${index}`;
+  for (;;) {
+    const isLastTry = array.hasFinished;
+    const job = await waitJob(servers, id, options).catch((error: unknown) => {
+      if (hasCode(error, "not_found")) return null;
+      throw error;
+    });
+    if (job !== null) return outcomeOf(servers, job, options);
+    if (isLastTry) return { ...SKIPPED, id };
+    if (isFinished(await getJob(servers, array.id, options))) array.hasFinished = true;
+    else await sleep(ELEMENT_POLL_MILLIS, options.signal);
+  }
+}
+
+const SKIPPED: Omit<Outcome, "id"> = {
+  state: "skipped",
+  exitCode: null,
+  reason: "the array ended before this element started",
+  stdout: "",
+  stderr: "",
+  missingBytes: 0,
+};
+
+async function outcomeOf(servers: Servers, job: Job, { signal }: CallOptions): Promise<Outcome> {
+  const output: Record<"stdout" | "stderr", Uint8Array[]> = { stdout: [], stderr: [] };
+  let skippedBytes = 0;
+  for await (const chunk of readLogs(servers, job.id, { signal })) {
+    output[chunk.stream].push(chunk.data);
+    skippedBytes += chunk.skippedBytes;
+  }
+  const [stdout, stderr] = [Buffer.concat(output.stdout), Buffer.concat(output.stderr)];
+  const last = job.attempts.findLast(({ startedAt }) => startedAt !== null);
+  const writtenBytes = (last?.stdoutBytes ?? 0) + (last?.stderrBytes ?? 0);
+  return {
+    id: job.id,
+    // `job` has finished.
+    state: job.state as Outcome["state"],
+    exitCode: job.exitCode,
+    reason: job.state === "completed" ? "" : [job.reason, job.detail].filter(Boolean).join(": "),
+    stdout: stdout.toString(),
+    stderr: stderr.toString(),
+    missingBytes: Math.max(skippedBytes, writtenBytes - stdout.length - stderr.length),
+  };
+}
+
+function requireSuccess(outcomes: readonly Outcome[]): void {
+  const failed = outcomes.filter((one) => one.state !== "completed" || one.missingBytes > 0);
+  const [first] = failed;
+  if (first === undefined) return;
+  const count =
+    outcomes.length === 1 ? "" : `${failed.length} of ${outcomes.length} items failed; `;
+  throw new JobError(`${count}job ${first.id} ${describeFailure(first)}`, outcomes);
+}
+
+function describeFailure({ state, exitCode, reason, stderr, missingBytes }: Outcome): string {
+  if (state === "completed")
+    return `completed, but ${missingBytes} bytes of its output are missing`;
+  const cause = exitCode === null ? reason : `${reason}, exit code ${exitCode}`;
+  const lines = stderr.trimEnd().split("\n").slice(-STDERR_LINES_SHOWN);
+  return [`${state} (${cause})`, ...lines].join("\n").trimEnd();
+}
