@@ -19,7 +19,12 @@ const tested = (tests: string, ...mutant: Parameters<typeof node>): Mutant => ({
 
 /** Bugs of the rules for attempts that are assigned ahead of free slots. */
 export const AHEAD_MUTANTS: readonly Mutant[] = [
-  node("A1", "a node starts more queued attempts than tasks have ended", {
+  node("A0", "a node starts a queued attempt before its turn", {
+    file: "engine/executor/reconcile.ts",
+    find: " && !input.waiting.has(attempt.id)",
+    replace: "",
+  }),
+  tested(NODE_TESTS, "A1", "a node starts more queued attempts than tasks have ended", {
     file: "engine/executor/slot-turns.ts",
     find: "freeSlots -= 1;",
     replace: "freeSlots -= 0;",
