@@ -128,11 +128,12 @@ export type JobDocument = {
     readonly job: string;
     readonly when?: "success" | "failure" | "any";
   }>;
-  /** Run as an array: a number, or `count`, `items`, `items_from`, `items_hash` or `all_nodes`, with `max_parallel`, `max_failures`, `placeholders` and `only` */
+  /** Run as an array: a number, or `count`, `items`, `items_file`, `items_from`, `items_hash` or `all_nodes`, with `max_parallel`, `max_failures`, `placeholders` and `only` */
   readonly array?: number | {
     readonly count?: number;
     readonly items?: ReadonlyArray<string | number>;
     readonly items_from?: string;
+    readonly items_file?: string;
     readonly items_hash?: string;
     readonly all_nodes?: boolean;
     readonly max_parallel?: number;
@@ -409,11 +410,12 @@ export type StepDocument = {
     readonly job: string;
     readonly when?: "success" | "failure" | "any" | Placeholder;
   }>;
-  /** Run as an array: a number, or `count`, `items`, `items_from`, `items_hash` or `all_nodes`, with `max_parallel`, `max_failures`, `placeholders` and `only` */
+  /** Run as an array: a number, or `count`, `items`, `items_file`, `items_from`, `items_hash` or `all_nodes`, with `max_parallel`, `max_failures`, `placeholders` and `only` */
   readonly array?: number | Placeholder | {
     readonly count?: number | Placeholder;
     readonly items?: ReadonlyArray<string | number | Placeholder>;
     readonly items_from?: string;
+    readonly items_file?: string;
     readonly items_hash?: string;
     readonly all_nodes?: boolean | Placeholder;
     readonly max_parallel?: number | Placeholder;
@@ -664,11 +666,12 @@ export type JobDefinition = {
     readonly job: string;
     readonly when?: "success" | "failure" | "any";
   }>;
-  /** Run as an array: a number, or `count`, `items`, `items_from`, `items_hash` or `all_nodes`, with `max_parallel`, `max_failures`, `placeholders` and `only` */
+  /** Run as an array: a number, or `count`, `items`, `items_file`, `items_from`, `items_hash` or `all_nodes`, with `max_parallel`, `max_failures`, `placeholders` and `only` */
   readonly array?: number | {
     readonly count?: number;
     readonly items?: ReadonlyArray<string | number>;
     readonly items_from?: string;
+    readonly items_file?: string;
     readonly items_hash?: string;
     readonly all_nodes?: boolean;
     readonly max_parallel?: number;

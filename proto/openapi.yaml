@@ -2678,7 +2678,7 @@ components:
                       - job
                     additionalProperties: false
         array:
-          description: "Run as an array: a number, or `count`, `items`, `items_from`, `items_hash` or `all_nodes`, with `max_parallel`, `max_failures`, `placeholders` and `only`"
+          description: "Run as an array: a number, or `count`, `items`, `items_file`, `items_from`, `items_hash` or `all_nodes`, with `max_parallel`, `max_failures`, `placeholders` and `only`"
           anyOf:
             - type: integer
               minimum: -9007199254740991
@@ -2696,6 +2696,8 @@ components:
                       - string
                       - number
                 items_from:
+                  type: string
+                items_file:
                   type: string
                 items_hash:
                   type: string
@@ -3664,7 +3666,7 @@ components:
                       - job
                     additionalProperties: {}
         array:
-          description: "Run as an array: a number, or `count`, `items`, `items_from`, `items_hash` or `all_nodes`, with `max_parallel`, `max_failures`, `placeholders` and `only`"
+          description: "Run as an array: a number, or `count`, `items`, `items_file`, `items_from`, `items_hash` or `all_nodes`, with `max_parallel`, `max_failures`, `placeholders` and `only`"
           anyOf:
             - type: integer
               minimum: -9007199254740991
@@ -3682,6 +3684,8 @@ components:
                       - string
                       - number
                 items_from:
+                  type: string
+                items_file:
                   type: string
                 items_hash:
                   type: string
@@ -4839,7 +4843,7 @@ components:
                       - job
                     additionalProperties: false
         array:
-          description: "Run as an array: a number, or `count`, `items`, `items_from`, `items_hash` or `all_nodes`, with `max_parallel`, `max_failures`, `placeholders` and `only`"
+          description: "Run as an array: a number, or `count`, `items`, `items_file`, `items_from`, `items_hash` or `all_nodes`, with `max_parallel`, `max_failures`, `placeholders` and `only`"
           anyOf:
             - type: integer
               minimum: -9007199254740991
@@ -4861,6 +4865,8 @@ components:
                       - type: number
                       - $ref: "#/components/schemas/Placeholder"
                 items_from:
+                  type: string
+                items_file:
                   type: string
                 items_hash:
                   type: string
@@ -6602,7 +6608,7 @@ components:
                       - job
                     additionalProperties: false
         array:
-          description: "Run as an array: a number, or `count`, `items`, `items_from`, `items_hash` or `all_nodes`, with `max_parallel`, `max_failures`, `placeholders` and `only`"
+          description: "Run as an array: a number, or `count`, `items`, `items_file`, `items_from`, `items_hash` or `all_nodes`, with `max_parallel`, `max_failures`, `placeholders` and `only`"
           anyOf:
             - type: integer
               minimum: -9007199254740991
@@ -6620,6 +6626,8 @@ components:
                       - string
                       - number
                 items_from:
+                  type: string
+                items_file:
                   type: string
                 items_hash:
                   type: string
@@ -7884,7 +7892,7 @@ components:
                       - job
                     additionalProperties: false
         array:
-          description: "Run as an array: a number, or `count`, `items`, `items_from`, `items_hash` or `all_nodes`, with `max_parallel`, `max_failures`, `placeholders` and `only`"
+          description: "Run as an array: a number, or `count`, `items`, `items_file`, `items_from`, `items_hash` or `all_nodes`, with `max_parallel`, `max_failures`, `placeholders` and `only`"
           anyOf:
             - type: integer
               minimum: -9007199254740991
@@ -7906,6 +7914,8 @@ components:
                       - type: number
                       - $ref: "#/components/schemas/Placeholder"
                 items_from:
+                  type: string
+                items_file:
                   type: string
                 items_hash:
                   type: string

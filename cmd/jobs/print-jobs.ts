@@ -8,7 +8,11 @@ import type { Printing } from "../print/print.ts";
 export const jobPrinting = (now: number): Printing<Job> => ({
   columns: [
     { title: "ID", value: ({ id }) => id },
-    { title: "NAME", value: (job) => cut(nameOf(job)), shrinks: true },
+    {
+      title: "NAME",
+      value: (job) => (job.arrayItem ? nameOf(job) : cut(nameOf(job))),
+      shrinks: true,
+    },
     { title: "STATE", value: stateOf },
     { title: "NODE", value: ({ nodeId }) => (nodeId === "" ? "-" : nodeId) },
     {

@@ -30,6 +30,7 @@ export const run = command({
     "nl run --upload . -- make test",
     "nl run --network bridge --secret db:PGPASSWORD -- pg_dump -h db shop",
     "nl run --type data_analysis --payload sales.csv",
+    "nl run --all-nodes -j 1 -- uptime",
     "nl run -d -- sleep 60",
   ],
   args: {

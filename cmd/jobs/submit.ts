@@ -85,7 +85,7 @@ async function submitMany(invocation: Invocation, world: World): Promise<number>
     const uploads = new Uploads({ invocation, world });
     const complete = {
       document: async (line: SpecDocument) => uploads.packDocument(await withTypes(line), file),
-      validated: ({ upload }: JobSpec) => uploads.send(client, upload),
+      validated: (spec: JobSpec) => uploads.send(client, spec),
     };
     return submitLines(client, { source, flags, complete, world, format });
   });
@@ -100,7 +100,7 @@ async function submitOne(invocation: Invocation, world: World): Promise<number> 
     const jobId = await idFor(invocation, client);
     const spec = await completeSpec(await wanted(client), client, { invocation, uploads });
     const whole = completeBatchJob(spec, world);
-    await uploads.send(client, whole.upload);
+    await uploads.send(client, whole);
     await submitted(client.submitJob({ jobId, spec: whole }), { jobId, world, patienceMillis: 0 });
     printId(jobId, format, world);
     if (!invocation.isSet("wait")) return 0;

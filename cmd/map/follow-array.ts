@@ -13,8 +13,8 @@ import { NlFailure } from "../cli/nl-failure.ts";
 import { asTyped } from "../cli/program-name.ts";
 import { EXIT_INTERRUPTED, EXIT_PARTLY_FAILED } from "../cli/report-error.ts";
 import type { World } from "../cli/world.ts";
+import { cancelOnInterrupt } from "../jobs/cancel-on-interrupt.ts";
 import { endSentence } from "../jobs/job-exit-code.ts";
-import { onInterrupt } from "../jobs/submit/run-job.ts";
 import { ProgressLine } from "../print/progress-line.ts";
 import { ElementProblems, failureOf, finishedCount, progressText } from "./array-report.ts";
 import { ElementOutput } from "./element-output.ts";
@@ -50,7 +50,7 @@ export async function followArray(following: Following): Promise<number> {
     const again = asTyped(`nl map --attach ${jobId}`, world.env);
     world.err(`nl: if this terminal closes, the array keeps running: ${again}\n`);
   }
-  const stopCancelling = cancels ? onInterrupt(client, jobId, world) : () => {};
+  const stopCancelling = cancels ? cancelOnInterrupt(client, jobId, world) : () => {};
   try {
     for await (const batch of batches(following)) {
       const { array, elements, done } = batch;

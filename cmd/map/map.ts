@@ -12,11 +12,11 @@ import { idOf } from "../jobs/submit/id-of.ts";
 import { completeSpec, idFor, printId, submitted } from "../jobs/submit/run-job.ts";
 import { SPEC_ARGS, SPEC_REPEAT, specFlags } from "../jobs/submit/spec-flags.ts";
 import { formatOf } from "../print/print.ts";
-import { Uploads } from "../uploads/uploads.ts";
+import { listOf, readItems } from "../uploads/item-list.ts";
+import { type StoredItems, Uploads } from "../uploads/uploads.ts";
 import { followArray } from "./follow-array.ts";
-import { type ItemList, listOf, readItems } from "./read-items.ts";
 
-const { array: _, ...JOB_ARGS } = SPEC_ARGS;
+const { array: _, "all-nodes": __, ...JOB_ARGS } = SPEC_ARGS;
 
 const INPUT_ARGS = {
   null: {
@@ -33,6 +33,7 @@ const INPUT_ARGS = {
 
 const FOREIGN = {
   "--array": "nl map has one element per item: seq 200 | nl map -- COMMAND",
+  "--all-nodes": "nl run --all-nodes -- COMMAND",
   "--jobs": "-j N",
   "--halt": "--max-failures N",
   "--resume-failed": "nl rerun ID --failed",
@@ -91,14 +92,15 @@ async function submit(invocation: Invocation, world: World): Promise<number> {
   const { words, given } = splitItems(invocation, world);
   const withFlags = specFlags(invocation, world);
   // Errors in the command line are reported before a slow input has ended.
-  withFlags(specOf(words, listOf([""])));
-  const items = given ?? (await readItems(world.input(), invocation.isSet("null")));
+  withFlags(specOf(words, { count: 1, items: [""] }));
+  const input = { name: "standard input", endsWithNul: invocation.isSet("null") };
+  const items = given ?? (await readItems(world.input(), input));
   if (items.count === 0) {
     world.err("nl: there are no items, so nothing was submitted\n");
     return 0;
   }
   const uploads = new Uploads({ invocation, world });
-  const wanted = withFlags(specOf(words, items));
+  const wanted = withFlags(specOf(words, uploads.storeItems(items)));
   // Catch interrupts from here on: the array may exist before the response arrives.
   const { interrupted } = world;
   return withClient({ invocation, world }, async (client) => {
@@ -137,10 +139,7 @@ function splitItems(invocation: Invocation, world: World) {
   return { words, given: listOf(items) };
 }
 
-function specOf(words: readonly string[], { bytes, count }: ItemList): JobSpec {
-  const items = bytes.toString().split("\0", count);
-  return {
-    ...plainSpec(words.some(placeholderIn) ? words : [...words, "{}"]),
-    array: { count, items, only: [], maxParallel: 0, placeholders: true },
-  };
-}
+const specOf = (words: readonly string[], items: StoredItems): JobSpec => ({
+  ...plainSpec(words.some(placeholderIn) ? words : [...words, "{}"]),
+  array: { ...items, only: [], maxParallel: 0, placeholders: true },
+});

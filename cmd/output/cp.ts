@@ -1,23 +1,32 @@
-import type { ArtifactPiece } from "../../engine/client/client.ts";
+import type { ArtifactPiece, Client, Job } from "../../engine/client/client.ts";
 import { nlError } from "../../engine/model/error-code.ts";
 import { command } from "../cli/command.ts";
+import type { Invocation } from "../cli/invocation.ts";
 import { NlFailure, orFail } from "../cli/nl-failure.ts";
+import { UsageError } from "../cli/usage-error.ts";
+import type { World } from "../cli/world.ts";
 import { withClient } from "../connection/with-client.ts";
 import { idOf } from "../jobs/submit/id-of.ts";
 import { type Printing, printRows } from "../print/print.ts";
+import { copyArrayArtifacts, listArrayArtifacts } from "./array-artifacts.ts";
 import { writeArtifacts } from "./write-artifacts.ts";
 
 export const cp = command({
   name: "cp",
-  summary: "Copy a job's artifacts (--artifact) to this machine",
+  summary: "Copy the artifacts (--artifact) of a job or an array to this machine",
   examples: [
     "nl cp 01j9xk5a:out/report.csv .",
     "nl cp 01j9xk5a: results/",
     "nl cp 01j9xk5a:out/report.csv - | head",
+    "nl cp --flat 01j9xk5a: results/",
     "nl cp --ls 01j9xk5a:",
   ],
   args: {
     ls: { type: "boolean", description: "List the artifacts without copying them" },
+    flat: {
+      type: "boolean",
+      description: "For an array: copy all files into DEST, instead of into DEST/INDEX",
+    },
     attempt: {
       type: "string",
       valueHint: "N",
@@ -35,17 +44,46 @@ export const cp = command({
       const path = rest.join(":").replace(/^(\.\/)+|\/+$/g, "");
       const attempt = invocation.integer("attempt", 1, 1_000_000) ?? 0;
       const jobId = await idOf(client, word);
-      const request = { jobId, attempt, path, list };
-      const chunks = client.readArtifacts(request, new AbortController().signal);
-      if (target !== undefined && !list) {
-        await writeArtifacts(chunks, { path, target, world });
-        return 0;
-      }
-      const found = await Array.fromAsync(chunks, orFail);
-      printRows(found, PRINTING, { invocation, world });
-      return 0;
+      const { job } = orFail(await client.getJob(jobId));
+      const copying = { client, invocation, world, path, target: list ? undefined : target };
+      const isArray = job?.spec?.array !== undefined && job.array === "";
+      return isArray ? copyArray(copying, job) : copyJob(copying, { jobId, attempt });
     }),
 });
+
+type Copying = {
+  readonly client: Client;
+  readonly invocation: Invocation;
+  readonly world: World;
+  readonly path: string;
+  /** Undefined to list the files. */
+  readonly target: string | undefined;
+};
+
+async function copyJob(
+  { client, invocation, world, path, target }: Copying,
+  { jobId, attempt }: { readonly jobId: string; readonly attempt: number },
+): Promise<number> {
+  if (invocation.isSet("flat")) throw new UsageError("--flat applies only to arrays");
+  const request = { jobId, attempt, path, list: target === undefined };
+  const chunks = client.readArtifacts(request, new AbortController().signal);
+  if (target !== undefined) await writeArtifacts(chunks, { path, target, world });
+  else printRows(await Array.fromAsync(chunks, orFail), PRINTING, { invocation, world });
+  return 0;
+}
+
+async function copyArray(copying: Copying, array: Job): Promise<number> {
+  const { invocation, world, target } = copying;
+  if (invocation.isGiven("attempt")) {
+    throw new UsageError("--attempt applies to one element", `nl cp ${array.id}/INDEX: DIR`);
+  }
+  if (target !== undefined) {
+    return copyArrayArtifacts({ ...copying, array }, { target, isFlat: invocation.isSet("flat") });
+  }
+  const { files, code } = await listArrayArtifacts({ ...copying, array });
+  printRows(files, PRINTING, { invocation, world });
+  return code;
+}
 
 const noPath = (from: string) =>
   nlError(

@@ -12,12 +12,19 @@ type Wanted = {
   /** A file, a directory, or `-`. */
   readonly target: string;
   readonly world: Pick<World, "out" | "err">;
+  /** Called with each file's destination before it is written. */
+  readonly claim?: (destination: string) => void;
 };
 
 type Chunks = AsyncIterable<Result<ArtifactPiece, NlError>>;
 
 /** Writes files as `cp -r` would. Each gets its final name only when it is complete. */
 export async function writeArtifacts(chunks: Chunks, wanted: Wanted): Promise<void> {
+  if ((await writeFiles(chunks, wanted)) === 0) throw new NlFailure(noArtifacts());
+}
+
+/** Returns the number of files. */
+export async function writeFiles(chunks: Chunks, wanted: Wanted): Promise<number> {
   let file: OpenFile | null = null;
   let count = 0;
   try {
@@ -37,7 +44,7 @@ export async function writeArtifacts(chunks: Chunks, wanted: Wanted): Promise<vo
     file?.giveUp();
     throw error;
   }
-  if (count === 0) throw new NlFailure(noArtifacts());
+  return count;
 }
 
 type OpenFile = Pick<WrittenFile, "write" | "finish" | "giveUp">;
@@ -65,6 +72,7 @@ class WrittenFile {
   constructor(chunk: ArtifactPiece, wanted: Wanted) {
     this.#chunk = chunk;
     this.#path = destinationOf(chunk.path, wanted);
+    wanted.claim?.(this.#path);
     this.#part = `${this.#path}.nl-part`;
     mkdirSync(dirname(this.#path), { recursive: true });
     this.#file = openSync(this.#part, "w", chunk.executable ? 0o777 : 0o666);
@@ -117,7 +125,7 @@ const unsafePath = (path: string): NlError =>
     "to list the artifacts: nl cp --ls",
   );
 
-const noArtifacts = (): NlError =>
+export const noArtifacts = (): NlError =>
   nlError(
     "not_found",
     "the job has no artifacts",

@@ -2,14 +2,23 @@ import { dirname, isAbsolute } from "node:path";
 import type { Client } from "../../engine/client/client.ts";
 import type { SpecDocument } from "../../engine/documents/document-error.ts";
 import { eachJob, JOB_PARTS } from "../../engine/documents/flows/each-job.ts";
+import { specBlobs } from "../../engine/model/job-fields/spec-blobs.ts";
+import type { ArraySpec, JobSpec } from "../../engine/model/job-spec.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import type { World } from "../cli/world.ts";
 import { credentialPaths } from "../connection/connect.ts";
 import { dataRoot } from "../dev-cluster/data-root.ts";
 import { withHere } from "../jobs/submit/here.ts";
+import type { ItemList } from "./item-list.ts";
+import { withItemLists } from "./items-file.ts";
 import type { PackedUpload } from "./pack-upload.ts";
 
 type Asked = { readonly invocation: Invocation; readonly world: World };
+
+export type StoredItems = Pick<ArraySpec, "count" | "items" | "itemsHash">;
+
+/** A longer list becomes a blob, because every reader of an element receives its whole spec. */
+const INLINE_ITEMS_BYTES_MAX = 16 * 1024;
 
 const HASH = /^[0-9a-f]{64}$/;
 
@@ -53,7 +62,21 @@ export class Uploads {
     this.#unsent.set(packed.hash, packed);
   }
 
-  /** Resolves the paths that are relative to `file`: `here:`, and `upload:`, which becomes a hash. */
+  /** The fields of an array with these items. */
+  storeItems({ bytes, count }: ItemList): StoredItems {
+    if (bytes.length <= INLINE_ITEMS_BYTES_MAX) {
+      return { count, items: bytes.toString().split("\0", count) };
+    }
+    const hash = Bun.SHA256.hash(bytes, "hex");
+    const content = () => new Blob([bytes]).stream();
+    this.add({ path: "items", hash, totalBytes: bytes.length, listing: null, bytes: content });
+    return { count, items: [], itemsHash: hash };
+  }
+
+  /**
+   * Resolves the paths that are relative to `file`: `here:`, `items_file:`, and `upload:`, which
+   * becomes a hash.
+   */
   async packDocument(
     document: SpecDocument,
     file: string,
@@ -67,14 +90,19 @@ export class Uploads {
       const whole = isAbsolute(path) || base === "." ? path : `${base}/${path}`;
       return { ...job, upload: await this.pack(whole) };
     };
-    const located = await withHere(document.value, file, this.#asked);
+    const withItems = await withItemLists(document.value, {
+      file,
+      parts,
+      store: (list) => this.storeItems(list),
+    });
+    const located = await withHere(withItems, file, this.#asked);
     return { ...document, value: await eachJob(located, withHash, { parts }) };
   }
 
-  /** Sends what was packed, each once; with `only`, just the upload of that hash. */
-  async send(client: Pick<Client, "putUpload">, only?: string): Promise<void> {
+  /** Sends what was packed, each once; with `only`, just the blobs that this spec names. */
+  async send(client: Pick<Client, "putUpload">, only?: JobSpec): Promise<void> {
     for (const [hash, packed] of this.#unsent) {
-      if (only !== undefined && hash !== only) continue;
+      if (only !== undefined && !specBlobs(only).includes(hash)) continue;
       const { sendUpload } = await import("./send-upload.ts");
       await sendUpload(client, packed, this.#asked.world);
       this.#unsent.delete(hash);

@@ -25,6 +25,9 @@ import {
   readText,
 } from "../jobs/submit/spec-file.ts";
 import { orLocate } from "../templates/typed-jobs.ts";
+import type { ItemList } from "../uploads/item-list.ts";
+import { withItemLists } from "../uploads/items-file.ts";
+import { Uploads } from "../uploads/uploads.ts";
 import { type FileKind, kindOf } from "./file-kind.ts";
 
 type Asked = { readonly invocation: Invocation; readonly world: World };
@@ -53,7 +56,9 @@ export async function checkFile(
   }
   const warn = (sentence: string) =>
     asked.world.err(`warning: ${cleanLine(`${where}: ${sentence}`)}\n`);
-  const located = { ...read, value: await withHere(read.value, file, asked) };
+  const store = (list: ItemList) => new Uploads(asked).storeItems(list);
+  const withItems = await withItemLists(read.value, { file, parts: APPLY_PARTS, store });
+  const located = { ...read, value: await withHere(withItems, file, asked) };
   await CHECKS[kind](await withoutCluster(located, { file, kind, warn }), file);
   return kind;
 }

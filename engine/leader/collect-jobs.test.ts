@@ -22,7 +22,7 @@ class OldCluster extends FakeCluster {
         ...platform,
         notifier: { send: () => {} },
         isDiskLow: () => false,
-        results: { read: () => {} },
+        results: { read: () => {}, readBlob: () => {} },
       };
       const leaderLink = { greet: (_: unknown, done: () => void) => timers.soon(done) };
       createLeaderDuties({ ...options, leaderLink, settings: { ...LEADER_DEFAULTS, ...settings } });

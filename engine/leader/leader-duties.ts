@@ -23,6 +23,7 @@ import { RunBackfills } from "./schedules/run-backfills.ts";
 import { startFlowTimeouts } from "./time-out-flows.ts";
 import { unreachablePeers } from "./unreachable-peers.ts";
 import { FanOutArrays } from "./waits/fan-out-arrays.ts";
+import { FeedArrays } from "./waits/feed-arrays.ts";
 import { TimeOutPendingJobs } from "./waits/time-out-pending-jobs.ts";
 import { WatchNodes } from "./watch-nodes.ts";
 import { watchSchedules } from "./watch-schedules.ts";
@@ -73,6 +74,7 @@ type Duties = {
   readonly workerSessions: WorkerSessions;
   readonly placing: AssignJobs;
   readonly fanOut: FanOutArrays;
+  readonly feed: FeedArrays;
   readonly handOver: HandOver;
   readonly members: ReconcileMembers;
   readonly level: RaiseLevel;
@@ -178,6 +180,8 @@ class RunningDuties implements LeaderDuties {
     }));
     const fanOut = new FanOutArrays(leadership);
     fanOut.checkSoon();
+    const feed = new FeedArrays(leadership);
+    feed.checkSoon();
     const health = () => ({ suspects: nodes.suspects, lowOnDisk: lowOnDisk() });
     new TimeOutPendingJobs(leadership, health).start();
     const heartbeats = new Heartbeats(leadership, nodes);
@@ -194,7 +198,7 @@ class RunningDuties implements LeaderDuties {
     const workerSessions = new WorkerSessions(leadership, heartbeats, reports);
     const watching = { nodes, disks, lowOnDisk, heartbeats, reports, workerSessions };
     const others = { handOver, members, level, telling, backfills, schedules };
-    this.#duties = { leadership, ...watching, placing, fanOut, ...others };
+    this.#duties = { leadership, ...watching, placing, fanOut, feed, ...others };
     schedules.start();
     backfills.start();
     watchSchedules(leadership);
@@ -215,6 +219,7 @@ class RunningDuties implements LeaderDuties {
     if (duties === null || facts.length === 0) return;
     duties.placing.onFacts(facts);
     duties.fanOut.checkSoon();
+    duties.feed.checkSoon();
     duties.workerSessions.onFacts(facts);
     duties.members.onFacts(facts);
     duties.level.onFacts(facts);

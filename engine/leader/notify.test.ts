@@ -44,7 +44,7 @@ class NotifyingCluster extends FakeCluster {
         leaderLink: { greet: (_, done) => timers.soon(done) },
         settings: LEADER_DEFAULTS,
         isDiskLow: () => false,
-        results: { read: () => {} },
+        results: { read: () => {}, readBlob: () => {} },
       });
     }
     this.start();

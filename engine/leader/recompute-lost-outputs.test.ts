@@ -45,7 +45,7 @@ function waiting(): FakeCluster {
   const others = {
     version: "test",
     isDiskLow: () => false,
-    results: { read: () => {} },
+    results: { read: () => {}, readBlob: () => {} },
     leaderLink,
   };
   const options = { nodeId, replica, ...world, ...others, settings: LEADER_DEFAULTS };

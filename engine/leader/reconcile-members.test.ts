@@ -19,7 +19,7 @@ class MembersCluster extends FakeCluster {
         ...platform,
         notifier: { send: () => {} },
         isDiskLow: () => false,
-        results: { read: () => {} },
+        results: { read: () => {}, readBlob: () => {} },
       };
       const leaderLink = { greet: (_: unknown, done: () => void) => timers.soon(done) };
       createLeaderDuties({ ...options, leaderLink, settings: LEADER_DEFAULTS });

@@ -281,6 +281,7 @@ function serve({ parts, platform, replica, links, server, listeners, metrics, au
   const onBug = onBugOf(logger);
   const results: ResultReader = {
     read: (request, done) => void bare.readResult(request).then(done),
+    readBlob: (request, done) => void bare.readBlob(request).then(done),
   };
   const notifier = createNotifier({ ...parts, ...platform, listeners, api: () => bare });
   const duties = dutiesOf({ parts, platform, replica, links, metrics }, results, notifier);

@@ -13,8 +13,14 @@ export type ResultFile =
   | { readonly kind: "missing" }
   | { readonly kind: "too-large"; readonly sizeBytes: number };
 
-/** Reads the result of a finished attempt, wherever it is stored. */
+export type BlobRequest = { readonly hash: string; readonly offset: number };
+
+/** At least 128 KiB, unless the blob ends sooner. */
+export type BlobPart = { readonly data: Uint8Array; readonly totalBytes: number };
+
+/** Reads the result of a finished attempt, or the items of an array, wherever they are stored. */
 export interface ResultReader {
   /** The error is one sentence. It means that the file is unavailable, possibly only for now. */
   read(request: ResultRequest, done: Done<ResultFile, string>): void;
+  readBlob(request: BlobRequest, done: Done<BlobPart, string>): void;
 }

@@ -193,7 +193,7 @@ function labelsAwaited(capacities: readonly Capacity[], labels: readonly string[
   return `waits for a node with label ${names.join(" and ")}`;
 }
 
-function reasonFor(obstacle: Obstacle): string {
+export function reasonFor(obstacle: Obstacle): string {
   switch (obstacle.kind) {
     case "unregistered":
       return "has not registered yet";

@@ -67,6 +67,8 @@ export type Job = {
   readonly links: JobLinks | null;
   /** Null unless a schedule started the job, or its original, at `PIPELINES_LEVEL` or above. */
   readonly scheduled: ScheduleLink | null;
+  /** The item of an element whose array has `items_hash`. Other items are in the spec (`itemOf`). */
+  readonly item?: string | undefined;
 };
 
 /** The fields that a job has after its first assignment, or once it has finished. */

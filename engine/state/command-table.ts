@@ -13,6 +13,7 @@ import { REVOKE_JOIN_TOKEN } from "./cluster/revoke-join-token.ts";
 import { SET_RAFT_ROLE } from "./cluster/set-raft-role.ts";
 import type { CommandBody } from "./command.ts";
 import { FAN_OUT } from "./flows/fan-out.ts";
+import { FEED_ITEMS } from "./flows/feed-items.ts";
 import { SUBMIT_FLOW } from "./flows/submit-flow.ts";
 import { TIME_OUT_FLOW } from "./flows/time-out-flow.ts";
 import { ASSIGN_ATTEMPTS } from "./jobs/attempts/assign-attempts.ts";
@@ -53,6 +54,7 @@ export const COMMANDS = {
   releaseJob: RELEASE_JOB,
   timeOutPending: TIME_OUT_PENDING,
   fanOut: FAN_OUT,
+  feedItems: FEED_ITEMS,
   removeJob: REMOVE_JOB,
   collectJobs: COLLECT_JOBS,
   dropDeadLetters: DROP_DEAD_LETTERS,

@@ -90,6 +90,10 @@ function relationFlags(invocation: Invocation): SpecChange {
 /** `--array` takes a count, or indexes in Slurm's syntax, which replace the items of a file. */
 function arrayFlag(invocation: Invocation): (array: JobSpec["array"]) => JobSpec["array"] {
   const text = invocation.text("array");
+  if (invocation.isSet("all-nodes")) {
+    if (text !== null) throw new UsageError("--all-nodes cannot be used with --array");
+    return (array) => ({ count: 0, maxParallel: 0, items: [], only: [], ...array, allNodes: true });
+  }
   if (text === null) return (array) => array;
   const indexes = /^\d+$/.test(text) ? null : parseArrayIndexes(text);
   if (indexes !== null) {
@@ -105,7 +109,7 @@ function arrayFlag(invocation: Invocation): (array: JobSpec["array"]) => JobSpec
   }
   const count = invocation.integer("array", 1, ARRAY_COUNT_MAX) ?? 1;
   return (array) => {
-    const listed = array?.items.length ?? 0;
+    const listed = array?.itemsHash === undefined ? (array?.items.length ?? 0) : array.count;
     if (listed === 0 || listed === count) {
       return { maxParallel: 0, items: [], only: [], ...array, count };
     }

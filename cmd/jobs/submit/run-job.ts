@@ -19,6 +19,7 @@ import { yamlText } from "../../print/yaml-text.ts";
 import { wantedSpec } from "../../templates/type-flags.ts";
 import { typedSpec } from "../../templates/typed-spec.ts";
 import { Uploads } from "../../uploads/uploads.ts";
+import { cancelOnInterrupt } from "../cancel-on-interrupt.ts";
 import { endSentence, failureCode, jobExitCode } from "../job-exit-code.ts";
 import { withFullIds } from "./full-ids.ts";
 import { notFoundHint } from "./not-found-hint.ts";
@@ -55,11 +56,19 @@ export async function runJob({ invocation, world, detach }: RunJob): Promise<num
     const whole = await completeSpec(await wanted(client), client, { invocation, uploads });
     if (!detach) rejectArray(whole);
     await uploads.send(client);
-    const submission = { jobId, spec: detach ? whole : { ...whole, held: true } };
+    const submission = {
+      jobId,
+      spec: detach || whole.array !== null ? whole : { ...whole, held: true },
+    };
     await submitted(submitHeld(client, submission), { jobId, world, patienceMillis: 5_000 });
     if (detach) {
       printId(jobId, format, world);
       return interrupted.aborted ? EXIT_INTERRUPTED : 0;
+    }
+    if (whole.array !== null) {
+      const { followArray } = await import("../../map/follow-array.ts");
+      const printing = { inOrder: false, isTagged: true };
+      return await followArray({ client, world, jobId, ...printing, cancels: true });
     }
     const mayRepeat = invocation.isGiven("retries") || invocation.isGiven("on-lost");
     const output = new RunOutput({ jobId, world, mayRepeat });
@@ -81,7 +90,7 @@ function exitOf(job: Job, world: World): number {
 }
 
 function rejectArray({ array }: JobSpec): void {
-  if (array === null) return;
+  if (array === null || array.allNodes) return;
   throw new UsageError(
     "cannot stream the output of an array: each element has its own",
     "nl submit --array",
@@ -172,7 +181,7 @@ type Following = {
 async function follow({ client, jobId, world, output, interactive }: Following): Promise<Job> {
   const letGo = new AbortController();
   if (interactive) void sendInput({ client, jobId, world, signal: letGo.signal });
-  const interrupts = onInterrupt(client, jobId, world);
+  const interrupts = cancelOnInterrupt(client, jobId, world);
   const waiting = client.waitJob(jobId, letGo.signal);
   const hasStarted = reportWaiting(client, { jobId, world });
   const copying = copyOutput({ client, jobId, output, hasStarted }, letGo.signal);
@@ -216,26 +225,6 @@ async function copyOutput(
 /** The last started attempt. Even if it wrote nothing, earlier output is not the job's output. */
 const lastStarted = ({ attempts }: Job): number =>
   attempts.findLast(({ startedAt }) => startedAt > 0)?.number ?? 0;
-
-/** The first interrupt cancels the job, as docker run does; the second stops waiting. */
-export function onInterrupt(
-  client: Pick<Client, "cancelJob">,
-  jobId: string,
-  world: World,
-): () => void {
-  const { interrupted } = world;
-  const cancel = () => {
-    if (interrupted.reason !== UNREAD) {
-      world.err(`\nnl: cancelling ${jobId}; press Ctrl-C again to exit without waiting\n`);
-    }
-    void client.cancelJob(jobId).then((answer) => {
-      if (!answer.ok) world.err(`nl: ${answer.error.message}\n`);
-    });
-  };
-  if (interrupted.aborted) cancel();
-  else interrupted.addEventListener("abort", cancel, { once: true });
-  return () => interrupted.removeEventListener("abort", cancel);
-}
 
 /** Prints on stderr what the exit code alone does not convey. */
 export function finish(job: Job, world: World): number {

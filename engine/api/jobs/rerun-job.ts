@@ -6,7 +6,12 @@ import {
 import { JobSpec as SpecMessage } from "../../../proto/gen/nl/v1/spec.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
-import { lacksItems, renameItemsSource, withoutItems } from "../../model/job-fields/items-from.ts";
+import {
+  isListedAtStart,
+  lacksItems,
+  renameItemsSource,
+  withoutItems,
+} from "../../model/job-fields/items-from.ts";
 import type { ArraySpec, JobSpec } from "../../model/job-spec.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { expiredElement } from "../../state/flows/displaced-elements.ts";
@@ -114,7 +119,8 @@ function changedSpec(
 
 /** Released clients drop `items_from`, and a listed element has no items. */
 function keepsSource({ array }: SpecMessage, { array: before }: JobSpec): boolean {
-  if (array === undefined || before?.itemsFrom === undefined) return false;
+  if (array === undefined || before === null || !isListedAtStart(before)) return false;
+  if (array.allNodes) return before.allNodes === true;
   if (array.itemsFrom !== undefined) return array.itemsFrom === before.itemsFrom;
   return array.items.length === 0 && array.count === before.count;
 }
@@ -126,6 +132,7 @@ const sameItems = ({ array }: JobSpec) =>
     items: [...array.items],
     only: [...array.only],
     itemsFrom: array.itemsFrom,
+    allNodes: array.allNodes,
   };
 
 type Rerunning = {

@@ -1,6 +1,6 @@
 import { leavesFiles, resultName } from "../../model/artifact-paths.ts";
 import type { JobId } from "../../model/ids.ts";
-import { lacksItems } from "../../model/job-fields/items-from.ts";
+import { isListedAtStart, lacksItems } from "../../model/job-fields/items-from.ts";
 import { mayAccess } from "../../security/ownership.ts";
 import type { Attempt, ClusterView, Job } from "../../state/cluster-state.ts";
 import { expiredElement } from "../../state/flows/displaced-elements.ts";
@@ -81,7 +81,7 @@ function elementsOf(view: ClusterView, runs: readonly Job[]): Pick<Input, "parts
     const { array, result } = specOf(run.spec);
     if (array === null) continue;
     // A full run that read its items again may have fewer of them.
-    if (array.itemsFrom !== undefined && array.only.length === 0) parts.clear();
+    if (isListedAtStart(array) && array.only.length === 0) parts.clear();
     isList = result !== "" && (!lacksItems(array) || isSkipped(run));
     for (const index of indexesOf(array)) {
       const part = elementPart(view, run, index);

@@ -16,7 +16,12 @@ import { WorkerService } from "../../../proto/gen/nl/v1/worker.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import { USER_LIMITS } from "../../model/user-limits.ts";
-import type { ResultFile, ResultRequest } from "../../platform/result-reader.ts";
+import type {
+  BlobPart,
+  BlobRequest,
+  ResultFile,
+  ResultRequest,
+} from "../../platform/result-reader.ts";
 import type { TaskRequest, TaskSecret } from "../../platform/task-host.ts";
 import { DigestCache } from "../cluster/digest-cache.ts";
 import { saveBackup } from "../cluster/save-backup.ts";
@@ -33,6 +38,7 @@ import { readResult } from "../output/read-result.ts";
 import { stageInputs } from "../output/stage-inputs.ts";
 import { UserGate } from "../quotas/user-gate.ts";
 import { openSecrets } from "../secrets/secrets.ts";
+import { readBlob } from "../uploads/read-blob.ts";
 import { LiveUsage } from "../usage/live-usage.ts";
 import type { WatchSink } from "../watch/subscriber.ts";
 import { watch } from "../watch/watch.ts";
@@ -93,6 +99,7 @@ export interface Api {
   stageInputs(request: TaskRequest): Promise<Result<TaskRequest, string>>;
   /** Reads a result for the leader's duties; see `ResultReader`. */
   readResult(request: ResultRequest): Promise<Result<ResultFile, string>>;
+  readBlob(request: BlobRequest): Promise<Result<BlobPart, string>>;
   /** Decrypts the secrets of a job that starts on this node, or reports why it may not use them. */
   openSecrets(request: TaskRequest): Promise<readonly TaskSecret[]>;
   /** The end of a job's standard error, for a notification that its owner configured. */
@@ -191,6 +198,7 @@ function operations(
     ...longLivedOperations(context, lasting, userStreams),
     stageInputs: (request) => stageInputs(context, request),
     readResult: (request) => readResult(context, request),
+    readBlob: (request) => readBlob(context, request),
     openSecrets: (request) => openSecrets(context, request),
     readStderr: (request) => readStderr(context, request),
     submitStream: (asking, channel) => {

@@ -79,6 +79,7 @@ export function createWorkerApi(options: WorkerApiOptions): Api {
     watch: async () => err(elsewhere),
     stageInputs: async (request) => ok(request),
     readResult: async () => err(elsewhere.message),
+    readBlob: async () => err(elsewhere.message),
     openSecrets: async () => [],
     readStderr: () => Promise.resolve(""),
     submitStream: () => err(elsewhere),

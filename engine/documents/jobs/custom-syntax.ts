@@ -79,6 +79,7 @@ export const CUSTOM_SYNTAX: { readonly [Key in CustomKey]: Syntax<JobSpec[Key]> 
         count,
         items: z.array(z.union([text, z.number()])).optional(),
         items_from: text.optional(),
+        items_file: text.optional(),
         items_hash: text.optional(),
         all_nodes: z.boolean().optional(),
         max_parallel: count,

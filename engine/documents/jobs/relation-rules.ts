@@ -103,7 +103,7 @@ function checkItemsSource({ array }: JobSpec): SpecError | null {
   }
   return /^[0-9a-f]{64}$/.test(itemsHash)
     ? null
-    : specError("array.items_hash", "must be the SHA-256 of an upload, in hex", "nl help map");
+    : specError("array.items_hash", "must be the SHA-256 of an upload, in hex", "nl help arrays");
 }
 
 function checkArray({ array, interactive }: JobSpec): SpecError | null {

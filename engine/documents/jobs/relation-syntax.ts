@@ -18,6 +18,7 @@ const STDERR_LINES_DEFAULT = 10;
 const ARRAY_FIELDS = [
   "count",
   "items",
+  "items_file",
   "items_from",
   "items_hash",
   "all_nodes",
@@ -115,6 +116,10 @@ export function parseArray(input: unknown, written: Written): Result<ArraySpec |
 /** An option at its default is left out, so that the spec needs no newer feature level. */
 function withOptions(array: ArraySpec, given: Fields): Result<ArraySpec, SpecError> {
   const { max_failures: maxFailures = 0, items_hash: itemsHash, placeholders, all_nodes } = given;
+  if (given["items_file"] !== undefined) {
+    const hint = "upload the list, and name it with items_hash: nl help arrays";
+    return err(specError("array.items_file", "can be read only by the nl command", hint));
+  }
   if (!isCount(maxFailures)) {
     return err(specError("array.max_failures", "must be a whole number", "max_failures: 10"));
   }

@@ -127,7 +127,7 @@ export class WorkCluster extends FakeCluster {
       leaderLink,
       notifier: { send: () => {} },
       isDiskLow: () => false,
-      results: { read: () => {} },
+      results: { read: () => {}, readBlob: () => {} },
     });
     return { ...node, host, duties, executor: this.#createExecutor(node, host), isLinked: true };
   }

@@ -34,7 +34,7 @@ class Scheduled extends FakeCluster {
       createLeaderDuties({
         ...options,
         isDiskLow,
-        results: { read: () => {} },
+        results: { read: () => {}, readBlob: () => {} },
         leaderLink,
         settings: LEADER_DEFAULTS,
       });

@@ -12,7 +12,7 @@ export class LedCluster extends FakeCluster {
   readonly led: readonly Led[];
   readonly lowOnDisk = new Set<NodeId>();
   /** Never answers unless a test replaces `read`. */
-  readonly results: ResultReader = { read: () => {} };
+  readonly results: ResultReader = { read: () => {}, readBlob: () => {} };
   readonly greeted: NodeId[] = [];
 
   constructor(size: number) {

@@ -2,6 +2,7 @@ import { err, type Result } from "../../lib/result.ts";
 import type { JobId } from "../../model/ids.ts";
 import { ITEMS_FROM_BYTES_MAX } from "../../model/job-fields/items-from.ts";
 import { type ItemsSource, itemsSource } from "../../scheduler/items-source.ts";
+import { matchingNodes } from "../../scheduler/matching-nodes.ts";
 import type { Job } from "../../state/cluster-state.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import type { Leadership } from "../leadership.ts";
@@ -11,8 +12,8 @@ import { parseItems } from "./parse-items.ts";
 const READS_PER_USER_MAX = 4;
 
 /**
- * Reads the items of each array with `items_from` that has started, and proposes `fan-out`. An
- * unavailable result is waited for until the array's start timeout.
+ * Lists the items of each array with `items_from` or `all_nodes` that has started, and proposes
+ * `fan-out`. An unavailable result is waited for until the array's start timeout.
  */
 export class FanOutArrays {
   readonly #leadership: Leadership;
@@ -42,10 +43,15 @@ export class FanOutArrays {
       const job = this.#busy.has(id) ? undefined : view.jobs.get(id);
       if (job === undefined || this.#countReads(job, 0) >= READS_PER_USER_MAX) continue;
       this.#busy.add(id);
-      const source = itemsSource(view, job);
-      if (source.ok) this.#read(job, source.value);
-      else this.#propose(job, source);
+      if (specOf(job.spec).array?.allNodes) this.#propose(job, matchingNodes(view, job));
+      else this.#readSource(job);
     }
+  }
+
+  #readSource(job: Job): void {
+    const source = itemsSource(this.#leadership.options.replica.view, job);
+    if (source.ok) this.#read(job, source.value);
+    else this.#propose(job, source);
   }
 
   #read(job: Job, { name, attemptId, path }: ItemsSource): void {
@@ -67,9 +73,10 @@ export class FanOutArrays {
   }
 
   #propose(job: Job, items: Result<readonly string[], string>): void {
+    const field = specOf(job.spec).array?.allNodes ? "all_nodes" : "items_from";
     const outcome = items.ok
       ? { items: items.value, error: "" }
-      : { items: [], error: `items_from: ${items.error}` };
+      : { items: [], error: `${field}: ${items.error}` };
     this.#leadership.propose({ kind: "fan-out", jobId: job.id, ...outcome }, () => {
       if (!this.#leadership.isOver) this.#retryLater(job);
     });

@@ -574,7 +574,7 @@ export const JOB_FIELDS = {
     default: null,
     level: 3,
     description:
-      "Run as an array: a number, or `count`, `items`, `items_from`, `items_hash` or `all_nodes`, with `max_parallel`, `max_failures`, `placeholders` and `only`",
+      "Run as an array: a number, or `count`, `items`, `items_file`, `items_from`, `items_hash` or `all_nodes`, with `max_parallel`, `max_failures`, `placeholders` and `only`",
     customFlags: [
       {
         name: "array",
@@ -591,6 +591,11 @@ export const JOB_FIELDS = {
         name: "max-failures",
         value: "N",
         description: "Start no more array elements after N have failed",
+      },
+      {
+        name: "all-nodes",
+        isSwitch: true,
+        description: "Run once on every node that matches; with -j 1, on one after the other",
       },
     ],
   },

@@ -3,7 +3,7 @@ import type { JobId } from "../../model/ids.ts";
 import { lacksItems } from "../../model/job-fields/items-from.ts";
 import type { ArraySpec } from "../../model/job-spec.ts";
 import type { Applying } from "../applying.ts";
-import type { JobState } from "../cluster-state.ts";
+import type { Job, JobState } from "../cluster-state.ts";
 import { ACCESS_LEVEL, STORE_LEVEL } from "../feature-level.ts";
 import {
   isShortRun,
@@ -13,9 +13,11 @@ import {
 import { inheritMemory } from "../jobs/attempts/grow-memory.ts";
 import { NEVER_RUN } from "../jobs/attempts/never-run.ts";
 import type { Elements, JobLinks } from "../jobs/job-fields.ts";
+import { encodeSpec } from "../jobs/spec-codec.ts";
 import { specOf } from "../jobs/spec-of.ts";
 import type { StoredJob } from "../store/state-store.ts";
 import { elementId } from "./element-id.ts";
+import { ITEM_BUFFER } from "./item-buffer.ts";
 
 /**
  * An array is a job without a command of its own. It is `running` while its elements are created,
@@ -48,6 +50,9 @@ export function beginArray(applying: Applying, job: StoredJob, array: ArraySpec)
     updatedIndex: index,
     run: { ...NEVER_RUN, startedAt: at },
   };
+  if (array.itemsHash !== undefined) {
+    applying.put(ITEM_BUFFER, { id: job.id, first: 0, items: [], nextOffset: 0, nextIndex: 0 });
+  }
   // The leader reads the items and proposes `fan-out`.
   if (lacksItems(array)) applying.putJob(begun);
   else createElements(applying, begun, array);
@@ -55,6 +60,11 @@ export function beginArray(applying: Applying, job: StoredJob, array: ArraySpec)
 
 export function createElements(applying: Applying, job: StoredJob, array: ArraySpec): void {
   advanceArray(applying, withElements(job, NOTHING_MADE), array);
+}
+
+/** Called when the array has received more items, or has learned that it will get none. */
+export function continueArray(applying: Applying, job: StoredJob): void {
+  advanceArray(applying, job, arrayIn(job));
 }
 
 /** Called on an element's first assignment, which allows another element to be created. */
@@ -73,7 +83,7 @@ export function noteElementEnd(applying: Applying, element: StoredJob): void {
     counted(elementsOf(job), element.state),
   );
   // Otherwise each further element would wait for its own timeout, one batch after the other.
-  const givesUp = element.reason === "pending-timeout" && !isCancelling(job);
+  const givesUp = element.reason === "pending-timeout" && !isCancelling(job) && !array.allNodes;
   const withSpares = withSpareElements(applying, element, array);
   advanceArray(applying, givesUp ? { ...next, reason: element.reason } : next, withSpares);
   if (element.state === "failed" && hasFailedTooOften(next, array)) cancelUnstarted(applying, job);
@@ -105,7 +115,7 @@ export function cancelArray(applying: Applying, job: StoredJob): readonly Stored
   const { at, index } = applying;
   const run = { ...(job.run ?? NEVER_RUN), cancelRequestedAt: at };
   const cancelling = { ...job, reason: "cancelling", updatedIndex: index, run } as const;
-  applying.putJob(lacksItems(arrayIn(job)) ? ended(applying, cancelling) : cancelling);
+  applying.putJob(liveOf(elementsOf(job)) === 0 ? ended(applying, cancelling) : cancelling);
   return liveElementsOf(applying, job);
 }
 
@@ -122,8 +132,9 @@ function liveElementsOf({ state }: Applying, job: StoredJob): readonly StoredJob
 function advanceArray(applying: Applying, job: StoredJob, array: ArraySpec): void {
   let next: StoredJob = { ...job, updatedIndex: applying.index };
   while (mayMakeOne(applying, next, array)) next = makeNext(applying, next, array);
-  // If no element is active now, none was left to create.
-  applying.putJob(liveOf(elementsOf(next)) === 0 ? ended(applying, next) : next);
+  // Without an active element, an array that has elements left is waiting for their items.
+  const isOver = liveOf(elementsOf(next)) === 0 && !hasElementsLeft(next);
+  applying.putJob(isOver ? ended(applying, next) : next);
 }
 
 function makeNext(applying: Applying, job: StoredJob, array: ArraySpec): StoredJob {
@@ -136,7 +147,7 @@ function makeNext(applying: Applying, job: StoredJob, array: ArraySpec): StoredJ
   if (id === null) return withElements(job, { ...elements, created, failed: elements.failed + 1 });
   applying.addJob({
     id,
-    spec: job.spec,
+    spec: array.allNodes ? pinned(applying, job, array.items[element] ?? "") : job.spec,
     state: "pending",
     reason: "queued",
     submittedAt: applying.at,
@@ -147,8 +158,23 @@ function makeNext(applying: Applying, job: StoredJob, array: ArraySpec): StoredJ
     run: null,
     links: { ...NO_LINKS, flow: job.links?.flow ?? "", array: job.id, index: element },
     scheduled: job.scheduled && { ...job.scheduled, step: "" },
+    item: bufferedItem(applying, job),
   });
   return withElements(job, { ...elements, created });
+}
+
+/** The array's spec, for one node only. */
+function pinned({ state }: Applying, job: StoredJob, nodeId: string): StoredJob["spec"] {
+  const spec = specOf(job.spec);
+  const label = `node=${nodeId}`;
+  if (spec.require.includes(label)) return job.spec;
+  return state.internSpec(encodeSpec({ ...spec, require: [...spec.require, label] }));
+}
+
+/** The item for the next element, if the array has a buffer and the item has arrived. */
+function bufferedItem({ state }: Applying, job: StoredJob): string | undefined {
+  const buffer = state.records(ITEM_BUFFER).get(job.id);
+  return buffer?.items[elementsOf(job).created - buffer.first];
 }
 
 /**
@@ -164,19 +190,30 @@ function freeId({ state, index }: Applying, array: JobId, element: number): JobI
   return id;
 }
 
-function mayMakeOne({ state }: Applying, job: StoredJob, array: ArraySpec): boolean {
+function mayMakeOne(applying: Applying, job: StoredJob, array: ArraySpec): boolean {
+  const { state } = applying;
   const elements = elementsOf(job);
   return (
-    !isCancelling(job) &&
-    job.reason !== "pending-timeout" &&
-    !hasFailedTooOften(job, array) &&
-    elements.created < sizeOf(array) &&
+    hasElementsLeft(job) &&
+    (array.itemsHash === undefined || bufferedItem(applying, job) !== undefined) &&
     liveOf(elements) < (array.maxParallel || Number.POSITIVE_INFINITY) &&
     state.relations.waitingElements(job.id) < waitingMax(state, array)
   );
 }
 
-const hasFailedTooOften = (job: StoredJob, { maxFailures }: ArraySpec): boolean =>
+/** Whether a running array will create more elements. */
+export function hasElementsLeft(job: Job): boolean {
+  const array = arrayIn(job);
+  return (
+    !isCancelling(job) &&
+    job.reason !== "pending-timeout" &&
+    job.reason !== "not-started" &&
+    !hasFailedTooOften(job, array) &&
+    elementsOf(job).created < sizeOf(array)
+  );
+}
+
+const hasFailedTooOften = (job: Job, { maxFailures }: ArraySpec): boolean =>
   maxFailures !== undefined && elementsOf(job).failed >= maxFailures;
 
 /** At least one, so that every array makes progress. */
@@ -186,7 +223,7 @@ function waitingMax({ elementCounts }: Applying["state"], { itemsFrom }: ArraySp
   return Math.min(own, Math.max(1, Math.floor(left * PART)));
 }
 
-const elementsOf = ({ links }: StoredJob): Elements => links?.elements ?? NOTHING_MADE;
+const elementsOf = ({ links }: Job): Elements => links?.elements ?? NOTHING_MADE;
 
 const withElements = (job: StoredJob, elements: Elements): StoredJob => ({
   ...job,
@@ -200,10 +237,14 @@ export const sizeOf = (array: Pick<ArraySpec, "only" | "count">): number =>
 const liveOf = ({ created, completed, failed, cancelled }: Elements): number =>
   created - completed - failed - cancelled;
 
-const isCancelling = ({ run }: StoredJob): boolean =>
-  run !== null && run.cancelRequestedAt !== null;
+const isCancelling = ({ run }: Job): boolean => run !== null && run.cancelRequestedAt !== null;
 
 function ended(applying: Applying, job: StoredJob): StoredJob {
+  applying.remove(ITEM_BUFFER, job.id);
+  // `feed-items` has set the reason and the detail.
+  if (job.reason === "not-started") {
+    return { ...job, state: "failed", run: { ...(job.run ?? NEVER_RUN), finishedAt: applying.at } };
+  }
   const { failed, cancelled, created } = elementsOf(job);
   const state = isCancelling(job) ? "cancelled" : failed + cancelled > 0 ? "failed" : "completed";
   const lost = cancelled > 0 ? `${failed} failed and ${cancelled} cancelled` : `${failed} failed`;
@@ -238,7 +279,7 @@ function arrayOf({ state }: Applying, element: StoredJob): StoredJob | null {
   return job?.state === "running" ? job : null;
 }
 
-function arrayIn(job: StoredJob): ArraySpec {
+function arrayIn(job: Job): ArraySpec {
   const { array } = specOf(job.spec);
   assert(array !== null, "a job with elements is an array");
   return array;

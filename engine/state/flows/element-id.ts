@@ -22,9 +22,9 @@ export const indexesOf = ({ only, count }: Pick<ArraySpec, "only" | "count">): r
 
 /** The item of an element, if its array has items. */
 export const itemOf = (
-  { links }: Job,
+  { links, item }: Job,
   array: Pick<ArraySpec, "items"> | null | undefined,
-): string | undefined => (links?.array ? array?.items[links.index] : undefined);
+): string | undefined => (links?.array ? (item ?? array?.items[links.index]) : undefined);
 
 function lettersOf(lane: number): string {
   let letters = "";

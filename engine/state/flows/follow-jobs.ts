@@ -12,6 +12,7 @@ import { addNotifications } from "../notifications/add-notifications.ts";
 import type { StoredJob } from "../store/state-store.ts";
 import { advanceFlow, runningStep } from "./advance-flow.ts";
 import { beginArray, noteElementBegin, noteElementEnd } from "./arrays.ts";
+import { failStranded } from "./fail-stranded.ts";
 import type { Flow } from "./flow.ts";
 import { type FlowProgress, isStepFinished } from "./flow-progress.ts";
 import { isElement } from "./job-relations.ts";
@@ -22,14 +23,24 @@ import { isSkipped, skipStep } from "./skip-step.ts";
  * array creates another element. Called once after each entry, and runs until nothing changes.
  */
 export function followJobs(applying: Applying): void {
-  // Jobs appended during the loop are visited too.
-  for (const job of applying.toFollow) {
+  for (const job of changedJobs(applying)) {
     if (isElement(job)) {
       followElement(applying, job);
       continue;
     }
     if (isJobFinished(job)) followEnd(applying, job);
     if (job.spec.relates) passKeyOn(applying, job);
+  }
+}
+
+/** Includes the jobs that change while they are followed. */
+function* changedJobs(applying: Applying): Generator<StoredJob> {
+  const { toFollow } = applying;
+  for (let next = 0; ; next++) {
+    if (next === toFollow.length) failStranded(applying);
+    const job = toFollow[next];
+    if (job === undefined) return;
+    yield job;
   }
 }
 

@@ -58,6 +58,13 @@ const links: Field<JobLinks | null> = {
   since: { level: 3, absent: null },
 };
 
+const item: Field<string | undefined> = {
+  write: (writer, value) => writer.text(value ?? ""),
+  read: (reader) => reader.text(),
+  feed: (hasher, value) => hasher.text(value ?? ""),
+  since: { level: STORE_LEVEL, absent: undefined },
+};
+
 const countsOf = (elements: Elements | null): readonly number[] =>
   elements === null
     ? []
@@ -68,7 +75,11 @@ const countsOf = (elements: Elements | null): readonly number[] =>
  * the original fields are written, read and hashed by hand (`snapshot-records.ts`,
  * `record-hash.ts`).
  */
-type JobFields = { readonly links: JobLinks | null; readonly scheduled: ScheduleLink | null };
+type JobFields = {
+  readonly links: JobLinks | null;
+  readonly scheduled: ScheduleLink | null;
+  readonly item?: string | undefined;
+};
 
 export type AttemptFields = {
   readonly cpuTimeMillis: number | null;
@@ -78,7 +89,7 @@ export type AttemptFields = {
   readonly isRecalled: boolean;
 };
 
-export const JOB_FIELDS = new LaterFields<JobFields>({ links, scheduled: SCHEDULE_LINK });
+export const JOB_FIELDS = new LaterFields<JobFields>({ links, scheduled: SCHEDULE_LINK, item });
 
 export const ATTEMPT_FIELDS = new LaterFields<AttemptFields>({
   cpuTimeMillis: later(STORE_LEVEL, null, optional()),

@@ -1,5 +1,6 @@
-import type { JobId, UnixMillis } from "../../model/ids.ts";
+import type { JobId, NodeId, UnixMillis } from "../../model/ids.ts";
 import { lacksItems } from "../../model/job-fields/items-from.ts";
+import { itemOf } from "../flows/element-id.ts";
 import { SortedChunks } from "../store/sorted-chunks.ts";
 import type { StoredJob } from "../store/state-store.ts";
 import { pendingDeadline } from "./pending-deadline.ts";
@@ -8,11 +9,12 @@ import { specOf } from "./spec-of.ts";
 type Deadline = { readonly at: UnixMillis; readonly queueKey: number; readonly jobId: JobId };
 
 /**
- * The jobs that wait for the leader to act. Derived from job changes, and not stored. Mutable;
+ * The jobs that wait for the leader to act, or for one node. Derived from job changes, and not stored. Mutable;
  * owned by the state store.
  */
 export class JobWaits {
   readonly #forItems = new Set<JobId>();
+  readonly #forNodes = new Map<NodeId, Set<JobId>>();
   readonly #deadlines = new SortedChunks<Deadline, Deadline>(
     (a, b) => a.at - b.at || a.queueKey - b.queueKey,
   );
@@ -20,6 +22,11 @@ export class JobWaits {
   /** Arrays that have started and whose items have not been read. */
   get forItems(): ReadonlySet<JobId> {
     return this.#forItems;
+  }
+
+  /** The pending elements of `all_nodes` arrays, by their node. */
+  get forNodes(): ReadonlyMap<NodeId, ReadonlySet<JobId>> {
+    return this.#forNodes;
   }
 
   /** Jobs whose `pending_timeout` has passed, earliest first. */
@@ -37,8 +44,17 @@ export class JobWaits {
     if (current !== null) this.#deadlines.insert(current);
     if (!job.spec.relates) return;
     const isArray = job.state === "running" && job.run?.attempt === 0;
-    if (isArray && lacksItems(specOf(job.spec).array)) this.#forItems.add(job.id);
+    const { array } = specOf(job.spec);
+    if (isArray && lacksItems(array)) this.#forItems.add(job.id);
     else this.#forItems.delete(job.id);
+    const nodeId = array?.allNodes ? itemOf(job, array) : undefined;
+    if (nodeId !== undefined) this.#noteOnNode(nodeId as NodeId, job);
+  }
+
+  #noteOnNode(nodeId: NodeId, { id, state }: StoredJob): void {
+    const ids = this.#forNodes.get(nodeId) ?? new Set<JobId>();
+    if (state === "pending") this.#forNodes.set(nodeId, ids.add(id));
+    else if (ids.delete(id) && ids.size === 0) this.#forNodes.delete(nodeId);
   }
 }
 

@@ -1,4 +1,4 @@
-import { withoutItems } from "../../model/job-fields/items-from.ts";
+import { isListedAtStart, withoutItems } from "../../model/job-fields/items-from.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import type { SpecRecord } from "../cluster-state.ts";
 import { encodeSpec } from "./spec-codec.ts";
@@ -20,7 +20,7 @@ export function submittedSpec(record: SpecRecord): Uint8Array {
 /** A partial rerun was submitted with its items. */
 function beforeFanOut(spec: JobSpec): JobSpec {
   const { array } = spec;
-  if (array?.itemsFrom === undefined || array.only.length > 0) return spec;
+  if (array === null || !isListedAtStart(array) || array.only.length > 0) return spec;
   return { ...spec, array: withoutItems(array) };
 }
 

@@ -4,6 +4,7 @@ import { SCHEDULE_HEALTH } from "../alerts/schedule-health.ts";
 import { FORMER_NODE } from "../cluster/former-node.ts";
 import { JOIN_TOKEN } from "../cluster/join-token.ts";
 import { FLOW, RUNNING_FLOW } from "../flows/flow.ts";
+import { ITEM_BUFFER } from "../flows/item-buffer.ts";
 import { DEAD_LETTER } from "../jobs/dead-letter.ts";
 import { NODE } from "../nodes/node.ts";
 import { FAILING_RECEIVER } from "../notifications/failing-receiver.ts";
@@ -42,4 +43,5 @@ export const RECORD_KINDS: readonly RecordKind[] = [
   FAILING_RECEIVER,
   RESOURCE,
   RESERVATION,
+  ITEM_BUFFER,
 ];

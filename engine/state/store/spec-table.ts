@@ -96,8 +96,9 @@ export class SpecTable {
     return this.#bytes;
   }
 
-  /** Counts one job more or less that uses this spec. */
-  count(spec: InternedSpec, by: 1 | -1): void {
+  /** Counts one job more or less that uses this spec, and its own item if it has one. */
+  count(spec: InternedSpec, by: 1 | -1, item = ""): void {
+    this.#bytes += by * item.length;
     if (spec.users === 0 || spec.users + by === 0) this.#bytes += by * spec.bytes.length;
     spec.users += by;
   }

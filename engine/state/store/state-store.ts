@@ -382,10 +382,11 @@ export class StateStore implements ClusterView {
       run: job.run,
       links: job.links,
       scheduled: job.scheduled,
+      item: job.item,
       queueKey: queueKey(job.spec.priority, ordinal),
     };
     this.#nextOrdinal = ordinal + 1;
-    this.#specs.count(job.spec, 1);
+    this.#specs.count(job.spec, 1, job.item);
     this.#prefixes.add(job.id, this.#writeJob(null, stored));
     this.relations.add(stored);
     return stored;
@@ -432,7 +433,7 @@ export class StateStore implements ClusterView {
     }
     this.#hash.subtract(hashJob(job));
     this.#tally.count(job, -1);
-    this.#specs.count(job.spec, -1);
+    this.#specs.count(job.spec, -1, job.item);
     const slot = this.#jobs.remove(id);
     this.#finished.remove(0, slot);
     this.#prefixes.remove(id, slot);

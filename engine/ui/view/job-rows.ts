@@ -15,18 +15,25 @@ const GLYPHS: Readonly<Record<string, { readonly glyph: string; readonly tone: T
 const names = new WeakMap<Job, string>();
 
 /**
- * The job's name, or its command if unnamed, plus the index for an array element. Cached, because
- * the filter reads it on every key press.
+ * The job's name, or its command if unnamed, plus the index and item of an array element. Cached,
+ * because the filter reads it on every key press.
  */
 export function nameOf(job: Job): string {
   const known = names.get(job);
   if (known !== undefined) return known;
   const named = job.spec?.name ?? "";
   const own = named === "" ? (job.spec?.command ?? []).join(" ") : named;
-  const name = cleanLine(job.array === "" ? own : `${own}/${job.arrayIndex}`);
+  const item = job.arrayItem ? ` ${shortItem(job.arrayItem)}` : "";
+  const name = cleanLine(job.array === "" ? own : `${own}/${job.arrayIndex}${item}`);
   names.set(job, name);
   return name;
 }
+
+const ITEM_LENGTH_MAX = 60;
+
+/** The end of a long item is kept, because paths and URLs differ there. */
+const shortItem = (item: string): string =>
+  item.length <= ITEM_LENGTH_MAX ? item : `…${item.slice(1 - ITEM_LENGTH_MAX).toWellFormed()}`;
 
 export const stateTone = ({
   state,

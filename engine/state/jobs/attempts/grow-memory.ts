@@ -38,7 +38,8 @@ export function inheritMemory(applying: Applying, array: StoredJob, element: Sto
   const { state, index } = applying;
   const { spec } = element;
   if (element.state !== "completed" || !spec.hasMemoryMax) return array;
-  if (memoryOf(spec) <= memoryOf(array.spec)) return array;
+  // With `all_nodes`, the element's spec is for its own node only.
+  if (memoryOf(spec) <= memoryOf(array.spec) || specOf(spec).array?.allNodes) return array;
   for (const id of [...state.relations.liveElements(array.id)]) {
     const waiting = state.jobs.get(id);
     if (waiting?.state !== "pending" || (waiting.run?.attempt ?? 0) > 0) continue;

@@ -79,6 +79,7 @@ export interface Command {
     | { $case: "advanceBackfill"; value: AdvanceBackfill }
     | { $case: "cancelBackfill"; value: CancelBackfill }
     | { $case: "reviewAlerts"; value: ReviewAlerts }
+    | { $case: "feedItems"; value: FeedItems }
     | { $case: "recallAttempts"; value: RecallAttempts }
     | undefined;
 }
@@ -99,9 +100,21 @@ export interface SubmittedJob {
   rerunOf: string;
 }
 
-/** The items of an array with `items_from`, or the reason why it has none. */
+/** The items of an array with `items_from` or `all_nodes`, or the reason why it has none. */
 export interface FanOut {
   jobId: string;
+  items: string[];
+  error: string;
+}
+
+/** The next items of an array with `items_hash`, or the reason why there are none. */
+export interface FeedItems {
+  jobId: string;
+  /** The part of the blob that was read, in bytes. */
+  fromOffset: number;
+  nextOffset: number;
+  /** The index of the item at `next_offset`. */
+  nextIndex: number;
   items: string[];
   error: string;
 }
@@ -574,6 +587,9 @@ export const Command: MessageFns<Command> = {
       case "reviewAlerts":
         ReviewAlerts.encode(message.kind.value, writer.uint32(602).fork()).join();
         break;
+      case "feedItems":
+        FeedItems.encode(message.kind.value, writer.uint32(922).fork()).join();
+        break;
       case "recallAttempts":
         RecallAttempts.encode(message.kind.value, writer.uint32(882).fork()).join();
         break;
@@ -986,6 +1002,14 @@ export const Command: MessageFns<Command> = {
             message.kind = { $case: "reviewAlerts", value: ReviewAlerts.decode(reader, reader.uint32()) };
             continue;
           }
+          case 115: {
+            if (tag !== 922) {
+              break;
+            }
+
+            message.kind = { $case: "feedItems", value: FeedItems.decode(reader, reader.uint32()) };
+            continue;
+          }
           case 110: {
             if (tag !== 882) {
               break;
@@ -1291,6 +1315,12 @@ export const Command: MessageFns<Command> = {
         }
         break;
       }
+      case "feedItems": {
+        if (object.kind?.value !== undefined && object.kind?.value !== null) {
+          message.kind = { $case: "feedItems", value: FeedItems.fromPartial(object.kind.value) };
+        }
+        break;
+      }
       case "recallAttempts": {
         if (object.kind?.value !== undefined && object.kind?.value !== null) {
           message.kind = { $case: "recallAttempts", value: RecallAttempts.fromPartial(object.kind.value) };
@@ -1533,6 +1563,121 @@ export const FanOut: MessageFns<FanOut> = {
   fromPartial(object: DeepPartial<FanOut>): FanOut {
     const message = createBaseFanOut();
     message.jobId = object.jobId ?? "";
+    message.items = object.items?.map((e) => e) || [];
+    message.error = object.error ?? "";
+    return message;
+  },
+};
+
+function createBaseFeedItems(): FeedItems {
+  return { jobId: "", fromOffset: 0, nextOffset: 0, nextIndex: 0, items: [], error: "" };
+}
+
+export const FeedItems: MessageFns<FeedItems> = {
+  encode(message: FeedItems, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.jobId !== "") {
+      writer.uint32(10).string(message.jobId);
+    }
+    if (message.fromOffset !== 0) {
+      writer.uint32(16).uint32(message.fromOffset);
+    }
+    if (message.nextOffset !== 0) {
+      writer.uint32(24).uint32(message.nextOffset);
+    }
+    if (message.nextIndex !== 0) {
+      writer.uint32(32).uint32(message.nextIndex);
+    }
+    for (const v of message.items) {
+      writer.uint32(42).string(v!);
+    }
+    if (message.error !== "") {
+      writer.uint32(50).string(message.error);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): FeedItems {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseFeedItems();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.jobId = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.fromOffset = reader.uint32();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.nextOffset = reader.uint32();
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.nextIndex = reader.uint32();
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.items.push(reader.string());
+            continue;
+          }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.error = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<FeedItems>): FeedItems {
+    return FeedItems.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<FeedItems>): FeedItems {
+    const message = createBaseFeedItems();
+    message.jobId = object.jobId ?? "";
+    message.fromOffset = object.fromOffset ?? 0;
+    message.nextOffset = object.nextOffset ?? 0;
+    message.nextIndex = object.nextIndex ?? 0;
     message.items = object.items?.map((e) => e) || [];
     message.error = object.error ?? "";
     return message;

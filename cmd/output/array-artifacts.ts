@@ -1,0 +1,115 @@
+import type { ArtifactPiece, Client, Job } from "../../engine/client/client.ts";
+import { nlError } from "../../engine/model/error-code.ts";
+import { NlFailure, orFail } from "../cli/nl-failure.ts";
+import { EXIT_PARTLY_FAILED } from "../cli/report-error.ts";
+import { UsageError } from "../cli/usage-error.ts";
+import type { World } from "../cli/world.ts";
+import { jobPages } from "../jobs/select/job-pages.ts";
+import { ElementProblems } from "../map/array-report.ts";
+import { ProgressLine } from "../print/progress-line.ts";
+import { noArtifacts, writeFiles } from "./write-artifacts.ts";
+
+const READS_MAX = 8;
+
+type Reading = {
+  readonly client: Pick<Client, "readArtifacts" | "listJobs" | "getFlow">;
+  readonly world: World;
+  readonly array: Job;
+  /** Empty = everything. */
+  readonly path: string;
+};
+
+type Chunks = ReturnType<Client["readArtifacts"]>;
+/** Handles one element's artifacts, and returns their number. */
+type Take = (element: Job, chunks: Chunks) => Promise<number>;
+
+/** Copies to `target/INDEX`, or all into `target`, where no element may overwrite another's file. */
+export function copyArrayArtifacts(
+  reading: Reading,
+  { target, isFlat }: { readonly target: string; readonly isFlat: boolean },
+): Promise<number> {
+  const { array, path, world } = reading;
+  if (target === "-") {
+    throw new UsageError("an array has no single file", `nl cp ${array.id}/INDEX:${path} -`);
+  }
+  const writers = new Map<string, number>();
+  const claimFor = ({ arrayIndex }: Job, destination: string): void => {
+    const other = writers.get(destination);
+    if (other === undefined) return void writers.set(destination, arrayIndex);
+    throw new UsageError(
+      `elements ${other} and ${arrayIndex} both have ${destination}`,
+      "leave out --flat to get one directory for each element",
+    );
+  };
+  return eachElement(reading, false, (element, chunks) =>
+    isFlat
+      ? writeFiles(chunks, {
+          path,
+          world,
+          target: `${target}/`,
+          claim: (to) => claimFor(element, to),
+        })
+      : writeFiles(chunks, { path, world, target: `${target}/${element.arrayIndex}/` }),
+  );
+}
+
+/** The files of all elements, each under its index, and the exit code. */
+export async function listArrayArtifacts(reading: Reading) {
+  const lists: ArtifactPiece[][] = [];
+  const code = await eachElement(reading, true, async ({ arrayIndex }, chunks) => {
+    const files = await Array.fromAsync(chunks, orFail);
+    const inDirectory = (path: string): string => `${arrayIndex}/${path.replace(/^\//, "")}`;
+    lists[arrayIndex] = files.map((file) => ({ ...file, path: inDirectory(file.path) }));
+    return files.length;
+  });
+  return { files: lists.flat(), code };
+}
+
+async function eachElement(reading: Reading, list: boolean, take: Take): Promise<number> {
+  const { client, world, array, path } = reading;
+  if (array.finishedAt === 0) {
+    const hint = `wait for it first: nl wait ${array.id}`;
+    throw new NlFailure(nlError("wrong_state", `array ${array.id} has not finished`, hint));
+  }
+  const { created = 0 } = array.elements ?? {};
+  const missing = new ElementProblems();
+  const progress = new ProgressLine(world);
+  const stop = new AbortController();
+  const counts = { elements: 0, files: 0 };
+  const work = async (elements: AsyncIterable<Job>): Promise<void> => {
+    for await (const element of elements) {
+      progress.show(++counts.elements / created, `${counts.elements}/${created} elements`);
+      if (element.startedAt === 0) continue;
+      const request = { jobId: element.id, attempt: 0, path, list };
+      const files = await take(element, client.readArtifacts(request, stop.signal)).catch((cause) =>
+        noteFailure(element, cause, missing),
+      );
+      counts.files += files;
+    }
+  };
+  const elements = elementsOf(reading);
+  const outcomes = await Promise.allSettled(
+    Array.from({ length: READS_MAX }, () => work(elements)),
+  );
+  stop.abort();
+  progress.clear();
+  for (const outcome of outcomes) if (outcome.status === "rejected") throw outcome.reason;
+  const deleted = created - counts.elements;
+  if (deleted > 0) world.err(`nl: ${deleted} of ${created} elements have been deleted\n`);
+  if (missing.count > 0) world.err(`nl: artifacts are missing from these elements:\n${missing}`);
+  if (deleted + missing.count > 0) return EXIT_PARTLY_FAILED;
+  if (counts.files === 0 && !list) throw new NlFailure(noArtifacts());
+  return 0;
+}
+
+async function* elementsOf({ client, array }: Reading): AsyncGenerator<Job> {
+  for await (const { jobs } of jobPages(client, { array: array.id })) yield* jobs;
+}
+
+/** Rethrows what would fail for every element. One that did not complete may lack its files. */
+function noteFailure(element: Job, cause: unknown, missing: ElementProblems): number {
+  if (!(cause instanceof NlFailure) || cause.error.code === "forbidden") throw cause;
+  const isExpected = element.state !== "completed" && cause.error.code !== "unreachable";
+  if (!isExpected) missing.add(element, cause.error.message);
+  return 0;
+}

@@ -1,0 +1,62 @@
+import { dirname, isAbsolute } from "node:path";
+import { eachJob, isMapping } from "../../engine/documents/flows/each-job.ts";
+import { nlError } from "../../engine/model/error-code.ts";
+import { type ArraySpec, SPEC_BYTES_MAX } from "../../engine/model/job-spec.ts";
+import { describeSystemError } from "../cli/fs-failure.ts";
+import { NlFailure } from "../cli/nl-failure.ts";
+import { type ItemList, listOf, readItems } from "./item-list.ts";
+
+type Fields = Readonly<Record<string, unknown>>;
+
+type Options = {
+  /** The document's path, to which an `items_file` is relative. */
+  readonly file: string;
+  readonly parts: readonly string[];
+  readonly store: (list: ItemList) => Pick<ArraySpec, "count" | "items" | "itemsHash">;
+};
+
+/** Replaces each `items_file`, and each list of `items` that is too large for a spec. */
+export function withItemLists(document: unknown, options: Options): Promise<unknown> {
+  const change = async (job: Fields): Promise<Fields> => {
+    const { array } = job;
+    if (!isMapping(array)) return job;
+    const list = (await listInFile(array, options.file)) ?? largeList(array);
+    if (list === null) return job;
+    const { items_file: _, items: __, ...rest } = array;
+    const { count, items, itemsHash } = options.store(list);
+    const stored = itemsHash === undefined ? { items } : { count, items_hash: itemsHash };
+    return { ...job, array: { ...stored, ...rest } };
+  };
+  return eachJob(document, change, { parts: options.parts });
+}
+
+async function listInFile(array: Fields, file: string): Promise<ItemList | null> {
+  const name = array["items_file"];
+  if (name === undefined) return null;
+  const invalid = (problem: string, hint: string) =>
+    new NlFailure(nlError("invalid_spec", `${file}: array.items_file: ${problem}`, hint));
+  if (typeof name !== "string" || name === "") throw invalid("must be a path", "items_file: a.txt");
+  const other = ["count", "items", "items_hash"].find((field) => field in array);
+  if (other !== undefined) throw invalid(`cannot be used with ${other}`, "remove one of them");
+  const path = isAbsolute(name) ? name : `${dirname(file)}/${name}`;
+  const list = await readItems(chunksOf(path), { name, endsWithNul: false }).catch((cause) => {
+    if (cause instanceof NlFailure) throw cause;
+    throw invalid(`cannot read ${name}: ${describeSystemError(cause)}`, "check the path");
+  });
+  if (list.count === 0) throw invalid(`${name} is empty`, "write one item per line");
+  return list;
+}
+
+async function* chunksOf(path: string): AsyncGenerator<Uint8Array> {
+  yield* Bun.file(path).stream();
+}
+
+/** A list that the parser must check, or in which a parameter may be filled in, stays as it is. */
+function largeList({ items, items_hash }: Fields): ItemList | null {
+  const isPlain = (item: unknown): item is string =>
+    typeof item === "string" && item.isWellFormed() && !/\0|\$\{/.test(item);
+  if (items_hash !== undefined || !Array.isArray(items) || !items.every(isPlain)) return null;
+  const list = listOf(items);
+  // In a spec, each item takes at least one byte more than in a blob.
+  return list.bytes.length + list.count > SPEC_BYTES_MAX ? list : null;
+}
