@@ -212,6 +212,10 @@ export type JobWithAttempts = {
   readonly rerunOf?: string;
   /** The schedule that started the job or its original */
   readonly schedule?: string;
+  /** In a list for a past time */
+  readonly stateThen?: "pending" | "running";
+  /** Empty if it was pending, or is an array */
+  readonly nodeThen?: string;
   /** The time that the scheduled run stands for */
   readonly scheduledAt?: string;
   /** The array that the job is an element of */
@@ -761,6 +765,10 @@ export type Job = {
   readonly rerunOf?: string;
   /** The schedule that started the job or its original */
   readonly schedule?: string;
+  /** In a list for a past time */
+  readonly stateThen?: "pending" | "running";
+  /** Empty if it was pending, or is an array */
+  readonly nodeThen?: string;
   /** The time that the scheduled run stands for */
   readonly scheduledAt?: string;
   /** The array that the job is an element of */

@@ -93,13 +93,19 @@ paths:
         - name: since
           in: query
           required: false
-          description: "submitted in the last 90s, 2h or 7d, or since a date"
+          description: "submitted since this time: 2h, 03:00, yesterday or a date"
           schema:
             type: string
         - name: until
           in: query
           required: false
           description: submitted before this time
+          schema:
+            type: string
+        - name: at
+          in: query
+          required: false
+          description: jobs that ran or waited at this time
           schema:
             type: string
         - name: command
@@ -1562,6 +1568,203 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+  /v1/history:
+    get:
+      operationId: getHistory
+      tags:
+        - history
+      summary: "Get the statistics of a job name, or the slowest, most failing and flaky jobs"
+      parameters:
+        - name: name
+          in: query
+          required: false
+          description: "a job, flow or schedule; * matches any text"
+          schema:
+            default: ""
+            type: string
+        - name: since
+          in: query
+          required: false
+          description: "submitted since this time: 2h, 03:00, yesterday or a date"
+          schema:
+            type: string
+        - name: until
+          in: query
+          required: false
+          description: submitted before this time
+          schema:
+            type: string
+        - name: limit
+          in: query
+          required: false
+          description: the length of each list
+          schema:
+            type: integer
+            minimum: 0
+            maximum: 50
+      responses:
+        2XX:
+          description: done
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/History"
+        default:
+          description: error
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+  /v1/timeline:
+    get:
+      operationId: getTimeline
+      tags:
+        - timeline
+      summary: "Get the times at which jobs waited and ran, in a period or in one flow"
+      parameters:
+        - name: flow
+          in: query
+          required: false
+          description: a flow id or name
+          schema:
+            default: ""
+            type: string
+        - name: since
+          in: query
+          required: false
+          description: "2h, 03:00, yesterday or a date; a day before until by default"
+          schema:
+            type: string
+        - name: until
+          in: query
+          required: false
+          description: now by default
+          schema:
+            type: string
+        - name: name
+          in: query
+          required: false
+          description: "without a flow: a job name; * matches any text"
+          schema:
+            default: ""
+            type: string
+        - name: node
+          in: query
+          required: false
+          description: "without a flow: a node"
+          schema:
+            default: ""
+            type: string
+        - name: limit
+          in: query
+          required: false
+          description: "without a flow: the number of rows"
+          schema:
+            type: integer
+            minimum: 0
+            maximum: 1000
+        - name: buckets
+          in: query
+          required: false
+          description: the number of intervals; 96 by default
+          schema:
+            type: integer
+            minimum: 0
+            maximum: 500
+      responses:
+        2XX:
+          description: done
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Timeline"
+        default:
+          description: error
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+  /v1/overview:
+    get:
+      operationId: getOverview
+      tags:
+        - overview
+      summary: "Get the failed, late and running jobs, and job counts over time"
+      parameters:
+        - name: since
+          in: query
+          required: false
+          description: "2h, 03:00, yesterday or a date; a day ago by default"
+          schema:
+            type: string
+        - name: limit
+          in: query
+          required: false
+          description: the length of each list
+          schema:
+            type: integer
+            minimum: 0
+            maximum: 100
+        - name: buckets
+          in: query
+          required: false
+          description: the number of intervals; 96 by default
+          schema:
+            type: integer
+            minimum: 0
+            maximum: 500
+      responses:
+        2XX:
+          description: done
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Overview"
+        default:
+          description: error
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+  "/v1/schedules/{id}/runs":
+    get:
+      operationId: listScheduleRuns
+      tags:
+        - schedules
+      summary: "List the latest runs of a schedule, with the duration of each step"
+      parameters:
+        - name: id
+          in: path
+          required: true
+          schema:
+            type: string
+        - name: limit
+          in: query
+          required: false
+          description: the number of runs; 30 by default
+          schema:
+            type: integer
+            minimum: 0
+            maximum: 100
+        - name: before
+          in: query
+          required: false
+          description: only scheduled times before this one
+          schema:
+            type: string
+      responses:
+        2XX:
+          description: done
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/ScheduleRuns"
+        default:
+          description: error
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
   /v1/usage:
     get:
       operationId: listUsage
@@ -2833,6 +3036,15 @@ components:
         schedule:
           type: string
           description: The schedule that started the job or its original
+        stateThen:
+          description: In a list for a past time
+          type: string
+          enum:
+            - pending
+            - running
+        nodeThen:
+          description: "Empty if it was pending, or is an array"
+          type: string
         scheduledAt:
           type: string
           format: date-time
@@ -3811,6 +4023,15 @@ components:
         schedule:
           type: string
           description: The schedule that started the job or its original
+        stateThen:
+          description: In a list for a past time
+          type: string
+          enum:
+            - pending
+            - running
+        nodeThen:
+          description: "Empty if it was pending, or is an array"
+          type: string
         scheduledAt:
           type: string
           format: date-time
@@ -6992,6 +7213,543 @@ components:
       required:
         - format
         - nodeId
+      additionalProperties: {}
+    History:
+      type: object
+      properties:
+        flows:
+          type: array
+          items:
+            $ref: "#/components/schemas/JobHistory"
+          description: "With a name: the flows that match"
+        jobs:
+          type: array
+          items:
+            $ref: "#/components/schemas/JobHistory"
+          description: "With a name: the jobs that match"
+        slowest:
+          type: array
+          items:
+            $ref: "#/components/schemas/JobHistory"
+          description: Without a name
+        mostFailing:
+          type: array
+          items:
+            $ref: "#/components/schemas/JobHistory"
+          description: Without a name
+        flaky:
+          type: array
+          items:
+            $ref: "#/components/schemas/JobHistory"
+          description: Without a name
+        runs:
+          type: number
+        names:
+          type: number
+        omittedRuns:
+          type: number
+          description: "Runs beyond the 10,000 most recently used names"
+        index:
+          type: number
+      required:
+        - flows
+        - jobs
+        - slowest
+        - mostFailing
+        - flaky
+        - runs
+        - names
+        - omittedRuns
+        - index
+      additionalProperties: {}
+    JobHistory:
+      type: object
+      properties:
+        name:
+          type: string
+        by:
+          type: string
+        runs:
+          type: number
+          description: Finished runs; each element of an array is one
+        completed:
+          type: number
+        failed:
+          type: number
+        cancelled:
+          type: number
+        unfinished:
+          type: number
+        successRate:
+          description: "Completed runs among the completed and failed ones, 0 to 1"
+          type:
+            - number
+            - "null"
+        retries:
+          type: number
+        flaky:
+          type: number
+          description: Runs that completed only after a failure
+        usualMillis:
+          description: The median of the completed runs among the newest 500
+          type:
+            - number
+            - "null"
+        worstMillis:
+          description: Null if unknown
+          type:
+            - number
+            - "null"
+        worstId:
+          type:
+            - string
+            - "null"
+        usualWaitMillis:
+          description: Null if unknown
+          type:
+            - number
+            - "null"
+        worstWaitMillis:
+          description: Null if unknown
+          type:
+            - number
+            - "null"
+        usualMemoryBytes:
+          description: Null if unknown
+          type:
+            - number
+            - "null"
+        peakMemoryBytes:
+          description: Null if unknown
+          type:
+            - number
+            - "null"
+        usualCpuMillis:
+          description: Thousandths of a core
+          type:
+            - number
+            - "null"
+        throttledPercent:
+          description: Null if unknown
+          type:
+            - number
+            - "null"
+        oomKills:
+          type: number
+        reservedMemoryBytes:
+          description: Null if unknown
+          type:
+            - number
+            - "null"
+        reservedCpuMillis:
+          description: Null if unknown
+          type:
+            - number
+            - "null"
+        suggestedMemoryBytes:
+          description: Null if unknown
+          type:
+            - number
+            - "null"
+        suggestedCpuMillis:
+          description: Null if unknown
+          type:
+            - number
+            - "null"
+        recent:
+          type: array
+          items:
+            type: object
+            properties:
+              id:
+                type: string
+              state:
+                type: string
+              submittedAt:
+                type: string
+                format: date-time
+                pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+              durationMillis:
+                description: Null if unknown
+                type:
+                  - number
+                  - "null"
+              waitMillis:
+                description: Null if unknown
+                type:
+                  - number
+                  - "null"
+              retries:
+                type: number
+              peakMemoryBytes:
+                description: Null if unknown
+                type:
+                  - number
+                  - "null"
+            required:
+              - id
+              - state
+              - submittedAt
+              - durationMillis
+              - waitMillis
+              - retries
+              - peakMemoryBytes
+            additionalProperties: {}
+          description: "The newest 60 runs, oldest first"
+      required:
+        - name
+        - by
+        - runs
+        - completed
+        - failed
+        - cancelled
+        - unfinished
+        - successRate
+        - retries
+        - flaky
+        - usualMillis
+        - worstMillis
+        - worstId
+        - usualWaitMillis
+        - worstWaitMillis
+        - usualMemoryBytes
+        - peakMemoryBytes
+        - usualCpuMillis
+        - throttledPercent
+        - oomKills
+        - reservedMemoryBytes
+        - reservedCpuMillis
+        - suggestedMemoryBytes
+        - suggestedCpuMillis
+        - recent
+      additionalProperties: {}
+    Timeline:
+      type: object
+      properties:
+        since:
+          type: string
+          format: date-time
+          pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+        until:
+          type: string
+          format: date-time
+          pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+        rows:
+          type: array
+          items:
+            type: object
+            properties:
+              id:
+                type: string
+              name:
+                type: string
+              state:
+                type: string
+                description: "A job state, or skipped"
+              spans:
+                type: array
+                items:
+                  type: object
+                  properties:
+                    kind:
+                      type: string
+                      enum:
+                        - waiting
+                        - running
+                    from:
+                      type: string
+                      format: date-time
+                      pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+                    to:
+                      type: string
+                      format: date-time
+                      pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+                    node:
+                      type:
+                        - string
+                        - "null"
+                    failed:
+                      type: boolean
+                  required:
+                    - kind
+                    - from
+                    - to
+                    - node
+                    - failed
+                  additionalProperties: {}
+            required:
+              - id
+              - name
+              - state
+              - spans
+            additionalProperties: {}
+        total:
+          type: number
+          description: The number of jobs in the period; the longest have a row
+        nodes:
+          type: array
+          items:
+            type: object
+            properties:
+              node:
+                type: string
+              running:
+                type: array
+                items:
+                  type: number
+                description: The average number of jobs in each interval
+            required:
+              - node
+              - running
+            additionalProperties: {}
+        waiting:
+          type: array
+          items:
+            type: number
+          description: The average number of jobs in each interval
+        flow:
+          anyOf:
+            - $ref: "#/components/schemas/Flow"
+            - type: "null"
+        criticalPath:
+          type: array
+          items:
+            type: string
+        index:
+          type: number
+      required:
+        - since
+        - until
+        - rows
+        - total
+        - nodes
+        - waiting
+        - flow
+        - criticalPath
+        - index
+      additionalProperties: {}
+    Overview:
+      type: object
+      properties:
+        since:
+          type: string
+          format: date-time
+          pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+        until:
+          type: string
+          format: date-time
+          pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+        failed:
+          type: array
+          items:
+            $ref: "#/components/schemas/Job"
+        failedTotal:
+          type: number
+        running:
+          type: array
+          items:
+            $ref: "#/components/schemas/Job"
+        runningTotal:
+          type: number
+        waiting:
+          type: array
+          items:
+            type: object
+            properties:
+              job:
+                anyOf:
+                  - $ref: "#/components/schemas/Job"
+                  - type: "null"
+              since:
+                type: string
+                format: date-time
+                pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+              usualMillis:
+                description: Null if unknown
+                type:
+                  - number
+                  - "null"
+            required:
+              - job
+              - since
+              - usualMillis
+            additionalProperties: {}
+          description: Waiting for a node for over five minutes
+        waitingTotal:
+          type: number
+        overdue:
+          type: array
+          items:
+            type: object
+            properties:
+              job:
+                anyOf:
+                  - $ref: "#/components/schemas/Job"
+                  - type: "null"
+              since:
+                type: string
+                format: date-time
+                pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+              usualMillis:
+                description: Null if unknown
+                type:
+                  - number
+                  - "null"
+            required:
+              - job
+              - since
+              - usualMillis
+            additionalProperties: {}
+          description: Running for twice the usual duration and a minute longer
+        overdueTotal:
+          type: number
+        lateSchedules:
+          type: array
+          items:
+            type: object
+            properties:
+              schedule:
+                type: string
+              kind:
+                type: string
+              since:
+                type: string
+                format: date-time
+                pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+              detail:
+                type: string
+            required:
+              - schedule
+              - kind
+              - since
+              - detail
+            additionalProperties: {}
+        lateSchedulesTotal:
+          type: number
+        buckets:
+          type: array
+          items:
+            type: object
+            properties:
+              from:
+                type: string
+                format: date-time
+                pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+              submitted:
+                type: number
+              completed:
+                type: number
+              failed:
+                type: number
+              cancelled:
+                type: number
+              running:
+                type: number
+                description: The average over the interval
+              waiting:
+                type: number
+                description: The average over the interval
+            required:
+              - from
+              - submitted
+              - completed
+              - failed
+              - cancelled
+              - running
+              - waiting
+            additionalProperties: {}
+        index:
+          type: number
+      required:
+        - since
+        - until
+        - failed
+        - failedTotal
+        - running
+        - runningTotal
+        - waiting
+        - waitingTotal
+        - overdue
+        - overdueTotal
+        - lateSchedules
+        - lateSchedulesTotal
+        - buckets
+        - index
+      additionalProperties: {}
+    ScheduleRuns:
+      type: object
+      properties:
+        steps:
+          type: array
+          items:
+            type: string
+        runs:
+          type: array
+          items:
+            type: object
+            properties:
+              scheduledAt:
+                type: string
+                format: date-time
+                pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+              outcome:
+                type: string
+              detail:
+                type: string
+              state:
+                type: string
+                description: Empty if the run did not start
+              flow:
+                type:
+                  - string
+                  - "null"
+              durationMillis:
+                description: Null if unknown
+                type:
+                  - number
+                  - "null"
+              steps:
+                type: array
+                items:
+                  type: object
+                  properties:
+                    name:
+                      type: string
+                    id:
+                      type: string
+                    state:
+                      type: string
+                      description: "A job state, or skipped"
+                    durationMillis:
+                      description: Null if unknown
+                      type:
+                        - number
+                        - "null"
+                    retries:
+                      type: number
+                  required:
+                    - name
+                    - id
+                    - state
+                    - durationMillis
+                    - retries
+                  additionalProperties: {}
+            required:
+              - scheduledAt
+              - outcome
+              - detail
+              - state
+              - flow
+              - durationMillis
+              - steps
+            additionalProperties: {}
+          description: Oldest first
+        index:
+          type: number
+      required:
+        - steps
+        - runs
+        - index
       additionalProperties: {}
     ListUsageResponse:
       type: object

@@ -1,6 +1,7 @@
 import { reexec } from "../cmd/cli/process/self-command.ts";
 import { isNodeEnvironment, nodeEnvironment } from "../engine/model/node/runtime-environment.ts";
 import { benchFailover } from "./bench/failover.ts";
+import { benchHistory } from "./bench/history.ts";
 import { reportJobRates } from "./bench/job-rate.ts";
 import { Lab } from "./bench/lab/lab.ts";
 import { runLoadProgram } from "./bench/lab/load-program.ts";
@@ -16,7 +17,7 @@ import { benchTop } from "./bench/top.ts";
 
 /** `bun run bench submit`, `bun run bench up`, …: see scripts/bench/README.md. */
 
-const USAGE = `usage: bun run bench submit|raft|up|jobs|map|snapshot|failover|soak|slow-disk|top [options]
+const USAGE = `usage: bun run bench submit|raft|up|jobs|map|snapshot|failover|soak|slow-disk|top|history [options]
 options: --rounds N --seconds S --only TEXT --no-etcd --distinct --binary PATH
          --profile DIR --data DIR --kills N --minutes N --jobs N`;
 
@@ -31,6 +32,7 @@ const BENCHES = new Map([
   ["soak", benchSoak],
   ["slow-disk", benchSlowDisk],
   ["top", benchTop],
+  ["history", benchHistory],
 ]);
 
 // Give in-process replicas the same runtime settings as a real node.

@@ -125,7 +125,10 @@ export const missingValue = (written: string, name: string): UsageError =>
 function unknownFlag(written: string, spellings: Spellings, { strict }: NlCommand): UsageError {
   const known = [...spellings].filter(([word, { sets }]) => isLong(word) && sets !== false);
   // No suggestions for short flags: every letter is one edit away from every other.
-  const guess = nearest(written, isLong(written) ? known.map(([word]) => word) : []);
+  const words = isLong(written) ? known.map(([word]) => word) : [];
+  // Two edits turn a name of two letters into an unrelated one, so it can only be incomplete.
+  const isTiny = written.length <= "--at".length;
+  const guess = nearest(written, isTiny ? words.filter((word) => word.startsWith(written)) : words);
   const hint = strict.takesCommand ? "flags of your command go after --" : "see --help";
   const instead = guess === null ? hint : `did you mean ${guess}?`;
   return new UsageError(`unknown flag ${written}`, strict.foreign[written] ?? instead);

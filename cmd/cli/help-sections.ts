@@ -14,7 +14,17 @@ export const SECTIONS: Readonly<Record<string, readonly string[]>> = {
     "validate",
     "schema",
   ],
-  "Inspect jobs": ["ps", "queue", "explain", "inspect", "logs", "result", "cp"],
+  "Inspect jobs": [
+    "ps",
+    "queue",
+    "explain",
+    "inspect",
+    "logs",
+    "result",
+    "cp",
+    "history",
+    "timeline",
+  ],
   "Control jobs": ["cancel", "signal", "hold", "release", "exec", "rm", "dlq"],
   "Manage the cluster": [
     "node",

@@ -16,6 +16,8 @@ export const COMMAND_OPERATIONS: Readonly<Record<string, string>> = {
   ps: "Jobs.ListJobs",
   inspect: "Jobs.GetJob",
   wait: "Jobs.WaitJob",
+  history: "History.GetHistory",
+  timeline: "History.GetTimeline",
   queue: "Queue.ListQueue",
   explain: "Queue.ExplainJob",
   logs: "Jobs.ReadOutput",

@@ -41,6 +41,7 @@ export const TOPICS: ReadonlyMap<string, Page> = new Map([
   ["security", page(() => import("./security.md", { with: { type: "text" } }))],
   ["quotas", page(() => import("./quotas.md", { with: { type: "text" } }))],
   ["monitoring", page(() => import("./monitoring.md", { with: { type: "text" } }))],
+  ["past-runs", page(() => import("./past-runs.md", { with: { type: "text" } }))],
   ["retention", page(() => import("./retention.md", { with: { type: "text" } }))],
   ["backups", page(() => import("./backups.md", { with: { type: "text" } }))],
   ["upgrades", page(() => import("./upgrades.md", { with: { type: "text" } }))],

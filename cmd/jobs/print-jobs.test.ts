@@ -21,6 +21,20 @@ test.each([
   expect([inTable(job), stateText(job)]).toEqual([listed, live]);
 });
 
+test("the exit code comes before the artifacts that are missing because of it", () => {
+  const detail = "artifacts: no files match *.gz";
+  const job = { state: "failed", reason: "exit-code", exitCode: 4, detail } as Job;
+
+  expect(inTable(job, "WHY")).toBe(`exit code 4; ${detail}`);
+});
+
+test("a failed array shows how many of its elements failed", () => {
+  const elements = { total: 300, created: 300, completed: 297, failed: 3, cancelled: 0 };
+  const job = { state: "failed", reason: "elements", elements } as Job;
+
+  expect([inTable(job), stateText(job)]).toEqual(["failed 3 of 300", "failed 3 of 300"]);
+});
+
 test.each([
   ["shards", "a1", "shards/7"],
   ["", "a1", "sh -c work/7"],

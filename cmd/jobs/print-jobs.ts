@@ -2,7 +2,7 @@ import type { Job } from "../../engine/client/client.ts";
 import { formatDuration } from "../../engine/lib/format-duration.ts";
 import { jobRecord } from "../../engine/records/job-record.ts";
 import { failureExitCode, nameOf } from "../../engine/ui/view/job-rows.ts";
-import type { Printing } from "../print/print.ts";
+import type { Column, Printing } from "../print/print.ts";
 
 /** How jobs are listed: one definition for `ps` and whatever else prints jobs. */
 export const jobPrinting = (now: number): Printing<Job> => ({
@@ -31,6 +31,23 @@ export const jobPrinting = (now: number): Printing<Job> => ({
   name: ({ id }) => id,
 });
 
+/** For `ps --at`: what each job was doing then, before what became of it. */
+export function pastJobPrinting(now: number): Printing<Job> {
+  const { columns, ...printing } = jobPrinting(now);
+  const then: Column<Job> = {
+    title: "THEN",
+    value: ({ stateThen, nodeThen }) =>
+      stateThen === "running" ? `running${nodeThen ? ` on ${nodeThen}` : ""}` : "waiting",
+  };
+  return {
+    ...printing,
+    columns: columns.flatMap((column) => {
+      if (column.title === "STATE") return [then, { ...column, title: "NOW" }];
+      return ["NODE", "WHY"].includes(column.title) ? { ...column, isWide: true } : column;
+    }),
+  };
+}
+
 const NAME_WIDTH = 32;
 const cut = (text: string): string =>
   [...text].length > NAME_WIDTH ? `${[...text].slice(0, NAME_WIDTH - 1).join("")}…` : text;
@@ -40,6 +57,7 @@ function stateOf(job: Job): string {
   const { elements } = job;
   if (elements !== undefined) {
     const { completed, failed, cancelled, total } = elements;
+    if (job.state === "failed") return `failed ${failed} of ${total}`;
     return `${job.state} ${completed + failed + cancelled}/${total}`;
   }
   const { state, reason } = job;
@@ -48,8 +66,11 @@ function stateOf(job: Job): string {
   return reason === "" || reason === "queued" ? state : `${state} (${reason})`;
 }
 
-/** Why the job is waiting, or what went wrong. */
-const waitReason = ({ waitingFor, detail }: Job): string => detail || waitingFor;
+/** Why the job is waiting, or what went wrong. A detail may only be a consequence of the exit. */
+const waitReason = ({ waitingFor, detail, reason, exitCode }: Job): string =>
+  reason === "exit-code" && detail !== ""
+    ? `exit code ${exitCode}; ${detail}`
+    : detail || waitingFor;
 
 const labelsOf = ({ spec }: Job): string =>
   Object.entries(spec?.labels ?? {})

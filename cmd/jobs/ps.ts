@@ -2,6 +2,7 @@ import type { Client, Job, JobSelection } from "../../engine/client/client.ts";
 import { pause } from "../../engine/client/pause.ts";
 import { UNKNOWN_AGE_MILLIS } from "../../engine/model/unknown-age.ts";
 import { command } from "../cli/command.ts";
+import { timeArg, timeFlag } from "../cli/input/time-flags.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { programName } from "../cli/program-name.ts";
 import { EXIT_INTERRUPTED } from "../cli/report-error.ts";
@@ -10,7 +11,7 @@ import type { World } from "../cli/world.ts";
 import { withClient } from "../connection/with-client.ts";
 import { formatOf, isForPeople, PrintedList } from "../print/print.ts";
 import { afterControl, CLEAR_SCREEN } from "../print/terminal-controls.ts";
-import { jobPrinting } from "./print-jobs.ts";
+import { jobPrinting, pastJobPrinting } from "./print-jobs.ts";
 import { type JobPage, jobPages } from "./select/job-pages.ts";
 import { LIVE_STATES } from "./select/job-states.ts";
 import { Missing, namedJobPages } from "./select/named-job-pages.ts";
@@ -27,11 +28,13 @@ export const ps = command({
     "nl ps",
     "nl ps --all --name 'train-*'",
     "nl ps --state failed --since 1d -o wide",
+    "nl ps --at 03:00",
     "nl ps -q",
   ],
   args: {
     ...SELECT_ARGS,
     all: { type: "boolean", description: "Include finished jobs (also -a)" },
+    at: timeArg("List the jobs that ran or waited at this time"),
     limit: {
       type: "string",
       valueHint: "N",
@@ -94,10 +97,15 @@ export async function listJobs(
   const isPaged = isForPeople(format) && world.outIsTerminal;
   const limit = invocation.integer("limit", 1, LIMIT_MAX) ?? (isPaged ? pageLength : Infinity);
   const order = orderOf(invocation, world.now());
+  const activeAt = pastTimeOf(invocation, world);
   const missing = new Missing({ invocation, world });
   const pages =
     invocation.positionals.length === 0
-      ? jobPages(client, selected(invocation, world), order === null ? limit : Infinity)
+      ? jobPages(
+          client,
+          { ...selected(invocation, world), activeAt },
+          order === null ? limit : Infinity,
+        )
       : namedJobPages(client, { invocation, world }, missing.add);
   const listed = await printPages(order === null ? pages : sorted(pages, order, limit), {
     invocation,
@@ -110,9 +118,23 @@ export async function listJobs(
 }
 
 const selected = (invocation: Invocation, world: World): JobSelection => ({
-  ...selectionOf(invocation, world, invocation.isSet("all") ? [] : LIVE_STATES),
+  ...selectionOf(
+    invocation,
+    world,
+    invocation.isSet("all") || invocation.isGiven("at") ? [] : LIVE_STATES,
+  ),
   stale: invocation.isSet("stale"),
 });
+
+function pastTimeOf(invocation: Invocation, world: World): number | undefined {
+  if (!invocation.isGiven("at")) return undefined;
+  if (invocation.positionals.length > 0) {
+    throw new UsageError("ids cannot be combined with --at", "use either ids or filter flags");
+  }
+  const at = timeFlag("at", invocation, world);
+  if (at <= world.now()) return at;
+  throw new UsageError(`--at "${invocation.text("at")}" is in the future`, "use a past time");
+}
 
 /** Sorting needs the full list, even if only part of it is shown. */
 async function* sorted(
@@ -145,7 +167,8 @@ async function printPages(
   pages: AsyncIterable<JobPage>,
   { invocation, world }: { readonly invocation: Invocation; readonly world: World },
 ): Promise<Listed> {
-  const list = new PrintedList<Job>(jobPrinting(world.now()), formatOf(invocation), world);
+  const printing = invocation.isGiven("at") ? pastJobPrinting : jobPrinting;
+  const list = new PrintedList<Job>(printing(world.now()), formatOf(invocation), world);
   let listed: Listed = { count: 0, total: 0, ageMillis: 0, isCut: false };
   for await (const { jobs, total, ageMillis, nextCursor } of pages) {
     list.add(jobs);
@@ -171,7 +194,8 @@ function sayWhatIsMissing(
   invocation: Invocation,
   world: World,
 ): void {
-  const isOfAllStates = invocation.isSet("all") || invocation.isGiven("state");
+  const isOfAllStates =
+    invocation.isSet("all") || ["state", "at"].some((flag) => invocation.isGiven(flag));
   if (count === 0 && !isOfAllStates && isForPeople(formatOf(invocation))) {
     world.err(
       `no pending or running jobs; to list finished jobs: ${programName(world.env)} ps --all\n`,

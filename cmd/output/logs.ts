@@ -1,4 +1,5 @@
 import { command } from "../cli/command.ts";
+import { timeArg, timeFlag } from "../cli/input/time-flags.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { World } from "../cli/world.ts";
@@ -9,7 +10,6 @@ import {
   SELECT_REPEAT,
   type Selected,
   selectedJobs,
-  timeOf,
 } from "../jobs/select/selection.ts";
 import { formatOf } from "../print/print.ts";
 import { expandArrays } from "./expand-arrays.ts";
@@ -44,11 +44,7 @@ export const logs = command({
       valueHint: "N",
       description: "Show only the last N lines",
     },
-    since: {
-      type: "string",
-      valueHint: "TIME",
-      description: "Show only output since a time ago (90s, 2h, 7d) or a date",
-    },
+    since: timeArg("Show only output since this time"),
     times: { type: "boolean", alias: ["t"], description: "Show a timestamp on each line" },
     attempt: {
       type: "string",
@@ -99,6 +95,6 @@ function optionsOf(invocation: Invocation, world: World): LogOptions {
     lines,
     tailBytes: tailBytes ?? 0,
     showsTimes: invocation.isSet("times"),
-    since: timeOf("since", invocation, world),
+    since: timeFlag("since", invocation, world),
   };
 }

@@ -1,8 +1,7 @@
 import type { UsageOfDay } from "../../engine/client/client.ts";
-import { parseSince } from "../../engine/documents/since.ts";
 import { command } from "../cli/command.ts";
+import { timeArg, timeFlag } from "../cli/input/time-flags.ts";
 import { orFail } from "../cli/nl-failure.ts";
-import { UsageError } from "../cli/usage-error.ts";
 import { withClient } from "../connection/with-client.ts";
 import { type Printing, printRows } from "../print/print.ts";
 
@@ -14,20 +13,14 @@ export const usage = command({
   summary: "Show reserved resources by day and user, or by label",
   examples: ["nl usage", "nl usage --since 7d --labels", "nl usage -o json"],
   args: {
-    since: {
-      type: "string",
-      valueHint: "TIME",
-      description: "Start from the day of a time ago (2h, 7d) or a date",
-    },
+    since: timeArg("Start from the day of this time"),
     labels: { type: "boolean", description: "Group by label instead of by user" },
   },
   run: (invocation, world) => {
-    const text = invocation.text("since");
-    const since = text === null ? null : parseSince(text, world.now());
-    if (since?.ok === false) throw new UsageError(`--since "${text}" ${since.error}`);
+    const since = timeFlag("since", invocation, world);
     const byLabel = invocation.isSet("labels");
     return withClient({ invocation, world }, async (client) => {
-      const { days } = orFail(await client.listUsage({ since: since?.value ?? 0, byLabel }));
+      const { days } = orFail(await client.listUsage({ since, byLabel }));
       printRows(days, PRINTING, { invocation, world });
       return 0;
     });

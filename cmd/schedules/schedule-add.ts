@@ -1,8 +1,10 @@
 import type { ArgsDef } from "citty";
 import { SCHEDULE_DESCRIPTIONS } from "../../engine/documents/schedules/field-descriptions.ts";
+import { expandTimeWords } from "../../engine/documents/time-words.ts";
+import { localTime, utcTime } from "../../engine/lib/local-time.ts";
 import { nlError } from "../../engine/model/error-code.ts";
 import type { JobSpec } from "../../engine/model/job-spec.ts";
-import type { ScheduleDefinition } from "../../engine/model/schedule.ts";
+import { SCHEDULE_DEFAULTS, type ScheduleDefinition } from "../../engine/model/schedule.ts";
 import { command } from "../cli/command.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { NlFailure, orFail } from "../cli/nl-failure.ts";
@@ -62,7 +64,7 @@ export const scheduleAdd = command({
   takesCommand: true,
   run: async (invocation, world) => {
     const name = invocation.first();
-    const { schedule, notify } = await timingOf(name, invocation);
+    const { schedule, notify } = await timingOf(name, invocation, world.now());
     const uploads = new Uploads({ invocation, world }, "fixed-times");
     const own = () => commandOf(invocation);
     const wanted = await wantedSpec({ invocation, world, uploads, own });
@@ -103,13 +105,16 @@ function commandOf({ command: words }: Invocation): JobSpec {
 async function timingOf(
   name: string,
   invocation: Invocation,
+  now: number,
 ): Promise<{ readonly schedule: ScheduleDefinition; readonly notify: JobSpec["notify"] }> {
   if (!["cron", "every", "at"].some((flag) => invocation.isGiven(flag))) {
     throw new UsageError("one of --cron, --every and --at is required", "--cron '15 2 * * *'");
   }
+  const clock = clockIn(invocation.text("timezone") ?? SCHEDULE_DEFAULTS.timezone, now);
   const fields = TIMING_FIELDS.flatMap((field) => {
     const text = invocation.text(flagOf(field));
     if (text === null) return [];
+    if (field === "at") return [[field, expandTimeWords(text, clock, "next")]];
     return [[field, field === "catch_up" && /^\d+$/.test(text) ? Number(text) : text]];
   });
   const document = {
@@ -121,4 +126,13 @@ async function timingOf(
   const parsed = parseSchedule(name, document);
   if (!parsed.ok) throw rejection(parsed.error);
   return { schedule: parsed.value, notify: parsed.value.jobs.flatMap(({ spec }) => spec.notify) };
+}
+
+function clockIn(timezone: string, now: number): string {
+  try {
+    return localTime(now, timezone);
+  } catch {
+    // The unknown zone is reported with the other fields.
+    return utcTime(now);
+  }
 }

@@ -1,4 +1,5 @@
 import { parseDate } from "../../engine/documents/since.ts";
+import { expandTimeWords } from "../../engine/documents/time-words.ts";
 import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
@@ -27,7 +28,7 @@ export const scheduleNext = command({
     if (nextCount < 1 || nextCount > COUNT_MAX) {
       throw new UsageError(`N must be an integer from 1 to ${COUNT_MAX}, not "${count}"`);
     }
-    const after = timeOf(invocation.text("after"));
+    const after = timeOf(invocation.text("after"), world.now());
     return withClient({ invocation, world }, async (client) => {
       const { schedule, next } = orFail(await client.getSchedule(name, { nextCount, after }));
       printRows(next, printing(schedule?.definition?.timezone ?? "UTC"), { invocation, world });
@@ -36,8 +37,9 @@ export const scheduleNext = command({
   },
 });
 
-function timeOf(text: string | null): number {
-  const at = text === null ? 0 : parseDate(text, "Z");
+function timeOf(text: string | null, now: number): number {
+  const clock = new Date(now).toISOString();
+  const at = text === null ? 0 : parseDate(expandTimeWords(text, clock, "next"), "Z");
   if (at !== null) return at;
   throw new UsageError(`--after takes a date, not "${text}"`, "--after 2027-03-27");
 }

@@ -17,6 +17,7 @@ import type { SubmittedSpec } from "../model/job-fields/spec-defaults.ts";
 import type { AccessCalls } from "./calls/access.ts";
 import type { ClusterCalls } from "./calls/cluster.ts";
 import type { FlowCalls } from "./calls/flows.ts";
+import type { HistoryCalls } from "./calls/history.ts";
 import type { JobCalls } from "./calls/jobs.ts";
 import type { MaintenanceCalls } from "./calls/maintenance.ts";
 import type { MemberCalls } from "./calls/members.ts";
@@ -39,6 +40,14 @@ export type {
   SavedSnapshot,
 } from "../../proto/gen/nl/v1/cluster.ts";
 export type { FlowInfo, FlowStep } from "../../proto/gen/nl/v1/flows.ts";
+export type {
+  GetHistoryResponse,
+  GetTimelineResponse,
+  JobHistory,
+  PastRun,
+  TimelineRow,
+  TimeSpan,
+} from "../../proto/gen/nl/v1/history.ts";
 export type { ArtifactPiece, Attempt, Job, OutputChunk } from "../../proto/gen/nl/v1/jobs.ts";
 export type { Node } from "../../proto/gen/nl/v1/nodes.ts";
 export type { QueuedJob } from "../../proto/gen/nl/v1/queue.ts";
@@ -78,6 +87,7 @@ export interface Client
   extends AccessCalls,
     ClusterCalls,
     FlowCalls,
+    HistoryCalls,
     JobCalls,
     MaintenanceCalls,
     MemberCalls,

@@ -3,6 +3,7 @@ import { type Job, JobsService, type ReadOutputRequest } from "../../proto/gen/n
 import { accessCalls } from "./calls/access.ts";
 import { clusterCalls } from "./calls/cluster.ts";
 import { flowCalls } from "./calls/flows.ts";
+import { historyCalls } from "./calls/history.ts";
 import { jobCalls } from "./calls/jobs.ts";
 import { maintenanceCalls } from "./calls/maintenance.ts";
 import { memberCalls } from "./calls/members.ts";
@@ -55,6 +56,7 @@ export function connect(options: ConnectOptions): GrpcClient {
     ...scheduleCalls(calls),
     ...secretCalls(calls),
     ...notificationCalls(calls),
+    ...historyCalls(calls),
     ...quotaCalls(calls),
     ...resourceCalls(calls),
     ...maintenanceCalls(calls),

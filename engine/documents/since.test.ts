@@ -11,7 +11,17 @@ test("a time is a duration before now, or a date that defaults to the local time
 });
 
 test("an invalid time is rejected, not read as the epoch", () => {
-  for (const text of ["", "2", "yesterday", "2026-13-45", "2026-02-31", "12/24/2026"]) {
+  for (const text of [
+    "",
+    "2",
+    "24:00",
+    "3:5",
+    "yesterday03:00",
+    "last week",
+    "2026-13-45",
+    "2026-02-31",
+    "12/24/2026",
+  ]) {
     expect(parseSince(text, NOW)).toMatchObject({ ok: false });
   }
 });

@@ -1,16 +1,21 @@
 import { err, ok, type Result } from "../lib/result.ts";
 import { parseDuration } from "./durations.ts";
+import { expandTimeWords } from "./time-words.ts";
 
 /** A date, optionally with a time and a time zone. */
 const DATE = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?)(Z|[+-]\d\d:\d\d)?)?$/;
 
-/** Unix milliseconds of "2h" ago, or of a date. The error is one sentence. */
+/** Unix milliseconds of "2h" ago, of "03:00" or "yesterday" in local time, or of a date. */
 export function parseSince(text: string, now: number): Result<number, string> {
-  const at = parseDate(text, "");
+  if (text === "now") return ok(now);
+  const clock = new Date(now - new Date(now).getTimezoneOffset() * 60_000).toISOString();
+  const at = parseDate(expandTimeWords(text, clock, "latest"), "");
   if (at !== null) return ok(at);
   const ago = parseDuration(text);
   if (!ago.ok)
-    return err("must be a time such as 90s, 2h or 7d, or a date such as 2026-12-24T10:00");
+    return err(
+      "must be a time such as 90s, 2h, 7d, 03:00 or yesterday, or a date such as 2026-12-24T10:00",
+    );
   return ok(Math.max(now - ago.value, 0));
 }
 

@@ -158,6 +158,7 @@ const SPEC: SpecRecord = {
   hash: "",
   hasMemoryMax: false,
   project: "",
+  relates: false,
   demandOf: () => readDemand(new Uint8Array(), ""),
 };
 

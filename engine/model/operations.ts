@@ -90,6 +90,12 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
   "Queue.ListQueue": { roles: USERS, runsOn: "any", retry: "safe", rest: ["GET /v1/queue"] },
   "Queue.ExplainJob": { roles: USERS, runsOn: "any", retry: "safe", rest: ["GET /v1/jobs/{id}/explain"] },
 
+  // These summarize only what `Jobs.ListJobs` and `Jobs.GetJob` show to every user.
+  "History.GetHistory": { roles: USERS, runsOn: "any", retry: "safe", rest: ["GET /v1/history"] },
+  "History.GetTimeline": { roles: USERS, runsOn: "any", retry: "safe", rest: ["GET /v1/timeline"] },
+  "History.GetOverview": { roles: USERS, runsOn: "any", retry: "safe", rest: ["GET /v1/overview"] },
+  "History.ListScheduleRuns": { roles: USERS, runsOn: "any", retry: "safe", rest: ["GET /v1/schedules/{id}/runs"] },
+
   "Flows.SubmitFlow": { roles: SUBMITTERS, runsOn: "leader", retry: "idempotent", rest: ["POST /v1/flows"], limitBytes: BATCH_BYTES },
   "Flows.ListFlows": { roles: USERS, runsOn: "any", retry: "safe", rest: ["GET /v1/flows"] },
   "Flows.GetFlow": { roles: USERS, runsOn: "any", retry: "safe", rest: ["GET /v1/flows/{id}", "POST /v1/flows/{id}/cancel"] },

@@ -22,6 +22,7 @@ export function jobRecord(job: Job): JobRecord {
     ...linksOf(job),
     ...scheduleOf(job),
     ...(job.used === undefined ? {} : { used: usedRecord(job.used) }),
+    ...pastStateOf(job),
     spec: spec ?? null,
     definition: spec === undefined ? null : definitionOf(spec),
   };
@@ -38,6 +39,9 @@ const linksOf = ({ flow, rerunOf, array, arrayIndex, arrayItem, elements }: Job)
 
 const scheduleOf = ({ schedule, scheduledAt = 0 }: Job) =>
   schedule === undefined ? {} : { schedule, scheduledAt: new Date(scheduledAt).toISOString() };
+
+const pastStateOf = ({ stateThen, nodeThen }: Job) =>
+  stateThen === undefined ? {} : { stateThen, nodeThen };
 
 /** A single job, with all its attempts. */
 export const jobDetail = (job: Job): JobDetail => ({

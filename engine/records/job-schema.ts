@@ -76,6 +76,8 @@ const jobFields = z.strictObject({
   flow: text.describe("The flow that the job belongs to").exactOptional(),
   rerunOf: text.describe("The job that this job reruns").exactOptional(),
   schedule: text.describe("The schedule that started the job or its original").exactOptional(),
+  stateThen: oneOf(["pending", "running"]).optional().describe("In a list for a past time"),
+  nodeThen: text.optional().describe("Empty if it was pending, or is an array"),
   scheduledAt: time.describe("The time that the scheduled run stands for").exactOptional(),
   array: text.describe("The array that the job is an element of").exactOptional(),
   arrayIndex: number.exactOptional(),

@@ -129,6 +129,8 @@ export type SpecRecord = {
   readonly project: string;
   /** The job's memory may grow, which replaces its spec. */
   readonly hasMemoryMax: boolean;
+  /** The job has dependencies or a concurrency key, or is an array. */
+  readonly relates: boolean;
   /** The resources and node requirements of a job with this spec and owner. */
   demandOf(principal: string): Demand;
 };

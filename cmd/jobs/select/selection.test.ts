@@ -140,7 +140,7 @@ test("empty input selects nothing, and filters combined with ids are rejected", 
   }
 });
 
-test.each([{ state: ["faild"] }, { since: "yesterday" }, { label: ["=1"] }])(
+test.each([{ state: ["faild"] }, { since: "last week" }, { label: ["=1"] }])(
   "%j is rejected before any request",
   async (flags: Flags) => {
     await expect(select([], flags)).rejects.toBeInstanceOf(UsageError);

@@ -1,8 +1,8 @@
 import type { ArgsDef } from "citty";
 import type { Client, Job, JobSelection } from "../../../engine/client/client.ts";
-import { parseSince } from "../../../engine/documents/since.ts";
 import { JOB_STATES } from "../../../engine/ui/view/filter.ts";
 import { idArguments } from "../../cli/input/id-arguments.ts";
+import { periodFlags, timeArg } from "../../cli/input/time-flags.ts";
 import type { Invocation } from "../../cli/invocation.ts";
 import { UsageError } from "../../cli/usage-error.ts";
 import type { World } from "../../cli/world.ts";
@@ -26,16 +26,8 @@ export const SELECT_ARGS = {
     valueHint: "KEY=VALUE",
     description: "Filter by label; may be repeated",
   },
-  since: {
-    type: "string",
-    valueHint: "TIME",
-    description: "Select jobs submitted since a time ago (90s, 2h, 7d) or a date",
-  },
-  until: {
-    type: "string",
-    valueHint: "TIME",
-    description: "Select jobs submitted before a time ago or a date",
-  },
+  since: timeArg("Select jobs submitted since this time"),
+  until: timeArg("Select jobs submitted before this time"),
   command: {
     type: "string",
     valueHint: "TEXT",
@@ -116,24 +108,16 @@ export function selectionOf(
   const labels = [...invocation.list("label")];
   const nameless = labels.find((label) => label.startsWith("="));
   if (nameless !== undefined) throw new UsageError(`"${nameless}" is not KEY=VALUE`);
+  const { since, until } = periodFlags(invocation, world);
   return {
     states: wanted.length > 0 ? wanted : [...states],
     nodeId: invocation.text("node") ?? "",
     name: invocation.text("name") ?? "",
     labels,
-    submittedSince: timeOf("since", invocation, world),
-    submittedBefore: timeOf("until", invocation, world),
+    submittedSince: since,
+    submittedBefore: until,
     command: invocation.text("command") ?? "",
     flow: invocation.text("flow") ?? "",
     array: invocation.text("array") ?? "",
   };
-}
-
-/** Unix milliseconds; 0: no time was given. */
-export function timeOf(flag: "since" | "until", invocation: Invocation, world: World): number {
-  const text = invocation.text(flag);
-  if (text === null) return 0;
-  const since = parseSince(text, world.now());
-  if (since.ok) return since.value;
-  throw new UsageError(`--${flag} "${text}" ${since.error}`);
 }

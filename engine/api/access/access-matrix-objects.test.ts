@@ -31,6 +31,7 @@ const PLAIN_FIELDS =
 const PLAIN_PATHS = [
   /(^|[. ])spec\.(name|user)$/,
   /[. ]jobs\.name$/,
+  /^History\.Get(History|Timeline) name$/,
   /^(Jobs\.ListJobs|Flows\.ListFlows|Flows\.SubmitFlow) name$/,
   // Shared by all users on purpose: a key is a lock across the cluster.
   /spec\.concurrency\.key$/,

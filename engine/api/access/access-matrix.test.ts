@@ -5,6 +5,7 @@ import { CallsService } from "../../../proto/gen/nl/v1/calls.ts";
 import { ClusterService, TransferLeaderRequest } from "../../../proto/gen/nl/v1/cluster.ts";
 import { FlowsService, RerunFlowRequest } from "../../../proto/gen/nl/v1/flows.ts";
 import { ForwardService } from "../../../proto/gen/nl/v1/forward.ts";
+import { HistoryService } from "../../../proto/gen/nl/v1/history.ts";
 import { Failure, GetJobRequest, JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
 import { NodesService } from "../../../proto/gen/nl/v1/nodes.ts";
 import { NotificationsService } from "../../../proto/gen/nl/v1/notifications.ts";
@@ -160,7 +161,7 @@ describe("access matches the role table", () => {
       const services = [
         ...[AccessService, ClusterService, FlowsService, ForwardService, JobsService, NodesService],
         ...[SchedulesService, SecretsService, SharesService, TemplatesService, UpkeepService],
-        ...[NotificationsService, ProgramsService, WatchService, WorkerService],
+        ...[HistoryService, NotificationsService, ProgramsService, WatchService, WorkerService],
       ];
       const methods = [...services, CallsService].flatMap((service) =>
         Object.values<Rpc>({ ...service }),

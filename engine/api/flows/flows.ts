@@ -224,7 +224,7 @@ function stepMessages(context: ApiContext, caller: Caller, flow: Flow): FlowStep
   });
 }
 
-function infoOf(view: ClusterView, flow: Flow): FlowInfo {
+export function infoOf(view: ClusterView, flow: Flow): FlowInfo {
   const counts: Record<string, number> = {};
   for (const [position, step] of stepsOf(view, flow).entries()) {
     const { state, reason } = outcomeOf(view, flow.jobs[position]?.jobId as JobId, step);
@@ -247,7 +247,7 @@ function infoOf(view: ClusterView, flow: Flow): FlowInfo {
 }
 
 /** The flow remembers how a step finished for longer than its job is kept. */
-function outcomeOf(
+export function outcomeOf(
   view: ClusterView,
   jobId: JobId,
   { status }: Step,
@@ -261,7 +261,7 @@ function outcomeOf(
 const PREFIX = /^[0-9a-hjkmnp-tv-z]{4,12}$/;
 
 /** Finds a flow by id, id prefix or name. A name selects the newest flow. */
-function findFlow(view: ClusterView, text: string): Result<Flow, NlError> {
+export function findFlow(view: ClusterView, text: string): Result<Flow, NlError> {
   const known = flowById(view, text);
   if (known !== undefined) return ok(known);
   const newestFirst = allFlows(view);

@@ -3,6 +3,7 @@ import { whoamiRoute } from "../access/whoami-route.ts";
 import { CLUSTER_ROUTES } from "../cluster/routes.ts";
 import { snapshotRoute } from "../cluster/snapshot-route.ts";
 import { FLOW_ROUTES } from "../flows/routes.ts";
+import { HISTORY_ROUTES } from "../history/routes.ts";
 import { JOB_ROUTES } from "../jobs/routes.ts";
 import { MAINTENANCE_ROUTES } from "../nodes/maintenance-routes.ts";
 import { NOTIFICATION_ROUTES } from "../notifications/routes.ts";
@@ -26,6 +27,7 @@ export const ROUTES: readonly Route[] = [
   ...SCHEDULE_ROUTES,
   ...SECRET_ROUTES,
   ...NOTIFICATION_ROUTES,
+  ...HISTORY_ROUTES,
   ...QUOTA_ROUTES,
   ...RESOURCE_ROUTES,
   ...TEMPLATE_ROUTES,

@@ -3,7 +3,10 @@ import { JobSpec_LabelsEntry as LabelMessage } from "../../../proto/gen/nl/v1/sp
 import { patternTest } from "../../lib/text-pattern.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { flowById } from "../../state/flows/flow.ts";
+import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
 import { fieldsOf, SPEC_FIELD } from "../../state/jobs/spec-wire-fields.ts";
+import { stateAt } from "../history/job-times.ts";
+import { nameOf } from "../history/spec-texts.ts";
 
 type Test = (job: Job) => boolean;
 
@@ -12,11 +15,20 @@ type Test = (job: Job) => boolean;
  * avoids decoding whole specs, which would stall the node.
  */
 export function jobMatcher(view: ClusterView, request: ListJobsRequest): Test {
-  const { nodeId, name, labels, flow, array, submittedBefore, command } = request;
+  const { nodeId, name, labels, flow, array, submittedBefore, command, activeAt } = request;
   const states = new Set(request.states);
   const tests: Test[] = [];
-  if (states.size > 0) tests.push((job) => states.has(job.state));
-  if (nodeId !== "") tests.push((job) => job.run?.nodeId === nodeId);
+  if (activeAt === undefined) {
+    if (states.size > 0) tests.push((job) => states.has(job.state));
+    if (nodeId !== "") tests.push((job) => job.run?.nodeId === nodeId);
+  } else {
+    tests.push((job) => {
+      const then = stateAt(view, job, activeAt);
+      if (then === null || (nodeId !== "" && then.nodeId !== nodeId)) return false;
+      const hasOutcome = isJobFinished(job) && states.has(job.state);
+      return states.size === 0 || states.has(then.state) || hasOutcome;
+    });
+  }
   if (flow !== "") tests.push(flowTest(view, flow));
   // An array is listed instead of its elements, of which there may be 100,000.
   tests.push(({ links }) => (links?.array ?? "") === array);
@@ -35,7 +47,7 @@ function flowTest(view: ClusterView, flow: string): Test {
 
 function nameTest(name: string): Test {
   const fits = patternTest(name);
-  return ({ spec }) => fits(fieldsOf(spec.bytes, SPEC_FIELD.name).map(textOf).join(""));
+  return (job) => fits(nameOf(job));
 }
 
 const commandLine = (bytes: Uint8Array): string =>

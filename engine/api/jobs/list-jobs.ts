@@ -4,6 +4,7 @@ import { type NlError, nlError } from "../../model/error-code.ts";
 import type { Index, JobId } from "../../model/ids.ts";
 import type { ClusterView, Job, JobState, Submission } from "../../state/cluster-state.ts";
 import { DEAD_LETTER } from "../../state/jobs/dead-letter.ts";
+import { stateAt } from "../history/job-times.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { readView } from "../pipeline/read.ts";
@@ -46,11 +47,16 @@ export async function listJobs(
   const page = collect(view, chosen(view, request, cursor.value), request);
   const isAll = cursor.value === null && page.nextCursor === "";
   const why = whyWaiting(context);
-  const row = (job: Job) => ({
-    ...jobListMessage(job),
-    waitingFor: why.inWords(job.id),
-    used: usedBy(job, view),
-  });
+  const { activeAt } = request;
+  const row = (job: Job) => {
+    const message = {
+      ...jobListMessage(job),
+      waitingFor: why.inWords(job.id),
+      used: usedBy(job, view),
+    };
+    const then = activeAt === undefined ? null : stateAt(view, job, activeAt);
+    return then === null ? message : { ...message, stateThen: then.state, nodeThen: then.nodeId };
+  };
   return ok({
     jobs: page.jobs.map((job) => redactJob(caller, job, row(job))),
     nextCursor: page.nextCursor,
@@ -58,6 +64,7 @@ export async function listJobs(
     index: view.appliedIndex,
     ageMillis,
     filtered: true,
+    activeAt,
   });
 }
 
@@ -107,6 +114,7 @@ function countOf(view: ClusterView, request: ListJobsRequest): number {
   const { nodeId, name, labels, flow, array, command, deadLetters } = request;
   if (nodeId + name + flow + array + command !== "" || labels.length > 0) return 0;
   if (request.submittedSince > 0 || request.submittedBefore > 0) return 0;
+  if (request.activeAt !== undefined) return 0;
   if (deadLetters) return request.states.length === 0 ? view.records(DEAD_LETTER).size : 0;
   let total = 0;
   // An array counts as one job, as in the list.

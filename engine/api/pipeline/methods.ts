@@ -1,6 +1,7 @@
 import { ACCESS_METHODS } from "../access/methods.ts";
 import { CLUSTER_METHODS } from "../cluster/methods.ts";
 import { FLOW_METHODS } from "../flows/methods.ts";
+import { HISTORY_METHODS } from "../history/methods.ts";
 import { JOB_METHODS } from "../jobs/methods.ts";
 import { NODE_METHODS } from "../nodes/methods.ts";
 import { NOTIFICATION_METHODS } from "../notifications/methods.ts";
@@ -20,6 +21,7 @@ const FEATURE_METHODS: readonly Method[] = [
   ...ACCESS_METHODS,
   ...CLUSTER_METHODS,
   ...FLOW_METHODS,
+  ...HISTORY_METHODS,
   ...JOB_METHODS,
   ...NODE_METHODS,
   ...NOTIFICATION_METHODS,

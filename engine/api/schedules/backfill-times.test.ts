@@ -38,7 +38,7 @@ test("extends an interval to before the schedule was created", async () => {
 
 test.each([
   ["2026-02-30", "2026-03-01", 'from: "2026-02-30" is not a date'],
-  ["2026-03-01", "yesterday", 'to: "yesterday" is not a date'],
+  ["2026-03-01", "last week", 'to: "last week" is not a date'],
   ["2026-03-02", "2026-03-01", "is after to"],
   ["2027-03-01", "2027-03-02", "no past times"],
   ["2026-03-01", "2026-03-01", "more than 10000"],

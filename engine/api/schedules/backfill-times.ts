@@ -1,5 +1,7 @@
 import { nextInstant } from "../../calendar/instants.ts";
 import { instantOf } from "../../calendar/time-zones.ts";
+import { expandTimeWords } from "../../documents/time-words.ts";
+import { localTime } from "../../lib/local-time.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import type { UnixMillis } from "../../model/ids.ts";
@@ -28,7 +30,12 @@ export async function backfillTimes(
   range: Range,
   { now, timers }: { readonly now: UnixMillis; readonly timers: Pick<Timers, "after"> },
 ): Promise<Result<BackfillTimes, NlError>> {
-  const bounds = boundsOf(range, schedule.timezone);
+  const clock = localTime(now, schedule.timezone);
+  const [from, to] = [
+    expandTimeWords(range.from, clock, "latest"),
+    expandTimeWords(range.to, clock, "latest"),
+  ];
+  const bounds = boundsOf({ from, to }, schedule.timezone);
   if (!bounds.ok) return bounds;
   const before = (bounds.value.from - 1) as UnixMillis;
   const until = Math.min(bounds.value.to, now);

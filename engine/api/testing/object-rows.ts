@@ -1,6 +1,7 @@
 import { AccessService } from "../../../proto/gen/nl/v1/access.ts";
 import { CallsService } from "../../../proto/gen/nl/v1/calls.ts";
 import { FlowsService } from "../../../proto/gen/nl/v1/flows.ts";
+import { HistoryService } from "../../../proto/gen/nl/v1/history.ts";
 import { CancelJobRequest, JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
 import { NotificationsService } from "../../../proto/gen/nl/v1/notifications.ts";
 import { ProgramsService } from "../../../proto/gen/nl/v1/programs.ts";
@@ -215,6 +216,9 @@ const JOB_ROWS: readonly Row[] = [
     method: JobsService.cancelJob.path,
     requests: [Buffer.from(CancelJobRequest.encode({ jobId: await named.job() }).finish())],
   })),
+  row(HistoryService.getTimeline, "flow", "viewer", async (named) => ({
+    flow: await named.flow(),
+  })),
   row(FlowsService.getFlow, "flow", "viewer", async (named) => ({ flow: await named.flow() })),
   row(FlowsService.rerunFlow, "flow", "operator", async (named) => ({
     flow: await named.flow(),
@@ -224,6 +228,7 @@ const JOB_ROWS: readonly Row[] = [
 
 const RECORD_ROWS: readonly Row[] = [
   row(SchedulesService.getSchedule, "name", "viewer", schedule),
+  row(HistoryService.listScheduleRuns, "name", "viewer", schedule),
   row(SchedulesService.pauseSchedule, "name", "operator", schedule),
   row(SchedulesService.removeSchedule, "name", "operator", schedule),
   row(SchedulesService.runSchedule, "name", "operator", async (named) => ({

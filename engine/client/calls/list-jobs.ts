@@ -17,7 +17,9 @@ export async function listJobs(
 ): Answer<ListJobsResponse> {
   const request = ListJobsRequest.fromPartial(some);
   const answer = await calls.call(JobsService.listJobs, request);
-  if (!answer.ok || answer.value.filtered || !isNewer(request)) return answer;
+  if (!answer.ok) return answer;
+  const { filtered, activeAt } = answer.value;
+  if ((filtered || !isNewer(request)) && activeAt === request.activeAt) return answer;
   return err(
     nlError(
       "refused",

@@ -30,6 +30,7 @@ export const SPEC_FIELD = {
   notify: 49,
   after: 50,
   array: 51,
+  isFinally: 61,
 } as const;
 
 /**

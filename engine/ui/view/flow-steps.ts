@@ -2,7 +2,7 @@ import type { FlowInfo, FlowStep, Job } from "../../client/client.ts";
 import { cleanLine } from "../../lib/clean-text.ts";
 import { formatDuration } from "../../lib/format-duration.ts";
 import { utcTime } from "../../lib/local-time.ts";
-import { cellWidth, fit, type Tone } from "./format.ts";
+import { cellWidth, fit, fitRight, type Tone } from "./format.ts";
 import { stateText, stateTone } from "./job-rows.ts";
 
 /** A flow step as all interfaces display it. */
@@ -15,6 +15,9 @@ export type StepRow = {
   readonly tone: Tone;
   /** State, duration and node. */
   readonly facts: readonly string[];
+  /** The duration among the facts, and those after the node. */
+  readonly took: string;
+  readonly notes: readonly string[];
   readonly after: readonly string[];
 };
 
@@ -38,7 +41,7 @@ export function stepRows(steps: readonly FlowStep[], now: number): readonly Step
     depth: depths.get(step.name) ?? 0,
     name: cleanLine(step.name),
     ...(step.job === undefined ? { glyph: "·", tone: "muted" } : stateTone(step.job)),
-    facts: factsOf(step, now),
+    ...factsOf(step, now),
     after: step.after.map(cleanLine),
   }));
 }
@@ -47,11 +50,21 @@ export function stepRows(steps: readonly FlowStep[], now: number): readonly Step
 export function stepTexts(rows: readonly StepRow[]): readonly string[] {
   const names = rows.map(({ depth, name }) => "  ".repeat(depth) + name);
   const width = Math.min(NAME_MAX, Math.max(0, ...names.map(cellWidth)));
-  return rows.map(({ job, glyph, facts: [state = "", ...rest], after }, at) =>
+  const widest = (texts: readonly string[]): number => Math.max(0, ...texts.map(cellWidth));
+  const stateWidth = Math.max(STATE_WIDTH, widest(rows.map(({ facts }) => facts[0] ?? "")));
+  const tookWidth = widest(rows.map(({ took }) => took));
+  const nodeWidth = widest(rows.map(({ job }) => job?.nodeId ?? ""));
+  return rows.map(({ job, glyph, facts: [state = ""], took, notes, after }, at) =>
     [
-      ...[`${glyph} ${fit(names[at] ?? "", width)}`, job?.id ?? "", state.padEnd(STATE_WIDTH)],
-      ...[...rest, orderText(after)],
+      `${glyph} ${fit(names[at] ?? "", width)}`,
+      job?.id ?? "",
+      fit(state, stateWidth),
+      fitRight(took, tookWidth),
+      fit(job?.nodeId ?? "", nodeWidth),
+      ...notes,
+      orderText(after),
     ]
+      .filter((cell) => cell !== "")
       .join("  ")
       .trimEnd(),
   );
@@ -64,8 +77,11 @@ const NAME_MAX = 32;
 /** "running 137/200" */
 const STATE_WIDTH = 15;
 
-function factsOf({ job, isFinally, allowFailure }: FlowStep, now: number): readonly string[] {
-  if (job === undefined) return [""];
+function factsOf(
+  { job, isFinally, allowFailure }: FlowStep,
+  now: number,
+): Pick<StepRow, "facts" | "took" | "notes"> {
+  if (job === undefined) return { facts: [""], took: "", notes: [] };
   const { startedAt, finishedAt, nodeId, state, reason, elements } = job;
   // The detail would repeat the row, which shows an array's progress and a step's dependencies.
   const isTold = (elements !== undefined && reason !== "skipped") || reason === "dependency";
@@ -74,7 +90,8 @@ function factsOf({ job, isFinally, allowFailure }: FlowStep, now: number): reado
   const words = reason === "blocked" ? state : stateText(job);
   const allowed = allowFailure && state === "failed" ? "allowed to fail" : "";
   const role = isFinally ? "finally" : "";
-  return [words, ...[took, nodeId, detail, allowed, role].filter((part) => part !== "")];
+  const notes = [detail, allowed, role].filter((part) => part !== "");
+  return { facts: [words, ...[took, nodeId].filter((part) => part !== ""), ...notes], took, notes };
 }
 
 /** `3 completed, 1 running`, and `(timed out)` if the flow has. */

@@ -141,7 +141,12 @@ export interface Job {
     | string
     | undefined;
   /** What its latest attempt used, once that has ended. Absent in watch rows of all jobs. */
-  used?: MeasuredUse | undefined;
+  used?:
+    | MeasuredUse
+    | undefined;
+  /** In a list with `active_at`: "pending" or "running" at that time, and on which node. */
+  stateThen?: string | undefined;
+  nodeThen?: string | undefined;
 }
 
 /** Absent = not measured. */
@@ -217,6 +222,8 @@ export interface ListJobsRequest {
   submittedBefore: number;
   /** Only jobs whose command line contains this text. */
   command: string;
+  /** Only jobs that ran or waited at this time. `node_id` and unfinished `states` refer to it too. */
+  activeAt?: number | undefined;
 }
 
 export interface ListJobsResponse {
@@ -231,6 +238,8 @@ export interface ListJobsResponse {
    * apply the other filters.
    */
   filtered: boolean;
+  /** Repeats the request's value. Absent from older servers, which ignore that filter. */
+  activeAt?: number | undefined;
 }
 
 export interface CancelJobRequest {
@@ -1227,6 +1236,8 @@ function createBaseJob(): Job {
     scheduledAt: undefined,
     arrayItem: undefined,
     used: undefined,
+    stateThen: undefined,
+    nodeThen: undefined,
   };
 }
 
@@ -1309,6 +1320,12 @@ export const Job: MessageFns<Job> = {
     }
     if (message.used !== undefined) {
       MeasuredUse.encode(message.used, writer.uint32(962).fork()).join();
+    }
+    if (message.stateThen !== undefined) {
+      writer.uint32(1202).string(message.stateThen);
+    }
+    if (message.nodeThen !== undefined) {
+      writer.uint32(1210).string(message.nodeThen);
     }
     return writer;
   },
@@ -1534,6 +1551,22 @@ export const Job: MessageFns<Job> = {
             message.used = MeasuredUse.decode(reader, reader.uint32());
             continue;
           }
+          case 150: {
+            if (tag !== 1202) {
+              break;
+            }
+
+            message.stateThen = reader.string();
+            continue;
+          }
+          case 151: {
+            if (tag !== 1210) {
+              break;
+            }
+
+            message.nodeThen = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1581,6 +1614,8 @@ export const Job: MessageFns<Job> = {
     message.used = (object.used !== undefined && object.used !== null)
       ? MeasuredUse.fromPartial(object.used)
       : undefined;
+    message.stateThen = object.stateThen ?? undefined;
+    message.nodeThen = object.nodeThen ?? undefined;
     return message;
   },
 };
@@ -2114,6 +2149,7 @@ function createBaseListJobsRequest(): ListJobsRequest {
     deadLetters: false,
     submittedBefore: 0,
     command: "",
+    activeAt: undefined,
   };
 }
 
@@ -2157,6 +2193,9 @@ export const ListJobsRequest: MessageFns<ListJobsRequest> = {
     }
     if (message.command !== "") {
       writer.uint32(106).string(message.command);
+    }
+    if (message.activeAt !== undefined) {
+      writer.uint32(1200).uint64(message.activeAt);
     }
     return writer;
   },
@@ -2278,6 +2317,14 @@ export const ListJobsRequest: MessageFns<ListJobsRequest> = {
             message.command = reader.string();
             continue;
           }
+          case 150: {
+            if (tag !== 1200) {
+              break;
+            }
+
+            message.activeAt = longToNumber(reader.uint64());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2308,12 +2355,13 @@ export const ListJobsRequest: MessageFns<ListJobsRequest> = {
     message.deadLetters = object.deadLetters ?? false;
     message.submittedBefore = object.submittedBefore ?? 0;
     message.command = object.command ?? "";
+    message.activeAt = object.activeAt ?? undefined;
     return message;
   },
 };
 
 function createBaseListJobsResponse(): ListJobsResponse {
-  return { jobs: [], nextCursor: "", total: 0, index: 0, ageMillis: 0, filtered: false };
+  return { jobs: [], nextCursor: "", total: 0, index: 0, ageMillis: 0, filtered: false, activeAt: undefined };
 }
 
 export const ListJobsResponse: MessageFns<ListJobsResponse> = {
@@ -2335,6 +2383,9 @@ export const ListJobsResponse: MessageFns<ListJobsResponse> = {
     }
     if (message.filtered !== false) {
       writer.uint32(48).bool(message.filtered);
+    }
+    if (message.activeAt !== undefined) {
+      writer.uint32(1200).uint64(message.activeAt);
     }
     return writer;
   },
@@ -2400,6 +2451,14 @@ export const ListJobsResponse: MessageFns<ListJobsResponse> = {
             message.filtered = reader.bool();
             continue;
           }
+          case 150: {
+            if (tag !== 1200) {
+              break;
+            }
+
+            message.activeAt = longToNumber(reader.uint64());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2423,6 +2482,7 @@ export const ListJobsResponse: MessageFns<ListJobsResponse> = {
     message.index = object.index ?? 0;
     message.ageMillis = object.ageMillis ?? 0;
     message.filtered = object.filtered ?? false;
+    message.activeAt = object.activeAt ?? undefined;
     return message;
   },
 };

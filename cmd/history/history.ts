@@ -1,0 +1,74 @@
+import type { GetHistoryResponse } from "../../engine/client/client.ts";
+import { cleanLine } from "../../engine/lib/clean-text.ts";
+import { nlError } from "../../engine/model/error-code.ts";
+import { historyRecord } from "../../engine/records/history-record.ts";
+import { versioned } from "../../engine/records/versioned.ts";
+import { namedLines, rankingLines } from "../../engine/ui/view/history/history-lines.ts";
+import { command } from "../cli/command.ts";
+import { periodFlags, timeArg } from "../cli/input/time-flags.ts";
+import { NlFailure, orFail } from "../cli/nl-failure.ts";
+import type { World } from "../cli/world.ts";
+import { withClient } from "../connection/with-client.ts";
+import { formatOf, isForPeople } from "../print/print.ts";
+import { printData } from "../print/print-data.ts";
+import { printLines } from "../print/print-lines.ts";
+
+const LIMIT_MAX = 50;
+const RANKING_LIMIT_DEFAULT = 5;
+/** Every column fits in this width. */
+const FULL_WIDTH = 200;
+
+export const history = command({
+  name: "history",
+  summary: "Show how a job has run and which limits fit it, or rank all jobs",
+  examples: ["nl history", "nl history backup", "nl history 'train-*' --since yesterday -o json"],
+  args: {
+    since: timeArg("Count jobs submitted since this time"),
+    until: timeArg("Count jobs submitted before this time"),
+    limit: {
+      type: "string",
+      valueHint: "N",
+      description: `Maximum rows in each table (default ${RANKING_LIMIT_DEFAULT}, with a name ${LIMIT_MAX})`,
+    },
+  },
+  positionals: { name: "NAME", min: 0, max: 1 },
+  run: (invocation, world) => {
+    const [name = ""] = invocation.positionals;
+    const limit =
+      invocation.integer("limit", 1, LIMIT_MAX) ??
+      (name === "" ? RANKING_LIMIT_DEFAULT : LIMIT_MAX);
+    const request = { name, limit, ...periodFlags(invocation, world) };
+    const format = formatOf(invocation);
+    return withClient({ invocation, world }, async (client) => {
+      const answer = orFail(await client.getHistory(request));
+      if (name !== "" && answer.names + answer.flows.length === 0) {
+        throw noRuns(name, request.since + request.until > 0);
+      }
+      const width = world.outIsTerminal && format !== "wide" ? world.columns : FULL_WIDTH;
+      if (!isForPeople(format)) {
+        printData(versioned(historyRecord(answer)), namesOf(answer), { invocation, world });
+      } else if (name === "") printLines(rankingLines(answer, width), world);
+      else printLines(namedLines(answer, width, world.now()), world);
+      reportOmissions(answer, name, world);
+      return 0;
+    });
+  },
+});
+
+function reportOmissions(answer: GetHistoryResponse, name: string, world: World): void {
+  const { jobs, names, omittedRuns } = answer;
+  if (name !== "" && jobs.length < names) {
+    world.err(`showing the latest ${jobs.length} of ${names} names\n`);
+  }
+  if (omittedRuns > 0) world.err(`too many names: ${omittedRuns} older runs are not counted\n`);
+}
+
+function noRuns(name: string, hasPeriod: boolean): NlFailure {
+  const message = `no job, flow or schedule named ${name} has stored runs${hasPeriod ? " in that period" : ""}`;
+  return new NlFailure(nlError("not_found", message, "list jobs with nl ps --all"));
+}
+
+function namesOf({ flows, jobs, slowest, mostFailing, flaky }: GetHistoryResponse): string[] {
+  const all = [flows, jobs, slowest, mostFailing, flaky].flat();
+  return [...new Set(all.map(({ name }) => cleanLine(name)))];
+}

@@ -1,0 +1,81 @@
+import { timelineRecord } from "../../engine/records/history-record.ts";
+import { versioned } from "../../engine/records/versioned.ts";
+import { chartWidth, timelineLines } from "../../engine/ui/view/history/timeline-lines.ts";
+import { command } from "../cli/command.ts";
+import { periodFlags, timeArg } from "../cli/input/time-flags.ts";
+import type { Invocation } from "../cli/invocation.ts";
+import { orFail } from "../cli/nl-failure.ts";
+import { UsageError } from "../cli/usage-error.ts";
+import { withClient } from "../connection/with-client.ts";
+import { formatOf, isForPeople } from "../print/print.ts";
+import { printData } from "../print/print-data.ts";
+import { printLines } from "../print/print-lines.ts";
+
+const LIMIT_DEFAULT = 40;
+const LIMIT_MAX = 1_000;
+const FILTERS = ["name", "node", "limit"];
+
+export const timeline = command({
+  name: "timeline",
+  summary: "Show a Gantt chart of the last day's jobs, or of a flow with its critical path",
+  examples: ["nl timeline", "nl timeline --since 22:00 --until 06:00", "nl timeline nightly"],
+  args: {
+    since: timeArg("Start the chart at this time"),
+    until: timeArg("End the chart at this time"),
+    by: {
+      type: "string",
+      valueHint: "KEY",
+      description: "Arrange by node or by step (default: node, or step for a flow)",
+    },
+    name: { type: "string", valueHint: "NAME", description: "Filter by name; * matches any text" },
+    node: { type: "string", valueHint: "NODE", description: "Filter by node" },
+    limit: {
+      type: "string",
+      valueHint: "N",
+      description: `Show the N jobs that took longest (default ${LIMIT_DEFAULT})`,
+    },
+  },
+  positionals: { name: "FLOW", min: 0, max: 1 },
+  run: (invocation, world) => {
+    const [flow = ""] = invocation.positionals;
+    const filter = FILTERS.find((flag) => invocation.isGiven(flag));
+    if (flow !== "" && filter !== undefined) {
+      throw new UsageError(
+        `a flow cannot be combined with --${filter}`,
+        "its chart has every step",
+      );
+    }
+    const by = arrangementOf(invocation, flow === "" ? "node" : "step");
+    const isChart = isForPeople(formatOf(invocation));
+    const request = {
+      ...periodFlags(invocation, world),
+      flow,
+      name: invocation.text("name") ?? "",
+      nodeId: invocation.text("node") ?? "",
+      limit: invocation.integer("limit", 1, LIMIT_MAX) ?? LIMIT_DEFAULT,
+      buckets: isChart ? chartWidth(world.columns) : 0,
+    };
+    return withClient({ invocation, world }, async (client) => {
+      const answer = orFail(await client.getTimeline(request));
+      if (!isChart) {
+        const ids = answer.rows.map(({ jobId }) => jobId);
+        printData(versioned(timelineRecord(answer)), ids, { invocation, world });
+        if (ids.length < answer.total) {
+          world.err(`showing ${ids.length} of ${answer.total}; more with --limit\n`);
+        }
+      } else if (answer.total === 0) {
+        world.err("no stored job ran or waited in that period; try an earlier --since\n");
+      } else {
+        const { timeZone: timezone } = new Intl.DateTimeFormat().resolvedOptions();
+        printLines(timelineLines(answer, { by, columns: world.columns, timezone }), world);
+      }
+      return 0;
+    });
+  },
+});
+
+function arrangementOf(invocation: Invocation, fallback: "node" | "step"): "node" | "step" {
+  const by = invocation.text("by") ?? fallback;
+  if (by === "node" || by === "step") return by;
+  throw new UsageError(`--by takes node or step, not "${by}"`);
+}

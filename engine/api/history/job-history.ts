@@ -1,0 +1,137 @@
+import {
+  type GetHistoryRequest,
+  GetHistoryResponse,
+  type JobHistory,
+  type PastRun,
+} from "../../../proto/gen/nl/v1/history.ts";
+import { patternTest } from "../../lib/text-pattern.ts";
+import type { ClusterView, Job } from "../../state/cluster-state.ts";
+import { allFlows, type Flow } from "../../state/flows/flow.ts";
+import { flowState } from "../../state/flows/flow-state.ts";
+import { isArray, wasLeftOut } from "./job-times.ts";
+import type { Period } from "./period.ts";
+import { jobHistory, RunGroup } from "./run-group.ts";
+import { mapInSlices, type Sliced, scanJobs } from "./slices.ts";
+import { nameOf } from "./spec-texts.ts";
+import { TopList } from "./top-list.ts";
+
+export const HISTORY_LIMIT_MAX = 50;
+const RANKING_LIMIT_DEFAULT = 10;
+/** Runs of further names are counted as omitted. */
+const NAMES_MAX = 10_000;
+
+type Request = Pick<GetHistoryRequest, "name" | "limit"> & Period;
+
+/** Groups by owner too, so that another user's job of the same name changes no suggestion. */
+class RunGroups {
+  readonly all: RunGroup[] = [];
+  omitted = 0;
+  readonly #byOwner = new Map<string, Map<string, RunGroup>>();
+
+  of(name: string, principal: string): RunGroup | null {
+    const byName = this.#byOwner.get(principal) ?? new Map<string, RunGroup>();
+    const known = byName.get(name);
+    if (known !== undefined) return known;
+    if (this.all.length === NAMES_MAX) {
+      this.omitted += 1;
+      return null;
+    }
+    const group = new RunGroup(name, principal);
+    this.#byOwner.set(principal, byName.set(name, group));
+    this.all.push(group);
+    return group;
+  }
+}
+
+export function* history(view: ClusterView, request: Request): Sliced<GetHistoryResponse> {
+  const { name, since, until } = request;
+  const fits = patternTest(name || "*");
+  const flows = name === "" ? [] : allFlows(view).filter((flow) => isNamed(flow, fits));
+  const flowIds = new Set(flows.map(({ id }) => id));
+  const isOfNamedRun = ({ links, scheduled }: Job): boolean =>
+    (links !== null && flowIds.has(links.flow)) || (scheduled !== null && fits(scheduled.schedule));
+  const groups = new RunGroups();
+  yield* scanJobs(view, (job) => {
+    if (job.submittedAt < since) return false;
+    if (job.submittedAt >= until || isArray(job) || wasLeftOut(job)) return true;
+    const own = nameOf(job);
+    if (name === "" || fits(own) || isOfNamedRun(job)) {
+      groups.of(own, job.principal)?.addJob(view, job);
+    }
+    return true;
+  });
+  const totals = GetHistoryResponse.fromPartial({
+    runs: groups.all.reduce((sum, { runs }) => sum + runs, 0),
+    names: groups.all.length,
+    omittedRuns: groups.omitted,
+    index: view.appliedIndex,
+  });
+  const fallback = name === "" ? RANKING_LIMIT_DEFAULT : HISTORY_LIMIT_MAX;
+  const limit = Math.min(request.limit || fallback, HISTORY_LIMIT_MAX);
+  if (name === "") return { ...totals, ...(yield* rankings(view, groups.all, limit)) };
+  const inPeriod = flows.filter(({ submittedAt }) => submittedAt >= since && submittedAt < until);
+  return {
+    ...totals,
+    flows: (yield* flowHistories(view, inPeriod)).slice(0, limit),
+    jobs: yield* histories(view, groups.all.slice(0, limit)),
+  };
+}
+
+const isNamed = ({ name, schedule }: Flow, fits: (text: string) => boolean): boolean =>
+  fits(name) || (schedule !== "" && fits(schedule));
+
+function* rankings(view: ClusterView, groups: readonly RunGroup[], limit: number) {
+  const slowest = new TopList<RunGroup>(limit);
+  const failing = new TopList<RunGroup>(limit);
+  const flaky = new TopList<RunGroup>(limit);
+  yield* mapInSlices(
+    groups,
+    ({ sample }) => 1 + sample.length,
+    (group) => {
+      const usualMillis = group.usualMillis();
+      if (usualMillis !== undefined) slowest.add(group, usualMillis);
+      if (group.counts.failed > 0) failing.add(group, group.counts.failed);
+      if (group.counts.flaky > 0) flaky.add(group, group.counts.flaky);
+    },
+  );
+  return {
+    slowest: yield* histories(view, slowest.items()),
+    mostFailing: yield* histories(view, failing.items()),
+    flaky: yield* histories(view, flaky.items()),
+  };
+}
+
+function* histories(view: ClusterView, groups: readonly RunGroup[]): Sliced<JobHistory[]> {
+  const summaries: JobHistory[] = [];
+  for (const group of groups) {
+    yield;
+    summaries.push(yield* jobHistory(view, group));
+  }
+  return summaries;
+}
+
+/** A partial rerun is left out: it is shorter than a run of the whole flow. */
+function* flowHistories(view: ClusterView, flows: readonly Flow[]): Sliced<JobHistory[]> {
+  const groups = new RunGroups();
+  const finished = new Map<RunGroup, PastRun[]>();
+  yield* mapInSlices(
+    flows.filter(({ progress }) => !progress?.rerunOf),
+    ({ jobs }) => jobs.length,
+    (flow) => {
+      const group = groups.of(flow.name, flow.principal);
+      if (group === null) return;
+      const run = pastRun(view, flow);
+      group.add({ id: run.id, state: run.state, durationMillis: run.durationMillis });
+      if (!finished.has(group)) finished.set(group, []);
+      if (run.state !== "running") finished.get(group)?.push(run);
+    },
+  );
+  return [...finished].slice(0, HISTORY_LIMIT_MAX).map(([group, runs]) => group.summary(runs));
+}
+
+function pastRun(view: ClusterView, flow: Flow): PastRun {
+  const { id, submittedAt, progress } = flow;
+  const finishedAt = progress?.finishedAt ?? null;
+  const durationMillis = finishedAt === null ? undefined : finishedAt - submittedAt;
+  return { id, state: flowState(view, flow), submittedAt, durationMillis, retries: 0 };
+}

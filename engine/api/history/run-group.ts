@@ -1,0 +1,113 @@
+import { JobHistory, type PastRun } from "../../../proto/gen/nl/v1/history.ts";
+import type { ClusterView, Job } from "../../state/cluster-state.ts";
+import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
+import { durationOf, readyAt, retriesOf, spansOf } from "./job-times.ts";
+import { median } from "./median.ts";
+import { peakMemoryOf, resourceFit } from "./resource-fit.ts";
+import { mapInSlices, recordsOf, type Sliced } from "./slices.ts";
+
+/** Medians and resource use come from this many of the newest runs. */
+const SAMPLE_RUNS = 500;
+const RECENT_RUNS = 60;
+
+/** What counts of a finished job or flow. */
+type Run = {
+  readonly id: string;
+  readonly state: string;
+  readonly durationMillis: number | undefined;
+};
+
+/** The runs of one name and owner, added newest first. Mutable. */
+export class RunGroup {
+  readonly name: string;
+  readonly principal: string;
+  readonly counts = { completed: 0, failed: 0, cancelled: 0, unfinished: 0, retries: 0, flaky: 0 };
+  readonly sample: Job[] = [];
+  readonly #completedMillis: number[] = [];
+  readonly #otherMillis: number[] = [];
+  #worst: Run | null = null;
+
+  constructor(name: string, principal: string) {
+    this.name = name;
+    this.principal = principal;
+  }
+
+  get runs(): number {
+    return this.counts.completed + this.counts.failed + this.counts.cancelled;
+  }
+
+  /** A failed run often ends early, so those count only if none completed. */
+  usualMillis(): number | undefined {
+    return median(this.#completedMillis) ?? median(this.#otherMillis);
+  }
+
+  add(run: Run): void {
+    const { state, durationMillis } = run;
+    if (state !== "completed" && state !== "failed" && state !== "cancelled") {
+      this.counts.unfinished += 1;
+      return;
+    }
+    this.counts[state] += 1;
+    if (durationMillis === undefined) return;
+    if (durationMillis > (this.#worst?.durationMillis ?? -1)) this.#worst = run;
+    const durations = state === "completed" ? this.#completedMillis : this.#otherMillis;
+    if (this.runs <= SAMPLE_RUNS) durations.push(durationMillis);
+  }
+
+  addJob(view: ClusterView, job: Job): void {
+    this.add({ id: job.id, state: job.state, durationMillis: durationOf(job, 0) });
+    if (!isJobFinished(job)) return;
+    this.counts.retries += retriesOf(view, job);
+    if (isFlaky(view, job)) this.counts.flaky += 1;
+    if (this.sample.length < SAMPLE_RUNS) this.sample.push(job);
+  }
+
+  /** `runs` are the newest ones, newest first. */
+  summary(runs: readonly PastRun[]): JobHistory {
+    const waits = runs.flatMap(({ waitMillis }) => waitMillis ?? []);
+    return JobHistory.fromPartial({
+      ...this.counts,
+      name: this.name,
+      principal: this.principal,
+      runs: this.runs,
+      worstMillis: this.#worst?.durationMillis,
+      worstId: this.#worst?.id ?? "",
+      usualMillis: this.usualMillis(),
+      usualWaitMillis: median(waits),
+      worstWaitMillis: waits.length === 0 ? undefined : Math.max(...waits),
+      recent: runs.slice(0, RECENT_RUNS).reverse(),
+    });
+  }
+}
+
+/** The summary of a group of jobs, with their waits and their resource use. */
+export function* jobHistory(view: ClusterView, group: RunGroup): Sliced<JobHistory> {
+  const details = yield* mapInSlices(group.sample, recordsOf, (job) => ({
+    job,
+    attempts: view.attemptsOf(job.id),
+    waitMillis: waitOf(view, job),
+    retries: retriesOf(view, job),
+  }));
+  const runs = details.map(({ job, attempts, waitMillis, retries }) => ({
+    id: job.id,
+    state: job.state,
+    submittedAt: job.submittedAt,
+    durationMillis: durationOf(job, 0),
+    waitMillis,
+    retries,
+    peakMemoryBytes: peakMemoryOf(attempts),
+  }));
+  return { ...group.summary(runs), ...resourceFit(details) };
+}
+
+function waitOf(view: ClusterView, job: Job): number | undefined {
+  const first = spansOf(view, job, 0).find(({ kind }) => kind === "running");
+  return first && Math.max(0, first.from - readyAt(view, job, 0));
+}
+
+function isFlaky(view: ClusterView, { state, run, links, spec }: Job): boolean {
+  if (state !== "completed") return false;
+  if ((run?.failures ?? 0) > 0) return true;
+  const original = links?.rerunOf ? view.jobs.get(links.rerunOf) : undefined;
+  return original?.state === "failed" && original.spec.hash === spec.hash;
+}

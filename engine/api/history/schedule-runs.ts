@@ -1,0 +1,77 @@
+import type {
+  ListScheduleRunsRequest,
+  ListScheduleRunsResponse,
+  ScheduleRun,
+} from "../../../proto/gen/nl/v1/history.ts";
+import type { ScheduleFiring } from "../../../proto/gen/nl/v1/schedules.ts";
+import type { JobId, UnixMillis } from "../../model/ids.ts";
+import type { ClusterView, Job } from "../../state/cluster-state.ts";
+import { flowById } from "../../state/flows/flow.ts";
+import { runsAt } from "../../state/schedules/runs.ts";
+import type { Schedule } from "../../state/schedules/schedule.ts";
+import { scheduleHistory } from "../schedules/schedule-history.ts";
+import { durationOf, retriesOf, stateOf } from "./job-times.ts";
+import { mapInSlices, type Sliced } from "./slices.ts";
+import { nameOf } from "./spec-texts.ts";
+
+export const SCHEDULE_RUNS_MAX = 100;
+const RUNS_DEFAULT = 30;
+/** The cost of a step, in records. */
+const STEP_RECORDS = 4;
+
+type Request = Omit<ListScheduleRunsRequest, "name"> & { readonly now: number };
+
+/** A grid of runs and steps. */
+export function* scheduleRuns(
+  view: ClusterView,
+  schedule: Schedule,
+  request: Request,
+): Sliced<ListScheduleRunsResponse> {
+  const limit = Math.min(request.limit || RUNS_DEFAULT, SCHEDULE_RUNS_MAX);
+  const before = request.before || Number.POSITIVE_INFINITY;
+  const runs = yield* mapInSlices(
+    scheduleHistory(view, schedule, { limit, before }),
+    ({ jobs }) => STEP_RECORDS * jobs.length,
+    (firing) => runMessage(view, { schedule, firing }, request.now),
+  );
+  const names = [...schedule.jobs, ...runs.flatMap(({ steps }) => steps)].map(({ name }) => name);
+  return { steps: [...new Set(names)], runs, index: view.appliedIndex };
+}
+
+function runMessage(
+  view: ClusterView,
+  { schedule, firing }: { readonly schedule: Schedule; readonly firing: ScheduleFiring },
+  now: number,
+): ScheduleRun {
+  const { instant, outcome, detail, flowState } = firing;
+  const jobs = firing.jobs.flatMap(({ id }) => view.jobs.get(id as JobId) ?? []);
+  const run = runsAt(view, schedule, instant as UnixMillis).at(-1);
+  const stateOfJobs = run?.state ?? (firing.jobs.length === 1 ? firing.jobs[0]?.state : "");
+  const starts = jobs.flatMap((job) => job.run?.startedAt ?? []);
+  const ends = jobs.map((job) => job.run?.finishedAt ?? now);
+  const isKnown = starts.length > 0 && jobs.length === firing.jobs.length;
+  return {
+    scheduledAt: instant,
+    outcome,
+    detail,
+    state: outcome === "started" ? flowState || stateOfJobs || "expired" : "",
+    flowId: jobs.findLast(({ links }) => links?.flow)?.links?.flow ?? "",
+    durationMillis: isKnown ? Math.max(0, Math.max(...ends) - Math.min(...starts)) : undefined,
+    steps: jobs.map((job) => ({
+      name: stepName(view, schedule, job),
+      jobId: job.id,
+      state: stateOf(job),
+      durationMillis: durationOf(job, now),
+      retries: retriesOf(view, job),
+    })),
+  };
+}
+
+/** A step can give its job another name, and a step that was rerun by itself is in no flow. */
+function stepName(view: ClusterView, schedule: Schedule, job: Job): string {
+  const original = view.jobs.get(job.scheduled?.step as JobId) ?? job;
+  const flow = flowById(view, original.links?.flow ?? "");
+  const member = flow?.jobs.find(({ jobId }) => jobId === original.id);
+  const only = schedule.jobs.length === 1 && job.scheduled?.jobCount === 1;
+  return member?.name ?? (only ? schedule.jobs[0]?.name : undefined) ?? nameOf(job);
+}

@@ -1,0 +1,111 @@
+import type {
+  GetHistoryResponse,
+  GetOverviewResponse,
+  GetTimelineResponse,
+  JobHistory,
+  LateJob,
+  ListScheduleRunsResponse,
+} from "../../proto/gen/nl/v1/history.ts";
+import { flowRecord } from "./flow-record.ts";
+import type {
+  HistoryRecord,
+  JobHistoryRecord,
+  OverviewRecord,
+  ScheduleRunsRecord,
+  TimelineRecord,
+} from "./history-schema.ts";
+import { jobRecord } from "./job-record.ts";
+
+const timeOf = (millis: number): string => new Date(millis).toISOString();
+const orNull = (value: number | undefined): number | null => value ?? null;
+
+export const historyRecord = (history: GetHistoryResponse): HistoryRecord => ({
+  ...history,
+  flows: history.flows.map(jobHistoryRecord),
+  jobs: history.jobs.map(jobHistoryRecord),
+  slowest: history.slowest.map(jobHistoryRecord),
+  mostFailing: history.mostFailing.map(jobHistoryRecord),
+  flaky: history.flaky.map(jobHistoryRecord),
+});
+
+function jobHistoryRecord({ principal, ...history }: JobHistory): JobHistoryRecord {
+  const { completed, failed } = history;
+  return {
+    ...history,
+    by: principal,
+    successRate: completed + failed === 0 ? null : completed / (completed + failed),
+    usualMillis: orNull(history.usualMillis),
+    worstMillis: orNull(history.worstMillis),
+    worstId: history.worstId || null,
+    usualWaitMillis: orNull(history.usualWaitMillis),
+    worstWaitMillis: orNull(history.worstWaitMillis),
+    usualMemoryBytes: orNull(history.usualMemoryBytes),
+    peakMemoryBytes: orNull(history.peakMemoryBytes),
+    usualCpuMillis: orNull(history.usualCpuMillis),
+    throttledPercent: orNull(history.throttledPercent),
+    reservedMemoryBytes: orNull(history.reservedMemoryBytes),
+    reservedCpuMillis: orNull(history.reservedCpuMillis),
+    suggestedMemoryBytes: orNull(history.suggestedMemoryBytes),
+    suggestedCpuMillis: orNull(history.suggestedCpuMillis),
+    recent: history.recent.map((run) => ({
+      ...run,
+      submittedAt: timeOf(run.submittedAt),
+      durationMillis: orNull(run.durationMillis),
+      waitMillis: orNull(run.waitMillis),
+      peakMemoryBytes: orNull(run.peakMemoryBytes),
+    })),
+  };
+}
+
+export const timelineRecord = (timeline: GetTimelineResponse): TimelineRecord => ({
+  ...timeline,
+  since: timeOf(timeline.since),
+  until: timeOf(timeline.until),
+  rows: timeline.rows.map(({ jobId, name, state, spans }) => ({
+    id: jobId,
+    name,
+    state,
+    spans: spans.map(({ kind, from, to, nodeId, failed }) => ({
+      kind,
+      from: timeOf(from),
+      to: timeOf(to),
+      node: nodeId || null,
+      failed,
+    })),
+  })),
+  nodes: timeline.nodes.map(({ nodeId, running }) => ({ node: nodeId, running })),
+  flow: timeline.flow === undefined ? null : flowRecord(timeline.flow),
+});
+
+export const overviewRecord = (overview: GetOverviewResponse): OverviewRecord => ({
+  ...overview,
+  since: timeOf(overview.since),
+  until: timeOf(overview.until),
+  failed: overview.failed.map(jobRecord),
+  running: overview.running.map(jobRecord),
+  waiting: overview.waiting.map(lateJobRecord),
+  overdue: overview.overdue.map(lateJobRecord),
+  lateSchedules: overview.lateSchedules.map((alert) => ({ ...alert, since: timeOf(alert.since) })),
+  buckets: overview.buckets.map((bucket) => ({ ...bucket, from: timeOf(bucket.from) })),
+});
+
+const lateJobRecord = ({ job, since, usualMillis }: LateJob) => ({
+  job: job === undefined ? null : jobRecord(job),
+  since: timeOf(since),
+  usualMillis: orNull(usualMillis),
+});
+
+export const scheduleRunsRecord = (grid: ListScheduleRunsResponse): ScheduleRunsRecord => ({
+  ...grid,
+  runs: grid.runs.map(({ flowId, ...run }) => ({
+    ...run,
+    scheduledAt: timeOf(run.scheduledAt),
+    flow: flowId || null,
+    durationMillis: orNull(run.durationMillis),
+    steps: run.steps.map(({ jobId, ...step }) => ({
+      ...step,
+      id: jobId,
+      durationMillis: orNull(step.durationMillis),
+    })),
+  })),
+});

@@ -1,0 +1,148 @@
+import { z } from "zod";
+import { flow } from "./flow-schema.ts";
+import { job } from "./job-schema.ts";
+import { boolean, number, oneOf, text, texts, time } from "./schema-parts.ts";
+
+const measured = number.nullable().describe("Null if unknown");
+const state = text.describe("A job state, or skipped");
+
+const pastRun = z.strictObject({
+  id: text,
+  state: text,
+  submittedAt: time,
+  durationMillis: measured,
+  waitMillis: measured,
+  retries: number,
+  peakMemoryBytes: measured,
+});
+
+const jobHistory = z
+  .strictObject({
+    name: text,
+    by: text,
+    runs: number.describe("Finished runs; each element of an array is one"),
+    completed: number,
+    failed: number,
+    cancelled: number,
+    unfinished: number,
+    successRate: measured.describe("Completed runs among the completed and failed ones, 0 to 1"),
+    retries: number,
+    flaky: number.describe("Runs that completed only after a failure"),
+    usualMillis: measured.describe("The median of the completed runs among the newest 500"),
+    worstMillis: measured,
+    worstId: text.nullable(),
+    usualWaitMillis: measured,
+    worstWaitMillis: measured,
+    usualMemoryBytes: measured,
+    peakMemoryBytes: measured,
+    usualCpuMillis: measured.describe("Thousandths of a core"),
+    throttledPercent: measured,
+    oomKills: number,
+    reservedMemoryBytes: measured,
+    reservedCpuMillis: measured,
+    suggestedMemoryBytes: measured,
+    suggestedCpuMillis: measured,
+    recent: z.array(pastRun).describe("The newest 60 runs, oldest first"),
+  })
+  .meta({ id: "JobHistory" });
+
+const histories = z.array(jobHistory);
+
+export const history = z
+  .strictObject({
+    flows: histories.describe("With a name: the flows that match"),
+    jobs: histories.describe("With a name: the jobs that match"),
+    slowest: histories.describe("Without a name"),
+    mostFailing: histories.describe("Without a name"),
+    flaky: histories.describe("Without a name"),
+    runs: number,
+    names: number,
+    omittedRuns: number.describe("Runs beyond the 10,000 most recently used names"),
+    index: number,
+  })
+  .meta({ id: "History" });
+
+const span = z.strictObject({
+  kind: oneOf(["waiting", "running"]),
+  from: time,
+  to: time,
+  node: text.nullable(),
+  failed: boolean,
+});
+
+const load = z.array(number).describe("The average number of jobs in each interval");
+
+export const timeline = z
+  .strictObject({
+    since: time,
+    until: time,
+    rows: z.array(z.strictObject({ id: text, name: text, state, spans: z.array(span) })),
+    total: number.describe("The number of jobs in the period; the longest have a row"),
+    nodes: z.array(z.strictObject({ node: text, running: load })),
+    waiting: load,
+    flow: flow.nullable(),
+    criticalPath: texts,
+    index: number,
+  })
+  .meta({ id: "Timeline" });
+
+const lateJobs = z.array(
+  z.strictObject({ job: job.nullable(), since: time, usualMillis: measured }),
+);
+
+const bucket = z.strictObject({
+  from: time,
+  submitted: number,
+  completed: number,
+  failed: number,
+  cancelled: number,
+  running: number.describe("The average over the interval"),
+  waiting: number.describe("The average over the interval"),
+});
+
+export const overview = z
+  .strictObject({
+    since: time,
+    until: time,
+    failed: z.array(job),
+    failedTotal: number,
+    running: z.array(job),
+    runningTotal: number,
+    waiting: lateJobs.describe("Waiting for a node for over five minutes"),
+    waitingTotal: number,
+    overdue: lateJobs.describe("Running for twice the usual duration and a minute longer"),
+    overdueTotal: number,
+    lateSchedules: z.array(
+      z.strictObject({ schedule: text, kind: text, since: time, detail: text }),
+    ),
+    lateSchedulesTotal: number,
+    buckets: z.array(bucket),
+    index: number,
+  })
+  .meta({ id: "Overview" });
+
+const scheduleRun = z.strictObject({
+  scheduledAt: time,
+  outcome: text,
+  detail: text,
+  state: text.describe("Empty if the run did not start"),
+  flow: text.nullable(),
+  durationMillis: measured,
+  steps: z.array(
+    z.strictObject({ name: text, id: text, state, durationMillis: measured, retries: number }),
+  ),
+});
+
+export const scheduleRuns = z
+  .strictObject({
+    steps: texts,
+    runs: z.array(scheduleRun).describe("Oldest first"),
+    index: number,
+  })
+  .meta({ id: "ScheduleRuns" });
+
+export type JobHistoryRecord = z.infer<typeof jobHistory>;
+export type HistoryRecord = z.infer<typeof history>;
+export type TimelineRecord = z.infer<typeof timeline>;
+export type OverviewRecord = z.infer<typeof overview>;
+export type ScheduleRunsRecord = z.infer<typeof scheduleRuns>;
