@@ -402,6 +402,7 @@ async function* eventsOf(body) {
 }
 
 // engine/rest-client/run.ts
+var INLINE_ITEMS_BYTES_MAX = 32 * 1024;
 var ELEMENT_READERS = 8;
 var ELEMENT_POLL_MILLIS = 200;
 var CANCEL_MILLIS = 5000;
@@ -422,7 +423,10 @@ async function mapItems(servers, { items, job }, options) {
   const texts = textsOf(items);
   if (texts.length === 0)
     return [];
-  const array = { items: texts, max_parallel: options.maxParallel ?? 0 };
+  const array = {
+    ...await listOf(servers, texts, options),
+    max_parallel: options.maxParallel ?? 0
+  };
   const outcomes = await supervised(servers, { job: { ...job, array }, options }, (id) => readElements(servers, { id, count: texts.length }, options));
   if (options.check !== false)
     requireSuccess(outcomes);
@@ -438,6 +442,12 @@ function textsOf(items) {
     const message = `item ${at} must be a number, or valid text without NUL`;
     throw new NlError("invalid_argument", message, "use JSON.stringify for other values");
   });
+}
+async function listOf(servers, items, options) {
+  if (Buffer.byteLength(JSON.stringify(items)) <= INLINE_ITEMS_BYTES_MAX)
+    return { items };
+  const hash = await upload(servers, Buffer.from(`${items.join("\x00")}\x00`), options);
+  return { count: items.length, items_hash: hash };
 }
 async function supervised(servers, { job, options }, collect) {
   options.signal?.throwIfAborted();

@@ -1,9 +1,11 @@
 import { hasCode, JobError, NlError } from "./errors.ts";
 import type { CallOptions, Job, JobDocument, MapOptions, Outcome, RunOptions } from "./index.d.ts";
-import { cancelJob, getJob, isFinished, waitJob } from "./jobs.ts";
+import { cancelJob, getJob, isFinished, upload, waitJob } from "./jobs.ts";
 import { readLogs } from "./logs.ts";
 import { type Servers, sleep } from "./servers.ts";
 
+/** A longer list is uploaded, because it would not fit in the job with its other fields. */
+const INLINE_ITEMS_BYTES_MAX = 32 * 1024;
 /** Each reader holds one connection, and one of the waits that a server allows a user. */
 const ELEMENT_READERS = 8;
 const ELEMENT_POLL_MILLIS = 200;
@@ -31,7 +33,10 @@ export async function mapItems(
   }
   const texts = textsOf(items);
   if (texts.length === 0) return [];
-  const array = { items: texts, max_parallel: options.maxParallel ?? 0 };
+  const array = {
+    ...(await listOf(servers, texts, options)),
+    max_parallel: options.maxParallel ?? 0,
+  };
   const outcomes = await supervised(servers, { job: { ...job, array }, options }, (id) =>
     readElements(servers, { id, count: texts.length }, options),
   );
@@ -50,6 +55,12 @@ function textsOf(items: Iterable<string | number>): readonly string[] {
     const message = `item ${at} must be a number, or valid text without NUL`;
     throw new NlError("invalid_argument", message, "use JSON.stringify for other values");
   });
+}
+
+async function listOf(servers: Servers, items: readonly string[], options: CallOptions) {
+  if (Buffer.byteLength(JSON.stringify(items)) <= INLINE_ITEMS_BYTES_MAX) return { items };
+  const hash = await upload(servers, Buffer.from(`${items.join("\0")}\0`), options);
+  return { count: items.length, items_hash: hash };
 }
 
 /** Submits a job for `collect`, and cancels it if the caller aborts. */

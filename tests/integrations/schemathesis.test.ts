@@ -19,8 +19,8 @@ afterAll(() => lab.close());
 const LONG_RUN = process.env["NL_FUZZ"];
 const SHORT_RUN = "--phases=fuzzing --max-examples=2 --generation-deterministic";
 
-/** The event stream never ends, and a new CA would reject all later requests. */
-const EXCLUDED = ["watch", "rotateAuthority"];
+/** The event stream never ends, and the other two would invalidate the token of all later requests. */
+const EXCLUDED = ["watch", "rotateAuthority", "revokeCredential"];
 
 /** Existing objects, so that requests get past the lookup. The first matching row applies. */
 const IDS = [
@@ -29,6 +29,8 @@ const IDS = [
   ["^/v1/jobs/.*/", "000000000002"],
   ["^/v1/(flows|schedules|templates)/.*/", "seed"],
   ["^/v1/nodes/", "n1"],
+  // Not the user of the token.
+  ["^/v1/users/", "seed"],
 ];
 
 const FILES = {
@@ -51,13 +53,14 @@ nl cancel 000000000001
 nl flow run flow.yaml
 nl apply -f apply.yaml
 url=$(nl status -o json | sed -n 's/.*"webAddress": *"\\([^"]*\\)".*/\\1/p')
+auth="Authorization: Bearer $(nl token create)"
 ${toolPath("schemathesis")} run "$url/v1/openapi.json" --no-color \\
-  --header "Authorization: Bearer $(nl token create)" \\
+  --header "$auth" \\
   --checks not_a_server_error,response_schema_conformance,content_type_conformance \\
   --suppress-health-check all --exclude-operation-id-regex '^(${EXCLUDED.join("|")})$' \\
   ${LONG_RUN ?? SHORT_RUN}
 # The requests were still authenticated at the end.
-nl whoami
+curl -sSf -H "$auth" "$url/v1/whoami"
 `;
 
 test.skipIf(isMissing("schemathesis", "root"))(

@@ -48,6 +48,11 @@ async function mapsItems(): Promise<void> {
   await assert.rejects(nl.map([1, 2], job), /1 of 2 items failed/);
   await assert.rejects(nl.map(["a\0b"], job), /item 0/);
   assert.deepEqual(await nl.map([], job), []);
+
+  // Too large for a job, so the client uploads the list.
+  const large = ["a", "b", "c"].map((letter) => letter.repeat(50_000));
+  const echoed = await nl.map(large, { ...small, run: 'printf %s "$NL_ARRAY_ITEM"' });
+  assert(echoed.map(({ stdout }) => stdout).join() === large.join());
 }
 
 async function fetchesFiles(): Promise<void> {
