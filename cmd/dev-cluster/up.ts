@@ -1,5 +1,6 @@
 import { nlError } from "../../engine/model/error-code.ts";
 import { DRIVERS } from "../../engine/model/job-spec.ts";
+import { gpuFlag } from "../agent/settings/gpu-flags.ts";
 import { mergeSettings } from "../agent/settings/merge-settings.ts";
 import { nodeSettings } from "../agent/settings/node-settings.ts";
 import { allowFlag, PERMISSION_ARGS } from "../agent/settings/permission-flags.ts";
@@ -48,9 +49,10 @@ export const up = command({
       description: "Task driver: auto, docker, process or plain (default auto)",
     },
     allow: PERMISSION_ARGS.allow,
+    gpu: PERMISSION_ARGS.gpu,
     fresh: { type: "boolean", description: "Move existing data aside and start a new cluster" },
   },
-  repeat: ["allow"],
+  repeat: ["allow", "gpu"],
   takesCommand: true,
   run: runUp,
 });
@@ -79,6 +81,7 @@ function checkFlags(invocation: Invocation): void {
   }
   portBase(invocation);
   allowFlag(invocation);
+  gpuFlag(invocation);
 }
 
 async function start(options: {
@@ -90,7 +93,8 @@ async function start(options: {
   const { invocation, world, root, known } = options;
   const { interrupted } = world;
   const steps = new Steps(world);
-  const settings = savedSettings(world.env, known?.settings);
+  const gpus = invocation.isGiven("gpu") ? { NL_GPU: gpuFlag(invocation).join(",") } : {};
+  const settings = savedSettings({ ...world.env, ...gpus }, known?.settings);
   requireFile(settings, world.env);
   const choices = await choicesOf(invocation, { ...world, env: { ...world.env, ...settings } });
   const count = known?.nodes.length ?? Number(invocation.text("nodes") ?? "3");

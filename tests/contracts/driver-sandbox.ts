@@ -89,6 +89,15 @@ export function providesEnvironment(lab: DriverLab): void {
     expect(stdout).toBe("ran\n102400\n90000000\n");
   });
 
+  test("has shared memory of the requested size, in addition to its memory", async () => {
+    const resources = { cpuMillis: 1000, memoryBytes: 32 * 1024 * 1024, pids: 32 };
+    const fill = sh("head -c 90000000 /dev/zero >/dev/shm/a && wc -c </dev/shm/a");
+
+    const { stdout } = await lab.run(fill, { resources, shmBytes: 100 * 1024 * 1024 });
+
+    expect(stdout).toBe("90000000\n");
+  });
+
   test("has shared memory", async () => {
     expect((await lab.run(sh("echo x >/dev/shm/x && cat /dev/shm/x"))).stdout).toBe("x\n");
   });

@@ -1,6 +1,6 @@
 import { z } from "zod";
 import { unreachable } from "../../lib/assert.ts";
-import type { Field, Fields, GroupField } from "../../model/job-fields/field.ts";
+import type { Field, Fields, GroupField, ListField } from "../../model/job-fields/field.ts";
 import type { CustomKey } from "../../model/job-fields/field-list.ts";
 import { describeField } from "../../model/job-fields/format-value.ts";
 import { JOB_FIELDS } from "../../model/job-fields/job-fields.ts";
@@ -40,6 +40,7 @@ function shapeOf(fields: Fields, purpose: Purpose): Record<string, z.ZodType> {
 const text = z.string();
 const texts = z.array(text);
 const mapping = z.record(text, text);
+const amounts = z.record(text, z.union([z.number(), text]));
 
 export const NUMBER_SCHEMAS = {
   // Any other number needs a unit.
@@ -47,6 +48,10 @@ export const NUMBER_SCHEMAS = {
   size: z.union([text.regex(SIZE_TEXT), z.number()]),
   cpu: z.union([text.regex(CPU_TEXT), z.number()]),
 } as const;
+
+function listSchema({ acceptsMapping, hasAmounts }: ListField): z.ZodType {
+  return acceptsMapping ? z.union([texts, hasAmounts ? amounts : mapping]) : texts;
+}
 
 function schemaOf(key: string, field: Field, purpose: Purpose): z.ZodType {
   switch (field.type) {
@@ -65,7 +70,7 @@ function schemaOf(key: string, field: Field, purpose: Purpose): z.ZodType {
     case "choice":
       return z.enum(field.choices);
     case "list":
-      return field.acceptsMapping ? z.union([texts, mapping]) : texts;
+      return listSchema(field);
     case "mapping":
       return mapping;
     case "exit-codes":

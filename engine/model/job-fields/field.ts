@@ -60,6 +60,8 @@ export type ListField = Common<readonly string[]> & {
   readonly format?: Format;
   /** Job files may write `{KEY: VALUE}` for `[KEY=VALUE]`. */
   readonly acceptsMapping?: true;
+  /** The values of that mapping may be numbers. */
+  readonly hasAmounts?: true;
 };
 
 type MappingField = Common<never> & { readonly type: "mapping" };

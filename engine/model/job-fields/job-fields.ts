@@ -464,6 +464,7 @@ export const JOB_FIELDS = {
     default: [],
     maxItems: 8,
     acceptsMapping: true,
+    hasAmounts: true,
     level: 6,
     description:
       "Named resources that each attempt holds, such as `{licence: 1}` (`nl help resources`)",

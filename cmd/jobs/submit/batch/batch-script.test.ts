@@ -135,11 +135,13 @@ test.each([
   const { job } = await submit(scriptOf(option), { image: "cuda" });
 
   expect(job).toMatchObject({ gpus: "2", driver: "docker" });
-  expect(await jobOf(option)).toMatchObject({ gpus: "2", driver: "process" });
+  expect((await jobOf(option)).job).toMatchObject({ gpus: "2", driver: "process" });
 });
 
 test("licences become named resources", async () => {
-  expect(await jobOf("-L Matlab@flex:2,db")).toMatchObject({ reserve: ["matlab-flex=2", "db=1"] });
+  expect((await jobOf("-L Matlab@flex:2,db")).job).toMatchObject({
+    reserve: ["matlab-flex=2", "db=1"],
+  });
 });
 
 test("words after -- are the script's arguments", async () => {

@@ -90,6 +90,26 @@ test.each([
   expect(await starting).toMatchObject({ ok: false, error: { kind: "aborted" } });
 });
 
+test.each([
+  [{ NL_GPU_IDS: "2,5" }, { DeviceIDs: ["2", "5"] }, ["CUDA_VISIBLE_DEVICES=0,1"]],
+  [{}, { Count: 2 }, []],
+])("with the assignment %j the daemon is asked for %j", async (env, request, visible) => {
+  answers = {};
+  const stop = new AbortController();
+  const withGpus = { ...launch, env, spec: { ...spec, gpus: "2", env } };
+
+  const starting = new DockerDriver({ hostKey: "test", directory }).start(withGpus, {
+    mayStart: () => true,
+    signal: stop.signal,
+  });
+  const received = (await wanted.promise) as ReturnType<typeof containerOptions>;
+  stop.abort();
+  await starting;
+
+  expect(received.HostConfig?.DeviceRequests).toEqual([{ ...request, Capabilities: [["gpu"]] }]);
+  expect(received.Env?.filter((line) => line.startsWith("CUDA_"))).toEqual(visible);
+});
+
 test("a queued start is aborted immediately", async () => {
   answers = {};
   const driver = new DockerDriver({ hostKey: "test", directory });
