@@ -6,6 +6,7 @@ import { FakeSnapshotNetwork } from "../../../engine/replica/testing/fake-snapsh
 import type { ClusterView } from "../../../engine/state/cluster-state.ts";
 import type { Fact } from "../../../engine/state/fact.ts";
 import { FEATURE_LEVEL_FIRST, STORE_LEVEL } from "../../../engine/state/feature-level.ts";
+import { RESERVATION } from "../../../engine/state/resources/reservation.ts";
 import { BACKFILL } from "../../../engine/state/schedules/backfill.ts";
 import { SCHEDULE } from "../../../engine/state/schedules/schedule.ts";
 import { type Member, must } from "../checker.ts";
@@ -319,6 +320,8 @@ export class NodeSimulation implements World {
     if (open !== "") return open;
     const running = this.#machines.find(({ host }) => host.runningCount > 0);
     if (running !== undefined) return `${running.nodeId} still runs a task`;
+    const [held] = first.records(RESERVATION).keys();
+    if (held !== undefined) return `${held} still holds units`;
     const behind = views.find((view) => view.stateHash() !== first.stateHash());
     return behind === undefined ? "" : "nodes disagree";
   }

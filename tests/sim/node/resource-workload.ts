@@ -5,6 +5,7 @@ import type { CommandBody } from "../../../engine/state/command.ts";
 import { specWith } from "../../../engine/state/testing/test-cluster.ts";
 import { DB_AMOUNT, LICENCE_AMOUNT, machineOf } from "../checkers/jobs/units-are-held-once.ts";
 import type { SimRandom } from "../world/sim-random.ts";
+import { OUTLASTING_MILLIS } from "./related-jobs.ts";
 import { scriptCommand } from "./sim-task.ts";
 
 const JOB_COUNT = 8;
@@ -47,3 +48,14 @@ export const claimingSpecs = (random: SimRandom): readonly JobSpec[] =>
       priority: random.below(101),
     }),
   );
+
+/** A job that holds a unit and ignores TERM, until its node is lost or it is cancelled. */
+export const holdingSpec = (): JobSpec =>
+  specWith({
+    name: "holding",
+    driver: "plain",
+    command: scriptCommand({ runMillis: OUTLASTING_MILLIS, exitCode: 0, obeysTerm: false }),
+    reserve: ["db"],
+    killGraceMillis: 1_000,
+    priority: 100,
+  });

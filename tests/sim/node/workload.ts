@@ -12,7 +12,7 @@ import { startBackfill } from "./backfill-workload.ts";
 import { growingJob } from "./memory-workload.ts";
 import { contendingJobs, OUTLASTING_MILLIS, relatedJobs, type Submission } from "./related-jobs.ts";
 import { RepeatedCommands } from "./repeated-commands.ts";
-import { claimingSpecs, SET_RESOURCES } from "./resource-workload.ts";
+import { claimingSpecs, holdingSpec, SET_RESOURCES } from "./resource-workload.ts";
 import { shortJobs } from "./short-jobs.ts";
 import type { SimNode } from "./sim-node.ts";
 import { scriptCommand } from "./sim-task.ts";
@@ -148,6 +148,8 @@ export class Workload {
   contendForUnits(): void {
     const { time } = this.#cluster;
     for (const body of SET_RESOURCES) time.after(100, () => this.#commands.until(body, () => {}));
+    time.after(200, () => this.#submitSpec(holdingSpec()));
+    time.after(200, () => this.#submitSpec(holdingSpec(), 1));
     for (const spec of claimingSpecs(this.#random)) {
       time.after(this.#random.between(200, LONG_JOBS_UNTIL_MILLIS), () => this.#submitSpec(spec));
     }
@@ -169,11 +171,11 @@ export class Workload {
     this.#submitSpec(randomSpec(this.#random, mayBeLong, mix));
   }
 
-  #submitSpec(spec: JobSpec): void {
+  #submitSpec(spec: JobSpec, cancelChance = 0.12): void {
     const jobId = mintJobId((n) => this.#random.below(n));
     const body = { kind: "submit-jobs", jobs: [{ jobId, spec: encodeSpec(spec) }] } as const;
     this.#untilAcked({ body, jobIds: [jobId] }, () => {
-      if (this.#random.chance(0.12)) this.#cancelLater(jobId);
+      if (this.#random.chance(cancelChance)) this.#cancelLater(jobId);
     });
   }
 
