@@ -95,7 +95,7 @@ export type JobDocument = {
   /** Number of GPUs to reserve, or `all` */
   readonly gpus?: string;
   /** Named resources that each attempt holds, such as `{licence: 1}` (`nl help resources`) */
-  readonly reserve?: ReadonlyArray<string> | { readonly [key: string]: string };
+  readonly reserve?: ReadonlyArray<string> | { readonly [key: string]: number | string };
   /** Labels that the node must have, such as `{gpu: a100}`; `node` matches the node's name */
   readonly require?: ReadonlyArray<string> | { readonly [key: string]: string };
   /** Labels of nodes to use first if they have free capacity */
@@ -381,7 +381,7 @@ export type StepDocument = {
   /** Number of GPUs to reserve, or `all` */
   readonly gpus?: string;
   /** Named resources that each attempt holds, such as `{licence: 1}` (`nl help resources`) */
-  readonly reserve?: ReadonlyArray<string> | { readonly [key: string]: string };
+  readonly reserve?: ReadonlyArray<string> | { readonly [key: string]: number | Placeholder | string };
   /** Labels that the node must have, such as `{gpu: a100}`; `node` matches the node's name */
   readonly require?: ReadonlyArray<string> | { readonly [key: string]: string };
   /** Labels of nodes to use first if they have free capacity */
@@ -637,7 +637,7 @@ export type JobDefinition = {
   /** Number of GPUs to reserve, or `all` */
   readonly gpus?: string;
   /** Named resources that each attempt holds, such as `{licence: 1}` (`nl help resources`) */
-  readonly reserve?: ReadonlyArray<string> | { readonly [key: string]: string };
+  readonly reserve?: ReadonlyArray<string> | { readonly [key: string]: number | string };
   /** Labels that the node must have, such as `{gpu: a100}`; `node` matches the node's name */
   readonly require?: ReadonlyArray<string> | { readonly [key: string]: string };
   /** Labels of nodes to use first if they have free capacity */
