@@ -41,9 +41,12 @@ let attemptCount = process.pid * 1_000;
 /** Runs commands with one driver, each as its own attempt. */
 export class DriverLab {
   readonly #create: (directory: string) => TaskDriver;
+  readonly #array: string;
   #made: { readonly directory: string; readonly driver: TaskDriver } | null = null;
 
-  constructor(create: (directory: string) => TaskDriver) {
+  /** With `array`, every command is an element of that array. */
+  constructor(create: (directory: string) => TaskDriver, array = "") {
+    this.#array = array;
     this.#create = create;
   }
 
@@ -115,6 +118,7 @@ export class DriverLab {
       attemptId,
       fence: attemptCount,
       clusterId: "testcluster",
+      array: this.#array,
       spec: { ...SPEC_DEFAULTS, name: "", image: "", env: {}, labels: {}, ...spec, command },
       directory,
       env: { ...spec.env, NL_JOB_ID: "testtesttest", NL_ATTEMPT: `${attemptCount}`, NL_FENCE: "9" },

@@ -9,13 +9,14 @@ import { isMissing } from "../support/requirements.ts";
 import { DriverLab, type Ran } from "./driver-lab.ts";
 import { expectKnownLoad, KNOWN_LOAD } from "./known-load.ts";
 import { commandLines } from "./process-list.ts";
+import { warmSandboxContract } from "./warm-sandbox.ts";
 
 setDefaultTimeout(60_000);
 
 /** Tests the process drivers without root, so without cgroups or user switching. */
 
 const USER = "12345";
-const names = isMissing("bubblewrap") ? ["unshare"] : ["bubblewrap", "unshare"];
+const names = isMissing("bubblewrap") ? ["unshare"] : ["bubblewrap", "warm", "unshare"];
 
 if (!isMissing("root")) {
   describe.each([...names, "plain"])("the %s driver for an ordinary user", (name) => {
@@ -85,6 +86,12 @@ if (!isMissing("root")) {
       expect(results[0]?.stdout).toBe("");
       expect(results[0]?.stderr.toLowerCase()).toContain("fork");
     });
+  });
+}
+
+if (!isMissing("root") && !isMissing("bubblewrap")) {
+  describe("a warm sandbox of an ordinary user", () => {
+    warmSandboxContract(async (scripts) => (await asUser("warm", scripts)).results);
   });
 }
 

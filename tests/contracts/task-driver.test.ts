@@ -54,10 +54,19 @@ if (!isMissing("docker")) {
 }
 if (!isMissing("bubblewrap")) {
   taskDriverContract("bubblewrap", processDriver(bubblewrapSandbox), sandboxed);
+  taskDriverContract("warm bubblewrap", processDriver(bubblewrapSandbox), {
+    ...sandboxed,
+    array: "a",
+  });
 }
 taskDriverContract("unshare", processDriver(unshareSandbox), sandboxed);
 taskDriverContract(
   "plain",
   processDriver(() => plainSandbox()),
   plain,
+);
+taskDriverContract(
+  "warm plain",
+  processDriver(() => plainSandbox()),
+  { ...plain, limitsMemory: false, array: "a" },
 );

@@ -13,6 +13,7 @@ import {
   obeysTheCommand,
   providesEnvironment,
 } from "./driver-sandbox.ts";
+import { ESCAPE_SCRIPT } from "./escapes.ts";
 import { commandLines } from "./process-list.ts";
 
 export type DriverTraits = {
@@ -28,6 +29,8 @@ export type DriverTraits = {
   readonly obeys: "nothing" | "command" | "all";
   /** nl builds the whole sandbox, without an image. */
   readonly isImageless: boolean;
+  /** Runs every command as an element of this array. */
+  readonly array?: string;
 };
 
 const sh = (script: string): readonly string[] => ["sh", "-c", script];
@@ -46,8 +49,11 @@ export function taskDriverContract(
   traits: DriverTraits,
 ): void {
   describe(`the ${name} driver`, () => {
-    const lab = new DriverLab(create);
-    afterAll(() => lab.remove());
+    const lab = new DriverLab(create, traits.array);
+    afterAll(async () => {
+      await lab.driver.close?.();
+      lab.remove();
+    });
 
     runsCommands(lab);
     waitsForRoom(lab, traits);
@@ -294,23 +300,6 @@ function limitsMemory(lab: DriverLab): void {
   });
 }
 
-const ESCAPES = [
-  ["write to the root", "echo x >/x"],
-  ["write to a system directory", "echo x >/usr/x || echo x >/bin/x"],
-  ["change a setting of the kernel", ": >>/proc/sys/kernel/core_pattern"],
-  ["trigger the kernel", ": >>/proc/sysrq-trigger"],
-  ["mount", "mount -t tmpfs none /tmp"],
-  ["make a user namespace", "unshare -U true"],
-  ["make a device", "mknod /tmp/d b 8 0"],
-  ["read the kernel's memory", "head -c 1 /proc/kcore"],
-  ["become root", "su -c true root || chroot / true"],
-  ["raise its own limits", "ulimit -n 100000"],
-  ["reach the host's root", "ls /proc/1/root/root || ls /proc/1/root/home"],
-  ["signal a process outside", `kill -0 ${process.pid}`],
-  ["reach the daemon", "test -e /var/run/docker.sock"],
-  ["read a file of the host", "cat /etc/shadow || ls /root /home"],
-] as const;
-
 function isolates(lab: DriverLab): void {
   test("runs as nobody, without capabilities and unable to gain any", async () => {
     const { stdout } = await lab.run(sh("id -u; id -g; cat /proc/self/status"));
@@ -332,12 +321,7 @@ function isolates(lab: DriverLab): void {
   });
 
   test("a task cannot reach out of its sandbox", async () => {
-    // Runs each escape in its own shell, in one task, and prints those that succeed.
-    const attempts = ESCAPES.map(
-      ([what, script]) => `(${script}) >/dev/null 2>&1 && echo 'it could ${what}'`,
-    );
-
-    const { stdout } = await lab.run(sh(`${attempts.join("\n")}\necho tried`));
+    const { stdout } = await lab.run(sh(ESCAPE_SCRIPT));
 
     expect(stdout).toBe("tried\n");
   });

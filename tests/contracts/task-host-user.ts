@@ -7,15 +7,17 @@ import { DriverLab, firstOutput } from "./driver-lab.ts";
 
 /**
  * Runs shell scripts as tasks, for tests that need an ordinary user: `SANDBOX PIDS SCRIPT…`.
+ * The sandbox `warm` is bubblewrap with all scripts as elements of one array.
  * Prints the probe and the outcomes of each script and of an exec command.
  */
-const [sandboxName = "", pids = "", ...scripts] = process.argv.slice(2);
+const [wanted = "", pids = "", ...scripts] = process.argv.slice(2);
+const [sandboxName, array] = wanted === "warm" ? ["bubblewrap", "a"] : [wanted, ""];
 const cgroups = Cgroups.open("never");
 const lab = new DriverLab((hostDirectory) => {
   const sandboxes = [bubblewrapSandbox(), unshareSandbox(), plainSandbox()];
   const sandbox = sandboxes.find(({ name }) => name === sandboxName) ?? plainSandbox();
   return new ProcessDriver({ sandbox, cgroups, hostDirectory });
-});
+}, array);
 const resources = { cpuMillis: 500, memoryBytes: 64 * 1024 * 1024, pids: Number(pids) };
 
 const { status } = await lab.driver.probe();
@@ -27,5 +29,6 @@ await firstOutput(started);
 const beside = await lab.open(started, ["sh", "-c", "cat place; id -u; exit 7"]);
 await started.task.kill();
 await lab.end(started);
+await lab.driver.close?.();
 lab.remove();
 console.log(JSON.stringify({ status, results, beside }));

@@ -12,6 +12,10 @@ export function signalOf(exitCode: number): string {
 export const signalNumber = (name: string): number =>
   constants.signals[name as NodeJS.Signals] ?? 0;
 
+/** Returns an empty string for an unknown signal. */
+export const signalName = (number: number): string =>
+  Object.keys(constants.signals).find((name) => signalNumber(name) === number) ?? "";
+
 const DEADLY = [
   ...["SIGHUP", "SIGINT", "SIGQUIT", "SIGILL", "SIGTRAP", "SIGABRT", "SIGBUS", "SIGFPE"],
   ...["SIGKILL", "SIGSEGV", "SIGPIPE", "SIGALRM", "SIGTERM", "SIGXCPU", "SIGXFSZ", "SIGSYS"],

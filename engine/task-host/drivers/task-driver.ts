@@ -176,6 +176,9 @@ export interface TaskDriver {
    * steps. Checks each one at the last moment, because tasks may start meanwhile.
    */
   sweep(isKnown: (attemptId: AttemptId) => boolean): Promise<void>;
+
+  /** Releases what it keeps for later tasks. Called when the host is about to exit. */
+  close?(): Promise<void>;
 }
 
 /** The ID of `nobody`, the default user of tasks. */

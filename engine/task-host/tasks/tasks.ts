@@ -244,6 +244,7 @@ export class Tasks {
     await this.written();
     await Promise.all(this.#live().map(({ ended }) => ended));
     await this.#leftovers.removeNow();
+    await Promise.all(this.#options.ladder.all().map((driver) => driver.close?.()));
   }
 
   /** The attempt is reported only after the write. If the write fails, the attempt is forgotten. */

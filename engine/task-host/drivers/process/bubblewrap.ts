@@ -1,8 +1,9 @@
-import { err, ok, type Result } from "../../../lib/result.ts";
+import { err, ok } from "../../../lib/result.ts";
 import { openContent } from "../../libc.ts";
 import { seccompFilter } from "../seccomp/seccomp-filter.ts";
 import type { Mount, TaskLaunch } from "../task-driver.ts";
 import {
+  elementRequest,
   entryEnvironment,
   FIRST_SANDBOX_FD,
   limitProcesses,
@@ -21,6 +22,7 @@ import {
   SYSTEM_PATH,
   shmBytesOf,
   tmpBytesOf,
+  type WarmPlan,
 } from "./sandbox.ts";
 import { mergedDirectories, ownSystemFiles, SYSTEM_FILES } from "./system-files.ts";
 import { unsupportedOption } from "./unsupported-options.ts";
@@ -46,8 +48,9 @@ export function bubblewrapSandbox(): Sandbox {
       }
       const fault = unsupportedOption(launch) ?? pastaError(launch);
       if (fault !== null) return err(fault);
-      return enter(launch, filter);
+      return ok(enter(launch, asTask(launch, filter)));
     },
+    warm: warmPlan,
     join(launch, { pid, hasTerminal }) {
       const filterFd = openContent(filter);
       const place = nsenterCommand(pid, FILTER_FD + 1);
@@ -68,31 +71,80 @@ export function bubblewrapSandbox(): Sandbox {
   };
 }
 
-function enter(launch: TaskLaunch, filter: Uint8Array): Result<SandboxEntry, string> {
+/** What distinguishes a task from a starter. */
+type Role = {
+  /** The files that `flags` refer to. */
+  readonly contents: readonly Uint8Array[];
+  readonly flags: readonly string[];
+  /** The programs before `mainProgram`, and its first step. */
+  readonly programs: readonly string[];
+  readonly firstStep: string;
+};
+
+const asTask = (launch: TaskLaunch, filter: Uint8Array): Role => ({
+  contents: [filter],
+  flags: ["--seccomp", `${FILTER_FD}`],
+  programs: isRoot() ? [...openDirectories(), "setpriv", ...becomeUser(launch), ...GIVE_UP] : [],
+  // Processes are counted per user and user namespace, so this limit needs a user namespace.
+  firstStep: isRoot() ? verifyIds(launch) : limitProcesses(launch.spec.resources.pids),
+});
+
+/** The starter switches user, drops these capabilities and sets the filter for each element. */
+const asStarter = (launch: TaskLaunch): Role => ({
+  contents: [],
+  flags: [
+    ...["--as-pid-1", "--cap-add", "CAP_SYS_ADMIN", "--cap-add", "CAP_SETPCAP"],
+    ...(isRoot() ? ["--cap-add", "CAP_KILL"] : []),
+  ],
+  programs: [],
+  firstStep: isRoot() ? "" : limitProcesses(launch.spec.resources.pids),
+});
+
+/** The starter mounts over /tmp, which would hide a mount below it. */
+const SCRATCH = /^\/tmp(?:\/|$)/;
+
+function warmPlan(launch: TaskLaunch): WarmPlan | null {
+  const { attemptId, spec, mounts, uid, gid } = launch;
+  const hasOwnMounts = mounts.some(
+    ({ source, target }) => source.includes(attemptId) || SCRATCH.test(target),
+  );
+  if (hasOwnMounts || spec.network === "bridge" || unsupportedOption(launch) !== null) return null;
+  return {
+    enter: (starter) => enter(starter, asStarter(starter)),
+    isolation: {
+      user: isRoot() ? { uid, gid } : null,
+      tmpBytes: tmpBytesOf(spec),
+      shmBytes: shmBytesOf(spec),
+      hasOwnNetwork: spec.network === "none",
+    },
+    element: elementRequest(launch, HOME),
+  };
+}
+
+function enter(launch: TaskLaunch, role: Role): SandboxEntry {
   const network = launch.spec.network === "bridge" ? pastaNetwork(launch) : null;
   const own = ownSystemFiles(launch);
-  return ok({
+  return {
     argv: [
       // bubblewrap itself dies with its parent, but the programs before it would not.
       ...(network === null ? [] : ["setpriv", "--pdeathsig=KILL", ...network.argv]),
       "bwrap",
       ...(isRoot() ? AS_ROOT : asUser(launch)),
+      ...role.flags,
       ...namespaces(launch),
-      ...files(launch, Object.keys(own)),
+      ...files(launch, copies(Object.keys(own), FIRST_SANDBOX_FD + role.contents.length)),
       "--",
-      ...(isRoot() ? [...openDirectories(), "setpriv", ...becomeUser(launch), ...GIVE_UP] : []),
-      // Processes are counted per user and user namespace, so this limit needs a user namespace.
-      ...mainProgram(
-        launch,
-        HOME,
-        isRoot() ? verifyIds(launch) : limitProcesses(launch.spec.resources.pids),
-      ),
+      ...role.programs,
+      ...mainProgram(launch, HOME, role.firstStep),
     ],
-    fds: [openEnvironment(launch, HOME), ...[filter, ...Object.values(own)].map(openContent)],
+    fds: [
+      openEnvironment(launch, HOME),
+      ...[...role.contents, ...Object.values(own)].map(openContent),
+    ],
     cwd: "/",
     env: entryEnvironment(launch),
     logFile: network?.logFile ?? "",
-  });
+  };
 }
 
 /**
@@ -118,23 +170,17 @@ const asUser = ({ uid, gid }: TaskLaunch): readonly string[] => [
 const namespaces = ({ spec }: TaskLaunch): readonly string[] => [
   ...["--unshare-pid", "--unshare-ipc", "--unshare-uts", "--unshare-cgroup-try"],
   ...(spec.network === "none" ? ["--unshare-net"] : []),
-  ...["--die-with-parent", "--new-session", "--hostname", "job", "--seccomp", `${FILTER_FD}`],
+  ...["--die-with-parent", "--new-session", "--hostname", "job"],
 ];
 
-/** `ownNames` are files in /etc, whose contents follow the filter. Copies are cheaper than mounts. */
-function files(launch: TaskLaunch, ownNames: readonly string[]): readonly string[] {
+function files(launch: TaskLaunch, ownFiles: readonly string[]): readonly string[] {
   return [
     ...["--ro-bind", "/usr", "/usr"],
     ...mergedDirectories().flatMap(({ path, link }) =>
       link === null ? ["--ro-bind", path, path] : ["--symlink", link, path],
     ),
     ...["--dir", "/etc", ...SYSTEM_FILES.flatMap((path) => ["--ro-bind-try", path, path])],
-    ...ownNames.flatMap((name, at) => [
-      ...readable(),
-      "--file",
-      `${FILTER_FD + 1 + at}`,
-      `/etc/${name}`,
-    ]),
+    ...ownFiles,
     // Root owns the kernel settings and could write them even without capabilities.
     ...["--proc", "/proc", ...(isRoot() ? ["--ro-bind", "/proc/sys", "/proc/sys"] : [])],
     ...[
@@ -165,6 +211,10 @@ function parentsOf(mounts: readonly Mount[]): readonly string[] {
   });
   return [...new Set(parents)];
 }
+
+/** Copies open files to /etc, which is cheaper than mounting them. */
+const copies = (names: readonly string[], firstFd: number): readonly string[] =>
+  names.flatMap((name, at) => [...readable(), "--file", `${firstFd + at}`, `/etc/${name}`]);
 
 /** The default mode allows writing, which only the read-only root then prevents. */
 const readable = (): readonly string[] => (knowsSizes() ? ["--perms", "0644"] : []);

@@ -1,7 +1,13 @@
 import { isShellName } from "../../../model/variable-name.ts";
 import { openContent } from "../../libc.ts";
 import type { TaskLaunch } from "../task-driver.ts";
-import { MARKS, type SandboxEntry, STATUS_FD, SYSTEM_PATH } from "./sandbox.ts";
+import {
+  type ElementRequest,
+  MARKS,
+  type SandboxEntry,
+  STATUS_FD,
+  SYSTEM_PATH,
+} from "./sandbox.ts";
 
 /** The job's environment, passed to the innermost shell as the first extra file descriptor. */
 const ENVIRONMENT_FD = STATUS_FD + 1;
@@ -14,10 +20,27 @@ export const FIRST_SANDBOX_FD = ENVIRONMENT_FD + 1;
  * shell, a missing command exits with 127 and a non-executable one with 126.
  */
 export function mainProgram(launch: TaskLaunch, home: string, before: string): readonly string[] {
-  const { entrypoint, command, workdir } = launch.spec;
-  const words = [...entrypoint.filter((word) => word !== ""), ...command];
-  return ["/bin/sh", "-c", `${before}${GO}${BECOME}`, "nl", workdir || home, ...words];
+  const directory = launch.spec.workdir || home;
+  return ["/bin/sh", "-c", `${before}${GO}${BECOME}`, "nl", directory, ...commandOf(launch)];
 }
+
+/** What `mainProgram` and `openEnvironment` would run, for a starter to run instead. */
+export function elementRequest(launch: TaskLaunch, home: string, start = home): ElementRequest {
+  const directory = launch.spec.workdir || start;
+  const env = { PWD: directory, ...environmentOf(launch, home) };
+  return { directory, env, command: commandOf(launch) };
+}
+
+const commandOf = ({ spec }: TaskLaunch): readonly string[] => [
+  ...spec.entrypoint.filter((word) => word !== ""),
+  ...spec.command,
+];
+
+const environmentOf = ({ env }: TaskLaunch, home: string): TaskLaunch["env"] => ({
+  PATH: SYSTEM_PATH,
+  HOME: home,
+  ...env,
+});
 
 const GO = `
 cd "$1" 2>/dev/null || { mkdir -p "$1" && cd "$1"; } 2>/dev/null || {
@@ -51,7 +74,7 @@ export const limitProcesses = (count: number): string =>
  * export appear briefly in arguments, and a secret cannot have such a name.
  */
 export function openEnvironment(launch: TaskLaunch, home: string): number {
-  const env = { PATH: SYSTEM_PATH, HOME: home, ...launch.env };
+  const env = environmentOf(launch, home);
   const given = Object.entries(env).filter(([name]) => !SHELL_OWN.includes(name));
   const lines = given
     .filter(([name]) => isShellName(name))

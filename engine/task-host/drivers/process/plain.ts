@@ -1,10 +1,16 @@
-import { chownSync, lstatSync, mkdirSync } from "node:fs";
+import { chownSync, lstatSync, mkdirSync, rmdirSync } from "node:fs";
 import { join } from "node:path";
 import { err, ok } from "../../../lib/result.ts";
 import type { AttemptId } from "../../../model/ids.ts";
 import type { TaskLaunch } from "../task-driver.ts";
-import { accountEntry } from "./account-entry.ts";
-import { entryEnvironment, mainProgram, openEnvironment, verifyIds } from "./main-program.ts";
+import { accountEntry, accountPlan } from "./account-entry.ts";
+import {
+  elementRequest,
+  entryEnvironment,
+  mainProgram,
+  openEnvironment,
+  verifyIds,
+} from "./main-program.ts";
 import { becomeUser, isRoot, type Sandbox, type SandboxEntry, SYSTEM_PATH } from "./sandbox.ts";
 import { isImageUser } from "./unsupported-options.ts";
 
@@ -26,6 +32,12 @@ export function plainSandbox(mayBeRoot: () => boolean = () => false): Sandbox {
     env: entryEnvironment(launch),
     logFile: "",
   });
+  const makeHome = (launch: TaskLaunch): void => {
+    const isNobody = isGivenUp();
+    const home = homeOf(launch);
+    mkdirSync(home, { recursive: !isNobody, mode: 0o700 });
+    if (isNobody) chownSync(home, launch.uid, launch.gid);
+  };
   return {
     name: "plain",
     get caveat() {
@@ -39,11 +51,19 @@ export function plainSandbox(mayBeRoot: () => boolean = () => false): Sandbox {
       if (launch.account !== undefined) return ok(accountEntry(launch, launch.account));
       const fault = plainError(launch);
       if (fault !== null) return err(`${fault}: use --driver process or docker`);
-      const isNobody = isGivenUp();
-      const home = homeOf(launch);
-      mkdirSync(home, { recursive: !isNobody, mode: 0o700 });
-      if (isNobody) chownSync(home, launch.uid, launch.gid);
+      makeHome(launch);
       return ok(entryOf(launch));
+    },
+    warm(launch) {
+      if (launch.account !== undefined) return accountPlan(launch, launch.account);
+      if (plainError(launch) !== null) return null;
+      return {
+        enter: entryOf,
+        isolation: null,
+        element: elementRequest(launch, homeOf(launch)),
+        identity: isGivenUp() ? "task user" : "own user",
+        prepare: () => makeHome(launch),
+      };
     },
     join: (launch) =>
       launch.account === undefined ? entryOf(launch) : accountEntry(launch, launch.account),
@@ -71,8 +91,18 @@ const directoryOf = (attemptId: AttemptId): string => `/tmp/nl-task-${attemptId}
 async function removeDirectory(attemptId: AttemptId): Promise<void> {
   const directory = directoryOf(attemptId);
   const found = lstatSync(directory, { throwIfNoEntry: false });
-  if (found === undefined) return;
+  if (found === undefined || removeIfEmpty(directory)) return;
   const become = becomeUser({ uid: found.uid, gid: found.gid });
   const env = { PATH: SYSTEM_PATH };
   await Bun.spawn(["setpriv", ...become, "rm", "-rf", "--", directory], { cwd: "/", env }).exited;
+}
+
+/** Saves two programs in the common case. It follows no link. */
+function removeIfEmpty(directory: string): boolean {
+  try {
+    rmdirSync(directory);
+    return true;
+  } catch {
+    return false;
+  }
 }

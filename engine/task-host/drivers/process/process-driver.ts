@@ -10,6 +10,7 @@ import type {
   TaskDriver,
   TaskLaunch,
 } from "../task-driver.ts";
+import { isOwnWarmName, isWarmName, WarmSandboxes } from "../warm/warm-sandboxes.ts";
 import type { Cgroups, TaskCgroup } from "./cgroups.ts";
 import { execInTask } from "./exec.ts";
 import { launchProcess } from "./launch-process.ts";
@@ -24,6 +25,7 @@ export class ProcessDriver implements TaskDriver {
   readonly #sandbox: Sandbox;
   readonly #cgroups: Cgroups | null;
   readonly #hostDirectory: string;
+  readonly #warm: WarmSandboxes;
 
   constructor(options: {
     readonly sandbox: Sandbox;
@@ -34,6 +36,10 @@ export class ProcessDriver implements TaskDriver {
     this.#sandbox = options.sandbox;
     this.#cgroups = options.cgroups;
     this.#hostDirectory = options.hostDirectory;
+    this.#warm = new WarmSandboxes({
+      sandbox: options.sandbox,
+      limit: (name, launch) => this.#limit(name, launch),
+    });
   }
 
   async probe(): Promise<DriverProbe> {
@@ -55,7 +61,9 @@ export class ProcessDriver implements TaskDriver {
     const withGpus = withGpuAccess(requested, { hasOwnDevices: this.#sandbox.isNamespace });
     if (!withGpus.ok) return err({ kind: "not-started", detail: withGpus.error });
     const launch = withGpus.value;
-    const cgroup = this.#limit(launch);
+    const warm = await this.#warm.start(launch, gate);
+    if (warm !== null) return warm;
+    const cgroup = this.#limit(launch.attemptId, launch);
     if (!cgroup.ok) return cgroup;
     if (gate.signal.aborted || !gate.mayStart()) {
       await cgroup.value?.remove();
@@ -76,6 +84,7 @@ export class ProcessDriver implements TaskDriver {
 
   /** Sandboxed tasks die with their host. This kills what a plain task left behind. */
   async adopt(launch: TaskLaunch): Promise<null> {
+    if (launch.array) await this.#sweep((name) => !isWarmName(name));
     const cgroup = this.#cgroups?.find(launch.attemptId) ?? null;
     for (let round = 0; round < 100; round++) {
       const marked = processesWithEnvironment(marksOf(launch.env));
@@ -93,16 +102,24 @@ export class ProcessDriver implements TaskDriver {
     await this.#sandbox.remove?.(attemptId);
   }
 
-  async sweep(isKnown: (attemptId: AttemptId) => boolean): Promise<void> {
+  sweep(isKnown: (attemptId: AttemptId) => boolean): Promise<void> {
+    return this.#sweep((name) => isKnown(name as AttemptId));
+  }
+
+  close(): Promise<void> {
+    return this.#warm.close();
+  }
+
+  async #sweep(isKept: (name: string) => boolean): Promise<void> {
     for (const name of (await this.#cgroups?.names()) ?? []) {
-      if (isKnown(name as AttemptId)) continue;
+      if (isKept(name) || isOwnWarmName(name)) continue;
       const cgroup = this.#cgroups?.find(name) ?? null;
       cgroup?.kill();
       await cgroup?.remove();
     }
   }
 
-  #limit({ attemptId, spec }: TaskLaunch): Result<TaskCgroup | null, StartFailure> {
+  #limit(name: string, { spec }: TaskLaunch): Result<TaskCgroup | null, StartFailure> {
     const { resources, tmpBytes, shmBytes } = spec;
     const limits = {
       cpuMillis: enforcedLimit(spec, "cpuMillis", resources.cpuMillis),
@@ -111,7 +128,7 @@ export class ProcessDriver implements TaskDriver {
       pids: enforcedLimit(spec, "pids", resources.pids),
     };
     try {
-      return ok(this.#cgroups?.create(attemptId, limits) ?? null);
+      return ok(this.#cgroups?.create(name, limits) ?? null);
     } catch (error) {
       const detail = `the kernel rejected the limits of this job: ${String(error)}`;
       return err({ kind: "not-started", detail });

@@ -68,6 +68,16 @@ export class ProcessTree {
     return had;
   }
 
+  /** Like `kill`, but spares a starter, which still has to deliver the last output. */
+  killBelowRoot(): boolean {
+    const living = this.#living();
+    const had = this.#main(living) !== null;
+    for (const pid of living) sendSignal(pid, "SIGKILL");
+    // Without a sandbox, the task can stop its starter.
+    sendSignal(this.#options.rootPid, "SIGCONT");
+    return had;
+  }
+
   /** Called after the main process has exited, so that no process of the task outlives it. */
   async killRest(): Promise<void> {
     for (let round = 0; round < KILL_ROUNDS_MAX; round++) {

@@ -24,9 +24,39 @@ export interface Sandbox {
   enter(launch: TaskLaunch): Result<SandboxEntry, string>;
   /** Enters the sandbox of a running task, for an exec session. */
   join(launch: TaskLaunch, joined: Joined): SandboxEntry;
+  /** How a starter runs this array element. Null if the element needs a sandbox of its own. */
+  warm?(launch: TaskLaunch): WarmPlan | null;
   /** Removes what a task left outside its directory. Idempotent. */
   remove?(attemptId: AttemptId): Promise<void>;
 }
+
+export type WarmPlan = {
+  /** Enters the sandbox with a starter as its command. */
+  readonly enter: (starter: TaskLaunch) => SandboxEntry;
+  /** Null if the starter already runs as its elements do. */
+  readonly isolation: Isolation | null;
+  readonly element: ElementRequest;
+  /** Whatever `enter` depends on besides the launch. */
+  readonly identity?: string;
+  /** Creates what the element needs outside the sandbox, and `remove` removes. */
+  readonly prepare?: () => void;
+};
+
+/** What a starter sets up for each element. */
+export type Isolation = {
+  /** Null if a user namespace already maps the starter to the element's user. */
+  readonly user: User | null;
+  readonly tmpBytes: number;
+  readonly shmBytes: number;
+  readonly hasOwnNetwork: boolean;
+};
+
+/** What the starter needs to run one element. */
+export type ElementRequest = {
+  readonly directory: string;
+  readonly env: Readonly<Record<string, string>>;
+  readonly command: readonly string[];
+};
 
 export type Joined = {
   /** The host pid of the task's main process. */

@@ -17,7 +17,10 @@ type Instruction = {
  * The seccomp filter in the format that `bwrap --seccomp` reads. It checks the architecture first:
  * system call numbers differ between architectures, so a foreign call kills the task.
  */
-export function seccompFilter(machine: FilterMachine): Uint8Array<ArrayBuffer> {
+export function seccompFilter(
+  machine: FilterMachine,
+  moreRules: readonly ArgumentRule[] = [],
+): Uint8Array<ArrayBuffer> {
   const program = [
     load(ARCH_OFFSET),
     ifEqual(AUDIT_ARCH[machine], 1, 0),
@@ -26,7 +29,7 @@ export function seccompFilter(machine: FilterMachine): Uint8Array<ArrayBuffer> {
     ...(machine === "x64" ? rejectX32() : []),
     ifEqual(CLONE3[machine], 0, 1),
     answer(reject(ENOSYS)),
-    ...ARGUMENT_RULES.flatMap((rule) => argumentRule(rule, machine)),
+    ...[...ARGUMENT_RULES, ...moreRules].flatMap((rule) => argumentRule(rule, machine)),
     ...allowedRanges(machine).flatMap(allowRange),
     // A C library tries calls that are newer than this list, and falls back on ENOSYS.
     ifGreater(newestNumber(machine), 0, 1),

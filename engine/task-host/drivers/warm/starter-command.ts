@@ -1,0 +1,50 @@
+import type { Isolation } from "../process/sandbox.ts";
+import { type FilterMachine, seccompFilter } from "../seccomp/seccomp-filter.ts";
+import { type ArgumentRule, EPERM } from "../seccomp/seccomp-rules.ts";
+import { ALLOWED_CALLS } from "../seccomp/system-calls.ts";
+import program from "./starter.pl" with { type: "text" };
+
+/** The calls that only the starter makes. */
+const PRIVILEGED_CALLS = [
+  { name: "mount", x64: 165, arm64: 40 },
+  { name: "umount2", x64: 166, arm64: 39 },
+  { name: "unshare", x64: 272, arm64: 97 },
+];
+
+/**
+ * Calls whose first argument is a process. The kernel already keeps signals from process 1, but
+ * would let the same user lower its limits, which later elements inherit.
+ */
+const CALLS_ON_PROCESS = [
+  ...["kill", "tkill", "tgkill", "rt_sigqueueinfo", "rt_tgsigqueueinfo"],
+  ...["pidfd_open", "prlimit64"],
+];
+
+const STARTER_RULES: readonly ArgumentRule[] = ALLOWED_CALLS.flatMap(({ name, x64, arm64 }) =>
+  CALLS_ON_PROCESS.includes(name) && x64 !== null && arm64 !== null
+    ? [{ name, x64, arm64, argument: 0, errno: EPERM, test: { kind: "none-of", values: [1] } }]
+    : [],
+);
+
+/** The command line of a starter. Its settings are pairs of a name and a value. */
+export function starterCommand(
+  machine: FilterMachine,
+  isolation: Isolation | null,
+): readonly string[] {
+  const calls = [...ALLOWED_CALLS, ...PRIVILEGED_CALLS]
+    .filter(({ name }) => program.includes(`"${name}"`) || program.includes(`{${name}}`))
+    .flatMap((call) => [call.name, `${call[machine]}`]);
+  const settings = isolation === null ? [] : isolationSettings(machine, isolation);
+  return ["perl", "-f", "-e", program, "--", ...calls, ...settings];
+}
+
+function isolationSettings(machine: FilterMachine, isolation: Isolation): readonly string[] {
+  const settings = {
+    filter: Buffer.from(seccompFilter(machine, STARTER_RULES)).toString("hex"),
+    tmp: isolation.tmpBytes,
+    shm: isolation.shmBytes,
+    loopback: Number(isolation.hasOwnNetwork),
+    ...isolation.user,
+  };
+  return Object.entries(settings).flat().map(String);
+}

@@ -1,0 +1,78 @@
+import type { ElementRequest } from "../process/sandbox.ts";
+import type { OutputStream } from "../task-driver.ts";
+
+export type ElementEnd = {
+  /** As wait(2) returns it. */
+  readonly waitStatus: number;
+  /** Nothing of the element is left. */
+  readonly isReusable: boolean;
+  /** Of the processes that have exited. The peak is that of the largest one. */
+  readonly cpuTimeMillis: number;
+  readonly peakMemoryBytes: number;
+};
+
+/** An end without a start means that the element could not be set up, and did not run. */
+export type StarterListener = {
+  readonly onStarted: (pid: number) => void;
+  readonly onOutput: (stream: OutputStream, bytes: Uint8Array) => void | Promise<void>;
+  readonly onEnded: (end: ElementEnd) => void;
+};
+
+/** Five little-endian 32-bit words: the kind, then its values. Output follows its header. */
+const HEADER_BYTES = 20;
+const KINDS = ["started", "stdout", "stderr", "ended"] as const;
+
+/** A length, then words separated by NUL. Null if a word contains that byte. */
+export function encodeElement({ directory, env, command }: ElementRequest): Uint8Array | null {
+  const variables = Object.entries(env).flat();
+  const words = [directory, `${variables.length}`, ...variables, ...command];
+  if (words.some((word) => word.includes("\0"))) return null;
+  const bytes = Buffer.from(`size${words.join("\0")}`);
+  bytes.writeUInt32LE(bytes.length - 4);
+  return bytes;
+}
+
+/** Decodes a starter's output, however it is split into chunks. */
+export class StarterDecoder {
+  readonly #header = Buffer.alloc(HEADER_BYTES);
+  #headerBytes = 0;
+  #stream: OutputStream = "stdout";
+  #outputBytesLeft = 0;
+
+  /** Returns a promise if the listener applies backpressure. */
+  decode(chunk: Uint8Array, listener: StarterListener): void | Promise<void> {
+    let capacity: void | Promise<void>;
+    for (let at = 0; at < chunk.length; ) {
+      const isOutput = this.#outputBytesLeft > 0;
+      const wanted = isOutput ? this.#outputBytesLeft : HEADER_BYTES - this.#headerBytes;
+      const part = chunk.subarray(at, at + wanted);
+      at += part.length;
+      if (isOutput) {
+        this.#outputBytesLeft -= part.length;
+        capacity = listener.onOutput(this.#stream, part);
+      } else {
+        this.#header.set(part, this.#headerBytes);
+        this.#headerBytes = (this.#headerBytes + part.length) % HEADER_BYTES;
+        if (this.#headerBytes === 0) this.#onHeader(listener);
+      }
+    }
+    return capacity;
+  }
+
+  #onHeader(listener: StarterListener): void {
+    const word = (index: number): number => this.#header.readUInt32LE(4 * index);
+    const kind = KINDS[word(0)];
+    if (kind === "started") listener.onStarted(word(1));
+    else if (kind === "ended") {
+      listener.onEnded({
+        waitStatus: word(1),
+        isReusable: word(2) === 1,
+        cpuTimeMillis: word(3),
+        peakMemoryBytes: word(4) * 1024,
+      });
+    } else if (kind !== undefined) {
+      this.#stream = kind;
+      this.#outputBytesLeft = word(1);
+    }
+  }
+}

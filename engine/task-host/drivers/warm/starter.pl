@@ -1,0 +1,235 @@
+# Runs the elements of one array, one at a time (ADR-0034). `starter-protocol.ts` describes its
+# input and output. In a sandbox it is process 1 and keeps the capabilities to mount and to switch
+# user, so it must not load any module: a job can mount files into the search path.
+BEGIN { @INC = () }
+
+my %setting = @ARGV;
+my $is_isolated = exists $setting{filter};
+my $filter = pack "H*", $setting{filter};
+$0 = "nl-starter";
+
+sub STARTED () { 0 }
+sub EXITED () { 3 }
+sub CHUNK_BYTES () { 65536 }
+
+sub SIGKILL () { 9 }
+sub SIGCHLD () { 17 }
+sub SIG_BLOCK () { 0 }
+sub SIG_UNBLOCK () { 1 }
+sub F_SETFL () { 4 }
+sub FIONREAD () { 0x541b }
+sub O_NONBLOCK () { 04000 }
+sub O_CLOEXEC () { 02000000 }
+sub WNOHANG () { 1 }
+sub WAIT_ALL () { 0x40000000 }
+sub CLONE_NEWNS () { 0x20000 }
+sub CLONE_NEWIPC () { 0x8000000 }
+sub MS_NOSUID_NODEV () { 6 }
+sub MNT_DETACH () { 2 }
+sub PR_SET_PDEATHSIG () { 1 }
+sub PR_SET_DUMPABLE () { 4 }
+sub PR_SET_SECCOMP () { 22 }
+sub PR_CAPBSET_READ () { 23 }
+sub PR_CAPBSET_DROP () { 24 }
+sub PR_SET_CHILD_SUBREAPER () { 36 }
+sub PR_SET_NO_NEW_PRIVS () { 38 }
+sub SECCOMP_MODE_FILTER () { 2 }
+sub CAPABILITY_VERSION () { 0x20080522 }
+
+my $child_signal = pack "Q", 1 << (SIGCHLD - 1);
+my $no_capabilities = pack "L6";
+my $capability_header = pack "L2", CAPABILITY_VERSION, 0;
+my $filter_program = pack "S x6 P", length($filter) / 8, $filter;
+my %scratch_bytes = ("/tmp" => $setting{tmp}, "/dev/shm" => $setting{shm});
+my ($signals, $host, $empty, %fresh, $traffic, $no_traffic);
+
+# The running element: its process, its wait status, and what its processes have used.
+my ($main, $status, $cpu_micros, $peak_kibibytes);
+
+set_up();
+while (read_exactly(4, my $length)) {
+  read_exactly(unpack("V", $length), my $request) or last;
+  run(split /\0/, $request, -1);
+}
+
+sub call {
+  my ($name, @arguments) = @_;
+  my $result = syscall $setting{$name}, @arguments;
+  die "$name: $!\n" if $result == -1;
+  return $result;
+}
+
+sub set_up {
+  call "prctl", PR_SET_PDEATHSIG, SIGKILL;
+  call "prctl", PR_SET_DUMPABLE, 0;
+  call "prctl", PR_SET_CHILD_SUBREAPER, 1;
+  call "rt_sigprocmask", SIG_BLOCK, $child_signal, 0, 8;
+  open $signals, "<&=", call("signalfd4", -1, $child_signal, 8, O_CLOEXEC) or die "signalfd: $!\n";
+  open $host, ">&", STDOUT and fcntl $host, F_SETFL, O_NONBLOCK or die "output: $!\n";
+  open $empty, "<", "/dev/null" or die "/dev/null: $!\n";
+  chdir "/" or die "/: $!\n";
+  return unless $is_isolated;
+  $$ == 1 or die "not in a process namespace\n";
+  # For an ordinary user, bubblewrap's mounts belong to an outer user namespace.
+  call "unshare", CLONE_NEWNS;
+  mount_scratch($_) for keys %scratch_bytes;
+  for (my $one = 0; syscall($setting{prctl}, PR_CAPBSET_READ, $one) != -1; $one++) {
+    call "prctl", PR_CAPBSET_DROP, $one;
+  }
+  call "prctl", PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0;
+  return unless $setting{loopback};
+  open $traffic, "<", "/proc/net/dev" or die "/proc/net/dev: $!\n";
+  $no_traffic = traffic();
+}
+
+sub read_exactly {
+  $_[1] = "";
+  sysread STDIN, $_[1], $_[0] - length $_[1], length $_[1] or return 0 while length $_[1] < $_[0];
+  return 1;
+}
+
+sub header { pack "V5", @_ }
+
+sub run {
+  my ($directory, $count, @words) = @_;
+  my %environment = splice @words, 0, $count;
+  pipe my $stdout, my $to_stdout and pipe my $stderr, my $to_stderr or die "pipe: $!\n";
+  # The element may reopen them as /dev/stdout and /dev/stderr.
+  chmod 0666, $to_stdout, $to_stderr if $setting{uid};
+  ($status, $cpu_micros, $peak_kibibytes) = (undef, 0, 0);
+  $main = fork // die "fork: $!\n";
+  if ($main == 0) {
+    isolate() if $is_isolated;
+    become($directory, \%environment, \@words, $to_stdout, $to_stderr);
+  }
+  close $to_stdout;
+  close $to_stderr;
+  my %pipes = (1 => $stdout, 2 => $stderr);
+  my $unsent = relay(\%pipes);
+  my $is_reusable = $is_isolated ? clean_up() : !reap(WNOHANG);
+  for my $stream (sort keys %pipes) {
+    ioctl $pipes{$stream}, FIONREAD, my $size = pack "L";
+    $unsent .= chunk(\%pipes, $stream, unpack "L", $size) if unpack "L", $size;
+  }
+  my $cpu_millis = int(($cpu_micros + 999) / 1000);
+  $unsent .= header(EXITED, $status, $is_reusable ? 1 : 0, $cpu_millis, $peak_kibibytes);
+  while (send_some($unsent)) {
+    vec(my $writable = "", fileno $host, 1) = 1;
+    select undef, $writable, undef, undef;
+  }
+}
+
+# Leaves the child with the identity, capabilities and filter of a task in a new sandbox.
+sub isolate {
+  call "unshare", CLONE_NEWIPC;
+  if (my $uid = 0 + $setting{uid}) {
+    my $gid = 0 + $setting{gid};
+    call "setgroups", 0, 0;
+    call "setresgid", $gid, $gid, $gid;
+    call "setresuid", $uid, $uid, $uid;
+    $< == $uid && $> == $uid && $( == $gid && $) == $gid or die "did not become $uid:$gid\n";
+  }
+  call "capset", $capability_header, $no_capabilities;
+  call "prctl", PR_SET_SECCOMP, SECCOMP_MODE_FILTER, $filter_program;
+}
+
+# The child itself reports the start, so an element that was not reported has not run.
+sub become {
+  my ($directory, $environment, $words, $stdout, $stderr) = @_;
+  call "prctl", PR_SET_PDEATHSIG, SIGKILL;
+  call "setsid";
+  call "rt_sigprocmask", SIG_UNBLOCK, $child_signal, 0, 8;
+  chdir $directory or die "$directory: $!\n";
+  call "dup3", fileno $empty, 0, 0;
+  call "dup3", fileno $stdout, 1, 0;
+  call "dup3", fileno $stderr, 2, 0;
+  %ENV = %$environment;
+  syswrite $host, header(STARTED, $$) or exit 1;
+  exec { $words->[0] } @$words;
+  # A shell reports why the command cannot run, and exits with 126 or 127.
+  exec "/bin/sh", "-c", 'exec "$@"', "nl", @$words;
+  exit 126;
+}
+
+# Copies output until the main process exits, and returns what the host has not accepted yet.
+# While the host accepts nothing, the pipes are not read, which blocks the element.
+sub relay {
+  my ($pipes) = @_;
+  my $unsent = "";
+  until (defined $status) {
+    my ($readable, $writable) = ("", "");
+    vec($readable, $_, 1) = 1 for fileno STDIN, fileno $signals;
+    if (send_some($unsent)) { vec($writable, fileno $host, 1) = 1 }
+    else { vec($readable, fileno $_, 1) = 1 for values %$pipes }
+    next if select($readable, $writable, undef, undef) < 1;
+    # No request arrives during an element, so this is the end of the input: the host has died.
+    exit 1 if vec $readable, fileno STDIN, 1;
+    for my $stream (sort keys %$pipes) {
+      $unsent .= chunk($pipes, $stream, CHUNK_BYTES) if vec $readable, fileno $pipes->{$stream}, 1;
+    }
+    next unless vec $readable, fileno $signals, 1;
+    sysread $signals, my $ignored, 128;
+    reap(WNOHANG);
+  }
+  return $unsent;
+}
+
+sub chunk {
+  my ($pipes, $stream, $size) = @_;
+  my $length = sysread $pipes->{$stream}, my $bytes, $size;
+  delete $pipes->{$stream} unless $length;
+  return $length ? header($stream, $length) . $bytes : "";
+}
+
+# Removes what the host accepts from its argument, and returns the number of bytes left.
+sub send_some {
+  substr $_[0], 0, syswrite($host, $_[0]) // 0, "" if length $_[0];
+  return length $_[0];
+}
+
+# Collects the processes that have exited, including orphans. Returns whether any are left.
+sub reap {
+  my ($flags) = @_;
+  my ($code, $usage) = (pack("L"), pack("q18"));
+  while (my $pid = syscall $setting{wait4}, -1, $code, $flags | WAIT_ALL, $usage) {
+    return 0 if $pid == -1;
+    my ($user, $user_micros, $system, $system_micros, $peak) = unpack "q5", $usage;
+    $cpu_micros += ($user + $system) * 1e6 + $user_micros + $system_micros;
+    $peak_kibibytes = $peak if $peak > $peak_kibibytes;
+    $status //= unpack "L", $code if $pid == $main;
+  }
+  return 1;
+}
+
+# Removes every trace of the element. Returns false if the sandbox cannot be used again.
+sub clean_up {
+  # A fork that races with this signal fails, so no process survives it.
+  kill SIGKILL, -1 and reap(0) if reap(WNOHANG);
+  return 0 if reap(WNOHANG);
+  # Closed connections keep their ports for a minute.
+  return 0 if $traffic && traffic() ne $no_traffic;
+  for my $path (grep { state_of($_) ne $fresh{$_} } keys %scratch_bytes) {
+    eval { call "umount2", $path, MNT_DETACH; mount_scratch($path) } or return 0;
+  }
+  return 1;
+}
+
+sub traffic {
+  sysseek $traffic, 0, 0;
+  sysread $traffic, my $counters, CHUNK_BYTES;
+  return $counters;
+}
+
+sub mount_scratch {
+  my ($path) = @_;
+  call "mount", "tmpfs", $path, "tmpfs", MS_NOSUID_NODEV, "mode=1777,size=$scratch_bytes{$path}";
+  return $fresh{$path} = state_of($path);
+}
+
+# Unmounting waits for all cores, so an empty and unchanged directory is kept. On tmpfs the size of
+# a directory counts its entries.
+sub state_of {
+  my ($path) = @_;
+  my ($mode, $links, $uid, $gid, $size) = (stat $path)[2 .. 5, 7];
+  return join " ", $mode, $links, $uid, $gid, $size, syscall $setting{listxattr}, $path, 0, 0;
+}

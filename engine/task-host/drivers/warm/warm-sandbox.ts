@@ -1,0 +1,218 @@
+import { err, ok, type Result } from "../../../lib/result.ts";
+import { Changes } from "../../tasks/changes.ts";
+import { ElementMeters } from "../../usage/element-meters.ts";
+import { signalName, signalOf } from "../exit-signal.ts";
+import type { TaskCgroup } from "../process/cgroups.ts";
+import { execInTask } from "../process/exec.ts";
+import { type LaunchedProcess, launchProcess } from "../process/launch-process.ts";
+import { descendantsOf, sendSignal } from "../process/process-table.ts";
+import { ProcessTree } from "../process/process-tree.ts";
+import type { Sandbox, WarmPlan } from "../process/sandbox.ts";
+import type { OutputStream, RunningTask, TaskExit, TaskLaunch } from "../task-driver.ts";
+import { starterCommand } from "./starter-command.ts";
+import { type ElementEnd, StarterDecoder, type StarterListener } from "./starter-protocol.ts";
+
+export type WarmOptions = {
+  /** Unique on this machine. */
+  readonly name: string;
+  readonly sandbox: Sandbox;
+  readonly plan: WarmPlan;
+  /** The first element. */
+  readonly launch: TaskLaunch;
+  readonly cgroup: TaskCgroup | null;
+};
+
+/** Bounds how long a sandbox has an outdated copy of the machine's files in /etc. */
+const AGE_MILLIS_MAX = 60_000;
+const ERROR_CHARACTERS_MAX = 500;
+const KILL_ROUNDS_MAX = 250;
+const KILL_PAUSE_MILLIS = 2;
+
+const NOBODY_LISTENS: StarterListener = {
+  onStarted: () => undefined,
+  onOutput: () => undefined,
+  onEnded: () => undefined,
+};
+
+/** A sandbox and a cgroup in which a starter runs the elements of one array, one at a time. */
+export class WarmSandbox {
+  readonly #options: WarmOptions;
+  readonly #createdAt = performance.now();
+  readonly #decoder = new StarterDecoder();
+  readonly #requests: Uint8Array[] = [];
+  readonly #requested = new Changes();
+  readonly #meters: ElementMeters;
+  #starter: LaunchedProcess | null = null;
+  #listener = NOBODY_LISTENS;
+  /** Receives the starter's exit, if that comes before the end of the current element. */
+  #onDeath: (exit: TaskExit) => void = () => undefined;
+  #error = "";
+  #isSpent = false;
+  #discarded: Promise<void> | null = null;
+
+  constructor(options: WarmOptions) {
+    this.#options = options;
+    this.#meters = new ElementMeters(options.cgroup?.metered ?? null);
+  }
+
+  /** Whether it can run another element, once the current one has exited. */
+  get isReusable(): boolean {
+    return !this.#isSpent && performance.now() - this.#createdAt < AGE_MILLIS_MAX;
+  }
+
+  /** Starts the starter. An error describes why that is not possible. */
+  async open(signal: AbortSignal): Promise<Result<void, string>> {
+    const { sandbox, plan, cgroup } = this.#options;
+    const started = await launchProcess({
+      sandbox: { ...sandbox, enter: (starter) => ok(plan.enter(starter)) },
+      launch: this.#starterLaunch(),
+      // The last element's counters are read after the starter has exited.
+      cgroup: cgroup && { ...cgroup, remove: async () => undefined },
+      signal,
+    });
+    if (!started.ok) return err(started.error.detail);
+    this.#starter = started.value;
+    void started.value.exited.then((exit) => {
+      this.#isSpent = true;
+      this.#onDeath(exit);
+    });
+    return ok(undefined);
+  }
+
+  /**
+   * Runs an element. After an error the element has not run, unless `signal` has aborted. The
+   * task's `exited` resolves after the sandbox is either clean or discarded.
+   */
+  async run(
+    launch: TaskLaunch,
+    request: Uint8Array,
+    signal: AbortSignal,
+  ): Promise<Result<RunningTask, string>> {
+    const starter = this.#starter;
+    if (starter === null || this.#isSpent) return err(this.#error || "the starter has exited");
+    const started = Promise.withResolvers<number | null>();
+    const ended = Promise.withResolvers<ElementEnd | TaskExit>();
+    const onEnded = (end: ElementEnd | TaskExit): void => {
+      this.#listener = NOBODY_LISTENS;
+      started.resolve(null);
+      ended.resolve(end);
+    };
+    this.#listener = { onStarted: started.resolve, onOutput: launch.onOutput, onEnded };
+    this.#onDeath = onEnded;
+    this.#meters.reset();
+    this.#requests.push(request);
+    this.#requested.tell();
+    const abort = (): void => void this.discard();
+    signal.addEventListener("abort", abort, { once: true });
+    const mainPid = await started.promise;
+    signal.removeEventListener("abort", abort);
+    if (mainPid !== null && !signal.aborted) {
+      return ok(this.#element({ launch, rootPid: starter.pid, mainPid }, ended.promise));
+    }
+    await this.discard();
+    return err(this.#error);
+  }
+
+  /** Kills all its processes and removes its cgroup. Idempotent. */
+  discard(): Promise<void> {
+    this.#isSpent = true;
+    this.#discarded ??= this.#destroy();
+    return this.#discarded;
+  }
+
+  /** The starter gets nothing that the job supplied, except its mounts. */
+  #starterLaunch(): TaskLaunch {
+    const { name, plan, launch } = this.#options;
+    const command = starterCommand(process.arch === "arm64" ? "arm64" : "x64", plan.isolation);
+    return {
+      ...launch,
+      spec: { ...launch.spec, entrypoint: [], command, workdir: "/" },
+      env: { NL_JOB_ID: name, NL_ATTEMPT: "0", NL_FENCE: "0" },
+      stdin: this.#input(),
+      onOutput: (stream, bytes) => this.#onOutput(stream, bytes),
+    };
+  }
+
+  async *#input(): AsyncGenerator<Uint8Array> {
+    for (;;) {
+      const request = this.#requests.shift();
+      if (request === undefined) await this.#requested.next();
+      else yield request;
+    }
+  }
+
+  #onOutput(stream: OutputStream, bytes: Uint8Array): void | Promise<void> {
+    if (stream === "stdout") return this.#decoder.decode(bytes, this.#listener);
+    this.#error = `${this.#error}${Buffer.from(bytes)}`.slice(0, ERROR_CHARACTERS_MAX).trim();
+  }
+
+  #element(
+    { launch, rootPid, mainPid }: { launch: TaskLaunch; rootPid: number; mainPid: number },
+    ended: Promise<ElementEnd | TaskExit>,
+  ): RunningTask {
+    const { sandbox, cgroup } = this.#options;
+    // As in a namespace, the element's processes are exactly those below its starter.
+    const tree = new ProcessTree({ rootPid, mainPid, isNamespace: true, marks: [], cgroup });
+    const meter = this.#meters.start(() => tree.mainPid());
+    let hasEnded = false;
+    const exited = ended.then(async (end): Promise<TaskExit> => {
+      hasEnded = true;
+      const isOwn = "waitStatus" in end;
+      const use = meter.finish(isOwn ? end : null);
+      const oomKilled = (cgroup?.oomKills() ?? 0) > 0;
+      const isClean = isOwn && end.isReusable && !oomKilled && this.#meters.isClean();
+      if (!isClean || !this.isReusable) await this.discard();
+      return { ...(isOwn ? this.#exitOf(end) : exitWithStarter(end)), ...use, oomKilled };
+    });
+    // An element that was stopped or entered may have left anything behind.
+    const spend = (): boolean => {
+      this.#isSpent ||= !hasEnded;
+      return !hasEnded;
+    };
+    return {
+      pid: rootPid,
+      exited,
+      outputAtLeast: false,
+      usage: meter.live,
+      terminate: async () => spend() && tree.terminate(),
+      kill: async () => spend() && tree.killBelowRoot(),
+      signal: async (signal) => !hasEnded && tree.signal(signal),
+      open: (program) =>
+        execInTask({ sandbox, launch, cgroup, mainPid: spend() ? tree.mainPid() : null }, program),
+    };
+  }
+
+  /** The same as without a starter: a sandbox reports a signal only as an exit code. */
+  #exitOf({ waitStatus }: ElementEnd): Pick<TaskExit, "exitCode" | "signal" | "lostDetail"> {
+    const number = waitStatus & 0x7f;
+    const exitCode = number === 0 ? (waitStatus >> 8) & 0xff : 128 + number;
+    const isNamed = number !== 0 && !this.#options.sandbox.isNamespace;
+    return { exitCode, signal: isNamed ? signalName(number) : signalOf(exitCode), lostDetail: "" };
+  }
+
+  async #destroy(): Promise<void> {
+    const { sandbox, cgroup } = this.#options;
+    const starter = this.#starter;
+    if (starter !== null) {
+      if (!sandbox.isNamespace) await killDescendants(starter);
+      await starter.kill();
+      await starter.exited;
+    }
+    this.#meters.close();
+    await cgroup?.remove();
+  }
+}
+
+/** An element dies with its starter. Only a signal to the starter can be the job's doing. */
+function exitWithStarter(exit: TaskExit): TaskExit {
+  return exit.signal === "" ? { ...exit, lostDetail: "the process that started it failed" } : exit;
+}
+
+/** Orphans become children of the starter, so they can be found only while it is alive. */
+async function killDescendants(starter: LaunchedProcess): Promise<void> {
+  for (let round = 0; round < KILL_ROUNDS_MAX && starter.mainPid() !== null; round++) {
+    const killed = descendantsOf(starter.pid).filter(({ pid }) => sendSignal(pid, "SIGKILL"));
+    if (killed.length === 0) return;
+    await Bun.sleep(KILL_PAUSE_MILLIS);
+  }
+}

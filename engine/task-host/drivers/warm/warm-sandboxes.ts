@@ -1,0 +1,163 @@
+import { statSync } from "node:fs";
+import { err, ok, type Result } from "../../../lib/result.ts";
+import type { TaskCgroup } from "../process/cgroups.ts";
+import { isInstalled, type Sandbox, type WarmPlan } from "../process/sandbox.ts";
+import type { RunningTask, StartFailure, StartGate, TaskLaunch } from "../task-driver.ts";
+import { encodeElement } from "./starter-protocol.ts";
+import { WarmSandbox } from "./warm-sandbox.ts";
+
+type Options = {
+  readonly sandbox: Sandbox;
+  /** Creates a cgroup with the limits of a task. */
+  readonly limit: (name: string, launch: TaskLaunch) => Result<TaskCgroup | null, StartFailure>;
+};
+
+type Element = {
+  readonly key: string;
+  readonly launch: TaskLaunch;
+  readonly plan: WarmPlan;
+  readonly request: Uint8Array;
+};
+
+type Idle = { readonly key: string; readonly warm: WarmSandbox; readonly timer: Timer };
+
+const IDLE_MILLIS = 2_000;
+/** Beyond this, the sandbox that has been idle for longest is discarded. */
+const IDLE_MAX = 256;
+/** After a failure, the array's elements get a sandbox each for this long. */
+const COLD_MILLIS = 30_000;
+/** The starter takes 2 MiB of the limit, which would matter below this. */
+const MEMORY_BYTES_MIN = 32 * 1024 * 1024;
+
+const NAME_PREFIX = "warm-";
+const OWN_PREFIX = `${NAME_PREFIX}${crypto.randomUUID().slice(0, 8)}-`;
+let createdCount = 0;
+
+/** Whether a cgroup is that of a warm sandbox, of this task host or a previous one. */
+export const isWarmName = (name: string): boolean => name.startsWith(NAME_PREFIX);
+export const isOwnWarmName = (name: string): boolean => name.startsWith(OWN_PREFIX);
+
+const ABORTED = err<StartFailure>({ kind: "aborted", detail: "" });
+
+/** The warm sandboxes of one driver. Decides which tasks may use one, and which may share it. */
+export class WarmSandboxes {
+  readonly #options: Options;
+  /** Oldest first. */
+  readonly #idle: Idle[] = [];
+  readonly #cold = new Set<string>();
+  readonly #isPossible = ["x64", "arm64"].includes(process.arch) && isInstalled("perl");
+
+  constructor(options: Options) {
+    this.#options = options;
+  }
+
+  /** Null if the task has not run and needs a sandbox of its own. */
+  async start(
+    launch: TaskLaunch,
+    gate: StartGate,
+  ): Promise<Result<RunningTask, StartFailure> | null> {
+    const plan = this.#planOf(launch);
+    const request = plan && encodeElement(plan.element);
+    if (plan === null || request === null) return null;
+    const key = keyOf(launch, plan);
+    if (this.#cold.has(key)) return null;
+    const found = this.#take(key) ?? (await this.#open(launch, plan, gate.signal));
+    if (gate.signal.aborted || !gate.mayStart()) {
+      if (found.ok) await found.value.discard();
+      return ABORTED;
+    }
+    if (!found.ok) return this.#turnCold(key, launch, found.error);
+    const started = await this.#run(found.value, { key, launch, plan, request }, gate.signal);
+    if (started.ok) return started;
+    return gate.signal.aborted ? ABORTED : this.#turnCold(key, launch, started.error);
+  }
+
+  /** Discards the idle sandboxes. */
+  async close(): Promise<void> {
+    await Promise.all([...this.#idle].map((idle) => this.#remove(idle).discard()));
+  }
+
+  #planOf(launch: TaskLaunch): WarmPlan | null {
+    const { array = "", stdin, spec } = launch;
+    const isSuited =
+      array !== "" && stdin === null && spec.resources.memoryBytes >= MEMORY_BYTES_MIN;
+    return isSuited && this.#isPossible ? (this.#options.sandbox.warm?.(launch) ?? null) : null;
+  }
+
+  #take(key: string): Result<WarmSandbox, never> | null {
+    const idle = this.#idle.findLast((one) => one.key === key && one.warm.isReusable);
+    return idle === undefined ? null : ok(this.#remove(idle));
+  }
+
+  async #open(
+    launch: TaskLaunch,
+    plan: WarmPlan,
+    signal: AbortSignal,
+  ): Promise<Result<WarmSandbox, string>> {
+    const { sandbox, limit } = this.#options;
+    const name = `${OWN_PREFIX}${++createdCount}`;
+    const cgroup = limit(name, launch);
+    if (!cgroup.ok) return err(cgroup.error.detail);
+    const warm = new WarmSandbox({ name, sandbox, plan, launch, cgroup: cgroup.value });
+    const opened = await warm.open(signal).catch((error: unknown) => err(String(error)));
+    if (opened.ok) return ok(warm);
+    await warm.discard();
+    return opened;
+  }
+
+  async #run(
+    warm: WarmSandbox,
+    { key, launch, plan, request }: Element,
+    signal: AbortSignal,
+  ): Promise<Result<RunningTask, string>> {
+    try {
+      plan.prepare?.();
+    } catch (error) {
+      this.#keep(key, warm);
+      throw error;
+    }
+    const started = await warm.run(launch, request, signal);
+    if (!started.ok) {
+      await this.#options.sandbox.remove?.(launch.attemptId);
+      return started;
+    }
+    const exited = started.value.exited.finally(() => this.#keep(key, warm));
+    return ok({ ...started.value, exited });
+  }
+
+  #keep(key: string, warm: WarmSandbox): void {
+    if (!warm.isReusable) return void warm.discard();
+    const timer = setTimeout(() => void this.#remove(idle).discard(), IDLE_MILLIS);
+    const idle = { key, warm, timer: timer.unref() };
+    this.#idle.push(idle);
+    const [oldest = idle] = this.#idle;
+    if (this.#idle.length > IDLE_MAX) void this.#remove(oldest).discard();
+  }
+
+  #remove(idle: Idle): WarmSandbox {
+    clearTimeout(idle.timer);
+    this.#idle.splice(this.#idle.indexOf(idle), 1);
+    return idle.warm;
+  }
+
+  /** A new sandbox either works, or reports the cause to the job's owner. */
+  #turnCold(key: string, { array }: TaskLaunch, why: string): null {
+    if (this.#cold.has(key)) return null;
+    console.error(`array ${array} runs without a warm sandbox: ${why}`);
+    this.#cold.add(key);
+    setTimeout(() => this.#cold.delete(key), COLD_MILLIS).unref();
+    return null;
+  }
+}
+
+/**
+ * Elements share a sandbox only if their launches are equal in everything that the starter does
+ * not set for each of them, including the array and any field that is added later.
+ */
+function keyOf(launch: TaskLaunch, { identity }: WarmPlan): string {
+  const { attemptId, fence, directory, env, spec, ...shared } = launch;
+  const { name, command, env: variables, ...sharedSpec } = spec;
+  // A mount keeps showing a directory that has since been replaced.
+  const sources = launch.mounts.map(({ source }) => statSync(source).ino);
+  return JSON.stringify([shared, sharedSpec, sources, identity]);
+}

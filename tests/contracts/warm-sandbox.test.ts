@@ -1,0 +1,163 @@
+import { afterAll, describe, expect, setDefaultTimeout, test } from "bun:test";
+import { mkdirSync, renameSync, writeFileSync } from "node:fs";
+import { userInfo } from "node:os";
+import { join } from "node:path";
+import type { JobSpec } from "../../engine/model/job-spec.ts";
+import { bubblewrapSandbox } from "../../engine/task-host/drivers/process/bubblewrap.ts";
+import { Cgroups } from "../../engine/task-host/drivers/process/cgroups.ts";
+import { plainSandbox } from "../../engine/task-host/drivers/process/plain.ts";
+import { ProcessDriver } from "../../engine/task-host/drivers/process/process-driver.ts";
+import type { Sandbox } from "../../engine/task-host/drivers/process/sandbox.ts";
+import type { TaskLaunch } from "../../engine/task-host/drivers/task-driver.ts";
+import { isMissing } from "../support/requirements.ts";
+import { DriverLab, firstOutput, type Ran } from "./driver-lab.ts";
+import { commandLines } from "./process-list.ts";
+import { SANDBOX_ID, warmSandboxContract } from "./warm-sandbox.ts";
+
+setDefaultTimeout(60_000);
+
+const cgroups = Cgroups.open(`warm-${process.pid}`);
+const labs: DriverLab[] = [];
+afterAll(async () => {
+  for (const lab of labs) {
+    await lab.driver.close?.();
+    lab.remove();
+  }
+  await cgroups?.removeAll();
+});
+
+function labOf(sandbox: Sandbox, limits = cgroups): DriverLab {
+  const create = (hostDirectory: string) =>
+    new ProcessDriver({ sandbox, cgroups: limits, hostDirectory });
+  const lab = new DriverLab(create, "a");
+  labs.push(lab);
+  return lab;
+}
+
+const sh = (script: string): readonly string[] => ["sh", "-c", script];
+
+if (!isMissing("bubblewrap")) {
+  const lab = labOf(bubblewrapSandbox());
+  const idOf = async (spec: Partial<JobSpec> = {}, launch: Partial<TaskLaunch> = {}) =>
+    (await lab.run(sh(SANDBOX_ID), spec, launch)).stdout;
+
+  describe("a warm sandbox", () => {
+    warmSandboxContract(async (scripts) => {
+      const results: Ran[] = [];
+      for (const script of scripts) results.push(await lab.run(sh(script)));
+      return results;
+    });
+  });
+
+  test("only elements of one array with the same options share a sandbox", async () => {
+    const first = await idOf();
+
+    const others = [await idOf({}, { array: "b" }), await idOf({ tmpBytes: 1 << 20 })];
+    const single = await idOf({ env: { NL_ARRAY_ID: "a" } }, { array: "" });
+
+    expect(new Set([first, ...others]).size).toBe(3);
+    expect(single).toStartWith("(bwrap) ");
+    expect(await idOf({ env: { NL_ARRAY_ITEM: "x" } })).toBe(first);
+  });
+
+  test("elements that run at once do not share a sandbox", async () => {
+    const running = await lab.start(sh(`${SANDBOX_ID}; sleep 1000`));
+    await firstOutput(running);
+
+    const other = await idOf();
+    await running.task.kill();
+
+    expect((await lab.end(running)).stdout).not.toBe(other);
+  });
+
+  test.each(["terminate", "kill", "exec"] as const)("is discarded after %s", async (how) => {
+    const running = await lab.start(sh(`${SANDBOX_ID}; until [ -e end ]; do sleep 0.01; done`));
+    await firstOutput(running);
+
+    await (how === "exec" ? lab.open(running, ["touch", "end"]) : running.task[how]());
+    const { stdout } = await lab.end(running);
+
+    expect(await idOf()).not.toBe(stdout);
+  });
+
+  test.if(cgroups !== null).each([
+    ["memory", '$x = "x" x shift'],
+    ["inodes", 'mkdir "/tmp/" . "x" x 200 . $n++ while 1'],
+  ])("is discarded after an element ran out of %s", async (_, program) => {
+    const resources = { cpuMillis: 2000, memoryBytes: 32 * 1024 * 1024, pids: 32 };
+    const before = await idOf({ resources });
+
+    const { exit } = await lab.run(["perl", "-e", program, "100000000"], { resources });
+    const next = await lab.run(sh(SANDBOX_ID), { resources });
+
+    expect(exit).toMatchObject({ oomKilled: true, signal: "SIGKILL" });
+    expect(next.exit).toMatchObject({ oomKilled: false, exitCode: 0 });
+    expect(next.stdout).not.toBe(before);
+  });
+
+  test.if(cgroups !== null)("an element is held to its CPU limit", async () => {
+    const resources = { cpuMillis: 100, memoryBytes: 64 * 1024 * 1024, pids: 32 };
+
+    const { exit } = await lab.run(["perl", "-e", "1 while (times)[0] < 0.02"], { resources });
+
+    expect(exit.throttledMillis).toBeGreaterThan(0);
+  });
+
+  test("an element sees a volume that was replaced after the one before", async () => {
+    const source = join(lab.directory, "volume");
+    const mounts = [{ source, target: "/data", readOnly: true }];
+    const read = async (text: string): Promise<string> => {
+      mkdirSync(source);
+      writeFileSync(join(source, "file"), text);
+      const { stdout } = await lab.run(["cat", "/data/file"], {}, { mounts });
+      renameSync(source, `${source}-${text}`);
+      return stdout;
+    };
+
+    expect([await read("old"), await read("new")]).toEqual(["old", "new"]);
+  });
+
+  test("an element runs in a sandbox of its own if the starter does not work", async () => {
+    const sandbox = bubblewrapSandbox();
+    const broken = labOf({
+      ...sandbox,
+      warm(launch) {
+        const plan = sandbox.warm?.(launch) ?? null;
+        return plan && { ...plan, enter: (one) => ({ ...plan.enter(one), argv: ["false"] }) };
+      },
+    });
+
+    expect((await broken.run(sh(SANDBOX_ID))).stdout).toStartWith("(bwrap) ");
+  });
+}
+
+describe("an array with here, without cgroups", () => {
+  const lab = labOf(plainSandbox(), null);
+  const { username: name, uid, gid } = userInfo();
+  const account = { principal: "user/a", name, uid, gid, home: "/h", needsAdmin: true };
+  const run = (script: string) => lab.run(sh(script), { here: lab.directory }, { account });
+
+  test("reuses its starter, in the job's directory", async () => {
+    const show = 'cat /proc/$PPID/comm; echo $PPID "$PWD" "$HOME" "$USER"';
+
+    const [first, second] = [await run(show), await run(show)];
+
+    expect(first.stdout).toMatch(new RegExp(`^nl-starter\n\\d+ ${lab.directory} /h ${name}\n$`));
+    expect(second.stdout).toBe(first.stdout);
+  });
+
+  test("leaves no process behind, even one without the job's variables", async () => {
+    const sleep = `2000.${process.pid}`;
+
+    await run(`(env -i setsid sleep ${sleep} &); echo`);
+
+    expect(commandLines().filter((line) => line.includes(sleep))).toEqual([]);
+  });
+
+  test("an element that kills its starter runs once, and the next one runs", async () => {
+    const { exit } = await run("echo ran >>count; kill -KILL $PPID; exec sleep 1000");
+
+    expect(exit.signal).toBe("SIGKILL");
+    expect((await run("cat count")).stdout).toBe("ran\n");
+  });
+});

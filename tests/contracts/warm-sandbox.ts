@@ -1,0 +1,98 @@
+import { expect, test } from "bun:test";
+import { quoted } from "../../engine/task-host/drivers/process/main-program.ts";
+import type { Ran } from "./driver-lab.ts";
+import { ESCAPE_SCRIPT, FORBIDDEN_CALLS_PROGRAM } from "./escapes.ts";
+
+/** Runs shell scripts, one after another, as elements of one array. */
+type RunElements = (scripts: readonly string[]) => Promise<readonly Ran[]>;
+
+/** Differs between sandboxes: the first process and its start time, and the network namespace. */
+export const SANDBOX_ID = "echo $(cut -d ' ' -f 2,22 /proc/1/stat) $(readlink /proc/self/ns/net)";
+
+const perl = (program: string): string => `perl -e ${quoted(program)}`;
+
+/** What a warm sandbox promises, whether root or an ordinary user creates it. */
+export function warmSandboxContract(run: RunElements): void {
+  /** The output of each script, after checking that all ran in one warm sandbox. */
+  const inOneSandbox = async (...scripts: readonly string[]): Promise<readonly string[]> => {
+    const [first, ...rest] = await run([SANDBOX_ID, ...scripts, SANDBOX_ID]);
+    expect(first?.stdout).toStartWith("(nl-starter) ");
+    expect(rest.pop()?.stdout).toBe(first?.stdout ?? "");
+    return rest.map(({ stdout, stderr }) => `${stdout}${stderr}`);
+  };
+
+  test("an element finds no file, process or IPC object of the one before", async () => {
+    const find = `ls -A /tmp /dev/shm; stat -c %a /tmp /dev/shm; echo /proc/[0-9]* | wc -w
+      tail -q -n +2 /proc/sysvipc/*`;
+    const leave = `mkdir -p /tmp/a/b; chmod 0 /tmp/a; echo x >/dev/shm/.x; ipcmk -M 4096 -Q -S 1
+      setsid sleep 1000 & (setsid sleep 1000 &)`;
+
+    const [fresh, left, ...later] = await inOneSandbox(find, leave, find, "chmod 700 /tmp", find);
+
+    expect(left).toContain("Shared memory id");
+    expect(fresh).toMatch(/^\/dev\/shm:\n\n\/tmp:\n1777\n1777\n\d\n$/);
+    expect([later[0], later[2]]).toEqual([fresh, fresh]);
+  });
+
+  test("an element has only its own variables, files and process attributes", async () => {
+    const show = `env | grep -v ^NL_ATTEMPT= | sort; ls /proc/self/fd; umask; cat /proc/self/limits
+      grep -E '^(Sig[BI]|Cap|NoNew|Seccomp:|Groups)' /proc/self/status`;
+
+    const [before, , after] = await inOneSandbox(show, "export A=1; umask 0; ulimit -n 9", show);
+
+    expect(after).toBe(before ?? "");
+    expect(before).toContain("\n0\n1\n2\n3\n0022\n");
+    expect(before?.match(/^(SigBlk|SigIgn|Cap\w+):\s0{16}$/gm)).toHaveLength(7);
+    expect(before).toMatch(/^NoNewPrivs:\s1\nSeccomp:\s2$/m);
+  });
+
+  test("an element cannot signal, inspect or change its starter", async () => {
+    const attempts = [
+      ...["kill -0 1", "kill -KILL 1", "kill -STOP 1", "prlimit --pid 1 --nofile=9:9"],
+      ...["renice -n 5 -p 1", "taskset -p 1 1", "echo 1000 >/proc/1/oom_score_adj"],
+      ...["cat /proc/1/environ", "cat /proc/1/maps", ": </proc/1/mem", ": >/proc/1/fd/1"],
+    ].map((script) => `(${script}) >/dev/null 2>&1 && echo '${script}'`);
+
+    const outputs = await inOneSandbox(`${attempts.join("\n")}\necho tried`, "kill -KILL -1 0");
+
+    expect(outputs[0]).toBe("tried\n");
+  });
+
+  test("no escape works for an element", async () => {
+    const calls = process.arch === "x64" ? [perl(FORBIDDEN_CALLS_PROGRAM)] : [];
+
+    const outputs = await inOneSandbox(ESCAPE_SCRIPT, ...calls);
+
+    expect(outputs).toEqual(outputs.map(() => "tried\n"));
+  });
+
+  test("an element that exhausts its files or /tmp takes nothing from the next", async () => {
+    const files = perl('$n++ while open $files[$n], "<", "/dev/null"; print $n < 1024');
+    const free = "stat -f -c %a /tmp";
+
+    const outputs = await inOneSandbox(free, files, "head -c 8M /dev/zero >/tmp/x", free);
+
+    expect(outputs).toEqual([outputs[0] ?? "", "1", "", outputs[0] ?? ""]);
+  });
+
+  test("an element can listen on a port that the one before has used", async () => {
+    const serve = perl(`use IO::Socket::INET;
+      $server = IO::Socket::INET->new(Listen => 1, LocalAddr => "127.0.0.1:8080") or die $!;
+      $client = IO::Socket::INET->new("127.0.0.1:8080"); close $server->accept; print "served"`);
+
+    const results = await run([serve, serve]);
+
+    expect(results.map(({ stdout }) => stdout)).toEqual(["served", "served"]);
+  });
+
+  test("each element is measured by itself", async () => {
+    const busy = perl('$x = "x" x shift; 1 while (times)[0] < 0.1');
+
+    const [large, small] = await run([`${busy} 30000000`, "true"]);
+
+    expect(large?.exit.peakMemoryBytes).toBeGreaterThan(30e6);
+    expect(large?.exit.cpuTimeMillis).toBeGreaterThanOrEqual(100);
+    expect(small?.exit.peakMemoryBytes).toBeWithin(1, 10e6);
+    expect(small?.exit.cpuTimeMillis).toBeWithin(1, 80);
+  });
+}
