@@ -13,6 +13,7 @@ import { flipped } from "../../../tests/support/harm.ts";
 import { seeded } from "../../../tests/support/seeded.ts";
 import type { AttemptId, UnixMillis } from "../../model/ids.ts";
 import { SPEC_DEFAULTS } from "../../model/job-fields/spec-defaults.ts";
+import { NOT_MEASURED } from "../../model/usage/measured-use.ts";
 import type { TaskRequest, TaskStatus } from "../../platform/task-host.ts";
 import { bootMillis } from "../lease/boot-clock.ts";
 import { beganNow, Journal } from "./journal.ts";
@@ -104,7 +105,7 @@ test("remembers a task's outcome and drops its spec", async () => {
 
   const task = (await opened()).tasks.get("a.1" as AttemptId);
 
-  expect(task).toEqual({ kind: "finished", status: exited("a.1") });
+  expect(task).toEqual({ kind: "finished", status: { ...NOT_MEASURED, ...exited("a.1") } });
 });
 
 test("forgets what was removed", async () => {
