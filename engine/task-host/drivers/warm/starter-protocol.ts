@@ -41,7 +41,7 @@ export class StarterDecoder {
 
   /** Returns a promise if the listener applies backpressure. */
   decode(chunk: Uint8Array, listener: StarterListener): void | Promise<void> {
-    let capacity: void | Promise<void>;
+    let capacity: undefined | Promise<void>;
     for (let at = 0; at < chunk.length; ) {
       const isOutput = this.#outputBytesLeft > 0;
       const wanted = isOutput ? this.#outputBytesLeft : HEADER_BYTES - this.#headerBytes;
@@ -49,7 +49,7 @@ export class StarterDecoder {
       at += part.length;
       if (isOutput) {
         this.#outputBytesLeft -= part.length;
-        capacity = listener.onOutput(this.#stream, part);
+        capacity = listener.onOutput(this.#stream, part) ?? undefined;
       } else {
         this.#header.set(part, this.#headerBytes);
         this.#headerBytes = (this.#headerBytes + part.length) % HEADER_BYTES;
