@@ -14,3 +14,9 @@ test.each([
 
   expect(withChange(fields, change)).toEqual({ ...fields, ...expected });
 });
+
+test("one entry of a KEY=VALUE list changes, and the others stay", () => {
+  expect(withChange({ reserve: ["db=2", "licence"] }, "reserve.db=3")).toEqual({
+    reserve: { db: "3", licence: "" },
+  });
+});

@@ -76,9 +76,20 @@ export function withChange(fields: Fields, change: string): Fields {
   const value = change.slice(equals + 1);
   if (names.length > 0 && NAMED_TEXTS.has(field)) {
     // A key may contain dots.
-    return changedAt(fields, [field, names.join(".")], value);
+    return changedAt(
+      { ...fields, [field]: asMapping(fields[field]) },
+      [field, names.join(".")],
+      value,
+    );
   }
   return changedAt(fields, [field, ...names], TEXTS.has(field) ? value : readValue(value));
+}
+
+/** `require`, `prefer` and `reserve` are stored as lists of `KEY=VALUE`. */
+function asMapping(value: unknown): unknown {
+  if (!Array.isArray(value)) return value;
+  const pairs = value.map((item) => String(item).split("="));
+  return Object.fromEntries(pairs.map(([key, ...rest]) => [key, rest.join("=")]));
 }
 
 function changedAt(fields: Fields, path: readonly string[], value: unknown): Fields {
