@@ -79,11 +79,10 @@ test("concurrent calls get one slice per turn in all, and users take turns", asy
   const node = new FakeNode();
   const log: string[] = [];
   const { platform } = node.context;
-  const soon = (resume: () => void) =>
-    setImmediate(() => {
-      log.push("|");
-      resume();
-    });
+  const soon = (resume: () => void): void => {
+    log.push("|");
+    setImmediate(resume);
+  };
   const timers = { after: () => () => {}, soon };
   const context = { ...node.context, platform: { ...platform, timers } };
   const bob = { ...node.caller, principal: { kind: "user", name: "bob", role: "viewer" } } as const;
