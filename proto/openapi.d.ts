@@ -243,6 +243,25 @@ export type JobWithAttempts = {
   readonly spec: JobSpec | null;
   readonly definition: JobDefinition | null;
   readonly attempts: ReadonlyArray<Attempt>;
+  /** What a running job uses now; only from nl inspect */
+  readonly live?: {
+    readonly jobId: string;
+    readonly attemptId: string;
+    readonly nodeId: string;
+    /** Thousandths of a core */
+    readonly cpuReservedMillis: number;
+    readonly memoryReservedBytes: number;
+    /** Null if it was not measured */
+    readonly cpuUsedMillis: number | null;
+    /** Null if it was not measured */
+    readonly memoryUsedBytes: number | null;
+    /** Null if it was not measured */
+    readonly peakMemoryBytes: number | null;
+    /** Null if it was not measured */
+    readonly cpuTimeMillis: number | null;
+    /** Null if it was not measured */
+    readonly throttledMillis: number | null;
+  };
 };
 
 export type GetFlowResponse = {

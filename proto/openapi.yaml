@@ -4102,6 +4102,58 @@ components:
           type: array
           items:
             $ref: "#/components/schemas/Attempt"
+        live:
+          type: object
+          properties:
+            jobId:
+              type: string
+            attemptId:
+              type: string
+            nodeId:
+              type: string
+            cpuReservedMillis:
+              type: number
+              description: Thousandths of a core
+            memoryReservedBytes:
+              type: number
+            cpuUsedMillis:
+              description: Null if it was not measured
+              type:
+                - number
+                - "null"
+            memoryUsedBytes:
+              description: Null if it was not measured
+              type:
+                - number
+                - "null"
+            peakMemoryBytes:
+              description: Null if it was not measured
+              type:
+                - number
+                - "null"
+            cpuTimeMillis:
+              description: Null if it was not measured
+              type:
+                - number
+                - "null"
+            throttledMillis:
+              description: Null if it was not measured
+              type:
+                - number
+                - "null"
+          required:
+            - jobId
+            - attemptId
+            - nodeId
+            - cpuReservedMillis
+            - memoryReservedBytes
+            - cpuUsedMillis
+            - memoryUsedBytes
+            - peakMemoryBytes
+            - cpuTimeMillis
+            - throttledMillis
+          additionalProperties: {}
+          description: What a running job uses now; only from nl inspect
       required:
         - id
         - name
@@ -7773,12 +7825,36 @@ components:
               coreHours:
                 type: number
                 description: based on the reserved amount
+              gibibyteHours:
+                type: number
+                description: based on the reserved amount
+              usedCoreHours:
+                description: Null if it was not measured
+                type:
+                  - number
+                  - "null"
+              cpuMeasuredAttempts:
+                type: number
+                description: the attempts that usedCoreHours covers
+              peakGibibyteHours:
+                description: Null if it was not measured
+                type:
+                  - number
+                  - "null"
+              memoryMeasuredAttempts:
+                type: number
+                description: the attempts that peakGibibyteHours covers
             required:
               - day
               - subject
               - attempts
               - failures
               - coreHours
+              - gibibyteHours
+              - usedCoreHours
+              - cpuMeasuredAttempts
+              - peakGibibyteHours
+              - memoryMeasuredAttempts
             additionalProperties: {}
       required:
         - days

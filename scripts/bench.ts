@@ -6,6 +6,7 @@ import { reportJobRates } from "./bench/job-rate.ts";
 import { Lab } from "./bench/lab/lab.ts";
 import { runLoadProgram } from "./bench/lab/load-program.ts";
 import { benchMap } from "./bench/map.ts";
+import { benchMeasuring } from "./bench/measuring.ts";
 import { parseOptions } from "./bench/options.ts";
 import { benchRaft } from "./bench/raft.ts";
 import { benchSlowDisk } from "./bench/slow-disk.ts";
@@ -17,7 +18,7 @@ import { benchTop } from "./bench/top.ts";
 
 /** `bun run bench submit`, `bun run bench up`, …: see scripts/bench/README.md. */
 
-const USAGE = `usage: bun run bench submit|raft|up|jobs|map|snapshot|failover|soak|slow-disk|top|history [options]
+const USAGE = `usage: bun run bench submit|raft|up|jobs|map|measuring|snapshot|failover|soak|slow-disk|top|history [options]
 options: --rounds N --seconds S --only TEXT --no-etcd --distinct --binary PATH
          --profile DIR --data DIR --kills N --minutes N --jobs N`;
 
@@ -26,6 +27,7 @@ const BENCHES = new Map([
   ["raft", benchRaft],
   ["jobs", reportJobRates],
   ["map", benchMap],
+  ["measuring", benchMeasuring],
   ["up", benchUp],
   ["snapshot", benchSnapshot],
   ["failover", benchFailover],

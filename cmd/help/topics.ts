@@ -24,6 +24,7 @@ export const TOPICS: ReadonlyMap<string, Page> = new Map([
   ["retries", page(() => import("./retries.md", { with: { type: "text" } }))],
   ["placement", page(() => import("./placement.md", { with: { type: "text" } }))],
   ["resources", page(() => import("./resources.md", { with: { type: "text" } }))],
+  ["usage", page(() => import("./usage.md", { with: { type: "text" } }))],
   ["flows", page(() => import("./flows.md", { with: { type: "text" } }))],
   ["arrays", page(() => import("./arrays.md", { with: { type: "text" } }))],
   ["map", page(() => import("./map.md", { with: { type: "text" } }))],

@@ -1,5 +1,7 @@
-import type { Client } from "../../engine/client/client.ts";
+import type { Client, Job } from "../../engine/client/client.ts";
 import { jobDetail } from "../../engine/records/job-record.ts";
+import type { JobDetail } from "../../engine/records/job-schema.ts";
+import { jobUsageRecord } from "../../engine/records/live-usage-record.ts";
 import { command } from "../cli/command.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { orFail } from "../cli/nl-failure.ts";
@@ -10,6 +12,7 @@ import { printData } from "../print/print-data.ts";
 import { Missing, namedJobPages } from "./select/named-job-pages.ts";
 import { type Asked, isOneWord, SOME_JOBS } from "./select/selection.ts";
 import { idOf } from "./submit/id-of.ts";
+import { RunningUsage } from "./usage/running-usage.ts";
 
 export const INSPECT_SUMMARY = "Show all details of a job as JSON (or -o yaml)";
 
@@ -31,7 +34,9 @@ export const inspect = command({
 export const inspectOne = (invocation: Invocation, world: World): Promise<number> =>
   withClient({ invocation, world }, async (client) => {
     const { job } = orFail(await client.getJob(await idOf(client, invocation.first())));
-    const data = job === undefined ? null : jobDetail(job);
+    const usage = new RunningUsage(client);
+    if (job !== undefined) await usage.load([job]);
+    const data = job === undefined ? null : detailOf(job, usage);
     printData(data, [job?.id ?? ""], { invocation, world });
     return 0;
   });
@@ -39,14 +44,22 @@ export const inspectOne = (invocation: Invocation, world: World): Promise<number
 /** Prints the jobs as a single list, whatever their number. */
 async function inspectMany(client: Client, asked: Asked): Promise<number> {
   const format = formatOf(asked.invocation);
-  const printing = { columns: [], data: jobDetail, name: ({ id }: { readonly id: string }) => id };
+  const usage = new RunningUsage(client);
+  const data = (job: Job) => detailOf(job, usage);
+  const printing = { columns: [], data, name: ({ id }: { readonly id: string }) => id };
   const list = new PrintedList(printing, isForPeople(format) ? "json" : format, asked.world);
   const missing = new Missing(asked);
   let count = 0;
   for await (const { jobs } of namedJobPages(client, asked, missing.add)) {
+    await usage.load(jobs);
     list.add(jobs);
     count += jobs.length;
   }
   list.end();
   return missing.exitCode(count);
+}
+
+function detailOf(job: Job, usage: RunningUsage): JobDetail {
+  const live = usage.of(job);
+  return live === undefined ? jobDetail(job) : { ...jobDetail(job), live: jobUsageRecord(live) };
 }

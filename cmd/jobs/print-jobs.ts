@@ -3,9 +3,10 @@ import { formatDuration } from "../../engine/lib/format-duration.ts";
 import { jobRecord } from "../../engine/records/job-record.ts";
 import { failureExitCode, nameOf } from "../../engine/ui/view/job-rows.ts";
 import type { Column, Printing } from "../print/print.ts";
+import { type LiveOf, usageColumns } from "./usage/usage-columns.ts";
 
 /** How jobs are listed: one definition for `ps` and whatever else prints jobs. */
-export const jobPrinting = (now: number): Printing<Job> => ({
+export const jobPrinting = (now: number, liveOf: LiveOf = () => undefined): Printing<Job> => ({
   columns: [
     { title: "ID", value: ({ id }) => id },
     {
@@ -21,6 +22,7 @@ export const jobPrinting = (now: number): Printing<Job> => ({
       alignRight: true,
     },
     { title: "TOOK", value: (job) => tookOf(job, now), alignRight: true },
+    ...usageColumns(liveOf),
     { title: "WHY", value: waitReason },
     { title: "IMAGE", value: ({ spec }) => spec?.image ?? "", isWide: true },
     { title: "BY", value: ({ principal }) => principal, isWide: true },

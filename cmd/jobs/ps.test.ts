@@ -21,7 +21,8 @@ const JOB = {
 const JOBS = Array.from({ length: 250 }, (_, at) => ({ ...JOB, id: `job${at}` }) as Job);
 
 /** A cluster with more than one page of jobs; its cursor is the next offset. */
-const client: Pick<Client, "listJobs" | "getFlow" | "getJob"> = {
+const client: Pick<Client, "listJobs" | "getFlow" | "getJob" | "getLiveUsage"> = {
+  getLiveUsage: async () => err(nlError("not_found", "no usage")),
   getJob: async () => err(nlError("not_found", "no job")),
   getFlow: async () => err(nlError("not_found", "no flow")),
   listJobs: async ({ cursor = "", limit = 0 }) => {

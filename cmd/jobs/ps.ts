@@ -17,6 +17,7 @@ import { LIVE_STATES } from "./select/job-states.ts";
 import { Missing, namedJobPages } from "./select/named-job-pages.ts";
 import { SELECT_ARGS, SELECT_REPEAT, SOME_JOBS, selectionOf } from "./select/selection.ts";
 import { orderOf } from "./select/sort-jobs.ts";
+import { RunningUsage } from "./usage/running-usage.ts";
 
 const LIMIT_DEFAULT = 100;
 const LIMIT_MAX = 1_000_000;
@@ -62,7 +63,7 @@ export const ps = command({
     ),
 });
 
-type Lister = Pick<Client, "listJobs" | "getFlow" | "getJob">;
+type Lister = Pick<Client, "listJobs" | "getFlow" | "getJob" | "getLiveUsage">;
 
 const WATCH_MILLIS = 2_000;
 /** Rows taken by the header, the footer and the cursor line. */
@@ -107,7 +108,7 @@ export async function listJobs(
           order === null ? limit : Infinity,
         )
       : namedJobPages(client, { invocation, world }, missing.add);
-  const listed = await printPages(order === null ? pages : sorted(pages, order, limit), {
+  const listed = await printPages(client, order === null ? pages : sorted(pages, order, limit), {
     invocation,
     world,
   });
@@ -164,13 +165,18 @@ type Listed = {
 };
 
 async function printPages(
+  client: Lister,
   pages: AsyncIterable<JobPage>,
   { invocation, world }: { readonly invocation: Invocation; readonly world: World },
 ): Promise<Listed> {
-  const printing = invocation.isGiven("at") ? pastJobPrinting : jobPrinting;
-  const list = new PrintedList<Job>(printing(world.now()), formatOf(invocation), world);
+  const format = formatOf(invocation);
+  const usage = new RunningUsage(client);
+  const now = world.now();
+  const printing = invocation.isGiven("at") ? pastJobPrinting(now) : jobPrinting(now, usage.of);
+  const list = new PrintedList<Job>(printing, format, world);
   let listed: Listed = { count: 0, total: 0, ageMillis: 0, isCut: false };
   for await (const { jobs, total, ageMillis, nextCursor } of pages) {
+    if (format === "wide") await usage.load(jobs);
     list.add(jobs);
     listed = {
       count: listed.count + jobs.length,

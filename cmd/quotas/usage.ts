@@ -1,53 +1,84 @@
-import type { UsageOfDay } from "../../engine/client/client.ts";
+import type { NodeUsage } from "../../engine/client/client.ts";
+import { nodeUsageRecord } from "../../engine/records/live-usage-record.ts";
+import { usageRecord } from "../../engine/records/usage-record.ts";
 import { command } from "../cli/command.ts";
 import { timeArg, timeFlag } from "../cli/input/time-flags.ts";
 import { orFail } from "../cli/nl-failure.ts";
+import { UsageError } from "../cli/usage-error.ts";
 import { withClient } from "../connection/with-client.ts";
 import { type Printing, printRows } from "../print/print.ts";
-
-const HOUR_MILLIS = 3_600_000;
-const MEBIBYTE_SECONDS_PER_HOUR = 1_024 * 3_600;
+import { bytesText, coresText, UNKNOWN } from "../print/usage-text.ts";
 
 export const usage = command({
   name: "usage",
-  summary: "Show reserved resources by day and user, or by label",
-  examples: ["nl usage", "nl usage --since 7d --labels", "nl usage -o json"],
+  summary: "Show reserved and used resources by day and user, label or node",
+  examples: ["nl usage", "nl usage --since 7d --labels", "nl usage --nodes", "nl usage -o json"],
   args: {
     since: timeArg("Start from the day of this time"),
     labels: { type: "boolean", description: "Group by label instead of by user" },
+    nodes: { type: "boolean", description: "Show what each node has reserved and uses now" },
   },
   run: (invocation, world) => {
     const since = timeFlag("since", invocation, world);
     const byLabel = invocation.isSet("labels");
+    const byNode = invocation.isSet("nodes");
+    if (byNode && (byLabel || invocation.isGiven("since"))) {
+      throw new UsageError(
+        "--nodes cannot be used with --since or --labels",
+        "it shows current use",
+      );
+    }
     return withClient({ invocation, world }, async (client) => {
+      if (byNode) {
+        printRows(orFail(await client.getLiveUsage()).nodes, NODES, { invocation, world });
+        return 0;
+      }
       const { days } = orFail(await client.listUsage({ since, byLabel }));
-      printRows(days, PRINTING, { invocation, world });
+      printRows(days.map(usageRecord), DAYS, { invocation, world });
       return 0;
     });
   },
 });
 
-const dayOf = ({ day }: UsageOfDay): string => new Date(day).toISOString().slice(0, 10);
-const coreHours = ({ coreMillis }: UsageOfDay): number => coreMillis / HOUR_MILLIS;
-const gibibyteHours = ({ mebibyteSeconds }: UsageOfDay): number =>
-  mebibyteSeconds / MEBIBYTE_SECONDS_PER_HOUR;
+type Day = ReturnType<typeof usageRecord>;
 
-const PRINTING: Printing<UsageOfDay> = {
+const numeric = <Row>(title: string, value: (row: Row) => string) => ({
+  title,
+  value,
+  alignRight: true,
+});
+
+/** A sum that leaves out some attempts is a lower bound. */
+function usedText(hours: number | null, measuredAttempts: number, { attempts }: Day): string {
+  if (hours === null) return UNKNOWN;
+  return `${measuredAttempts < attempts ? "≥" : ""}${hours.toFixed(2)}`;
+}
+
+const DAYS: Printing<Day> = {
   columns: [
-    { title: "DAY", value: dayOf },
+    { title: "DAY", value: ({ day }) => day },
     { title: "WHO", value: ({ subject }) => subject.replace(/^user\//, ""), shrinks: true },
-    { title: "RUNS", value: ({ attempts }) => `${attempts}`, alignRight: true },
-    { title: "FAILED", value: ({ failures }) => `${failures}`, alignRight: true },
-    { title: "CORE HOURS", value: (one) => coreHours(one).toFixed(2), alignRight: true },
-    { title: "GIB HOURS", value: (one) => gibibyteHours(one).toFixed(2), alignRight: true },
+    numeric("RUNS", ({ attempts }) => `${attempts}`),
+    numeric("FAILED", ({ failures }) => `${failures}`),
+    numeric("CORE HOURS", ({ coreHours }) => coreHours.toFixed(2)),
+    numeric("USED", (one) => usedText(one.usedCoreHours, one.cpuMeasuredAttempts, one)),
+    numeric("GIB HOURS", ({ gibibyteHours }) => gibibyteHours.toFixed(2)),
+    numeric("AT PEAK", (one) => usedText(one.peakGibibyteHours, one.memoryMeasuredAttempts, one)),
   ],
-  data: (one) => ({
-    day: dayOf(one),
-    subject: one.subject,
-    attempts: one.attempts,
-    failures: one.failures,
-    coreHours: coreHours(one),
-    gibibyteHours: gibibyteHours(one),
-  }),
+  data: (one) => one,
   name: ({ subject }) => subject,
+};
+
+const NODES: Printing<NodeUsage> = {
+  columns: [
+    { title: "NODE", value: ({ nodeId }) => nodeId },
+    numeric("CORES", ({ cpuMillis }) => coresText(cpuMillis)),
+    numeric("RESERVED", ({ cpuReservedMillis }) => coresText(cpuReservedMillis)),
+    numeric("USED", ({ cpuUsedMillis }) => coresText(cpuUsedMillis)),
+    numeric("MEMORY", ({ memoryBytes }) => bytesText(memoryBytes)),
+    numeric("RESERVED", ({ memoryReservedBytes }) => bytesText(memoryReservedBytes)),
+    numeric("USED", ({ memoryUsedBytes }) => bytesText(memoryUsedBytes)),
+  ],
+  data: nodeUsageRecord,
+  name: ({ nodeId }) => nodeId,
 };

@@ -54,6 +54,7 @@ export type { QueuedJob } from "../../proto/gen/nl/v1/queue.ts";
 export type { Backfill, Schedule, ScheduleFiring } from "../../proto/gen/nl/v1/schedules.ts";
 export type { QuotaInfo, ResourcePool, UsageOfDay } from "../../proto/gen/nl/v1/shares.ts";
 export type { Template } from "../../proto/gen/nl/v1/templates.ts";
+export type { JobUsage, NodeUsage } from "../../proto/gen/nl/v1/usage.ts";
 export type { ClusterEvent } from "../../proto/gen/nl/v1/watch.ts";
 export type { Secret };
 

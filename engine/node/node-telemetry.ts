@@ -1,6 +1,9 @@
+import { LiveUsage } from "../api/usage/live-usage.ts";
 import type { NodeId } from "../model/ids.ts";
+import type { TaskUsageReader } from "../model/usage/local-usage.ts";
 import type { Clock } from "../platform/clock.ts";
 import type { DiskSpace } from "../platform/disk-space.ts";
+import type { LeaderLink } from "../platform/leader-link.ts";
 import type { Logger } from "../platform/logger.ts";
 import type { Timers } from "../platform/timers.ts";
 import type { Replica, RoleEvent } from "../replica/replica.ts";
@@ -12,17 +15,23 @@ import type { Figures } from "../telemetry/gauges.ts";
 import { spansOf } from "../telemetry/job-spans.ts";
 import { Metrics } from "../telemetry/metrics.ts";
 import { collectorOf, TraceExporter } from "../telemetry/trace-exporter.ts";
+import { localUsageReader } from "./local-usage.ts";
+import { NULL_TASK_HOST } from "./null-task-host.ts";
 
 type MetricsOptions = {
   readonly disk: DiskSpace;
   readonly clock: Clock;
   readonly certificates: Pick<HeldCertificates, "ends">;
+  readonly identity: { readonly nodeId: NodeId };
+  readonly links: { readonly leader: LeaderLink };
+  /** Null on a server-only node. */
+  readonly worker: TaskUsageReader | null;
 };
 
 /** Connects the metrics to the modules that they measure. */
 export function startMetrics(
   replica: Replica,
-  { disk, clock, certificates }: MetricsOptions,
+  { disk, clock, certificates, identity, links, worker }: MetricsOptions,
 ): Metrics {
   const figures = (): Figures => {
     const { raft, role, ready } = replica.status();
@@ -43,12 +52,20 @@ export function startMetrics(
   let role: RoleEvent["role"] = replica.status().role;
   const isLeader = () => role === "leader";
   const startedAt = clock.now();
+  const liveUsage = new LiveUsage({
+    nodeId: identity.nodeId,
+    replica,
+    leaderLink: links.leader,
+    readLocalUsage: localUsageReader(worker ?? NULL_TASK_HOST),
+    platform: { clock },
+  });
   const metrics = new Metrics({
     startedAt,
     now: () => clock.now(),
     isLeader,
     view: () => replica.view,
     figures,
+    liveUsage: () => liveUsage.read(),
   });
   replica.listen({
     onFacts: (facts, view) => metrics.onFacts(facts, view),

@@ -116,7 +116,7 @@ export async function startNode(given: NodeParts): Promise<Result<RunningNode, N
   const server = serverFor(peers, tls, platform.timers);
   const links = linksOf(identity.nodeId, tls, platform.clock);
   const listeners = new Listeners({ ...parts, platform });
-  const metrics = startMetrics(replica, { ...parts, ...platform, certificates: tls });
+  const metrics = startMetrics(replica, { ...parts, ...platform, certificates: tls, links });
   startTraces({ nodeId: identity.nodeId, replica, ...platform, logger, env: process.env });
   const serving = { parts, platform, replica, links, server, listeners, metrics, audit };
   const { api, duties, warnings } = serve(serving);

@@ -1,6 +1,7 @@
 import { z } from "zod";
 import type { ArrayProgress, Attempt, MeasuredUse } from "../../proto/gen/nl/v1/jobs.ts";
 import { jobFileSchema } from "../documents/jobs/job-file-schema.ts";
+import { jobUsage } from "./live-usage-schema.ts";
 import { boolean, measured, number, oneOf, type ShapeOf, text, time } from "./schema-parts.ts";
 import { spec } from "./spec-schema.ts";
 
@@ -91,7 +92,10 @@ const jobFields = z.strictObject({
 export const job = jobFields.meta({ id: "Job" });
 
 export const jobWithAttempts = jobFields
-  .extend({ attempts: z.array(attempt) })
+  .extend({
+    attempts: z.array(attempt),
+    live: jobUsage.describe("What a running job uses now; only from nl inspect").exactOptional(),
+  })
   .meta({ id: "JobWithAttempts" });
 
 export type AttemptRecord = z.infer<typeof attempt>;

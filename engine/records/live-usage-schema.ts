@@ -16,7 +16,7 @@ const node = z.strictObject({
   ...reservedAndUsed,
 } satisfies ShapeOf<NodeUsage>);
 
-const job = z.strictObject({
+export const jobUsage = z.strictObject({
   jobId: text,
   attemptId: text,
   nodeId: text,
@@ -27,7 +27,7 @@ const job = z.strictObject({
 } satisfies ShapeOf<JobUsage>);
 
 export const liveUsage = z
-  .strictObject({ nodes: z.array(node), jobs: z.array(job), measuredAt: time })
+  .strictObject({ nodes: z.array(node), jobs: z.array(jobUsage), measuredAt: time })
   .meta({ id: "LiveUsage" });
 
 export type LiveUsageRecord = z.infer<typeof liveUsage>;

@@ -25,6 +25,12 @@ const FIGURES: Figures = {
   },
 };
 
+const NODE = { nodeId: "n1", cpuMillis: 2_000, memoryBytes: 4_096, cpuUsedMillis: 750 };
+const LIVE_USAGE = {
+  nodes: [{ ...NODE, cpuReservedMillis: 500, memoryReservedBytes: 1_024 }],
+  jobs: [{ nodeId: "n1", cpuUsedMillis: 250 }],
+};
+
 const REJECTION = { kind: "unknown-secret", name: "x" } as const;
 
 const entry = (kind: "cancel-job"): Command => ({
@@ -52,7 +58,27 @@ describe("metrics", () => {
       isLeader: () => figures.isLeader,
       view: () => cluster.state,
       figures: () => figures,
+      liveUsage: async () => LIVE_USAGE,
     });
+
+  test("shows used next to reserved, and no series for what is unknown", async () => {
+    cluster = new TestCluster({ nodes: 1, featureLevel: 6 });
+    cluster.start(1);
+    cluster.wait(4_000);
+    const used = { cpuTimeMillis: 1_500, peakMemoryBytes: 4_096, finishedAt: cluster.now };
+    const { facts } = cluster.report(1, { end: "exited", exitCode: 0, ...used });
+
+    metrics.onFacts(facts, cluster.state);
+
+    const text = await metrics.text();
+    expect(text).toContain('nl_attempt_cpu_seconds_total{of="reserved"} 2\n');
+    expect(text).toContain('nl_attempt_cpu_seconds_total{of="used"} 1.5\n');
+    expect(text).toContain('nl_attempt_memory_bytes_total{of="peak"} 4096\n');
+    expect(text).toContain('nl_node_cpu_cores{node="n1",of="reserved"} 0.5\n');
+    expect(text).toContain('nl_node_cpu_cores{node="n1",of="used_by_jobs"} 0.25\n');
+    expect(text).not.toContain('of="throttled"');
+    expect(text).not.toContain('nl_node_memory_bytes{node="n1",of="used');
+  });
 
   /** A job's facts from submission to finish, delivered as one batch as under load. */
   function runOne(number: number, exitCode: number): void {

@@ -8,6 +8,7 @@ import { JobMeters, jobGauges } from "./job-meters.ts";
 import { type CountDeliveries, notificationMeters } from "./notification-meters.ts";
 import { type AppliedEntry, RaftMeters } from "./raft-meters.ts";
 import { scheduleMeters } from "./schedule-meters.ts";
+import { type ReadLiveUsage, usageCounters, usageGauges } from "./usage-meters.ts";
 
 type Sources = {
   /** When this process started. Older events were counted by the previous process. */
@@ -16,6 +17,7 @@ type Sources = {
   readonly isLeader: () => boolean;
   readonly view: () => ClusterView;
   readonly figures: () => Figures;
+  readonly liveUsage: ReadLiveUsage;
 };
 
 /** All metrics of one node. */
@@ -25,11 +27,12 @@ export class Metrics {
   readonly jobs: JobMeters;
   readonly onDelivery: CountDeliveries;
   readonly #registry = new Registry();
+  readonly #countUsage = usageCounters(this.#registry);
 
   readonly #isLeader: () => boolean;
   readonly #startedAt: UnixMillis;
 
-  constructor({ startedAt, now, isLeader, view, figures }: Sources) {
+  constructor({ startedAt, now, isLeader, view, figures, liveUsage }: Sources) {
     this.calls = new CallMeters(this.#registry);
     this.raft = new RaftMeters(this.#registry);
     this.#startedAt = startedAt;
@@ -40,12 +43,15 @@ export class Metrics {
     workerGauges(this.#registry, view);
     scheduleMeters(this.#registry, view);
     nodeGauges(this.#registry, figures);
+    usageGauges(this.#registry, liveUsage);
   }
 
   /** The log is replayed after a restart, on the leader too. */
   onFacts(facts: readonly Fact[], view: ClusterView): void {
     const isNews = facts.length > 0 && view.appliedAt >= this.#startedAt;
-    if (isNews && this.#isLeader()) this.jobs.hear(facts, view);
+    if (!isNews || !this.#isLeader()) return;
+    this.jobs.hear(facts, view);
+    this.#countUsage(facts, view);
   }
 
   onApplied(batch: readonly AppliedEntry[]): void {

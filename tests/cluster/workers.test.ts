@@ -59,6 +59,25 @@ test("its jobs read, write and finish like those of other nodes", async () => {
   expect(await Bun.file(lab.path("left")).text()).toBe("left\n");
 });
 
+test("the servers report its live usage, and what its jobs have used", async () => {
+  const id = (await cluster.nl(["submit", "--", "sleep", "600"])).stdout.trim();
+
+  const usage = await until("the job is measured", async () => {
+    const live = await client.getLiveUsage();
+    const job = live.ok && live.value.jobs.find(({ jobId }) => jobId === id);
+    return live.ok && job ? job.memoryUsedBytes !== undefined && live.value : false;
+  });
+  await client.cancelJob(id);
+  const used = await until("the job has ended", async () => {
+    const got = await client.getJob(id);
+    return got.ok && (got.value.job?.used ?? false);
+  });
+
+  expect(usage.nodes.filter(({ memoryUsedBytes }) => memoryUsedBytes)).toHaveLength(4);
+  expect(used.peakMemoryBytes).toBeGreaterThan(0);
+  expect(used.cpuTimeMillis).toBeDefined();
+});
+
 test("its jobs get the artifacts of their dependencies", async () => {
   const make = ["--name", "make", "--artifact", "made", "--", "sh", "-c", "echo made >made"];
   const id = (await cluster.nl(["submit", ...make])).stdout.trim();

@@ -1,9 +1,11 @@
 import { z } from "zod";
 import { NodesService } from "../../../proto/gen/nl/v1/nodes.ts";
-import { SharesService } from "../../../proto/gen/nl/v1/shares.ts";
+import { SharesService, type UsageOfDay } from "../../../proto/gen/nl/v1/shares.ts";
 import { done } from "../../records/cluster-schema.ts";
 import { liveUsageRecord } from "../../records/live-usage-record.ts";
 import { liveUsage } from "../../records/live-usage-schema.ts";
+import { measured } from "../../records/schema-parts.ts";
+import { usageRecord } from "../../records/usage-record.ts";
 import { flag, since } from "../http/input.ts";
 import { type Route, translated } from "../http/route.ts";
 
@@ -23,9 +25,18 @@ const usage = z.looseObject({
   attempts: z.number(),
   failures: z.number(),
   coreHours: z.number().describe("based on the reserved amount"),
+  gibibyteHours: z.number().describe("based on the reserved amount"),
+  usedCoreHours: measured,
+  cpuMeasuredAttempts: z.number().describe("the attempts that usedCoreHours covers"),
+  peakGibibyteHours: measured,
+  memoryMeasuredAttempts: z.number().describe("the attempts that peakGibibyteHours covers"),
 });
 
-const HOUR_MILLIS = 3_600_000;
+/** The measured sums are given only in hours, where null tells unknown from zero. */
+function dayRecord(day: UsageOfDay) {
+  const { usedCoreMillis: _cpu, peakMebibyteSeconds: _memory, ...reserved } = day;
+  return { ...reserved, ...usageRecord(day) };
+}
 
 export const QUOTA_ROUTES: readonly Route[] = [
   translated(SharesService.listUsage, {
@@ -37,11 +48,7 @@ export const QUOTA_ROUTES: readonly Route[] = [
     request: ({ query }) => ({ since: query.since ?? 0, byLabel: query.byLabel }),
     answer: z.looseObject({ days: z.array(usage) }),
     show: ({ days, index }) => ({
-      days: days.map((one) => ({
-        ...one,
-        day: new Date(one.day).toISOString().slice(0, 10),
-        coreHours: one.coreMillis / HOUR_MILLIS,
-      })),
+      days: days.map(dayRecord),
       index,
     }),
   }),

@@ -13,7 +13,9 @@ import type { ClusterView, NodeRecord } from "../../state/cluster-state.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import type { ApiDeps } from "../pipeline/context.ts";
 
-type Deps = Pick<ApiDeps, "nodeId" | "replica" | "leaderLink" | "readLocalUsage" | "platform">;
+type Deps = Pick<ApiDeps, "nodeId" | "replica" | "leaderLink" | "readLocalUsage"> & {
+  readonly platform: Pick<ApiDeps["platform"], "clock">;
+};
 
 /** Callers share one round of queries for this long, so their number adds no load on the nodes. */
 const SHARED_MILLIS = 1_000;

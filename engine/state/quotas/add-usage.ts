@@ -1,5 +1,7 @@
+import { NOT_MEASURED, peakMemoryOf } from "../../model/usage/measured-use.ts";
 import type { Applying } from "../applying.ts";
 import type { Attempt } from "../cluster-state.ts";
+import { STORE_LEVEL } from "../feature-level.ts";
 import { specOf } from "../jobs/spec-of.ts";
 import type { RecordKind } from "../store/record-kind.ts";
 import type { StoredJob } from "../store/state-store.ts";
@@ -15,12 +17,17 @@ export function addUsage(applying: Applying, job: StoredJob, attempt: Attempt): 
   if (applying.state.featureLevel < USAGE.level || attempt.startedAt === null) return;
   const { resources, labels } = specOf(job.spec);
   const millis = Math.max(0, (attempt.finishedAt ?? applying.at) - attempt.startedAt);
+  const use = applying.state.featureLevel >= STORE_LEVEL ? attempt : NOT_MEASURED;
   const had: Omit<Usage, "id"> = {
     attempts: 1,
     failures: attempt.exitCode === 0 ? 0 : 1,
     millis,
     coreMillis: Math.round((millis * resources.cpuMillis) / 1_000),
     mebibyteSeconds: Math.round((millis / 1_000) * (resources.memoryBytes / MEBIBYTE)),
+    usedCoreMillis: use.cpuTimeMillis ?? 0,
+    cpuMeasuredAttempts: use.cpuTimeMillis === null ? 0 : 1,
+    peakMebibyteSeconds: Math.round((millis / 1_000) * (use.peakMemoryBytes / MEBIBYTE)),
+    memoryMeasuredAttempts: peakMemoryOf(use) === null ? 0 : 1,
   };
   const day = Math.floor(applying.at / DAY_MILLIS);
   book(applying, USAGE, { id: `${day} ${job.principal}`, ...had });
@@ -41,4 +48,8 @@ const sumOf = (one: Usage, other: Usage): Usage => ({
   millis: one.millis + other.millis,
   coreMillis: one.coreMillis + other.coreMillis,
   mebibyteSeconds: one.mebibyteSeconds + other.mebibyteSeconds,
+  usedCoreMillis: one.usedCoreMillis + other.usedCoreMillis,
+  cpuMeasuredAttempts: one.cpuMeasuredAttempts + other.cpuMeasuredAttempts,
+  peakMebibyteSeconds: one.peakMebibyteSeconds + other.peakMebibyteSeconds,
+  memoryMeasuredAttempts: one.memoryMeasuredAttempts + other.memoryMeasuredAttempts,
 });

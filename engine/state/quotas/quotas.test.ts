@@ -25,12 +25,32 @@ describe("usage", () => {
       millis: 2 * HOUR,
       coreMillis: 4 * HOUR,
       mebibyteSeconds: 2 * 3_600 * 512,
+      usedCoreMillis: 0,
+      cpuMeasuredAttempts: 0,
+      peakMebibyteSeconds: 0,
+      memoryMeasuredAttempts: 0,
     };
 
     expect([...one.state.records(USAGE).values()]).toEqual([{ id: "0 user/alice", ...had }]);
     expect([...one.state.records(LABEL_USAGE).values()]).toEqual([
       { id: "0 team=finance", ...had },
     ]);
+  });
+
+  test.each([
+    [5, null, { usedCoreMillis: 0, cpuMeasuredAttempts: 0, memoryMeasuredAttempts: 0 }],
+    [6, 900, { usedCoreMillis: 900, cpuMeasuredAttempts: 1, peakMebibyteSeconds: 3_600 }],
+  ])("at feature level %d, records measured use as %p", (featureLevel, recorded, sums) => {
+    const one = new TestCluster({ nodes: 1, featureLevel });
+    one.start(1);
+    one.start(2);
+    one.wait(HOUR);
+
+    one.report(1, { end: "exited", exitCode: 0, cpuTimeMillis: 900, peakMemoryBytes: 1024 ** 2 });
+    one.finish(2, 0);
+
+    expect([one.newest(1).cpuTimeMillis, one.newest(2).cpuTimeMillis]).toEqual([recorded, null]);
+    expect([...one.state.records(USAGE).values()]).toMatchObject([{ attempts: 2, ...sums }]);
   });
 
   test("is not counted twice when a lost node reports a late result", () => {

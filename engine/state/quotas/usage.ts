@@ -1,7 +1,8 @@
-import { number, text } from "../store/record-fields.ts";
+import { STORE_LEVEL } from "../feature-level.ts";
+import { later, number, text } from "../store/record-fields.ts";
 import { type RecordKind, recordKind } from "../store/record-kind.ts";
 
-/** One day's usage by user or by label. Counts reserved resources, not measured consumption. */
+/** One day's usage by user or by label. */
 export type Usage = {
   /** `DAY user/alice`, `DAY team=finance`: days since 1970, UTC. */
   readonly id: string;
@@ -9,10 +10,16 @@ export type Usage = {
   /** The attempts that did not exit with 0. */
   readonly failures: number;
   readonly millis: number;
-  /** Milliseconds times cores. */
+  /** Milliseconds times reserved cores. */
   readonly coreMillis: number;
-  /** Seconds times mebibytes. */
+  /** Seconds times reserved mebibytes. */
   readonly mebibyteSeconds: number;
+  /** The CPU time of the attempts for which it was measured, and their number. */
+  readonly usedCoreMillis: number;
+  readonly cpuMeasuredAttempts: number;
+  /** Seconds times peak mebibytes of the attempts for which it was measured, and their number. */
+  readonly peakMebibyteSeconds: number;
+  readonly memoryMeasuredAttempts: number;
 };
 
 const kindOf = (name: string, kindNumber: number): RecordKind<Usage> =>
@@ -29,6 +36,10 @@ const kindOf = (name: string, kindNumber: number): RecordKind<Usage> =>
       millis: number(),
       coreMillis: number(),
       mebibyteSeconds: number(),
+      usedCoreMillis: later(STORE_LEVEL, 0, number()),
+      cpuMeasuredAttempts: later(STORE_LEVEL, 0, number()),
+      peakMebibyteSeconds: later(STORE_LEVEL, 0, number()),
+      memoryMeasuredAttempts: later(STORE_LEVEL, 0, number()),
     },
   });
 

@@ -46,6 +46,12 @@ export interface UsageOfDay {
   /** Reserved resources: core-milliseconds and mebibyte-seconds. */
   coreMillis: number;
   mebibyteSeconds: number;
+  /** The CPU time of the attempts for which it was measured, and their number. */
+  usedCoreMillis: number;
+  cpuMeasuredAttempts: number;
+  /** Peak memory times duration of the attempts for which it was measured, and their number. */
+  peakMebibyteSeconds: number;
+  memoryMeasuredAttempts: number;
 }
 
 export interface ListQuotasRequest {
@@ -292,7 +298,19 @@ export const ListUsageResponse: MessageFns<ListUsageResponse> = {
 };
 
 function createBaseUsageOfDay(): UsageOfDay {
-  return { day: 0, subject: "", attempts: 0, failures: 0, millis: 0, coreMillis: 0, mebibyteSeconds: 0 };
+  return {
+    day: 0,
+    subject: "",
+    attempts: 0,
+    failures: 0,
+    millis: 0,
+    coreMillis: 0,
+    mebibyteSeconds: 0,
+    usedCoreMillis: 0,
+    cpuMeasuredAttempts: 0,
+    peakMebibyteSeconds: 0,
+    memoryMeasuredAttempts: 0,
+  };
 }
 
 export const UsageOfDay: MessageFns<UsageOfDay> = {
@@ -317,6 +335,18 @@ export const UsageOfDay: MessageFns<UsageOfDay> = {
     }
     if (message.mebibyteSeconds !== 0) {
       writer.uint32(56).uint64(message.mebibyteSeconds);
+    }
+    if (message.usedCoreMillis !== 0) {
+      writer.uint32(960).uint64(message.usedCoreMillis);
+    }
+    if (message.cpuMeasuredAttempts !== 0) {
+      writer.uint32(968).uint32(message.cpuMeasuredAttempts);
+    }
+    if (message.peakMebibyteSeconds !== 0) {
+      writer.uint32(976).uint64(message.peakMebibyteSeconds);
+    }
+    if (message.memoryMeasuredAttempts !== 0) {
+      writer.uint32(984).uint32(message.memoryMeasuredAttempts);
     }
     return writer;
   },
@@ -390,6 +420,38 @@ export const UsageOfDay: MessageFns<UsageOfDay> = {
             message.mebibyteSeconds = longToNumber(reader.uint64());
             continue;
           }
+          case 120: {
+            if (tag !== 960) {
+              break;
+            }
+
+            message.usedCoreMillis = longToNumber(reader.uint64());
+            continue;
+          }
+          case 121: {
+            if (tag !== 968) {
+              break;
+            }
+
+            message.cpuMeasuredAttempts = reader.uint32();
+            continue;
+          }
+          case 122: {
+            if (tag !== 976) {
+              break;
+            }
+
+            message.peakMebibyteSeconds = longToNumber(reader.uint64());
+            continue;
+          }
+          case 123: {
+            if (tag !== 984) {
+              break;
+            }
+
+            message.memoryMeasuredAttempts = reader.uint32();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -414,6 +476,10 @@ export const UsageOfDay: MessageFns<UsageOfDay> = {
     message.millis = object.millis ?? 0;
     message.coreMillis = object.coreMillis ?? 0;
     message.mebibyteSeconds = object.mebibyteSeconds ?? 0;
+    message.usedCoreMillis = object.usedCoreMillis ?? 0;
+    message.cpuMeasuredAttempts = object.cpuMeasuredAttempts ?? 0;
+    message.peakMebibyteSeconds = object.peakMebibyteSeconds ?? 0;
+    message.memoryMeasuredAttempts = object.memoryMeasuredAttempts ?? 0;
     return message;
   },
 };
