@@ -1,10 +1,13 @@
 import { createReadStream } from "node:fs";
 import { mkdir } from "node:fs/promises";
+import type { LoginPlace } from "../../engine/client/log-in.ts";
 import { nlError } from "../../engine/model/error-code.ts";
 import { command } from "../cli/command.ts";
 import { Interrupted } from "../cli/interrupted.ts";
+import type { Invocation } from "../cli/invocation.ts";
 import { NlFailure, orFail } from "../cli/nl-failure.ts";
 import { programName } from "../cli/program-name.ts";
+import { UsageError } from "../cli/usage-error.ts";
 import type { World } from "../cli/world.ts";
 import { loginDirectory, rememberRemote } from "../connection/remote-cluster.ts";
 import { readClusterFile } from "../dev-cluster/cluster-file.ts";
@@ -28,10 +31,28 @@ export const login = command({
       description:
         "Fingerprint of the cluster's CA, if its HTTPS certificate is not publicly trusted",
     },
+    issuer: {
+      type: "string",
+      valueHint: "NAME",
+      description: "Prefix or URL of the identity provider, if the cluster has several",
+    },
+    "client-secret": {
+      type: "string",
+      valueHint: "TEXT",
+      description: "Secret of the OIDC client, if it has one (or set NL_CLIENT_SECRET)",
+    },
+    browser: {
+      type: "boolean",
+      description: "Log in with a browser on this machine instead of a device code",
+    },
   },
   positionals: { name: "ADDRESS [FILE]", min: 1, max: 2 },
   run: async (invocation, world) => {
     const [typed = "", file] = invocation.positionals;
+    const unused = ["issuer", "client-secret", "browser"].find((name) => invocation.isGiven(name));
+    if (file !== undefined && unused !== undefined) {
+      throw new UsageError(`--${unused} cannot be used with a token file`, "leave one of them out");
+    }
     const named = typed.replace(/^https:\/\/|\/+$/g, "");
     const address = /:\d+$/.test(named) ? named : `${named}:${HTTPS_PORT}`;
     const root = dataRoot(invocation.text("data"), world.env);
@@ -40,7 +61,11 @@ export const login = command({
     const trust = orFail(await trustNode(address, invocation.text("fingerprint")));
     const token =
       file === undefined
-        ? await askIssuer(orFail(await loginPlace(address, trust)), world)
+        ? await askIssuer(
+            orFail(await loginPlace(address, trust, invocation.text("issuer"))),
+            invocation,
+            world,
+          )
         : await readToken(file, world);
     const { createKeyRequest } = await import("../../engine/security/certificates/certificates.ts");
     const { saveIdentity } = await import(
@@ -60,12 +85,19 @@ export const login = command({
   },
 });
 
-async function askIssuer(
-  place: { readonly issuer: string; readonly audience: string },
-  world: World,
-): Promise<string> {
-  const { deviceToken } = await import("../../engine/client/device-token.ts");
-  const token = await deviceToken(place, { show: world.err, signal: world.interrupted });
+/** The device flow is preferred, because it also works over SSH. */
+async function askIssuer(place: LoginPlace, invocation: Invocation, world: World): Promise<string> {
+  const { Provider } = await import("../../engine/client/oidc/provider.ts");
+  const { deviceFlow } = await import("../../engine/client/oidc/device-flow.ts");
+  const { browserFlow } = await import("../../engine/client/oidc/browser-flow.ts");
+  const clientSecret =
+    invocation.text("client-secret") || world.env["NL_CLIENT_SECRET"] || undefined;
+  const options = { show: world.err, signal: world.interrupted, clientSecret };
+  const token = await Provider.logIn(place, options, (provider) =>
+    invocation.isSet("browser") || provider.endpoint("device_authorization") === null
+      ? browserFlow(provider)
+      : deviceFlow(provider),
+  );
   if (world.interrupted.aborted) throw new Interrupted("the login was not completed");
   return orFail(token);
 }

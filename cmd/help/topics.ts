@@ -38,6 +38,7 @@ export const TOPICS: ReadonlyMap<string, Page> = new Map([
   ["nodes", page(() => import("./nodes.md", { with: { type: "text" } }))],
   ["config", page(() => import("./config.md", { with: { type: "text" } }), settings)],
   ["authentication", page(() => import("./authentication.md", { with: { type: "text" } }))],
+  ["single-sign-on", page(() => import("./single-sign-on.md", { with: { type: "text" } }))],
   ["roles", page(() => import("./roles.md", { with: { type: "text" } }), roles)],
   ["security", page(() => import("./security.md", { with: { type: "text" } }))],
   ["quotas", page(() => import("./quotas.md", { with: { type: "text" } }))],

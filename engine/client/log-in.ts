@@ -1,3 +1,4 @@
+import { isMapping } from "../lib/is-mapping.ts";
 import { err, ok, type Result } from "../lib/result.ts";
 import { type NlError, nlError } from "../model/error-code.ts";
 import { type Answered, callHttps, type Trust } from "./call-https.ts";
@@ -5,7 +6,13 @@ import { CLUSTER_SERVER_NAME } from "./cluster-server-name.ts";
 import { certificateWith, fingerprintOf, parseAnswer, refusalOf } from "./join-cluster.ts";
 
 /** The identity provider that authenticates a cluster's users. */
-export type LoginPlace = { readonly issuer: string; readonly audience: string };
+export type LoginPlace = {
+  readonly issuer: string;
+  readonly audience: string;
+  /** The prefix of its users' names, and the claims that the cluster reads. Older servers omit both. */
+  readonly prefix?: string;
+  readonly claims?: readonly string[];
+};
 
 export type LoggedIn = {
   readonly certificatePem: string;
@@ -47,19 +54,31 @@ export async function trustNode(
   );
 }
 
+/** The provider with this URL or prefix, or the cluster's default. */
 export async function loginPlace(
   address: string,
   trust: Trust,
+  wanted: string | null = null,
 ): Promise<Result<LoginPlace, NlError>> {
   const answer = await callHttps(address, { path: "/v1/issuer", body: null, trust });
   if (!answer.ok) return err(notReached(address, answer.error));
-  const { issuer, audience } = parseAnswer(answer.value.text);
-  if (typeof issuer === "string" && typeof audience === "string") return ok({ issuer, audience });
+  const { issuers, ...first } = parseAnswer(answer.value.text);
+  const known = [first, issuers].flat().filter(isLoginPlace);
+  const found = known.find((one) => wanted === null || [one.issuer, one.prefix].includes(wanted));
+  if (found !== undefined) return ok(found);
+  if (known.length > 0) {
+    const names = new Set(known.map(({ issuer, prefix }) => prefix || issuer));
+    const hint = `use one of: ${[...names].join(", ")}`;
+    return err(nlError("not_found", `${address} has no identity provider "${wanted}"`, hint));
+  }
   const sentence = `${address} has no identity provider configured`;
   return err(
     nlError("refused", sentence, "ask an administrator for a certificate: nl certs issue"),
   );
 }
+
+const isLoginPlace = (value: unknown): value is LoginPlace =>
+  isMapping(value) && typeof value["issuer"] === "string" && typeof value["audience"] === "string";
 
 /** Exchanges an identity provider's token for a certificate that the cluster issues for the key. */
 export async function logIn(

@@ -169,7 +169,7 @@ async function startMember(answers: ("server" | "worker" | ErrorCode)[]) {
         api: { call },
         authorities: () => Promise.resolve(ok([authority])),
         ownCertificate: null,
-        issuer: () => null,
+        issuers: () => [],
         loadApp: () => Promise.reject(new Error("nobody asks for a page")),
       },
     ),

@@ -20,7 +20,7 @@ type ListenersOptions = {
   readonly tls: HeldCertificates;
   readonly config: Pick<
     NodeConfig,
-    "bindHost" | "webPort" | "proxyUrl" | "compat" | "ownCertificate" | "issuer"
+    "bindHost" | "webPort" | "proxyUrl" | "compat" | "ownCertificate" | "issuers"
   >;
   readonly logger: Logger;
   readonly platform: WebDeps["platform"];
@@ -47,8 +47,8 @@ export class Listeners {
   constructor(options: ListenersOptions) {
     this.#options = options;
     const { platform, config, tls } = options;
-    const issuer = issuerOf(config, platform.clock);
-    this.access = new Access({ ...platform, issuer, authorities: tls.authorities });
+    const issuers = issuersOf(config, platform.clock);
+    this.access = new Access({ ...platform, issuers, authorities: tls.authorities });
     this.vault = new Vault(tls.authorities);
     tls.listen(() => this.#secure?.renew());
   }
@@ -86,7 +86,7 @@ export class Listeners {
       loadApp,
       authorities: tls.authorities,
       ownCertificate: this.#ownCertificate(),
-      issuer: () => config.issuer,
+      issuers: () => config.issuers,
     });
     if (listening.ok) this.#secure = listening.value;
     else logger.log("warn", listening.error.message);
@@ -125,19 +125,18 @@ export class Listeners {
   }
 }
 
-/** Creates a new issuer when the setting changes. */
-function issuerOf(
-  config: Pick<NodeConfig, "issuer">,
+/** Creates new issuers when the settings change. */
+function issuersOf(
+  config: Pick<NodeConfig, "issuers">,
   clock: WebDeps["platform"]["clock"],
-): () => Issuer | null {
-  let known = { settings: config.issuer, issuer: null as Issuer | null };
+): () => readonly Issuer[] {
+  let known: { settings: NodeConfig["issuers"]; issuers: readonly Issuer[] } | null = null;
   return () => {
-    const { issuer: settings } = config;
-    if (settings === null) return null;
-    if (known.issuer === null || known.settings !== settings) {
-      known = { settings, issuer: new Issuer(settings, clock) };
+    const { issuers: settings } = config;
+    if (known?.settings !== settings) {
+      known = { settings, issuers: settings.map((one) => new Issuer(one, clock)) };
     }
-    return known.issuer;
+    return known.issuers;
   };
 }
 

@@ -11,6 +11,7 @@ export type ForwardedCall = {
     readonly text: string;
     readonly until: UnixMillis;
     readonly endsWith: string;
+    readonly maxRole?: string | undefined;
   } | null;
   /** Full method name: `/nl.v1.Jobs/SubmitJob`. */
   readonly method: string;

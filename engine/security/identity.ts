@@ -1,6 +1,7 @@
 import { err, ok, type Result } from "../lib/result.ts";
 import type { NodeId } from "../model/ids.ts";
 import { type DerElement, readDer } from "./certificates/der.ts";
+import { isUserName } from "./user-name.ts";
 
 /** The identity of a caller, from its certificate or token. */
 export type Principal =
@@ -13,6 +14,10 @@ export type Role = (typeof ROLES)[number];
 
 export const outranks = (role: Role, other: Role): boolean =>
   ROLES.indexOf(role) < ROLES.indexOf(other);
+
+/** The role, lowered to `maxRole` if there is one. */
+export const atMost = (role: Role, maxRole: Role | undefined): Role =>
+  maxRole !== undefined && outranks(role, maxRole) ? maxRole : role;
 
 export type IdentityError =
   | { readonly kind: "no-certificate" }
@@ -41,7 +46,7 @@ const OID_SUBJECT_ALT_NAME = "551d11";
 const OID_ORGANIZATIONAL_UNIT = "55040b";
 
 export const isName = (text: string): boolean => NAME.test(text);
-const isRole = (text: string): text is Role => ROLES.some((role) => role === text);
+export const isRole = (text: string): text is Role => ROLES.some((role) => role === text);
 
 type Identified = {
   readonly clusterId: string;
@@ -83,7 +88,7 @@ export function identify(der: Uint8Array, clusterId: string): Result<Principal, 
   }
   const match = SPIFFE.exec(uri);
   const [, cluster = "", kind = "", name = ""] = match ?? [];
-  if (match === null || !isName(name)) {
+  if (match === null || !(kind === "user" ? isUserName(name) : isName(name))) {
     return err({ kind: "not-an-identity", detail: "its URI identifies neither a node nor a user" });
   }
   if (cluster !== clusterId) return err({ kind: "other-cluster", clusterId: cluster });
@@ -105,10 +110,10 @@ export const formatPrincipal = (principal: Principal): string =>
 
 /** The inverse of `formatPrincipal`. Returns null for invalid text. */
 export function parsePrincipal(text: string): Principal | null {
-  const [, kind, name = "", role = ""] = /^(node|user)\/([^:/]+)(?::([a-z]+))?$/.exec(text) ?? [];
-  if (!isName(name)) return null;
-  if (kind === "node") return role === "" ? { kind, nodeId: name as NodeId } : null;
-  return kind === "user" && isRole(role) ? { kind, name, role } : null;
+  const [, nodeId = ""] = /^node\/(.+)$/.exec(text) ?? [];
+  if (isName(nodeId)) return { kind: "node", nodeId: nodeId as NodeId };
+  const [, name = "", role = ""] = /^user\/(.+):([a-z]+)$/.exec(text) ?? [];
+  return isUserName(name) && isRole(role) ? { kind: "user", name, role } : null;
 }
 
 function userOf(name: string, units: readonly string[]): Result<Principal, IdentityError> {

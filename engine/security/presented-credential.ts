@@ -1,6 +1,6 @@
 import { X509Certificate } from "node:crypto";
 import type { UnixMillis } from "../model/ids.ts";
-import type { Role } from "./identity.ts";
+import { isRole, type Role } from "./identity.ts";
 
 /** The credential that a user presented. */
 export type PresentedCredential = {
@@ -15,7 +15,9 @@ export type PresentedCredential = {
    * login that created it.
    */
   readonly endsWith?: string;
-  /** An OpenID Connect token that no required claim vouches for: its user must have a record. */
+  /** The highest role of the issuer that it comes from. Not even the user's record exceeds it. */
+  readonly maxRole?: Role | undefined;
+  /** An OpenID Connect token that no required claim or group vouches for: its user must have a record. */
   readonly needsRecord?: boolean;
 };
 
@@ -28,16 +30,30 @@ type Dates = Pick<PresentedCredential, "id" | "expiresAt">;
 /**
  * Keyed by a connection's certificate buffer, so it is parsed once per connection, not per call.
  */
-const read = new WeakMap<Uint8Array, Dates>();
+const read = new WeakMap<Uint8Array, Dates & Pick<PresentedCredential, "maxRole">>();
 
 /** The credential of a DER certificate that TLS has verified. */
 export function presentedCertificate(der: Uint8Array, role: Role): PresentedCredential {
-  let dates = read.get(der);
-  if (dates === undefined) {
-    dates = datesOf(new X509Certificate(der));
-    read.set(der, dates);
+  let fields = read.get(der);
+  if (fields === undefined) {
+    const certificate = new X509Certificate(der);
+    const maxRole = /^title=max-role:(.*)$/m.exec(certificate.subject)?.[1];
+    fields = { ...datesOf(certificate), maxRole: parseMaxRole(maxRole) };
+    read.set(der, fields);
   }
-  return { kind: "certificate", role, ...dates };
+  return { kind: "certificate", role, ...fields };
+}
+
+const OID_TITLE = "2.5.4.12";
+
+/** The part of a certificate's subject that holds `maxRole`. */
+export const maxRoleAttribute = (maxRole: Role | undefined): Record<string, string[]>[] =>
+  maxRole === undefined ? [] : [{ [OID_TITLE]: [`max-role:${maxRole}`] }];
+
+/** An unknown role, from a later version, counts as the lowest. */
+export function parseMaxRole(text: unknown): Role | undefined {
+  if (typeof text !== "string" || text === "") return undefined;
+  return isRole(text) ? text : "viewer";
 }
 
 export const datesOf = ({ serialNumber, validToDate }: X509Certificate): Dates => ({

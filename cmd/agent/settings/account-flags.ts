@@ -2,7 +2,7 @@ import { homedir, hostname } from "node:os";
 import type { ArgsDef } from "citty";
 import type { Account, Permissions } from "../../../engine/model/permissions.ts";
 import { isUserId } from "../../../engine/model/user-ids.ts";
-import { isName } from "../../../engine/security/identity.ts";
+import { isUserName } from "../../../engine/security/user-name.ts";
 import type { Invocation } from "../../cli/invocation.ts";
 import { UsageError } from "../../cli/usage-error.ts";
 
@@ -47,7 +47,7 @@ export function ownUser(): UnixUser {
 
 function parseAccount(text: string): Account {
   const [, user = "", name = ""] = /^([^=]+)=(\w[\w.@$-]*)$/.exec(text) ?? [];
-  if (!isName(user)) {
+  if (!isUserName(user)) {
     throw new UsageError(`--account: "${text}" is not USER=ACCOUNT`, "--account alice=alice");
   }
   const found = findUser(name);

@@ -1,5 +1,11 @@
-import type { IssuerSettings } from "../../../engine/model/node/node-config.ts";
-import type { Invocation } from "../../cli/invocation.ts";
+import { isMapping } from "../../../engine/lib/is-mapping.ts";
+import {
+  ISSUER_DEFAULTS,
+  type IssuerSettings,
+} from "../../../engine/model/node/issuer-settings.ts";
+import { isRole, ROLES, type Role } from "../../../engine/security/identity.ts";
+import { isUserPrefix } from "../../../engine/security/user-name.ts";
+import { type FlagValue, Invocation } from "../../cli/invocation.ts";
 import { UsageError } from "../../cli/usage-error.ts";
 
 /** Flags of the external identity provider (OIDC). */
@@ -7,7 +13,7 @@ export const ISSUER_ARGS = {
   "oidc-issuer": {
     type: "string",
     valueHint: "URL",
-    description: "Accept tokens from this OpenID Connect issuer (nl help rest-api)",
+    description: "Accept tokens from this OpenID Connect issuer (nl help single-sign-on)",
   },
   "oidc-audience": {
     type: "string",
@@ -24,17 +30,96 @@ export const ISSUER_ARGS = {
     valueHint: "CLAIM=VALUE",
     description: "Admit only tokens with this claim, even without a user record; may be repeated",
   },
+  "oidc-groups": {
+    type: "string",
+    valueHint: "CLAIM",
+    description: "OIDC claim that lists the user's groups (default groups)",
+  },
+  "oidc-role": {
+    type: "string",
+    valueHint: "GROUP=ROLE",
+    description: "Admit the members of this group with this role; may be repeated",
+  },
+  "oidc-max-role": {
+    type: "string",
+    valueHint: "ROLE",
+    description: "Highest role for the issuer's users, even with a user record (default admin)",
+  },
+  "oidc-prefix": {
+    type: "string",
+    valueHint: "WORD",
+    description: "Name the issuer's users WORD:NAME",
+  },
 } as const;
 
-export const ISSUER_REPEAT: readonly string[] = ["oidc-require"];
+export const ISSUER_REPEAT: readonly string[] = ["oidc-require", "oidc-role"];
 
-const USER_CLAIM = "preferred_username";
+/** Further issuers: each is a mapping of the settings above, without `oidc-`. */
+export const ISSUER_LIST = "oidc-issuers";
 
-export function issuerFlags(given: Invocation): IssuerSettings | null {
+/** All issuers. Each has a namespace of its own, so that it cannot speak for another's users. */
+export function issuerFlags(given: Invocation): readonly IssuerSettings[] {
+  const issuers = [singleIssuer(given) ?? [], ...listedIssuers(given)].flat();
+  for (const [at, { url, prefix }] of issuers.entries()) {
+    const earlier = issuers.slice(0, at);
+    if (earlier.some((other) => other.url === url)) {
+      throw new UsageError(`--${ISSUER_LIST}: ${url} is listed twice`);
+    }
+    const rival = earlier.find((other) => other.prefix === prefix);
+    if (rival === undefined) continue;
+    const clash = prefix === "" ? "both have no prefix" : `both have the prefix ${prefix}`;
+    throw new UsageError(
+      `--${ISSUER_LIST}: ${rival.url} and ${url} ${clash}, so they could name the same users`,
+      "give each issuer its own prefix; only one may have none",
+    );
+  }
+  return issuers;
+}
+
+function listedIssuers(given: Invocation): readonly IssuerSettings[] {
+  return entriesOf(given.text(ISSUER_LIST) ?? "[]").map((entry, at) => {
+    try {
+      const flags = new Map(Object.entries(entry).map(([key, value]) => flagOf(key, value)));
+      const issuer = singleIssuer(new Invocation({ flags, positionals: [], command: [] }));
+      if (issuer === null) throw new UsageError("issuer is missing");
+      return issuer;
+    } catch (error) {
+      if (!(error instanceof UsageError)) throw error;
+      const sentence = error.message.replaceAll("--oidc-", "");
+      throw new UsageError(`--${ISSUER_LIST}, entry ${at + 1}: ${sentence}`, error.hint);
+    }
+  });
+}
+
+function entriesOf(text: string): readonly object[] {
+  try {
+    const list: unknown = JSON.parse(text);
+    if (Array.isArray(list) && list.every(isMapping)) return list;
+  } catch {
+    // Reported below, like any other value that is not a list.
+  }
+  throw new UsageError(
+    `--${ISSUER_LIST} must be a list of issuers`,
+    'in a flag or variable, use JSON: [{"issuer":"https://…","audience":"nl","prefix":"ci"}]',
+  );
+}
+
+function flagOf(key: string, value: unknown): readonly [string, FlagValue] {
+  const name = `oidc-${key}`;
+  if (!Object.hasOwn(ISSUER_ARGS, name)) {
+    const known = Object.keys(ISSUER_ARGS).join(", ").replaceAll("oidc-", "");
+    throw new UsageError(`unknown field ${key}`, `use ${known}`);
+  }
+  if (typeof value === "string") return [name, ISSUER_REPEAT.includes(name) ? [value] : value];
+  const isList = Array.isArray(value) && value.every((item) => typeof item === "string");
+  if (isList && ISSUER_REPEAT.includes(name)) return [name, value];
+  throw new UsageError(`${key} must be text`, "put a number in quotes");
+}
+
+function singleIssuer(given: Invocation): IssuerSettings | null {
   const url = given.text("oidc-issuer");
   const audience = given.text("oidc-audience");
-  const userClaim = given.text("oidc-user");
-  const required = requiredClaims(given.list("oidc-require"));
+  const rules = rulesOf(given);
   if (url === null) {
     const stray = Object.keys(ISSUER_ARGS).find((name) => given.isGiven(name));
     if (stray === undefined) return null;
@@ -49,7 +134,44 @@ export function issuerFlags(given: Invocation): IssuerSettings | null {
     const hint = "without an audience, tokens issued for other applications would be accepted";
     throw new UsageError("--oidc-issuer requires --oidc-audience TEXT", hint);
   }
-  return { url, audience, userClaim: userClaim ?? USER_CLAIM, required };
+  return { url, audience, ...rules };
+}
+
+function rulesOf(given: Invocation): typeof ISSUER_DEFAULTS {
+  const prefix = given.text("oidc-prefix") ?? ISSUER_DEFAULTS.prefix;
+  if (prefix !== "" && !isUserPrefix(prefix)) {
+    throw new UsageError(
+      `--oidc-prefix must be a short word of a-z, 0-9 and dashes, not "${prefix}"`,
+      "the prefix ci gives names such as ci:alice",
+    );
+  }
+  const maxRole = given.text("oidc-max-role") ?? ISSUER_DEFAULTS.maxRole;
+  if (!isRole(maxRole)) {
+    throw new UsageError(`--oidc-max-role must be a role, not "${maxRole}"`, ROLE_HINT);
+  }
+  return {
+    userClaim: given.text("oidc-user") ?? ISSUER_DEFAULTS.userClaim,
+    prefix,
+    required: requiredClaims(given.list("oidc-require")),
+    groupsClaim: given.text("oidc-groups") ?? ISSUER_DEFAULTS.groupsClaim,
+    roles: groupRoles(given.list("oidc-role")),
+    maxRole,
+  };
+}
+
+const ROLE_HINT = `the roles are ${ROLES.join(", ")}`;
+
+function groupRoles(texts: readonly string[]): IssuerSettings["roles"] {
+  const roles: Partial<Record<Role, readonly string[]>> = {};
+  for (const text of texts) {
+    // The name of an LDAP group contains equals signs.
+    const [, group = "", role = ""] = /^(.+)=(.*)$/.exec(text) ?? [];
+    if (!isRole(role)) {
+      throw new UsageError(`--oidc-role must be GROUP=ROLE, not "${text}"`, ROLE_HINT);
+    }
+    roles[role] = [...(roles[role] ?? []), group];
+  }
+  return roles;
 }
 
 function requiredClaims(texts: readonly string[]): IssuerSettings["required"] {

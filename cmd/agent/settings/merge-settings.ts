@@ -160,9 +160,14 @@ function read(name: string, content: unknown, written: Written): Read {
       ? { value: content }
       : { fault: `${name} must be true or false` };
   }
+  const isJson = setting.valueHint === "JSON" && typeof content === "object";
+  return isJson ? { value: JSON.stringify(content) } : readTexts(name, content, written);
+}
+
+function readTexts(name: string, content: unknown, written: Written): Read {
   const repeats = SETTINGS_REPEAT.includes(name);
   // A LIST setting is comma-separated on the command line.
-  const isList = repeats || setting.valueHint === "LIST";
+  const isList = repeats || SETTINGS[name]?.valueHint === "LIST";
   if (Array.isArray(content) && !isList) return { fault: `${name} takes one value` };
   const texts = textsOf(content, written);
   if (texts.includes(null)) return { fault: `${name} needs a value` };

@@ -52,7 +52,7 @@ export function nodeConfigOf(given: Invocation): NodeConfig {
     snapshots: snapshotSettings(given, base.snapshots),
     record: recordOf(given),
     membersAt: membersAtOf(given),
-    issuer: issuerFlags(given),
+    issuers: issuerFlags(given),
     compat: compatFlags(given),
   };
 }

@@ -233,3 +233,29 @@ test("a required claim needs a value and an issuer", async () => {
   expect(noValue.said).toContain('must be CLAIM=VALUE, not "groups="');
   expect(noIssuer.said).toBe("Error: NL_OIDC_REQUIRE requires NL_OIDC_ISSUER URL");
 });
+
+const CI = "{ issuer: 'https://ci.example', audience: nl";
+
+test.each([
+  [`[${CI} }]`, "https://id.example and https://ci.example both have no prefix"],
+  [`[${CI}, prefix: a }, ${CI}, prefix: b }]`, "https://ci.example is listed twice"],
+  [`[${CI}, prefix: "a:" }]`, "oidc-issuers, entry 1: prefix must be a short word"],
+  [`[${CI}, maxrole: viewer }]`, "entry 1: unknown field maxrole"],
+  [`[${CI}, role: ops=root }]`, 'role must be GROUP=ROLE, not "ops=root"'],
+  ["[{ issuer: 'https://ci.example', audience: 12 }]", "audience must be text"],
+  ["https://ci.example", "must be a list of issuers"],
+])("rejects the further issuers %s", async (list, sentence) => {
+  const file = `oidc-issuer: https://id.example\noidc-audience: nl\noidc-issuers: ${list}`;
+
+  expect((await settled({ file })).said).toContain(sentence);
+});
+
+test("accepts every recipe for single sign-on in the manual", async () => {
+  const page = await Bun.file(`${import.meta.dir}/../../help/single-sign-on.md`).text();
+  const files = [...page.matchAll(/```yaml\n([^`]*)/g)].map(([, file = ""]) => file);
+
+  const said = [];
+  for (const file of files) said.push((await settled({ file })).said);
+
+  expect(said).toEqual(["", "", "", "", ""]);
+});

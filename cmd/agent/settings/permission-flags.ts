@@ -3,7 +3,7 @@ import { dirname } from "node:path";
 import type { ArgsDef } from "citty";
 import { unreachable } from "../../../engine/lib/assert.ts";
 import { NO_PERMISSIONS, type Owner, type Permissions } from "../../../engine/model/permissions.ts";
-import { isName } from "../../../engine/security/identity.ts";
+import { isUserName } from "../../../engine/security/user-name.ts";
 import type { Invocation } from "../../cli/invocation.ts";
 import { UsageError } from "../../cli/usage-error.ts";
 import { clientDirectory } from "../../dev-cluster/cluster-file.ts";
@@ -112,7 +112,7 @@ function absolute(flag: string, path: string): string {
 function ownerOf(invocation: Invocation): Owner | null {
   const name = invocation.text("owner");
   if (name === null) return null;
-  if (!isName(name)) throw new UsageError(`--owner: "${name}" is not a valid user name`);
+  if (!isUserName(name)) throw new UsageError(`--owner: "${name}" is not a valid user name`);
   const uid = process.getuid?.() || NOBODY_ID;
   return { principal: `user/${name}`, uid, gid: process.getgid?.() || NOBODY_ID };
 }

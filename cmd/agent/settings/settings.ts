@@ -4,7 +4,7 @@ import { type NodeConfig, PROFILES } from "../../../engine/model/node/node-confi
 import type { Invocation } from "../../cli/invocation.ts";
 import { ACCOUNT_ARGS, ACCOUNT_REPEAT, accountFlags } from "./account-flags.ts";
 import { COMPAT_ARGS, compatFlags } from "./compat-flags.ts";
-import { ISSUER_ARGS, ISSUER_REPEAT, issuerFlags } from "./issuer-flags.ts";
+import { ISSUER_ARGS, ISSUER_LIST, ISSUER_REPEAT, issuerFlags } from "./issuer-flags.ts";
 import { labelFlags } from "./label-flags.ts";
 import {
   bindHostOf,
@@ -204,8 +204,15 @@ export const SETTINGS: Readonly<Record<string, Setting>> = {
   ...rows(SNAPSHOT_ARGS, (given) => snapshotSettings(given, NO_SNAPSHOTS)),
   ...rows(ISSUER_ARGS, issuerFlags, {
     companions: { "oidc-issuer": "https://-", "oidc-audience": "-" },
-    reloads: "issuer",
+    reloads: "issuers",
   }),
+  [ISSUER_LIST]: {
+    reloads: "issuers",
+    type: "string",
+    valueHint: "JSON",
+    read: issuerFlags,
+    description: "List of further OIDC issuers (nl help single-sign-on)",
+  },
   ...rows(COMPAT_ARGS, compatFlags, { companions: { compat: "nomad-lite" } }),
   "log-level": {
     reloads: "logLevel",

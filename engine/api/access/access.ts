@@ -29,7 +29,7 @@ export async function createToken(
   const { principal } = caller;
   if (principal.kind !== "user") return err(ONLY_USERS);
   const { lifetimeMillis } = request;
-  const user = readUser({
+  const user = readUser(context.replica.view, {
     user: request.user || principal.name,
     role: request.role || principal.role,
   });
@@ -79,8 +79,8 @@ export function createLogin(
     const sentence = "the dashboard is not enabled on this node";
     return Promise.resolve(err(nlError("refused", sentence, "use another node: --addr HOST:PORT")));
   }
-  const { user, expiresAt: until } = grant.value;
-  const made = context.access.createCode({ user, serial: caller.shown?.id ?? "", until });
+  const { user, maxRole, expiresAt: until } = grant.value;
+  const made = context.access.createCode({ user, maxRole, serial: caller.shown?.id ?? "", until });
   if (!made.ok) return Promise.resolve(made);
   const { code, expiresAt } = made.value;
   const node = context.proxyUrl === null ? "" : `&node=${context.nodeId}`;

@@ -2,7 +2,7 @@ import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import { LEAF_MILLIS } from "../../security/certificates/certificates.ts";
-import { outranks } from "../../security/identity.ts";
+import { outranks, type Role } from "../../security/identity.ts";
 import { credentialOf, type PresentedCredential } from "../../security/presented-credential.ts";
 import type { User } from "../../security/tokens/tokens.ts";
 import { CREDENTIAL, type CredentialRecord } from "../../state/access/credential.ts";
@@ -18,6 +18,8 @@ export type CredentialRequest =
 
 export type Grant = {
   readonly user: User;
+  /** Inherited by certificates and sessions. A token never gains a role, so it needs none. */
+  readonly maxRole: Role | undefined;
   readonly expiresAt: UnixMillis;
   /** From now until `expiresAt`. */
   readonly lifetimeMillis: number;
@@ -59,15 +61,22 @@ export function grantCredential(
   const lifetimeMillis = ("lifetimeMillis" in request && request.lifetimeMillis) || defaultMillis;
   const now = context.platform.clock.now();
   const wanted = (now + lifetimeMillis) as UnixMillis;
+  const maxRole = shown?.maxRole;
   // An identity provider's token lasts minutes. It proves the login, and does not limit it.
   if (shown === null || request.kind === "login" || isRenewable(context, shown)) {
-    return ok({ user, expiresAt: wanted, lifetimeMillis, parent: null });
+    return ok({ user, maxRole, expiresAt: wanted, lifetimeMillis, parent: null });
   }
   if (request.kind === "renewal") return err(NOT_RENEWABLE);
   // Clients send the default explicitly, so only another value is known to be the user's own.
   if (wanted > shown.expiresAt && lifetimeMillis !== defaultMillis) return err(tooLong(shown));
   const expiresAt = Math.min(wanted, shown.expiresAt) as UnixMillis;
-  return ok({ user, expiresAt, lifetimeMillis: expiresAt - now, parent: credentialOf(shown) });
+  return ok({
+    user,
+    maxRole,
+    expiresAt,
+    lifetimeMillis: expiresAt - now,
+    parent: credentialOf(shown),
+  });
 }
 
 /** Whether a listed credential is a certificate that did not come from a login. */

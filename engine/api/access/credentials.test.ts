@@ -2,6 +2,7 @@ import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { startIssuer } from "../../../tests/contracts/loopback-issuer.ts";
 import { connect, type GrpcClient } from "../../client/grpc-client.ts";
 import type { UnixMillis } from "../../model/ids.ts";
+import { ISSUER_DEFAULTS } from "../../model/node/issuer-settings.ts";
 import {
   createKeyRequest,
   issueClientCertificate,
@@ -25,8 +26,8 @@ let web: string;
 let leaderWeb: string;
 
 beforeAll(async () => {
-  const oidc = { url: issuer.url, audience: "nl", userClaim: "preferred_username", required: {} };
-  cluster = await LiveCluster.start(2, { node: { holdLevel: 3, issuer: oidc } });
+  const oidc = { ...ISSUER_DEFAULTS, url: issuer.url, audience: "nl" };
+  cluster = await LiveCluster.start(2, { node: { holdLevel: 3, issuers: [oidc] } });
   addresses = [(await cluster.follower()).address];
   admin = await cluster.client({ addresses, user: "root" });
   web = value(await admin.getStatus()).webAddress;
@@ -256,4 +257,15 @@ test("a user at the limit loses no listed credential, and blocks nobody", async 
   const { credentials } = value(await vera.client.listCredentials());
   expect(credentials.map(({ id }) => id).sort()).toEqual(made.sort());
   expect(await tokenOf(admin)).toMatchObject({ ok: true });
+});
+
+test("a name that older servers cannot parse is rejected until they are upgraded", async () => {
+  const name = "ann@corp.example";
+  const token = bearer(await issuer.tokenOf({ preferred_username: name }));
+
+  const set = await admin.setUser({ name, role: "viewer", disabled: false });
+  const asked = await rest("/v1/whoami", token);
+
+  const sentence = expect.stringContaining("requires feature level 6");
+  expect([set, asked]).toMatchObject([{ error: { message: sentence } }, { detail: sentence }]);
 });

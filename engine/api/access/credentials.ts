@@ -45,7 +45,7 @@ export async function issueCertificate(
   caller: Caller,
   request: IssueCertificateRequest,
 ): Promise<Result<IssueCertificateResponse, NlError>> {
-  const user = readUser(request);
+  const user = readUser(context.replica.view, request);
   if (!user.ok) return user;
   const note = readNote(request.note);
   if (!note.ok) return note;

@@ -8,7 +8,7 @@ import type {
 } from "../../../proto/gen/nl/v1/access.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
-import { isName, ROLES } from "../../security/identity.ts";
+import { ROLES } from "../../security/identity.ts";
 import { mayAccess } from "../../security/ownership.ts";
 import { credentialRights } from "../../state/access/owner-rights.ts";
 import { USER } from "../../state/access/user.ts";
@@ -22,7 +22,7 @@ import { proposeOne } from "../pipeline/propose.ts";
 import { readView } from "../pipeline/read.ts";
 import { isOwner } from "./as-owner.ts";
 import { needsLevel } from "./errors.ts";
-import { NO_NAME, NO_ROLE } from "./read-user.ts";
+import { NO_ROLE, rejectUserName } from "./read-user.ts";
 
 /** Lists the users that have a record. Other users get the role in their credential. */
 export async function listUsers(
@@ -45,9 +45,9 @@ export async function setUser(
   request: SetUserRequest,
 ): Promise<Result<SetUserResponse, NlError>> {
   const { name, disabled = null } = request;
-  const rejection = needsLevel(context.replica.view, "managing users", USER);
+  const { view } = context.replica;
+  const rejection = needsLevel(view, "managing users", USER) ?? rejectUserName(view, name);
   if (rejection !== null) return err(rejection);
-  if (!isName(name)) return err(NO_NAME);
   const role = (["", ...ROLES] as const).find((known) => known === request.role);
   if (role === undefined) return err(NO_ROLE);
   const set = await proposeOne(context, caller, {
@@ -62,7 +62,8 @@ export async function removeUser(
   caller: Caller,
   { name }: RemoveUserRequest,
 ): Promise<Result<RemoveUserResponse, NlError>> {
-  if (!isName(name)) return err(NO_NAME);
+  const rejection = rejectUserName(context.replica.view, name);
+  if (rejection !== null) return err(rejection);
   // A cluster at feature level 1 has no users and does not know the command.
   if (!context.replica.view.records(USER).has(name)) {
     return err(rejectionError({ kind: "unknown-user", name }));

@@ -237,6 +237,7 @@ describe("leaving", () => {
         shown: "",
         shownUntil: 0,
         shownEndsWith: "",
+        shownMaxRole: "",
       });
       return fake.settle(api.forwarded(caller, Buffer.from(request.finish())));
     };

@@ -78,6 +78,7 @@ const forward = (principal: string, method: string): Buffer =>
     shown: "",
     shownUntil: 0,
     shownEndsWith: "",
+    shownMaxRole: "",
   });
 
 const beat = (nodeId: string): Buffer =>

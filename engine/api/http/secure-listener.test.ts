@@ -217,7 +217,7 @@ const options = (special: Partial<Options> = {}): Options => ({
   api: { call: () => Promise.reject(new Error("nobody joins here")) },
   authorities: () => Promise.resolve(err({ kind: "unreadable", path: "", cause: null })),
   ownCertificate: null,
-  issuer: () => null,
+  issuers: () => [],
   logger: { log: () => {} },
   loadApp: async () => async () => new Response("no page", { status: 404 }),
   ...special,

@@ -7,10 +7,12 @@ import {
 import { createServer, type SecureContext, type TLSSocket } from "node:tls";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
+import type { IssuerSettings } from "../../model/node/issuer-settings.ts";
 import type { OwnCertificate } from "../../security/certificates/own-certificate.ts";
 import { isServerNameOfCluster } from "../../security/certificates/server-name.ts";
 import { HANDSHAKE_MILLIS, HandshakeGuard } from "../../security/handshake-guard.ts";
 import { HandshakeLimits } from "../../security/handshake-limits.ts";
+import { neededClaims } from "../../security/tokens/issuer-claims.ts";
 import { ANSWER_MILLIS, type Answer, Joins, type JoinsOptions } from "./joins.ts";
 import { serveIncoming } from "./serve-incoming.ts";
 import type { WebApp } from "./web-app.ts";
@@ -19,8 +21,8 @@ export type SecureListenerOptions = JoinsOptions & {
   readonly loadApp: () => Promise<WebApp>;
   /** Served for any server name (SNI) other than the cluster's own; null if none is configured. */
   readonly ownCertificate: OwnCertificate | null;
-  /** The OpenID Connect issuer; null if none is configured. */
-  readonly issuer: () => { readonly url: string; readonly audience: string } | null;
+  /** The OpenID Connect issuers, for `nl login`. */
+  readonly issuers: () => readonly IssuerSettings[];
   /** How long a TLS handshake may take; 5 s when not given. */
   readonly handshakeMillis?: number;
   /** How long a connection may stay unauthenticated; 20 s by default. */
@@ -150,10 +152,8 @@ function answering(options: SecureListenerOptions, connections: Connections) {
     if (request.url === "/v1/ca") {
       return end(response, { status: 200, type: "application/x-pem-file", text: tls.caPem });
     }
-    const issuer = request.url === "/v1/issuer" ? options.issuer() : null;
-    if (issuer !== null) {
-      const { url, audience } = issuer;
-      const text = JSON.stringify({ issuer: url, audience });
+    if (request.url === "/v1/issuer" && options.issuers().length > 0) {
+      const text = JSON.stringify(describeIssuers(options.issuers()));
       return end(response, { status: 200, type: "application/json", text });
     }
     if (request.url === "/v1/join") return end(response, await joins.answer(request));
@@ -168,6 +168,15 @@ function answering(options: SecureListenerOptions, connections: Connections) {
       socket.destroy();
     }
   };
+}
+
+/** The default, which is all that older clients read, is the one without a prefix, or the first. */
+function describeIssuers(settings: readonly IssuerSettings[]): object {
+  const issuers = settings.map((one) => {
+    const { url: issuer, audience, prefix } = one;
+    return { issuer, audience, prefix, claims: neededClaims(one) };
+  });
+  return { ...(issuers.find(({ prefix }) => prefix === "") ?? issuers[0]), issuers };
 }
 
 function end(response: ServerResponse, { status, type, text }: Answer): void {

@@ -1,11 +1,12 @@
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import type { UnixMillis } from "../../model/ids.ts";
-import { outranks, type Role } from "../../security/identity.ts";
+import { atMost, outranks, type Role } from "../../security/identity.ts";
 import { credentialOf, type PresentedCredential } from "../../security/presented-credential.ts";
 import { CREDENTIAL } from "../../state/access/credential.ts";
 import { USER, type UserRecord } from "../../state/access/user.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
+import { rejectNewerUser } from "../access/read-user.ts";
 import type { Caller } from "./caller.ts";
 
 /**
@@ -24,12 +25,15 @@ export function authorizeCaller<C extends Caller>(
     const isServer = view.nodes.get(principal.nodeId)?.roles.includes("server") ?? false;
     return ok({ ...caller, principal: { ...principal, isWorker: !isServer } });
   }
-  const rejection = shown === null ? null : rejectPresented(shown, view, now);
+  const rejection =
+    shown === null
+      ? null
+      : (rejectPresented(shown, view, now) ?? rejectNewerUser(view, principal.name, shown));
   if (rejection !== null) return err(rejection);
   const record = view.records(USER).get(principal.name);
   if (record === undefined) return shown?.needsRecord ? err(unknown(principal.name)) : ok(caller);
   if (record.disabled) return err(disabled(principal.name));
-  const role = roleOf(record, shown) ?? principal.role;
+  const role = atMost(roleOf(record, shown) ?? principal.role, shown?.maxRole);
   return ok({ ...caller, principal: { ...principal, role } });
 }
 
@@ -75,5 +79,5 @@ const unknown = (name: string): NlError =>
     "forbidden",
     `the OpenID Connect token is valid, but ${name} is not a user of this cluster`,
     `ask an administrator to add the user (nl user set ${name} --role viewer) or set ` +
-      "--oidc-require",
+      "--oidc-role or --oidc-require",
   );

@@ -13,6 +13,11 @@ export function forwardedAs({
   }
   return {
     principal: formatPrincipal({ ...principal, role: shown.role }),
-    shown: { text: formatPresented(shown), until: shown.expiresAt, endsWith: shown.endsWith ?? "" },
+    shown: {
+      text: formatPresented(shown),
+      until: shown.expiresAt,
+      endsWith: shown.endsWith ?? "",
+      maxRole: shown.maxRole,
+    },
   };
 }

@@ -4,7 +4,7 @@ import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import { parsePrincipal } from "../../security/identity.ts";
-import { parsePresented } from "../../security/presented-credential.ts";
+import { parseMaxRole, parsePresented } from "../../security/presented-credential.ts";
 import type { Caller } from "./caller.ts";
 
 /** Runs a forwarded call as its original principal. It is authorized again, but not forwarded. */
@@ -31,8 +31,9 @@ function callerIn(request: ForwardRequest): Pick<Caller, "principal" | "shown"> 
   const principal = parsePrincipal(request.principal);
   if (principal === null) return null;
   if (principal.kind === "node" || request.shown === "") return { principal, shown: null };
-  const shown = parsePresented(request.shown, principal.role, request.shownUntil as UnixMillis);
-  if (shown === null) return null;
+  const parsed = parsePresented(request.shown, principal.role, request.shownUntil as UnixMillis);
+  if (parsed === null) return null;
+  const shown = { ...parsed, maxRole: parseMaxRole(request.shownMaxRole) };
   const { shownEndsWith: endsWith } = request;
   return { principal, shown: endsWith === "" ? shown : { ...shown, endsWith } };
 }

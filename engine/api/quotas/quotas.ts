@@ -9,10 +9,11 @@ import type {
 } from "../../../proto/gen/nl/v1/shares.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
-import { isName } from "../../security/identity.ts";
+import { isUserName } from "../../security/user-name.ts";
 import { EVERYBODY, PROJECT_LABEL, QUOTA } from "../../state/quotas/quota.ts";
 import { LABEL_USAGE, USAGE, type Usage } from "../../state/quotas/usage.ts";
 import { needsLevel } from "../access/errors.ts";
+import { rejectNewerUser } from "../access/read-user.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { proposeOne } from "../pipeline/propose.ts";
@@ -73,7 +74,10 @@ export async function setQuota(
 ): Promise<Result<SetQuotaResponse, NlError>> {
   const tooEarly = needsLevel(context.replica.view, "setting a quota");
   if (tooEarly !== null) return err(tooEarly);
-  if (user !== EVERYBODY && !isProject(user) && !isName(user)) return err(NO_NAME);
+  if (user !== EVERYBODY && !isProject(user)) {
+    const rejection = isUserName(user) ? rejectNewerUser(context.replica.view, user) : NO_NAME;
+    if (rejection !== null) return err(rejection);
+  }
   const set = await proposeOne(context, caller, {
     body: { kind: "set-quota", user, running, jobs, share },
     subject: `setting the quota of ${user}`,

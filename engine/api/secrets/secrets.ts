@@ -13,12 +13,13 @@ import { type NlError, nlError } from "../../model/error-code.ts";
 import { parseAttemptId } from "../../model/ids.ts";
 import { SECRET_BYTES_MAX } from "../../model/job-spec.ts";
 import type { TaskRequest, TaskSecret } from "../../platform/task-host.ts";
-import { isName } from "../../security/identity.ts";
 import { mayAccess } from "../../security/ownership.ts";
 import { accessOf } from "../../security/roles.ts";
+import { isUserName } from "../../security/user-name.ts";
 import { mayStillUse } from "../../state/access/owner-rights.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { isUserOf, SECRET } from "../../state/secrets/secret.ts";
+import { rejectNewerUser } from "../access/read-user.ts";
 import { actorOf, type Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { rejectionError } from "../pipeline/errors.ts";
@@ -33,7 +34,12 @@ export async function setSecret(
   caller: Caller,
   { name, value, users }: SetSecretRequest,
 ): Promise<Result<SetSecretResponse, NlError>> {
-  const rejection = rejectLevel(context.replica.view) ?? rejectSetting(name, value, users);
+  const { view } = context.replica;
+  const rejection =
+    rejectLevel(view) ??
+    rejectSetting(name, value, users) ??
+    users.map((user) => rejectNewerUser(view, user)).find(Boolean) ??
+    null;
   if (rejection !== null) return err(rejection);
   const sealed = await context.vault.seal(name, value);
   if (!sealed.ok) return sealed;
@@ -116,7 +122,7 @@ function rejectSetting(name: string, value: Uint8Array, users: readonly string[]
       "store large data encrypted elsewhere, and keep only its key in a secret",
     );
   }
-  if (users.length > USERS_MAX || !users.every(isName)) {
+  if (users.length > USERS_MAX || !users.every(isUserName)) {
     return nlError("invalid_argument", `users: must have at most ${USERS_MAX} names`, "alice,bob");
   }
   return null;

@@ -6,6 +6,7 @@ import {
 } from "../notifications/notification-settings.ts";
 import { NO_PERMISSIONS, type Permissions } from "../permissions.ts";
 import type { GivenSettings } from "../wire/backup-manifest.ts";
+import type { IssuerSettings } from "./issuer-settings.ts";
 import type { PlainAccess } from "./plain-access.ts";
 
 /** The configuration of one node. Times are in milliseconds, or in ticks if the name says so. */
@@ -23,8 +24,8 @@ export type NodeConfig = {
   readonly ownCertificate: { readonly certificate: string; readonly key: string } | null;
   /** The public address of a reverse proxy, without a trailing slash, or null. */
   readonly proxyUrl: string | null;
-  /** An external OpenID Connect issuer whose tokens are also accepted, or null. */
-  readonly issuer: IssuerSettings | null;
+  /** External OpenID Connect issuers whose tokens are also accepted. */
+  readonly issuers: readonly IssuerSettings[];
   readonly tickMillis: number;
   /** An election starts after a random number of ticks in [min, max]. */
   readonly electionTicksMin: number;
@@ -71,22 +72,6 @@ export type NodeConfig = {
   readonly compat: CompatSettings | null;
   /** The settings as the operator wrote them, for backups. */
   readonly given: GivenSettings;
-};
-
-export type IssuerSettings = {
-  /**
-   * The issuer as it appears in its tokens. Its keys are found by OpenID Connect Discovery 1.0 §4.
-   */
-  readonly url: string;
-  /** The required audience. Tokens for any other are rejected. */
-  readonly audience: string;
-  /** The claim that names the user. */
-  readonly userClaim: string;
-  /**
-   * Claims that every token must have, each with one of its values. If there are none, only users
-   * with a record are admitted.
-   */
-  readonly required: Readonly<Record<string, readonly string[]>>;
 };
 
 export const COMPAT_CLIENTS = ["nomad-lite", "conductor"] as const;
@@ -151,7 +136,7 @@ export function defaultNodeConfig(machine: {
     webPort: "beside",
     ownCertificate: null,
     proxyUrl: null,
-    issuer: null,
+    issuers: [],
     tickMillis: 100,
     electionTicksMin: 10,
     electionTicksMax: 20,
@@ -336,9 +321,9 @@ const SAFETY: readonly Rule[] = [
     message: () => "jobs that run as root or as nl's own account can read its keys: use another",
   },
   {
-    field: "issuer",
+    field: "issuers",
     setting: "oidc-issuer",
-    holds: ({ issuer }) => issuer === null || issuer.url.startsWith("https:"),
+    holds: ({ issuers }) => issuers.every(({ url }) => url.startsWith("https:")),
     message: () =>
       "an attacker on the network path to the issuer could impersonate any user: use an https URL",
   },

@@ -4,6 +4,8 @@ import type { X509CertificateGenerator } from "@peculiar/x509";
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { NodeId, UnixMillis } from "../../model/ids.ts";
 import { isName, type Role } from "../identity.ts";
+import { maxRoleAttribute } from "../presented-credential.ts";
+import { isUserName } from "../user-name.ts";
 import { CLUSTER_SERVER_NAME, NOMAD_LITE_SERVER_NAME, nodeServerName } from "./server-name.ts";
 
 /** A certificate and its private key, both PEM. */
@@ -22,6 +24,8 @@ type Extensions = NonNullable<CreateParams["extensions"]>;
 
 const ALGORITHM = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" } as const;
 const DAY_MILLIS = 24 * 60 * 60 * 1000;
+/** RFC 5280, appendix A. The name is only for display: the identity is the URI. */
+const COMMON_NAME_LENGTH_MAX = 64;
 const AUTHORITY_DAYS = 3650;
 /** As long as the CA, so certificates that are never renewed last as long as possible. */
 const LEAF_DAYS = AUTHORITY_DAYS;
@@ -101,7 +105,7 @@ export async function certifyClient(
   authority: Authority,
   client: ClientNames & { readonly requestPem: string },
 ): Promise<Result<string, NameError | RequestError>> {
-  if (!isName(client.user)) return err({ kind: "invalid-name", name: client.user });
+  if (!isUserName(client.user)) return err({ kind: "invalid-name", name: client.user });
   const publicKey = await readRequest(client.requestPem);
   if (!publicKey.ok) return publicKey;
   return ok(await issueLeaf(authority, await clientLeaf(authority, client), publicKey.value));
@@ -110,6 +114,7 @@ export async function certifyClient(
 type ClientNames = {
   readonly user: string;
   readonly role: Role;
+  readonly maxRole?: Role | undefined;
   readonly now: UnixMillis;
   /** Defaults to the lifetime of the CA. */
   readonly lifetimeMillis?: number;
@@ -164,7 +169,7 @@ export async function issueClientCertificate(
   authority: Authority,
   client: ClientNames,
 ): Promise<Result<KeyedCertificate, NameError>> {
-  if (!isName(client.user)) return err({ kind: "invalid-name", name: client.user });
+  if (!isUserName(client.user)) return err({ kind: "invalid-name", name: client.user });
   return ok(await issueKeyed(authority, await clientLeaf(authority, client)));
 }
 
@@ -174,7 +179,12 @@ async function clientLeaf(authority: Authority, client: ClientNames): Promise<Le
   return {
     now: client.now,
     lifetimeMillis: client.lifetimeMillis ?? LEAF_MILLIS,
-    subject: [{ CN: [client.user] }, { O: [authority.clusterId] }, { OU: [client.role] }],
+    subject: [
+      { CN: [client.user.slice(0, COMMON_NAME_LENGTH_MAX)] },
+      { O: [authority.clusterId] },
+      { OU: [client.role] },
+      ...maxRoleAttribute(client.maxRole),
+    ],
     extensions: [
       new x509.SubjectAlternativeNameExtension([{ type: "url", value: uri }]),
       new x509.ExtendedKeyUsageExtension([x509.ExtendedKeyUsage.clientAuth]),

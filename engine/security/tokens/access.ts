@@ -5,7 +5,8 @@ import type { Clock } from "../../platform/clock.ts";
 import type { CertificateFileError } from "../certificates/certificate-files.ts";
 import { type Authority, certifyClient } from "../certificates/certificates.ts";
 import type { LoadAuthorities } from "../certificates/held-certificates.ts";
-import type { Issuer } from "./issuer.ts";
+import type { Role } from "../identity.ts";
+import { type Issuer, issuerOf } from "./issuer.ts";
 import {
   deriveTokenKeys,
   signToken,
@@ -25,6 +26,7 @@ export type IssuedToken = {
 /** The user of a browser session, the certificate that opened it, and its expiry. */
 export type SessionUser = {
   readonly user: User;
+  readonly maxRole?: Role | undefined;
   readonly serial: string;
   readonly until: UnixMillis;
 };
@@ -36,6 +38,7 @@ const USER_CODES_MAX = 50;
 const VERIFIED_MAX = 1_000;
 const CODE_BYTES = 32;
 const ID_BYTES = 12;
+const NO_ISSUERS: readonly Issuer[] = [];
 
 /** Authentication without a certificate: tokens, and one-time login codes for browsers. */
 export class Access {
@@ -47,21 +50,21 @@ export class Access {
   >();
   /** Caches verified tokens, so that a signature is not checked on every request. */
   readonly #verified = { api: new Map<string, Verified>(), session: new Map<string, Verified>() };
-  readonly #issuer: () => Issuer | null;
+  readonly #issuers: () => readonly Issuer[];
   /** Cached for as long as the CAs that they are derived from are unchanged. */
   #keys: { readonly of: readonly Authority[]; readonly all: readonly TokenKeys[] } | null = null;
-  #lastIssuer: Issuer | null = null;
+  #lastIssuers = NO_ISSUERS;
 
   constructor(options: {
     /** The CAs with their keys, which every server has. */
     readonly authorities: LoadAuthorities;
     readonly clock: Clock;
-    /** An external issuer whose tokens are also accepted. */
-    readonly issuer?: () => Issuer | null;
+    /** External issuers whose tokens are also accepted: the same list until one changes. */
+    readonly issuers?: () => readonly Issuer[];
   }) {
     this.#authorities = options.authorities;
     this.#clock = options.clock;
-    this.#issuer = options.issuer ?? (() => null);
+    this.#issuers = options.issuers ?? (() => NO_ISSUERS);
   }
 
   issueToken(grant: {
@@ -76,8 +79,13 @@ export class Access {
   }
 
   /** Issues a session token for a browser, with the ID of the certificate that opened it. */
-  issueSession({ user, serial, until }: SessionUser): Promise<Result<IssuedToken, NlError>> {
-    return this.#issue(user, { id: serial, use: "session", until, parent: null });
+  issueSession({
+    user,
+    maxRole,
+    serial,
+    until,
+  }: SessionUser): Promise<Result<IssuedToken, NlError>> {
+    return this.#issue(user, { id: serial, use: "session", until, parent: null, maxRole });
   }
 
   async #issue(
@@ -87,6 +95,7 @@ export class Access {
       readonly use: TokenUse;
       readonly until: UnixMillis;
       readonly parent: string | null;
+      readonly maxRole?: Role | undefined;
     },
   ): Promise<Result<IssuedToken, NlError>> {
     const keys = await this.#loadKeys();
@@ -110,8 +119,8 @@ export class Access {
   }
 
   async #verify(token: string, use: TokenUse, now: UnixMillis): Promise<Result<Verified, NlError>> {
-    const issuer = use === "api" ? this.#issuer() : null;
-    if (issuer !== null && (await issuer.claims(token))) return issuer.verify(token);
+    const issuer = use === "api" ? await issuerOf(token, this.#issuers()) : undefined;
+    if (issuer !== undefined) return issuer.verify(token);
     const keys = await this.#loadKeys();
     if (!keys.ok) return keys;
     let why = "";
@@ -125,7 +134,11 @@ export class Access {
 
   /** Issues a client certificate for a user's signing request, never a node certificate. */
   async certify(
-    { user, expiresAt }: { readonly user: User; readonly expiresAt: UnixMillis },
+    {
+      user,
+      maxRole,
+      expiresAt,
+    }: Pick<SessionUser, "user" | "maxRole"> & { readonly expiresAt: UnixMillis },
     requestPem: string,
   ): Promise<Result<string, NlError>> {
     const authorities = await this.#authorities();
@@ -134,7 +147,7 @@ export class Access {
     if (signing === undefined) return err(noAuthority({ kind: "malformed" }));
     const now = this.#clock.now();
     const lifetimeMillis = expiresAt - now;
-    const client = { user: user.name, role: user.role, lifetimeMillis, now, requestPem };
+    const client = { user: user.name, role: user.role, maxRole, lifetimeMillis, now, requestPem };
     const certified = await certifyClient(signing, client);
     if (certified.ok) return certified;
     const why = "detail" in certified.error ? certified.error.detail : "invalid name";
@@ -172,9 +185,9 @@ export class Access {
   async #forgetGone(): Promise<void> {
     const before = this.#keys;
     await this.#loadKeys();
-    const issuer = this.#issuer();
-    if (this.#keys === before && this.#lastIssuer === issuer) return;
-    this.#lastIssuer = issuer;
+    const issuers = this.#issuers();
+    if (this.#keys === before && this.#lastIssuers === issuers) return;
+    this.#lastIssuers = issuers;
     for (const known of Object.values(this.#verified)) known.clear();
   }
 

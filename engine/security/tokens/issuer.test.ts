@@ -2,6 +2,7 @@ import { afterAll, beforeEach, expect, test } from "bun:test";
 import { generateKeyPair } from "jose";
 import { startIssuer } from "../../../tests/contracts/loopback-issuer.ts";
 import { err } from "../../lib/result.ts";
+import { ISSUER_DEFAULTS, type IssuerSettings } from "../../model/node/issuer-settings.ts";
 import { bunClock } from "../../node/bun-platform.ts";
 import { Access } from "./access.ts";
 import { Issuer } from "./issuer.ts";
@@ -11,16 +12,16 @@ afterAll(() => issuer.stop());
 const { tokenOf } = issuer;
 const clock = bunClock();
 
-function accessRequiring(required: Record<string, readonly string[]>): Access {
-  const settings = { url: issuer.url, audience: "nl", userClaim: "preferred_username", required };
+function accessWith(rules: Partial<IssuerSettings>): Access {
+  const settings = { ...ISSUER_DEFAULTS, url: issuer.url, audience: "nl", ...rules };
   const authorities = async () => err({ kind: "unreadable", path: "ca", cause: null } as const);
-  const known = new Issuer(settings, clock);
-  return new Access({ clock, authorities, issuer: () => known });
+  const known = [new Issuer(settings, clock)];
+  return new Access({ clock, authorities, issuers: () => known });
 }
 
 let access: Access;
 beforeEach(() => {
-  access = accessRequiring({});
+  access = accessWith({});
 });
 
 test.each([
@@ -31,7 +32,7 @@ test.each([
   [{ groups: "devops", email_verified: true }, "forbidden"],
   [{ groups: [["ops"]], email_verified: true }, "forbidden"],
 ])("with required claims, a token with %j is %s", async (claims, expected) => {
-  const strict = accessRequiring({ groups: ["dev", "ops"], email_verified: ["true"] });
+  const strict = accessWith({ required: { groups: ["dev", "ops"], email_verified: ["true"] } });
 
   const verified = await strict.verify(await tokenOf(claims), "api");
 
@@ -48,7 +49,7 @@ test("an issuer's token identifies a user, who is a viewer by default", async ()
     ok: true,
     value: {
       user: { kind: "user", name: "alice", role: "viewer" },
-      shown: { kind: "login", role: "viewer", expiresAt: exp * 1_000 },
+      shown: { kind: "login", role: "viewer", expiresAt: (exp + 60) * 1_000 },
     },
   });
 });
@@ -63,8 +64,9 @@ test("a token that the issuer did not sign for this cluster is rejected", async 
     await tokenOf({}, { key: secret, alg: "HS256" }),
     unsigned,
     await tokenOf({ aud: "another program" }),
-    await tokenOf({ exp: Math.floor(clock.now() / 1_000) - 1 }),
-    await tokenOf({ preferred_username: "alice@example.com" }),
+    await tokenOf({ exp: Math.floor(clock.now() / 1_000) - 61 }),
+    await tokenOf({ nbf: Math.floor(clock.now() / 1_000) + 120 }),
+    await tokenOf({ preferred_username: "a".repeat(200) }),
     await tokenOf({ preferred_username: undefined }),
   ];
 
@@ -75,8 +77,8 @@ test("a token that the issuer did not sign for this cluster is rejected", async 
     ...[signed, signed, signed],
     'the token\'s "aud" claim does not have the value that this cluster expects',
     "the token has expired",
-    'the token\'s "preferred_username" claim is "alice@example.com", ' +
-      "which is not a valid user name",
+    "the token is not valid yet",
+    'the token\'s "preferred_username" claim does not give a user name of at most 160 characters',
     'the token has no "preferred_username" claim with a user name',
   ]);
   expect(await access.verify(await tokenOf(), "session")).toMatchObject({ ok: false });
@@ -92,4 +94,35 @@ test("an unavailable issuer is reported and retried", async () => {
 
   expect(early).toMatchObject({ ok: false, error: { code: "unreachable" } });
   expect(late.ok).toBe(true);
+});
+
+test("tolerates clocks that differ by less than a minute", async () => {
+  const now = Math.floor(clock.now() / 1_000);
+
+  expect((await access.verify(await tokenOf({ nbf: now + 30 }), "api")).ok).toBe(true);
+  expect((await access.verify(await tokenOf({ exp: now - 30 }), "api")).ok).toBe(true);
+});
+
+const ADDRESS = "Ann@corp.example";
+const BY_EMAIL = { userClaim: "email" };
+const GROUPS = { roles: { admin: ["root"], operator: ["ops"], submitter: ["dev", ADDRESS] } };
+
+test.each<[Partial<IssuerSettings>, Record<string, unknown>, string]>([
+  [BY_EMAIL, { email: ADDRESS, email_verified: true }, `${ADDRESS} viewer`],
+  [BY_EMAIL, { email: ADDRESS, xms_edov: true }, `${ADDRESS} viewer`],
+  [BY_EMAIL, { email: ADDRESS, email_verified: "false" }, "unauthenticated"],
+  [BY_EMAIL, { email: ADDRESS }, "unauthenticated"],
+  [{}, { preferred_username: ADDRESS }, `${ADDRESS} viewer`],
+  [{}, { preferred_username: ADDRESS, email: ADDRESS, email_verified: false }, "unauthenticated"],
+  [{}, { preferred_username: ADDRESS, email: "eve@x", email_verified: true }, "unauthenticated"],
+  [{ required: { email: [ADDRESS] } }, { email: ADDRESS }, "forbidden"],
+  [{ ...GROUPS, groupsClaim: "email" }, { email: ADDRESS }, "alice viewer"],
+  [GROUPS, { groups: ["dev", "ops", "other"] }, "alice operator"],
+  [{ ...GROUPS, groupsClaim: "realm.roles" }, { realm: { roles: ["dev"] } }, "alice submitter"],
+  [{ ...GROUPS, maxRole: "submitter", prefix: "ci" }, { groups: "root" }, "ci:alice submitter"],
+])("with the settings %j, the claims %j give: %s", async (rules, claims, expected) => {
+  const verified = await accessWith(rules).verify(await tokenOf(claims), "api");
+
+  const user = verified.ok ? verified.value.user : null;
+  expect(verified.ok ? `${user?.name} ${user?.role}` : verified.error.code).toBe(expected);
 });

@@ -4,9 +4,9 @@ import { cleanLine } from "../../lib/clean-text.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import type { UnixMillis } from "../../model/ids.ts";
-import type { IssuerSettings } from "../../model/node/node-config.ts";
+import type { IssuerSettings } from "../../model/node/issuer-settings.ts";
 import type { Clock } from "../../platform/clock.ts";
-import { isName } from "../identity.ts";
+import { admitClaims } from "./issuer-claims.ts";
 import type { Verified } from "./tokens.ts";
 
 /** No shared-secret algorithm: the issuer's public key could be used as the secret. */
@@ -27,11 +27,25 @@ const KEY_FETCH_ERRORS = ["ERR_JOSE_GENERIC", "ERR_JWKS_TIMEOUT", "ERR_JWKS_INVA
 
 const TIMEOUT_MILLIS = 5_000;
 const DOCUMENT_BYTES_MAX = 256 * 1024;
+const CLOCK_TOLERANCE_SECONDS = 60;
+const GOOGLE = "https://accounts.google.com";
 
-/**
- * An external OpenID Connect provider, such as a company directory or a CI system. It provides
- * only the names of users. Their roles are in the cluster's records.
- */
+/** The issuer that a token claims to be from. Nothing is verified yet. */
+export async function issuerOf(
+  token: string,
+  issuers: readonly Issuer[],
+): Promise<Issuer | undefined> {
+  if (issuers.length === 0) return undefined;
+  const { decodeJwt } = await import("jose");
+  try {
+    const { iss = "" } = decodeJwt(token);
+    return issuers.find(({ names }) => names.includes(iss));
+  } catch {
+    return undefined; // Not a token at all. The cluster's own check reports that.
+  }
+}
+
+/** An external OpenID Connect provider, such as a company directory or a CI system. */
 export class Issuer {
   readonly #settings: IssuerSettings;
   readonly #clock: Clock;
@@ -42,38 +56,33 @@ export class Issuer {
     this.#clock = clock;
   }
 
-  /** Whether a token claims to be from this issuer. Nothing is verified yet. */
-  async claims(token: string): Promise<boolean> {
-    const { decodeJwt } = await import("jose");
-    try {
-      return decodeJwt(token).iss === this.#settings.url;
-    } catch {
-      return false; // Not a token at all. The cluster's own check reports that.
-    }
+  /** The accepted values of `iss`. Google documents that it may leave out the scheme. */
+  get names(): readonly string[] {
+    const { url } = this.#settings;
+    return url === GOOGLE ? [url, new URL(url).host] : [url];
   }
 
   async verify(token: string): Promise<Result<Verified, NlError>> {
     const { errors, jwtVerify } = await import("jose");
-    const { url, audience, userClaim, required } = this.#settings;
+    const { audience, maxRole } = this.#settings;
     const keys = await this.#loadKeys();
     if (!keys.ok) return keys;
     try {
       const { payload } = await jwtVerify(token, keys.value, {
         algorithms: ALGORITHMS,
-        issuer: url,
+        issuer: [...this.names],
+        clockTolerance: CLOCK_TOLERANCE_SECONDS,
         audience,
         requiredClaims: ["exp"],
         currentDate: new Date(this.#clock.now()),
       });
-      const unmet = Object.entries(required).find(([claim, any]) => !has(payload[claim], any));
-      if (unmet !== undefined) return err(notAdmitted(unmet[0]));
-      const name = payload[userClaim];
-      if (typeof name !== "string" || !isName(name)) return err(noName(userClaim, name));
-      const expiresAt = ((payload.exp ?? 0) * 1_000) as UnixMillis;
+      const admitted = admitClaims(this.#settings, payload);
+      if (!admitted.ok) return admitted;
+      const { user, needsRecord } = admitted.value;
+      const expiresAt = (((payload.exp ?? 0) + CLOCK_TOLERANCE_SECONDS) * 1_000) as UnixMillis;
       const id = createHash("sha256").update(token).digest("hex");
-      const user = { kind: "user", name, role: "viewer" } as const;
-      const needsRecord = Object.keys(required).length === 0;
-      return ok({ user, shown: { kind: "login", id, role: user.role, expiresAt, needsRecord } });
+      const shown = { kind: "login", id, role: user.role, expiresAt, needsRecord } as const;
+      return ok({ user, shown: maxRole === "admin" ? shown : { ...shown, maxRole } });
     } catch (error) {
       return err(this.#rejectionOf(error, errors));
     }
@@ -110,6 +119,10 @@ export class Issuer {
   ): NlError {
     if (error instanceof JWTExpired) return refused("the token has expired");
     if (error instanceof JWTClaimValidationFailed) {
+      if (error.claim === "nbf") {
+        const hint = "check the clocks of this node and of the issuer";
+        return nlError("unauthenticated", "the token is not valid yet", hint);
+      }
       return refused(
         `the token's "${error.claim}" claim does not have the value that this cluster expects`,
       );
@@ -126,28 +139,5 @@ export class Issuer {
   }
 }
 
-/** A claim that is a list, such as `groups`, matches if one of its items does. */
-const has = (claim: unknown, allowed: readonly string[]): boolean =>
-  [claim]
-    .flat()
-    .some((item) => item !== undefined && typeof item !== "object" && allowed.includes(`${item}`));
-
-const notAdmitted = (claim: string): NlError =>
-  nlError(
-    "forbidden",
-    `the token's "${claim}" claim is missing or has no allowed value`,
-    "an administrator sets the allowed values: nl agent --oidc-require CLAIM=VALUE",
-  );
-
 const refused = (why: string): NlError =>
   nlError("unauthenticated", why, "get a new token from the issuer");
-
-const noName = (claim: string, value: unknown): NlError =>
-  nlError(
-    "unauthenticated",
-    typeof value === "string"
-      ? `the token's "${claim}" claim is "${cleanLine(value)}", which is not a valid user name`
-      : `the token has no "${claim}" claim with a user name`,
-    "user names consist of a-z, 0-9, dots and dashes; to use another claim: nl agent " +
-      "--oidc-user CLAIM",
-  );

@@ -9,7 +9,7 @@ import {
 import type { UnixMillis } from "../../model/ids.ts";
 import type { Authority } from "../certificates/certificates.ts";
 import { type Principal, parsePrincipal, type Role } from "../identity.ts";
-import type { PresentedCredential } from "../presented-credential.ts";
+import { type PresentedCredential, parseMaxRole } from "../presented-credential.ts";
 import { caFingerprint } from "./join-token.ts";
 
 /** What a token is for: API access by a program, or a browser session. */
@@ -54,6 +54,7 @@ export async function signToken(
     readonly use: TokenUse;
     readonly user: string;
     readonly role: Role;
+    readonly maxRole?: Role | undefined;
     readonly from: UnixMillis;
     readonly until: UnixMillis;
     /** The credential whose revocation invalidates this token. */
@@ -63,7 +64,8 @@ export async function signToken(
   const { SignJWT } = await import("jose");
   // Sessions of one certificate share its ID, and must differ to be revoked individually.
   const nonce = token.use === "session" ? randomUUID() : undefined;
-  return new SignJWT({ role: token.role, parent: token.parent ?? undefined, nonce })
+  const { role, maxRole } = token;
+  return new SignJWT({ role, maxRole, parent: token.parent ?? undefined, nonce })
     .setProtectedHeader({ alg: ALGORITHM, kid: keys.id, typ: "JWT" })
     .setIssuer(keys.clusterId)
     .setAudience(token.use)
@@ -95,7 +97,8 @@ export async function verifyToken(
     if (user?.kind !== "user") return { why: "the token does not identify a user" };
     const expiresAt = ((payload.exp ?? 0) * 1_000) as UnixMillis;
     const kind = use === "api" ? "token" : "session";
-    const shown = { kind, id: payload.jti ?? "", role: user.role, expiresAt } as const;
+    const maxRole = parseMaxRole(payload["maxRole"]);
+    const shown = { kind, id: payload.jti ?? "", role: user.role, maxRole, expiresAt } as const;
     const endsWith = use === "api" ? payload["parent"] : sessionId(token);
     return { user, shown: typeof endsWith === "string" ? { ...shown, endsWith } : shown };
   } catch (error) {

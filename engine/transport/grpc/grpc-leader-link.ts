@@ -91,6 +91,7 @@ function send(client: Client, hop: Hop, done: Done<Uint8Array, NlError>): void {
       shown: shown?.text ?? "",
       shownUntil: shown?.until ?? 0,
       shownEndsWith: shown?.endsWith ?? "",
+      shownMaxRole: shown?.maxRole ?? "",
     },
     { deadline: hop.deadline },
     (failure, response) => {

@@ -38,6 +38,8 @@ export interface ForwardRequest {
   shownUntil: number;
   /** A second credential id whose revocation also invalidates this one, or empty. */
   shownEndsWith: string;
+  /** The highest role of the identity provider that the credential comes from, or empty. */
+  shownMaxRole: string;
 }
 
 export interface ForwardResponse {
@@ -53,6 +55,7 @@ function createBaseForwardRequest(): ForwardRequest {
     shown: "",
     shownUntil: 0,
     shownEndsWith: "",
+    shownMaxRole: "",
   };
 }
 
@@ -78,6 +81,9 @@ export const ForwardRequest: MessageFns<ForwardRequest> = {
     }
     if (message.shownEndsWith !== "") {
       writer.uint32(58).string(message.shownEndsWith);
+    }
+    if (message.shownMaxRole !== "") {
+      writer.uint32(1242).string(message.shownMaxRole);
     }
     return writer;
   },
@@ -151,6 +157,14 @@ export const ForwardRequest: MessageFns<ForwardRequest> = {
             message.shownEndsWith = reader.string();
             continue;
           }
+          case 155: {
+            if (tag !== 1242) {
+              break;
+            }
+
+            message.shownMaxRole = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -175,6 +189,7 @@ export const ForwardRequest: MessageFns<ForwardRequest> = {
     message.shown = object.shown ?? "";
     message.shownUntil = object.shownUntil ?? 0;
     message.shownEndsWith = object.shownEndsWith ?? "";
+    message.shownMaxRole = object.shownMaxRole ?? "";
     return message;
   },
 };

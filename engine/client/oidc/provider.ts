@@ -1,0 +1,120 @@
+import { createHash, randomBytes } from "node:crypto";
+import { cleanLine } from "../../lib/clean-text.ts";
+import { isMapping } from "../../lib/is-mapping.ts";
+import { err, type Result } from "../../lib/result.ts";
+import { type NlError, nlError } from "../../model/error-code.ts";
+import type { LoginPlace } from "../log-in.ts";
+
+export type Fields = Readonly<Record<string, unknown>>;
+type Form = Readonly<Record<string, string>>;
+
+export type LoginOptions = {
+  /** Prints what the user must do. */
+  readonly show: (text: string) => void;
+  readonly signal: AbortSignal;
+  readonly clientSecret?: string | undefined;
+};
+
+const TIMEOUT_MILLIS = 15_000;
+const SCOPES = ["openid", "profile", "email"];
+
+/** One login at an OpenID provider, with the parts that all flows share. */
+export class Provider {
+  readonly options: LoginOptions;
+  readonly #place: LoginPlace;
+  readonly #metadata: Fields;
+  /** PKCE, RFC 7636. Keycloak can require it in the device flow too; others ignore it there. */
+  readonly #verifier = randomBytes(32).toString("base64url");
+
+  private constructor(place: LoginPlace, options: LoginOptions, metadata: Fields) {
+    this.#place = place;
+    this.options = options;
+    this.#metadata = metadata;
+  }
+
+  /** Discovers the provider's endpoints, and runs a flow that returns an ID token. */
+  static async logIn(
+    place: LoginPlace,
+    options: LoginOptions,
+    flow: (provider: Provider) => Promise<Result<string, NlError>>,
+  ): Promise<Result<string, NlError>> {
+    const { issuer } = place;
+    try {
+      const url = `${issuer.replace(/\/$/, "")}/.well-known/openid-configuration`;
+      return await flow(new Provider(place, options, await request(url, options.signal, {})));
+    } catch (cause) {
+      const why = cause instanceof Error ? cause.message : String(cause);
+      return err(nlError("unreachable", `cannot reach ${issuer}: ${why}`, "try again"));
+    }
+  }
+
+  /** Null if the provider does not have it. */
+  endpoint(name: "authorization" | "device_authorization" | "token"): string | null {
+    const url = this.#metadata[`${name}_endpoint`];
+    return typeof url === "string" ? url : null;
+  }
+
+  /** The parameters that start a flow. Dex and Okta send groups only for a scope of that name. */
+  get authorization(): Form {
+    const { audience, claims = [] } = this.#place;
+    const scopes = [...SCOPES, ...claims.filter((claim) => this.#lists("scopes_supported", claim))];
+    const idToken = Object.fromEntries(claims.map((claim) => [claim, null]));
+    const takesClaims = this.#metadata["claims_parameter_supported"] === true;
+    return {
+      client_id: audience,
+      scope: [...new Set(scopes)].join(" "),
+      code_challenge: createHash("sha256").update(this.#verifier).digest("base64url"),
+      code_challenge_method: "S256",
+      ...(takesClaims ? { claims: JSON.stringify({ id_token: idToken }) } : {}),
+    };
+  }
+
+  redeem(grant: Form): Promise<Fields> {
+    return this.post(this.endpoint("token") ?? "", { ...grant, code_verifier: this.#verifier });
+  }
+
+  /** Authenticates as the client (RFC 6749 §2.3.1). Throws if the provider is unavailable. */
+  post(url: string, form: Form): Promise<Fields> {
+    const { clientSecret: secret, signal } = this.options;
+    const { audience } = this.#place;
+    const body = new URLSearchParams({ ...form, client_id: audience });
+    const headers = new Headers();
+    if (secret !== undefined) {
+      const pair = [audience, secret].map(encodeURIComponent).join(":");
+      const isInBody = this.#lists("token_endpoint_auth_methods_supported", "client_secret_post");
+      if (isInBody) body.set("client_secret", secret);
+      else headers.set("authorization", `Basic ${btoa(pair)}`);
+    }
+    return request(url, signal, { method: "POST", body, headers });
+  }
+
+  rejection({ error, error_code: code, error_description: description }: Fields): NlError {
+    const why = cleanLine(`${description ?? error ?? code ?? "it sent no ID token"}`);
+    // Google reports a missing secret as an invalid request.
+    const isClient = /_client$/.test(`${error}`) || why.includes("client_secret");
+    const hint = isClient
+      ? `if the client ${this.#place.audience} has a secret, set NL_CLIENT_SECRET or --client-secret`
+      : "log in again";
+    return nlError("unauthenticated", `${this.#place.issuer} rejected the login: ${why}`, hint);
+  }
+
+  unsupported(flow: string): NlError {
+    return nlError(
+      "refused",
+      `${this.#place.issuer} does not support the ${flow} flow`,
+      "get a token from the issuer another way, then run: nl login ADDRESS TOKEN-FILE",
+    );
+  }
+
+  #lists(field: string, value: string): boolean {
+    return [this.#metadata[field]].flat().includes(value);
+  }
+}
+
+async function request(url: string, signal: AbortSignal, init: RequestInit): Promise<Fields> {
+  const ending = AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MILLIS)]);
+  const answer = await fetch(url, { ...init, signal: ending, redirect: "error" });
+  const fields: unknown = await answer.json().catch(() => null);
+  if (answer.status < 500 && isMapping(fields)) return fields;
+  throw new Error(`${url} returned status ${answer.status} and no usable response`);
+}

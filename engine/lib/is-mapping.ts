@@ -1,0 +1,3 @@
+/** Whether parsed JSON or YAML is an object with named fields. */
+export const isMapping = (value: unknown): value is Readonly<Record<string, unknown>> =>
+  typeof value === "object" && value !== null && !Array.isArray(value);
