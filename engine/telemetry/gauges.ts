@@ -68,6 +68,7 @@ export function nodeGauges(register: Registry, figures: () => Figures): void {
 }
 
 function latencyGauge(register: Registry, figures: () => Figures): void {
+  const measured = new Set<string>();
   new Gauge({
     name: "nl_latency_seconds",
     registers: [register],
@@ -76,8 +77,12 @@ function latencyGauge(register: Registry, figures: () => Figures): void {
       "Latency over the last one to two minutes: log_write, commit (on the leader), apply, " +
       "loop_lag",
     collect() {
+      // Otherwise one slow write on an idle cluster would be reported forever.
+      for (const of of measured)
+        for (const quantile of ["0.5", "0.99"]) this.set({ of, quantile }, 0);
       for (const [of, { count, p50Millis, p99Millis }] of Object.entries(figures().latencies)) {
         if (count === 0) continue;
+        measured.add(of);
         this.set({ of, quantile: "0.5" }, p50Millis / 1000);
         this.set({ of, quantile: "0.99" }, p99Millis / 1000);
       }

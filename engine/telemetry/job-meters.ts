@@ -17,6 +17,7 @@ type JobChanged = Extract<Fact, { kind: "job-changed" }>;
 export class JobMeters {
   readonly #submitted: Counter;
   readonly #ended: Counter<"type" | "state" | "reason">;
+  readonly #finished: Counter<"state">;
   readonly #seconds: Histogram<"type" | "state">;
   readonly #types = new Set<string>();
   readonly #attempts: Counter<"cause">;
@@ -33,6 +34,12 @@ export class JobMeters {
       ...named("nl_jobs_total", "Finished jobs by outcome; type is the job's template"),
       labelNames: ["type", "state", "reason"],
     });
+    this.#finished = new Counter({
+      ...named("nl_jobs_finished_total", "Finished jobs by state; starts at 0, for alerts"),
+      labelNames: ["state"],
+    });
+    // Prometheus's increase() does not see the value with which a series appears.
+    for (const state of ["completed", "failed", "cancelled"]) this.#finished.inc({ state }, 0);
     this.#seconds = new Histogram({
       ...named("nl_job_duration_seconds", "Duration of a job's last attempt"),
       labelNames: ["type", "state"],
@@ -82,6 +89,7 @@ export class JobMeters {
     const { reason, run } = job;
     const type = this.#typeOf(job);
     this.#ended.inc({ type, state, reason });
+    this.#finished.inc({ state });
     const wasLost = view.attemptsOf(jobId).some((one) => one.state === "lost");
     if (wasLost) this.#recoveries.inc({ state });
     if (run?.startedAt && run.finishedAt) {

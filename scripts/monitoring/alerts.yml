@@ -3,7 +3,8 @@ groups:
   - name: nl
     rules:
       - alert: NlNoLeader
-        expr: sum(nl_raft_is_leader) < 1
+        # When every server is down, there is no series to sum.
+        expr: (sum(nl_raft_is_leader) or vector(0)) < 1
         for: 30s
         labels: { severity: critical }
         annotations:
@@ -38,16 +39,20 @@ groups:
           summary: "{{ $value }} worker nodes are lost"
           action: nl node ls
       - alert: NlJobsWait
-        expr: max(nl_jobs{state="pending"}) > 0 and sum(rate(nl_attempts_total[10m])) == 0
+        # Waiting behind running jobs is not an outage.
+        expr: >
+          max(nl_jobs{state="pending"}) > 0
+          unless sum(rate(nl_attempts_total[10m])) > 0
+          unless max(nl_worker_slots{state="used"}) > 0
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $value }} jobs are pending and none has started for ten minutes"
+          summary: "{{ $value }} jobs are pending, but none is running or has started for ten minutes"
           action: "See why each job is waiting: nl ps"
       - alert: NlJobsFail
         expr: >
-          sum(increase(nl_jobs_total{state="failed"}[1h]))
-          > 0.5 * sum(increase(nl_jobs_total[1h]))
+          sum(increase(nl_jobs_finished_total{state="failed"}[1h]))
+          > 0.5 * sum(increase(nl_jobs_finished_total[1h]))
         for: 15m
         labels: { severity: warning }
         annotations:
@@ -61,7 +66,14 @@ groups:
           summary: "Schedule {{ $labels.schedule }} has an active alert: {{ $labels.kind }}"
           action: "nl schedule get {{ $labels.schedule }}"
       - alert: NlScheduleMissedRuns
-        expr: max by (schedule, reason) (increase(nl_schedule_missed_runs_total[1h])) > 0
+        # increase() does not see the value with which a series appears on a running server.
+        expr: >
+          max by (schedule, reason) (
+            increase(nl_schedule_missed_runs_total[1h]) > 0
+            or (nl_schedule_missed_runs_total > 0
+              unless nl_schedule_missed_runs_total offset 15m
+              and on (instance) nl_ready offset 15m)
+          )
         for: 1m
         labels: { severity: warning }
         annotations:
