@@ -41,6 +41,7 @@ test("a leader that replays its log after a restart exports no old traces", asyn
       soon: queueMicrotask,
     },
     logger: { log: () => undefined },
+    onDropped: () => undefined,
     env: { OTEL_EXPORTER_OTLP_ENDPOINT: collector.url.href },
   });
 

@@ -14,7 +14,8 @@ import { specOf } from "../state/jobs/spec-of.ts";
 import type { Figures } from "../telemetry/gauges.ts";
 import { spansOf } from "../telemetry/job-spans.ts";
 import { Metrics } from "../telemetry/metrics.ts";
-import { collectorOf, TraceExporter } from "../telemetry/trace-exporter.ts";
+import { TraceExporter } from "../telemetry/trace-exporter.ts";
+import { traceSettingsOf } from "../telemetry/trace-settings.ts";
 import { localUsageReader } from "./local-usage.ts";
 import { NULL_TASK_HOST } from "./null-task-host.ts";
 
@@ -85,13 +86,16 @@ type Tracing = {
   readonly timers: Timers;
   readonly logger: Logger;
   readonly env: Readonly<Record<string, string | undefined>>;
+  readonly onDropped: (spans: number) => void;
 };
 
 /** Exports job traces from the leader, if the environment specifies a collector. */
-export function startTraces({ nodeId, replica, clock, timers, logger, env }: Tracing): void {
-  const collector = collectorOf(env);
-  if (collector === null) return;
-  const exporter = new TraceExporter({ ...collector, timers, logger });
+export function startTraces(tracing: Tracing): void {
+  const { nodeId, replica, clock, timers, logger, env, onDropped } = tracing;
+  const { settings, warnings } = traceSettingsOf(env);
+  for (const warning of warnings) logger.log("warn", warning);
+  if (settings === null) return;
+  const exporter = new TraceExporter({ ...settings, timers, logger, onDropped });
   const startedAt = clock.now();
   const onFacts = (facts: readonly Fact[], view: ClusterView): void => {
     // The log is replayed after a restart, and older entries have already been exported.

@@ -117,7 +117,8 @@ export async function startNode(given: NodeParts): Promise<Result<RunningNode, N
   const links = linksOf(identity.nodeId, tls, platform.clock);
   const listeners = new Listeners({ ...parts, platform });
   const metrics = startMetrics(replica, { ...parts, ...platform, certificates: tls, links });
-  startTraces({ nodeId: identity.nodeId, replica, ...platform, logger, env: process.env });
+  const tracing = { nodeId: identity.nodeId, replica, ...platform, logger, env: process.env };
+  startTraces({ ...tracing, onDropped: metrics.onSpansDropped });
   const serving = { parts, platform, replica, links, server, listeners, metrics, audit };
   const { api, duties, warnings } = serve(serving);
   const place = listeningEndpoint(parts.rpcAddress, parts.config);

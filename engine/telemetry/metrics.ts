@@ -1,4 +1,4 @@
-import { Registry } from "prom-client";
+import { Counter, Registry } from "prom-client";
 import type { UnixMillis } from "../model/ids.ts";
 import type { ClusterView } from "../state/cluster-state.ts";
 import type { Fact } from "../state/fact.ts";
@@ -28,6 +28,11 @@ export class Metrics {
   readonly onDelivery: CountDeliveries;
   readonly #registry = new Registry();
   readonly #countUsage = usageCounters(this.#registry);
+  readonly #droppedSpans = new Counter({
+    name: "nl_trace_spans_dropped_total",
+    help: "Spans that the trace collector rejected, or that did not fit into the queue",
+    registers: [this.#registry],
+  });
 
   readonly #isLeader: () => boolean;
   readonly #startedAt: UnixMillis;
@@ -59,6 +64,8 @@ export class Metrics {
       if ((entry.command?.at ?? 0) >= this.#startedAt) this.raft.onApplied(entry);
     }
   }
+
+  readonly onSpansDropped = (count: number): void => this.#droppedSpans.inc(count);
 
   /** In the text format of Prometheus. */
   text(): Promise<string> {

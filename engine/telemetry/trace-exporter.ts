@@ -1,72 +1,93 @@
 import type { Logger } from "../platform/logger.ts";
 import type { Timers } from "../platform/timers.ts";
 import type { Span } from "./job-spans.ts";
+import type { TraceSettings } from "./trace-settings.ts";
 
-/** Queue limit for a slow or unreachable collector. Newer spans are dropped and counted. */
-const WAITING_MAX = 10_000;
-const BATCH = 512;
-const PAUSE_MILLIS = 1_000;
+const RETRY_MILLIS_MAX = 30_000;
 
-type Options = {
-  /** The collector's OTLP/HTTP endpoint: `http://host:4318`. */
-  readonly endpoint: string;
-  readonly headers: Readonly<Record<string, string>>;
-  /** The CA file for the collector's certificate; empty for a public CA. */
-  readonly authority: string;
+type Options = TraceSettings & {
   readonly timers: Timers;
   readonly logger: Logger;
+  readonly onDropped: (count: number) => void;
 };
 
-/** Exports spans to a collector as OTLP JSON. Jobs never wait for it. */
+/**
+ * Exports spans to a collector as OTLP JSON. Jobs never wait for it: when the queue is full, newer
+ * spans are dropped and counted.
+ */
 export class TraceExporter {
   readonly #options: Options;
-  #waiting: Span[] = [];
+  readonly #waiting: Span[] = [];
   #isDue = false;
   #last: Answer = "taken";
   #lost = 0;
+  #isOverflowing = false;
+  #failures = 0;
 
   constructor(options: Options) {
     this.#options = options;
   }
 
   add(spans: readonly Span[]): void {
-    if (this.#waiting.length + spans.length > WAITING_MAX) this.#lost += spans.length;
-    else this.#waiting.push(...spans);
-    this.#sendSoon();
+    const { queueMax, delayMillis, logger } = this.#options;
+    if (this.#waiting.length + spans.length <= queueMax) this.#waiting.push(...spans);
+    else {
+      if (!this.#isOverflowing) logger.log("warn", "the trace queue is full: dropping traces");
+      this.#isOverflowing = true;
+      this.#drop(spans.length);
+    }
+    this.#sendAfter(delayMillis);
   }
 
-  #sendSoon(): void {
+  #sendAfter(millis: number): void {
     if (this.#isDue || this.#waiting.length === 0) return;
     this.#isDue = true;
-    this.#options.timers.after(PAUSE_MILLIS, () => void this.#send());
+    this.#options.timers.after(millis, () => void this.#send());
   }
 
   async #send(): Promise<void> {
-    const batch = this.#waiting.slice(0, BATCH);
-    const status = await this.#post(batch);
+    const batch = this.#waiting.slice(0, this.#options.batchMax);
+    const { status, rejected } = await this.#post(batch);
     const answer = answerOf(status);
-    if (answer !== "none") this.#waiting = this.#waiting.slice(batch.length);
-    if (answer === "refused") this.#lost += batch.length;
+    if (answer !== "none") this.#waiting.splice(0, batch.length);
+    this.#drop(answer === "refused" ? batch.length : rejected);
+    this.#failures = answer === "none" ? this.#failures + 1 : 0;
     this.#tell(answer, status);
     this.#isDue = false;
-    this.#sendSoon();
+    if (this.#waiting.length < batch.length) this.#isOverflowing = false;
+    this.#sendAfter(this.#pauseMillis());
   }
 
-  /** The HTTP status of the response; 0 if there was none. */
-  async #post(spans: readonly Span[]): Promise<number> {
-    const { endpoint, headers, authority } = this.#options;
+  /** Retries back off, and a backlog is sent without a pause. */
+  #pauseMillis(): number {
+    const { batchMax, delayMillis } = this.#options;
+    if (this.#failures > 0) return Math.min(1_000 * 2 ** (this.#failures - 1), RETRY_MILLIS_MAX);
+    return this.#waiting.length >= batchMax ? 0 : delayMillis;
+  }
+
+  #drop(count: number): void {
+    this.#lost += count;
+    this.#options.onDropped(count);
+  }
+
+  /** The HTTP status (0 without a response), and the spans rejected in a partial success. */
+  async #post(spans: readonly Span[]): Promise<{ status: number; rejected: number }> {
+    const { endpoint, headers, tls, isCompressed, timeoutMillis, resource } = this.#options;
+    const json = JSON.stringify(otlpOf(spans, resource));
+    const files = Object.entries(tls).filter(([, path]) => path !== "");
+    const encoding = isCompressed ? { "content-encoding": "gzip" } : {};
     try {
       const response = await fetch(endpoint, {
         method: "POST",
-        headers: { ...headers, "content-type": "application/json" },
-        body: JSON.stringify(otlpOf(spans)),
-        signal: AbortSignal.timeout(10_000),
-        ...(authority === "" ? {} : { tls: { ca: Bun.file(authority) } }),
+        headers: { ...headers, ...encoding, "content-type": "application/json" },
+        body: isCompressed ? Bun.gzipSync(json) : json,
+        signal: AbortSignal.timeout(timeoutMillis),
+        tls: Object.fromEntries(files.map(([name, path]) => [name, Bun.file(path)])),
       });
-      await response.arrayBuffer();
-      return response.status;
+      const rejected = /"rejectedSpans":\s*"?(\d{1,9})/.exec(await response.text())?.[1] ?? 0;
+      return { status: response.status, rejected: response.ok ? Number(rejected) : 0 };
     } catch {
-      return 0;
+      return { status: 0, rejected: 0 };
     }
   }
 
@@ -105,11 +126,11 @@ const STATUS_ERROR = 2;
 const KIND_INTERNAL = 1;
 
 /** The JSON form of OTLP: a resource for each node that took part. */
-export function otlpOf(spans: readonly Span[]): object {
+function otlpOf(spans: readonly Span[], resource: TraceSettings["resource"]): object {
   const byNode = Map.groupBy(spans, ({ nodeId }) => nodeId);
   return {
     resourceSpans: [...byNode].map(([nodeId, ofNode]) => ({
-      resource: { attributes: pairs({ "service.name": "nl", "service.instance.id": nodeId }) },
+      resource: { attributes: pairs({ "service.instance.id": nodeId, ...resource }) },
       scopeSpans: [{ scope: { name: "nl" }, spans: ofNode.map(spanOf) }],
     })),
   };
@@ -133,29 +154,3 @@ const pairs = (attributes: Readonly<Record<string, string | number>>): readonly 
     key,
     value: typeof value === "number" ? { intValue: String(value) } : { stringValue: value },
   }));
-
-/** Reads the standard OpenTelemetry environment variables. Null when tracing is not configured. */
-export function collectorOf(env: Readonly<Record<string, string | undefined>>) {
-  const base = env["OTEL_EXPORTER_OTLP_ENDPOINT"] ?? "";
-  const exact = env["OTEL_EXPORTER_OTLP_TRACES_ENDPOINT"] ?? "";
-  if (base === "" && exact === "") return null;
-  const named = exact === "" ? `${base.replace(/\/+$/, "")}/v1/traces` : exact;
-  const scheme = env["OTEL_EXPORTER_OTLP_INSECURE"] === "false" ? "https" : "http";
-  const endpoint = named.includes("://") ? named : `${scheme}://${named}`;
-  const given = env["OTEL_EXPORTER_OTLP_HEADERS"] ?? "";
-  const headers = given.split(",").flatMap((pair): [string, string][] => {
-    const equals = pair.indexOf("=");
-    return equals <= 0 ? [] : [[pair.slice(0, equals).trim(), decoded(pair.slice(equals + 1))]];
-  });
-  const authority = env["OTEL_EXPORTER_OTLP_CERTIFICATE"] ?? "";
-  return { endpoint, headers: Object.fromEntries(headers), authority };
-}
-
-/** Spaces and commas are URL-encoded. */
-function decoded(text: string): string {
-  try {
-    return decodeURIComponent(text.trim());
-  } catch {
-    return text.trim();
-  }
-}

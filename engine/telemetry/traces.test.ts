@@ -3,7 +3,8 @@ import { traceIdOf, traceParentOf } from "../model/trace-ids.ts";
 import { bunTimers } from "../node/bun-platform.ts";
 import { job, TestCluster } from "../state/testing/test-cluster.ts";
 import { spansOf } from "./job-spans.ts";
-import { collectorOf, TraceExporter } from "./trace-exporter.ts";
+import { TraceExporter } from "./trace-exporter.ts";
+import { traceSettingsOf } from "./trace-settings.ts";
 
 type Body = {
   readonly resourceSpans: readonly {
@@ -70,70 +71,115 @@ test("a job from a traced submitter is a child of the submitter's span", () => {
   expect(whole).toMatchObject({ traceId: "ab".repeat(16), parentSpanId: "cd".repeat(8) });
 });
 
-test("a collector gets every span, even after failing at first", async () => {
-  const found = collectorOf({ OTEL_EXPORTER_OTLP_ENDPOINT: collector.url.href });
-  const said: string[] = [];
+/** An exporter whose pauses are recorded and skipped. */
+function exporterOf(env: Record<string, string>) {
+  const { settings } = traceSettingsOf({ OTEL_EXPORTER_OTLP_ENDPOINT: collector.url.href, ...env });
+  if (settings === null) throw new Error("tracing is off");
+  const seen = { lines: [] as unknown[][], pauses: [] as number[], dropped: 0 };
+  const timers = bunTimers();
   const exporter = new TraceExporter({
-    endpoint: "",
-    headers: {},
-    authority: "",
-    ...found,
-    timers: bunTimers(),
-    logger: { log: (_level, message) => void said.push(message) },
+    ...settings,
+    timers: {
+      soon: queueMicrotask,
+      after: (millis, work) => {
+        seen.pauses.push(millis);
+        return timers.after(0, work);
+      },
+    },
+    logger: { log: (...line) => void seen.lines.push(line) },
+    onDropped: (count) => {
+      seen.dropped += count;
+    },
   });
+  return { exporter, seen };
+}
+
+test("a collector gets every span, even after failing at first", async () => {
+  const { exporter, seen } = exporterOf({});
 
   exporter.add(endedJob({}));
-  while (said.length < 2) await Bun.sleep(20);
+  while (seen.lines.length < 2) await Bun.sleep(5);
 
   const sent = bodies[0]?.resourceSpans.flatMap(({ scopeSpans }) => scopeSpans[0]?.spans ?? []);
   expect(sent).toHaveLength(5);
   expect(sent?.[0]).toMatchObject({ name: "job", startTimeUnixNano: "1000000000000" });
-  expect(said).toEqual([
+  expect(seen.lines.map(([, message]) => message)).toEqual([
     "the trace collector is unavailable: buffering traces",
     "the trace collector is accepting traces again",
   ]);
 });
 
+test("a burst is sent without pauses, retries back off, and an overflow is counted", async () => {
+  const statuses = [503, 503, 503];
+  let received = 0;
+  using busy = Bun.serve({
+    port: 0,
+    hostname: "127.0.0.1",
+    async fetch(request) {
+      const text = Buffer.from(Bun.gunzipSync(await request.arrayBuffer())).toString();
+      const status = statuses.pop() ?? 200;
+      if (status === 200) received += text.split('"spanId"').length - 1;
+      return new Response(null, { status });
+    },
+  });
+  const { exporter, seen } = exporterOf({
+    OTEL_EXPORTER_OTLP_ENDPOINT: busy.url.href,
+    OTEL_EXPORTER_OTLP_COMPRESSION: "gzip",
+    OTEL_BSP_MAX_QUEUE_SIZE: "2560",
+  });
+  const spans = endedJob({});
+
+  for (let jobs = 0; jobs < 600; jobs++) exporter.add(spans);
+  while (received < 2_560) await Bun.sleep(5);
+
+  expect(seen.pauses).toEqual([1_000, 1_000, 2_000, 4_000, 0, 0, 0, 0]);
+  expect(seen.dropped).toBe(440);
+  expect(seen.lines[0]).toEqual(["warn", "the trace queue is full: dropping traces"]);
+});
+
 test("a collector's rejection is logged once, without the credentials in its URL", async () => {
   const address = new URL(collector.url);
   address.password = "do-not-tell";
-  const found = collectorOf({
+  const { exporter, seen } = exporterOf({
     OTEL_EXPORTER_OTLP_ENDPOINT: address.href,
-    OTEL_EXPORTER_OTLP_HEADERS: "Authorization=Basic%20wrong,x-odd=100%",
-  });
-  const said: unknown[] = [];
-  const exporter = new TraceExporter({
-    endpoint: "",
-    headers: {},
-    authority: "",
-    ...found,
-    timers: bunTimers(),
-    logger: { log: (...line) => void said.push(line) },
+    OTEL_EXPORTER_OTLP_HEADERS: "Authorization=overridden",
+    OTEL_EXPORTER_OTLP_TRACES_HEADERS: "Authorization=Basic%20wrong,x-odd=100%",
   });
 
   exporter.add(endedJob({}));
-  while (said.length === 0) await Bun.sleep(5);
+  while (seen.lines.length === 0) await Bun.sleep(5);
 
-  expect(found?.headers).toEqual({ Authorization: "Basic wrong", "x-odd": "100%" });
-  expect(said).toEqual([
-    [
-      "warn",
-      "the trace collector rejected traces: dropping them",
-      { collector: collector.url.host, status: 401 },
-    ],
+  const fields = { collector: collector.url.host, status: 401 };
+  expect(seen.lines).toEqual([
+    ["warn", "the trace collector rejected traces: dropping them", fields],
   ]);
+  expect(seen.dropped).toBe(5);
 });
 
-test("an address without a scheme uses HTTP, unless INSECURE is false", () => {
-  const address = { OTEL_EXPORTER_OTLP_ENDPOINT: "localhost:4318" };
-  const safe = { ...address, OTEL_EXPORTER_OTLP_INSECURE: "false" };
+test.each<[Record<string, string>, object | null, string]>([
+  [{}, { endpoint: "https://otel:4318/v1/traces" }, ""],
+  [{ OTEL_EXPORTER_OTLP_INSECURE: "true" }, { endpoint: "http://otel:4318/v1/traces" }, ""],
+  [
+    { OTEL_EXPORTER_OTLP_TRACES_ENDPOINT: "localhost:1/x" },
+    { endpoint: "http://localhost:1/x" },
+    "",
+  ],
+  [{ OTEL_EXPORTER_OTLP_ENDPOINT: "" }, null, ""],
+  [{ OTEL_SDK_DISABLED: "TRUE" }, null, ""],
+  [{ OTEL_TRACES_EXPORTER: "none" }, null, ""],
+  [{ OTEL_TRACES_EXPORTER: "zipkin" }, null, "OTEL_TRACES_EXPORTER"],
+  [{ OTEL_EXPORTER_OTLP_PROTOCOL: "grpc" }, null, "OTEL_EXPORTER_OTLP_PROTOCOL"],
+  [{ OTEL_TRACES_SAMPLER: "traceidratio" }, {}, "OTEL_TRACES_SAMPLER"],
+  [{ OTEL_BSP_SCHEDULE_DELAY: "5s" }, { delayMillis: 1_000 }, "OTEL_BSP_SCHEDULE_DELAY"],
+  [{ OTEL_PROPAGATORS: "b3", OTEL_METRICS_EXPORTER: "none" }, {}, "OTEL_PROPAGATORS"],
+  [
+    { OTEL_SERVICE_NAME: "jobs", OTEL_RESOURCE_ATTRIBUTES: "service.name=x,team=a%20b" },
+    { resource: { "service.name": "jobs", team: "a b" } },
+    "",
+  ],
+])("%j is obeyed, or named in a warning", (env, settings, named) => {
+  const found = traceSettingsOf({ OTEL_EXPORTER_OTLP_ENDPOINT: "otel:4318", ...env });
 
-  expect([address, safe].map((env) => collectorOf(env)?.endpoint)).toEqual([
-    "http://localhost:4318/v1/traces",
-    "https://localhost:4318/v1/traces",
-  ]);
-});
-
-test("without a collector in the environment there are no traces", () => {
-  expect(collectorOf({ OTEL_EXPORTER_OTLP_ENDPOINT: "" })).toBeNull();
+  expect(found).toMatchObject({ settings });
+  expect(found.warnings.map((warning) => /^\w+/.exec(warning)).join()).toBe(named);
 });
