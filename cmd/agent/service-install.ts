@@ -9,6 +9,7 @@ import { UsageError } from "../cli/usage-error.ts";
 import { joinedDirectory } from "./join-defaults.ts";
 import { JOIN_ARGS, joinOrMove } from "./join-first.ts";
 import { serviceUnit } from "./service-unit.ts";
+import { findUser } from "./settings/account-flags.ts";
 import { nodeSettings } from "./settings/node-settings.ts";
 import { SETTING_ARGS, SETTINGS, SETTINGS_REPEAT, type Setting } from "./settings/settings.ts";
 
@@ -63,7 +64,13 @@ export const serviceInstall = command({
     const path = join(unitDirectory, "nl.service");
     const user = typed.text("user");
     const drainMillis = settings.drainOnExitMillis;
-    write(unitDirectory, path, serviceUnit({ command: words, user, drainMillis }));
+    const uid = user === null ? null : (findUser(user)?.uid ?? null);
+    if (user !== null && uid === null) {
+      world.err(
+        `! no account ${user}: create it and run this again, or process jobs get no limits\n`,
+      );
+    }
+    write(unitDirectory, path, serviceUnit({ command: words, user, uid, drainMillis }));
     const owned = user === null ? "" : `chown -R ${user}: ${node} && `;
     const start = `${owned}systemctl daemon-reload && systemctl enable --now nl`;
     world.err(`wrote ${path}\nstart it: ${start}\n`);

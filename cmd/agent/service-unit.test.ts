@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { join } from "node:path";
-import { serviceUnit } from "./service-unit.ts";
+import { serviceUnit, userManager } from "./service-unit.ts";
 
 test("matches the unit file in the repository", async () => {
   const command = ["/usr/local/bin/nl", "agent", "--dir", "/var/lib/nl/n1"];
@@ -23,4 +23,13 @@ test("sets the user, and quotes words that systemd would split or expand", () =>
   const unit = serviceUnit({ command, user: "nl" });
 
   expect(unit).toContain('User=nl\nExecStart="/opt/my nl/nl" agent --name "a\\"b" 100%% $$HOME\n');
+});
+
+test("an unprivileged unit, also the Debian package's, starts the user's service manager", async () => {
+  const script = await Bun.file(join(import.meta.dir, "../../scripts/debian/postinst")).text();
+
+  const unit = serviceUnit({ command: ["nl", "agent"], user: "nl", uid: 998 });
+
+  expect(unit).toContain("\nWants=user@998.service\n");
+  expect(script).toContain(userManager("$uid"));
 });

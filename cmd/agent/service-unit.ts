@@ -3,6 +3,8 @@ export type ServiceUnit = {
   readonly command: readonly string[];
   /** Null = root. */
   readonly user: string | null;
+  /** The id of `user`; null if the account does not exist yet. */
+  readonly uid?: number | null;
   /** Maximum drain time on shutdown; null = no drain. */
   readonly drainMillis?: number | null;
 };
@@ -11,7 +13,12 @@ export type ServiceUnit = {
 const STOP_SECONDS = 30;
 
 /** A systemd unit that lets a node restart and upgrade without affecting its tasks. */
-export const serviceUnit = ({ command, user, drainMillis = null }: ServiceUnit): string => `[Unit]
+export const serviceUnit = ({
+  command,
+  user,
+  uid = null,
+  drainMillis = null,
+}: ServiceUnit): string => `[Unit]
 Description=nl, a distributed job scheduler
 Wants=network-online.target
 After=network-online.target docker.service
@@ -28,6 +35,22 @@ LimitNOFILE=65536
 
 [Install]
 WantedBy=multi-user.target
+${uid === null || uid === 0 ? "" : `\n${userManager(uid)}`}`;
+
+/**
+ * An unprivileged task host gets its cgroups from the user's own service manager. Below the unit's
+ * cgroup, running tasks would make a restart fail with 219/CGROUP before systemd 254.
+ */
+export const userManager = (
+  uid: number | string,
+): string => `# The user's service manager provides the cgroups that limit process jobs.
+[Unit]
+Wants=user@${uid}.service
+After=user@${uid}.service
+
+[Service]
+ExecStartPre=-+loginctl enable-linger ${uid}
+Environment=XDG_RUNTIME_DIR=/run/user/${uid}
 `;
 
 /** systemd kills a service that has not stopped by then; its default is 90 s. */

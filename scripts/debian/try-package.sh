@@ -13,6 +13,11 @@ exec chroot "$1/root" sh -euc '
   /usr/local/bin/nl version
   test "$(echo a | /usr/local/bin/nl)" = "$(echo a | /usr/bin/nl)"
   test "$(stat -c %U:%a /var/lib/nl)" = nl:700
+  ! command -v systemd-analyze || test -z "$(systemd-analyze verify --man=no nl.service 2>&1 | grep nl.service)"
+  enabled=/etc/systemd/system/multi-user.target.wants/nl.service
+  rm "$enabled"
+  dpkg --install --force-depends /root/nl.deb
+  test ! -L "$enabled"
   dpkg --remove nl
   test -d /var/lib/nl && ! test -e /usr/local/bin/nl
   dpkg --purge nl

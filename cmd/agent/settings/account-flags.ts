@@ -66,7 +66,7 @@ const accountOf = (principal: string, user: UnixUser): Account => ({
 });
 
 /** Uses `getent`, which also knows the accounts of a directory service. */
-function findUser(key: string): UnixUser | null {
+export function findUser(key: string): UnixUser | null {
   const getent = Bun.which("getent", { PATH: "/usr/bin:/bin" });
   if (getent === null) return null;
   const line = Bun.spawnSync([getent, "passwd", key]).stdout.toString();
