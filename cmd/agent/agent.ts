@@ -72,7 +72,12 @@ async function runAgent(typed: Invocation, world: World): Promise<number> {
     );
   }
   const roles = rolesOf(invocation);
-  const logger = bunLogger({ level: () => config.logLevel, write: writeLog, fields: {} });
+  const logger = bunLogger({
+    level: () => config.logLevel,
+    write: writeLog,
+    fields: {},
+    isTerminal: world.errIsTerminal,
+  });
   // The runtime reads its options only at startup. `nl up` sets them; systemd and users do not.
   if (!isNodeEnvironment(world.env)) world.restart(nodeEnvironment(world.env));
   if (given !== null) await joinOrMove(given, invocation, world);

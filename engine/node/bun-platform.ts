@@ -94,19 +94,31 @@ const RANK: Readonly<Record<LogLevel, number>> = { debug: 0, info: 1, warn: 2, e
 
 export type NodeLogger = Logger;
 
-/** JSON lines: control characters cannot survive the encoding, so nothing can forge a line. */
+/** JSON lines, or text for a terminal. Control characters are escaped, so nothing can forge a line. */
 export function bunLogger(options: {
   readonly level: () => LogLevel;
   readonly write: (line: string) => void;
   readonly fields: Readonly<Record<string, LogValue>>;
+  readonly isTerminal?: boolean;
 }): Logger {
   return {
     log(level, message, fields) {
       if (RANK[level] < RANK[options.level()]) return;
-      const at = new Date().toISOString();
-      const line = JSON.stringify({ at, level, message, ...options.fields, ...fields });
+      const at = new Date();
+      const all = { ...options.fields, ...fields };
+      const line = options.isTerminal
+        ? `${at.toTimeString().slice(0, 8)} ${level.toUpperCase().padEnd(5)} ${textOf(message, all)}`
+        : JSON.stringify({ at, level, message, ...all });
       // Fields contain users' text, and logs are read in terminals.
       options.write(`${escapeControls(line)}\n`);
     },
   };
+}
+
+function textOf(message: string, fields: Readonly<Record<string, LogValue>>): string {
+  const pairs = Object.entries(fields).map(
+    ([name, value]) =>
+      `${name}=${/^[\w.:/@,+-]+$/.test(`${value}`) ? value : JSON.stringify(value)}`,
+  );
+  return [message.replaceAll("\n", "\\n"), ...pairs].join(" ");
 }
