@@ -1,4 +1,5 @@
 import type { Node } from "../../engine/client/client.ts";
+import { hostNameOf } from "../../engine/model/node/node-labels.ts";
 import { nodeNotes } from "../../engine/ui/view/node-notes.ts";
 import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
@@ -56,6 +57,7 @@ const nodePrinting: Printing<Node> = {
     { title: "ROLES", value: ({ roles }) => roles.join(",") },
     { title: "DRIVERS", value: ({ drivers }) => drivers.join(",") },
     { title: "ADDRESS", value: ({ rpcAddress }) => rpcAddress },
+    { title: "HOST", value: (node) => hostNameOf(node) || "-" },
     {
       title: "CPU",
       value: ({ cpuMillis }) => (cpuMillis / 1000).toFixed(1),

@@ -5,6 +5,13 @@ import type { NodeConfig } from "./node-config.ts";
 /** The operator's labels, and those that describe what the node offers to jobs. */
 export const nodeLabels = ({ labels, permissions, drivers }: NodeConfig): NodeLabels => ({
   ...labels,
+  ...(permissions.machine === "" ? {} : { [HOST_LABEL]: permissions.machine }),
   ...labelsOfNode(permissions, drivers.plainFor),
   ...hereLabels(permissions),
 });
+
+const HOST_LABEL = "nl.host";
+
+/** The host name of a node's machine; empty for a node of an earlier version. */
+export const hostNameOf = ({ labels }: { readonly labels: NodeLabels }): string =>
+  labels[HOST_LABEL] ?? "";

@@ -1,6 +1,7 @@
 import type { Node, PeerStatus } from "../../client/client.ts";
 import { cleanLine } from "../../lib/clean-text.ts";
 import { formatLatency } from "../../lib/format-duration.ts";
+import { hostNameOf } from "../../model/node/node-labels.ts";
 import { fit, fitRight, formatBytes, formatCount, type Tone } from "./format.ts";
 import { type Line, span } from "./line.ts";
 import type { Model } from "./model.ts";
@@ -59,6 +60,11 @@ export function diskOf(peer: PeerStatus | null): string {
   return write && write.count > 0 ? formatLatency(write.p50Micros) : "-";
 }
 
+function nameOf({ id, node, isAttached }: PeerRow, columns: number): string {
+  const [host = ""] = node === null || columns < WIDE ? [] : cleanLine(hostNameOf(node)).split(".");
+  return [id, isAttached ? "◂you" : "", host === id ? "" : host].filter(Boolean).join(" ");
+}
+
 export function peerLine(row: PeerRow, columns: number): Line {
   const { glyph, word, tone } = roleOf(row);
   const { peer, node } = row;
@@ -67,7 +73,7 @@ export function peerLine(row: PeerRow, columns: number): Line {
   const lag = known ? formatCount(peer.lag) : "-";
   const jobs = node === null ? "-" : `${node.running + node.assigned}/${node.slots}`;
   return [
-    span(fit(`${row.id}${row.isAttached ? " ◂you" : ""}`, idWidth(columns))),
+    span(fit(nameOf(row, columns), idWidth(columns))),
     span(fit(`${glyph} ${word}`, 14), tone),
     span(fit(workOf(row), 11), workTone(node)),
     span(fitRight(known ? formatCount(peer.matchIndex) : "-", 11)),

@@ -1,4 +1,5 @@
 import type { Node } from "../../../client/client.ts";
+import { hostNameOf } from "../../../model/node/node-labels.ts";
 import { formatBytes, formatCount } from "../../view/format.ts";
 import type { Model } from "../../view/model.ts";
 import {
@@ -67,6 +68,7 @@ function PeerLine({ row, onAsk }: PeerLineProps) {
     <tr>
       <th scope="row">
         <Link to={{ view: "jobs", filter: `node:${id}` }}>{id}</Link>
+        {node === null ? null : <small className="muted"> {hostNameOf(node)}</small>}
         {row.isAttached ? <small className="muted"> connected</small> : null}
       </th>
       <td className={`role tone-${role.tone}`}>
