@@ -2738,7 +2738,9 @@ components:
               propertyNames:
                 type: string
               additionalProperties:
-                type: string
+                type:
+                  - number
+                  - string
         require:
           description: "Labels that the node must have, such as `{gpu: a100}`; `node` matches the node's name"
           anyOf:
@@ -3735,7 +3737,9 @@ components:
               propertyNames:
                 type: string
               additionalProperties:
-                type: string
+                type:
+                  - number
+                  - string
         require:
           description: "Labels that the node must have, such as `{gpu: a100}`; `node` matches the node's name"
           anyOf:
@@ -4957,7 +4961,10 @@ components:
               propertyNames:
                 type: string
               additionalProperties:
-                type: string
+                anyOf:
+                  - type: number
+                  - $ref: "#/components/schemas/Placeholder"
+                  - type: string
         require:
           description: "Labels that the node must have, such as `{gpu: a100}`; `node` matches the node's name"
           anyOf:
@@ -6728,7 +6735,9 @@ components:
               propertyNames:
                 type: string
               additionalProperties:
-                type: string
+                type:
+                  - number
+                  - string
         require:
           description: "Labels that the node must have, such as `{gpu: a100}`; `node` matches the node's name"
           anyOf:
@@ -8567,7 +8576,10 @@ components:
               propertyNames:
                 type: string
               additionalProperties:
-                type: string
+                anyOf:
+                  - type: number
+                  - $ref: "#/components/schemas/Placeholder"
+                  - type: string
         require:
           description: "Labels that the node must have, such as `{gpu: a100}`; `node` matches the node's name"
           anyOf:

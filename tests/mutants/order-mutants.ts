@@ -42,6 +42,26 @@ export const ORDER_MUTANTS: readonly Mutant[] = [
     find: "spec: withItems }, array);",
     replace: "spec: withItems }, { ...array, only: [0, 0] });",
   }),
+  order("FM1", "an array creates elements after max_failures", {
+    file: "engine/state/flows/arrays.ts",
+    find: "elementsOf(job).failed >= maxFailures",
+    replace: "elementsOf(job).failed > maxFailures",
+  }),
+  order("FM2", "waiting elements start after max_failures", {
+    file: "engine/state/flows/arrays.ts",
+    find: 'element.state === "failed" && hasFailedTooOften(next, array)',
+    replace: "false",
+  }),
+  order("FM3", "a refill keeps the items that were used", {
+    file: "engine/state/flows/feed-items.ts",
+    find: "buffer.items.slice(first - buffer.first)",
+    replace: "buffer.items",
+  }),
+  order("FM4", "an element of all_nodes runs on any node", {
+    file: "engine/state/flows/arrays.ts",
+    find: "require: [...spec.require, label]",
+    replace: "require: spec.require",
+  }),
   order("F5", "a key that is taken keeps nobody", {
     file: "engine/state/flows/follow-jobs.ts",
     find: "(key !== undefined && state.relations.holderOf(key) !== null)",

@@ -2,9 +2,11 @@ import type { UnixMillis } from "../../engine/model/ids.ts";
 import type { ConfState } from "../../engine/raft/types.ts";
 import type { Checker, Membership } from "./checker.ts";
 import { arraysKeepTheirLimit } from "./checkers/jobs/arrays-keep-their-limit.ts";
+import { arraysStopAtFailures } from "./checkers/jobs/arrays-stop-at-failures.ts";
 import { attemptsDoNotOverlap } from "./checkers/jobs/attempts-do-not-overlap.ts";
 import { attemptsStartOnce } from "./checkers/jobs/attempts-start-once.ts";
 import { backfillsRunOnce } from "./checkers/jobs/backfills-run-once.ts";
+import { elementsGetTheirItem } from "./checkers/jobs/elements-get-their-item.ts";
 import { fanOutHappensOnce } from "./checkers/jobs/fan-out-happens-once.ts";
 import { featureLevels } from "./checkers/jobs/feature-levels.ts";
 import { finallyRunsLast } from "./checkers/jobs/finally-runs-last.ts";
@@ -78,6 +80,8 @@ export const jobCheckers = (now: () => UnixMillis): readonly Checker[] => [
   finallyRunsLast(),
   arraysKeepTheirLimit(),
   fanOutHappensOnce(),
+  arraysStopAtFailures(),
+  elementsGetTheirItem(),
   keysAreForOne(),
   unitsAreHeldOnce(),
   tasksKeepLimits(),

@@ -66,9 +66,8 @@ export async function runJob({ invocation, world, detach }: RunJob): Promise<num
       return interrupted.aborted ? EXIT_INTERRUPTED : 0;
     }
     if (whole.array !== null) {
-      const { followArray } = await import("../../map/follow-array.ts");
-      const printing = { inOrder: false, isTagged: true };
-      return await followArray({ client, world, jobId, ...printing, cancels: true });
+      const { followNodes } = await import("../../map/follow-nodes.ts");
+      return await followNodes(client, jobId, world);
     }
     const mayRepeat = invocation.isGiven("retries") || invocation.isGiven("on-lost");
     const output = new RunOutput({ jobId, world, mayRepeat });
@@ -93,7 +92,7 @@ function rejectArray({ array }: JobSpec): void {
   if (array === null || array.allNodes) return;
   throw new UsageError(
     "cannot stream the output of an array: each element has its own",
-    "nl submit --array",
+    "nl submit --array, or nl map",
   );
 }
 

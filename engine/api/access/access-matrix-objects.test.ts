@@ -8,7 +8,7 @@ import { NO_NOTIFICATIONS } from "../../model/notifications/notification-setting
 import { issueClientCertificate } from "../../security/certificates/certificates.ts";
 import { ROLES, type Role } from "../../security/identity.ts";
 import { mayCall, TABLE } from "../../security/roles.ts";
-import { ACCESS_LEVEL, PIPELINES_LEVEL } from "../../state/feature-level.ts";
+import { ACCESS_LEVEL, FEATURE_LEVEL } from "../../state/feature-level.ts";
 import { LiveCluster, value } from "../testing/live-cluster.ts";
 import { ROWS, type Row, type Rpc } from "../testing/object-rows.ts";
 import { requestFields } from "../testing/request-fields.ts";
@@ -63,7 +63,7 @@ test("every text field that a user without the admin role can send has a row, or
   expect(rows.filter((field) => !all.includes(field))).toEqual([]);
 });
 
-describe.each([ACCESS_LEVEL - 1, PIPELINES_LEVEL])("at feature level %d", (holdLevel) => {
+describe.each([ACCESS_LEVEL - 1, FEATURE_LEVEL])("at feature level %d", (holdLevel) => {
   let cluster: LiveCluster;
   let root: GrpcClient;
 
@@ -77,7 +77,7 @@ describe.each([ACCESS_LEVEL - 1, PIPELINES_LEVEL])("at feature level %d", (holdL
 
   // Below its level, a field is rejected before any access check.
   const rows = ROWS.filter(
-    ({ field }) => holdLevel >= PIPELINES_LEVEL || !field.endsWith("items_from"),
+    ({ field }) => holdLevel === FEATURE_LEVEL || !/items_(from|hash)$/.test(field),
   );
 
   const objectsOf = async (user: string, role: Role) =>

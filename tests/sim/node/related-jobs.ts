@@ -7,6 +7,7 @@ import { bindFlow } from "../../../engine/state/flows/bind-flow.ts";
 import { encodeSpec } from "../../../engine/state/jobs/spec-codec.ts";
 import { PROJECT_QUOTA } from "../checkers/jobs/tasks-keep-limits.ts";
 import type { SimRandom } from "../world/sim-random.ts";
+import { SIM_ITEMS } from "./sim-results.ts";
 import { scriptCommand } from "./sim-task.ts";
 
 export type Submission = {
@@ -21,7 +22,7 @@ export const OUTLASTING_MILLIS = 7_000;
 
 /** Jobs that have to do with others: a flow, an array, or one that shares a key or a quota. */
 export const relatedJobs = (random: SimRandom): Submission =>
-  random.pick([flow, fanOut, chain, array, keyed, keyed, keyed, limited])(
+  random.pick([flow, fanOut, chain, array, mapped, mapped, keyed, keyed, keyed, limited])(
     random,
     shortSpec(random),
   );
@@ -95,6 +96,19 @@ function chain(random: SimRandom, firstSpec: JobSpec): Submission {
 
 const array = (random: SimRandom, spec: JobSpec): Submission =>
   alone(random, { ...spec, ...elements(random) });
+
+/** The arrays of `nl map` and `--all-nodes`. */
+function mapped(random: SimRandom, spec: JobSpec): Submission {
+  const base = { count: SIM_ITEMS.length, maxParallel: random.below(3), items: [], only: [] };
+  const fails = scriptCommand({ runMillis: random.pick([5, 50]), exitCode: 1, obeysTerm: true });
+  const stopping = { ...base, count: 24, maxFailures: 1 + random.below(2) };
+  const change = random.pick<Partial<JobSpec>>([
+    { array: { ...base, itemsHash: "0".repeat(64), only: random.pick([[], [1, 4]]) } },
+    { array: { ...base, count: 0, allNodes: true } },
+    { array: stopping, command: fails },
+  ]);
+  return alone(random, { ...spec, ...change });
+}
 
 const keyed = (random: SimRandom, spec: JobSpec): Submission =>
   alone(random, {

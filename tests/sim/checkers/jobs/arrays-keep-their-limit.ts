@@ -1,4 +1,5 @@
 import type { JobId } from "../../../../engine/model/ids.ts";
+import { isListedAtStart } from "../../../../engine/model/job-fields/items-from.ts";
 import type { Job, JobState } from "../../../../engine/state/cluster-state.ts";
 import { sizeOf } from "../../../../engine/state/flows/arrays.ts";
 import { isElement } from "../../../../engine/state/flows/job-relations.ts";
@@ -26,7 +27,7 @@ export function arraysKeepTheirLimit(): Checker {
   const onSubmitted = (id: JobId, { spec }: Job): void => {
     const { array } = specOf(spec);
     // `fanOutHappensOnce` checks arrays whose size is not known at submission.
-    if (array === null || array.itemsFrom !== undefined) return;
+    if (array === null || isListedAtStart(array)) return;
     const limit = array.maxParallel || Number.POSITIVE_INFINITY;
     arrays.set(id, { size: sizeOf(array), limit, live: new Map(), ended: new Map() });
   };
@@ -45,10 +46,20 @@ export function arraysKeepTheirLimit(): Checker {
     const max = ended.size === 0 ? limit : limit * (1 + QUEUED_PER_SLOT_MAX);
     must(live.size <= max, NAME, () => `${id} is one more than the ${limit} of its array`);
   };
-  const onEnd = ({ id, reason }: Job, state: JobState, { size, live, ended }: Elements): void => {
+  const onEnd = (
+    { id, reason, spec }: Job,
+    state: JobState,
+    { size, live, ended }: Elements,
+  ): void => {
     must(live.size === 0, NAME, () => `${id} is over before its index ${[...live.keys()]}`);
     if (state === "cancelled" || reason === "dependency") return;
-    must(ended.size === size, NAME, () => `${id} is over after ${ended.size} of ${size}`);
+    const failed = [...ended.values()].filter((end) => end === "failed").length;
+    const hasStopped = failed >= (specOf(spec).array?.maxFailures ?? Number.POSITIVE_INFINITY);
+    must(
+      hasStopped || ended.size === size,
+      NAME,
+      () => `${id} is over after ${ended.size} of ${size}`,
+    );
     const isWhole = [...ended.values()].every((end) => end === "completed");
     must(isWhole === (state === "completed"), NAME, () => `${id} is ${state}: ${[...ended]}`);
   };

@@ -1,4 +1,5 @@
 import type { JobId } from "../../../../engine/model/ids.ts";
+import { isListedAtStart } from "../../../../engine/model/job-fields/items-from.ts";
 import type { JobState } from "../../../../engine/state/cluster-state.ts";
 import { isJobFinished } from "../../../../engine/state/jobs/attempts/attempt-lifecycle.ts";
 import type { JobLinks } from "../../../../engine/state/jobs/job-fields.ts";
@@ -10,7 +11,7 @@ const NAME = "fan-out happens once";
 type Elements = { readonly count: number; readonly ids: Map<number, JobId> };
 
 /**
- * All elements of an array with `items_from` come from the same list, each index has one job, and
+ * All elements of an array with `items_from` or `all_nodes` come from the same list, each index has one job, and
  * every index has had one when the array completes or fails because of its elements.
  */
 export function fanOutHappensOnce(): Checker {
@@ -32,7 +33,7 @@ export function fanOutHappensOnce(): Checker {
     name: NAME,
     onJobState: (jobId, state, job) => {
       const array = job && specOf(job.spec).array;
-      if (array?.itemsFrom === undefined) return;
+      if (!array || !isListedAtStart(array)) return;
       if (job?.links?.array) onElement(jobId, job.links, array.count);
       else if (isJobFinished({ state })) onEnd(jobId, state, array.count);
     },

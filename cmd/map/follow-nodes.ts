@@ -1,0 +1,21 @@
+import type { Client } from "../../engine/client/client.ts";
+import { cleanLine } from "../../engine/lib/clean-text.ts";
+import type { World } from "../cli/world.ts";
+import { followArray } from "./follow-array.ts";
+
+/** Follows an `all_nodes` array, and names the nodes that it left out without being asked to. */
+export async function followNodes(client: Client, jobId: string, world: World): Promise<number> {
+  const printing = { inOrder: false, isTagged: true };
+  const code = await followArray({ client, world, jobId, ...printing, cancels: true });
+  if (world.interrupted.aborted) return code;
+  const [found, listed] = await Promise.all([client.getJob(jobId), client.listNodes()]);
+  const spec = found.ok ? found.value.job?.spec : undefined;
+  if (!listed.ok || !spec?.array?.items.length) return code;
+  const chosen = new Set(spec.array.items);
+  for (const { id, drain } of listed.value.nodes.filter(({ id }) => !chosen.has(id))) {
+    if (drain === undefined && spec.require.length > 0) continue;
+    const why = drain === undefined ? "it cannot run this job" : "it is draining";
+    world.err(`nl: ${cleanLine(id)} was left out: ${why}\n`);
+  }
+  return code;
+}
