@@ -5472,6 +5472,9 @@ components:
                   - principal
                   - message
                 additionalProperties: {}
+              uncopiedData:
+                description: "For a drained node: the data that no other node could take"
+                type: string
               resources:
                 type: array
                 items:

@@ -1,12 +1,10 @@
 import { expect, test } from "bun:test";
 import { join } from "node:path";
 import { LEADER_DEFAULTS } from "../../engine/leader/settings.ts";
+import { COPY_LIMIT_BYTES, STORE_LIMIT_BYTES } from "../../engine/model/blobs/store-limits.ts";
 import { ARRAY_COUNT_MAX } from "../../engine/model/job-spec.ts";
 import { defaultNodeConfig } from "../../engine/model/node/node-config.ts";
 import { USER_LIMITS } from "../../engine/model/user-limits.ts";
-import { COPY_BYTES_MAX } from "../../engine/platform/copy-store.ts";
-import { COPIES_BYTES_MAX } from "../../engine/storage/job-data/copy-files.ts";
-import { OUTPUTS_BYTES_MAX } from "../../engine/task-host/output/output-retention.ts";
 
 const SECOND = 1_000;
 const { suspectMillis, leaseMillis, leaseKillMillis, lostMillis } = defaultNodeConfig({
@@ -20,8 +18,8 @@ test.each([
   ["guarantees.md", /(\d+) s \| The node stops its tasks/, leaseKillMillis / SECOND],
   ["guarantees.md", /(\d+) s \| Its jobs start again/, lostMillis / SECOND],
   ["retention.md", /a maximum of ([\d,]+) jobs/, LEADER_DEFAULTS.finishedMax],
-  ["retention.md", /more than (\d+) GiB on a/, (OUTPUTS_BYTES_MAX + COPIES_BYTES_MAX) / 2 ** 30],
-  ["retention.md", /output and artifacts, up to (\d+) MiB/, COPY_BYTES_MAX / 2 ** 20],
+  ["retention.md", /more than (\d+) GiB on a/, STORE_LIMIT_BYTES / 2 ** 30],
+  ["retention.md", /output and artifacts, up to (\d+) MiB/, COPY_LIMIT_BYTES / 2 ** 20],
   ["arrays.md", /up to ([\d,]+) elements/, ARRAY_COUNT_MAX],
   ["quotas.md", /Secrets \| (\d+)/, USER_LIMITS.secrets],
   ["quotas.md", /Schedules \| (\d+)/, USER_LIMITS.schedules],

@@ -37,6 +37,7 @@ export type RemoteExecutorOptions = {
 
 /** Finished tasks reported per heartbeat, oldest first. The rest follow in later ones. */
 const TASKS_REPORTED_MAX = 500;
+const REMOVALS_AT_ONCE = 50;
 
 /**
  * The executor of a worker node, which has no replicated state. It reports its tasks to the leader
@@ -56,6 +57,7 @@ export class RemoteExecutor {
   #isListening = false;
   #isTelling = false;
   #hasNews = false;
+  #removing = 0;
   /** The reloadable settings, as last reported to the leader. */
   #told = "";
   #ledAtMillis = Number.NEGATIVE_INFINITY;
@@ -101,6 +103,7 @@ export class RemoteExecutor {
     this.#tasks.take(event);
     if (event.kind === "connected" || event.kind === "drivers") this.#register();
     if (event.kind === "listed") this.#listen();
+    if (event.kind === "stored") this.#removeReleased();
     if (event.kind !== "task") return;
     if (event.task.phase === "exited") this.#startQueued();
     this.#tell();
@@ -229,7 +232,9 @@ export class RemoteExecutor {
       taskHost.decline(declined, () => {});
     }
     for (const attemptId of settled) this.#tasks.settle(attemptId, clock.monotonicMillis());
-    const current = sentAtMillis < this.#gaveUpAtMillis ? [] : starts;
+    // A task that has been removed since could start a second time.
+    const isStale = clock.monotonicMillis() - sentAtMillis >= termAfterMillis;
+    const current = isStale || sentAtMillis < this.#gaveUpAtMillis ? [] : starts;
     const due = current.filter(({ request: { attemptId } }) => this.#tasks.mayBegin(attemptId));
     const fresh = due.filter(
       ({ request: { attemptId } }) =>
@@ -238,6 +243,7 @@ export class RemoteExecutor {
     for (const start of this.#queued.take(due, orders.queues)) this.#startTask(start);
     this.#startQueued();
     this.#removeOutdated();
+    this.#removeReleased();
     return fresh.length + settled.length > 0;
   }
 
@@ -280,6 +286,23 @@ export class RemoteExecutor {
     for (const attemptId of [...this.#tasks.outdated(settings.finishedKept, since)]) {
       taskHost.removeTask(attemptId, (removed) => {
         if (removed.ok) this.#tasks.remove(attemptId);
+      });
+    }
+  }
+
+  /** One batch at a time. A failed removal is repeated after the next heartbeat. */
+  #removeReleased(): void {
+    if (this.#removing > 0 || !this.#isRunning) return;
+    let hasFailed = false;
+    for (const attemptId of this.#tasks.firstReleased(REMOVALS_AT_ONCE)) {
+      // The host's record of the attempt is what keeps a pending start from running it.
+      if (this.#pendingStarts.has(attemptId)) continue;
+      this.#removing += 1;
+      this.#options.taskHost.removeTask(attemptId, (removed) => {
+        this.#removing -= 1;
+        if (removed.ok) this.#tasks.remove(attemptId);
+        hasFailed ||= !removed.ok;
+        if (!hasFailed) this.#removeReleased();
       });
     }
   }

@@ -30,6 +30,6 @@ export const EXECUTOR_DEFAULTS: ExecutorSettings = {
   reportDelayMillis: 100,
   failedCallMillis: 100,
   lookMillis: 1_000,
-  finishedKept: 10_000,
+  finishedKept: 500_000,
   finishedKeptMillis: 7 * 24 * 3_600_000,
 };

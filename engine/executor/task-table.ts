@@ -23,8 +23,10 @@ export class TaskTable {
    * Attempts that the task host has rejected for longer than the start timeout, with the reason.
    */
   readonly givenUp = new Map<AttemptId, string>();
-  /** Settled tasks whose job was deleted from the cluster, so their output is deleted too. */
+  /** Settled tasks whose data is in the store, or whose job was deleted. */
   readonly #released = new Set<AttemptId>();
+  /** Tasks whose data is in the store, but that are not settled yet. */
+  readonly #stored = new Set<AttemptId>();
   readonly #refusedSince = new Map<AttemptId, number>();
   #drivers: readonly DriverStatus[] | null = null;
   #isListed = false;
@@ -79,6 +81,10 @@ export class TaskTable {
           this.open.set(event.task.attemptId, event.task);
         }
         break;
+      case "stored":
+        if (this.settled.has(event.attemptId)) this.#released.add(event.attemptId);
+        else if (this.open.has(event.attemptId)) this.#stored.add(event.attemptId);
+        break;
       case "listed":
         this.#isListed = true;
         break;
@@ -127,6 +133,7 @@ export class TaskTable {
   settle(attemptId: AttemptId, nowMillis: number): void {
     this.open.delete(attemptId);
     this.settled.set(attemptId, nowMillis);
+    if (this.#stored.delete(attemptId)) this.#released.add(attemptId);
   }
 
   get hasReleased(): boolean {
@@ -151,6 +158,7 @@ export class TaskTable {
 
   remove(attemptId: AttemptId): void {
     this.#released.delete(attemptId);
+    this.#stored.delete(attemptId);
     this.open.delete(attemptId);
     this.settled.delete(attemptId);
   }
@@ -171,6 +179,7 @@ export class TaskTable {
     this.open.clear();
     this.settled.clear();
     this.#released.clear();
+    this.#stored.clear();
     this.starting.clear();
     this.givenUp.clear();
     this.#refusedSince.clear();

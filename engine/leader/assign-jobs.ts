@@ -11,7 +11,7 @@ import { RecentTurnover } from "./recent-turnover.ts";
 const NOTHING: readonly Assignment[] = [];
 
 /** Nodes that get no new jobs, or only as a last resort, for reasons that are not in the log. */
-type Unfit = Pick<PlanInput, "suspects" | "unanswering" | "lowOnDisk">;
+type Unfit = Pick<PlanInput, "suspects" | "unanswering" | "lowOnDisk" | "hasInputs">;
 
 /** The longest timer delay. A later deadline sets the timer again. */
 const DUE_MILLIS_MAX = 60_000;

@@ -1,4 +1,5 @@
 import { err, ok } from "../lib/result.ts";
+import type { BlobOrders, BlobReport } from "../model/blobs/blob-sync.ts";
 import type { NlError } from "../model/error-code.ts";
 import type { Index, NodeId, Term } from "../model/ids.ts";
 import type { Done } from "../platform/completion.ts";
@@ -7,6 +8,8 @@ import type { HostBeat } from "../platform/host-link.ts";
 import type { AttemptReport, RegisterNode } from "../state/command.ts";
 import type { Fact } from "../state/fact.ts";
 import { AssignJobs } from "./assign-jobs.ts";
+import { AwaitInputs } from "./blobs/await-inputs.ts";
+import { ManageBlobs } from "./blobs/manage-blobs.ts";
 import { CollectJobs } from "./collect-jobs.ts";
 import { HandOver } from "./hand-over.ts";
 import { Heartbeats, noLeader } from "./heartbeats.ts";
@@ -15,7 +18,6 @@ import { NodeDisks } from "./node-disks.ts";
 import { NotifyDuty } from "./notify.ts";
 import { proposeError, registrationError } from "./propose-error.ts";
 import { RaiseLevel } from "./raise-level.ts";
-import { RecomputeLostOutputs } from "./recompute-lost-outputs.ts";
 import { ReconcileMembers } from "./reconcile-members.ts";
 import { ReportBatcher } from "./report-batcher.ts";
 import { FireSchedules } from "./schedules/fire-schedules.ts";
@@ -51,6 +53,8 @@ export interface LeaderDuties {
   /** Succeeds once the reports are committed and applied on this node. */
   report(reports: readonly AttemptReport[], done: Done<Index, NlError>): void;
   register(node: RegisterNode, done: Done<Index, NlError>): void;
+  /** Records the changes of a holder's store, and returns what it should copy and delete. */
+  syncBlobs(report: BlobReport, done: Done<BlobOrders, NlError>): void;
   hearings(): ReadonlyMap<NodeId, NodeContact>;
   /** Records a node's disk status. Call `considerHandOver` when this node's own status changes. */
   hearDisk(nodeId: NodeId, isLow: boolean): void;
@@ -75,6 +79,8 @@ type Duties = {
   readonly placing: AssignJobs;
   readonly fanOut: FanOutArrays;
   readonly feed: FeedArrays;
+  readonly inputs: AwaitInputs;
+  readonly blobs: ManageBlobs;
   readonly handOver: HandOver;
   readonly members: ReconcileMembers;
   readonly level: RaiseLevel;
@@ -145,6 +151,11 @@ class RunningDuties implements LeaderDuties {
     });
   }
 
+  syncBlobs(report: BlobReport, done: Done<BlobOrders, NlError>): void {
+    if (this.#duties === null) this.#reject(done);
+    else this.#duties.blobs.sync(report, done);
+  }
+
   hearings(): ReadonlyMap<NodeId, NodeContact> {
     const hearings = new Map<NodeId, NodeContact>();
     const duties = this.#duties;
@@ -173,10 +184,14 @@ class RunningDuties implements LeaderDuties {
     const disks = new NodeDisks(() => placing.planSoon());
     const { nodeId, isDiskLow } = this.#options;
     const lowOnDisk = () => (isDiskLow() ? new Set([...disks.low, nodeId]) : disks.low);
+    const suspects = () => nodes.suspects;
+    const inputs = new AwaitInputs(leadership, { suspects, onChange: () => placing.planSoon() });
+    const blobs = new ManageBlobs(leadership, { suspects, lowOnDisk });
     const placing = new AssignJobs(leadership, () => ({
       suspects: nodes.suspects,
       unanswering: unreachablePeers(this.#options.replica),
       lowOnDisk: lowOnDisk(),
+      hasInputs: (job) => inputs.mayStart(job),
     }));
     const fanOut = new FanOutArrays(leadership);
     fanOut.checkSoon();
@@ -193,12 +208,13 @@ class RunningDuties implements LeaderDuties {
     const backfills = new RunBackfills(leadership);
     new CollectJobs(leadership).start();
     startFlowTimeouts(leadership);
-    new RecomputeLostOutputs(leadership, () => nodes.suspects).start();
+    inputs.start();
+    blobs.start();
     const telling = new NotifyDuty(leadership);
     const workerSessions = new WorkerSessions(leadership, heartbeats, reports);
     const watching = { nodes, disks, lowOnDisk, heartbeats, reports, workerSessions };
     const others = { handOver, members, level, telling, backfills, schedules };
-    this.#duties = { leadership, ...watching, placing, fanOut, feed, ...others };
+    this.#duties = { leadership, ...watching, placing, fanOut, feed, inputs, blobs, ...others };
     schedules.start();
     backfills.start();
     watchSchedules(leadership);
@@ -217,6 +233,8 @@ class RunningDuties implements LeaderDuties {
   #onFacts(facts: readonly Fact[]): void {
     const duties = this.#duties;
     if (duties === null || facts.length === 0) return;
+    duties.inputs.onFacts(facts);
+    duties.blobs.onFacts(facts);
     duties.placing.onFacts(facts);
     duties.fanOut.checkSoon();
     duties.feed.checkSoon();

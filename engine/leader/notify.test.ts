@@ -159,6 +159,7 @@ const SPEC: SpecRecord = {
   hasMemoryMax: false,
   project: "",
   relates: false,
+  hasUploads: false,
   demandOf: () => readDemand(new Uint8Array(), ""),
 };
 

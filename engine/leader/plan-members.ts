@@ -18,6 +18,8 @@ export type MembersNow = {
   }[];
   readonly nodes: Iterable<NodeRecord>;
   readonly liveAttemptCount: (nodeId: NodeId) => number;
+  /** Whether a node has data that must be copied before it leaves. */
+  readonly hasDataToCopy?: (node: NodeRecord) => boolean;
 };
 
 /** `wait`: a change is needed but is not possible yet. */
@@ -67,9 +69,10 @@ function dueFor(node: NodeRecord, now: MembersNow): Due {
   return isCaughtUp(id, now) ? { op: "voter", id } : "wait";
 }
 
-function dueForLeaving({ id: nodeId, peerId: id, liveness }: NodeRecord, now: MembersNow): Due {
+function dueForLeaving(node: NodeRecord, now: MembersNow): Due {
+  const { id: nodeId, peerId: id, liveness } = node;
   const mayRunWork = liveness === "alive" && now.liveAttemptCount(nodeId) > 0;
-  if (mayRunWork) return "wait";
+  if (mayRunWork || now.hasDataToCopy?.(node)) return "wait";
   const { voters, learners } = now.conf;
   if (!voters.includes(id) && !learners.includes(id)) return "forget";
   // The leader first transfers leadership, like every draining leader.

@@ -1,5 +1,6 @@
 import type { NodeId } from "../model/ids.ts";
 import type { ConfOp } from "../replica/replica.ts";
+import { isEvacuated } from "../state/blobs/evacuation.ts";
 import type { Fact } from "../state/fact.ts";
 import type { Leadership } from "./leadership.ts";
 import { planMembers } from "./plan-members.ts";
@@ -54,6 +55,7 @@ export class ReconcileMembers {
       progress: raft.progress,
       nodes: view.nodes.values(),
       liveAttemptCount: (nodeId) => view.liveAttempts(nodeId).length,
+      hasDataToCopy: (node) => !isEvacuated(view, node),
     });
   }
 

@@ -1,3 +1,4 @@
+import { COPY_LIMIT_BYTES } from "../model/blobs/store-limits.ts";
 import { STATE_LIMITS } from "../state/store/state-store.ts";
 
 /**
@@ -34,6 +35,8 @@ export type LeaderSettings = {
   /** Interval between garbage collection passes, and between the entries of a large one. */
   readonly collectMillis: number;
   readonly collectAgainMillis: number;
+  /** Larger output and artifacts get no second copy. */
+  readonly copyLimitBytes: number;
 };
 
 export const LEADER_DEFAULTS: LeaderSettings = {
@@ -52,4 +55,5 @@ export const LEADER_DEFAULTS: LeaderSettings = {
   endedMillisMin: 120_000,
   collectMillis: 5_000,
   collectAgainMillis: 50,
+  copyLimitBytes: COPY_LIMIT_BYTES,
 };

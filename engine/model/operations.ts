@@ -187,6 +187,9 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
   "Worker.ReadLocalOutput": { roles: SERVERS, runsOn: "any", retry: "safe", rest: [], stream: "server" },
   "Worker.ReadLocalArtifacts": { roles: SERVERS, runsOn: "any", retry: "safe", rest: [], stream: "server" },
   "Worker.ReadUpload": { roles: SERVERS_OR_OWN_NODE, runsOn: "any", retry: "safe", rest: [] },
+  "Blobs.SyncBlobs": { roles: OWN_NODE, runsOn: "leader", retry: "never", rest: [], limitBytes: CHUNK_BYTES },
+  "Blobs.GetInputs": { roles: SERVERS_OR_OWN_NODE, runsOn: "any", retry: "safe", rest: [] },
+  "Blobs.ReadBlobs": { roles: SERVERS_OR_OWN_NODE, runsOn: "any", retry: "safe", rest: [] },
   "Hosts.HoldTasks": { roles: OWN_NODE, runsOn: "leader", retry: "never", rest: [], limitBytes: BATCH_BYTES },
   // The caller can impersonate every user.
   "Forward.Call": { roles: SERVERS, runsOn: "any", retry: "never", rest: [] },

@@ -8,6 +8,7 @@ import {
 } from "../security/certificates/certificate-files.ts";
 import { HeldCertificates } from "../security/certificates/held-certificates.ts";
 import { RAFT_PROTOCOL, SNAPSHOT_PROTOCOL } from "../transport/frame-socket.ts";
+import { GrpcBlobLink } from "../transport/grpc/grpc-blob-link.ts";
 import { GrpcLeaderLink } from "../transport/grpc/grpc-leader-link.ts";
 import { GrpcOutputLink } from "../transport/grpc/grpc-output-link.ts";
 import { GrpcServer } from "../transport/grpc/grpc-server.ts";
@@ -17,13 +18,18 @@ import { splitAddress } from "./node-addresses.ts";
 
 /** Connects a node's certificates to the links and listeners that present them. */
 
-export type Links = { readonly leader: GrpcLeaderLink; readonly output: GrpcOutputLink };
+export type Links = {
+  readonly leader: GrpcLeaderLink;
+  readonly output: GrpcOutputLink;
+  readonly blobs: GrpcBlobLink;
+};
 
 /** Links to other nodes, which use this node's current certificate. */
 export function linksOf(nodeId: NodeId, tls: HeldCertificates, clock: Clock): Links {
   const links = {
     leader: new GrpcLeaderLink({ nodeId, credentials: channelOf(tls), clock }),
     output: new GrpcOutputLink({ credentials: channelOf(tls) }),
+    blobs: new GrpcBlobLink({ credentials: channelOf(tls) }),
   };
   tls.listen(() => {
     const renewed = channelOf(tls);

@@ -20,6 +20,8 @@ const REFUSED = err({ kind: "refused", detail: "this node does not run jobs" } a
 export const NULL_TASK_HOST: Reaching = {
   read: nothingRanHere,
   readArtifacts: nothingRanHere,
+  readFinishedOutput: nothingRanHere,
+  countArtifacts: async () => null,
   writeInput: async () => err("this node does not run jobs"),
   signalTask: async () => REFUSED,
   readUsage: async () => [],

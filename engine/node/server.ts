@@ -13,11 +13,8 @@ import { LEADER_DEFAULTS } from "../leader/settings.ts";
 import { err, ok, type Result } from "../lib/result.ts";
 import { type NlError, nlError } from "../model/error-code.ts";
 import { NOBODY, type NodeId, type PeerId } from "../model/ids.ts";
-import type { DriverChoice } from "../model/job-spec.ts";
-import { COPIES_DIRECTORY, UPLOADS_DIRECTORY } from "../model/node/host-directories.ts";
 import type { NodeConfig } from "../model/node/node-config.ts";
 import { nodeLabels } from "../model/node/node-labels.ts";
-import { TASK_HOST_AWAY } from "../model/node-warnings.ts";
 import type { ControlLink } from "../platform/control-link.ts";
 import type { DiskSpace } from "../platform/disk-space.ts";
 import type { LogStore, StorageError } from "../platform/log-store.ts";
@@ -26,7 +23,7 @@ import type { Notifier } from "../platform/notifier.ts";
 import type { ReloadSettings } from "../platform/reload-settings.ts";
 import type { ResultReader } from "../platform/result-reader.ts";
 import type { SnapshotStore } from "../platform/snapshot-store.ts";
-import type { TaskHost, TaskRequest } from "../platform/task-host.ts";
+import type { TaskHost } from "../platform/task-host.ts";
 import { recordedRaft } from "../raft/recorded-raft.ts";
 import type { RecordKeeper } from "../raft/recording.ts";
 import { createReplica } from "../replica/create-replica.ts";
@@ -36,11 +33,8 @@ import type { HeldCertificates } from "../security/certificates/held-certificate
 import { supportedLevel } from "../state/feature-level.ts";
 import { specOf } from "../state/jobs/spec-of.ts";
 import { neededUploads } from "../state/uploads/pinned-uploads.ts";
-import { CopyFiles } from "../storage/job-data/copy-files.ts";
-import { UploadFiles } from "../storage/job-data/upload-files.ts";
 import { LastInputs } from "../storage/recording/last-inputs.ts";
 import { RecordingFile } from "../storage/recording/recording-file.ts";
-import { driverFallback } from "../task-host/drivers/driver-fallback.ts";
 import type { Metrics } from "../telemetry/metrics.ts";
 import type { GrpcServer } from "../transport/grpc/grpc-server.ts";
 import { TlsSnapshotLink } from "../transport/snapshots/tls-snapshot-link.ts";
@@ -51,10 +45,12 @@ import { localUsageReader } from "./local-usage.ts";
 import { memoryBytes, memoryUsedBytes } from "./machine-memory.ts";
 import { addressOfEndpoint, type Endpoint, listeningEndpoint } from "./node-addresses.ts";
 import { type NodeAudit, startAudit } from "./node-audit.ts";
+import { createNodeData, type NodeData } from "./node-data.ts";
 import { holdCertificates, type Links, linksOf, serverFor } from "./node-links.ts";
 import { createNotifier } from "./node-notifier.ts";
 import { startMetrics, startTraces } from "./node-telemetry.ts";
 import { NULL_TASK_HOST, type Reaching } from "./null-task-host.ts";
+import { withSecrets, withWarnings } from "./server-task-host.ts";
 import { storageStartError } from "./storage-error.ts";
 
 /** Wires the modules of a server node together. It has no logic of its own. */
@@ -120,7 +116,7 @@ export async function startNode(given: NodeParts): Promise<Result<RunningNode, N
   const tracing = { nodeId: identity.nodeId, replica, ...platform, logger, env: process.env };
   startTraces({ ...tracing, onDropped: metrics.onSpansDropped });
   const serving = { parts, platform, replica, links, server, listeners, metrics, audit };
-  const { api, duties, warnings } = serve(serving);
+  const { api, duties, warnings, store } = serve(serving);
   const place = listeningEndpoint(parts.rpcAddress, parts.config);
   const listening = await server.listen(place);
   if (!listening.ok) {
@@ -128,7 +124,11 @@ export async function startNode(given: NodeParts): Promise<Result<RunningNode, N
     return err(listenError(place, listening.error.kind));
   }
   api.start();
-  parts.disk.start(() => duties.considerHandOver());
+  store.keeper.start();
+  parts.disk.start(() => {
+    duties.considerHandOver();
+    store.keeper.syncSoon();
+  });
   const { clock } = platform;
   const link = createControlLink(callOwnApi({ api, nodeId: identity.nodeId, clock }));
   const counted = { text: () => metrics.text(), onIdentified: identifying(metrics, audit) };
@@ -136,12 +136,13 @@ export async function startNode(given: NodeParts): Promise<Result<RunningNode, N
   const onOutvoted = () => failed.resolve({ reason: OUTVOTED, error: null });
   const { webAddress } = listeners;
   const executing = { parts, platform, replica, link, warnings, onOutvoted, webAddress, api };
-  const executor = startExecutor(executing);
+  const executor = startExecutor({ ...executing, store });
 
   return ok({
     failed: failed.promise,
     async stop() {
       executor.stop();
+      store.keeper.stop();
       listeners.stop();
       parts.disk.stop();
       // Redirect waiting clients before leadership moves.
@@ -149,8 +150,7 @@ export async function startNode(given: NodeParts): Promise<Result<RunningNode, N
       await new Promise<void>((done) => replica.stop({ handOver: true }, done));
       duties.stop();
       await server.stop(DRAIN_CALLS_MILLIS);
-      links.leader.close();
-      links.output.close();
+      for (const link of Object.values(links)) link.close();
       parts.worker?.stop();
       await audit.stop();
     },
@@ -262,6 +262,9 @@ function dutiesOf(
       get jobsKeptMillis() {
         return config.keepJobsMillis;
       },
+      get copyLimitBytes() {
+        return config.copyLimitBytes;
+      },
     },
     get placement() {
       return config.placement;
@@ -272,6 +275,19 @@ function dutiesOf(
     isDiskLow: () => parts.disk.shortage() !== null,
     onDelivery: metrics.onDelivery,
     notifier,
+  });
+}
+
+function storeOf({ parts, platform, replica, links }: Omit<Leading, "metrics">, api: () => Api) {
+  const { nodeId } = parts.identity;
+  return createNodeData({
+    ...parts,
+    ...platform,
+    tasks: parts.worker ?? NULL_TASK_HOST,
+    link: links.blobs,
+    call: (path, request) => callOwnApi({ api: api(), nodeId, ...platform })(path, request),
+    servers: null,
+    neededUploads: () => neededUploads(replica.view),
   });
 }
 
@@ -287,6 +303,7 @@ function serve({ parts, platform, replica, links, server, listeners, metrics, au
   const notifier = createNotifier({ ...parts, ...platform, listeners, api: () => bare });
   const duties = dutiesOf({ parts, platform, replica, links, metrics }, results, notifier);
   const working = parts.worker ?? NULL_TASK_HOST;
+  const store = storeOf({ parts, platform, replica, links }, () => bare);
   const bare: Api = createApi({
     nodeId: identity.nodeId,
     version: parts.version,
@@ -294,16 +311,14 @@ function serve({ parts, platform, replica, links, server, listeners, metrics, au
     duties,
     leaderLink: links.leader,
     outputLink: links.output,
-    outputReader: working,
+    outputReader: store.outputReader,
     artifactReader: working,
     inputWriter: working,
     taskSignaller: working,
     taskPrograms: working,
     readLocalUsage: localUsageReader(working),
-    copies: new CopyFiles(join(parts.directory, COPIES_DIRECTORY)),
-    uploads: new UploadFiles(join(parts.directory, UPLOADS_DIRECTORY), () =>
-      neededUploads(replica.view),
-    ),
+    data: store.data,
+    uploads: store.uploads,
     platform: { ...platform, logger },
     diskShortage: () => parts.disk.shortage(),
     certificates: parts.tls,
@@ -334,7 +349,7 @@ function serve({ parts, platform, replica, links, server, listeners, metrics, au
   if (config.compat !== null) {
     registerCompat(server.server, config.compat, { ...served, nodeId, random, access });
   }
-  return { api, duties, warnings };
+  return { api, duties, warnings, store };
 }
 
 /** A warning that is shown until the leader has repaired the log. */
@@ -369,6 +384,7 @@ type Executing = {
   readonly warnings: string[];
   readonly onOutvoted: () => void;
   readonly api: Api;
+  readonly store: NodeData;
   /** The dashboard uses this to link to other nodes when its own is down. */
   readonly webAddress: string;
 };
@@ -413,7 +429,9 @@ function startExecutor(executing: Executing): Executor {
     taskHost:
       worker === null
         ? noTasks((callback) => platform.timers.soon(callback))
-        : withInputs(withWarnings(worker, config.drivers.choice, warnings), executing.api),
+        : executing.store.withJobData(
+            withSecrets(withWarnings(worker, config.drivers.choice, warnings), executing.api),
+          ),
     controlLink: link,
     ...platform,
     logger,
@@ -434,52 +452,6 @@ function startExecutor(executing: Executing): Executor {
   });
   executor.start();
   return executor;
-}
-
-/** Fetches a job's upload before the job starts, and passes its secrets along. */
-function withInputs(worker: TaskHost, api: Api): TaskHost {
-  const bring = async (asked: TaskRequest, done: Parameters<TaskHost["startTask"]>[1]) => {
-    const { secrets } = asked.spec;
-    const opened = secrets.length === 0 ? [] : await api.openSecrets(asked);
-    const request = await api.stageInputs(asked);
-    if (request.ok) worker.startTask(request.value, done, opened);
-    else done(err({ kind: "refused", detail: request.error }));
-  };
-  return {
-    start: (onEvent) => worker.start(onEvent),
-    startTask: (request, done) => {
-      const { upload, secrets, after } = request.spec;
-      if (upload === "" && secrets.length + after.length === 0) worker.startTask(request, done);
-      else void bring(request, done);
-    },
-    stopTask: (request, done) => worker.stopTask(request, done),
-    decline: (declined, done) => worker.decline(declined, done),
-    removeTask: (attemptId, done) => worker.removeTask(attemptId, done),
-    renewLease: (lease) => worker.renewLease(lease),
-    stop: () => worker.stop(),
-  };
-}
-
-/** Adds a warning to the node's status if jobs fall back to a weaker driver. */
-function withWarnings(worker: TaskHost, choice: DriverChoice, warnings: string[]): TaskHost {
-  const say = (warning: string): void => {
-    warnings.splice(0, warnings.length, ...(warning === "" ? [] : [warning]));
-  };
-  say(TASK_HOST_AWAY);
-  return {
-    start: (onEvent) =>
-      worker.start((event) => {
-        if ("drivers" in event) say(driverFallback(event.drivers, choice));
-        if (event.kind === "disconnected") say(TASK_HOST_AWAY);
-        onEvent(event);
-      }),
-    startTask: (...asked) => worker.startTask(...asked),
-    stopTask: (stop, done) => worker.stopTask(stop, done),
-    decline: (declined, done) => worker.decline(declined, done),
-    removeTask: (attemptId, done) => worker.removeTask(attemptId, done),
-    renewLease: (lease) => worker.renewLease(lease),
-    stop: () => worker.stop(),
-  };
 }
 
 export function listenError(place: Endpoint, kind: "port-in-use" | "not-listening"): NlError {

@@ -1,5 +1,4 @@
 import { availableParallelism, loadavg } from "node:os";
-import { join } from "node:path";
 import { registerApi } from "../api/grpc/register-api.ts";
 import { listenOnLoopback } from "../api/http/loopback-listener.ts";
 import { workerHealth } from "../api/http/worker-health.ts";
@@ -11,13 +10,12 @@ import { EXECUTOR_DEFAULTS } from "../executor/settings.ts";
 import { err, ok, type Result } from "../lib/result.ts";
 import type { NlError } from "../model/error-code.ts";
 import { NOBODY } from "../model/ids.ts";
-import { UPLOADS_DIRECTORY } from "../model/node/host-directories.ts";
 import type { NodeConfig } from "../model/node/node-config.ts";
 import { nodeLabels } from "../model/node/node-labels.ts";
 import { FEATURE_LEVEL } from "../state/feature-level.ts";
-import { UploadFiles } from "../storage/job-data/upload-files.ts";
 import type { TaskHosts } from "../task-host/client/task-hosts.ts";
 import { AnyServer } from "../transport/grpc/any-server.ts";
+import { GrpcBlobLink } from "../transport/grpc/grpc-blob-link.ts";
 import { GrpcServer } from "../transport/grpc/grpc-server.ts";
 import { bunClock, bunTimers } from "./bun-platform.ts";
 import { KnownServers } from "./known-servers.ts";
@@ -25,9 +23,9 @@ import { WEB_OFFSET } from "./listeners.ts";
 import { localUsageReader } from "./local-usage.ts";
 import { memoryBytes, memoryUsedBytes } from "./machine-memory.ts";
 import { listeningEndpoint, splitAddress } from "./node-addresses.ts";
+import { createNodeData, type NodeData } from "./node-data.ts";
 import { channelOf, holdCertificates } from "./node-links.ts";
 import { listenError, type NodeParts, type RunningNode } from "./server.ts";
-import { withUploads } from "./with-uploads.ts";
 
 /** Wires a worker node together: a task host and a link to any reachable server. */
 
@@ -50,8 +48,18 @@ export async function startWorker(parts: WorkerParts): Promise<Result<RunningNod
     callMillis: config.workerHeartbeatMillis + CALL_MILLIS,
   });
   const failed = Promise.withResolvers<Awaited<RunningNode["failed"]>>();
+  const call: CallServer = (path, request) => anyServer.call(path, request);
+  const link = new GrpcBlobLink({ credentials: channelOf(tls) });
+  const storing = { tasks: parts.worker, link, call, servers: () => servers.list };
+  const store = createNodeData({
+    ...parts,
+    ...platform,
+    ...storing,
+    neededUploads: () => new Set(),
+  });
   const executor = new RemoteExecutor({
-    ...executing(parts, (path, request) => anyServer.call(path, request)),
+    ...executing(parts, call),
+    taskHost: store.withJobData(parts.worker),
     ...platform,
     onServers: (list) => servers.learn(list),
     onRefused: ({ message, hint }) =>
@@ -64,10 +72,12 @@ export async function startWorker(parts: WorkerParts): Promise<Result<RunningNod
     executor,
     stopping: stopping.signal,
     certificates: tls,
+    store,
+    callServer: call,
   });
   const server = new GrpcServer({ tls, timers: platform.timers });
   tls.listen(() => {
-    anyServer.renew(channelOf(tls));
+    for (const client of [anyServer, link]) client.renew(channelOf(tls));
     server.renew();
   });
   const onBug = (bug: unknown) =>
@@ -80,15 +90,18 @@ export async function startWorker(parts: WorkerParts): Promise<Result<RunningNod
   // The disk status is sent with the next heartbeat.
   disk.start(() => {});
   executor.start();
+  store.keeper.start();
   return ok({
     failed: failed.promise,
     async stop() {
       executor.stop();
+      store.keeper.stop();
       health?.stop();
       disk.stop();
       stopping.abort();
       await server.stop(DRAIN_CALLS_MILLIS);
       anyServer.close();
+      link.close();
     },
   });
 }
@@ -104,11 +117,10 @@ function openHealth({ config, httpAddress }: WorkerParts, isLed: () => boolean) 
 
 /** The executor's view of this machine, and its link to the cluster. */
 function executing(parts: WorkerParts, call: CallServer) {
-  const { identity, config, directory, disk, worker, logger } = parts;
+  const { identity, config, disk, logger } = parts;
   return {
     nodeId: identity.nodeId,
     registration: registrationOf(parts),
-    taskHost: withUploads(worker, call, new UploadFiles(join(directory, UPLOADS_DIRECTORY))),
     link: createHostLink(call),
     controlLink: createControlLink(call),
     logger,
@@ -121,18 +133,19 @@ function executing(parts: WorkerParts, call: CallServer) {
   };
 }
 
-type Serving = Pick<WorkerApiOptions, "platform" | "stopping" | "certificates"> & {
+type Serving = Pick<WorkerApiOptions, "platform" | "stopping" | "certificates" | "callServer"> & {
+  readonly store: NodeData;
   readonly servers: KnownServers;
   readonly executor: RemoteExecutor;
 };
 
 const workerApi = (
   { identity, worker, reload, config }: WorkerParts,
-  { servers, executor, ...serving }: Serving,
+  { servers, executor, store, ...serving }: Serving,
 ): Api =>
   createWorkerApi({
     nodeId: identity.nodeId,
-    outputReader: worker,
+    outputReader: store.outputReader,
     artifactReader: worker,
     ...serving,
     inputWriter: worker,
@@ -141,7 +154,7 @@ const workerApi = (
     readLocalUsage: localUsageReader(worker),
     reloadSettings: reload,
     givenSettings: () => config.given,
-    copies: { find: async () => null },
+    data: store.data,
     runningAttempt: (jobId) => executor.runningAttempt(jobId),
     isServer: (nodeId) => servers.list.some((server) => server.nodeId === nodeId),
   });

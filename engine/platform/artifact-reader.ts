@@ -1,4 +1,6 @@
 import type { AttemptId } from "../model/ids.ts";
+import type { OutputChunk } from "./output-reader.ts";
+import type { TaskStatus } from "./task-host.ts";
 
 /** A chunk of a task's artifact. Every file has at least one, even an empty file. */
 export type ArtifactChunk = {
@@ -8,6 +10,14 @@ export type ArtifactChunk = {
   readonly executable: boolean;
   readonly offset: number;
   readonly data: Uint8Array;
+  /** Absent for a regular file. */
+  readonly kind?: "link" | "directory";
+  /** Of a link. */
+  readonly target?: string;
+  /** Permission bits. Absent, like the time, if an earlier version collected the file. */
+  readonly mode?: number;
+  /** Unix milliseconds. */
+  readonly modifiedAt?: number;
 };
 
 export type ArtifactRequest = {
@@ -18,10 +28,13 @@ export type ArtifactRequest = {
   readonly list: boolean;
 };
 
-/** Reads the artifacts of a task on this machine, once it has ended. */
+/** Reads what a task on this machine left, once it has ended. */
 export interface ArtifactReader {
   /** Throws when the attempt is unknown here, or its files were deleted. */
   readArtifacts(request: ArtifactRequest): AsyncIterable<ArtifactChunk>;
+  /** Null if none were collected. */
+  countArtifacts(attemptId: AttemptId): Promise<number | null>;
+  readFinishedOutput(task: TaskStatus): AsyncIterable<OutputChunk>;
 }
 
 export const isWithin = (path: string, wanted: string): boolean =>

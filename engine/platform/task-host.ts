@@ -1,3 +1,4 @@
+import type { BlobId } from "../model/blobs/blob-id.ts";
 import type { AttemptId } from "../model/ids.ts";
 import type { JobSpec } from "../model/job-spec.ts";
 import type { RunFacts } from "../model/run-facts.ts";
@@ -14,6 +15,10 @@ export type TaskRequest = {
   readonly principal: string;
   /** Why the task's requirements cannot be met. If set, the task does not start. */
   readonly missing?: string;
+  /** The blob that lists the staged inputs. If set, `spec.upload` only says that there is a /work. */
+  readonly inputs?: BlobId;
+  /** False if a leader below feature level 6 has put the inputs into the upload. */
+  readonly hasManifest?: boolean;
   /** The array that the job is an element of. Only its elements may share a warm sandbox. */
   readonly array?: string;
 };
@@ -63,6 +68,7 @@ export type Declined = {
   readonly attemptId: AttemptId;
   readonly fence: number;
   readonly end: "drained" | "agent-fault";
+  readonly detail?: string;
 };
 
 export type TaskHostError = { readonly kind: "unavailable" | "refused"; readonly detail: string };
@@ -73,6 +79,8 @@ export type TaskHostEvent =
   /** The available drivers changed, because a daemon started or stopped. */
   | { readonly kind: "drivers"; readonly drivers: readonly DriverStatus[] }
   | { readonly kind: "task"; readonly task: TaskStatus }
+  /** The data of a finished task is in the store, so the task can be removed once it is settled. */
+  | { readonly kind: "stored"; readonly attemptId: AttemptId }
   /** Every task known at connection time has been reported. */
   | { readonly kind: "listed" }
   | { readonly kind: "disconnected"; readonly detail: string };

@@ -85,6 +85,9 @@ export const node = z.strictObject({
   lastHeardMillis: number,
   lowDisk: boolean,
   drain: drain.optional(),
+  uncopiedData: text
+    .optional()
+    .describe("For a drained node: the data that no other node could take"),
   resources: z.array(resourcePool),
 } satisfies ShapeOf<Node>);
 

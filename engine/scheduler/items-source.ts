@@ -4,7 +4,7 @@ import type { AttemptId, JobId } from "../model/ids.ts";
 import { mayAccess } from "../security/ownership.ts";
 import type { ClusterView, Job } from "../state/cluster-state.ts";
 import { specOf } from "../state/jobs/spec-of.ts";
-import { runsOf } from "./lost-work.ts";
+import { runsOf } from "./inputs/lost-work.ts";
 
 /** The result file that lists the items of an array, and the name of the job that wrote it. */
 export type ItemsSource = {

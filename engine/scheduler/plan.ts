@@ -30,6 +30,8 @@ export type PlanInput = {
   readonly inFlight: readonly Assignment[];
   /** Jobs are assigned ahead only behind slots that are in it. Absent: behind none. */
   readonly turnover?: Turnover;
+  /** False for a job whose inputs cannot be fetched now. It takes no slot and reserves no node. */
+  readonly hasInputs?: (job: QueuedJob) => boolean;
   readonly policy: Placement;
   readonly limits: PlanLimits;
 };
@@ -121,6 +123,7 @@ const mayKeep = ({ keptCount, input }: Draft): boolean => keptCount < input.limi
 /** Places the job or reserves a node. False if there is no node for it or for similar jobs. */
 function settle(draft: Draft, { job, demand }: Head): boolean {
   if (draft.inFlight.has(job.id) || draft.placed.has(job.id)) return true;
+  if (draft.input.hasInputs?.(job) === false) return true;
   draft.queued.reserveBefore(job, (earlier) => reserve(draft, earlier));
   return draft.shares.mayHaveMore(job) && (place(draft, job, demand) || keep(draft, demand));
 }

@@ -1,6 +1,6 @@
 import { unreachable } from "../lib/assert.ts";
 import type { JobId, NodeId, UnixMillis } from "../model/ids.ts";
-import type { ClusterView, Job } from "../state/cluster-state.ts";
+import type { ClusterView, Job, SpecRecord } from "../state/cluster-state.ts";
 import { freeParallel } from "../state/flows/max-parallel.ts";
 import { isQueued } from "../state/jobs/attempts/assigned-ahead.ts";
 import { specOf } from "../state/jobs/spec-of.ts";
@@ -16,8 +16,8 @@ import {
   obstacleFor,
   permanentObstacle,
 } from "./feasibility.ts";
+import { inputObstacle } from "./inputs/input-obstacle.ts";
 import { MissingUnits } from "./missing-units.ts";
-import { unavailableInput } from "./unavailable-input.ts";
 
 /** Why a job is waiting: a summary, and the obstacle on each node. */
 export type Waiting = {
@@ -41,6 +41,7 @@ export class WhyWaiting {
   readonly #input: WhyInput;
   readonly #units: MissingUnits;
   readonly #reasons = new Map<string, Reasons>();
+  readonly #inputs = new Map<SpecRecord, Map<string, string | null>>();
   #rooms: readonly Capacity[] | null = null;
 
   constructor(input: WhyInput) {
@@ -50,10 +51,10 @@ export class WhyWaiting {
 
   /** Null when the job is unknown or does not wait. */
   of(jobId: JobId): Waiting | null {
-    const { view, now, suspects } = this.#input;
+    const { view, now } = this.#input;
     const job = view.jobs.get(jobId);
     if (job === undefined) return null;
-    const node = unavailableInput(view, job, suspects) ?? startProgress(view, job);
+    const node = this.#awaitedInput(job) ?? startProgress(view, job);
     if (node !== null) return { words: node, position: 0, nodes: [] };
     if (job.state !== "pending") return null;
     const kept = keptBy(view, job, now) ?? keptByQuota(view, job) ?? keptByArray(view, job);
@@ -66,6 +67,19 @@ export class WhyWaiting {
   inWords(jobId: JobId): string {
     const waiting = this.of(jobId);
     return waiting === null ? "" : wordsOf(waiting);
+  }
+
+  /** The input that a job is waiting for. The elements of an array share the answer. */
+  #awaitedInput(job: Job): string | null {
+    const { spec, state, reason, principal } = job;
+    const isReady = state === "pending" && reason !== "held" && reason !== "blocked";
+    if (!isReady && state !== "assigned" && !this.#input.view.waits.forItems.has(job.id))
+      return null;
+    if (!spec.relates && !spec.hasUploads) return null;
+    const known = this.#inputs.get(spec) ?? new Map<string, string | null>();
+    this.#inputs.set(spec, known);
+    if (!known.has(principal)) known.set(principal, inputObstacle(this.#input, job)?.words ?? null);
+    return known.get(principal) ?? null;
   }
 
   #reasonsFor(demand: Demand): Reasons {
@@ -101,7 +115,7 @@ function keptBy(view: ClusterView, job: Job, now: UnixMillis): string | null {
   if (job.reason === "held") return "held until it is released";
   if (job.reason === "blocked") return blockedBy(view, job);
   const notBefore = job.run?.notBefore ?? null;
-  return notBefore === null || notBefore <= now ? null : inBackoff(job, notBefore - now);
+  return notBefore === null || notBefore <= now ? null : inBackoff(view, job, notBefore - now);
 }
 
 function keptByQuota(view: ClusterView, job: Job): string | null {
@@ -244,8 +258,11 @@ function amount(missing: Missing): string {
   }
 }
 
-function inBackoff(job: Job, remainingMillis: number): string {
+function inBackoff(view: ClusterView, job: Job, remainingMillis: number): string {
   const seconds = Math.ceil(remainingMillis / 1000);
-  const why = job.run?.cause === "declined" ? "its node declined it" : "its last attempt failed";
+  const detail =
+    job.spec.relates || job.spec.hasUploads ? view.attemptsOf(job.id).at(-1)?.detail : "";
+  const declined = `its node declined it${detail ? ` (${detail})` : ""}`;
+  const why = job.run?.cause === "declined" ? declined : "its last attempt failed";
   return `${why}: retrying in ${seconds} s`;
 }

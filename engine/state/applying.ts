@@ -1,4 +1,6 @@
 import type { AttemptId, Index, PeerId, UnixMillis } from "../model/ids.ts";
+import { forgetData } from "./blobs/attempt-data.ts";
+import { EVACUATION } from "./blobs/evacuation.ts";
 import { FORMER_NODE } from "./cluster/former-node.ts";
 import { JOIN_TOKEN } from "./cluster/join-token.ts";
 import type { Attempt, JoinToken, NodeRecord } from "./cluster-state.ts";
@@ -77,6 +79,7 @@ export class Applying {
   removeJob(job: StoredJob, rule: ExpiryRule): void {
     const { id, state, reason, run } = job;
     const { exitCode = null, signal = "", attempt = 0 } = run ?? {};
+    forgetData(this, job);
     this.state.removeJob(id);
     this.remove(DEAD_LETTER, id);
     this.state.rememberExpired({
@@ -124,6 +127,7 @@ export class Applying {
   removeNode(node: NodeRecord): void {
     const { id, peerId } = node;
     this.state.removeNode(id);
+    this.remove(EVACUATION, id);
     const { at: removedAt, principal } = this;
     this.state.table(FORMER_NODE).put({ id, peerId, removedAt, principal });
     this.facts.push({ ...this.#position(), kind: "node-removed", nodeId: id });

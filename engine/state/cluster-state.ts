@@ -1,5 +1,6 @@
 import type { AttemptId, Index, JobId, NodeId, PeerId, UnixMillis } from "../model/ids.ts";
 import type { RunFacts } from "../model/run-facts.ts";
+import type { BlobIndex } from "./blobs/blob-index.ts";
 import type { JobLinks } from "./jobs/job-fields.ts";
 import type { JobWaits } from "./jobs/job-waits.ts";
 import type { Schedule } from "./schedules/schedule.ts";
@@ -131,6 +132,7 @@ export type SpecRecord = {
   readonly hasMemoryMax: boolean;
   /** The job has dependencies or a concurrency key, or is an array. */
   readonly relates: boolean;
+  readonly hasUploads: boolean;
   /** The resources and node requirements of a job with this spec and owner. */
   demandOf(principal: string): Demand;
 };
@@ -235,6 +237,7 @@ export interface ClusterView {
   /** Current job counts per user. */
   readonly owners: Pick<JobOwners, "of" | "all" | "runningElements">;
   readonly waits: Pick<JobWaits, "forItems" | "overdue">;
+  readonly blobs: Omit<BlobIndex, "noteBlob" | "noteJob">;
   /** The total size of the distinct specs of all stored jobs. */
   readonly specBytes: number;
   attempt(id: AttemptId): Attempt | undefined;

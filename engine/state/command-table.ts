@@ -3,6 +3,10 @@ import { REMOVE_USER } from "./access/remove-user.ts";
 import { REVOKE_CREDENTIAL } from "./access/revoke-credential.ts";
 import { SET_USER } from "./access/set-user.ts";
 import { REVIEW_ALERTS } from "./alerts/review-alerts.ts";
+import { FINISH_EVACUATION } from "./blobs/evacuation.ts";
+import { FAIL_WITHOUT_INPUTS } from "./blobs/fail-without-inputs.ts";
+import { FORGET_UPLOADS } from "./blobs/forget-uploads.ts";
+import { RECORD_BLOBS } from "./blobs/record-blobs.ts";
 import { CREATE_JOIN_TOKEN } from "./cluster/create-join-token.ts";
 import { FORGET_NODE } from "./cluster/forget-node.ts";
 import { LEAVE_NODE } from "./cluster/leave-node.ts";
@@ -61,6 +65,11 @@ export const COMMANDS = {
   assignAttempts: ASSIGN_ATTEMPTS,
   recallAttempts: RECALL_ATTEMPTS,
   reportAttempts: REPORT_ATTEMPTS,
+
+  recordBlobs: RECORD_BLOBS,
+  forgetUploads: FORGET_UPLOADS,
+  failWithoutInputs: FAIL_WITHOUT_INPUTS,
+  finishEvacuation: FINISH_EVACUATION,
 
   submitFlow: SUBMIT_FLOW,
   timeOutFlow: TIME_OUT_FLOW,

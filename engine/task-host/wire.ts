@@ -8,6 +8,7 @@ import type {
 } from "../../proto/gen/nl/v1/task_host.ts";
 import type { TaskUsage as WireUsage } from "../../proto/gen/nl/v1/usage.ts";
 import { asBuffer } from "../lib/as-buffer.ts";
+import { isBlobId } from "../model/blobs/blob-id.ts";
 import { type AttemptId, type NodeId, parseAttemptId, type UnixMillis } from "../model/ids.ts";
 import type { TaskUsage } from "../model/usage/local-usage.ts";
 import { specFromMessage, specToMessage } from "../model/wire/spec-message.ts";
@@ -32,6 +33,7 @@ export function encodeRequest(
   opened: readonly TaskSecret[] = [],
 ): StartTaskRequest {
   const { attemptId, fence, clusterId, spec, principal, missing = "", array = "" } = request;
+  const { inputs = "" } = request;
   const attemptNumber = parseAttemptId(attemptId).number;
   const secrets = opened.map((one) =>
     one.kind === "open"
@@ -40,7 +42,7 @@ export function encodeRequest(
   );
   const message = specToMessage(spec);
   const ids = { attemptId, fence, clusterId, attemptNumber };
-  return { ...ids, spec: message, principal, secrets, missing, array };
+  return { ...ids, spec: message, principal, secrets, missing, inputs, hasManifest: true, array };
 }
 
 export const decodeSecrets = ({ secrets }: StartTaskRequest): readonly TaskSecret[] =>
@@ -55,7 +57,11 @@ export function decodeRequest(wire: StartTaskRequest): TaskRequest | null {
   const attemptId = wire.attemptId as AttemptId;
   const spec = specFromMessage(wire.spec);
   if (!spec.ok) return null;
-  return { attemptId, fence, clusterId, principal, spec: spec.value, missing, array };
+  const staging = {
+    ...(isBlobId(wire.inputs) ? { inputs: wire.inputs } : {}),
+    ...(wire.hasManifest ? {} : { hasManifest: false }),
+  };
+  return { attemptId, fence, clusterId, principal, spec: spec.value, ...staging, missing, array };
 }
 
 export const decodeLease = ({ servers, ...times }: RenewLeaseRequest): Lease => ({

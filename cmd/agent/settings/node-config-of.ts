@@ -35,6 +35,8 @@ export function nodeConfigOf(given: Invocation): NodeConfig {
     ownCertificate: ownCertificateOf(given),
     minFreeBytes: minFreeOf(given) ?? base.minFreeBytes,
     drainOnExitMillis: drainOnExitOf(given),
+    copyLimitBytes: copyLimitOf(given) ?? base.copyLimitBytes,
+    storeLimitBytes: storeLimitOf(given) ?? base.storeLimitBytes,
     keepJobsMillis: keepJobsOf(given) ?? base.keepJobsMillis,
     placement: placementOf(given),
     labels: labelFlags(given),
@@ -186,6 +188,17 @@ export function keepJobsOf(given: Invocation): number | null {
 function membersAtOf(given: Invocation): readonly string[] {
   const text = given.text("addr");
   return text === null || given.isGiven("join") ? [] : parseAddresses(text);
+}
+
+export const copyLimitOf = (given: Invocation): number | null => sizeOf(given, "copy-limit");
+export const storeLimitOf = (given: Invocation): number | null => sizeOf(given, "store-limit");
+
+function sizeOf(given: Invocation, flag: string): number | null {
+  const text = given.text(flag);
+  if (text === null) return null;
+  const size = parseSize(text);
+  if (size.ok) return size.value;
+  throw new UsageError(`--${flag} must be a size, such as 512Mi or 20Gi, not "${text}"`);
 }
 
 const RECORD_SIZE = "256Mi";

@@ -9,6 +9,7 @@ import { labelFlags } from "./label-flags.ts";
 import {
   bindHostOf,
   callRateOf,
+  copyLimitOf,
   drainOnExitOf,
   driverOf,
   holdLevelOf,
@@ -23,6 +24,7 @@ import {
   recordOf,
   rolesOf,
   slotsOf,
+  storeLimitOf,
   webPortOf,
 } from "./node-config-of.ts";
 import { NOTIFICATION_ARGS, NOTIFICATION_REPEAT, notificationFlags } from "./notification-flags.ts";
@@ -149,6 +151,23 @@ export const SETTINGS: Readonly<Record<string, Setting>> = {
     read: keepJobsOf,
     description: "Retention of finished jobs and their output (default 7d); set on all nodes",
     fallback: ({ keepJobsMillis }) => `${keepJobsMillis / 3_600_000}h`,
+  },
+  "copy-limit": {
+    reloads: "copyLimitBytes",
+    type: "string",
+    valueHint: "SIZE",
+    read: copyLimitOf,
+    description:
+      "Largest output or artifacts that get a second copy (default 64Mi); set on all servers",
+    fallback: ({ copyLimitBytes }) => `${copyLimitBytes / 1024 ** 2}Mi`,
+  },
+  "store-limit": {
+    reloads: "storeLimitBytes",
+    type: "string",
+    valueHint: "SIZE",
+    read: storeLimitOf,
+    description: "Disk space for job data; above it the oldest is trimmed (default 20Gi)",
+    fallback: ({ storeLimitBytes }) => `${storeLimitBytes / 1024 ** 2}Mi`,
   },
   label: {
     reloads: "labels",

@@ -119,7 +119,7 @@ function taskToWire(nodeId: NodeId, { phase, fence, ...task }: TaskStatus): Atte
   return reportToWire({ ...task, fence: fence as Index, nodeId, phase: reported });
 }
 
-function answer<T>(
+export function answer<T>(
   call: Promise<Result<Uint8Array, NlError>>,
   done: Done<T, NlError>,
   read: (bytes: Buffer) => T,

@@ -1,4 +1,5 @@
 import type { Node as NodeMessage } from "../../../proto/gen/nl/v1/nodes.ts";
+import { evacuationOf, isEvacuated } from "../../state/blobs/evacuation.ts";
 import type { ClusterView, NodeRecord } from "../../state/cluster-state.ts";
 import type { NodeContact } from "../pipeline/leader-duties.ts";
 
@@ -17,7 +18,7 @@ export function nodeMessage(
     rpcAddress: node.rpcAddress,
     httpAddress: node.httpAddress,
     liveness: node.liveness === "alive" && hearing?.suspect === true ? "suspect" : node.liveness,
-    eligibility: eligibility(node, live.length),
+    eligibility: eligibility(view, node, live.length),
     drainDeadlineAt: node.drain?.deadlineAt ?? 0,
     cpuMillis: node.cpuMillis,
     memoryBytes: node.memoryBytes,
@@ -31,11 +32,12 @@ export function nodeMessage(
     resources: [],
     lowDisk: hearing?.lowOnDisk ?? false,
     drain: node.drain ?? undefined,
+    uncopiedData: evacuationOf(view, node)?.remaining || undefined,
     lastHeardMillis: Math.max(0, Math.round(hearing?.lastHeardMillis ?? 0)),
   };
 }
 
-function eligibility(node: NodeRecord, liveAttempts: number): string {
+function eligibility(view: ClusterView, node: NodeRecord, liveAttempts: number): string {
   if (node.drain === null) return "ready";
-  return liveAttempts === 0 ? "drained" : "draining";
+  return liveAttempts === 0 && isEvacuated(view, node) ? "drained" : "draining";
 }

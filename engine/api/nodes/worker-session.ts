@@ -7,10 +7,9 @@ import type { AttemptId, NodeId } from "../../model/ids.ts";
 import type { LinkedNode } from "../../platform/leader-link.ts";
 import type { TaskRequest, TaskStatus } from "../../platform/task-host.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
-import { isFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
+import { STORE_LEVEL } from "../../state/feature-level.ts";
 import { reportFromWire } from "../../state/jobs/attempts/report-attempts.ts";
 import { encodeRequest } from "../../task-host/wire.ts";
-import { stageInputs } from "../output/stage-inputs.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { openSecrets } from "../secrets/secrets.ts";
@@ -33,7 +32,8 @@ export async function holdTasks(
   );
   if (!ordered.ok) return ordered;
   const { granted, starts, stops, declines, settled, queues } = ordered.value;
-  const ready = await Promise.all(starts.map((start) => withInputs(context, start)));
+  context.olderWorkers.prune(context);
+  const ready = await Promise.all(starts.map((start) => withInputs(context, nodeId, start)));
   return ok({
     granted,
     stops: [...stops],
@@ -45,40 +45,18 @@ export async function holdTasks(
   });
 }
 
-/** The response renews a lease, so inputs that are not staged by then go with a later one. */
-const GATHER_MILLIS = 1_000;
-
-/** Adds the job's secrets, and its dependencies' files as an upload stored on this node. */
+/** Adds the job's secrets. The worker fetches its inputs itself, unless it is too old to. */
 async function withInputs(
   context: ApiContext,
+  nodeId: NodeId,
   start: TaskRequest,
 ): Promise<readonly StartTaskRequest[]> {
-  const { secrets, after } = start.spec;
-  const opened = secrets.length === 0 ? [] : await openSecrets(context, start);
-  if (after.length === 0) return [encodeRequest(start, opened)];
-  const late = new Promise<null>((resolve) => {
-    context.platform.timers.after(GATHER_MILLIS, () => resolve(null));
-  });
-  const brought = await Promise.race([stageInputs(context, start), late]);
-  if (brought === null || !brought.ok) return [];
-  noteGathered(context, brought.value);
-  return [encodeRequest(brought.value, opened)];
-}
-
-/** Above it, the entries of attempts that have ended are dropped. */
-const GATHERED_PRUNE_SIZE = 1_024;
-
-/** No spec names this upload, and the worker must be allowed to read it. */
-function noteGathered(
-  { gatheredFor, replica }: ApiContext,
-  { attemptId, spec }: TaskRequest,
-): void {
-  gatheredFor.set(attemptId, (gatheredFor.get(attemptId) ?? new Set<string>()).add(spec.upload));
-  if (gatheredFor.size <= GATHERED_PRUNE_SIZE) return;
-  for (const id of gatheredFor.keys()) {
-    const attempt = replica.view.attempt(id);
-    if (attempt === undefined || isFinished(attempt)) gatheredFor.delete(id);
-  }
+  const { secrets, after, upload } = start.spec;
+  const isOlder = (context.replica.view.nodes.get(nodeId)?.featureLevel ?? 0) < STORE_LEVEL;
+  const hasInputs = after.length > 0 || upload !== "";
+  const request = isOlder && hasInputs ? context.olderWorkers.requestFor(context, start) : start;
+  if (request === null) return [];
+  return [encodeRequest(request, secrets.length === 0 ? [] : await openSecrets(context, start))];
 }
 
 type HoldDone = Parameters<ApiContext["duties"]["holdTasks"]>[1];

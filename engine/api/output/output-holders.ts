@@ -1,6 +1,10 @@
-import { err, type Result } from "../../lib/result.ts";
+import type { PackReader } from "../../blobs/formats/pack.ts";
+import { openPack } from "../../blobs/open-pack.ts";
+import { InvariantError } from "../../lib/assert.ts";
+import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
-import { COPY_BYTES_MAX } from "../../platform/copy-store.ts";
+import { locationOf, holdersOf as membersHolding } from "../../scheduler/inputs/blob-holders.ts";
+import type { BlobRecord } from "../../state/blobs/blob.ts";
 import type { Attempt, NodeRecord } from "../../state/cluster-state.ts";
 import { membersAfter } from "../cluster/members-after.ts";
 import type { ApiContext } from "../pipeline/context.ts";
@@ -8,11 +12,34 @@ import type { ApiContext } from "../pipeline/context.ts";
 /** Null = this node. */
 type Source = { readonly nodeId: string; readonly address: string } | null;
 
+/** Whether a node of the cluster, or the object store, is recorded as having the blob. */
+export const isHeld = ({ replica }: ApiContext, blob: BlobRecord | undefined): blob is BlobRecord =>
+  blob !== undefined && membersHolding(replica.view, blob).length > 0;
+
+/** Reads from the store, from whichever holder answers. */
+export async function* fromStore<T>(
+  context: ApiContext,
+  blob: BlobRecord,
+  read: (pack: PackReader) => AsyncIterable<T>,
+): AsyncGenerator<Result<T, NlError>> {
+  try {
+    const pack = openPack(context.data, locationOf(context.replica.view, blob));
+    for await (const item of read(pack)) yield ok(item);
+  } catch (error) {
+    if (error instanceof InvariantError) throw error;
+    const what = `the ${blob.content === "files" ? "artifacts" : "output"} of attempt ${blob.attemptId}`;
+    const sentence = `cannot read ${what}: ${(error as Error).message}; no other reachable node has a copy`;
+    yield err(nlError("unreachable", sentence, COPY_HINT, 1_000));
+  }
+}
+
+const COPY_HINT = "data up to the copy-limit setting gets a second copy after its job finishes";
+
 /**
- * Reads an attempt's output or artifacts from the node that ran it, or else from a node with a
- * copy. `read` is called for each source, and resumes where the previous one stopped.
+ * Reads what is not in the store: from the task host of the attempt's node, or else from a copy that
+ * an earlier version made. `read` is called for each source, and resumes where the previous one stopped.
  */
-export async function* fromHolders<T>(
+export async function* fromTaskHost<T>(
   context: ApiContext,
   attempt: Attempt,
   read: (source: Source) => AsyncIterable<Result<T, NlError>>,
@@ -50,9 +77,7 @@ async function* untilFailure<T>(
 const withoutCopy = (error: NlError): NlError => ({
   ...error,
   message: `${error.message}; no other reachable node has a copy`,
-  hint:
-    `${error.hint === "" ? "" : `${error.hint}; `}up to ${COPY_BYTES_MAX / 1024 / 1024} MiB ` +
-    "are replicated after a job finishes",
+  hint: error.hint === "" ? COPY_HINT : `${error.hint}; ${COPY_HINT}`,
 });
 
 const noSource = (attempt: Attempt): NlError =>

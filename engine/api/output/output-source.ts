@@ -2,6 +2,7 @@ import type {
   OutputChunk as ChunkMessage,
   ReadOutputRequest,
 } from "../../../proto/gen/nl/v1/jobs.ts";
+import { unpackOutput } from "../../blobs/formats/output-pack.ts";
 import { InvariantError } from "../../lib/assert.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
@@ -12,8 +13,7 @@ import { notAnId } from "../jobs/resolve-job.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { draining } from "../pipeline/errors.ts";
-import { fromHolders } from "./output-holders.ts";
-import { outputOfCopy } from "./read-copy.ts";
+import { fromStore, fromTaskHost, isHeld } from "./output-holders.ts";
 
 /** Larger chunks are cut, so that one reader cannot hold the connection for long. */
 const CHUNK_BYTES_MAX = 256 * 1024;
@@ -31,16 +31,26 @@ type AttemptRead = {
 /** The output of one attempt, from whichever node has it. */
 export async function* attemptOutput(
   context: ApiContext,
-  { attempt, ...read }: AttemptRead,
+  read: AttemptRead,
 ): AsyncGenerator<Result<ChunkMessage, NlError>> {
+  const { attempt } = read;
   let { offset, tailBytes } = read;
-  const chunks = fromHolders(context, attempt, (source) => {
-    const wanted = { ...read, attemptId: attempt.id, offset, tailBytes };
-    return source === null
-      ? localOutput(context, attempt, wanted)
-      : remoteOutput(context, attempt, { ...wanted, source });
-  });
-  for await (const chunk of chunks) {
+  const current = (): AttemptRead => ({ ...read, offset, tailBytes });
+  async function* chunks(): ReturnType<typeof attemptOutput> {
+    const stored = storedOutput(context, current());
+    if (stored !== null) return yield* stored;
+    const live = fromTaskHost(context, attempt, (source) => {
+      const wanted = { ...current(), attemptId: attempt.id };
+      return source === null
+        ? localOutput(context, attempt, wanted)
+        : remoteOutput(context, attempt, { ...wanted, source });
+    });
+    for await (const chunk of live) {
+      // The output may have reached the store meanwhile.
+      yield* chunk.ok ? [chunk] : (storedOutput(context, current()) ?? [chunk]);
+    }
+  }
+  for await (const chunk of chunks()) {
     if (chunk.ok) {
       offset = chunk.value.offset + chunk.value.data.length;
       tailBytes = 0;
@@ -48,6 +58,51 @@ export async function* attemptOutput(
     yield chunk;
   }
 }
+
+type Messages =
+  | Iterable<Result<ChunkMessage, NlError>>
+  | AsyncIterable<Result<ChunkMessage, NlError>>;
+
+/** Null if the state knows nothing about the output yet. Output that is no longer kept is one gap. */
+function storedOutput(context: ApiContext, read: AttemptRead): Messages | null {
+  const { view } = context.replica;
+  const attempt = view.attempt(read.attempt.id) ?? read.attempt;
+  const totalBytes = attempt.stdoutBytes + attempt.stderrBytes;
+  const [whole, excerpt] = [
+    view.blobs.of(attempt.id, "output"),
+    view.blobs.of(attempt.id, "excerpt"),
+  ];
+  const blob = [whole, excerpt].find((one) => isHeld(context, one));
+  if (blob !== undefined)
+    return unpacked(
+      context,
+      fromStore(context, blob, (pack) => unpackOutput(pack, read)),
+      attempt,
+    );
+  const isEmpty = attempt.state === "exited" && totalBytes === 0;
+  if (!isEmpty && whole === undefined) return null;
+  if (!isEmpty && !whole?.isTrimmed) return [err(lostOutput(attempt))];
+  const skippedBytes = Math.max(0, totalBytes - read.offset);
+  const gap = { skippedBytes, skippedCause: skippedBytes > 0 ? "quota" : "" } as const;
+  const end = { offset: Math.max(totalBytes, read.offset), data: new Uint8Array(), complete: true };
+  return messages(context, { ...end, ...gap, stream: "none" }, attempt);
+}
+
+async function* unpacked(
+  context: ApiContext,
+  chunks: AsyncIterable<Result<OutputChunk, NlError>>,
+  attempt: Attempt,
+): AsyncGenerator<Result<ChunkMessage, NlError>> {
+  for await (const chunk of chunks)
+    yield* chunk.ok ? messages(context, chunk.value, attempt) : [chunk];
+}
+
+const lostOutput = ({ id, nodeId }: Attempt): NlError =>
+  nlError(
+    "not_found",
+    `the output of attempt ${id} is lost: no node of the cluster has a copy`,
+    `it was stored only on node ${nodeId}`,
+  );
 
 async function* remoteOutput(
   context: ApiContext,
@@ -65,7 +120,7 @@ export type HeldHere = Pick<
   ApiContext,
   "nodeId" | "outputReader" | "artifactReader" | "stopping"
 > & {
-  readonly copies: Pick<ApiContext["copies"], "find">;
+  readonly data: ApiContext["data"];
   readonly platform: Pick<ApiContext["platform"], "clock">;
 };
 
@@ -91,8 +146,10 @@ async function* localOutput(
   read: Parameters<ApiContext["outputReader"]["read"]>[0],
 ): AsyncGenerator<Result<ChunkMessage, NlError>> {
   try {
-    const copy = await context.copies.find(read.attemptId);
-    const chunks = copy === null ? context.outputReader.read(read) : outputOfCopy(copy, read);
+    const { legacyCopies } = context.data;
+    const chunks = legacyCopies.has(read.attemptId)
+      ? legacyCopies.output(read.attemptId, read)
+      : context.outputReader.read(read);
     for await (const chunk of chunks) yield* messages(context, chunk, attempt);
   } catch (error) {
     if (error instanceof InvariantError || read.signal.aborted) throw error;

@@ -3,20 +3,21 @@ import {
   type ArtifactPiece as PieceMessage,
   type ReadArtifactsRequest,
 } from "../../../proto/gen/nl/v1/jobs.ts";
+import { unpackFiles } from "../../blobs/formats/files-pack.ts";
 import { asBuffer } from "../../lib/as-buffer.ts";
 import { InvariantError } from "../../lib/assert.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import { attemptId, isJobId } from "../../model/ids.ts";
 import type { ArtifactChunk, ArtifactRequest } from "../../platform/artifact-reader.ts";
+import { hasCollectedFiles } from "../../state/blobs/attempt-data.ts";
 import type { Attempt, ClusterView, Job } from "../../state/cluster-state.ts";
 import { notAnId, resolveJob } from "../jobs/resolve-job.ts";
 import { type Caller, rejectUnlessOwner } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { readView } from "../pipeline/read.ts";
-import { fromHolders } from "./output-holders.ts";
+import { fromStore, fromTaskHost, isHeld } from "./output-holders.ts";
 import type { HeldHere } from "./output-source.ts";
-import { artifactsOfCopy } from "./read-copy.ts";
 
 type Reader = Caller & { readonly signal: AbortSignal };
 type Chunks = AsyncGenerator<Result<PieceMessage, NlError>>;
@@ -40,20 +41,28 @@ export async function* readArtifacts(
   let isThere = request.path === "";
   for await (const chunk of artifactsOf(context, attempt.value, wanted)) {
     isThere = true;
+    // A client that knows only regular files would write a link as an empty one.
+    if (chunk.ok && chunk.value.kind !== undefined && !request.allKinds) continue;
     yield chunk.ok ? ok(message(chunk.value)) : chunk;
   }
   if (!isThere) yield err(noArtifact(job.value, request.path));
 }
 
-/** Reads from the node that ran the attempt, or from a node with a copy. */
+/** Reads from the store, or from the task host if the files are not in the store yet. */
 export async function* artifactsOf(
   context: ApiContext,
   attempt: Attempt,
   { signal, ...wanted }: Omit<ArtifactRequest, "attemptId"> & { readonly signal: AbortSignal },
 ): AsyncGenerator<Result<ArtifactChunk, NlError>> {
+  const { view } = context.replica;
+  const blob = view.blobs.of(attempt.id, "files");
+  if (!hasCollectedFiles(view, attempt) || blob?.sizeBytes === 0) return;
+  if (isHeld(context, blob))
+    return yield* fromStore(context, blob, (pack) => unpackFiles(pack, wanted));
+  if (view.blobs.of(attempt.id, "files") !== undefined) return yield err(noCopy(view, attempt));
   const request = { ...wanted, attemptId: attempt.id };
   let sent = 0;
-  const chunks = fromHolders(context, attempt, (source) =>
+  const chunks = fromTaskHost(context, attempt, (source) =>
     from(
       sent,
       source === null
@@ -70,10 +79,11 @@ export async function* artifactsOf(
 /** `Worker.ReadLocalArtifacts`: serves artifacts stored on this machine to another node. */
 export async function* readLocalArtifacts(
   context: HeldHere,
-  { jobId, attempt, path, list }: ReadArtifactsRequest,
+  { jobId, attempt, path, list, allKinds }: ReadArtifactsRequest,
 ): Chunks {
   if (!isJobId(jobId)) return yield err(notAnId(jobId));
   for await (const chunk of here(context, { attemptId: attemptId(jobId, attempt), path, list })) {
+    if (chunk.ok && chunk.value.kind !== undefined && !allKinds) continue;
     yield chunk.ok ? ok(message(chunk.value)) : chunk;
   }
 }
@@ -83,10 +93,10 @@ async function* here(
   request: ArtifactRequest,
 ): AsyncGenerator<Result<ArtifactChunk, NlError>> {
   try {
-    const copy = await context.copies.find(request.attemptId);
-    const { artifactReader } = context;
-    const chunks =
-      copy === null ? artifactReader.readArtifacts(request) : artifactsOfCopy(copy, request);
+    const { artifactReader, data } = context;
+    const chunks = data.legacyCopies.has(request.attemptId)
+      ? data.legacyCopies.artifacts(request)
+      : artifactReader.readArtifacts(request);
     for await (const chunk of chunks) yield ok(chunk);
   } catch (error) {
     if (error instanceof InvariantError) throw error;
@@ -127,3 +137,11 @@ const message = (chunk: ArtifactChunk): PieceMessage => ({ ...chunk, data: asBuf
 
 const noArtifact = (job: Job, path: string): NlError =>
   nlError("not_found", `job ${job.id} has no artifact ${path}`, `nl cp --ls ${job.id}:`);
+
+function noCopy(view: ClusterView, { id, jobId }: Attempt): NlError {
+  const isTrimmed = view.blobs.of(id, "files")?.isTrimmed;
+  const why = isTrimmed
+    ? "were deleted to free disk space"
+    : "are lost: no node of the cluster has a copy";
+  return nlError("not_found", `the artifacts of attempt ${id} ${why}`, `nl rerun ${jobId}`);
+}

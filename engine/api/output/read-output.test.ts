@@ -1,5 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import type { OutputChunk, ReadOutputRequest } from "../../../proto/gen/nl/v1/jobs.ts";
+import { chunkFrom } from "../../blobs/formats/output-pack.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import type { AttemptId, Index, JobId, NodeId, UnixMillis } from "../../model/ids.ts";
@@ -8,7 +9,6 @@ import type { OutputLink } from "../../platform/output-link.ts";
 import type { AttemptReport } from "../../state/command.ts";
 import { FakeNode } from "../testing/fake-node.ts";
 import { readLocalOutput } from "./output-source.ts";
-import { outputOfCopy } from "./read-copy.ts";
 import { readOutput } from "./read-output.ts";
 
 const JOB = "aaaaaaaaaaaa" as JobId;
@@ -299,10 +299,13 @@ describe("output that this node holds", () => {
 
 describe("the output of an attempt whose node is unreachable", () => {
   const away = err(nlError("unreachable", "it cannot be reached", "try again"));
-  const artifacts = null;
   const output = () => unwrapped(texts("one ", "two ", "three"));
   const copied: Source = async function* (range) {
-    for await (const chunk of outputOfCopy({ output, artifacts }, range)) yield ok(chunk);
+    const from = Math.max(range.offset, range.tailBytes > 0 ? 13 - range.tailBytes : 0);
+    for await (const chunk of output()) {
+      if (chunk.complete || chunk.offset + chunk.data.length > from)
+        yield ok(chunkFrom(chunk, from));
+    }
   };
 
   /** The node that ran the job fails after `said`; the third node has a copy. */

@@ -15,7 +15,7 @@ export async function readResult(
   const request = { path, list: false, signal: context.stopping };
   for await (const chunk of artifactsOf(context, attempt, request)) {
     if (!chunk.ok) return err(chunk.error.message);
-    if (chunk.value.path !== path) continue;
+    if (chunk.value.path !== path || chunk.value.kind !== undefined) continue;
     const { sizeBytes, offset, data } = chunk.value;
     if (sizeBytes > bytesMax) return ok({ kind: "too-large", sizeBytes });
     parts.push(data);

@@ -23,6 +23,9 @@ import type {
   ResultRequest,
 } from "../../platform/result-reader.ts";
 import type { TaskRequest, TaskSecret } from "../../platform/task-host.ts";
+import { FollowBlobs } from "../blobs/follow-blobs.ts";
+import { LegacyImports } from "../blobs/legacy-imports.ts";
+import { OlderWorkers } from "../blobs/older-workers.ts";
 import { DigestCache } from "../cluster/digest-cache.ts";
 import { saveBackup } from "../cluster/save-backup.ts";
 import { saveSnapshot } from "../cluster/save-snapshot.ts";
@@ -30,12 +33,10 @@ import { JobChanges } from "../jobs/job-changes.ts";
 import { submitJobsMethod } from "../jobs/methods.ts";
 import { type SubmitChannel, SubmitPipe } from "../jobs/submit/submit-stream.ts";
 import { readStderr, type StderrRequest } from "../notifications/read-stderr.ts";
-import { OutputReplicator } from "../output/output-replicator.ts";
 import { readLocalOutput } from "../output/output-source.ts";
 import { readArtifacts, readLocalArtifacts } from "../output/read-artifacts.ts";
 import { readOutput } from "../output/read-output.ts";
 import { readResult } from "../output/read-result.ts";
-import { stageInputs } from "../output/stage-inputs.ts";
 import { UserGate } from "../quotas/user-gate.ts";
 import { openSecrets } from "../secrets/secrets.ts";
 import { readBlob } from "../uploads/read-blob.ts";
@@ -95,8 +96,6 @@ export interface Api {
     request: WatchRequest,
     sink: WatchSink,
   ): Promise<Result<WatchSession, NlError>>;
-  /** Prepares the upload and the inputs from dependencies for a job that starts on this node. */
-  stageInputs(request: TaskRequest): Promise<Result<TaskRequest, string>>;
   /** Reads a result for the leader's duties; see `ResultReader`. */
   readResult(request: ResultRequest): Promise<Result<ResultFile, string>>;
   readBlob(request: BlobRequest): Promise<Result<BlobPart, string>>;
@@ -121,18 +120,19 @@ export function createApi(deps: ApiDeps): Api {
     removals: new Gate(1),
     rotations: new Gate(1),
     turns: new KeyedQueue(),
-    gatheredFor: new Map(),
+    imports: new LegacyImports(),
+    olderWorkers: new OlderWorkers(),
     rates: new CallRates(deps.callsPerSecond, deps.platform.clock),
     startedAtMillis: deps.platform.clock.monotonicMillis(),
     stopping: stopping.signal,
   };
   const hub = new WatchHub(context);
   const lasting = new LongLivedCalls(context);
-  const copyKeeper = new OutputReplicator(context);
+  const blobs = new FollowBlobs(context);
   deps.replica.listen({
     onFacts: (facts, view) => {
       context.jobChanges.onFacts(facts);
-      copyKeeper.onFacts(facts);
+      blobs.onFacts(facts);
       hub.onFacts(facts, view);
       lasting.onFacts(facts);
     },
@@ -146,12 +146,11 @@ export function createApi(deps: ApiDeps): Api {
     start: () => {
       leadership.start();
       digests.start();
-      copyKeeper.start();
     },
     stop: () => {
       stopping.abort();
       digests.stop();
-      copyKeeper.stop();
+      blobs.stop();
       hub.stop();
     },
     ...operations({ ...context, hub }, lasting),
@@ -196,7 +195,6 @@ function operations(
       return answerForwarded(call, hop, request);
     },
     ...longLivedOperations(context, lasting, userStreams),
-    stageInputs: (request) => stageInputs(context, request),
     readResult: (request) => readResult(context, request),
     readBlob: (request) => readBlob(context, request),
     openSecrets: (request) => openSecrets(context, request),

@@ -1,10 +1,10 @@
-import type { AttemptId, NodeId } from "../../model/ids.ts";
+import type { LocalData } from "../../blobs/local-data.ts";
+import type { NodeId } from "../../model/ids.ts";
 import type { NotificationSettings } from "../../model/notifications/notification-settings.ts";
 import type { ReadLocalUsage } from "../../model/usage/local-usage.ts";
 import type { GivenSettings } from "../../model/wire/backup-manifest.ts";
 import type { ArtifactReader } from "../../platform/artifact-reader.ts";
 import type { Clock } from "../../platform/clock.ts";
-import type { CopyStore } from "../../platform/copy-store.ts";
 import type { InputWriter } from "../../platform/input-writer.ts";
 import type { LeaderLink } from "../../platform/leader-link.ts";
 import type { Logger } from "../../platform/logger.ts";
@@ -22,6 +22,8 @@ import type { Denial } from "../../security/audit/denial-counts.ts";
 import type { HeldCertificates } from "../../security/certificates/held-certificates.ts";
 import type { Vault } from "../../security/secrets/vault.ts";
 import type { Access } from "../../security/tokens/access.ts";
+import type { LegacyImports } from "../blobs/legacy-imports.ts";
+import type { OlderWorkers } from "../blobs/older-workers.ts";
 import type { DigestCache } from "../cluster/digest-cache.ts";
 import type { JobChanges } from "../jobs/job-changes.ts";
 import type { LiveUsage } from "../usage/live-usage.ts";
@@ -43,7 +45,7 @@ export type ApiDeps = {
   /** Output of attempts that ran on this machine. */
   readonly outputReader: OutputReader;
   /** Artifacts of attempts that ran on this machine. */
-  readonly artifactReader: ArtifactReader;
+  readonly artifactReader: Pick<ArtifactReader, "readArtifacts">;
   /** Writes to the standard input of attempts on this machine. */
   readonly inputWriter: InputWriter;
   readonly taskSignaller: TaskSignaller;
@@ -51,8 +53,7 @@ export type ApiDeps = {
   readonly taskPrograms: TaskExec;
   readonly readLocalUsage: ReadLocalUsage;
   readonly uploads: UploadStore;
-  /** Copies of the output and artifacts of attempts on other nodes. */
-  readonly copies: CopyStore;
+  readonly data: LocalData;
   readonly platform: {
     readonly clock: Clock;
     readonly timers: Timers;
@@ -101,8 +102,8 @@ export type ApiContext = ApiDeps & {
   readonly rotations: Gate;
   /** Orders the proposals of one user that must be checked first. */
   readonly turns: KeyedQueue;
-  /** The uploads that this node has built for attempts on workers, from what earlier jobs left. */
-  readonly gatheredFor: Map<AttemptId, Set<string>>;
+  readonly imports: LegacyImports;
+  readonly olderWorkers: OlderWorkers;
   readonly digests: DigestCache;
   readonly liveUsage: LiveUsage;
   readonly rates: CallRates;

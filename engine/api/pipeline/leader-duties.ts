@@ -1,3 +1,4 @@
+import type { BlobOrders, BlobReport } from "../../model/blobs/blob-sync.ts";
 import type { NlError } from "../../model/error-code.ts";
 import type { Index, NodeId } from "../../model/ids.ts";
 import type { Done } from "../../platform/completion.ts";
@@ -29,6 +30,8 @@ export interface LeaderDuties {
   holdTasks(beat: HostBeat, done: Done<Orders, NlError>): void;
   report(reports: readonly AttemptReport[], done: Done<Index, NlError>): void;
   register(node: RegisterNode, done: Done<Index, NlError>): void;
+  /** Records the changes of a holder's store, and returns what it should copy and delete. */
+  syncBlobs(report: BlobReport, done: Done<BlobOrders, NlError>): void;
   /** Empty while this node does not lead. */
   hearings(): ReadonlyMap<NodeId, NodeContact>;
   /** Records another server's report of its free disk space. */

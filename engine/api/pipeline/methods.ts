@@ -1,4 +1,5 @@
 import { ACCESS_METHODS } from "../access/methods.ts";
+import { BLOB_METHODS } from "../blobs/methods.ts";
 import { CLUSTER_METHODS } from "../cluster/methods.ts";
 import { FLOW_METHODS } from "../flows/methods.ts";
 import { HISTORY_METHODS } from "../history/methods.ts";
@@ -31,6 +32,7 @@ const FEATURE_METHODS: readonly Method[] = [
   ...SECRET_METHODS,
   ...TEMPLATE_METHODS,
   ...UPLOAD_METHODS,
+  ...BLOB_METHODS,
 ];
 
 /** Every unary method by its gRPC path. gRPC, HTTP and forwarded calls all dispatch through it. */

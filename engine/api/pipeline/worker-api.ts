@@ -1,10 +1,11 @@
+import { BlobsService } from "../../../proto/gen/nl/v1/blobs.ts";
 import { JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
 import { NodesService } from "../../../proto/gen/nl/v1/nodes.ts";
 import { ProgramsService } from "../../../proto/gen/nl/v1/programs.ts";
 import { UpkeepService } from "../../../proto/gen/nl/v1/upkeep.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
-import type { AttemptId, NodeId } from "../../model/ids.ts";
+import type { AttemptId } from "../../model/ids.ts";
 import type { ReadLocalUsage } from "../../model/usage/local-usage.ts";
 import type { GivenSettings } from "../../model/wire/backup-manifest.ts";
 import type { InputWriter } from "../../platform/input-writer.ts";
@@ -12,6 +13,7 @@ import type { ReloadSettings } from "../../platform/reload-settings.ts";
 import type { TaskExec } from "../../platform/task-exec.ts";
 import type { TaskSignaller } from "../../platform/task-signaller.ts";
 import type { HeldCertificates } from "../../security/certificates/held-certificates.ts";
+import { readWorkerBlobs, type WorkerBlobs } from "../blobs/worker-blobs.ts";
 import { answerExec } from "../jobs/exec.ts";
 import { signalHere } from "../jobs/signal-job.ts";
 import { readSettings } from "../nodes/read-settings.ts";
@@ -24,24 +26,25 @@ import type { Api } from "./api.ts";
 import type { Caller } from "./caller.ts";
 import { answerForwarded } from "./forwarded.ts";
 
-export type WorkerApiOptions = HeldHere & {
-  readonly inputWriter: InputWriter;
-  readonly taskSignaller: TaskSignaller;
-  readonly readLocalUsage: ReadLocalUsage;
-  readonly reloadSettings: ReloadSettings;
-  readonly givenSettings: () => GivenSettings;
-  readonly taskPrograms: TaskExec;
-  /** Null: no attempt of that job runs here. */
-  readonly runningAttempt: (jobId: string) => AttemptId | null;
-  readonly certificates: HeldCertificates;
-  readonly isServer: (nodeId: NodeId) => boolean;
-};
+export type WorkerApiOptions = HeldHere &
+  WorkerBlobs & {
+    readonly inputWriter: InputWriter;
+    readonly taskSignaller: TaskSignaller;
+    readonly readLocalUsage: ReadLocalUsage;
+    readonly reloadSettings: ReloadSettings;
+    readonly givenSettings: () => GivenSettings;
+    readonly taskPrograms: TaskExec;
+    /** Null: no attempt of that job runs here. */
+    readonly runningAttempt: (jobId: string) => AttemptId | null;
+    readonly certificates: HeldCertificates;
+  };
 
 type Answering = (request: Buffer) => Promise<Result<Uint8Array, NlError>>;
 
 /**
  * The API of a worker node, which only servers may call: read output and artifacts, send input and
- * signals, and reload settings. The server has already authorized the user.
+ * signals, and reload settings. The server has already authorized the user. Other workers may
+ * read the inputs of their attempts.
  */
 export function createWorkerApi(options: WorkerApiOptions): Api {
   const { nodeId, isServer } = options;
@@ -61,7 +64,10 @@ export function createWorkerApi(options: WorkerApiOptions): Api {
   return {
     start: () => {},
     stop: () => {},
-    call: async () => err(elsewhere),
+    call: async (path, caller, request) =>
+      path === BlobsService.readBlobs.path
+        ? readWorkerBlobs(options, caller, request)
+        : err(elsewhere),
     leaderAddress: () => "",
     refuse: async () => elsewhere,
     forwarded: async (hop, request) => {
@@ -77,7 +83,6 @@ export function createWorkerApi(options: WorkerApiOptions): Api {
     saveBackup: none,
     saveSnapshot: none,
     watch: async () => err(elsewhere),
-    stageInputs: async (request) => ok(request),
     readResult: async () => err(elsewhere.message),
     readBlob: async () => err(elsewhere.message),
     openSecrets: async () => [],

@@ -10,6 +10,8 @@ import { Vault } from "../../security/secrets/vault.ts";
 import { Access } from "../../security/tokens/access.ts";
 import type { CommandBody } from "../../state/command.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";
+import { LegacyImports } from "../blobs/legacy-imports.ts";
+import { OlderWorkers } from "../blobs/older-workers.ts";
 import { DigestCache } from "../cluster/digest-cache.ts";
 import { JobChanges } from "../jobs/job-changes.ts";
 import type { Caller } from "../pipeline/caller.ts";
@@ -20,6 +22,7 @@ import { Leadership } from "../pipeline/leadership.ts";
 import { CallRates } from "../pipeline/rate-limits.ts";
 import { LiveUsage } from "../usage/live-usage.ts";
 import { specOf } from "./live-cluster.ts";
+import { noData } from "./no-data.ts";
 
 type Answer = (call: ForwardedCall) => Result<Uint8Array, NlError>;
 
@@ -36,6 +39,7 @@ const NO_TASKS: Pick<
 const NO_DUTIES: ApiContext["duties"] = {
   heartbeat: (_beat, done) => done(err(nlError("no_leader", "no duties here"))),
   holdTasks: (_beat, done) => done(err(nlError("no_leader", "no duties here"))),
+  syncBlobs: (_report, done) => done(err(nlError("no_leader", "no duties here"))),
   report: (_reports, done) => done(err(nlError("no_leader", "no duties here"))),
   register: (_node, done) => done(err(nlError("no_leader", "no duties here"))),
   hearings: () => new Map(),
@@ -94,12 +98,7 @@ export class FakeNode {
       outputLink: { read: () => none(), readArtifacts: () => none() },
       outputReader: { read: () => none() },
       artifactReader: { readArtifacts: () => none() },
-      copies: {
-        keep: async () => {},
-        remove: async () => {},
-        find: async () => null,
-        list: async () => [],
-      },
+      data: noData(),
       uploads: { ...NO_UPLOADS },
       notifications: () => NO_NOTIFICATIONS,
       notifier: { send: (_, done) => done(null) },
@@ -132,7 +131,8 @@ export class FakeNode {
       removals: new Gate(1),
       rotations: new Gate(1),
       turns: new KeyedQueue(),
-      gatheredFor: new Map(),
+      imports: new LegacyImports(),
+      olderWorkers: new OlderWorkers(),
       rates: new CallRates(deps.callsPerSecond, clock),
       startedAtMillis: clock.monotonicMillis(),
       stopping: this.stopping.signal,

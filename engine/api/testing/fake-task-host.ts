@@ -22,6 +22,7 @@ import { ExecSessions } from "../../task-host/exec/exec-sessions.ts";
 type FakeTask = {
   status: TaskStatus;
   output: Buffer;
+  readonly leavesFiles: boolean;
   readonly changed: Set<() => void>;
 };
 
@@ -145,6 +146,15 @@ export class FakeTaskHost
 
   async *readArtifacts(): AsyncGenerator<never> {}
 
+  async countArtifacts(attemptId: AttemptId): Promise<number | null> {
+    return this.#tasks.get(attemptId)?.leavesFiles ? 0 : null;
+  }
+
+  readFinishedOutput({ attemptId }: TaskStatus): AsyncGenerator<OutputChunk> {
+    const { signal } = new AbortController();
+    return this.read({ attemptId, offset: 0, tailBytes: 0, follow: false, holds: false, signal });
+  }
+
   async *read(request: Parameters<OutputReader["read"]>[0]): AsyncGenerator<OutputChunk> {
     const { attemptId, follow, signal } = request;
     const task = this.#task(attemptId);
@@ -177,7 +187,12 @@ export class FakeTaskHost
       startedAt: Date.now() as UnixMillis,
       driver: "plain",
     };
-    this.#tasks.set(attemptId, { status, output: Buffer.alloc(0), changed: new Set() });
+    this.#tasks.set(attemptId, {
+      status,
+      output: Buffer.alloc(0),
+      leavesFiles: spec.artifacts.length > 0,
+      changed: new Set(),
+    });
     this.#onEvent({ kind: "task", task: status });
     const [program, ...words] = spec.command;
     if (program === "echo") this.write(attemptId, `${words.join(" ")}\n`);

@@ -10,13 +10,19 @@ import {
 } from "../../../proto/gen/nl/v1/worker.ts";
 import { assert } from "../../lib/assert.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
+import { type BlobId, isBlobId, uploadBlob } from "../../model/blobs/blob-id.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
+import type { NodeId } from "../../model/ids.ts";
 import { USER_LIMITS } from "../../model/user-limits.ts";
 import type { ForwardedCall } from "../../platform/leader-link.ts";
-import { formatPrincipal } from "../../security/identity.ts";
+import { isReachable } from "../../scheduler/inputs/blob-holders.ts";
+import { blobLocation } from "../../scheduler/inputs/manifest-of.ts";
 import { accessOf } from "../../security/roles.ts";
+import { BLOB } from "../../state/blobs/blob.ts";
 import type { NodeRecord } from "../../state/cluster-state.ts";
+import { STORE_LEVEL } from "../../state/feature-level.ts";
 import { blobsOfRecord } from "../../state/uploads/pinned-uploads.ts";
+import { situationOf } from "../blobs/get-inputs.ts";
 import { membersAfter } from "../cluster/members-after.ts";
 import { authorOf, type Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
@@ -25,8 +31,15 @@ import { readView } from "../pipeline/read.ts";
 import { hasLimits } from "../quotas/record-limits.ts";
 
 const HOP_MILLIS = 5_000;
+/** Short enough for a client's timeout, even after a hop has timed out. */
+const REPAIR_MILLIS = 2_000;
+const POLL_MILLIS = 100;
+const FRESH_MILLIS = 60_000;
 
-/** Stores a chunk of an uploaded directory on this node and, best effort, on one more. */
+/** The server that took the last copy is asked first, so that one that is down is asked rarely. */
+const copyTargets = new WeakMap<ApiContext["replica"], NodeId>();
+
+/** Stores a chunk of an upload on this node and on one more. The last response counts the copies. */
 export async function putUpload(
   context: ApiContext,
   caller: Caller,
@@ -38,11 +51,41 @@ export async function putUpload(
   const shortage = forwarded && request.data.length === 0 ? null : context.diskShortage();
   if (shortage !== null) return err(nlError("low_disk", shortage, "upload through another node"));
   const limitBytes = hasLimits(caller) ? USER_LIMITS.uploadBytes : Number.POSITIVE_INFINITY;
-  const [taken] = await Promise.all([
+  const [taken, isCopied] = await Promise.all([
     context.uploads.put(request, { user: principal.name, limitBytes }),
-    forwarded ? null : copy(context, caller, request),
+    forwarded ? false : copy(context, caller, request),
   ]);
-  return taken.ok && forwarded ? ok({ ...taken.value, perUser: true }) : taken;
+  if (!taken.ok) return taken;
+  const id = uploadBlob(request.hash);
+  if (taken.value.complete) record(context, id);
+  if (forwarded) return ok({ ...taken.value, perUser: true });
+  if (!taken.value.complete) return taken;
+  return ok({ ...taken.value, copies: isCopied || (await isRepaired(context, id)) ? 2 : 1 });
+}
+
+function record(context: ApiContext, id: BlobId): void {
+  const sizeBytes = context.data.bytes.sizeOf(id);
+  if (sizeBytes !== null && !isFresh(context, id))
+    context.data.keeper.noteUpload({ id, sizeBytes });
+}
+
+/** The leader asks about an upload before each job that names it, which must not cost an entry. */
+function isFresh({ replica, nodeId }: ApiContext, id: BlobId): boolean {
+  const blob = replica.view.records(BLOB).get(id);
+  if (blob === undefined || blob.isTrimmed || !blob.holders.includes(nodeId)) return false;
+  return replica.time() - blob.sentAt < FRESH_MILLIS;
+}
+
+/** Waits for the store to make the second copy, if another server could take one. */
+async function isRepaired(context: ApiContext, id: BlobId): Promise<boolean> {
+  const { replica, platform } = context;
+  if (others(context).length === 0 || replica.view.featureLevel < STORE_LEVEL) return false;
+  for (let waitedMillis = 0; waitedMillis < REPAIR_MILLIS; waitedMillis += POLL_MILLIS) {
+    const holders = replica.view.records(BLOB).get(id)?.holders ?? [];
+    if (holders.filter((holder) => isReachable(replica.view, holder)).length >= 2) return true;
+    await new Promise<void>((resolve) => platform.timers.after(POLL_MILLIS, resolve));
+  }
+  return false;
 }
 
 /**
@@ -69,7 +112,7 @@ export async function hasUploadAt(
   return err(nlError("unreachable", sentence, "try again, or send the upload again"));
 }
 
-/** Streams an upload to the node that runs the job. */
+/** Serves an upload to a node below feature level 6. Newer ones call `Blobs.ReadBlobs`. */
 export async function readUpload(
   context: ApiContext,
   caller: Caller,
@@ -88,48 +131,42 @@ export async function readUpload(
   return ok({ data: Buffer.from(found.data), totalBytes: found.totalBytes });
 }
 
-function mayRead({ replica, gatheredFor }: ApiContext, caller: Caller, hash: string): boolean {
+function mayRead({ replica, olderWorkers }: ApiContext, caller: Caller, hash: string): boolean {
   const { principal } = caller;
   if (accessOf(principal, WorkerService.readUpload.path) === "all") return true;
   if (principal.kind !== "node") return false;
   return replica.view.liveAttempts(principal.nodeId).some(({ id, jobId }) => {
     const job = replica.view.jobs.get(jobId);
-    return gatheredFor.get(id)?.has(hash) || (job && blobsOfRecord(job.spec).includes(hash));
+    return olderWorkers.uploadOf(id) === hash || (job && blobsOfRecord(job.spec).includes(hash));
   });
 }
 
-/**
- * Fetches an upload from any member that has it. If none has it, the task host reports the missing
- * file, and the job fails with that reason.
- */
+/** Fetches an upload from any holder, for a reader on this server. It stays for a while. */
 export async function fetchUpload(context: ApiContext, hash: string): Promise<void> {
-  if ((await context.uploads.read(hash, 0)) !== null) return;
-  for (const node of others(context)) if (await fetchFrom(context, node, hash)) return;
+  const { keeper, bytes } = context.data;
+  const id = uploadBlob(hash);
+  if (!isBlobId(id) || bytes.sizeOf(id) !== null) return;
+  const unpin = keeper.inventory.pin([id]);
+  const location = blobLocation(situationOf(context), id);
+  await new Promise((resolve) => keeper.fetcher.fetch([location], "", resolve));
+  unpin();
+  keeper.inventory.checkLater([id]);
 }
 
-async function fetchFrom(context: ApiContext, node: NodeRecord, hash: string): Promise<boolean> {
-  const { path, requestSerialize, responseDeserialize } = WorkerService.readUpload;
-  const principal = formatPrincipal({ kind: "node", nodeId: context.nodeId });
-  for (let offset = 0; ; ) {
-    const request = requestSerialize({ hash, offset });
-    const answer = await hop(context, node, { principal, shown: null, method: path, request });
-    if (!answer.ok) return false;
-    const { data, totalBytes } = responseDeserialize(Buffer.from(answer.value));
-    const taken = await context.uploads.put({ hash, totalBytes, offset, data });
-    if (!taken.ok || taken.value.complete) return taken.ok;
-    // Another transfer of the same upload is in progress, or was started earlier.
-    if (taken.value.offset === offset && data.length === 0) return false;
-    offset = taken.value.offset;
-  }
-}
-
-/** Copies to the next live member. If it misses a chunk, its partial copy is deleted later. */
-async function copy(context: ApiContext, caller: Caller, request: PutUploadRequest): Promise<void> {
-  const [next] = others(context);
-  if (next === undefined) return;
-  const { path, requestSerialize } = JobsService.putUpload;
+/** Returns true if another server now has the whole upload. */
+async function copy(context: ApiContext, caller: Caller, request: PutUploadRequest) {
+  const { path, requestSerialize, responseDeserialize } = JobsService.putUpload;
   const call = { ...forwardedAs(caller), method: path, request: requestSerialize(request) };
-  await hop(context, next, call);
+  const last = copyTargets.get(context.replica);
+  const rank = ({ id, drain }: NodeRecord): number => (drain !== null ? 2 : id === last ? 0 : 1);
+  const [first, second] = others(context).toSorted((a, b) => rank(a) - rank(b));
+  for (const node of [first ?? [], second ?? []].flat()) {
+    copyTargets.set(context.replica, node.id);
+    const answer = await hop(context, node, call);
+    if (answer.ok) return responseDeserialize(Buffer.from(answer.value)).complete;
+    if (answer.error.code === "invalid_argument") break;
+  }
+  return false;
 }
 
 const others = ({ nodeId, replica }: ApiContext): readonly NodeRecord[] =>

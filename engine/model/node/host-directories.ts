@@ -1,3 +1,5 @@
+import { type BlobId, isUpload } from "../blobs/blob-id.ts";
+
 /**
  * Increases with every field of a spec or start request that a task host must obey. A host of an
  * earlier version would silently drop the field, so each version has its own directory.
@@ -32,5 +34,11 @@ export const ATTEMPTS_DIRECTORY = "tasks";
 /** Relative to the node's directory, next to the directories of the hosts that unpack them. */
 export const UPLOADS_DIRECTORY = "uploads";
 
-/** Relative to the node's directory: copies of the output of attempts on other nodes. */
+/** Relative to the node's directory: the copies that versions without the store made. */
 export const COPIES_DIRECTORY = "copies";
+
+/** Relative to the node's directory: every blob but uploads. */
+export const STORE_DIRECTORY = "store";
+
+export const blobPath = (nodeDirectory: string, id: BlobId): string =>
+  `${nodeDirectory}/${isUpload(id) ? UPLOADS_DIRECTORY : `${STORE_DIRECTORY}/${id.slice(0, 2)}`}/${id}`;

@@ -1,4 +1,5 @@
 import { err, ok, type Result } from "../../lib/result.ts";
+import { COPY_LIMIT_BYTES, STORE_LIMIT_BYTES } from "../blobs/store-limits.ts";
 import { DEFAULT_IMAGE, type Placement } from "../job-spec.ts";
 import {
   NO_NOTIFICATIONS,
@@ -50,6 +51,10 @@ export type NodeConfig = {
   readonly drainOnExitMillis: number | null;
   /** Used while leading: the retention time of finished jobs, unless a limit is reached first. */
   readonly keepJobsMillis: number;
+  /** Larger output and artifacts get no second copy. The leader's value counts. */
+  readonly copyLimitBytes: number;
+  /** Above it, the oldest output and artifacts on this node are trimmed. */
+  readonly storeLimitBytes: number;
   /** Used while leading: the default strategy for choosing among nodes with capacity. */
   readonly placement: Placement;
   /** The node's labels, which jobs can require or prefer. */
@@ -153,6 +158,8 @@ export function defaultNodeConfig(machine: {
     minFreeBytes: (machine.profile === "development" ? 512 : 2_048) * 1024 * 1024,
     slots: SLOTS_PER_CORE * machine.cores,
     drainOnExitMillis: null,
+    copyLimitBytes: COPY_LIMIT_BYTES,
+    storeLimitBytes: STORE_LIMIT_BYTES,
     keepJobsMillis: 7 * 24 * 3_600_000,
     placement: "least-loaded",
     labels: {},

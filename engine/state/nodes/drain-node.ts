@@ -23,7 +23,7 @@ export const DRAIN_NODE: LogCommand<DrainNode, "drainNode"> = {
 
 /**
  * Makes the node ineligible for new work, also across leader changes. Draining again moves the
- * deadline. "Drained" is not a stored state: it means that the node has no live attempts.
+ * deadline. "Drained" is not a stored state: it means that the node has no live attempts and no data to copy.
  */
 function applyDrainNode(applying: Applying, command: DrainNode): Outcome {
   const { nodeId } = command;

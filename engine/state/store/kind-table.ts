@@ -7,7 +7,7 @@ import type { RecordKind, SmallRecord } from "./record-kind.ts";
 export type KindRecords = { readonly kind: RecordKind; readonly records: readonly SmallRecord[] };
 
 /**
- * The records of one small kind, in insertion order. Records are replaced, never mutated. Mutable;
+ * The records of one kind, in insertion order. Records are replaced, never mutated. Mutable;
  * owned by the state store.
  */
 export class KindTable<R extends SmallRecord> {
@@ -15,6 +15,8 @@ export class KindTable<R extends SmallRecord> {
   readonly #records = new Map<R["id"], R>();
   readonly #hash: StateHash;
   readonly #featureLevel: () => number;
+  /** Keeps a derived index current. Null stands for a record that is new, or deleted. */
+  onChange: (before: R | null, after: R | null) => void = () => {};
 
   constructor(kind: RecordKind<R>, hash: StateHash, featureLevel: () => number) {
     this.kind = kind;
@@ -46,6 +48,7 @@ export class KindTable<R extends SmallRecord> {
     if (before !== undefined) this.#hash.subtract(hashRecord(this.kind, before));
     this.#hash.add(hashRecord(this.kind, record));
     this.#records.set(record.id, record);
+    this.onChange(before ?? null, record);
     this.#forgetOldest();
   }
 
@@ -68,6 +71,7 @@ export class KindTable<R extends SmallRecord> {
     const before = this.#records.get(id);
     if (before === undefined) return false;
     this.#hash.subtract(hashRecord(this.kind, before));
+    this.onChange(before, null);
     return this.#records.delete(id);
   }
 }

@@ -1,6 +1,8 @@
 import { CREDENTIAL } from "../access/credential.ts";
 import { USER } from "../access/user.ts";
 import { SCHEDULE_HEALTH } from "../alerts/schedule-health.ts";
+import { BLOB, UNSEALED } from "../blobs/blob.ts";
+import { EVACUATION } from "../blobs/evacuation.ts";
 import { FORMER_NODE } from "../cluster/former-node.ts";
 import { JOIN_TOKEN } from "../cluster/join-token.ts";
 import { FLOW, RUNNING_FLOW } from "../flows/flow.ts";
@@ -44,4 +46,7 @@ export const RECORD_KINDS: readonly RecordKind[] = [
   RESOURCE,
   RESERVATION,
   ITEM_BUFFER,
+  BLOB,
+  UNSEALED,
+  EVACUATION,
 ];

@@ -4,6 +4,7 @@ import { fieldsOf, SPEC_FIELD } from "../jobs/spec-wire-fields.ts";
 import { projectOf } from "../quotas/project-of.ts";
 import { hashBytes, hexOf } from "../snapshot/record-hash.ts";
 import type { HashLanes } from "../snapshot/record-hasher.ts";
+import { blobsOf } from "../uploads/pinned-uploads.ts";
 import { type Demand, readDemand } from "./demand.ts";
 import { RecentMap } from "./recent-map.ts";
 
@@ -15,6 +16,7 @@ const TRAITS = {
   notifies: 2,
   hasProject: 4,
   hasPendingTimeout: 8,
+  hasUploads: 16,
   hasMemoryMax: 64,
 } as const;
 /** The hash is two numbers, because a string would double the size of the record. */
@@ -39,12 +41,17 @@ export class InternedSpec implements SpecRecord {
       (fieldsOf(bytes, SPEC_FIELD.notify).length > 0 ? TRAITS.notifies : 0) +
       (numberIn(bytes, SPEC_FIELD.pendingTimeoutMillis) > 0 ? TRAITS.hasPendingTimeout : 0) +
       (numberIn(bytes, SPEC_FIELD.memoryMaxBytes) > 0 ? TRAITS.hasMemoryMax : 0) +
+      (blobsOf(bytes).length > 0 ? TRAITS.hasUploads : 0) +
       (projectOf(bytes) !== "" ? TRAITS.hasProject : 0);
   }
 
   /** The job has dependencies or a concurrency key, or is an array. */
   get relates(): boolean {
     return (this.#traits & TRAITS.relates) !== 0;
+  }
+
+  get hasUploads(): boolean {
+    return (this.#traits & TRAITS.hasUploads) !== 0;
   }
 
   /** The job has notifications. */

@@ -1,6 +1,8 @@
 import { assert } from "../../lib/assert.ts";
 import type { AttemptId, Index, JobId, NodeId, PeerId, UnixMillis } from "../../model/ids.ts";
 import { attemptId, following } from "../../model/ids.ts";
+import { BLOB } from "../blobs/blob.ts";
+import { BlobIndex } from "../blobs/blob-index.ts";
 import { FORMER_NODE } from "../cluster/former-node.ts";
 import { JOIN_TOKEN } from "../cluster/join-token.ts";
 import type {
@@ -29,6 +31,7 @@ import { JobOwners } from "./job-owners.ts";
 import { JobTally } from "./job-tally.ts";
 import { KindTable } from "./kind-table.ts";
 import { type Held, LiveAttempts } from "./live-attempts.ts";
+import { newestBelow } from "./newest-below.ts";
 import {
   firstOrdinalOf,
   ordinalOf,
@@ -89,6 +92,7 @@ export class StateStore implements ClusterView {
   readonly owners = new JobOwners();
   readonly slotQueues = new SlotQueues();
   readonly waits = new JobWaits();
+  readonly blobs = new BlobIndex();
   readonly #specs = new SpecTable();
   readonly #words = new SharedWords();
   readonly #hash = new StateHash();
@@ -118,6 +122,7 @@ export class StateStore implements ClusterView {
     this.#tables = new Map(
       kinds.map((kind) => [kind, new KindTable(kind, this.#hash, () => this.#featureLevel)]),
     );
+    if (kinds.includes(BLOB)) this.table(BLOB).onChange = this.blobs.noteBlob.bind(this.blobs);
     this.#attempts = new RecordTable(start.lookupSeed);
     this.#jobs = new RecordTable(start.lookupSeed);
     this.#expired = new ExpiredJobs(start.lookupSeed);
@@ -265,7 +270,7 @@ export class StateStore implements ClusterView {
     if (slot !== null) return this.#jobs.newestFirst(this.#jobs.olderThan(slot));
     const forgotten = firstOrdinalOf(following(olderThan.submittedIndex));
     return this.#jobs.newestFirst(
-      this.#newestBelow(this.expired(olderThan.id)?.ordinal ?? forgotten),
+      newestBelow(this.#jobs, this.expired(olderThan.id)?.ordinal ?? forgotten),
     );
   }
 
@@ -438,6 +443,7 @@ export class StateStore implements ClusterView {
     this.#finished.remove(0, slot);
     this.#prefixes.remove(id, slot);
     this.relations.remove(job);
+    this.blobs.noteJob(job, null);
   }
 
   /** Adds a tombstone for a deleted job, evicting the oldest above the limit. */
@@ -469,23 +475,9 @@ export class StateStore implements ClusterView {
     if (job.spec.relates) this.relations.note(before, job);
     this.owners.note(before, job);
     this.waits.note(before, job);
+    this.blobs.noteJob(before, job);
     this.relations.scheduled.note(job);
     return slot;
-  }
-
-  /**
-   * The slot of the newest job before this ordinal. Searches from both ends, because the ordinal
-   * belongs to a deleted job, usually one of the oldest.
-   */
-  #newestBelow(ordinal: number): number {
-    const isBelow = (slot: number): boolean => ordinalOf(this.#jobs.at(slot).queueKey) < ordinal;
-    let older = this.#jobs.oldest;
-    for (let slot = this.#jobs.newest; slot !== NO_SLOT; slot = this.#jobs.olderThan(slot)) {
-      if (isBelow(slot)) return slot;
-      if (!isBelow(older)) return this.#jobs.olderThan(older);
-      older = this.#jobs.newerThan(older);
-    }
-    return NO_SLOT;
   }
 
   #known(id: JobId): StoredJob {

@@ -1,9 +1,8 @@
+import { readdirSync, rmSync, statSync } from "node:fs";
 import { readdir, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
+import { NEW_UPLOAD_MILLIS } from "../../model/blobs/store-limits.ts";
 
-const UNUSED_MILLIS = 7 * 24 * 3_600_000;
-/** Of the uploads on this machine that nothing needs; the least recently used go first. */
-const CACHED_BYTES_MAX = 9 * 1024 ** 3;
 /** A small upload counts as this much, which limits the number of files. */
 const CHARGED_BYTES_MIN = 64 * 1024;
 
@@ -32,7 +31,14 @@ export class UploadDirectory {
   readonly #directory: string;
   readonly #needed: () => ReadonlySet<string>;
 
-  constructor(directory: string, needed: () => ReadonlySet<string>) {
+  readonly #onEvicted: (hash: string) => void;
+
+  constructor(
+    directory: string,
+    needed: () => ReadonlySet<string>,
+    onEvicted: (hash: string) => void,
+  ) {
+    this.#onEvicted = onEvicted;
     this.#directory = directory;
     this.#needed = needed;
   }
@@ -45,8 +51,21 @@ export class UploadDirectory {
     return join(this.#directory, `${hash}.${user}.owner`);
   }
 
+  /** Forgets who sent an upload. False, and nothing changes, if one of them did so recently. */
+  release(hash: string): boolean {
+    const isClaim = (name: string): boolean => name.startsWith(hash) && name.endsWith(".owner");
+    const claims = readdirSync(this.#directory)
+      .filter(isClaim)
+      .map((name) => join(this.#directory, name));
+    const isNew = (path: string): boolean =>
+      (statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0) > Date.now() - NEW_UPLOAD_MILLIS;
+    if (claims.some(isNew)) return false;
+    for (const path of claims) rmSync(path, { force: true });
+    return true;
+  }
+
   /**
-   * Makes space for a new upload: first at the cost of its user, and never by removing one that is
+   * Makes space for a new upload: only at the cost of its user, and never by removing one that is
    * needed. False: the user's needed uploads alone take more than `keepBytes`.
    */
   async evict({ user, keepBytes, parts }: Eviction): Promise<boolean> {
@@ -55,25 +74,14 @@ export class UploadDirectory {
     const pinned = archives.filter(({ hash, users }) => needed.has(hash) && users.includes(user));
     let ownBytes = pinned.reduce((sum, { bytes }) => sum + bytes, 0);
     if (ownBytes > keepBytes) return false;
-    const cached: Archive[] = [];
     for (const archive of archives.filter(({ hash }) => !needed.has(hash))) {
-      const isOwn = archive.users.includes(user);
-      if (isOwn) ownBytes += archive.bytes;
-      if (!isOwn || ownBytes <= keepBytes) cached.push(archive);
-      else if (archive.users.length === 1) await this.#remove(archive);
+      if (!archive.users.includes(user)) continue;
+      ownBytes += archive.bytes;
+      if (ownBytes <= keepBytes) continue;
+      if (archive.users.length === 1) await this.#remove(archive);
       else await rm(this.claim(archive.hash, user), { force: true });
     }
-    await this.#trim(cached);
     return true;
-  }
-
-  async #trim(cached: readonly Archive[]): Promise<void> {
-    let keptBytes = 0;
-    for (const archive of cached) {
-      keptBytes += archive.bytes;
-      const isUnused = archive.usedAt < Date.now() - UNUSED_MILLIS;
-      if (isUnused || keptBytes > CACHED_BYTES_MAX) await this.#remove(archive);
-    }
   }
 
   /** Most recently used first. Removes the parts that nobody writes to any more. */
@@ -99,5 +107,6 @@ export class UploadDirectory {
   async #remove({ hash, users }: Archive): Promise<void> {
     for (const user of users) await rm(this.claim(hash, user), { force: true });
     await rm(this.archive(hash), { force: true });
+    this.#onEvicted(hash);
   }
 }

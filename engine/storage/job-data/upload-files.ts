@@ -1,4 +1,4 @@
-import { mkdir, open, rename, rm, stat, utimes, writeFile } from "node:fs/promises";
+import { mkdir, open, rename, rm, utimes, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
@@ -17,7 +17,7 @@ const UNFINISHED_MAX = 32;
 /** An unfinished upload that has been idle this long no longer takes up space. */
 const ABANDONED_MILLIS = 10 * 60_000;
 
-/** What a node fetches or builds for its own tasks belongs to no user. */
+/** What a restore brings back belongs to no user. */
 const THIS_NODE: Uploader = { user: "", limitBytes: Number.POSITIVE_INFINITY };
 
 type Unfinished = {
@@ -32,19 +32,32 @@ type Unfinished = {
   writing: Promise<unknown>;
 };
 
+type Listener = {
+  readonly onStored: (hash: string, sizeBytes: number) => void;
+  readonly onEvicted: (hash: string) => void;
+};
+
+const NO_LISTENER: Listener = { onStored: () => {}, onEvicted: () => {} };
+
 type Taking = Promise<Result<UploadTaken, NlError>>;
 
 /** Receives uploads. Each user sends all the bytes, also of an archive that is here already. */
 export class UploadFiles implements UploadStore {
   readonly #folder: string;
   readonly #directory: UploadDirectory;
+  readonly #listener: Listener;
   readonly #unfinished = new Map<string, Unfinished>();
   #beginning: Promise<unknown> = Promise.resolve();
 
   /** `needed`: the hashes of the uploads that must not be evicted. */
-  constructor(directory: string, needed: () => ReadonlySet<string> = () => new Set()) {
+  constructor(
+    directory: string,
+    needed: () => ReadonlySet<string> = () => new Set(),
+    listener = NO_LISTENER,
+  ) {
+    this.#listener = listener;
     this.#folder = directory;
-    this.#directory = new UploadDirectory(directory, needed);
+    this.#directory = new UploadDirectory(directory, needed, listener.onEvicted);
   }
 
   async put(chunk: UploadChunk, uploader = THIS_NODE): Taking {
@@ -74,14 +87,23 @@ export class UploadFiles implements UploadStore {
   }
 
   async has(hash: string, user: string): Promise<boolean> {
-    const isOwner = user === THIS_NODE.user || (await exists(this.#directory.claim(hash, user)));
-    return isOwner && this.#touch(hash);
+    const isOwner = user === THIS_NODE.user || (await touch(this.#directory.claim(hash, user)));
+    return isOwner && touch(this.#directory.archive(hash));
+  }
+
+  /** Call it before an upload is removed. False if a user has just sent it, or asked for it. */
+  release(hash: string): boolean {
+    try {
+      return this.#directory.release(hash);
+    } catch {
+      return false;
+    }
   }
 
   async read(hash: string, offset: number): ReturnType<UploadStore["read"]> {
     const file = await open(this.#directory.archive(hash), "r").catch(() => null);
     if (file === null) return null;
-    if (offset === 0) await this.#touch(hash);
+    if (offset === 0) await touch(this.#directory.archive(hash));
     try {
       const { size: totalBytes } = await file.stat();
       const { buffer, bytesRead } = await file.read(
@@ -153,26 +175,25 @@ export class UploadFiles implements UploadStore {
       await file.close();
     }
     const isIntact = unfinished.hasher.digest("hex") === hash;
-    await (isIntact ? rename(path, this.#directory.archive(hash)) : rm(path, { force: true }));
+    // The claim comes first, because it keeps the new archive from being removed.
     if (isIntact && user !== THIS_NODE.user) await writeFile(this.#directory.claim(hash, user), "");
+    await (isIntact ? rename(path, this.#directory.archive(hash)) : rm(path, { force: true }));
+    if (isIntact) this.#listener.onStored(hash, totalBytes);
     this.#unfinished.delete(key);
     return isIntact
       ? ok({ offset: totalBytes, complete: true })
       : invalid("the directory changed during the upload");
   }
-
-  /** False: it is not here. What is asked for is used. */
-  async #touch(hash: string): Promise<boolean> {
-    const now = new Date();
-    return utimes(this.#directory.archive(hash), now, now).then(
-      () => true,
-      () => false,
-    );
-  }
 }
 
-const exists = async (path: string): Promise<boolean> =>
-  (await stat(path).catch(() => null)) !== null;
+/** Marks a file as used. False if it does not exist. */
+function touch(path: string): Promise<boolean> {
+  const now = new Date();
+  return utimes(path, now, now).then(
+    () => true,
+    () => false,
+  );
+}
 
 const invalid = (sentence: string): Result<never, NlError> =>
   err(nlError("invalid_argument", sentence, "try again, or upload less"));

@@ -5,7 +5,7 @@ import { artifactName, artifactPattern, resultName } from "../../model/artifact-
 import { type JobSpec, RESULT_VARIABLE_BYTES_MAX } from "../../model/job-spec.ts";
 import { type FoundEntry, JobDirectory } from "../files/job-directory.ts";
 import { artifactDirectories } from "./artifact-directories.ts";
-import { ARTIFACTS_INDEX, type ArtifactFile } from "./artifact-index.ts";
+import { ARTIFACTS_INDEX, type ArtifactFile, ENTRIES_INDEX } from "./artifact-index.ts";
 
 const BYTES_MAX = 1024 ** 3;
 const FILES_MAX = 10_000;
@@ -41,41 +41,61 @@ export async function collectArtifacts(spec: JobSpec, directories: Directories):
 async function collect(spec: JobSpec, { directory, target }: Directories): Promise<string> {
   const globs = spec.artifacts.map((glob) => ({ glob, ...matcherOf(glob, spec) }));
   let unused = globs;
-  const kept: ArtifactFile[] = [];
-  let bytes = 0;
+  const kept: Kept = { files: [], others: [], bytes: 0 };
   let leftOut = 0;
   let unsearched = 0;
-  let links = 0;
   for await (const { entry, path } of entriesIn(spec, directory)) {
-    const matching = globs.filter(({ matches }) => matches(path));
-    if (entry.kind !== "file") {
-      links += Number(entry.kind === "link" && matching.length > 0);
-      unsearched += Number(entry.kind !== "link");
+    if (!("stats" in entry)) {
+      unsearched += 1;
       continue;
     }
+    const matching = globs.filter(({ matches }) => matches(path));
     if (matching.length === 0) continue;
     unused = unused.filter((glob) => !matching.includes(glob));
-    const { size: sizeBytes, mode } = entry.stats;
-    const file = `artifact-${kept.length}`;
-    const fits = bytes + sizeBytes <= BYTES_MAX && kept.length < FILES_MAX && isUtf8(entry.path);
-    if (!fits || !(await entry.moveTo(join(target, file)))) {
-      leftOut += 1;
-      continue;
-    }
-    bytes += sizeBytes;
-    kept.push({
-      file,
-      path: artifactName(path, spec.workdir),
-      sizeBytes,
-      executable: (mode & 0o100) !== 0,
-    });
+    const name = artifactName(path, spec.workdir);
+    if (!(await keep(kept, entry, { name, target }))) leftOut += 1;
   }
-  await writeFile(join(target, ARTIFACTS_INDEX), JSON.stringify(kept), { mode: 0o600 });
+  await writeFile(join(target, ENTRIES_INDEX), JSON.stringify(kept.others), { mode: 0o600 });
+  await writeFile(join(target, ARTIFACTS_INDEX), JSON.stringify(kept.files), { mode: 0o600 });
   const unmatched = unused.map(({ glob }) => glob);
-  return [
-    ...whatIsMissing(unmatched, { leftOut, unsearched, links }),
-    ...largeResult(spec, kept),
-  ].join("; ");
+  const missing = whatIsMissing(unmatched, { leftOut, unsearched });
+  return [...missing, ...largeResult(spec, kept.files)].join("; ");
+}
+
+type Kept = { readonly files: ArtifactFile[]; readonly others: ArtifactFile[]; bytes: number };
+
+/** Returns false if the entry is left out. A link is kept as a link, and never followed. */
+async function keep(
+  kept: Kept,
+  entry: Extract<FoundEntry, { stats: unknown }>,
+  { name: path, target }: { readonly name: string; readonly target: string },
+): Promise<boolean> {
+  const { size, mode, mtimeMs } = entry.stats;
+  const modifiedAt = Math.max(0, Math.floor(mtimeMs));
+  const head = { path, executable: (mode & 0o100) !== 0, mode: mode & 0o777, modifiedAt };
+  if (!isUtf8(entry.path)) return false;
+  if (entry.kind !== "file") {
+    return keepOther(kept, head, entry.kind === "link" ? entry.target : null);
+  }
+  const file = `artifact-${kept.files.length}`;
+  const fits = kept.bytes + size <= BYTES_MAX && kept.files.length < FILES_MAX;
+  if (!fits || !(await entry.moveTo(join(target, file)))) return false;
+  kept.bytes += size;
+  kept.files.push({ ...head, file, sizeBytes: size });
+  return true;
+}
+
+/** A directory, or a link to `target`. */
+function keepOther(
+  { others }: Kept,
+  head: Omit<ArtifactFile, "file" | "sizeBytes">,
+  target: Buffer | null,
+): boolean {
+  if (others.length >= FILES_MAX || (target !== null && !isUtf8(target))) return false;
+  const other = { ...head, file: "", sizeBytes: 0 };
+  if (target === null) others.push({ ...other, kind: "directory" });
+  else others.push({ ...other, kind: "link", target: target.toString() });
+  return true;
 }
 
 function largeResult(spec: JobSpec, kept: readonly ArtifactFile[]): readonly string[] {
@@ -88,13 +108,12 @@ function largeResult(spec: JobSpec, kept: readonly ArtifactFile[]): readonly str
 
 function whatIsMissing(
   unused: readonly string[],
-  { leftOut, unsearched, links }: Readonly<Record<"leftOut" | "unsearched" | "links", number>>,
+  { leftOut, unsearched }: Readonly<Record<"leftOut" | "unsearched", number>>,
 ): readonly string[] {
   const said = unused.length === 0 ? [] : [`artifacts: no files match ${unused.join(", ")}`];
   if (unsearched > 0) said.push(`artifacts: ${unsearched} directories are unreadable or too deep`);
   const why = `over 1 GiB or ${FILES_MAX} files, or a name that is not UTF-8`;
   if (leftOut > 0) said.push(`artifacts: ${leftOut} skipped: ${why}`);
-  if (links > 0) said.push(`artifacts: symbolic links are not kept (${links} skipped)`);
   return said;
 }
 
@@ -107,9 +126,7 @@ function matcherOf(glob: string, { workdir }: JobSpec) {
 
 type Found = { readonly entry: FoundEntry; readonly path: string };
 
-/**
- * `path` is as the task sees it. Links are skipped: they could expose files hidden from the task.
- */
+/** `path` is as the task sees it. */
 async function* entriesIn(spec: JobSpec, folder: string): AsyncGenerator<Found> {
   for (const { source, target } of artifactDirectories(spec, folder)) {
     using directory = JobDirectory.open(source);

@@ -7,9 +7,9 @@ import {
   isWithin,
 } from "../../platform/artifact-reader.ts";
 import { isTrimmed } from "../output/trim-output.ts";
-import { ARTIFACTS_INDEX, type ArtifactFile } from "./artifact-index.ts";
+import { ARTIFACTS_INDEX, type ArtifactFile, ENTRIES_INDEX } from "./artifact-index.ts";
 
-const CHUNK_BYTES = 64 * 1024;
+const CHUNK_BYTES = 256 * 1024;
 
 /**
  * Reads the artifacts in an output directory, ordered by name. Throws if they have been deleted.
@@ -25,13 +25,21 @@ export async function* readArtifacts(
   }
 }
 
+/** Null if no artifacts were collected, or if they have been deleted. */
+export async function countArtifacts(directory: string): Promise<number | null> {
+  return existsSync(join(directory, ARTIFACTS_INDEX)) ? (await indexOf(directory)).length : null;
+}
+
 async function indexOf(directory: string): Promise<readonly ArtifactFile[]> {
-  const index = join(directory, ARTIFACTS_INDEX);
-  if (!existsSync(index)) {
-    if (isTrimmed(directory)) throw new Error("they were deleted to free disk space on this node");
-    return [];
+  if (!existsSync(join(directory, ARTIFACTS_INDEX))) {
+    const isDeleted = isTrimmed(directory);
+    throw new Error(
+      isDeleted ? "they were deleted to free disk space on this node" : "none were saved",
+    );
   }
-  const files: ArtifactFile[] = JSON.parse(await readFile(index, "utf8"));
+  const indexes = [ARTIFACTS_INDEX, ENTRIES_INDEX].map((name) => join(directory, name));
+  const texts = await Promise.all(indexes.filter(existsSync).map((path) => readFile(path, "utf8")));
+  const files: ArtifactFile[] = texts.flatMap((text) => JSON.parse(text));
   return files.sort((one, other) => (one.path < other.path ? -1 : 1));
 }
 
@@ -42,7 +50,9 @@ async function* chunksOf(
   const handle = await open(file, "r");
   try {
     for (let offset = 0; offset < head.sizeBytes; ) {
-      const { buffer, bytesRead } = await handle.read(Buffer.allocUnsafe(CHUNK_BYTES));
+      const { buffer, bytesRead } = await handle.read(
+        Buffer.allocUnsafe(Math.min(CHUNK_BYTES, head.sizeBytes - offset)),
+      );
       if (bytesRead === 0) throw new Error(`${head.path} is truncated`);
       yield { ...head, offset, data: buffer.subarray(0, bytesRead) };
       offset += bytesRead;

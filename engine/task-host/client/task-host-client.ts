@@ -153,9 +153,9 @@ export class TaskHostClient
     );
   }
 
-  decline({ attemptId, fence, end }: Declined, done: Done<void, TaskHostError>): void {
+  decline({ attemptId, fence, end, detail = "" }: Declined, done: Done<void, TaskHostError>): void {
     this.#call(done, (wire, callback) =>
-      wire.decline({ attemptId, fence, end }, NO_METADATA, deadline(CALL_MILLIS), callback),
+      wire.decline({ attemptId, fence, end, detail }, NO_METADATA, deadline(CALL_MILLIS), callback),
     );
   }
 

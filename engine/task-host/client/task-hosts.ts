@@ -31,7 +31,8 @@ import type {
   TaskStatus,
 } from "../../platform/task-host.ts";
 import type { TaskSignaller } from "../../platform/task-signaller.ts";
-import { readArtifacts } from "../artifacts/read-artifacts.ts";
+import { countArtifacts, readArtifacts } from "../artifacts/read-artifacts.ts";
+import { TaskOutput } from "../output/task-output.ts";
 import { lockDirectory } from "../server/host-lock.ts";
 import type { HostSettings } from "../server/host-settings.ts";
 import { Journal } from "../tasks/journal.ts";
@@ -66,6 +67,7 @@ export class TaskHosts
   readonly #own: TaskHostClient;
   #ending: readonly RetiringHost[] = [];
   #ready: Promise<void> = Promise.resolve();
+  #directories: readonly string[] | null = null;
   #isConnected = false;
   #isStopped = false;
   #onEvent: (event: TaskHostEvent) => void = () => undefined;
@@ -142,16 +144,39 @@ export class TaskHosts
 
   /** Reads directly from disk, because the files of a finished task no longer change. */
   async *readArtifacts({ attemptId, ...wanted }: ArtifactRequest): AsyncGenerator<ArtifactChunk> {
-    const { directory } = this.#options;
-    const directories = readdirSync(directory)
-      .filter(isHostDirectory)
-      .map((name) => outputDirectory(join(directory, name), attemptId));
-    const folder = directories.find((path) => existsSync(path));
-    if (folder !== undefined) return yield* readArtifacts(folder, wanted);
-    // An attempt without output and artifacts has no directory. Reading throws if it is unknown.
+    const directory = this.#outputOf(attemptId);
+    if (directory === undefined) throw new Error("this node has no files of that attempt");
+    yield* readArtifacts(directory, wanted);
+  }
+
+  async countArtifacts(attemptId: AttemptId): Promise<number | null> {
+    const directory = this.#outputOf(attemptId);
+    return directory === undefined ? null : countArtifacts(directory);
+  }
+
+  /** Output that could not be written is one gap. */
+  async *readFinishedOutput(task: TaskStatus): AsyncGenerator<OutputChunk> {
+    const directory = this.#outputOf(task.attemptId);
+    const offset = task.stdoutBytes + task.stderrBytes;
+    if (directory === undefined) {
+      const gap = { offset, skippedBytes: offset, skippedCause: "disk-full" } as const;
+      return yield { ...gap, stream: "none", data: new Uint8Array(), complete: true };
+    }
+    const output = new TaskOutput(directory, { keepBytes: 0 });
+    output.find(offset);
     const { signal } = new AbortController();
-    const end = { attemptId, offset: 0, tailBytes: 1, follow: false, holds: false, signal };
-    await Array.fromAsync(this.read(end));
+    yield* output.read({ offset: 0, tailBytes: 0, follow: false, holds: false, signal });
+  }
+
+  /** Undefined for an attempt that left nothing. Hosts of other versions get no new attempts. */
+  #outputOf(attemptId: AttemptId): string | undefined {
+    const { directory } = this.#options;
+    this.#directories ??= [
+      ...new Set([hostDirectory(), ...readdirSync(directory).filter(isHostDirectory)]),
+    ];
+    return this.#directories
+      .map((name) => outputDirectory(join(directory, name), attemptId))
+      .find((path) => existsSync(path));
   }
 
   async #start(): Promise<void> {

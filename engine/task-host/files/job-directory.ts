@@ -11,11 +11,13 @@ import {
   lstatSync,
   mkdirSync,
   openSync,
+  readlinkSync,
   rmdirSync,
   type Stats,
   statSync,
   symlinkSync,
   unlinkSync,
+  utimesSync,
 } from "node:fs";
 import { chmod, copyFile, lstat, readdir, rename, rmdir, unlink } from "node:fs/promises";
 import { setImmediate } from "node:timers/promises";
@@ -39,7 +41,9 @@ export type FoundEntry =
       /** Valid until the walk continues. Returns false if it is no longer a regular file. */
       readonly moveTo: (target: string) => Promise<boolean>;
     }
-  | { readonly kind: "unreadable" | "too-deep" | "link"; readonly path: Buffer };
+  | { readonly kind: "directory"; readonly path: Buffer; readonly stats: Stats }
+  | { readonly kind: "link"; readonly path: Buffer; readonly stats: Stats; readonly target: Buffer }
+  | { readonly kind: "unreadable" | "too-deep"; readonly path: Buffer };
 
 type Budget = { seen: number; readonly entriesMax: number };
 
@@ -92,6 +96,20 @@ export class JobDirectory {
     chmodSync(made.#self(), mode);
   }
 
+  /** Sets the mode and time of a directory whose entries are all there. */
+  finishDirectory(path: Path, mode: number, modifiedMillis: number): void {
+    using found = this.#descend(namesOf(path), null);
+    utimesSync(found.#self(), modifiedMillis / 1000, modifiedMillis / 1000);
+    chmodSync(found.#self(), mode & 0o777);
+  }
+
+  /** Whether there is an entry with this name. Creates the directories above it. */
+  has(path: Path, creation: Creation): boolean {
+    const names = namesOf(path);
+    using parent = this.#descend(names.slice(0, -1), creation);
+    return lstatSync(parent.#entry(names.at(-1) ?? "."), { throwIfNoEntry: false }) !== undefined;
+  }
+
   /** Replaces any entry with this name and returns the open file. Drops set-id and sticky bits. */
   createFile(path: Path, creation: Creation, mode: number): number {
     return this.#replace(path, creation, (entry) => {
@@ -139,7 +157,7 @@ export class JobDirectory {
     return child.hasLinkOn(bytesOf(rest.join("/")));
   }
 
-  /** Regular files, and directories that cannot be searched. `entriesMax` counts entries of any kind. */
+  /** Regular files, directories and links, which are not followed. `entriesMax` counts entries of any kind. */
   files(entriesMax = Number.POSITIVE_INFINITY): AsyncGenerator<FoundEntry> {
     return this.#walk([], { seen: 0, entriesMax });
   }
@@ -165,8 +183,10 @@ export class JobDirectory {
     const path = bytesOf([...above, name].join("/"));
     const stats = orNull(() => lstatSync(entry));
     if (stats?.isFile()) yield { kind: "file", path, stats, moveTo: (to) => moveFile(entry, to) };
-    if (stats?.isSymbolicLink()) yield { kind: "link", path };
+    const target = stats?.isSymbolicLink() && orNull(() => readlinkSync(entry, "buffer"));
+    if (stats && target) yield { kind: "link", path, stats, target };
     if (stats?.isDirectory() !== true) return;
+    yield { kind: "directory", path, stats };
     if (above.length >= DEPTH_MAX) return yield { kind: "too-deep", path };
     using child = orNull(() => new JobDirectory(entry));
     if (child === null) yield { kind: "unreadable", path };

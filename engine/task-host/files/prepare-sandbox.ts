@@ -22,6 +22,7 @@ import { withOwnGpus } from "../gpus/assigned-gpus.ts";
 import { hasLinkBelow } from "./job-directory.ts";
 import { sealedWithin } from "./sealed.ts";
 import type { GivenSecrets, SecretFiles } from "./secret-files.ts";
+import { unpackInputs } from "./unpack-inputs.ts";
 import { unpackUpload } from "./unpack-upload.ts";
 import { writeFiles } from "./write-files.ts";
 
@@ -254,8 +255,12 @@ async function uploadOf(
 ): Promise<Result<readonly Mount[], StartFailure>> {
   const { upload: hash } = preparing.request.spec;
   if (hash === "") return ok([]);
-  const source = await unpackUpload({ ...preparing, hash, user });
-  if (!source.ok) return err({ kind: "not-started", detail: `upload: ${source.error}` });
+  const { inputs } = preparing.request;
+  const unpacking = { ...preparing, hash, user };
+  const source = await (inputs ? unpackInputs(unpacking, inputs) : unpackUpload(unpacking));
+  if (!source.ok) {
+    return err({ kind: "not-started", detail: `${inputs ? "" : "upload: "}${source.error}` });
+  }
   return ok([{ source: source.value, target: WORK_DIRECTORY, readOnly: false }]);
 }
 

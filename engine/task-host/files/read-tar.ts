@@ -31,7 +31,7 @@ type Overrides = Map<string, string>;
 
 /**
  * Reads the members of a ustar, pax or GNU archive. Continues after an end-of-archive marker,
- * because inputs from earlier jobs are appended to an upload. Throws `JobPathError` if the archive
+ * because an earlier leader appends the inputs from other jobs to an upload. Throws `JobPathError` if the archive
  * is malformed.
  */
 export async function* readTar(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<TarMember> {

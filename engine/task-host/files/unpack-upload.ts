@@ -30,7 +30,7 @@ const DISK_CHECK_BYTES = 64 * 1024 ** 2;
 const CHUNK_BYTES = 128 * 1024;
 const NAME_SHOWN_MAX = 200;
 
-type Unpacking = {
+export type Unpacking = {
   /** The task host's directory. */
   readonly hostDirectory: string;
   /** The task's directory. */
@@ -47,17 +47,13 @@ type Unpacking = {
  * a retry would also fail. Throws on a node failure.
  */
 export async function unpackUpload(unpacking: Unpacking): Promise<Result<string, string>> {
-  const { hostDirectory, directory: folder, hash, user } = unpacking;
+  const { hostDirectory, hash, user } = unpacking;
   const archive = join(dirname(hostDirectory), UPLOADS_DIRECTORY, `${hash}.tar`);
   if (!existsSync(archive)) {
     const remedy = "upload it again with nl run --upload DIR or nl apply -f FILE";
     return err(`the uploaded directory is no longer on any reachable node: ${remedy}`);
   }
-  const target = join(folder, UPLOAD_DIRECTORY);
-  mkdirSync(target, { recursive: true });
-  // A user name that only the image can resolve maps to another uid, which needs read access.
-  chmodSync(target, 0o755);
-  if (process.getuid?.() === 0) chownSync(target, user.uid, user.gid);
+  const { value: target } = createWorkDirectory(unpacking);
   using directory = JobDirectory.open(target);
   const chunks = chunksOf(archive, unpacking);
   try {
@@ -66,6 +62,15 @@ export async function unpackUpload(unpacking: Unpacking): Promise<Result<string,
   } finally {
     await chunks.return(undefined);
   }
+}
+
+export function createWorkDirectory({ directory, user }: Unpacking) {
+  const target = join(directory, UPLOAD_DIRECTORY);
+  mkdirSync(target, { recursive: true });
+  // A user name that only the image can resolve maps to another uid, which needs read access.
+  chmodSync(target, 0o755);
+  if (process.getuid?.() === 0) chownSync(target, user.uid, user.gid);
+  return { ok: true, value: target } as const;
 }
 
 async function* chunksOf(

@@ -1,14 +1,12 @@
 import { existsSync, readdirSync, rmSync, statfsSync, statSync } from "node:fs";
 import { join } from "node:path";
+import { ARTIFACTS_INDEX } from "../artifacts/artifact-index.ts";
 import type { HostSettings } from "../server/host-settings.ts";
 import { trimOutput } from "./trim-output.ts";
 
 /** A disk fills little in this time, while a task may write thousands of times. */
 const POLL_MILLIS = 1_000;
-/**
- * Limit on a node's finished output, including artifacts. Running tasks have their own limits, and
- * copies from other nodes have another 2 GiB.
- */
+/** Limit on the finished output that is not in the store yet. Running tasks have their own limits. */
 export const OUTPUTS_BYTES_MAX = 8 * 1024 * 1024 * 1024;
 /** Bytes kept at the head and at the tail of each stream when an output is first trimmed. */
 const ENDS_BYTES = 64 * 1024;
@@ -61,15 +59,17 @@ export class OutputRetention {
       if (i % MEASURED_AT_ONCE === 0) await Bun.sleep(0);
       if (this.#whole.get(directory) !== 0) continue;
       const bytes = sizeOf(directory);
-      if (existsSync(directory)) this.#whole.set(directory, bytes);
+      const mayTrim = existsSync(directory) && !hasArtifacts(directory);
+      if (mayTrim) this.#whole.set(directory, bytes);
       else this.#whole.delete(directory);
-      this.#bytes += bytes;
+      if (mayTrim) this.#bytes += bytes;
     }
   }
 
   /** Registers a directory whose output is complete. */
   add(directory: string): void {
-    if (!existsSync(directory)) return;
+    // A job may need the artifacts. Only the store, which knows that, deletes them.
+    if (!existsSync(directory) || hasArtifacts(directory)) return;
     const bytes = sizeOf(directory);
     this.#whole.set(directory, bytes);
     this.#bytes += bytes;
@@ -119,6 +119,8 @@ export class OutputRetention {
     }
   }
 }
+
+const hasArtifacts = (directory: string): boolean => existsSync(join(directory, ARTIFACTS_INDEX));
 
 function leaveEnds(directory: string, keepBytes: number): void {
   try {

@@ -101,10 +101,12 @@ export class TaskHostServer {
         if (!isStopReason(reason)) return err(refused(`unknown stop reason: ${reason}`));
         return answer(tasks.stop({ attemptId: id as AttemptId, graceMillis, reason }));
       }),
-      decline: unary(async ({ attemptId, fence, end }) => {
+      decline: unary(async ({ attemptId, fence, end, detail }) => {
         const isEnd = end === "drained" || end === "agent-fault";
         if (!isEnd) return err(refused(`unknown end: ${end}`));
-        return answer(await tasks.decline({ attemptId: attemptId as AttemptId, fence, end }));
+        return answer(
+          await tasks.decline({ attemptId: attemptId as AttemptId, fence, end, detail }),
+        );
       }),
       remove: unary(async ({ attemptId: id }) => answer(await tasks.remove(id as AttemptId))),
       renewLease: unary(async (wire) => {

@@ -132,14 +132,16 @@ export class Tasks {
    * so that no agent starts it later. An attempt that another host may have started, or may still
    * start, is not declined.
    */
-  async decline({ attemptId, fence, end }: Declined): Promise<Result<void, TaskHostError>> {
+  async decline(declined: Declined): Promise<Result<void, TaskHostError>> {
+    const { attemptId, fence, end } = declined;
     const { directory, journal } = this.#options;
     if (this.#entries.has(attemptId)) return ok(undefined);
     if (!beginsOnlyHere(directory, attemptId)) {
       return err(refused("another task host of this node may have started the attempt"));
     }
     const ended = { end, finishedAt: Date.now() as UnixMillis } as const;
-    const detail = end === "drained" ? "not started by its node" : "unknown to its node";
+    const detail =
+      declined.detail || (end === "drained" ? "not started by its node" : "unknown to its node");
     const status = { attemptId, fence, phase: "exited", ...NOTHING_RAN, ...ended, detail } as const;
     this.#entries.set(attemptId, { kind: "finished", status });
     if (!(await this.#write(attemptId, journal.append({ kind: "exit", status })))) {

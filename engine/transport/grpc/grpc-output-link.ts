@@ -1,4 +1,4 @@
-import { type ChannelCredentials, Metadata, type ServiceError } from "@grpc/grpc-js";
+import { type ChannelCredentials, type Client, Metadata, type ServiceError } from "@grpc/grpc-js";
 import type { OutputChunk as ChunkMessage } from "../../../proto/gen/nl/v1/jobs.ts";
 import { WorkerService } from "../../../proto/gen/nl/v1/worker.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
@@ -9,6 +9,9 @@ import type { OutputLink } from "../../platform/output-link.ts";
 import { type OutputChunk, skipCauseOf } from "../../platform/output-reader.ts";
 import { errorOfCall } from "./grpc-failure.ts";
 import { NodeChannels } from "./node-channels.ts";
+
+/** A frozen node accepts the connection and then says nothing. */
+const CONNECT_MILLIS = 5_000;
 
 const STREAMS = ["none", "stdout", "stderr"] as const;
 
@@ -39,12 +42,15 @@ export class GrpcOutputLink implements OutputLink {
     }
   }
 
-  readArtifacts(
+  async *readArtifacts(
     request: Parameters<OutputLink["readArtifacts"]>[0],
   ): AsyncGenerator<Result<ArtifactChunk, NlError>> {
     const { jobId, number: attempt } = parseAttemptId(request.attemptId);
-    const { path, list } = request;
-    return this.#stream(WorkerService.readLocalArtifacts, { jobId, attempt, path, list }, request);
+    const message = { jobId, attempt, path: request.path, list: request.list, allKinds: true };
+    for await (const chunk of this.#stream(WorkerService.readLocalArtifacts, message, request)) {
+      // Fields that are absent on the wire are undefined, like those that a chunk lacks.
+      yield chunk.ok ? ok(chunk.value as ArtifactChunk) : chunk;
+    }
   }
 
   async *#stream<Req, Res>(
@@ -53,7 +59,14 @@ export class GrpcOutputLink implements OutputLink {
     { source, signal }: Pick<Parameters<OutputLink["read"]>[0], "source" | "signal">,
   ): AsyncGenerator<Result<Res, NlError>> {
     const { nodeId, address } = source;
-    const client = this.#channels.to({ nodeId: nodeId as NodeId, address });
+    const client = await new Promise<Client | null>((resolve) =>
+      this.#channels.connected(
+        { nodeId: nodeId as NodeId, address },
+        Date.now() + CONNECT_MILLIS,
+        resolve,
+      ),
+    );
+    if (client === null) return yield err(unreachable(nodeId));
     const { path, requestSerialize, responseDeserialize } = rpc;
     const call = client.makeServerStreamRequest(
       path,
@@ -93,7 +106,10 @@ function decode(chunk: ChunkMessage): OutputChunk {
 
 function lost(error: ServiceError, nodeId: string): NlError {
   const known = errorOfCall(error, `output on node ${nodeId}`);
-  if (known.code !== "indefinite") return known;
+  return known.code === "indefinite" ? unreachable(nodeId) : known;
+}
+
+function unreachable(nodeId: string): NlError {
   return nlError(
     "unreachable",
     `node ${nodeId}, which stores this output, is unreachable`,

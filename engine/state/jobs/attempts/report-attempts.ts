@@ -3,6 +3,7 @@ import type { AttemptId, Index, NodeId, UnixMillis } from "../../../model/ids.ts
 import { type AttemptEnd, neverStarted } from "../../../model/run-facts.ts";
 import { NOT_MEASURED } from "../../../model/usage/measured-use.ts";
 import type { Applying } from "../../applying.ts";
+import { expectData } from "../../blobs/attempt-data.ts";
 import type { Attempt } from "../../cluster-state.ts";
 import type { AttemptReport, Outcome } from "../../command.ts";
 import { PROGRESS_LEVEL, STORE_LEVEL, UNBEGUN_LEVEL } from "../../feature-level.ts";
@@ -81,6 +82,7 @@ function take(applying: Applying, before: Attempt, report: AttemptReport): void 
       settleDeclined(applying, attempt);
       break;
     case "exited":
+      expectData(applying, attempt);
       if (neverBegan(applying, attempt)) settleDeclined(applying, attempt);
       else
         settleJob(applying, attempt, {

@@ -6,6 +6,7 @@
 
 /* eslint-disable */
 import { BinaryReader, BinaryWriter } from "@bufbuild/protobuf/wire";
+import { FailWithoutInputs, FinishEvacuation, ForgetUploads, RecordBlobs } from "./blob_command.ts";
 import {
   AdvanceBackfill,
   CancelBackfill,
@@ -81,6 +82,10 @@ export interface Command {
     | { $case: "reviewAlerts"; value: ReviewAlerts }
     | { $case: "feedItems"; value: FeedItems }
     | { $case: "recallAttempts"; value: RecallAttempts }
+    | { $case: "recordBlobs"; value: RecordBlobs }
+    | { $case: "forgetUploads"; value: ForgetUploads }
+    | { $case: "failWithoutInputs"; value: FailWithoutInputs }
+    | { $case: "finishEvacuation"; value: FinishEvacuation }
     | undefined;
 }
 
@@ -593,6 +598,18 @@ export const Command: MessageFns<Command> = {
       case "recallAttempts":
         RecallAttempts.encode(message.kind.value, writer.uint32(882).fork()).join();
         break;
+      case "recordBlobs":
+        RecordBlobs.encode(message.kind.value, writer.uint32(802).fork()).join();
+        break;
+      case "forgetUploads":
+        ForgetUploads.encode(message.kind.value, writer.uint32(810).fork()).join();
+        break;
+      case "failWithoutInputs":
+        FailWithoutInputs.encode(message.kind.value, writer.uint32(818).fork()).join();
+        break;
+      case "finishEvacuation":
+        FinishEvacuation.encode(message.kind.value, writer.uint32(826).fork()).join();
+        break;
     }
     return writer;
   },
@@ -1018,6 +1035,38 @@ export const Command: MessageFns<Command> = {
             message.kind = { $case: "recallAttempts", value: RecallAttempts.decode(reader, reader.uint32()) };
             continue;
           }
+          case 100: {
+            if (tag !== 802) {
+              break;
+            }
+
+            message.kind = { $case: "recordBlobs", value: RecordBlobs.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 101: {
+            if (tag !== 810) {
+              break;
+            }
+
+            message.kind = { $case: "forgetUploads", value: ForgetUploads.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 102: {
+            if (tag !== 818) {
+              break;
+            }
+
+            message.kind = { $case: "failWithoutInputs", value: FailWithoutInputs.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 103: {
+            if (tag !== 826) {
+              break;
+            }
+
+            message.kind = { $case: "finishEvacuation", value: FinishEvacuation.decode(reader, reader.uint32()) };
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1324,6 +1373,30 @@ export const Command: MessageFns<Command> = {
       case "recallAttempts": {
         if (object.kind?.value !== undefined && object.kind?.value !== null) {
           message.kind = { $case: "recallAttempts", value: RecallAttempts.fromPartial(object.kind.value) };
+        }
+        break;
+      }
+      case "recordBlobs": {
+        if (object.kind?.value !== undefined && object.kind?.value !== null) {
+          message.kind = { $case: "recordBlobs", value: RecordBlobs.fromPartial(object.kind.value) };
+        }
+        break;
+      }
+      case "forgetUploads": {
+        if (object.kind?.value !== undefined && object.kind?.value !== null) {
+          message.kind = { $case: "forgetUploads", value: ForgetUploads.fromPartial(object.kind.value) };
+        }
+        break;
+      }
+      case "failWithoutInputs": {
+        if (object.kind?.value !== undefined && object.kind?.value !== null) {
+          message.kind = { $case: "failWithoutInputs", value: FailWithoutInputs.fromPartial(object.kind.value) };
+        }
+        break;
+      }
+      case "finishEvacuation": {
+        if (object.kind?.value !== undefined && object.kind?.value !== null) {
+          message.kind = { $case: "finishEvacuation", value: FinishEvacuation.fromPartial(object.kind.value) };
         }
         break;
       }

@@ -316,6 +316,8 @@ export interface ReadArtifactsRequest {
   path: string;
   /** True: return only metadata, without file contents. */
   list: boolean;
+  /** True: also return symbolic links and directories. */
+  allKinds?: boolean | undefined;
 }
 
 /** A chunk of an artifact. Every file has at least one, even if it is empty. */
@@ -326,6 +328,17 @@ export interface ArtifactPiece {
   executable: boolean;
   offset: number;
   data: Uint8Array;
+  /** "link" or "directory"; absent for a regular file. */
+  kind?:
+    | string
+    | undefined;
+  /** Of a link. */
+  target?:
+    | string
+    | undefined;
+  /** Permission bits, and Unix milliseconds. Absent if an older version collected the file. */
+  mode?: number | undefined;
+  modifiedAt?: number | undefined;
 }
 
 export interface PutUploadRequest {
@@ -346,7 +359,11 @@ export interface PutUploadResponse {
    * Between servers: true if the response counts only what this caller has sent. Older servers
    * count the uploads of all users.
    */
-  perUser?: boolean | undefined;
+  perUser?:
+    | boolean
+    | undefined;
+  /** Once it is complete: how many nodes have the upload. 1 = no other server could take a copy. */
+  copies?: number | undefined;
 }
 
 export interface WriteInputRequest {
@@ -3218,7 +3235,7 @@ export const ReadOutputRequest: MessageFns<ReadOutputRequest> = {
 };
 
 function createBaseReadArtifactsRequest(): ReadArtifactsRequest {
-  return { jobId: "", attempt: 0, path: "", list: false };
+  return { jobId: "", attempt: 0, path: "", list: false, allKinds: undefined };
 }
 
 export const ReadArtifactsRequest: MessageFns<ReadArtifactsRequest> = {
@@ -3234,6 +3251,9 @@ export const ReadArtifactsRequest: MessageFns<ReadArtifactsRequest> = {
     }
     if (message.list !== false) {
       writer.uint32(32).bool(message.list);
+    }
+    if (message.allKinds !== undefined) {
+      writer.uint32(40).bool(message.allKinds);
     }
     return writer;
   },
@@ -3283,6 +3303,14 @@ export const ReadArtifactsRequest: MessageFns<ReadArtifactsRequest> = {
             message.list = reader.bool();
             continue;
           }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.allKinds = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -3304,12 +3332,23 @@ export const ReadArtifactsRequest: MessageFns<ReadArtifactsRequest> = {
     message.attempt = object.attempt ?? 0;
     message.path = object.path ?? "";
     message.list = object.list ?? false;
+    message.allKinds = object.allKinds ?? undefined;
     return message;
   },
 };
 
 function createBaseArtifactPiece(): ArtifactPiece {
-  return { path: "", sizeBytes: 0, executable: false, offset: 0, data: new Uint8Array(0) };
+  return {
+    path: "",
+    sizeBytes: 0,
+    executable: false,
+    offset: 0,
+    data: new Uint8Array(0),
+    kind: undefined,
+    target: undefined,
+    mode: undefined,
+    modifiedAt: undefined,
+  };
 }
 
 export const ArtifactPiece: MessageFns<ArtifactPiece> = {
@@ -3328,6 +3367,18 @@ export const ArtifactPiece: MessageFns<ArtifactPiece> = {
     }
     if (message.data.length !== 0) {
       writer.uint32(42).bytes(message.data);
+    }
+    if (message.kind !== undefined) {
+      writer.uint32(50).string(message.kind);
+    }
+    if (message.target !== undefined) {
+      writer.uint32(58).string(message.target);
+    }
+    if (message.mode !== undefined) {
+      writer.uint32(64).uint32(message.mode);
+    }
+    if (message.modifiedAt !== undefined) {
+      writer.uint32(72).uint64(message.modifiedAt);
     }
     return writer;
   },
@@ -3385,6 +3436,38 @@ export const ArtifactPiece: MessageFns<ArtifactPiece> = {
             message.data = reader.bytes();
             continue;
           }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.kind = reader.string();
+            continue;
+          }
+          case 7: {
+            if (tag !== 58) {
+              break;
+            }
+
+            message.target = reader.string();
+            continue;
+          }
+          case 8: {
+            if (tag !== 64) {
+              break;
+            }
+
+            message.mode = reader.uint32();
+            continue;
+          }
+          case 9: {
+            if (tag !== 72) {
+              break;
+            }
+
+            message.modifiedAt = longToNumber(reader.uint64());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -3407,6 +3490,10 @@ export const ArtifactPiece: MessageFns<ArtifactPiece> = {
     message.executable = object.executable ?? false;
     message.offset = object.offset ?? 0;
     message.data = object.data ?? new Uint8Array(0);
+    message.kind = object.kind ?? undefined;
+    message.target = object.target ?? undefined;
+    message.mode = object.mode ?? undefined;
+    message.modifiedAt = object.modifiedAt ?? undefined;
     return message;
   },
 };
@@ -3503,7 +3590,7 @@ export const PutUploadRequest: MessageFns<PutUploadRequest> = {
 };
 
 function createBasePutUploadResponse(): PutUploadResponse {
-  return { offset: 0, complete: false, perUser: undefined };
+  return { offset: 0, complete: false, perUser: undefined, copies: undefined };
 }
 
 export const PutUploadResponse: MessageFns<PutUploadResponse> = {
@@ -3516,6 +3603,9 @@ export const PutUploadResponse: MessageFns<PutUploadResponse> = {
     }
     if (message.perUser !== undefined) {
       writer.uint32(24).bool(message.perUser);
+    }
+    if (message.copies !== undefined) {
+      writer.uint32(32).uint32(message.copies);
     }
     return writer;
   },
@@ -3557,6 +3647,14 @@ export const PutUploadResponse: MessageFns<PutUploadResponse> = {
             message.perUser = reader.bool();
             continue;
           }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.copies = reader.uint32();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -3577,6 +3675,7 @@ export const PutUploadResponse: MessageFns<PutUploadResponse> = {
     message.offset = object.offset ?? 0;
     message.complete = object.complete ?? false;
     message.perUser = object.perUser ?? undefined;
+    message.copies = object.copies ?? undefined;
     return message;
   },
 };

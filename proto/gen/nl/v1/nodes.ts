@@ -61,6 +61,10 @@ export interface Node {
   drain:
     | Drain
     | undefined;
+  /** For a drained node: the data that no other node could take, in words. */
+  uncopiedData?:
+    | string
+    | undefined;
   /** Its GPUs and its amounts of named resources. Only `ListNodes` sets them. */
   resources: ResourcePool[];
 }
@@ -238,6 +242,7 @@ function createBaseNode(): Node {
     lastHeardMillis: 0,
     lowDisk: false,
     drain: undefined,
+    uncopiedData: undefined,
     resources: [],
   };
 }
@@ -300,6 +305,9 @@ export const Node: MessageFns<Node> = {
     }
     if (message.drain !== undefined) {
       Drain.encode(message.drain, writer.uint32(154).fork()).join();
+    }
+    if (message.uncopiedData !== undefined) {
+      writer.uint32(802).string(message.uncopiedData);
     }
     for (const v of message.resources) {
       ResourcePool.encode(v!, writer.uint32(1002).fork()).join();
@@ -475,6 +483,14 @@ export const Node: MessageFns<Node> = {
             message.drain = Drain.decode(reader, reader.uint32());
             continue;
           }
+          case 100: {
+            if (tag !== 802) {
+              break;
+            }
+
+            message.uncopiedData = reader.string();
+            continue;
+          }
           case 125: {
             if (tag !== 1002) {
               break;
@@ -527,6 +543,7 @@ export const Node: MessageFns<Node> = {
     message.lastHeardMillis = object.lastHeardMillis ?? 0;
     message.lowDisk = object.lowDisk ?? false;
     message.drain = (object.drain !== undefined && object.drain !== null) ? Drain.fromPartial(object.drain) : undefined;
+    message.uncopiedData = object.uncopiedData ?? undefined;
     message.resources = object.resources?.map((e) => ResourcePool.fromPartial(e)) || [];
     return message;
   },

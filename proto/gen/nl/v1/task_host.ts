@@ -61,6 +61,10 @@ export interface StartTaskRequest {
   secrets: TaskSecret[];
   /** If set, why the task's inputs are unavailable; the task does not start. */
   missing: string;
+  /** From the leader to a worker node: the node fetches the inputs itself, by their manifest. */
+  hasManifest: boolean;
+  /** To the task host: the blob that lists the fetched inputs. */
+  inputs: string;
   /** The array that the job is an element of, or empty. */
   array: string;
 }
@@ -96,6 +100,8 @@ export interface DeclineTaskRequest {
   attemptId: string;
   fence: number;
   end: string;
+  /** Why the attempt does not start; empty = a default. */
+  detail: string;
 }
 
 export interface DeclineTaskResponse {
@@ -414,6 +420,8 @@ function createBaseStartTaskRequest(): StartTaskRequest {
     principal: "",
     secrets: [],
     missing: "",
+    hasManifest: false,
+    inputs: "",
     array: "",
   };
 }
@@ -443,6 +451,12 @@ export const StartTaskRequest: MessageFns<StartTaskRequest> = {
     }
     if (message.missing !== "") {
       writer.uint32(66).string(message.missing);
+    }
+    if (message.hasManifest !== false) {
+      writer.uint32(800).bool(message.hasManifest);
+    }
+    if (message.inputs !== "") {
+      writer.uint32(810).string(message.inputs);
     }
     if (message.array !== "") {
       writer.uint32(1162).string(message.array);
@@ -527,6 +541,22 @@ export const StartTaskRequest: MessageFns<StartTaskRequest> = {
             message.missing = reader.string();
             continue;
           }
+          case 100: {
+            if (tag !== 800) {
+              break;
+            }
+
+            message.hasManifest = reader.bool();
+            continue;
+          }
+          case 101: {
+            if (tag !== 810) {
+              break;
+            }
+
+            message.inputs = reader.string();
+            continue;
+          }
           case 145: {
             if (tag !== 1162) {
               break;
@@ -560,6 +590,8 @@ export const StartTaskRequest: MessageFns<StartTaskRequest> = {
     message.principal = object.principal ?? "";
     message.secrets = object.secrets?.map((e) => TaskSecret.fromPartial(e)) || [];
     message.missing = object.missing ?? "";
+    message.hasManifest = object.hasManifest ?? false;
+    message.inputs = object.inputs ?? "";
     message.array = object.array ?? "";
     return message;
   },
@@ -908,7 +940,7 @@ export const RemoveTaskResponse: MessageFns<RemoveTaskResponse> = {
 };
 
 function createBaseDeclineTaskRequest(): DeclineTaskRequest {
-  return { attemptId: "", fence: 0, end: "" };
+  return { attemptId: "", fence: 0, end: "", detail: "" };
 }
 
 export const DeclineTaskRequest: MessageFns<DeclineTaskRequest> = {
@@ -921,6 +953,9 @@ export const DeclineTaskRequest: MessageFns<DeclineTaskRequest> = {
     }
     if (message.end !== "") {
       writer.uint32(26).string(message.end);
+    }
+    if (message.detail !== "") {
+      writer.uint32(802).string(message.detail);
     }
     return writer;
   },
@@ -962,6 +997,14 @@ export const DeclineTaskRequest: MessageFns<DeclineTaskRequest> = {
             message.end = reader.string();
             continue;
           }
+          case 100: {
+            if (tag !== 802) {
+              break;
+            }
+
+            message.detail = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -982,6 +1025,7 @@ export const DeclineTaskRequest: MessageFns<DeclineTaskRequest> = {
     message.attemptId = object.attemptId ?? "";
     message.fence = object.fence ?? 0;
     message.end = object.end ?? "";
+    message.detail = object.detail ?? "";
     return message;
   },
 };

@@ -1,0 +1,81 @@
+import type { ReadBlobsRequest, ReadBlobsResponse } from "../../../proto/gen/nl/v1/blobs.ts";
+import type { LocalData } from "../../blobs/local-data.ts";
+import { asBuffer } from "../../lib/as-buffer.ts";
+import { err, ok, type Result } from "../../lib/result.ts";
+import { type BlobId, isBlobId } from "../../model/blobs/blob-id.ts";
+import { blobsOf } from "../../model/blobs/manifest.ts";
+import { READ_BYTES_MAX } from "../../model/blobs/store-limits.ts";
+import { type NlError, nlError } from "../../model/error-code.ts";
+import type { NodeId } from "../../model/ids.ts";
+import type { BlobRange, BlobSlice } from "../../platform/blob-store.ts";
+import { blobLocation } from "../../scheduler/inputs/manifest-of.ts";
+import type { Job } from "../../state/cluster-state.ts";
+import type { Caller } from "../pipeline/caller.ts";
+import type { ApiContext } from "../pipeline/context.ts";
+import { isServer, jobOfAttempt, manifestFor, notAnInput, situationOf } from "./get-inputs.ts";
+
+const RANGES_MAX = 256;
+
+/** The inputs of jobs as of their latest change, which spares a scan for each chunk. */
+const readable = new WeakMap<Job, ReadonlySet<BlobId>>();
+
+/** `Blobs.ReadBlobs` on a server. A hash is no permission: a worker must name its attempt. */
+export async function readBlobs(
+  context: ApiContext,
+  caller: Caller,
+  request: ReadBlobsRequest,
+): Promise<Result<ReadBlobsResponse, NlError>> {
+  const ranges = rangesOf(request);
+  if (!ranges.ok) return ranges;
+  const self = caller.principal.kind === "node" ? caller.principal.nodeId : null;
+  const nodeId = request.reader === "" ? self : (request.reader as NodeId);
+  if (!isServer(context, nodeId)) {
+    const job = await jobOfAttempt(context, caller, { attemptId: request.attemptId, nodeId });
+    if (!job.ok) return job;
+    if (!areInputs(context, job.value, ranges.value)) return err(notAnInput(nodeId));
+  }
+  if (request.reader !== "") return ok({ slices: [] });
+  const relay = request.mayRelay ? (range: BlobRange) => readElsewhere(context, range) : null;
+  return ok(await readSlices(context.data, ranges.value, relay));
+}
+
+export function rangesOf({ ranges }: ReadBlobsRequest): Result<readonly BlobRange[], NlError> {
+  const valid = ranges.filter((range): range is BlobRange => isBlobId(range.id));
+  const bytes = valid.reduce((sum, { length }) => sum + length, 0);
+  const isValid = valid.length === ranges.length && valid.length <= RANGES_MAX;
+  if (isValid && bytes <= READ_BYTES_MAX) return ok(valid);
+  return err(nlError("invalid_argument", "a blob id is invalid, or the request is too large"));
+}
+
+export async function readSlices(
+  { bytes, onMissing }: Pick<LocalData, "bytes" | "onMissing">,
+  ranges: readonly BlobRange[],
+  relay: ((range: BlobRange) => Promise<BlobSlice | null>) | null,
+): Promise<ReadBlobsResponse> {
+  const read = async (range: BlobRange) => {
+    const local = await bytes.read(range).catch(() => null);
+    if (local === null && relay === null) onMissing(range.id);
+    const { sizeBytes = 0, data = new Uint8Array() } = local ?? (await relay?.(range)) ?? {};
+    return { sizeBytes, data: asBuffer(data) };
+  };
+  return { slices: await Promise.all(ranges.map(read)) };
+}
+
+function areInputs(context: ApiContext, job: Job, ranges: readonly BlobRange[]): boolean {
+  const areKnown = (): boolean => ranges.every(({ id }) => readable.get(job)?.has(id));
+  if (areKnown()) return true;
+  const answer = manifestFor(context, job);
+  const blobs = answer.status === "ready" ? [...blobsOf(answer.manifest).keys()] : [];
+  readable.set(job, new Set(blobs.map(({ id }) => id)));
+  return areKnown();
+}
+
+async function readElsewhere(context: ApiContext, range: BlobRange): Promise<BlobSlice | null> {
+  for (const source of blobLocation(situationOf(context), range.id).sources) {
+    if (source.nodeId === context.nodeId) continue;
+    const request = { ranges: [range], attemptId: "", mayRelay: false } as const;
+    const read = await context.data.link.read(source, request);
+    if (read.ok && read.value[0]) return read.value[0];
+  }
+  return null;
+}

@@ -1,0 +1,36 @@
+import { BlobsService } from "../../../proto/gen/nl/v1/blobs.ts";
+import type { LocalData } from "../../blobs/local-data.ts";
+import { err, ok, type Result } from "../../lib/result.ts";
+import type { NlError } from "../../model/error-code.ts";
+import type { NodeId } from "../../model/ids.ts";
+import type { CallServer } from "../nodes/control-link.ts";
+import { readWire } from "../nodes/worker.ts";
+import type { Caller } from "../pipeline/caller.ts";
+import { notAnInput } from "./get-inputs.ts";
+import { rangesOf, readSlices } from "./read-blobs.ts";
+
+export type WorkerBlobs = {
+  readonly data: LocalData;
+  readonly isServer: (nodeId: NodeId) => boolean;
+  readonly callServer: CallServer;
+};
+
+/** `Blobs.ReadBlobs` on a worker node. It has no state, so a server authorizes other workers. */
+export async function readWorkerBlobs(
+  { data, isServer, callServer }: WorkerBlobs,
+  { principal }: Caller,
+  bytes: Buffer,
+): Promise<Result<Uint8Array, NlError>> {
+  const { path, requestDeserialize, requestSerialize, responseSerialize } = BlobsService.readBlobs;
+  if (principal.kind !== "node") return err(notAnInput(null));
+  const request = readWire(() => requestDeserialize(bytes));
+  if (!request.ok) return request;
+  const ranges = rangesOf(request.value);
+  if (!ranges.ok) return ranges;
+  if (!isServer(principal.nodeId)) {
+    const reader = principal.nodeId;
+    const allowed = await callServer(path, requestSerialize({ ...request.value, reader }));
+    if (!allowed.ok) return allowed;
+  }
+  return ok(responseSerialize(await readSlices(data, ranges.value, null)));
+}

@@ -1,0 +1,148 @@
+import type { StoredBlob } from "../model/blobs/blob-sync.ts";
+import type {
+  BlobLocation,
+  Input,
+  InputPart,
+  Manifest,
+  StagedInputs,
+} from "../model/blobs/manifest.ts";
+import { type JobSpec, RESULT_VARIABLE_BYTES_MAX } from "../model/job-spec.ts";
+import { resultVariable } from "../model/variable-name.ts";
+import type { Assembled, BlobBytes } from "../platform/blob-store.ts";
+import { packedFiles, packFiles } from "./formats/files-pack.ts";
+import { type PackReader, writePack } from "./formats/pack.ts";
+
+/** The list of an array's results, next to the directories of its elements. */
+const LIST_FILE = "results.json";
+/** The list is built in memory. */
+const LIST_BYTES_MAX = 64 * 1024 * 1024;
+/** Each result in the list is parsed at once, which blocks the node. */
+const LISTED_RESULT_BYTES_MAX = 1024 * 1024;
+
+/** A retry would fail in the same way. */
+export class PermanentError extends Error {}
+
+type Assembly = {
+  readonly bytes: BlobBytes;
+  readonly open: (files: BlobLocation) => PackReader;
+  readonly spec: JobSpec;
+};
+
+type Found = Buffer | "missing" | "too-large";
+
+/** Reads the results out of the fetched blobs, and lists what the task host must unpack. */
+export async function assembleInputs(assembly: Assembly, manifest: Manifest): Promise<Assembled> {
+  const { bytes, spec } = assembly;
+  const parts = manifest.inputs
+    .flatMap((input) => input.parts)
+    .flatMap(({ directory, files }) => (files === null ? [] : { directory, files: files.id }));
+  const created: StoredBlob[] = [];
+  const values = new Map<string, string>();
+  for (const input of manifest.inputs) {
+    const { directory } = input;
+    const value = await jsonOf(assembly, input);
+    if (value === null) continue;
+    values.set(directory, value);
+    if (!input.isList) continue;
+    const list = await bytes.write(packFiles("", [fileOf(LIST_FILE, value)]), "pack");
+    created.push(list);
+    parts.push({ directory, files: list.id });
+  }
+  const env = variablesOf(spec, values);
+  const staged: StagedInputs = { upload: manifest.upload?.id ?? null, parts };
+  const inputs = await bytes.write(
+    writePack([], () => staged),
+    "pack",
+  );
+  return { inputs: inputs.id, env, created: [...created, inputs] };
+}
+
+function variablesOf(spec: JobSpec, values: ReadonlyMap<string, string>): JobSpec["env"] {
+  const env: Record<string, string> = {};
+  const sources = new Map<string, string>();
+  for (const [directory, value] of values) {
+    const variable = resultVariable(directory);
+    const other = sources.get(variable);
+    if (other !== undefined) {
+      const both = `the results of ${other} and ${directory} would both be ${variable}`;
+      throw new PermanentError(`${both}: rename one job`);
+    }
+    sources.set(variable, directory);
+    if (Buffer.byteLength(value) <= RESULT_VARIABLE_BYTES_MAX) env[variable] = value;
+    else rejectIfUsed(spec, directory, LIST_FILE);
+  }
+  return env;
+}
+
+/** The JSON text of a dependency's result, or of the list of an array's results. */
+async function jsonOf(assembly: Assembly, input: Input): Promise<string | null> {
+  const { directory, parts, isList, isRequired } = input;
+  const results: (string | null)[] = [];
+  let listBytes = 0;
+  for (const part of parts) {
+    const found = await resultOf(assembly, part, isList);
+    if (isRequired) requireResult(part, found);
+    const result = isList ? listedResult(part, found) : singleResult(assembly.spec, part, found);
+    results.push(result);
+    listBytes += result?.length ?? 0;
+    if (listBytes > LIST_BYTES_MAX) {
+      throw new PermanentError(`the results of ${directory} exceed 64 MiB: use artifacts instead`);
+    }
+  }
+  return isList ? `[${results.map((one) => one ?? "null").join(",")}]` : (results[0] ?? null);
+}
+
+function requireResult({ directory, isCompleted, result }: InputPart, found: Found): void {
+  if (!isCompleted || result === "" || found !== "missing") return;
+  throw new PermanentError(`${directory} completed without writing its result file ${result}`);
+}
+
+async function resultOf({ open }: Assembly, part: InputPart, isList: boolean): Promise<Found> {
+  if (part.files === null || part.result === "") return "missing";
+  const pack = open(part.files);
+  const file = (await packedFiles(pack)).find(({ path, kind }) => path === part.result && !kind);
+  if (file === undefined) return "missing";
+  const bytesMax = isList ? LISTED_RESULT_BYTES_MAX : RESULT_VARIABLE_BYTES_MAX;
+  return file.sizeBytes > bytesMax ? "too-large" : pack.read(file.position, file.sizeBytes);
+}
+
+function singleResult(spec: JobSpec, part: InputPart, found: Found): string | null {
+  if (found === "too-large") rejectIfUsed(spec, part.directory, part.result);
+  return textOf(part, found);
+}
+
+/** An element that did not complete may have left a partial file, which is no result. */
+function listedResult(part: InputPart, found: Found): string | null {
+  if (!part.isCompleted) return null;
+  if (found !== "too-large") return textOf(part, found);
+  throw new PermanentError(`the result of ${part.directory} exceeds 1 MiB: use artifacts instead`);
+}
+
+/** As the job wrote it, without the white space around it. */
+function textOf({ directory }: InputPart, found: Found): string | null {
+  if (typeof found === "string") return null;
+  try {
+    const text = new TextDecoder("utf-8", { fatal: true }).decode(found);
+    JSON.parse(text);
+    return text.trim();
+  } catch {
+    throw new PermanentError(`the result of ${directory} is not valid JSON`);
+  }
+}
+
+/** A job that reads a large result from its file runs. One that names the variable would miss it. */
+function rejectIfUsed(spec: JobSpec, directory: string, file: string): void {
+  const variable = resultVariable(directory);
+  const files = spec.files.map(({ content }) => Buffer.from(content, "base64").toString());
+  const texts = [...spec.entrypoint, ...spec.command, ...Object.values(spec.env), ...files];
+  if (!texts.some((text) => text.split(/\W/).includes(variable))) return;
+  throw new PermanentError(
+    `the result of ${directory} exceeds 64 KiB, the limit of ${variable}: ` +
+      `read it from the file ${directory}/${file} instead`,
+  );
+}
+
+function fileOf(path: string, text: string) {
+  const data = Buffer.from(text);
+  return { path, sizeBytes: data.length, executable: false, offset: 0, data };
+}

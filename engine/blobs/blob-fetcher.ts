@@ -1,0 +1,107 @@
+import type { BlobId, Holder } from "../model/blobs/blob-id.ts";
+import type { BlobLocation, BlobSource } from "../model/blobs/manifest.ts";
+import type { AttemptId } from "../model/ids.ts";
+import type { BlobStore } from "../platform/blob-store.ts";
+
+type Options = {
+  readonly holder: Holder;
+  readonly store: BlobStore;
+  /** The servers that fetch for a worker node what it cannot reach itself. */
+  readonly relays: () => readonly BlobSource[];
+  /** Called with a local copy that did not match its hash, and was removed. */
+  readonly onDamaged: (id: BlobId) => void;
+};
+
+/** The blobs that could not be fetched, each with the last reason. */
+export type Failures = ReadonlyMap<BlobId, string>;
+
+type Step = { readonly source: BlobSource; readonly mayRelay: boolean };
+type Download = { readonly blob: BlobLocation; steps: readonly Step[]; failure: string };
+
+/** Gets verified blobs onto this node, trying every source. Concurrent requests share a download. */
+export class BlobFetcher {
+  readonly #options: Options;
+  readonly #waiters = new Map<BlobId, ((failure: string | null) => void)[]>();
+
+  constructor(options: Options) {
+    this.#options = options;
+  }
+
+  /** The caller pins the blobs first. */
+  fetch(
+    blobs: readonly BlobLocation[],
+    attemptId: AttemptId | "",
+    done: (failures: Failures) => void,
+  ): void {
+    const { store, onDamaged } = this.#options;
+    const isHere = ({ id }: BlobLocation): boolean => store.sizeOf(id) !== null;
+    store.verify(
+      blobs.filter(isHere).map(({ id }) => id),
+      (damaged) => {
+        for (const id of damaged.ok ? damaged.value : []) onDamaged(id);
+        this.#download(
+          blobs.filter((blob) => !isHere(blob)),
+          attemptId,
+          done,
+        );
+      },
+    );
+  }
+
+  #download(...[blobs, attemptId, done]: Parameters<BlobFetcher["fetch"]>): void {
+    const failures = new Map<BlobId, string>();
+    let left = blobs.length;
+    if (left === 0) done(failures);
+    const downloads: Download[] = [];
+    for (const blob of blobs) {
+      const waiters = this.#waiters.get(blob.id) ?? [];
+      if (waiters.length === 0) downloads.push(this.#plan(blob));
+      this.#waiters.set(blob.id, waiters);
+      waiters.push((failure) => {
+        if (failure !== null) failures.set(blob.id, failure);
+        left -= 1;
+        if (left === 0) done(failures);
+      });
+    }
+    this.#advance(downloads, attemptId);
+  }
+
+  #plan(blob: BlobLocation): Download {
+    const { holder, relays, onDamaged } = this.#options;
+    const others = blob.sources.filter(({ nodeId }) => nodeId !== holder);
+    if (blob.sizeBytes > 0 && others.length < blob.sources.length) onDamaged(blob.id);
+    const direct = others.map((source) => ({ source, mayRelay: false }));
+    const relayed = relays().map((source) => ({ source, mayRelay: true }));
+    return { blob, steps: [...direct, ...relayed], failure: "no other node has a copy" };
+  }
+
+  /** Asks the next source of each blob, all sources at once. */
+  #advance(downloads: readonly Download[], attemptId: AttemptId | ""): void {
+    const { store } = this.#options;
+    const keyOf = ({ steps: [next] }: Download): string =>
+      next === undefined ? "" : `${next.source.nodeId} ${next.mayRelay}`;
+    for (const group of Map.groupBy(downloads, keyOf).values()) {
+      const step = group[0]?.steps[0];
+      if (step === undefined) {
+        for (const { blob, failure } of group) this.#finish(blob.id, failure);
+        continue;
+      }
+      const blobs = group.map(({ blob: { id, sizeBytes } }) => ({ id, sizeBytes }));
+      store.receive({ ...step, blobs, attemptId }, (received) => {
+        const missing = new Set(group.filter(({ blob }) => store.sizeOf(blob.id) === null));
+        for (const download of group) {
+          if (!missing.has(download)) this.#finish(download.blob.id, null);
+          download.steps = download.steps.slice(1);
+          if (!received.ok) download.failure = received.error;
+        }
+        this.#advance([...missing], attemptId);
+      });
+    }
+  }
+
+  #finish(id: BlobId, failure: string | null): void {
+    const waiters = this.#waiters.get(id) ?? [];
+    this.#waiters.delete(id);
+    for (const waiter of waiters) waiter(failure);
+  }
+}

@@ -1,0 +1,228 @@
+import type { BlobId, Holder } from "../model/blobs/blob-id.ts";
+import type {
+  BlobOrders,
+  BlobReport,
+  SealedAttempt,
+  StoredBlob,
+} from "../model/blobs/blob-sync.ts";
+import type { BlobLocation, BlobSource } from "../model/blobs/manifest.ts";
+import type { Index } from "../model/ids.ts";
+import type { BlobControl, BlobStore } from "../platform/blob-store.ts";
+import type { Clock } from "../platform/clock.ts";
+import type { Logger } from "../platform/logger.ts";
+import type { Timers } from "../platform/timers.ts";
+import { BlobFetcher } from "./blob-fetcher.ts";
+import { BlobInventory } from "./blob-inventory.ts";
+import type { BlobSettings } from "./settings.ts";
+import { UnreportedChanges } from "./unreported-changes.ts";
+
+export type BlobKeeperOptions = {
+  readonly holder: Holder;
+  readonly store: BlobStore;
+  readonly control: Pick<BlobControl, "sync">;
+  /** False on a worker node. */
+  readonly takesCopies: boolean;
+  /** On a worker node, the servers. */
+  readonly relays: () => readonly BlobSource[];
+  readonly isDiskLow: () => boolean;
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly logger: Logger;
+  readonly settings: BlobSettings;
+};
+
+/**
+ * A holder's half of the data store: reports what the store has, and copies and deletes what the
+ * leader orders. One call is in flight at a time, so an order always follows the last report.
+ */
+export class BlobKeeper {
+  readonly inventory: BlobInventory;
+  readonly fetcher: BlobFetcher;
+  /** Called when the cluster's feature level first allows sealing. */
+  onMaySeal: () => void = () => {};
+  readonly #options: BlobKeeperOptions;
+  readonly #changes = new UnreportedChanges();
+  #failed: BlobId[] = [];
+  #audit: BlobReport["audit"] = "";
+  #seenIndex = 0 as Index;
+  #maySeal = false;
+  #isRunning = false;
+  #isCalling = false;
+  #isCopying = false;
+  #dueAtMillis = Number.POSITIVE_INFINITY;
+  #cachesDueAtMillis = 0;
+  #auditDueAtMillis = 0;
+  #cancelTimer: () => void = () => {};
+
+  constructor(options: BlobKeeperOptions) {
+    this.#options = options;
+    this.inventory = new BlobInventory(options.store, () => this.syncSoon());
+    this.fetcher = new BlobFetcher({ ...options, onDamaged: (id) => this.noteDropped(id) });
+  }
+
+  get maySeal(): boolean {
+    return this.#maySeal;
+  }
+
+  start(): void {
+    this.#isRunning = true;
+    this.#syncWithin(0);
+  }
+
+  stop(): void {
+    this.#isRunning = false;
+    this.#cancelTimer();
+  }
+
+  /** Call it when the leader may have new orders. */
+  syncSoon(): void {
+    this.#syncWithin(this.#options.settings.batchMillis);
+  }
+
+  /** The blobs must be in the store. */
+  noteSealed(sealed: SealedAttempt, onCommitted: () => void): void {
+    const unpin = this.inventory.pin(sealed.blobs.map(({ id }) => id));
+    this.#changes.add("sealed", sealed, () => {
+      unpin();
+      onCommitted();
+    });
+    // Another job may be waiting for the files.
+    if (sealed.blobs.some(({ content }) => content === "files")) this.#syncWithin(0);
+    else this.syncSoon();
+  }
+
+  noteUpload(upload: StoredBlob): void {
+    this.#changes.add("uploads", upload);
+    this.#syncWithin(0);
+  }
+
+  noteDropped(id: BlobId): void {
+    this.#changes.add("dropped", id);
+    this.syncSoon();
+  }
+
+  /** For an upload that was removed to keep its user within the limit. */
+  noteEvicted(id: BlobId): void {
+    this.#changes.add("trimmed", id, () => this.noteDropped(id));
+    this.syncSoon();
+  }
+
+  #syncWithin(millis: number): void {
+    const { clock, timers } = this.#options;
+    const dueAtMillis = clock.monotonicMillis() + millis;
+    if (!this.#isRunning || dueAtMillis >= this.#dueAtMillis) return;
+    this.#dueAtMillis = dueAtMillis;
+    this.#cancelTimer();
+    if (!this.#isCalling) this.#cancelTimer = timers.after(millis, () => this.#sync());
+  }
+
+  #sync(): void {
+    const { holder, store, control, takesCopies, isDiskLow } = this.#options;
+    this.#isCalling = true;
+    this.#dueAtMillis = Number.POSITIVE_INFINITY;
+    this.#startPeriodicChecks();
+    const [changes, confirm] = this.#changes.take(holder, (id) => store.sizeOf(id) !== null);
+    const report: BlobReport = {
+      changes,
+      checks: this.inventory.takeChecks(),
+      failed: this.#failed.splice(0),
+      wantsCopies: takesCopies && !this.#isCopying && !isDiskLow(),
+      audit: this.#audit,
+      seenIndex: this.#seenIndex,
+      excessBytes: store.excessBytes,
+      isDiskLow: isDiskLow(),
+    };
+    control.sync(report, (orders) => {
+      if (!this.#isRunning) return;
+      if (orders.ok) {
+        confirm();
+        this.#obey(orders.value);
+      } else {
+        this.inventory.check(report.checks.map(({ id }) => id));
+        // The leader may have moved on by a page.
+        if (this.#audit !== "") this.#audit = "start";
+      }
+      this.#isCalling = false;
+      this.#scheduleNext(orders.ok ? orders.value : null);
+    });
+  }
+
+  #startPeriodicChecks(): void {
+    const { clock, settings } = this.#options;
+    const nowMillis = clock.monotonicMillis();
+    if (nowMillis >= this.#cachesDueAtMillis) {
+      this.#cachesDueAtMillis = nowMillis + settings.cacheMillis;
+      this.inventory.checkExtras();
+    }
+    if (nowMillis >= this.#auditDueAtMillis) {
+      this.#auditDueAtMillis = nowMillis + settings.auditMillis;
+      this.#audit = "start";
+      if (this.#seenIndex > 0) this.inventory.checkAll();
+    }
+  }
+
+  #scheduleNext(orders: BlobOrders | null): void {
+    const { clock, settings } = this.#options;
+    const requested = Math.max(0, this.#dueAtMillis - clock.monotonicMillis());
+    this.#dueAtMillis = Number.POSITIVE_INFINITY;
+    if (orders === null) {
+      this.#syncWithin(settings.retryMillis);
+      return;
+    }
+    const hasMore =
+      !this.#changes.isEmpty ||
+      this.inventory.hasUnchecked ||
+      this.#audit !== "" ||
+      (orders.remove.length > 0 && this.#options.store.excessBytes > 0);
+    this.#syncWithin(Math.min(requested, hasMore ? settings.batchMillis : settings.pollMillis));
+  }
+
+  #obey(orders: BlobOrders): void {
+    const isNewLevel = orders.maySeal && !this.#maySeal;
+    this.#maySeal ||= orders.maySeal;
+    this.#seenIndex = orders.index;
+    for (const id of orders.remove) this.inventory.remove(id);
+    this.inventory.checkLater(orders.cached);
+    this.inventory.check(orders.deleted);
+    if (orders.hasGap || isNewLevel) this.inventory.checkAll();
+    this.#compare(orders);
+    for (const output of orders.excerpts) this.#trim(output);
+    if (orders.copies.length > 0) this.#copy(orders.copies);
+    if (isNewLevel) this.onMaySeal();
+  }
+
+  /** Reports the blobs of an audit page that this holder should have, but does not. */
+  #compare({ expected, isAuditComplete }: BlobOrders): void {
+    for (const id of expected) if (this.#options.store.sizeOf(id) === null) this.noteDropped(id);
+    if (this.#audit !== "") this.#audit = isAuditComplete ? "" : "continue";
+  }
+
+  #trim({ id, attemptId }: BlobOrders["excerpts"][number]): void {
+    this.#options.store.excerpt(id, attemptId, (excerpt) => {
+      if (excerpt.ok) this.noteSealed({ attemptId, blobs: [excerpt.value] }, () => {});
+      this.inventory.remove(id);
+      this.syncSoon();
+    });
+  }
+
+  #copy(blobs: readonly BlobLocation[]): void {
+    const unpins = new Map(blobs.map(({ id }) => [id, this.inventory.pin([id])]));
+    this.#isCopying = true;
+    this.fetcher.fetch(blobs, "", (failures) => {
+      for (const [id, unpin] of unpins) {
+        if (failures.has(id)) unpin();
+        else this.#changes.add("added", id, unpin);
+      }
+      this.#failed.push(...failures.keys());
+      const [why] = failures.values();
+      if (why !== undefined) {
+        this.#options.logger.log("warn", "cannot copy job data", { blobs: failures.size, why });
+      }
+      this.#isCopying = false;
+      // A full order suggests a backlog.
+      if (blobs.length > 1 && why === undefined)
+        this.#syncWithin(this.#options.settings.batchMillis / 4);
+      else this.syncSoon();
+    });
+  }
+}

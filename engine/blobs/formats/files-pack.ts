@@ -1,0 +1,56 @@
+import { type ArtifactChunk, isWithin } from "../../platform/artifact-reader.ts";
+import { type PackReader, writePack } from "./pack.ts";
+
+/** The artifacts of one attempt: the contents of its files, and an index that describes them. */
+
+const CHUNK_BYTES = 256 * 1024;
+
+export type PackedFile = Omit<ArtifactChunk, "offset" | "data"> & { readonly position: number };
+
+/** `owner` makes the pack, and so its hash, differ from that of any other attempt. */
+type Index = { readonly owner: string; readonly files: readonly PackedFile[] };
+
+/** Throws if the chunks of a file are incomplete. */
+export function packFiles(
+  owner: string,
+  chunks: AsyncIterable<ArtifactChunk> | Iterable<ArtifactChunk>,
+): AsyncGenerator<Uint8Array> {
+  const files: PackedFile[] = [];
+  let position = 0;
+  const requireComplete = (): void => {
+    const last = files.at(-1);
+    if (last !== undefined && position !== last.position + last.sizeBytes) {
+      throw new Error(`${last.path} is truncated`);
+    }
+  };
+  async function* content(): AsyncGenerator<Uint8Array> {
+    for await (const { offset, data, ...file } of chunks) {
+      if (offset === 0) requireComplete();
+      if (offset === 0) files.push({ ...file, position });
+      position += data.length;
+      yield data;
+    }
+    requireComplete();
+  }
+  return writePack(content(), (): Index => ({ owner, files }));
+}
+
+export const packedFiles = async (pack: PackReader): Promise<readonly PackedFile[]> =>
+  (await pack.index<Index>()).index.files;
+
+/** The same chunks that the task host's reader returns. */
+export async function* unpackFiles(
+  pack: PackReader,
+  { path, list }: { readonly path: string; readonly list: boolean },
+): AsyncGenerator<ArtifactChunk> {
+  for (const { position, ...file } of await packedFiles(pack)) {
+    if (!isWithin(file.path, path)) continue;
+    if (list || file.sizeBytes === 0) yield { ...file, offset: 0, data: new Uint8Array() };
+    if (list) continue;
+    let offset = 0;
+    for await (const data of pack.chunks(position, file.sizeBytes, CHUNK_BYTES)) {
+      yield { ...file, offset, data };
+      offset += data.length;
+    }
+  }
+}

@@ -1,0 +1,126 @@
+import { asBuffer } from "../../lib/as-buffer.ts";
+import { crc32c } from "../../lib/crc32c.ts";
+
+/**
+ * The container of everything that nl stores: content, then an index as JSON, then the length of the
+ * index. These bytes are cut into blocks, each followed by its CRC-32C, so that a part of a pack can
+ * be read and checked without hashing all of it.
+ */
+
+const BLOCK_BYTES = 64 * 1024;
+const CHECK_BYTES = 4;
+const STORED_BLOCK_BYTES = BLOCK_BYTES + CHECK_BYTES;
+const BLOCKS_PER_READ = 16;
+const LENGTH_BYTES = 4;
+const INDEX_BYTES_MAX = 64 * 1024 * 1024;
+
+/** Stored bytes, wherever they are. */
+export type PackSource = {
+  readonly sizeBytes: number;
+  /** Returns bytes that pass `isIntact`, from another copy if necessary, or throws. */
+  read(
+    offset: number,
+    length: number,
+    isIntact: (bytes: Uint8Array) => boolean,
+  ): Promise<Uint8Array>;
+};
+
+/** `index` is called after the last content. */
+export async function* writePack(
+  content: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
+  index: () => unknown,
+): AsyncGenerator<Uint8Array> {
+  let [filled, check] = [0, 0];
+  const endBlock = (): Buffer => {
+    const bytes = uint32(check);
+    [filled, check] = [0, 0];
+    return bytes;
+  };
+  function* cut(bytes: Uint8Array): Generator<Uint8Array> {
+    for (let rest = bytes; rest.length > 0; ) {
+      const part = rest.subarray(0, BLOCK_BYTES - filled);
+      rest = rest.subarray(part.length);
+      check = crc32c(check, part);
+      filled += part.length;
+      yield part;
+      if (filled === BLOCK_BYTES) yield endBlock();
+    }
+  }
+  for await (const bytes of content) yield* cut(bytes);
+  const json = Buffer.from(JSON.stringify(index()));
+  yield* cut(Buffer.concat([json, uint32(json.length)]));
+  if (filled > 0) yield endBlock();
+}
+
+/** Reads one pack. Throws if it is damaged. */
+export class PackReader {
+  readonly #source: PackSource;
+  /** Without the checksums. */
+  readonly #length: number;
+  #window: { readonly offset: number; readonly bytes: Buffer } = {
+    offset: 0,
+    bytes: Buffer.alloc(0),
+  };
+
+  constructor(source: PackSource) {
+    this.#source = source;
+    this.#length =
+      source.sizeBytes - CHECK_BYTES * Math.ceil(source.sizeBytes / STORED_BLOCK_BYTES);
+  }
+
+  /** The index, and the length of the content before it. */
+  async index<Index>(): Promise<{ readonly index: Index; readonly contentBytes: number }> {
+    const end = this.#length - LENGTH_BYTES;
+    const indexBytes = (await this.read(end, LENGTH_BYTES)).readUInt32LE(0);
+    if (indexBytes > INDEX_BYTES_MAX) throw new Error("its index is too large");
+    const contentBytes = end - indexBytes;
+    return { index: JSON.parse(`${await this.read(contentBytes, indexBytes)}`), contentBytes };
+  }
+
+  async read(offset: number, length: number): Promise<Buffer> {
+    return Buffer.concat(await Array.fromAsync(this.chunks(offset, length)));
+  }
+
+  /** In chunks of at most `chunkBytes`. */
+  async *chunks(offset: number, length: number, chunkBytes = length): AsyncGenerator<Buffer> {
+    const end = offset + length;
+    if (offset < 0 || end > this.#length) throw new Error("it is truncated");
+    for (let position = offset; position < end; ) {
+      const { offset: start, bytes } = await this.#windowAt(position);
+      const chunk = bytes.subarray(position - start, Math.min(end, position + chunkBytes) - start);
+      position += chunk.length;
+      yield chunk;
+    }
+  }
+
+  async #windowAt(position: number) {
+    const { offset, bytes } = this.#window;
+    if (position >= offset && position < offset + bytes.length) return this.#window;
+    const block = Math.floor(position / BLOCK_BYTES);
+    const from = block * STORED_BLOCK_BYTES;
+    const length = Math.min(BLOCKS_PER_READ * STORED_BLOCK_BYTES, this.#source.sizeBytes - from);
+    const isIntact = (stored: Uint8Array): boolean =>
+      stored.length === length && blocksOf(stored).every(isBlockIntact);
+    const stored = await this.#source.read(from, length, isIntact);
+    const contents = blocksOf(stored).map((one) => one.subarray(0, -CHECK_BYTES));
+    this.#window = { offset: block * BLOCK_BYTES, bytes: Buffer.concat(contents) };
+    return this.#window;
+  }
+}
+
+function blocksOf(stored: Uint8Array): readonly Buffer[] {
+  const bytes = asBuffer(stored);
+  return Array.from({ length: Math.ceil(bytes.length / STORED_BLOCK_BYTES) }, (_, at) =>
+    bytes.subarray(at * STORED_BLOCK_BYTES, (at + 1) * STORED_BLOCK_BYTES),
+  );
+}
+
+const isBlockIntact = (block: Buffer): boolean =>
+  block.length > CHECK_BYTES &&
+  crc32c(0, block.subarray(0, -CHECK_BYTES)) === block.readUInt32LE(block.length - CHECK_BYTES);
+
+export function uint32(value: number): Buffer {
+  const bytes = Buffer.alloc(4);
+  bytes.writeUInt32LE(value);
+  return bytes;
+}

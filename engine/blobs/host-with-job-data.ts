@@ -1,0 +1,138 @@
+import { err } from "../lib/result.ts";
+import { uploadBlob } from "../model/blobs/blob-id.ts";
+import type { BlobSource } from "../model/blobs/manifest.ts";
+import type { AttemptId } from "../model/ids.ts";
+import type { TaskHost, TaskHostEvent, TaskRequest } from "../platform/task-host.ts";
+import { InputStager, type InputStagerOptions, type Staged } from "./input-stager.ts";
+import { TaskSealer, type TaskSealerOptions } from "./task-sealer.ts";
+
+export type JobDataOptions = InputStagerOptions &
+  Omit<TaskSealerOptions, "onStored"> & {
+    /** On a worker node, the servers. Empty on a server, whose requests always have a manifest. */
+    readonly servers: () => readonly BlobSource[];
+  };
+
+type Start = Parameters<TaskHost["startTask"]>;
+
+/** Connects a task host to the store: inputs are staged before a task, and its data sealed after it. */
+export class HostWithJobData implements TaskHost {
+  readonly #host: TaskHost;
+  readonly #options: JobDataOptions;
+  readonly #stager: InputStager;
+  readonly #sealer: TaskSealer;
+  /** A start is repeated until the task appears, and the repetitions share one staging. */
+  readonly #staging = new Map<AttemptId, Start[]>();
+  readonly #releases = new Map<AttemptId, () => void>();
+  #onEvent: (event: TaskHostEvent) => void = () => {};
+  #isStopped = false;
+
+  constructor(host: TaskHost, options: JobDataOptions) {
+    this.#host = host;
+    this.#options = options;
+    this.#stager = new InputStager(options);
+    const onStored = (attemptId: AttemptId): void => this.#onEvent({ kind: "stored", attemptId });
+    this.#sealer = new TaskSealer({ ...options, onStored });
+  }
+
+  start(onEvent: (event: TaskHostEvent) => void): void {
+    this.#onEvent = onEvent;
+    this.#host.start((event) => {
+      onEvent(event);
+      if (event.kind !== "task") return;
+      const { attemptId, phase } = event.task;
+      // By then the task host has unpacked the inputs.
+      if (phase === "running" || phase === "exited") this.#release(attemptId);
+      if (phase === "exited") this.#sealer.add(event.task);
+    });
+  }
+
+  startTask(...start: Start): void {
+    const [request] = start;
+    const { attemptId, spec, missing = "" } = request;
+    if ((spec.upload === "" && spec.after.length === 0) || missing !== "") {
+      this.#host.startTask(...start);
+      return;
+    }
+    const waiting = this.#staging.get(attemptId) ?? [];
+    this.#staging.set(attemptId, [...waiting, start]);
+    if (waiting.length > 0) return;
+    const done = (staged: Staged): void => this.#onStaged(attemptId, staged);
+    if (request.hasManifest === false) this.#stageForOlderLeader(request, done);
+    else this.#stager.stage(request, done);
+  }
+
+  stopTask(...stop: Parameters<TaskHost["stopTask"]>): void {
+    this.#host.stopTask(...stop);
+  }
+
+  decline(...decline: Parameters<TaskHost["decline"]>): void {
+    this.#host.decline(...decline);
+  }
+
+  removeTask(...[attemptId, done]: Parameters<TaskHost["removeTask"]>): void {
+    this.#sealer.forget(attemptId);
+    this.#host.removeTask(attemptId, done);
+  }
+
+  renewLease(...lease: Parameters<TaskHost["renewLease"]>): void {
+    this.#host.renewLease(...lease);
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    for (const attemptId of this.#releases.keys()) this.#release(attemptId);
+    this.#sealer.stop();
+    this.#host.stop();
+  }
+
+  #onStaged(attemptId: AttemptId, staged: Staged): void {
+    const starts = this.#staging.get(attemptId) ?? [];
+    this.#staging.delete(attemptId);
+    const [asked, , secrets] = starts.at(-1) ?? [];
+    if (asked === undefined || this.#isStopped) return;
+    const done: Start[1] = (result) => {
+      if (!result.ok && result.error.kind === "refused") this.#release(attemptId);
+      for (const [, one] of starts) one(result);
+    };
+    if (staged.kind === "ready") {
+      this.#release(attemptId);
+      // The attempt may have been declined meanwhile, and then no event follows.
+      const { timers } = this.#options;
+      const cancel = timers.after(asked.spec.startTimeoutMillis, () => this.#release(attemptId));
+      this.#releases.set(attemptId, () => {
+        cancel();
+        staged.release();
+      });
+      this.#host.startTask(staged.request, done, secrets);
+    } else if (staged.kind === "missing") {
+      this.#host.startTask({ ...asked, missing: `inputs: ${staged.detail}` }, done, secrets);
+    } else if (staged.kind === "unavailable") {
+      const { detail } = staged;
+      this.#host.decline({ attemptId, fence: asked.fence, end: "drained", detail }, done);
+    } else done(err({ kind: "refused", detail: `cannot get its inputs: ${staged.detail}` }));
+  }
+
+  /** A leader below feature level 6 has combined all inputs into one upload. */
+  #stageForOlderLeader(request: TaskRequest, done: (staged: Staged) => void): void {
+    const { keeper, servers, timers } = this.#options;
+    const { attemptId, spec } = request;
+    if (spec.upload === "") {
+      timers.soon(() => done({ kind: "ready", request, release: () => {} }));
+      return;
+    }
+    const id = uploadBlob(spec.upload);
+    const release = keeper.inventory.pin([id]);
+    keeper.fetcher.fetch([{ id, sizeBytes: 0, sources: servers() }], attemptId, (failures) => {
+      const detail = failures.get(id);
+      if (detail !== undefined) release();
+      done(
+        detail === undefined ? { kind: "ready", request, release } : { kind: "unknown", detail },
+      );
+    });
+  }
+
+  #release(attemptId: AttemptId): void {
+    this.#releases.get(attemptId)?.();
+    this.#releases.delete(attemptId);
+  }
+}

@@ -1,0 +1,115 @@
+import { hashOf } from "../model/blobs/blob-id.ts";
+import { blobsOf, type Manifest } from "../model/blobs/manifest.ts";
+import type { BlobControl, BlobStore } from "../platform/blob-store.ts";
+import type { TaskRequest } from "../platform/task-host.ts";
+import type { Timers } from "../platform/timers.ts";
+import type { BlobKeeper } from "./blob-keeper.ts";
+import type { BlobSettings } from "./settings.ts";
+
+export type InputStagerOptions = {
+  readonly store: BlobStore;
+  readonly keeper: BlobKeeper;
+  readonly control: Pick<BlobControl, "getInputs">;
+  readonly timers: Timers;
+  readonly settings: BlobSettings;
+};
+
+export type Staged =
+  /** Every input is here and verified, and stays until `release` is called. */
+  | { readonly kind: "ready"; readonly request: TaskRequest; readonly release: () => void }
+  /**
+   * `missing`: the attempt fails. `unavailable`: it gives up its slot, and the job waits. `unknown`:
+   * no server answered.
+   */
+  | { readonly kind: "missing" | "unavailable" | "unknown"; readonly detail: string };
+
+type Staging = {
+  readonly request: TaskRequest;
+  readonly done: (staged: Staged) => void;
+  /** The holders may have changed since a manifest was made, so a second one is tried. */
+  readonly isSecondTry: boolean;
+};
+
+/** Gets the inputs of an attempt onto this node: all of them, or it does not start. */
+export class InputStager {
+  readonly #options: InputStagerOptions;
+
+  constructor(options: InputStagerOptions) {
+    this.#options = options;
+  }
+
+  stage(request: TaskRequest, done: Staging["done"]): void {
+    this.#ask({ request, done, isSecondTry: false });
+  }
+
+  #ask(staging: Staging): void {
+    const { control, timers, settings } = this.#options;
+    const { request, done } = staging;
+    control.getInputs(request.attemptId, (answer) => {
+      if (!answer.ok) done({ kind: "unknown", detail: answer.error.message });
+      else if (answer.value.status === "ready") this.#fetch(staging, answer.value.manifest);
+      else if (answer.value.status === "pending") {
+        timers.after(settings.batchMillis, () => this.#ask(staging));
+      } else done({ kind: answer.value.status, detail: answer.value.detail });
+    });
+  }
+
+  #fetch(staging: Staging, manifest: Manifest): void {
+    const { keeper, timers, settings } = this.#options;
+    const { request, done } = staging;
+    const blobs = blobsOf(manifest);
+    const ids = [...blobs.keys()].map(({ id }) => id);
+    const unpin = keeper.inventory.pin(ids);
+    const release = (): void => {
+      unpin();
+      keeper.inventory.checkLater(ids);
+    };
+    keeper.fetcher.fetch([...blobs.keys()], request.attemptId, (failures) => {
+      const failed = blobs.entries().find(([{ id }]) => failures.has(id));
+      if (failed === undefined) {
+        this.#assemble(staging, manifest, release);
+        return;
+      }
+      release();
+      const [{ id }, name] = failed;
+      const detail = `cannot read ${name}: ${failures.get(id)}`;
+      if (staging.isSecondTry)
+        done({ kind: manifest.isLastTry ? "missing" : "unavailable", detail });
+      else timers.after(settings.retryMillis, () => this.#ask({ ...staging, isSecondTry: true }));
+    });
+  }
+
+  #assemble({ request, done }: Staging, manifest: Manifest, releaseFetched: () => void): void {
+    const { store, keeper } = this.#options;
+    const { spec } = request;
+    if (!manifest.inputs.some(({ isList, parts }) => isList || parts.some(hasRun))) {
+      done({ kind: "ready", request, release: releaseFetched });
+      return;
+    }
+    store.assemble(manifest, spec, (assembled) => {
+      const ids = assembled.ok ? assembled.value.created.map(({ id }) => id) : [];
+      // A check may have removed a blob that was not pinned yet.
+      if (!assembled.ok || ids.some((id) => store.sizeOf(id) === null)) {
+        releaseFetched();
+        const { detail, isPermanent } = assembled.ok ? INTERRUPTED : assembled.error;
+        done({ kind: isPermanent || manifest.isLastTry ? "missing" : "unavailable", detail });
+        return;
+      }
+      const { inputs, env } = assembled.value;
+      const unpin = keeper.inventory.pin(ids);
+      const release = (): void => {
+        releaseFetched();
+        unpin();
+        keeper.inventory.checkLater(ids);
+      };
+      // A task with an upload starts in /work, which is where its inputs are.
+      const staged = { ...spec, upload: hashOf(inputs), env: { ...spec.env, ...env } };
+      done({ kind: "ready", request: { ...request, spec: staged, inputs }, release });
+    });
+  }
+}
+
+const INTERRUPTED = { detail: "staging its inputs was interrupted", isPermanent: false };
+
+const hasRun = ({ files, isCompleted }: Manifest["inputs"][number]["parts"][number]): boolean =>
+  files !== null || isCompleted;

@@ -1,0 +1,14 @@
+import type { BlobId } from "../model/blobs/blob-id.ts";
+import type { BlobKeeper } from "./blob-keeper.ts";
+import type { InputStager } from "./input-stager.ts";
+import type { LegacyCopies } from "./legacy-copies.ts";
+import type { BlobAccess } from "./open-pack.ts";
+
+/** The job data of one node, as its API uses it. */
+export type LocalData = BlobAccess & {
+  readonly keeper: Pick<BlobKeeper, "fetcher" | "inventory" | "noteUpload" | "syncSoon">;
+  readonly stager: Pick<InputStager, "stage">;
+  readonly legacyCopies: Pick<LegacyCopies, "has" | "output" | "artifacts" | "retain">;
+  /** Called with a blob that was asked for and is not here. */
+  readonly onMissing: (id: BlobId) => void;
+};

@@ -1,0 +1,29 @@
+import { type Holder, OBJECT_STORE } from "../../model/blobs/blob-id.ts";
+import { isReachable } from "../../scheduler/inputs/blob-holders.ts";
+import type { BlobRecord } from "../../state/blobs/blob.ts";
+import type { ClusterView, NodeRecord } from "../../state/cluster-state.ts";
+
+/** `evacuate`: every copy is on a draining node. `second`: there is only one. */
+export type CopyNeed = "evacuate" | "second" | null;
+
+export type CopyPolicy = {
+  /** Larger output and files get no second copy. Uploads always do. */
+  readonly copyLimitBytes: number;
+};
+
+/** The one rule for when a blob is copied. Null too if no holder can be read. */
+export function copyNeed(view: ClusterView, blob: BlobRecord, policy: CopyPolicy): CopyNeed {
+  const reachable = blob.holders.filter((holder) => isReachable(view, holder));
+  if (reachable.length === 0) return null;
+  if (reachable.every((holder) => nodeOf(view, holder)?.drain)) return "evacuate";
+  const lasting = reachable.filter((holder) => nodeOf(view, holder)?.seat !== "leaving");
+  if (lasting.length >= 2 || blob.isTrimmed || blob.content === "excerpt") return null;
+  return blob.content === "upload" || blob.sizeBytes <= policy.copyLimitBytes ? "second" : null;
+}
+
+/** Copies go to servers that are staying. */
+export const takesCopies = ({ roles, liveness, drain }: NodeRecord): boolean =>
+  roles.includes("server") && liveness === "alive" && drain === null;
+
+const nodeOf = (view: ClusterView, holder: Holder): NodeRecord | undefined =>
+  holder === OBJECT_STORE ? undefined : view.nodes.get(holder);

@@ -1,0 +1,89 @@
+import { type NodeId, parseAttemptId } from "../../model/ids.ts";
+import { BLOB, type BlobRecord, UNSEALED, type Unsealed } from "../../state/blobs/blob.ts";
+import { isEvacuated } from "../../state/blobs/evacuation.ts";
+import type { DrainIntent, NodeRecord } from "../../state/cluster-state.ts";
+import { summarize } from "../../state/log-command.ts";
+import type { Leadership } from "../leadership.ts";
+import { takesCopies } from "./copy-need.ts";
+import type { RepairQueue } from "./repair-queue.ts";
+
+/** A drain stops waiting for a copy that has failed this often. */
+const FAILURES_MAX = 5;
+/** How long past its deadline a drain waits for a node to store its output, in lost-node timeouts. */
+const SEALING_TIMEOUT = 10;
+
+/** Completes a drain when the data that only its node has is copied, or cannot be copied. */
+export class EvacuateNodes {
+  readonly #leadership: Leadership;
+  readonly #repairs: RepairQueue;
+  readonly #lowOnDisk: () => ReadonlySet<NodeId>;
+  readonly #proposed = new Set<NodeId>();
+
+  constructor(leadership: Leadership, repairs: RepairQueue, lowOnDisk: () => ReadonlySet<NodeId>) {
+    this.#leadership = leadership;
+    this.#repairs = repairs;
+    this.#lowOnDisk = lowOnDisk;
+  }
+
+  review(): void {
+    const { view } = this.#leadership.options.replica;
+    if (!this.#repairs.isCurrent) return;
+    for (const node of view.nodes.values()) {
+      const { id, drain } = node;
+      if (drain === null || this.#proposed.has(id) || view.liveAttempts(id).length > 0) continue;
+      if (isEvacuated(view, node) || this.#isSealing(id, drain) || this.#isCopying(id)) continue;
+      this.#finish(node, drain);
+    }
+  }
+
+  #unsealedOn(id: NodeId): readonly Unsealed[] {
+    const unsealed = this.#leadership.options.replica.view.records(UNSEALED);
+    return [...unsealed.values()].filter(({ nodeId }) => nodeId === id);
+  }
+
+  #isSealing(id: NodeId, { deadlineAt }: DrainIntent): boolean {
+    const { replica, settings } = this.#leadership.options;
+    const now = replica.time();
+    const overdue = now - SEALING_TIMEOUT * settings.lostMillis;
+    return this.#unsealedOn(id).some(({ since }) => now < deadlineAt || since > overdue);
+  }
+
+  #isCopying(id: NodeId): boolean {
+    const { nodes } = this.#leadership.options.replica.view;
+    const hasSpace = (node: NodeRecord): boolean => !this.#lowOnDisk().has(node.id);
+    if (![...nodes.values()].filter(takesCopies).some(hasSpace)) return false;
+    return this.#repairs
+      .blobs()
+      .some(
+        (blob) => this.#isAlone(blob, id) && this.#repairs.failureCount(blob.id) < FAILURES_MAX,
+      );
+  }
+
+  #isAlone(blob: BlobRecord, id: NodeId): boolean {
+    return blob.holders.includes(id) && this.#repairs.need(blob) === "evacuate";
+  }
+
+  #finish({ id: nodeId }: NodeRecord, { startedAt: drainStartedAt }: DrainIntent): void {
+    const blobs = this.#leadership.options.replica.view.records(BLOB).values();
+    const alone = [...Iterator.from(blobs).filter((blob) => this.#isAlone(blob, nodeId))];
+    const remaining = describe(alone, this.#unsealedOn(nodeId));
+    this.#proposed.add(nodeId);
+    const body = { kind: "finish-evacuation", nodeId, drainStartedAt, remaining } as const;
+    this.#leadership.propose(body, () => this.#proposed.delete(nodeId));
+  }
+}
+
+/** "the output and files of 5 jobs (a, b, c and 2 more), and 1 upload", newest first. */
+function describe(blobs: readonly BlobRecord[], unsealed: readonly Unsealed[]): string {
+  const attempts = [...blobs.flatMap(({ attemptId }) => attemptId || []), ...unsealed.map(idOf)];
+  const jobs = [...new Set(attempts.map((id) => parseAttemptId(id).jobId))].reverse();
+  const uploads = blobs.filter(({ content }) => content === "upload").length;
+  const ofJobs = `the output and files of ${counted(jobs.length, "job")} (${summarize(jobs, String)})`;
+  return [jobs.length > 0 ? ofJobs : [], uploads > 0 ? counted(uploads, "upload") : []]
+    .flat()
+    .join(", and ");
+}
+
+const idOf = ({ id }: Unsealed) => id;
+const counted = (count: number, noun: string): string =>
+  `${count} ${noun}${count === 1 ? "" : "s"}`;

@@ -1,0 +1,213 @@
+import { err, ok } from "../../lib/result.ts";
+import { type BlobId, type Holder, isUpload, OBJECT_STORE } from "../../model/blobs/blob-id.ts";
+import {
+  type BlobChanges,
+  type BlobOrders,
+  type BlobReport,
+  hasChanges,
+  REPORTED_MAX,
+} from "../../model/blobs/blob-sync.ts";
+import type { NlError } from "../../model/error-code.ts";
+import type { NodeId } from "../../model/ids.ts";
+import type { Done } from "../../platform/completion.ts";
+import { BLOB, type BlobRecord } from "../../state/blobs/blob.ts";
+import { BlobLifetime } from "../../state/blobs/blob-lifetime.ts";
+import type { Fact } from "../../state/fact.ts";
+import { STORE_LEVEL } from "../../state/feature-level.ts";
+import { noLeader } from "../heartbeats.ts";
+import type { Leadership } from "../leadership.ts";
+import { proposeError } from "../propose-error.ts";
+import { chooseTrimmed, LARGE_BYTES } from "./choose-trimmed.ts";
+import { DeletedBlobs } from "./deleted-blobs.ts";
+import { EvacuateNodes } from "./evacuate-nodes.ts";
+import { RepairQueue } from "./repair-queue.ts";
+
+/** Records examined for one page of an audit. */
+const AUDITED_AT_ONCE = 5_000;
+/** Unused uploads are looked for once in this many garbage collection intervals. */
+const EXPIRY_INTERVAL = 2;
+
+type NodeHealth = {
+  readonly suspects: () => ReadonlySet<NodeId>;
+  readonly lowOnDisk: () => ReadonlySet<NodeId>;
+};
+
+/**
+ * The leader's half of the data store. Holders report what they have, and learn what to copy and
+ * what to delete. A holder deletes nothing on its own judgement of the state, which may be stale.
+ */
+export class ManageBlobs {
+  readonly #leadership: Leadership;
+  readonly #repairs: RepairQueue;
+  readonly #evacuations: EvacuateNodes;
+  readonly #deleted: DeletedBlobs;
+  readonly #audits = new Map<Holder, Iterator<BlobRecord>>();
+
+  constructor(leadership: Leadership, { suspects, lowOnDisk }: NodeHealth) {
+    this.#leadership = leadership;
+    this.#repairs = new RepairQueue(leadership, suspects);
+    this.#evacuations = new EvacuateNodes(leadership, this.#repairs, lowOnDisk);
+    this.#deleted = new DeletedBlobs(leadership.options.replica.view.appliedIndex);
+  }
+
+  start(): void {
+    this.#watch();
+    this.#expireUploadsLater();
+  }
+
+  onFacts(facts: readonly Fact[]): void {
+    const records = this.#leadership.options.replica.view.records(BLOB);
+    this.#repairs.onFacts(facts);
+    for (const fact of facts) {
+      if (fact.kind === "node-changed") this.#leadership.after(1, () => this.#evacuations.review());
+      if (fact.kind !== "record-changed" || fact.recordKind !== BLOB.name) continue;
+      if (!records.has(fact.id as BlobId)) this.#deleted.add(fact.id as BlobId, fact.index);
+    }
+  }
+
+  /** A deposed leader must not answer: it would order the removal of blobs that it does not know. */
+  sync(report: BlobReport, done: Done<BlobOrders, NlError>): void {
+    const { replica } = this.#leadership.options;
+    const isIdle = !hasChanges(report.changes) && report.checks.length === 0;
+    replica.readBarrier(
+      (read) => {
+        if (!read.ok || this.#leadership.isOver) done(err(noLeader()));
+        else this.#record(report, done);
+      },
+      { isPatient: isIdle && !report.wantsCopies },
+    );
+  }
+
+  #record(report: BlobReport, done: Done<BlobOrders, NlError>): void {
+    const { view } = this.#leadership.options.replica;
+    const changes = view.featureLevel < STORE_LEVEL ? null : this.#changesFor(report);
+    if (changes === null || !hasChanges(changes)) {
+      done(ok(this.#orders(report, [])));
+      return;
+    }
+    this.#leadership.propose({ kind: "record-blobs", ...changes }, (proposed) => {
+      if (!proposed.ok) done(err(proposeError(proposed.error)));
+      else if (this.#leadership.isOver) done(err(noLeader()));
+      else done(ok(this.#orders(report, changes.trimmed)));
+    });
+  }
+
+  /** Adds what the leader concludes from the checked blobs and from the holder's free space. */
+  #changesFor(report: BlobReport): BlobChanges {
+    const { view } = this.#leadership.options.replica;
+    const { changes, checks } = report;
+    const { holder } = changes;
+    const lifetime = this.#lifetime();
+    const records = view.records(BLOB);
+    const isServer = this.#isServer(holder);
+    const isWanted = (id: BlobId): boolean => {
+      const blob = records.get(id);
+      if (blob === undefined || blob.holders.includes(holder) || blob.isTrimmed) return false;
+      const isOrigin = blob.attemptId !== "" && view.attempt(blob.attemptId)?.nodeId === holder;
+      const hasCopies = blob.holders.some((one) => one === OBJECT_STORE || view.nodes.has(one));
+      return (isServer || isOrigin) && (!hasCopies || this.#repairs.need(blob) !== null);
+    };
+    const unrecorded = checks.filter(
+      ({ id }) => isUpload(id) && !records.has(id) && lifetime.isReferenced(id),
+    );
+    return {
+      ...changes,
+      // A job that left nothing costs no log entry.
+      sealed: changes.sealed.filter(({ blobs }) => blobs.length > 0),
+      uploads: isServer ? [...changes.uploads, ...unrecorded] : [],
+      added: [...(isServer ? changes.added : []), ...checks.map(({ id }) => id).filter(isWanted)],
+      trimmed: [...changes.trimmed, ...chooseTrimmed(view, lifetime, report).map(({ id }) => id)],
+    };
+  }
+
+  #orders(report: BlobReport, trimmed: readonly BlobId[]): BlobOrders {
+    const { view } = this.#leadership.options.replica;
+    const { holder, sealed, added } = report.changes;
+    const records = view.records(BLOB);
+    const isExtra = (id: BlobId): boolean => records.get(id)?.holders.includes(holder) !== true;
+    const reported = [...report.checks, ...sealed.flatMap(({ blobs }) => blobs)];
+    const extra = [...reported.map(({ id }) => id), ...added].filter(isExtra);
+    const isWorthKeeping = this.#cachePolicy(report);
+    const given = trimmed.filter(isExtra).flatMap((id) => records.get(id) ?? []);
+    const hasExcerpt = ({ content, sizeBytes }: BlobRecord): boolean =>
+      content === "output" && sizeBytes > LARGE_BYTES;
+    this.#repairs.noteFailed(report.failed);
+    this.#evacuations.review();
+    return {
+      index: view.appliedIndex,
+      maySeal: view.featureLevel >= STORE_LEVEL,
+      remove: [
+        ...extra.filter((id) => !isWorthKeeping(id)),
+        ...given.filter((blob) => !hasExcerpt(blob)).map(({ id }) => id),
+      ],
+      cached: extra.filter(isWorthKeeping),
+      excerpts: given
+        .filter(hasExcerpt)
+        .flatMap(({ id, attemptId }) => (attemptId === "" ? [] : { id, attemptId })),
+      copies: report.wantsCopies ? this.#repairs.take(holder) : [],
+      ...this.#deleted.after(report.seenIndex),
+      ...this.#audit(report),
+    };
+  }
+
+  /** Which of the blobs that a node has without being their holder may save it another download. */
+  #cachePolicy({ excessBytes, isDiskLow }: BlobReport): (id: BlobId) => boolean {
+    const records = this.#leadership.options.replica.view.records(BLOB);
+    const lifetime = this.#lifetime();
+    const hasSpace = excessBytes === 0 && !isDiskLow;
+    return (id) => {
+      const blob = records.get(id);
+      // Without a record, this may be the only copy.
+      if (blob === undefined) return isUpload(id) && lifetime.isReferenced(id);
+      return hasSpace && (isUpload(id) ? !blob.isTrimmed : lifetime.isNeeded(blob));
+    };
+  }
+
+  #audit({ audit, changes }: BlobReport): Pick<BlobOrders, "expected" | "isAuditComplete"> {
+    const { holder } = changes;
+    if (audit === "") return { expected: [], isAuditComplete: false };
+    const earlier = audit === "continue" ? this.#audits.get(holder) : undefined;
+    const blobs = earlier ?? this.#leadership.options.replica.view.records(BLOB).values();
+    this.#audits.set(holder, blobs);
+    const expected: BlobId[] = [];
+    for (let left = AUDITED_AT_ONCE; left > 0 && expected.length < REPORTED_MAX; left--) {
+      const { done, value: blob } = blobs.next();
+      if (done === true) {
+        this.#audits.delete(holder);
+        return { expected, isAuditComplete: true };
+      }
+      if (blob.holders.includes(holder)) expected.push(blob.id);
+    }
+    return { expected, isAuditComplete: false };
+  }
+
+  #watch(): void {
+    this.#repairs.review();
+    this.#evacuations.review();
+    this.#leadership.after(this.#leadership.options.settings.watchMillis, () => this.#watch());
+  }
+
+  /** Pauses while clocks disagree, because the age of an upload is then unreliable. */
+  #expireUploadsLater(): void {
+    const { replica, settings } = this.#leadership.options;
+    this.#leadership.after(EXPIRY_INTERVAL * settings.collectMillis, () => {
+      this.#expireUploadsLater();
+      if (replica.status().strayClocks.length > 0) return;
+      const lifetime = this.#lifetime();
+      const uploads = Iterator.from(replica.view.blobs.uploads());
+      const expired = uploads.filter((blob) => lifetime.isExpired(blob)).take(REPORTED_MAX);
+      const ids = [...expired.map(({ id }) => id)];
+      if (ids.length > 0) this.#leadership.propose({ kind: "forget-uploads", ids }, () => {});
+    });
+  }
+
+  #lifetime(): BlobLifetime {
+    const { replica } = this.#leadership.options;
+    return new BlobLifetime(replica.view, replica.time());
+  }
+
+  #isServer(holder: Holder): boolean {
+    const { nodes } = this.#leadership.options.replica.view;
+    return holder === OBJECT_STORE || (nodes.get(holder)?.roles.includes("server") ?? false);
+  }
+}

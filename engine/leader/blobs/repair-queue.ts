@@ -1,0 +1,150 @@
+import type { BlobId, Holder } from "../../model/blobs/blob-id.ts";
+import { REPORTED_MAX } from "../../model/blobs/blob-sync.ts";
+import type { BlobLocation } from "../../model/blobs/manifest.ts";
+import type { NodeId } from "../../model/ids.ts";
+import { isReachable, locationOf } from "../../scheduler/inputs/blob-holders.ts";
+import { BLOB, type BlobRecord } from "../../state/blobs/blob.ts";
+import type { Fact } from "../../state/fact.ts";
+import type { Leadership } from "../leadership.ts";
+import { type CopyNeed, copyNeed, takesCopies } from "./copy-need.ts";
+
+/** Records examined before other work gets a turn. */
+const SCANNED_AT_ONCE = 5_000;
+/** An order has at most this many bytes, or one blob. */
+const ORDER_BYTES_MAX = 64 * 1024 * 1024;
+/** The longest delay after a failed copy, as a multiple of the shortest. */
+const BACKOFF_MAX = 64;
+
+type Failures = { readonly count: number; readonly retryAtMillis: number };
+
+/** The blobs that need another copy, and which holder is making each. Local to one term. */
+export class RepairQueue {
+  readonly #leadership: Leadership;
+  readonly #suspects: () => ReadonlySet<NodeId>;
+  readonly #queue = new Set<BlobId>();
+  readonly #copying = new Map<BlobId, Holder>();
+  readonly #failures = new Map<BlobId, Failures>();
+  #scan: Iterator<BlobRecord> | null = null;
+  /** The node table as the last scan saw it. */
+  #nodes = "";
+
+  constructor(leadership: Leadership, suspects: () => ReadonlySet<NodeId>) {
+    this.#leadership = leadership;
+    this.#suspects = suspects;
+  }
+
+  /** False while a change of the nodes has not been applied to every blob. */
+  get isCurrent(): boolean {
+    return this.#scan === null;
+  }
+
+  onFacts(facts: readonly Fact[]): void {
+    const records = this.#leadership.options.replica.view.records(BLOB);
+    for (const fact of facts) {
+      if (fact.kind === "node-changed" || fact.kind === "node-removed") this.review();
+      if (fact.kind !== "record-changed" || fact.recordKind !== BLOB.name) continue;
+      this.#consider(fact.id as BlobId, records.get(fact.id as BlobId));
+    }
+  }
+
+  /** Examines every blob again if the nodes or the settings have changed. */
+  review(): void {
+    const { replica, settings } = this.#leadership.options;
+    const nodes = [...replica.view.nodes.values()].map(
+      ({ id, liveness, drain, seat }) => `${id} ${liveness} ${drain !== null} ${seat}`,
+    );
+    const summary = [settings.copyLimitBytes, ...nodes].join();
+    if (summary === this.#nodes) return;
+    this.#nodes = summary;
+    const isRunning = this.#scan !== null;
+    this.#scan = replica.view.records(BLOB).values();
+    if (!isRunning) this.#leadership.soon(() => this.#continueScan());
+  }
+
+  need(blob: BlobRecord): CopyNeed {
+    const { replica, settings } = this.#leadership.options;
+    return copyNeed(replica.view, blob, settings);
+  }
+
+  failureCount(id: BlobId): number {
+    return this.#failures.get(id)?.count ?? 0;
+  }
+
+  /** The queued blobs, oldest first. */
+  *blobs(): Generator<BlobRecord> {
+    const records = this.#leadership.options.replica.view.records(BLOB);
+    for (const id of this.#queue) {
+      const blob = records.get(id);
+      if (blob !== undefined) yield blob;
+    }
+  }
+
+  noteFailed(ids: readonly BlobId[]): void {
+    const { clock, settings } = this.#leadership.options;
+    for (const id of ids) {
+      if (!this.#queue.delete(id)) continue;
+      this.#queue.add(id);
+      const count = this.failureCount(id) + 1;
+      const delayMillis = settings.watchMillis * Math.min(BACKOFF_MAX, 2 ** (count - 1));
+      this.#failures.set(id, { count, retryAtMillis: clock.monotonicMillis() + delayMillis });
+    }
+  }
+
+  /** The next copies for a holder that has finished its earlier ones. */
+  take(holder: Holder): readonly BlobLocation[] {
+    const { view } = this.#leadership.options.replica;
+    for (const [id, copier] of this.#copying) {
+      if (copier === holder || !isReachable(view, copier, this.#suspects()))
+        this.#copying.delete(id);
+    }
+    if (!this.#targets().includes(holder)) return [];
+    const order: BlobLocation[] = [];
+    let bytes = 0;
+    for (const blob of this.blobs().take(SCANNED_AT_ONCE)) {
+      if (!this.#isDue(blob, holder)) continue;
+      bytes += blob.sizeBytes;
+      if (order.length === REPORTED_MAX || (order.length > 0 && bytes > ORDER_BYTES_MAX)) break;
+      this.#copying.set(blob.id, holder);
+      order.push(locationOf(view, blob, this.#suspects()));
+    }
+    return order;
+  }
+
+  #isDue({ id, holders }: BlobRecord, holder: Holder): boolean {
+    if (holders.includes(holder) || this.#copying.has(id)) return false;
+    const retryAtMillis = this.#failures.get(id)?.retryAtMillis ?? Number.NEGATIVE_INFINITY;
+    return retryAtMillis <= this.#leadership.options.clock.monotonicMillis();
+  }
+
+  #continueScan(): void {
+    const targets = this.#targets();
+    for (let scanned = 0; scanned < SCANNED_AT_ONCE; scanned++) {
+      const next = this.#scan?.next();
+      if (next === undefined || next.done === true) {
+        this.#scan = null;
+        return;
+      }
+      this.#consider(next.value.id, next.value, targets);
+    }
+    this.#leadership.after(1, () => this.#continueScan());
+  }
+
+  #consider(id: BlobId, blob: BlobRecord | undefined, targets?: readonly Holder[]): void {
+    const isWanted =
+      blob !== undefined &&
+      this.need(blob) !== null &&
+      (targets ?? this.#targets()).some((target) => !blob.holders.includes(target));
+    if (isWanted) {
+      this.#queue.add(id);
+      return;
+    }
+    this.#queue.delete(id);
+    this.#copying.delete(id);
+    this.#failures.delete(id);
+  }
+
+  #targets(): readonly Holder[] {
+    const { nodes } = this.#leadership.options.replica.view;
+    return [...nodes.values()].filter(takesCopies).map(({ id }) => id);
+  }
+}

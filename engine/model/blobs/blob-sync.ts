@@ -1,0 +1,79 @@
+import type { AttemptId, Index } from "../ids.ts";
+import type { BlobId, Holder, SealedContent } from "./blob-id.ts";
+import type { BlobLocation } from "./manifest.ts";
+
+export type StoredBlob = { readonly id: BlobId; readonly sizeBytes: number };
+
+/** A size of 0 means that the attempt left no files. Such a blob is recorded but never stored. */
+export type SealedBlob = StoredBlob & { readonly content: SealedContent };
+
+/** Everything that a finished attempt left, moved from the task host to the store. */
+export type SealedAttempt = {
+  readonly attemptId: AttemptId;
+  readonly blobs: readonly SealedBlob[];
+};
+
+/** What has changed in the store of one holder. Applying it twice is harmless. */
+export type BlobChanges = {
+  readonly holder: Holder;
+  readonly sealed: readonly SealedAttempt[];
+  readonly uploads: readonly StoredBlob[];
+  /** Copies of known blobs. */
+  readonly added: readonly BlobId[];
+  /** Copies that are missing or damaged. */
+  readonly dropped: readonly BlobId[];
+  /** Copies given up for lack of space. They are not made again, unless a job needs them. */
+  readonly trimmed: readonly BlobId[];
+};
+
+/** A holder's call to the leader. */
+export type BlobReport = {
+  readonly changes: BlobChanges;
+  /** Blobs in the store that the holder may no longer need. */
+  readonly checks: readonly StoredBlob[];
+  /** Ordered copies that could not be made. */
+  readonly failed: readonly BlobId[];
+  /** True only if no earlier order is in progress. */
+  readonly wantsCopies: boolean;
+  /** Requests a page of the blobs that the holder should have. */
+  readonly audit: "" | "start" | "continue";
+  /** The `index` of the previous response. */
+  readonly seenIndex: Index;
+  /** Bytes over the limit of the store. */
+  readonly excessBytes: number;
+  readonly isDiskLow: boolean;
+};
+
+/** The leader's response, sent after the reported changes are committed. */
+export type BlobOrders = {
+  readonly index: Index;
+  /** False until the cluster's feature level supports the store. */
+  readonly maySeal: boolean;
+  readonly remove: readonly BlobId[];
+  /** Checked blobs that are worth keeping, although the caller is not one of their holders. */
+  readonly cached: readonly BlobId[];
+  /** Output to reduce to its head and tail, and then remove. */
+  readonly excerpts: readonly { readonly id: BlobId; readonly attemptId: AttemptId }[];
+  readonly copies: readonly BlobLocation[];
+  /** Blobs whose records were deleted after `seenIndex`. The holder checks those that it has. */
+  readonly deleted: readonly BlobId[];
+  /** The leader does not know all of those, so the holder checks every blob. */
+  readonly hasGap: boolean;
+  readonly expected: readonly BlobId[];
+  readonly isAuditComplete: boolean;
+};
+
+/** Limit on each list in a report, which keeps its log entry far below 512 KiB. */
+export const REPORTED_MAX = 500;
+
+export const noChanges = (holder: Holder): BlobChanges => ({
+  holder,
+  sealed: [],
+  uploads: [],
+  added: [],
+  dropped: [],
+  trimmed: [],
+});
+
+export const hasChanges = ({ sealed, uploads, added, dropped, trimmed }: BlobChanges): boolean =>
+  sealed.length + uploads.length + added.length + dropped.length + trimmed.length > 0;

@@ -1,0 +1,61 @@
+import type { BlobId, Holder } from "./blob-id.ts";
+
+/** The address is empty for the object store. */
+export type BlobSource = { readonly nodeId: Holder; readonly address: string };
+
+export type BlobLocation = {
+  readonly id: BlobId;
+  /** 0 = unknown, for an upload without a record. */
+  readonly sizeBytes: number;
+  /** In the order in which to try them. */
+  readonly sources: readonly BlobSource[];
+};
+
+/** The files of one job or element, and the directory in which the dependent job finds them. */
+export type InputPart = {
+  readonly directory: string;
+  /** Null if it left none. */
+  readonly files: BlobLocation | null;
+  readonly isCompleted: boolean;
+  /** The name of its result file; empty = none. */
+  readonly result: string;
+};
+
+/** What a job receives from one dependency. */
+export type Input<Part = InputPart> = {
+  readonly directory: string;
+  /** For an array, its elements in index order. */
+  readonly parts: readonly Part[];
+  /** The dependency is an array whose elements have results. */
+  readonly isList: boolean;
+  /** The job waited for the dependency's success, so it must not start without its result. */
+  readonly isRequired: boolean;
+};
+
+/** Everything that an attempt starts with. */
+export type Manifest = {
+  readonly upload: BlobLocation | null;
+  readonly inputs: readonly Input[];
+  /** The job has waited for its whole start timeout, so it fails if a part cannot be fetched. */
+  readonly isLastTry: boolean;
+};
+
+export type ManifestAnswer =
+  | { readonly status: "ready"; readonly manifest: Manifest }
+  /** `pending`: ask again soon. `unavailable`: give up the slot. `missing`: fail the attempt. */
+  | { readonly status: "pending" | "unavailable" | "missing"; readonly detail: string };
+
+/** What the task host unpacks into the working directory. It is stored as the index of a pack. */
+export type StagedInputs = {
+  readonly upload: BlobId | null;
+  readonly parts: readonly { readonly directory: string; readonly files: BlobId }[];
+};
+
+/** Each blob of a manifest, with its name for messages. */
+export function blobsOf({ upload, inputs }: Manifest): ReadonlyMap<BlobLocation, string> {
+  const blobs = new Map(upload === null ? [] : [[upload, "its upload"]]);
+  for (const { directory, files } of inputs.flatMap(({ parts }) => parts)) {
+    if (files !== null) blobs.set(files, `the files of ${directory}`);
+  }
+  return blobs;
+}

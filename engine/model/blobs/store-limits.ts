@@ -1,0 +1,13 @@
+const MIB = 1024 * 1024;
+
+/** The default size above which an attempt's output, or its files, get no second copy. */
+export const COPY_LIMIT_BYTES = 64 * MIB;
+
+/** The default limit on the job data of one node, copies included. */
+export const STORE_LIMIT_BYTES = 20 * 1024 * MIB;
+
+/** The most data in one response between nodes. */
+export const READ_BYTES_MAX = 2 * MIB;
+
+/** A new upload stays this long, so that its sender has time to submit the job. */
+export const NEW_UPLOAD_MILLIS = 3_600_000;

@@ -1,0 +1,108 @@
+import { join } from "node:path";
+import { createBlobControl } from "../api/blobs/blob-control.ts";
+import type { CallServer } from "../api/nodes/control-link.ts";
+import { BlobKeeper } from "../blobs/blob-keeper.ts";
+import { HostWithJobData } from "../blobs/host-with-job-data.ts";
+import { InputStager } from "../blobs/input-stager.ts";
+import { LegacyCopies } from "../blobs/legacy-copies.ts";
+import type { LocalData } from "../blobs/local-data.ts";
+import { NodeBlobStore } from "../blobs/node-blob-store.ts";
+import { BLOB_DEFAULTS } from "../blobs/settings.ts";
+import { type BlobId, hashOf, uploadBlob } from "../model/blobs/blob-id.ts";
+import type { BlobSource } from "../model/blobs/manifest.ts";
+import type { AttemptId } from "../model/ids.ts";
+import { COPIES_DIRECTORY, UPLOADS_DIRECTORY } from "../model/node/host-directories.ts";
+import type { ArtifactReader } from "../platform/artifact-reader.ts";
+import type { BlobLink } from "../platform/blob-store.ts";
+import type { Clock } from "../platform/clock.ts";
+import type { OutputReader } from "../platform/output-reader.ts";
+import type { TaskHost } from "../platform/task-host.ts";
+import type { Timers } from "../platform/timers.ts";
+import { BlobFiles } from "../storage/job-data/blob-files.ts";
+import { UploadFiles } from "../storage/job-data/upload-files.ts";
+import type { NodeParts } from "./server.ts";
+
+/** A worker node has no replica that could tell it when to ask for orders. */
+const WORKER_POLL_MILLIS = 2_000;
+
+type Options = Pick<NodeParts, "identity" | "directory" | "config" | "disk" | "logger"> & {
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly tasks: ArtifactReader & OutputReader;
+  readonly link: BlobLink;
+  readonly call: CallServer;
+  /** Null on a server. */
+  readonly servers: (() => readonly BlobSource[]) | null;
+  /** The hashes of the uploads that must not be evicted. */
+  readonly neededUploads: () => ReadonlySet<string>;
+};
+
+export type NodeData = {
+  readonly data: LocalData;
+  readonly uploads: UploadFiles;
+  readonly keeper: BlobKeeper;
+  /** Reads from the task host, and keeps the task there until the reader is done. */
+  readonly outputReader: OutputReader;
+  readonly withJobData: (host: TaskHost) => TaskHost;
+};
+
+/** Wires the data store of a server or a worker node together. */
+export function createNodeData(options: Options): NodeData {
+  const { identity, directory, config, disk, tasks, link, call } = options;
+  const { nodeId } = identity;
+  const uploads = new UploadFiles(join(directory, UPLOADS_DIRECTORY), options.neededUploads, {
+    onStored: (hash, sizeBytes) => bytes.count(uploadBlob(hash), sizeBytes),
+    onEvicted: (hash) => keeper.noteEvicted(uploadBlob(hash)),
+  });
+  const bytes: BlobFiles = new BlobFiles({
+    directory,
+    limitBytes: () => config.storeLimitBytes,
+    releaseUpload: (id) => uploads.release(hashOf(id)),
+  });
+  const onMissing = (id: BlobId): void => keeper.noteDropped(id);
+  const onDamaged = (id: BlobId): void => {
+    store.distrust(id);
+    store.verify([id], (damaged) => damaged.ok && damaged.value.length > 0 && onMissing(id));
+  };
+  const access = { nodeId, bytes, link, onDamaged };
+  const store = new NodeBlobStore({ ...options, ...access, discard: (id) => bytes.discard(id) });
+  const servers = options.servers ?? (() => []);
+  const isServer = options.servers === null;
+  const settings = { ...BLOB_DEFAULTS, ...(isServer ? {} : { pollMillis: WORKER_POLL_MILLIS }) };
+  const shared = { ...options, store, control: createBlobControl(nodeId, call), settings, servers };
+  const keeper: BlobKeeper = new BlobKeeper({
+    ...shared,
+    holder: nodeId,
+    takesCopies: isServer,
+    relays: servers,
+    isDiskLow: () => disk.shortage() !== null,
+  });
+  const stager = new InputStager({ ...shared, keeper });
+  const legacyCopies = new LegacyCopies(join(directory, COPIES_DIRECTORY));
+  const { outputReader, isRead } = countReaders(tasks);
+  return {
+    data: { ...access, keeper, stager, legacyCopies, onMissing },
+    uploads,
+    keeper,
+    outputReader,
+    withJobData: (host) => new HostWithJobData(host, { ...shared, keeper, isRead }),
+  };
+}
+
+function countReaders(tasks: OutputReader) {
+  const readers = new Map<AttemptId, number>();
+  const outputReader: OutputReader = {
+    async *read(request) {
+      const { attemptId } = request;
+      readers.set(attemptId, (readers.get(attemptId) ?? 0) + 1);
+      try {
+        yield* tasks.read(request);
+      } finally {
+        const left = (readers.get(attemptId) ?? 1) - 1;
+        if (left === 0) readers.delete(attemptId);
+        else readers.set(attemptId, left);
+      }
+    },
+  };
+  return { outputReader, isRead: (attemptId: AttemptId): boolean => readers.has(attemptId) };
+}

@@ -1,0 +1,89 @@
+import type { Result } from "../lib/result.ts";
+import type { BlobId } from "../model/blobs/blob-id.ts";
+import type { BlobOrders, BlobReport, SealedBlob, StoredBlob } from "../model/blobs/blob-sync.ts";
+import type { BlobSource, Manifest, ManifestAnswer } from "../model/blobs/manifest.ts";
+import type { NlError } from "../model/error-code.ts";
+import type { AttemptId } from "../model/ids.ts";
+import type { JobSpec } from "../model/job-spec.ts";
+import type { Done } from "./completion.ts";
+import type { TaskStatus } from "./task-host.ts";
+
+/** The blobs to fetch from one source. A size of 0 is unknown. */
+export type Transfer = {
+  readonly source: BlobSource;
+  readonly blobs: readonly StoredBlob[];
+  /** The attempt whose inputs they are, which is a worker node's permission. Empty for a copy. */
+  readonly attemptId: AttemptId | "";
+  /** The source is a server that fetches them from their holders. */
+  readonly mayRelay: boolean;
+};
+
+/** What the task host needs besides the fetched blobs. */
+export type Assembled = {
+  /** The blob that lists what to unpack. */
+  readonly inputs: BlobId;
+  /** The results of dependencies. */
+  readonly env: JobSpec["env"];
+  /** Every blob that was created for the purpose. */
+  readonly created: readonly StoredBlob[];
+};
+
+/** `isPermanent`: every other attempt would fail in the same way. */
+export type AssemblyError = { readonly detail: string; readonly isPermanent: boolean };
+
+/** One page of a store's contents. `next` is null after the last. */
+export type BlobPage = { readonly blobs: readonly StoredBlob[]; readonly next: string | null };
+
+/**
+ * All job data on one holder, addressed by content: uploads, and the output and files of finished
+ * attempts. A blob appears only when it is complete, durable and matches its hash.
+ */
+export interface BlobStore {
+  /** Bytes over the store's limit. */
+  readonly excessBytes: number;
+  /** Null if the blob is not here. */
+  sizeOf(id: BlobId): number | null;
+  /** Takes effect at once. Returns false for an upload that a user has just sent, which stays. */
+  remove(id: BlobId): boolean;
+  /** Starts with the empty cursor. */
+  list(cursor: string, done: Done<BlobPage, string>): void;
+  /** Stores what a finished task left with the task host. The same data gives the same blobs. */
+  seal(task: TaskStatus, done: Done<readonly SealedBlob[], string>): void;
+  /** Stores the head and tail of an output. */
+  excerpt(id: BlobId, attemptId: AttemptId, done: Done<SealedBlob, string>): void;
+  /** Stores as many of the blobs as the source delivers intact. The error says why not all. */
+  receive(transfer: Transfer, done: Done<void, string>): void;
+  /** Removes those of the blobs that do not match their hash, and returns them. */
+  verify(ids: readonly BlobId[], done: Done<readonly BlobId[], never>): void;
+  /** Every blob of the manifest must be here. */
+  assemble(manifest: Manifest, spec: JobSpec, done: Done<Assembled, AssemblyError>): void;
+}
+
+/** How a holder reaches the servers about job data. */
+export interface BlobControl {
+  sync(report: BlobReport, done: Done<BlobOrders, NlError>): void;
+  getInputs(attemptId: AttemptId, done: Done<ManifestAnswer, NlError>): void;
+}
+
+export type BlobRange = { readonly id: BlobId; readonly offset: number; readonly length: number };
+
+/** `sizeBytes` is that of the whole blob. */
+export type BlobSlice = { readonly sizeBytes: number; readonly data: Uint8Array };
+
+/** The bytes under a `BlobStore`. Methods throw on a disk error. */
+export interface BlobBytes extends Pick<BlobStore, "sizeOf" | "remove" | "excessBytes"> {
+  /** Null if the blob is not here. */
+  read(range: BlobRange): Promise<BlobSlice | null>;
+  /** Names the blob by its content. Throws if that is not `expected`, and stores nothing. */
+  write(chunks: AsyncIterable<Uint8Array>, expected: BlobId | "tar" | "pack"): Promise<StoredBlob>;
+  page(cursor: string): Promise<BlobPage>;
+}
+
+export type BlobRead = Pick<Transfer, "attemptId" | "mayRelay"> & {
+  readonly ranges: readonly BlobRange[];
+};
+
+/** Reads from another holder, with a deadline. A slice is null if that holder lacks the blob. */
+export interface BlobLink {
+  read(source: BlobSource, read: BlobRead): Promise<Result<readonly (BlobSlice | null)[], NlError>>;
+}

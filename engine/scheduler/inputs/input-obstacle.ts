@@ -1,0 +1,132 @@
+import { uploadBlob } from "../../model/blobs/blob-id.ts";
+import type { JobId } from "../../model/ids.ts";
+import { BLOB } from "../../state/blobs/blob.ts";
+import type { Attempt, ClusterView, Job } from "../../state/cluster-state.ts";
+import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
+import { specOf } from "../../state/jobs/spec-of.ts";
+import { predatesRestore } from "../../state/snapshot/restore-state.ts";
+import { rerunObstacle } from "../rerun-admission.ts";
+import {
+  type Availability,
+  blobAvailability,
+  filesAvailability,
+  type Situation,
+} from "./availability.ts";
+import { jobInputs } from "./job-inputs.ts";
+
+/** Why the inputs of a job cannot be fetched now. */
+export type InputObstacle = {
+  /**
+   * `sealing`: it passes by itself. `unknown`: only a start can show whether a copy exists. `away`:
+   * a node must return, or the files be recomputed. `lost`: no node will return with them.
+   */
+  readonly kind: "sealing" | "unknown" | "away" | "lost";
+  /** For `explain`. */
+  readonly words: string;
+  /** For a job that fails because of it. */
+  readonly failure: string;
+  /** The attempts whose files a rerun could replace. */
+  readonly recomputable: readonly Attempt[];
+  /** Unfinished jobs that may replace them. */
+  readonly reruns: readonly Job[];
+};
+
+type Problem = {
+  readonly kind: InputObstacle["kind"];
+  readonly availability: Availability;
+  readonly name: string;
+  /** Null for an upload. */
+  readonly attempt: Attempt | null;
+};
+
+const WORST_FIRST = ["lost", "away", "unknown", "sealing"] as const;
+
+/** The one rule for whether a job's inputs can be had. Null if they can. */
+export function inputObstacle(situation: Situation, job: Job): InputObstacle | null {
+  if (!job.spec.relates && !job.spec.hasUploads) return null;
+  const { view } = situation;
+  const problems = problemsOf(situation, job);
+  const worst = WORST_FIRST.flatMap((kind) => problems.find((one) => one.kind === kind) ?? [])[0];
+  if (worst === undefined) return null;
+  const recomputable = problems.flatMap(({ kind, availability, attempt }) => {
+    // Recreating what was deleted on purpose is the user's decision.
+    const isAccident = kind !== "sealing" && availability.kind !== "trimmed";
+    return isAccident && attempt !== null && !predatesRestore(view, attempt.fence) ? attempt : [];
+  });
+  const producers = new Set(problems.flatMap(({ attempt }) => producerOf(view, attempt) ?? []));
+  const reruns = [...producers].flatMap((producer) => unfinishedRuns(view, producer));
+  const words = wordsFor(view, worst);
+  return { kind: worst.kind, words, failure: failureOf(worst), recomputable, reruns };
+}
+
+function problemsOf(situation: Situation, job: Job): readonly Problem[] {
+  const { view } = situation;
+  const problems: Problem[] = [];
+  const note = (availability: Availability, name: string, attempt: Attempt | null): void => {
+    const kind = kindOf(availability);
+    if (kind !== null) problems.push({ kind, availability, name, attempt });
+  };
+  const upload = view.records(BLOB).get(uploadBlob(specOf(job.spec).upload));
+  if (upload !== undefined) note(blobAvailability(situation, upload), "its upload", null);
+  for (const { parts } of jobInputs(view, job)) {
+    for (const { attempt, directory } of parts) {
+      if (attempt === null) continue;
+      note(filesAvailability(situation, attempt), `the files of ${directory}`, attempt);
+    }
+  }
+  return problems;
+}
+
+function kindOf(availability: Availability): Problem["kind"] | null {
+  switch (availability.kind) {
+    case "none":
+    case "stored":
+      return null;
+    case "unrecorded":
+      return availability.isNodeUp ? null : "unknown";
+    case "trimmed":
+      return "lost";
+    default:
+      return availability.kind;
+  }
+}
+
+/** The job that is run again to recreate an attempt's files: for an element, its array. */
+function producerOf(view: ClusterView, attempt: Attempt | null): Job | undefined {
+  const job = attempt === null ? undefined : view.jobs.get(attempt.jobId);
+  const run = job?.links?.array ? view.jobs.get(job.links.array as JobId) : job;
+  return (run?.links?.rerunOf && view.jobs.get(run.links.rerunOf as JobId)) || run;
+}
+
+const unfinishedRuns = (view: ClusterView, producer: Job): readonly Job[] =>
+  [producer, ...view.rerunsOf(producer.id)].filter((run) => !isJobFinished(run));
+
+function wordsFor(view: ClusterView, problem: Problem): string {
+  const { kind, name, attempt } = problem;
+  if (kind === "sealing") return `waits for node ${attempt?.nodeId} to store ${name}`;
+  const producer = producerOf(view, attempt);
+  const [rerun] = producer === undefined ? [] : unfinishedRuns(view, producer);
+  if (rerun !== undefined) return `waits for ${rerun.id} to recompute ${name}`;
+  if (kind === "lost") return `cannot get ${name}: ${causeOf(problem)}`;
+  const waits = `waits for node ${nodesOf(problem)}, which has ${name}`;
+  const rejection = producer === undefined ? null : rerunObstacle(view, producer);
+  return rejection === null ? waits : `${waits}: it cannot be rerun because ${rejection}`;
+}
+
+function failureOf(problem: Problem): string {
+  const { name, attempt } = problem;
+  const remedy =
+    attempt === null
+      ? "upload it again with nl run --upload DIR or nl apply -f FILE"
+      : `recreate them with nl rerun ${attempt.jobId}`;
+  return `cannot read ${name}: ${causeOf(problem)}; ${remedy}`;
+}
+
+function causeOf(problem: Problem): string {
+  if (problem.availability.kind === "trimmed") return "the data was deleted to free disk space";
+  if (problem.kind === "lost") return "no node of the cluster has a copy";
+  return `node ${nodesOf(problem)} is not responding, and no other node has a copy`;
+}
+
+const nodesOf = ({ availability, attempt }: Problem): string =>
+  availability.kind === "away" ? availability.holders.join(" or ") : (attempt?.nodeId ?? "");

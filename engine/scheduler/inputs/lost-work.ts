@@ -1,0 +1,107 @@
+import type { JobId, NodeId } from "../../model/ids.ts";
+import type { Concurrency, JobSpec } from "../../model/job-spec.ts";
+import { mayAccess } from "../../security/ownership.ts";
+import { rejectJobIds } from "../../state/access/id-owners.ts";
+import type { Attempt, ClusterView, Job } from "../../state/cluster-state.ts";
+import { elementId, indexesOf } from "../../state/flows/element-id.ts";
+import { specOf } from "../../state/jobs/spec-of.ts";
+import { rerunObstacle } from "../rerun-admission.ts";
+
+/** A job to submit on behalf of the user whose artifacts were lost. */
+export type LostWork = {
+  readonly jobId: JobId;
+  readonly rerunOf: JobId;
+  readonly principal: string;
+  readonly spec: JobSpec;
+};
+
+type Losses = {
+  readonly waiting: readonly Job[];
+  /** The attempts whose files those jobs cannot get. */
+  readonly lost: ReadonlySet<Attempt>;
+};
+
+/**
+ * The jobs to run again because others need their artifacts, which no reachable node has. For an
+ * array, only the affected elements. New IDs are derived from job and node, so repeating the request
+ * is idempotent. Reruns that would be rejected are omitted for now.
+ */
+export function lostWork(view: ClusterView, { waiting, lost }: Losses): readonly LostWork[] {
+  if (lost.size === 0) return [];
+  const lostJobs = new Map([...lost].map(({ jobId, nodeId }) => [jobId, nodeId]));
+  // Check each job once, however many wait for it: scanning a large array takes the leader 0.1 s.
+  const awaited = new Set(waiting.flatMap((job) => dependenciesOf(view, job)));
+  return [...awaited].flatMap((job) => lostOf(view, job, lostJobs));
+}
+
+function dependenciesOf(view: ClusterView, job: Job): readonly Job[] {
+  return specOf(job.spec).after.flatMap(({ job: id }) => {
+    const before = view.jobs.get(id as JobId);
+    // A job does not receive the artifacts of another user's job.
+    return before !== undefined && mayAccess(job, before) ? [before] : [];
+  });
+}
+
+function lostOf(
+  view: ClusterView,
+  job: Job,
+  lostJobs: ReadonlyMap<JobId, NodeId>,
+): readonly LostWork[] {
+  const spec = specOf(job.spec);
+  const mayRunAgain = !spec.once && !spec.interactive && spec.onLost === "rerun";
+  if (!mayRunAgain || (spec.artifacts.length === 0 && spec.result === "")) return [];
+  if (rerunObstacle(view, job) !== null) return [];
+  const runs = runsOf(view, job);
+  return [...new Set(lostJobs.values())].flatMap((nodeId) => {
+    const jobId = ownId(view, job, `${runs[0]} ${nodeId}`);
+    if (view.jobs.has(jobId) || view.expired(jobId)) return [];
+    const isLost = (jobIn: (run: JobId) => Job | undefined): boolean => {
+      const newest = runs.map(jobIn).find((one) => one !== undefined);
+      return newest !== undefined && lostJobs.get(newest.id) === nodeId;
+    };
+    const array = spec.array && {
+      ...spec.array,
+      only: indexesOf(spec.array).filter((index) => isLost((run) => view.element(run, index))),
+    };
+    if (array === null ? !isLost((run) => view.jobs.get(run)) : array.only.length === 0) return [];
+    // Its dependencies have finished, and its notifications were already sent.
+    const after = spec.after.map((dependency) => ({ ...dependency, when: "any" as const }));
+    const others = { after, array, concurrency: keyFor(view, job.id, spec) };
+    return {
+      jobId,
+      rerunOf: job.id,
+      principal: job.principal,
+      spec: { ...spec, held: false, notify: [], ...others },
+    };
+  });
+}
+
+/** The first id derived from `seed` that no other user has taken. */
+function ownId(view: ClusterView, { principal }: Job, seed: string): JobId {
+  for (let tries = 0; ; tries++) {
+    const id = elementId(seed, tries);
+    if (rejectJobIds(view, principal, [id]) === null) return id;
+  }
+}
+
+/** Artifacts of a rerun replace the earlier ones (`job-inputs.ts`). Newest first. */
+export const runsOf = (view: ClusterView, { id, principal }: Job): readonly JobId[] => [
+  ...view
+    .rerunsOf(id)
+    .filter((again) => mayAccess({ principal }, again) && again.state === "completed")
+    .map((again) => again.id)
+    .reverse(),
+  id,
+];
+
+/**
+ * The rerun serves the waiting job: it may run while that job holds the key, and replaces no job.
+ */
+function keyFor(view: ClusterView, id: JobId, { concurrency }: JobSpec): Concurrency | null {
+  if (concurrency === null) return null;
+  const { key } = concurrency;
+  const holderId = view.keyHolder(key);
+  const holder = holderId === null ? undefined : view.jobs.get(holderId);
+  const waits = holder !== undefined && specOf(holder.spec).after.some(({ job }) => job === id);
+  return waits ? null : { key, overlap: "queue" };
+}

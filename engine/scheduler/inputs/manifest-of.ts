@@ -1,0 +1,96 @@
+import { type BlobId, uploadBlob } from "../../model/blobs/blob-id.ts";
+import type { BlobLocation, InputPart, ManifestAnswer } from "../../model/blobs/manifest.ts";
+import { neverStarted } from "../../model/run-facts.ts";
+import { BLOB } from "../../state/blobs/blob.ts";
+import type { Attempt, Job } from "../../state/cluster-state.ts";
+import { specOf } from "../../state/jobs/spec-of.ts";
+import { predatesRestore } from "../../state/snapshot/restore-state.ts";
+import { filesAvailability, type Situation } from "./availability.ts";
+import { liveServers, locationOf } from "./blob-holders.ts";
+import { inputObstacle } from "./input-obstacle.ts";
+import { jobInputs, type Producer } from "./job-inputs.ts";
+
+/** Finds files that have no record. Null: none were left. A status: they are not there (yet). */
+export type FindUnrecorded = (
+  attempt: Attempt,
+  directory: string,
+) => BlobLocation | null | Exclude<ManifestAnswer, { status: "ready" }>;
+
+/** Earlier starts that must have failed before a job is given up. */
+const DECLINES_MIN = 2;
+
+/** What the newest attempt of a job starts with, or why it cannot start. */
+export function manifestOf(
+  situation: Situation,
+  job: Job,
+  findUnrecorded: FindUnrecorded,
+): ManifestAnswer {
+  const isLastTry = hasWaitedEnough(situation, job);
+  const answer = obstacleOf(situation, job) ?? collect(situation, job, findUnrecorded);
+  if (answer.status === "ready") {
+    const isRestored = predatesRestore(situation.view, job.submittedIndex);
+    // A restore puts the uploads that it has on every server, so waiting would bring no other.
+    const isHopeless = isRestored && answer.manifest.upload?.sizeBytes === 0;
+    return { ...answer, manifest: { ...answer.manifest, isLastTry: isLastTry || isHopeless } };
+  }
+  return answer.status === "unavailable" && isLastTry ? { ...answer, status: "missing" } : answer;
+}
+
+function obstacleOf(situation: Situation, job: Job): ManifestAnswer | null {
+  const obstacle = inputObstacle(situation, job);
+  if (obstacle === null || obstacle.kind === "unknown") return null;
+  if (obstacle.kind === "sealing") return { status: "pending", detail: obstacle.words };
+  const mayCome = obstacle.recomputable.length + obstacle.reruns.length > 0;
+  const status = obstacle.kind === "away" || mayCome ? "unavailable" : "missing";
+  return { status, detail: obstacle.failure };
+}
+
+function collect(situation: Situation, job: Job, findUnrecorded: FindUnrecorded): ManifestAnswer {
+  const { upload: hash } = specOf(job.spec);
+  const producers = jobInputs(situation.view, job);
+  const deleted = producers
+    .flatMap(({ isRequired, parts }) => (isRequired ? parts : []))
+    .find(({ isCompleted, attempt }) => isCompleted && attempt === null);
+  if (deleted !== undefined) {
+    return { status: "missing", detail: `${deleted.directory} has been deleted, with its files` };
+  }
+  const problems: ManifestAnswer[] = [];
+  const partOf = (producer: Producer): InputPart => {
+    const { directory, isCompleted, result } = producer;
+    const files = filesOf(situation, producer, findUnrecorded);
+    if (files === null || "id" in files) return { directory, isCompleted, result, files };
+    problems.push(files);
+    return { directory, isCompleted, result, files: null };
+  };
+  const inputs = producers.map((input) => ({ ...input, parts: input.parts.map(partOf) }));
+  const problem = problems.find(({ status }) => status !== "pending") ?? problems[0];
+  const upload = hash === "" ? null : blobLocation(situation, uploadBlob(hash));
+  return problem ?? { status: "ready", manifest: { upload, inputs, isLastTry: false } };
+}
+
+function filesOf(
+  situation: Situation,
+  { attempt, directory }: Producer,
+  findUnrecorded: FindUnrecorded,
+): ReturnType<FindUnrecorded> {
+  if (attempt === null) return null;
+  const availability = filesAvailability(situation, attempt);
+  if (availability.kind === "none") return null;
+  if (availability.kind !== "stored") return findUnrecorded(attempt, directory);
+  return locationOf(situation.view, availability.blob, situation.suspects);
+}
+
+/** An upload has no record before feature level 6, after a restore, and just after it was sent. */
+export function blobLocation({ view, suspects }: Situation, id: BlobId): BlobLocation {
+  const blob = view.records(BLOB).get(id);
+  if (blob !== undefined) return locationOf(view, blob, suspects);
+  return { id, sizeBytes: 0, sources: liveServers(view) };
+}
+
+/** Whether attempts have been given back without starting for the whole start timeout. */
+function hasWaitedEnough({ view, now }: Situation, job: Job): boolean {
+  const earlier = view.attemptsOf(job.id).slice(0, -1);
+  const declined = earlier.slice(earlier.findLastIndex((attempt) => !neverStarted(attempt)) + 1);
+  const since = declined[0]?.assignedAt ?? now;
+  return declined.length >= DECLINES_MIN && now - since >= specOf(job.spec).startTimeoutMillis;
+}

@@ -1,0 +1,70 @@
+import type { BlobId, Holder, SealedContent } from "../../model/blobs/blob-id.ts";
+import type { AttemptId } from "../../model/ids.ts";
+import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
+import type { StoredJob } from "../store/state-store.ts";
+import type { BlobRecord } from "./blob.ts";
+import { uploadsOfRecord } from "./upload-references.ts";
+
+/** Which blobs belong to which attempt, holder and jobs. Derived and mutable; owned by the store. */
+export class BlobIndex {
+  readonly #sealed: Readonly<Record<SealedContent, Map<string, BlobRecord>>> = {
+    output: new Map(),
+    excerpt: new Map(),
+    files: new Map(),
+  };
+  readonly #uploads = new Map<BlobId, BlobRecord>();
+  readonly #heldCounts = new Map<Holder, number>();
+  readonly #keptJobs = new Map<BlobId, number>();
+  readonly #unfinishedJobs = new Map<BlobId, number>();
+
+  of(attemptId: AttemptId, content: SealedContent): BlobRecord | undefined {
+    return this.#sealed[content].get(attemptId);
+  }
+
+  uploads(): Iterable<BlobRecord> {
+    return this.#uploads.values();
+  }
+
+  heldCount(holder: Holder): number {
+    return this.#heldCounts.get(holder) ?? 0;
+  }
+
+  /** Whether a stored job names this upload. */
+  hasJob(upload: BlobId): boolean {
+    return this.#keptJobs.has(upload);
+  }
+
+  hasUnfinishedJob(upload: BlobId): boolean {
+    return this.#unfinishedJobs.has(upload);
+  }
+
+  /** Null stands for a record that is new, or deleted. */
+  noteBlob(before: BlobRecord | null, after: BlobRecord | null): void {
+    for (const holder of before?.holders ?? []) count(this.#heldCounts, holder, -1);
+    for (const holder of after?.holders ?? []) count(this.#heldCounts, holder, 1);
+    if (after !== null) this.#tableOf(after).set(after.attemptId || after.id, after);
+    else if (before !== null) this.#tableOf(before).delete(before.attemptId || before.id);
+  }
+
+  noteJob(before: StoredJob | null, after: StoredJob | null): void {
+    if (before?.spec.hasUploads) this.#countJob(before, -1);
+    if (after?.spec.hasUploads) this.#countJob(after, 1);
+  }
+
+  #countJob(job: StoredJob, by: 1 | -1): void {
+    for (const id of uploadsOfRecord(job.spec)) {
+      count(this.#keptJobs, id, by);
+      if (!isJobFinished(job)) count(this.#unfinishedJobs, id, by);
+    }
+  }
+
+  #tableOf({ content }: BlobRecord): Map<string, BlobRecord> {
+    return content === "upload" ? this.#uploads : this.#sealed[content];
+  }
+}
+
+function count<Key>(counts: Map<Key, number>, key: Key, by: number): void {
+  const total = (counts.get(key) ?? 0) + by;
+  if (total === 0) counts.delete(key);
+  else counts.set(key, total);
+}

@@ -1,0 +1,50 @@
+import { type BlobId, hashOf } from "../../model/blobs/blob-id.ts";
+import { NEW_UPLOAD_MILLIS } from "../../model/blobs/store-limits.ts";
+import { parseAttemptId, type UnixMillis } from "../../model/ids.ts";
+import type { ClusterView } from "../cluster-state.ts";
+import { pinnedUploads } from "../uploads/pinned-uploads.ts";
+import type { BlobRecord } from "./blob.ts";
+
+/**
+ * The lifetime rule of all job data, at one point in time. Output and files stay until their job is
+ * deleted, and an upload while something refers to it. What is not *needed* may be trimmed earlier.
+ */
+export class BlobLifetime {
+  readonly #view: ClusterView;
+  readonly #now: UnixMillis;
+  #pinned: ReadonlySet<string> | null = null;
+
+  constructor(view: ClusterView, now: UnixMillis) {
+    this.#view = view;
+    this.#now = now;
+  }
+
+  /** Whether a stored job, a schedule or a template names this upload. */
+  isReferenced(upload: BlobId): boolean {
+    return this.#view.blobs.hasJob(upload) || this.#isPinned(upload);
+  }
+
+  isExpired(upload: BlobRecord): boolean {
+    return !this.#isNew(upload) && !this.isReferenced(upload.id);
+  }
+
+  /** Whether a job that has yet to start, or to finish, may read it. */
+  isNeeded(blob: BlobRecord): boolean {
+    const { id, content, attemptId } = blob;
+    const view = this.#view;
+    if (attemptId === "") {
+      return this.#isNew(blob) || view.blobs.hasUnfinishedJob(id) || this.#isPinned(id);
+    }
+    const job = content === "files" ? view.jobs.get(parseAttemptId(attemptId).jobId) : undefined;
+    return job !== undefined && view.neededBy(job) !== null;
+  }
+
+  #isNew({ sentAt }: BlobRecord): boolean {
+    return this.#now - sentAt < NEW_UPLOAD_MILLIS;
+  }
+
+  #isPinned(upload: BlobId): boolean {
+    this.#pinned ??= pinnedUploads(this.#view);
+    return this.#pinned.has(hashOf(upload));
+  }
+}

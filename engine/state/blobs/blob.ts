@@ -1,0 +1,74 @@
+import {
+  type BlobId,
+  type Holder,
+  hashOf,
+  isUpload,
+  packBlob,
+  type SealedContent,
+  uploadBlob,
+} from "../../model/blobs/blob-id.ts";
+import type { AttemptId, NodeId, UnixMillis } from "../../model/ids.ts";
+import { STORE_LEVEL } from "../feature-level.ts";
+import { choice, type Field, flag, list, number, text, word } from "../store/record-fields.ts";
+import { recordKind } from "../store/record-kind.ts";
+
+/** An upload, or the output or files of one attempt. */
+export type BlobRecord = {
+  readonly id: BlobId;
+  readonly content: "upload" | SealedContent;
+  /** Empty for an upload. A pack contains its attempt's id, so no two attempts share one. */
+  readonly attemptId: AttemptId | "";
+  /** 0 = the attempt left no files, and nothing is stored. */
+  readonly sizeBytes: number;
+  /** May name nodes that have left the cluster. */
+  readonly holders: readonly Holder[];
+  /** A holder gave up its copy for lack of space, so no new copy is made. */
+  readonly isTrimmed: boolean;
+  /** When an upload was last sent; otherwise 0. */
+  readonly sentAt: UnixMillis;
+};
+
+/** 33 bytes in a snapshot. */
+const blobId: Field<BlobId> = {
+  ...text<BlobId>(),
+  write(writer, id) {
+    writer.flag(isUpload(id));
+    writer.bytes(Buffer.from(hashOf(id), "hex"));
+  },
+  read: (reader) =>
+    (reader.flag() ? uploadBlob : packBlob)(Buffer.from(reader.bytes()).toString("hex")),
+};
+
+export const BLOB = recordKind<BlobRecord>({
+  name: "blob",
+  number: 70,
+  level: STORE_LEVEL,
+  deletion: "by-command",
+  // The nodes of a restored cluster have none of them.
+  isRestored: false,
+  fields: {
+    id: blobId,
+    content: choice({ upload: 0, output: 1, excerpt: 2, files: 3 }),
+    attemptId: text(),
+    sizeBytes: number(),
+    holders: list(word<Holder>()),
+    isTrimmed: flag(),
+    sentAt: number(),
+  },
+});
+
+/** A finished attempt whose output or files are still only with the task host of its node. */
+export type Unsealed = {
+  readonly id: AttemptId;
+  readonly nodeId: NodeId;
+  readonly since: UnixMillis;
+};
+
+export const UNSEALED = recordKind<Unsealed>({
+  name: "unsealed",
+  number: 71,
+  level: STORE_LEVEL,
+  deletion: "by-command",
+  isRestored: false,
+  fields: { id: text(), nodeId: word(), since: number() },
+});

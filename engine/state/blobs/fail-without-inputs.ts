@@ -1,0 +1,36 @@
+import type { JobId } from "../../model/ids.ts";
+import type { Applying } from "../applying.ts";
+import type { Outcome } from "../command.ts";
+import { STORE_LEVEL } from "../feature-level.ts";
+import { NEVER_RUN } from "../jobs/attempts/never-run.ts";
+import { type LogCommand, summarize } from "../log-command.ts";
+
+type FailWithoutInputs = {
+  readonly kind: "fail-without-inputs";
+  readonly jobs: readonly { readonly jobId: JobId; readonly detail: string }[];
+};
+
+export const FAIL_WITHOUT_INPUTS: LogCommand<FailWithoutInputs, "failWithoutInputs"> = {
+  kind: "fail-without-inputs",
+  wireCase: "failWithoutInputs",
+  level: STORE_LEVEL,
+  encode: ({ jobs }) => ({ jobs: [...jobs] }),
+  decode: ({ jobs }) => ({
+    kind: "fail-without-inputs",
+    jobs: jobs.map(({ jobId, detail }) => ({ jobId: jobId as JobId, detail })),
+  }),
+  describe: ({ jobs }) => `fail without inputs: ${summarize(jobs, ({ jobId }) => jobId)}`,
+  apply: applyFailWithoutInputs,
+};
+
+/** A job that has been assigned or held since the proposal is left alone. */
+function applyFailWithoutInputs(applying: Applying, { jobs }: FailWithoutInputs): Outcome {
+  const { state, index: updatedIndex, at: finishedAt } = applying;
+  for (const { jobId, detail } of jobs) {
+    const job = state.jobs.get(jobId);
+    if (job?.state !== "pending" || job.reason === "held" || job.reason === "blocked") continue;
+    const run = { ...(job.run ?? NEVER_RUN), finishedAt, notBefore: null, detail };
+    applying.putJob({ ...job, state: "failed", reason: "not-started", updatedIndex, run });
+  }
+  return applying.done();
+}

@@ -1,0 +1,138 @@
+import {
+  type BlobId,
+  type Holder,
+  isBlobId,
+  isUpload,
+  OBJECT_STORE,
+  SEALED_CONTENTS,
+} from "../../model/blobs/blob-id.ts";
+import type { BlobChanges, SealedAttempt, StoredBlob } from "../../model/blobs/blob-sync.ts";
+import type { AttemptId, UnixMillis } from "../../model/ids.ts";
+import type { Applying } from "../applying.ts";
+import type { Outcome } from "../command.ts";
+import { STORE_LEVEL } from "../feature-level.ts";
+import type { LogCommand, WireMessage } from "../log-command.ts";
+import { parseEnum } from "../parse-enum.ts";
+import { BLOB, type BlobRecord, UNSEALED } from "./blob.ts";
+import { BlobLifetime } from "./blob-lifetime.ts";
+
+type RecordBlobs = BlobChanges & { readonly kind: "record-blobs" };
+
+export const RECORD_BLOBS: LogCommand<RecordBlobs, "recordBlobs"> = {
+  kind: "record-blobs",
+  wireCase: "recordBlobs",
+  level: STORE_LEVEL,
+  encode: changesToWire,
+  decode: (message) => ({ kind: "record-blobs", ...changesFromWire(message) }),
+  describe: ({ holder, sealed, uploads, added, dropped, trimmed }) => {
+    const lists = Object.entries({ sealed, uploaded: uploads, copied: added, dropped, trimmed });
+    const counts = lists.flatMap(([what, { length }]) => (length > 0 ? `${length} ${what}` : []));
+    return `record data on ${holder}: ${counts.join(", ")}`;
+  },
+  apply: applyRecordBlobs,
+};
+
+function applyRecordBlobs(applying: Applying, changes: RecordBlobs): Outcome {
+  const { state, at } = applying;
+  const { holder } = changes;
+  if (holder !== OBJECT_STORE && !state.nodes.has(holder)) return applying.done(true);
+  const known = (ids: readonly BlobId[]) => ids.flatMap((id) => state.records(BLOB).get(id) ?? []);
+  for (const blob of known(changes.dropped)) putIfChanged(applying, without(blob, holder));
+  for (const sealed of changes.sealed) recordSealed(applying, holder, sealed);
+  for (const upload of changes.uploads) recordUpload(applying, holder, upload);
+  for (const blob of known(changes.added)) addHolder(applying, blob, holder);
+  // Checked here, because a job may have started to need the blob since the leader chose it.
+  const lifetime = new BlobLifetime(state, at);
+  for (const blob of known(changes.trimmed)) {
+    if (lifetime.isNeeded(blob) || !blob.holders.includes(holder)) continue;
+    applying.put(BLOB, { ...without(blob, holder), isTrimmed: true });
+  }
+  return applying.done();
+}
+
+/** The first report counts. A node that has lost its copy may report the same blob again. */
+function recordSealed(applying: Applying, holder: Holder, { attemptId, blobs }: SealedAttempt) {
+  const { state } = applying;
+  const attempt = state.attempt(attemptId);
+  if (attempt === undefined) return;
+  const isOrigin = attempt.nodeId === holder;
+  const isServer = holder === OBJECT_STORE || state.nodes.get(holder)?.roles.includes("server");
+  const isFree = (id: BlobId): boolean => !isUpload(id) && !state.records(BLOB).has(id);
+  const mayRecord = (content: string) => isOrigin || (content === "excerpt" && isServer);
+  for (const { id, content, sizeBytes } of blobs) {
+    const recorded = state.blobs.of(attemptId, content);
+    if (recorded?.id === id) addHolder(applying, recorded, holder);
+    if (recorded !== undefined || !isFree(id) || !mayRecord(content)) continue;
+    const holders = sizeBytes === 0 ? [] : [holder];
+    const sentAt = 0 as UnixMillis;
+    applying.put(BLOB, { id, content, attemptId, sizeBytes, holders, isTrimmed: false, sentAt });
+  }
+  if (isOrigin) applying.remove(UNSEALED, attemptId);
+}
+
+function recordUpload(applying: Applying, holder: Holder, { id, sizeBytes }: StoredBlob): void {
+  if (!isUpload(id)) return;
+  const { state, at: sentAt } = applying;
+  const holders = withHolder(applying, state.records(BLOB).get(id)?.holders ?? [], holder);
+  const content = "upload";
+  applying.put(BLOB, { id, content, attemptId: "", sizeBytes, holders, isTrimmed: false, sentAt });
+}
+
+function addHolder(applying: Applying, blob: BlobRecord, holder: Holder): void {
+  if (blob.sizeBytes === 0 || blob.holders.includes(holder)) return;
+  applying.put(BLOB, { ...blob, holders: withHolder(applying, blob.holders, holder) });
+}
+
+/** Also drops the nodes that have left the cluster. */
+function withHolder({ state }: Applying, holders: readonly Holder[], added: Holder) {
+  const isMember = (one: Holder): boolean => one === OBJECT_STORE || state.nodes.has(one);
+  return [...holders.filter((one) => one !== added && isMember(one)), added];
+}
+
+const without = (blob: BlobRecord, holder: Holder): BlobRecord =>
+  blob.holders.includes(holder)
+    ? { ...blob, holders: blob.holders.filter((one) => one !== holder) }
+    : blob;
+
+function putIfChanged(applying: Applying, blob: BlobRecord): void {
+  if (applying.state.records(BLOB).get(blob.id) !== blob) applying.put(BLOB, blob);
+}
+
+export function changesToWire(changes: BlobChanges): WireMessage<"recordBlobs"> {
+  return {
+    holder: changes.holder,
+    sealed: changes.sealed.map(({ attemptId, blobs }) => ({ attemptId, blobs: [...blobs] })),
+    uploads: [...changes.uploads],
+    added: [...changes.added],
+    dropped: [...changes.dropped],
+    trimmed: [...changes.trimmed],
+  };
+}
+
+/** Throws on an invalid id or an unknown content. */
+export function changesFromWire(message: WireMessage<"recordBlobs">): BlobChanges {
+  return {
+    holder: message.holder as Holder,
+    sealed: message.sealed.map(({ attemptId, blobs }) => ({
+      attemptId: attemptId as AttemptId,
+      blobs: blobs.map((blob) => ({
+        ...storedFromWire(blob),
+        content: parseEnum(SEALED_CONTENTS, blob.content),
+      })),
+    })),
+    uploads: message.uploads.map(storedFromWire),
+    added: message.added.map(parseBlobId),
+    dropped: message.dropped.map(parseBlobId),
+    trimmed: message.trimmed.map(parseBlobId),
+  };
+}
+
+export const storedFromWire = (blob: { id: string; sizeBytes: number }): StoredBlob => ({
+  id: parseBlobId(blob.id),
+  sizeBytes: blob.sizeBytes,
+});
+
+export function parseBlobId(text: string): BlobId {
+  if (isBlobId(text)) return text;
+  throw new Error(`${JSON.stringify(text.slice(0, 80))} is not a blob id`);
+}

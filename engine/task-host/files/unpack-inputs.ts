@@ -1,0 +1,107 @@
+import { closeSync, futimesSync, writeFileSync } from "node:fs";
+import { dirname } from "node:path";
+import { setImmediate } from "node:timers/promises";
+import { type PackedFile, packedFiles } from "../../blobs/formats/files-pack.ts";
+import { PackReader } from "../../blobs/formats/pack.ts";
+import { err, type Result } from "../../lib/result.ts";
+import { type BlobId, hashOf } from "../../model/blobs/blob-id.ts";
+import type { StagedInputs } from "../../model/blobs/manifest.ts";
+import { blobPath } from "../../model/node/host-directories.ts";
+import { type Creation, JobDirectory, JobPathError, pathError } from "./job-directory.ts";
+import { createWorkDirectory, type Unpacking, unpackUpload } from "./unpack-upload.ts";
+
+const CHUNK_BYTES = 1024 * 1024;
+
+/**
+ * Unpacks a job's upload and the files of its dependencies, and returns their directory. An error
+ * result means that a retry would also fail. Throws on a node failure, such as a damaged blob.
+ */
+export async function unpackInputs(
+  unpacking: Unpacking,
+  inputs: BlobId,
+): Promise<Result<string, string>> {
+  const open = (id: BlobId): PackReader => openFile(blobPath(dirname(unpacking.hostDirectory), id));
+  const { upload, parts } = (await open(inputs).index<StagedInputs>()).index;
+  const target =
+    upload === null
+      ? createWorkDirectory(unpacking)
+      : await unpackUpload({ ...unpacking, hash: hashOf(upload) });
+  if (!target.ok) return err(`upload: ${target.error}`);
+  using directory = JobDirectory.open(target.value);
+  for (const part of parts) {
+    const fault = await unpackPart(
+      { ...unpacking, directory, pack: open(part.files) },
+      part.directory,
+    );
+    if (fault !== null) return err(`inputs: ${fault}: rename the file or the job`);
+  }
+  return target;
+}
+
+type Part = Omit<Unpacking, "directory"> & {
+  readonly directory: JobDirectory;
+  readonly pack: PackReader;
+};
+
+/** Returns what is in the way, or null. */
+async function unpackPart(part: Part, prefix: string): Promise<string | null> {
+  const files = (await packedFiles(part.pack)).map((file) => ({
+    ...file,
+    path: `${prefix}/${file.path.replace(/^\/+/, "")}`,
+  }));
+  for (const file of files) {
+    try {
+      await unpack(part, file);
+    } catch (error) {
+      const why = pathError(error);
+      if (why === null) throw error;
+      return `cannot unpack ${JSON.stringify(file.path)}: ${why}`;
+    }
+  }
+  // Last, because creating an entry needs a writable directory and changes its time.
+  for (const { kind, path, mode = 0o755, modifiedAt = 0 } of files.toReversed()) {
+    if (kind === "directory") part.directory.finishDirectory(path, mode, modifiedAt);
+  }
+  return null;
+}
+
+async function unpack({ directory, pack, user, hasRoom, signal }: Part, file: PackedFile) {
+  const creation: Creation = { owner: user, directoryMode: 0o755 };
+  const { path, kind, target = "", executable, mode = executable ? 0o755 : 0o644 } = file;
+  if (kind === "directory") return directory.makeDirectory(path, creation);
+  if (directory.has(path, creation)) {
+    throw new JobPathError("the upload, or another input, has a file with that name");
+  }
+  if (kind === "link") return directory.createSymlink(path, creation, Buffer.from(target));
+  const fd = directory.createFile(path, creation, mode);
+  try {
+    for await (const chunk of pack.chunks(file.position, file.sizeBytes, CHUNK_BYTES)) {
+      signal.throwIfAborted();
+      const isLarge = file.sizeBytes > CHUNK_BYTES;
+      if (isLarge && !hasRoom())
+        throw new Error("the disk of this node is too full for the inputs");
+      writeFileSync(fd, chunk);
+      // The lease and other tasks must not wait for all files.
+      await setImmediate();
+    }
+    const modifiedSeconds = (file.modifiedAt ?? 0) / 1000;
+    futimesSync(fd, modifiedSeconds, modifiedSeconds);
+  } finally {
+    closeSync(fd);
+  }
+}
+
+function openFile(path: string): PackReader {
+  const file = Bun.file(path);
+  return new PackReader({
+    sizeBytes: file.size,
+    async read(offset, length, isIntact) {
+      const bytes = await file
+        .slice(offset, offset + length)
+        .bytes()
+        .catch(() => null);
+      if (bytes === null || !isIntact(bytes)) throw new Error("an input on this node is damaged");
+      return bytes;
+    },
+  });
+}

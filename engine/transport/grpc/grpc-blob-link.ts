@@ -1,0 +1,96 @@
+import { type ChannelCredentials, type ServiceError, status } from "@grpc/grpc-js";
+import { BlobsService } from "../../../proto/gen/nl/v1/blobs.ts";
+import { WorkerService } from "../../../proto/gen/nl/v1/worker.ts";
+import { err, ok, type Result } from "../../lib/result.ts";
+import { hashOf, isUpload } from "../../model/blobs/blob-id.ts";
+import type { BlobSource } from "../../model/blobs/manifest.ts";
+import { type NlError, nlError } from "../../model/error-code.ts";
+import type { NodeId } from "../../model/ids.ts";
+import type { BlobLink, BlobRead, BlobSlice } from "../../platform/blob-store.ts";
+import { errorOfCall } from "./grpc-failure.ts";
+import { NodeChannels } from "./node-channels.ts";
+
+/** A frozen node accepts the connection and then says nothing. */
+const CONNECT_MILLIS = 2_000;
+/** For one response. Keepalives detect a dead peer sooner. */
+const CALL_MILLIS = 20_000;
+const IDLE_MILLIS = 60_000;
+
+type Rpc<Req, Res> = {
+  readonly path: string;
+  readonly requestSerialize: (request: Req) => Buffer;
+  readonly responseDeserialize: (bytes: Buffer) => Res;
+};
+
+type Slices = Result<readonly (BlobSlice | null)[], NlError>;
+
+/** Reads blobs from other nodes. Every step has a deadline, so that another holder gets its turn. */
+export class GrpcBlobLink implements BlobLink {
+  readonly #channels: NodeChannels;
+
+  constructor(options: { readonly credentials: ChannelCredentials }) {
+    this.#channels = new NodeChannels(options.credentials, IDLE_MILLIS);
+  }
+
+  async read(source: BlobSource, { ranges, attemptId, mayRelay }: BlobRead): Promise<Slices> {
+    const request = { ranges: [...ranges], attemptId, mayRelay, reader: "" };
+    const answer = await this.#call(source, BlobsService.readBlobs, request);
+    if (answer.ok) return ok(answer.value.slices.map((one) => (one.sizeBytes > 0 ? one : null)));
+    if (answer.error?.code === status.UNIMPLEMENTED) return this.#readUploads(source, ranges);
+    return err(failureOf(source, answer.error));
+  }
+
+  renew(credentials: ChannelCredentials): void {
+    this.#channels.renew(credentials);
+  }
+
+  close(): void {
+    this.#channels.close();
+  }
+
+  /** A server below feature level 6 has only uploads. */
+  async #readUploads(source: BlobSource, ranges: BlobRead["ranges"]): Promise<Slices> {
+    const slices: (BlobSlice | null)[] = [];
+    for (const { id, offset, length } of ranges) {
+      const request = { hash: hashOf(id), offset };
+      const read = isUpload(id)
+        ? await this.#call(source, WorkerService.readUpload, request)
+        : null;
+      if (read?.ok === false && read.error?.code !== status.NOT_FOUND) {
+        return err(failureOf(source, read.error));
+      }
+      const { totalBytes: sizeBytes = 0, data = null } = read?.ok ? read.value : {};
+      slices.push(data && { sizeBytes, data: data.subarray(0, length) });
+    }
+    return ok(slices);
+  }
+
+  /** The error is null if there was no connection. */
+  #call<Req, Res>(source: BlobSource, rpc: Rpc<Req, Res>, request: Req) {
+    const node = { nodeId: source.nodeId as NodeId, address: source.address };
+    return new Promise<Result<Res, ServiceError | null>>((resolve) => {
+      if (node.address === "") return resolve(err(null));
+      this.#channels.connected(node, Date.now() + CONNECT_MILLIS, (client) => {
+        if (client === null) return resolve(err(null));
+        const { path, requestSerialize, responseDeserialize } = rpc;
+        const options = { deadline: Date.now() + CALL_MILLIS };
+        const done = (error: ServiceError | null, response?: Res): void =>
+          resolve(response === undefined ? err(error) : ok(response));
+        client.makeUnaryRequest(
+          path,
+          requestSerialize,
+          responseDeserialize,
+          request,
+          options,
+          done,
+        );
+      });
+    });
+  }
+}
+
+function failureOf({ nodeId }: BlobSource, error: ServiceError | null): NlError {
+  const known = error && errorOfCall(error, `job data on node ${nodeId}`);
+  if (known !== null && known.code !== "indefinite") return known;
+  return nlError("unreachable", `node ${nodeId}, which has the data, is unreachable`, "", 1_000);
+}
