@@ -25,10 +25,11 @@ import {
 import { JobDirectory } from "../files/job-directory.ts";
 import type { PreparedSandbox } from "../files/prepare-sandbox.ts";
 import { UPLOAD_DIRECTORY } from "../files/unpack-upload.ts";
+import { failureHint } from "../hints/failure-hint.ts";
+import type { SandboxView } from "../hints/link-hint.ts";
 import { bootMillis } from "../lease/boot-clock.ts";
 import type { TaskOutput } from "../output/task-output.ts";
 import { type Began, beganNow } from "./journal.ts";
-import { networkHint } from "./network-hint.ts";
 import {
   type Ending,
   endingOf,
@@ -102,6 +103,7 @@ export class Task {
   readonly #directory: string;
   readonly #abort = new AbortController();
   #status: TaskStatus;
+  #sandbox: SandboxView | null = null;
   #running: RunningTask | null = null;
   #began: Began | null = null;
   /** Null unless nl is stopping the task. */
@@ -219,6 +221,7 @@ export class Task {
       const place = await this.#world.prepare(this.request, this.#directory, gate.signal);
       if (!place.ok) return place;
       const { variables, ...found } = place.value;
+      this.#sandbox = { spec: found.spec, mounts: found.mounts, uid: found.uid };
       const launch = this.launch();
       const env = { ...variables, ...launch.env };
       return ok({ ...launch, ...found, env, stdin: this.input ?? found.stdin });
@@ -285,8 +288,13 @@ export class Task {
     this.#cancelKill();
     const wasStopped = began.ending !== null || ((await this.#firstSignal) ?? false);
     const outcome = outcomeOf(exit, wasStopped ? this.#ending : null, this.request.spec);
-    const hasNetwork = this.#status.driver === "plain";
-    const hint = hasNetwork ? "" : await networkHint(this.request.spec, outcome, this.output);
+    const hint = await failureHint({
+      spec,
+      driver: this.#status.driver,
+      outcome,
+      output: this.output,
+      sandbox: this.#sandbox,
+    });
     const directories = { directory: this.#directory, target: this.output.directory };
     const missing = await collectArtifacts(this.request.spec, directories);
     const detail = [hint === "" ? outcome.detail : hint, missing].filter((word) => word !== "");

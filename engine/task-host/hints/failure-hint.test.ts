@@ -1,0 +1,80 @@
+import { afterEach, beforeEach, expect, test } from "bun:test";
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { plainSpec } from "../../documents/jobs/plain-spec.ts";
+import type { JobSpec } from "../../model/job-spec.ts";
+import { NOT_MEASURED } from "../../model/usage/measured-use.ts";
+import { TaskOutput } from "../output/task-output.ts";
+import { failureHint } from "./failure-hint.ts";
+
+let directory = "";
+beforeEach(() => {
+  directory = mkdtempSync(join(tmpdir(), "nl-hint-"));
+});
+afterEach(() => rmSync(directory, { recursive: true, force: true }));
+
+type Run = Partial<JobSpec> & { readonly exitCode?: number; readonly uid?: number };
+
+async function hintFor(printed: string, { exitCode = 2, uid, ...fields }: Run): Promise<string> {
+  const output = new TaskOutput(mkdtempSync(join(directory, "output")), { keepBytes: 1024 });
+  await output.write("stderr", Buffer.from(`${printed}\n`));
+  const spec = { ...plainSpec(["x"]), workdir: "/work", ...fields };
+  const mounts = [{ source: directory, target: "/work", readOnly: false }];
+  const hint = await failureHint({
+    spec,
+    driver: spec.here === "" ? "bubblewrap" : "plain",
+    outcome: { end: "exited", exitCode, signal: "", detail: "", ...NOT_MEASURED },
+    output,
+    sandbox: { spec, mounts, uid: uid ?? process.getuid?.() ?? 0 },
+  });
+  output.complete();
+  return hint;
+}
+
+const PIDS = "the job is limited to 128 processes and threads: raise the limit with --pids N";
+const FULL = "No space left on device";
+const volumes = [{ source: "data", target: "/data", readOnly: false }];
+
+test.each<[string, Run, string]>([
+  ["sh: 0: Cannot fork", {}, PIDS],
+  ["sh: can't fork: Resource temporarily unavailable", {}, PIDS],
+  ["bash: fork: retry: Resource temporarily unavailable", {}, PIDS],
+  ["RuntimeError: can't start new thread", {}, PIDS],
+  ["Cannot fork", { here: "/home/alice" }, ""],
+  [`dd: ${FULL}`, {}, "/tmp is limited to 64Mi: raise the limit with --tmp SIZE"],
+  [FULL, { tmpBytes: 2 ** 30 }, "/tmp is limited to 1Gi: raise the limit with --tmp SIZE"],
+  [`/dev/shm/x: ${FULL}`, {}, expect.stringContaining("--shm SIZE")],
+  [`/data/x: ${FULL}`, { volumes }, ""],
+  [FULL, { here: "/home/alice" }, ""],
+  ["Temporary failure in name resolution", {}, "the job had no network: use --network bridge"],
+  ["[Errno 111] Connection refused", {}, expect.stringContaining("--network host")],
+  ["Network is unreachable", { exitCode: 0 }, ""],
+  ["bad address", { network: "bridge" }, ""],
+  ["no such table", {}, ""],
+])("the hint for %p with %j", async (printed, run, hint) => {
+  expect(await hintFor(printed, run)).toEqual(hint);
+});
+
+test("names a chain of links that leaves the sandbox, but no link that stays inside", async () => {
+  mkdirSync(join(directory, "bin"));
+  symlinkSync("python3", join(directory, "bin/python"));
+  symlinkSync("/home/alice/.pyenv/python3", join(directory, "bin/python3"));
+  symlinkSync("../data", join(directory, "data"));
+  symlinkSync("missing", join(directory, "inside"));
+  symlinkSync("loop", join(directory, "loop"));
+
+  expect(await hintFor("nl: 6: exec: bin/python: not found", {})).toBe(
+    "bin/python links to /home/alice/.pyenv/python3, which is outside the sandbox: use --here, or mount it with --volume",
+  );
+  expect(await hintFor("No such file or directory: 'data/a.csv'", {})).toStartWith(
+    "data/a.csv links to /data/a.csv,",
+  );
+  expect(await hintFor("inside loop /etc/other: not found", {})).toBe("");
+});
+
+test("does not reveal a link in a directory that the job's user cannot enter", async () => {
+  symlinkSync("/secret", join(directory, "link"));
+
+  expect(await hintFor("link: not found", { uid: 54_321 })).toBe("");
+});

@@ -1,0 +1,80 @@
+import { enforcedLimit } from "../../model/here.ts";
+import { formatNumber } from "../../model/job-fields/format-value.ts";
+import type { JobSpec } from "../../model/job-spec.ts";
+import { shmBytesOf, tmpBytesOf } from "../drivers/process/sandbox.ts";
+import type { TaskOutput } from "../output/task-output.ts";
+import type { Outcome } from "../tasks/task-end.ts";
+import { linkHint, type SandboxView } from "./link-hint.ts";
+
+type Ended = {
+  readonly spec: JobSpec;
+  readonly driver: string;
+  readonly outcome: Outcome;
+  readonly output: TaskOutput;
+  /** Null for an adopted task. */
+  readonly sandbox: SandboxView | null;
+};
+
+/** What shells, C libraries and language runtimes print at each limit. */
+const NO_PROCESS =
+  /can(?:not|'t) fork|fork(?:\(\))?(?: failed)?: (?:retry|resource temporarily)|(?:spawn|pthread_create|new thread).*(?:EAGAIN|resource temporarily|failed)|can't start new thread|create (?:new )?(?:native|OS) thread|spawn thread|BlockingIOError: \[Errno 11\] Resource/i;
+const NO_SPACE = /No space left on device|ENOSPC/i;
+const NO_NETWORK =
+  /Temporary failure in name resolution|Network is unreachable|Could not resolve host|bad address|Temporary failure resolving|EAI_AGAIN|ENETUNREACH|could not translate host name/i;
+const REFUSED = /Connection refused|ECONNREFUSED|Failed to connect to (?:localhost|127\.)/i;
+const NOT_FOUND = /not found|No such file|ENOENT|can't open/i;
+
+const LAST_BYTES = 4096;
+
+/**
+ * One line that names the limit of the sandbox that a failed job reported, and the flag that raises
+ * it. Empty if the end of its output reports none.
+ */
+export async function failureHint(ended: Ended): Promise<string> {
+  const { spec, outcome, sandbox } = ended;
+  const hasFailed = outcome.end === "exited" ? outcome.exitCode !== 0 : outcome.end === "signalled";
+  if (!hasFailed) return "";
+  const lines = await lastLines(ended.output);
+  const matching = (sign: RegExp): string[] => lines.filter((line) => sign.test(line));
+  const pids = enforcedLimit(spec, "pids", spec.resources.pids);
+  if (Number.isFinite(pids) && matching(NO_PROCESS).length > 0) {
+    return `the job is limited to ${pids} processes and threads: raise the limit with --pids N`;
+  }
+  if (ended.driver === "plain") return "";
+  return (
+    spaceHint(spec, matching(NO_SPACE)) ||
+    networkHint(spec, matching) ||
+    (sandbox === null ? "" : await linkHint(sandbox, matching(NOT_FOUND)))
+  );
+}
+
+/** Reads both streams, because test runners and `2>&1` print errors on standard output. */
+async function lastLines(output: TaskOutput): Promise<readonly string[]> {
+  const { signal } = new AbortController();
+  const chunks = { stdout: "", stderr: "" };
+  const request = { offset: 0, tailBytes: LAST_BYTES, follow: false, holds: false, signal };
+  for await (const { stream, data } of output.read(request)) {
+    chunks[stream === "stderr" ? "stderr" : "stdout"] += Buffer.from(data).toString();
+  }
+  return `${chunks.stderr}\n${chunks.stdout}`.split("\n");
+}
+
+/** A volume is as large as its disk, so no flag helps if the error names a file in one. */
+function spaceHint(spec: JobSpec, errors: readonly string[]): string {
+  const line = errors.at(-1);
+  if (line === undefined) return "";
+  const limited = (path: string, bytes: number, flag: string): string =>
+    `${path} is limited to ${formatNumber("size", bytes)}: raise the limit with ${flag} SIZE`;
+  if (line.includes("/dev/shm")) return limited("/dev/shm", shmBytesOf(spec), "--shm");
+  const isInVolume = spec.volumes.some(({ target }) => line.includes(target));
+  return isInVolume ? "" : limited("/tmp", tmpBytesOf(spec), "--tmp");
+}
+
+/** Without a network, only a connection to the job's own loopback address can be refused. */
+function networkHint({ network }: JobSpec, matching: (sign: RegExp) => string[]): string {
+  if (network !== "none") return "";
+  if (matching(NO_NETWORK).length > 0) return "the job had no network: use --network bridge";
+  return matching(REFUSED).length > 0
+    ? "the job had no network, and its localhost is not the node's: use --network host"
+    : "";
+}
