@@ -1,4 +1,4 @@
-import { describe, expect, test } from "bun:test";
+import { describe, expect, spyOn, test } from "bun:test";
 import { err } from "../../lib/result.ts";
 import { SPEC_DEFAULTS } from "../../model/job-fields/spec-defaults.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
@@ -186,3 +186,22 @@ test.each<[DriverPolicy["plainFor"], boolean, boolean]>([
     }
   },
 );
+
+test("a job without an image uses Docker exactly when the node reports that it does", async () => {
+  const answers = [false, true, false, true];
+  const docker = {
+    ...driver("docker", true),
+    probe: () => driver("docker", answers.shift() ?? true).probe(),
+  };
+  const steps = new DriverLadder([docker, driver("bubblewrap", true)], ALLOWED);
+  const now = spyOn(performance, "now");
+  await steps.statuses();
+  now.mockReturnValue(performance.now() + 60_000);
+
+  const beforeReport = await chosen(steps, job());
+  await steps.statuses();
+  const afterMissedProbe = await chosen(steps, job());
+  now.mockRestore();
+
+  expect([beforeReport, afterMissedProbe]).toEqual(["bubblewrap", "docker"]);
+});

@@ -37,6 +37,8 @@ export class DriverLadder {
   readonly #policy: DriverPolicy;
   readonly #known = new Map<DriverName, Known>();
   #hasDockerWorked = false;
+  /** Whether `statuses` last reported that Docker runs jobs without an image; null before that. */
+  #isDockerReported: boolean | null = null;
 
   constructor(drivers: readonly TaskDriver[], policy: DriverPolicy) {
     this.#drivers = new Map(drivers.map((driver) => [driver.name, driver]));
@@ -68,7 +70,9 @@ export class DriverLadder {
     const statuses = this.all().map(async ({ name }) => {
       const rejection = this.#rejection(name);
       if (rejection !== null) return { name, usable: false, detail: rejection, limits: [] };
-      return (await this.#probe(name)).status;
+      const { status, runsUnnamed } = await this.#probe(name);
+      if (name === "docker") this.#isDockerReported = status.usable && runsUnnamed;
+      return status;
     });
     return Promise.all(statuses);
   }
@@ -88,13 +92,24 @@ export class DriverLadder {
     }
     const until = performance.now() + DOCKER_TIMEOUT_MILLIS;
     for (;;) {
-      const tried = await this.#firstOf(steps, job);
+      const tried = await this.#firstOf(this.#asReported(steps), job);
       if (tried.ok) return tried;
       const isWorthWaiting = this.#isDockerUnavailable(tried.error) && performance.now() < until;
       if (!isWorthWaiting || signal.aborted) return err(summaryOf(tried.error));
       await Bun.sleep(DOCKER_POLL_MILLIS);
       this.#known.delete("docker");
     }
+  }
+
+  /**
+   * An image and the node have different programs. A job that can use either gets the one that the
+   * node reports, and does not depend on whether a busy daemon answers a single probe in time.
+   */
+  #asReported(steps: readonly DriverName[]): readonly DriverName[] {
+    const hasChoice = steps.length > 1 && steps.includes("docker");
+    if (!hasChoice || this.#isDockerReported === null || this.#policy.choice !== "auto")
+      return steps;
+    return steps.filter((name) => (name === "docker") === this.#isDockerReported);
   }
 
   /** A job with `here` needs an account instead of a driver permission: see `prepareSandbox`. */
