@@ -69,7 +69,8 @@ export class UploadDirectory {
    * needed. False: the user's needed uploads alone take more than `keepBytes`.
    */
   async evict({ user, keepBytes, parts }: Eviction): Promise<boolean> {
-    const archives = await this.#list(parts);
+    await this.removeParts(parts);
+    const archives = await this.#list();
     const needed = this.#needed();
     const pinned = archives.filter(({ hash, users }) => needed.has(hash) && users.includes(user));
     let ownBytes = pinned.reduce((sum, { bytes }) => sum + bytes, 0);
@@ -84,16 +85,22 @@ export class UploadDirectory {
     return true;
   }
 
-  /** Most recently used first. Removes the parts that nobody writes to any more. */
-  async #list(parts: ReadonlySet<string>): Promise<readonly Archive[]> {
+  /** Removes every `*.part` except those that are being received. */
+  async removeParts(receiving: ReadonlySet<string>): Promise<void> {
+    for (const name of await readdir(this.#directory)) {
+      const path = join(this.#directory, name);
+      if (name.endsWith(".part") && !receiving.has(path)) await rm(path, { force: true });
+    }
+  }
+
+  /** Most recently used first. */
+  async #list(): Promise<readonly Archive[]> {
     const hashes: string[] = [];
     const owners = new Map<string, string[]>();
     for (const name of await readdir(this.#directory)) {
-      const path = join(this.#directory, name);
       const [, hash = "", user] = /^([0-9a-f]{64})\.(?:tar|(.+)\.owner)$/.exec(name) ?? [];
       if (user !== undefined) owners.set(hash, [...(owners.get(hash) ?? []), user]);
       else if (hash !== "") hashes.push(hash);
-      else if (name.endsWith(".part") && !parts.has(path)) await rm(path, { force: true });
     }
     const archives = await Promise.all(
       hashes.map(async (hash) => {

@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, expect, test } from "bun:test";
+import { afterEach, beforeEach, expect, jest, test } from "bun:test";
 import { mkdtempSync, readdirSync, rmSync, utimesSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -30,6 +30,24 @@ function send(uploads: UploadFiles, user: string, text: string, [from, to] = [0,
   const chunk = { hash: hashOf(text), totalBytes: text.length, offset: from, data };
   return uploads.put(chunk, uploader(user));
 }
+
+test("an interrupted upload is removed after ten minutes, without another upload", async () => {
+  jest.useFakeTimers();
+  try {
+    const uploads = new UploadFiles(directory);
+    const sweep = jest.spyOn(uploads, "sweep");
+    const filesAfter = async (minutes: number): Promise<number> => {
+      jest.advanceTimersByTime(minutes * 60_000);
+      await sweep.mock.results.at(-1)?.value;
+      return readdirSync(directory).length;
+    };
+    await send(uploads, "alice", "interrupted", [0, 4]);
+
+    expect([await filesAfter(9), await filesAfter(2)]).toEqual([1, 0]);
+  } finally {
+    jest.useRealTimers();
+  }
+});
 
 test("a user owns an upload only after sending all of it, also after a restart", async () => {
   const uploads = new UploadFiles(directory);

@@ -17,6 +17,8 @@ const UNFINISHED_MAX = 32;
 /** An unfinished upload that has been idle this long no longer takes up space. */
 const ABANDONED_MILLIS = 10 * 60_000;
 
+const SWEEP_MILLIS = 60_000;
+
 /** What a restore brings back belongs to no user. */
 const THIS_NODE: Uploader = { user: "", limitBytes: Number.POSITIVE_INFINITY };
 
@@ -48,6 +50,7 @@ export class UploadFiles implements UploadStore {
   readonly #listener: Listener;
   readonly #unfinished = new Map<string, Unfinished>();
   #beginning: Promise<unknown> = Promise.resolve();
+  #sweepTimer: Timer | undefined;
 
   /** `needed`: the hashes of the uploads that must not be evicted. */
   constructor(
@@ -58,6 +61,31 @@ export class UploadFiles implements UploadStore {
     this.#listener = listener;
     this.#folder = directory;
     this.#directory = new UploadDirectory(directory, needed, listener.onEvicted);
+    this.#sweepLater();
+  }
+
+  /** Removes the files of uploads that were abandoned, failed, or were cut off by a restart. */
+  async sweep(): Promise<void> {
+    // In turn with `#begin`, which creates a file before it records it.
+    this.#beginning = this.#beginning
+      .then(() => {
+        this.#dropIdle();
+        return this.#directory.removeParts(this.#partPaths());
+      })
+      .catch(() => undefined);
+    await this.#beginning;
+    if (this.#unfinished.size > 0) this.#sweepLater();
+  }
+
+  #sweepLater(): void {
+    this.#sweepTimer ??= setTimeout(() => {
+      this.#sweepTimer = undefined;
+      void this.sweep();
+    }, SWEEP_MILLIS).unref();
+  }
+
+  #partPaths(): ReadonlySet<string> {
+    return new Set([...this.#unfinished.values()].map(({ path }) => path));
   }
 
   async put(chunk: UploadChunk, uploader = THIS_NODE): Taking {
@@ -125,12 +153,13 @@ export class UploadFiles implements UploadStore {
       chargedBytes(totalBytes),
     );
     await mkdir(this.#folder, { recursive: true, mode: 0o700 });
-    const parts = new Set([...this.#unfinished.values()].map(({ path }) => path));
+    const parts = this.#partPaths();
     if (!(await this.#directory.evict({ user, keepBytes: limitBytes - reserved, parts }))) {
       return false;
     }
     const path = join(this.#folder, `${crypto.randomUUID()}.part`);
     await writeFile(path, "", { mode: 0o600 });
+    this.#sweepLater();
     this.#unfinished.set(key, {
       key,
       user,
@@ -144,11 +173,15 @@ export class UploadFiles implements UploadStore {
     return true;
   }
 
-  /** Returns the unfinished uploads that the user still has. */
-  #dropAbandoned(user: string): readonly Unfinished[] {
+  #dropIdle(): void {
     for (const { key, writtenAt } of this.#unfinished.values()) {
       if (writtenAt < Date.now() - ABANDONED_MILLIS) this.#unfinished.delete(key);
     }
+  }
+
+  /** Returns the unfinished uploads that the user still has. */
+  #dropAbandoned(user: string): readonly Unfinished[] {
+    this.#dropIdle();
     const own = [...this.#unfinished.values()].filter((one) => one.user === user);
     const oldest = own.length >= UNFINISHED_MAX ? own.shift() : undefined;
     if (oldest !== undefined) this.#unfinished.delete(oldest.key);
