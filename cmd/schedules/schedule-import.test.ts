@@ -64,7 +64,10 @@ test("the output is a file for nl apply, with each schedule named after its comm
     world,
   });
 
-  expect({ code, err }).toEqual({ code: 0, err: "" });
+  expect({ code, err }).toEqual({
+    code: 0,
+    err: "these jobs run in a sandbox; to run them as cron does, add --here\n",
+  });
   expect(wishes.map(({ name }) => name)).toEqual([
     ...["backup", "backup-incremental", "artisan-schedule-run", "pg_dump", "report", "curl"],
     ...["curl-retry", "mail", "find", "rsync", "docker-exec", "make", "nightly", "a-b", "certbot"],
@@ -163,6 +166,7 @@ test("an unsupported line is reported and commented out; the rest is converted",
     "standard input, line 3: @reboot applies to a single machine: keep this line in its crontab",
     expect.stringMatching(/^standard input, line 4: cron: "25" is not a valid hour/),
     "standard input, line 5: has more than five fields before its command",
+    expect.stringContaining("add --here"),
     "",
   ]);
   expect(out).toContain("  # dumps\n  # MAILTO=ann\n  #   nl does not send mail: use `notify:`");

@@ -63,10 +63,13 @@ export const scheduleImport = command({
     const head = isHere ? headForHere(timezone) : headOf(timezone);
     world.out(isJson ? `${JSON.stringify({ schedules })}\n` : `${head}${yaml}`);
     for (const sentence of [...warnings, ...refused]) world.err(`${cleanLine(sentence)}\n`);
+    if (!isHere && Object.keys(schedules).length > 0) world.err(SANDBOXED);
     if (refused.length === 0) return 0;
     return Object.keys(schedules).length === 0 ? EXIT_FAILED : EXIT_PARTLY_FAILED;
   },
 });
+
+const SANDBOXED = "these jobs run in a sandbox; to run them as cron does, add --here\n";
 
 const headForHere = (timezone: string): string => `\
 # For nl apply -f. Times use this machine's zone, ${timezone}; change it with --set timezone=ZONE.
