@@ -228,6 +228,15 @@ export const tree: NlGroup = group(
             rm: async () => (await import("./resources/resource.ts")).resourceRm,
           },
         }),
+      defaults: () =>
+        group({
+          meta: { name: "defaults", description: "Manage the cluster's job defaults" },
+          subCommands: {
+            ls: async () => (await import("./defaults/defaults.ts")).defaultsLs,
+            set: async () => (await import("./defaults/defaults.ts")).defaultsSet,
+            rm: async () => (await import("./defaults/defaults.ts")).defaultsRm,
+          },
+        }),
       quota: () =>
         group({
           meta: { name: "quota", description: "Manage resource quotas" },

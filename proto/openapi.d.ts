@@ -529,6 +529,7 @@ export type JobSpec = {
   readonly here: string;
   readonly machine: string;
   readonly givenLimits: ReadonlyArray<string>;
+  readonly explicit: ReadonlyArray<string>;
   readonly submittedMemoryBytes: number;
   readonly notify: ReadonlyArray<{
     readonly to: string;

@@ -1919,6 +1919,51 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+  /v1/defaults:
+    get:
+      operationId: getJobDefaults
+      tags:
+        - defaults
+      summary: "Get the cluster's job defaults"
+      parameters: []
+      responses:
+        2XX:
+          description: done
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/GetJobDefaultsResponse"
+        default:
+          description: error
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+    post:
+      operationId: setJobDefaults
+      tags:
+        - defaults
+      summary: Set job defaults; omitted fields keep their values
+      parameters: []
+      requestBody:
+        required: false
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/SetJobDefaultsRequest"
+      responses:
+        2XX:
+          description: done
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/SetJobDefaultsResponse"
+        default:
+          description: error
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
   /v1/templates:
     get:
       operationId: listTemplates
@@ -3333,6 +3378,10 @@ components:
           type: array
           items:
             type: string
+        explicit:
+          type: array
+          items:
+            type: string
         submittedMemoryBytes:
           type: number
         notify:
@@ -3473,6 +3522,7 @@ components:
         - here
         - machine
         - givenLimits
+        - explicit
         - submittedMemoryBytes
         - notify
         - after
@@ -8140,6 +8190,76 @@ components:
           type: number
       required:
         - index
+      additionalProperties: {}
+    GetJobDefaultsResponse:
+      type: object
+      properties:
+        image:
+          type: string
+          description: "empty for the node's default image"
+        driver:
+          type: string
+          description: "auto, docker or process; empty for the built-in default"
+        memoryBytes:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: 0 for the built-in default
+        timeoutMillis:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: 0 for the built-in default
+      required:
+        - image
+        - driver
+        - memoryBytes
+        - timeoutMillis
+      additionalProperties: {}
+    SetJobDefaultsRequest:
+      type: object
+      properties:
+        image:
+          type: string
+          description: "empty for the node's default image"
+        driver:
+          type: string
+          description: "auto, docker or process; empty for the built-in default"
+        memoryBytes:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: 0 for the built-in default
+        timeoutMillis:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: 0 for the built-in default
+      additionalProperties: false
+    SetJobDefaultsResponse:
+      type: object
+      properties:
+        image:
+          type: string
+          description: "empty for the node's default image"
+        driver:
+          type: string
+          description: "auto, docker or process; empty for the built-in default"
+        memoryBytes:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: 0 for the built-in default
+        timeoutMillis:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: 0 for the built-in default
+      required:
+        - image
+        - driver
+        - memoryBytes
+        - timeoutMillis
       additionalProperties: {}
     ListTemplatesResponse:
       type: object

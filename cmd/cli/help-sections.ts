@@ -48,6 +48,7 @@ export const SECTIONS: Readonly<Record<string, readonly string[]>> = {
     "notify",
     "quota",
     "resource",
+    "defaults",
     "usage",
     "audit",
   ],

@@ -12,7 +12,7 @@ import { TYPE_ARGS, TYPE_REPEAT, wantedSpec } from "../templates/type-flags.ts";
 import { typesOfLines } from "../templates/typed-jobs.ts";
 import { typedSpec } from "../templates/typed-spec.ts";
 import { Uploads } from "../uploads/uploads.ts";
-import { completeBatchJob } from "./submit/batch/batch-job.ts";
+import { completeBatchJob, isSandboxedBatchJob } from "./submit/batch/batch-job.ts";
 import { openSource } from "./submit/job-lines.ts";
 import { reportWaiting } from "./submit/report-waiting.ts";
 import { completeSpec, finish, idFor, printId, submitted } from "./submit/run-job.ts";
@@ -24,7 +24,7 @@ export const submit = command({
   name: "submit",
   summary: "Submit a job, or many with --jsonl, and print the ids",
   examples: [
-    "nl submit -- make test",
+    "nl submit --here -- make test",
     "nl submit -f job.yaml --wait",
     "generate-jobs | nl submit --jsonl -f -",
     "nl submit --type test_sleep -p seconds=5",
@@ -99,12 +99,13 @@ async function submitOne(invocation: Invocation, world: World): Promise<number> 
   return withClient({ invocation, world }, async (client) => {
     const jobId = await idFor(invocation, client);
     const spec = await completeSpec(await wanted(client), client, { invocation, uploads });
-    const whole = completeBatchJob(spec, world);
+    const defaults = isSandboxedBatchJob(spec) ? await client.getJobDefaults() : null;
+    const whole = completeBatchJob(spec, world, defaults?.ok ? defaults.value : undefined);
     await uploads.send(client, whole);
     await submitted(client.submitJob({ jobId, spec: whole }), { jobId, world, patienceMillis: 0 });
     printId(jobId, format, world);
     if (!invocation.isSet("wait")) return 0;
-    const hasStarted = reportWaiting(client, { jobId, world });
+    const hasStarted = reportWaiting(client, { jobId, world, invocation });
     const job = await client.waitJob(jobId, world.interrupted);
     hasStarted();
     if (world.interrupted.aborted) {

@@ -47,7 +47,7 @@ export const map = command({
     "nl map -k -- echo {#} {} ::: a b c",
     "ls *.csv | nl map --here -- gzip {}",
     "find . -name '*.wav' -print0 | nl map -0 --here -j 4 -- flac {} -o {.}.flac",
-    `seq 100 | nl map --tag --max-failures 3 -- sh -c 'echo $((NL_ARRAY_ITEM * 2))'`,
+    `seq 10 | nl map --tag --max-failures 3 -- sh -c 'echo $((NL_ARRAY_ITEM * 2))'`,
     "nl map --attach 01j9xk5a",
   ],
   args: {

@@ -45,8 +45,8 @@ export const scheduleAdd = command({
   name: "add",
   summary: "Create a schedule that runs one command",
   examples: [
-    "nl schedule add backup --cron '15 2 * * *' -- ./backup.sh",
-    "nl schedule add ping --every 5m --image curlimages/curl -- curl -f https://example.com",
+    "nl schedule add backup --cron '15 2 * * *' --here -- ./backup.sh",
+    "nl schedule add heartbeat --every 5m -- date",
   ],
   args: {
     ...TIMING_ARGS,

@@ -16,6 +16,7 @@ import type { JobId } from "../model/ids.ts";
 import type { SubmittedSpec } from "../model/job-fields/spec-defaults.ts";
 import type { AccessCalls } from "./calls/access.ts";
 import type { ClusterCalls } from "./calls/cluster.ts";
+import type { DefaultsCalls } from "./calls/defaults.ts";
 import type { FlowCalls } from "./calls/flows.ts";
 import type { HistoryCalls } from "./calls/history.ts";
 import type { JobCalls } from "./calls/jobs.ts";
@@ -95,6 +96,7 @@ export interface Client
     NotificationCalls,
     QuotaCalls,
     ResourceCalls,
+    DefaultsCalls,
     ScheduleCalls,
     SecretCalls,
     TemplateCalls {

@@ -2,6 +2,7 @@ import { ClusterService } from "../../proto/gen/nl/v1/cluster.ts";
 import { type Job, JobsService, type ReadOutputRequest } from "../../proto/gen/nl/v1/jobs.ts";
 import { accessCalls } from "./calls/access.ts";
 import { clusterCalls } from "./calls/cluster.ts";
+import { defaultsCalls } from "./calls/defaults.ts";
 import { flowCalls } from "./calls/flows.ts";
 import { historyCalls } from "./calls/history.ts";
 import { jobCalls } from "./calls/jobs.ts";
@@ -59,6 +60,7 @@ export function connect(options: ConnectOptions): GrpcClient {
     ...historyCalls(calls),
     ...quotaCalls(calls),
     ...resourceCalls(calls),
+    ...defaultsCalls(calls),
     ...maintenanceCalls(calls),
     waitJob: (idOrPrefix, signal): Answer<Job> => waitJob(calls, idOrPrefix, signal),
     waitJobs: (ids, signal) => waitJobs(calls, ids, signal),

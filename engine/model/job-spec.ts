@@ -75,6 +75,8 @@ export type JobSpec = {
   readonly machine: string;
   /** With `here`, the limits that are enforced even at their default values. */
   readonly givenLimits: readonly string[];
+  /** Fields that the cluster's job defaults must not replace. Empty once the job is admitted. */
+  readonly explicit: readonly string[];
   /** The submitted `resources.memoryBytes` once the cluster has raised it; otherwise 0. */
   readonly submittedMemoryBytes: number;
   /** Jobs that must finish before this one starts. */

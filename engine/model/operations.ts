@@ -129,6 +129,8 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
   "Shares.SetQuota": { roles: OPERATORS, runsOn: "leader", retry: "idempotent", rest: ["POST /v1/quotas/{id}"] },
   "Shares.ListResources": { roles: USERS, runsOn: "any", retry: "safe", rest: ["GET /v1/resources"] },
   "Shares.SetResource": { roles: OPERATORS, runsOn: "leader", retry: "idempotent", rest: ["POST /v1/resources/{id}"] },
+  "Shares.GetJobDefaults": { roles: USERS, runsOn: "any", retry: "safe", rest: ["GET /v1/defaults"] },
+  "Shares.SetJobDefaults": { roles: ADMINS, runsOn: "leader", retry: "idempotent", rest: ["POST /v1/defaults"] },
 
   // Offline tools query the cluster with the certificate of a stopped node.
   "Nodes.ListNodes": { roles: USERS_AND_NODES, runsOn: "any", retry: "safe", rest: ["GET /v1/nodes"] },

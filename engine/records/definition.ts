@@ -43,15 +43,20 @@ function printField(key: string, field: Field, message: Values): unknown {
   if (value === undefined) return undefined;
   if (field.type === "custom") return CUSTOM_PRINTERS[key as CustomKey](value as never);
   if (isNumeric(field)) return printNumber(key, field, message);
-  return value === field.default ? undefined : value;
+  return value === field.default && !isExplicit(field, message) ? undefined : value;
 }
+
+const isExplicit = ({ name = "" }: Field, message: Values): boolean =>
+  (message["explicit"] as readonly string[] | undefined)?.includes(name) === true;
 
 function printNumber(key: string, field: NumberField, message: Values): unknown {
   const value = message[key];
   const isGiven = (message["givenLimits"] as readonly string[] | undefined)?.includes(key);
   const isDefault =
     value === defaultAmong(field, message) || (value === 0 && field.level !== undefined);
-  return isDefault && !isGiven ? undefined : formatNumber(field.type, value as number);
+  return isDefault && !isGiven && !isExplicit(field, message)
+    ? undefined
+    : formatNumber(field.type, value as number);
 }
 
 /** The number 0 is a value; empty text, lists and mappings are not. */

@@ -12,6 +12,7 @@ import {
   closedTo,
   hasLabel,
   type Missing,
+  NAME_LABEL,
   type Obstacle,
   obstacleFor,
   permanentObstacle,
@@ -22,6 +23,8 @@ import { MissingUnits } from "./missing-units.ts";
 /** Why a job is waiting: a summary, and the obstacle on each node. */
 export type Waiting = {
   readonly words: string;
+  /** How to grant the permission or label that it waits for, if no node has that. */
+  readonly remedy?: string;
   /** Its 1-based position among runnable jobs; 0 if it is waiting for more than capacity. */
   readonly position: number;
   readonly nodes: readonly { readonly nodeId: NodeId; readonly reason: string }[];
@@ -33,6 +36,8 @@ type WhyInput = {
   readonly suspects: ReadonlySet<NodeId>;
   readonly lowOnDisk: ReadonlySet<NodeId>;
 };
+
+type Cause = Pick<Waiting, "words" | "remedy">;
 
 type Reasons = Omit<Waiting, "position"> & { readonly isForRoom: boolean };
 
@@ -59,8 +64,8 @@ export class WhyWaiting {
     if (job.state !== "pending") return null;
     const kept = keptBy(view, job, now) ?? keptByQuota(view, job) ?? keptByArray(view, job);
     if (kept !== null) return { words: kept, position: 0, nodes: [] };
-    const { isForRoom, words, nodes } = this.#reasonsFor(demandOf(job));
-    return { words, position: isForRoom ? view.countAhead(jobId, now) + 1 : 0, nodes };
+    const { isForRoom, ...reasons } = this.#reasonsFor(demandOf(job));
+    return { ...reasons, position: isForRoom ? view.countAhead(jobId, now) + 1 : 0 };
   }
 
   /** The short form of the reason; empty when the job is not waiting. */
@@ -154,28 +159,29 @@ function reasonsFor(capacities: readonly Capacity[], demand: Demand, units: Miss
   }
   const every = open.length === capacities.length ? "every node" : "every node that accepts jobs";
   const missing = open.map(({ obstacle }) => obstacle);
-  const labels = (): string => labelsAwaited(capacities, demand.asks.requires);
-  const words = plainAwaited(open, demand) ?? wordsFor(missing, every, labels);
-  return { isForRoom, words, nodes };
+  const labels = (): Cause => labelsAwaited(capacities, demand.asks.requires);
+  const awaited = plainAwaited(open, demand) ?? wordsFor(missing, every, labels);
+  return { isForRoom, ...awaited, nodes };
 }
 
 /** Null unless every node with the required labels lacks only the permission for the plain driver. */
 function plainAwaited(
   open: readonly { readonly room: Capacity; readonly obstacle: Obstacle | null }[],
   { asks }: Demand,
-): string | null {
+): Cause | null {
   const named = open.filter(({ room: capacity }) =>
     asks.requires.every((one) => hasLabel(capacity.node, one)),
   );
   if (named.length === 0 || named.some(({ obstacle }) => obstacle?.kind !== "no-driver"))
     return null;
   if (asks.drivers.includes("plain")) {
-    return "waits for a node that allows jobs without a sandbox: nl agent --allow plain";
+    const remedy = "nl agent --allow plain";
+    return { words: `waits for a node that allows jobs without a sandbox: ${remedy}`, remedy };
   }
   const isReserved =
     asks.isRestricted && named.some(({ room: capacity }) => capacity.node.drivers.length > 0);
   return isReserved
-    ? "waits for a node with a sandbox: running without one needs the admin role"
+    ? { words: "waits for a node with a sandbox: running without one needs the admin role" }
     : null;
 }
 
@@ -183,28 +189,37 @@ function plainAwaited(
 function wordsFor(
   obstacles: readonly (Obstacle | null)[],
   every: string,
-  labels: () => string,
-): string {
-  if (obstacles.length === 0) return "no node is accepting jobs";
-  if (obstacles.some((obstacle) => obstacle?.kind === "too-small")) return `too large for ${every}`;
+  labels: () => Cause,
+): Cause {
+  if (obstacles.length === 0) return { words: "no node is accepting jobs" };
+  if (obstacles.some((obstacle) => obstacle?.kind === "too-small"))
+    return { words: `too large for ${every}` };
   for (const obstacle of obstacles) {
     if (obstacle?.kind === "unlabelled") return labels();
     if (obstacle?.kind !== "lacks") continue;
-    return `waits for a node that offers ${obstacle.need.what}: ${obstacle.need.remedy}`;
+    const { what, remedy } = obstacle.need;
+    return { words: `waits for a node that offers ${what}: ${remedy}`, remedy };
   }
-  return "waits for a node with the driver it needs";
+  return { words: "waits for a node with the driver it needs" };
 }
 
 /** An unavailable node may have the labels. Otherwise list those no node has, alone or together. */
-function labelsAwaited(capacities: readonly Capacity[], labels: readonly string[]): string {
+function labelsAwaited(capacities: readonly Capacity[], labels: readonly string[]): Cause {
   const isOn = (label: string) => (capacity: Capacity) => hasLabel(capacity.node, label);
   for (const capacity of capacities.filter((one) => labels.every((label) => isOn(label)(one)))) {
     const closed = closedTo(capacity);
-    if (closed !== null) return `waits for ${capacity.node.id}, which ${reasonFor(closed)}`;
+    if (closed !== null)
+      return { words: `waits for ${capacity.node.id}, which ${reasonFor(closed)}` };
   }
   const unknown = labels.filter((label) => !capacities.some(isOn(label)));
   const names = unknown.length === 0 ? labels : unknown;
-  return `waits for a node with label ${names.join(" and ")}`;
+  const words = `waits for a node with label ${names.join(" and ")}`;
+  const isName = (label: string): boolean => label.startsWith(`${NAME_LABEL}=`);
+  if (unknown.some(isName)) return { words, remedy: "check the node's name: nl node ls" };
+  const flags = names
+    .filter((label) => !isName(label))
+    .map((label) => `--label ${label.includes("=") ? label : `${label}=true`}`);
+  return { words, remedy: `nl agent ${flags.join(" ")}` };
 }
 
 export function reasonFor(obstacle: Obstacle): string {

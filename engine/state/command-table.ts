@@ -16,6 +16,7 @@ import { REDEEM_JOIN_TOKEN } from "./cluster/redeem-join-token.ts";
 import { REVOKE_JOIN_TOKEN } from "./cluster/revoke-join-token.ts";
 import { SET_RAFT_ROLE } from "./cluster/set-raft-role.ts";
 import type { CommandBody } from "./command.ts";
+import { SET_JOB_DEFAULTS } from "./defaults/job-defaults.ts";
 import { FAN_OUT } from "./flows/fan-out.ts";
 import { FEED_ITEMS } from "./flows/feed-items.ts";
 import { SUBMIT_FLOW } from "./flows/submit-flow.ts";
@@ -95,6 +96,7 @@ export const COMMANDS = {
 
   setQuota: SET_QUOTA,
   setResource: SET_RESOURCE,
+  setJobDefaults: SET_JOB_DEFAULTS,
 
   setUser: SET_USER,
   removeUser: REMOVE_USER,

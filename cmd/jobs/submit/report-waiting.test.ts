@@ -55,3 +55,18 @@ test("a wait for a dependency does not repeat the verb", async () => {
 
   expect(await said(false, waits)).toEqual([`nl: ${ID} waits for build (01j9xk5a)\n`]);
 });
+
+test("a terminal gets the command for a missing permission at once and uncut", async () => {
+  const remedy = "nl agent --allow root-user";
+  const waits = job("pending", `waits for a node that offers the root user: ${remedy}`);
+  const printed = Promise.withResolvers<string>();
+  const world = { err: printed.resolve, errIsTerminal: true, errColumns: 40, env: {} };
+  const getJob: Client["getJob"] = async () => ok({ job: waits, index: 1, ageMillis: 0, remedy });
+
+  const options = { jobId: ID, world: world as unknown as World, patienceMillis: 600_000 };
+  const stop = reportWaiting({ getJob }, options);
+
+  expect(await printed.promise.finally(stop)).toBe(
+    `nl: ${ID} waits for a node that offers the root user\nhint: start or restart a node with: ${remedy}\n`,
+  );
+});

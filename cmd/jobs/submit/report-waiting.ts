@@ -1,16 +1,23 @@
 import type { Client } from "../../../engine/client/client.ts";
 import { pause } from "../../../engine/client/pause.ts";
 import { cleanLine } from "../../../engine/lib/clean-text.ts";
+import type { Invocation } from "../../cli/invocation.ts";
+import { asTyped } from "../../cli/program-name.ts";
 import type { World } from "../../cli/world.ts";
 import { ProgressLine } from "../../print/progress-line.ts";
 
 type ReportOptions = {
   readonly jobId: string;
   readonly world: World;
+  /** Selects the cluster, for a hint that fits how its nodes are started. */
+  readonly invocation?: Invocation;
   /** Nothing is printed if the job starts within this time. */
   readonly patienceMillis?: number;
   readonly pollMillis?: number;
 };
+
+/** Most jobs start sooner, and so cost no extra call. */
+const FIRST_CHECK_MILLIS = 150;
 
 type Asked = Pick<Client, "getJob">;
 
@@ -30,26 +37,50 @@ export function reportWaiting(client: Asked, options: ReportOptions): () => void
 
 async function pollAndReport(
   client: Asked,
-  { jobId, world, patienceMillis = 1_500, pollMillis = 1_000 }: ReportOptions,
+  options: ReportOptions,
   { line, signal }: { readonly line: ProgressLine; readonly signal: AbortSignal },
 ): Promise<void> {
   const reported = new Set<string>();
-  await pause(patienceMillis, signal);
+  const { jobId, world, patienceMillis = 1_500, pollMillis = 1_000 } = options;
+  // A terminal learns at once of a wait that only a change to a node can end.
+  let delayMillis = world.errIsTerminal ? Math.max(0, patienceMillis - FIRST_CHECK_MILLIS) : 0;
+  await pause(patienceMillis - delayMillis, signal);
   while (!signal.aborted) {
     const waiting = await waitStatus(client, jobId);
     if (signal.aborted || waiting === null) break;
-    const { words } = waiting;
-    if (world.errIsTerminal) line.show(null, words);
-    else if (words !== "" && !reported.has(waiting.state)) world.err(`${words}\n`);
-    if (words !== "") reported.add(waiting.state);
-    await pause(pollMillis, signal);
+    if (delayMillis === 0 || waiting.remedy !== "")
+      await print(waiting, options, { line, reported });
+    await pause(delayMillis || pollMillis, signal);
+    delayMillis = 0;
   }
   line.clear();
 }
 
-type Waiting = { readonly state: string; readonly words: string };
+async function print(
+  waiting: Waiting,
+  options: ReportOptions,
+  { line, reported }: { readonly line: ProgressLine; readonly reported: Set<string> },
+): Promise<void> {
+  const { words, remedy, state } = waiting;
+  const { world } = options;
+  // A remedy is printed permanently, because the status line is cut at the terminal's width.
+  if (world.errIsTerminal && remedy === "") return line.show(null, words);
+  if (words === "" || reported.has(remedy || state)) return;
+  reported.add(state).add(remedy || state);
+  line.clear();
+  world.err(remedy === "" ? `${words}\n` : await withHint(waiting, options));
+}
 
-const NOT_KNOWN: Waiting = { state: "", words: "" };
+async function withHint({ words, remedy }: Waiting, { invocation, world }: ReportOptions) {
+  const { remedyHint, targetedCluster } = await import("./remedy-hint.ts");
+  const local = invocation === undefined ? null : targetedCluster(invocation, world);
+  const hint = asTyped(remedyHint(remedy, local), world.env);
+  return `${words.replace(`: ${remedy}`, "")}\nhint: ${hint}\n`;
+}
+
+type Waiting = { readonly state: string; readonly words: string; readonly remedy: string };
+
+const NOT_KNOWN: Waiting = { state: "", words: "", remedy: "" };
 
 /** Returns null once the job is no longer waiting. */
 async function waitStatus(client: Asked, jobId: string): Promise<Waiting | null> {
@@ -60,6 +91,7 @@ async function waitStatus(client: Asked, jobId: string): Promise<Waiting | null>
   const why = reason === "" ? "" : `: ${reason}`;
   // Avoid repeating the verb of "waits for build (01j9xk5a)".
   const waits = reason.startsWith("waits ") ? reason : `waits${why}`;
-  if (state === "pending") return { state, words: `nl: ${id} ${waits}` };
-  return state === "assigned" ? { state, words: why && `nl: ${id}${why}` } : null;
+  const remedy = cleanLine(answer.value.remedy ?? "");
+  if (state === "pending") return { state, words: `nl: ${id} ${waits}`, remedy };
+  return state === "assigned" ? { state, words: why && `nl: ${id}${why}`, remedy } : null;
 }

@@ -71,7 +71,7 @@ export async function runJob({ invocation, world, detach }: RunJob): Promise<num
     }
     const mayRepeat = invocation.isGiven("retries") || invocation.isGiven("on-lost");
     const output = new RunOutput({ jobId, world, mayRepeat });
-    const job = await follow({ client, jobId, world, output, interactive });
+    const job = await follow({ client, jobId, world, output, interactive, invocation });
     const code = exitOf(job, world);
     if (!interrupted.aborted) output.end();
     return code;
@@ -174,15 +174,17 @@ type Following = {
   readonly world: World;
   readonly output: RunOutput;
   readonly interactive: boolean;
+  readonly invocation: Invocation;
 };
 
 /** Follows the job until it finishes, also while it is being cancelled. */
-async function follow({ client, jobId, world, output, interactive }: Following): Promise<Job> {
+async function follow(following: Following): Promise<Job> {
+  const { client, jobId, world, output, interactive, invocation } = following;
   const letGo = new AbortController();
   if (interactive) void sendInput({ client, jobId, world, signal: letGo.signal });
   const interrupts = cancelOnInterrupt(client, jobId, world);
   const waiting = client.waitJob(jobId, letGo.signal);
-  const hasStarted = reportWaiting(client, { jobId, world });
+  const hasStarted = reportWaiting(client, { jobId, world, invocation });
   const copying = copyOutput({ client, jobId, output, hasStarted }, letGo.signal);
   try {
     const ended = await Promise.race([waiting, copying.then(() => waiting)]);

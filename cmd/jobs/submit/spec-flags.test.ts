@@ -59,7 +59,10 @@ describe("specFlags", () => {
     const job = plainSpec(["true"]);
 
     expect(defaults.map(([flag]) => flag)).toContain("timeout");
-    expect(specFlags(given(Object.fromEntries(defaults)), callerWith({}))(job)).toEqual(job);
+    expect(specFlags(given(Object.fromEntries(defaults)), callerWith({}))(job)).toEqual({
+      ...job,
+      explicit: ["memory", "timeout"],
+    });
   });
 
   test("flags set the same values as the fields of a job file", () => {

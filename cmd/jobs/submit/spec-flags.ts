@@ -2,6 +2,7 @@ import type { ArgsDef } from "citty";
 import { NUMBER_PARSERS } from "../../../engine/documents/jobs/number-parsers.ts";
 import { specError } from "../../../engine/documents/jobs/spec-error.ts";
 import { PLAIN_HAS_NETWORK, validateSpec } from "../../../engine/documents/jobs/spec-rules.ts";
+import { withExplicit } from "../../../engine/model/job-fields/explicit-fields.ts";
 import {
   type Field,
   type Flag,
@@ -68,7 +69,7 @@ export function specFlags(invocation: Invocation, world: Caller): SpecChange {
     if (spec.driver === "plain" && invocation.text("network") === "none") {
       throw rejection(PLAIN_HAS_NETWORK);
     }
-    return orReject(validateSpec(spec));
+    return orReject(validateSpec(withExplicit(spec, (field) => invocation.isGiven(field))));
   };
 }
 

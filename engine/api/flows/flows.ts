@@ -20,6 +20,7 @@ import { mayAccess } from "../../security/ownership.ts";
 import { idsOf, rejectFlowIds } from "../../state/access/id-owners.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import type { SubmittedFlow } from "../../state/command.ts";
+import type { DefaultValues } from "../../state/defaults/job-defaults.ts";
 import { bindFlow, type NamedSpec } from "../../state/flows/bind-flow.ts";
 import { allFlows, type Flow, type FlowMember, flowById } from "../../state/flows/flow.ts";
 import { dependenciesOf, type Step } from "../../state/flows/flow-progress.ts";
@@ -30,6 +31,7 @@ import { submittedSpec } from "../../state/jobs/submitted-spec.ts";
 import { asOwner, auditOnBehalf, isOwner, type Submitter } from "../access/as-owner.ts";
 import { needsLevel } from "../access/errors.ts";
 import { isSameWork } from "../access/node-account.ts";
+import { defaultsFor } from "../defaults/fill-defaults.ts";
 import { jobMessage } from "../jobs/job-message.ts";
 import { redactJob } from "../jobs/redact-job.ts";
 import { notAnId } from "../jobs/resolve-job.ts";
@@ -58,8 +60,9 @@ export async function submitFlow(
   const rejection = needsLevel(view, "submitting a flow") ?? rejectSize(request);
   if (rejection !== null) return err(rejection);
   const jobs: NamedSpec[] = [];
+  const known = new Map(flowById(view, flowId)?.jobs.map((step) => [step.name, step.jobId]));
   for (const named of request.jobs) {
-    const spec = admitted(named.spec, context);
+    const spec = admitted(named.spec, context, defaultsFor(view, known.get(named.name)));
     if (!spec.ok) return err({ ...spec.error, message: `${named.name}: ${spec.error.message}` });
     jobs.push({ name: named.name, spec: spec.value });
   }
@@ -97,9 +100,10 @@ const flowConflict = (flowId: string): NlError =>
 function admitted(
   spec: SubmitFlowRequest["jobs"][number]["spec"],
   { replica, notifications }: ApiContext,
+  defaults: DefaultValues,
 ): Result<NamedSpec["spec"], NlError> {
   const bytes = spec === undefined ? new Uint8Array() : SpecMessage.encode(spec).finish();
-  const known = admitSpec(bytes, replica.view.featureLevel);
+  const known = admitSpec(bytes, replica.view.featureLevel, defaults);
   if (!known.ok) return known;
   const rejection = rejectNotified(known.value.notified, notifications);
   if (rejection !== null) return err(rejection);

@@ -2,6 +2,7 @@ import { ACCESS_ROUTES } from "../access/routes.ts";
 import { whoamiRoute } from "../access/whoami-route.ts";
 import { CLUSTER_ROUTES } from "../cluster/routes.ts";
 import { snapshotRoute } from "../cluster/snapshot-route.ts";
+import { DEFAULTS_ROUTES } from "../defaults/routes.ts";
 import { FLOW_ROUTES } from "../flows/routes.ts";
 import { HISTORY_ROUTES } from "../history/routes.ts";
 import { JOB_ROUTES } from "../jobs/routes.ts";
@@ -30,6 +31,7 @@ export const ROUTES: readonly Route[] = [
   ...HISTORY_ROUTES,
   ...QUOTA_ROUTES,
   ...RESOURCE_ROUTES,
+  ...DEFAULTS_ROUTES,
   ...TEMPLATE_ROUTES,
   ...ACCESS_ROUTES,
   ...MAINTENANCE_ROUTES,

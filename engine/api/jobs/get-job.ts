@@ -107,9 +107,10 @@ export const isOver = (job: Job): boolean =>
 type CallContext = { readonly context: ApiContext; readonly caller: Caller };
 
 function answer({ context, caller }: CallContext, job: Job, reading: Reading): GetJobResponse {
-  const waitingFor = whyWaiting(context).inWords(job.id);
+  const why = whyWaiting(context);
   return {
-    job: redactJob(caller, job, jobMessage(job, reading.view, waitingFor)),
+    job: redactJob(caller, job, jobMessage(job, reading.view, why.inWords(job.id))),
+    remedy: why.of(job.id)?.remedy,
     index: reading.view.appliedIndex,
     ageMillis: reading.ageMillis,
   };

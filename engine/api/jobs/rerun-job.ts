@@ -14,6 +14,7 @@ import {
 } from "../../model/job-fields/items-from.ts";
 import type { ArraySpec, JobSpec } from "../../model/job-spec.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
+import { NO_DEFAULTS } from "../../state/defaults/job-defaults.ts";
 import { expiredElement } from "../../state/flows/displaced-elements.ts";
 import { indexesOf } from "../../state/flows/element-id.ts";
 import { isElement } from "../../state/flows/job-relations.ts";
@@ -60,7 +61,8 @@ export async function rerunJob(
   if (!submitter.ok) return submitter;
   const bytes = specBytes(view, job, request);
   if (!bytes.ok) return bytes;
-  const admitted = admitJob(context, { jobId: newJobId, spec: bytes.value });
+  // The job already has the defaults that applied when it was submitted.
+  const admitted = admitJob(context, { jobId: newJobId, spec: bytes.value }, NO_DEFAULTS);
   if (!admitted.ok) return admitted;
   const submitted = await proposeOne(context, submitter.value.caller, {
     body: submission([{ ...admitted.value, rerunOf: job.id }], submitter.value.mayUseAll),

@@ -1,6 +1,7 @@
 import { ACCESS_METHODS } from "../access/methods.ts";
 import { BLOB_METHODS } from "../blobs/methods.ts";
 import { CLUSTER_METHODS } from "../cluster/methods.ts";
+import { DEFAULTS_METHODS } from "../defaults/methods.ts";
 import { FLOW_METHODS } from "../flows/methods.ts";
 import { HISTORY_METHODS } from "../history/methods.ts";
 import { JOB_METHODS } from "../jobs/methods.ts";
@@ -28,6 +29,7 @@ const FEATURE_METHODS: readonly Method[] = [
   ...NOTIFICATION_METHODS,
   ...QUOTA_METHODS,
   ...RESOURCE_METHODS,
+  ...DEFAULTS_METHODS,
   ...SCHEDULE_METHODS,
   ...SECRET_METHODS,
   ...TEMPLATE_METHODS,

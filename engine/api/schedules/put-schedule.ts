@@ -26,6 +26,7 @@ import { SCHEDULE, type Schedule, type ScheduledJob } from "../../state/schedule
 import { auditOnBehalf, inNameOf, isOwner, nameOf } from "../access/as-owner.ts";
 import { needsLevel } from "../access/errors.ts";
 import { isSameWork, restrictFor } from "../access/node-account.ts";
+import { defaultsFor } from "../defaults/fill-defaults.ts";
 import { flowRejection } from "../flows/flow-rejection.ts";
 import { admitSpec } from "../jobs/submit/admit-spec.ts";
 import { ENTRY_SPEC_BYTES_MAX, rejectNotified } from "../jobs/submit/submit-job.ts";
@@ -244,7 +245,7 @@ export function admitJobs(
   const specs: NamedSpec[] = [];
   for (const { name, spec } of jobs) {
     const bytes = spec === undefined ? new Uint8Array() : SpecMessage.encode(spec).finish();
-    const one = admitSpec(bytes, replica.view.featureLevel);
+    const one = admitSpec(bytes, replica.view.featureLevel, defaultsFor(replica.view));
     if (!one.ok) return err({ ...one.error, message: `job ${name}: ${one.error.message}` });
     const { canonical, secrets, notified } = one.value;
     const rejection = rejectNotified(notified, notifications);

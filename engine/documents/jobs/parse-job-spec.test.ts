@@ -142,6 +142,7 @@ describe("parseJobSpec", () => {
       ],
       array: { count: 2, maxParallel: 1, items: ["a", "b"], only: [] },
       concurrency: { key: "deploy", overlap: "queue" },
+      explicit: ["memory"],
     });
   });
 

@@ -2,6 +2,7 @@ import type { z } from "zod";
 import { nearest } from "../../lib/nearest.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type Limit, withGivenLimits } from "../../model/here.ts";
+import { type Defaultable, withExplicit } from "../../model/job-fields/explicit-fields.ts";
 import {
   defaultAmong,
   type Field,
@@ -43,10 +44,14 @@ export function parseJobSpec(
   if (!result.success) return err(firstIssue(result.error.issues, written));
   const fields = readFields(JOB_FIELDS, "", { document: result.data, written });
   if (!fields.ok) return fields;
-  const spec = withGivenLimits(fields.value as JobSpec, (limit) => hasLimit(result.data, limit));
+  const read = withGivenLimits(fields.value as JobSpec, (limit) => hasLimit(result.data, limit));
+  const spec = withExplicit(read, (field) => hasField(result.data, field));
   const { name, run } = result.data as { readonly name?: string; readonly run?: string };
   return validateSpec({ ...spec, name: name ?? nameOfProgram(run ?? spec.command[0] ?? "") });
 }
+
+const hasField = (document: Values, field: Defaultable): boolean =>
+  field === "memory" ? hasLimit(document, "memoryBytes") : document[field] !== undefined;
 
 function hasLimit(document: Values, limit: Limit): boolean {
   if (limit === "timeoutMillis") return document["timeout"] !== undefined;

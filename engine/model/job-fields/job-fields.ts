@@ -538,6 +538,19 @@ export const JOB_FIELDS = {
     },
     description: "Limits of a job with `here` that are enforced even at their default values",
   },
+  explicit: {
+    type: "list",
+    default: [],
+    maxItems: 4,
+    // A version that ignores this field has no job defaults either.
+    level: 1,
+    format: {
+      pattern: /^(?:image|driver|memory|timeout)$/,
+      message: "must name job defaults",
+      hint: "image, driver, memory or timeout",
+    },
+    description: "Fields of a submission that the cluster's job defaults must not replace",
+  },
   submittedMemoryBytes: {
     type: "size",
     default: 0,

@@ -5,6 +5,7 @@ import { BLOB, UNSEALED } from "../blobs/blob.ts";
 import { EVACUATION } from "../blobs/evacuation.ts";
 import { FORMER_NODE } from "../cluster/former-node.ts";
 import { JOIN_TOKEN } from "../cluster/join-token.ts";
+import { JOB_DEFAULTS } from "../defaults/job-defaults.ts";
 import { FLOW, RUNNING_FLOW } from "../flows/flow.ts";
 import { ITEM_BUFFER } from "../flows/item-buffer.ts";
 import { DEAD_LETTER } from "../jobs/dead-letter.ts";
@@ -43,6 +44,7 @@ export const RECORD_KINDS: readonly RecordKind[] = [
   RUNNING_FLOW,
   SCHEDULE_HEALTH,
   FAILING_RECEIVER,
+  JOB_DEFAULTS,
   RESOURCE,
   RESERVATION,
   ITEM_BUFFER,

@@ -1,6 +1,13 @@
+import {
+  type Defaultable,
+  hasBuiltInValue,
+} from "../../../../engine/model/job-fields/explicit-fields.ts";
 import { SPEC_DEFAULTS } from "../../../../engine/model/job-fields/spec-defaults.ts";
 import type { JobSpec } from "../../../../engine/model/job-spec.ts";
 import type { World } from "../../../cli/world.ts";
+
+/** The cluster's job defaults; 0 = the built-in value. */
+type ClusterDefaults = { readonly memoryBytes: number; readonly timeoutMillis: number };
 
 /** Slurm's name for the copy of the script that it runs. */
 export const SCRIPT_PATH = "/tmp/slurm_script";
@@ -35,13 +42,17 @@ export const batchCommand = (args: readonly string[]): readonly string[] => [
  * Completes the job of a batch script with what depends on the command line's flags, and reports
  * how it differs from a Slurm job. Returns any other job unchanged.
  */
-export function completeBatchJob(spec: JobSpec, world: Pick<World, "err">): JobSpec {
+export function completeBatchJob(
+  spec: JobSpec,
+  world: Pick<World, "err">,
+  cluster: ClusterDefaults = { memoryBytes: 0, timeoutMillis: 0 },
+): JobSpec {
   if (spec.here !== "" && spec.command.includes(START)) {
     return { ...spec, env: { ...variablesOf(spec), ...spec.env } };
   }
-  if (spec.command[2] !== START) return spec;
+  if (!isSandboxedBatchJob(spec)) return spec;
   const keepsAll = spec.artifacts.length === 0 && startsInWorkDirectory(spec);
-  const defaults = defaultsOf(spec);
+  const defaults = defaultsOf(spec, cluster);
   world.err("the script does not run in your directory; to run it as sbatch does, add --here\n");
   if (defaults.length > 0) world.err(`the script runs with ${defaults.join(", ")}\n`);
   if (keepsAll) {
@@ -53,6 +64,8 @@ export function completeBatchJob(spec: JobSpec, world: Pick<World, "err">): JobS
   return { ...spec, env, artifacts: keepsAll ? ["**"] : spec.artifacts };
 }
 
+export const isSandboxedBatchJob = ({ command }: JobSpec): boolean => command[2] === START;
+
 /** Artifacts make a job start in /work, which must not override an image's directory. */
 const startsInWorkDirectory = ({ driver, upload, volumes, workdir }: JobSpec): boolean =>
   workdir === "" &&
@@ -60,12 +73,16 @@ const startsInWorkDirectory = ({ driver, upload, volumes, workdir }: JobSpec): b
   !volumes.some(({ target }) => /^\/work\/?$/.test(target));
 
 /** The default limits that apply, which are far below those of a Slurm partition. */
-function defaultsOf({ driver, network, resources, timeoutMillis }: JobSpec): readonly string[] {
-  const { memoryBytes, pids } = SPEC_DEFAULTS.resources;
-  const hours = timeoutMillis / 3_600_000;
+function defaultsOf(spec: JobSpec, cluster: ClusterDefaults): readonly string[] {
+  const { driver, network, resources, timeoutMillis } = spec;
+  const { pids } = SPEC_DEFAULTS.resources;
+  const isOmitted = (field: Defaultable): boolean =>
+    hasBuiltInValue(spec, field) && !spec.explicit.includes(field);
+  const hours = (cluster.timeoutMillis || timeoutMillis) / 3_600_000;
+  const memoryBytes = cluster.memoryBytes || resources.memoryBytes;
   return [
-    timeoutMillis === SPEC_DEFAULTS.timeoutMillis ? `a timeout of ${hours}h (--timeout)` : "",
-    resources.memoryBytes === memoryBytes ? `${memoryBytes / 2 ** 20} MiB (--memory)` : "",
+    isOmitted("timeout") ? `a timeout of ${hours}h (--timeout)` : "",
+    isOmitted("memory") ? `${memoryBytes / 2 ** 20} MiB (--memory)` : "",
     resources.pids === pids ? `${pids} processes (--pids)` : "",
     network === "none" && driver !== "plain" ? "no network (--network)" : "",
     "only the variables that you pass (--env)",

@@ -19,7 +19,9 @@ import {
   SPEC_BYTES_MAX,
   secretsOf,
 } from "../../../model/job-spec.ts";
+import { type DefaultValues, NO_DEFAULTS } from "../../../state/defaults/job-defaults.ts";
 import { decodeSpec, encodeSpec } from "../../../state/jobs/spec-codec.ts";
+import { fillDefaults } from "../../defaults/fill-defaults.ts";
 
 /** Specs remembered as admitted, so that a thousand jobs of one spec are checked once. */
 const REMEMBERED_MAX = 512;
@@ -31,6 +33,8 @@ const ITEMS_BYTES_MAX = ITEMS_FROM_BYTES_MAX + 4 * ITEMS_FROM_COUNT_MAX;
 type Admitted = {
   readonly canonical: Uint8Array;
   readonly level: number;
+  /** The job defaults that the bytes include. */
+  readonly defaults: DefaultValues;
   /** Names of the secrets that the job uses, including those that sign its notifications. */
   readonly secrets: readonly string[];
   /** The recipients of the job's notifications. */
@@ -44,20 +48,25 @@ const remembered = new Map<string, Admitted>();
  * Validates a spec against the schema and returns its canonical bytes for the log. At a lower
  * `featureLevel`, some members would ignore newer fields, so those are rejected.
  */
-export function admitSpec(bytes: Uint8Array, featureLevel: number): Result<Admitted, NlError> {
+export function admitSpec(
+  bytes: Uint8Array,
+  featureLevel: number,
+  defaults = NO_DEFAULTS,
+): Result<Admitted, NlError> {
   const bytesMax = SPEC_BYTES_MAX + indexBytes(ARRAY_COUNT_MAX);
   if (bytes.length > bytesMax) return err(tooLarge(bytes.length));
-  const admitted = bytes.length > REMEMBERED_BYTES_MAX ? admitAfresh(bytes) : admitSmall(bytes);
+  const admit = bytes.length > REMEMBERED_BYTES_MAX ? admitAfresh : admitSmall;
+  const admitted = admit(bytes, defaults);
   if (!admitted.ok) return admitted;
   const { level } = admitted.value;
   return level > featureLevel ? err(tooNew(level, featureLevel)) : admitted;
 }
 
-function admitSmall(bytes: Uint8Array): Result<Admitted, NlError> {
+function admitSmall(bytes: Uint8Array, defaults: DefaultValues): Result<Admitted, NlError> {
   const key = asBuffer(bytes).toString("latin1");
   const known = remembered.get(key);
-  if (known !== undefined) return ok(known);
-  const admitted = admitAfresh(bytes);
+  if (known?.defaults === defaults) return ok(known);
+  const admitted = admitAfresh(bytes, defaults);
   if (admitted.ok) remember(key, admitted.value);
   return admitted;
 }
@@ -89,7 +98,7 @@ function remember(key: string, canonical: Admitted): void {
   remembered.set(key, canonical);
 }
 
-function admitAfresh(bytes: Uint8Array): Result<Admitted, NlError> {
+function admitAfresh(bytes: Uint8Array, defaults: DefaultValues): Result<Admitted, NlError> {
   const spec = readSpec(bytes);
   const addedBytes = spec.ok ? rerunBytes(spec.value) : 0;
   const ownBytes = bytes.length - addedBytes;
@@ -97,12 +106,12 @@ function admitAfresh(bytes: Uint8Array): Result<Admitted, NlError> {
   if (!spec.ok) return err(invalid({ field: "", message: spec.error, suggestion: "" }));
   const valid = validateSpec(spec.value);
   if (!valid.ok) return err(invalid(valid.error));
-  const canonical = encodeSpec(valid.value);
+  const canonical = encodeSpec(fillDefaults(valid.value, defaults));
   const canonicalBytes = canonical.length - addedBytes;
   if (canonicalBytes > SPEC_BYTES_MAX) return err(tooLarge(canonicalBytes));
   const secrets = secretsOf(valid.value);
   const notified = valid.value.notify.map(({ to }) => to);
-  return ok({ canonical, secrets, notified, level: levelOfSpec(valid.value) });
+  return ok({ canonical, defaults, secrets, notified, level: levelOfSpec(valid.value) });
 }
 
 /** Third-party clients may omit fields; nl's own client sends all of them. */

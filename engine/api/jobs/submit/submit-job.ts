@@ -10,7 +10,9 @@ import { isJobId, type JobId } from "../../../model/ids.ts";
 import { mayNotify } from "../../../model/notifications/notification-settings.ts";
 import type { Applied } from "../../../replica/replica.ts";
 import type { CommandBody, Outcome, SubmittedJob } from "../../../state/command.ts";
+import type { DefaultValues } from "../../../state/defaults/job-defaults.ts";
 import { FEATURE_LEVEL } from "../../../state/feature-level.ts";
+import { defaultsFor } from "../../defaults/fill-defaults.ts";
 import type { Caller } from "../../pipeline/caller.ts";
 import type { ApiContext } from "../../pipeline/context.ts";
 import {
@@ -151,10 +153,12 @@ export const submission = (jobs: readonly SubmittedJob[], anySecret: boolean): C
 export function admitJob(
   { replica, notifications }: ApiContext,
   request: Submission,
+  defaults?: DefaultValues,
 ): Result<SubmittedJob, NlError> {
   const { jobId } = request;
   if (!isJobId(jobId)) return err(notAnId(jobId));
-  const admitted = admitSpec(request.spec, replica.view.featureLevel);
+  const { view } = replica;
+  const admitted = admitSpec(request.spec, view.featureLevel, defaults ?? defaultsFor(view, jobId));
   if (!admitted.ok) return admitted;
   const { canonical: spec, secrets, notified } = admitted.value;
   const rejection = rejectNotified(notified, notifications);

@@ -60,6 +60,7 @@ export interface Command {
     | { $case: "revokeCredential"; value: RevokeCredential }
     | { $case: "setQuota"; value: SetQuota }
     | { $case: "setResource"; value: SetResource }
+    | { $case: "setJobDefaults"; value: SetJobDefaults }
     | { $case: "resealSecret"; value: ResealSecret }
     | { $case: "submitFlow"; value: SubmitFlow }
     | { $case: "holdJob"; value: HoldJob }
@@ -140,6 +141,14 @@ export interface SetQuota {
   running: number;
   jobs: number;
   share: number;
+}
+
+/** An absent field keeps its value; empty or 0 restores the built-in default. */
+export interface SetJobDefaults {
+  image?: string | undefined;
+  driver?: string | undefined;
+  memoryBytes?: number | undefined;
+  timeoutMillis?: number | undefined;
 }
 
 /** Changes the amounts of a named resource. Without any amount left, the resource is removed. */
@@ -532,6 +541,9 @@ export const Command: MessageFns<Command> = {
       case "setResource":
         SetResource.encode(message.kind.value, writer.uint32(1002).fork()).join();
         break;
+      case "setJobDefaults":
+        SetJobDefaults.encode(message.kind.value, writer.uint32(1042).fork()).join();
+        break;
       case "resealSecret":
         ResealSecret.encode(message.kind.value, writer.uint32(314).fork()).join();
         break;
@@ -857,6 +869,14 @@ export const Command: MessageFns<Command> = {
             }
 
             message.kind = { $case: "setResource", value: SetResource.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 130: {
+            if (tag !== 1042) {
+              break;
+            }
+
+            message.kind = { $case: "setJobDefaults", value: SetJobDefaults.decode(reader, reader.uint32()) };
             continue;
           }
           case 39: {
@@ -1241,6 +1261,12 @@ export const Command: MessageFns<Command> = {
       case "setResource": {
         if (object.kind?.value !== undefined && object.kind?.value !== null) {
           message.kind = { $case: "setResource", value: SetResource.fromPartial(object.kind.value) };
+        }
+        break;
+      }
+      case "setJobDefaults": {
+        if (object.kind?.value !== undefined && object.kind?.value !== null) {
+          message.kind = { $case: "setJobDefaults", value: SetJobDefaults.fromPartial(object.kind.value) };
         }
         break;
       }
@@ -1966,6 +1992,97 @@ export const SetQuota: MessageFns<SetQuota> = {
     message.running = object.running ?? 0;
     message.jobs = object.jobs ?? 0;
     message.share = object.share ?? 0;
+    return message;
+  },
+};
+
+function createBaseSetJobDefaults(): SetJobDefaults {
+  return { image: undefined, driver: undefined, memoryBytes: undefined, timeoutMillis: undefined };
+}
+
+export const SetJobDefaults: MessageFns<SetJobDefaults> = {
+  encode(message: SetJobDefaults, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.image !== undefined) {
+      writer.uint32(10).string(message.image);
+    }
+    if (message.driver !== undefined) {
+      writer.uint32(18).string(message.driver);
+    }
+    if (message.memoryBytes !== undefined) {
+      writer.uint32(24).uint64(message.memoryBytes);
+    }
+    if (message.timeoutMillis !== undefined) {
+      writer.uint32(32).uint64(message.timeoutMillis);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SetJobDefaults {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSetJobDefaults();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.image = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.driver = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.memoryBytes = longToNumber(reader.uint64());
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.timeoutMillis = longToNumber(reader.uint64());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<SetJobDefaults>): SetJobDefaults {
+    return SetJobDefaults.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<SetJobDefaults>): SetJobDefaults {
+    const message = createBaseSetJobDefaults();
+    message.image = object.image ?? undefined;
+    message.driver = object.driver ?? undefined;
+    message.memoryBytes = object.memoryBytes ?? undefined;
+    message.timeoutMillis = object.timeoutMillis ?? undefined;
     return message;
   },
 };

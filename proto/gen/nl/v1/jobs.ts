@@ -94,6 +94,8 @@ export interface GetJobResponse {
   job: Job | undefined;
   index: number;
   ageMillis: number;
+  /** Set if the job waits for a permission or label that no node has: how to grant it. */
+  remedy?: string | undefined;
 }
 
 export interface Job {
@@ -1147,7 +1149,7 @@ export const GetJobRequest: MessageFns<GetJobRequest> = {
 };
 
 function createBaseGetJobResponse(): GetJobResponse {
-  return { job: undefined, index: 0, ageMillis: 0 };
+  return { job: undefined, index: 0, ageMillis: 0, remedy: undefined };
 }
 
 export const GetJobResponse: MessageFns<GetJobResponse> = {
@@ -1160,6 +1162,9 @@ export const GetJobResponse: MessageFns<GetJobResponse> = {
     }
     if (message.ageMillis !== 0) {
       writer.uint32(24).uint64(message.ageMillis);
+    }
+    if (message.remedy !== undefined) {
+      writer.uint32(34).string(message.remedy);
     }
     return writer;
   },
@@ -1201,6 +1206,14 @@ export const GetJobResponse: MessageFns<GetJobResponse> = {
             message.ageMillis = longToNumber(reader.uint64());
             continue;
           }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.remedy = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1221,6 +1234,7 @@ export const GetJobResponse: MessageFns<GetJobResponse> = {
     message.job = (object.job !== undefined && object.job !== null) ? Job.fromPartial(object.job) : undefined;
     message.index = object.index ?? 0;
     message.ageMillis = object.ageMillis ?? 0;
+    message.remedy = object.remedy ?? undefined;
     return message;
   },
 };

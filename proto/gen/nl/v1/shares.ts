@@ -90,6 +90,25 @@ export interface SetQuotaResponse {
   existed: boolean;
 }
 
+export interface GetJobDefaultsRequest {
+}
+
+/** The values for fields that a job omits; empty or 0 = the built-in default. */
+export interface JobDefaults {
+  image: string;
+  driver: string;
+  memoryBytes: number;
+  timeoutMillis: number;
+}
+
+/** An absent field keeps its value. Requires feature level 6. */
+export interface SetJobDefaultsRequest {
+  image?: string | undefined;
+  driver?: string | undefined;
+  memoryBytes?: number | undefined;
+  timeoutMillis?: number | undefined;
+}
+
 export interface ListResourcesRequest {
 }
 
@@ -875,6 +894,231 @@ export const SetQuotaResponse: MessageFns<SetQuotaResponse> = {
     const message = createBaseSetQuotaResponse();
     message.index = object.index ?? 0;
     message.existed = object.existed ?? false;
+    return message;
+  },
+};
+
+function createBaseGetJobDefaultsRequest(): GetJobDefaultsRequest {
+  return {};
+}
+
+export const GetJobDefaultsRequest: MessageFns<GetJobDefaultsRequest> = {
+  encode(_: GetJobDefaultsRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): GetJobDefaultsRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseGetJobDefaultsRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<GetJobDefaultsRequest>): GetJobDefaultsRequest {
+    return GetJobDefaultsRequest.fromPartial(base ?? {});
+  },
+  fromPartial(_: DeepPartial<GetJobDefaultsRequest>): GetJobDefaultsRequest {
+    const message = createBaseGetJobDefaultsRequest();
+    return message;
+  },
+};
+
+function createBaseJobDefaults(): JobDefaults {
+  return { image: "", driver: "", memoryBytes: 0, timeoutMillis: 0 };
+}
+
+export const JobDefaults: MessageFns<JobDefaults> = {
+  encode(message: JobDefaults, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.image !== "") {
+      writer.uint32(10).string(message.image);
+    }
+    if (message.driver !== "") {
+      writer.uint32(18).string(message.driver);
+    }
+    if (message.memoryBytes !== 0) {
+      writer.uint32(24).uint64(message.memoryBytes);
+    }
+    if (message.timeoutMillis !== 0) {
+      writer.uint32(32).uint64(message.timeoutMillis);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): JobDefaults {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseJobDefaults();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.image = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.driver = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.memoryBytes = longToNumber(reader.uint64());
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.timeoutMillis = longToNumber(reader.uint64());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<JobDefaults>): JobDefaults {
+    return JobDefaults.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<JobDefaults>): JobDefaults {
+    const message = createBaseJobDefaults();
+    message.image = object.image ?? "";
+    message.driver = object.driver ?? "";
+    message.memoryBytes = object.memoryBytes ?? 0;
+    message.timeoutMillis = object.timeoutMillis ?? 0;
+    return message;
+  },
+};
+
+function createBaseSetJobDefaultsRequest(): SetJobDefaultsRequest {
+  return { image: undefined, driver: undefined, memoryBytes: undefined, timeoutMillis: undefined };
+}
+
+export const SetJobDefaultsRequest: MessageFns<SetJobDefaultsRequest> = {
+  encode(message: SetJobDefaultsRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.image !== undefined) {
+      writer.uint32(10).string(message.image);
+    }
+    if (message.driver !== undefined) {
+      writer.uint32(18).string(message.driver);
+    }
+    if (message.memoryBytes !== undefined) {
+      writer.uint32(24).uint64(message.memoryBytes);
+    }
+    if (message.timeoutMillis !== undefined) {
+      writer.uint32(32).uint64(message.timeoutMillis);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SetJobDefaultsRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSetJobDefaultsRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.image = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.driver = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.memoryBytes = longToNumber(reader.uint64());
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.timeoutMillis = longToNumber(reader.uint64());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<SetJobDefaultsRequest>): SetJobDefaultsRequest {
+    return SetJobDefaultsRequest.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<SetJobDefaultsRequest>): SetJobDefaultsRequest {
+    const message = createBaseSetJobDefaultsRequest();
+    message.image = object.image ?? undefined;
+    message.driver = object.driver ?? undefined;
+    message.memoryBytes = object.memoryBytes ?? undefined;
+    message.timeoutMillis = object.timeoutMillis ?? undefined;
     return message;
   },
 };
@@ -1713,6 +1957,26 @@ export const SharesService = {
     responseSerialize: (value: SetResourceResponse): Buffer => Buffer.from(SetResourceResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): SetResourceResponse => SetResourceResponse.decode(value),
   },
+  getJobDefaults: {
+    path: "/nl.v1.Shares/GetJobDefaults" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: GetJobDefaultsRequest): Buffer =>
+      Buffer.from(GetJobDefaultsRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): GetJobDefaultsRequest => GetJobDefaultsRequest.decode(value),
+    responseSerialize: (value: JobDefaults): Buffer => Buffer.from(JobDefaults.encode(value).finish()),
+    responseDeserialize: (value: Buffer): JobDefaults => JobDefaults.decode(value),
+  },
+  setJobDefaults: {
+    path: "/nl.v1.Shares/SetJobDefaults" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: SetJobDefaultsRequest): Buffer =>
+      Buffer.from(SetJobDefaultsRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): SetJobDefaultsRequest => SetJobDefaultsRequest.decode(value),
+    responseSerialize: (value: JobDefaults): Buffer => Buffer.from(JobDefaults.encode(value).finish()),
+    responseDeserialize: (value: Buffer): JobDefaults => JobDefaults.decode(value),
+  },
 } as const;
 
 export interface SharesServer extends UntypedServiceImplementation {
@@ -1721,6 +1985,8 @@ export interface SharesServer extends UntypedServiceImplementation {
   setQuota: handleUnaryCall<SetQuotaRequest, SetQuotaResponse>;
   listResources: handleUnaryCall<ListResourcesRequest, ListResourcesResponse>;
   setResource: handleUnaryCall<SetResourceRequest, SetResourceResponse>;
+  getJobDefaults: handleUnaryCall<GetJobDefaultsRequest, JobDefaults>;
+  setJobDefaults: handleUnaryCall<SetJobDefaultsRequest, JobDefaults>;
 }
 
 export interface SharesClient extends Client {
@@ -1798,6 +2064,36 @@ export interface SharesClient extends Client {
     metadata: Metadata,
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: SetResourceResponse) => void,
+  ): ClientUnaryCall;
+  getJobDefaults(
+    request: GetJobDefaultsRequest,
+    callback: (error: ServiceError | null, response: JobDefaults) => void,
+  ): ClientUnaryCall;
+  getJobDefaults(
+    request: GetJobDefaultsRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: JobDefaults) => void,
+  ): ClientUnaryCall;
+  getJobDefaults(
+    request: GetJobDefaultsRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: JobDefaults) => void,
+  ): ClientUnaryCall;
+  setJobDefaults(
+    request: SetJobDefaultsRequest,
+    callback: (error: ServiceError | null, response: JobDefaults) => void,
+  ): ClientUnaryCall;
+  setJobDefaults(
+    request: SetJobDefaultsRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: JobDefaults) => void,
+  ): ClientUnaryCall;
+  setJobDefaults(
+    request: SetJobDefaultsRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: JobDefaults) => void,
   ): ClientUnaryCall;
 }
 

@@ -79,6 +79,11 @@ export interface JobSpec {
   givenLimits: string[];
   /** Named resources for each attempt, as NAME=AMOUNT or NAME for 1. Requires feature level 6. */
   reserve: string[];
+  /**
+   * Fields that keep their built-in default although the cluster has its own: image, driver, memory
+   * or timeout. Only in a submission; it is never stored.
+   */
+  explicit: string[];
   /** Set by the cluster once `memory_bytes` has grown: its submitted value. Ignored in a submission. */
   submittedMemoryBytes: number;
   /** Add new fields above, in numerical order: 50 and higher mean a relation to other jobs. */
@@ -233,6 +238,7 @@ function createBaseJobSpec(): JobSpec {
     machine: "",
     givenLimits: [],
     reserve: [],
+    explicit: [],
     submittedMemoryBytes: 0,
     result: "",
     notify: [],
@@ -375,6 +381,9 @@ export const JobSpec: MessageFns<JobSpec> = {
     }
     for (const v of message.reserve) {
       writer.uint32(346).string(v!);
+    }
+    for (const v of message.explicit) {
+      writer.uint32(370).string(v!);
     }
     if (message.submittedMemoryBytes !== 0) {
       writer.uint32(376).uint64(message.submittedMemoryBytes);
@@ -769,6 +778,14 @@ export const JobSpec: MessageFns<JobSpec> = {
             message.reserve.push(reader.string());
             continue;
           }
+          case 46: {
+            if (tag !== 370) {
+              break;
+            }
+
+            message.explicit.push(reader.string());
+            continue;
+          }
           case 47: {
             if (tag !== 376) {
               break;
@@ -919,6 +936,7 @@ export const JobSpec: MessageFns<JobSpec> = {
     message.machine = object.machine ?? "";
     message.givenLimits = object.givenLimits?.map((e) => e) || [];
     message.reserve = object.reserve?.map((e) => e) || [];
+    message.explicit = object.explicit?.map((e) => e) || [];
     message.submittedMemoryBytes = object.submittedMemoryBytes ?? 0;
     message.result = object.result ?? "";
     message.notify = object.notify?.map((e) => Notify.fromPartial(e)) || [];

@@ -1,0 +1,103 @@
+import type { Client } from "../../engine/client/client.ts";
+import { NUMBER_PARSERS } from "../../engine/documents/jobs/number-parsers.ts";
+import { DEFAULTABLE, type Defaultable } from "../../engine/model/job-fields/explicit-fields.ts";
+import { formatNumber } from "../../engine/model/job-fields/format-value.ts";
+import { SPEC_DEFAULTS } from "../../engine/model/job-fields/spec-defaults.ts";
+import { command } from "../cli/command.ts";
+import type { Invocation } from "../cli/invocation.ts";
+import { orFail } from "../cli/nl-failure.ts";
+import { UsageError } from "../cli/usage-error.ts";
+import type { World } from "../cli/world.ts";
+import { withClient } from "../connection/with-client.ts";
+import { type Printing, printRows } from "../print/print.ts";
+
+type Changes = Parameters<Client["setJobDefaults"]>[0];
+type Row = { readonly name: Defaultable; readonly value: string; readonly isSet: boolean };
+
+export const defaultsLs = command({
+  name: "ls",
+  summary: "List the values for fields that a job does not set",
+  examples: ["nl defaults ls", "nl defaults ls -o json"],
+  run: (invocation, world) =>
+    withClient({ invocation, world }, async (client) => {
+      printRows(rowsOf(orFail(await client.getJobDefaults())), PRINTING, { invocation, world });
+      return 0;
+    }),
+});
+
+export const defaultsSet = command({
+  name: "set",
+  summary: "Set the default image, driver, memory or timeout of new jobs",
+  examples: ["nl defaults set memory=1Gi timeout=6h", "nl defaults set driver=process"],
+  positionals: { name: "FIELD=VALUE", min: 1, max: DEFAULTABLE.length },
+  run: (invocation, world) => {
+    const changes = invocation.positionals.map((text) => {
+      const [, name, value] = /^([^=]+)=(.+)$/.exec(text) ?? [];
+      if (name !== undefined && value !== undefined) return changeOf(fieldNamed(name), value);
+      throw new UsageError(`"${text}" is not FIELD=VALUE`, "for example memory=1Gi");
+    });
+    return send(changes, invocation, world);
+  },
+});
+
+export const defaultsRm = command({
+  name: "rm",
+  summary: "Remove job defaults, which restores the built-in values",
+  examples: ["nl defaults rm memory timeout"],
+  positionals: { name: "FIELD", min: 1, max: DEFAULTABLE.length },
+  run: (invocation, world) => {
+    const changes = invocation.positionals.map((name) => REMOVALS[fieldNamed(name)]);
+    return send(changes, invocation, world);
+  },
+});
+
+const REMOVALS: Readonly<Record<Defaultable, Changes>> = {
+  image: { image: "" },
+  driver: { driver: "" },
+  memory: { memoryBytes: 0 },
+  timeout: { timeoutMillis: 0 },
+};
+
+function fieldNamed(name: string): Defaultable {
+  const field = DEFAULTABLE.find((one) => one === name.replace(/^resources\./, ""));
+  if (field !== undefined) return field;
+  throw new UsageError(`"${name}" is not a job default`, `use one of: ${DEFAULTABLE.join(", ")}`);
+}
+
+function changeOf(field: Defaultable, text: string): Changes {
+  if (field === "image" || field === "driver") return { [field]: text };
+  const parsed = NUMBER_PARSERS[field === "memory" ? "size" : "duration"](text);
+  if (!parsed.ok) throw new UsageError(`${field}: ${parsed.error}`);
+  if (parsed.value === 0) {
+    throw new UsageError(`${field} cannot be 0`, `to remove the default: nl defaults rm ${field}`);
+  }
+  return field === "memory" ? { memoryBytes: parsed.value } : { timeoutMillis: parsed.value };
+}
+
+const send = (changes: readonly Changes[], invocation: Invocation, world: World): Promise<number> =>
+  withClient({ invocation, world }, async (client) => {
+    const values = orFail(await client.setJobDefaults(Object.assign({}, ...changes)));
+    printRows(rowsOf(values), PRINTING, { invocation, world });
+    return 0;
+  });
+
+function rowsOf({ image, driver, memoryBytes, timeoutMillis }: Changes): readonly Row[] {
+  const memory = formatNumber("size", memoryBytes || SPEC_DEFAULTS.resources.memoryBytes);
+  const timeout = formatNumber("duration", timeoutMillis || SPEC_DEFAULTS.timeoutMillis);
+  return [
+    { name: "image", value: image ?? "", isSet: Boolean(image) },
+    { name: "driver", value: driver || SPEC_DEFAULTS.driver, isSet: Boolean(driver) },
+    { name: "memory", value: `${memory}`, isSet: Boolean(memoryBytes) },
+    { name: "timeout", value: `${timeout}`, isSet: Boolean(timeoutMillis) },
+  ];
+}
+
+const PRINTING: Printing<Row> = {
+  columns: [
+    { title: "FIELD", value: ({ name }) => name },
+    { title: "VALUE", value: ({ value }) => value || "(the node's)" },
+    { title: "SOURCE", value: ({ isSet }) => (isSet ? "cluster" : "built-in") },
+  ],
+  data: (row) => row,
+  name: ({ name }) => name,
+};

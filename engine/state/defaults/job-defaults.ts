@@ -1,0 +1,71 @@
+import type { UnixMillis } from "../../model/ids.ts";
+import { STORE_LEVEL } from "../feature-level.ts";
+import type { LogCommand } from "../log-command.ts";
+import { number, word } from "../store/record-fields.ts";
+import { recordKind } from "../store/record-kind.ts";
+
+/** Empty or 0 stands for the built-in default. */
+export type DefaultValues = {
+  readonly image: string;
+  readonly driver: string;
+  readonly memoryBytes: number;
+  readonly timeoutMillis: number;
+};
+
+/** The values for fields that a job omits. The API adds them to a spec before it is proposed. */
+export type JobDefaults = DefaultValues & { readonly id: string; readonly updatedAt: UnixMillis };
+
+/** The id of the only record. */
+export const CLUSTER_DEFAULTS = "cluster";
+
+export const NO_DEFAULTS: DefaultValues = {
+  image: "",
+  driver: "",
+  memoryBytes: 0,
+  timeoutMillis: 0,
+};
+
+export const JOB_DEFAULTS = recordKind<JobDefaults>({
+  name: "job-defaults",
+  number: 78,
+  level: STORE_LEVEL,
+  deletion: "by-command",
+  isRestored: true,
+  fields: {
+    id: word(),
+    image: word(),
+    driver: word(),
+    memoryBytes: number(),
+    timeoutMillis: number(),
+    updatedAt: number(),
+  },
+});
+
+/** A field that is absent keeps its value. */
+export type DefaultChanges = {
+  readonly [Key in keyof DefaultValues]?: DefaultValues[Key] | undefined;
+};
+
+export const changedDefaults = (before: DefaultValues, changes: DefaultChanges): DefaultValues => ({
+  image: changes.image ?? before.image,
+  driver: changes.driver ?? before.driver,
+  memoryBytes: changes.memoryBytes ?? before.memoryBytes,
+  timeoutMillis: changes.timeoutMillis ?? before.timeoutMillis,
+});
+
+type SetJobDefaults = DefaultChanges & { readonly kind: "set-job-defaults" };
+
+export const SET_JOB_DEFAULTS: LogCommand<SetJobDefaults, "setJobDefaults"> = {
+  kind: "set-job-defaults",
+  wireCase: "setJobDefaults",
+  level: STORE_LEVEL,
+  encode: (body) => body,
+  decode: (message) => ({ kind: "set-job-defaults", ...message }),
+  describe: () => "set the job defaults",
+  apply: (applying, changes) => {
+    const before = applying.state.records(JOB_DEFAULTS).get(CLUSTER_DEFAULTS);
+    const values = changedDefaults(before ?? NO_DEFAULTS, changes);
+    applying.put(JOB_DEFAULTS, { id: CLUSTER_DEFAULTS, ...values, updatedAt: applying.at });
+    return applying.done(before !== undefined);
+  },
+};
