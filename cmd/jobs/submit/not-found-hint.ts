@@ -5,7 +5,8 @@ import type { Job } from "../../../engine/client/client.ts";
 const EXIT_NOT_FOUND = 127;
 
 /** A hint for a job whose program was not found; empty if none applies. */
-export function notFoundHint({ exitCode, spec, attempts, detail }: Job): string {
+export function notFoundHint(job: Job): string {
+  const { exitCode, spec, attempts } = job;
   if (exitCode !== EXIT_NOT_FOUND || spec === undefined) return "";
   const [program = "", ...rest] = spec.command;
   // One word with spaces is probably a shell command line, as ssh accepts.
@@ -14,9 +15,7 @@ export function notFoundHint({ exitCode, spec, attempts, detail }: Job): string 
   }
   if (/\.(?:ya?ml|json|sbatch|slurm)$/.test(program))
     return "pass a job file with -f: nl submit --wait -f FILE";
-  if (spec.here) return "";
-  // The node has found the cause, such as a link that leaves the sandbox.
-  if (detail && spec.artifacts.length === 0) return "";
+  if (needsNoGuess(job)) return "";
   if (!program.includes("/") && existsSync(program)) {
     return `${program} is in your current directory: use --upload . and run it as ./${program}`;
   }
@@ -29,3 +28,7 @@ export function notFoundHint({ exitCode, spec, attempts, detail }: Job): string 
         "node's programs with --driver process"
     : "";
 }
+
+/** Whether the job had no sandbox, or its node has found the cause, such as a link out of it. */
+const needsNoGuess = ({ detail, spec }: Job): boolean =>
+  Boolean(spec?.here) || (Boolean(detail) && spec?.artifacts.length === 0);
