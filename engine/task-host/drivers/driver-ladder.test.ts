@@ -139,11 +139,14 @@ describe("a Docker daemon that is restarting", () => {
     expect(choice).toMatchObject({ ok: false, error: { kind: "no-docker" } });
   });
 
-  test("does not keep other jobs from falling back", async () => {
+  test("lets other jobs fall back as soon as the node reports it missing", async () => {
     const steps = restarting([true, false]);
     await steps.statuses();
 
-    expect(await chosen(steps, job())).toBe("bubblewrap");
+    const choice = chosen(steps, job());
+    await steps.statuses();
+
+    expect(await choice).toBe("bubblewrap");
   });
 
   test("is awaited if the node allows no other driver", async () => {
@@ -152,6 +155,16 @@ describe("a Docker daemon that is restarting", () => {
 
     expect(await chosen(steps, job())).toBe("docker");
   });
+});
+
+test("a job falls back if the default image was removed since the last report", async () => {
+  const answers: Works[] = [true];
+  const probe = () => driver("docker", answers.shift() ?? "without-image").probe();
+  const docker = { ...driver("docker", true), probe };
+  const steps = new DriverLadder([docker, driver("bubblewrap", true)], ALLOWED);
+  await steps.statuses();
+
+  expect(await chosen(steps, job())).toBe("bubblewrap");
 });
 
 test("a hung Docker daemon is not probed for each job that can run without it", async () => {

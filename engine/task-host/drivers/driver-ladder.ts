@@ -90,12 +90,24 @@ export class DriverLadder {
       const detail = `an image requires Docker, but the job specifies the driver ${spec.driver}`;
       return err({ kind: "not-started", detail });
     }
+    const reported = await this.#awaitFirstOf(steps, job, signal);
+    // The report can be out of date, and another driver is better than a failure.
+    const mayFallBack = !reported.ok && steps.length > 1 && !signal.aborted;
+    const tried = mayFallBack ? await this.#firstOf(steps, job) : reported;
+    return tried.ok ? tried : err(summaryOf(tried.error));
+  }
+
+  async #awaitFirstOf(
+    steps: readonly DriverName[],
+    job: Chooser,
+    signal: AbortSignal,
+  ): Promise<Result<TaskDriver, readonly StartFailure[]>> {
     const until = performance.now() + DOCKER_TIMEOUT_MILLIS;
     for (;;) {
       const tried = await this.#firstOf(this.#asReported(steps), job);
       if (tried.ok) return tried;
       const isWorthWaiting = this.#isDockerUnavailable(tried.error) && performance.now() < until;
-      if (!isWorthWaiting || signal.aborted) return err(summaryOf(tried.error));
+      if (!isWorthWaiting || signal.aborted) return tried;
       await Bun.sleep(DOCKER_POLL_MILLIS);
       this.#known.delete("docker");
     }
