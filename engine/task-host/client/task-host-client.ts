@@ -1,5 +1,6 @@
 import {
   type ChannelOptions,
+  type ClientReadableStream,
   status as Code,
   credentials,
   Metadata,
@@ -11,6 +12,8 @@ import type {
   WriteInputResponse,
 } from "../../../proto/gen/nl/v1/jobs.ts";
 import {
+  type SessionEvents,
+  StartTaskRequest,
   type TaskHostHelloResponse,
   TaskHostService,
   TaskHostClient as WireClient,
@@ -52,6 +55,8 @@ import {
   encodeCall,
   encodeRequest,
 } from "../wire.ts";
+import { hello, watchDrivers } from "./hello.ts";
+import { SESSION_START_BYTES_MAX, SessionCalls } from "./session-calls.ts";
 import { spawnTaskHost } from "./spawn-task-host.ts";
 
 export type TaskHostClientOptions = {
@@ -70,8 +75,6 @@ export type TaskHostClientOptions = {
 /** Docker is often started after nl, and jobs that name an image wait for it. */
 const DRIVERS_MILLIS = 15_000;
 
-/** The response waits for a probe of every driver, and a Docker daemon may hang. */
-const HELLO_MILLIS = 15_000;
 const CALL_MILLIS = 10_000;
 /** Shorter than the time for which a server waits for the usage of a node. */
 const USAGE_MILLIS = 1_000;
@@ -112,6 +115,8 @@ export class TaskHostClient
   readonly #stopped = new AbortController();
   readonly #awaiting = new Set<(wire: WireClient) => void>();
   #connection: Connection | null = null;
+  /** Null if the host is disconnected, or too old for sessions. */
+  #session: SessionCalls | null = null;
   #onEvent: (event: TaskHostEvent) => void = () => undefined;
   #spawnedAt = Number.NEGATIVE_INFINITY;
   /** The host that this agent started last. */
@@ -142,8 +147,14 @@ export class TaskHostClient
     done: Done<void, TaskHostError>,
     secrets?: readonly TaskSecret[],
   ): void {
+    const message = encodeRequest(request, secrets);
+    const bytes = asBuffer(StartTaskRequest.encode(message).finish());
+    if (this.#session !== null && bytes.length <= SESSION_START_BYTES_MAX) {
+      this.#session.start(bytes, done);
+      return;
+    }
     this.#call(done, (wire, callback) =>
-      wire.start(encodeRequest(request, secrets), NO_METADATA, deadline(CALL_MILLIS), callback),
+      wire.start(message, NO_METADATA, deadline(CALL_MILLIS), callback),
     );
   }
 
@@ -160,6 +171,10 @@ export class TaskHostClient
   }
 
   removeTask(attemptId: AttemptId, done: Done<void, TaskHostError>): void {
+    if (this.#session !== null) {
+      this.#session.remove(attemptId, done);
+      return;
+    }
     this.#call(done, (wire, callback) =>
       wire.remove({ attemptId }, NO_METADATA, deadline(CALL_MILLIS), callback),
     );
@@ -364,50 +379,51 @@ export class TaskHostClient
   }
 
   /** Resolves with the reason when the connection ends. */
-  #watch({ drivers }: TaskHostHelloResponse): Promise<string> {
+  #watch({ drivers, hasSession }: TaskHostHelloResponse): Promise<string> {
     const wire = this.#connection?.wire;
     if (wire === undefined) return Promise.resolve("stopped");
     this.#onEvent({ kind: "connected", drivers: drivers.map(decodeDriver) });
-    const stopPolling = this.#watchDrivers(wire, drivers);
-    const call = wire.watchTasks({});
+    const stopPolling = watchDrivers(wire, {
+      known: drivers,
+      intervalMillis: this.#options.driversMillis ?? DRIVERS_MILLIS,
+      onChange: (changed) => this.#onEvent({ kind: "drivers", drivers: changed.map(decodeDriver) }),
+    });
+    const call = hasSession
+      ? this.#openSession(wire)
+      : wire.watchTasks({}).on("data", (status: WireStatus) => this.#onStatus(status));
     // Closing a channel does not cancel its calls.
     this.#stopped.signal.addEventListener("abort", () => call.cancel(), { once: true });
     const ended = new Promise<string>((resolve) => {
-      call.on("data", (status: WireStatus) => {
-        if (status.snapshotDone) this.#onEvent({ kind: "listed" });
-        else this.#onEvent({ kind: "task", task: decodeStatus(status) });
-      });
       call.on("error", (error: ServiceError) => resolve(error.details || error.message));
       call.on("end", () => resolve("the task host exited"));
     });
     return ended.finally(stopPolling);
   }
 
-  /**
-   * Reports driver changes since `known` once two checks agree. If the only Docker daemon is
-   * reported as gone, every job that waits for it fails, although it may only be restarting.
-   * Returns a function that stops watching.
-   */
-  #watchDrivers(wire: WireClient, known: TaskHostHelloResponse["drivers"]): () => void {
-    let told = JSON.stringify(known);
-    let seen = told;
-    const look = async (): Promise<void> => {
-      const answer = await hello(wire);
-      if (!answer.ok || this.#connection?.wire !== wire) return;
-      const { drivers } = answer.value;
-      const before = seen;
-      seen = JSON.stringify(drivers);
-      if (seen === told || seen !== before) return;
-      told = seen;
-      this.#onEvent({ kind: "drivers", drivers: drivers.map(decodeDriver) });
-    };
-    const timer = setInterval(() => void look(), this.#options.driversMillis ?? DRIVERS_MILLIS);
-    return () => clearInterval(timer);
+  #openSession(wire: WireClient): ClientReadableStream<SessionEvents> {
+    const call = wire.session();
+    const session = new SessionCalls({
+      write: (calls, done) => call.write({ calls }, done),
+      timeoutMillis: CALL_MILLIS,
+    });
+    this.#session = session;
+    return call.on("data", ({ statuses, replies }: SessionEvents) => {
+      for (const status of statuses) this.#onStatus(status);
+      for (const reply of replies) session.onReply(reply);
+    });
+  }
+
+  #onStatus(status: WireStatus): void {
+    if (status.snapshotDone) this.#onEvent({ kind: "listed" });
+    else this.#onEvent({ kind: "task", task: decodeStatus(status) });
   }
 
   #disconnect(): void {
     const connection = this.#connection;
+    const session = this.#session;
     this.#connection = null;
+    this.#session = null;
+    session?.close(NOT_CONNECTED);
     connection?.wire.close();
     connection?.address.close();
   }
@@ -444,17 +460,3 @@ const olderHost = (error: ServiceError): ServiceError =>
 
 const kindOf = (code: Code): TaskHostError["kind"] =>
   code === Code.FAILED_PRECONDITION ? "refused" : "unavailable";
-
-function hello(wire: WireClient) {
-  return new Promise<
-    | { readonly ok: true; readonly value: TaskHostHelloResponse }
-    | { readonly ok: false; readonly error: Code }
-  >((resolve) => {
-    wire.hello(
-      { nodeId: "", storeId: "" },
-      NO_METADATA,
-      deadline(HELLO_MILLIS),
-      (error, response) => resolve(error === null ? ok(response) : err(error.code)),
-    );
-  });
-}

@@ -335,8 +335,9 @@ async function moveFile(entry: Buffer, target: string): Promise<boolean> {
 
 /** Returns false, without removing it, if the entry is a directory. */
 async function unlinkUnlessDirectory(entry: Path): Promise<boolean> {
-  if (lstatSync(entry, { throwIfNoEntry: false })?.isDirectory()) return false;
-  await unlink(entry).catch(ignoreMissing);
+  const found = lstatSync(entry, { throwIfNoEntry: false });
+  if (found?.isDirectory()) return false;
+  if (found !== undefined) await unlink(entry).catch(ignoreMissing);
   return true;
 }
 

@@ -1,7 +1,8 @@
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 
 /** The hardware clock has a resolution of one second. */
 const PAUSE_MILLIS = 3_000;
+const HARDWARE_CLOCK = "/sys/class/rtc/rtc0/since_epoch";
 
 /** Clocks that may keep running while the machine is paused. Each returns null if unavailable. */
 const OUTSIDE: readonly (() => number | null)[] = [hardwareMillis, () => Date.now()];
@@ -37,9 +38,11 @@ export class PauseWatch {
 }
 
 function hardwareMillis(): number | null {
+  // Some machines have no hardware clock, and an exception at every start of a task is expensive.
+  if (!existsSync(HARDWARE_CLOCK)) return null;
   try {
-    return Number(readFileSync("/sys/class/rtc/rtc0/since_epoch", "latin1")) * 1000;
+    return Number(readFileSync(HARDWARE_CLOCK, "latin1")) * 1000;
   } catch {
-    return null; // Some machines have no hardware clock.
+    return null;
   }
 }

@@ -3,16 +3,21 @@ import {
   type handleUnaryCall,
   Server,
   ServerCredentials,
+  type ServerDuplexStream,
   type ServerUnaryCall,
   type ServerWritableStream,
   type sendUnaryData,
 } from "@grpc/grpc-js";
 import { OutputChunk, type ReadOutputRequest } from "../../../proto/gen/nl/v1/jobs.ts";
 import {
+  type SessionCall,
+  type SessionCalls,
   type ShutdownRequest,
+  StartTaskRequest,
   type TaskHostServer as TaskHostHandlers,
   TaskHostService,
   type WatchTasksRequest,
+  type SessionEvents as WireEvents,
   type TaskStatus as WireStatus,
 } from "../../../proto/gen/nl/v1/task_host.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
@@ -33,6 +38,7 @@ import {
   isStopReason,
   SNAPSHOT_DONE,
 } from "../wire.ts";
+import { SessionEvents } from "./session-events.ts";
 
 /** An agent with more unread statuses than this is disconnected and lists all tasks again. */
 const UNREAD_STATUSES_MAX = 10_000;
@@ -63,7 +69,7 @@ const SERVICE = {
 export class TaskHostServer {
   readonly #options: Options;
   readonly #server = new Server({ "grpc.max_receive_message_length": RECEIVE_BYTES_MAX });
-  readonly #watchers = new Set<ServerWritableStream<WatchTasksRequest, WireStatus>>();
+  readonly #watchers = new Set<NodeJS.EventEmitter>();
 
   constructor(options: Options) {
     this.#options = options;
@@ -90,13 +96,9 @@ export class TaskHostServer {
         if (asked !== "" && asked !== nodeId)
           return err(refused(`this is the task host of ${nodeId}`));
         const found = await drivers();
-        return ok({ version, pid: process.pid, drivers: found.map(encodeDriver) });
+        return ok({ version, pid: process.pid, drivers: found.map(encodeDriver), hasSession: true });
       }),
-      start: unary(async (wire) => {
-        const request = decodeRequest(wire);
-        if (request === null) return err(refused("no command specified"));
-        return answer(await tasks.start(request, decodeSecrets(wire)));
-      }),
+      start: unary(async (wire) => answer(await this.#start(wire))),
       stop: unary(async ({ attemptId: id, graceMillis, reason }) => {
         if (!isStopReason(reason)) return err(refused(`unknown stop reason: ${reason}`));
         return answer(tasks.stop({ attemptId: id as AttemptId, graceMillis, reason }));
@@ -134,6 +136,7 @@ export class TaskHostServer {
       }),
       readUsage: unary(async () => ok({ tasks: tasks.usage() })),
       watchTasks: (call) => this.#watch(call),
+      session: (call) => this.#session(call),
       // A read error must not crash the host and its tasks.
       readOutput: (call) => {
         this.#read(call).catch((error: unknown) => {
@@ -141,6 +144,12 @@ export class TaskHostServer {
         });
       },
     };
+  }
+
+  async #start(wire: StartTaskRequest): Promise<Result<void, TaskHostError>> {
+        const request = decodeRequest(wire);
+        if (request === null) return err(refused("no command specified"));
+        return this.#options.tasks.start(request, decodeSecrets(wire));
   }
 
   async #shutdown({
@@ -156,7 +165,7 @@ export class TaskHostServer {
   }
 
   #watch(call: ServerWritableStream<WatchTasksRequest, WireStatus>): void {
-    const { tasks, onAgents } = this.#options;
+    const { tasks } = this.#options;
     let unread = 0;
     const send = (status: WireStatus): void => {
       unread += 1;
@@ -166,17 +175,53 @@ export class TaskHostServer {
       if (unread > UNREAD_STATUSES_MAX) call.destroy();
     };
     const cancel = tasks.listen((status) => send(encodeStatus(status)));
+    this.#attach(call, cancel, () => {
+      for (const status of tasks.list()) call.write(encodeStatus(status));
+      send(SNAPSHOT_DONE);
+    });
+  }
+
+  #session(call: ServerDuplexStream<SessionCalls, WireEvents>): void {
+    const { tasks } = this.#options;
+    const events = new SessionEvents((batch, done) => call.write(batch, done));
+    const cancel = tasks.listen((status) =>
+      events.addStatus(status, status.phase === "exited" || !tasks.isElement(status.attemptId)),
+    );
+    const onLeave = (): void => {
+      cancel();
+      events.close();
+    };
+    this.#attach(call, onLeave, () => events.addList(tasks.list()));
+    call.on("data", ({ calls }: SessionCalls) => {
+      // The next session's list must be the last word on what an earlier session started.
+      if (this.#watchers.has(call)) for (const one of calls) void this.#perform(one, events);
+    });
+  }
+
+  async #perform({ id, start, remove }: SessionCall, events: SessionEvents): Promise<void> {
+    const isStart = remove === "";
+    try {
+      const result = isStart
+        ? await this.#start(StartTaskRequest.decode(start))
+        : await this.#options.tasks.remove(remove as AttemptId);
+      events.addReply(id, result, !(isStart && result.ok));
+    } catch (error) {
+      events.addReply(id, err({ kind: "unavailable", detail: String(error) }), true);
+    }
+  }
+
+  /** Counts the call as an agent until it ends. Calls `list` once the list of tasks is complete. */
+  #attach(call: NodeJS.EventEmitter, onLeave: () => void, list: () => void): void {
+    const { tasks, onAgents } = this.#options;
     this.#watchers.add(call);
     onAgents(this.#watchers.size);
     const leave = (): void => {
-      cancel();
+      onLeave();
       if (this.#watchers.delete(call)) onAgents(this.#watchers.size);
     };
     for (const event of ["cancelled", "close", "error", "finish"]) call.once(event, leave);
     void tasks.written().then(() => {
-      if (!this.#watchers.has(call)) return;
-      for (const status of tasks.list()) call.write(encodeStatus(status));
-      send(SNAPSHOT_DONE);
+      if (this.#watchers.has(call)) list();
     });
   }
 

@@ -84,6 +84,11 @@ export class Tasks {
     return this.#liveTasks.size;
   }
 
+  /** Whether the attempt is a live element of an array. */
+  isElement(attemptId: AttemptId): boolean {
+    return Boolean(this.#liveTasks.get(attemptId)?.request.array);
+  }
+
   list(): readonly TaskStatus[] {
     return [...this.#entries.values()]
       .map((entry) => (entry.kind === "live" ? entry.task.status : entry.status))

@@ -10,9 +10,11 @@ import {
   type CallOptions,
   type ChannelCredentials,
   Client,
+  type ClientDuplexStream,
   type ClientOptions,
   type ClientReadableStream,
   type ClientUnaryCall,
+  type handleBidiStreamingCall,
   type handleServerStreamingCall,
   type handleUnaryCall,
   makeGenericClientConstructor,
@@ -38,6 +40,7 @@ export interface TaskHostHelloResponse {
   version: string;
   pid: number;
   drivers: DriverStatus[];
+  hasSession: boolean;
 }
 
 export interface DriverStatus {
@@ -124,6 +127,31 @@ export interface SignalTaskResponse {
 }
 
 export interface WatchTasksRequest {
+}
+
+export interface SessionCalls {
+  calls: SessionCall[];
+}
+
+export interface SessionCall {
+  id: number;
+  /** An encoded StartTaskRequest, so that the sender can limit the size of a batch. */
+  start: Uint8Array;
+  /** If set, the attempt whose task to remove. */
+  remove: string;
+}
+
+export interface SessionEvents {
+  /** Only the latest status of each task. */
+  statuses: TaskStatus[];
+  replies: SessionReply[];
+}
+
+export interface SessionReply {
+  id: number;
+  /** Empty on success; otherwise refused or unavailable. */
+  error: string;
+  detail: string;
 }
 
 export interface TaskStatus {
@@ -241,7 +269,7 @@ export const TaskHostHelloRequest: MessageFns<TaskHostHelloRequest> = {
 };
 
 function createBaseTaskHostHelloResponse(): TaskHostHelloResponse {
-  return { version: "", pid: 0, drivers: [] };
+  return { version: "", pid: 0, drivers: [], hasSession: false };
 }
 
 export const TaskHostHelloResponse: MessageFns<TaskHostHelloResponse> = {
@@ -254,6 +282,9 @@ export const TaskHostHelloResponse: MessageFns<TaskHostHelloResponse> = {
     }
     for (const v of message.drivers) {
       DriverStatus.encode(v!, writer.uint32(26).fork()).join();
+    }
+    if (message.hasSession !== false) {
+      writer.uint32(32).bool(message.hasSession);
     }
     return writer;
   },
@@ -295,6 +326,14 @@ export const TaskHostHelloResponse: MessageFns<TaskHostHelloResponse> = {
             message.drivers.push(DriverStatus.decode(reader, reader.uint32()));
             continue;
           }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.hasSession = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -315,6 +354,7 @@ export const TaskHostHelloResponse: MessageFns<TaskHostHelloResponse> = {
     message.version = object.version ?? "";
     message.pid = object.pid ?? 0;
     message.drivers = object.drivers?.map((e) => DriverStatus.fromPartial(e)) || [];
+    message.hasSession = object.hasSession ?? false;
     return message;
   },
 };
@@ -1317,6 +1357,286 @@ export const WatchTasksRequest: MessageFns<WatchTasksRequest> = {
   },
 };
 
+function createBaseSessionCalls(): SessionCalls {
+  return { calls: [] };
+}
+
+export const SessionCalls: MessageFns<SessionCalls> = {
+  encode(message: SessionCalls, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.calls) {
+      SessionCall.encode(v!, writer.uint32(10).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SessionCalls {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSessionCalls();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.calls.push(SessionCall.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<SessionCalls>): SessionCalls {
+    return SessionCalls.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<SessionCalls>): SessionCalls {
+    const message = createBaseSessionCalls();
+    message.calls = object.calls?.map((e) => SessionCall.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBaseSessionCall(): SessionCall {
+  return { id: 0, start: new Uint8Array(0), remove: "" };
+}
+
+export const SessionCall: MessageFns<SessionCall> = {
+  encode(message: SessionCall, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.id !== 0) {
+      writer.uint32(8).uint64(message.id);
+    }
+    if (message.start.length !== 0) {
+      writer.uint32(18).bytes(message.start);
+    }
+    if (message.remove !== "") {
+      writer.uint32(26).string(message.remove);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SessionCall {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSessionCall();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.id = longToNumber(reader.uint64());
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.start = reader.bytes();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.remove = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<SessionCall>): SessionCall {
+    return SessionCall.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<SessionCall>): SessionCall {
+    const message = createBaseSessionCall();
+    message.id = object.id ?? 0;
+    message.start = object.start ?? new Uint8Array(0);
+    message.remove = object.remove ?? "";
+    return message;
+  },
+};
+
+function createBaseSessionEvents(): SessionEvents {
+  return { statuses: [], replies: [] };
+}
+
+export const SessionEvents: MessageFns<SessionEvents> = {
+  encode(message: SessionEvents, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.statuses) {
+      TaskStatus.encode(v!, writer.uint32(10).fork()).join();
+    }
+    for (const v of message.replies) {
+      SessionReply.encode(v!, writer.uint32(18).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SessionEvents {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSessionEvents();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.statuses.push(TaskStatus.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.replies.push(SessionReply.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<SessionEvents>): SessionEvents {
+    return SessionEvents.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<SessionEvents>): SessionEvents {
+    const message = createBaseSessionEvents();
+    message.statuses = object.statuses?.map((e) => TaskStatus.fromPartial(e)) || [];
+    message.replies = object.replies?.map((e) => SessionReply.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBaseSessionReply(): SessionReply {
+  return { id: 0, error: "", detail: "" };
+}
+
+export const SessionReply: MessageFns<SessionReply> = {
+  encode(message: SessionReply, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.id !== 0) {
+      writer.uint32(8).uint64(message.id);
+    }
+    if (message.error !== "") {
+      writer.uint32(18).string(message.error);
+    }
+    if (message.detail !== "") {
+      writer.uint32(26).string(message.detail);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SessionReply {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSessionReply();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.id = longToNumber(reader.uint64());
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.error = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.detail = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<SessionReply>): SessionReply {
+    return SessionReply.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<SessionReply>): SessionReply {
+    const message = createBaseSessionReply();
+    message.id = object.id ?? 0;
+    message.error = object.error ?? "";
+    message.detail = object.detail ?? "";
+    return message;
+  },
+};
+
 function createBaseTaskStatus(): TaskStatus {
   return {
     attemptId: "",
@@ -1944,6 +2264,16 @@ export const TaskHostService = {
     responseSerialize: (value: TaskStatus): Buffer => Buffer.from(TaskStatus.encode(value).finish()),
     responseDeserialize: (value: Buffer): TaskStatus => TaskStatus.decode(value),
   },
+  /** WatchTasks, Start and Remove in batches on one stream, because a call costs more than a short task. */
+  session: {
+    path: "/nl.v1.TaskHost/Session" as const,
+    requestStream: true as const,
+    responseStream: true as const,
+    requestSerialize: (value: SessionCalls): Buffer => Buffer.from(SessionCalls.encode(value).finish()),
+    requestDeserialize: (value: Buffer): SessionCalls => SessionCalls.decode(value),
+    responseSerialize: (value: SessionEvents): Buffer => Buffer.from(SessionEvents.encode(value).finish()),
+    responseDeserialize: (value: Buffer): SessionEvents => SessionEvents.decode(value),
+  },
   /** Ensures that the attempt never starts here, unless it already has. Durable before the response. */
   decline: {
     path: "/nl.v1.TaskHost/Decline" as const,
@@ -2029,6 +2359,8 @@ export interface TaskHostServer extends UntypedServiceImplementation {
   remove: handleUnaryCall<RemoveTaskRequest, RemoveTaskResponse>;
   /** Streams every task, then each change, until the connection closes. */
   watchTasks: handleServerStreamingCall<WatchTasksRequest, TaskStatus>;
+  /** WatchTasks, Start and Remove in batches on one stream, because a call costs more than a short task. */
+  session: handleBidiStreamingCall<SessionCalls, SessionEvents>;
   /** Ensures that the attempt never starts here, unless it already has. Durable before the response. */
   decline: handleUnaryCall<DeclineTaskRequest, DeclineTaskResponse>;
   renewLease: handleUnaryCall<RenewLeaseRequest, RenewLeaseResponse>;
@@ -2110,6 +2442,10 @@ export interface TaskHostClient extends Client {
     metadata?: Metadata,
     options?: Partial<CallOptions>,
   ): ClientReadableStream<TaskStatus>;
+  /** WatchTasks, Start and Remove in batches on one stream, because a call costs more than a short task. */
+  session(): ClientDuplexStream<SessionCalls, SessionEvents>;
+  session(options: Partial<CallOptions>): ClientDuplexStream<SessionCalls, SessionEvents>;
+  session(metadata: Metadata, options?: Partial<CallOptions>): ClientDuplexStream<SessionCalls, SessionEvents>;
   /** Ensures that the attempt never starts here, unless it already has. Durable before the response. */
   decline(
     request: DeclineTaskRequest,
