@@ -53,7 +53,7 @@ async function main(): Promise<number> {
     console.error(USAGE);
     return 2;
   }
-  const options = parseOptions(words);
+  const options = parseOptions(words, what === "map" ? "1" : undefined);
   const lab = new Lab(options.data);
   try {
     await bench(lab, options);

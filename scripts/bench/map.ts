@@ -9,6 +9,8 @@ import { clientOf, nlCommand, run, type UpCluster, up } from "./lab/up-cluster.t
 import type { BenchOptions } from "./options.ts";
 
 const JOBS = Number(process.env["NL_BENCH_JOBS"] ?? 2000);
+/** For the cases without a target, so that a round takes under a minute. */
+const FEW_JOBS = Math.ceil(JOBS / 8);
 /** The concurrency of three two-core nodes when each job reserves half a core. */
 const SLOTS = 12;
 const SLEEP_MILLIS = 100;
@@ -33,7 +35,7 @@ export async function benchMap(lab: Lab, options: BenchOptions): Promise<void> {
   const cluster = await up(lab, { name: "up", binary: options.binary, driver: "process" });
   const peers = (await installedPeers()).map(({ name, script }) => ({
     name,
-    jobs: JOBS,
+    jobs: name === GNU_PARALLEL ? JOBS : 2 * FEW_JOBS,
     sleepMillis: 0,
     run: (jobs: number) => timeScript(script(jobs, SLOTS)),
   }));
@@ -52,7 +54,7 @@ export async function benchMap(lab: Lab, options: BenchOptions): Promise<void> {
     }
   }
   console.log(
-    `${JOBS} jobs, ${SLOTS} at a time; medians of ${options.rounds} rounds; CPU in ms per job`,
+    `Up to ${JOBS} jobs, ${SLOTS} at a time; medians of ${options.rounds} rounds; CPU in ms per job`,
   );
   console.log(report(samples));
 }
@@ -61,10 +63,10 @@ function ownCases(lab: Lab, cluster: UpCluster, binary: string | null): readonly
   const nl = nlCommand(binary, "--data", cluster.root)
     .map((word) => `'${word}'`)
     .join(" ");
-  const array = (flags: string, command: string) => (jobs: number) =>
+  const array = (flags: string, command: string, item: number) => (jobs: number) =>
     timeScript(
-      `cd '${lab.directory}' && ${nl} submit -q --wait ${flags} --array ${jobs} ` +
-        `--max-parallel ${SLOTS} -- ${command} >/dev/null`,
+      `cd '${lab.directory}' && yes ${item} | head -n ${jobs} | ` +
+        `${nl} map -j ${SLOTS} ${flags} -- ${command} >/dev/null`,
     );
   const separate = async (jobs: number): Promise<number> => {
     const file = join(lab.directory, "jobs.jsonl");
@@ -76,12 +78,12 @@ function ownCases(lab: Lab, cluster: UpCluster, binary: string | null): readonly
   };
   const instant = { jobs: JOBS, sleepMillis: 0 };
   const sleeping = { jobs: Math.ceil(JOBS / 2), sleepMillis: SLEEP_MILLIS };
-  const sleep = `sleep ${SLEEP_MILLIS / 1000}`;
+  const seconds = SLEEP_MILLIS / 1000;
   return [
-    { name: "nl map, sandboxed", ...instant, run: array("", "/bin/true") },
-    { name: "nl map --here", ...instant, run: array("--here", "/bin/true") },
-    { name: "nl submit --jsonl", ...instant, run: separate },
-    { name: `nl map, ${sleep}`, ...sleeping, run: array("", sleep) },
+    { name: "nl map, sandboxed", ...instant, run: array("", "/bin/true", 1) },
+    { name: "nl map --here", ...instant, run: array("--here", "/bin/true", 1) },
+    { name: "nl submit --jsonl", jobs: FEW_JOBS, sleepMillis: 0, run: separate },
+    { name: `nl map, sleep ${seconds}`, ...sleeping, run: array("", "sleep", seconds) },
   ];
 }
 

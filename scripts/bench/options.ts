@@ -27,11 +27,11 @@ const DEFAULT_MINUTES = "10";
 /** The maximum that the state holds. */
 const DEFAULT_JOBS = "1000000";
 
-export function parseOptions(words: readonly string[]): BenchOptions {
+export function parseOptions(words: readonly string[], rounds = DEFAULT_ROUNDS): BenchOptions {
   const { values } = parseWords({
     args: [...words],
     options: {
-      rounds: { type: "string", default: DEFAULT_ROUNDS },
+      rounds: { type: "string", default: rounds },
       seconds: { type: "string", default: DEFAULT_SECONDS },
       kills: { type: "string", default: DEFAULT_KILLS },
       minutes: { type: "string", default: DEFAULT_MINUTES },
