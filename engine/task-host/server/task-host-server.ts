@@ -96,7 +96,12 @@ export class TaskHostServer {
         if (asked !== "" && asked !== nodeId)
           return err(refused(`this is the task host of ${nodeId}`));
         const found = await drivers();
-        return ok({ version, pid: process.pid, drivers: found.map(encodeDriver), hasSession: true });
+        return ok({
+          version,
+          pid: process.pid,
+          drivers: found.map(encodeDriver),
+          hasSession: true,
+        });
       }),
       start: unary(async (wire) => answer(await this.#start(wire))),
       stop: unary(async ({ attemptId: id, graceMillis, reason }) => {
@@ -147,9 +152,9 @@ export class TaskHostServer {
   }
 
   async #start(wire: StartTaskRequest): Promise<Result<void, TaskHostError>> {
-        const request = decodeRequest(wire);
-        if (request === null) return err(refused("no command specified"));
-        return this.#options.tasks.start(request, decodeSecrets(wire));
+    const request = decodeRequest(wire);
+    if (request === null) return err(refused("no command specified"));
+    return this.#options.tasks.start(request, decodeSecrets(wire));
   }
 
   async #shutdown({
