@@ -32,12 +32,23 @@ const SIZE_SETTINGS: Record<keyof typeof SPEED_SETTINGS, string> = {
   BUN_JSC_collectionTimerMaxPercentCPU: "0.1",
 };
 
+/**
+ * By default the runtime optimizes a function after some dozens of calls. Most of a node's code runs
+ * a few times per job, so compiling it cost a third of the CPU time of the first thousands of jobs.
+ */
+const COMPILER_SETTINGS = {
+  BUN_JSC_thresholdForOptimizeAfterWarmUp: "10000",
+  BUN_JSC_thresholdForOptimizeAfterLongWarmUp: "10000",
+  BUN_JSC_thresholdForOptimizeSoon: "10000",
+  BUN_JSC_thresholdForFTLOptimizeAfterWarmUp: "1000000",
+} as const;
+
 type Environment = Readonly<Record<string, string | undefined>>;
 
 /** The environment of a node process. The user's values win, except for runtime options. */
 export function nodeEnvironment(own: Environment): Record<string, string | undefined> {
   const { BUN_OPTIONS: _, ...rest } = own;
-  return { ...IDLE_SETTINGS, ...SPEED_SETTINGS, ...rest };
+  return { ...IDLE_SETTINGS, ...SPEED_SETTINGS, ...COMPILER_SETTINGS, ...rest };
 }
 
 /** The same for the task host, which favours low memory use over speed. */
