@@ -19,8 +19,13 @@ import { ProgressLine } from "../print/progress-line.ts";
 import { ElementProblems, failureOf, finishedCount, progressText } from "./array-report.ts";
 import { ElementOutput } from "./element-output.ts";
 
-/** The least time between calls while the array runs, so that each returns many elements. */
-const BATCH_MILLIS = 40;
+/**
+ * The least time between calls while the array runs, so that each returns many elements. It grows
+ * with the time that the array has taken, so that it delays the end by only a small share.
+ */
+const BATCH_MILLIS_MIN = 40;
+const BATCH_MILLIS_MAX = 250;
+const BATCH_SHARE = 1 / 10;
 
 type Following = {
   readonly client: Pick<Client, "waitElements" | "readOutput" | "cancelJob">;
@@ -78,6 +83,7 @@ async function* batches(following: Following): AsyncGenerator<WaitElementsRespon
   const { client, world, jobId, inOrder, cancels } = following;
   const signal = cancels ? new AbortController().signal : world.interrupted;
   let position = { next: 0, open: [] as number[] };
+  const startedAt = performance.now();
   while (!signal.aborted) {
     const askedAt = performance.now();
     const answer = await client.waitElements({ jobId, inOrder, ...position }, signal);
@@ -91,7 +97,8 @@ async function* batches(following: Following): AsyncGenerator<WaitElementsRespon
     const { next, open, array } = answer.value;
     position = { next, open };
     yield answer.value;
-    const restMillis = askedAt + BATCH_MILLIS - performance.now();
+    const grownMillis = Math.min((askedAt - startedAt) * BATCH_SHARE, BATCH_MILLIS_MAX);
+    const restMillis = askedAt + Math.max(BATCH_MILLIS_MIN, grownMillis) - performance.now();
     if (restMillis > 0 && array?.finishedAt === 0) await pause(restMillis, signal);
   }
 }

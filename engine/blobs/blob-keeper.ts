@@ -86,9 +86,9 @@ export class BlobKeeper {
       unpin();
       onCommitted();
     });
-    // Another job may be waiting for the files.
+    // Another job may be waiting for the files. A task that left nothing can wait for the next poll.
     if (sealed.blobs.some(({ content }) => content === "files")) this.#syncWithin(0);
-    else this.syncSoon();
+    else if (sealed.blobs.length > 0) this.syncSoon();
   }
 
   noteUpload(upload: StoredBlob): void {

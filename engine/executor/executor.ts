@@ -94,7 +94,7 @@ class RunningExecutor implements Executor {
     this.#reportPace = new Pace(settings, random);
     this.#removalPace = new Pace(settings, random);
     const wake = (): void => this.#wake();
-    this.#reportDelay = new ReportDelay(options, wake);
+    this.#reportDelay = new ReportDelay(options, "server", wake);
     this.#heartbeats = new HeartbeatSender(options, this.#tasks, this.#lease, wake);
     const beat = (): void => this.#heartbeats.beatNow();
     this.#registration = new Registration(options, this.#tasks, beat);

@@ -68,7 +68,7 @@ export class RemoteExecutor {
 
   constructor(options: RemoteExecutorOptions) {
     this.#options = options;
-    this.#reportDelay = new ReportDelay(options, () => {
+    this.#reportDelay = new ReportDelay(options, "worker", () => {
       if (this.#hasNews) this.#tell();
     });
   }

@@ -9,7 +9,7 @@ export type ExecutorSettings = {
   readonly repeatMillisMax: number;
   /** A slower start is reported on the next pass. A faster one is not worth a log entry. */
   readonly slowStartMillis: number;
-  /** The interval between the reports of a node that has queued attempts to keep it busy. */
+  /** The unit of the interval between the reports of a node that has queued attempts. */
   readonly reportDelayMillis: number;
   /** Delay after a failed call to the leader. Doubles, with jitter, up to `repeatMillis`. */
   readonly failedCallMillis: number;
