@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
-import { chmodSync, existsSync, mkdirSync, readFileSync, utimesSync, writeFileSync } from "node:fs";
+import { chmodSync, mkdirSync, readFileSync, utimesSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { isMissing } from "../support/requirements.ts";
 import { Lab } from "./harness/lab.ts";
@@ -204,26 +204,40 @@ test("a fan-out passes each item on, and its reruns keep or reread the list", as
   expect((await cluster.nl(["result", `${part}`])).stderr).toContain("is an array");
 });
 
-// Last, because it leaves one node dead and the others drained.
+// Last, because it leaves one node dead.
 test.skipIf(drivers.length === 0)(
   "a job's output and artifacts survive the loss of its node",
   async () => {
-    await Promise.all(["n2", "n3"].map((id) => cluster.nl(["drain", id])));
     const script = "echo said; echo wrong >&2; mkdir out; echo result >out/a; echo $NL_JOB_ID";
-    const job = await run(["--artifact", "out/*", "--", "sh", "-c", script]);
+    const job = await run([
+      "--require",
+      "node=n1",
+      "--artifact",
+      "out/*",
+      "--",
+      "sh",
+      "-c",
+      script,
+    ]);
     const id = job.stdout.trim().split("\n").at(-1) ?? "";
-    const copy = join(cluster.root, "n2", "copies", `${id}.1`);
-    await until("n2 has a copy", () => existsSync(copy));
+    const copies = () => ["n2", "n3"].flatMap((node) => cluster.packsOf(node, id));
+    await until("the output and the files are copied", () => copies().length === 2);
 
     await cluster.nl(["node", "kill", "n1"]);
     const addr = ["--addr", cluster.addressOf("n3")];
-    const logs = await cluster.nl(["logs", id, ...addr]);
-    const result = await cluster.nl(["cp", `${id}:out/a`, "-", ...addr]);
+    // A copy is readable once it is in the log, and that may have to wait for a new leader.
+    const read = (...words: readonly string[]) =>
+      until(`nl ${words[0]} finds the copy`, async () => {
+        const outcome = await cluster.nl([...words, ...addr]);
+        return outcome.code === 0 && outcome;
+      });
+    const logs = await read("logs", id);
+    const result = await read("cp", `${id}:out/a`, "-");
 
     expect(logs).toMatchObject({ code: 0, stdout: job.stdout, stderr: "wrong\n" });
     expect(result).toMatchObject({ code: 0, stdout: "result\n", stderr: "" });
     await cluster.nl(["rm", id, ...addr]);
-    await until("the copy is gone with its job", () => !existsSync(copy));
+    await until("the copies are gone with their job", () => copies().length === 0);
   },
   120_000,
 );

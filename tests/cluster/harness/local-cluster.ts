@@ -203,6 +203,20 @@ export class LocalCluster {
     }
   }
 
+  /** The files in a node's store that hold a job's output or artifacts. A pack names its attempt. */
+  packsOf(id: string, jobId: string): readonly string[] {
+    const cwd = join(this.root, id);
+    const packs = [...new Bun.Glob("store/??/*.pack").scanSync({ cwd, absolute: true })];
+    return packs.filter((path) => {
+      try {
+        return readFileSync(path).includes(jobId);
+      } catch {
+        // The node deleted it after the scan.
+        return false;
+      }
+    });
+  }
+
   tail(id: string): string {
     return `last lines of ${id}:\n${logTail(this.root, id, 10).join("\n")}`;
   }
