@@ -148,7 +148,9 @@ const toldOf = (ids: readonly string[]) =>
     ids.map(async (id) => {
       const found = await client.getJob(id);
       if (!found.ok) throw new Error(found.error.message);
-      return { job: found.value.job, output: await readAll(client, id) };
+      // The old version does not report these fields.
+      const job = { ...found.value.job, used: undefined, data: undefined };
+      return { job, output: await readAll(client, id) };
     }),
   );
 

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test } from "bun:test";
-import { existsSync, mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Duplex } from "node:stream";
@@ -62,9 +62,11 @@ test("input counts as complete only if all of it arrived", async () => {
 });
 
 test("a disk error while recording complete input does not crash the host", async () => {
+  // A file in its place keeps the task's directory from being created.
   rmSync(directory, { recursive: true });
+  writeFileSync(directory, "");
 
   await feedInput(wire(), launch(), running);
 
-  expect(existsSync(directory)).toBe(false);
+  expect(wasInputCut(launch())).toBe(true);
 });
