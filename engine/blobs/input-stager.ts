@@ -73,9 +73,11 @@ export class InputStager {
       release();
       const [{ id }, name] = failed;
       const detail = `cannot read ${name}: ${failures.get(id)}`;
-      if (staging.isSecondTry)
-        done({ kind: manifest.isLastTry ? "missing" : "unavailable", detail });
-      else timers.after(settings.retryMillis, () => this.#ask({ ...staging, isSecondTry: true }));
+      if (!staging.isSecondTry) {
+        timers.after(settings.retryMillis, () => this.#ask({ ...staging, isSecondTry: true }));
+      } else if (id === manifest.upload?.id && manifest.uploadFailure) {
+        done({ kind: "missing", detail: manifest.uploadFailure });
+      } else done({ kind: manifest.isLastTry ? "missing" : "unavailable", detail });
     });
   }
 

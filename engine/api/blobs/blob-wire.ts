@@ -70,10 +70,10 @@ export function manifestToWire(answer: ManifestAnswer): wire.GetInputsResponse {
   const addresses = new Addresses();
   const write = (location: BlobLocation | null) =>
     location ? addresses.write(location) : undefined;
-  const { upload, inputs, isLastTry } = answer.manifest;
+  const { upload, inputs, isLastTry, uploadFailure = "" } = answer.manifest;
   return {
     status: "ready",
-    detail: "",
+    detail: uploadFailure,
     upload: write(upload),
     inputs: inputs.map((input) => ({
       ...input,
@@ -96,8 +96,8 @@ export function manifestFromWire(response: wire.GetInputsResponse): ManifestAnsw
     ...input,
     parts: input.parts.map((part) => ({ ...part, files: read(part.files) })),
   }));
-  const { upload, isLastTry } = response;
-  return { status, manifest: { upload: read(upload), inputs, isLastTry } };
+  const { upload, isLastTry, detail: uploadFailure } = response;
+  return { status, manifest: { upload: read(upload), inputs, isLastTry, uploadFailure } };
 }
 
 /** Each address is sent once, however many blobs its node holds. */

@@ -38,6 +38,8 @@ export type Manifest = {
   readonly inputs: readonly Input[];
   /** The job has waited for its whole start timeout, so it fails if a part cannot be fetched. */
   readonly isLastTry: boolean;
+  /** Set if the upload cannot arrive later: why the job fails when no server has it. */
+  readonly uploadFailure?: string;
 };
 
 export type ManifestAnswer =

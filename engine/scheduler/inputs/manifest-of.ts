@@ -31,7 +31,8 @@ export function manifestOf(
     const isRestored = predatesRestore(situation.view, job.submittedIndex);
     // A restore puts the uploads that it has on every server, so waiting would bring no other.
     const isHopeless = isRestored && answer.manifest.upload?.sizeBytes === 0;
-    return { ...answer, manifest: { ...answer.manifest, isLastTry: isLastTry || isHopeless } };
+    const uploadFailure = isHopeless ? "its upload was not restored: submit the job again" : "";
+    return { ...answer, manifest: { ...answer.manifest, isLastTry, uploadFailure } };
   }
   return answer.status === "unavailable" && isLastTry ? { ...answer, status: "missing" } : answer;
 }
