@@ -1,7 +1,8 @@
 import type { Client, WatchEvent, Watching } from "../engine/client/client.ts";
+import { followedJob } from "../engine/ui/view/ui-state.ts";
 import type { TopStore } from "./store.ts";
 
-/** Keeps the open job and its attempts up to date in the store. */
+/** Keeps the open or previewed job and its attempts up to date in the store. */
 export class JobFollower {
   readonly #client: Client;
   readonly #store: TopStore;
@@ -15,8 +16,7 @@ export class JobFollower {
 
   /** Called after every change of the store: opens, switches or closes the watch. */
   sync(): void {
-    const { view, jobId } = this.#store.ui;
-    const wanted = view === "job" ? jobId : "";
+    const wanted = followedJob(this.#store.ui);
     if (wanted === this.#jobId) return;
     this.close();
     this.#jobId = wanted;

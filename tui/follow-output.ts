@@ -1,13 +1,13 @@
 import type { Client, OutputChunk } from "../engine/client/client.ts";
 import { lastWritten } from "../engine/ui/view/logs/output-text.ts";
-import type { LogState } from "../engine/ui/view/ui-state.ts";
+import { followedJob, type LogState } from "../engine/ui/view/ui-state.ts";
 import type { TopStore } from "./store.ts";
 
 const LINES_MAX = 5_000;
 const LINE_CHARACTERS_MAX = 4_096;
 const TAIL_BYTES = 256 * 1024;
 
-/** Streams the output of the open job into the store. */
+/** Streams the output of the open or previewed job into the store. */
 export class OutputFollower {
   readonly #client: Client;
   readonly #store: TopStore;
@@ -21,8 +21,7 @@ export class OutputFollower {
 
   /** Called after every change of the store: opens, switches or closes the stream. */
   sync(): void {
-    const { view, jobId } = this.#store.ui;
-    const wanted = view === "job" ? jobId : "";
+    const wanted = followedJob(this.#store.ui);
     if (wanted === this.#jobId) return;
     this.close();
     this.#jobId = wanted;

@@ -4,13 +4,16 @@ import { ok } from "../engine/lib/result.ts";
 import type { JobId } from "../engine/model/ids.ts";
 import type { Effect } from "../engine/ui/view/ui-state.ts";
 import { changeJobs } from "./change-jobs.ts";
+import { changeSchedule } from "./change-schedule.ts";
 import { guardTerminal } from "./crash-guard.ts";
 import { ElementsFollower } from "./follow-elements.ts";
 import { FlowFollower } from "./follow-flow.ts";
 import { JobFollower } from "./follow-job.ts";
 import { OutputFollower } from "./follow-output.ts";
-import { changeSchedule, SchedulesFollower } from "./follow-schedules.ts";
+import { SelectionFollower } from "./follow-selection.ts";
 import { nativeWidth } from "./native-width.ts";
+import { Poller } from "./poller.ts";
+import { pollsOf } from "./polls.ts";
 import { TopStore } from "./store.ts";
 
 const DRAIN_DEADLINE_MILLIS = 3_600_000;
@@ -36,7 +39,8 @@ export async function runTop(
     new JobFollower(client, store),
     new ElementsFollower(client, store),
     new FlowFollower(client, store),
-    new SchedulesFollower(client, store),
+    new SelectionFollower(store),
+    ...pollsOf(client, store).map((poll) => new Poller(poll)),
   ];
   const display = openDisplay(store, { stdin: process.stdin, stdout: process.stdout, useColor });
   const unguard = guardTerminal(display.close);
@@ -119,6 +123,9 @@ function perform(host: Host, effect: Effect, store: TopStore): void {
       return;
     case "release":
       changeAll(store, effect.jobIds, "released", (id) => client.releaseJob(id));
+      return;
+    case "drop":
+      changeAll(store, effect.jobIds, "dropped", (id) => client.dropDeadLetters([id]));
       return;
     case "run":
       report(store, `${effect.name} triggered`, () =>

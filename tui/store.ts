@@ -1,6 +1,6 @@
 import type { Job, Schedule, WatchEvent } from "../engine/client/client.ts";
 import type { Size } from "../engine/ui/view/line.ts";
-import { createModel, type Model, reduce } from "../engine/ui/view/model.ts";
+import { createModel, type Model, type Polled, reduce } from "../engine/ui/view/model.ts";
 import { paste, press } from "../engine/ui/view/press.ts";
 import {
   type Effect,
@@ -89,6 +89,21 @@ export class TopStore {
   setSchedules(schedules: readonly Schedule[]): void {
     this.ui = { ...this.ui, schedules };
     this.#notifySoon();
+  }
+
+  setLists(lists: Partial<Pick<UiState, "flows" | "queue" | "deadLetters">>): void {
+    this.ui = { ...this.ui, ...lists };
+    this.#notifySoon();
+  }
+
+  setPolled(change: Partial<Polled>): void {
+    this.model.polled = { ...this.model.polled, ...change };
+    this.model.version += 1;
+    this.#notifySoon();
+  }
+
+  setPreview(previewId: string): void {
+    this.#change({ ...this.ui, previewId });
   }
 
   /** Null when no array is open. */

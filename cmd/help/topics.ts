@@ -34,6 +34,7 @@ export const TOPICS: ReadonlyMap<string, Page> = new Map([
   ["scripting", page(() => import("./scripting.md", { with: { type: "text" } }))],
   ["rest-api", page(() => import("./rest-api.md", { with: { type: "text" } }))],
   ["typescript", page(() => import("./typescript.md", { with: { type: "text" } }))],
+  ["terminal-ui", page(() => import("./terminal-ui.md", { with: { type: "text" } }))],
   ["dashboard", page(() => import("./dashboard.md", { with: { type: "text" } }))],
   ["nodes", page(() => import("./nodes.md", { with: { type: "text" } }))],
   ["config", page(() => import("./config.md", { with: { type: "text" } }), settings)],

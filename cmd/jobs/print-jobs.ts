@@ -2,6 +2,7 @@ import type { Job } from "../../engine/client/client.ts";
 import { formatDuration } from "../../engine/lib/format-duration.ts";
 import { jobRecord } from "../../engine/records/job-record.ts";
 import { failureExitCode, nameOf } from "../../engine/ui/view/job-rows.ts";
+import { detailText } from "../../engine/ui/view/wait-reasons.ts";
 import type { Column, Printing } from "../print/print.ts";
 import { type LiveOf, usageColumns } from "./usage/usage-columns.ts";
 
@@ -68,11 +69,8 @@ function stateOf(job: Job): string {
   return reason === "" || reason === "queued" ? state : `${state} (${reason})`;
 }
 
-/** Why the job is waiting, or what went wrong. A detail may only be a consequence of the exit. */
-const waitReason = ({ waitingFor, detail, reason, exitCode }: Job): string =>
-  reason === "exit-code" && detail !== ""
-    ? `exit code ${exitCode}; ${detail}`
-    : detail || waitingFor;
+/** Why the job is waiting, or what went wrong. */
+const waitReason = (job: Job): string => detailText(job) || job.waitingFor;
 
 const labelsOf = ({ spec }: Job): string =>
   Object.entries(spec?.labels ?? {})

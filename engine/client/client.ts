@@ -43,6 +43,7 @@ export type {
 export type { FlowInfo, FlowStep } from "../../proto/gen/nl/v1/flows.ts";
 export type {
   GetHistoryResponse,
+  GetOverviewResponse,
   GetTimelineResponse,
   JobHistory,
   PastRun,

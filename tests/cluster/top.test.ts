@@ -41,6 +41,12 @@ describe.skipIf(isMissing("tmux"))("nl top at 80×24", () => {
     expect(await terminal.isAlternate()).toBe(true);
   });
 
+  test("lists the running job first, below bars of measured use", async () => {
+    await terminal.untilShows(/[█▀][█▀▄·]* +\d+%/);
+
+    expect(await terminal.screen()).toMatch(new RegExp(`TIME *\\n +${running} slow`));
+  });
+
   test("filters the jobs", async () => {
     await terminal.type("/");
     await terminal.type("state:running");

@@ -40,17 +40,24 @@ export function rerunDialog(jobs: readonly Job[]): Dialog | string | null {
   ]);
 }
 
+/** The confirmation dialog for removing jobs from the dead-letter queue. */
+export const dropDialog = (jobs: readonly Job[]): Dialog | null =>
+  jobs.length === 0
+    ? null
+    : askOfJobs("drop", jobs, ["removed from the dead-letter queue, not deleted"]);
+
+const VERBS = { cancel: "Cancel", rerun: "Rerun", drop: "Drop" } as const;
+
 function askOfJobs(
-  kind: "cancel" | "rerun",
+  kind: keyof typeof VERBS,
   jobs: readonly Job[],
   facts: readonly string[],
 ): Dialog {
   const jobIds = jobs.map(({ id }) => id);
   const shown = jobIds.slice(0, IDS_SHOWN).join(" ");
-  const cli = `nl ${kind} ${shown}${jobIds.length > IDS_SHOWN ? " …" : ""}`;
+  const cli = `nl ${kind === "drop" ? "dlq drop" : kind} ${shown}${jobIds.length > IDS_SHOWN ? " …" : ""}`;
   const what = jobs.length === 1 ? shown : `${formatCount(jobs.length)} jobs`;
-  const verb = kind === "cancel" ? "Cancel" : "Rerun";
-  return ask(`${verb} ${what}?`, cli, { kind, jobIds }, facts);
+  return ask(`${VERBS[kind]} ${what}?`, cli, { kind, jobIds }, facts);
 }
 
 function ofOne(job: Job): readonly string[] {

@@ -1,11 +1,12 @@
 import { expect, test } from "bun:test";
-import { join } from "node:path";
 import { cellWidth } from "./format.ts";
 import { frame } from "./frame.ts";
+import { NEWEST_FIRST } from "./job-order.ts";
 import { lineText } from "./line.ts";
 import { createModel, type Model, reduce } from "./model.ts";
 import { type Pressed, press } from "./press.ts";
 import { busyModel } from "./testing/busy-model.ts";
+import { expectGolden } from "./testing/expect-golden.ts";
 import { orderModel } from "./testing/order-model.ts";
 import { attached, NOW, sampleModel, sampleNode, sampleStatus } from "./testing/sample-model.ts";
 import { sampleSchedules } from "./testing/sample-schedules.ts";
@@ -22,8 +23,11 @@ function draw(model: Model, ui: UiState, size = { columns: 80, rows: 24 }): read
   return frame({ model, ui, size, now: NOW }).map(lineText);
 }
 
+/** These tests select rows by their position in submission order. */
+const BY_AGE: UiState = { ...INITIAL_UI, sort: NEWEST_FIRST };
+
 const pressed = (model: Model, ...keys: readonly string[]): UiState =>
-  keys.reduce((ui, key) => press(ui, key, model).ui, INITIAL_UI);
+  keys.reduce((ui, key) => press(ui, key, model).ui, BY_AGE);
 
 const SCREENS: readonly (readonly [string, readonly string[]])[] = [
   ["cluster", []],
@@ -60,7 +64,7 @@ test.each(BUSY)("%p matches its golden frames at 80×24 and 200×60", async (nam
   const model = busyModel(300);
   const lines = Array.from({ length: 90 }, (_, at) => `step ${at + 1} loss=0.${90 - at}`);
   const log: LogState = { ...logOf(0), lines };
-  const ui = keys.reduce((now, key) => press(now, key, model).ui, withLog(INITIAL_UI, log));
+  const ui = keys.reduce((now, key) => press(now, key, model).ui, withLog(BY_AGE, log));
 
   await expectGolden(name, draw(model, ui));
   await expectGolden(`${name}-wide`, draw(model, ui, { columns: 200, rows: 60 }));
@@ -123,29 +127,22 @@ test("a wide screen shows full schedule names and the last result", () => {
 });
 
 test("no column of the node table is truncated", () => {
-  const header = draw(sampleModel(), INITIAL_UI, { columns: 120, rows: 40 })[3];
+  for (let columns = 60; columns <= 220; columns += 1) {
+    const header = draw(sampleModel(), INITIAL_UI, { columns, rows: 40 })[3];
 
-  expect(header).toMatch(/CPU +MEMORY$/);
+    expect(header).toMatch(/^[^…]* CPU [^…]* MEMORY [^…]*$/);
+  }
 });
 
 test("shows why a job is pending: dependencies, concurrency key or hold", () => {
   const { model } = orderModel();
 
-  const text = draw(model, pressed(model, "2"), { columns: 200, rows: 60 }).join("\n");
+  const text = draw(model, pressed(model, "2"), { columns: 150, rows: 60 }).join("\n");
 
   expect(text).toMatch(/merge .*waiting for shards /);
   expect(text).toContain("waiting for key production");
   expect(text).toContain("held: start with nl release");
 });
-
-async function expectGolden(name: string, lines: readonly string[]): Promise<void> {
-  const text = `${lines.map((line) => line.trimEnd()).join("\n")}\n`;
-  const golden = join(import.meta.dir, `../../../tests/golden/frames/${name}.txt`);
-
-  if (process.env["UPDATE"] === "1") await Bun.write(golden, text);
-
-  expect(text).toBe(await Bun.file(golden).text());
-}
 
 test.each(SIZES)("fills the screen exactly at %p", (size) => {
   const model = sampleModel();
@@ -191,7 +188,7 @@ test("a member that is down shows no RTT and no progress from before this leader
 
   const line = draw(model, INITIAL_UI).find((text) => text.startsWith("   n3"));
 
-  expect(line).toMatch(/down( +-){5} +0\/4$/);
+  expect(line).toMatch(/down( +-){3} +0\/4 +-$/);
 });
 
 test.each([
@@ -242,7 +239,7 @@ test("a narrow screen still shows names, and its tables end at the same column",
   const wide = draw(sampleModel(), INITIAL_UI).map((line) => line.trimEnd());
 
   expect(narrow.join("\n")).toContain("echo hello");
-  const edges = wide.filter((line) => /(JOBS|TIME)$/.test(line)).map(cellWidth);
+  const edges = wide.filter((line) => /(MATCH|TIME)$/.test(line)).map(cellWidth);
   expect(edges).toEqual([79, 79]);
 });
 
@@ -274,7 +271,7 @@ test("rows and selection are unchanged after a resumed failover", () => {
   reduce(model, attached(true), NOW);
 
   expect(model.jobs.size).toBe(4);
-  expect(draw(model, ui).some((line) => line.startsWith(" > 01j9xk4tcccc"))).toBe(true);
+  expect(draw(model, ui).some((line) => line.startsWith("!> 01j9xk4tcccc"))).toBe(true);
 });
 
 test("untrusted text cannot move the cursor", () => {
@@ -287,7 +284,7 @@ test("untrusted text cannot move the cursor", () => {
   const spec = { ...job.spec, name: hostile("name"), command: [hostile("command")], labels };
   model.jobs.set(job.id, { ...job, spec, principal: `user/${hostile("owner")}` });
 
-  const text = draw(model, pressed(model, "2"), { columns: 250, rows: 60 }).join("\n");
+  const text = draw(model, pressed(model, "2"), { columns: 300, rows: 60 }).join("\n");
 
   for (const what of ["name", "command", "label", "owner"]) expect(text).toContain(`␛[2J${what}`);
   expect(text).not.toContain("\u001b");
@@ -357,7 +354,7 @@ test("paused output shows the reason", () => {
   const title = (of: UiState) => draw(model, of).find((line) => line.startsWith("── output"));
 
   expect(title(ui)).toContain("100 lines · following");
-  expect(title(press(ui, "pageup", model).ui)).toContain("paused, 11 more below (G to follow)");
+  expect(title(press(ui, "pageup", model).ui)).toContain("paused, 10 more below (G to follow)");
   const nodes = [sampleNode("n1", { liveness: "suspect" })];
   const rows = { jobs: [], removedJobs: [], removedNodes: [], events: [] };
   reduce(model, { kind: "delta", ...rows, nodes }, NOW);

@@ -1,4 +1,4 @@
-import type { ClusterStatus } from "../../client/client.ts";
+import type { ClusterStatus, Job } from "../../client/client.ts";
 import { cleanLine } from "../../lib/clean-text.ts";
 import { formatCount } from "./format.ts";
 import { wholeJobs } from "./job-counts.ts";
@@ -9,6 +9,7 @@ import {
   EMPTY_LINE,
   type Line,
   plainLine,
+  rule,
   type Size,
   type Span,
   span,
@@ -19,15 +20,20 @@ import { chosenSchedule } from "./schedule-selection.ts";
 import { alertText, firingText } from "./schedule-text.ts";
 import { arrayScreen } from "./screens/array-screen.ts";
 import { clusterScreen } from "./screens/cluster-screen.ts";
+import { deadLetterScreen } from "./screens/dead-letter-screen.ts";
 import { dialogScreen } from "./screens/dialog-screen.ts";
 import { flowScreen } from "./screens/flow-screen.ts";
+import { flowsScreen } from "./screens/flows-screen.ts";
 import { helpScreen } from "./screens/help-screen.ts";
 import { jobScreen } from "./screens/job-screen.ts";
 import { jobsScreen } from "./screens/jobs-screen.ts";
 import { nodeScreen } from "./screens/node-screen.ts";
+import { queueScreen } from "./screens/queue-screen.ts";
 import { scheduleScreen } from "./screens/schedule-screen.ts";
+import { withPane } from "./screens/side-pane.ts";
 import { findJob, selectedJob } from "./selection.ts";
-import { CHROME_ROWS, type UiState, type View } from "./ui-state.ts";
+import { CHROME_ROWS, TABS, type Tab, tabOf, type UiState } from "./ui-state.ts";
+import { jobUsageText } from "./usage/usage-lines.ts";
 import { waitReason } from "./wait-reasons.ts";
 
 export type Scene = {
@@ -51,7 +57,7 @@ export function frame(scene: Scene): readonly Line[] {
   const lines = [
     header(scene),
     tabs(scene),
-    plainLine((isStale ? "~" : "─").repeat(columns), "muted"),
+    isStale ? plainLine("~".repeat(columns), "muted") : summaryRule(scene),
     ...body,
     ...blank,
     messageLine(scene).map((part) => ({ ...part, text: cleanLine(part.text) })),
@@ -69,19 +75,28 @@ const printable = (part: Span): Span => ({
 function bodyOf(scene: Scene, rows: number): readonly Line[] {
   if (scene.ui.help) return helpScreen(scene.ui.view);
   if (scene.ui.dialog !== null) return dialogScreen(scene.ui.dialog, scene.size.columns, rows);
+  const list = (screen: (scene: Scene, rows: number) => readonly Line[]) =>
+    withPane(scene, rows, (narrowed) => screen(narrowed, rows));
   switch (scene.ui.view) {
     case "cluster":
+    case "activity":
       return clusterScreen(scene, rows);
     case "jobs":
-      return jobsScreen(scene, rows);
+      return list(jobsScreen);
     case "node":
-      return nodeScreen(scene, rows);
+      return list(nodeScreen);
     case "job":
       return jobScreen(scene, rows);
     case "array":
-      return arrayScreen(scene, rows);
+      return list(arrayScreen);
     case "flow":
-      return flowScreen(scene, rows);
+      return list(flowScreen);
+    case "flows":
+      return flowsScreen(scene, rows);
+    case "queue":
+      return list(queueScreen);
+    case "dead-letters":
+      return list(deadLetterScreen);
     case "schedules":
       return scheduleScreen(scene, rows);
     default:
@@ -148,26 +163,27 @@ function attachedSpan(
 
 const seconds = (millis: number): string => `${(Math.max(0, millis) / 1000).toFixed(1)}s`;
 
-const TAB_OF: Partial<Record<View, string>> = {
-  cluster: "cluster",
-  node: "cluster",
-  schedules: "schedules",
+const TAB_TITLES: Readonly<Record<Tab, string>> = {
+  cluster: "Cluster",
+  jobs: "Jobs",
+  schedules: "Schedules",
+  flows: "Flows",
+  queue: "Queue",
+  "dead-letters": "Dead letters",
 };
 
-function tabs({ model, ui, size }: Scene): Line {
-  const open = TAB_OF[ui.view] ?? "jobs";
-  const tab = (view: string, text: string) =>
-    open === view ? bold(`[${text}]`) : span(` ${text} `);
-  const filtered = ui.filterText === "" ? "" : `filter ${ui.filterText}  `;
+function tabs({ ui, size }: Scene): Line {
+  const titles = TABS.map((tab, at) => {
+    const title = tab === "dead-letters" && size.columns < 70 ? "DLQ" : TAB_TITLES[tab];
+    return tab === tabOf(ui) ? bold(`[${at + 1} ${title}]`) : span(` ${at + 1} ${title} `);
+  });
+  return [span(" "), ...titles];
+}
+
+function summaryRule({ model, ui, size }: Scene): Line {
+  const filter = ui.filterText === "" ? [] : [span(`filter ${ui.filterText}`, "accent")];
   const load = model.status === null ? "" : loadWords(model.status);
-  return spread(
-    [
-      ...[span(" "), tab("cluster", "1 Cluster"), tab("jobs", "2 Jobs")],
-      tab("schedules", "3 Schedules"),
-    ],
-    [span(filtered, "accent"), span(`${load}`)],
-    size.columns,
-  );
+  return rule(size.columns, filter, load === "" ? [] : [span(load)]);
 }
 
 /** An array counts as one job; its running elements are counted separately. */
@@ -177,7 +193,7 @@ function loadWords(status: ClusterStatus): string {
   const running = (status.elements?.running ?? 0) + (status.elements?.assigned ?? 0);
   const elements = running === 0 ? "" : ` (+${formatCount(running)} array)`;
   const queue = formatCount(jobs.pending + jobs.assigned);
-  return `running ${formatCount(jobs.running)}${elements}  queued ${queue} `;
+  return `running ${formatCount(jobs.running)}${elements}  queued ${queue}`;
 }
 
 function messageLine({ model, ui }: Scene): Line {
@@ -193,11 +209,26 @@ function messageLine({ model, ui }: Scene): Line {
     );
   }
   if (connection.kind === "refused") return plainLine(` ${connection.message}`, "error");
+  return noteLine(model, ui);
+}
+
+/** The most important fact about the selection or the cluster. */
+function noteLine(model: Model, ui: UiState): Line {
   const why = whySelected(model, ui);
   if (why !== "") return plainLine(` ${why}`, "muted");
   const { nodeId = "", warnings: [warning] = [], alerts: [alert] = [] } = model.status ?? {};
   if (warning !== undefined) return plainLine(` ! ${nodeId}: ${warning}`, "warn");
-  return alert === undefined ? EMPTY_LINE : plainLine(` ! ${alertText(alert)}`, "warn");
+  // The first page lists alerts itself.
+  const isListed = ui.view === "cluster" || ui.view === "activity";
+  if (alert !== undefined && !isListed) return plainLine(` ! ${alertText(alert)}`, "warn");
+  const job = jobAtCursor(model, ui);
+  const usage = job === undefined ? "" : jobUsageText(job, model.polled.usage);
+  return usage === "" ? EMPTY_LINE : plainLine(` ${usage}`, "muted");
+}
+
+function jobAtCursor(model: Model, ui: UiState): Job | undefined {
+  if (["cluster", "job", "flows", "schedules"].includes(ui.view)) return undefined;
+  return findJob(ui, model, selectedJob(ui, model) ?? "");
 }
 
 /** The selected job's reason. A narrow table has no column for it, and a wide one truncates it. */
@@ -208,8 +239,7 @@ function whySelected(model: Model, ui: UiState): string {
     const last = history.at(-1);
     return last === undefined || last.jobs.length > 0 ? "" : firingText(last);
   }
-  if (ui.view === "cluster" || ui.view === "job") return "";
-  const job = findJob(ui, model, selectedJob(ui, model) ?? "");
+  const job = jobAtCursor(model, ui);
   return job === undefined ? "" : waitReason(job, model);
 }
 

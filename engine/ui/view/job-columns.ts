@@ -1,9 +1,11 @@
 import type { Job, Node } from "../../client/client.ts";
 import { cleanLine } from "../../lib/clean-text.ts";
-import { fit, fitRight, formatAge, formatBytes, type Tone } from "./format.ts";
+import { cellWidth, fit, fitRight, formatAge, formatBytes, type Tone } from "./format.ts";
 import type { JobSort } from "./job-order.ts";
-import { nameOf, stateText, stateTone, timeOf } from "./job-rows.ts";
+import { nameOf, originOf, stateText, stateTone, timeOf } from "./job-rows.ts";
 import { type Line, span } from "./line.ts";
+import type { Polled } from "./model.ts";
+import { formatCores, jobResources } from "./usage/usage-lines.ts";
 import { waitReason } from "./wait-reasons.ts";
 
 /** Context needed to render a row, in addition to the job. */
@@ -12,6 +14,7 @@ export type RowFacts = {
   readonly now: number;
   readonly nodes: ReadonlyMap<string, Node>;
   readonly jobs: ReadonlyMap<string, Job>;
+  readonly polled?: Polled;
 };
 
 /** A column of the job table, shared by the terminal and the dashboard. */
@@ -29,13 +32,15 @@ export type JobColumn = {
   readonly from: number;
 };
 
-function cpuOf({ spec }: Job): string {
-  return spec === undefined ? "-" : String(spec.cpuMillis / 1000);
-}
+type Cell = JobColumn["text"];
 
-function memoryOf({ spec }: Job): string {
-  return spec === undefined ? "-" : formatBytes(spec.memoryBytes);
-}
+const amountCell =
+  (resource: "cpu" | "memory", amount: "used" | "reserved"): Cell =>
+  (job, { polled }) => {
+    const value = jobResources(job, polled?.usage ?? null)[resource][amount];
+    if (value === undefined || job.spec === undefined) return "-";
+    return resource === "cpu" ? formatCores(value) : formatBytes(value);
+  };
 
 const ownerOf = ({ principal }: Job): string => cleanLine(principal.replace(/^user\//, ""));
 
@@ -48,32 +53,51 @@ export const labelsOf = ({ spec }: Job): string =>
 
 export const commandOf = ({ spec }: Job): string => cleanLine((spec?.command ?? []).join(" "));
 
-/** Row width from which the table shows more detail. */
-const WIDE = 97;
+/** Row widths from which the table shows reasons, then usage, then everything else. */
+const [WIDE, WIDER, WIDEST] = [97, 127, 177];
 
 /** Column titles that differ from the upper-case key. */
-const TITLES: Readonly<Record<string, string>> = { why: "REASON", by: "USER" };
+const TITLES: Readonly<Record<string, string>> = {
+  why: "REASON",
+  by: "USER",
+  "cpu-used": "CPU",
+  "memory-used": "MEMORY",
+};
+
+/** In the terminal each reservation follows the column of its use. */
+const RESERVED_KEYS: readonly string[] = ["cpu", "memory"];
+
+/** Sort keys whose column has a different key. */
+const SORTED_COLUMNS: Readonly<Record<string, string>> = {
+  submitted: "age",
+  cpu: "cpu-used",
+  memory: "memory-used",
+};
 
 export const JOB_COLUMNS: readonly JobColumn[] = [
   column("id", ({ id }) => id, { width: 13 }),
-  column("name", nameOf, { width: 5, grows: 3 }),
+  column("name", nameOf, { width: 5, grows: 4 }),
   // On a narrow screen the state column shrinks, so that names stay distinguishable.
   column("state", (job) => `${stateTone(job).glyph} ${stateText(job)}`, {
     width: (row) => Math.min(21, Math.max(17, row - 40)),
   }),
-  column("node", ({ nodeId }) => nodeId || "-", { width: (row) => (row < WIDE ? 5 : 12) }),
+  column("node", ({ nodeId }) => nodeId || "-", {
+    width: (row) => (row < WIDE ? 5 : row < WIDEST ? 8 : 12),
+  }),
   column("time", (job, { now }) => timeOf(job, now), { width: 9, isNumber: true }),
   column("age", ({ submittedAt }, { now }) => formatAge(now - submittedAt), {
     width: 6,
     isNumber: true,
-    from: WIDE,
+    from: 147,
   }),
-  column("cpu", cpuOf, { width: 6, isNumber: true, from: 137 }),
-  column("memory", memoryOf, { width: 10, isNumber: true, from: 137 }),
-  column("why", waitReason, { width: 12, grows: 3, from: 117 }),
-  column("by", ownerOf, { width: 11, from: 147 }),
-  column("labels", labelsOf, { width: 12, grows: 2, from: 157 }),
-  column("command", commandOf, { width: 8, grows: 4, from: 157 }),
+  column("cpu-used", amountCell("cpu", "used"), { width: 6, isNumber: true, from: WIDER }),
+  column("cpu", amountCell("cpu", "reserved"), { width: 6, isNumber: true, from: WIDER }),
+  column("memory-used", amountCell("memory", "used"), { width: 10, isNumber: true, from: WIDER }),
+  column("memory", amountCell("memory", "reserved"), { width: 9, isNumber: true, from: WIDER }),
+  column("why", waitReason, { width: 12, grows: 3, from: WIDE }),
+  column("by", ownerOf, { width: 11, from: 157 }),
+  column("labels", labelsOf, { width: 12, grows: 1, from: WIDEST }),
+  column("command", commandOf, { width: 8, grows: 3, from: WIDEST }),
 ];
 
 /** The right margin. */
@@ -101,22 +125,37 @@ const cell = ({ column, width, gap }: ColumnLayout, text: string): string =>
   column.isNumber ? fitRight(text, width) : `${gap}${fit(text, width - gap.length - 1)} `;
 
 export function jobHeader(row: number, { by, isReversed }: JobSort): Line {
-  const sorted = by === "submitted" ? "age" : by;
+  const sorted = SORTED_COLUMNS[by] ?? by;
   const titles = layoutIn(row).map((place) => {
-    const { key, title } = place.column;
+    const { key } = place.column;
+    const title = RESERVED_KEYS.includes(key) ? "RSVD" : place.column.title;
     return cell(place, key === sorted ? `${title}${isReversed ? "▴" : "▾"}` : title);
   });
   return [span(`   ${titles.join("")}`, "muted")];
 }
 
 export const jobLine = (job: Job, row: number, facts: RowFacts): Line =>
-  layoutIn(row).map((place) =>
-    span(cell(place, place.column.text(job, facts)), toneOf(place.column, job)),
+  layoutIn(row).flatMap((place) =>
+    place.column.key === "name"
+      ? nameCell(job, place.width - 1, facts.polled)
+      : span(cell(place, place.column.text(job, facts)), toneOf(place.column, job)),
   );
+
+const ORIGIN_SEPARATOR = " › ";
+
+/** `nightly › extract`. If both are too long, the flow or schedule gets half of the cells. */
+export function nameCell(job: Job, cells: number, polled: Polled | undefined): Line {
+  const name = nameOf(job);
+  const origin = job.array === "" ? originOf(job, polled?.flowNames) : "";
+  const free = cells - ORIGIN_SEPARATOR.length;
+  const kept = Math.min(cellWidth(origin), Math.max(free - cellWidth(name), Math.floor(free / 2)));
+  const prefix = kept <= 0 ? "" : fit(origin, kept) + ORIGIN_SEPARATOR;
+  return [span(prefix, "muted"), span(`${fit(name, cells - cellWidth(prefix))} `)];
+}
 
 function toneOf({ key }: JobColumn, job: Job): Tone {
   if (key === "state") return stateTone(job).tone;
-  return ["time", "age", "why"].includes(key) ? "muted" : "plain";
+  return ["time", "age", "why", ...RESERVED_KEYS].includes(key) ? "muted" : "plain";
 }
 
 type Shape = {

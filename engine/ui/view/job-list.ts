@@ -1,4 +1,5 @@
 import type { Job } from "../../client/client.ts";
+import { attentionOf } from "./attention.ts";
 import type { Scene } from "./frame.ts";
 import { jobHeader, jobLine } from "./job-columns.ts";
 import { EMPTY_LINE, inverted, type Line, plainLine, span } from "./line.ts";
@@ -24,14 +25,18 @@ export function jobWindow(scene: Scene, rows: number): JobWindow {
     const none = ui.view === "array" ? EMPTY_LINE : noJobs(model);
     return { lines: [header, EMPTY_LINE, none], from: 0, to: 0 };
   }
-  const chosen = selectedJob(ui, model);
+  const chosen = ui.view === "cluster" ? null : selectedJob(ui, model);
+  const urgent = attentionOf(model).jobs;
   const at = jobs.findIndex(({ id }) => id === chosen);
   const room = Math.max(1, rows - 1);
   const { from, to } = windowAround(at, { length: jobs.length, room });
   const shown = jobs.slice(from, to);
   const lines = shown.map((job): Line => {
-    const mark = ui.marked.has(job.id) ? "▌" : " ";
-    const line = [span(` ${job.id === chosen ? ">" : " "}${mark}`), ...rowOf(job, scene)];
+    const gutter = [
+      span(urgent.has(job.id) ? "!" : " ", "warn"),
+      span(`${job.id === chosen ? ">" : " "}${ui.marked.has(job.id) ? "▌" : " "}`),
+    ];
+    const line = [...gutter, ...rowOf(job, scene)];
     return job.id === chosen ? inverted(line) : line;
   });
   return { lines: [header, ...lines], from, to };
@@ -46,11 +51,32 @@ export function windowAround(
   return { from, to: Math.min(length, from + Math.max(0, room)) };
 }
 
-export const rowOf = (job: Job, { model, size, now }: Scene): Line =>
-  jobLine(job, size.columns - GUTTER, { now, nodes: model.nodes, jobs: model.jobs });
+const rowOf = (job: Job, { model, size, now }: Scene): Line =>
+  jobLine(job, size.columns - GUTTER, {
+    now,
+    nodes: model.nodes,
+    jobs: model.jobs,
+    polled: model.polled,
+  });
+
+/** The rows of a list around the selected one, which gets the cursor. */
+export function selectableLines<T>(
+  rows: readonly T[],
+  { at, room }: { readonly at: number; readonly room: number },
+  lineOf: (row: T) => Line,
+): readonly Line[] {
+  const { from, to } = windowAround(at, { length: rows.length, room });
+  return rows
+    .slice(from, to)
+    .map((row, offset) =>
+      from + offset === at
+        ? inverted([span(" > "), ...lineOf(row)])
+        : [span("   "), ...lineOf(row)],
+    );
+}
 
 /** The empty state. Blank until the jobs have loaded. */
-export function noJobs({ jobs, connection }: Model): Line {
+function noJobs({ jobs, connection }: Model): Line {
   if (jobs.size > 0) return plainLine("   No jobs match the filter", "muted");
   const isKnown = connection.kind === "attached" || connection.kind === "reconnecting";
   return isKnown ? plainLine("   No jobs yet. Try: nl run -- echo hello", "muted") : EMPTY_LINE;

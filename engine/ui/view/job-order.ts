@@ -1,16 +1,29 @@
 import type { Job } from "../../client/client.ts";
+import { attentionOf } from "./attention.ts";
 import { EVERYTHING, type JobFilter, matches } from "./filter.ts";
 import { nameOf } from "./job-rows.ts";
 import type { Model } from "./model.ts";
 
-/** Sort keys. `submitted` is the default and has no column. */
-export const SORT_KEYS = ["submitted", "time", "state", "name", "node", "cpu", "memory"] as const;
+/** Sort keys. `attention` has no column. */
+export const SORT_KEYS = [
+  "submitted",
+  "time",
+  "state",
+  "name",
+  "node",
+  "cpu",
+  "memory",
+  "attention",
+] as const;
 export type SortKey = (typeof SORT_KEYS)[number];
 
 /** Each key sorts in its most useful direction unless reversed. */
 export type JobSort = { readonly by: SortKey; readonly isReversed: boolean };
 
 export const NEWEST_FIRST: JobSort = { by: "submitted", isReversed: false };
+
+/** Failed and late jobs, then running, pending and finished ones. */
+export const ATTENTION_FIRST: JobSort = { by: "attention", isReversed: false };
 
 export const isSortKey = (word: string): word is SortKey => SORT_KEYS.some((key) => key === word);
 
@@ -22,6 +35,7 @@ const WORDS: Readonly<Record<SortKey, readonly [string, string]>> = {
   node: ["node A to Z", "node Z to A"],
   cpu: ["most CPU first", "least CPU first"],
   memory: ["most memory first", "least memory first"],
+  attention: ["problems and running first", "finished first"],
 };
 
 export const sortText = ({ by, isReversed }: JobSort): string => WORDS[by][isReversed ? 1 : 0];
@@ -69,8 +83,13 @@ function passes(job: Job, filter: JobFilter): boolean {
   });
 }
 
-function inOrder({ jobs, heardAt }: Model, { by, isReversed }: JobSort): readonly Job[] {
-  const rows = Array.from(jobs.values(), (job) => ({ job, key: keyOf(job, by, heardAt) }));
+function inOrder(model: Model, { by, isReversed }: JobSort): readonly Job[] {
+  const first = by === "attention" ? attentionOf(model).jobs : new Map<string, Job>();
+  const others = [...model.jobs.values()].filter(({ id }) => !first.has(id));
+  const rows = [
+    ...Array.from(first.values(), (job, at) => ({ job, key: at })),
+    ...others.map((job) => ({ job, key: keyOf(job, by, model) })),
+  ];
   const sign = isReversed ? -1 : 1;
   rows.sort((a, b) => {
     if (a.key === b.key) return sign * bySubmission(a.job, b.job);
@@ -89,7 +108,7 @@ const bySubmission = (a: Job, b: Job): number =>
 const STATES = ["failed", "running", "assigned", "pending", "cancelled", "completed"];
 
 /** Sort value, in ascending order. */
-function keyOf(job: Job, by: SortKey, now: number): string | number {
+function keyOf(job: Job, by: SortKey, { heardAt: now, polled }: Model): string | number {
   switch (by) {
     case "submitted":
       return 0;
@@ -102,10 +121,25 @@ function keyOf(job: Job, by: SortKey, now: number): string | number {
     case "node":
       return job.nodeId;
     case "cpu":
-      return -(job.spec?.cpuMillis ?? 0);
+      return amountKey(polled.usage?.jobs.get(job.id)?.cpuUsedMillis, job.spec?.cpuMillis);
     case "memory":
-      return -(job.spec?.memoryBytes ?? 0);
+      return amountKey(polled.usage?.jobs.get(job.id)?.memoryUsedBytes, job.spec?.memoryBytes);
+    case "attention":
+      return activityKey(job);
     default:
       return by satisfies never;
   }
+}
+
+/** Separates groups of sort values: larger than any timestamp or amount. */
+const GROUP = 2 ** 50;
+
+/** Measured jobs come first, by use; the others follow by reservation. */
+const amountKey = (used: number | undefined, reserved = 0): number =>
+  used === undefined ? -reserved : -GROUP - used;
+
+/** Active jobs are listed oldest first, so that short jobs do not move the rows of long ones. */
+function activityKey({ state, submittedAt, startedAt, finishedAt }: Job): number {
+  if (finishedAt > 0) return 4 * GROUP - finishedAt;
+  return state === "pending" ? 2 * GROUP + submittedAt : GROUP + (startedAt || submittedAt);
 }

@@ -29,6 +29,19 @@ export function nameOf(job: Job): string {
   return name;
 }
 
+/** The name of the job's schedule or flow; empty if it has neither. The ID stands in until loaded. */
+export const originOf = (
+  { schedule, flow }: Job,
+  flowNames: ReadonlyMap<string, string> | undefined,
+): string => cleanLine(schedule || flowNames?.get(flow) || flow);
+
+/** The job's image, or its driver if it runs without one. */
+export function runtimeText({ spec, attempts }: Job): string {
+  if (spec?.image) return cleanLine(spec.image);
+  const driver = attempts.at(-1)?.driver || spec?.driver || "auto";
+  return driver === "docker" ? "default image" : `driver ${cleanLine(driver)}`;
+}
+
 const ITEM_LENGTH_MAX = 60;
 
 /** The end of a long item is kept, because paths and URLs differ there. */

@@ -1,4 +1,4 @@
-import type { View } from "./ui-state.ts";
+import { TABS, type View } from "./ui-state.ts";
 
 /**
  * One table drives the footer, the help and key dispatch. Bindings never conflict within a view.
@@ -7,6 +7,11 @@ export type Action =
   | "view-cluster"
   | "view-jobs"
   | "view-schedules"
+  | "view-flows"
+  | "view-queue"
+  | "view-dead-letters"
+  | "pane"
+  | "drop"
   | "next-view"
   | "up"
   | "down"
@@ -51,35 +56,45 @@ export type Binding = {
   readonly footer: boolean;
 };
 
-const TABLES: readonly View[] = ["cluster", "jobs", "schedules"];
-const JOB_TABLES: readonly View[] = ["jobs", "node", "array"];
+const TABLES: readonly View[] = [...TABS, "activity"];
+const SORTABLE: readonly View[] = ["jobs", "node", "array"];
+const JOB_TABLES: readonly View[] = [...SORTABLE, "activity", "dead-letters"];
+/** Lists in which the cursor is on a job. */
+const JOB_LISTS: readonly View[] = [...JOB_TABLES, "flow", "queue"];
 /** Views in which a job is selected or open. */
-const OF_JOBS: readonly View[] = [...JOB_TABLES, "job", "flow"];
+const OF_JOBS: readonly View[] = [...JOB_LISTS, "job"];
+const except = (views: readonly View[], ...others: readonly View[]): readonly View[] =>
+  views.filter((view) => !others.includes(view));
+const OF_ACTIVE_JOBS = except(OF_JOBS, "dead-letters");
 const PAGES: readonly View[] = ["node", "job", "array", "flow"];
 const ALL: readonly View[] = [...TABLES, ...PAGES];
 
 export const BINDINGS: readonly Binding[] = [
-  bind("open", ["return"], ["cluster", ...JOB_TABLES, "flow", "schedules"], "open", true),
+  bind("open", ["return"], ["cluster", ...JOB_LISTS, "schedules", "flows"], "open", true),
   bind("run-schedule", ["r"], ["schedules"], "run now", true),
   bind("pause-schedule", ["p"], ["schedules"], "pause/resume", true),
   bind("drain", ["d"], ["cluster", "node"], "drain", true),
   bind("undrain", ["u"], ["cluster", "node"], "undrain", true),
   bind("transfer", ["t"], ["cluster", "node"], "transfer leader", true),
-  bind("cancel-job", ["x"], OF_JOBS, "cancel", true),
-  bind("rerun", ["r"], OF_JOBS, "rerun", true),
-  bind("shell", ["s"], [...JOB_TABLES, "flow"], "open shell", false),
+  bind("cancel-job", ["x"], OF_ACTIVE_JOBS, "cancel", true),
+  bind("rerun", ["r"], except(OF_ACTIVE_JOBS, "queue"), "rerun", true),
+  bind("rerun", ["r"], ["dead-letters"], "retry", true),
+  bind("drop", ["d"], ["dead-letters"], "drop", true),
+  bind("shell", ["s"], [...SORTABLE, "activity", "flow"], "open shell", false),
   bind("shell", ["s"], ["job"], "shell", true),
-  bind("flow", ["f"], JOB_TABLES, "show flow", false),
+  bind("flow", ["f"], [...JOB_TABLES, "queue"], "show flow", false),
   bind("flow", ["f"], ["job"], "show flow", false),
   bind("log", ["l"], ["job"], "logs", true),
-  bind("log", ["l"], [...JOB_TABLES, "flow"], "show logs", false),
-  bind("hold", ["h"], OF_JOBS, "hold pending job", false),
-  bind("release", ["H"], OF_JOBS, "release", false),
+  bind("log", ["l"], JOB_LISTS, "show logs", false),
+  bind("hold", ["h"], except(OF_ACTIVE_JOBS, "queue"), "hold pending job", false),
+  bind("release", ["H"], except(OF_ACTIVE_JOBS, "queue"), "release", false),
+  bind("hold", ["h"], ["queue"], "hold", true),
+  bind("release", ["H"], ["queue"], "release", true),
   bind("mark", [" "], JOB_TABLES, "mark", true),
   bind("mark-all", ["A"], JOB_TABLES, "mark/unmark all", false),
-  bind("sort", ["o"], JOB_TABLES, "sort", true),
-  bind("reverse", ["O"], JOB_TABLES, "reverse sort", false),
-  bind("filter", ["/"], ["cluster", "jobs"], "filter", true),
+  bind("sort", ["o"], SORTABLE, "sort", true),
+  bind("reverse", ["O"], SORTABLE, "reverse sort", false),
+  bind("filter", ["/"], ["cluster", "activity", "jobs"], "filter", true),
   bind("search", ["/"], ["job"], "search", true),
   bind("wrap", ["w"], ["job"], "toggle line wrap", false),
   bind("older-match", ["n"], ["job"], "older match", false),
@@ -87,6 +102,10 @@ export const BINDINGS: readonly Binding[] = [
   bind("view-cluster", ["1"], ALL, "cluster", false),
   bind("view-jobs", ["2"], ALL, "jobs", false),
   bind("view-schedules", ["3"], ALL, "schedules", false),
+  bind("view-flows", ["4"], ALL, "flows", false),
+  bind("view-queue", ["5"], ALL, "queue", false),
+  bind("view-dead-letters", ["6"], ALL, "dead letters", false),
+  bind("pane", ["p"], ["cluster", ...JOB_LISTS], "toggle side pane", false),
   bind("next-view", ["tab"], ALL, "next view", false),
   bind("up", ["up", "k"], ALL, "up", false),
   bind("down", ["down", "j"], ALL, "down", false),
@@ -97,6 +116,8 @@ export const BINDINGS: readonly Binding[] = [
   bind("copy", ["y"], OF_JOBS, "copy ID", false),
   bind("reconnect", ["R"], ALL, "reconnect now", false),
   bind("back", ["escape"], ["cluster", "jobs"], "clear marks/filter", false),
+  bind("back", ["escape"], ["dead-letters"], "clear marks", false),
+  bind("back", ["escape"], ["activity"], "nodes", true),
   bind("back", ["escape", "q"], PAGES, "back", true),
   bind("help", ["?"], ALL, "help", true),
   bind("quit", ["q", "ctrl-c"], TABLES, "quit", true),

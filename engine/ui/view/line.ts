@@ -47,4 +47,12 @@ export function cutLine(line: Line, width: number): Line {
   return kept;
 }
 
+/** A horizontal rule of `width` cells, with optional text near each end. */
+export function rule(width: number, left: Line = [], right: Line = []): Line {
+  const dashes = (cells: number): Span => span("─".repeat(Math.max(0, cells)), "muted");
+  const start = left.length === 0 ? [] : [dashes(2), span(" "), ...left, span(" ")];
+  const end = right.length === 0 ? [] : [span(" "), ...right, span(" "), dashes(1)];
+  return cutLine([...start, dashes(width - lineWidth(start) - lineWidth(end)), ...end], width);
+}
+
 export const inverted = (line: Line): Line => line.map((part) => ({ ...part, inverse: true }));

@@ -1,4 +1,13 @@
-import type { ClusterEvent, ClusterStatus, Job, Node, WatchEvent } from "../../client/client.ts";
+import type {
+  ClusterEvent,
+  ClusterStatus,
+  GetOverviewResponse,
+  Job,
+  JobUsage,
+  Node,
+  NodeUsage,
+  WatchEvent,
+} from "../../client/client.ts";
 import { sumOf, wholeJobs } from "./job-counts.ts";
 
 export type Connection =
@@ -14,6 +23,22 @@ export type Connection =
       readonly reason: string;
     }
   | { readonly kind: "refused"; readonly message: string };
+
+/** Live measurements, by node ID and by job ID. */
+export type LiveUsage = {
+  readonly nodes: ReadonlyMap<string, NodeUsage>;
+  readonly jobs: ReadonlyMap<string, JobUsage>;
+};
+
+/** Data that the watch stream lacks and that is polled. Null or empty while it is unknown. */
+export type Polled = {
+  readonly usage: LiveUsage | null;
+  readonly overview: GetOverviewResponse | null;
+  /** The scheduler's wait reasons, by job ID. */
+  readonly queueReasons: ReadonlyMap<string, string>;
+  /** By flow ID. */
+  readonly flowNames: ReadonlyMap<string, string>;
+};
 
 /**
  * All cluster data that a screen can show. `reduce` mutates it in place, so that 10,000 jobs are
@@ -34,6 +59,7 @@ export type Model = {
   elements: Model | null;
   /** Maximum finished jobs to keep. Older ones are dropped from the model, not from the cluster. */
   readonly finishedMax: number;
+  polled: Polled;
 };
 
 const EVENTS_MAX = 500;
@@ -51,6 +77,7 @@ export const createModel = (now: number, finishedMax = FINISHED_MAX): Model => (
   heardAt: now,
   elements: null,
   finishedMax,
+  polled: { usage: null, overview: null, queueReasons: new Map(), flowNames: new Map() },
 });
 
 /** Why actions are unavailable, or empty if they are available. */

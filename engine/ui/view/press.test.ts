@@ -1,5 +1,6 @@
 import { expect, test } from "bun:test";
 import { frame } from "./frame.ts";
+import { NEWEST_FIRST } from "./job-order.ts";
 import { BINDINGS } from "./keymap.ts";
 import { createModel, type Model, reduce } from "./model.ts";
 import { paste, press } from "./press.ts";
@@ -16,7 +17,7 @@ function run(
   readonly ui: UiState;
   readonly effects: readonly Effect[];
 } {
-  let ui = INITIAL_UI;
+  let ui: UiState = { ...INITIAL_UI, sort: NEWEST_FIRST };
   const effects: Effect[] = [];
   for (const key of keys) {
     const pressed = press(ui, key, model);
@@ -27,7 +28,7 @@ function run(
 }
 
 test("no two bindings conflict within a view", () => {
-  for (const view of ["cluster", "node", "jobs", "job", "array", "flow", "schedules"] as const) {
+  for (const view of new Set(BINDINGS.flatMap(({ views }) => views))) {
     const keys = BINDINGS.filter(({ views }) => views.includes(view)).flatMap((one) => one.keys);
 
     expect(new Set(keys).size).toBe(keys.length);

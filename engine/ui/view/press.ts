@@ -1,10 +1,11 @@
-import { cancelDialog, drainDialog, rerunDialog, transferDialog } from "./dialogs.ts";
+import { cancelDialog, drainDialog, dropDialog, rerunDialog, transferDialog } from "./dialogs.ts";
 import { type JobSort, SORT_KEYS } from "./job-order.ts";
 import { type Action, actionOf } from "./keymap.ts";
 import { scrollLog } from "./logs/log-scroll.ts";
 import { show } from "./logs/log-search.ts";
 import { type Model, whyActionsWait } from "./model.ts";
 import { scheduleEffects } from "./schedule-selection.ts";
+import { PANE_COLUMNS_MIN } from "./screens/side-pane.ts";
 import {
   actedOn,
   back,
@@ -17,7 +18,7 @@ import {
   sortOf,
 } from "./selection.ts";
 import { pressWhileTyping, typed } from "./typing.ts";
-import type { Dialog, Effect, UiState, View } from "./ui-state.ts";
+import { type Dialog, type Effect, TABS, type Tab, tabOf, type UiState } from "./ui-state.ts";
 
 export type Pressed = { readonly ui: UiState; readonly effects: readonly Effect[] };
 
@@ -49,6 +50,7 @@ function perform(ui: UiState, action: Action, model: Model): Pressed {
     case "transfer":
     case "cancel-job":
     case "rerun":
+    case "drop":
     case "hold":
     case "release":
     case "shell":
@@ -76,8 +78,18 @@ function look(ui: UiState, action: Action, model: Model): UiState {
       return elsewhere(ui, "jobs");
     case "view-schedules":
       return elsewhere(ui, "schedules");
+    case "view-flows":
+      return elsewhere(ui, "flows");
+    case "view-queue":
+      return elsewhere(ui, "queue");
+    case "view-dead-letters":
+      return elsewhere(ui, "dead-letters");
     case "next-view":
-      return elsewhere(ui, NEXT[ui.view] ?? "schedules");
+      return elsewhere(ui, TABS[TABS.indexOf(tabOf(ui)) + 1] ?? "cluster");
+    case "pane":
+      return ui.size.columns < PANE_COLUMNS_MIN
+        ? warned(ui, `the side pane needs ${PANE_COLUMNS_MIN} columns`)
+        : { ...ui, hasPane: !ui.hasPane };
     case "open":
       return open(ui, model);
     case "flow":
@@ -117,18 +129,12 @@ function showLog(ui: UiState, model: Model): UiState {
   return { ...open(ui, model), isLogAlone: true };
 }
 
-type FirstPage = "cluster" | "jobs" | "schedules";
-const NEXT: Partial<Record<View, FirstPage>> = {
-  cluster: "jobs",
-  node: "jobs",
-  schedules: "cluster",
-};
-
-/** Switches to a top-level view and clears the navigation history. */
-const elsewhere = (ui: UiState, view: FirstPage): UiState => ({
+/** Switches to a top-level view and clears the navigation history. Marks would be invisible there. */
+const elsewhere = (ui: UiState, view: Tab): UiState => ({
   ...ui,
   view,
   trail: [],
+  marked: new Set(),
   arrayId: "",
   flowId: "",
 });
@@ -146,6 +152,7 @@ function act(ui: UiState, action: Action, model: Model): Pressed {
   if (text !== "") return only({ ...ui, message: { text, tone: "warn", isOfWaiting: true } });
   if (action === "cancel-job") return only(asked(ui, cancelDialog(actedOn(ui, model))));
   if (action === "rerun") return only(asked(ui, rerunDialog(actedOn(ui, model))));
+  if (action === "drop") return only(asked(ui, dropDialog(actedOn(ui, model))));
   if (action === "hold" || action === "release") return keep(ui, action, model);
   if (action === "shell") return openShell(ui, model);
   if (action === "run-schedule") return { ui, effects: scheduleEffects(ui, "run") };

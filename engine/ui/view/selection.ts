@@ -1,6 +1,7 @@
-import type { Job, Schedule } from "../../client/client.ts";
+import type { FlowInfo, Job, Schedule } from "../../client/client.ts";
+import { attentionOf } from "./attention.ts";
 import { EVERYTHING } from "./filter.ts";
-import { type JobSort, jobRows } from "./job-order.ts";
+import { ATTENTION_FIRST, type JobSort, jobRows, NEWEST_FIRST } from "./job-order.ts";
 import type { Action } from "./keymap.ts";
 import type { Model } from "./model.ts";
 import { peerRows } from "./peer-rows.ts";
@@ -16,6 +17,8 @@ export function listedJobs(ui: UiState, model: Model): readonly Job[] {
   switch (ui.view) {
     case "flow":
       return openFlow(ui)?.steps.flatMap(({ job }) => job ?? []) ?? [];
+    case "dead-letters":
+      return ui.deadLetters?.rows ?? [];
     case "array":
       return model.elements === null ? [] : jobRows(model.elements, { filter: EVERYTHING, sort });
     default:
@@ -23,7 +26,24 @@ export function listedJobs(ui: UiState, model: Model): readonly Job[] {
   }
 }
 
-export const sortOf = (ui: UiState): JobSort => (ui.view === "array" ? ui.elementSort : ui.sort);
+export function sortOf({ view, sort, elementSort }: UiState): JobSort {
+  if (view === "cluster" || view === "activity") return ATTENTION_FIRST;
+  if (view === "dead-letters") return NEWEST_FIRST;
+  return view === "array" ? elementSort : sort;
+}
+
+/** The rows that the job cursor moves over. */
+export const jobChoices = (ui: UiState, model: Model): readonly { readonly id: string }[] =>
+  ui.view === "queue" ? (ui.queue?.rows ?? []) : listedJobs(ui, model);
+
+/** Running flows first; the server lists the newest first. */
+export const listedFlows = ({ flows }: UiState): readonly FlowInfo[] => [
+  ...(flows ?? []).filter(({ state }) => state === "running"),
+  ...(flows ?? []).filter(({ state }) => state !== "running"),
+];
+
+export const selectedFlow = (ui: UiState): FlowInfo | undefined =>
+  ui.flows?.find(({ id }) => id === ui.selectedFlowId) ?? listedFlows(ui)[0];
 
 const openFlow = ({ flow, flowId }: UiState): OpenFlow | null =>
   flow?.info.id === flowId ? flow : null;
@@ -32,11 +52,15 @@ const openFlow = ({ flow, flowId }: UiState): OpenFlow | null =>
 export const findJob = (ui: UiState, model: Model, id: string): Job | undefined =>
   model.jobs.get(id) ??
   model.elements?.jobs.get(id) ??
-  openFlow(ui)?.steps.find(({ job }) => job?.id === id)?.job;
+  openFlow(ui)?.steps.find(({ job }) => job?.id === id)?.job ??
+  ui.deadLetters?.rows.find((job) => job.id === id) ??
+  attentionOf(model).jobs.get(id) ??
+  (ui.detail?.id === id ? ui.detail : undefined);
 
 export function selectedJob(ui: UiState, model: Model): string | null {
   if (ui.view === "job") return ui.jobId;
-  const rows = listedJobs(ui, model);
+  const rows = jobChoices(ui, model);
+  if (ui.view === "cluster") return rows[0]?.id ?? null;
   const chosen = rows.find(({ id }) => id === ui.jobId) ?? rows[0];
   return chosen?.id ?? null;
 }
@@ -48,10 +72,17 @@ export function selectedNode(ui: UiState, model: Model): string | null {
   return chosen?.id ?? null;
 }
 
-/** Moves the selection. */
+/** Moves the selection. On the first page it continues from the nodes to the jobs and back. */
 export function move(ui: UiState, action: Action, model: Model): UiState {
   const { ids, field } = choiceOf(ui, model);
   const at = Math.max(0, ids.indexOf(ui[field]));
+  if (ui.view === "activity" && action === "up" && at === 0) {
+    return { ...ui, view: "cluster", marked: new Set() };
+  }
+  if (ui.view === "cluster" && action === "down" && at >= ids.length - 1) {
+    const jobId = selectedJob(ui, model);
+    return jobId === null ? ui : { ...ui, view: "activity", jobId };
+  }
   const page = ui.size.rows - CHROME_ROWS - AROUND_ROWS;
   const to = ids[positionAfter(at, action, { length: ids.length, page })];
   return to === undefined ? ui : { ...ui, [field]: to };
@@ -60,7 +91,7 @@ export function move(ui: UiState, action: Action, model: Model): UiState {
 type Choice = {
   readonly ids: readonly string[];
   /** The UI state field that stores the selection. */
-  readonly field: "nodeId" | "jobId" | "scheduleName";
+  readonly field: "nodeId" | "jobId" | "scheduleName" | "selectedFlowId";
 };
 
 function choiceOf(ui: UiState, model: Model): Choice {
@@ -69,8 +100,10 @@ function choiceOf(ui: UiState, model: Model): Choice {
       return { ids: peerRows(model).map(({ id }) => id), field: "nodeId" };
     case "schedules":
       return { ids: (ui.schedules ?? []).map(nameOfSchedule), field: "scheduleName" };
+    case "flows":
+      return { ids: listedFlows(ui).map(({ id }) => id), field: "selectedFlowId" };
     default:
-      return { ids: listedJobs(ui, model).map(({ id }) => id), field: "jobId" };
+      return { ids: jobChoices(ui, model).map(({ id }) => id), field: "jobId" };
   }
 }
 
@@ -120,6 +153,11 @@ export function open(ui: UiState, model: Model): UiState {
     if (nodeId === null) return ui;
     return { ...ui, view: "node", nodeId, nodeFilter: { ...EVERYTHING, nodes: [nodeId] } };
   }
+  if (ui.view === "flows") {
+    const flowId = selectedFlow(ui)?.id;
+    if (flowId === undefined) return ui;
+    return { ...ui, view: "flow", flowId, selectedFlowId: flowId, trail: [stopAt(ui, ui.jobId)] };
+  }
   const jobId = ui.view === "schedules" ? newestJobOf(chosenSchedule(ui)) : selectedJob(ui, model);
   if (jobId === null || ui.view === "job") return ui;
   const trail = [...ui.trail, stopAt(ui, jobId)];
@@ -158,7 +196,7 @@ export function back(ui: UiState): UiState {
   if (stop !== undefined) {
     return { ...ui, ...stop, trail: ui.trail.slice(0, -1), logScroll: 0, search: null };
   }
-  if (ui.view === "node") return { ...ui, view: "cluster" };
-  if (ui.view === "schedules") return ui;
+  if (ui.view === "node" || ui.view === "activity") return { ...ui, view: "cluster" };
+  if (ui.view === "dead-letters") return ui;
   return { ...ui, filter: EVERYTHING, filterText: "" };
 }

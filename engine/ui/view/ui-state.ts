@@ -1,12 +1,20 @@
-import type { FlowInfo, FlowStep, Job, Schedule } from "../../client/client.ts";
+import type { FlowInfo, FlowStep, Job, QueuedJob, Schedule } from "../../client/client.ts";
 import { EVERYTHING, type JobFilter } from "./filter.ts";
-import { type JobSort, NEWEST_FIRST } from "./job-order.ts";
+import { ATTENTION_FIRST, type JobSort } from "./job-order.ts";
 import type { Size } from "./line.ts";
 
 /** Header, tabs and rule above the body; message and shortcuts below it. */
 export const CHROME_ROWS = 5;
 
-export type View = "cluster" | "node" | "jobs" | "job" | "array" | "flow" | "schedules";
+/** The numbered pages, in order. */
+export const TABS = ["cluster", "jobs", "schedules", "flows", "queue", "dead-letters"] as const;
+export type Tab = (typeof TABS)[number];
+
+/** `activity` is the first page with the cursor on a job; `cluster` has it on a node. */
+export type View = Tab | "activity" | "node" | "job" | "array" | "flow";
+
+/** The start of a list that may be longer. */
+export type Listing<T> = { readonly rows: readonly T[]; readonly total: number };
 
 /** Confirms a moderately dangerous action: consequences first, the equivalent command last. */
 export type Dialog = {
@@ -25,7 +33,7 @@ export type Effect =
   | { readonly kind: "transfer"; readonly nodeId: string }
   | { readonly kind: "cancel"; readonly jobIds: readonly string[] }
   | { readonly kind: "rerun"; readonly jobIds: readonly string[] }
-  | { readonly kind: "hold" | "release"; readonly jobIds: readonly string[] }
+  | { readonly kind: "hold" | "release" | "drop"; readonly jobIds: readonly string[] }
   | { readonly kind: "run"; readonly name: string }
   | { readonly kind: "pause"; readonly name: string; readonly paused: boolean }
   | { readonly kind: "shell"; readonly jobId: string }
@@ -101,6 +109,15 @@ export type UiState = {
   /** Null until loaded. */
   readonly schedules: readonly Schedule[] | null;
   readonly scheduleName: string;
+  /** The lists of their pages. Null until loaded. */
+  readonly flows: readonly FlowInfo[] | null;
+  readonly queue: Listing<QueuedJob> | null;
+  readonly deadLetters: Listing<Job> | null;
+  readonly selectedFlowId: string;
+  /** Whether a wide terminal shows the side pane. */
+  readonly hasPane: boolean;
+  /** The selected job whose details and output are loaded. Follows the cursor with a delay. */
+  readonly previewId: string;
 };
 
 export const INITIAL_UI: UiState = {
@@ -110,7 +127,7 @@ export const INITIAL_UI: UiState = {
   jobId: "",
   filter: EVERYTHING,
   filterText: "",
-  sort: NEWEST_FIRST,
+  sort: ATTENTION_FIRST,
   marked: new Set(),
   nodeFilter: EVERYTHING,
   arrayId: "",
@@ -130,7 +147,24 @@ export const INITIAL_UI: UiState = {
   flow: null,
   schedules: null,
   scheduleName: "",
+  flows: null,
+  queue: null,
+  deadLetters: null,
+  selectedFlowId: "",
+  hasPane: true,
+  previewId: "",
 };
+
+/** The page from which the current view was opened. */
+export function tabOf({ view, trail }: UiState): Tab {
+  const root = trail[0]?.view ?? view;
+  if (root === "activity" || root === "node") return "cluster";
+  return TABS.find((tab) => tab === root) ?? "jobs";
+}
+
+/** The job whose details and output are needed; empty if none. */
+export const followedJob = ({ view, jobId, previewId }: UiState): string =>
+  view === "job" ? jobId : previewId;
 
 /** Applies new output. If the user has scrolled up, the same lines stay visible. */
 export function withLog(ui: UiState, log: LogState): UiState {

@@ -1,10 +1,13 @@
 import type { Job, Node } from "../../client/client.ts";
 import { cleanLine } from "../../lib/clean-text.ts";
+import { overdueText } from "./attention.ts";
 import { nameOf } from "./job-rows.ts";
+import type { Polled } from "./model.ts";
 
 type Known = {
   readonly nodes: ReadonlyMap<string, Node>;
   readonly jobs: ReadonlyMap<string, Job>;
+  readonly polled?: Polled;
 };
 
 /** Text for the reasons of a pending job, other than `queued`. */
@@ -15,15 +18,22 @@ const REASONS: Readonly<Record<string, string>> = {
 
 /**
  * A short wait reason or error. Only the leader knows the full reason: it is always available for a
- * single job, and is used here when present.
+ * single job and for the start of the queue, and is used here when present.
  */
-export function waitReason(job: Job, { nodes, jobs }: Known): string {
-  if (job.detail !== "") return cleanLine(job.detail);
-  if (job.state !== "pending") return cleanLine(job.waitingFor);
+export function waitReason(job: Job, { nodes, jobs, polled }: Known): string {
+  if (job.detail !== "") return cleanLine(detailText(job));
+  if (job.state !== "pending") {
+    return cleanLine(job.waitingFor) || overdueText(job, polled?.overview ?? null);
+  }
   if (job.reason === "blocked") return blockedBy(job, jobs);
   if (job.waitingFor !== "") return cleanLine(job.waitingFor);
-  return REASONS[job.reason] ?? inTheWay(job, nodes);
+  const reported = cleanLine(polled?.queueReasons.get(job.id) ?? "");
+  return REASONS[job.reason] ?? (reported || inTheWay(job, nodes));
 }
+
+/** What went wrong. The exit code comes first, because a detail may only be its consequence. */
+export const detailText = ({ detail, reason, exitCode }: Job): string =>
+  reason === "exit-code" && detail !== "" ? `exit code ${exitCode}; ${detail}` : detail;
 
 /** Names the job's unfinished dependencies, or else its concurrency key. */
 function blockedBy({ spec }: Job, jobs: ReadonlyMap<string, Job>): string {
@@ -46,7 +56,7 @@ function inTheWay({ spec }: Job, nodes: ReadonlyMap<string, Node>): string {
     spec.require.every((label) => hasLabel(node, label));
   const missing = spec.require.find((label) => !workers.some((node) => hasLabel(node, label)));
   if (missing !== undefined) return `waiting for a node with label ${cleanLine(missing)}`;
-  if (ready.some(fits)) return "queued";
+  if (ready.some(fits)) return spec.gpus ? "waiting for GPUs" : "queued";
   return workers.some(fits) ? "no matching node is accepting jobs" : "does not fit on any node";
 }
 

@@ -5,11 +5,12 @@ import type { Scene } from "../frame.ts";
 import { jobWindow } from "../job-list.ts";
 import { nameOf, stateText, stateTone, timeOf } from "../job-rows.ts";
 import { bold, EMPTY_LINE, type Line, plainLine, span } from "../line.ts";
+import { findJob } from "../selection.ts";
 
 /** The array screen: progress, then the elements with failed ones first. */
 export function arrayScreen(scene: Scene, rows: number): readonly Line[] {
   const { model, ui, size, now } = scene;
-  const job = model.jobs.get(ui.arrayId);
+  const job = findJob(ui, model, ui.arrayId);
   if (job === undefined) {
     return [EMPTY_LINE, plainLine(`   ${ui.arrayId} no longer exists`, "warn")];
   }

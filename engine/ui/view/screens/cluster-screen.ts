@@ -1,36 +1,37 @@
 import { formatLatency } from "../../../lib/format-duration.ts";
+import { type Attention, attentionOf } from "../attention.ts";
 import { formatCount } from "../format.ts";
 import type { Scene } from "../frame.ts";
-import { jobHeader } from "../job-columns.ts";
-import { noJobs, rowOf } from "../job-list.ts";
-import { EMPTY_LINE, inverted, type Line, plainLine, span } from "../line.ts";
-import { isUp, peerHeader, peerLine, peerRows } from "../peer-rows.ts";
-import { listedJobs, selectedNode } from "../selection.ts";
+import { jobWindow } from "../job-list.ts";
+import { bold, EMPTY_LINE, type Line, plainLine, rule, span } from "../line.ts";
+import { isUp } from "../peer-rows.ts";
+import { BAR_LEGEND } from "../usage/usage-bar.ts";
+import { nodeTable } from "./node-table.ts";
+import { withPane } from "./side-pane.ts";
 
-/** The cluster screen: the leader, each node's replication progress, and recent jobs. */
+const ALERTS_MAX = 2;
+
+/** The first page: the nodes and the Raft log, then what needs attention and what is running. */
 export function clusterScreen(scene: Scene, rows: number): readonly Line[] {
-  const { model, ui, size } = scene;
-  const chosen = selectedNode(ui, model);
-  const peers = peerRows(model);
+  const { model, size } = scene;
+  const attention = attentionOf(model);
+  const totals = model.status === null ? [] : totalsOf(attention);
   const top = [
-    peerHeader(size.columns),
-    ...peers.map((row) => {
-      const line: Line = [span(row.id === chosen ? " > " : "   "), ...peerLine(row, size.columns)];
-      return row.id === chosen ? inverted(line) : line;
-    }),
+    ...nodeTable(scene, Math.floor(rows / 3)),
     logLine(scene),
-    plainLine("─".repeat(size.columns), "muted"),
+    rule(size.columns, totals, BAR_LEGEND),
+    ...attention.alerts.slice(0, ALERTS_MAX).map((alert) => plainLine(`!  ${alert}`, "warn")),
   ];
-  const jobs = listedJobs(ui, model);
-  const room = Math.max(0, rows - top.length - 1);
-  const shown = jobs.slice(0, room);
-  if (jobs.length === 0) return [...top, EMPTY_LINE, noJobs(model)];
-  return [
-    ...top,
-    jobHeader(size.columns - 3, ui.sort),
-    ...shown.map((job): Line => [span("   "), ...rowOf(job, scene)]),
-  ];
+  const left = rows - top.length;
+  return [...top, ...withPane(scene, left, (narrowed) => jobWindow(narrowed, left).lines)];
 }
+
+const totalsOf = ({ failed, late }: Attention): Line => [
+  failed === 0
+    ? span("✓ no failures in 24h", "ok")
+    : bold(`✗ ${formatCount(failed)} failed in 24h`, "error"),
+  ...(late === 0 ? [] : [bold(`  ! ${formatCount(late)} late`, "warn")]),
+];
 
 function logLine({ model, size }: Scene): Line {
   const { status } = model;

@@ -1,6 +1,6 @@
 import { fit } from "../format.ts";
 import { BINDINGS, keyName } from "../keymap.ts";
-import { bold, EMPTY_LINE, type Line, plainLine } from "../line.ts";
+import { bold, type Line, plainLine, span } from "../line.ts";
 import type { View } from "../ui-state.ts";
 
 /** Lists a view's key bindings in two columns. */
@@ -13,10 +13,7 @@ export function helpScreen(view: View): readonly Line[] {
     .slice(0, half)
     .map((left, at) => plainLine(`  ${left}  ${words[at + half] ?? ""}`));
   return [
-    [bold(`  Keyboard shortcuts: ${view}`)],
-    EMPTY_LINE,
+    [bold(`  Keyboard shortcuts: ${view}`), span("   Press any key to close", "muted")],
     ...rows,
-    EMPTY_LINE,
-    plainLine("  Press any key to close", "muted"),
   ];
 }

@@ -1,13 +1,16 @@
 import type { Attempt, Job } from "../../../client/client.ts";
 import { cleanLine } from "../../../lib/clean-text.ts";
+import { formatDuration } from "../../../lib/format-duration.ts";
 import { fit, fitRight, formatBytes, formatClock, formatTimeOfDay } from "../format.ts";
 import type { Scene } from "../frame.ts";
 import { commandOf, labelsOf } from "../job-columns.ts";
-import { nameOf, stateText, stateTone, timeOf } from "../job-rows.ts";
+import { nameOf, originOf, runtimeText, stateText, stateTone, timeOf } from "../job-rows.ts";
 import { bold, EMPTY_LINE, type Line, plainLine, span } from "../line.ts";
 import { logLines } from "../logs/log-lines.ts";
+import type { Model } from "../model.ts";
 import { findJob } from "../selection.ts";
-import { CHROME_ROWS } from "../ui-state.ts";
+import { CHROME_ROWS, type UiState } from "../ui-state.ts";
+import { jobUsageLines } from "../usage/usage-lines.ts";
 import { waitReason } from "../wait-reasons.ts";
 
 const ATTEMPTS_MAX = 4;
@@ -15,7 +18,7 @@ const ATTEMPTS_MAX = 4;
 /** The job screen: details, attempts and live output. */
 export function jobScreen(scene: Scene, rows: number): readonly Line[] {
   const { model, ui } = scene;
-  const job = withAttempts(findJob(ui, model, ui.jobId), ui.detail);
+  const job = detailedJob(ui, model, ui.jobId);
   if (job === undefined) return [EMPTY_LINE, plainLine(`   ${ui.jobId} no longer exists`, "warn")];
   const top = aboveLog(job, scene);
   return [...top, ...logLines(scene, job, rows - top.length)];
@@ -23,7 +26,7 @@ export function jobScreen(scene: Scene, rows: number): readonly Line[] {
 
 function aboveLog(job: Job, scene: Scene): readonly Line[] {
   if (scene.ui.isLogAlone) {
-    return [[bold(` ${job.id}  ${nameOf(job)}  `), ...stateOf(job, scene)]];
+    return [[bold(` ${job.id}  ${nameOf(job)}  `), ...stateLine(job, scene)]];
   }
   return [...facts(job, scene), EMPTY_LINE, ...attempts(job, scene), EMPTY_LINE];
 }
@@ -31,17 +34,19 @@ function aboveLog(job: Job, scene: Scene): readonly Line[] {
 /** Rows available for the output, including its title. */
 export function logRows(scene: Scene): number {
   const { model, ui, size } = scene;
-  const job = withAttempts(findJob(ui, model, ui.jobId), ui.detail);
+  const job = detailedJob(ui, model, ui.jobId);
   return size.rows - CHROME_ROWS - (job === undefined ? 0 : aboveLog(job, scene).length);
 }
 
-function withAttempts(row: Job | undefined, detail: Job | null): Job | undefined {
+/** A job's row, with its attempts and full spec once they are loaded. */
+export function detailedJob(ui: UiState, model: Model, id: string): Job | undefined {
+  const [row, detail] = [findJob(ui, model, id), ui.detail];
   if (row === undefined || detail?.id !== row.id) return row;
   const { attempts, waitingFor, spec } = detail;
   return { ...row, attempts, waitingFor, spec: spec ?? row.spec };
 }
 
-function stateOf(job: Job, { now }: Scene): Line {
+export function stateLine(job: Job, { now }: Scene): Line {
   const { glyph, tone } = stateTone(job);
   const node = job.nodeId === "" ? "-" : job.nodeId;
   const rest = `  ${timeOf(job, now)}   node ${node}   by ${cleanLine(job.principal)}`;
@@ -51,18 +56,15 @@ function stateOf(job: Job, { now }: Scene): Line {
 function facts(job: Job, scene: Scene): readonly Line[] {
   const { model } = scene;
   const { spec, flow } = job;
-  const image = spec === undefined || spec.image === "" ? "default image" : spec.image;
-  const memory = formatBytes(spec?.memoryBytes ?? 0);
-  const cpu = ((spec?.cpuMillis ?? 0) / 1000).toFixed(1);
+  const origin = originOf(job, model.polled.flowNames);
+  const from = origin === "" ? "" : `   ${flow === "" ? "schedule" : "f: flow"} ${origin}`;
   const why = waitReason(job, model);
   return [
     [bold(` ${job.id}  ${nameOf(job)}`)],
-    [span(" "), ...stateOf(job, scene)],
-    plainLine(
-      ` ${cleanLine(image)}   cpu ${cpu}   memory ${memory}   priority ${spec?.priority ?? 0}${flow === "" ? "" : `   f: flow ${flow}`}`,
-      "muted",
-    ),
+    [span(" "), ...stateLine(job, scene)],
+    plainLine(` ${runtimeText(job)}   priority ${spec?.priority ?? 0}${from}`, "muted"),
     ...commandLine(job),
+    ...jobUsageLines(job, model.polled.usage),
     ...(why === "" ? [] : [plainLine(` ${why}`, "warn")]),
   ];
 }
@@ -86,7 +88,7 @@ function attempts(job: Job, { now, size }: Scene): readonly Line[] {
     ` ${fit("#", 5)}${fit("NODE", 6)}${fit("STATE", 12)}` +
     `${fit("RESULT", 16)}${fit("REASON", 12)}${fit("STARTED", 10)}${fit("DURATION", 9)}`;
   const isWide = size.columns >= WIDE;
-  const used = `${fitRight("MEMORY", 10)}${fitRight("OUTPUT", 11)}  ${fit("DRIVER", 12)}ERROR`;
+  const used = `${fitRight("PEAK MEM", 10)}${fitRight("CPU TIME", 10)}${fitRight("OUTPUT", 11)}  ${fit("DRIVER", 12)}ERROR`;
   const newest = job.attempts.slice(-ATTEMPTS_MAX).reverse();
   return [
     plainLine(isWide ? header + used : header, "muted"),
@@ -109,8 +111,10 @@ function attemptText(attempt: Attempt, now: number): string {
 }
 
 /** Peak usage. Attempts that finished before being measured have none. */
-function usageText({ peakMemoryBytes, stdoutBytes, stderrBytes, driver, detail }: Attempt): string {
+function usageText(attempt: Attempt): string {
+  const { peakMemoryBytes, cpuTimeMillis, stdoutBytes, stderrBytes, driver, detail } = attempt;
+  const cpu = cpuTimeMillis === undefined ? "-" : formatDuration(cpuTimeMillis);
   const memory = peakMemoryBytes > 0 ? formatBytes(peakMemoryBytes) : "-";
   const output = formatBytes(stdoutBytes + stderrBytes);
-  return `${fitRight(memory, 10)}${fitRight(output, 11)}  ${fit(driver, 12)}${cleanLine(detail)}`;
+  return `${fitRight(memory, 10)}${fitRight(cpu, 10)}${fitRight(output, 11)}  ${fit(driver, 12)}${cleanLine(detail)}`;
 }

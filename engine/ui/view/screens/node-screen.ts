@@ -14,6 +14,7 @@ import {
   workOf,
   workTone,
 } from "../peer-rows.ts";
+import { nodeResources, nodeUsageLines } from "../usage/usage-lines.ts";
 
 /** The node screen: details, replication status, and the node's current and past jobs. */
 export function nodeScreen(scene: Scene, rows: number): readonly Line[] {
@@ -22,11 +23,11 @@ export function nodeScreen(scene: Scene, rows: number): readonly Line[] {
   if (row === undefined) {
     return [EMPTY_LINE, plainLine(`   ${ui.nodeId} is no longer in the cluster`, "warn")];
   }
-  const top = [...facts(row, scene.now), plainLine("─".repeat(size.columns), "muted")];
+  const top = [...facts(row, scene), plainLine("─".repeat(size.columns), "muted")];
   return [...top, ...jobWindow(scene, rows - top.length).lines];
 }
 
-function facts(row: PeerRow, now: number): readonly Line[] {
+function facts(row: PeerRow, { model, now }: Scene): readonly Line[] {
   const { glyph, word, tone } = roleOf(row);
   const { node, peer } = row;
   const head: Line = [
@@ -40,17 +41,22 @@ function facts(row: PeerRow, now: number): readonly Line[] {
       ? fact("log", `match ${formatCount(peer.matchIndex)}   lag ${formatCount(peer.lag)}`) +
         `   RTT ${roundTripOf(peer)}   disk ${diskOf(peer)}`
       : fact("log", "unknown");
+  const resources = node && nodeResources(node, model.polled.usage);
   const notes = node === null ? [] : nodeNotes([node], now);
   return [
     head,
     ...notes.map((note) => plainLine(` ${note}`, "warn")),
+    ...(resources === null ? [] : nodeUsageLines(resources)),
     ...(node === null ? [] : machine(node)),
     plainLine(raft, "muted"),
   ];
 }
 
 function machine(node: Node): readonly Line[] {
-  const labels = Object.entries(node.labels).map(([key, value]) => `${key}=${value}`);
+  // Labels that start with `nl.` are internal: they advertise what the node allows.
+  const labels = Object.entries(node.labels)
+    .filter(([key]) => !key.startsWith("nl."))
+    .map(([key, value]) => (value === "" ? key : `${key}=${value}`));
   const roles = `${node.roles.join(", ")}   ${node.rpcAddress}   nl ${node.version}`;
   const jobs = `${node.running} running, ${node.assigned} starting, ${node.slots} slots`;
   const size = `cpu ${node.cpuMillis / 1000}   memory ${formatBytes(node.memoryBytes)}`;

@@ -2,8 +2,8 @@ import type { Schedule, ScheduleFiring } from "../../../client/client.ts";
 import { cleanLine } from "../../../lib/clean-text.ts";
 import { fit, formatClock, type Tone } from "../format.ts";
 import type { Scene } from "../frame.ts";
-import { windowAround } from "../job-list.ts";
-import { inverted, type Line, plainLine, span } from "../line.ts";
+import { selectableLines } from "../job-list.ts";
+import { type Line, plainLine, span } from "../line.ts";
 import { chosenSchedule, nameOfSchedule } from "../schedule-selection.ts";
 import {
   alertKinds,
@@ -17,7 +17,7 @@ const [NEXT, MARKS] = [12, 11];
 /** Widths of the name and schedule columns. Like the result column, they grow with the screen. */
 function textCells(columns: number): readonly [number, number] {
   const more = Math.max(0, columns - 80);
-  return [22 + Math.min(28, Math.floor(more / 3)), 14 + Math.min(22, Math.floor(more / 4))];
+  return [21 + Math.min(29, Math.floor(more / 3)), 14 + Math.min(22, Math.floor(more / 4))];
 }
 
 /** The schedules screen: each schedule's next run and recent results. */
@@ -32,12 +32,9 @@ export function scheduleScreen(scene: Scene, rows: number): readonly Line[] {
     return [plainLine("   No schedules yet. See: nl help schedules", "muted")];
   }
   const at = schedules.indexOf(chosen);
-  const { from, to } = windowAround(at, { length: schedules.length, room: rows - 1 });
-  const lines = schedules.slice(from, to).map((schedule) => {
-    const isChosen = schedule === chosen;
-    const line = [span(isChosen ? " > " : "   "), ...scheduleLine(schedule, scene)];
-    return isChosen ? inverted(line) : line;
-  });
+  const lines = selectableLines(schedules, { at, room: rows - 1 }, (schedule) =>
+    scheduleLine(schedule, scene),
+  );
   return [plainLine(titles, "muted"), ...lines];
 }
 

@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import type { Client, Schedule } from "../engine/client/client.ts";
 import { ok } from "../engine/lib/result.ts";
 import { sampleSchedules } from "../engine/ui/view/testing/sample-schedules.ts";
-import { changeSchedule } from "./follow-schedules.ts";
+import { changeSchedule } from "./change-schedule.ts";
 import { TopStore } from "./store.ts";
 
 /** Keys act on the displayed state, so a stale row would make a second press repeat the action. */

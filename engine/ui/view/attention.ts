@@ -1,0 +1,78 @@
+import type { Job } from "../../client/client.ts";
+import { formatDuration } from "../../lib/format-duration.ts";
+import { nameOf } from "./job-rows.ts";
+import type { Model } from "./model.ts";
+import { alertText } from "./schedule-text.ts";
+
+/** What a user should see first. */
+export type Attention = {
+  /** The jobs to list first, by ID: unresolved failures, then late jobs. */
+  readonly jobs: ReadonlyMap<string, Job>;
+  readonly alerts: readonly string[];
+  /** Totals, including what is not listed. Failures are those of the last day. */
+  readonly failed: number;
+  readonly late: number;
+};
+
+const DAY_MILLIS = 86_400_000;
+/** Few enough that running jobs stay visible at 80×24. */
+const [FAILED_MAX, LATE_MAX] = [4, 3];
+
+const cache = new WeakMap<Model, { readonly version: number; readonly attention: Attention }>();
+
+export function attentionOf(model: Model): Attention {
+  const cached = cache.get(model);
+  if (cached?.version === model.version) return cached.attention;
+  const attention = findAttention(model);
+  cache.set(model, { version: model.version, attention });
+  return attention;
+}
+
+/** Why a running job counts as late; empty if it does not. */
+export function overdueText(job: Job, overview: Model["polled"]["overview"]): string {
+  const usual = overview?.overdue.find((late) => late.job?.id === job.id)?.usualMillis;
+  if (usual === undefined || job.state !== "running") return "";
+  return `late: usually takes ${formatDuration(usual)}`;
+}
+
+/** The overview reaches further back than the watch, but the watch is more current. */
+function findAttention({ jobs, polled: { overview }, status, heardAt }: Model): Attention {
+  const since = overview?.until ?? heardAt - DAY_MILLIS;
+  const all = [...jobs.values()];
+  const failed = all.filter(({ state }) => state === "failed");
+  const older = (overview?.failed ?? []).filter(({ id }) => !jobs.has(id));
+  const recent = [...failed, ...older].filter((job) => job.finishedAt > heardAt - DAY_MILLIS);
+  const reported = [...(overview?.overdue ?? []), ...(overview?.waiting ?? [])];
+  const late = reported.flatMap(({ job }) => {
+    const current = job && jobs.get(job.id);
+    return current !== undefined && current.state === job?.state ? [current] : [];
+  });
+  const lateTotal = (overview?.overdueTotal ?? 0) + (overview?.waitingTotal ?? 0);
+  const overdueRuns = (overview?.lateSchedules ?? []).filter(({ kind }) => kind === "overdue");
+  const alerts = [...(status?.alerts ?? []), ...overdueRuns].map(alertText);
+  const first = [...unresolved(recent, all).slice(0, FAILED_MAX), ...late.slice(0, LATE_MAX)];
+  return {
+    jobs: new Map(first.map((job) => [job.id, job])),
+    alerts,
+    failed: (overview?.failedTotal ?? 0) + failed.filter((job) => job.finishedAt > since).length,
+    late: lateTotal - (reported.length - late.length) + alerts.length,
+  };
+}
+
+/**
+ * The latest failure of each recurring job, unless it was rerun or has succeeded since. A job that
+ * failed because of a dependency would only repeat that failure.
+ */
+function unresolved(failures: readonly Job[], all: readonly Job[]): readonly Job[] {
+  if (failures.length === 0) return [];
+  const rerun = new Set(all.map(({ rerunOf }) => rerunOf));
+  const finished = [...failures, ...all.filter(({ state }) => state === "completed")];
+  const latest = new Map<string, Job>();
+  for (const job of finished.sort((a, b) => b.finishedAt - a.finishedAt)) {
+    const key = `${job.principal} ${job.schedule ?? ""} ${nameOf(job)}`;
+    if (!latest.has(key)) latest.set(key, job);
+  }
+  return [...latest.values()].filter(
+    ({ id, state, reason }) => state === "failed" && reason !== "dependency" && !rerun.has(id),
+  );
+}

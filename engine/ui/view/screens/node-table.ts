@@ -1,0 +1,162 @@
+import { cleanLine } from "../../../lib/clean-text.ts";
+import { hostNameOf } from "../../../model/node/node-labels.ts";
+import { fit, fitRight, formatBytes, formatCount } from "../format.ts";
+import type { Scene } from "../frame.ts";
+import { windowAround } from "../job-list.ts";
+import { inverted, type Line, plainLine, span } from "../line.ts";
+import {
+  diskOf,
+  type PeerRow,
+  peerRows,
+  roleOf,
+  roundTripOf,
+  workOf,
+  workTone,
+} from "../peer-rows.ts";
+import { selectedNode } from "../selection.ts";
+import { type Amounts, usageBar } from "../usage/usage-bar.ts";
+import { formatCores, nodeResources } from "../usage/usage-lines.ts";
+
+/** A right-aligned column after the bars, shown from a screen width of `from`. */
+type Column = {
+  readonly title: string;
+  readonly cells: number;
+  readonly from: number;
+  readonly text: (row: PeerRow) => string;
+};
+
+type Resource = {
+  readonly key: "cpu" | "memory";
+  readonly numberCells: number;
+  readonly format: (amount: number) => string;
+};
+
+type Layout = {
+  readonly idCells: number;
+  readonly barCells: number;
+  /** Whether amounts follow each bar, instead of a percentage. */
+  readonly hasAmounts: boolean;
+  readonly columns: readonly Column[];
+};
+
+const RESOURCES: readonly Resource[] = [
+  { key: "cpu", numberCells: 6, format: formatCores },
+  { key: "memory", numberCells: 9, format: formatBytes },
+];
+
+const COLUMNS: readonly Column[] = [
+  {
+    title: "JOBS",
+    cells: 6,
+    from: 72,
+    text: ({ node }) => (node === null ? "-" : `${node.running + node.assigned}/${node.slots}`),
+  },
+  { title: "MATCH", cells: 11, from: 80, text: (row) => progress(row, "matchIndex") },
+  { title: "LAG", cells: 8, from: 100, text: (row) => progress(row, "lag") },
+  { title: "RTT", cells: 8, from: 110, text: ({ peer }) => roundTripOf(peer) },
+  { title: "SENT", cells: 6, from: 165, text: (row) => progress(row, "inflight") },
+  { title: "DISK", cells: 8, from: 165, text: ({ peer }) => diskOf(peer) },
+  { title: "VERSION", cells: 10, from: 180, text: ({ node }) => cleanLine(node?.version ?? "-") },
+  {
+    title: "ADDRESS",
+    cells: 22,
+    from: 200,
+    text: ({ node, peer }) => cleanLine(node?.rpcAddress ?? peer?.address ?? "-"),
+  },
+];
+
+const [CURSOR, ROLE, STATUS, PERCENT, MARGIN] = [3, 12, 10, 5, 1];
+const ID_CELLS_NARROW = 9;
+const AMOUNTS_FROM = 145;
+const BAR_CELLS_MAX = 30;
+/** Follower lag, in entries, above which it is highlighted. */
+const LAG_WARN = 1_000;
+
+/** A header and at most `rows` nodes, with their used and reserved CPU and memory. */
+export function nodeTable({ model, ui, size }: Scene, rows: number): readonly Line[] {
+  const layout = layoutOf(size.columns);
+  const peers = peerRows(model);
+  const chosen = selectedNode(ui, model);
+  const at = peers.findIndex(({ id }) => id === chosen);
+  const { from, to } = windowAround(at, { length: peers.length, room: rows });
+  const lines = peers.slice(from, to).map((row): Line => {
+    const isChosen = ui.view === "cluster" && row.id === chosen;
+    const name = [span(isChosen ? " > " : "   "), ...nameCells(row, layout)];
+    const resources = row.node && nodeResources(row.node, model.polled.usage);
+    const tone = row.peer?.known === true && row.peer.lag > LAG_WARN ? "warn" : "plain";
+    return [
+      // Inverse video would swap the halves of a bar.
+      ...(isChosen ? inverted(name) : name),
+      ...RESOURCES.flatMap((one) => resourceCells(one, resources?.[one.key], layout)),
+      ...layout.columns.map(({ text, cells }) => span(fitRight(text(row), cells), tone)),
+    ];
+  });
+  const hidden = peers.length - lines.length;
+  const more = hidden === 0 ? [] : [plainLine(`   ${hidden} more: scroll to see them`, "muted")];
+  return [header(layout), ...lines, ...more];
+}
+
+function layoutOf(width: number): Layout {
+  const idCells = width < 120 ? ID_CELLS_NARROW : 20;
+  const hasAmounts = width >= AMOUNTS_FROM;
+  const columns = COLUMNS.filter(({ from }) => width >= from);
+  const fixed = [
+    CURSOR + idCells + ROLE + STATUS + MARGIN,
+    ...RESOURCES.map(({ numberCells }) => (hasAmounts ? 3 * numberCells + 2 : PERCENT) + 1),
+    ...columns.map(({ cells }) => cells),
+  ].reduce((sum, cells) => sum + cells);
+  const barCells = Math.min(BAR_CELLS_MAX, Math.floor((width - fixed) / RESOURCES.length));
+  return { idCells, barCells, hasAmounts, columns };
+}
+
+function header({ idCells, barCells, hasAmounts, columns }: Layout): Line {
+  const resources = RESOURCES.map(({ key, numberCells }) => {
+    const numbers = hasAmounts
+      ? amountCells(["USED", "RSVD", "TOTAL"], numberCells)
+      : fitRight("USED", PERCENT);
+    return ` ${fit(key.toUpperCase(), barCells)}${numbers}`;
+  });
+  const names = `   ${fit("NODE", idCells)}${fit("ROLE", ROLE)}${fit("STATUS", STATUS)}`;
+  const rest = columns.map(({ title, cells }) => fitRight(title, cells));
+  return plainLine([names, ...resources, ...rest].join(""), "muted");
+}
+
+function nameCells(row: PeerRow, { idCells }: Layout): Line {
+  const { glyph, word, tone } = roleOf(row);
+  return [
+    span(`${fit(nameOf(row, idCells > ID_CELLS_NARROW), idCells - 1)} `),
+    span(fit(`${glyph} ${word}`, ROLE), tone),
+    span(fit(workOf(row), STATUS), workTone(row.node)),
+  ];
+}
+
+function nameOf({ id, node, isAttached }: PeerRow, hasHost: boolean): string {
+  const [host = ""] = node === null || !hasHost ? [] : cleanLine(hostNameOf(node)).split(".");
+  return [id, isAttached ? "◂you" : "", host === id ? "" : host].filter(Boolean).join(" ");
+}
+
+function resourceCells(
+  { numberCells, format }: Resource,
+  amounts: Amounts | undefined,
+  { barCells, hasAmounts }: Layout,
+): Line {
+  const bar = amounts === undefined ? [span(" ".repeat(barCells))] : usageBar(amounts, barCells);
+  const values = [amounts?.used, amounts?.reserved, amounts?.total];
+  const texts = values.map((value) => (value === undefined ? "-" : format(value)));
+  const numbers = hasAmounts
+    ? amountCells(texts, numberCells)
+    : fitRight(percent(amounts), PERCENT);
+  return [span(" "), ...bar, span(numbers)];
+}
+
+const amountCells = (texts: readonly string[], cells: number): string =>
+  `${texts.map((text) => fitRight(text, cells)).join("")}  `;
+
+const percent = (amounts: Amounts | undefined): string =>
+  amounts?.used === undefined || amounts.total === 0
+    ? "-"
+    : `${Math.round((100 * amounts.used) / amounts.total)}%`;
+
+/** A new leader does not know its followers' progress yet; 0 is not a valid log index. */
+const progress = ({ peer }: PeerRow, field: "matchIndex" | "lag" | "inflight"): string =>
+  peer?.known === true && peer.matchIndex > 0 ? formatCount(peer[field]) : "-";

@@ -1,0 +1,266 @@
+import { expect, test } from "bun:test";
+import { GetOverviewResponse } from "../../../../proto/gen/nl/v1/history.ts";
+import { JobSpec } from "../../../../proto/gen/nl/v1/spec.ts";
+import type { Job } from "../../../client/client.ts";
+import { cellWidth } from "../format.ts";
+import { frame } from "../frame.ts";
+import { lineText, type Size } from "../line.ts";
+import type { Model, Polled } from "../model.ts";
+import { type Pressed, press } from "../press.ts";
+import { expectGolden } from "../testing/expect-golden.ts";
+import { orderModel } from "../testing/order-model.ts";
+import { NOW, sampleJob, sampleModel, sampleNode } from "../testing/sample-model.ts";
+import { INITIAL_UI, type UiState } from "../ui-state.ts";
+import { usageBar } from "../usage/usage-bar.ts";
+
+const SMALL = { columns: 80, rows: 24 };
+const WIDE = { columns: 200, rows: 55 };
+const [GIB, HOUR] = [2 ** 30, 3_600_000];
+
+const job = (name: string, change: Partial<Job>, spec: Partial<JobSpec> = {}): Job =>
+  sampleJob(name.padEnd(12, "0"), {
+    reason: "",
+    ...change,
+    spec: JobSpec.fromPartial({
+      name,
+      command: ["./run"],
+      cpuMillis: 500,
+      memoryBytes: GIB,
+      ...spec,
+    }),
+  });
+
+const ran = (state: string, ago: number): Partial<Job> => ({
+  state,
+  nodeId: "n1",
+  startedAt: NOW - ago - 1_000,
+  finishedAt: NOW - ago,
+});
+const failed = (ago: number) => ({ ...ran("failed", ago), reason: "exit-code", exitCode: 4 });
+
+const TRAIN = job(
+  "train",
+  { state: "running", nodeId: "n1", startedAt: NOW - HOUR, flow: "f1" },
+  { driver: "process" },
+);
+const BACKUP = job("backup", { ...failed(5 * HOUR), detail: "artifacts: nothing matches *.gz" });
+const GPU = job("gpu", { reason: "queued" }, { gpus: "1" });
+const GPU_REASON = "waiting for a node that offers GPUs";
+
+/** A long job and last night's failure, followed by more heartbeats than fit on a screen. */
+function morning(jobs: readonly Job[] = [], polled: Partial<Polled> = {}): Model {
+  const model = sampleModel();
+  const beats = Array.from({ length: 60 }, (_, at) =>
+    job("ping", {
+      ...ran("completed", at * 1_000),
+      id: `ping${10_000_000 + at}`,
+      schedule: "heartbeat",
+      submittedIndex: 50_000 - at,
+    }),
+  );
+  model.jobs.clear();
+  for (const one of [TRAIN, GPU, ...beats, ...jobs]) model.jobs.set(one.id, one);
+  const n1 = {
+    nodeId: "n1",
+    cpuMillis: 2_000,
+    memoryBytes: 8 * GIB,
+    cpuReservedMillis: 500,
+    memoryReservedBytes: 4 * GIB,
+  };
+  const train = {
+    jobId: TRAIN.id,
+    attemptId: "",
+    nodeId: "n1",
+    cpuReservedMillis: 500,
+    memoryReservedBytes: GIB,
+  };
+  model.polled = {
+    usage: {
+      nodes: new Map([
+        ["n1", { ...n1, cpuUsedMillis: 1_500, memoryUsedBytes: 2 * GIB }],
+        ["n2", { ...n1, nodeId: "n2" }],
+      ]),
+      jobs: new Map([[TRAIN.id, { ...train, cpuUsedMillis: 420, memoryUsedBytes: GIB / 4 }]]),
+    },
+    overview: GetOverviewResponse.fromPartial({ until: NOW, failed: [BACKUP], failedTotal: 1 }),
+    queueReasons: new Map([[GPU.id, GPU_REASON]]),
+    flowNames: new Map([["f1", "nightly"]]),
+    ...polled,
+  };
+  return model;
+}
+
+const LOADED: UiState = {
+  ...INITIAL_UI,
+  flows: [
+    { ...orderModel().flow.info, id: "01k0flowbbbb", state: "failed", failedStep: "compile" },
+    orderModel().flow.info,
+  ],
+  queue: {
+    rows: [
+      {
+        id: GPU.id,
+        name: "gpu",
+        position: 1,
+        priority: 50,
+        principal: "",
+        submittedAt: NOW,
+        waitingFor: GPU_REASON,
+      },
+    ],
+    total: 1,
+  },
+  deadLetters: { rows: [BACKUP], total: 1 },
+  log: {
+    jobId: TRAIN.id,
+    lines: ["epoch 1", "epoch 2"],
+    partial: "",
+    dropped: 0,
+    state: "reading",
+    note: "",
+  },
+};
+
+const after = (model: Model, keys: readonly string[], size: Size = SMALL): Pressed =>
+  keys.reduce<Pressed>(({ ui }, key) => press(ui, key, model), {
+    ui: { ...LOADED, size },
+    effects: [],
+  });
+
+const draw = (model: Model, keys: readonly string[] = [], size: Size = SMALL): readonly string[] =>
+  frame({ model, ui: after(model, keys, size).ui, size, now: NOW }).map(lineText);
+
+const text = (...scene: Parameters<typeof draw>): string => draw(...scene).join("\n");
+
+const urgent = (model: Model): readonly string[] =>
+  draw(model).flatMap((line) => /^! {2}([a-z]+)/.exec(line)?.[1] ?? []);
+
+const PAGES = [
+  ["morning", [], SMALL],
+  ["morning-wide", ["G", "down", "down"], WIDE],
+  ["flows", ["4"], SMALL],
+  ["queue", ["5"], SMALL],
+  ["dead-letters", ["6"], SMALL],
+] as const;
+
+test.each(PAGES)("%p matches its golden frame, and fits every size", async (name, keys, size) => {
+  await expectGolden(name, draw(morning(), keys, size));
+  for (const other of [{ columns: 60, rows: 16 }, { columns: 160, rows: 16 }, WIDE]) {
+    const lines = draw(morning(), keys, other);
+
+    expect(lines).toHaveLength(other.rows);
+    expect(Math.max(...lines.map(cellWidth))).toBeLessThanOrEqual(other.columns);
+  }
+});
+
+test.each(["1", "2"])("page %s lists failed, running and pending jobs before newer ones", (key) => {
+  expect(text(morning(), [key])).toMatch(
+    /backup.*\n.*nightly › train.*\n.*gpu.*\n.*heartbeat › ping/,
+  );
+});
+
+test("a failure needs no attention after a rerun or a later success", () => {
+  const later = job("backup", { ...ran("completed", HOUR), id: "later0000000" });
+  const earlier = { ...later, ...ran("completed", 6 * HOUR) };
+
+  expect(urgent(morning([earlier]))).toEqual(["backup"]);
+  expect(urgent(morning([later]))).toEqual([]);
+  expect(urgent(morning([job("other", { rerunOf: BACKUP.id })]))).toEqual([]);
+});
+
+test("many failures are counted, and leave the running jobs on the first page", () => {
+  const failures = Array.from({ length: 50 }, (_, at) => job(`bad${at}x`, failed(-1 - at)));
+
+  expect(text(morning(failures))).toMatch(/51 failed in 24h.*nightly › train/s);
+});
+
+test("a late job is listed with its usual duration", () => {
+  const overdue = [{ job: TRAIN, usualMillis: 600_000 }];
+  const model = morning([], {
+    overview: GetOverviewResponse.fromPartial({ until: NOW, overdue, overdueTotal: 1 }),
+  });
+
+  expect(urgent(model)).toEqual(["train"]);
+  expect(text(model, [], WIDE)).toMatch(/! 1 late.*late: usually takes 10m/s);
+});
+
+test.each([
+  [6, 2, "██▀▀▀▀····"],
+  [2, 6, "██▄▄▄▄····"],
+  [undefined, 3, "▄▄▄·······"],
+  [0.01, 0, "▀·········"],
+  [30, 20, "██████████"],
+])("the bar of %p used and %p reserved out of 10 is %s", (used, reserved, bar) => {
+  expect(lineText(usageBar({ used, reserved, total: 10 }, 10))).toBe(bar);
+});
+
+test("use that was not measured is not shown as 0", () => {
+  expect(text(morning())).toMatch(/n2 .*▄·+ +- ▄+·+ +- /);
+  expect(text(morning([], { usage: null }))).not.toContain("%");
+});
+
+test("the selected node stays visible in a large cluster, and so do the jobs", () => {
+  const model = morning();
+  for (let at = 10; at < 60; at += 1) model.nodes.set(`w${at}`, sampleNode(`w${at}`));
+
+  expect(text(model, ["G"])).toMatch(/> w59.*log 48,215.*train/s);
+});
+
+test("the cursor moves from the nodes to the jobs and back, and keys follow it", () => {
+  const toJobs = ["G", "down", "down"];
+
+  expect(after(morning(), [...toJobs, "x", "y"]).effects).toEqual([
+    { kind: "cancel", jobIds: [TRAIN.id] },
+  ]);
+  expect(after(morning(), [...toJobs, "d"]).ui.dialog).toBeNull();
+  expect(after(morning(), [...toJobs, "up", "up", "d", "y"]).effects).toEqual([
+    { kind: "drain", nodeId: "n3" },
+  ]);
+});
+
+test("the side pane shows only the selected job's output, and can be closed", () => {
+  expect(text(morning(), ["2", "down"], WIDE)).toMatch(/│ flow nightly.*0.42 used.*│ epoch 2/s);
+  expect(text(morning(), ["2"], WIDE)).not.toContain("epoch");
+  expect(text(morning(), ["2", "down", "p"], WIDE)).not.toContain("│");
+});
+
+test("the pages for flows, the queue and dead letters act on their rows", () => {
+  expect(after(morning(), ["4", "return"]).ui).toMatchObject({
+    view: "flow",
+    flowId: "01k0flowaaaa",
+  });
+  expect(after(morning(), ["4", "return", "q"]).ui.view).toBe("flows");
+  expect(after(morning(), ["5", "h"]).effects).toEqual([{ kind: "hold", jobIds: [GPU.id] }]);
+  expect(after(morning(), ["6", "r", "y"]).effects).toEqual([
+    { kind: "rerun", jobIds: [BACKUP.id] },
+  ]);
+  expect(after(morning(), ["6", "d", "y"]).effects).toEqual([
+    { kind: "drop", jobIds: [BACKUP.id] },
+  ]);
+});
+
+test("marks of another page are not acted on", () => {
+  expect(after(morning(), ["2", "A", "6", "d", "y"]).effects).toEqual([
+    { kind: "drop", jobIds: [BACKUP.id] },
+  ]);
+});
+
+test("reasons give the cause: the exit code, or what the scheduler waits for", () => {
+  expect(text(morning(), ["2"])).toContain("exit code 4; artifacts: nothing matches");
+  expect(text(morning(), ["2", "down", "down"])).toContain(GPU_REASON);
+});
+
+test("a job without a container shows its driver instead of an image", () => {
+  expect(text(morning(), ["2", "down", "return"])).toContain(" driver process ");
+});
+
+test("the node screen omits internal labels", () => {
+  const model = morning();
+  model.nodes.set("n1", sampleNode("n1", { labels: { "nl.user/root": "", disk: "ssd" } }));
+
+  expect(text(model, ["return"])).toMatch(/labels +disk=ssd$/m);
+});
+
+test.each(["1", "2", "5", "6"])("the help of page %s fits 80×24", (key) => {
+  expect(text(morning(), [key, "?"])).toMatch(/ctrl-c +quit/);
+});

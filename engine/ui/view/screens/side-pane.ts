@@ -1,0 +1,88 @@
+import type { Job } from "../../../client/client.ts";
+import { cleanLine } from "../../../lib/clean-text.ts";
+import type { Scene } from "../frame.ts";
+import { commandOf, labelsOf } from "../job-columns.ts";
+import { nameOf, originOf, runtimeText } from "../job-rows.ts";
+import { bold, EMPTY_LINE, type Line, plainLine, span, spread } from "../line.ts";
+import { logLines } from "../logs/log-lines.ts";
+import { wrapped } from "../logs/log-text.ts";
+import type { Model } from "../model.ts";
+import { findJob, selectedJob } from "../selection.ts";
+import type { UiState, View } from "../ui-state.ts";
+import { jobUsageLines } from "../usage/usage-lines.ts";
+import { waitReason } from "../wait-reasons.ts";
+import { elementSummary } from "./array-screen.ts";
+import { detailedJob, stateLine } from "./job-screen.ts";
+
+export const PANE_COLUMNS_MIN = 160;
+const PANE_SHARE = 0.33;
+const WRAPPED_ROWS_MAX = 3;
+const WITHOUT_PANE: readonly View[] = ["job", "schedules", "flows"];
+
+const showsPane = ({ hasPane, view }: UiState, columns: number): boolean =>
+  hasPane && columns >= PANE_COLUMNS_MIN && !WITHOUT_PANE.includes(view);
+
+/**
+ * The selected job whose details must be loaded; empty if none. The queue needs them even without
+ * the pane, because it lists array elements, which the model lacks. An array has no output.
+ */
+export function previewedJob(ui: UiState, model: Model): string {
+  if (ui.view === "job") return ui.jobId;
+  if (!showsPane(ui, ui.size.columns) && ui.view !== "queue") return "";
+  const id = selectedJob(ui, model) ?? "";
+  return findJob(ui, model, id)?.elements === undefined ? id : "";
+}
+
+/** Draws a list and, on a wide terminal, the selected job's details and output next to it. */
+export function withPane(
+  scene: Scene,
+  rows: number,
+  list: (narrowed: Scene) => readonly Line[],
+): readonly Line[] {
+  const { ui, model, size } = scene;
+  const id = showsPane(ui, size.columns) ? selectedJob(ui, model) : null;
+  if (id === null) return list(scene);
+  const paneColumns = Math.floor(size.columns * PANE_SHARE);
+  const columns = size.columns - paneColumns - 1;
+  const left = list({ ...scene, size: { ...size, columns } });
+  const job = detailedJob(ui, model, id);
+  const right = job ? pane({ ...scene, size: { columns: paneColumns, rows } }, job) : [];
+  return Array.from({ length: rows }, (_, at) => [
+    ...spread(left[at] ?? EMPTY_LINE, [span("│", "muted")], columns + 1),
+    ...(right[at] ?? EMPTY_LINE),
+  ]);
+}
+
+function pane(scene: Scene, job: Job): readonly Line[] {
+  const { ui, model, size } = scene;
+  const paragraph = (text: string, tone: "muted" | "warn"): readonly Line[] =>
+    text === ""
+      ? []
+      : wrapped(plainLine(text, tone), { width: size.columns - 2, rows: WRAPPED_ROWS_MAX }).map(
+          (line) => [span(" "), ...line],
+        );
+  const top = [
+    [bold(` ${job.id}  ${nameOf(job)}`)],
+    [span(" "), ...stateLine(job, scene)],
+    ...paragraph(waitReason(job, model), "warn"),
+    ...paragraph(factsText(job, model), "muted"),
+    ...paragraph(`$ ${commandOf(job)}`, "muted"),
+    ...jobUsageLines(job, model.polled.usage),
+  ];
+  if (job.elements !== undefined) return [...top, ...paragraph(elementSummary(job), "muted")];
+  const log = ui.log?.jobId === job.id ? ui.log : null;
+  const tail = { ...scene, ui: { ...ui, log, logScroll: 0, search: null } };
+  return [...top, ...logLines(tail, job, size.rows - top.length)];
+}
+
+function factsText(job: Job, { polled }: Model): string {
+  const origin = originOf(job, polled.flowNames);
+  const attempt = job.attempts.at(-1)?.number ?? 1;
+  const facts = [
+    origin === "" ? "" : `${job.schedule ? "schedule" : "flow"} ${origin}`,
+    runtimeText(job),
+    attempt > 1 ? `attempt ${attempt}` : "",
+    labelsOf(job),
+  ];
+  return cleanLine(facts.filter((fact) => fact !== "").join("   "));
+}

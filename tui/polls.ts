@@ -1,0 +1,127 @@
+import type { Answer, Client } from "../engine/client/client.ts";
+import { findJob, jobChoices, selectedJob } from "../engine/ui/view/selection.ts";
+import type { View } from "../engine/ui/view/ui-state.ts";
+import type { Poll } from "./poller.ts";
+import type { TopStore } from "./store.ts";
+
+const PAUSE_MILLIS = 1_500;
+/** The server reads every flow or every job for these. */
+const [FLOWS_PAUSE_MILLIS, OVERVIEW_PAUSE_MILLIS] = [4_000, 30_000];
+const ROWS_MAX = 500;
+const OVERVIEW_ROWS = 100;
+/** Names requested at once, and names cached; the oldest are dropped. */
+const [NAME_REQUESTS_MAX, NAMES_MAX] = [16, 5_000];
+
+/** Everything that `nl top` polls. Nothing is requested while it is disconnected. */
+export const pollsOf = (client: Client, store: TopStore): readonly Poll[] =>
+  [
+    usagePoll(client, store),
+    overviewPoll(client, store),
+    queuePoll(client, store),
+    flowNamesPoll(client, store),
+    ...pagePolls(client, store),
+  ].map((poll) => ({
+    ...poll,
+    isWanted: () => store.model.connection.kind === "attached" && poll.isWanted(),
+  }));
+
+const isOpen = ({ ui }: TopStore, ...views: readonly View[]): boolean => views.includes(ui.view);
+
+/** An older server rejects the call. Usage is then unknown, which is not an error. */
+const usagePoll = (client: Client, store: TopStore): Poll => ({
+  pauseMillis: PAUSE_MILLIS,
+  isWanted: () => !isOpen(store, "schedules", "flows"),
+  async read() {
+    const answer = await client.getLiveUsage();
+    if (!answer.ok) return store.setPolled({ usage: null });
+    const nodes = new Map(answer.value.nodes.map((node) => [node.nodeId, node]));
+    const jobs = new Map(answer.value.jobs.map((job) => [job.jobId, job]));
+    store.setPolled({ usage: { nodes, jobs } });
+  },
+});
+
+/** Without an overview, failures are counted from the watch. */
+const overviewPoll = (client: Client, store: TopStore): Poll => ({
+  pauseMillis: OVERVIEW_PAUSE_MILLIS,
+  isWanted: () => isOpen(store, "cluster", "activity", "jobs"),
+  async read() {
+    const answer = await client.getOverview({ buckets: 1, limit: OVERVIEW_ROWS });
+    store.setPolled({ overview: answer.ok ? answer.value : null });
+  },
+});
+
+/** The queue also supplies the wait reasons of every other list. */
+const queuePoll = (client: Client, store: TopStore): Poll => ({
+  pauseMillis: PAUSE_MILLIS,
+  isWanted: () =>
+    isOpen(store, "queue") ||
+    ((store.model.status?.counts?.pending ?? 0) > 0 &&
+      !isOpen(store, "schedules", "flows", "dead-letters")),
+  async read() {
+    const answer = await client.listQueue(ROWS_MAX);
+    const rows = answer.ok ? answer.value.jobs : [];
+    store.setPolled({ queueReasons: new Map(rows.map(({ id, waitingFor }) => [id, waitingFor])) });
+    if (answer.ok) store.setLists({ queue: { rows, total: answer.value.total } });
+    else if (isOpen(store, "queue")) store.say({ text: answer.error.message, tone: "error" });
+  },
+});
+
+/** Rows carry only the ID of their flow. A flow that cannot be read keeps its ID as its name. */
+const flowNamesPoll = (client: Client, store: TopStore): Poll => ({
+  pauseMillis: 0,
+  isWanted: () => unnamedFlows(store).length > 0,
+  async read() {
+    const names = await Promise.all(
+      unnamedFlows(store)
+        .slice(0, NAME_REQUESTS_MAX)
+        .map(async (id) => {
+          const answer = await client.getFlow(id);
+          return [id, (answer.ok && answer.value.flow?.name) || id] as const;
+        }),
+    );
+    const all = [...store.model.polled.flowNames, ...names];
+    store.setPolled({ flowNames: new Map(all.slice(-NAMES_MAX)) });
+  },
+});
+
+/** The flows of the rows that can be on screen. */
+function unnamedFlows({ ui, model }: TopStore): readonly string[] {
+  const rows = jobChoices(ui, model);
+  const selected = selectedJob(ui, model) ?? "";
+  const at = rows.findIndex(({ id }) => id === selected);
+  const near = rows.slice(Math.max(0, at - ui.size.rows), at + ui.size.rows).map(({ id }) => id);
+  const flows = [selected, ...near].flatMap((id) => {
+    const job = findJob(ui, model, id);
+    return job === undefined || job.flow === "" || job.schedule ? [] : [job.flow];
+  });
+  return [...new Set(flows)].filter((id) => !model.polled.flowNames.has(id));
+}
+
+function pagePolls(client: Client, store: TopStore): readonly Poll[] {
+  const page = <T>(view: View, call: () => Answer<T>, apply: (value: T) => void): Poll => ({
+    pauseMillis: view === "flows" ? FLOWS_PAUSE_MILLIS : PAUSE_MILLIS,
+    isWanted: () => isOpen(store, view),
+    async read() {
+      const answer = await call();
+      if (answer.ok) apply(answer.value);
+      else store.say({ text: answer.error.message, tone: "error" });
+    },
+  });
+  return [
+    page(
+      "schedules",
+      () => client.listSchedules(),
+      ({ schedules }) => store.setSchedules(schedules),
+    ),
+    page(
+      "flows",
+      () => client.listFlows(""),
+      ({ flows }) => store.setLists({ flows }),
+    ),
+    page(
+      "dead-letters",
+      () => client.listJobs({ deadLetters: true, limit: ROWS_MAX }),
+      ({ jobs, total }) => store.setLists({ deadLetters: { rows: jobs, total } }),
+    ),
+  ];
+}
