@@ -243,6 +243,17 @@ export type JobWithAttempts = {
   readonly spec: JobSpec | null;
   readonly definition: JobDefinition | null;
   readonly attempts: ReadonlyArray<Attempt>;
+  /** Where the job's upload, output and artifacts are stored */
+  readonly data: ReadonlyArray<{
+    readonly content: "upload" | "output" | "files" | "excerpt";
+    /** 0 for an upload */
+    readonly attempt: number;
+    readonly sizeBytes: number;
+    /** Nodes, and object-store; empty if it is no longer available */
+    readonly holders: ReadonlyArray<string>;
+    /** A copy was deleted to free disk space */
+    readonly trimmed: boolean;
+  }>;
   /** What a running job uses now; only from nl inspect */
   readonly live?: {
     readonly jobId: string;

@@ -481,7 +481,7 @@ paths:
             application/octet-stream:
               schema:
                 type: string
-                description: the raw output
+                description: "the raw output; a line [nl: … of this output are missing] marks each gap"
                 format: binary
             text/event-stream:
               schema:
@@ -4156,6 +4156,39 @@ components:
           type: array
           items:
             $ref: "#/components/schemas/Attempt"
+        data:
+          type: array
+          items:
+            type: object
+            properties:
+              content:
+                type: string
+                enum:
+                  - upload
+                  - output
+                  - files
+                  - excerpt
+              attempt:
+                type: number
+                description: 0 for an upload
+              sizeBytes:
+                type: number
+              holders:
+                type: array
+                items:
+                  type: string
+                description: "Nodes, and object-store; empty if it is no longer available"
+              trimmed:
+                type: boolean
+                description: A copy was deleted to free disk space
+            required:
+              - content
+              - attempt
+              - sizeBytes
+              - holders
+              - trimmed
+            additionalProperties: {}
+          description: "Where the job's upload, output and artifacts are stored"
         live:
           type: object
           properties:
@@ -4225,6 +4258,7 @@ components:
         - spec
         - definition
         - attempts
+        - data
       additionalProperties: {}
     Attempt:
       type: object
@@ -4539,6 +4573,9 @@ components:
           description: number of bytes received
         complete:
           type: boolean
+        copies:
+          description: "2, or 1 if no other server could take a copy"
+          type: number
       required:
         - offset
         - complete

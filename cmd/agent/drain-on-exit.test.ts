@@ -114,7 +114,7 @@ test("shutdown respects the drain timeout even if the cluster does not respond",
 
   await live({ ...own, connect: async () => ({ ...client, listNodes: silence }) }, 20);
 
-  expect(said).toEqual(["drain timed out with jobs still on the node"]);
+  expect(said).toEqual(["drain timed out with jobs or uncopied data still on the node"]);
 });
 
 test("jobs can finish during a leader change", async () => {

@@ -78,12 +78,13 @@ async function drainBeforeEnd(
   // Otherwise an undrain in progress could be applied after the drain.
   await limit.within(undrained);
   const onLeft = (left: string) => logger.log("info", `draining before shutdown: ${left}`);
+  const onUncopied = (warning: string) => logger.log("warn", warning);
   await asNode(node, Math.min(millis, TIMEOUT_MILLIS), async (client) => {
     await limit.within(startDrain(client, node, millis));
     const watched = patiently(client, limit.signal);
-    const isEmpty = await becomesDrained(watched, { nodeId, limit, onLeft });
+    const isEmpty = await becomesDrained(watched, { nodeId, limit, onLeft, onUncopied });
     if (isEmpty) logger.log("info", "drained");
-    else logger.log("warn", "drain timed out with jobs still on the node");
+    else logger.log("warn", "drain timed out with jobs or uncopied data still on the node");
   });
 }
 

@@ -72,7 +72,8 @@ export async function watchDrain(
     world.err(`draining ${nodeId}: ${left}\n`);
     reported = left;
   };
-  if (!(await becomesDrained(client, { ...watching, onLeft })))
+  const onUncopied = (warning: string): void => world.err(`warning: ${warning}\n`);
+  if (!(await becomesDrained(client, { ...watching, onLeft, onUncopied })))
     return leaveDraining(reported, watching);
   world.err(`${nodeId} is drained; ${undoing(nodeId, world)}\n`);
   return 0;
@@ -81,20 +82,22 @@ export async function watchDrain(
 type Emptying = Pick<Watching, "nodeId" | "limit"> & {
   /** Called whenever the number of remaining jobs changes. */
   readonly onLeft: (left: string) => void;
+  /** Called if the drain leaves data on the node that no other node could take. */
+  readonly onUncopied: (warning: string) => void;
 };
 
 /** Returns true once the node is empty, or false if the wait ends first. */
 export async function becomesDrained(
   client: Pick<Client, "listNodes">,
-  { nodeId, limit, onLeft }: Emptying,
+  { nodeId, limit, onLeft, onUncopied }: Emptying,
 ): Promise<boolean> {
   let reported = "";
   for (;;) {
     const listed = await limit.within(client.listNodes());
     if (listed !== null) {
       const node = findNode(orFail(listed).nodes, nodeId);
-      if (isDrained(node)) return true;
-      const left = `${node.running + node.assigned} left`;
+      if (isDrained(node, onUncopied)) return true;
+      const left = remainingWork(node);
       if (left !== reported) onLeft(left);
       reported = left;
     }
@@ -103,7 +106,14 @@ export async function becomesDrained(
   }
 }
 
-function isDrained({ id, eligibility }: Node): boolean {
+const remainingWork = ({ running, assigned }: Node): string =>
+  running + assigned === 0 ? "copying its data to other nodes" : `${running + assigned} left`;
+
+function isDrained(node: Node, onUncopied: Emptying["onUncopied"]): boolean {
+  const { id, eligibility, uncopiedData } = node;
+  if (eligibility === "drained" && uncopiedData) {
+    onUncopied(`no other server could take a copy, so only ${id} has ${uncopiedData}`);
+  }
   if (eligibility !== "ready") return eligibility === "drained";
   throw new NlFailure(
     nlError("refused", `the drain of ${id} was undone`, "run nl drain to start it again"),

@@ -80,7 +80,7 @@ async function eachElement(reading: Reading, list: boolean, take: Take): Promise
     for await (const element of elements) {
       progress.show(++counts.elements / created, `${counts.elements}/${created} elements`);
       if (element.startedAt === 0) continue;
-      const request = { jobId: element.id, attempt: 0, path, list };
+      const request = { jobId: element.id, attempt: 0, path, list, allKinds: !list };
       const files = await take(element, client.readArtifacts(request, stop.signal)).catch((cause) =>
         noteFailure(element, cause, missing),
       );

@@ -65,7 +65,13 @@ async function copyJob(
   { jobId, attempt }: { readonly jobId: string; readonly attempt: number },
 ): Promise<number> {
   if (invocation.isSet("flat")) throw new UsageError("--flat applies only to arrays");
-  const request = { jobId, attempt, path, list: target === undefined };
+  const request = {
+    jobId,
+    attempt,
+    path,
+    list: target === undefined,
+    allKinds: target !== undefined,
+  };
   const chunks = client.readArtifacts(request, new AbortController().signal);
   if (target !== undefined) await writeArtifacts(chunks, { path, target, world });
   else printRows(await Array.fromAsync(chunks, orFail), PRINTING, { invocation, world });

@@ -69,3 +69,23 @@ test("a truncated file is not written", async () => {
   await expect(writing).rejects.toThrow("only 4 of 5 bytes");
   expect(files()).toEqual([]);
 });
+
+test("links, empty directories and times are restored, but no link out of the destination", async () => {
+  const piece = { sizeBytes: 0, executable: false, offset: 0, data: Buffer.alloc(0) };
+  const link = (path: string, target: string) => ok({ ...piece, path, kind: "link", target });
+  async function* entries() {
+    yield ok({ ...piece, path: "out/empty", kind: "directory" });
+    yield ok({ ...piece, path: "out/v1", modifiedAt: 1_000_000 });
+    yield* [link("out/current", "v1"), link("out/up", "../out/v1"), link("out/here", ".")];
+    yield* [link("out/a", "/etc"), link("out/b", "../../x"), link("out/c", "here/../..")];
+  }
+  const warnings: string[] = [];
+  const world = { out: () => {}, err: (text: unknown) => void warnings.push(`${text}`) };
+
+  await writeArtifacts(entries(), { path: "", target: directory, world });
+
+  const out = join(directory, "out");
+  expect(readdirSync(out).sort()).toEqual(["current", "empty", "here", "up", "v1"]);
+  expect(statSync(join(out, "current")).mtimeMs).toBe(1_000_000);
+  expect(warnings).toHaveLength(3);
+});

@@ -1,10 +1,12 @@
 import { closeSync, mkdirSync, openSync, renameSync, rmSync, statSync, writeSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import type { ArtifactPiece } from "../../engine/client/client.ts";
+import { cleanLine } from "../../engine/lib/clean-text.ts";
 import type { Result } from "../../engine/lib/result.ts";
 import { type NlError, nlError } from "../../engine/model/error-code.ts";
 import { NlFailure, orFail } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";
+import { type Entry, setTime, writeEntries } from "./write-entries.ts";
 
 type Wanted = {
   /** The requested path; empty = everything. */
@@ -23,8 +25,34 @@ export async function writeArtifacts(chunks: Chunks, wanted: Wanted): Promise<vo
   if ((await writeFiles(chunks, wanted)) === 0) throw new NlFailure(noArtifacts());
 }
 
-/** Returns the number of files. */
+/** Returns the number of files, links and directories. */
 export async function writeFiles(chunks: Chunks, wanted: Wanted): Promise<number> {
+  const others: ArtifactPiece[] = [];
+  async function* regularFiles(): Chunks {
+    for await (const chunk of chunks) {
+      if (chunk.ok && chunk.value.kind !== undefined) others.push(chunk.value);
+      else yield chunk;
+    }
+  }
+  const count = await writeRegularFiles(regularFiles(), wanted);
+  if (wanted.target === "-") {
+    if (count === 0 && others.length > 0) throw new NlFailure(notOneFile(wanted.path));
+    return count;
+  }
+  const entries = others.map((piece): Entry => ({ piece, destination: entryPath(piece, wanted) }));
+  const skipped = writeEntries(entries, wanted.target);
+  for (const { piece } of skipped) {
+    const link = cleanLine(`${piece.path} -> ${piece.target}`);
+    wanted.world.err(`warning: skipped the link ${link}: it leads out of the destination\n`);
+  }
+  return count + entries.length - skipped.length;
+}
+
+/** Unlike a single file, a directory is always created inside the destination. */
+const entryPath = ({ path }: ArtifactPiece, wanted: Wanted): string =>
+  destinationOf(path, { ...wanted, target: `${wanted.target}/` });
+
+async function writeRegularFiles(chunks: Chunks, wanted: Wanted): Promise<number> {
   let file: OpenFile | null = null;
   let count = 0;
   try {
@@ -75,7 +103,13 @@ class WrittenFile {
     wanted.claim?.(this.#path);
     this.#part = `${this.#path}.nl-part`;
     mkdirSync(dirname(this.#path), { recursive: true });
-    this.#file = openSync(this.#part, "w", chunk.executable ? 0o777 : 0o666);
+    // It may be a link that an earlier copy created.
+    rmSync(this.#part, { force: true });
+    this.#file = openSync(
+      this.#part,
+      "w",
+      (chunk.mode ?? (chunk.executable ? 0o777 : 0o666)) & 0o777,
+    );
   }
 
   write(data: Uint8Array): void {
@@ -86,6 +120,7 @@ class WrittenFile {
   finish(): void {
     checkWhole(this.#chunk.path, this.#bytes, this.#chunk.sizeBytes);
     closeSync(this.#file);
+    setTime(this.#part, this.#chunk);
     renameSync(this.#part, this.#path);
   }
 

@@ -47,6 +47,7 @@ const pastStateOf = ({ stateThen, nodeThen }: Job) =>
 export const jobDetail = (job: Job): JobDetail => ({
   ...jobRecord(job),
   attempts: job.attempts.map(attemptRecord),
+  data: job.data?.locations ?? [],
 });
 
 const nameOf = ({ spec }: Job): string =>

@@ -91,9 +91,18 @@ const jobFields = z.strictObject({
 
 export const job = jobFields.meta({ id: "Job" });
 
+const dataLocation = z.strictObject({
+  content: oneOf(["upload", "output", "files", "excerpt"]),
+  attempt: number.describe("0 for an upload"),
+  sizeBytes: number,
+  holders: z.array(text).describe("Nodes, and object-store; empty if it is no longer available"),
+  trimmed: boolean.describe("A copy was deleted to free disk space"),
+});
+
 export const jobWithAttempts = jobFields
   .extend({
     attempts: z.array(attempt),
+    data: z.array(dataLocation).describe("Where the job's upload, output and artifacts are stored"),
     live: jobUsage.describe("What a running job uses now; only from nl inspect").exactOptional(),
   })
   .meta({ id: "JobWithAttempts" });

@@ -86,7 +86,7 @@ describe("why a job waits", () => {
 
     expect(ask(cluster, 2)).toBeNull();
     expect(ask(cluster, 2, { suspects: new Set([node(1)]) })?.words).toBe(
-      "waits for node n1, which has the output of build",
+      "waits for node n1, which has the files of build",
     );
   });
 

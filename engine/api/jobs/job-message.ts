@@ -12,6 +12,7 @@ import type { Attempt, ClusterView, Job, JobRun, SpecRecord } from "../../state/
 import { sizeOf } from "../../state/flows/arrays.ts";
 import { itemOf } from "../../state/flows/element-id.ts";
 import { isElement } from "../../state/flows/job-relations.ts";
+import { dataLocations } from "../blobs/data-locations.ts";
 import { reservedUnits } from "../resources/pool-messages.ts";
 import { usedBy } from "../usage/used-by.ts";
 
@@ -45,6 +46,7 @@ export function jobMessage(job: Job, view: ClusterView, waitingFor = ""): JobMes
     ...row(job, specMessage(job.spec)),
     attempts: view.attemptsOf(job.id).map((attempt) => attemptMessage(attempt, view)),
     used: usedBy(job, view),
+    data: dataLocations(job, view),
     waitingFor,
   };
 }

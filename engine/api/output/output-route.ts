@@ -4,7 +4,7 @@ import { asBuffer } from "../../lib/as-buffer.ts";
 import { begin } from "../http/begin.ts";
 import { count, flag, invalid, queryOf, validate } from "../http/input.ts";
 import { problemOf, problemResponse } from "../http/problem.ts";
-import { type Call, LAST_EVENT_ID, type Route, routeOf } from "../http/route.ts";
+import { type Call, callApi, LAST_EVENT_ID, type Route, routeOf } from "../http/route.ts";
 import { EVENT_HEADERS, EVENTS_TYPE, resumePoint, sentEvent } from "../http/sent-event.ts";
 import { streamOf } from "../http/stream-of.ts";
 import { withBeats } from "../http/with-beats.ts";
@@ -30,7 +30,9 @@ export const outputRoute: Route = {
   header: LAST_EVENT_ID,
   summary: "Get a job's output as raw bytes, or as events with Accept: text/event-stream",
   answer: {
-    "application/octet-stream": z.string().describe("the raw output"),
+    "application/octet-stream": z
+      .string()
+      .describe("the raw output; a line [nl: … of this output are missing] marks each gap"),
     [EVENTS_TYPE]: z
       .string()
       .describe(
@@ -66,16 +68,40 @@ async function bytes(call: Call, query: Query): Promise<Response> {
   if (!chunks.ok) return problemResponse(chunks.error);
   call.lastsLong();
   const wanted = async function* (): AsyncGenerator<Uint8Array> {
+    const sent = { attempt: 0, bytes: 0, hasGap: false };
     for await (const chunk of chunks.value) {
       // Abort the connection, so that the client cannot mistake partial output for all of it.
       if (!chunk.ok) throw new Error(chunk.error.message);
-      const { stream, data } = chunk.value;
-      const isWanted = query.stream === undefined || query.stream === STREAMS[stream];
-      if (isWanted && data.length > 0) yield data;
+      yield* bytesOf(chunk.value, query, sent);
     }
+    if (sent.hasGap && !(await isStreamComplete(call, query, sent))) yield gapMark("parts");
   };
   const headers = downloadHeaders(`${call.id}.log`);
   return new Response(streamOf(wanted()), { headers });
+}
+
+type Sent = { attempt: number; bytes: number; hasGap: boolean };
+
+/** The headers are gone by the time a gap is found, so it is marked in the body. */
+function* bytesOf(chunk: OutputChunk, query: Query, sent: Sent): Generator<Uint8Array> {
+  const { attempt, stream, data, skippedBytes, skippedCause } = chunk;
+  const isGap = skippedBytes > 0 || skippedCause !== "";
+  if (attempt !== sent.attempt && data.length > 0) Object.assign(sent, { attempt, bytes: 0 });
+  // With one stream, the gap may belong to the other.
+  if (query.stream !== undefined) sent.hasGap ||= isGap;
+  else if (isGap) yield gapMark(skippedBytes > 0 ? `${skippedBytes} bytes` : "parts", skippedCause);
+  if (data.length === 0 || (query.stream ?? STREAMS[stream]) !== STREAMS[stream]) return;
+  sent.bytes += data.length;
+  yield data;
+}
+
+const gapMark = (amount: string, cause = ""): Uint8Array =>
+  Buffer.from(`\n[nl: ${amount} of this output are missing${cause && ` (${cause})`}]\n`);
+
+async function isStreamComplete(call: Call, query: Query, sent: Sent): Promise<boolean> {
+  const got = await callApi(call, JobsService.getJob, { jobId: call.id, stale: false });
+  const attempt = got.ok ? got.value.job?.attempts[sent.attempt - 1] : undefined;
+  return sent.bytes === (query.stream === "stdout" ? attempt?.stdoutBytes : attempt?.stderrBytes);
 }
 
 /** The event id that a browser sends after the end. The response stops it from reconnecting. */

@@ -73,6 +73,7 @@ const EXITED = {
   phase: "exited",
   end: "exited",
   exitCode: 0,
+  stdoutBytes: 13,
   finishedAt: 1_700_000_009_000 as UnixMillis,
 } as const;
 

@@ -206,7 +206,7 @@ export const specOf = (...command: string[]): JobSpec => ({
   image: "",
   env: {},
   labels: {},
-  resources: { cpuMillis: 1, memoryBytes: 6 * 1024 * 1024, pids: 8 },
+  resources: { ...SPEC_DEFAULTS.resources, cpuMillis: 1, memoryBytes: 6 * 1024 * 1024, pids: 8 },
 });
 
 /** Below the ephemeral port range, so that a free port stays free until it is bound. */

@@ -18,6 +18,7 @@ export const uploadRoute: Route = {
     "application/json": z.looseObject({
       offset: z.number().describe("number of bytes received"),
       complete: z.boolean(),
+      copies: z.number().optional().describe("2, or 1 if no other server could take a copy"),
     }),
   },
   handle: take,

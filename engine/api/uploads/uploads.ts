@@ -60,8 +60,14 @@ export async function putUpload(
   if (taken.value.complete) record(context, id);
   if (forwarded) return ok({ ...taken.value, perUser: true });
   if (!taken.value.complete) return taken;
-  return ok({ ...taken.value, copies: isCopied || (await isRepaired(context, id)) ? 2 : 1 });
+  const copies = isCopied || (await isRepaired(context, id)) ? 2 : 1;
+  return ok({ ...taken.value, copies, hasOtherServers: hasOtherServers(context) });
 }
+
+const hasOtherServers = ({ replica, nodeId }: ApiContext): boolean =>
+  [...replica.view.nodes.values()].some(
+    ({ id, roles }) => id !== nodeId && roles.includes("server"),
+  );
 
 function record(context: ApiContext, id: BlobId): void {
   const sizeBytes = context.data.bytes.sizeOf(id);

@@ -9,12 +9,6 @@ import { UploadFiles } from "./upload-files.ts";
 
 const hashOf = (text: string): string => new Bun.CryptoHasher("sha256").update(text).digest("hex");
 
-async function put(uploads: UploadFiles, text: string): Promise<void> {
-  const data = Buffer.from(text);
-  const chunk = { hash: hashOf(text), totalBytes: data.length, offset: 0, data };
-  expect(await uploads.put(chunk)).toMatchObject({ ok: true, value: { complete: true } });
-}
-
 let directory: string;
 
 beforeEach(() => {
@@ -111,14 +105,21 @@ test("needed uploads beyond the limit are rejected, even when they are sent at o
   expect(await send(uploads, "alice", "e")).toMatchObject({ value: { complete: true } });
 });
 
-test("what no job has used for a week goes, but for what is to last", async () => {
-  const uploads = new UploadFiles(directory, () => new Set([hashOf("lasting")]));
-  for (const text of ["unused", "used", "lasting"]) await put(uploads, text);
-  for (const name of readdirSync(directory)) utimesSync(join(directory, name), 0, 0);
-  await uploads.read(hashOf("used"), 0);
+test("an upload is not released within an hour after its user sent it, or asked for it", async () => {
+  const uploads = new UploadFiles(directory);
+  const [data, hash] = [Buffer.from("sent"), hashOf("sent")];
+  const alice = { user: "alice", limitBytes: 2 ** 30 };
+  await uploads.put({ hash, totalBytes: data.length, offset: 0, data }, alice);
+  const age = (): void => {
+    for (const name of readdirSync(directory)) utimesSync(join(directory, name), 0, 0);
+  };
+  expect(uploads.release(hash)).toBe(false);
 
-  await put(uploads, "next");
+  age();
+  await uploads.has(hash, "alice");
+  expect(uploads.release(hash)).toBe(false);
 
-  const kept = ["used", "lasting", "next"].map((text) => `${hashOf(text)}.tar`);
-  expect(readdirSync(directory).sort()).toEqual(kept.sort());
+  age();
+  expect(uploads.release(hash)).toBe(true);
+  expect(await uploads.has(hash, "alice")).toBe(false);
 });

@@ -57,11 +57,13 @@ test("collects matching files and whole directories, and reports unmatched patte
 
   expect(said).toBe("artifacts: no files match none/*");
   expect(await kept()).toEqual({
+    out: "",
+    "out/deep": "",
     "/tmp/r-1/x": "/tmp/r-1/x",
     "a b.csv": "/work/a b.csv",
     "out/deep/é": "/work/out/deep/é",
   });
-  expect(Object.keys(await kept("out"))).toEqual(["out/deep/é"]);
+  expect(Object.keys(await kept("out"))).toEqual(["out", "out/deep", "out/deep/é"]);
 });
 
 test("names are relative to the workdir", async () => {
@@ -85,7 +87,7 @@ test("follows no link, to a file or to a directory", async () => {
 
   await collect(spec);
 
-  expect(await kept()).toEqual({ real: "/work/real" });
+  expect(await kept()).toEqual({ real: "/work/real", file: "", folder: "" });
 });
 
 test("skips and reports files over the limit", async () => {
@@ -110,7 +112,7 @@ test("leaves files in a volume in place", async () => {
   expect(await collect(spec)).toBe("artifacts: no files match x");
 });
 
-test("reports a skipped link, and a result that is too large for a variable", async () => {
+test("keeps a matching link, and reports a result that is too large for a variable", async () => {
   const spec = specOf({ artifacts: ["out", "./r.json"], result: "./r.json" });
   leave(spec, ["/work/out/lib.so.1"]);
   const work = makeArtifactDirectories(spec, directory)[0]?.source ?? "";
@@ -120,6 +122,6 @@ test("reports a skipped link, and a result that is too large for a variable", as
 
   const said = await collect(spec);
 
-  expect(said).toContain("symbolic links are not kept (1 skipped)");
+  expect(Object.keys(await kept())).toEqual(["out", "out/lib.so", "out/lib.so.1", "r.json"]);
   expect(said).toContain("result: over 64 KiB");
 });

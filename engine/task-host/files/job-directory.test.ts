@@ -58,6 +58,7 @@ test("a directory that is replaced by a link during a walk is not followed", asy
   const taken: string[] = [];
 
   for await (const entry of directory.files()) {
+    if (entry.kind === "directory") continue;
     if (taken.length === 0) {
       renameSync(join(job, "a"), join(job, "moved"));
       symlinkSync(outside, join(job, "a"));
@@ -77,6 +78,7 @@ test("a file that is replaced by a link after it was found is not moved", async 
   const moved: boolean[] = [];
 
   for await (const entry of directory.files()) {
+    if (entry.kind === "directory") continue;
     rmSync(join(job, `${entry.path}`));
     symlinkSync(join(outside, "one"), join(job, `${entry.path}`));
     if (entry.kind === "file") moved.push(await entry.moveTo(join(root, "taken")));

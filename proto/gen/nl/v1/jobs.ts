@@ -148,7 +148,27 @@ export interface Job {
     | undefined;
   /** In a list with `active_at`: "pending" or "running" at that time, and on which node. */
   stateThen?: string | undefined;
-  nodeThen?: string | undefined;
+  nodeThen?:
+    | string
+    | undefined;
+  /** Where its data is stored. Absent in lists, and if it has none. */
+  data?: JobData | undefined;
+}
+
+export interface JobData {
+  locations: DataLocation[];
+}
+
+export interface DataLocation {
+  /** "upload", "output", "files", or "excerpt": the head and tail of a trimmed output. */
+  content: string;
+  /** 0 for an upload. */
+  attempt: number;
+  sizeBytes: number;
+  /** Nodes, and "object-store". Empty = no longer available. */
+  holders: string[];
+  /** A copy was deleted to free disk space. */
+  trimmed: boolean;
 }
 
 /** Absent = not measured. */
@@ -365,7 +385,11 @@ export interface PutUploadResponse {
     | boolean
     | undefined;
   /** Once it is complete: how many nodes have the upload. 1 = no other server could take a copy. */
-  copies?: number | undefined;
+  copies?:
+    | number
+    | undefined;
+  /** With `copies`: false in a cluster of one server, where a single copy is no news. */
+  hasOtherServers?: boolean | undefined;
 }
 
 export interface WriteInputRequest {
@@ -1269,6 +1293,7 @@ function createBaseJob(): Job {
     used: undefined,
     stateThen: undefined,
     nodeThen: undefined,
+    data: undefined,
   };
 }
 
@@ -1357,6 +1382,9 @@ export const Job: MessageFns<Job> = {
     }
     if (message.nodeThen !== undefined) {
       writer.uint32(1210).string(message.nodeThen);
+    }
+    if (message.data !== undefined) {
+      JobData.encode(message.data, writer.uint32(802).fork()).join();
     }
     return writer;
   },
@@ -1598,6 +1626,14 @@ export const Job: MessageFns<Job> = {
             message.nodeThen = reader.string();
             continue;
           }
+          case 100: {
+            if (tag !== 802) {
+              break;
+            }
+
+            message.data = JobData.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1647,6 +1683,165 @@ export const Job: MessageFns<Job> = {
       : undefined;
     message.stateThen = object.stateThen ?? undefined;
     message.nodeThen = object.nodeThen ?? undefined;
+    message.data = (object.data !== undefined && object.data !== null) ? JobData.fromPartial(object.data) : undefined;
+    return message;
+  },
+};
+
+function createBaseJobData(): JobData {
+  return { locations: [] };
+}
+
+export const JobData: MessageFns<JobData> = {
+  encode(message: JobData, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.locations) {
+      DataLocation.encode(v!, writer.uint32(10).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): JobData {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseJobData();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.locations.push(DataLocation.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<JobData>): JobData {
+    return JobData.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<JobData>): JobData {
+    const message = createBaseJobData();
+    message.locations = object.locations?.map((e) => DataLocation.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBaseDataLocation(): DataLocation {
+  return { content: "", attempt: 0, sizeBytes: 0, holders: [], trimmed: false };
+}
+
+export const DataLocation: MessageFns<DataLocation> = {
+  encode(message: DataLocation, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.content !== "") {
+      writer.uint32(10).string(message.content);
+    }
+    if (message.attempt !== 0) {
+      writer.uint32(16).uint32(message.attempt);
+    }
+    if (message.sizeBytes !== 0) {
+      writer.uint32(24).uint64(message.sizeBytes);
+    }
+    for (const v of message.holders) {
+      writer.uint32(34).string(v!);
+    }
+    if (message.trimmed !== false) {
+      writer.uint32(40).bool(message.trimmed);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): DataLocation {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseDataLocation();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.content = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.attempt = reader.uint32();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.sizeBytes = longToNumber(reader.uint64());
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.holders.push(reader.string());
+            continue;
+          }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.trimmed = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<DataLocation>): DataLocation {
+    return DataLocation.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<DataLocation>): DataLocation {
+    const message = createBaseDataLocation();
+    message.content = object.content ?? "";
+    message.attempt = object.attempt ?? 0;
+    message.sizeBytes = object.sizeBytes ?? 0;
+    message.holders = object.holders?.map((e) => e) || [];
+    message.trimmed = object.trimmed ?? false;
     return message;
   },
 };
@@ -3604,7 +3799,7 @@ export const PutUploadRequest: MessageFns<PutUploadRequest> = {
 };
 
 function createBasePutUploadResponse(): PutUploadResponse {
-  return { offset: 0, complete: false, perUser: undefined, copies: undefined };
+  return { offset: 0, complete: false, perUser: undefined, copies: undefined, hasOtherServers: undefined };
 }
 
 export const PutUploadResponse: MessageFns<PutUploadResponse> = {
@@ -3620,6 +3815,9 @@ export const PutUploadResponse: MessageFns<PutUploadResponse> = {
     }
     if (message.copies !== undefined) {
       writer.uint32(32).uint32(message.copies);
+    }
+    if (message.hasOtherServers !== undefined) {
+      writer.uint32(40).bool(message.hasOtherServers);
     }
     return writer;
   },
@@ -3669,6 +3867,14 @@ export const PutUploadResponse: MessageFns<PutUploadResponse> = {
             message.copies = reader.uint32();
             continue;
           }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.hasOtherServers = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -3690,6 +3896,7 @@ export const PutUploadResponse: MessageFns<PutUploadResponse> = {
     message.complete = object.complete ?? false;
     message.perUser = object.perUser ?? undefined;
     message.copies = object.copies ?? undefined;
+    message.hasOtherServers = object.hasOtherServers ?? undefined;
     return message;
   },
 };

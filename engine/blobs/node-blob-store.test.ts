@@ -1,0 +1,139 @@
+import { afterEach, beforeEach, expect, test } from "bun:test";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { err, ok } from "../lib/result.ts";
+import type { BlobId } from "../model/blobs/blob-id.ts";
+import type { BlobLocation, Input } from "../model/blobs/manifest.ts";
+import { nlError } from "../model/error-code.ts";
+import type { NodeId } from "../model/ids.ts";
+import { SPEC_DEFAULTS } from "../model/job-fields/spec-defaults.ts";
+import type { JobSpec } from "../model/job-spec.ts";
+import { blobPath } from "../model/node/host-directories.ts";
+import { bunClock } from "../node/bun-platform.ts";
+import { NULL_TASK_HOST } from "../node/null-task-host.ts";
+import type { BlobLink, BlobStore } from "../platform/blob-store.ts";
+import { BlobFiles } from "../storage/job-data/blob-files.ts";
+import { BlobFetcher, type Failures } from "./blob-fetcher.ts";
+import { packFiles } from "./formats/files-pack.ts";
+import { NodeBlobStore } from "./node-blob-store.ts";
+
+let root = "";
+beforeEach(() => {
+  root = mkdtempSync(join(tmpdir(), "nl-blobs-"));
+});
+afterEach(() => rmSync(root, { recursive: true, force: true }));
+
+const filesOn = (node: string): BlobFiles =>
+  new BlobFiles({
+    directory: join(root, node),
+    limitBytes: () => 2 ** 30,
+    releaseUpload: () => true,
+  });
+
+/** Node n1. It reaches the files of the other nodes, except those of `down`. */
+function node() {
+  const link: BlobLink = {
+    read: async ({ nodeId }, { ranges }) =>
+      nodeId === "down"
+        ? err(nlError("unreachable", "node down is unreachable"))
+        : ok(await Promise.all(ranges.map((range) => filesOn(nodeId).read(range)))),
+  };
+  const [nodeId, bytes] = ["n1" as NodeId, filesOn("n1")];
+  const damaged: BlobId[] = [];
+  const onDamaged = (id: BlobId) => void damaged.push(id);
+  const others = { tasks: NULL_TASK_HOST, clock: bunClock(), discard: bytes.discard.bind(bytes) };
+  const store = new NodeBlobStore({ nodeId, bytes, link, onDamaged, ...others });
+  const fetcher = new BlobFetcher({ holder: nodeId, store, relays: () => [], onDamaged });
+  const fetch = (blob: BlobLocation) =>
+    new Promise<Failures>((done) => fetcher.fetch([blob], "", done));
+  return { store, fetch, damaged };
+}
+
+/** Stores one file on each of the nodes. */
+async function stored(nodes: readonly string[], path: string, text: string): Promise<BlobLocation> {
+  const data = Buffer.from(text);
+  const file = { path, sizeBytes: data.length, executable: false, offset: 0, data };
+  const write = (one: string) => filesOn(one).write(packFiles("a.1", [file]), "pack");
+  const [blob] = await Promise.all(nodes.map(write));
+  if (blob === undefined) throw new Error("at least one node");
+  return { ...blob, sources: nodes.map((one) => ({ nodeId: one as NodeId, address: "" })) };
+}
+
+const damage = (on: string, { id, sizeBytes }: BlobLocation): void =>
+  writeFileSync(blobPath(join(root, on), id), Buffer.alloc(sizeBytes, 1));
+
+test("a blob is fetched past a holder that is down and one whose copy is damaged", async () => {
+  const blob = await stored(["down", "n2", "n3"], "f", "x".repeat(3_000_000));
+  damage("n2", blob);
+  const { store, fetch } = node();
+
+  expect((await fetch(blob)).size).toBe(0);
+  expect(await new Promise((done) => store.verify([blob.id], done))).toEqual(ok([]));
+});
+
+test("a blob that no holder delivers intact is not stored", async () => {
+  const blob = await stored(["n2"], "f", "data");
+  damage("n2", blob);
+  const { store, fetch } = node();
+
+  expect([...(await fetch(blob)).values()]).toEqual(["from n2: the data does not match its hash"]);
+  expect(store.sizeOf(blob.id)).toBeNull();
+});
+
+test("a damaged local copy is reported and replaced before it is used", async () => {
+  const blob = await stored(["n1", "n2"], "f", "data");
+  damage("n1", blob);
+  const { store, fetch, damaged } = node();
+
+  expect((await fetch(blob)).size).toBe(0);
+  expect(damaged).toContain(blob.id);
+  expect(await new Promise((done) => store.verify([blob.id], done))).toEqual(ok([]));
+});
+
+async function dependency(directory: string, text: string, path = "r.json"): Promise<Input> {
+  const files = await stored(["n1"], path, text);
+  const parts = [{ directory, files, isCompleted: true, result: "r.json" }];
+  return { directory, parts, isList: false, isRequired: true };
+}
+
+function assemble(inputs: readonly Input[], script = "true") {
+  const spec = { ...SPEC_DEFAULTS, command: ["sh", "-c", script], env: {} } as unknown as JobSpec;
+  const manifest = { upload: null, inputs, isLastTry: false };
+  return new Promise<Parameters<Parameters<BlobStore["assemble"]>[2]>[0]>((done) =>
+    node().store.assemble(manifest, spec, done),
+  );
+}
+
+test("a result reaches its variable byte for byte", async () => {
+  const text = '{"id": 1234567890123456789, "big":1e999,"v":3.10, "s":"\\u00e9"}';
+
+  const assembled = await assemble([await dependency("make", `${text}\n`)]);
+
+  expect(assembled).toMatchObject({ value: { env: { NL_RESULT_MAKE: text } } });
+});
+
+const LARGE = JSON.stringify("x".repeat(70_000));
+
+test.each([
+  ["is not valid JSON", async () => [await dependency("make", "seven")]],
+  [
+    "completed without writing its result file",
+    async () => [await dependency("make", "7", "other")],
+  ],
+  ["exceeds 64 KiB, the limit of NL_RESULT_MAKE", async () => [await dependency("make", LARGE)]],
+  [
+    "would both be NL_RESULT_A_B",
+    async () => [await dependency("a-b", "1"), await dependency("a_b", "2")],
+  ],
+])("a step does not start: %s", async (cause, inputs) => {
+  const assembled = await assemble(await inputs(), 'echo "$NL_RESULT_MAKE"');
+
+  expect(assembled).toEqual(err({ detail: expect.stringContaining(cause), isPermanent: true }));
+});
+
+test("a step that reads a large result from its file starts", async () => {
+  const assembled = await assemble([await dependency("make", LARGE)], "cat make/r.json");
+
+  expect(assembled.ok && assembled.value.env).toEqual({});
+});
