@@ -33,15 +33,10 @@ const SIZE_SETTINGS: Record<keyof typeof SPEED_SETTINGS, string> = {
 };
 
 /**
- * By default the runtime optimizes a function after some dozens of calls. Most of a node's code runs
- * a few times per job, so compiling it cost a third of the CPU time of the first thousands of jobs.
+ * Most of a node's code runs a few times per job, too rarely to repay the runtime's most expensive
+ * compiler. The cheaper optimizing compiler pays off even there, so its threshold stays.
  */
-const COMPILER_SETTINGS = {
-  BUN_JSC_thresholdForOptimizeAfterWarmUp: "10000",
-  BUN_JSC_thresholdForOptimizeAfterLongWarmUp: "10000",
-  BUN_JSC_thresholdForOptimizeSoon: "10000",
-  BUN_JSC_thresholdForFTLOptimizeAfterWarmUp: "1000000",
-} as const;
+const COMPILER_SETTINGS = { BUN_JSC_thresholdForFTLOptimizeAfterWarmUp: "1000000" } as const;
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
