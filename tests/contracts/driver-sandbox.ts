@@ -140,14 +140,13 @@ export function givesArtifacts(lab: DriverLab): void {
     const said = await collectArtifacts(spec, { directory, target });
 
     const found = await Array.fromAsync(readArtifacts(target, { path: "", list: false }));
-    expect({ stderr, said }).toEqual({
-      stderr: "",
-      said: "artifacts: symbolic links are not kept (1 skipped)",
-    });
+    expect({ stderr, said }).toEqual({ stderr: "", said: "" });
     expect(found.map(({ path, data }) => [path, Buffer.from(data).toString()])).toEqual([
       ["/tmp/report", "r\n"],
       ["out/a", "a\n"],
+      ["out/link", ""],
     ]);
+    expect(found.at(-1)).toMatchObject({ kind: "link", target: "/etc/passwd" });
   });
 }
 

@@ -22,7 +22,8 @@ export function warmSandboxContract(run: RunElements): void {
   };
 
   test("an element finds no file, process or IPC object of the one before", async () => {
-    const find = `ls -A /tmp /dev/shm; stat -c %a /tmp /dev/shm; echo /proc/[0-9]* | wc -w
+    // The shell counts the processes itself: a pipeline would race with its own second process.
+    const find = `ls -A /tmp /dev/shm; stat -c %a /tmp /dev/shm; set -- /proc/[0-9]*; echo $#
       tail -q -n +2 /proc/sysvipc/*`;
     const leave = `mkdir -p /tmp/a/b; chmod 0 /tmp/a; echo x >/dev/shm/.x; ipcmk -M 4096 -Q -S 1
       setsid sleep 1000 & (setsid sleep 1000 &)`;
