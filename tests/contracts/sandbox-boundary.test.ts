@@ -162,7 +162,8 @@ async function run(lab: DriverLab, wanted: Job, starts: boolean) {
     const target = join(directory, "output");
     mkdirSync(target);
     await collectArtifacts(spec, { directory, target });
-    const kept = await Array.fromAsync(readArtifacts(target, { path: "", list: false }));
+    const chunks = readArtifacts(target, { path: "", list: false });
+    const kept = spec.artifacts.length === 0 ? [] : await Array.fromAsync(chunks);
     return {
       stdout: `${Buffer.concat(output.stdout)}`,
       kept: `${Buffer.concat(kept.map(({ data }) => data))}`,
