@@ -6,7 +6,7 @@ import { specWith, TestCluster } from "../testing/test-cluster.ts";
 
 const JOBS = 100_000;
 const BATCH = 500;
-const BYTES_MAX = 520;
+const BYTES_MAX = 500;
 
 /** A fixed sequence, so that the measurement is repeatable. */
 function sequence(): (below: number) => number {

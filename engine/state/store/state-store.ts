@@ -375,7 +375,7 @@ export class StateStore implements ClusterView {
   addJob(job: NewJob): StoredJob {
     assert(!this.#jobs.has(job.id), "a submitted job is new");
     const ordinal = Math.max(this.#nextOrdinal, firstOrdinalOf(job.submittedIndex));
-    const stored: StoredJob = {
+    const fields: StoredJob = {
       id: job.id,
       spec: job.spec,
       state: job.state,
@@ -387,9 +387,10 @@ export class StateStore implements ClusterView {
       run: job.run,
       links: job.links,
       scheduled: job.scheduled,
-      item: job.item,
       queueKey: queueKey(job.spec.priority, ordinal),
     };
+    // One more field would make the record of every job larger.
+    const stored = job.item === undefined ? fields : { ...fields, item: job.item };
     this.#nextOrdinal = ordinal + 1;
     this.#specs.count(job.spec, 1, job.item);
     this.#prefixes.add(job.id, this.#writeJob(null, stored));
