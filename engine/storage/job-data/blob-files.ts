@@ -32,7 +32,12 @@ export class BlobFiles implements BlobBytes {
   constructor(options: Options) {
     this.#options = options;
     this.#scratch = join(options.directory, STORE_DIRECTORY, "tmp");
-    rmSync(this.#scratch, { recursive: true, force: true });
+    try {
+      rmSync(this.#scratch, { recursive: true, force: true });
+      this.#ensure(join(options.directory, UPLOADS_DIRECTORY));
+    } catch {
+      // A node with a full disk still starts. Each write reports its own error.
+    }
   }
 
   get excessBytes(): number {
