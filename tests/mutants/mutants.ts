@@ -6,6 +6,7 @@ import { NOTIFICATION_MUTANTS } from "./notification-mutants.ts";
 import { ORDER_MUTANTS } from "./order-mutants.ts";
 import { OWN_MUTANTS } from "./own-mutants.ts";
 import { RESOURCE_MUTANTS } from "./resource-mutants.ts";
+import { STORE_MUTANTS } from "./store-mutants.ts";
 import { TABLE_MUTANTS } from "./table-mutants.ts";
 
 /**
@@ -21,4 +22,5 @@ export const MUTANTS: readonly Mutant[] = [
   ...MEMORY_MUTANTS,
   ...RESOURCE_MUTANTS,
   ...AHEAD_MUTANTS,
+  ...STORE_MUTANTS,
 ];

@@ -60,6 +60,12 @@ export type Coverage = Record<Fault, number> & {
   undecided: number;
   joins: number;
   expulsions: number;
+  /** Attempts that started with the files of other jobs. */
+  staged: number;
+  copiedBlobs: number;
+  damagedBlobs: number;
+  trimmedBlobs: number;
+  removedBlobs: number;
   doubled: number;
   overtaken: number;
 };
@@ -122,6 +128,11 @@ export const noCoverage = (): Coverage => ({
   undecided: 0,
   joins: 0,
   expulsions: 0,
+  staged: 0,
+  copiedBlobs: 0,
+  damagedBlobs: 0,
+  trimmedBlobs: 0,
+  removedBlobs: 0,
   doubled: 0,
   overtaken: 0,
 });

@@ -109,6 +109,11 @@ const MINIMA: Readonly<Record<string, Minima>> = {
       joins: 60,
       wiped: 3,
       expulsions: 30,
+      staged: 80,
+      copiedBlobs: 200,
+      damagedBlobs: 10,
+      trimmedBlobs: 20,
+      removedBlobs: 200,
     },
   },
   sqlite: {

@@ -44,7 +44,7 @@ export class FollowBlobs {
   }
 }
 
-function concernsBlobs(fact: Fact): boolean {
+export function concernsBlobs(fact: Fact): boolean {
   if (fact.kind === "record-changed") return fact.recordKind === BLOB.name;
   return ["node-changed", "node-removed", "feature-level-raised"].includes(fact.kind);
 }

@@ -19,6 +19,7 @@ import { Nemesis } from "../nemesis.ts";
 import { Observer } from "../observer.ts";
 import { Quorums } from "../quorums.ts";
 import type { Limits, RunReport, Trace, World } from "../run.ts";
+import { SimStore } from "../store/sim-store.ts";
 import { latestMillisOf, SimNetwork } from "../world/network.ts";
 import { EPOCH_MILLIS, type SimProcess } from "../world/sim-process.ts";
 import { SimRandom } from "../world/sim-random.ts";
@@ -56,6 +57,8 @@ export class NodeSimulation implements World {
   readonly #quorums: Quorums;
   readonly #snapshotNetwork: FakeSnapshotNetwork;
   readonly #workload: Workload;
+  /** Null in a cluster that stays below its feature level. */
+  readonly #store: SimStore | null;
   readonly #alerts: AlertReceiver;
   readonly #nemesis: Nemesis;
   readonly #calm: () => void;
@@ -87,6 +90,8 @@ export class NodeSimulation implements World {
     });
     this.#snapshotNetwork = this.#snapshots(new SimRandom(seed, "snapshots"));
     this.#workload = new Workload(this.#cluster, new SimRandom(seed, "workload"));
+    const hasStore = this.#profile.featureLevel >= STORE_LEVEL;
+    this.#store = hasStore ? new SimStore(this.#cluster, new SimRandom(seed, "store")) : null;
     this.#quorums = new Quorums(this.#cluster);
     this.#operator = this.#operatorOf(new SimRandom(seed, "operator"));
     const random = new SimRandom(seed, "nemesis");
@@ -129,6 +134,7 @@ export class NodeSimulation implements World {
     if (this.#profile.featureLevel >= STORE_LEVEL) this.#workload.growMemory();
     if (this.#profile.featureLevel >= STORE_LEVEL) this.#workload.contendForUnits();
     if (this.#profile.featureLevel >= STORE_LEVEL) this.#workload.shortJobs();
+    this.#store?.start(this.#workload);
     this.#operator?.start();
     this.#nemesis.start();
     if (this.#profile.isUpgraded) this.#raiseLater();
@@ -207,6 +213,8 @@ export class NodeSimulation implements World {
       link: this.#profile.hostsStandIn ? link : null,
       time: this.#time,
       random: new SimRandom(this.#seed, `machine ${nodeId}`),
+      onAccepted: (request) => this.#store?.onAccepted(nodeId, request),
+      onForgotten: (task) => this.#store?.onForgotten(task),
       onStarted: (task) => this.observer.taskStarted(task),
       onEnded: (task) => this.observer.taskEnded(task),
     });
@@ -236,6 +244,7 @@ export class NodeSimulation implements World {
       transport: this.#cluster.network.open(peerId, process, machine),
       notifier: this.#alerts.notifier(machine.clock.timersOf(process)),
       taskHost: machine.host.connect(process),
+      storePorts: this.#store?.open(member, process, machine) ?? null,
       controlLink: simControlLink(this.#cluster, peerId, { process, machine }),
       onFacts: (facts, view) => this.#onFacts(peerId, facts, view),
       onPlan: (plan, view) => this.observer.planned(plan, view),
@@ -284,6 +293,7 @@ export class NodeSimulation implements World {
     for (const fact of facts) if (fact.kind === "node-removed") this.#former.add(fact.nodeId);
     this.observer.facts(peer, facts, view);
     this.#alerts.onFacts(facts, view);
+    this.#store?.onFacts(facts, view);
     const aheadMillis = view.appliedAt - EPOCH_MILLIS - this.#time.now;
     must(aheadMillis <= LOG_AHEAD_MILLIS_MAX, "the log keeps the time of most", () => {
       return `index ${view.appliedIndex} is stamped ${aheadMillis} ms ahead`;
@@ -323,7 +333,11 @@ export class NodeSimulation implements World {
     const [held] = first.records(RESERVATION).keys();
     if (held !== undefined) return `${held} still holds units`;
     const behind = views.find((view) => view.stateHash() !== first.stateHash());
-    return behind === undefined ? "" : "nodes disagree";
+    return behind === undefined ? this.#troubleWithData(first) : "nodes disagree";
+  }
+
+  #troubleWithData(view: ClusterView): string {
+    return this.#store?.trouble(view) ?? "";
   }
 
   #mustKnowEveryJob(): void {

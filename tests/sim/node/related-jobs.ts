@@ -20,6 +20,9 @@ export type Submission = {
 /** Longer than it takes to declare a node lost. */
 export const OUTLASTING_MILLIS = 7_000;
 
+/** How long a step waits for an input that cannot be read. It must fail before the run ends. */
+export const INPUT_WAIT_MILLIS = 4_000;
+
 /** Jobs that have to do with others: a flow, an array, or one that shares a key or a quota. */
 export const relatedJobs = (random: SimRandom): Submission =>
   random.pick([flow, fanOut, chain, array, mapped, mapped, keyed, keyed, keyed, limited])(
@@ -74,7 +77,7 @@ function fanOut(random: SimRandom, spec: JobSpec): Submission {
       name: "merge",
       spec: { ...shortSpec(random), after: after("part"), pendingTimeoutMillis: 1_000 },
     },
-  ];
+  ].map((step) => ({ ...step, spec: { ...step.spec, startTimeoutMillis: INPUT_WAIT_MILLIS } }));
   const bound = bindFlow({ flowId: mint(random), name: "fan-out", jobs });
   assert(bound.ok, "each step depends on the one before it");
   return {

@@ -17,7 +17,27 @@ export function simControlLink(
   self: PeerId,
   { process, machine }: { readonly process: SimProcess; readonly machine: Machine },
 ): ControlLink {
-  const call = <T>(
+  const call = leaderCalls(cluster, self, process);
+  return {
+    heartbeat: (beat, done) => {
+      call(done, (duties, answer) => duties.heartbeat(beat, answer));
+      process.beatLeft();
+    },
+    report: (reports, done) => {
+      if (machine.delayedReports === null) {
+        call(done, (duties, answer) => duties.report(reports, answer));
+        return;
+      }
+      machine.delayedReports.push(reports);
+      onceWithin(process, done);
+    },
+    register: (node, done) => call(done, (duties, answer) => duties.register(node, answer)),
+  };
+}
+
+/** Makes calls to the presumed leader. Request and response may be lost. */
+export function leaderCalls(cluster: SimCluster<SimNode>, self: PeerId, process: SimProcess) {
+  return <T>(
     done: Done<T, NlError>,
     serve: (duties: LeaderDuties, answer: Done<T, NlError>) => void,
   ): void => {
@@ -34,21 +54,6 @@ export function simControlLink(
         });
       });
     });
-  };
-  return {
-    heartbeat: (beat, done) => {
-      call(done, (duties, answer) => duties.heartbeat(beat, answer));
-      process.beatLeft();
-    },
-    report: (reports, done) => {
-      if (machine.delayedReports === null) {
-        call(done, (duties, answer) => duties.report(reports, answer));
-        return;
-      }
-      machine.delayedReports.push(reports);
-      onceWithin(process, done);
-    },
-    register: (node, done) => call(done, (duties, answer) => duties.register(node, answer)),
   };
 }
 

@@ -1,3 +1,4 @@
+import type { BlobKeeper } from "../../../engine/blobs/blob-keeper.ts";
 import { createExecutor, type Executor } from "../../../engine/executor/executor.ts";
 import { EXECUTOR_DEFAULTS } from "../../../engine/executor/settings.ts";
 import { createLeaderDuties, type LeaderDuties } from "../../../engine/leader/leader-duties.ts";
@@ -27,7 +28,9 @@ import {
 import { NODE_SIZE } from "../checkers/jobs/tasks-fit-their-node.ts";
 import type { Driver } from "../cluster.ts";
 import { CLUSTER_ID, httpAddressOf, rpcAddressOf, storeIdOf } from "../founding.ts";
+import { type StorePorts, startNodeData } from "../store/sim-node-data.ts";
 import { simResults } from "./sim-results.ts";
+import { tenth } from "./tenth.ts";
 
 export const ELECTION_TICKS = 10;
 
@@ -50,6 +53,8 @@ export type SimNodeOptions = {
   readonly snapshotNetwork: FakeSnapshotNetwork;
   readonly snapshotPolicy: SnapshotPolicy;
   readonly taskHost: TaskHost;
+  /** Null if the cluster stays below the feature level of the data store. */
+  readonly storePorts: StorePorts | null;
   readonly notifier: Notifier;
   readonly controlLink: ControlLink;
   readonly onFacts: (facts: readonly Fact[], view: ClusterView) => void;
@@ -63,6 +68,8 @@ export type SimNodeOptions = {
 export class SimNode implements Driver {
   readonly replica: Replica;
   readonly duties: LeaderDuties;
+  /** Null until the node has started, and without a data store. */
+  keeper: BlobKeeper | null = null;
   #isStarted = false;
   /** The replica does everything in turns of its own: between them, Raft stays as it is. */
   #hasTurned = false;
@@ -116,7 +123,9 @@ export class SimNode implements Driver {
     this.replica.start((started) => {
       if (!started.ok) throw new Error(started.error.detail);
       this.#isStarted = true;
-      executorOf(options, this.replica).start();
+      const data = options.storePorts && startNodeData(options, options.storePorts, this.replica);
+      this.keeper = data?.keeper ?? null;
+      executorOf({ ...options, taskHost: (data ?? options).taskHost }, this.replica).start();
     });
   }
 
@@ -144,6 +153,7 @@ export class SimNode implements Driver {
 
 function executorOf(options: SimNodeOptions, replica: Replica): Executor {
   const { nodeId, peerId, clock, timers, random, logger, taskHost, controlLink } = options;
+  const { storePorts } = options;
   return createExecutor({
     nodeId,
     clusterId: CLUSTER_ID,
@@ -176,7 +186,7 @@ function executorOf(options: SimNodeOptions, replica: Replica): Executor {
     onOutvoted: () => {
       throw new Error(`${nodeId} has another state than the others`);
     },
-    settings: { ...tenth(EXECUTOR_DEFAULTS), ...LESS_OFTEN, finishedKept: 10 },
+    settings: { ...tenth(EXECUTOR_DEFAULTS), ...LESS_OFTEN, ...(storePorts ? {} : FEW_KEPT) },
   });
 }
 
@@ -185,11 +195,8 @@ const VERSION = "sim";
 /** Still three heartbeats within a lease, and fewer that show nothing new. */
 const LESS_OFTEN = { heartbeatMillis: 400, lookMillis: 400 };
 
+/** Without the data store, only this limit makes a task host forget the tasks of kept jobs. */
+const FEW_KEPT = { finishedKept: 10 };
+
 /** Jobs expire while faults are still active, so that retried submissions meet deleted jobs. */
 const SOON_GONE = { jobsKeptMillis: 2_000, endedMillisMin: 1_000, collectMillis: 250 };
-
-/** Lease, lost and all other times at a tenth (issue 3), so that ten seconds hold a whole story. */
-function tenth<S extends Readonly<Record<string, number>>>(settings: S): S {
-  const scaled = Object.entries(settings).map(([key, millis]) => [key, millis / 10]);
-  return Object.fromEntries(scaled) as S;
-}

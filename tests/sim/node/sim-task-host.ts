@@ -27,6 +27,10 @@ export type SimTaskHostOptions = {
   readonly clock: SimClock;
   /** Null: it is of a version that cannot speak for its agent. */
   readonly link: HostLink | null;
+  /** The host unpacks the inputs of a task that will run. */
+  readonly onAccepted: (request: TaskRequest) => void;
+  /** The host deletes a finished task, with its output and files. */
+  readonly onForgotten: (task: SimTask) => void;
   readonly onStarted: (task: TaskEvent) => void;
   readonly onEnded: (task: TaskEvent) => void;
 };
@@ -95,7 +99,8 @@ export class SimTaskHost {
         }),
       removeTask: (attemptId, done) =>
         call(done, () => {
-          if (this.#tasks.get(attemptId)?.isOver) this.#tasks.delete(attemptId);
+          const task = this.#tasks.get(attemptId);
+          if (task?.isOver && this.#tasks.delete(attemptId)) this.#options.onForgotten(task);
           this.#declined.delete(attemptId);
           return null;
         }),
@@ -109,6 +114,10 @@ export class SimTaskHost {
         this.#agent = null;
       },
     };
+  }
+
+  task(attemptId: AttemptId): SimTask | undefined {
+    return this.#tasks.get(attemptId);
   }
 
   get runningCount(): number {
@@ -184,6 +193,7 @@ export class SimTaskHost {
   #start(request: TaskRequest): TaskHostError | null {
     if (this.#knows(request.attemptId)) return null;
     if (!this.#holdsLease()) return { kind: "refused", detail: "the lease does not hold" };
+    if (!request.missing) this.#options.onAccepted(request);
     this.#begin(new SimTask(request, this.#taskWorld(), this.#options.nodeId));
     return null;
   }

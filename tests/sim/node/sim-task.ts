@@ -16,6 +16,9 @@ export type Script = {
   readonly needsBytes?: number;
 };
 
+/** In a job's `env`: how much output its program writes. */
+export const OUTPUT_BYTES = "OUTPUT_BYTES";
+
 export const scriptCommand = (script: Script): readonly string[] => [
   "sim",
   String(script.runMillis),
@@ -132,6 +135,11 @@ export class SimTask {
   }
 
   #spawn(): void {
+    const { missing = "" } = this.request;
+    if (missing !== "") {
+      this.#end({ end: "not-started", exitCode: null, detail: missing });
+      return;
+    }
     if (!this.#world.mayStart()) {
       this.#end({ end: "lease-lost", exitCode: null });
       return;
@@ -139,7 +147,8 @@ export class SimTask {
     assert(!this.#isAlive, "a task starts once");
     this.#isAlive = true;
     this.#world.onStarted(this.#event);
-    this.#change({ phase: "running", startedAt: this.#world.now() });
+    const stdoutBytes = Number(this.request.spec.env[OUTPUT_BYTES] ?? 0);
+    this.#change({ phase: "running", startedAt: this.#world.now(), stdoutBytes });
     const { time } = this.#world;
     const { timeoutMillis, killGraceMillis } = this.request.spec;
     time.after(timeoutMillis, () => this.stop("timeout", killGraceMillis));

@@ -160,6 +160,17 @@ export class Workload {
     this.#cluster.time.after(this.#random.between(200, 5_000), submit);
   }
 
+  /** Some of the jobs are removed later, if they have finished and nothing needs them. */
+  submitAndRemove(submission: Submission): void {
+    this.#untilAcked(submission, () => {
+      for (const jobId of submission.jobIds.filter(() => this.#random.chance(0.3))) {
+        this.#cluster.time.after(this.#random.between(100, 2_000), () =>
+          this.#commands.until({ kind: "remove-job", jobId }, () => {}),
+        );
+      }
+    });
+  }
+
   #submit(mix: JobMix): void {
     if (mix.relatedShare > 0 && this.#random.chance(mix.relatedShare))
       this.#submitRelated(relatedJobs(this.#random));

@@ -1,0 +1,50 @@
+import { type BlobId, hashOf } from "../../../../engine/model/blobs/blob-id.ts";
+import { type NodeId, parseAttemptId } from "../../../../engine/model/ids.ts";
+import { BLOB, type BlobRecord } from "../../../../engine/state/blobs/blob.ts";
+import type { ClusterView, Job } from "../../../../engine/state/cluster-state.ts";
+import { isJobFinished } from "../../../../engine/state/jobs/attempts/attempt-lifecycle.ts";
+import { specOf } from "../../../../engine/state/jobs/spec-of.ts";
+import { must } from "../../checker.ts";
+import type { SimTask } from "../../node/sim-task.ts";
+import { dataOf } from "../../store/task-data.ts";
+
+const NAME = "referenced data stays";
+
+/** A node deletes no copy that the cluster counts on. */
+export function mustNotBeHolder(view: ClusterView, nodeId: NodeId, id: BlobId): void {
+  const isHolder = view.records(BLOB).get(id)?.holders.includes(nodeId) ?? false;
+  must(!isHolder, NAME, () => `${nodeId} deletes ${id}, and is recorded as its holder`);
+}
+
+/** A task host forgets a task only when its data is recorded, or its job is deleted. */
+export function mustBeRecorded(view: ClusterView, task: SimTask): void {
+  const { attemptId } = task.request;
+  const attempt = view.attempt(attemptId);
+  if (attempt?.fence !== task.request.fence || !view.nodes.has(attempt.nodeId)) return;
+  for (const { content } of dataOf(task)) {
+    const isRecorded = view.blobs.of(attemptId, content) !== undefined;
+    must(isRecorded, NAME, () => `${attemptId} is removed before its ${content} is stored`);
+  }
+}
+
+/** A record is deleted only after every job that refers to it. O(jobs) */
+export function mustBeUnreferenced(view: ClusterView, { id, attemptId }: BlobRecord): void {
+  const job =
+    attemptId === ""
+      ? [...view.jobs.values()].find(({ spec }) => specOf(spec).upload === hashOf(id))
+      : view.jobs.get(parseAttemptId(attemptId).jobId);
+  must(job === undefined, NAME, () => `the record of ${id} is deleted before job ${job?.id}`);
+}
+
+/** Files are not trimmed while a step waits for them. A rerun may have been submitted since. O(jobs) */
+export function mustBeUnneeded(view: ClusterView, { id, content, attemptId }: BlobRecord): void {
+  if (content !== "files" || attemptId === "") return;
+  const { jobId } = parseAttemptId(attemptId);
+  const producer = view.jobs.get(jobId)?.links?.array || jobId;
+  const waits = (job: Job): boolean =>
+    !isJobFinished(job) &&
+    !job.links?.rerunOf &&
+    specOf(job.spec).after.some((before) => before.job === producer);
+  const reader = [...view.jobs.values()].find(waits);
+  must(reader === undefined, NAME, () => `${id} is trimmed, but ${reader?.id} needs it`);
+}

@@ -1,0 +1,162 @@
+import type { BlobId, Holder } from "../../../engine/model/blobs/blob-id.ts";
+import type { NodeId } from "../../../engine/model/ids.ts";
+import type { TaskRequest } from "../../../engine/platform/task-host.ts";
+import { BLOB, type BlobRecord } from "../../../engine/state/blobs/blob.ts";
+import type { ClusterView } from "../../../engine/state/cluster-state.ts";
+import type { Fact } from "../../../engine/state/fact.ts";
+import type { Member } from "../checker.ts";
+import { lacksSecondCopy, mustBeWithHolders } from "../checkers/store/copies-survive.ts";
+import { mustHaveInputs } from "../checkers/store/inputs-are-complete.ts";
+import {
+  mustBeRecorded,
+  mustBeUnneeded,
+  mustBeUnreferenced,
+  mustNotBeHolder,
+} from "../checkers/store/referenced-data-stays.ts";
+import { leftOver } from "../checkers/store/unreferenced-data-goes.ts";
+import type { SimCluster } from "../cluster.ts";
+import type { Machine } from "../node/machine.ts";
+import { leaderCalls } from "../node/sim-control-link.ts";
+import type { SimNode } from "../node/sim-node.ts";
+import type { SimTask } from "../node/sim-task.ts";
+import type { Workload } from "../node/workload.ts";
+import type { SimProcess } from "../world/sim-process.ts";
+import type { SimRandom } from "../world/sim-random.ts";
+import { BlobDisk, uploadOf } from "./blob-disk.ts";
+import { SimBlobStore, type SimBlobStoreOptions } from "./sim-blob-store.ts";
+import type { StorePorts } from "./sim-node-data.ts";
+import { dataFlow } from "./store-workload.ts";
+
+const LIMITS_BYTES = [2 ** 30, 2 ** 30, 200_000];
+const DAMAGE_CHANCE = 0.5;
+const UPLOAD_RETRY_MILLIS = 300;
+
+/** The data store of the whole cluster: its disks, its clients and the calls of its checkers. */
+export class SimStore {
+  readonly #cluster: SimCluster<SimNode>;
+  readonly #random: SimRandom;
+  readonly #limitBytes: number;
+  readonly #disks = new Map<Holder, BlobDisk>();
+  /** Each record as it was last checked. */
+  readonly #records = new Map<BlobId, BlobRecord>();
+  /** The view that has applied the most entries. */
+  #newest: ClusterView | null = null;
+  #checkedIndex = 0;
+  #uploading = 0;
+
+  constructor(cluster: SimCluster<SimNode>, random: SimRandom) {
+    this.#cluster = cluster;
+    this.#random = random;
+    this.#limitBytes = random.pick(LIMITS_BYTES);
+  }
+
+  /** Submits flows, the first with an upload. */
+  start(workload: Workload): void {
+    const { time } = this.#cluster;
+    const submit = (upload: BlobId | null): void =>
+      workload.submitAndRemove(dataFlow(this.#random, upload));
+    time.after(this.#random.between(200, 2_000), () => {
+      this.#uploading += 1;
+      this.#upload(uploadOf("directory"), submit);
+    });
+    time.after(this.#random.between(200, 5_000), () => submit(null));
+  }
+
+  /** The ports for one life of an agent. A copy may have been damaged since the last. */
+  open({ nodeId, peerId }: Member, process: SimProcess, { host }: Machine): StorePorts {
+    const [disk, random] = [this.#diskOf(nodeId), this.#random];
+    if (disk.blobs.size > 0 && random.chance(DAMAGE_CHANCE)) {
+      disk.damage(random.pick([...disk.blobs.keys()]));
+      this.#cluster.observer.coverage.damagedBlobs += 1;
+    }
+    const { network, observer } = this.#cluster;
+    const visit: SimBlobStoreOptions["visit"] = (source, read) => {
+      const other = observer.members.find((member) => member.nodeId === source);
+      if (other === undefined) return;
+      network.packet(peerId, other.peerId, () => {
+        this.#cluster.within(other.peerId, () => {
+          const arrive = read(this.#diskOf(other.nodeId));
+          network.packet(other.peerId, peerId, () => process.run(arrive));
+        });
+      });
+    };
+    const onRemove = (id: BlobId): void => {
+      observer.say(() => `${nodeId} deletes ${id}`);
+      observer.coverage.removedBlobs += 1;
+      if (this.#newest !== null) mustNotBeHolder(this.#newest, nodeId, id);
+    };
+    const taskOf: SimBlobStoreOptions["taskOf"] = (attemptId) => host.task(attemptId);
+    const call = leaderCalls(this.#cluster, peerId, process);
+    return {
+      store: new SimBlobStore({ disk, process, random, taskOf, visit, onRemove }),
+      sync: (report, done) => call(done, (duties, answer) => duties.syncBlobs(report, answer)),
+    };
+  }
+
+  onAccepted(nodeId: NodeId, request: TaskRequest): void {
+    if (request.inputs !== undefined) this.#cluster.observer.coverage.staged += 1;
+    mustHaveInputs(request, this.#diskOf(nodeId));
+  }
+
+  onForgotten(task: SimTask): void {
+    if (this.#newest !== null) mustBeRecorded(this.#newest, task);
+  }
+
+  onFacts(facts: readonly Fact[], view: ClusterView): void {
+    const checkedIndex = this.#checkedIndex;
+    if (view.appliedIndex <= checkedIndex) return;
+    [this.#newest, this.#checkedIndex] = [view, view.appliedIndex];
+    for (const fact of facts) {
+      if (fact.kind !== "record-changed" || fact.recordKind !== BLOB.name) continue;
+      if (fact.index > checkedIndex) this.#check(fact.id as BlobId, view);
+    }
+  }
+
+  /** Empty when the disks match the state, and every blob has its copies. */
+  trouble(view: ClusterView): string {
+    if (this.#uploading > 0) return "an upload is not acknowledged";
+    return lacksSecondCopy(view, this.#disks) || leftOver(view, this.#disks);
+  }
+
+  #check(id: BlobId, view: ClusterView): void {
+    const { observer } = this.#cluster;
+    const [before, blob] = [this.#records.get(id), view.records(BLOB).get(id)];
+    observer.say(() => `blob ${id}: ${blob?.content} ${blob?.attemptId} on ${blob?.holders}`);
+    if (blob === undefined) {
+      if (before !== undefined) mustBeUnreferenced(view, before);
+      this.#records.delete(id);
+      return;
+    }
+    this.#records.set(id, blob);
+    mustBeWithHolders(blob, this.#disks);
+    if (blob.holders.length > 1) observer.coverage.copiedBlobs += 1;
+    if (!blob.isTrimmed || before?.isTrimmed) return;
+    observer.coverage.trimmedBlobs += 1;
+    mustBeUnneeded(view, blob);
+  }
+
+  /** Sends it to any server, and again until it is recorded. */
+  #upload(id: BlobId, done: (id: BlobId) => void): void {
+    const { time, observer, peers } = this.#cluster;
+    const peer = this.#random.pick(peers);
+    const nodeId = observer.members[peer - 1]?.nodeId;
+    this.#cluster.within(peer, ({ keeper }) => {
+      if (keeper === null || nodeId === undefined) return;
+      const upload = { id, sizeBytes: 5_000 };
+      this.#diskOf(nodeId).write(upload);
+      this.#diskOf(nodeId).newUploads.add(id);
+      keeper.noteUpload(upload);
+    });
+    time.after(UPLOAD_RETRY_MILLIS, () => {
+      if (!this.#records.has(id)) return this.#upload(id, done);
+      this.#uploading -= 1;
+      done(id);
+    });
+  }
+
+  #diskOf(nodeId: NodeId): BlobDisk {
+    const disk = this.#disks.get(nodeId) ?? new BlobDisk(nodeId, this.#limitBytes);
+    this.#disks.set(nodeId, disk);
+    return disk;
+  }
+}
