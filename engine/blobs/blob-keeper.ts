@@ -1,5 +1,6 @@
 import type { BlobId, Holder } from "../model/blobs/blob-id.ts";
 import type {
+  BlobChanges,
   BlobOrders,
   BlobReport,
   SealedAttempt,
@@ -42,6 +43,8 @@ export class BlobKeeper {
   onMaySeal: () => void = () => {};
   readonly #options: BlobKeeperOptions;
   readonly #changes = new UnreportedChanges();
+  /** Output that is removed when its excerpt is written, unless this node holds it again by then. */
+  readonly #trimming = new Set<BlobId>();
   #failed: BlobId[] = [];
   #audit: BlobReport["audit"] = "";
   #seenIndex = 0 as Index;
@@ -136,6 +139,7 @@ export class BlobKeeper {
       if (!this.#isRunning) return;
       if (orders.ok) {
         confirm();
+        for (const id of heldAfter(changes)) this.#trimming.delete(id);
         this.#obey(orders.value);
       } else {
         this.inventory.check(report.checks.map(({ id }) => id));
@@ -198,9 +202,10 @@ export class BlobKeeper {
   }
 
   #trim({ id, attemptId }: BlobOrders["excerpts"][number]): void {
+    this.#trimming.add(id);
     this.#options.store.excerpt(id, attemptId, (excerpt) => {
       if (excerpt.ok) this.noteSealed({ attemptId, blobs: [excerpt.value] }, () => {});
-      this.inventory.remove(id);
+      if (this.#trimming.delete(id)) this.inventory.remove(id);
       this.syncSoon();
     });
   }
@@ -226,3 +231,8 @@ export class BlobKeeper {
     });
   }
 }
+
+const heldAfter = ({ sealed, added }: BlobChanges): readonly BlobId[] => [
+  ...sealed.flatMap(({ blobs }) => blobs.map(({ id }) => id)),
+  ...added,
+];

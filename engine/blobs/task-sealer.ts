@@ -35,6 +35,8 @@ export class TaskSealer {
   readonly #waiting = new Map<AttemptId, TaskStatus>();
   /** When each recorded task may be released, earliest first. */
   readonly #recorded = new Map<AttemptId, number>();
+  /** Tasks whose sealing has failed, and may have left a blob that was never reported. */
+  readonly #failed = new Set<AttemptId>();
   #sealing = 0;
   #cancelRelease: (() => void) | null = null;
   #isStopped = false;
@@ -61,6 +63,7 @@ export class TaskSealer {
     this.#known.delete(attemptId);
     this.#waiting.delete(attemptId);
     this.#recorded.delete(attemptId);
+    if (this.#failed.delete(attemptId)) this.#options.keeper.inventory.checkAll();
   }
 
   #next(): void {
@@ -84,7 +87,9 @@ export class TaskSealer {
         sealed.value.every(({ id, sizeBytes }) => (store.sizeOf(id) ?? 0) === sizeBytes);
       if (isHere)
         keeper.noteSealed({ attemptId, blobs: sealed.value }, () => this.#hold(attemptId));
-      else if (this.#known.has(attemptId) && !this.#isStopped) {
+      else if (!this.#known.has(attemptId)) keeper.inventory.checkAll();
+      else if (!this.#isStopped) {
+        this.#failed.add(attemptId);
         const fields = { attempt: attemptId, why: sealed.ok ? "" : sealed.error };
         if (!sealed.ok) logger.log("warn", "cannot store the output and files of a task", fields);
         timers.after(RETRY_FACTOR * settings.retryMillis, () => {

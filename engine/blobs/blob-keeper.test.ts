@@ -1,0 +1,105 @@
+import { expect, test } from "bun:test";
+import { err, ok } from "../lib/result.ts";
+import { type BlobId, packBlob } from "../model/blobs/blob-id.ts";
+import type { BlobOrders, BlobReport } from "../model/blobs/blob-sync.ts";
+import type { AttemptId, Index, NodeId, UnixMillis } from "../model/ids.ts";
+import { NOTHING_RAN } from "../model/run-facts.ts";
+import type { BlobStore } from "../platform/blob-store.ts";
+import { BlobKeeper } from "./blob-keeper.ts";
+import { BLOB_DEFAULTS } from "./settings.ts";
+import { TaskSealer } from "./task-sealer.ts";
+
+const attemptId = "job.1" as AttemptId;
+const OUTPUT = { id: packBlob("a".repeat(64)), sizeBytes: 1, content: "output" } as const;
+
+const NO_ORDERS: BlobOrders = {
+  index: 1 as Index,
+  maySeal: true,
+  remove: [],
+  cached: [],
+  excerpts: [],
+  copies: [],
+  deleted: [],
+  hasGap: false,
+  expected: [],
+  isAuditComplete: true,
+};
+
+/** A started keeper with an empty store, whose writes fail when the test says so. */
+function startNode() {
+  const blobs = new Set<BlobId>();
+  const writes: (() => void)[] = [];
+  const due = new Set<() => void>();
+  const after = (_millis: number, callback: () => void) => {
+    due.add(callback);
+    return () => void due.delete(callback);
+  };
+  const unused = (): never => expect.unreachable();
+  const store: BlobStore = {
+    excessBytes: 0,
+    sizeOf: (id) => (blobs.has(id) ? 1 : null),
+    remove: (id) => blobs.delete(id),
+    list: (_cursor, done) =>
+      done(ok({ blobs: [...blobs].map((id) => ({ id, sizeBytes: 1 })), next: null })),
+    seal: (_task, done) => void writes.push(() => done(err("disk full"))),
+    excerpt: (_id, _attemptId, done) => void writes.push(() => done(err("disk full"))),
+    receive: unused,
+    verify: unused,
+    assemble: unused,
+  };
+  const shared = {
+    store,
+    clock: { now: () => 0 as UnixMillis, monotonicMillis: () => 0 },
+    timers: { after, soon: unused },
+    logger: { log: () => {} },
+    settings: BLOB_DEFAULTS,
+  };
+  let answer = (_report: BlobReport): BlobOrders => NO_ORDERS;
+  const keeper = new BlobKeeper({
+    ...shared,
+    holder: "n1" as NodeId,
+    control: { sync: (report, done) => done(ok(answer(report))) },
+    takesCopies: true,
+    relays: () => [],
+    isDiskLow: () => false,
+  });
+  const sealer = new TaskSealer({ ...shared, keeper, isRead: () => false, onStored: unused });
+  /** Fires every timer. The leader has no record of any blob that is checked. */
+  const sync = (orders: Partial<BlobOrders> = {}): void => {
+    answer = ({ checks }) => ({ ...NO_ORDERS, remove: checks.map(({ id }) => id), ...orders });
+    for (const callback of [...due]) if (due.delete(callback)) callback();
+  };
+  const failWrites = (): void => {
+    for (const fail of writes.splice(0)) fail();
+  };
+  keeper.start();
+  sync();
+  return { blobs, keeper, sealer, sync, failWrites };
+}
+
+test.each([
+  ["is removed", false],
+  ["stays if the node has become its holder again", true],
+])("trimmed output %s", (_title, isSealedAgain) => {
+  const { blobs, keeper, sync, failWrites } = startNode();
+  blobs.add(OUTPUT.id);
+  sync({ excerpts: [{ id: OUTPUT.id, attemptId }] });
+  if (isSealedAgain) keeper.noteSealed({ attemptId, blobs: [OUTPUT] }, () => {});
+  sync();
+  failWrites();
+  expect(blobs.has(OUTPUT.id)).toBe(isSealedAgain);
+});
+
+test.each(["before", "after"])(
+  "what a failed sealing wrote is removed if its job is deleted %s the failure",
+  (when) => {
+    const { blobs, sealer, sync, failWrites } = startNode();
+    sealer.add({ attemptId, fence: 1, phase: "exited", ...NOTHING_RAN });
+    blobs.add(OUTPUT.id);
+    if (when === "after") failWrites();
+    sealer.forget(attemptId);
+    failWrites();
+    sync();
+    expect([...blobs]).toEqual([]);
+  },
+);
