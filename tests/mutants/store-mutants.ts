@@ -1,10 +1,10 @@
 import type { Edit, Mutant } from "./mutant.ts";
 
-const mutant = (id: string, what: string, edit: Edit): Mutant => ({
+const mutant = (id: string, what: string, ...edits: Edit[]): Mutant => ({
   id,
   what,
   noticedBy: "node",
-  edits: [edit],
+  edits,
 });
 
 /** Bugs in the data store, grouped by the rule that they break. */
@@ -26,11 +26,12 @@ export const STORE_MUTANTS: readonly Mutant[] = [
     replace: ': { kind: "none" };',
   }),
   // Data with two copies survives the loss of any one node.
-  mutant("S4", "a failed copy is recorded", {
-    file: "engine/blobs/unreported-changes.ts",
-    find: "added: first(added).filter(has),",
-    replace: "added: [...first(added), ...first(dropped)],",
-  }),
+  mutant(
+    "S4",
+    "a failed copy is recorded",
+    { file: "engine/blobs/blob-keeper.ts", find: "if (failures.has(id))", replace: "if (false)" },
+    { file: "engine/blobs/unreported-changes.ts", find: "(added).filter(has)", replace: "(added)" },
+  ),
   mutant("S5", "a node that has left counts as a copy", {
     file: "engine/leader/blobs/copy-need.ts",
     find: "lasting.length >= 2",
