@@ -22,7 +22,7 @@ export function dataOf({ request: { attemptId, spec }, status }: SimTask): reado
   if (!leavesFiles(spec) || status.startedAt === null || status.end === "agent-fault") return left;
   const isComplete = status.end === "exited" && status.exitCode === 0;
   const text = isComplete
-    ? writtenBy(spec.env[FILES_TAG] ?? "", spec.env.NL_ARRAY_INDEX)
+    ? writtenBy(spec.env[FILES_TAG] ?? "", spec.env["NL_ARRAY_INDEX"])
     : "partial";
   const sizeBytes = Number(spec.env[FILES_BYTES] ?? 100);
   return [...left, { id: packOf(`${attemptId} files`), sizeBytes, text, content: "files" }];
