@@ -76,7 +76,7 @@ export class TaskSealer {
   }
 
   #seal(task: TaskStatus): void {
-    const { store, keeper, logger, timers, settings } = this.#options;
+    const { store, keeper } = this.#options;
     const { attemptId } = task;
     this.#sealing += 1;
     store.seal(task, (sealed) => {
@@ -87,16 +87,28 @@ export class TaskSealer {
         sealed.value.every(({ id, sizeBytes }) => (store.sizeOf(id) ?? 0) === sizeBytes);
       if (isHere)
         keeper.noteSealed({ attemptId, blobs: sealed.value }, () => this.#hold(attemptId));
-      else if (!this.#known.has(attemptId)) keeper.inventory.checkAll();
-      else if (!this.#isStopped) {
-        this.#failed.add(attemptId);
-        const fields = { attempt: attemptId, why: sealed.ok ? "" : sealed.error };
-        if (!sealed.ok) logger.log("warn", "cannot store the output and files of a task", fields);
-        timers.after(RETRY_FACTOR * settings.retryMillis, () => {
-          if (this.#known.has(attemptId)) this.#waiting.set(attemptId, task);
-          this.#next();
-        });
-      }
+      else this.#retry(task, sealed.ok ? null : sealed.error);
+      this.#next();
+    });
+  }
+
+  #retry(task: TaskStatus, why: string | null): void {
+    const { keeper, logger, timers, settings } = this.#options;
+    const { attemptId } = task;
+    if (this.#isStopped) return;
+    if (!this.#known.has(attemptId)) {
+      keeper.inventory.checkAll();
+      return;
+    }
+    this.#failed.add(attemptId);
+    if (why !== null) {
+      logger.log("warn", "cannot store the output and files of a task", {
+        attempt: attemptId,
+        why,
+      });
+    }
+    timers.after(RETRY_FACTOR * settings.retryMillis, () => {
+      if (this.#known.has(attemptId)) this.#waiting.set(attemptId, task);
       this.#next();
     });
   }
