@@ -65,11 +65,15 @@ export const STORE_MUTANTS: readonly Mutant[] = [
     replace: "",
   }),
   // Every flow ends.
-  mutant("S11", "a step waits forever for lost files", {
-    file: "engine/leader/blobs/await-inputs.ts",
-    find: "waits.filter(isHopeless)",
-    replace: "waits.filter(() => false)",
-  }),
+  {
+    ...mutant("S11", "a step waits forever for lost files", {
+      file: "engine/leader/blobs/await-inputs.ts",
+      find: "waits.filter(isHopeless)",
+      replace: "waits.filter(() => false)",
+    }),
+    // Few seeds lose the only copy of files that cannot be recomputed.
+    noticedBy: { tests: "engine/leader/blobs/await-inputs.test.ts" },
+  },
   mutant("S12", "sealing is not retried after a write error", {
     file: "engine/blobs/task-sealer.ts",
     find: "if (this.#known.has(attemptId)) this.#waiting.set(attemptId, task);",
