@@ -28,6 +28,8 @@ function simulatedWorld(): TaskHostWorld {
     random,
     clock,
     link: null,
+    onAccepted: () => undefined,
+    onForgotten: () => undefined,
     onStarted: () => undefined,
     onEnded: () => undefined,
   });
