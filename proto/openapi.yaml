@@ -5897,6 +5897,20 @@ components:
             - failed
             - cancelled
           additionalProperties: {}
+        objectStore:
+          type: object
+          properties:
+            location:
+              type: string
+            available:
+              type: boolean
+            backupAt:
+              type: number
+          required:
+            - location
+            - available
+            - backupAt
+          additionalProperties: {}
       required:
         - clusterId
         - clusterName

@@ -1,5 +1,14 @@
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { downloadBackup } from "../../engine/node/object-store/download-backup.ts";
 import { type Backup, isEncrypted, openBackupFile } from "../../engine/offline/backup-file.ts";
 import { readSnapshotFile, type SavedSnapshot } from "../../engine/offline/snapshot-file.ts";
+import {
+  objectUrlOf,
+  STORE_ACCESS_ARGS,
+  storeAccessOf,
+} from "../agent/settings/object-store-flags.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
@@ -13,24 +22,42 @@ export async function savedFileReader(
   invocation: Invocation,
   world: World,
 ): Promise<() => Promise<Saved>> {
-  const path = invocation.first();
+  const name = invocation.first();
+  const path = await localPath(invocation, world);
   const isBackup = await isEncrypted(path);
   const key = await decryptionKey(invocation, world);
   if (key === null) {
     if (!isBackup) return async () => ({ ...orFail(await readSnapshotFile(path)), backup: null });
     throw new UsageError(
-      `${path} is an encrypted backup`,
+      `${name} is an encrypted backup`,
       "specify --passphrase-file FILE (- to type it), or --identity FILE",
     );
   }
   if (!isBackup) {
     throw new UsageError(
-      `${path} is not an encrypted backup`,
+      `${name} is not an encrypted backup`,
       "for a plain snapshot, omit --passphrase-file and --identity",
     );
   }
   return async () => {
-    const backup = orFail(await openBackupFile(path, key));
+    const backup = orFail(await openBackupFile(path, key, name));
     return { ...backup.saved, backup };
   };
+}
+
+/** Downloads a backup from object storage to a file that lasts as long as the command. */
+async function localPath(invocation: Invocation, world: World): Promise<string> {
+  const name = invocation.first();
+  if (!name.startsWith("s3://")) {
+    const flag = Object.keys(STORE_ACCESS_ARGS).find((one) => invocation.isGiven(one));
+    if (flag === undefined) return name;
+    throw new UsageError(`--${flag} requires an s3:// URL instead of a file`);
+  }
+  const url = objectUrlOf("the URL", name);
+  const access = storeAccessOf(invocation);
+  const directory = mkdtempSync(join(tmpdir(), "nl-backup-"));
+  process.once("exit", () => rmSync(directory, { recursive: true, force: true }));
+  const path = join(directory, "backup.age");
+  world.err(`downloaded ${orFail(await downloadBackup(url, { access, env: world.env, path }))}\n`);
+  return path;
 }

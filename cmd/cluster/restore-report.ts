@@ -43,6 +43,10 @@ export function restoreText(restored: Restored): string {
     ...jobLines(restored),
     ...scheduleLines(restored),
     ...lossLines(restored),
+    ...section(
+      "job data is copied from object storage; the servers need the store setting and its keys",
+      restored.report.dataLocations,
+    ),
     ...nodeLines(restored),
     "if the old cluster is still running, stop it first: it would continue independently",
     ...startLines(restored),

@@ -1,5 +1,6 @@
 import type { BackupManifest } from "../../engine/model/wire/backup-manifest.ts";
 import type { SavedSnapshot } from "../../engine/offline/snapshot-file.ts";
+import { STORE_ACCESS_ARGS } from "../agent/settings/object-store-flags.ts";
 import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { printRecord } from "../print/print.ts";
@@ -14,7 +15,7 @@ export const snapshotInspect = command({
     "nl snapshot inspect monday.snap -o json",
     "nl snapshot inspect monday.age --identity key.txt",
   ],
-  args: DECRYPT_ARGS,
+  args: { ...DECRYPT_ARGS, ...STORE_ACCESS_ARGS },
   positionals: { name: "FILE", min: 1, max: 1 },
   run: async (invocation, world) => {
     const read = await savedFileReader(invocation, world);

@@ -6,6 +6,7 @@ import { createCluster } from "../../engine/node/create-cluster.ts";
 import type { RestoreSource } from "../../engine/node/restore-cluster.ts";
 import { certificateUser } from "../access/user-name.ts";
 import { HTTP_OFFSET, reachable } from "../agent/settings/listen-addresses.ts";
+import { STORE_ACCESS_ARGS } from "../agent/settings/object-store-flags.ts";
 import { command } from "../cli/command.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { orFail } from "../cli/nl-failure.ts";
@@ -24,6 +25,7 @@ export const snapshotRestore = command({
   summary: "Restore a snapshot or a complete backup into a new cluster",
   examples: [
     "nl snapshot restore monday.age --dir /srv/nl --identity key.txt",
+    "nl snapshot restore s3://bucket/prefix --dir /srv/nl --identity key.txt",
     "nl snapshot restore monday.snap --dir /srv/nl",
     "nl snapshot restore monday.snap --dir out --node n1=10.0.0.1:7171 --node n2=10.0.0.2:7171",
   ],
@@ -44,6 +46,7 @@ export const snapshotRestore = command({
       description: "First gRPC port (default 7171)",
     },
     ...DECRYPT_ARGS,
+    ...STORE_ACCESS_ARGS,
     "ca-key": {
       type: "string",
       valueHint: "FILE",

@@ -34,7 +34,7 @@ export const status = command({
       const where = isLocal ? ([["data", forPeople(root, world.env)]] as const) : [];
       printRecord(
         {
-          fields: [...fieldsOf(found, up), ...where],
+          fields: [...fieldsOf(found, up), ...storeFields(found, world.now()), ...where],
           data: found,
           name: found.clusterName,
         },
@@ -96,6 +96,15 @@ function fieldsOf(found: ClusterStatus, up: string) {
     ...elementsOf(found),
     ["asked", `${found.nodeId}, up ${formatDuration(found.uptimeMillis)}`],
   ] as const;
+}
+
+function storeFields({ objectStore }: ClusterStatus, now: number): (readonly [string, string])[] {
+  if (objectStore === undefined) return [];
+  const { location, available, backupAt } = objectStore;
+  return [
+    ["store", available ? location : `${location} (unavailable)`.trimStart()],
+    ["backup", backupAt === 0 ? "none" : `${formatDuration(Math.max(0, now - backupAt))} ago`],
+  ];
 }
 
 /** An array counts as one job; its elements are reported separately. */

@@ -47,6 +47,7 @@ export const TOPICS: ReadonlyMap<string, Page> = new Map([
   ["past-runs", page(() => import("./past-runs.md", { with: { type: "text" } }))],
   ["retention", page(() => import("./retention.md", { with: { type: "text" } }))],
   ["backups", page(() => import("./backups.md", { with: { type: "text" } }))],
+  ["object-storage", page(() => import("./object-storage.md", { with: { type: "text" } }))],
   ["upgrades", page(() => import("./upgrades.md", { with: { type: "text" } }))],
   ["guarantees", page(() => import("./guarantees.md", { with: { type: "text" } }))],
   ["troubleshooting", page(() => import("./troubleshooting.md", { with: { type: "text" } }))],

@@ -1,11 +1,11 @@
 import type { BlobId, Holder } from "../model/blobs/blob-id.ts";
 import type { BlobLocation, BlobSource } from "../model/blobs/manifest.ts";
 import type { AttemptId } from "../model/ids.ts";
-import type { BlobStore } from "../platform/blob-store.ts";
+import type { KeptBlobs } from "../platform/blob-store.ts";
 
 type Options = {
   readonly holder: Holder;
-  readonly store: BlobStore;
+  readonly store: KeptBlobs;
   /** The servers that fetch for a worker node what it cannot reach itself. */
   readonly relays: () => readonly BlobSource[];
   /** Called with a local copy that did not match its hash, and was removed. */

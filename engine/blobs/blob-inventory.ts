@@ -1,10 +1,10 @@
 import type { BlobId } from "../model/blobs/blob-id.ts";
 import { REPORTED_MAX, type StoredBlob } from "../model/blobs/blob-sync.ts";
-import type { BlobStore } from "../platform/blob-store.ts";
+import type { KeptBlobs } from "../platform/blob-store.ts";
 
 /** Which local blobs are in use, and which the leader should be asked about. */
 export class BlobInventory {
-  readonly #store: BlobStore;
+  readonly #store: KeptBlobs;
   readonly #onUnchecked: () => void;
   readonly #pins = new Map<BlobId, number>();
   readonly #unchecked = new Set<BlobId>();
@@ -15,7 +15,7 @@ export class BlobInventory {
   #isListing = false;
   #isRestartDue = false;
 
-  constructor(store: BlobStore, onUnchecked: () => void) {
+  constructor(store: KeptBlobs, onUnchecked: () => void) {
     this.#store = store;
     this.#onUnchecked = onUnchecked;
   }

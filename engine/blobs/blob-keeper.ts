@@ -8,7 +8,7 @@ import type {
 } from "../model/blobs/blob-sync.ts";
 import type { BlobLocation, BlobSource } from "../model/blobs/manifest.ts";
 import type { Index } from "../model/ids.ts";
-import type { BlobControl, BlobStore } from "../platform/blob-store.ts";
+import type { BlobControl, KeptBlobs } from "../platform/blob-store.ts";
 import type { Clock } from "../platform/clock.ts";
 import type { Logger } from "../platform/logger.ts";
 import type { Timers } from "../platform/timers.ts";
@@ -19,7 +19,7 @@ import { UnreportedChanges } from "./unreported-changes.ts";
 
 export type BlobKeeperOptions = {
   readonly holder: Holder;
-  readonly store: BlobStore;
+  readonly store: KeptBlobs;
   readonly control: Pick<BlobControl, "sync">;
   /** False on a worker node. */
   readonly takesCopies: boolean;

@@ -1,5 +1,6 @@
 import { join } from "node:path";
 import { err, ok, type Result } from "../lib/result.ts";
+import { uploadBlob } from "../model/blobs/blob-id.ts";
 import { type NlError, nlError } from "../model/error-code.ts";
 import { NOBODY, type NodeId } from "../model/ids.ts";
 import { UPLOADS_DIRECTORY } from "../model/node/host-directories.ts";
@@ -9,6 +10,8 @@ import type { UploadStore } from "../platform/upload-store.ts";
 import { certificatesIn, isPair, keysIn } from "../security/certificates/certificate-files.ts";
 import { type Authority, madeAt } from "../security/certificates/certificates.ts";
 import { ownerRights } from "../state/access/owner-rights.ts";
+import { BLOB } from "../state/blobs/blob.ts";
+import { objectStoreOf } from "../state/blobs/object-store.ts";
 import type { ClusterView } from "../state/cluster-state.ts";
 import type { Bootstrap } from "../state/command.ts";
 import type { ClusterState } from "../state/create-state.ts";
@@ -49,6 +52,8 @@ export type RestoreReport = {
   /** Suspended schedules that were due after the snapshot, and may have run in the old cluster. */
   readonly overdueSchedules: readonly string[];
   readonly missingUploads: number;
+  /** The directories in object storage from which job data is restored. */
+  readonly dataLocations: readonly string[];
   readonly droppedNotifications: number;
 };
 
@@ -81,7 +86,10 @@ export function restoreCluster(
     suspended,
     restrictedSchedules,
     overdueSchedules: suspended.schedules.filter(isOverdue),
-    missingUploads: [...neededUploads(state)].filter((hash) => !uploads.has(hash)).length,
+    missingUploads: [...neededUploads(state)].filter(
+      (hash) => !uploads.has(hash) && !state.records(BLOB).has(uploadBlob(hash)),
+    ).length,
+    dataLocations: objectStoreOf(state)?.formerLocations ?? [],
     droppedNotifications,
   };
   return { state, report };

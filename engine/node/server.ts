@@ -50,6 +50,7 @@ import { holdCertificates, type Links, linksOf, serverFor } from "./node-links.t
 import { createNotifier } from "./node-notifier.ts";
 import { startMetrics, startTraces } from "./node-telemetry.ts";
 import { NULL_TASK_HOST, type Reaching } from "./null-task-host.ts";
+import { NodeObjectStore } from "./object-store/node-object-store.ts";
 import { withSecrets, withWarnings } from "./server-task-host.ts";
 import { storageStartError } from "./storage-error.ts";
 
@@ -116,7 +117,7 @@ export async function startNode(given: NodeParts): Promise<Result<RunningNode, N
   const tracing = { nodeId: identity.nodeId, replica, ...platform, logger, env: process.env };
   startTraces({ ...tracing, onDropped: metrics.onSpansDropped });
   const serving = { parts, platform, replica, links, server, listeners, metrics, audit };
-  const { api, duties, warnings, store } = serve(serving);
+  const { api, duties, warnings, store, objects } = serve(serving);
   const place = listeningEndpoint(parts.rpcAddress, parts.config);
   const listening = await server.listen(place);
   if (!listening.ok) {
@@ -125,6 +126,7 @@ export async function startNode(given: NodeParts): Promise<Result<RunningNode, N
   }
   api.start();
   store.keeper.start();
+  objects.start(api, store.data);
   parts.disk.start(() => {
     duties.considerHandOver();
     store.keeper.syncSoon();
@@ -143,6 +145,7 @@ export async function startNode(given: NodeParts): Promise<Result<RunningNode, N
     async stop() {
       executor.stop();
       store.keeper.stop();
+      objects.stop();
       listeners.stop();
       parts.disk.stop();
       // Redirect waiting clients before leadership moves.
@@ -280,15 +283,17 @@ function dutiesOf(
 
 function storeOf({ parts, platform, replica, links }: Omit<Leading, "metrics">, api: () => Api) {
   const { nodeId } = parts.identity;
-  return createNodeData({
+  const objects = new NodeObjectStore({ ...parts, ...platform, replica, link: links.blobs });
+  const store = createNodeData({
     ...parts,
     ...platform,
     tasks: parts.worker ?? NULL_TASK_HOST,
-    link: links.blobs,
+    link: objects.link,
     call: (path, request) => callOwnApi({ api: api(), nodeId, ...platform })(path, request),
     servers: null,
     neededUploads: () => neededUploads(replica.view),
   });
+  return { store, objects };
 }
 
 /** Serves the API on the node's gRPC port, and runs the leader's duties. */
@@ -303,7 +308,7 @@ function serve({ parts, platform, replica, links, server, listeners, metrics, au
   const notifier = createNotifier({ ...parts, ...platform, listeners, api: () => bare });
   const duties = dutiesOf({ parts, platform, replica, links, metrics }, results, notifier);
   const working = parts.worker ?? NULL_TASK_HOST;
-  const store = storeOf({ parts, platform, replica, links }, () => bare);
+  const { store, objects } = storeOf({ parts, platform, replica, links }, () => bare);
   const bare: Api = createApi({
     nodeId: identity.nodeId,
     version: parts.version,
@@ -326,7 +331,12 @@ function serve({ parts, platform, replica, links, server, listeners, metrics, au
     vault: listeners.vault,
     webAddress: () => listeners.webAddress,
     proxyUrl: config.proxyUrl,
-    warnings: () => [...diskWarnings(parts, replica), ...parts.tls.warnings(), ...warnings],
+    warnings: () => [
+      ...diskWarnings(parts, replica),
+      ...parts.tls.warnings(),
+      ...objects.warnings(),
+      ...warnings,
+    ],
     notifications: () => config.notifications,
     notifier,
     callsPerSecond: () => config.callsPerSecond,
@@ -349,7 +359,7 @@ function serve({ parts, platform, replica, links, server, listeners, metrics, au
   if (config.compat !== null) {
     registerCompat(server.server, config.compat, { ...served, nodeId, random, access });
   }
-  return { api, duties, warnings, store };
+  return { api, duties, warnings, store, objects };
 }
 
 /** A warning that is shown until the leader has repaired the log. */

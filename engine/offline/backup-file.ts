@@ -91,11 +91,12 @@ async function verifyArchive(
 export async function openBackupFile(
   path: string,
   key: BackupKey,
+  name = path,
 ): Promise<Result<Backup, NlError>> {
   const decrypter = await createDecrypter(key);
   if (!decrypter.ok) return decrypter;
   const plaintext = await decrypter.value.decrypt(streamOf(fileChunks(path))).catch(() => null);
-  if (plaintext === null) return err(wrongKey(path, key));
+  if (plaintext === null) return err(wrongKey(name, key));
   let isAuthentic = true;
   const chunks = async function* () {
     try {
@@ -105,8 +106,8 @@ export async function openBackupFile(
     }
   };
   const checked = <T>(read: Result<T, string>): Result<T, NlError> => {
-    if (!isAuthentic) return err(unusableFile(path, "it is damaged or incomplete"));
-    return read.ok ? read : err(unusableFile(path, read.error));
+    if (!isAuthentic) return err(unusableFile(name, "it is damaged or incomplete"));
+    return read.ok ? read : err(unusableFile(name, read.error));
   };
   const archive = checked(await readBackupArchive(chunks(), readSnapshot));
   if (!archive.ok) return archive;

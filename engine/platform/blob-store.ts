@@ -59,6 +59,9 @@ export interface BlobStore {
   assemble(manifest: Manifest, spec: JobSpec, done: Done<Assembled, AssemblyError>): void;
 }
 
+/** What a holder that runs no tasks provides. */
+export type KeptBlobs = Omit<BlobStore, "seal" | "assemble">;
+
 /** How a holder reaches the servers about job data. */
 export interface BlobControl {
   sync(report: BlobReport, done: Done<BlobOrders, NlError>): void;
@@ -86,4 +89,20 @@ export type BlobRead = Pick<Transfer, "attemptId" | "mayRelay"> & {
 /** Reads from another holder, with a deadline. A slice is null if that holder lacks the blob. */
 export interface BlobLink {
   read(source: BlobSource, read: BlobRead): Promise<Result<readonly (BlobSlice | null)[], NlError>>;
+}
+
+export type StoredObject = { readonly url: string; readonly sizeBytes: number };
+
+/**
+ * An S3-compatible service. Objects are named `s3://bucket/key`. Every method has a deadline, and
+ * throws an error whose message contains no credentials.
+ */
+export interface ObjectStorage {
+  /** Null if there is no such object. */
+  read(url: string, range: Omit<BlobRange, "id">): Promise<BlobSlice | null>;
+  /** The object appears only if `chunks` ends without an error. */
+  write(url: string, chunks: AsyncIterable<Uint8Array>, sizeBytes: number): Promise<void>;
+  remove(url: string): Promise<void>;
+  /** The objects directly in a directory. Its subdirectories have a trailing slash. */
+  list(directory: string): AsyncIterable<StoredObject>;
 }

@@ -124,6 +124,7 @@ export const status = z.strictObject({
   loopLag: latency.optional(),
   webAddress: text,
   elements: counts.optional(),
+  objectStore: z.strictObject({ location: text, available: boolean, backupAt: number }).optional(),
 } satisfies ShapeOf<ClusterStatus>);
 
 export const member = z.strictObject({

@@ -6,6 +6,7 @@ import { REVIEW_ALERTS } from "./alerts/review-alerts.ts";
 import { FINISH_EVACUATION } from "./blobs/evacuation.ts";
 import { FAIL_WITHOUT_INPUTS } from "./blobs/fail-without-inputs.ts";
 import { FORGET_UPLOADS } from "./blobs/forget-uploads.ts";
+import { SET_OBJECT_STORE } from "./blobs/object-store.ts";
 import { RECORD_BLOBS } from "./blobs/record-blobs.ts";
 import { CREATE_JOIN_TOKEN } from "./cluster/create-join-token.ts";
 import { FORGET_NODE } from "./cluster/forget-node.ts";
@@ -71,6 +72,7 @@ export const COMMANDS = {
   forgetUploads: FORGET_UPLOADS,
   failWithoutInputs: FAIL_WITHOUT_INPUTS,
   finishEvacuation: FINISH_EVACUATION,
+  setObjectStore: SET_OBJECT_STORE,
 
   submitFlow: SUBMIT_FLOW,
   timeOutFlow: TIME_OUT_FLOW,

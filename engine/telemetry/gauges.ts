@@ -1,6 +1,7 @@
 import { Gauge, type Registry } from "prom-client";
 import type { LatencySummary } from "../lib/latency-window.ts";
 import type { UnixMillis } from "../model/ids.ts";
+import { isObjectStoreWritable, objectStoreOf } from "../state/blobs/object-store.ts";
 import type { ClusterView, NodeRecord } from "../state/cluster-state.ts";
 
 /** A node's status at the time of a scrape. */
@@ -143,4 +144,32 @@ export function workerGauges(register: Registry, view: () => ClusterView): void 
       }
     },
   });
+}
+
+/** Identical on every server. Without object storage they have no value. */
+export function objectStoreGauges(
+  register: Registry,
+  view: () => ClusterView,
+  now: () => number,
+): void {
+  const gauge = (name: string, help: string, value: (backupAt: UnixMillis) => number): void => {
+    new Gauge({
+      name,
+      help,
+      registers: [register],
+      collect() {
+        const store = objectStoreOf(view());
+        if (store === undefined) this.remove();
+        else this.set(value(store.backupAt));
+      },
+    });
+  };
+  gauge("nl_object_store_ok", "0 while object storage takes no copies", () =>
+    Number(isObjectStoreWritable(view())),
+  );
+  gauge(
+    "nl_backup_age_seconds",
+    "Age of the newest backup in object storage; +Inf if none",
+    (at) => (at === 0 ? Number.POSITIVE_INFINITY : Math.max(0, now() - at) / 1000),
+  );
 }

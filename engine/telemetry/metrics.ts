@@ -3,7 +3,7 @@ import type { UnixMillis } from "../model/ids.ts";
 import type { ClusterView } from "../state/cluster-state.ts";
 import type { Fact } from "../state/fact.ts";
 import { CallMeters } from "./call-meters.ts";
-import { type Figures, nodeGauges, workerGauges } from "./gauges.ts";
+import { type Figures, nodeGauges, objectStoreGauges, workerGauges } from "./gauges.ts";
 import { JobMeters, jobGauges } from "./job-meters.ts";
 import { type CountDeliveries, notificationMeters } from "./notification-meters.ts";
 import { type AppliedEntry, RaftMeters } from "./raft-meters.ts";
@@ -46,6 +46,7 @@ export class Metrics {
     this.onDelivery = notificationMeters(this.#registry, view, now);
     jobGauges(this.#registry, view);
     workerGauges(this.#registry, view);
+    objectStoreGauges(this.#registry, view, now);
     scheduleMeters(this.#registry, view);
     nodeGauges(this.#registry, figures);
     usageGauges(this.#registry, liveUsage);

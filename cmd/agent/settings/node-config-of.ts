@@ -19,6 +19,7 @@ import { nodeGpusOf } from "./gpu-flags.ts";
 import { issuerFlags } from "./issuer-flags.ts";
 import { labelFlags } from "./label-flags.ts";
 import { notificationFlags } from "./notification-flags.ts";
+import { objectStoreFlags } from "./object-store-flags.ts";
 import { permissionFlags } from "./permission-flags.ts";
 import { snapshotSettings } from "./snapshot-settings.ts";
 import { urlFlag } from "./url-flag.ts";
@@ -37,6 +38,7 @@ export function nodeConfigOf(given: Invocation): NodeConfig {
     drainOnExitMillis: drainOnExitOf(given),
     copyLimitBytes: copyLimitOf(given) ?? base.copyLimitBytes,
     storeLimitBytes: storeLimitOf(given) ?? base.storeLimitBytes,
+    objectStore: objectStoreFlags(given),
     keepJobsMillis: keepJobsOf(given) ?? base.keepJobsMillis,
     placement: placementOf(given),
     labels: labelFlags(given),

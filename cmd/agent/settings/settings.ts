@@ -28,6 +28,7 @@ import {
   webPortOf,
 } from "./node-config-of.ts";
 import { NOTIFICATION_ARGS, NOTIFICATION_REPEAT, notificationFlags } from "./notification-flags.ts";
+import { objectStoreFlags, STORE_ARGS } from "./object-store-flags.ts";
 import { PERMISSION_ARGS, PERMISSION_REPEAT, permissionFlags } from "./permission-flags.ts";
 import { SNAPSHOT_ARGS, snapshotSettings } from "./snapshot-settings.ts";
 
@@ -169,6 +170,13 @@ export const SETTINGS: Readonly<Record<string, Setting>> = {
     description: "Disk space for job data; above it the oldest is trimmed (default 20Gi)",
     fallback: ({ storeLimitBytes }) => `${storeLimitBytes / 1024 ** 2}Mi`,
   },
+  store: {
+    type: "string",
+    valueHint: "URL|off",
+    read: objectStoreFlags,
+    description: "Object storage for job data and backups, s3://bucket/prefix; set on all servers",
+  },
+  ...rows(STORE_ARGS, objectStoreFlags, { companions: { store: "off" } }),
   label: {
     reloads: "labels",
     type: "string",
@@ -248,6 +256,7 @@ const NO_SNAPSHOTS = { entries: null, logBytes: null, keepEntries: 0 };
 /** Settings that may be given more than once. */
 export const SETTINGS_REPEAT = [
   "label",
+  "backup-recipient",
   ...PERMISSION_REPEAT,
   ...ACCOUNT_REPEAT,
   ...NOTIFICATION_REPEAT,

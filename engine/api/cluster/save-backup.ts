@@ -30,6 +30,8 @@ type Entry = { readonly name: string; readonly size: number; readonly content: B
 
 /** Fewer than there are channels to other nodes. */
 const NODES_PER_BATCH = 16;
+/** The deadline of the calls to other nodes. */
+const TIMED_BACKUP_MILLIS = 600_000;
 const TEXT_CHUNK_BYTES = 256 * 1024;
 
 /**
@@ -45,6 +47,22 @@ export async function* saveBackup(
     noteRejection(context, caller, { path: ClusterService.saveBackup.path, rejection: TOO_WEAK });
     return yield err(TOO_WEAK);
   }
+  yield* archiveOf(context, caller, "export a backup with the CA key");
+}
+
+/** The archive for the node's own timer, which encrypts it. No call reaches this. */
+export function saveTimedBackup(context: ApiContext, signal: AbortSignal) {
+  const principal = { kind: "node", nodeId: context.nodeId } as const;
+  const deadlineMillis = context.platform.clock.monotonicMillis() + TIMED_BACKUP_MILLIS;
+  const caller = { principal, shown: null, deadlineMillis, signal, forwarded: false };
+  return archiveOf(context, caller, "save an encrypted backup to object storage");
+}
+
+async function* archiveOf(
+  context: ApiContext,
+  caller: Caller & { readonly signal: AbortSignal },
+  what: string,
+): AsyncGenerator<Result<BackupChunk, NlError>> {
   // Jobs may finish while the snapshot is written, and it may still list them as unfinished.
   const neededBefore = uploadsToBackUp(context.replica.view);
   const held = await holdSnapshot(context, caller);
@@ -53,7 +71,7 @@ export async function* saveBackup(
     const hashes = new Set([...neededBefore, ...uploadsToBackUp(context.replica.view)]);
     const entries = await entriesOf(context, caller, { held: held.value, hashes });
     if (!entries.ok) return yield entries;
-    context.onProgram({ by: authorOf(caller.principal), what: "export a backup with the CA key" });
+    context.onProgram({ by: authorOf(caller.principal), what });
     for await (const chunk of tarOf(entries.value, context.platform.clock.now())) {
       if (caller.signal.aborted) return;
       if (!chunk.ok) return yield chunk;

@@ -12,6 +12,7 @@ import { NOBODY, type PeerId } from "../../model/ids.ts";
 import type { ReplicaStatus } from "../../replica/replica.ts";
 import type { ClusterView, NodeRecord } from "../../state/cluster-state.ts";
 import { FEATURE_LEVEL } from "../../state/feature-level.ts";
+import { objectStoreMessage, objectStoreWarnings } from "../blobs/object-store-status.ts";
 import { deliveryWarnings } from "../notifications/delivery-warnings.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
@@ -93,6 +94,7 @@ export function statusMessage(context: ApiContext): ClusterStatus {
     stateHash: view.stateHash(),
     warnings: warnings(context, status, peers),
     alerts: activeAlerts(view),
+    objectStore: objectStoreMessage(view),
     webAddress: context.webAddress(),
     ...ownLog(context, status),
   };
@@ -137,6 +139,7 @@ function warnings(
   const uptimeMillis = context.platform.clock.monotonicMillis() - context.startedAtMillis;
   const older = uptimeMillis < REGISTERED_MILLIS ? "" : heldBackBy(context.replica.view);
   if (older !== "") found.push(older);
+  found.push(...objectStoreWarnings(context.replica.view));
   found.push(...deliveryWarnings(context.replica.view, context.platform.clock.now()));
   for (const { nodeId, clockAheadMillis: ahead } of peers) {
     if (ahead === 0) continue;

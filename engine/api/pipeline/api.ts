@@ -27,7 +27,7 @@ import { FollowBlobs } from "../blobs/follow-blobs.ts";
 import { LegacyImports } from "../blobs/legacy-imports.ts";
 import { OlderWorkers } from "../blobs/older-workers.ts";
 import { DigestCache } from "../cluster/digest-cache.ts";
-import { saveBackup } from "../cluster/save-backup.ts";
+import { saveBackup, saveTimedBackup } from "../cluster/save-backup.ts";
 import { saveSnapshot } from "../cluster/save-snapshot.ts";
 import { JobChanges } from "../jobs/job-changes.ts";
 import { submitJobsMethod } from "../jobs/methods.ts";
@@ -96,6 +96,8 @@ export interface Api {
     request: WatchRequest,
     sink: WatchSink,
   ): Promise<Result<WatchSession, NlError>>;
+  /** The unencrypted archive of a complete backup, for this node's timer. */
+  saveTimedBackup(signal: AbortSignal): AsyncIterable<Result<BackupChunk, NlError>>;
   /** Reads a result for the leader's duties; see `ResultReader`. */
   readResult(request: ResultRequest): Promise<Result<ResultFile, string>>;
   readBlob(request: BlobRequest): Promise<Result<BlobPart, string>>;
@@ -195,6 +197,7 @@ function operations(
       return answerForwarded(call, hop, request);
     },
     ...longLivedOperations(context, lasting, userStreams),
+    saveTimedBackup: (signal) => saveTimedBackup(context, signal),
     readResult: (request) => readResult(context, request),
     readBlob: (request) => readBlob(context, request),
     openSecrets: (request) => openSecrets(context, request),

@@ -81,6 +81,7 @@ export function createWorkerApi(options: WorkerApiOptions): Api {
     readLocalArtifacts: (caller, request) =>
       reject(caller) === null ? readLocalArtifacts(options, request) : none(),
     saveBackup: none,
+    saveTimedBackup: none,
     saveSnapshot: none,
     watch: async () => err(elsewhere),
     readResult: async () => err(elsewhere.message),

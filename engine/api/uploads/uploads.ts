@@ -19,6 +19,7 @@ import { isReachable } from "../../scheduler/inputs/blob-holders.ts";
 import { blobLocation } from "../../scheduler/inputs/manifest-of.ts";
 import { accessOf } from "../../security/roles.ts";
 import { BLOB } from "../../state/blobs/blob.ts";
+import { isObjectStoreWritable } from "../../state/blobs/object-store.ts";
 import type { NodeRecord } from "../../state/cluster-state.ts";
 import { STORE_LEVEL } from "../../state/feature-level.ts";
 import { blobsOfRecord } from "../../state/uploads/pinned-uploads.ts";
@@ -82,10 +83,11 @@ function isFresh({ replica, nodeId }: ApiContext, id: BlobId): boolean {
   return replica.time() - blob.sentAt < FRESH_MILLIS;
 }
 
-/** Waits for the store to make the second copy, if another server could take one. */
+/** Waits for the store to make the second copy, if a server or object storage could take one. */
 async function isRepaired(context: ApiContext, id: BlobId): Promise<boolean> {
   const { replica, platform } = context;
-  if (others(context).length === 0 || replica.view.featureLevel < STORE_LEVEL) return false;
+  const hasTarget = others(context).length > 0 || isObjectStoreWritable(replica.view);
+  if (!hasTarget || replica.view.featureLevel < STORE_LEVEL) return false;
   for (let waitedMillis = 0; waitedMillis < REPAIR_MILLIS; waitedMillis += POLL_MILLIS) {
     const holders = replica.view.records(BLOB).get(id)?.holders ?? [];
     if (holders.filter((holder) => isReachable(replica.view, holder)).length >= 2) return true;

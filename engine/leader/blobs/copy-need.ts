@@ -1,9 +1,10 @@
 import { type Holder, OBJECT_STORE } from "../../model/blobs/blob-id.ts";
 import { isReachable } from "../../scheduler/inputs/blob-holders.ts";
 import type { BlobRecord } from "../../state/blobs/blob.ts";
+import { isObjectStoreWritable } from "../../state/blobs/object-store.ts";
 import type { ClusterView, NodeRecord } from "../../state/cluster-state.ts";
 
-/** `evacuate`: every copy is on a draining node. `second`: there is only one. */
+/** `evacuate`: every copy is on a draining node. `second`: there is only one, or none in object storage. */
 export type CopyNeed = "evacuate" | "second" | null;
 
 export type CopyPolicy = {
@@ -13,9 +14,12 @@ export type CopyPolicy = {
 
 /** The one rule for when a blob is copied. Null too if no holder can be read. */
 export function copyNeed(view: ClusterView, blob: BlobRecord, policy: CopyPolicy): CopyNeed {
+  // The service keeps its own copies, also during an outage.
+  if (blob.holders.includes(OBJECT_STORE)) return null;
   const reachable = blob.holders.filter((holder) => isReachable(view, holder));
   if (reachable.length === 0) return null;
   if (reachable.every((holder) => nodeOf(view, holder)?.drain)) return "evacuate";
+  if (isObjectStoreWritable(view)) return "second";
   const lasting = reachable.filter((holder) => nodeOf(view, holder)?.seat !== "leaving");
   if (lasting.length >= 2 || blob.isTrimmed || blob.content === "excerpt") return null;
   return blob.content === "upload" || blob.sizeBytes <= policy.copyLimitBytes ? "second" : null;

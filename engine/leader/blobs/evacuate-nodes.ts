@@ -1,6 +1,7 @@
 import { type NodeId, parseAttemptId } from "../../model/ids.ts";
 import { BLOB, type BlobRecord, UNSEALED, type Unsealed } from "../../state/blobs/blob.ts";
 import { isEvacuated } from "../../state/blobs/evacuation.ts";
+import { isObjectStoreWritable } from "../../state/blobs/object-store.ts";
 import type { DrainIntent, NodeRecord } from "../../state/cluster-state.ts";
 import { summarize } from "../../state/log-command.ts";
 import type { Leadership } from "../leadership.ts";
@@ -49,9 +50,10 @@ export class EvacuateNodes {
   }
 
   #isCopying(id: NodeId): boolean {
-    const { nodes } = this.#leadership.options.replica.view;
+    const { view } = this.#leadership.options.replica;
     const hasSpace = (node: NodeRecord): boolean => !this.#lowOnDisk().has(node.id);
-    if (![...nodes.values()].filter(takesCopies).some(hasSpace)) return false;
+    const hasServer = [...view.nodes.values()].filter(takesCopies).some(hasSpace);
+    if (!hasServer && !isObjectStoreWritable(view)) return false;
     return this.#repairs
       .blobs()
       .some(

@@ -102,7 +102,9 @@ export class ManageBlobs {
     const isServer = this.#isServer(holder);
     const isWanted = (id: BlobId): boolean => {
       const blob = records.get(id);
-      if (blob === undefined || blob.holders.includes(holder) || blob.isTrimmed) return false;
+      if (blob === undefined || blob.holders.includes(holder)) return false;
+      if (holder === OBJECT_STORE) return true;
+      if (blob.isTrimmed) return false;
       const isOrigin = blob.attemptId !== "" && view.attempt(blob.attemptId)?.nodeId === holder;
       const hasCopies = blob.holders.some((one) => one === OBJECT_STORE || view.nodes.has(one));
       return (isServer || isOrigin) && (!hasCopies || this.#repairs.need(blob) !== null);

@@ -1,9 +1,10 @@
-import type { BlobId, Holder } from "../../model/blobs/blob-id.ts";
+import { type BlobId, type Holder, OBJECT_STORE } from "../../model/blobs/blob-id.ts";
 import { REPORTED_MAX } from "../../model/blobs/blob-sync.ts";
 import type { BlobLocation } from "../../model/blobs/manifest.ts";
 import type { NodeId } from "../../model/ids.ts";
 import { isReachable, locationOf } from "../../scheduler/inputs/blob-holders.ts";
 import { BLOB, type BlobRecord } from "../../state/blobs/blob.ts";
+import { isObjectStoreWritable, OBJECT_STORE_STATE } from "../../state/blobs/object-store.ts";
 import type { Fact } from "../../state/fact.ts";
 import type { Leadership } from "../leadership.ts";
 import { type CopyNeed, copyNeed, takesCopies } from "./copy-need.ts";
@@ -27,6 +28,7 @@ export class RepairQueue {
   #scan: Iterator<BlobRecord> | null = null;
   /** The node table as the last scan saw it. */
   #nodes = "";
+  #hasObjectStore = false;
 
   constructor(leadership: Leadership, suspects: () => ReadonlySet<NodeId>) {
     this.#leadership = leadership;
@@ -42,6 +44,8 @@ export class RepairQueue {
     const records = this.#leadership.options.replica.view.records(BLOB);
     for (const fact of facts) {
       if (fact.kind === "node-changed" || fact.kind === "node-removed") this.review();
+      if (fact.kind === "record-changed" && fact.recordKind === OBJECT_STORE_STATE.name)
+        this.review();
       if (fact.kind !== "record-changed" || fact.recordKind !== BLOB.name) continue;
       this.#consider(fact.id as BlobId, records.get(fact.id as BlobId));
     }
@@ -53,7 +57,15 @@ export class RepairQueue {
     const nodes = [...replica.view.nodes.values()].map(
       ({ id, liveness, drain, seat }) => `${id} ${liveness} ${drain !== null} ${seat}`,
     );
-    const summary = [settings.copyLimitBytes, ...nodes].join();
+    const hasObjectStore = isObjectStoreWritable(replica.view);
+    if (hasObjectStore !== this.#hasObjectStore) {
+      this.#hasObjectStore = hasObjectStore;
+      // What failed with one kind of holder starts afresh with the other.
+      this.#failures.clear();
+      for (const [id, copier] of this.#copying)
+        if (copier === OBJECT_STORE) this.#copying.delete(id);
+    }
+    const summary = [settings.copyLimitBytes, hasObjectStore, ...nodes].join();
     if (summary === this.#nodes) return;
     this.#nodes = summary;
     const isRunning = this.#scan !== null;
@@ -110,10 +122,22 @@ export class RepairQueue {
     return order;
   }
 
-  #isDue({ id, holders }: BlobRecord, holder: Holder): boolean {
+  #isDue(blob: BlobRecord, holder: Holder): boolean {
+    const { id, holders } = blob;
+    if (!this.#isTurnOf(blob, holder)) return false;
     if (holders.includes(holder) || this.#copying.has(id)) return false;
     const retryAtMillis = this.#failures.get(id)?.retryAtMillis ?? Number.NEGATIVE_INFINITY;
     return retryAtMillis <= this.#leadership.options.clock.monotonicMillis();
+  }
+
+  /** Object storage takes every copy. When it fails one that a drain waits for, servers try in turn. */
+  #isTurnOf(blob: BlobRecord, holder: Holder): boolean {
+    if (!this.#hasObjectStore) return true;
+    const isForServer =
+      this.failureCount(blob.id) % 2 === 1 &&
+      this.need(blob) === "evacuate" &&
+      this.#targets().length > 1;
+    return isForServer === (holder !== OBJECT_STORE);
   }
 
   #continueScan(): void {
@@ -144,7 +168,8 @@ export class RepairQueue {
   }
 
   #targets(): readonly Holder[] {
-    const { nodes } = this.#leadership.options.replica.view;
-    return [...nodes.values()].filter(takesCopies).map(({ id }) => id);
+    const { view } = this.#leadership.options.replica;
+    const servers = [...view.nodes.values()].filter(takesCopies).map(({ id }) => id);
+    return isObjectStoreWritable(view) ? [OBJECT_STORE, ...servers] : servers;
   }
 }

@@ -8,6 +8,7 @@ import {
 import { NO_PERMISSIONS, type Permissions } from "../permissions.ts";
 import type { GivenSettings } from "../wire/backup-manifest.ts";
 import type { IssuerSettings } from "./issuer-settings.ts";
+import type { ObjectStoreSettings } from "./object-store-settings.ts";
 import type { PlainAccess } from "./plain-access.ts";
 
 /** The configuration of one node. Times are in milliseconds, or in ticks if the name says so. */
@@ -55,6 +56,8 @@ export type NodeConfig = {
   readonly copyLimitBytes: number;
   /** Above it, the oldest output and artifacts on this node are trimmed. */
   readonly storeLimitBytes: number;
+  /** Used on servers. `off` also gives up the data that object storage has; null does not. */
+  readonly objectStore: ObjectStoreSettings | "off" | null;
   /** Used while leading: the default strategy for choosing among nodes with capacity. */
   readonly placement: Placement;
   /** The node's labels, which jobs can require or prefer. */
@@ -160,6 +163,7 @@ export function defaultNodeConfig(machine: {
     drainOnExitMillis: null,
     copyLimitBytes: COPY_LIMIT_BYTES,
     storeLimitBytes: STORE_LIMIT_BYTES,
+    objectStore: null,
     keepJobsMillis: 7 * 24 * 3_600_000,
     placement: "least-loaded",
     labels: {},

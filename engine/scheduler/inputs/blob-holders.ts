@@ -2,6 +2,7 @@ import { type Holder, OBJECT_STORE } from "../../model/blobs/blob-id.ts";
 import type { BlobLocation, BlobSource } from "../../model/blobs/manifest.ts";
 import type { NodeId } from "../../model/ids.ts";
 import type { BlobRecord } from "../../state/blobs/blob.ts";
+import { objectStoreOf } from "../../state/blobs/object-store.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 
 export const NO_SUSPECTS: ReadonlySet<NodeId> = new Set();
@@ -11,7 +12,7 @@ export const holdersOf = (view: ClusterView, { holders }: BlobRecord): readonly 
   holders.filter((holder) => holder === OBJECT_STORE || view.nodes.has(holder));
 
 export function isReachable(view: ClusterView, holder: Holder, suspects = NO_SUSPECTS): boolean {
-  if (holder === OBJECT_STORE) return true;
+  if (holder === OBJECT_STORE) return objectStoreOf(view)?.isReadable ?? true;
   return view.nodes.get(holder)?.liveness === "alive" && !suspects.has(holder);
 }
 

@@ -44,7 +44,7 @@ export const BLOB = recordKind<BlobRecord>({
   number: 70,
   level: STORE_LEVEL,
   deletion: "by-command",
-  // The nodes of a restored cluster have none of them.
+  // The nodes of a restored cluster have none of them; `restoreObjects` keeps the others.
   isRestored: false,
   fields: {
     id: blobId,

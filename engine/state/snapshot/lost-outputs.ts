@@ -1,24 +1,28 @@
 import type { JobId } from "../../model/ids.ts";
 import { secretsOf } from "../../model/job-spec.ts";
 import { mayAccess } from "../../security/ownership.ts";
+import { indexesOf } from "../../state/flows/element-id.ts";
 import { ownerRights } from "../access/owner-rights.ts";
-import type { ClusterView, Job } from "../cluster-state.ts";
+import type { Attempt, ClusterView, Job } from "../cluster-state.ts";
 import { isElement } from "../flows/job-relations.ts";
 import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
 import { specOf } from "../jobs/spec-of.ts";
 import { SECRET } from "../secrets/secret.ts";
 import { blobsOfRecord, neededUploads } from "../uploads/pinned-uploads.ts";
+import { outlivesNodes } from "./restore-objects.ts";
 
 /** Bounds the recursion. The jobs of a longer chain are not run again. */
 const CHAIN_MAX = 1_000;
 
-/** The dependencies that have left artifacts or a result for `job`. No snapshot contains those. */
+/** The dependencies that have left artifacts or a result for `job` on nodes only. */
 export function producersOf(view: ClusterView, job: Job): readonly Job[] {
   if (isElement(job)) return [];
   return specOf(job.spec).after.flatMap(({ job: id }) => {
     const producer = view.jobs.get(id as JobId);
     const isRead = producer !== undefined && mayAccess(job, producer);
-    return isRead && hasOutputs(view, producer) ? [producer] : [];
+    return isRead && hasOutputs(view, producer) && !isInObjectStore(view, producer)
+      ? [producer]
+      : [];
   });
 }
 
@@ -73,6 +77,17 @@ function hasOutputs(view: ClusterView, job: Job): boolean {
   const elements = job.links?.elements ?? null;
   if (elements !== null) return elements.completed + elements.failed > 0;
   return isJobFinished(job) && view.attemptsOf(job.id).some(({ state }) => state === "exited");
+}
+
+function isInObjectStore(view: ClusterView, job: Job): boolean {
+  const { array } = specOf(job.spec);
+  const jobs =
+    array === null ? [job] : indexesOf(array).flatMap((at) => view.element(job.id, at) ?? []);
+  const attempts = jobs.flatMap(
+    ({ id }) => view.attemptsOf(id).findLast(({ state }) => state === "exited") ?? [],
+  );
+  const isStored = ({ id }: Attempt): boolean => outlivesNodes(view, view.blobs.of(id, "files"));
+  return attempts.length > 0 && attempts.every(isStored);
 }
 
 function isRepeatable(view: ClusterView, job: Job, uploads: ReadonlySet<string>): boolean {

@@ -1,7 +1,9 @@
+import { OBJECT_STORE } from "../../model/blobs/blob-id.ts";
 import { following, type Index, type JobId } from "../../model/ids.ts";
 import { CREDENTIAL } from "../access/credential.ts";
 import { USER } from "../access/user.ts";
 import { Applying } from "../applying.ts";
+import { OBJECT_STORE_STATE } from "../blobs/object-store.ts";
 import { FORMER_NODE } from "../cluster/former-node.ts";
 import type { Attempt, ClusterView } from "../cluster-state.ts";
 import type { Bootstrap } from "../command.ts";
@@ -15,6 +17,7 @@ import { ordinalOf } from "../store/pending-queue.ts";
 import type { RecordKind } from "../store/record-kind.ts";
 import { StateStore, type StoredJob } from "../store/state-store.ts";
 import { jobsToRepeat, producersOf } from "./lost-outputs.ts";
+import { restoreObjects } from "./restore-objects.ts";
 
 /**
  * More entries than the old cluster can have written since the snapshot. `NL_FENCE` is a log index,
@@ -55,9 +58,12 @@ export function restoreState(
     kinds: saved.kinds,
   });
   addInitialVoters(state, bootstrap.members);
+  const keepsAuthority = clusterId === saved.clusterId;
+  // A plain snapshot has no node settings, so its cluster starts without object storage.
+  if (!keepsAuthority) saved.table(OBJECT_STORE_STATE).remove(OBJECT_STORE);
   copyJobs(saved, state, jobsToRepeat(saved, uploads));
   for (const job of saved.allExpired()) state.rememberExpired(job);
-  const keepsAuthority = clusterId === saved.clusterId;
+  restoreObjects(saved, state);
   for (const kind of saved.kinds) {
     if (!kind.isRestored && !(keepsAuthority && ACCESS_KINDS.includes(kind))) continue;
     for (const record of saved.table(kind).values()) state.table(kind).put(record);

@@ -3,6 +3,7 @@ import { USER } from "../access/user.ts";
 import { SCHEDULE_HEALTH } from "../alerts/schedule-health.ts";
 import { BLOB, UNSEALED } from "../blobs/blob.ts";
 import { EVACUATION } from "../blobs/evacuation.ts";
+import { OBJECT_STORE_STATE } from "../blobs/object-store.ts";
 import { FORMER_NODE } from "../cluster/former-node.ts";
 import { JOIN_TOKEN } from "../cluster/join-token.ts";
 import { JOB_DEFAULTS } from "../defaults/job-defaults.ts";
@@ -51,4 +52,5 @@ export const RECORD_KINDS: readonly RecordKind[] = [
   BLOB,
   UNSEALED,
   EVACUATION,
+  OBJECT_STORE_STATE,
 ];

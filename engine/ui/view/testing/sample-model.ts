@@ -56,6 +56,7 @@ export function sampleStatus(change: Partial<ClusterStatus> = {}): ClusterStatus
   });
   return {
     alerts: [],
+    objectStore: undefined,
     clusterId: "dev-1",
     clusterName: "dev",
     nodeId: "n2",

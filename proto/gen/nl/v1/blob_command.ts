@@ -65,6 +65,23 @@ export interface FinishEvacuation {
   remaining: string;
 }
 
+export interface SetObjectStore {
+  /** Absent = object storage is turned off. */
+  state: ObjectStoreState | undefined;
+}
+
+export interface ObjectStoreState {
+  /** The only directory in which the cluster writes and deletes. */
+  location: string;
+  /** Directories that are only read, until their data is copied. */
+  formerLocations: string[];
+  /** Why it takes no copies; empty = it does. */
+  error: string;
+  isReadable: boolean;
+  backupAt: number;
+  backupError: string;
+}
+
 function createBaseRecordBlobs(): RecordBlobs {
   return { holder: "", sealed: [], uploads: [], added: [], dropped: [], trimmed: [] };
 }
@@ -645,6 +662,178 @@ export const FinishEvacuation: MessageFns<FinishEvacuation> = {
     message.nodeId = object.nodeId ?? "";
     message.drainStartedAt = object.drainStartedAt ?? 0;
     message.remaining = object.remaining ?? "";
+    return message;
+  },
+};
+
+function createBaseSetObjectStore(): SetObjectStore {
+  return { state: undefined };
+}
+
+export const SetObjectStore: MessageFns<SetObjectStore> = {
+  encode(message: SetObjectStore, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.state !== undefined) {
+      ObjectStoreState.encode(message.state, writer.uint32(10).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SetObjectStore {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSetObjectStore();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.state = ObjectStoreState.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<SetObjectStore>): SetObjectStore {
+    return SetObjectStore.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<SetObjectStore>): SetObjectStore {
+    const message = createBaseSetObjectStore();
+    message.state = (object.state !== undefined && object.state !== null)
+      ? ObjectStoreState.fromPartial(object.state)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseObjectStoreState(): ObjectStoreState {
+  return { location: "", formerLocations: [], error: "", isReadable: false, backupAt: 0, backupError: "" };
+}
+
+export const ObjectStoreState: MessageFns<ObjectStoreState> = {
+  encode(message: ObjectStoreState, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.location !== "") {
+      writer.uint32(10).string(message.location);
+    }
+    for (const v of message.formerLocations) {
+      writer.uint32(18).string(v!);
+    }
+    if (message.error !== "") {
+      writer.uint32(26).string(message.error);
+    }
+    if (message.isReadable !== false) {
+      writer.uint32(32).bool(message.isReadable);
+    }
+    if (message.backupAt !== 0) {
+      writer.uint32(40).uint64(message.backupAt);
+    }
+    if (message.backupError !== "") {
+      writer.uint32(50).string(message.backupError);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ObjectStoreState {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseObjectStoreState();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.location = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.formerLocations.push(reader.string());
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.error = reader.string();
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.isReadable = reader.bool();
+            continue;
+          }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.backupAt = longToNumber(reader.uint64());
+            continue;
+          }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.backupError = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ObjectStoreState>): ObjectStoreState {
+    return ObjectStoreState.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ObjectStoreState>): ObjectStoreState {
+    const message = createBaseObjectStoreState();
+    message.location = object.location ?? "";
+    message.formerLocations = object.formerLocations?.map((e) => e) || [];
+    message.error = object.error ?? "";
+    message.isReadable = object.isReadable ?? false;
+    message.backupAt = object.backupAt ?? 0;
+    message.backupError = object.backupError ?? "";
     return message;
   },
 };

@@ -191,7 +191,20 @@ export interface ClusterStatus {
   /** The loopback address of its dashboard and REST API, `http://127.0.0.1:PORT`; empty = none. */
   webAddress: string;
   /** The part of `counts` that is array elements. An array itself is counted with the other jobs. */
-  elements: JobCounts | undefined;
+  elements:
+    | JobCounts
+    | undefined;
+  /** Absent without object storage. */
+  objectStore: ObjectStoreStatus | undefined;
+}
+
+export interface ObjectStoreStatus {
+  /** The cluster's directory, `s3://bucket/prefix/NAME`. */
+  location: string;
+  /** False while it takes no copies; `warnings` has the reason. */
+  available: boolean;
+  /** When the newest backup was started, in Unix milliseconds; 0 = there is none. */
+  backupAt: number;
 }
 
 export interface Latency {
@@ -1703,6 +1716,7 @@ function createBaseClusterStatus(): ClusterStatus {
     loopLag: undefined,
     webAddress: "",
     elements: undefined,
+    objectStore: undefined,
   };
 }
 
@@ -1803,6 +1817,9 @@ export const ClusterStatus: MessageFns<ClusterStatus> = {
     }
     if (message.elements !== undefined) {
       JobCounts.encode(message.elements, writer.uint32(250).fork()).join();
+    }
+    if (message.objectStore !== undefined) {
+      ObjectStoreStatus.encode(message.objectStore, writer.uint32(1122).fork()).join();
     }
     return writer;
   },
@@ -2076,6 +2093,14 @@ export const ClusterStatus: MessageFns<ClusterStatus> = {
             message.elements = JobCounts.decode(reader, reader.uint32());
             continue;
           }
+          case 140: {
+            if (tag !== 1122) {
+              break;
+            }
+
+            message.objectStore = ObjectStoreStatus.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2137,6 +2162,88 @@ export const ClusterStatus: MessageFns<ClusterStatus> = {
     message.elements = (object.elements !== undefined && object.elements !== null)
       ? JobCounts.fromPartial(object.elements)
       : undefined;
+    message.objectStore = (object.objectStore !== undefined && object.objectStore !== null)
+      ? ObjectStoreStatus.fromPartial(object.objectStore)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseObjectStoreStatus(): ObjectStoreStatus {
+  return { location: "", available: false, backupAt: 0 };
+}
+
+export const ObjectStoreStatus: MessageFns<ObjectStoreStatus> = {
+  encode(message: ObjectStoreStatus, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.location !== "") {
+      writer.uint32(10).string(message.location);
+    }
+    if (message.available !== false) {
+      writer.uint32(16).bool(message.available);
+    }
+    if (message.backupAt !== 0) {
+      writer.uint32(24).uint64(message.backupAt);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ObjectStoreStatus {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseObjectStoreStatus();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.location = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.available = reader.bool();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.backupAt = longToNumber(reader.uint64());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ObjectStoreStatus>): ObjectStoreStatus {
+    return ObjectStoreStatus.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ObjectStoreStatus>): ObjectStoreStatus {
+    const message = createBaseObjectStoreStatus();
+    message.location = object.location ?? "";
+    message.available = object.available ?? false;
+    message.backupAt = object.backupAt ?? 0;
     return message;
   },
 };

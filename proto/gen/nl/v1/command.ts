@@ -6,7 +6,7 @@
 
 /* eslint-disable */
 import { BinaryReader, BinaryWriter } from "@bufbuild/protobuf/wire";
-import { FailWithoutInputs, FinishEvacuation, ForgetUploads, RecordBlobs } from "./blob_command.ts";
+import { FailWithoutInputs, FinishEvacuation, ForgetUploads, RecordBlobs, SetObjectStore } from "./blob_command.ts";
 import {
   AdvanceBackfill,
   CancelBackfill,
@@ -87,6 +87,7 @@ export interface Command {
     | { $case: "forgetUploads"; value: ForgetUploads }
     | { $case: "failWithoutInputs"; value: FailWithoutInputs }
     | { $case: "finishEvacuation"; value: FinishEvacuation }
+    | { $case: "setObjectStore"; value: SetObjectStore }
     | undefined;
 }
 
@@ -622,6 +623,9 @@ export const Command: MessageFns<Command> = {
       case "finishEvacuation":
         FinishEvacuation.encode(message.kind.value, writer.uint32(826).fork()).join();
         break;
+      case "setObjectStore":
+        SetObjectStore.encode(message.kind.value, writer.uint32(1122).fork()).join();
+        break;
     }
     return writer;
   },
@@ -1087,6 +1091,14 @@ export const Command: MessageFns<Command> = {
             message.kind = { $case: "finishEvacuation", value: FinishEvacuation.decode(reader, reader.uint32()) };
             continue;
           }
+          case 140: {
+            if (tag !== 1122) {
+              break;
+            }
+
+            message.kind = { $case: "setObjectStore", value: SetObjectStore.decode(reader, reader.uint32()) };
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1423,6 +1435,12 @@ export const Command: MessageFns<Command> = {
       case "finishEvacuation": {
         if (object.kind?.value !== undefined && object.kind?.value !== null) {
           message.kind = { $case: "finishEvacuation", value: FinishEvacuation.fromPartial(object.kind.value) };
+        }
+        break;
+      }
+      case "setObjectStore": {
+        if (object.kind?.value !== undefined && object.kind?.value !== null) {
+          message.kind = { $case: "setObjectStore", value: SetObjectStore.fromPartial(object.kind.value) };
         }
         break;
       }

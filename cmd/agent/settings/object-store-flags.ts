@@ -1,0 +1,107 @@
+import { resolve } from "node:path";
+import type { NodeConfig } from "../../../engine/model/node/node-config.ts";
+import {
+  type BackupSettings,
+  type ObjectStoreAccess,
+  parseObjectUrl,
+} from "../../../engine/model/node/object-store-settings.ts";
+import { durationFlag } from "../../cli/input/duration-flag.ts";
+import type { Invocation } from "../../cli/invocation.ts";
+import { UsageError } from "../../cli/usage-error.ts";
+
+/** Also flags of the commands that read a backup from object storage. */
+export const STORE_ACCESS_ARGS = {
+  "store-endpoint": {
+    type: "string",
+    valueHint: "URL",
+    description: "URL of the S3-compatible service (default: AWS_ENDPOINT_URL, or Amazon S3)",
+  },
+  "store-region": {
+    type: "string",
+    valueHint: "NAME",
+    description: "Region of the bucket (default: AWS_REGION)",
+  },
+  "store-credentials": {
+    type: "string",
+    valueHint: "FILE",
+    description: "AWS credentials file (default: AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY)",
+  },
+} as const;
+
+/** The settings that require `store`. */
+export const STORE_ARGS = {
+  ...STORE_ACCESS_ARGS,
+  "backup-recipient": {
+    type: "string",
+    valueHint: "KEY",
+    description:
+      "Save backups to object storage, encrypted to this age public key; may be repeated",
+  },
+  "backup-every": {
+    type: "string",
+    valueHint: "TIME",
+    description: "Interval between backups to object storage (default 1h)",
+  },
+  "backup-keep": {
+    type: "string",
+    valueHint: "N",
+    description: "Number of backups to keep in object storage (default 24)",
+  },
+} as const;
+
+const BACKUP_DEFAULTS = { everyMillis: 3_600_000, keep: 24 };
+const EVERY_MILLIS_MIN = 1_000;
+const KEEP_MAX = 10_000;
+
+/** No error repeats a URL or a key, because it may contain a secret. */
+export function objectStoreFlags(given: Invocation): NodeConfig["objectStore"] {
+  const text = given.text("store");
+  const settings = { ...storeAccessOf(given), backups: backupsOf(given) };
+  if (text === "off") return text;
+  if (text !== null) return { ...settings, url: objectUrlOf("--store", text) };
+  const dependent = Object.keys(STORE_ARGS).find((name) => given.isGiven(name));
+  if (dependent === undefined) return null;
+  throw new UsageError(`--${dependent} requires --store`, "for example s3://bucket/prefix");
+}
+
+export function objectUrlOf(what: string, text: string): string {
+  const url = parseObjectUrl(text);
+  if (url !== null) return url;
+  throw new UsageError(
+    `${what} must have the form s3://bucket/prefix`,
+    "a prefix has letters, digits and / . _ = -; the service and its keys are set separately",
+  );
+}
+
+export function storeAccessOf(given: Invocation): ObjectStoreAccess {
+  const endpoint = given.text("store-endpoint");
+  if (
+    endpoint !== null &&
+    !(/^https?:\/\/[\w.:[\]/-]+$/.test(endpoint) && URL.canParse(endpoint))
+  ) {
+    const message = "--store-endpoint must be an http or https URL without credentials";
+    throw new UsageError(message, "for example https://s3.example.com:9000");
+  }
+  const region = given.text("store-region");
+  if (region !== null && !/^[\w-]{1,64}$/.test(region)) {
+    throw new UsageError("--store-region must be the name of a region", "for example eu-west-1");
+  }
+  const file = given.text("store-credentials");
+  return { endpoint, region, credentialsFile: file === null ? null : resolve(file) };
+}
+
+function backupsOf(given: Invocation): BackupSettings {
+  const recipients = given.list("backup-recipient");
+  if (!recipients.every((key) => /^age1[0-9a-z]{58,}$/.test(key))) {
+    const hint = "it starts with age1; keep the private key off the nodes";
+    throw new UsageError("--backup-recipient must be an age public key", hint);
+  }
+  const every = given.text("backup-every");
+  const everyMillis =
+    every === null ? BACKUP_DEFAULTS.everyMillis : durationFlag("backup-every", every);
+  if (everyMillis < EVERY_MILLIS_MIN) {
+    throw new UsageError(`--backup-every must be at least 1s, not "${every}"`);
+  }
+  const keep = given.integer("backup-keep", 1, KEEP_MAX) ?? BACKUP_DEFAULTS.keep;
+  return { recipients, everyMillis, keep };
+}

@@ -1,0 +1,30 @@
+import { writeFile } from "node:fs/promises";
+import { objectChunks } from "../../blobs/object-store/read-objects.ts";
+import { err, type Result } from "../../lib/result.ts";
+import { type NlError, nlError } from "../../model/error-code.ts";
+import type { ObjectStoreAccess } from "../../model/node/object-store-settings.ts";
+import { findBackup } from "../../offline/stored-backups.ts";
+import type { Environment } from "../../storage/object-store/s3-options.ts";
+import { S3Storage } from "../../storage/object-store/s3-storage.ts";
+
+type Options = {
+  readonly access: ObjectStoreAccess;
+  readonly env: Environment;
+  readonly path: string;
+};
+
+/** Copies the newest backup in `url` to a file, still encrypted. Returns the backup's own URL. */
+export async function downloadBackup(
+  url: string,
+  { access, env, path }: Options,
+): Promise<Result<string, NlError>> {
+  const storage = new S3Storage(access, env);
+  try {
+    const found = await findBackup(storage, url);
+    if (found.ok) await writeFile(path, objectChunks(storage, found.value), { mode: 0o600 });
+    return found;
+  } catch (error) {
+    const hint = "check the URL, the endpoint and the keys: nl help object-storage";
+    return err(nlError("refused", (error as Error).message, hint));
+  }
+}

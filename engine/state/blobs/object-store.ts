@@ -1,0 +1,98 @@
+import { OBJECT_STORE } from "../../model/blobs/blob-id.ts";
+import type { UnixMillis } from "../../model/ids.ts";
+import type { Applying } from "../applying.ts";
+import type { ClusterView } from "../cluster-state.ts";
+import type { Outcome } from "../command.ts";
+import { STORE_LEVEL } from "../feature-level.ts";
+import type { LogCommand } from "../log-command.ts";
+import { flag, list, number, text } from "../store/record-fields.ts";
+import { recordKind } from "../store/record-kind.ts";
+import { BLOB } from "./blob.ts";
+
+/** The cluster's object storage, as the leader last saw it. */
+export type ObjectStoreState = {
+  /**
+   * `s3://bucket/prefix/NAME`, the only directory in which this cluster writes and deletes. Empty
+   * after a restore, until the leader has chosen a new name.
+   */
+  readonly location: string;
+  /** Read-only directories from before a restore or a change of the setting, until they are copied. */
+  readonly formerLocations: readonly string[];
+  /** Why it takes no copies; empty if it does. */
+  readonly error: string;
+  readonly isReadable: boolean;
+  /** When the newest backup in `location` was started; 0 = there is none. */
+  readonly backupAt: UnixMillis;
+  readonly backupError: string;
+};
+
+export const UNUSED_OBJECT_STORE: ObjectStoreState = {
+  location: "",
+  formerLocations: [],
+  error: "",
+  isReadable: true,
+  backupAt: 0 as UnixMillis,
+  backupError: "",
+};
+
+/** There is at most one. */
+export const OBJECT_STORE_STATE = recordKind<ObjectStoreState & { readonly id: string }>({
+  name: "object-store",
+  number: 79,
+  level: STORE_LEVEL,
+  deletion: "by-command",
+  // A restored cluster must not write to the directory of the old one: see `restoreObjects`.
+  isRestored: false,
+  fields: {
+    id: text(),
+    location: text(),
+    formerLocations: list(text()),
+    error: text(),
+    isReadable: flag(),
+    backupAt: number(),
+    backupError: text(),
+  },
+});
+
+export const objectStoreOf = (view: ClusterView): ObjectStoreState | undefined =>
+  view.records(OBJECT_STORE_STATE).get(OBJECT_STORE);
+
+export function isObjectStoreWritable(view: ClusterView): boolean {
+  const store = objectStoreOf(view);
+  return store !== undefined && store.location !== "" && store.error === "";
+}
+
+/** A null state turns object storage off. */
+type SetObjectStore = {
+  readonly kind: "set-object-store";
+  readonly state: ObjectStoreState | null;
+};
+
+export const SET_OBJECT_STORE: LogCommand<SetObjectStore, "setObjectStore"> = {
+  kind: "set-object-store",
+  wireCase: "setObjectStore",
+  level: STORE_LEVEL,
+  encode: ({ state }) => ({
+    state: state === null ? undefined : { ...state, formerLocations: [...state.formerLocations] },
+  }),
+  decode: ({ state }) => ({
+    kind: "set-object-store",
+    state: state === undefined ? null : { ...state, backupAt: state.backupAt as UnixMillis },
+  }),
+  describe: ({ state }) =>
+    state === null ? "turn object storage off" : "record the state of object storage",
+  apply: applySetObjectStore,
+};
+
+function applySetObjectStore(applying: Applying, { state }: SetObjectStore): Outcome {
+  if (state !== null) {
+    applying.put(OBJECT_STORE_STATE, { ...state, id: OBJECT_STORE });
+    return applying.done();
+  }
+  applying.remove(OBJECT_STORE_STATE, OBJECT_STORE);
+  for (const blob of [...applying.state.records(BLOB).values()]) {
+    const holders = blob.holders.filter((holder) => holder !== OBJECT_STORE);
+    if (holders.length < blob.holders.length) applying.put(BLOB, { ...blob, holders });
+  }
+  return applying.done();
+}
