@@ -16,6 +16,7 @@ export function jobOf(record: JobRow & Partial<JobDetail>): Job {
     ...ALONE,
     ...record,
     spec: record.spec ?? undefined,
+    data: record.data && { locations: record.data },
     used: record.used && usedOf(record.used),
     submittedOrder: record.submittedOrder ?? 0,
     nodeId: record.node ?? "",
