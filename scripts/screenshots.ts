@@ -13,7 +13,7 @@ import { terminalHtml } from "./screenshots/terminal-html.ts";
 const DIRECTORY = join(import.meta.dir, "screenshots");
 const TERMINAL = { columns: 120, rows: 21 };
 const VIEWPORT = { width: 1200, height: 1060 };
-/** The charts show at least one minute, counted from when the page was opened. */
+/** The Raft charts show at least one minute, counted from when the page was opened. */
 const CHART_MILLIS = 60_000;
 const CHROMIUM_FLAGS = [
   "--disable-background-networking",
@@ -58,7 +58,7 @@ async function capture(lab: Lab, browser: Browser): Promise<void> {
 
   await Promise.all([submitJobs(cluster), Bun.sleep(CHART_MILLIS)]);
 
-  await page.getByText("train-model").waitFor();
+  await page.getByText("train-model").first().waitFor();
   await page.screenshot({ path: join(DIRECTORY, "dashboard.png") });
   await captureTop(terminal, browser);
 }

@@ -30,7 +30,7 @@ const QUIET = ["--disable-quic", "--no-first-run", "--disable-background-network
 async function open(): Promise<void> {
   const args = [...QUIET, "--disable-component-update", "--disable-sync"];
   browser = await chromium.launch({ executablePath: CHROMIUM, args });
-  page = await browser.newPage({ viewport: SCREEN });
+  page = await (await browser.newContext({ viewport: SCREEN })).newPage();
   page.on("console", (said) => {
     if (said.type() === "error") complaints.push(said.text());
   });
@@ -84,15 +84,17 @@ describe.skipIf(isMissing("chromium"))("the dashboard", () => {
 
   test("an array is one row, and links to its elements and its flow", async () => {
     const jobs = {
-      parts: { run: "test $NL_ARRAY_INDEX != 2", array: { count: 4 }, name: HOSTILE },
+      parts: {
+        run: "echo part $NL_ARRAY_INDEX; test $NL_ARRAY_INDEX != 2",
+        array: { count: 4 },
+        name: HOSTILE,
+      },
       merge: { run: "true", after: "parts" },
     };
     const flow = JSON.stringify({ name: "nightly", jobs });
     await cluster.nl(["flow", "run", "--wait", "-"], { stdin: flow });
     await page.getByRole("link", { name: "Jobs", exact: true }).click();
     const row = page.getByRole("row", { name: "failed 1 of 4" });
-    const flows = page.getByRole("navigation", { name: "Recent flows" });
-    await flows.getByRole("link", { name: "nightly failed" }).waitFor();
 
     await row.getByRole("link").click();
     const elements = page.getByRole("region", { name: "Table of array elements" });
@@ -104,9 +106,57 @@ describe.skipIf(isMissing("chromium"))("the dashboard", () => {
 
     expect(await faultsOf("Flow")).toEqual([]);
     expect(first).toContain(`${HOSTILE}/2`);
+    expect(first).toMatch(/\d [KM]iB \/ 256 MiB/);
     expect(await steps.getByRole("link").allTextContents()).toEqual(["parts", "merge"]);
     expect(await row.count()).toBe(0);
   });
+
+  test("the list of flows leads to a graph with the failed step's output next to it", async () => {
+    await page.goto(new URL("/flows", page.url()).href);
+    await page.getByRole("row", { name: "failed" }).getByRole("link", { name: "nightly" }).click();
+
+    const selected = page.getByRole("region", { name: "Selected step" });
+    await selected.getByText("part 2").waitFor();
+    await page.getByRole("row", { name: "parts failed, on the critical path" }).waitFor();
+    await page
+      .getByRole("region", { name: /^Steps/ })
+      .getByText("merge")
+      .click();
+    await page.reload();
+
+    await selected.getByRole("heading", { name: "merge" }).waitFor();
+  });
+
+  test("the overview opens with the failures and the charts of the last day", async () => {
+    await page.goto(new URL("/", page.url()).href);
+
+    const failed = page.getByRole("region", { name: "Failed since yesterday" });
+    await failed.getByRole("link", { name: "nightly" }).waitFor();
+
+    expect(await failed.getByRole("heading").textContent()).toBe("1 Failed since yesterday");
+    await page.getByRole("figure").getByText("Finished jobs per 15 minutes").waitFor();
+    await page
+      .getByText(/ reserved of /)
+      .first()
+      .waitFor();
+  });
+
+  test("more tabs than the browser has connections all follow a running job", async () => {
+    const script = "trap 'echo second; exit' USR1; echo first; while sleep 0.1; do :; done 2>&-";
+    const id = (await cluster.nl(["submit", "--", "sh", "-c", script])).stdout.trim();
+    const tabs = await Promise.all([1, 2, 3].map(() => page.context().newPage()));
+
+    for (const tab of tabs) await tab.goto(new URL(`/jobs/${id}`, page.url()).href);
+    for (const tab of tabs) await tab.getByText("1 line", { exact: true }).waitFor();
+    await cluster.nl(["signal", "-s", "USR1", id]);
+
+    for (const tab of tabs) {
+      await tab.getByText("2 lines · complete").waitFor();
+      await tab.getByText("✓ completed").waitFor();
+      expect(await tab.locator(".line").allTextContents()).toEqual(["first", "second"]);
+    }
+    await Promise.all(tabs.map((tab) => tab.close()));
+  }, 120_000);
 
   test("a schedule is run, paused and resumed", async () => {
     // Twelve hours from now, so that the schedule does not fire during the test.
@@ -127,13 +177,23 @@ describe.skipIf(isMissing("chromium"))("the dashboard", () => {
     await page.getByText(new RegExp(`^Next run in .* ${time} GMT\\+9$`)).waitFor();
   });
 
+  test("a schedule's page has a grid of its runs and their durations", async () => {
+    await page.goto(new URL("/schedules/nightly", page.url()).href);
+
+    const grid = page.getByRole("region", { name: "Runs by step" });
+    await page.getByRole("figure").getByText("Duration over time").waitFor();
+
+    expect(await grid.getByRole("cell", { name: ": completed, " }).count()).toBe(1);
+    expect(await faultsOf("Schedule")).toEqual([]);
+  });
+
   test("10,000 jobs can be scrolled and filtered, and the filter is in the URL", async () => {
     const lines = Array.from({ length: MANY }, (_, at) =>
       JSON.stringify({ name: `bulk-${at}`, run: "true", resources: { cpu: 900 } }),
     );
     await cluster.nl(["submit", "--jsonl", "-f", "-"], { stdin: lines.join("\n") });
     await page.getByRole("link", { name: "Jobs", exact: true }).click();
-    await page.getByText(`${(MANY + 4).toLocaleString("en")} of`).waitFor();
+    await page.getByText(`${(MANY + 5).toLocaleString("en")} of`).waitFor();
 
     const box = page.getByRole("region", { name: "Jobs", exact: true });
     await box.focus();
@@ -157,9 +217,19 @@ describe.skipIf(isMissing("chromium"))("the dashboard", () => {
 
   test("every page passes the accessibility checks and fits a phone", async () => {
     const found: string[] = [];
-    for (const name of ["Cluster", "Jobs", "Schedules", "Submit", "Manual"]) {
-      await page.getByRole("link", { name, exact: true }).click();
+    for (const name of [
+      "Overview",
+      "n1",
+      "Jobs",
+      "Flows",
+      "Schedules",
+      "Timeline",
+      "Submit",
+      "Manual",
+    ]) {
+      await page.getByRole("link", { name, exact: true }).first().click();
       await page.getByRole("heading", { level: 1 }).waitFor();
+      await page.getByText("Loading …").waitFor({ state: "detached" });
       found.push(...(await faultsOf(name)));
     }
 
@@ -184,7 +254,7 @@ describe.skipIf(isMissing("chromium"))("the dashboard", () => {
   });
 
   test("reports an unreachable node and links to another one", async () => {
-    await page.getByRole("link", { name: "Cluster", exact: true }).click();
+    await page.getByRole("link", { name: "Overview", exact: true }).click();
     const serving =
       /via (n\d)/.exec((await page.locator(".connection").textContent()) ?? "")?.[1] ?? "";
     expect(complaints).toEqual([]);

@@ -104,6 +104,10 @@ describe.skipIf(isMissing("nginx", "chromium"))("behind nginx, under a path pref
     const links = await page.locator("a[href^='/']").all();
     const paths = await Promise.all(links.map((link) => link.getAttribute("href")));
     expect(paths.filter((path) => !path?.startsWith("/nl/"))).toEqual([]);
+    await page.getByRole("definition").getByRole("link").click();
+    await page.waitForURL(`${base}/nodes/*`);
+    await page.reload();
+    await page.getByRole("region", { name: "Gantt chart" }).waitFor();
     expect(wrong).toEqual([]);
     expect(await page.context().cookies()).toMatchObject([{ path: "/nl/", secure: true }]);
   });

@@ -7,8 +7,10 @@ export type Assets = ReadonlyMap<string, Asset>;
 
 /** Routing happens in the browser, so all these paths serve the same page. */
 const PAGES = [
-  ...["/", "/jobs", "/jobs/:id", "/flows/:id", "/schedules"],
-  ...["/submit", "/help", "/help/:topic"],
+  "/",
+  "/timeline",
+  "/submit",
+  ...["/jobs", "/flows", "/schedules", "/nodes", "/help"].flatMap((list) => [list, `${list}/:id`]),
 ];
 
 /**

@@ -5,6 +5,7 @@ import type { Fact } from "../../state/fact.ts";
 import { jobMessage, jobSummaryMessage, withoutSecrets } from "../jobs/job-message.ts";
 import { nodeMessage } from "../nodes/node-message.ts";
 import type { NodeContact } from "../pipeline/leader-duties.ts";
+import { usedBy } from "../usage/used-by.ts";
 import type { Change } from "./change-ring.ts";
 import type { PendingChanges } from "./pending-changes.ts";
 import { formatRevision, parseRevision, type Revision } from "./revision.ts";
@@ -39,7 +40,9 @@ export type RowSource = {
 };
 
 export function jobRow(source: RowSource, job: Job): WatchDelta["jobs"][number] {
-  if (!source.isDetailed) return jobSummaryMessage(job, source.view);
+  if (!source.isDetailed) {
+    return { ...jobSummaryMessage(job, source.view), used: usedBy(job, source.view) };
+  }
   const isWaiting = job.state === "pending" || job.state === "assigned";
   const waitingFor = isWaiting ? source.waitingFor(job.id) : "";
   return withoutSecrets(jobMessage(job, source.view, waitingFor));

@@ -4,28 +4,39 @@ import { EVERYTHING, parseFilter } from "../view/filter.ts";
 import { type JobSort, jobRows, NEWEST_FIRST, type SortKey } from "../view/job-order.ts";
 import { nameOf } from "../view/job-rows.ts";
 import type { Action } from "../view/keymap.ts";
+import type { Model } from "../view/model.ts";
 import type { View } from "../view/ui-state.ts";
 import { cancelJob } from "./actions.ts";
 import { urlOf } from "./base-path.ts";
 import type { Live } from "./live.ts";
-import { ClusterPage } from "./pages/cluster-page.tsx";
 import { FlowPage } from "./pages/flow-page.tsx";
+import { FlowsPage } from "./pages/flows-page.tsx";
 import { HelpPage } from "./pages/help-page.tsx";
 import { JobPage } from "./pages/job-page.tsx";
 import { JobsPage } from "./pages/jobs-page.tsx";
 import { LockedPage } from "./pages/locked-page.tsx";
+import { NodePage } from "./pages/node-page.tsx";
+import { OverviewPage } from "./pages/overview-page.tsx";
+import { SchedulePage } from "./pages/schedule-page.tsx";
 import { SchedulesPage } from "./pages/schedules-page.tsx";
 import { SubmitPage } from "./pages/submit-page.tsx";
+import { TimelinePage } from "./pages/timeline-page.tsx";
 import { Confirm, type Question } from "./parts/confirm.tsx";
 import { Help } from "./parts/help.tsx";
+import type { Sorting } from "./parts/job-table.tsx";
 import { TopBar } from "./parts/top-bar.tsx";
 import { go, type Route, useRoute } from "./route.ts";
 import type { Samples } from "./samples.ts";
 import { iconOf, titleOf } from "./title.ts";
 import { toasts } from "./toasts.ts";
+import { Usage, useLiveUsage } from "./usage.ts";
 import { useKeys } from "./use-keys.ts";
 
 type AppProps = { readonly live: Live; readonly samples: Samples };
+
+const WITH_USAGE: readonly Route["view"][] = ["overview", "node", "jobs", "job"];
+/** Pages that are opened from a list, to which the back key returns. */
+const DETAILS: readonly Route["view"][] = ["job", "flow", "node", "schedule"];
 
 export function App({ live, samples }: AppProps) {
   const version = useSyncExternalStore(live.subscribe, live.version);
@@ -55,37 +66,73 @@ export function App({ live, samples }: AppProps) {
   useEffect(() => {
     document.querySelector("link[rel=icon]")?.setAttribute("href", urlOf(`/assets/${icon}.svg`));
   }, [icon]);
+  const now = Date.now();
+  const usage = useLiveUsage(WITH_USAGE.includes(place.view) && !live.isLocked, now);
   if (live.isLocked) return <LockedPage />;
-  const common = { model: live.model, now: Date.now(), onAsk: setQuestion };
+  const common = { model: live.model, now, onAsk: setQuestion };
   return (
-    <>
+    <Usage value={usage}>
       <a className="skip" href="#main">
         Skip to content
       </a>
-      <TopBar model={live.model} place={place} now={common.now} onHelp={() => setHelpOpen(true)} />
+      <TopBar model={live.model} place={place} now={now} onHelp={() => setHelpOpen(true)} />
       <main id="main">
-        {place.view === "cluster" ? (
-          <ClusterPage {...common} samples={samples} version={version} />
-        ) : null}
-        {place.view === "jobs" ? (
-          <JobsPage
-            {...common}
-            filter={place.filter}
-            selected={selected}
-            sorting={{ sort, onSort: (by) => setSort((before) => sortedBy(by, before)) }}
-          />
-        ) : null}
-        {place.view === "job" ? <JobPage {...common} id={place.id} /> : null}
-        {place.view === "flow" ? <FlowPage {...common} id={place.id} /> : null}
-        {place.view === "schedules" ? <SchedulesPage {...common} /> : null}
-        {place.view === "submit" ? <SubmitPage /> : null}
-        {place.view === "help" ? <HelpPage topic={place.topic} /> : null}
+        <Page
+          common={common}
+          place={place}
+          samples={samples}
+          version={version}
+          selected={selected}
+          sorting={{ sort, onSort: (by) => setSort((before) => sortedBy(by, before)) }}
+        />
       </main>
       <Confirm question={question} onClose={() => setQuestion(null)} />
       {isHelpOpen ? <Help onClose={() => setHelpOpen(false)} /> : null}
       <ToastLine />
-    </>
+    </Usage>
   );
+}
+
+type PageProps = {
+  readonly common: {
+    readonly model: Model;
+    readonly now: number;
+    readonly onAsk: (question: Question) => void;
+  };
+  readonly place: Route;
+  readonly samples: Samples;
+  readonly version: number;
+  readonly selected: string;
+  readonly sorting: Sorting;
+};
+
+function Page({ common, place, samples, version, selected, sorting }: PageProps) {
+  switch (place.view) {
+    case "overview":
+      return <OverviewPage {...common} samples={samples} version={version} />;
+    case "node":
+      return <NodePage {...common} id={place.id} />;
+    case "jobs":
+      return <JobsPage {...common} filter={place.filter} selected={selected} sorting={sorting} />;
+    case "job":
+      return <JobPage {...common} id={place.id} />;
+    case "flows":
+      return <FlowsPage {...common} filter={place.filter} />;
+    case "flow":
+      return <FlowPage {...common} id={place.id} step={place.step ?? ""} />;
+    case "schedules":
+      return <SchedulesPage {...common} />;
+    case "schedule":
+      return <SchedulePage name={place.name} now={common.now} />;
+    case "timeline":
+      return <TimelinePage query={place.query} now={common.now} />;
+    case "submit":
+      return <SubmitPage />;
+    case "help":
+      return <HelpPage topic={place.topic} />;
+    default:
+      return place satisfies never;
+  }
 }
 
 function ToastLine() {
@@ -99,7 +146,11 @@ function ToastLine() {
 
 /** The submit form has only navigation shortcuts. */
 const VIEWS: Readonly<Record<Route["view"], View>> = {
-  cluster: "cluster",
+  overview: "cluster",
+  node: "job",
+  flows: "job",
+  timeline: "job",
+  schedule: "job",
   jobs: "jobs",
   job: "job",
   flow: "job",
@@ -138,14 +189,16 @@ function actOn(action: Action, scene: Scene): boolean {
   const job = live.model.jobs.get(place.view === "job" ? place.id : selected);
   switch (action) {
     case "view-cluster":
-      return visit({ view: "cluster" });
+      return visit({ view: "overview" });
     case "view-jobs":
       return visit({ view: "jobs", filter: "" });
+    case "view-flows":
+      return visit({ view: "flows", filter: "" });
     case "view-schedules":
       return visit({ view: "schedules" });
     case "back":
-      if (place.view === "job" || place.view === "flow") history.back();
-      return place.view === "job" || place.view === "flow";
+      if (DETAILS.includes(place.view)) history.back();
+      return DETAILS.includes(place.view);
     case "filter":
       if (place.view !== "jobs") go({ view: "jobs", filter: "" });
       requestAnimationFrame(typeToSearch);

@@ -37,7 +37,7 @@ export async function bundlePage(): Promise<ReadonlyMap<string, Asset>> {
 /** The favicon's colour shows the status. The keys are named after tones. */
 const ICONS = {
   icon: "#0a58b8",
-  "icon-live": "#0d9a76",
+  "icon-live": "#1e90ff",
   "icon-ok": "#2e9e48",
   "icon-warn": "#d98a00",
   "icon-error": "#cf2f25",

@@ -1,8 +1,8 @@
 import type { ClusterEvent, ClusterStatus, Node } from "../../client/client.ts";
 import { createModel, type Model, reduce } from "../view/model.ts";
-import { urlOf } from "./base-path.ts";
 import { type JobRow, jobOf } from "./records.ts";
 import { type Problem, request } from "./request.ts";
+import { readStream } from "./stream.ts";
 
 /** Maximum finished jobs kept in the page. Older ones must be requested from the cluster. */
 const FINISHED_MAX = 5_000;
@@ -44,7 +44,9 @@ export class Live {
   readonly #listeners = new Set<() => void>();
   readonly #wanted: Readonly<Record<string, string>>;
   #clock = 0;
-  #source: EventSource | null = null;
+  #stopReading: (() => void) | null = null;
+  /** A snapshot is incomplete. It cannot be resumed, so a new connection starts it again. */
+  #isLoading = true;
   #lastId = "";
   #isFirst = true;
   #silence = 0;
@@ -75,19 +77,31 @@ export class Live {
     clearInterval(this.#clock);
     clearTimeout(this.#silence);
     clearTimeout(this.#pause);
-    this.#source?.close();
-    this.#source = null;
+    this.#stopReading?.();
+    this.#stopReading = null;
   }
 
   #open(): void {
-    const query = new URLSearchParams({
-      ...this.#wanted,
-      finished: String(FINISHED_MAX),
-      since: this.#lastId,
-    });
-    const source = new EventSource(urlOf(`/v1/watch?${query}`));
-    this.#source = source;
     this.#apply({ kind: "connecting", address: location.host });
+    this.#stopReading = readStream({
+      path: () => {
+        if (this.#isLoading) this.#startOver();
+        const query = { ...this.#wanted, finished: String(FINISHED_MAX), since: this.#lastId };
+        return `/v1/watch?${new URLSearchParams(query)}`;
+      },
+      onOpen: (source) => this.#listenTo(source),
+      onPause: () => clearTimeout(this.#silence),
+      isBusy: () => this.#isLoading,
+    });
+  }
+
+  #startOver(): void {
+    this.#lastId = "";
+    this.#isFirst = true;
+    this.#isLoading = true;
+  }
+
+  #listenTo(source: EventSource): void {
     const on = <N extends Name>(name: N, take: (data: Frame[N]) => void): void =>
       source.addEventListener(name, ({ data, lastEventId }: MessageEvent<string>) => {
         if (lastEventId !== "") this.#lastId = lastEventId;
@@ -102,15 +116,13 @@ export class Live {
     on("snapshot", ({ jobs, ...rest }) => {
       this.#apply({ kind: "snapshot", ...rest, jobs: jobs.map(jobOf), first: this.#isFirst });
       this.#isFirst = false;
+      this.#isLoading = !rest.done;
     });
     on("delta", ({ jobs, ...rest }) =>
       this.#apply({ kind: "delta", ...rest, jobs: jobs.map(jobOf) }),
     );
     on("status", (status) => this.#apply({ kind: "status", status }));
-    on("resync", () => {
-      this.#lastId = "";
-      this.#isFirst = true;
-    });
+    on("resync", () => this.#startOver());
     on("ping", () => undefined);
     on("end", ({ detail }) => this.#lose(detail));
     source.addEventListener("error", () => this.#lose("connection lost"));
@@ -122,9 +134,9 @@ export class Live {
   }
 
   #lose(reason: string): void {
-    if (this.#source === null) return;
-    this.#source.close();
-    this.#source = null;
+    if (this.#stopReading === null) return;
+    this.#stopReading();
+    this.#stopReading = null;
     clearTimeout(this.#silence);
     this.#apply({ kind: "lost", reason, retryInMillis: RETRY_MILLIS });
     this.#pause = window.setTimeout(() => void this.#retry(), RETRY_MILLIS);

@@ -4,6 +4,7 @@ import { Live } from "./live.ts";
 import { Sampler } from "./samples.ts";
 import "uplot/dist/uPlot.min.css";
 import "./style.css";
+import "./reports.css";
 
 /** Entry point of the dashboard. */
 const live = new Live();

@@ -1,6 +1,6 @@
 import { formatCount } from "../view/format.ts";
 import { lastWritten } from "../view/logs/output-text.ts";
-import { urlOf } from "./base-path.ts";
+import { readStream } from "./stream.ts";
 
 /** Maximum output lines kept in the page. Older lines are available from `nl logs`. */
 const LINES_MAX = 20_000;
@@ -23,12 +23,13 @@ type Written = {
 
 /** Streams one job's output while it is displayed. */
 export class OutputLines {
-  readonly #source: EventSource;
+  readonly stop: () => void;
   readonly #onChange: () => void;
   readonly #decoders = new Map<string, TextDecoder>();
   #lines: string[] = [];
   /** The incomplete last line of each stream. */
   readonly #partial = new Map<string, string>();
+  #lastId = "";
   #attempt = 0;
   #dropped = 0;
   #state: OutputState["state"] = "reading";
@@ -36,19 +37,9 @@ export class OutputLines {
 
   constructor(jobId: string, onChange: () => void) {
     this.#onChange = onChange;
-    this.#source = new EventSource(urlOf(`/v1/jobs/${encodeURIComponent(jobId)}/output?follow=1`));
-    this.#source.addEventListener("output", ({ data }: MessageEvent<string>) =>
-      this.#take(JSON.parse(data) as Written),
-    );
-    this.#source.addEventListener("end", () => this.#end("ended", ""));
-    this.#source.addEventListener("broken", ({ data }: MessageEvent<string>) =>
-      this.#end("broken", (JSON.parse(data) as { readonly detail: string }).detail),
-    );
-    this.#source.addEventListener("error", () => {
-      // Unless the source is closed, the browser reconnects and resumes automatically.
-      if (this.#source.readyState === EventSource.CLOSED && this.#state === "reading") {
-        this.#end("broken", "output is unavailable, or you do not have permission to read it");
-      }
+    this.stop = readStream({
+      path: () => `/v1/jobs/${encodeURIComponent(jobId)}/output?follow=1&since=${this.#lastId}`,
+      onOpen: (source) => this.#listenTo(source),
     });
   }
 
@@ -58,8 +49,21 @@ export class OutputLines {
     return { lines, dropped: this.#dropped, state: this.#state, note: this.#note };
   }
 
-  stop(): void {
-    this.#source.close();
+  #listenTo(source: EventSource): void {
+    source.addEventListener("output", ({ data, lastEventId }: MessageEvent<string>) => {
+      this.#lastId = lastEventId;
+      this.#take(JSON.parse(data) as Written);
+    });
+    source.addEventListener("end", () => this.#end("ended", ""));
+    source.addEventListener("broken", ({ data }: MessageEvent<string>) =>
+      this.#end("broken", (JSON.parse(data) as { readonly detail: string }).detail),
+    );
+    source.addEventListener("error", () => {
+      // Unless the source is closed, the browser reconnects and resumes automatically.
+      if (source.readyState === EventSource.CLOSED && this.#state === "reading") {
+        this.#end("broken", "output is unavailable, or you do not have permission to read it");
+      }
+    });
   }
 
   #take({ attempt, stream, skippedBytes, data }: Written): void {
@@ -96,7 +100,7 @@ export class OutputLines {
     this.#finishLines();
     this.#state = state;
     this.#note = note;
-    this.#source.close();
+    this.stop();
     this.#onChange();
   }
 }

@@ -3,37 +3,74 @@ import { currentPath, urlOf } from "./base-path.ts";
 
 /** The current route. It is stored entirely in the URL, so links and the back button work. */
 export type Route =
-  | { readonly view: "cluster" }
+  | { readonly view: "overview" }
+  | { readonly view: "node"; readonly id: string }
   | { readonly view: "jobs"; readonly filter: string }
   | { readonly view: "job"; readonly id: string }
-  | { readonly view: "flow"; readonly id: string }
+  | { readonly view: "flows"; readonly filter: string }
+  /** `step` selects the step whose output is shown. */
+  | { readonly view: "flow"; readonly id: string; readonly step?: string }
+  | { readonly view: "timeline"; readonly query: TimelineQuery }
+  | { readonly view: "schedule"; readonly name: string }
   | { readonly view: "schedules" }
   | { readonly view: "submit" }
   /** A page of the manual. */
   | { readonly view: "help"; readonly topic: string };
 
+const TIMELINE_KEYS = ["since", "until", "name", "node"] as const;
+
+/** Parameters of `GET /v1/timeline`. */
+export type TimelineQuery = Readonly<Partial<Record<(typeof TIMELINE_KEYS)[number], string>>>;
+
 const FIRST_TOPIC = "getting-started";
 
 export function routeOf(path: string, search: string): Route {
   const [first = "", second = ""] = path.split("/").filter(Boolean);
-  if (first === "jobs" && second !== "") return { view: "job", id: decodeURIComponent(second) };
-  if (first === "flows") return { view: "flow", id: decodeURIComponent(second) };
-  if (first === "schedules") return { view: "schedules" };
-  if (first === "jobs") {
-    return { view: "jobs", filter: new URLSearchParams(search).get("q") ?? "" };
+  const id = decodeURIComponent(second);
+  const parameter = (name: string): string => new URLSearchParams(search).get(name) ?? "";
+  switch (first) {
+    case "jobs":
+      return id === "" ? { view: "jobs", filter: parameter("q") } : { view: "job", id };
+    case "flows":
+      if (id === "") return { view: "flows", filter: parameter("q") };
+      return { view: "flow", id, step: parameter("step") };
+    case "schedules":
+      return id === "" ? { view: "schedules" } : { view: "schedule", name: id };
+    case "nodes":
+      return id === "" ? { view: "overview" } : { view: "node", id };
+    case "timeline": {
+      const query = Object.fromEntries(TIMELINE_KEYS.map((key) => [key, parameter(key)]));
+      return { view: "timeline", query };
+    }
+    case "help":
+      return { view: "help", topic: id || FIRST_TOPIC };
+    default:
+      return first === "submit" ? { view: "submit" } : { view: "overview" };
   }
-  if (first === "help") return { view: "help", topic: second === "" ? FIRST_TOPIC : second };
-  return first === "submit" ? { view: "submit" } : { view: "cluster" };
+}
+
+/** `?name=value` for the parameters that have a value; empty if none has. */
+export function queryOf(parameters: Readonly<Record<string, string | undefined>>): string {
+  const given = Object.entries(parameters).flatMap(([key, value]) => (value ? [[key, value]] : []));
+  return given.length === 0 ? "" : `?${new URLSearchParams(given)}`;
 }
 
 export function pathOf(place: Route): string {
   switch (place.view) {
-    case "cluster":
+    case "overview":
       return "/";
+    case "node":
+      return `/nodes/${encodeURIComponent(place.id)}`;
+    case "timeline":
+      return `/timeline${queryOf(place.query)}`;
     case "schedules":
       return "/schedules";
+    case "schedule":
+      return `/schedules/${encodeURIComponent(place.name)}`;
+    case "flows":
+      return `/flows${queryOf({ q: place.filter })}`;
     case "flow":
-      return `/flows/${encodeURIComponent(place.id)}`;
+      return `/flows/${encodeURIComponent(place.id)}${queryOf({ step: place.step })}`;
     case "submit":
       return "/submit";
     case "help":
@@ -41,7 +78,7 @@ export function pathOf(place: Route): string {
     case "job":
       return `/jobs/${encodeURIComponent(place.id)}`;
     case "jobs":
-      return place.filter === "" ? "/jobs" : `/jobs?${new URLSearchParams({ q: place.filter })}`;
+      return `/jobs${queryOf({ q: place.filter })}`;
     default:
       return place satisfies never;
   }

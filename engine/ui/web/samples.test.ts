@@ -2,8 +2,7 @@ import { expect, test } from "bun:test";
 import type { ClusterStatus } from "../../client/client.ts";
 import { Sampler } from "./samples.ts";
 
-const status = (commitIndex: number): ClusterStatus =>
-  ({ commitIndex, counts: { running: 2, pending: 3, assigned: 1 } }) as ClusterStatus;
+const status = (commitIndex: number): ClusterStatus => ({ commitIndex }) as ClusterStatus;
 
 test("the rate counts commits since the previous sample, and ignores a node's stale status", () => {
   const sampler = new Sampler();
@@ -20,8 +19,6 @@ test("the rate counts commits since the previous sample, and ignores a node's st
   expect(sampler.samples).toMatchObject({
     at: [1, 2, 4],
     commits: [null, 50, 0],
-    running: [2, 2, 2],
-    waiting: [4, 4, 4],
   });
 });
 

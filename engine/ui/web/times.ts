@@ -14,5 +14,26 @@ export function relativeTime(unixMillis: number, now: number): string {
     const count = Math.trunc(millis / size);
     if (count !== 0) return WORDS.format(count, unit);
   }
-  return "now";
+  return millis > 0 ? "in 0s" : "0s ago";
 }
+
+/** Date and time in the browser's time zone. */
+export const clockTime = (unixMillis: number): string =>
+  new Date(unixMillis).toLocaleString("en", {
+    dateStyle: "medium",
+    timeStyle: "medium",
+    hourCycle: "h23",
+  });
+
+/** Formats in a schedule's time zone, to match the cron expression next to it. */
+export const timeIn = (timeZone: string, time: string): string =>
+  new Date(time).toLocaleString("en", {
+    timeZone,
+    weekday: "short",
+    day: "numeric",
+    month: "short",
+    hour: "2-digit",
+    minute: "2-digit",
+    hourCycle: "h23",
+    timeZoneName: "short",
+  });

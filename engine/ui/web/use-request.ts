@@ -1,25 +1,52 @@
-import { useEffect, useState } from "react";
-import { type Problem, request } from "./request.ts";
+import { useEffect, useRef, useState } from "react";
+import { type Problem, request, sentenceOf } from "./request.ts";
 
 export type Requested<T> = { readonly value: T | null; readonly problem: Problem | null };
 
-/** Fetches a REST resource whenever `change` changes, and keeps the old value while loading. */
-export function useRequest<T>(path: string, change: string): Requested<T> {
+/** The interval for reports, for which the server scans all stored jobs. */
+export const REPORT_MILLIS = 10_000;
+
+/** A `change` that polls at an interval, except while the tab is hidden. */
+export const every = (millis: number, now: number): string =>
+  document.hidden ? "" : String(Math.floor(now / millis));
+
+/** What to show instead of a value that has not arrived. */
+export const placeholderOf = (problem: Problem | null): string =>
+  problem === null ? "Loading …" : sentenceOf(problem);
+
+/**
+ * Fetches a REST resource whenever `change` changes, and keeps the old value while loading. Changes
+ * during a request cause one more, so requests to a slow server do not pile up. A null path fetches
+ * nothing.
+ */
+export function useRequest<T>(path: string | null, change: string): Requested<T> {
   const [asked, setAsked] = useState<Requested<T> & { readonly path: string }>();
-  // biome-ignore lint/correctness/useExhaustiveDependencies: the change is what asks again
+  const reload = useRef<(() => Promise<void>) | null>(null);
   useEffect(() => {
-    let isWanted = true;
-    void request<T>("GET", path).then((answer) => {
-      if (!isWanted) return;
-      setAsked((before) =>
-        answer.ok
-          ? { path, value: answer.value, problem: null }
-          : { path, value: before?.path === path ? before.value : null, problem: answer.error },
-      );
-    });
+    if (path === null) return;
+    let [isWanted, isLoading, isOutdated] = [true, false, false];
+    reload.current = async () => {
+      isOutdated = true;
+      if (isLoading) return;
+      isLoading = true;
+      while (isOutdated) {
+        isOutdated = false;
+        const answer = await request<T>("GET", path);
+        if (!isWanted) return;
+        setAsked((before) =>
+          answer.ok
+            ? { path, value: answer.value, problem: null }
+            : { path, value: before?.path === path ? before.value : null, problem: answer.error },
+        );
+      }
+      isLoading = false;
+    };
     return () => {
       isWanted = false;
+      reload.current = null;
     };
-  }, [path, change]);
+  }, [path]);
+  // biome-ignore lint/correctness/useExhaustiveDependencies: these are what triggers a request
+  useEffect(() => void reload.current?.(), [path, change]);
   return asked?.path === path ? asked : { value: null, problem: null };
 }

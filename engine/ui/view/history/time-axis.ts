@@ -8,7 +8,7 @@ export type Scale = {
   readonly timezone: string;
 };
 
-export type Tick = { readonly cell: number; readonly label: string };
+export type Tick = { readonly at: number; readonly cell: number; readonly label: string };
 
 const [SECOND, MINUTE, HOUR, DAY] = [1_000, 60_000, 3_600_000, 86_400_000];
 const STEPS = [
@@ -35,7 +35,8 @@ export function ticksOf(scale: Scale): readonly Tick[] {
     // After a change to or from daylight saving time, the tick stays on the round local time.
     const instant = step > HOUR ? at + offset - offsetAt(at, timezone) : at;
     const cell = Math.floor(positionOf(scale, instant));
-    if (cell < width) ticks.push({ cell, label: labelOf(localTime(instant, timezone), step) });
+    if (cell < width)
+      ticks.push({ at: instant, cell, label: labelOf(localTime(instant, timezone), step) });
   }
   return ticks;
 }

@@ -1,48 +1,53 @@
-import { useRef } from "react";
-import type { FlowStep } from "../../../client/client.ts";
+import type { FlowStep, Job } from "../../../client/client.ts";
 import type { FlowDetail, FlowRecord } from "../../../records/flow-schema.ts";
-import {
-  flowCounts,
-  flowMark,
-  orderText,
-  type StepRow,
-  scheduledFor,
-  stepRows,
-} from "../../view/flow-steps.ts";
-import { stateTone } from "../../view/job-rows.ts";
+import type { TimelineRecord } from "../../../records/history-schema.ts";
+import { flowCounts, flowMark, scheduledFor, stepRows } from "../../view/flow-steps.ts";
+import { nameOf, stateTone } from "../../view/job-rows.ts";
 import type { Model } from "../../view/model.ts";
+import { waitReason } from "../../view/wait-reasons.ts";
 import { cancelFlow, rerunFlow } from "../actions.ts";
 import type { Question } from "../parts/confirm.tsx";
-import { Edges } from "../parts/edges.tsx";
+import { useElements } from "../parts/element-table.tsx";
+import { FlowGraph, type GraphRow } from "../parts/flow-graph.tsx";
+import { Gantt } from "../parts/gantt.tsx";
+import { JobLog } from "../parts/job-log.tsx";
+import { JobState } from "../parts/job-table.tsx";
 import { Link } from "../parts/link.tsx";
 import { jobOf } from "../records.ts";
-import { sentenceOf } from "../request.ts";
 import { relativeTime } from "../times.ts";
-import { useRequest } from "../use-request.ts";
+import { every, placeholderOf, useRequest } from "../use-request.ts";
 
 type FlowPageProps = {
   readonly model: Model;
   readonly id: string;
+  /** The selected step; empty to select one by its state. */
+  readonly step: string;
   readonly now: number;
   readonly onAsk: (question: Question) => void;
 };
 
-/** A flow's jobs in columns, each to the right of its dependencies. */
-export function FlowPage({ model, id, now, onAsk }: FlowPageProps) {
+const TIMELINE_MILLIS = 2_000;
+
+/** A flow's graph, the output of one step next to it, and its timeline. */
+export function FlowPage({ model, id, step, now, onAsk }: FlowPageProps) {
   const { flow, steps, problem } = useFlow(id, model);
-  const box = useRef<HTMLOListElement>(null);
+  const { value: timeline } = useRequest<TimelineRecord>(
+    flow && `/v1/timeline?flow=${encodeURIComponent(flow.id)}`,
+    flow?.state === "running" ? every(TIMELINE_MILLIS, now) : "finished",
+  );
   if (flow === null) {
     return (
       <>
         <h1>Flow {id}</h1>
-        <p className="empty">{problem === null ? "Loading …" : sentenceOf(problem)}</p>
+        <p className="empty">{placeholderOf(problem)}</p>
       </>
     );
   }
-  const rows = stepRows(steps, now);
-  const stages = Array.from({ length: Math.max(...rows.map(({ depth }) => depth + 1)) }, (_, at) =>
-    rows.filter(({ depth }) => depth === at),
-  );
+  const rows = stepRows(steps, now).map((row, at) => ({
+    ...row,
+    isFinally: steps[at]?.isFinally === true,
+  }));
+  const selected = rows.find(({ name }) => name === step) ?? defaultStep(rows);
   const { glyph, tone } = stateTone(flow);
   return (
     <>
@@ -58,26 +63,63 @@ export function FlowPage({ model, id, now, onAsk }: FlowPageProps) {
       </header>
       <p className="muted">
         <span className="id">{flow.id}</span> {relativeTime(Date.parse(flow.submittedAt), now)} by{" "}
-        {flow.schedule === "" ? flow.by.replace(/^user\//, "") : `schedule ${flow.schedule}`}
+        {flow.schedule === "" ? (
+          flow.by.replace(/^user\//, "")
+        ) : (
+          <Link to={{ view: "schedule", name: flow.schedule }}>schedule {flow.schedule}</Link>
+        )}
         {scheduledFor(steps)}
       </p>
-      {/* biome-ignore lint/a11y/noNoninteractiveTabindex: what scrolls must be reached by keyboard */}
-      <section className="wide" aria-label="Steps in dependency order" tabIndex={0}>
-        <ol className="stages" ref={box}>
-          {stages.map((stage) => (
-            <li key={stage[0]?.name}>
-              <ul>
-                {stage.map((step) => (
-                  <Step key={step.name} step={step} />
-                ))}
-              </ul>
-            </li>
-          ))}
-          <Edges box={box} steps={rows} />
-        </ol>
-      </section>
+      <div className="graph-and-log">
+        <FlowGraph flowId={flow.id} steps={rows} selected={selected?.name ?? ""} />
+        <section aria-label="Selected step">
+          {selected?.job ? (
+            <StepOutput key={selected.job.id} job={selected.job} model={model} />
+          ) : (
+            <p className="muted">The job of this step is no longer stored.</p>
+          )}
+        </section>
+      </div>
+      {timeline === null ? null : (
+        <section aria-labelledby="timeline">
+          <h2 id="timeline">Timeline</h2>
+          <Gantt timeline={timeline} />
+        </section>
+      )}
     </>
   );
+}
+
+/** The first step that failed, or else one that is running, or else the last main step that ran. */
+const defaultStep = (rows: readonly GraphRow[]): GraphRow | undefined =>
+  rows.find(({ tone }) => tone === "error") ??
+  rows.find(({ job }) => job?.state === "running") ??
+  rows.findLast(({ job, isFinally }) => job?.startedAt && !isFinally) ??
+  rows[0];
+
+type OutputProps = { readonly job: Job; readonly model: Model };
+
+function StepOutput({ job, model }: OutputProps) {
+  const why = waitReason(job, model);
+  return (
+    <>
+      <header className="title">
+        <h2>
+          <Link to={{ view: "job", id: job.id }}>{nameOf(job)}</Link>
+        </h2>
+        <JobState job={job} />
+        {why === "" ? null : <span className="muted">{why}</span>}
+      </header>
+      {job.elements !== undefined && <ElementOutput job={job} model={model} />}
+      {job.elements === undefined && job.startedAt > 0 && <JobLog jobId={job.id} />}
+    </>
+  );
+}
+
+/** An array has no output of its own, so one element stands for it: a failed one if there is any. */
+function ElementOutput({ job, model }: OutputProps) {
+  const element = useElements(job.id).find(({ startedAt }) => startedAt > 0);
+  return element && <StepOutput key={element.id} job={element} model={model} />;
 }
 
 type ActionsProps = Pick<FlowPageProps, "onAsk"> & {
@@ -108,21 +150,6 @@ function FlowActions({ flow: { id, name, state }, steps, onAsk }: ActionsProps) 
         Rerun
       </button>
     </>
-  );
-}
-
-function Step({ step }: { readonly step: StepRow }) {
-  const { job, name, glyph, tone, facts, after } = step;
-  const [state = "", ...others] = facts;
-  return (
-    <li data-step={name} className={`edge-${tone}`}>
-      {job === null ? <b>{name}</b> : <Link to={{ view: "job", id: job.id }}>{name}</Link>}
-      <span className={`tone-${tone}`}>
-        <span aria-hidden="true">{glyph}</span> {state}
-      </span>
-      <small className="muted">{others.join(" · ")}</small>
-      <small className="muted after">{orderText(after)}</small>
-    </li>
   );
 }
 

@@ -1,7 +1,9 @@
+import { useContext } from "react";
 import type { Attempt, Job } from "../../../client/client.ts";
+import { formatDuration } from "../../../lib/format-duration.ts";
 import { enforcedLimit } from "../../../model/here.ts";
 import type { JobDetail } from "../../../records/job-schema.ts";
-import { formatBytes, formatClock } from "../../view/format.ts";
+import { formatClock } from "../../view/format.ts";
 import { labelsOf } from "../../view/job-columns.ts";
 import { nameOf, timeOf } from "../../view/job-rows.ts";
 import type { Model } from "../../view/model.ts";
@@ -22,6 +24,7 @@ import { jobOf } from "../records.ts";
 import { sentenceOf } from "../request.ts";
 import type { Route } from "../route.ts";
 import { relativeTime } from "../times.ts";
+import { bytesText, Usage, usageTexts } from "../usage.ts";
 import { useRequest } from "../use-request.ts";
 
 type JobPageProps = {
@@ -135,6 +138,8 @@ type Fact = readonly [string, string, Route?];
 
 function Facts({ job, now }: RunProps) {
   const { spec } = job;
+  const { cpu, memory } = usageTexts(job, useContext(Usage));
+  const isFinished = job.finishedAt > 0;
   const timeout = spec?.here
     ? enforcedLimit(spec, "timeoutMillis", spec.timeoutMillis)
     : (spec?.timeoutMillis ?? 0);
@@ -144,12 +149,10 @@ function Facts({ job, now }: RunProps) {
       "Submitted",
       `${relativeTime(job.submittedAt, now)} by ${job.principal.replace(/^user\//, "")}`,
     ],
-    job.nodeId === ""
-      ? ["Node", "-"]
-      : ["Node", job.nodeId, { view: "jobs", filter: `node:${job.nodeId}` }],
-    spec?.here ? ["Directory", spec.here] : ["Image", spec?.image || "node default"],
-    ["CPUs", String((spec?.cpuMillis ?? 0) / 1000)],
-    ["Memory", formatBytes(spec?.memoryBytes ?? 0)],
+    job.nodeId === "" ? ["Node", "-"] : ["Node", job.nodeId, { view: "node", id: job.nodeId }],
+    environmentOf(job),
+    [`CPU ${isFinished ? "average" : "used"} / reserved`, cpu],
+    [`Memory ${isFinished ? "peak" : "used"} / reserved`, memory],
     ["Timeout", Number.isFinite(timeout) ? shortestSpan(timeout) : "none"],
     ["Retries", String(spec?.retries?.count ?? 0)],
     ...(labelsOf(job) === "" ? [] : [["Labels", labelsOf(job)] as const]),
@@ -170,29 +173,48 @@ function Facts({ job, now }: RunProps) {
   );
 }
 
+/** Only Docker has a default image, and the node chooses the driver unless the job does. */
+function environmentOf({ spec, attempts }: Job): Fact {
+  if (spec?.here) return ["Directory", spec.here];
+  if (spec?.image) return ["Image", spec.image];
+  const driver = attempts.at(-1)?.driver || spec?.driver || "node default";
+  return driver === "docker" ? ["Image", "node default"] : ["Driver", driver];
+}
+
 const CopyId = ({ id }: { readonly id: string }) => (
   <button type="button" className="copy" onClick={() => void copy(id)}>
     Copy<span className="hidden"> job ID</span>
   </button>
 );
 
-/** Links to the job's flow, its array, and the job that it reruns. */
-const linksOf = ({ flow, array, rerunOf }: Job): readonly Fact[] => [
+/** Links to the job's schedule, its flow, its array, and the job that it reruns. */
+const linksOf = ({ schedule, flow, array, rerunOf }: Job): readonly Fact[] => [
+  ...(schedule ? [["Schedule", schedule, { view: "schedule", name: schedule }] as const] : []),
   ...(flow === "" ? [] : [["Flow", flow, { view: "flow", id: flow }] as const]),
   ...(array === "" ? [] : [["Array", array, { view: "job", id: array }] as const]),
   ...(rerunOf === "" ? [] : [["Rerun of", rerunOf, { view: "job", id: rerunOf }] as const]),
 ];
 
+const NUMBERS = ["Duration", "CPU time", "Throttled", "Peak memory"];
+
+const measuredTime = (millis: number | undefined): string =>
+  millis === undefined ? "–" : formatDuration(millis);
+
 function Attempts({ job, now }: RunProps) {
   return (
     <section aria-labelledby="attempts">
       <h2 id="attempts">Attempts</h2>
-      <div className="wide card">
+      {/* biome-ignore lint/a11y/noNoninteractiveTabindex: what scrolls must be reached by keyboard */}
+      <div className="wide card" tabIndex={0}>
         <table>
           <thead>
             <tr>
-              {["#", "Node", "State", "Reason", "Started", "Duration", "Driver"].map((title) => (
-                <th key={title} scope="col" className={title === "Duration" ? "number" : undefined}>
+              {["#", "Node", "State", "Reason", "Started", ...NUMBERS, "Driver"].map((title) => (
+                <th
+                  key={title}
+                  scope="col"
+                  className={NUMBERS.includes(title) ? "number" : undefined}
+                >
                   {title}
                 </th>
               ))}
@@ -223,6 +245,9 @@ function AttemptLine({ attempt, now }: { readonly attempt: Attempt; readonly now
       <td className="muted">{detail === "" ? cause : `${cause}: ${detail}`}</td>
       <td className="muted">{startedAt > 0 ? relativeTime(startedAt, now) : "-"}</td>
       <td className="number">{startedAt > 0 ? formatClock(until - startedAt) : "-"}</td>
+      <td className="number">{measuredTime(attempt.cpuTimeMillis)}</td>
+      <td className="number">{measuredTime(attempt.throttledMillis)}</td>
+      <td className="number">{bytesText(attempt.peakMemoryBytes || null)}</td>
       <td className="muted">{driver}</td>
     </tr>
   );

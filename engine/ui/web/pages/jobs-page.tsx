@@ -3,11 +3,10 @@ import { EVERYTHING, JOB_STATES, parseFilter } from "../../view/filter.ts";
 import { formatCount } from "../../view/format.ts";
 import { jobRows } from "../../view/job-order.ts";
 import type { Model } from "../../view/model.ts";
-import { FlowList } from "../parts/flow-list.tsx";
 import { JobTable, type Sorting } from "../parts/job-table.tsx";
 import { Link } from "../parts/link.tsx";
 import { go } from "../route.ts";
-import { NoJobs } from "./cluster-page.tsx";
+import { NoJobs } from "./overview-page.tsx";
 
 type JobsPageProps = {
   readonly model: Model;
@@ -25,7 +24,6 @@ export function JobsPage({ model, filter, selected, now, sorting }: JobsPageProp
   return (
     <>
       <h1>Jobs</h1>
-      <FlowList jobs={model.jobs} now={now} />
       <Search filter={filter} fault={parsed.ok ? "" : parsed.error} />
       <p className="muted" role="status">
         {countOf(jobs.length, model)}

@@ -13,7 +13,7 @@ import { changeSchedule } from "../actions.ts";
 import { Link } from "../parts/link.tsx";
 import { RunSchedule } from "../parts/run-schedule.tsx";
 import { sentenceOf } from "../request.ts";
-import { relativeTime } from "../times.ts";
+import { relativeTime, timeIn } from "../times.ts";
 import { useRequest } from "../use-request.ts";
 
 type SchedulesPageProps = { readonly model: Model; readonly now: number };
@@ -101,39 +101,24 @@ type ItemProps = {
 };
 
 function ScheduleItem({ schedule, jobs, now, onChange }: ItemProps) {
-  const { name, paused, timezone, by } = schedule;
+  const { name, timezone, by } = schedule;
   const history = schedule.history.map((firing) => ({
     ...firing,
     jobs: firing.jobs.map(({ id, state }) => ({ id, state: jobs.get(id)?.state ?? state })),
   }));
-  const last = history.at(-1);
   return (
     <li>
       <div>
-        <h2>{name}</h2>
+        <h2>
+          <Link to={{ view: "schedule", name }}>{name}</Link>
+        </h2>
         <code>{whenOf(schedule)}</code>
         <p className="muted">
           {timezone}, {by.replace(/^user\//, "")}
         </p>
       </div>
       <div>
-        <Next schedule={schedule} now={now} />
-        {last === undefined ? null : (
-          <p className="muted">
-            Last run {relativeTime(Date.parse(last.at), now)}: {firingText(last)}
-          </p>
-        )}
-        {schedule.lastSuccessAt === null ? null : (
-          <p className="muted">
-            Last success {relativeTime(Date.parse(schedule.lastSuccessAt), now)}
-          </p>
-        )}
-        {schedule.backfill && <p className="muted">Backfill {backfillText(schedule.backfill)}</p>}
-        {schedule.alerts.map(({ kind, detail }) => (
-          <p key={kind} className="tone-error">
-            Alert: {detail}
-          </p>
-        ))}
+        <ScheduleStatus schedule={schedule} last={history.at(-1)} now={now} />
       </div>
       <ul className="firings" aria-label={`Recent runs of ${name}`}>
         {history.map((firing) => (
@@ -141,18 +126,57 @@ function ScheduleItem({ schedule, jobs, now, onChange }: ItemProps) {
         ))}
       </ul>
       <div className="actions">
-        <button type="button" aria-label={`Run now: ${name}`} onClick={() => onChange("run")}>
-          Run now
-        </button>
-        <button
-          type="button"
-          aria-label={`${paused ? "Resume" : "Pause"} ${name}`}
-          onClick={() => onChange(paused ? "resume" : "pause")}
-        >
-          {paused ? "Resume" : "Pause"}
-        </button>
+        <ScheduleActions schedule={schedule} onChange={onChange} />
       </div>
     </li>
+  );
+}
+
+type StatusProps = Pick<ItemProps, "schedule" | "now"> & {
+  readonly last: FiringRecord | undefined;
+};
+
+export function ScheduleStatus({ schedule, last, now }: StatusProps) {
+  return (
+    <>
+      <Next schedule={schedule} now={now} />
+      {last === undefined ? null : (
+        <p className="muted">
+          Last run {relativeTime(Date.parse(last.at), now)}: {firingText(last)}
+        </p>
+      )}
+      {schedule.lastSuccessAt === null ? null : (
+        <p className="muted">
+          Last success {relativeTime(Date.parse(schedule.lastSuccessAt), now)}
+        </p>
+      )}
+      {schedule.backfill && <p className="muted">Backfill {backfillText(schedule.backfill)}</p>}
+      {schedule.alerts.map(({ kind, detail }) => (
+        <p key={kind} className="tone-error">
+          Alert: {detail}
+        </p>
+      ))}
+    </>
+  );
+}
+
+export function ScheduleActions({
+  schedule: { name, paused },
+  onChange,
+}: Pick<ItemProps, "schedule" | "onChange">) {
+  return (
+    <>
+      <button type="button" aria-label={`Run now: ${name}`} onClick={() => onChange("run")}>
+        Run now
+      </button>
+      <button
+        type="button"
+        aria-label={`${paused ? "Resume" : "Pause"} ${name}`}
+        onClick={() => onChange(paused ? "resume" : "pause")}
+      >
+        {paused ? "Resume" : "Pause"}
+      </button>
+    </>
   );
 }
 
@@ -193,16 +217,9 @@ function Firing({
   );
 }
 
-function whenOf({ cron, everyMillis, at, timezone }: ScheduleRecord): string {
+export function whenOf({ cron, everyMillis, at, timezone }: ScheduleRecord): string {
   if (cron !== null) return cron;
   return everyMillis === null
     ? `at ${timeIn(timezone, at ?? "")}`
     : `every ${shortestSpan(everyMillis)}`;
 }
-
-/** Formats in the schedule's time zone, to match the cron expression next to it. */
-const timeIn = (timeZone: string, time: string): string =>
-  new Date(time).toLocaleString("en", {
-    ...({ timeZone, weekday: "short", day: "numeric", month: "short" } as const),
-    ...({ hour: "2-digit", minute: "2-digit", hourCycle: "h23", timeZoneName: "short" } as const),
-  });

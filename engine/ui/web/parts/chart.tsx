@@ -1,10 +1,11 @@
 import { useEffect, useRef, useState } from "react";
 import uPlot from "uplot";
+import { clockTime } from "../times.ts";
 import { useMedia } from "./use-media.ts";
 
 export type Curve = {
   readonly label: string;
-  readonly color: "live" | "warn" | "accent";
+  readonly color: "live" | "ok" | "warn" | "error" | "accent" | "muted";
   readonly values: readonly (number | null)[];
 };
 
@@ -14,6 +15,8 @@ type ChartProps = {
   readonly at: readonly number[];
   readonly curves: readonly Curve[];
   readonly version: number;
+  /** Marks each sample, for series with few and irregular ones. */
+  readonly hasPoints?: boolean;
 };
 
 const HEIGHT = 132;
@@ -22,8 +25,8 @@ const HALF_TIME_WIDTH = 26;
 /** Minimum time range, so that a new page's first samples are not stretched across the chart. */
 const SECONDS_MIN = 60;
 
-/** A line chart of the last minutes. The values at the pointer, or the latest, appear above it. */
-export function Chart({ title, unit, at, curves, version }: ChartProps) {
+/** A line chart over time. The values at the pointer, or the latest, appear above it. */
+export function Chart({ title, unit, at, curves, version, hasPoints = false }: ChartProps) {
   const box = useRef<HTMLDivElement>(null);
   const plot = useRef<uPlot | null>(null);
   const [pointed, setPointed] = useState<number | null>(null);
@@ -33,7 +36,7 @@ export function Chart({ title, unit, at, curves, version }: ChartProps) {
   useEffect(() => {
     const element = box.current;
     if (element === null) return;
-    const options = optionsOf(element, { unit, curves, onPoint: setPointed });
+    const options = optionsOf(element, { unit, curves, hasPoints, onPoint: setPointed });
     const made = new uPlot(options, [[], ...curves.map(() => [])], element);
     plot.current = made;
     const observer = new ResizeObserver(() =>
@@ -48,7 +51,7 @@ export function Chart({ title, unit, at, curves, version }: ChartProps) {
   // biome-ignore lint/correctness/useExhaustiveDependencies: the rows grow in place; the version tells
   useEffect(() => {
     plot.current?.setData([[...at], ...curves.map(({ values }) => [...values])]);
-  }, [version, labels, isDark]);
+  }, [version, labels, unit, isDark]);
   const time = pointed === null ? undefined : at[pointed];
   return (
     <figure className="card">
@@ -60,7 +63,7 @@ export function Chart({ title, unit, at, curves, version }: ChartProps) {
             {label} {shown(values.at(pointed ?? -1) ?? null, unit)}
           </span>
         ))}
-        {time === undefined ? null : <span className="muted">{timeOf(time)}</span>}
+        {time === undefined ? null : <span className="muted">{clockTime(time * 1000)}</span>}
       </figcaption>
       <div ref={box} aria-hidden="true" className="plot" />
     </figure>
@@ -72,8 +75,16 @@ function shown(value: number | null, unit: string): string {
   return `${value < 10 && value % 1 !== 0 ? value.toFixed(1) : Math.round(value)}${unit}`;
 }
 
-const timeOf = (unixSeconds: number): string =>
-  new Date(unixSeconds * 1000).toLocaleTimeString([], { timeStyle: "medium", hourCycle: "h23" });
+/** An axis label, as precise as the step between labels requires. */
+function timeOf(unixSeconds: number, stepSeconds: number): string {
+  const time = new Date(unixSeconds * 1000);
+  const isMidnight = time.getHours() + time.getMinutes() + time.getSeconds() === 0;
+  if (isMidnight || stepSeconds >= 86_400) {
+    return time.toLocaleDateString("en", { month: "short", day: "numeric" });
+  }
+  const timeStyle = stepSeconds < 60 ? "medium" : "short";
+  return time.toLocaleTimeString("en", { timeStyle, hourCycle: "h23" });
+}
 
 /** Axis steps are integers, because job counts are. */
 const STEPS = [0, 1, 2, 3, 4, 5, 6].flatMap((zeros) =>
@@ -92,12 +103,15 @@ const spanOf = (first: number, last = first): [number, number] => [
   last,
 ];
 
-type Look = Pick<ChartProps, "unit" | "curves"> & {
-  /** Receives the index of the sample under the pointer. Adjacent charts show the same sample. */
+type Look = Pick<ChartProps, "unit" | "curves" | "hasPoints"> & {
+  /** Receives the index of the sample under the pointer. */
   readonly onPoint: (at: number | null) => void;
 };
 
-function optionsOf(element: HTMLElement, { unit, curves, onPoint }: Look): uPlot.Options {
+function optionsOf(
+  element: HTMLElement,
+  { unit, curves, hasPoints = false, onPoint }: Look,
+): uPlot.Options {
   const style = getComputedStyle(element);
   const color = (name: string): string => style.getPropertyValue(`--${name}`).trim();
   const axis = {
@@ -115,14 +129,18 @@ function optionsOf(element: HTMLElement, { unit, curves, onPoint }: Look): uPlot
       points: { show: false },
       drag: { x: false, y: false },
       y: false,
-      sync: { key: "nl" },
     },
     hooks: { setCursor: [({ cursor }) => onPoint(cursor.idx ?? null)] },
     axes: [
-      { ...axis, size: 24, space: 76, values: (_plot, values) => values.map(timeOf) },
       {
         ...axis,
-        size: 46,
+        size: 24,
+        space: 76,
+        values: (_plot, values, _axis, _space, step) => values.map((value) => timeOf(value, step)),
+      },
+      {
+        ...axis,
+        size: 52,
         splits: (_plot, _axis, _min, max) => [0, max / 2, max],
         values: (_plot, values) => values.map((value) => `${value}${unit}`),
       },
@@ -137,7 +155,7 @@ function optionsOf(element: HTMLElement, { unit, curves, onPoint }: Look): uPlot
         label: curve.label,
         stroke: color(curve.color),
         width: 1.5,
-        points: { show: false },
+        points: { show: hasPoints, fill: color(curve.color) },
       })),
     ],
   };

@@ -10,15 +10,19 @@ import { JobTable } from "./job-table.tsx";
 
 type ElementTableProps = { readonly job: Job; readonly model: Model; readonly now: number };
 
-/** A live table of an array's elements, with failed ones first. */
-export function ElementTable({ job, model, now }: ElementTableProps) {
-  const [live] = useState(() => new Live({ array: job.id, nodes: "false", status: "false" }));
+/** An array's elements as they change, with failed ones first. Key the component by the array. */
+export function useElements(array: string): readonly Job[] {
+  const [live] = useState(() => new Live({ array, nodes: "false", status: "false" }));
   useSyncExternalStore(live.subscribe, live.version);
   useEffect(() => {
     live.start();
     return () => live.stop();
   }, [live]);
-  const jobs = jobRows(live.model, { filter: EVERYTHING, sort: INITIAL_UI.elementSort });
+  return jobRows(live.model, { filter: EVERYTHING, sort: INITIAL_UI.elementSort });
+}
+
+export function ElementTable({ job, model, now }: ElementTableProps) {
+  const jobs = useElements(job.id);
   return (
     <section aria-labelledby="elements">
       <h2 id="elements">Elements</h2>

@@ -4,7 +4,7 @@ import { areKeysOn, switchKeys } from "../use-keys.ts";
 
 const HERE: readonly Action[] = [
   ...(["open", "cancel-job", "flow", "filter", "search", "view-cluster", "view-jobs"] as const),
-  ...(["view-schedules", "up", "down", "back", "help"] as const),
+  ...(["view-schedules", "view-flows", "up", "down", "back", "help"] as const),
 ];
 
 /** Lists the dashboard's shortcuts, from the keymap that dispatches them. */

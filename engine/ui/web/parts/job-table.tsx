@@ -1,4 +1,4 @@
-import { type RefObject, useEffect, useRef } from "react";
+import { type RefObject, useContext, useEffect, useRef } from "react";
 import type { Job } from "../../../client/client.ts";
 import { JOB_COLUMNS, type JobColumn, type RowFacts } from "../../view/job-columns.ts";
 import { isSortKey, type JobSort, type SortKey } from "../../view/job-order.ts";
@@ -6,6 +6,8 @@ import { stateText, stateTone } from "../../view/job-rows.ts";
 import { waitReason } from "../../view/wait-reasons.ts";
 import { ROWS, rowsBefore } from "../route.ts";
 import { relativeTime } from "../times.ts";
+import { Usage, usageTexts } from "../usage.ts";
+import { every, useRequest } from "../use-request.ts";
 import { Link } from "./link.tsx";
 import { useMedia } from "./use-media.ts";
 import { useRows } from "./use-rows.ts";
@@ -14,7 +16,7 @@ const ROW_PIXELS = 34;
 /** On a phone, each job is a two-line card. */
 const CARD_PIXELS = 58;
 export const NARROW = "(max-width: 640px)";
-/** Wide windows also show each job's requested resources and wait reason. */
+/** Wide windows also show each job's used and reserved resources and its wait reason. */
 const WIDE = "(min-width: 1100px)";
 const ALWAYS: readonly string[] = ["id", "name", "state", "node", "time"];
 const IF_WIDE: readonly string[] = [...ALWAYS, "cpu", "memory", "why", "by"];
@@ -45,7 +47,17 @@ export function JobTable({ jobs, facts, selected = "", label, sorting }: TablePr
   const height = useMedia(NARROW) ? CARD_PIXELS : ROW_PIXELS;
   const rows = useRows(box, jobs.length, height);
   const keys = useMedia(WIDE) ? IF_WIDE : ALWAYS;
-  const columns = [...JOB_COLUMNS.filter(({ key }) => keys.includes(key)), SUBMITTED];
+  const shown = useQueueReasons(jobs.slice(rows.first, rows.end), facts.now);
+  const usage = useContext(Usage);
+  const withUsage = (column: Column): Column => {
+    const { key } = column;
+    if (key !== "cpu" && key !== "memory") return column;
+    return { ...column, text: (job) => usageTexts(job, usage)[key] };
+  };
+  const columns = [
+    ...JOB_COLUMNS.filter(({ key }) => keys.includes(key)).map(withUsage),
+    SUBMITTED,
+  ];
   useEffect(() => {
     if (box.current !== null) box.current.scrollTop = rowsBefore();
   }, []);
@@ -63,7 +75,7 @@ export function JobTable({ jobs, facts, selected = "", label, sorting }: TablePr
         </thead>
         <tbody>
           <Gap pixels={rows.above} />
-          {jobs.slice(rows.first, rows.end).map((job, at) => (
+          {shown.map((job, at) => (
             <JobRow
               key={job.id}
               job={job}
@@ -80,12 +92,32 @@ export function JobTable({ jobs, facts, selected = "", label, sorting }: TablePr
   );
 }
 
+const QUEUE_MILLIS = 5_000;
+
+type Queue = { readonly jobs: readonly Pick<Job, "id" | "waitingFor">[] };
+
+/** Adds the scheduler's wait reasons, which events lack, for the start of the queue. */
+function useQueueReasons(jobs: readonly Job[], now: number): readonly Job[] {
+  const isQueued = ({ state, reason }: Job): boolean => state === "pending" && reason === "queued";
+  const path = jobs.some(isQueued) ? "/v1/queue" : null;
+  const { value } = useRequest<Queue>(path, every(QUEUE_MILLIS, now));
+  return jobs.map((job) => {
+    const queued = isQueued(job) ? value?.jobs.find(({ id }) => id === job.id) : undefined;
+    return queued === undefined ? job : { ...job, waitingFor: queued.waitingFor };
+  });
+}
+
+const TITLES: Readonly<Record<string, string>> = {
+  id: "ID",
+  cpu: "CPU\nused / reserved",
+  memory: "Memory\nused / reserved",
+};
+
 type HeadingProps = { readonly column: Column; readonly sorting: Sorting | undefined };
 
 /** A column header. Click to sort, and again to reverse. */
 function Heading({ column: { key, title, isNumber }, sorting }: HeadingProps) {
-  const word =
-    key === "cpu" || key === "id" ? title : `${title.slice(0, 1)}${title.slice(1).toLowerCase()}`;
+  const word = TITLES[key] ?? `${title.slice(0, 1)}${title.slice(1).toLowerCase()}`;
   const kind = isNumber ? `of-${key} number` : `of-${key}`;
   if (sorting === undefined || !isSortKey(key)) {
     return (

@@ -5,12 +5,14 @@ import { go, pathOf, type Route } from "../route.ts";
 type LinkProps = {
   readonly to: Route;
   readonly current?: boolean;
+  /** Replaces the history entry and keeps the scroll position. */
+  readonly replace?: boolean;
   readonly className?: string;
   readonly children: ReactNode;
 };
 
 /** A real `<a>`, so that it can be copied or opened in a new tab. */
-export function Link({ to, current = false, className, children }: LinkProps) {
+export function Link({ to, current = false, replace = false, className, children }: LinkProps) {
   return (
     <a
       href={urlOf(pathOf(to))}
@@ -19,7 +21,7 @@ export function Link({ to, current = false, className, children }: LinkProps) {
       onClick={(event) => {
         if (event.metaKey || event.ctrlKey || event.shiftKey || event.button !== 0) return;
         event.preventDefault();
-        go(to);
+        go(to, replace);
       }}
     >
       {children}

@@ -67,7 +67,7 @@ function PeerLine({ row, onAsk }: PeerLineProps) {
   return (
     <tr>
       <th scope="row">
-        <Link to={{ view: "jobs", filter: `node:${id}` }}>{id}</Link>
+        <Link to={{ view: "node", id }}>{id}</Link>
         {node === null ? null : <small className="muted"> {hostNameOf(node)}</small>}
         {row.isAttached ? <small className="muted"> connected</small> : null}
       </th>
@@ -88,7 +88,7 @@ function PeerLine({ row, onAsk }: PeerLineProps) {
   );
 }
 
-function NodeActions({ row: { id, node, peer, isLeader }, onAsk }: PeerLineProps) {
+export function NodeActions({ row: { id, node, peer, isLeader }, onAsk }: PeerLineProps) {
   const isReady = node === null || node.eligibility === "ready" || node.eligibility === "";
   const mayLead = !isLeader && peer?.role === "follower";
   return (

@@ -10,32 +10,31 @@ type TopBarProps = {
   readonly onHelp: () => void;
 };
 
-const OF_JOBS: readonly Route["view"][] = ["jobs", "job", "flow"];
+/** Each tab's label, its target, and the page with details that also belongs to it. */
+const TABS: readonly (readonly [string, Route, Route["view"]?])[] = [
+  ["Overview", { view: "overview" }, "node"],
+  ["Jobs", { view: "jobs", filter: "" }, "job"],
+  ["Flows", { view: "flows", filter: "" }, "flow"],
+  ["Schedules", { view: "schedules" }, "schedule"],
+  ["Timeline", { view: "timeline", query: {} }],
+  ["Submit", { view: "submit" }],
+  ["Manual", { view: "help", topic: "getting-started" }],
+];
 
 /** The navigation bar and the connection status. */
 export function TopBar({ model, place, now, onHelp }: TopBarProps) {
   return (
     <>
       <header className="bar">
-        <Link to={{ view: "cluster" }} className="brand">
+        <Link to={{ view: "overview" }} className="brand">
           nl <span>{model.clusterName}</span>
         </Link>
         <nav aria-label="Pages">
-          <Link to={{ view: "cluster" }} current={place.view === "cluster"}>
-            Cluster
-          </Link>
-          <Link to={{ view: "jobs", filter: "" }} current={OF_JOBS.includes(place.view)}>
-            Jobs
-          </Link>
-          <Link to={{ view: "schedules" }} current={place.view === "schedules"}>
-            Schedules
-          </Link>
-          <Link to={{ view: "submit" }} current={place.view === "submit"}>
-            Submit
-          </Link>
-          <Link to={{ view: "help", topic: "getting-started" }} current={place.view === "help"}>
-            Manual
-          </Link>
+          {TABS.map(([label, to, details]) => (
+            <Link key={label} to={to} current={place.view === to.view || place.view === details}>
+              {label}
+            </Link>
+          ))}
         </nav>
         <Connection model={model} />
         <button type="button" onClick={onHelp} aria-label="Keyboard shortcuts">

@@ -142,7 +142,7 @@ export interface Job {
   arrayItem?:
     | string
     | undefined;
-  /** What its latest attempt used, once that has ended. Absent in watch rows of all jobs. */
+  /** What its latest attempt used, once that has ended. */
   used?:
     | MeasuredUse
     | undefined;

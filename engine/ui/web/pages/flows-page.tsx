@@ -1,0 +1,132 @@
+import { useId, useMemo, useState } from "react";
+import type { FlowRecord } from "../../../records/flow-schema.ts";
+import { flowCounts } from "../../view/flow-steps.ts";
+import { formatCount } from "../../view/format.ts";
+import { stateTone } from "../../view/job-rows.ts";
+import type { Model } from "../../view/model.ts";
+import { Link } from "../parts/link.tsx";
+import { go } from "../route.ts";
+import { clockTime, relativeTime } from "../times.ts";
+import { every, placeholderOf, useRequest } from "../use-request.ts";
+
+const PAGE_ROWS = 100;
+const RELOAD_MILLIS_MIN = 3_000;
+
+type FlowsPageProps = { readonly model: Model; readonly filter: string; readonly now: number };
+
+/** All flows, newest first. Each word of the filter must match a name, state, schedule or ID. */
+export function FlowsPage({ model, filter, now }: FlowsPageProps) {
+  const id = useId();
+  const [limit, setLimit] = useState(PAGE_ROWS);
+  // biome-ignore lint/correctness/useExhaustiveDependencies: the server reads every flow, so the rate is limited
+  const mark = useMemo(() => markOf(model), [every(RELOAD_MILLIS_MIN, now)]);
+  const { value, problem } = useRequest<{ readonly flows: readonly FlowRecord[] }>(
+    "/v1/flows",
+    mark,
+  );
+  const words = filter.toLowerCase().split(/\s+/);
+  const flows = (value?.flows ?? []).filter((flow) => {
+    const text = `${flow.name} ${flow.state} ${flow.schedule} ${flow.id}`.toLowerCase();
+    return words.every((word) => text.includes(word));
+  });
+  return (
+    <>
+      <h1>Flows</h1>
+      <search className="filter">
+        <label htmlFor={id}>Filter</label>
+        <input
+          id={id}
+          type="search"
+          value={filter}
+          placeholder="A name or a state, such as nightly failed"
+          onChange={({ target }) => go({ view: "flows", filter: target.value }, true)}
+        />
+      </search>
+      <p className="muted" role="status">
+        {value === null
+          ? placeholderOf(problem)
+          : `${formatCount(flows.length)} of ${formatCount(value.flows.length)} flows`}
+      </p>
+      {value?.flows.length === 0 ? (
+        <p className="empty">
+          No flows yet. <Link to={{ view: "help", topic: "flows" }}>Learn how to run one</Link>
+        </p>
+      ) : null}
+      {flows.length === 0 ? null : <FlowTable flows={flows.slice(0, limit)} now={now} />}
+      {flows.length <= limit ? null : (
+        <p>
+          <button type="button" onClick={() => setLimit(limit + PAGE_ROWS)}>
+            Show older flows
+          </button>
+        </p>
+      )}
+    </>
+  );
+}
+
+function FlowTable({
+  flows,
+  now,
+}: {
+  readonly flows: readonly FlowRecord[];
+  readonly now: number;
+}) {
+  return (
+    <div className="wide card">
+      <table className="named">
+        <caption className="hidden">Flows</caption>
+        <thead>
+          <tr>
+            {["Name", "State", "Steps", "Failed step", "Started by", "Submitted"].map((title) => (
+              <th key={title} scope="col">
+                {title}
+              </th>
+            ))}
+          </tr>
+        </thead>
+        <tbody>
+          {flows.map((flow) => (
+            <FlowLine key={flow.id} flow={flow} now={now} />
+          ))}
+        </tbody>
+      </table>
+    </div>
+  );
+}
+
+function FlowLine({ flow, now }: { readonly flow: FlowRecord; readonly now: number }) {
+  const { id, name, state, failedStep, schedule, by } = flow;
+  const { glyph, tone } = stateTone(flow);
+  const submittedAt = Date.parse(flow.submittedAt);
+  return (
+    <tr>
+      <th scope="row">
+        <Link to={{ view: "flow", id }}>{name}</Link> <span className="id muted">{id}</span>
+      </th>
+      <td className={`tone-${tone}`}>
+        <span aria-hidden="true">{glyph}</span> {state}
+      </td>
+      <td className="muted">{flowCounts(flow)}</td>
+      <td>{failedStep && <Link to={{ view: "flow", id, step: failedStep }}>{failedStep}</Link>}</td>
+      <td className="muted">
+        {schedule === "" ? (
+          by.replace(/^user\//, "")
+        ) : (
+          <Link to={{ view: "schedule", name: schedule }}>schedule {schedule}</Link>
+        )}
+      </td>
+      <td className="muted" title={clockTime(submittedAt)}>
+        {relativeTime(submittedAt, now)}
+      </td>
+    </tr>
+  );
+}
+
+/** A fingerprint that changes when a job of any flow starts or finishes. */
+function markOf({ jobs }: Model): string {
+  const counts: Record<string, number> = {};
+  for (const { flow, state } of jobs.values()) {
+    if (flow !== "") counts[state] = (counts[state] ?? 0) + 1;
+  }
+  return JSON.stringify(counts);
+}

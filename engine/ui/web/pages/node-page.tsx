@@ -1,0 +1,109 @@
+import type { Node } from "../../../client/client.ts";
+import { hostNameOf } from "../../../model/node/node-labels.ts";
+import type { Model } from "../../view/model.ts";
+import { nodeNotes } from "../../view/node-notes.ts";
+import { peerRows, roleOf, workOf, workTone } from "../../view/peer-rows.ts";
+import type { Question } from "../parts/confirm.tsx";
+import { JobTable } from "../parts/job-table.tsx";
+import { Link } from "../parts/link.tsx";
+import { NodeUsage } from "../parts/node-usage.tsx";
+import { NodeActions } from "../parts/peer-table.tsx";
+import { PeriodChart } from "./timeline-page.tsx";
+
+type NodePageProps = {
+  readonly model: Model;
+  readonly id: string;
+  readonly now: number;
+  readonly onAsk: (question: Question) => void;
+};
+
+/** One node: its usage, its properties, what runs on it and what ran in the last day. */
+export function NodePage({ model, id, now, onAsk }: NodePageProps) {
+  const row = peerRows(model).find((one) => one.id === id);
+  if (row === undefined) {
+    return (
+      <>
+        <h1>Node {id}</h1>
+        <p className="empty">
+          {model.connection.kind === "attached" ? "The cluster has no such node." : "Loading …"}
+        </p>
+      </>
+    );
+  }
+  const { node } = row;
+  const role = roleOf(row);
+  const jobs = [...model.jobs.values()].filter(
+    ({ nodeId, state }) => nodeId === id && (state === "running" || state === "assigned"),
+  );
+  // The list has one row per array, which belongs to no node.
+  const elements = (node?.running ?? 0) + (node?.assigned ?? 0) - jobs.length;
+  return (
+    <>
+      <header className="title">
+        <h1>Node {id}</h1>
+        <span className={`tone-${role.tone}`}>
+          <span aria-hidden="true">{role.glyph}</span> {role.word}
+        </span>
+        <span className={`tone-${workTone(node)}`}>{workOf(row)}</span>
+        <span className="actions">
+          <NodeActions row={row} onAsk={onAsk} />
+        </span>
+      </header>
+      {node === null ? null : <Details node={node} now={now} />}
+      <section aria-labelledby="running">
+        <h2 id="running">Running</h2>
+        {jobs.length === 0 ? null : (
+          <JobTable
+            jobs={jobs}
+            facts={{ now, nodes: model.nodes, jobs: model.jobs }}
+            label="Table of running jobs"
+          />
+        )}
+        <p className="muted">
+          {elements > 0 ? `Array elements on this node: ${elements}. ` : ""}
+          {elements <= 0 && jobs.length === 0 ? "No job is running. " : ""}
+          <Link to={{ view: "jobs", filter: `node:${id}` }}>All jobs of {id}</Link>
+        </p>
+      </section>
+      <section aria-labelledby="day">
+        <h2 id="day">Last 24 hours</h2>
+        <PeriodChart query={{ node: id }} now={now} />
+      </section>
+    </>
+  );
+}
+
+function Details({ node, now }: { readonly node: Node; readonly now: number }) {
+  // Labels that start with "nl." describe the node to the scheduler, and no user set them.
+  const labels = Object.entries(node.labels)
+    .filter(([key]) => !key.startsWith("nl."))
+    .map(([key, value]) => `${key}=${value}`);
+  const facts = {
+    Slots: `${node.running + node.assigned} of ${node.slots} in use`,
+    Drivers: node.drivers.join(", "),
+    Labels: labels.join(" "),
+    Host: hostNameOf(node),
+    Address: node.rpcAddress,
+    Version: node.version,
+  };
+  return (
+    <>
+      {nodeNotes([node], now).map((note) => (
+        <p key={note} className="why">
+          {note}
+        </p>
+      ))}
+      <div className="meters card">
+        <NodeUsage node={node} />
+      </div>
+      <dl className="facts card">
+        {Object.entries(facts).map(([name, value]) => (
+          <div key={name}>
+            <dt>{name}</dt>
+            <dd>{value || "none"}</dd>
+          </div>
+        ))}
+      </dl>
+    </>
+  );
+}

@@ -1,0 +1,163 @@
+import type { OverviewRecord } from "../../../records/history-schema.ts";
+import { formatCount } from "../../view/format.ts";
+import type { Model } from "../../view/model.ts";
+import { isUp, peerRows, workOf, workTone } from "../../view/peer-rows.ts";
+import { Chart } from "../parts/chart.tsx";
+import type { Question } from "../parts/confirm.tsx";
+import { Link } from "../parts/link.tsx";
+import { NodeUsage } from "../parts/node-usage.tsx";
+import { LIST_LENGTH, OverviewLists } from "../parts/overview-lists.tsx";
+import { PeerTable } from "../parts/peer-table.tsx";
+import type { Samples } from "../samples.ts";
+import { every, placeholderOf, REPORT_MILLIS, useRequest } from "../use-request.ts";
+
+type OverviewPageProps = {
+  readonly model: Model;
+  readonly samples: Samples;
+  readonly version: number;
+  readonly now: number;
+  readonly onAsk: (question: Question) => void;
+};
+
+/** The home page: what failed, what is late and what is running, then the nodes, then Raft. */
+export function OverviewPage({ model, samples, version, now, onAsk }: OverviewPageProps) {
+  const path = `/v1/overview?limit=${LIST_LENGTH}`;
+  const { value, problem } = useRequest<OverviewRecord>(path, every(REPORT_MILLIS, now));
+  return (
+    <>
+      <h1>Overview</h1>
+      <Attention model={model} />
+      {model.status !== null && model.totalJobs === 0 ? <NoJobs model={model} /> : null}
+      {value !== null && problem === null ? null : (
+        <p className="muted">{placeholderOf(problem)}</p>
+      )}
+      {value === null ? null : <OverviewLists overview={value} model={model} now={now} />}
+      <Nodes model={model} />
+      {value === null ? null : <DayCharts overview={value} />}
+      <section aria-labelledby="cluster">
+        <h2 id="cluster">Cluster</h2>
+        <PeerTable model={model} onAsk={onAsk} />
+        <LogLine model={model} />
+      </section>
+      <section className="charts" aria-label="Raft metrics since this page was opened">
+        <Chart
+          title={"Raft entries per second"}
+          unit={""}
+          at={samples.at}
+          version={version}
+          curves={[{ label: "committed", color: "accent", values: samples.commits }]}
+        />
+        <Chart
+          title={"Latency (p99)"}
+          unit={" ms"}
+          at={samples.at}
+          version={version}
+          curves={[
+            { label: "commit", color: "accent", values: samples.commitMillis },
+            { label: "disk", color: "warn", values: samples.writeMillis },
+          ]}
+        />
+      </section>
+    </>
+  );
+}
+
+function Nodes({ model }: { readonly model: Model }) {
+  return (
+    <section aria-labelledby="usage">
+      <h2 id="usage">Node usage</h2>
+      <ul className="node-usage card">
+        {peerRows(model).map((row) =>
+          row.node === null ? null : (
+            <li key={row.id} className="meters">
+              <div>
+                <Link to={{ view: "node", id: row.id }}>{row.id}</Link>{" "}
+                <span className={`tone-${workTone(row.node)}`}>{workOf(row)}</span>
+                <small className="muted">
+                  {row.node.running + row.node.assigned} of {row.node.slots} slots
+                </small>
+              </div>
+              <NodeUsage node={row.node} />
+            </li>
+          ),
+        )}
+      </ul>
+    </section>
+  );
+}
+
+function DayCharts({ overview: { buckets, until } }: { readonly overview: OverviewRecord }) {
+  const at = buckets.map(({ from }) => Date.parse(from) / 1000);
+  const version = Date.parse(until);
+  return (
+    <section aria-labelledby="day">
+      <h2 id="day">Last 24 hours</h2>
+      <div className="charts">
+        <Chart
+          title="Finished jobs per 15 minutes"
+          unit=""
+          at={at}
+          version={version}
+          curves={[
+            { label: "completed", color: "ok", values: buckets.map((one) => one.completed) },
+            { label: "failed", color: "error", values: buckets.map((one) => one.failed) },
+          ]}
+        />
+        <Chart
+          title="Average number of jobs"
+          unit=""
+          at={at}
+          version={version}
+          curves={[
+            { label: "running", color: "live", values: buckets.map((one) => one.running) },
+            { label: "waiting", color: "warn", values: buckets.map((one) => one.waiting) },
+          ]}
+        />
+      </div>
+    </section>
+  );
+}
+
+export function NoJobs({ model }: { readonly model: Model }) {
+  if (model.status === null) return <p className="empty">Loading …</p>;
+  return (
+    <p className="empty">
+      No jobs yet. <Link to={{ view: "submit" }}>Submit a job</Link> or run{" "}
+      <code>nl run -- echo hello</code>
+    </p>
+  );
+}
+
+/** Warnings at the top of the page. Renders nothing when the cluster is healthy. */
+function Attention({ model }: { readonly model: Model }) {
+  const { status } = model;
+  if (status === null) return null;
+  const down = status.peers.filter((peer) => peer.role === "down").map(({ nodeId }) => nodeId);
+  const found = [
+    ...(status.leaderId === "" ? ["The cluster has no leader. Jobs cannot be submitted."] : []),
+    ...(down.length === 0 ? [] : [`Unreachable nodes: ${down.join(", ")}.`]),
+    ...status.warnings.map((warning) => `${status.nodeId}: ${warning}`),
+  ];
+  if (found.length === 0) return null;
+  return (
+    <ul className="attention" aria-label="Needs attention">
+      {found.map((sentence) => (
+        <li key={sentence}>{sentence}</li>
+      ))}
+    </ul>
+  );
+}
+
+function LogLine({ model: { status } }: { readonly model: Model }) {
+  if (status === null) return null;
+  const voters = status.peers.filter(({ role }) => role !== "learner");
+  const quorum = Math.floor(voters.length / 2) + 1;
+  const spare = Math.max(0, voters.filter(isUp).length - quorum);
+  return (
+    <p className="muted">
+      Term {status.term} · committed {formatCount(status.commitIndex)} · applied{" "}
+      {formatCount(status.appliedIndex)} · quorum {quorum} of {voters.length} · failure tolerance{" "}
+      {spare}
+    </p>
+  );
+}

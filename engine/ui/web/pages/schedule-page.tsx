@@ -1,0 +1,106 @@
+import { useState } from "react";
+import type { ScheduleRunsRecord } from "../../../records/history-schema.ts";
+import type { ScheduleRecord } from "../../../records/schedule-schema.ts";
+import { changeSchedule } from "../actions.ts";
+import { Chart, type Curve } from "../parts/chart.tsx";
+import { RunGrid } from "../parts/run-grid.tsx";
+import { RunSchedule } from "../parts/run-schedule.tsx";
+import { every, placeholderOf, useRequest } from "../use-request.ts";
+import { ScheduleActions, ScheduleStatus, whenOf } from "./schedules-page.tsx";
+
+const POLL_MILLIS = 3_000;
+const RUNS = 36;
+
+type SchedulePageProps = { readonly name: string; readonly now: number };
+
+/** One schedule: a grid of its runs and steps, and their durations over time. */
+export function SchedulePage({ name, now }: SchedulePageProps) {
+  const [acts, setActs] = useState(0);
+  const [isFormOpen, setFormOpen] = useState(false);
+  const refresh = (): void => setActs((count) => count + 1);
+  const path = `/v1/schedules/${encodeURIComponent(name)}`;
+  const change = `${acts} ${every(POLL_MILLIS, now)}`;
+  const { value: schedule, problem } = useRequest<ScheduleRecord>(path, change);
+  const runs = useRequest<ScheduleRunsRecord>(`${path}/runs?limit=${RUNS}`, change);
+  if (schedule === null) {
+    return (
+      <>
+        <h1>Schedule {name}</h1>
+        <p className="empty">{placeholderOf(problem)}</p>
+      </>
+    );
+  }
+  return (
+    <>
+      <header className="title">
+        <h1>Schedule {name}</h1>
+        <code>{whenOf(schedule)}</code>
+        <span className="actions">
+          <ScheduleActions
+            schedule={schedule}
+            onChange={(action) =>
+              action === "run" && schedule.parameters.length > 0
+                ? setFormOpen(true)
+                : void changeSchedule(name, action).then(refresh)
+            }
+          />
+        </span>
+      </header>
+      <div className="status">
+        <ScheduleStatus schedule={schedule} last={schedule.history.at(-1)} now={now} />
+      </div>
+      <h2>Runs, oldest first</h2>
+      {runs.value === null || runs.value.runs.length === 0 ? (
+        <p className="empty">
+          {runs.value === null ? placeholderOf(runs.problem) : "No runs yet."}
+        </p>
+      ) : (
+        <>
+          <RunGrid grid={runs.value} timezone={schedule.timezone} />
+          <Durations grid={runs.value} />
+        </>
+      )}
+      {isFormOpen ? <RunSchedule name={name} onClose={() => setFormOpen(false)} /> : null}
+    </>
+  );
+}
+
+const STEP_COLORS = ["warn", "ok", "muted"] as const;
+
+/** The duration of each finished run, and of the steps that take longest. */
+function Durations({ grid }: { readonly grid: ScheduleRunsRecord }) {
+  const runs = grid.runs.filter((run) => run.state !== "running" && run.durationMillis !== null);
+  if (runs.length === 0) return null;
+  const longest = Math.max(...runs.map(({ durationMillis }) => durationMillis ?? 0));
+  const [unit, unitMillis] = longest > 180_000 ? [" min", 60_000] : [" s", 1_000];
+  const scaled = (millis: number | null = null) => (millis === null ? null : millis / unitMillis);
+  const sumOf = (values: Curve["values"]) =>
+    values.reduce<number>((sum, one) => sum + (one ?? 0), 0);
+  const steps = grid.steps
+    .map((label) => ({
+      label,
+      values: runs.map((run) =>
+        scaled(run.steps.find(({ name }) => name === label)?.durationMillis),
+      ),
+    }))
+    .sort((a, b) => sumOf(b.values) - sumOf(a.values));
+  const curves: readonly Curve[] = [
+    { label: "whole run", color: "live", values: runs.map((run) => scaled(run.durationMillis)) },
+    ...STEP_COLORS.flatMap((color, at) => {
+      const step = steps[at];
+      return step === undefined || steps.length === 1 ? [] : [{ ...step, color }];
+    }),
+  ];
+  return (
+    <div className="charts">
+      <Chart
+        title="Duration over time"
+        unit={unit}
+        at={runs.map(({ scheduledAt }) => Date.parse(scheduledAt) / 1000)}
+        curves={curves}
+        version={grid.index}
+        hasPoints
+      />
+    </div>
+  );
+}

@@ -1,0 +1,110 @@
+import { useEffect, useRef } from "react";
+import { formatDuration } from "../../../lib/format-duration.ts";
+import { localTime } from "../../../lib/local-time.ts";
+import type { ScheduleRunsRecord } from "../../../records/history-schema.ts";
+import { stateTone } from "../../view/job-rows.ts";
+import type { Route } from "../route.ts";
+import { timeIn } from "../times.ts";
+import { Link } from "./link.tsx";
+
+type Run = ScheduleRunsRecord["runs"][number];
+
+type RunGridProps = { readonly grid: ScheduleRunsRecord; readonly timezone: string };
+
+/** A schedule's runs as columns and its steps as rows. Each run has a bar for its duration. */
+export function RunGrid({ grid: { steps, runs }, timezone }: RunGridProps) {
+  const longest = Math.max(1, ...runs.map(({ durationMillis }) => durationMillis ?? 0));
+  const box = useRef<HTMLElement>(null);
+  useEffect(() => {
+    box.current?.scrollTo(box.current.scrollWidth, 0);
+  }, []);
+  return (
+    // biome-ignore lint/a11y/noNoninteractiveTabindex: what scrolls must be reached by keyboard
+    <section ref={box} className="wide card" aria-label="Runs by step" tabIndex={0}>
+      <table className="grid">
+        <thead>
+          <tr>
+            <th scope="col">Longest run {formatDuration(longest)}</th>
+            {runs.map((run) => (
+              <RunHeading key={keyOf(run)} run={run} longest={longest} timezone={timezone} />
+            ))}
+          </tr>
+        </thead>
+        <tbody>
+          {steps.map((name) => (
+            <tr key={name}>
+              <th scope="row">{name}</th>
+              {runs.map((run) => (
+                <StepCell key={keyOf(run)} run={run} name={name} timezone={timezone} />
+              ))}
+            </tr>
+          ))}
+        </tbody>
+        <tfoot>
+          <tr>
+            <th scope="row">{timezone}</th>
+            {runs.map((run) => (
+              <td key={keyOf(run)}>
+                <span>
+                  {localTime(Date.parse(run.scheduledAt), timezone).slice(5, 16).replace("T", " ")}
+                </span>
+              </td>
+            ))}
+          </tr>
+        </tfoot>
+      </table>
+    </section>
+  );
+}
+
+const keyOf = ({ scheduledAt, flow, steps }: Run): string =>
+  `${scheduledAt} ${flow ?? steps[0]?.id}`;
+
+const tookText = (millis: number | null): string =>
+  millis === null ? "" : `, ${formatDuration(millis)}`;
+
+function routeTo({ flow, steps: [first] }: Run): Route | null {
+  if (flow !== null) return { view: "flow", id: flow };
+  return first === undefined ? null : { view: "job", id: first.id };
+}
+
+type RunProps = { readonly run: Run; readonly timezone: string };
+
+function RunHeading({ run, longest, timezone }: RunProps & { readonly longest: number }) {
+  const { scheduledAt, state, outcome, durationMillis } = run;
+  const words = `${timeIn(timezone, scheduledAt)}: ${state || outcome}${tookText(durationMillis)}`;
+  const isKnown = state !== "" && state !== "expired";
+  const { glyph, tone } = stateTone({ state: isKnown ? state : "skipped" });
+  const to = routeTo(run);
+  const bar = (
+    <span className="run">
+      <i style={{ height: `${((durationMillis ?? 0) / longest) * 64}px` }} />
+      <span aria-hidden="true">{glyph}</span>
+      <span className="hidden">{words}</span>
+    </span>
+  );
+  return (
+    <th scope="col" title={words} className={`tone-${tone}`}>
+      {to === null ? bar : <Link to={to}>{bar}</Link>}
+    </th>
+  );
+}
+
+function StepCell({ run, name, timezone }: RunProps & { readonly name: string }) {
+  const step = run.steps.find((one) => one.name === name);
+  if (step === undefined) return <td />;
+  const { glyph, tone } = stateTone(step);
+  const attempts = step.retries === 0 ? "" : `, ${step.retries + 1} attempts`;
+  const result = `${step.state}${tookText(step.durationMillis)}${attempts}`;
+  const words = `${name}, ${timeIn(timezone, run.scheduledAt)}: ${result}`;
+  const to: Route =
+    run.flow === null ? { view: "job", id: step.id } : { view: "flow", id: run.flow, step: name };
+  return (
+    <td title={words} className={`tone-${tone}`}>
+      <Link to={to}>
+        <span aria-hidden="true">{glyph}</span>
+        <span className="hidden">{words}</span>
+      </Link>
+    </td>
+  );
+}
