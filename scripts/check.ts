@@ -68,7 +68,7 @@ async function generatedIsCurrent(): Promise<string> {
 }
 
 function lockNamesNoHost(): string {
-  const { stdout } = Bun.spawnSync(["grep", "-n", "http", join(root, "bun.lock")]);
+  const { stdout } = Bun.spawnSync(["grep", "-n", "://", join(root, "bun.lock")]);
   const lines = stdout.toString().trim();
   return lines === "" ? "" : `bun.lock names a host: resolve it on the default registry\n${lines}`;
 }

@@ -28,7 +28,7 @@ export const PIPELINES_LEVEL = 5;
 export const STORE_LEVEL = 6;
 
 /** The highest feature level that this version supports. */
-export const FEATURE_LEVEL: number = STORE_LEVEL;
+export const FEATURE_LEVEL = 6;
 
 /**
  * The level that a node advertises: at most the configured hold level, but at least the cluster's
