@@ -203,6 +203,7 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
   "TaskHost.Decline": TASK_HOST_ONLY,
   "TaskHost.Remove": TASK_HOST_ONLY,
   "TaskHost.WatchTasks": { ...TASK_HOST_ONLY, stream: "server" },
+  "TaskHost.Session": { ...TASK_HOST_ONLY, stream: "bidi" },
   "TaskHost.RenewLease": TASK_HOST_ONLY,
   "TaskHost.ReadOutput": { ...TASK_HOST_ONLY, stream: "server" },
   "TaskHost.WriteInput": TASK_HOST_ONLY,

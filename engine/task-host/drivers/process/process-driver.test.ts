@@ -81,10 +81,14 @@ test("a sandbox aborted during setup is killed completely once it is ready", asy
   const stands = join(directory, "stands");
   const enter = `sleep 0.2; : >${stands}; echo $$ >&3; exec 3>&-; exec /bin/sleep 600`;
   const stop = new AbortController();
-  const gate = { mayStart: () => true, signal: stop.signal };
-  const starting = driverOf(["/bin/sh", "-c", enter]).start(launch(), gate);
+  // The driver asks immediately before it begins the setup.
+  const mayStart = (): boolean => {
+    queueMicrotask(() => stop.abort());
+    return true;
+  };
+  const gate = { mayStart, signal: stop.signal };
 
-  stop.abort();
+  const starting = driverOf(["/bin/sh", "-c", enter]).start(launch(), gate);
 
   expect(await starting).toMatchObject({ ok: false, error: { kind: "aborted" } });
   expect(existsSync(stands)).toBe(true);
