@@ -32,6 +32,28 @@ class MembersCluster extends FakeCluster {
     this.world.advance(5);
   }
 
+  /** Adds a fourth server to the node table. */
+  admit(seat: JoiningNode["seat"]): void {
+    const token = { tokenId: "t1", secretHash: "hash" };
+    this.run({
+      kind: "create-join-token",
+      ...token,
+      role: "server",
+      lifetimeMillis: 60_000,
+      uses: 1,
+    });
+    const node: JoiningNode = {
+      name: "",
+      storeId: "store-4",
+      rpcAddress: "127.0.0.1:7174",
+      httpAddress: "127.0.0.1:7184",
+      seat,
+      featureLevel: 1,
+      version: "test",
+    };
+    this.run({ kind: "redeem-join-token", ...token, node });
+  }
+
   leave(node: FakeNode): void {
     this.run({ kind: "leave-node", nodeId: node.nodeId, deadlineMillis: 1_000 });
   }
@@ -62,24 +84,7 @@ describe("the leader reconciles the membership", () => {
 
   test("a node that joined with an empty log gets a snapshot, catches up and votes", () => {
     const cluster = new MembersCluster(3, 3);
-    cluster.run({
-      kind: "create-join-token",
-      tokenId: "t1",
-      secretHash: "hash",
-      role: "server",
-      lifetimeMillis: 60_000,
-      uses: 1,
-    });
-    const node: JoiningNode = {
-      name: "",
-      storeId: "store-4",
-      rpcAddress: "127.0.0.1:7174",
-      httpAddress: "127.0.0.1:7184",
-      seat: "voter",
-      featureLevel: 1,
-      version: "test",
-    };
-    cluster.run({ kind: "redeem-join-token", tokenId: "t1", secretHash: "hash", node });
+    cluster.admit("voter");
 
     const joined = cluster.join("n4" as NodeId, 4 as PeerId);
 
@@ -153,6 +158,38 @@ describe("the leader reconciles the membership", () => {
       expect(leads(leader)).toBe(true);
     },
   );
+
+  test("a healthy voter stays while two of five have just lost power, and leaves later", () => {
+    const cluster = new MembersCluster(5, 5);
+    const leader = cluster.leader();
+    const [first, second, healthy] = cluster.nodes.filter((node) => node !== leader);
+    if (first === undefined || second === undefined || healthy === undefined) throw new Error();
+    cluster.world.advance(2_000);
+
+    for (const { peerId } of [first, second]) cluster.network.cut(peerId);
+    cluster.leave(healthy);
+    cluster.world.advance(5_000);
+
+    expect(votersOf(leader.replica)).toHaveLength(5);
+    expect(leader.replica.status().role).toBe("leader");
+    cluster.network.heal();
+    expect(cluster.settles([1, 2, 3, 4, 5].filter((id) => id !== healthy.peerId))).toBe(true);
+  });
+
+  test("a learner that has just lost power is not promoted", () => {
+    const cluster = new MembersCluster(3, 3);
+    cluster.admit("learner");
+    const { nodeId, peerId } = cluster.join("n4" as NodeId, 4 as PeerId);
+    cluster.world.advance(2_000);
+
+    cluster.network.cut(peerId);
+    cluster.run({ kind: "set-seat", nodeId, seat: "voter" });
+    cluster.world.advance(5_000);
+
+    expect(votersOf(cluster.leader().replica)).toEqual([1, 2, 3] as PeerId[]);
+    cluster.network.heal();
+    expect(cluster.settles([1, 2, 3, 4])).toBe(true);
+  });
 });
 
 const votersOf = (replica: FakeNode["replica"]): readonly PeerId[] =>

@@ -1,9 +1,12 @@
-import type { NodeId } from "../model/ids.ts";
+import type { Index, NodeId } from "../model/ids.ts";
 import type { ConfOp } from "../replica/replica.ts";
 import { isEvacuated } from "../state/blobs/evacuation.ts";
 import type { Fact } from "../state/fact.ts";
 import type { Leadership } from "./leadership.ts";
 import { planMembers } from "./plan-members.ts";
+
+/** An entry that was committed after the leader had planned the changes described by `what`. */
+type Probe = { readonly what: string; readonly index: Index };
 
 /**
  * Moves the Raft configuration towards the node table, one step at a time. A new node is first a
@@ -13,6 +16,7 @@ import { planMembers } from "./plan-members.ts";
 export class ReconcileMembers {
   readonly #leadership: Leadership;
   #isUnderWay = false;
+  #probe: Probe | null = null;
   #cancelPoll: (() => void) | null = null;
 
   constructor(leadership: Leadership) {
@@ -28,6 +32,7 @@ export class ReconcileMembers {
   consider(): void {
     if (this.#isUnderWay || this.#leadership.isOver) return;
     const step = this.#plan();
+    if (step.kind !== "change") this.#probe = null;
     switch (step.kind) {
       case "none":
         return;
@@ -35,7 +40,8 @@ export class ReconcileMembers {
         this.#pollLater();
         return;
       case "change":
-        this.#change(step.changes);
+        if (step.changes.every(({ op }) => op === "learner")) this.#change(step.changes);
+        else this.#changeAfterProbe(describe(step.changes));
         return;
       case "forget":
         this.#forget(step.nodeId);
@@ -43,7 +49,8 @@ export class ReconcileMembers {
     }
   }
 
-  #plan() {
+  /** Members that have not stored the entry at `storedIndex` count as not responding. */
+  #plan(storedIndex = 0) {
     const { replica } = this.#leadership.options;
     const { view } = replica;
     const { raft } = replica.status();
@@ -52,16 +59,43 @@ export class ReconcileMembers {
       conf: raft.conf,
       firstIndex: raft.firstIndex,
       lastIndex: raft.lastIndex,
-      progress: raft.progress,
+      progress: raft.progress.filter(({ match }) => match >= storedIndex),
       nodes: view.nodes.values(),
       liveAttemptCount: (nodeId) => view.liveAttempts(nodeId).length,
       hasDataToCopy: (node) => !isEvacuated(view, node),
     });
   }
 
+  /**
+   * A member that lost power seems to respond for up to two election timeouts, and one with a
+   * damaged log responds before it can vote. A change of voters that relies on either can cost the
+   * quorum, so it relies only on members that have stored a new entry.
+   */
+  #changeAfterProbe(what: string): void {
+    if (this.#probe?.what !== what) {
+      this.#sendProbe(what);
+      return;
+    }
+    const step = this.#plan(this.#probe.index);
+    if (step.kind === "change") this.#change(step.changes);
+    else this.#pollLater();
+  }
+
+  #sendProbe(what: string): void {
+    this.#isUnderWay = true;
+    // Every feature level applies this entry without an effect.
+    this.#leadership.propose({ kind: "report-attempts", reports: [] }, (proposed) => {
+      this.#isUnderWay = false;
+      this.#probe = proposed.ok ? { what, index: proposed.value.index } : null;
+      if (proposed.ok) this.consider();
+      else this.#pollLater();
+    });
+  }
+
   #change(changes: readonly ConfOp[]): void {
     const { replica, logger } = this.#leadership.options;
-    const what = changes.map(({ op, id }) => `${op} ${id}`).join(", ");
+    const what = describe(changes);
+    this.#probe = null;
     logger.log("info", "changing the cluster membership", { what });
     this.#isUnderWay = true;
     replica.changeMembership(changes, (changed) => {
@@ -96,6 +130,9 @@ export class ReconcileMembers {
     });
   }
 }
+
+const describe = (changes: readonly ConfOp[]): string =>
+  changes.map(({ op, id }) => `${op} ${id}`).join(", ");
 
 /** The last attempt on a leaving node is awaited by polling. */
 function concernsMembers(fact: Fact): boolean {

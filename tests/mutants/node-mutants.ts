@@ -149,6 +149,11 @@ export const NODE_MUTANTS: readonly Mutant[] = [
     find: "sentAtMillis < this.#gaveUpAtMillis ? [] : starts",
     replace: "starts",
   }),
+  node("N21", "a voter is removed on the strength of members that have just lost power", {
+    file: "engine/leader/reconcile-members.ts",
+    find: "this.#plan(this.#probe.index)",
+    replace: "this.#plan()",
+  }),
   node("N50", "an active alert begins again at every review", {
     file: "engine/state/alerts/alert-changes.ts",
     find: "health.alerts.some((alert) => alert.kind === kind) ? null : check(watched)",

@@ -2,7 +2,13 @@ import type { AttemptId, Index, JobId, NodeId, PeerId, Term } from "../../engine
 import type { JobSpec } from "../../engine/model/job-spec.ts";
 import type { ConfState, Message, SnapshotMeta, Status } from "../../engine/raft/types.ts";
 import type { Plan } from "../../engine/scheduler/plan.ts";
-import type { AttemptState, ClusterView, Job, JobState } from "../../engine/state/cluster-state.ts";
+import type {
+  AttemptState,
+  ClusterView,
+  Job,
+  JobState,
+  NodeRecord,
+} from "../../engine/state/cluster-state.ts";
 import type { Schedule } from "../../engine/state/schedules/schedule.ts";
 import type { SimDisk } from "./world/disk.ts";
 import type { ChainedJob } from "./world/log-image.ts";
@@ -54,6 +60,7 @@ export type Checker = {
   /** Called for every change in log order. `job` is the current record, unless it was deleted. */
   readonly onJobState?: (jobId: JobId, state: JobState, job: Job | undefined) => void;
   readonly onAttemptState?: (attemptId: AttemptId, state: AttemptState, view: ClusterView) => void;
+  readonly onNodeChanged?: (node: NodeRecord) => void;
   /** The cluster's feature level has risen. `understood` is the level that each node registered. */
   readonly onLevelRaised?: (level: number, understood: readonly number[]) => void;
   /** A leader has made this plan from this view. */

@@ -36,6 +36,7 @@ import { type LeaderTiming, leadersAreAnswered } from "./checkers/raft/leaders-a
 import { logMatching } from "./checkers/raft/log-matching.ts";
 import { monotonic } from "./checkers/raft/monotonic.ts";
 import { progressSane } from "./checkers/raft/progress-sane.ts";
+import { removalsKeepQuorum } from "./checkers/raft/removals-keep-quorum.ts";
 import { stateMachineSafety } from "./checkers/raft/state-machine-safety.ts";
 import { transfersEnd } from "./checkers/raft/transfers-end.ts";
 import { truncationAboveCommit } from "./checkers/raft/truncation-above-commit.ts";
@@ -66,6 +67,7 @@ export function raftCheckers(
     freshReads(),
     leadersAreAnswered(timing),
     transfersEnd(),
+    removalsKeepQuorum(members),
   ];
 }
 

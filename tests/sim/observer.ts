@@ -325,6 +325,7 @@ export class Observer {
     this.say(() => `node ${node.id} is ${node.liveness} ${isDraining}`);
     if (node.liveness === "lost") this.coverage.lostNodes += 1;
     if (node.drain !== null) this.coverage.drains += 1;
+    this.#call.onNodeChanged(node);
   }
 
   #of(peer: PeerId): Watched {
@@ -385,6 +386,7 @@ function callsOf(checkers: readonly Checker[]) {
     onStateHash: broadcast(checkers, "onStateHash"),
     onJobState: broadcast(checkers, "onJobState"),
     onAttemptState: broadcast(checkers, "onAttemptState"),
+    onNodeChanged: broadcast(checkers, "onNodeChanged"),
     onLevelRaised: broadcast(checkers, "onLevelRaised"),
     onPlan: broadcast(checkers, "onPlan"),
     onSchedule: broadcast(checkers, "onSchedule"),

@@ -14,6 +14,8 @@ const VOTERS_MIN = 3;
 const SERVERS_MAX = 5;
 const MACHINES_MAX = 8;
 const DEADLINE_MILLIS_MAX = 1_500;
+const OUTAGE_CHANCE = 0.7;
+const OUTAGE_MILLIS = [300, 1_500] as const;
 
 export type NodeOperatorOptions = {
   readonly cluster: SimCluster<SimNode>;
@@ -130,14 +132,24 @@ export class NodeOperator {
   }
 
   #remove({ id: nodeId, peerId }: NodeRecord): void {
-    // With damaged disks among the other voters, the remaining group might never elect a leader.
-    if (!this.#options.quorums.canLose([peerId], this.leaving)) {
-      this.#later();
-      return;
-    }
     this.leaving.add(peerId);
-    const deadlineMillis = Math.floor(this.#random.between(10, DEADLINE_MILLIS_MAX));
+    const isOutage = this.#random.chance(OUTAGE_CHANCE) && this.#cutPower(peerId);
+    const deadlineMillis = isOutage ? 0 : Math.floor(this.#random.between(10, DEADLINE_MILLIS_MAX));
     this.#commands.until({ kind: "leave-node", nodeId, deadlineMillis }, () => this.#later());
+  }
+
+  /** Leaves so few voters that the leader must keep `leaver`, although it has not noticed yet. */
+  #cutPower(leaver: PeerId): boolean {
+    const leader = this.#cluster.leader();
+    const conf = this.#cluster.observer.members[(leader ?? 0) - 1]?.status?.conf;
+    if (conf?.voters.length !== SERVERS_MAX || !conf.voters.includes(leaver)) return false;
+    for (const peer of conf.voters.filter((id) => id !== leader && id !== leaver).slice(0, 2)) {
+      this.#cluster.crash(peer, "machine");
+      this.#cluster.time.after(this.#random.between(...OUTAGE_MILLIS), () =>
+        this.#cluster.start(peer),
+      );
+    }
+    return true;
   }
 }
 
