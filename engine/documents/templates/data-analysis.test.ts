@@ -53,11 +53,39 @@ test.each([
   ["item,price\na,1\nb,about 2\n", 0, '"about 2" (line 3) is not a number'],
   ['item,price\na,"1,200"\nb,2\n', 0, '"1,200" (line 2) is ambiguous'],
   ["item,price\na,$1\nb,€2\n", 0, "mixes $ and €"],
+  ["item,rate\na,5%\nb,0.07\n", 0, '"0.07" (line 3) has no %'],
+  ['item,price\na,="1"\nb,="2"\n', 0, "(line 2) is not a number"],
+  ["Sales,Q1\nitem,price\na,1\nb,2\n", 0, "-p header=2"],
+  ["item:price\na:1\nb:2\n", 0, "-p delimiter="],
+  ['{"rows":[{"price":1},{"price":2}]}', 0, "column rows: no statistics: it has nested"],
 ])("%j gives no numbers, and the cause", (data, code, cause) => {
   const result = analyze(data);
 
   expect(result.out).not.toMatch(/\d$/m);
   expect(result).toMatchObject({ code, err: expect.stringContaining(cause) });
+});
+
+test.each([
+  ["item,price\na,1\nb,2\nc,4\nYhteensä,7\n", "line 5 equals the sum"],
+  ["item,price\na,1\nb,5\nAverage price,3\n", "line 4 may start a footer"],
+  ["item,price,note\na,1,5,\nb,2,\nc,3,\n", "line 2 has more fields"],
+  ["item,price,\na,1,5\nb,2,\n", "line 2 has a value in column 3, which has no name"],
+  ['id,price,item\n1,5,"\n2,6,"\n3,4,x\n', "stray quote"],
+  ["version;price\n1.10;1,234\n1.2;2,500\n", 'decimal point in "1,234"'],
+  ["item\tprice\na\t1.234\nb\t900\n", 'decimal point in "1.234"'],
+  ["a,$5\nb,$6\n", "line 1 is used as the header"],
+  ["a,2019\nb,2020\n", "line 1 is used as the header"],
+  ["a,NA\nb,6\n", "line 1 is used as the header"],
+])("%j may be misread, and reports why", (data, doubt) => {
+  expect(analyze(data)).toMatchObject({ code: 0, err: expect.stringContaining(doubt) });
+});
+
+test("a JSON list of numbers is one column", () => {
+  expect(analyze("[1, 2, 6]").out).toContain("\nvalue,3,3,1,6,3,2,9\n");
+});
+
+test("a table without a doubtful row has no notes", () => {
+  expect(analyze("item,2019,2020\na,1,0\nb,2,0\nc,3,0\nd,4,0\n").err).toBe("4 records\n");
 });
 
 test("parameters replace the guesses", () => {

@@ -1,12 +1,14 @@
 /** Finds the table in a CSV file. Every guess and every skipped row is reported. */
 import Papa from "papaparse/papaparse.min.js";
+import { isGap } from "./read-numbers.mjs";
 
 /** In order of preference: a comma is the most likely to be part of a value. */
 const DELIMITERS = ["\t", ";", ",", "|"];
 const SAMPLE_ROWS = 200;
-const NUMBER = /^[-+]?\d[\d.,]*$/;
+const NUMBER = /^[-+(\p{Sc}]*\.?\d[\d.,]*(?:e[-+]?\d+)?\s?[%)\p{Sc}]?$/iu;
 const YEAR = /^(?:19|20)\d\d$/;
 const TOTAL = /^(?:(?:grand |sub-?)?totals?|sum|summe|gesamt)\s*:?$/i;
+const SUMMARY = /^(?:grand |sub-?)?(?:total|sum\b|average|avg\b|mean\b|median\b|overall\b)/i;
 
 export function fail(message) {
   console.error(message);
@@ -37,7 +39,7 @@ export function readCsv(source) {
   return { columns: columns.filter(isUsed), count: records.length, delimiter };
 }
 
-const hasSeveralValues = ({ cells }) => /[\s;,|]/.test(cells[0]);
+const hasSeveralValues = ({ cells }) => /[\s;,|:^~¦§\p{Cc}]/u.test(cells[0]);
 
 /** The non-empty rows. `width` leaves out the empty cells with which spreadsheets pad a row. */
 function parse(text, delimiter, preview) {
@@ -47,7 +49,8 @@ function parse(text, delimiter, preview) {
   const step = ({ data, errors }) => {
     const cells = data.map((cell) => cell.replace(/^\s+"([^"]*)"\s*$/, "$1").trim());
     const width = cells.findLastIndex((cell) => cell !== "") + 1;
-    if (width > 0) rows.push({ cells, width, line, isAfterBlank, hasError: errors.length > 0 });
+    const hasError = errors.length > 0;
+    if (width > 0) rows.push({ cells, untrimmed: data, width, line, isAfterBlank, hasError });
     isAfterBlank = width === 0;
     line += data.join("").split("\n").length;
   };
@@ -84,15 +87,16 @@ function findHeader(rows) {
   const sample = rows.slice(0, SAMPLE_ROWS);
   const { value: width } = mostCommon(sample.map((row) => row.width));
   const header = rows.find((row) => row.width >= width);
-  const number = header.cells.find((cell) => NUMBER.test(cell) && !YEAR.test(cell));
+  const below = rows[rows.indexOf(header) + 1]?.cells ?? [];
+  const number = header.cells.find((cell, at) => isValue(cell, below[at] ?? ""));
   const remedy = "give the header's line with -p header=N, or -p header=none";
   if (header === rows[0]) {
     if (number !== undefined)
       console.error(
-        `line ${header.line} is used as the header, although it has the number ${number}: ` +
+        `line ${header.line} is used as the header, although it has the value ${number}: ` +
           `${remedy}`,
       );
-  } else if (number === undefined) {
+  } else if (number === undefined || YEAR.test(number)) {
     console.error(`line ${header.line} is the header: skipped the lines above it`);
   } else if (header === rows[1] && rows[0].width > 1 && rows[0].cells.length >= width) {
     // The last columns have no names.
@@ -106,6 +110,12 @@ function findHeader(rows) {
   return header;
 }
 
+/** A year or a gap can also be a column's name, so the cell below decides. */
+function isValue(cell, below) {
+  if (YEAR.test(cell)) return YEAR.test(below);
+  return NUMBER.test(cell) || (/\w/.test(cell) && isGap({ value: cell }) && NUMBER.test(below));
+}
+
 function givenHeader(rows, given) {
   if (given === "none") {
     const length = rows.reduce((most, { width }) => Math.max(most, width), 0);
@@ -115,7 +125,7 @@ function givenHeader(rows, given) {
   return header ?? fail(`header=${given}: must be auto, none or the number of a line with text`);
 }
 
-function checkQuotes({ cells, line, hasError }, delimiter) {
+function checkQuotes({ untrimmed: cells, line, hasError }, delimiter) {
   if (hasError) {
     fail(
       `line ${line}: a field starts with a quote but does not end with one; ` +
@@ -149,12 +159,7 @@ function recordsOf(rows, header) {
         `quote values that contain the separator, or set -p delimiter= or -p header=`,
     );
   }
-  const short = records.filter(({ cells }) => cells.length < header.width);
-  if (short.length > 0) {
-    console.error(
-      `rows with fewer fields than the header: ${short.length}, the first on line ${short[0].line}`,
-    );
-  }
+  reportUneven(records, header);
   const kept = withoutTotal(records);
   const footer = kept.length > 2 ? footerOf(kept) : undefined;
   if (footer !== undefined) {
@@ -163,11 +168,32 @@ function recordsOf(rows, header) {
   return kept;
 }
 
-/** The only row after a blank line, or a last row that alone has no first field. */
+/** An unquoted separator shifts the values after it, unnoticed if the row's last field is empty. */
+function reportUneven(records, header) {
+  const short = records.filter(({ cells }) => cells.length < header.width);
+  if (short.length > 0) {
+    console.error(
+      `rows with fewer fields than the header: ${short.length}, the first on line ${short[0].line}`,
+    );
+  }
+  const doubt = "check for a separator in an unquoted value";
+  const long = records.filter(({ cells }) => cells.length > header.cells.length);
+  if (long.length > 0 && long.length < records.length) {
+    console.error(`line ${long[0].line} has more fields than the header: ${doubt}`);
+  }
+  const wide = records.find(({ width }) => width > header.width);
+  if (wide !== undefined) {
+    console.error(
+      `line ${wide.line} has a value in column ${wide.width}, which has no name: ${doubt}`,
+    );
+  }
+}
+
+/** The only row after a blank line, or a last row that alone has no label or that of a summary. */
 function footerOf(records) {
   const detached = records.slice(1).filter(({ isAfterBlank }) => isAfterBlank);
   if (detached.length === 1) return detached[0];
-  const unnamed = records.find(({ cells }) => cells[0] === "");
+  const unnamed = records.find(({ cells }) => cells[0] === "" || SUMMARY.test(cells[0]));
   return unnamed === records.at(-1) ? unnamed : undefined;
 }
 

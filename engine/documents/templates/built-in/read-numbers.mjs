@@ -27,9 +27,9 @@ export function readNumbers({ name, cells, unit }, table) {
   if (filled.length === 0) return null;
   const marks = marksFitting(filled);
   const units = new Set(filled.map(({ value }) => partsOf(value).unit).filter(Boolean));
-  if (marks.length === 0 || units.size > 1) {
-    const cause =
-      marks.length === 0 ? whyNotNumbers(filled, example) : `mixes ${[...units].join(" and ")}`;
+  const cause =
+    marks.length === 0 ? whyNotNumbers(filled, unit, example) : whyNoCommonUnit(filled, units, example);
+  if (marks.length === 0 || cause !== "") {
     if (cause !== "") report(`no statistics: ${cause}`);
     return null;
   }
@@ -39,7 +39,26 @@ export function readNumbers({ name, cells, unit }, table) {
   const gap = cells.find(isGap);
   if (gap !== undefined)
     report(`skipped gaps: ${cells.length - filled.length}, such as ${example(gap)}`);
-  return filled.map(({ value }) => numberOf(value, mark));
+  const numbers = filled.map(({ value }) => numberOf(value, mark));
+  if (endsWithSum(numbers)) {
+    report(`${unit} ${filled.at(-1).line} equals the sum of the values above it, but is counted`);
+  }
+  return numbers;
+}
+
+/** A row of totals, whatever its label. Of fewer than three terms, it is often a coincidence. */
+function endsWithSum(numbers) {
+  const terms = numbers.slice(0, -1).filter(Boolean);
+  const sum = terms.reduce((total, number) => total + number, 0);
+  return terms.length >= 3 && Math.abs(sum - numbers.at(-1)) < Math.abs(sum) * 1e-9;
+}
+
+/** Empty if the numbers can be added. Next to 5%, 0.07 may mean 7% or 0.07%. */
+function whyNoCommonUnit(cells, units, example) {
+  if (units.size > 1) return `mixes ${[...units].join(" and ")}`;
+  const isBare = ({ value }) => partsOf(value).unit === "" && /[1-9]/.test(value);
+  const bare = units.has("%") ? cells.find(isBare) : undefined;
+  return bare === undefined ? "" : `${example(bare)} has no %, unlike other values`;
 }
 
 function chooseMark(cells, marks, { decimalMark, delimiter, report, example }) {
@@ -50,24 +69,33 @@ function chooseMark(cells, marks, { decimalMark, delimiter, report, example }) {
   if (marks.length === 2 && ambiguous === undefined) return "point";
   const mark = marks.length === 1 ? marks[0] : decimalMark;
   if (mark === "comma") report("read with a decimal comma");
-  if (mark !== "") return mark;
+  if (mark === "comma" || ambiguous === undefined) return mark;
   const remedy = "set -p decimal=point or -p decimal=comma";
-  if (cells.some(({ value }) => String(value).includes(","))) {
+  const hasComma = cells.some(({ value }) => String(value).includes(","));
+  if (mark === "" && hasComma) {
     report(`no statistics: ${example(ambiguous)} is ambiguous; ${remedy}`);
     return null;
   }
-  // Spreadsheets separate with semicolons where the point groups thousands.
-  if (delimiter === ";") report(`assuming a decimal point in ${example(ambiguous)}; ${remedy}`);
+  // Where the point groups thousands, spreadsheets do not separate with commas.
+  const isDoubtful = hasComma || (mark === "" && delimiter !== "," && delimiter !== "");
+  if (isDoubtful) report(`assuming a decimal point in ${example(ambiguous)}; ${remedy}`);
   return "point";
 }
 
 /** Empty for a column of text. */
-function whyNotNumbers(cells, example) {
-  const numeric = cells.filter(({ value }) => /^\W*\d[\d.,\s]*[\p{L}%]{0,4}$/u.test(value));
+function whyNotNumbers(cells, unit, example) {
+  if (cells.some(({ value }) => typeof value === "object")) {
+    return "it has nested JSON; pass a list of flat records";
+  }
+  const numeric = cells.filter(({ value }) => /^\W*\d[\d.,\s]*[\p{L}%]{0,4}"?$/u.test(value));
   const wrong = cells.filter((cell) => marksFitting([cell]).length === 0);
   if (wrong.length === 0) return "it mixes decimal points and decimal commas";
   const isText = wrong.length === cells.length && numeric.length * 2 < cells.length;
-  return isText ? "" : `${example(wrong[0])} is not a number`;
+  if (isText) return "";
+  const [first] = wrong;
+  const mayBeHeader = wrong.length === 1 && first === cells[0] && unit === "line" && /^\D+$/.test(first.value);
+  const hint = mayBeHeader ? `; if it is the header, set -p header=${first.line}` : "";
+  return `${example(first)} is not a number${hint}`;
 }
 
 export const isGap = ({ value }) => typeof value === "string" && GAP.test(value.trim());

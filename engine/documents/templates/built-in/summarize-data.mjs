@@ -29,7 +29,7 @@ function decode(bytes) {
 function summary(column) {
   const numbers = readNumbers(column, { decimalMark, delimiter: table.delimiter });
   const cells = numbers === null ? column.cells : column.cells.filter((cell) => !isGap(cell));
-  const values = cells.map(({ value }) => String(value));
+  const values = cells.map(({ value }) => (typeof value === "object" ? JSON.stringify(value) : `${value}`));
   const counts = [column.name, values.length, new Set(values).size];
   if (numbers === null) return [...counts, "", "", "", "", ""];
   numbers.sort((a, b) => a - b);
@@ -55,7 +55,8 @@ function readJson(source) {
   const records = recordsOf(source);
   const columns = new Map();
   for (const [at, record] of records.entries()) {
-    for (const [name, value] of Object.entries(record ?? {})) {
+    const fields = typeof record === "object" ? (record ?? {}) : { value: record };
+    for (const [name, value] of Object.entries(fields)) {
       if (!columns.has(name)) columns.set(name, { name, cells: [], unit: "record" });
       if (value !== "" && value !== null) columns.get(name).cells.push({ value, line: at + 1 });
     }
