@@ -1,4 +1,7 @@
 import { describe, expect, test } from "bun:test";
+import { mkdtempSync, readdirSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { nextInstants } from "../../engine/calendar/instants.ts";
 import type { UnixMillis } from "../../engine/model/ids.ts";
 import { readDesiredResources } from "../apply/read-file.ts";
@@ -146,6 +149,22 @@ describe("an entry keeps its cron semantics:", () => {
   });
 });
 
+test.each([
+  "(sleep 0.05; echo late >late) &>/dev/null",
+  "(sleep 0.05; echo late >late) >/dev/null 2>&1 & # a comment",
+  "(sleep 0.05; echo late >late) >/dev/null 2>&1 & true &",
+])("the job of %j ends after its background commands", async (line) => {
+  const cwd = mkdtempSync(join(tmpdir(), "nl-crontab-"));
+  const [fields] = Object.values(await schedulesOf(`@daily ${line}`));
+  const { run = "", command = ["sh", "-c", run] } = fields as { run?: string; command?: string[] };
+
+  await Bun.spawn(command, { cwd, stdout: "ignore" }).exited;
+  const files = readdirSync(cwd);
+  rmSync(cwd, { recursive: true });
+
+  expect(files).toEqual(["late"]);
+});
+
 test("a system crontab has a user column, and the user is noted", async () => {
   const { out } = await imported("17 * * * * root cd / && run-parts /etc/cron.hourly");
 
@@ -163,13 +182,14 @@ test("an unsupported line is reported and commented out; the rest is converted",
 
   expect(code).toBe(8);
   expect(err.split("\n")).toEqual([
+    expect.stringContaining("line 2: MAILTO=ann is ignored: nl does not send mail"),
     "standard input, line 3: @reboot applies to a single machine: keep this line in its crontab",
     expect.stringMatching(/^standard input, line 4: cron: "25" is not a valid hour/),
     "standard input, line 5: has more than five fields before its command",
     expect.stringContaining("add --here"),
     "",
   ]);
-  expect(out).toContain("  # dumps\n  # MAILTO=ann\n  #   nl does not send mail: use `notify:`");
+  expect(out).toContain("  # dumps\n  # standard input, line 2: MAILTO=ann is ignored");
   expect(out).toContain("  # left out: @reboot a\n");
   expect(out).toMatch(
     /\n {2}d:\n {4}cron: "@daily"\n(?: {4}.*\n)* {4}run: d\n {4}driver: process\n$/,
@@ -205,6 +225,9 @@ test.each([
   ["@daily www-data php cron.php", "php cron.php", '"www-data" is a user'],
   ["@daily deploy /srv/a", "deploy /srv/a", '"deploy" is a program'],
   ["@daily root make\n@daily /srv/b", "root make", '"root" is a program'],
+  ["@daily deploy nightly --all", "deploy nightly --all", '"deploy" is a program'],
+  ["@daily deploy (cd /a && b)", "deploy (cd /a && b)", '"deploy" is a program'],
+  ["@daily sync /usr/local/bin/a", "sync /usr/local/bin/a", '"sync" is a program'],
   ["@daily ~/bin/a", "~/bin/a", "line 1: uses the home directory"],
   ["@daily ./a.sh", "./a.sh", "line 1: uses the home directory"],
   ["@daily date +%F", "date +", "the command ends at the first %"],

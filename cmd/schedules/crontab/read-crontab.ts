@@ -71,7 +71,8 @@ function readLines({ file, text, timezone }: Crontab, isOfSystem: boolean): read
           if (read.name === "TZ" && read.value !== settings.timezone) {
             return warnings(place.where, [TZ_WARNING]);
           }
-          return instead === "" ? [] : [comment(place.written), comment(`  ${instead}`)];
+          const message = `${place.written} is ignored: ${instead}`;
+          return instead === "" ? [] : warnings(place.where, [message]);
         }
         case "entry": {
           const { kind, user, command } = read;
@@ -107,8 +108,7 @@ const MANUAL =
 
 function fieldsOf(entry: CrontabEntry, settings: Settings): Fields {
   const { env, timezone } = settings;
-  // Cron lets background processes keep running, but a job ends when its shell exits.
-  const command = entry.command.replace(/\s*(?<![&\\])&$/, "");
+  const command = inForeground(entry.command);
   return {
     cron: entry.when,
     ...(/^(?:Etc\/)?UTC$/.test(timezone) ? {} : { timezone }),
@@ -118,6 +118,16 @@ function fieldsOf(entry: CrontabEntry, settings: Settings): Fields {
     // The command was written for the host's programs, not for those of an image.
     driver: "process",
   };
+}
+
+/**
+ * Cron lets background processes keep running, but a job ends when its shell exits. In dash,
+ * `&>FILE` starts one too. The trap keeps the command's exit code.
+ */
+function inForeground(written: string): string {
+  const command = written.replace(/\s*(?<![&\\])&$/, "");
+  const unquoted = command.replaceAll(/\\.|"(?:[^"\\]|\\.)*"|'[^']*'/g, "");
+  return /(?<![&<>|])&(?!&)/.test(unquoted) ? `trap wait EXIT; ${command}` : command;
 }
 
 /**

@@ -17,7 +17,7 @@ export function runHere(
 ): readonly Item[] {
   const owner = SPOOLED.exec(path)?.[1] ?? importer.name;
   return items.flatMap((item): readonly Item[] => {
-    if (item.kind === "comment" && item.text.trim() === SANDBOX_ADVICE) return [];
+    if (item.kind === "warning" && item.message.endsWith(SANDBOX_ADVICE)) return [];
     if (item.kind !== "entry") return [item];
     const user = item.user || owner;
     if (user === importer.name) return [{ ...item, fields: asInCron(item, importer) }];

@@ -26,7 +26,7 @@ function guessFrom(text: string): UserColumn {
   const commands = lines.flatMap((line) => (line.kind === "entry" ? line.command : []));
   const names = commands.filter((command) => NAME_AND_MORE.test(command));
   const account = names.find((command) => ACCOUNT.test(command));
-  const likely = account ?? names.find(startsWithUnknownName);
+  const likely = account ?? names.find(mayStartWithUser);
   const hasLegend = LEGEND.test(text);
   const isPossible = names.length === commands.length;
   const doubtful = account ?? (hasLegend || isPossible ? likely : undefined);
@@ -42,10 +42,10 @@ function guessFrom(text: string): UserColumn {
   return { isPresent, warning: `assuming that "${wordsOf(example)[0]}" is ${guess}` };
 }
 
-/** Whether the second word is more likely to be the program than the first. */
-function startsWithUnknownName(command: string): boolean {
+/** Accounts are often named after programs, as `git` and `mysql` are. */
+function mayStartWithUser(command: string): boolean {
   const [first, second] = wordsOf(command);
-  return !isProgram(first) && (second.includes("/") || isProgram(second));
+  return !isProgram(first) || (!isWrapperOrBuiltin(first) && /\/s?bin\/|\.sh$/.test(second));
 }
 
 const isProgram = (word: string): boolean => isWrapperOrBuiltin(word) || Bun.which(word) !== null;
