@@ -82,7 +82,7 @@ type BatchFields = {
 };
 
 /** A job with `here` has no private files, so its batch script travels in a variable. */
-export function batchScriptHere(fields: Fields, own: World["env"]): Fields {
+export function batchScriptHere(fields: Fields, own: World["env"], directory = "."): Fields {
   const { files, command, env, ...rest } = fields as BatchFields;
   const [path, { text = "", base64 = Buffer.from(text).toBase64() } = {}] =
     Object.entries(files)[0] ?? [];
@@ -90,8 +90,13 @@ export function batchScriptHere(fields: Fields, own: World["env"]): Fields {
   return {
     ...rest,
     command: ["sh", "-c", OPEN_SCRIPT, "sh", ...words],
-    env: { ...inheritedVariables(own), ...env, SBATCH_SCRIPT: base64 },
-    here: process.cwd(),
+    env: {
+      ...inheritedVariables(own),
+      ...env,
+      SLURM_SUBMIT_DIR: process.cwd(),
+      SBATCH_SCRIPT: base64,
+    },
+    here: resolve(directory),
     machine: hostname(),
   };
 }

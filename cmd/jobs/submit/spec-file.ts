@@ -71,7 +71,8 @@ export function batchFields(
 ): SpecFields {
   const where = nameOf(file);
   const faultOf = (fault: SpecError) => locateError({ lineOf: () => 0 }, [], { where, fault });
-  const script = readBatchScript(text, nameOfProgram(file), invocation.command);
+  const isHere = invocation.isSet("here");
+  const script = readBatchScript(text, nameOfProgram(file), { args: invocation.command, isHere });
   if (!script.ok) throw faultOf(script.error);
   for (const sentence of script.value.left) world.err(`${cleanLine(`${where}: ${sentence}`)}\n`);
   const count = Number(invocation.text("array") ?? Number.NaN);
@@ -80,8 +81,8 @@ export function batchFields(
       `--array ${count} runs the indexes 0 to ${count - 1}; for others: --array 1-${count}\n`,
     );
   }
-  if (invocation.isSet("here")) {
-    const fields = batchScriptHere(script.value.fields, world.env);
+  if (isHere) {
+    const fields = batchScriptHere(script.value.fields, world.env, script.value.directory);
     return { fields, written: () => null, faultOf, isScript: true };
   }
   // A batch script expects the programs of the host.

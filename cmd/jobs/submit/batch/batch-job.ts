@@ -24,7 +24,7 @@ const START = `number() {
   done
   echo $n
 }
-export SLURM_JOB_ID="$(number "$NL_JOB_ID")" SLURM_SUBMIT_DIR="$PWD"
+export SLURM_JOB_ID="$(number "$NL_JOB_ID")" SLURM_SUBMIT_DIR="\${SLURM_SUBMIT_DIR:-$PWD}"
 export SLURM_JOBID="$SLURM_JOB_ID"
 [ -z "$NL_ARRAY_ID" ] || export SLURM_ARRAY_JOB_ID="$(number "$NL_ARRAY_ID")" \
 SLURM_ARRAY_TASK_ID="\${NL_ARRAY_ITEM:-$NL_ARRAY_INDEX}"
@@ -47,9 +47,7 @@ export function completeBatchJob(
   world: Pick<World, "err">,
   cluster: ClusterDefaults = { memoryBytes: 0, timeoutMillis: 0 },
 ): JobSpec {
-  if (spec.here !== "" && spec.command.includes(START)) {
-    return { ...spec, env: { ...variablesOf(spec), ...spec.env } };
-  }
+  if (spec.here !== "" && spec.command.includes(START)) return withVariables(spec, world);
   if (!isSandboxedBatchJob(spec)) return spec;
   const keepsAll = spec.artifacts.length === 0 && startsInWorkDirectory(spec);
   const defaults = defaultsOf(spec, cluster);
@@ -60,8 +58,24 @@ export function completeBatchJob(
   } else if (spec.artifacts.length === 0 && spec.volumes.length === 0 && spec.driver !== "plain") {
     world.err("the files that it writes are deleted; keep them with --artifact GLOB\n");
   }
+  return { ...withVariables(spec, world), artifacts: keepsAll ? ["**"] : spec.artifacts };
+}
+
+function withVariables(spec: JobSpec, world: Pick<World, "err">): JobSpec {
   const env = { ...variablesOf(spec), ...spec.env };
-  return { ...spec, env, artifacts: keepsAll ? ["**"] : spec.artifacts };
+  const script = spec.files.find(({ path }) => path === SCRIPT_PATH)?.content;
+  const code = atob(script ?? env["SBATCH_SCRIPT"] ?? "").replaceAll(/^[ \t]*#.*/gm, "");
+  const isSet = (name: string): boolean =>
+    name in env ||
+    code.includes(`${name}=`) ||
+    (START.includes(`${name}=`) && (spec.array !== null || !name.includes("_ARRAY_")));
+  // `${NAME:-…}` has a default.
+  const read = new Set(code.match(/\bSLURMD?_[A-Z_]+\b(?!:?[-=+])/g));
+  const missing = [...read].filter((name) => !isSet(name)).join(", ");
+  if (missing !== "") {
+    world.err(`the script reads ${missing}, which this job does not have; use --env NAME=VALUE\n`);
+  }
+  return { ...spec, env };
 }
 
 export const isSandboxedBatchJob = ({ command }: JobSpec): boolean => command[2] === START;

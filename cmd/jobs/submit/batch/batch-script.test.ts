@@ -7,7 +7,7 @@ import { parseSpec, readSpecFile } from "../spec-file.ts";
 import { specFlags } from "../spec-flags.ts";
 import { completeBatchJob } from "./batch-job.ts";
 
-type Flags = Readonly<Record<string, string | readonly string[]>>;
+type Flags = Readonly<Record<string, string | boolean | readonly string[]>>;
 
 /** The job that `nl submit -f` sends, the warnings about the file, and the notes about the job. */
 async function submit(text: string, flags: Flags = {}, command: readonly string[] = []) {
@@ -117,6 +117,11 @@ test.each([
   "-b now+1hour",
   "--deadline=now+1hour",
   "--test-only",
+  "--reservation=night",
+  "begin=16:00",
+  "hold",
+  "--array=1 2",
+  "--dependency=afterok:a afterok:b",
   "--gres=gpu:100",
   "--licenses=a|b",
   "\u2013array=1-3",
@@ -176,6 +181,7 @@ test("a file that starts with #! is a script, unless it is a job file", async ()
   expect(script.job.files).toHaveLength(1);
   expect(file.job.files).toEqual([]);
   await expect(submit("\n#!/bin/sh\n#SBATCH -J a\nmake\n")).rejects.toThrow("must start with #!");
+  await expect(submit("#!/bin/sh\n#OAR --array 3\nmake\n")).rejects.toThrow("#OAR lines");
   await expect(submit("#!/bin/sh\n#PBS -t 1-3\nmake\n")).rejects.toThrow("#PBS lines");
 });
 
@@ -184,6 +190,37 @@ test("a directive that sbatch does not read is reported", async () => {
 
   expect(job.array).toBeNull();
   expect(said).toEqual([expect.stringContaining("line 3 is ignored")]);
+});
+
+test("a carriage return is kept, unless it is the script's line ending", async () => {
+  const contentOf = async (text: string) => atob((await submit(text)).job.files[0]?.content ?? "");
+
+  expect(await contentOf("#!/bin/sh\ntr -d '\r'\n")).toBe("#!/bin/sh\ntr -d '\r'\n");
+  expect(await contentOf("#!/bin/sh\r\ntr -d '\r'\r\n")).toBe("#!/bin/sh\ntr -d '\r'\n");
+  expect(await contentOf("#!/bin/sh\nexit\n\0\r\n")).toBe("#!/bin/sh\nexit\n\0\r\n");
+  expect(await contentOf("#!/bin/sh\rmake\r")).toBe("#!/bin/sh\nmake\n");
+});
+
+test("with --here, the script starts in the directory of --chdir", async () => {
+  const { job, said } = await submit(scriptOf("-D runs/1"), { here: true });
+
+  expect(job.here).toBe(`${process.cwd()}/runs/1`);
+  expect(job.env["SLURM_SUBMIT_DIR"]).toBe(process.cwd());
+  expect(said).toEqual([]);
+});
+
+test("a Slurm variable that the script reads and nl does not set is reported", async () => {
+  const script = `#!/bin/sh
+# $SLURM_COMMENTED
+SLURM_OWN=1
+cp $SLURM_JOB_ID.$SLURM_ARRAY_TASK_ID $SLURM_TMPDIR/$SLURM_OWN $SLURM_GIVEN $SLURMD_NODENAME
+`;
+
+  const single = await submit(script, { env: ["SLURM_GIVEN=1"] });
+  const element = await submit(script, { array: "2", here: true });
+
+  expect(single.notes).toContain("SLURM_ARRAY_TASK_ID, SLURM_TMPDIR, SLURMD_NODENAME, which");
+  expect(element.notes).toContain("reads SLURM_TMPDIR, SLURM_GIVEN, SLURMD_NODENAME, which");
 });
 
 test("the script's files are kept, and the default limits are reported", async () => {

@@ -11,6 +11,8 @@ type Fields = Readonly<Record<string, unknown>>;
 export type BatchScript = {
   /** The equivalent job file fields. */
   readonly fields: Fields;
+  /** The value of `--chdir`, for a job with `here`. */
+  readonly directory: string | undefined;
   /** A warning for each unsupported option, with the alternative. */
   readonly left: readonly string[];
 };
@@ -21,17 +23,26 @@ type Take = <T>(option: string, read: (value: string) => T | null) => T | undefi
 const GPU_OPTIONS = ["gpus", "gpus-per-node", "gpus-per-task", "gpus-per-socket"];
 
 /** These options decide what runs, when, or whether, so they are either obeyed or rejected. */
-const DECISIVE = ["array", "dependency", "hold", "begin", "deadline", "test-only", "wrap"];
+const DECISIVE = [
+  "array",
+  "dependency",
+  "hold",
+  "begin",
+  "deadline",
+  "reservation",
+  "test-only",
+  "wrap",
+];
 
-const OTHER_DIRECTIVE = /^(#PBS|#BSUB|#\$)[ \t]+-/m;
+const OTHER_DIRECTIVE = /^(#(?:PBS|BSUB|MSUB|OAR|PJM|COBALT|SLURM|flux:|\$))[ \t]+-/m;
 
 /** Converts the `#SBATCH` lines of a script to job fields. `args` are the script's arguments. */
 export function readBatchScript(
   written: string,
   scriptName: string,
-  args: readonly string[] = [],
+  { args = [], isHere = false }: { args?: readonly string[]; isHere?: boolean } = {},
 ): Result<BatchScript, SpecError> {
-  const text = written.replace(/\r\n?/g, "\n");
+  const text = withUnixLines(written);
   const directives = readDirectives(text);
   const { options } = directives;
   const take: Take = (option, read) => {
@@ -60,10 +71,15 @@ export function readBatchScript(
     array: take("array", arrayOf),
     ...take("dependency", (value) => dependencyOf(value, name)),
   };
+  const directory = isHere ? take("chdir", String) : undefined;
   const error = errorIn(text, directives);
   if (error !== null) return err(error);
-  return ok({ fields, left: [...notes, ...warningsOf(text, directives)] });
+  return ok({ fields, directory, left: [...notes, ...warningsOf(text, directives)] });
 }
+
+/** A carriage return within a line is data, and so is any in a script with an appended archive. */
+const withUnixLines = (text: string): string =>
+  text.includes("\0") ? text : text.replace(text.includes("\n") ? /\r\n/g : /\r/g, "\n");
 
 function errorIn(text: string, { options, stray }: Directives): SpecError | null {
   if (!text.startsWith("#!")) {
@@ -73,12 +89,18 @@ function errorIn(text: string, { options, stray }: Directives): SpecError | null
   if (other !== undefined && !hasDirectives(text)) {
     return specError("", `the script's ${other} lines are not supported`, "use #SBATCH lines");
   }
-  const word = stray.find((one) => /^(?:[\u2010-\u2015\u2212]|hetjob$|packjob$)/.test(one));
-  if (word !== undefined) {
-    const hint = "start options with ASCII hyphens, and describe a single job";
-    return specError("", `#SBATCH ${word} is not supported`, hint);
+  const errors = [...[...options].map(optionError), ...stray.map(strayError)];
+  return errors.find((error) => error !== null) ?? null;
+}
+
+/** The error for a word that was probably meant as a decisive option, or as part of one. */
+function strayError({ word, after }: Directives["stray"][number]): SpecError | null {
+  const rejected = (hint: string) => specError("", `#SBATCH ${word} is not supported`, hint);
+  if (/^(?:[\u2010-\u2015\u2212]|hetjob$|packjob$)/.test(word)) {
+    return rejected("start options with ASCII hyphens, and describe a single job");
   }
-  return [...options].map(optionError).find((error) => error !== null) ?? null;
+  if (DECISIVE.includes(word.replace(/=.*/, ""))) return rejected(`did you mean --${word}?`);
+  return DECISIVE.includes(after) ? rejected(`write the value of --${after} without spaces`) : null;
 }
 
 /** The error for an option that was not applied and must not be ignored. */
@@ -103,7 +125,7 @@ function warningsOf(text: string, { options, stray, unreadLines }: Directives): 
       ([option, value]) =>
         `${asWritten(option, value)} is ignored: ${INSTEAD[option] ?? "nl has no equivalent"}`,
     ),
-    ...stray.map((word) => `"${word}" in an #SBATCH line is ignored: it is not an option`),
+    ...stray.map(({ word }) => `"${word}" in an #SBATCH line is ignored: it is not an option`),
     ...unreadLines.map(
       (line) => `line ${line} is ignored, as in sbatch: it is indented or follows a command`,
     ),
@@ -234,7 +256,7 @@ const INSTEAD: Readonly<Record<string, string>> = {
   nodelist: "use --require node=NAME",
   "mail-type": "use notify: in a job file",
   "mail-user": "use notify: in a job file",
-  chdir: "use --upload DIR, or --volume DIR:DIR --workdir DIR",
+  chdir: "use --here, --upload DIR, or --volume DIR:DIR --workdir DIR",
   export: "use --env NAME",
   gres: "use --gpus N for GPUs, and --reserve NAME=N for other resources",
   licenses: "write NAME:COUNT, joined by commas (nl help resources)",
@@ -242,6 +264,7 @@ const INSTEAD: Readonly<Record<string, string>> = {
   time: "use --timeout TIME, at most 720h",
   hold: "remove it, and submit the script when it should run",
   deadline: "remove it; --timeout limits the run time",
+  reservation: "remove it; use a schedule for its time, and --require for its nodes",
   "test-only": "remove it to run the script",
   wrap: "put the command in the script",
   array: "write indexes such as 0-99%10 or 1,3,5-9:2 (nl help arrays)",

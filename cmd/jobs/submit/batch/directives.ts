@@ -1,8 +1,14 @@
+type StrayWord = {
+  readonly word: string;
+  /** The option before the word; empty if there is none. */
+  readonly after: string;
+};
+
 export type Directives = {
   /** Values by long option name. As in sbatch, the last one wins. */
   readonly options: Map<string, string>;
   /** Words that are neither an option nor its value. */
-  readonly stray: readonly string[];
+  readonly stray: readonly StrayWord[];
   /** Numbers of the `#SBATCH` lines that sbatch does not read either. */
   readonly unreadLines: readonly number[];
 };
@@ -57,11 +63,13 @@ export function readDirectives(text: string): Directives {
 
 function parseWords(words: string[]): Pick<Directives, "options" | "stray"> {
   const options = new Map<string, string>();
-  const stray: string[] = [];
+  const stray: StrayWord[] = [];
+  let after = "";
   for (let word = words.shift(); word !== undefined; word = words.shift()) {
     const option = readOption(word, words);
-    if (option === null) stray.push(word);
+    if (option === null) stray.push({ word, after });
     else options.set(...option);
+    after = option?.[0] ?? after;
   }
   return { options, stray };
 }
