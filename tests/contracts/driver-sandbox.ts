@@ -200,3 +200,19 @@ export function namesEverything(lab: DriverLab): void {
     expect(started.ok ? "" : started.error.detail).toContain("/nowhere/to/be");
   });
 }
+
+export function reportsFullTmp(lab: DriverLab, isSupported = false): void {
+  if (!isSupported) return;
+  test("reports that a failed task left its /tmp full", async () => {
+    const failAfter = async (bytes: number) => {
+      const started = await lab.start(["sleep", "60"], { tmpBytes: 1 << 20 });
+      // The driver's own timer, after which it opens /tmp, fires first.
+      await Bun.sleep(20);
+      await lab.open(started, sh(`head -c ${bytes} /dev/zero >/tmp/x`));
+      await started.task.kill();
+      return (await lab.end(started)).exit.hasFilledTmp;
+    };
+
+    expect(await Promise.all([failAfter(2_000_000), failAfter(1000)])).toEqual([true, false]);
+  });
+}

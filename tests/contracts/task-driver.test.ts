@@ -6,7 +6,7 @@ import { bubblewrapSandbox } from "../../engine/task-host/drivers/process/bubble
 import { Cgroups } from "../../engine/task-host/drivers/process/cgroups.ts";
 import { plainSandbox } from "../../engine/task-host/drivers/process/plain.ts";
 import { ProcessDriver } from "../../engine/task-host/drivers/process/process-driver.ts";
-import type { Sandbox } from "../../engine/task-host/drivers/process/sandbox.ts";
+import { isRoot, type Sandbox } from "../../engine/task-host/drivers/process/sandbox.ts";
 import { unshareSandbox } from "../../engine/task-host/drivers/process/unshare.ts";
 import { isMissing } from "../support/requirements.ts";
 import { type DriverTraits, taskDriverContract } from "./task-driver.ts";
@@ -49,13 +49,23 @@ const plain: DriverTraits = {
 };
 
 if (!isMissing("docker")) {
-  const traits = { ...sandboxed, limitsMemory: true, isAdoptable: true, isImageless: false };
+  const traits = {
+    ...sandboxed,
+    limitsMemory: true,
+    isAdoptable: true,
+    isImageless: false,
+    reportsTmp: isRoot(),
+  };
   taskDriverContract("docker", (directory) => new DockerDriver({ hostKey, directory }), traits);
 }
 if (!isMissing("bubblewrap")) {
-  taskDriverContract("bubblewrap", processDriver(bubblewrapSandbox), sandboxed);
+  taskDriverContract("bubblewrap", processDriver(bubblewrapSandbox), {
+    ...sandboxed,
+    reportsTmp: true,
+  });
   taskDriverContract("warm bubblewrap", processDriver(bubblewrapSandbox), {
     ...sandboxed,
+    reportsTmp: true,
     array: "a",
   });
 }

@@ -12,6 +12,7 @@ import {
   namesEverything,
   obeysTheCommand,
   providesEnvironment,
+  reportsFullTmp,
 } from "./driver-sandbox.ts";
 import { ESCAPE_SCRIPT } from "./escapes.ts";
 import { commandLines } from "./process-list.ts";
@@ -29,6 +30,8 @@ export type DriverTraits = {
   readonly obeys: "nothing" | "command" | "all";
   /** nl builds the whole sandbox, without an image. */
   readonly isImageless: boolean;
+  /** It can reach a task's /tmp from outside. */
+  readonly reportsTmp?: boolean;
   /** Runs every command as an element of this array. */
   readonly array?: string;
 };
@@ -66,6 +69,7 @@ export function taskDriverContract(
     if (traits.obeys === "all") {
       providesEnvironment(lab);
       givesArtifacts(lab);
+      reportsFullTmp(lab, traits.reportsTmp);
     }
     if (traits.isImageless) namesEverything(lab);
     if (traits.isAdoptable) isAdopted(lab, create);
@@ -293,10 +297,12 @@ function limitsMemory(lab: DriverLab): void {
     const resources = { cpuMillis: 1000, memoryBytes: 64 * 1024 * 1024, pids: 20 };
     const script = "i=0; while [ $i -lt 100 ]; do sleep 2 & i=$((i+1)); done; wait; echo all";
 
-    const { stdout, stderr } = await lab.run(sh(script), { resources });
+    const { exit, stdout, stderr } = await lab.run(sh(script), { resources });
 
     expect(stdout).toBe("");
     expect(stderr.toLowerCase()).toContain("fork");
+    // Docker removes a container's cgroup before its exit is known.
+    expect(exit.hasHitPids ?? false).toBe(lab.driver.name !== "docker");
   });
 }
 

@@ -65,6 +65,10 @@ export type TaskExit = MeasuredUse & {
   readonly signal: string;
   /** The kernel killed the task, or one of its processes, for exceeding the memory limit. */
   readonly oomKilled: boolean;
+  /** The kernel rejected a new process or thread. Unknown without a cgroup of nl's own. */
+  readonly hasHitPids?: boolean;
+  /** The task failed and left its /tmp full. */
+  readonly hasFilledTmp?: boolean;
   /** Set if the task's outcome is unknown. The exit code and signal are then meaningless. */
   readonly lostDetail: string;
 };

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test } from "bun:test";
-import { mkdirSync, mkdtempSync, rmSync, symlinkSync } from "node:fs";
+import { chmodSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { plainSpec } from "../../documents/jobs/plain-spec.ts";
@@ -14,9 +14,16 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
-type Run = Partial<JobSpec> & { readonly exitCode?: number; readonly uid?: number };
+type Run = Partial<JobSpec> & {
+  readonly exitCode?: number;
+  readonly uid?: number;
+  readonly exit?: Parameters<typeof failureHint>[0]["exit"];
+};
 
-async function hintFor(printed: string, { exitCode = 2, uid, ...fields }: Run): Promise<string> {
+async function hintFor(
+  printed: string,
+  { exitCode = 2, uid, exit = {}, ...fields }: Run,
+): Promise<string> {
   const output = new TaskOutput(mkdtempSync(join(directory, "output")), { keepBytes: 1024 });
   await output.write("stderr", Buffer.from(`${printed}\n`));
   const spec = { ...plainSpec(["x"]), workdir: "/work", ...fields };
@@ -25,6 +32,7 @@ async function hintFor(printed: string, { exitCode = 2, uid, ...fields }: Run): 
     spec,
     driver: spec.here === "" ? "bubblewrap" : "plain",
     outcome: { end: "exited", exitCode, signal: "", detail: "", ...NOT_MEASURED },
+    exit,
     output,
     sandbox: { spec, mounts, uid: uid ?? process.getuid?.() ?? 0 },
   });
@@ -77,4 +85,38 @@ test("does not reveal a link in a directory that the job's user cannot enter", a
   symlinkSync("/secret", join(directory, "link"));
 
   expect(await hintFor("link: not found", { uid: 54_321 })).toBe("");
+});
+
+test("names the interpreter of a script if it is outside the sandbox", async () => {
+  const script = (name: string, line: string) => writeFileSync(join(directory, name), `${line}\n`);
+  symlinkSync("/home/alice/.pyenv/python3", join(directory, "python"));
+  script("report", "#! /work/python -u");
+  script("pytest", "#!/home/alice/.venv/bin/python");
+  script("build", "#!/bin/sh");
+
+  expect(await hintFor("nl: 9: exec: ./report: not found", {})).toStartWith(
+    "./report needs /work/python, which links to /home/alice/.pyenv/python3, outside the sandbox:",
+  );
+  expect(await hintFor("[FATAL tini (7)] exec ./pytest failed: No such file", {})).toStartWith(
+    "./pytest needs /home/alice/.venv/bin/python, which is outside the sandbox: use --here",
+  );
+  expect(
+    await hintFor("env: 'python': No such file", { workdir: "/", env: { PATH: "/work" } }),
+  ).toStartWith("python links to /home/alice/.pyenv/python3,");
+  expect(await hintFor("./build: 3: make: not found", {})).toBe("");
+});
+
+test("does not reveal the first line of a script that the job's user cannot read", async () => {
+  chmodSync(directory, 0o755);
+  writeFileSync(join(directory, "private"), "#!/secret\n", { mode: 0o600 });
+
+  expect(await hintFor("./private: not found", { uid: 54_321 })).toBe("");
+});
+
+test.each<[Run, string]>([
+  [{ exit: { hasHitPids: true } }, PIDS],
+  [{ exit: { hasHitPids: true }, exitCode: 0 }, ""],
+  [{ exit: { hasFilledTmp: true } }, "/tmp is limited to 64Mi: raise the limit with --tmp SIZE"],
+])("the hint for a silent job with %j", async (run, hint) => {
+  expect(await hintFor("", run)).toBe(hint);
 });

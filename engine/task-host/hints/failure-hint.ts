@@ -2,6 +2,7 @@ import { enforcedLimit } from "../../model/here.ts";
 import { formatNumber } from "../../model/job-fields/format-value.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { shmBytesOf, tmpBytesOf } from "../drivers/process/sandbox.ts";
+import type { TaskExit } from "../drivers/task-driver.ts";
 import type { TaskOutput } from "../output/task-output.ts";
 import type { Outcome } from "../tasks/task-end.ts";
 import { linkHint, type SandboxView } from "./link-hint.ts";
@@ -10,6 +11,7 @@ type Ended = {
   readonly spec: JobSpec;
   readonly driver: string;
   readonly outcome: Outcome;
+  readonly exit: Pick<TaskExit, "hasHitPids" | "hasFilledTmp">;
   readonly output: TaskOutput;
   /** Null for an adopted task. */
   readonly sandbox: SandboxView | null;
@@ -27,20 +29,21 @@ const NOT_FOUND = /not found|No such file|ENOENT|can't open/i;
 const LAST_BYTES = 4096;
 
 /**
- * One line that names the limit of the sandbox that a failed job reported, and the flag that raises
- * it. Empty if the end of its output reports none.
+ * One line that names the limit of the sandbox that a failed job hit, and the flag that raises it.
+ * Empty if neither the kernel nor the end of its output reports one.
  */
 export async function failureHint(ended: Ended): Promise<string> {
-  const { spec, outcome, sandbox } = ended;
+  const { spec, outcome, exit, sandbox } = ended;
   const hasFailed = outcome.end === "exited" ? outcome.exitCode !== 0 : outcome.end === "signalled";
   if (!hasFailed) return "";
   const lines = await lastLines(ended.output);
   const matching = (sign: RegExp): string[] => lines.filter((line) => sign.test(line));
   const pids = enforcedLimit(spec, "pids", spec.resources.pids);
-  if (Number.isFinite(pids) && matching(NO_PROCESS).length > 0) {
+  if (Number.isFinite(pids) && (exit.hasHitPids || matching(NO_PROCESS).length > 0)) {
     return `the job is limited to ${pids} processes and threads: raise the limit with --pids N`;
   }
   if (ended.driver === "plain") return "";
+  if (exit.hasFilledTmp) return limited("/tmp", tmpBytesOf(spec), "--tmp");
   return (
     spaceHint(spec, matching(NO_SPACE)) ||
     networkHint(spec, matching) ||
@@ -63,12 +66,13 @@ async function lastLines(output: TaskOutput): Promise<readonly string[]> {
 function spaceHint(spec: JobSpec, errors: readonly string[]): string {
   const line = errors.at(-1);
   if (line === undefined) return "";
-  const limited = (path: string, bytes: number, flag: string): string =>
-    `${path} is limited to ${formatNumber("size", bytes)}: raise the limit with ${flag} SIZE`;
   if (line.includes("/dev/shm")) return limited("/dev/shm", shmBytesOf(spec), "--shm");
   const isInVolume = spec.volumes.some(({ target }) => line.includes(target));
   return isInVolume ? "" : limited("/tmp", tmpBytesOf(spec), "--tmp");
 }
+
+const limited = (path: string, bytes: number, flag: string): string =>
+  `${path} is limited to ${formatNumber("size", bytes)}: raise the limit with ${flag} SIZE`;
 
 /** Without a network, only a connection to the job's own loopback address can be refused. */
 function networkHint({ network }: JobSpec, matching: (sign: RegExp) => string[]): string {

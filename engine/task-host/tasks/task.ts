@@ -292,6 +292,7 @@ export class Task {
       spec,
       driver: this.#status.driver,
       outcome,
+      exit,
       output: this.output,
       sandbox: this.#sandbox,
     });

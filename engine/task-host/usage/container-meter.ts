@@ -21,6 +21,7 @@ type DaemonStats = {
   };
 };
 
+const CGROUPS = "/sys/fs/cgroup";
 const NANOS_PER_MILLI = 1_000_000;
 /** A request to the daemon costs far more than reading a file. */
 const DAEMON_PAUSE_MILLIS = 100;
@@ -29,11 +30,9 @@ const DAEMON_PAUSE_MILLIS = 100;
  * Samples a container, because Docker removes its cgroup as soon as it exits. Reads the cgroup
  * directly if it is on this machine, and otherwise queries the daemon.
  */
-export function meterContainer(container: Container, root = "/sys/fs/cgroup"): UsageMeter {
+export function meterContainer(container: Container, root = CGROUPS): UsageMeter {
   // Trying the default locations first saves a request, during which a short task would finish.
-  let paths = [`docker/${container.id}`, `system.slice/docker-${container.id}.scope`]
-    .map((path) => cgroupAt(root, () => path))
-    .find((found) => found !== null);
+  let paths = defaultCgroup(container.id, root);
   let isLocated = false;
   const query = async (): Promise<UsageSample> => {
     await Bun.sleep(DAEMON_PAUSE_MILLIS);
@@ -47,6 +46,19 @@ export function meterContainer(container: Container, root = "/sys/fs/cgroup"): U
   meter.sample();
   return meter;
 }
+
+/** The host pids of a container, if it runs on this machine. */
+export function containerProcesses(id: string): readonly number[] {
+  const paths = defaultCgroup(id, CGROUPS);
+  if (paths === undefined) return [];
+  const directory = paths.kind === "v2" ? paths.directory : paths.memory;
+  return readKernelFile(`${directory}/cgroup.procs`).split("\n").filter(Boolean).map(Number);
+}
+
+const defaultCgroup = (id: string, root: string): CgroupPaths | undefined =>
+  [`docker/${id}`, `system.slice/docker-${id}.scope`]
+    .map((path) => cgroupAt(root, () => path))
+    .find((found) => found !== null);
 
 /** The pid of a remote container is that of an unrelated process here, so the id must match. */
 async function locate(container: Container, root: string): Promise<CgroupPaths | null> {

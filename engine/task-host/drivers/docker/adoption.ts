@@ -26,7 +26,14 @@ export async function adoptContainer(adoption: Adoption): Promise<RunningTask | 
   }
   const output = new ContainerOutput(container, launch.onOutput, before);
   await output.resume();
-  const task = containerTask({ container, life, output, outputAtLeast: true, wasDaemonDown });
+  const task = containerTask({
+    container,
+    launch,
+    life,
+    output,
+    outputAtLeast: true,
+    wasDaemonDown,
+  });
   return wasInputCut(launch) ? endedByCut(task) : task;
 }
 

@@ -173,6 +173,7 @@ export class DockerDriver implements TaskDriver {
       const life = () => this.#watch.life(docker);
       const task = containerTask({
         ...started.value,
+        launch,
         life,
         outputAtLeast: false,
         wasDaemonDown: false,

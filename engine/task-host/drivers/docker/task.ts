@@ -1,10 +1,12 @@
 import type Dockerode from "dockerode";
 import type { TaskSignal } from "../../../model/task-signals.ts";
 import { NOT_MEASURED } from "../../../model/usage/measured-use.ts";
-import { meterContainer } from "../../usage/container-meter.ts";
+import { watchTmp } from "../../hints/watch-tmp.ts";
+import { containerProcesses, meterContainer } from "../../usage/container-meter.ts";
 import { largerUse } from "../../usage/usage-sample.ts";
 import { signalOf } from "../exit-signal.ts";
-import type { RunningTask, TaskExit } from "../task-driver.ts";
+import { innermostPid } from "../process/process-table.ts";
+import type { RunningTask, TaskExit, TaskLaunch } from "../task-driver.ts";
 import { openInContainer } from "./exec.ts";
 import { isAlreadySo, isNotFound, statusOf, textOf } from "./failure.ts";
 import type { ContainerOutput } from "./output.ts";
@@ -18,6 +20,7 @@ const LATE_END_MILLIS = 10_000;
 
 type Parts = {
   readonly container: Dockerode.Container;
+  readonly launch: Pick<TaskLaunch, "mounts">;
   readonly life: () => DaemonLife;
   readonly output: ContainerOutput;
   readonly outputAtLeast: boolean;
@@ -29,11 +32,16 @@ type Parts = {
 export function containerTask(parts: Parts): RunningTask {
   const { container, outputAtLeast } = parts;
   const meter = meterContainer(container);
+  const tmp = watchTmp(
+    parts.launch,
+    () => containerProcesses(container.id).find((pid) => innermostPid(pid) === 1) ?? null,
+  );
   const exited = async (): Promise<TaskExit> => {
     const exiting = exitOf(parts);
     const outputEnded = readToEnd(parts, exiting);
     const ended = await exiting;
-    const exit = { ...ended, ...largerUse(ended, meter.stop()) };
+    const hasFilledTmp = tmp(ended.exitCode !== 0);
+    const exit = { ...ended, ...largerUse(ended, meter.stop()), hasFilledTmp };
     await Promise.race([outputEnded, Bun.sleep(STREAM_END_MILLIS)]);
     return exit;
   };

@@ -14,6 +14,8 @@ export type TaskCgroup = {
   processes(): readonly number[];
   kill(): void;
   oomKills(): number;
+  /** How often the process limit has rejected a new process or thread. */
+  rejectedForks(): number;
   readonly metered: MeteredCgroup | null;
   /** Waits briefly for the cgroup to empty. The next host sweeps any that remain. */
   remove(): Promise<void>;
@@ -134,7 +136,7 @@ export class Cgroups {
   }
 
   #handle(directories: readonly string[]): TaskCgroup {
-    const [first = ""] = directories;
+    const [first = "", , pids = first] = directories;
     const events = join(first, this.#isUnified ? "memory.events" : "memory.oom_control");
     return {
       joinFiles: directories.map((directory) => join(directory, "cgroup.procs")),
@@ -143,6 +145,7 @@ export class Cgroups {
         for (const pid of new Set(directories.flatMap(processesIn))) sendSignal(pid, "SIGKILL");
       },
       oomKills: () => counter(readLines(events), "oom_kill"),
+      rejectedForks: () => counter(readLines(join(pids, "pids.events")), "max"),
       metered: { paths: cgroupPaths(directories, this.#isUnified), isComplete: this.#hasAllTotals },
       remove: () => removeAll(directories),
     };

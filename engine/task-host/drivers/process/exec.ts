@@ -44,6 +44,7 @@ const joining = (cgroup: TaskCgroup | null): TaskCgroup => ({
   processes: () => [],
   kill: () => undefined,
   oomKills: () => 0,
+  rejectedForks: () => 0,
   metered: null,
   remove: async () => undefined,
 });

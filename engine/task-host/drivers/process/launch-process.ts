@@ -2,6 +2,7 @@ import { closeSync, existsSync, openSync, readFileSync } from "node:fs";
 import { err, ok, type Result } from "../../../lib/result.ts";
 import type { MeasuredUse } from "../../../model/usage/measured-use.ts";
 import { afterMillis } from "../../after-millis.ts";
+import { watchTmp } from "../../hints/watch-tmp.ts";
 import { createPipe, widenPipe } from "../../libc.ts";
 import { Changes } from "../../tasks/changes.ts";
 import { meterProcess } from "../../usage/process-meter.ts";
@@ -16,6 +17,7 @@ import type {
 } from "../task-driver.ts";
 import type { TaskCgroup } from "./cgroups.ts";
 import { feedPipe } from "./feed-pipe.ts";
+import { initBelow } from "./process-table.ts";
 import { ProcessTree } from "./process-tree.ts";
 import { type PipeReader, readPipe } from "./read-pipe.ts";
 import { giveToTask, marksOf, type Sandbox, type SandboxEntry } from "./sandbox.ts";
@@ -327,13 +329,16 @@ function runningTask(start: Start, spawned: Spawned, mainPid: number): LaunchedP
   // After the exit the pid may be reused. Remaining processes are killed below.
   const hasEnded = (): boolean => child.exitCode !== null || child.signalCode !== null;
   const meter = meterProcess(child, cgroup?.metered ?? null);
+  // Process 1 of the unshare driver does not have the task's root directory.
+  const tmp = sandbox.name === "bubblewrap" ? watchTmp(launch, () => initBelow(child.pid)) : null;
   const exited = async (): Promise<TaskExit> => {
     await child.exited;
     await tree.killRest();
     await spawned.outputEnded();
     const exit = exitOf(child, cgroup, meter.finish());
+    const hasFilledTmp = tmp?.(exit.exitCode !== 0) ?? false;
     void cgroup?.remove();
-    return exit;
+    return { ...exit, hasFilledTmp };
   };
   return {
     pid: child.pid,
@@ -355,6 +360,7 @@ function exitOf(child: Bun.Subprocess, cgroup: TaskCgroup | null, use: MeasuredU
     exitCode,
     signal,
     oomKilled: (cgroup?.oomKills() ?? 0) > 0,
+    hasHitPids: exitCode !== 0 && (cgroup?.rejectedForks() ?? 0) > 0,
     ...use,
     lostDetail: "",
   };

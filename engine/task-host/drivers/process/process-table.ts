@@ -47,6 +47,13 @@ export function innermostPid(pid: number): number | null {
   return last === undefined ? null : Number(last);
 }
 
+/** Process 1 of the pid namespace that `pid` or one of its first descendants has created. */
+export function initBelow(pid: number): number | null {
+  const child = Number.parseInt(readText(`/proc/${pid}/task/${pid}/children`) ?? "", 10);
+  if (Number.isNaN(child)) return null;
+  return innermostPid(child) === 1 ? child : initBelow(child);
+}
+
 /** The pid namespace of the process, or null if it has exited or access is denied. */
 export function pidNamespace(pid: number): string | null {
   try {

@@ -7,7 +7,7 @@ const header = (...words: number[]) =>
 test("decodes the same events wherever the output is split", () => {
   const output = Buffer.concat([
     ...[header(0, 7), header(1, 3), Buffer.from("out"), header(2, 1), Buffer.from("e")],
-    header(3, 256, 1, 2, 3),
+    header(3, 256, 3, 2, 3),
   ]);
 
   for (let size = 1; size <= output.length; size++) {
@@ -23,7 +23,13 @@ test("decodes the same events wherever the output is split", () => {
       });
     }
 
-    const end = { waitStatus: 256, isReusable: true, cpuTimeMillis: 2, peakMemoryBytes: 3072 };
+    const end = {
+      waitStatus: 256,
+      isReusable: true,
+      hasFilledTmp: true,
+      cpuTimeMillis: 2,
+      peakMemoryBytes: 3072,
+    };
     expect(seen).toEqual({ pid: 7, stdout: "out", stderr: "e", end });
   }
 });

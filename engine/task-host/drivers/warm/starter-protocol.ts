@@ -6,6 +6,7 @@ export type ElementEnd = {
   readonly waitStatus: number;
   /** Nothing of the element is left. */
   readonly isReusable: boolean;
+  readonly hasFilledTmp: boolean;
   /** Of the processes that have exited. The peak is that of the largest one. */
   readonly cpuTimeMillis: number;
   readonly peakMemoryBytes: number;
@@ -66,7 +67,8 @@ export class StarterDecoder {
     else if (kind === "ended") {
       listener.onEnded({
         waitStatus: word(1),
-        isReusable: word(2) === 1,
+        isReusable: (word(2) & 1) !== 0,
+        hasFilledTmp: (word(2) & 2) !== 0,
         cpuTimeMillis: word(3),
         peakMemoryBytes: word(4) * 1024,
       });

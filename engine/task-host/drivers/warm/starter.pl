@@ -106,13 +106,15 @@ sub run {
   close $to_stderr;
   my %pipes = (1 => $stdout, 2 => $stderr);
   my $unsent = relay(\%pipes);
+  my $is_full = $is_isolated && $status && is_full("/tmp");
   my $is_reusable = $is_isolated ? clean_up() : !reap(WNOHANG);
   for my $stream (sort keys %pipes) {
     ioctl $pipes{$stream}, FIONREAD, my $size = pack "L";
     $unsent .= chunk(\%pipes, $stream, unpack "L", $size) if unpack "L", $size;
   }
   my $cpu_millis = int(($cpu_micros + 999) / 1000);
-  $unsent .= header(EXITED, $status, $is_reusable ? 1 : 0, $cpu_millis, $peak_kibibytes);
+  my $flags = ($is_reusable ? 1 : 0) | ($is_full ? 2 : 0);
+  $unsent .= header(EXITED, $status, $flags, $cpu_millis, $peak_kibibytes);
   while (send_some($unsent)) {
     vec(my $writable = "", fileno $host, 1) = 1;
     select undef, $writable, undef, undef;
@@ -212,6 +214,11 @@ sub clean_up {
     eval { call "umount2", $path, MNT_DETACH; mount_scratch($path) } or return 0;
   }
   return 1;
+}
+
+sub is_full {
+  my ($path, $counts) = ($_[0], pack "q15");
+  return syscall($setting{statfs}, $path, $counts) == 0 && (unpack "q4", $counts)[3] == 0;
 }
 
 sub traffic {

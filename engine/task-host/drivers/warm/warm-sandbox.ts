@@ -161,8 +161,10 @@ export class WarmSandbox {
       const use = meter.finish(isOwn ? end : null);
       const oomKilled = (cgroup?.oomKills() ?? 0) > 0;
       const isClean = isOwn && end.isReusable && !oomKilled && this.#meters.isClean();
-      if (!isClean || !this.isReusable) await this.discard();
-      return { ...(isOwn ? this.#exitOf(end) : exitWithStarter(end)), ...use, oomKilled };
+      const hasHitPids = (cgroup?.rejectedForks() ?? 0) > 0;
+      if (!isClean || hasHitPids || !this.isReusable) await this.discard();
+      const exit = isOwn ? this.#exitOf(end) : exitWithStarter(end);
+      return { ...exit, ...use, oomKilled, hasHitPids, hasFilledTmp: isOwn && end.hasFilledTmp };
     });
     // An element that was stopped or entered may have left anything behind.
     const spend = (): boolean => {
