@@ -1,6 +1,7 @@
 import type { Client, FinishedElement, Job, OutputChunk } from "../../engine/client/client.ts";
+import { pause } from "../../engine/client/pause.ts";
 import { cleanLine } from "../../engine/lib/clean-text.ts";
-import type { Result } from "../../engine/lib/result.ts";
+import { err, type Result } from "../../engine/lib/result.ts";
 import type { NlError } from "../../engine/model/error-code.ts";
 import type { World } from "../cli/world.ts";
 import { gapSentence, hasGap } from "../output/output-gap.ts";
@@ -8,6 +9,10 @@ import type { OutputTarget } from "../print/output-target.ts";
 
 /** Reads that are open at once. Flow control holds back those whose turn has not come. */
 const READS_MAX = 16;
+/** How long to wait for a node that has the only copy of some output: its agent may be restarting. */
+const NODE_TIMEOUT_MILLIS = 30_000;
+const SAME_OUTAGE_MILLIS = 10_000;
+const RETRY_MILLIS = 300;
 const STDERR_STREAM = 2;
 const NEWLINE = 10;
 
@@ -21,6 +26,9 @@ type Options = {
   readonly onGap: (element: Job, reason: string) => void;
 };
 
+/** When a node was first and last found to be unreachable. */
+type Outage = { readonly since: number; seenAt: number };
+
 type Chunks = ReturnType<Client["readOutput"]>;
 
 /** Prints the output of finished elements, one element after the other. */
@@ -28,6 +36,7 @@ export class ElementOutput {
   readonly #options: Options;
   readonly #stdout: OutputTarget;
   readonly #stderr: OutputTarget;
+  readonly #outages = new Map<string, Outage>();
 
   constructor(options: Options) {
     this.#options = options;
@@ -41,11 +50,40 @@ export class ElementOutput {
     for (const { job, hasOutput } of elements) {
       if (job === undefined || !hasOutput || signal.aborted) continue;
       if (job.id === "") this.#options.onGap(job, "it was deleted");
-      else opened.push([job, started(this.#options.client.readOutput({ jobId: job.id }, signal))]);
+      else opened.push([job, started(this.#read(job, signal))]);
       const first = opened.length === READS_MAX ? opened.shift() : undefined;
       if (first !== undefined) await this.#copy(...first);
     }
     for (const [job, chunks] of opened) await this.#copy(job, chunks);
+  }
+
+  /** Waits for an unreachable node, and resumes at the same offset. */
+  async *#read({ id: jobId, nodeId }: Job, signal: AbortSignal): Chunks {
+    const { client, world } = this.#options;
+    const request = { jobId, attempt: 0, offset: 0 };
+    let outage: Outage | null = null;
+    while (!signal.aborted) {
+      const failure = yield* untilUnreachable(client.readOutput({ ...request }, signal), request);
+      if (failure === null) return;
+      outage ??= this.#outageOf(nodeId);
+      outage.seenAt = world.now();
+      if (outage.seenAt - outage.since >= NODE_TIMEOUT_MILLIS) return yield err(failure);
+      await pause(RETRY_MILLIS, signal);
+    }
+  }
+
+  /** The elements of a node share one timeout. */
+  #outageOf(nodeId: string): Outage {
+    const { world, beforeWrite } = this.#options;
+    const now = world.now();
+    const known = this.#outages.get(nodeId);
+    if (known !== undefined && now - known.seenAt < SAME_OUTAGE_MILLIS) return known;
+    const outage = { since: now, seenAt: now };
+    this.#outages.set(nodeId, outage);
+    beforeWrite();
+    const wait = `waiting up to ${NODE_TIMEOUT_MILLIS / 1000} s`;
+    world.err(`nl: ${wait} for output on ${cleanLine(nodeId)}, which is unreachable\n`);
+    return outage;
   }
 
   async #copy(job: Job, chunks: Chunks): Promise<void> {
@@ -64,6 +102,22 @@ export class ElementOutput {
     await stderr.end();
     if (gap !== "") onGap(job, gap);
   }
+}
+
+/** Advances `position` with each chunk. Returns the error if a node is unreachable. */
+async function* untilUnreachable(
+  chunks: Chunks,
+  position: { attempt: number; offset: number },
+): AsyncGenerator<Result<OutputChunk, NlError>, NlError | null> {
+  for await (const result of chunks) {
+    if (!result.ok && result.error.code === "unreachable") return result.error;
+    if (result.ok) {
+      position.attempt = result.value.attempt;
+      position.offset = result.value.offset + result.value.data.length;
+    }
+    yield result;
+  }
+  return null;
 }
 
 function gapIn(result: Result<OutputChunk, NlError>): string {

@@ -1,22 +1,37 @@
 import { expect, test } from "bun:test";
-import { ok } from "../../engine/lib/result.ts";
+import { err, ok } from "../../engine/lib/result.ts";
+import { nlError } from "../../engine/model/error-code.ts";
 import { WaitElementsResponse } from "../../proto/gen/nl/v1/calls.ts";
 import { OutputChunk } from "../../proto/gen/nl/v1/jobs.ts";
 import type { World } from "../cli/world.ts";
 import { followArray } from "./follow-array.ts";
 
+type Options = {
+  readonly isTagged?: boolean;
+  /** Whether the node fails to deliver the chunk at this offset. Each failure takes 20 s. */
+  readonly isAway?: (offset: number) => boolean;
+  /** Responses before the last. */
+  readonly before?: Partial<WaitElementsResponse>[];
+};
+
 /** Follows a finished array whose elements wrote these chunks. */
-async function follow(outputs: readonly (readonly Partial<OutputChunk>[])[], isTagged = false) {
+async function follow(
+  outputs: readonly (readonly Partial<OutputChunk>[])[],
+  { isTagged = false, isAway = () => false, before = [] }: Options = {},
+) {
+  let now = 0;
   const seen = { out: "", err: "", reads: 0, open: 0, openMax: 0 };
   const elements = outputs.map((chunks, index) => ({
     job: { id: `${index}`, state: "completed", arrayIndex: index, arrayItem: `item${index}` },
     hasOutput: chunks.length > 0,
   }));
-  const array = { id: "array", state: "completed" };
+  const array = { id: "array", state: "completed", elements: { total: 3, completed: 2 } };
   const write = async (bytes: Uint8Array) => {
     seen.out += Buffer.from(bytes).toString();
   };
   const world = {
+    env: {},
+    now: () => now,
     target: () => ({ write }),
     err: (text: string) => {
       seen.err += text;
@@ -25,11 +40,25 @@ async function follow(outputs: readonly (readonly Partial<OutputChunk>[])[], isT
   } as unknown as World;
   const client: Parameters<typeof followArray>[0]["client"] = {
     cancelJob: () => Promise.reject(new Error("not cancelled")),
-    waitElements: async () => ok(WaitElementsResponse.fromPartial({ array, elements, done: true })),
-    async *readOutput({ jobId }) {
+    waitElements: async () =>
+      ok(
+        WaitElementsResponse.fromPartial({
+          array,
+          ...(before.shift() ?? { elements, done: true }),
+        }),
+      ),
+    async *readOutput({ jobId, offset: from = 0 }) {
       seen.reads += 1;
       seen.openMax = Math.max(seen.openMax, ++seen.open);
-      for (const chunk of outputs[Number(jobId)] ?? []) yield ok(OutputChunk.fromPartial(chunk));
+      let offset = 0;
+      for (const chunk of outputs[Number(jobId)] ?? []) {
+        if (offset >= from && isAway(offset)) {
+          now += 20_000;
+          return yield err(nlError("unreachable", "the node is unreachable"));
+        }
+        if (offset >= from) yield ok(OutputChunk.fromPartial({ ...chunk, offset }));
+        offset += chunk.data?.length ?? 0;
+      }
       seen.open -= 1;
     },
   };
@@ -46,11 +75,36 @@ test("reads only elements that wrote, a few at a time, and keeps each one's outp
 });
 
 test("tags each line once, whatever the chunks, and ends an unfinished line", async () => {
-  const { out } = await follow([chunks("a", "b\nc"), chunks("d\n")], true);
+  const { out } = await follow([chunks("a", "b\nc"), chunks("d\n")], { isTagged: true });
 
   expect(out).toBe("item0\tab\nitem0\tc\nitem1\td\n");
 });
 
 test("missing output is an error, although every element completed", async () => {
   await expect(follow([[{ skippedBytes: 5 }]])).rejects.toThrow("the output is incomplete");
+});
+
+test("waits for a node that restarts, and prints each byte once", async () => {
+  let failures = 0;
+  const isAway = (offset: number) => offset === 1 && failures++ === 0;
+
+  const seen = await follow([chunks("a", "b")], { isAway });
+
+  expect(seen).toMatchObject({ out: "ab", err: expect.stringContaining("waiting up to 30 s") });
+});
+
+test("gives up on a node that does not return", async () => {
+  const following = follow([chunks("a")], { isAway: () => true });
+
+  await expect(following).rejects.toThrow("the output is incomplete");
+});
+
+test("prints once why the last element waits, and its remedy", async () => {
+  const waiting = { waitingFor: "waits for a label", remedy: "nl agent --label a=b" };
+
+  const seen = await follow([], { before: [waiting, waiting] });
+
+  expect(seen.err).toBe(
+    "nl: array: waits for a label\nhint: start or restart a node with: nl agent --label a=b\n",
+  );
 });

@@ -9,14 +9,15 @@ import { cleanLine } from "../../engine/lib/clean-text.ts";
 import { nlError } from "../../engine/model/error-code.ts";
 import { formatCount } from "../../engine/ui/view/format.ts";
 import { Interrupted, UNREAD } from "../cli/interrupted.ts";
+import type { Invocation } from "../cli/invocation.ts";
 import { NlFailure } from "../cli/nl-failure.ts";
 import { asTyped } from "../cli/program-name.ts";
 import { EXIT_INTERRUPTED, EXIT_PARTLY_FAILED } from "../cli/report-error.ts";
 import type { World } from "../cli/world.ts";
 import { cancelOnInterrupt } from "../jobs/cancel-on-interrupt.ts";
 import { endSentence } from "../jobs/job-exit-code.ts";
-import { ProgressLine } from "../print/progress-line.ts";
-import { ElementProblems, failureOf, finishedCount, progressText } from "./array-report.ts";
+import { ArrayProgress } from "./array-progress.ts";
+import { ElementProblems, failureOf } from "./array-report.ts";
 import { ElementOutput } from "./element-output.ts";
 
 /**
@@ -29,6 +30,7 @@ const BATCH_SHARE = 1 / 10;
 
 type Following = {
   readonly client: Pick<Client, "waitElements" | "readOutput" | "cancelJob">;
+  readonly invocation?: Invocation;
   readonly world: World;
   readonly jobId: string;
   readonly inOrder: boolean;
@@ -43,7 +45,7 @@ type Problems = { readonly failures: ElementProblems; readonly gaps: ElementProb
 export async function followArray(following: Following): Promise<number> {
   const { client, world, jobId, isTagged, cancels } = following;
   const problems = { failures: new ElementProblems(), gaps: new ElementProblems() };
-  const progress = new Progress(world);
+  const progress = new ArrayProgress(following);
   const output = new ElementOutput({
     client,
     world,
@@ -66,7 +68,7 @@ export async function followArray(following: Following): Promise<number> {
         progress.clear();
         return report(array, problems, world);
       }
-      progress.show(array, batch.waitingFor);
+      await progress.show(array, batch);
     }
     throw new Interrupted(`${jobId} was not cancelled: nl map --attach ${jobId}`);
   } finally {
@@ -103,35 +105,6 @@ async function* batches(following: Following): AsyncGenerator<WaitElementsRespon
   }
 }
 
-/** The progress line. Without a terminal, it only prints once why nothing has finished yet. */
-class Progress {
-  readonly #world: World;
-  readonly #line: ProgressLine;
-  #start: { readonly at: number; readonly finished: number } | null = null;
-  #hasExplained = false;
-
-  constructor(world: World) {
-    this.#world = world;
-    this.#line = new ProgressLine(world);
-  }
-
-  show(array: Job, waitingFor: string): void {
-    const [at, finished] = [performance.now(), finishedCount(array)];
-    this.#start ??= { at, finished };
-    const perSecond = ((finished - this.#start.finished) * 1_000) / (at - this.#start.at || 1);
-    const why = cleanLine(waitingFor);
-    const text = [progressText(array, perSecond), why].filter(Boolean).join(": ");
-    this.#line.show(why === "" ? finished / (array.elements?.total || 1) : null, text);
-    if (why === "" || finished > 0 || this.#hasExplained || this.#world.errIsTerminal) return;
-    this.#hasExplained = true;
-    this.#world.err(`nl: ${array.id}: ${why}\n`);
-  }
-
-  clear(): void {
-    this.#line.clear();
-  }
-}
-
 function report(array: Job, { failures, gaps }: Problems, world: World): number {
   const { aborted, reason } = world.interrupted;
   if (aborted && reason === UNREAD) return EXIT_INTERRUPTED;
@@ -145,7 +118,7 @@ function report(array: Job, { failures, gaps }: Problems, world: World): number 
   if (aborted) return EXIT_INTERRUPTED;
   if (array.state !== "completed") return EXIT_PARTLY_FAILED;
   if (gaps.count === 0) return 0;
-  const hint = `to read the stored output: nl logs ${array.id}`;
+  const hint = `to read it again: nl map --attach ${array.id}; to run an item again: nl rerun ${array.id}/INDEX`;
   throw new NlFailure(nlError("output_incomplete", "the output is incomplete", hint));
 }
 

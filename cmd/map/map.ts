@@ -83,7 +83,14 @@ function attach(invocation: Invocation, world: World): Promise<number> {
   }
   return withClient({ invocation, world }, async (client) => {
     const jobId = await idOf(client, invocation.text("attach") ?? "");
-    return followArray({ client, world, jobId, ...printingOf(invocation), cancels: false });
+    return followArray({
+      client,
+      invocation,
+      world,
+      jobId,
+      ...printingOf(invocation),
+      cancels: false,
+    });
   });
 }
 
@@ -109,7 +116,14 @@ async function submit(invocation: Invocation, world: World): Promise<number> {
     await uploads.send(client);
     await submitted(client.submitJob({ jobId, spec }), { jobId, world, patienceMillis: 5_000 });
     if (!invocation.isSet("detach")) {
-      return followArray({ client, world, jobId, ...printingOf(invocation), cancels: true });
+      return followArray({
+        client,
+        invocation,
+        world,
+        jobId,
+        ...printingOf(invocation),
+        cancels: true,
+      });
     }
     printId(jobId, format, world);
     return interrupted.aborted ? EXIT_INTERRUPTED : 0;

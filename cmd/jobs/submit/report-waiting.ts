@@ -71,7 +71,11 @@ async function print(
   world.err(remedy === "" ? `${words}\n` : await withHint(waiting, options));
 }
 
-async function withHint({ words, remedy }: Waiting, { invocation, world }: ReportOptions) {
+/** The reason for a wait, and a second line with its remedy. */
+export async function withHint(
+  { words, remedy }: Pick<Waiting, "words" | "remedy">,
+  { invocation, world }: Pick<ReportOptions, "invocation" | "world">,
+): Promise<string> {
   const { remedyHint, targetedCluster } = await import("./remedy-hint.ts");
   const local = invocation === undefined ? null : targetedCluster(invocation, world);
   const hint = asTyped(remedyHint(remedy, local), world.env);

@@ -67,7 +67,7 @@ export async function runJob({ invocation, world, detach }: RunJob): Promise<num
     }
     if (whole.array !== null) {
       const { followNodes } = await import("../../map/follow-nodes.ts");
-      return await followNodes(client, jobId, world);
+      return await followNodes(client, jobId, { invocation, world });
     }
     const mayRepeat = invocation.isGiven("retries") || invocation.isGiven("on-lost");
     const output = new RunOutput({ jobId, world, mayRepeat });

@@ -62,13 +62,16 @@ function finishedElements(
     return err(nlError("invalid_argument", "invalid positions", "use the last response's"));
   }
   const { elements, next, open, waiter } = collect(view, job, request);
+  const why = elements.length > 0 ? null : whyWaiting(context);
+  const { id } = waiter ?? job;
   return ok({
     array: brief(job, view),
     elements,
     next,
     open,
     done: isOver(job) && next >= created && open.length === 0,
-    waitingFor: elements.length > 0 ? "" : whyWaiting(context).inWords((waiter ?? job).id),
+    waitingFor: why?.inWords(id) ?? "",
+    remedy: why?.of(id)?.remedy ?? "",
   });
 }
 

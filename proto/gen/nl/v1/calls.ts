@@ -73,6 +73,8 @@ export interface WaitElementsResponse {
   done: boolean;
   /** Why the first unfinished element waits, if none finished in time. */
   waitingFor: string;
+  /** The command that ends that wait, if only a change to a node can. */
+  remedy: string;
 }
 
 export interface FinishedElement {
@@ -491,7 +493,7 @@ export const WaitElementsRequest: MessageFns<WaitElementsRequest> = {
 };
 
 function createBaseWaitElementsResponse(): WaitElementsResponse {
-  return { array: undefined, elements: [], next: 0, open: [], done: false, waitingFor: "" };
+  return { array: undefined, elements: [], next: 0, open: [], done: false, waitingFor: "", remedy: "" };
 }
 
 export const WaitElementsResponse: MessageFns<WaitElementsResponse> = {
@@ -517,6 +519,9 @@ export const WaitElementsResponse: MessageFns<WaitElementsResponse> = {
     }
     if (message.waitingFor !== "") {
       writer.uint32(50).string(message.waitingFor);
+    }
+    if (message.remedy !== "") {
+      writer.uint32(58).string(message.remedy);
     }
     return writer;
   },
@@ -592,6 +597,14 @@ export const WaitElementsResponse: MessageFns<WaitElementsResponse> = {
             message.waitingFor = reader.string();
             continue;
           }
+          case 7: {
+            if (tag !== 58) {
+              break;
+            }
+
+            message.remedy = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -615,6 +628,7 @@ export const WaitElementsResponse: MessageFns<WaitElementsResponse> = {
     message.open = object.open?.map((e) => e) || [];
     message.done = object.done ?? false;
     message.waitingFor = object.waitingFor ?? "";
+    message.remedy = object.remedy ?? "";
     return message;
   },
 };

@@ -1,0 +1,53 @@
+import type { Job, WaitElementsResponse } from "../../engine/client/client.ts";
+import { cleanLine } from "../../engine/lib/clean-text.ts";
+import type { Invocation } from "../cli/invocation.ts";
+import type { World } from "../cli/world.ts";
+import { withHint } from "../jobs/submit/report-waiting.ts";
+import { ProgressLine } from "../print/progress-line.ts";
+import { finishedCount, progressText } from "./array-report.ts";
+
+type Options = {
+  readonly invocation?: Invocation;
+  readonly world: World;
+  /** The array has just been submitted, so every finished element counts towards the rate. */
+  readonly cancels: boolean;
+};
+
+/**
+ * The progress line. Without a terminal, it only prints once why an element waits. A remedy is
+ * printed once in either case, because the line is cut at the terminal's width.
+ */
+export class ArrayProgress {
+  readonly #options: Options;
+  readonly #line: ProgressLine;
+  readonly #explained = new Set<string>();
+  #start: { readonly at: number; readonly finished: number } | null;
+
+  constructor(options: Options) {
+    this.#options = options;
+    this.#line = new ProgressLine(options.world);
+    this.#start = options.cancels ? { at: performance.now(), finished: 0 } : null;
+  }
+
+  async show(array: Job, { waitingFor, remedy }: WaitElementsResponse): Promise<void> {
+    const [at, finished] = [performance.now(), finishedCount(array)];
+    this.#start ??= { at, finished };
+    const perSecond = ((finished - this.#start.finished) * 1_000) / (at - this.#start.at || 1);
+    const why = cleanLine(waitingFor);
+    if (why !== "") await this.#explain(`nl: ${array.id}: ${why}`, cleanLine(remedy));
+    const text = [progressText(array, perSecond), why].filter(Boolean).join(": ");
+    this.#line.show(why === "" ? finished / (array.elements?.total || 1) : null, text);
+  }
+
+  clear(): void {
+    this.#line.clear();
+  }
+
+  async #explain(words: string, remedy: string): Promise<void> {
+    const { world } = this.#options;
+    if (this.#explained.has(remedy) || (remedy === "" && world.errIsTerminal)) return;
+    this.#explained.add(remedy);
+    this.clear();
+    world.err(remedy === "" ? `${words}\n` : await withHint({ words, remedy }, this.#options));
+  }
+}
