@@ -10,7 +10,7 @@ export const exec = command({
   summary: "Run a command or a shell inside a running job",
   examples: [
     "nl exec 01j9xk5a",
-    "nl exec 01j9xk5a -- ls -la /work",
+    "nl exec 01j9xk5a -- ls -la /tmp",
     "nl exec 01j9xk5a -- tail -f /tmp/app.log",
     "nl exec -i 01j9xk5a -- sh -c 'cat >/tmp/more.csv' <more.csv",
   ],

@@ -1,6 +1,9 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
+import { run } from "../../cmd/jobs/run.ts";
+import { submit } from "../../cmd/jobs/submit.ts";
+import { map } from "../../cmd/map/map.ts";
 import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
 
@@ -36,6 +39,18 @@ function stepsOf(page: string): readonly Step[] {
 /** Printed before each command, to split the output of a page by command. */
 const MARK = "--- next command:";
 
+const EXAMPLE_FILES = {
+  "src/a": "",
+  "a.csv": "",
+  "config.json": "{}",
+  "query.sql": "",
+  "job.yaml": "run: date",
+};
+/** Another program, an existing object, or time. */
+const NEEDS_MORE = /make test|flac|generate-jobs|--secret|--attach|--type|sleep/;
+
+const shellEnv = () => ({ ...cluster.env, PATH: `${lab.path("bin")}:${cluster.env["PATH"]}` });
+
 describe("the manual", () => {
   beforeAll(async () => {
     mkdirSync(lab.path("bin"));
@@ -56,7 +71,7 @@ describe("the manual", () => {
 
       const shell = Bun.spawn(["sh", "-e", "-c", ["exec 2>&1", ...script].join("\n")], {
         cwd: directory,
-        env: { ...cluster.env, PATH: `${lab.path("bin")}:${cluster.env["PATH"]}` },
+        env: shellEnv(),
         stdin: "ignore",
       });
       const output = await shell.stdout.text();
@@ -70,6 +85,32 @@ describe("the manual", () => {
     },
     240_000,
   );
+
+  test("the examples of the commands that run jobs succeed, given the files that they name", async () => {
+    const examples = [run, map, submit]
+      .flatMap(({ strict }) => strict.examples)
+      .filter((example) => !NEEDS_MORE.test(example));
+
+    const failures = await Promise.all(
+      examples.map(async (example, at) => {
+        const cwd = lab.path(`example-${at}`);
+        for (const [name, text] of Object.entries(EXAMPLE_FILES)) {
+          mkdirSync(dirname(join(cwd, name)), { recursive: true });
+          writeFileSync(join(cwd, name), text);
+        }
+        const shell = Bun.spawn(["sh", "-c", `exec 2>&1; ${example}`], {
+          cwd,
+          env: shellEnv(),
+          stdin: "ignore",
+        });
+        const output = await shell.stdout.text();
+        return (await shell.exited) === 0 ? [] : `${example}: ${output}`;
+      }),
+    );
+
+    expect(examples.length).toBeGreaterThan(10);
+    expect(failures.flat()).toEqual([]);
+  }, 120_000);
 });
 
 const quoted = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`;
