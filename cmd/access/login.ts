@@ -6,6 +6,7 @@ import { command } from "../cli/command.ts";
 import { Interrupted } from "../cli/interrupted.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { NlFailure, orFail } from "../cli/nl-failure.ts";
+import { exemptLoopbackFromProxy } from "../cli/process/loopback-proxy.ts";
 import { programName } from "../cli/program-name.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { World } from "../cli/world.ts";
@@ -53,6 +54,7 @@ export const login = command({
     if (file !== undefined && unused !== undefined) {
       throw new UsageError(`--${unused} cannot be used with a token file`, "leave one of them out");
     }
+    exemptLoopbackFromProxy(process.env);
     const named = typed.replace(/^https:\/\/|\/+$/g, "");
     const address = /:\d+$/.test(named) ? named : `${named}:${HTTPS_PORT}`;
     const root = dataRoot(invocation.text("data"), world.env);

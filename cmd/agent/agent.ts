@@ -7,6 +7,7 @@ import { isWorkerOnly } from "../../engine/node/known-servers.ts";
 import { command } from "../cli/command.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { orFail } from "../cli/nl-failure.ts";
+import { exemptLoopbackFromProxy } from "../cli/process/loopback-proxy.ts";
 import { requireLinux } from "../cli/process/require-linux.ts";
 import { selfCommand } from "../cli/process/self-command.ts";
 import { EXIT_DISK, EXIT_FAILED } from "../cli/report-error.ts";
@@ -56,6 +57,7 @@ export const agent = command({
 
 async function runAgent(typed: Invocation, world: World): Promise<number> {
   requireLinux();
+  exemptLoopbackFromProxy(process.env);
   const started = await nodeSettings(typed, world);
   const { invocation, warnings } = started;
   const { config, reload } = runningSettings(typed, world, started);

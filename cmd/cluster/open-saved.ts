@@ -11,6 +11,7 @@ import {
 } from "../agent/settings/object-store-flags.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { orFail } from "../cli/nl-failure.ts";
+import { exemptLoopbackFromProxy } from "../cli/process/loopback-proxy.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { World } from "../cli/world.ts";
 import { decryptionKey } from "./backup-key.ts";
@@ -55,6 +56,7 @@ async function localPath(invocation: Invocation, world: World): Promise<string> 
   }
   const url = objectUrlOf("the URL", name);
   const access = storeAccessOf(invocation);
+  exemptLoopbackFromProxy(process.env);
   const directory = mkdtempSync(join(tmpdir(), "nl-backup-"));
   process.once("exit", () => rmSync(directory, { recursive: true, force: true }));
   const path = join(directory, "backup.age");

@@ -34,7 +34,10 @@ beforeAll(async () => {
   cluster = await LocalCluster.place(lab, "dev");
   writeFileSync(lab.path("node.yaml"), "notify-host: [hooks.example.com]\n");
   const up = ["up", "--nodes", "1", "--driver", "plain", "--port-base", `${cluster.portBase}`];
-  expect((await cluster.nl(up, { env: { NL_CONFIG: lab.path("node.yaml") } })).code).toBe(0);
+  // A receiver on loopback must be reached directly; nothing listens on the proxy's port.
+  const proxy = `http://127.0.0.1:${cluster.portBase + 9}`;
+  const env = { NL_CONFIG: lab.path("node.yaml"), HTTP_PROXY: proxy };
+  expect((await cluster.nl(up, { env })).code).toBe(0);
 }, LIMIT_MILLIS);
 
 test(
