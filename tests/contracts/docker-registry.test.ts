@@ -134,10 +134,13 @@ if (!isMissing("docker", "registry"))
 
       const { stdout } = await lab.run(["echo", "hi"], { image, pull: "always" });
 
+      writeFileSync(helper, "#!/bin/sh\necho the session has expired; exit 1\n");
+      const expired = await lab.run(["true"], { image, pull: "always" }).then(String, String);
       process.env["DOCKER_CONFIG"] = stranger;
       const always = await lab.run(["true"], { image, pull: "always" }).then(String, String);
       const missing = await lab.run(["echo", "there"], { image });
       expect(stdout).toBe("hi\n");
+      expect(expired).toEndWith("docker-credential-nltest failed: the session has expired");
       expect(always).toContain("cannot pull image");
       expect(missing.stdout).toBe("there\n");
     });

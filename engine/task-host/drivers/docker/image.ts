@@ -5,7 +5,7 @@ import type { StartFailure } from "../task-driver.ts";
 import { unlessAborted } from "../unless-aborted.ts";
 import type { ImageDefaults } from "./container.ts";
 import { isNotFound, missingImage, statusOf, textOf } from "./failure.ts";
-import { registryLogin, registryOf } from "./login.ts";
+import { type Login, registryLogin, registryOf } from "./login.ts";
 import { PullProgress } from "./progress.ts";
 
 type Preparing = {
@@ -28,11 +28,26 @@ export async function prepareImage(
     if (found !== null) return ok(found);
     if (!mayPull) return err({ kind: "no-image", detail: missingImage(image) });
   }
-  const fault = await pull(docker, image, preparing);
+  return pullImage(docker, image, preparing);
+}
+
+async function pullImage(
+  docker: Dockerode,
+  image: string,
+  preparing: Preparing,
+): Promise<Result<ImageDefaults, StartFailure>> {
+  preparing.onProgress(`pulling ${image}`);
+  // A public image needs no credentials, so failing to get them matters only if the pull fails.
+  const login = await registryLogin(registryOf(image), process.env);
+  const source = { image, login: login.ok ? login.value : undefined };
+  const fault = await pull(docker, source, preparing);
   const pulled = fault === null ? await findImage(docker, image, preparing.signal) : null;
-  return pulled === null
-    ? err({ kind: "no-image", detail: notPulled(image, fault ?? "") })
-    : ok(pulled);
+  if (pulled !== null) return ok(pulled);
+  const remedy = login.ok ? loginAdvice(image) : login.error;
+  return err({
+    kind: "no-image",
+    detail: `cannot pull image ${image} (${fault?.trim() ?? ""}): ${remedy}`,
+  });
 }
 
 /** Returns null if the image is not present. */
@@ -57,17 +72,14 @@ export async function findImage(
 /** Returns null on success, or else the error from the daemon or the registry. */
 async function pull(
   docker: Dockerode,
-  image: string,
+  { image, login }: { readonly image: string; readonly login: Login | undefined },
   { signal: abortSignal, onProgress }: Preparing,
 ): Promise<string | null> {
-  onProgress(`pulling ${image}`);
   const progress = new PullProgress((startProgress) =>
     onProgress(`pulling ${image} ${startProgress}`),
   );
   try {
-    const login = await registryLogin(registryOf(image), process.env);
-    if (!login.ok) return login.error;
-    const stream = await docker.createImage(login.value, { ...sourceOf(image), abortSignal });
+    const stream = await docker.createImage(login, { ...sourceOf(image), abortSignal });
     for await (const chunk of stream) progress.take(chunk.toString());
     return progress.fault;
   } catch (error) {
@@ -82,6 +94,6 @@ function sourceOf(image: string): { readonly fromImage: string; readonly tag?: s
   return isExact ? { fromImage: image } : { fromImage: image, tag: "latest" };
 }
 
-const notPulled = (image: string, fault: string): string =>
-  `cannot pull image ${image} (${fault.trim()}): check its name; if it is private, run ` +
+const loginAdvice = (image: string): string =>
+  "check its name; if it is private, run " +
   `\`docker login ${registryOf(image)}\` on that node as the user that runs nl`;

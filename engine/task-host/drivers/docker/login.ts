@@ -9,6 +9,9 @@ export type Login =
 /** The key under which Docker Hub credentials are stored. */
 const HUB = "https://index.docker.io/v1/";
 const HELPER_MILLIS = 10_000;
+/** In the protocol, only this output distinguishes "no credentials" from a failure. */
+const NOT_FOUND = "credentials not found in native keychain";
+const CAUSE_LENGTH_MAX = 200;
 
 /** The first part of a name is a registry if it looks like a hostname. */
 export function registryOf(image: string): string {
@@ -28,12 +31,16 @@ export async function registryLogin(
   const server = registry === "docker.io" ? HUB : registry;
   const helper = credHelpers[server] ?? credsStore;
   if (helper !== "") return askHelper(helper, server, env);
-  const kept = auths[server] ?? auths[`https://${server}`];
+  const kept =
+    auths[server] ?? Object.entries(auths).find(([key]) => hostOf(key) === hostOf(server))?.[1];
   if (kept === undefined) return ok(undefined);
   if (kept.identitytoken) return ok({ identitytoken: kept.identitytoken, serveraddress: server });
   const [username = "", ...password] = atob(kept.auth ?? "").split(":");
   return ok({ username, password: password.join(":"), serveraddress: server });
 }
+
+/** Older clients and other tools store a URL, such as `https://host/v1/`, as the key. */
+const hostOf = (key: string): string => key.replace(/^https?:\/\//, "").replace(/\/.*/, "");
 
 /** Docker's credential helper protocol: the server on stdin, the credentials as JSON on stdout. */
 async function askHelper(
@@ -49,16 +56,29 @@ async function askHelper(
     env,
     stdin: Buffer.from(server),
     stdout: "pipe",
-    stderr: "ignore",
+    stderr: "pipe",
     timeout: HELPER_MILLIS,
   });
-  const said = await new Response(asked.stdout).text();
-  // The helper has no credentials for this registry, as is usual for public images.
-  if ((await asked.exited) !== 0) return ok(undefined);
-  const { Username: username, Secret: secret } = JSON.parse(said);
-  return ok(
-    username === "<token>"
-      ? { identitytoken: secret, serveraddress: server }
-      : { username, password: secret, serveraddress: server },
-  );
+  const [output, errors] = await Promise.all([asked.stdout.text(), asked.stderr.text()]);
+  const exitCode = await asked.exited;
+  if (exitCode === 0) {
+    const login = parseLogin(output, server);
+    return login === null
+      ? err(`the credential helper ${program} did not print credentials as JSON`)
+      : ok(login);
+  }
+  if (output.trim() === NOT_FOUND) return ok(undefined);
+  const cause = (output.trim() || errors.trim() || `exit code ${exitCode}`).replace(/\s+/g, " ");
+  return err(`the credential helper ${program} failed: ${cause.slice(0, CAUSE_LENGTH_MAX)}`);
+}
+
+function parseLogin(json: string, serveraddress: string): Login | null {
+  try {
+    const { Username: username, Secret: secret } = JSON.parse(json);
+    return username === "<token>"
+      ? { identitytoken: secret, serveraddress }
+      : { username, password: secret, serveraddress };
+  } catch {
+    return null; // The parser's message would quote the output, which may be a secret.
+  }
 }

@@ -23,3 +23,14 @@ test("pull progress is in percent, or in bytes if the registry reports no total"
   expect(firstWord(layer(4_900_000))).toBe("4 MB");
   expect(firstWord(layer(1, 12_000_000, "Extracting"))).toBeUndefined();
 });
+
+test.each([{ error: "denied" }, { errorDetail: { message: "denied" } }])(
+  "%j in the stream fails the pull",
+  (item) => {
+    const progress = new PullProgress(() => {});
+
+    progress.take(`${JSON.stringify(item)}\n`);
+
+    expect(progress.fault).toBe("denied");
+  },
+);

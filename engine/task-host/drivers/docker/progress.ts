@@ -6,7 +6,9 @@ const MEGABYTE = 1_000_000;
 type Item = {
   readonly id?: string;
   readonly status?: string;
+  /** Deprecated in favour of `errorDetail`, but the only one that old daemons send. */
   readonly error?: string;
+  readonly errorDetail?: { readonly message?: string };
   readonly progressDetail?: { readonly current?: number; readonly total?: number };
 };
 
@@ -31,8 +33,9 @@ export class PullProgress {
     for (const line of lines) if (line.trim() !== "") this.#takeItem(JSON.parse(line));
   }
 
-  #takeItem({ id = "", status, error, progressDetail }: Item): void {
-    if (error !== undefined) this.fault = error;
+  #takeItem({ id = "", status, error, errorDetail, progressDetail }: Item): void {
+    if (errorDetail !== undefined) this.fault = errorDetail.message ?? error ?? "unknown error";
+    else if (error !== undefined) this.fault = error;
     const { current = 0, total = 0 } = progressDetail ?? {};
     // Extracted bytes were already counted when they were downloaded.
     if (current === 0 || status === "Extracting") return;
