@@ -2,7 +2,7 @@ import { type Dispatch, dispatch } from "./cli/dispatch.ts";
 import { requireUtf8Arguments } from "./cli/input/invalid-utf8.ts";
 import { prescanArgs } from "./cli/prescan-args.ts";
 import { handOverToCoreutils } from "./cli/process/coreutils-nl.ts";
-import { asTyped } from "./cli/program-name.ts";
+import { asTyped, impliedCommand } from "./cli/program-name.ts";
 import { report } from "./cli/report-error.ts";
 import { VERSION } from "./cli/version.ts";
 import type { World } from "./cli/world.ts";
@@ -11,7 +11,7 @@ import { TOPICS } from "./help/topics.ts";
 import { formatOf } from "./print/print.ts";
 import { tree } from "./tree.ts";
 
-const commandLine = process.argv.slice(2);
+const commandLine = [...impliedCommand(process.argv0, process.env), ...process.argv.slice(2)];
 await handOverToCoreutils(commandLine);
 if (asksVersionOnly(commandLine)) printVersion();
 else await start(commandLine);

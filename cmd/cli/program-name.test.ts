@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { asTyped, shellWord } from "./program-name.ts";
+import { asTyped, impliedCommand, shellWord } from "./program-name.ts";
 
 const FROM_CLONE = { NL_PROGRAM: "scripts/nl" };
 
@@ -19,4 +19,13 @@ test("a printed path stays one shell word when pasted", async () => {
     const shell = Bun.spawn(["sh", "-c", `printf %s ${shellWord(path)}`]);
     expect(await shell.stdout.text()).toBe(path);
   }
+});
+
+test("a link named nl-cancel is nl cancel, for the binary and from source", () => {
+  const fromSource = { NL_PROGRAM: "/home/ann/bin/nl-cancel" };
+
+  expect(impliedCommand("/home/ann/bin/nl-cancel", {})).toEqual(["cancel"]);
+  expect(impliedCommand("bun", fromSource)).toEqual(["cancel"]);
+  expect(impliedCommand("nl-linux-x64", FROM_CLONE)).toEqual([]);
+  expect(asTyped("nl ps", fromSource)).toBe("nl ps");
 });

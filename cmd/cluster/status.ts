@@ -15,14 +15,17 @@ import { readClusterFile } from "../dev-cluster/cluster-file.ts";
 import { dataRoot, forPeople } from "../dev-cluster/data-root.ts";
 import { agentPid } from "../dev-cluster/processes/node-process.ts";
 import { localNodeIds, restartHint } from "../dev-cluster/restart-hint.ts";
+import { printStatusWord } from "../jobs/status-word.ts";
 import { formatOf, printRecord } from "../print/print.ts";
 
 export const status = command({
   name: "status",
-  summary: "Show a summary of the cluster, its nodes and its jobs",
-  examples: ["nl status", "nl status -o json"],
+  summary: "Show a summary of the cluster, or a job's status: running, success or failed",
+  examples: ["nl status", "nl status -o json", "nl status 01j9xk5a"],
+  positionals: { name: "ID", min: 0, max: 1 },
   run: (invocation, world) =>
     withClient({ invocation, world }, async (client) => {
+      if (invocation.positionals.length > 0) return printStatusWord(client, { invocation, world });
       const format = formatOf(invocation);
       const [answer, nodes] = await Promise.all([client.getStatus(), nodesOf(client)]);
       const found = orFail(answer);

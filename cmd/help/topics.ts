@@ -32,6 +32,7 @@ export const TOPICS: ReadonlyMap<string, Page> = new Map([
   ["notifications", page(() => import("./notifications.md", { with: { type: "text" } }))],
   ["templates", page(() => import("./templates.md", { with: { type: "text" } }))],
   ["scripting", page(() => import("./scripting.md", { with: { type: "text" } }))],
+  ["integrations", page(() => import("./integrations.md", { with: { type: "text" } }))],
   ["rest-api", page(() => import("./rest-api.md", { with: { type: "text" } }))],
   ["typescript", page(() => import("./typescript.md", { with: { type: "text" } }))],
   ["terminal-ui", page(() => import("./terminal-ui.md", { with: { type: "text" } }))],

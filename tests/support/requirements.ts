@@ -27,6 +27,7 @@ export const TOOLS = {
   make: debian("make", "make"),
   parallel: debian("parallel", "parallel"),
   node: debian("node", "nodejs"),
+  python: debian("python3", "python3"),
   "openapi-python-client": python("openapi-python-client", "openapi-python-client==0.29.1"),
   schemathesis: python("schemathesis", "schemathesis==4.32.5"),
   snakemake: python(
