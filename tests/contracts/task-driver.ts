@@ -297,12 +297,20 @@ function limitsMemory(lab: DriverLab): void {
     const resources = { cpuMillis: 1000, memoryBytes: 64 * 1024 * 1024, pids: 20 };
     const script = "i=0; while [ $i -lt 100 ]; do sleep 2 & i=$((i+1)); done; wait; echo all";
 
-    const { exit, stdout, stderr } = await lab.run(sh(script), { resources });
+    const { stdout, stderr } = await lab.run(sh(script), { resources });
 
     expect(stdout).toBe("");
     expect(stderr.toLowerCase()).toContain("fork");
-    // Docker removes a container's cgroup before its exit is known.
-    expect(exit.hasHitPids ?? false).toBe(lab.driver.name !== "docker");
+  });
+
+  test("reports that a failed task hit the limit of processes", async () => {
+    const resources = { cpuMillis: 1000, memoryBytes: 64 * 1024 * 1024, pids: 20 };
+    // The task outlives the rejection, as a container's counter is gone when it has exited.
+    const started = await lab.start(["sleep", "60"], { resources });
+    await lab.open(started, sh("exec >/dev/null 2>&1; while :; do sleep 2 & done"));
+    await started.task.kill();
+
+    expect((await lab.end(started)).exit.hasHitPids).toBe(true);
   });
 }
 

@@ -65,7 +65,7 @@ export type TaskExit = MeasuredUse & {
   readonly signal: string;
   /** The kernel killed the task, or one of its processes, for exceeding the memory limit. */
   readonly oomKilled: boolean;
-  /** The kernel rejected a new process or thread. Unknown without a cgroup of nl's own. */
+  /** The kernel rejected a new process or thread. Unknown without a local cgroup. */
   readonly hasHitPids?: boolean;
   /** The task failed and left its /tmp full. */
   readonly hasFilledTmp?: boolean;

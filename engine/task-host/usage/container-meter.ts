@@ -32,7 +32,9 @@ const DAEMON_PAUSE_MILLIS = 100;
  */
 export function meterContainer(container: Container, root = CGROUPS): UsageMeter {
   // Trying the default locations first saves a request, during which a short task would finish.
-  let paths = defaultCgroup(container.id, root);
+  let paths = defaultPaths(container.id)
+    .map((path) => cgroupAt(root, () => path))
+    .find((found) => found !== null);
   let isLocated = false;
   const query = async (): Promise<UsageSample> => {
     await Bun.sleep(DAEMON_PAUSE_MILLIS);
@@ -47,18 +49,23 @@ export function meterContainer(container: Container, root = CGROUPS): UsageMeter
   return meter;
 }
 
-/** The host pids of a container, if it runs on this machine. */
-export function containerProcesses(id: string): readonly number[] {
-  const paths = defaultCgroup(id, CGROUPS);
-  if (paths === undefined) return [];
-  const directory = paths.kind === "v2" ? paths.directory : paths.memory;
-  return readKernelFile(`${directory}/cgroup.procs`).split("\n").filter(Boolean).map(Number);
+/** The directory of a container's cgroup, if that is in a default location on this machine. */
+export function containerCgroup(id: string, controller: string): string | null {
+  const candidates = defaultPaths(id).flatMap((path) => [
+    join(CGROUPS, path),
+    join(CGROUPS, controller, path),
+  ]);
+  return candidates.find((directory) => existsSync(directory)) ?? null;
 }
 
-const defaultCgroup = (id: string, root: string): CgroupPaths | undefined =>
-  [`docker/${id}`, `system.slice/docker-${id}.scope`]
-    .map((path) => cgroupAt(root, () => path))
-    .find((found) => found !== null);
+/** The host pids of a container; none if `containerCgroup` finds nothing. */
+export function containerProcesses(id: string): readonly number[] {
+  const directory = containerCgroup(id, "pids");
+  const pids = directory === null ? "" : readKernelFile(`${directory}/cgroup.procs`);
+  return pids.split("\n").filter(Boolean).map(Number);
+}
+
+const defaultPaths = (id: string) => [`docker/${id}`, `system.slice/docker-${id}.scope`];
 
 /** The pid of a remote container is that of an unrelated process here, so the id must match. */
 async function locate(container: Container, root: string): Promise<CgroupPaths | null> {

@@ -11,6 +11,7 @@ import { openInContainer } from "./exec.ts";
 import { isAlreadySo, isNotFound, statusOf, textOf } from "./failure.ts";
 import type { ContainerOutput } from "./output.ts";
 import type { DaemonLife } from "./watch.ts";
+import { watchPids } from "./watch-pids.ts";
 
 /** The daemon closes the stream with the container; a broken connection must not hang us. */
 const STREAM_END_MILLIS = 5000;
@@ -36,12 +37,13 @@ export function containerTask(parts: Parts): RunningTask {
     parts.launch,
     () => containerProcesses(container.id).find((pid) => innermostPid(pid) === 1) ?? null,
   );
+  const pids = watchPids(container.id);
   const exited = async (): Promise<TaskExit> => {
     const exiting = exitOf(parts);
     const outputEnded = readToEnd(parts, exiting);
     const ended = await exiting;
     const hasFilledTmp = tmp(ended.exitCode !== 0);
-    const exit = { ...ended, ...largerUse(ended, meter.stop()), hasFilledTmp };
+    const exit = { ...ended, ...largerUse(ended, meter.stop()), hasFilledTmp, hasHitPids: pids() };
     await Promise.race([outputEnded, Bun.sleep(STREAM_END_MILLIS)]);
     return exit;
   };
