@@ -2,6 +2,7 @@ import { describe, expect, test } from "bun:test";
 import type { NodeId } from "../model/ids.ts";
 import type { JobSpec } from "../model/job-spec.ts";
 import type { RegisterNode } from "../state/command.ts";
+import { FEATURE_LEVEL } from "../state/feature-level.ts";
 import { job, node, nodeInfo, TestCluster } from "../state/testing/test-cluster.ts";
 import type { PlanInput } from "./plan.ts";
 import { WhyWaiting } from "./why-waiting.ts";
@@ -27,6 +28,15 @@ describe("why a job waits", () => {
   };
   const ask = (cluster: TestCluster, number: number, change: Partial<PlanInput> = {}) =>
     waitReason(cluster, change).of(job(number));
+
+  test("an array says that its list of items is on no node, as after a restore", () => {
+    const cluster = new TestCluster({ nodes: 1, featureLevel: FEATURE_LEVEL });
+    const array = { count: 2, items: [], only: [], maxParallel: 0, itemsHash: "a".repeat(64) };
+
+    cluster.submit(1, { array });
+
+    expect(ask(cluster, 1)?.words).toStartWith("waits for its list of items, which no node has");
+  });
 
   test("reports the obstacle on every node", () => {
     const cluster = clusterOf(

@@ -17,6 +17,7 @@ import {
   obstacleFor,
   permanentObstacle,
 } from "./feasibility.ts";
+import { awaitedItems } from "./inputs/awaited-items.ts";
 import { inputObstacle } from "./inputs/input-obstacle.ts";
 import { MissingUnits } from "./missing-units.ts";
 
@@ -59,7 +60,8 @@ export class WhyWaiting {
     const { view, now } = this.#input;
     const job = view.jobs.get(jobId);
     if (job === undefined) return null;
-    const node = this.#awaitedInput(job) ?? startProgress(view, job);
+    const node =
+      this.#awaitedInput(job) ?? awaitedItems(this.#input, job) ?? startProgress(view, job);
     if (node !== null) return { words: node, position: 0, nodes: [] };
     if (job.state !== "pending") return null;
     const kept = keptBy(view, job, now) ?? keptByQuota(view, job) ?? keptByArray(view, job);
