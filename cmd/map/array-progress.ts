@@ -6,6 +6,8 @@ import { withHint } from "../jobs/submit/report-waiting.ts";
 import { ProgressLine } from "../print/progress-line.ts";
 import { finishedCount, progressText } from "./array-report.ts";
 
+const REASONS_MAX = 8;
+
 type Options = {
   readonly invocation?: Invocation;
   readonly world: World;
@@ -14,7 +16,7 @@ type Options = {
 };
 
 /**
- * The progress line. Without a terminal, it only prints once why an element waits. A remedy is
+ * The progress line. Without a terminal, it only prints each reason for a wait once. A remedy is
  * printed once in either case, because the line is cut at the terminal's width.
  */
 export class ArrayProgress {
@@ -45,8 +47,11 @@ export class ArrayProgress {
 
   async #explain(words: string, remedy: string): Promise<void> {
     const { world } = this.#options;
-    if (this.#explained.has(remedy) || (remedy === "" && world.errIsTerminal)) return;
-    this.#explained.add(remedy);
+    // A position in the queue changes, but is the same reason.
+    const reason = remedy || words.replace(/: \S+ in the queue$|\d+/g, "");
+    const isShown = this.#explained.has(reason) || (remedy === "" && world.errIsTerminal);
+    if (isShown || this.#explained.size === REASONS_MAX) return;
+    this.#explained.add(reason);
     this.clear();
     world.err(remedy === "" ? `${words}\n` : await withHint({ words, remedy }, this.#options));
   }

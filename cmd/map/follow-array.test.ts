@@ -108,3 +108,11 @@ test("prints once why the last element waits, and its remedy", async () => {
     "nl: array: waits for a label\nhint: start or restart a node with: nl agent --label a=b\n",
   );
 });
+
+test("a position in the queue is printed once, and does not hide a later reason", async () => {
+  const reasons = ["3rd in the queue", "first in the queue", "waits for n2"];
+
+  const { err } = await follow([], { before: reasons.map((waitingFor) => ({ waitingFor })) });
+
+  expect(err).toBe("nl: array: 3rd in the queue\nnl: array: waits for n2\n");
+});
