@@ -2,6 +2,7 @@ import {
   type Defaultable,
   hasBuiltInValue,
 } from "../../../../engine/model/job-fields/explicit-fields.ts";
+import { formatNumber } from "../../../../engine/model/job-fields/format-value.ts";
 import { SPEC_DEFAULTS } from "../../../../engine/model/job-fields/spec-defaults.ts";
 import type { JobSpec } from "../../../../engine/model/job-spec.ts";
 import type { World } from "../../../cli/world.ts";
@@ -92,10 +93,10 @@ function defaultsOf(spec: JobSpec, cluster: ClusterDefaults): readonly string[] 
   const { pids } = SPEC_DEFAULTS.resources;
   const isOmitted = (field: Defaultable): boolean =>
     hasBuiltInValue(spec, field) && !spec.explicit.includes(field);
-  const hours = (cluster.timeoutMillis || timeoutMillis) / 3_600_000;
+  const timeout = formatNumber("duration", cluster.timeoutMillis || timeoutMillis);
   const memoryBytes = cluster.memoryBytes || resources.memoryBytes;
   return [
-    isOmitted("timeout") ? `a timeout of ${hours}h (--timeout)` : "",
+    isOmitted("timeout") ? `a timeout of ${timeout} (--timeout)` : "",
     isOmitted("memory") ? `${memoryBytes / 2 ** 20} MiB (--memory)` : "",
     resources.pids === pids ? `${pids} processes (--pids)` : "",
     network === "none" && driver !== "plain" ? "no network (--network)" : "",
