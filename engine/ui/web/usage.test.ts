@@ -37,3 +37,11 @@ test("what was not measured is unknown, not 0", () => {
     memory: "– / 256 MiB",
   });
 });
+
+test("a finished job shows the reservation that memory_max raised, as nl top does", () => {
+  const attempts = [{ memoryBytes: 512 * MIB }] as Job["attempts"];
+
+  const { memory } = usageTexts(job({ attempts, used: { peakMemoryBytes: 300 * MIB } }), null);
+
+  expect(memory).toBe("300 MiB / 512 MiB");
+});

@@ -2,6 +2,7 @@ import { createContext } from "react";
 import type { Job } from "../../client/client.ts";
 import type { LiveUsageRecord } from "../../records/live-usage-schema.ts";
 import { formatBytes } from "../view/format.ts";
+import { formatCores, reservationOf } from "../view/usage/usage-lines.ts";
 import { every, useRequest } from "./use-request.ts";
 
 const POLL_MILLIS = 2_000;
@@ -17,7 +18,7 @@ export function useLiveUsage(isWanted: boolean, now: number): LiveUsageRecord | 
 }
 
 export const coresText = (millis: number | null): string =>
-  millis === null ? UNKNOWN : String(Math.round(millis / 10) / 100);
+  millis === null ? UNKNOWN : formatCores(millis);
 
 export const bytesText = (bytes: number | null): string =>
   bytes === null ? UNKNOWN : formatBytes(bytes);
@@ -32,10 +33,10 @@ export function usageTexts(
   const used = job.finishedAt > 0 ? job.used : undefined;
   const cpu = live?.cpuUsedMillis ?? averageCpu(job, used?.cpuTimeMillis);
   const memory = live?.memoryUsedBytes ?? (used?.peakMemoryBytes || null);
-  const reserved = live?.memoryReservedBytes ?? job.spec?.memoryBytes ?? null;
+  const reserved = reservationOf(job, live);
   return {
-    cpu: `${coresText(cpu)} / ${coresText(job.spec?.cpuMillis ?? null)}`,
-    memory: `${bytesText(memory)} / ${bytesText(reserved)}`,
+    cpu: `${coresText(cpu)} / ${coresText(reserved.cpu || null)}`,
+    memory: `${bytesText(memory)} / ${bytesText(reserved.memory || null)}`,
   };
 }
 

@@ -1,4 +1,4 @@
-import type { Job, Node } from "../../../client/client.ts";
+import type { Job, JobUsage, Node } from "../../../client/client.ts";
 import { formatDuration } from "../../../lib/format-duration.ts";
 import { fit, formatBytes } from "../format.ts";
 import { type Line, plainLine, span } from "../line.ts";
@@ -29,15 +29,21 @@ export function nodeResources({ id }: Node, usage: LiveUsage | null): Resources 
   };
 }
 
-/** A job's total is its reservation, which `memory_max` may have raised above the spec's. */
-export function jobResources(
-  { id, spec, state, attempts }: Job,
-  usage: LiveUsage | null,
-): Resources {
-  const live = state === "running" ? usage?.jobs.get(id) : undefined;
-  const cpu = live?.cpuReservedMillis ?? spec?.cpuMillis ?? 0;
-  const memory =
-    live?.memoryReservedBytes ?? attempts.at(-1)?.memoryBytes ?? spec?.memoryBytes ?? 0;
+/** `memory_max` may have raised a job's reservation above the spec's. */
+export function reservationOf(
+  { spec, attempts }: Job,
+  live: Pick<JobUsage, "cpuReservedMillis" | "memoryReservedBytes"> | undefined,
+): { readonly cpu: number; readonly memory: number } {
+  return {
+    cpu: live?.cpuReservedMillis ?? spec?.cpuMillis ?? 0,
+    memory: live?.memoryReservedBytes ?? attempts.at(-1)?.memoryBytes ?? spec?.memoryBytes ?? 0,
+  };
+}
+
+/** A job's total is its reservation. */
+export function jobResources(job: Job, usage: LiveUsage | null): Resources {
+  const live = job.state === "running" ? usage?.jobs.get(job.id) : undefined;
+  const { cpu, memory } = reservationOf(job, live);
   return {
     cpu: { used: live?.cpuUsedMillis, reserved: cpu, total: cpu },
     memory: { used: live?.memoryUsedBytes, reserved: memory, total: memory },
