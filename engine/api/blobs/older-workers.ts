@@ -27,8 +27,12 @@ export class OlderWorkers {
       const bundle: Bundle = { request: null, release: () => {} };
       this.#bundles.set(attemptId, bundle);
       context.data.stager.stage(request, (staged) => {
-        fill(context.data, bundle, { request, staged }).catch(() =>
-          this.#bundles.delete(attemptId),
+        fill(context.data, bundle, { request, staged }).then(
+          () => {
+            // The attempt has finished meanwhile, and `prune` had nothing to release yet.
+            if (this.#bundles.get(attemptId) !== bundle) bundle.release();
+          },
+          () => this.#bundles.delete(attemptId),
         );
       });
     }
