@@ -19,6 +19,8 @@ test.each([
   "su|bob|--command=echo {}",
   "python3|-u|-c|print('{}')",
   "perl|-ne|print {}",
+  "ssh|-p|22|host|gzip|{}",
+  "awk|-F|,|/{}/|log",
 ])("rejects a placeholder in the script of %s", (line) => {
   expect(errorOf(line)).toContain("would run as code");
 });
@@ -28,6 +30,10 @@ test.each([
   "sh|script.sh|-c|{}",
   "python3|tool.py|-c|{}",
   "gzip|-c|{}",
+  "ssh|-i|key|-n|{}|uptime",
+  "awk|-v|item={}|/x/|{}",
+  "awk|-f|script|{}",
+  "grep|awk|{}",
   "grep|-E|a{2}|{}",
 ])("accepts %s", (line) => {
   expect(errorOf(line)).toBe("");

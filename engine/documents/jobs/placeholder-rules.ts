@@ -5,6 +5,7 @@ import { type SpecError, specError } from "./spec-error.ts";
 
 const SHELL = /^(?:r?ba|da|a|z|m?k|t?c|fi|ya)?sh$/;
 const SHELL_HINT = `use "$NL_ARRAY_ITEM" in the script: sh -c 'wc -l <"$NL_ARRAY_ITEM"'`;
+const SSH_HINT = `quote it for the remote shell: bash -c 'ssh HOST gzip "$(printf %q "$NL_ARRAY_ITEM")"'`;
 const OTHER_HINT = "pass the item as an argument after the script, or read NL_ARRAY_ITEM";
 
 /** Programs other than shells that run the value of an option as code, and those options. */
@@ -45,6 +46,9 @@ type Script = { readonly text: string; readonly hint: string };
 
 /** The script among the words from `first` on, if the program takes one. */
 function scriptOf(program: string, words: readonly string[], first: number): Script | null {
+  // Elsewhere in a command, these names are more likely data, as in `grep ssh {}`.
+  const ofOperands = first === 1 ? operandScript(program, words.slice(1)) : null;
+  if (ofOperands !== null) return ofOperands;
   if (SHELL.test(program)) return { text: shellScript(words.slice(first)), hint: SHELL_HINT };
   const [, option, hint] = INTERPRETERS.find(([name]) => name.test(program)) ?? [];
   if (option === undefined || hint === undefined) return null;
@@ -56,6 +60,27 @@ function scriptOf(program: string, words: readonly string[], first: number): Scr
     (word, i) => option.test(own[i - 1] ?? "") || option.test(word.split("=", 1)[0] ?? ""),
   );
   return { text: scripts.join(" "), hint };
+}
+
+/** Programs whose operands are code without any option. */
+function operandScript(program: string, words: readonly string[]): Script | null {
+  if (program === "ssh") {
+    const [, ...remote] = operandsOf(
+      words,
+      /^-[46AaCfGgKkMNnqsTtVvXxYy]*[BbcDEeFIiJLlmOoPpQRSWw]$/,
+    );
+    return { text: remote.join(" "), hint: SSH_HINT };
+  }
+  if (!/^[gmn]?awk$/.test(program) || words.some((word) => /^(?:-f|--file)/.test(word)))
+    return null;
+  return { text: operandsOf(words, /^-[Fv]$/)[0] ?? "", hint: "use awk -v item={} 'SCRIPT'" };
+}
+
+/** The words after the options. */
+function operandsOf(words: readonly string[], takesValue: RegExp): readonly string[] {
+  let at = 0;
+  while (words[at]?.startsWith("-")) at += takesValue.test(words[at] ?? "") ? 2 : 1;
+  return words.slice(at);
 }
 
 const isOperand = (word: string, before = ""): boolean =>
