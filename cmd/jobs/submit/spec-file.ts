@@ -177,7 +177,7 @@ async function readBounded(file: string): Promise<string> {
     nlError(
       "too_large",
       `${file} is larger than ${FILE_BYTES_MAX} bytes`,
-      "a file must contain a single job spec",
+      "a file must contain a single job spec; for a long list of items, use array.items_file",
     ),
   );
 }
