@@ -105,10 +105,10 @@ export class Listeners {
   async #openPlainly({ api, onBug, platform, nodeId, clusterId }: WebDeps): Promise<void> {
     const { compat } = this.#options.config;
     if (compat === null || compat.plainPort === null) return;
-    const { clock, random } = platform;
+    const { clock, random, timers } = platform;
     const everybody = plainCaller(compat);
     const { access } = this;
-    const options = { api, onBug, clock, random, nodeId, clusterId, everybody, access };
+    const options = { api, onBug, clock, random, timers, nodeId, clusterId, everybody, access };
     this.#plain = await listenPlainly(compat.plainPort, compat, options);
     if (this.#plain !== null) return;
     const port = compat.plainPort;

@@ -354,10 +354,10 @@ function serve({ parts, platform, replica, links, server, listeners, metrics, au
   const { clusterId, nodeId } = identity;
   const served = { api, clusterId, clock: platform.clock, onBug };
   registerApi(server.server, served);
-  const { random } = platform;
+  const { random, timers } = platform;
   const { access } = listeners;
   if (config.compat !== null) {
-    registerCompat(server.server, config.compat, { ...served, nodeId, random, access });
+    registerCompat(server.server, config.compat, { ...served, nodeId, random, timers, access });
   }
   return { api, duties, warnings, store, objects };
 }

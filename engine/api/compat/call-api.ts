@@ -5,6 +5,7 @@ import type { NlError } from "../../model/error-code.ts";
 import type { NodeId } from "../../model/ids.ts";
 import type { Clock } from "../../platform/clock.ts";
 import type { Random } from "../../platform/random.ts";
+import type { Timers } from "../../platform/timers.ts";
 import type { Api } from "../pipeline/api.ts";
 import type { Caller } from "../pipeline/caller.ts";
 
@@ -13,8 +14,17 @@ export type CompatCall = {
   readonly api: Api;
   readonly caller: Caller;
   readonly nodeId: NodeId;
-  readonly platform: { readonly clock: Clock; readonly random: Random };
+  readonly platform: { readonly clock: Clock; readonly random: Random; readonly timers: Timers };
 };
+
+/** The same call with a new deadline, for one step of a call that has several. */
+export const withTimeout = (compatCall: CompatCall, millis: number): CompatCall => ({
+  ...compatCall,
+  caller: {
+    ...compatCall.caller,
+    deadlineMillis: compatCall.platform.clock.monotonicMillis() + millis,
+  },
+});
 
 type Rpc<Req, Res> = {
   readonly path: string;

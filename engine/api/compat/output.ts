@@ -8,7 +8,12 @@ const OUTPUT_MILLIS_MAX = 5_000;
 
 const STDERR = 2;
 
-type Chunks = { readonly output: Buffer; readonly error: string };
+type Chunks = {
+  readonly output: Buffer;
+  readonly stderr: string;
+  /** Standard error, followed by the reason of a failure. */
+  readonly error: string;
+};
 type Both = { readonly output: string; readonly error: string };
 
 /** The job's output so far (the tail, if it is long) and, for a failed job, the reason. */
@@ -27,7 +32,8 @@ export async function readBytes(
   job: Job,
   tailBytes = OUTPUT_BYTES_MAX,
 ): Promise<Chunks> {
-  if (job.startedAt === 0) return { output: Buffer.alloc(0), error: job.detail };
+  const hasRun = job.startedAt > 0 || job.attempts.some(({ startedAt }) => startedAt > 0);
+  if (!hasRun) return { output: Buffer.alloc(0), stderr: "", error: job.detail };
   const request = ReadOutputRequest.fromPartial({ jobId: job.id, tailBytes });
   const signal = AbortSignal.timeout(OUTPUT_MILLIS_MAX);
   const output: Uint8Array[] = [];
@@ -35,17 +41,17 @@ export async function readBytes(
   let end = 0;
   let missing = 0;
   for await (const chunk of api.readOutput({ ...caller, signal }, request)) {
-    if (!chunk.ok) return { output: Buffer.concat(output), error: chunk.error.message };
+    if (!chunk.ok) return { output: Buffer.concat(output), stderr: "", error: chunk.error.message };
     const { stream, data, offset, skippedBytes } = chunk.value;
     missing += Math.max(offset - end, skippedBytes);
     end = offset + data.length;
     (stream === STDERR ? errors : output).push(data);
   }
-  const notes = [text(errors), job.state === "failed" ? reason(job) : "", lost(job, missing)];
-  return { output: Buffer.concat(output), error: notes.filter(Boolean).join("\n") };
+  const stderr = Buffer.concat(errors).toString("utf8");
+  const notes = [job.state === "failed" ? reason(job) : "", lost(job, missing)].filter(Boolean);
+  const lines = notes.length === 0 ? [stderr] : [stderr.trimEnd(), ...notes].filter(Boolean);
+  return { output: Buffer.concat(output), stderr, error: lines.join("\n") };
 }
-
-const text = (chunks: readonly Uint8Array[]): string => Buffer.concat(chunks).toString("utf8");
 
 const reason = ({ detail, exitCode }: Job): string =>
   detail || `exit code ${exitCode ?? "unknown"}`;

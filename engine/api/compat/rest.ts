@@ -5,6 +5,7 @@ import { JobsService, ListJobsRequest } from "../../../proto/gen/nl/v1/jobs.ts";
 import { ok, type Result } from "../../lib/result.ts";
 import { ERROR_CODES, type NlError } from "../../model/error-code.ts";
 import type { CompatSettings } from "../../model/node/node-config.ts";
+import { health, probeCaller } from "../http/health.ts";
 import { DEADLINE_MILLIS, identify } from "../http/identify.ts";
 import { readDocument, validate } from "../http/input.ts";
 import { problemResponse } from "../http/problem.ts";
@@ -35,10 +36,12 @@ export function serveCompat(app: Hono<Bound>, deps: WebDeps, compat: CompatSetti
     return answer({ api, nodeId, platform, caller: caller.value }, context);
   };
   if (compat.clients.includes("conductor")) serveConductor(app, answering);
-  if (compat.clients.includes("nomad-lite")) serveNomadLite(app, answering);
+  if (compat.clients.includes("nomad-lite")) serveNomadLite(app, deps, answering);
 }
 
-function serveNomadLite(app: Hono<Bound>, answering: Answering): void {
+function serveNomadLite(app: Hono<Bound>, deps: WebDeps, answering: Answering): void {
+  app.get("/health/live", () => Response.json({ status: "ok" }));
+  app.get("/health/ready", () => showReadiness(deps));
   app.get("/api/cluster", answering(showCluster));
   app.get("/api/jobs", answering(showJobs));
   app.post("/api/jobs", answering(submit));
@@ -59,6 +62,15 @@ async function callerOf(
   return ok({ principal, shown: null, deadlineMillis, signal: req.raw.signal, forwarded: false });
 }
 
+/** nl's own readiness check, with nomad-lite's response body. */
+async function showReadiness(deps: WebDeps): Promise<Response> {
+  const { ok: isReady, status } = await health(deps);
+  if (!isReady) return Response.json({ status: "no_leader", leader_id: null }, { status });
+  const { api, nodeId, platform } = deps;
+  const cluster = await getClusterStatus({ api, nodeId, platform, caller: probeCaller(deps) });
+  return Response.json({ status: "ok", leader_id: (cluster.ok && cluster.value.leaderId) || null });
+}
+
 async function showCluster(compatCall: CompatCall): Promise<Response> {
   const status = await callApi(compatCall, ClusterService.getStatus, {});
   if (!status.ok) return problemResponse(status.error);
@@ -66,16 +78,16 @@ async function showCluster(compatCall: CompatCall): Promise<Response> {
   if (!cluster.ok) return problemResponse(cluster.error);
   const numbers = await callForNumbers(compatCall);
   if (!numbers.ok) return problemResponse(numbers.error);
-  const { role, commitIndex, appliedIndex, firstIndex, lastIndex } = status.value;
+  const { role, commitIndex, appliedIndex, lastIndex } = status.value;
   const { currentTerm, leaderId, nodes } = cluster.value;
   return Response.json({
     node_id: numbers.value.of(compatCall.nodeId),
-    role,
+    role: role === "precandidate" ? "candidate" : role,
     current_term: currentTerm,
     leader_id: leaderId === 0 ? null : leaderId,
     commit_index: commitIndex,
     last_applied: appliedIndex,
-    log_length: lastIndex - firstIndex + 1,
+    log_length: lastIndex,
     nodes: nodes.map(({ nodeId, address, isAlive }) => ({
       node_id: nodeId,
       address,

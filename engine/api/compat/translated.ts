@@ -3,6 +3,7 @@ import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import type { NodeId } from "../../model/ids.ts";
 import type { Random } from "../../platform/random.ts";
+import type { Timers } from "../../platform/timers.ts";
 import type { Access } from "../../security/tokens/access.ts";
 import { type GrpcApiOptions, handleUnary } from "../grpc/register-api.ts";
 import type { Caller } from "../pipeline/caller.ts";
@@ -11,17 +12,18 @@ import type { CompatCall } from "./call-api.ts";
 export type CompatOptions = GrpcApiOptions & {
   readonly nodeId: NodeId;
   readonly random: Random;
+  readonly timers: Timers;
   readonly access: Pick<Access, "verify">;
 };
 
 export const compatCall = (
-  { api, nodeId, clock, random }: CompatOptions,
+  { api, nodeId, clock, random, timers }: CompatOptions,
   caller: Caller,
 ): CompatCall => ({
   api,
   nodeId,
   caller,
-  platform: { clock, random },
+  platform: { clock, random, timers },
 });
 
 type Rpc<Req, Res> = {
@@ -41,8 +43,16 @@ export const translated = <Req, Res>(
     const request = decode(rpc, call.request);
     if (!request.ok) return request;
     const answer = await operation(compatCall(options, named.value), request.value);
-    return answer.ok ? ok(rpc.responseSerialize(answer.value)) : answer;
+    if (answer.ok) return ok(rpc.responseSerialize(answer.value));
+    return err(withHint(answer.error, named.value.principal === options.everybody));
   });
+
+/** These clients print only the message. The port without TLS gets its role from a setting. */
+function withHint(error: NlError, isAnonymous: boolean): NlError {
+  const needsRole = isAnonymous && error.code === "forbidden";
+  const hint = needsRole ? "use a certificate, or change the node's --compat-role" : error.hint;
+  return hint === "" ? error : { ...error, message: `${error.message} (${hint})` };
+}
 
 /** A token takes precedence over the port or the certificate of the connection. */
 async function byToken(

@@ -22,6 +22,8 @@ import { ExecSessions } from "../../task-host/exec/exec-sessions.ts";
 type FakeTask = {
   status: TaskStatus;
   output: Buffer;
+  /** The stream of the whole output. */
+  stream: OutputChunk["stream"];
   readonly leavesFiles: boolean;
   readonly changed: Set<() => void>;
 };
@@ -104,8 +106,13 @@ export class FakeTaskHost
     return this.#secrets.get(jobId);
   }
 
-  write(attemptId: AttemptId, text: string | Uint8Array): void {
+  write(
+    attemptId: AttemptId,
+    text: string | Uint8Array,
+    stream: OutputChunk["stream"] = "stdout",
+  ): void {
     const task = this.#task(attemptId);
+    task.stream = stream;
     task.output = Buffer.concat([task.output, Buffer.from(text)]);
     for (const notify of [...task.changed]) notify();
   }
@@ -163,7 +170,7 @@ export class FakeTaskHost
       const isFinished = task.status.phase === "exited";
       const data = task.output.subarray(offset);
       const complete = isFinished || !follow;
-      yield { offset, stream: "stdout", data, skippedBytes: 0, skippedCause: "", complete };
+      yield { offset, stream: task.stream, data, skippedBytes: 0, skippedCause: "", complete };
       offset += data.length;
       if (complete || signal.aborted) return;
       await new Promise<void>((resolve) => {
@@ -190,6 +197,7 @@ export class FakeTaskHost
     this.#tasks.set(attemptId, {
       status,
       output: Buffer.alloc(0),
+      stream: "stdout",
       leavesFiles: spec.artifacts.length > 0,
       changed: new Set(),
     });

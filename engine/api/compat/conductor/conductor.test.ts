@@ -87,7 +87,7 @@ test("a failed job is in the dead-letter queue, and a retry is a new job", async
   const again = retried.message.split(" ").at(-1) ?? "";
   await once(again, "running");
   const cancelled = await call(plain, RPC.cancelJob, { jobId: again });
-  await once(again, "cancelled");
+  const afterwards = await call(plain, RPC.getJobStatus, { jobId: again });
   const newest = { statusFilter: "", limit: 1, offset: 0 };
   const pages = [
     await call(plain, RPC.listJobs, newest),
@@ -99,10 +99,24 @@ test("a failed job is in the dead-letter queue, and a retry is a new job", async
     [jobId, "exit code 3"],
   ]);
   expect(dlqJobs).toBe(1);
+  expect(afterwards.job?.status).toBe("cancelled");
   expect((await call(plain, RPC.listDlq, { limit: 0, offset: 0 })).total).toBe(0);
   expect([retried.success, cancelled.success]).toEqual([true, true]);
   expect(pages.map(({ jobs }) => jobs.map(({ id }) => id))).toEqual([[again], [jobId], [jobId]]);
   expect(await rejection(RPC.retryFromDlq, { jobId: again })).toBe(status.FAILED_PRECONDITION);
+});
+
+test("a job that waits for a retry reports why its attempt failed", async () => {
+  const { jobId } = await call(plain, RPC.submitJob, { ...SUBMISSION, maxRetries: 3 });
+  await once(jobId, "running");
+
+  const attempt = attemptId(jobId as JobId, 1);
+  cluster.nodes[0]?.tasks.write(attempt, "trying\nno such image\n", "stderr");
+  cluster.nodes[0]?.tasks.exit(attempt, 3);
+  const waiting = await once(jobId, "pending");
+  await call(plain, RPC.cancelJob, { jobId });
+
+  expect(waiting.errorMessage).toBe("exit code 3: no such image");
 });
 
 test("errors have Conductor's codes, and its workers get a migration hint", async () => {
@@ -110,6 +124,8 @@ test("errors have Conductor's codes, and its workers get a migration hint", asyn
 
   await expect(call(plain, RPC.registerWorker, worker)).rejects.toThrow("nl agent --roles worker");
   expect(await rejection(RPC.submitJob, { ...SUBMISSION, type: "none" })).toBe(status.NOT_FOUND);
+  const untyped = await call(plain, RPC.submitJob, { ...SUBMISSION, type: "" }).catch(String);
+  expect(untyped).toContain("type: is required (list types with nl template ls)");
   const payload = Buffer.from('{"seconds": "long"}');
   expect(await rejection(RPC.submitJob, { ...SUBMISSION, payload })).toBe(status.INVALID_ARGUMENT);
   expect(await rejection(RPC.joinCluster, { nodeId: "", address: "" })).toBe(status.UNIMPLEMENTED);

@@ -10,12 +10,14 @@ const PAYLOAD_FILE = "/work/payload";
 /** Conductor's priorities range from 0 to 10 and nl's to 100; 5 maps to the midpoint. */
 const PRIORITY_STEP = 10;
 
+const CAUSE_LENGTH_MAX = 500;
+
 export const conductorPriority = (priority: number): number =>
   Math.min(Math.max(priority, 0), 10) * PRIORITY_STEP;
 
 /** A job as it appears in lists: without attempts and output. */
 export function conductorJob(job: Job): TheirJob {
-  const { spec, state, detail, nodeId } = job;
+  const { spec, state, nodeId } = job;
   return {
     id: job.id,
     type: spec?.labels[TYPE_LABEL] ?? "",
@@ -29,20 +31,33 @@ export function conductorJob(job: Job): TheirJob {
     result: undefined,
     retryCount: job.attempts.filter(({ cause }) => cause === "retry").length,
     maxRetries: spec?.retries?.count ?? 0,
-    errorMessage: state === "failed" ? detail || reasonOf(job) : "",
+    errorMessage: failureOf(job),
     timeoutSeconds: Math.round((spec?.timeoutMillis ?? 0) / 1_000),
   };
 }
 
 export async function conductorJobWithResult(compatCall: CompatCall, job: Job): Promise<TheirJob> {
   const theirs = conductorJob(job);
-  if (job.finishedAt === 0) return theirs;
-  const { output, error } = await readBytes(compatCall, job);
+  if (job.finishedAt === 0 && theirs.errorMessage === "") return theirs;
+  const { output, stderr, error } = await readBytes(compatCall, job);
+  // Conductor's command-line client prints only `errorMessage`, so it includes the likely cause.
+  const cause = stderr.trimEnd().split("\n").at(-1)?.slice(0, CAUSE_LENGTH_MAX).toWellFormed();
+  const errorMessage =
+    theirs.errorMessage && [theirs.errorMessage, cause].filter(Boolean).join(": ");
+  if (job.finishedAt === 0) return { ...theirs, errorMessage };
   const durationMs = job.startedAt === 0 ? 0 : job.finishedAt - job.startedAt;
-  return { ...theirs, result: { success: job.state === "completed", output, error, durationMs } };
+  const result = { success: job.state === "completed", output, error, durationMs };
+  return { ...theirs, errorMessage, result };
 }
 
-const reasonOf = ({ reason, exitCode }: Job): string =>
+/** Why the job failed or, while it waits for a retry, why its last attempt did. */
+function failureOf({ state, reason, detail, exitCode, attempts }: Job): string {
+  if (state === "failed") return detail || describe(reason, exitCode);
+  const last = reason === "backoff" ? attempts.at(-1) : undefined;
+  return last === undefined ? "" : last.detail || describe(last.end, last.exitCode);
+}
+
+const describe = (reason: string, exitCode: number | undefined): string =>
   exitCode === undefined ? reason : `exit code ${exitCode}`;
 
 const timeOf = (millis: number): Date | undefined => (millis === 0 ? undefined : new Date(millis));

@@ -24,9 +24,9 @@ import { levelOfSpec } from "../../../model/job-fields/spec-defaults.ts";
 import type { JobSpec } from "../../../model/job-spec.ts";
 import { VERSION_LABEL } from "../../../model/template-labels.ts";
 import { specToMessage } from "../../../model/wire/spec-message.ts";
-import { unknownJob } from "../../pipeline/errors.ts";
 import { specByType } from "../../templates/spec-by-type.ts";
 import { type CompatCall, callApi } from "../call-api.ts";
+import { cancelAndWait, cancelMessage, getJob } from "../job-calls.ts";
 import { conductorJob, conductorJobWithResult, conductorPriority } from "./job.ts";
 
 const RETRIES_MAX = 1_000;
@@ -37,6 +37,9 @@ export async function submitJob(
   request: SubmitJobRequest,
 ): Promise<Result<SubmitJobResponse, NlError>> {
   const { type, payload, priority, maxRetries, timeoutSeconds } = request;
+  if (type === "") {
+    return err(nlError("invalid_argument", "type: is required", "list types with nl template ls"));
+  }
   const typed = { name: type, parameters: {}, payload };
   const spec = await specByType((rpc, asked) => callApi(compatCall, rpc, asked), typed);
   if (!spec.ok) return spec;
@@ -73,7 +76,7 @@ export async function getJobStatus(
   compatCall: CompatCall,
   { jobId }: GetJobStatusRequest,
 ): Promise<Result<GetJobStatusResponse, NlError>> {
-  const job = await askJob(compatCall, jobId);
+  const job = await getJob(compatCall, jobId);
   return job.ok ? ok({ job: await conductorJobWithResult(compatCall, job.value) }) : job;
 }
 
@@ -81,13 +84,8 @@ export async function cancelJob(
   compatCall: CompatCall,
   { jobId }: CancelJobRequest,
 ): Promise<Result<CancelJobResponse, NlError>> {
-  const cancelled = await callApi(compatCall, JobsService.cancelJob, { jobId });
-  if (!cancelled.ok) return cancelled;
-  const isFinished = cancelled.value.state === "cancelled";
-  return ok({
-    success: true,
-    message: isFinished ? "the job is cancelled" : "the job is told to end",
-  });
+  const stopped = await cancelAndWait(compatCall, jobId);
+  return stopped.ok ? ok({ success: true, message: cancelMessage(jobId, stopped.value) }) : stopped;
 }
 
 export async function listJobs(
@@ -109,7 +107,7 @@ export async function retryFromDlq(
   compatCall: CompatCall,
   { jobId }: RetryFromDLQRequest,
 ): Promise<Result<RetryFromDLQResponse, NlError>> {
-  const found = await askJob(compatCall, jobId);
+  const found = await getJob(compatCall, jobId);
   if (!found.ok) return found;
   const { state } = found.value;
   if (state !== "failed") {
@@ -120,12 +118,6 @@ export async function retryFromDlq(
   const again = await callApi(compatCall, JobsService.rerunJob, request);
   if (!again.ok) return again;
   return ok({ success: true, message: `it runs again as ${newJobId}` });
-}
-
-async function askJob(compatCall: CompatCall, jobId: string): Promise<Result<Job, NlError>> {
-  const found = await callApi(compatCall, JobsService.getJob, { jobId, stale: false });
-  if (!found.ok) return found;
-  return found.value.job === undefined ? err(unknownJob(jobId)) : ok(found.value.job);
 }
 
 const PAGE_MAX = 1_000;

@@ -8,14 +8,17 @@ import type {
 } from "../../../../proto/gen/compat/nomad_lite.ts";
 import { ClusterService } from "../../../../proto/gen/nl/v1/cluster.ts";
 import { type Job, JobsService } from "../../../../proto/gen/nl/v1/jobs.ts";
-import { NodesService } from "../../../../proto/gen/nl/v1/nodes.ts";
+import { type Node, NodesService } from "../../../../proto/gen/nl/v1/nodes.ts";
 import { err, ok, type Result } from "../../../lib/result.ts";
 import type { NlError } from "../../../model/error-code.ts";
 import { unknownNode } from "../../pipeline/errors.ts";
-import { type CompatCall, callApi, callForNumbers } from "../call-api.ts";
+import { type CompatCall, callApi, callForNumbers, withTimeout } from "../call-api.ts";
 import { commandOf, submittedIn } from "./log-command.ts";
 
 const LOG_LIMIT = 100;
+/** nomad-lite waits as long. */
+const DRAIN_MILLIS_MAX = 60_000;
+const DRAIN_POLL_MILLIS = 100;
 
 export async function getClusterStatus(
   compatCall: CompatCall,
@@ -25,14 +28,16 @@ export async function getClusterStatus(
   const listed = await callApi(compatCall, NodesService.listNodes, { stale: true });
   if (!listed.ok) return listed;
   const { nodes } = listed.value;
+  // Only a leader tracks liveness, so without one the records are outdated.
+  const hasLeader = status.value.leaderId !== "";
   return ok({
     currentTerm: status.value.term,
     leaderId: nodes.find(({ id }) => id === status.value.leaderId)?.peerId ?? 0,
     nodes: nodes
-      .map(({ peerId, rpcAddress, liveness }) => ({
+      .map(({ id, peerId, rpcAddress, liveness }) => ({
         nodeId: peerId,
         address: rpcAddress,
-        isAlive: liveness === "alive",
+        isAlive: hasLeader ? liveness === "alive" : id === compatCall.nodeId,
       }))
       .sort((a, b) => a.nodeId - b.nodeId),
   });
@@ -85,19 +90,42 @@ export async function transferLeadership(
   const { leaderId } = moved.value;
   return ok({
     success: true,
-    message: `node ${leaderId} leads`,
+    message: `leadership transferred to node ${leaderId}`,
     newLeaderId: numbers.value.of(leaderId),
   });
 }
 
-/** Drains the node that receives the call, and returns at once. Running jobs get one hour. */
+/** Drains the node that receives the call. Success tells the caller that it is safe to stop it. */
 export async function drainNode(
   compatCall: CompatCall,
 ): Promise<Result<DrainNodeResponse, NlError>> {
   const { nodeId } = compatCall;
-  const request = { nodeId, deadlineMillis: 0, message: "asked for by a client of nomad-lite" };
+  const request = { nodeId, deadlineMillis: 0, message: "requested by a nomad-lite client" };
   const drained = await callApi(compatCall, NodesService.drainNode, request);
   if (!drained.ok) return drained;
-  const message = `node ${nodeId} takes no new work, and its jobs may finish. Back: nl undrain ${nodeId}`;
-  return ok({ success: true, message });
+  const { clock, timers } = compatCall.platform;
+  const deadlineMillis = clock.monotonicMillis() + DRAIN_MILLIS_MAX;
+  while (clock.monotonicMillis() < deadlineMillis) {
+    const done = await isDrained(withTimeout(compatCall, DRAIN_MILLIS_MAX));
+    if (!done.ok) return done;
+    if (done.value) return ok({ success: true, message: `undo: nl undrain ${nodeId}` });
+    await new Promise<void>((resolve) => timers.after(DRAIN_POLL_MILLIS, resolve));
+  }
+  const message = `${nodeId} is not drained yet; the drain continues: repeat the command to wait`;
+  return ok({ success: false, message });
 }
+
+/** Whether this node is empty, and has transferred leadership if another server can take it. */
+async function isDrained(compatCall: CompatCall): Promise<Result<boolean, NlError>> {
+  const status = await callApi(compatCall, ClusterService.getStatus, {});
+  if (!status.ok) return status;
+  const listed = await callApi(compatCall, NodesService.listNodes, { stale: true });
+  if (!listed.ok) return listed;
+  const { nodes } = listed.value;
+  const isEmpty = nodes.find(({ id }) => id === compatCall.nodeId)?.eligibility === "drained";
+  const hasOtherLeader = !["", compatCall.nodeId].includes(status.value.leaderId);
+  return ok(isEmpty && (hasOtherLeader || !nodes.some(canLead)));
+}
+
+const canLead = ({ roles, liveness, eligibility }: Node): boolean =>
+  roles.includes("server") && liveness === "alive" && eligibility === "ready";

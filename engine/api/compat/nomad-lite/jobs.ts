@@ -6,14 +6,14 @@ import type {
   SubmitJobRequest,
   SubmitJobResponse,
 } from "../../../../proto/gen/compat/nomad_lite.ts";
-import { type Job, JobsService } from "../../../../proto/gen/nl/v1/jobs.ts";
+import { JobsService } from "../../../../proto/gen/nl/v1/jobs.ts";
 import { plainSpec } from "../../../documents/jobs/plain-spec.ts";
 import { err, ok, type Result } from "../../../lib/result.ts";
 import { type NlError, nlError } from "../../../model/error-code.ts";
 import { type JobId, mintJobId } from "../../../model/ids.ts";
 import { specToMessage } from "../../../model/wire/spec-message.ts";
-import { unknownJob } from "../../pipeline/errors.ts";
 import { type CompatCall, callApi, callForNumbers } from "../call-api.ts";
+import { cancelAndWait, cancelMessage, getJob } from "../job-calls.ts";
 import { jobIdOf, uuidOf } from "../job-uuid.ts";
 import { readBoth } from "../output.ts";
 import { jobInfo } from "./job-info.ts";
@@ -34,7 +34,7 @@ export async function submitJob(
   const spec = specToMessage({ ...plainSpec(["sh", "-c", command]), image });
   const submitted = await callApi(compatCall, JobsService.submitJob, { jobId, spec });
   if (!submitted.ok) return submitted;
-  const job = await askJob(compatCall, jobId);
+  const job = await getJob(compatCall, jobId);
   // The job has been submitted, even if the follow-up read fails.
   return ok({ jobId: uuidOf(jobId), createdAtMs: job.ok ? job.value.submittedAt : clock.now() });
 }
@@ -45,11 +45,13 @@ export async function cancelJob(
 ): Promise<Result<CancelJobResponse, NlError>> {
   const jobId = jobIdOf(uuid);
   if (!jobId.ok) return jobId;
-  const cancelled = await callApi(compatCall, JobsService.cancelJob, { jobId: jobId.value });
-  if (!cancelled.ok) return err(asTheyKnowIt(cancelled.error, jobId.value));
-  const { state } = cancelled.value;
-  const message = state === "cancelled" ? "the job is cancelled" : "the job is told to end";
-  return ok({ success: true, message });
+  const stopped = await cancelAndWait(compatCall, jobId.value);
+  if (stopped.ok) return ok({ success: true, message: cancelMessage(uuid, stopped.value) });
+  const job = stopped.error.code === "already_over" ? await getJob(compatCall, jobId.value) : null;
+  // nomad-lite documents this sentence, so scripts may match it.
+  return job?.ok && job.value.finishedAt > 0
+    ? err(nlError("already_over", `job is already ${job.value.state}`))
+    : err(asTheyKnowIt(stopped.error, jobId.value));
 }
 
 export async function getJobStatus(
@@ -58,7 +60,7 @@ export async function getJobStatus(
 ): Promise<Result<GetJobStatusResponse, NlError>> {
   const jobId = jobIdOf(uuid);
   if (!jobId.ok) return jobId;
-  const found = await askJob(compatCall, jobId.value);
+  const found = await getJob(compatCall, jobId.value);
   if (!found.ok) return err(asTheyKnowIt(found.error, jobId.value));
   const numbers = await callForNumbers(compatCall);
   if (!numbers.ok) return numbers;
@@ -70,12 +72,6 @@ export async function getJobStatus(
     executedBy: job.startedAt === 0 ? 0 : info.assignedWorker,
     exitCode: job.exitCode,
   });
-}
-
-async function askJob(compatCall: CompatCall, jobId: JobId): Promise<Result<Job, NlError>> {
-  const found = await callApi(compatCall, JobsService.getJob, { jobId, stale: false });
-  if (!found.ok) return found;
-  return found.value.job === undefined ? err(unknownJob(jobId)) : ok(found.value.job);
 }
 
 const asTheyKnowIt = (error: NlError, jobId: JobId): NlError => ({

@@ -11,7 +11,7 @@ import {
 import { ok, type Result } from "../../../lib/result.ts";
 import type { NlError } from "../../../model/error-code.ts";
 import { formatCursor } from "../../jobs/list-jobs.ts";
-import { type CompatCall, callApi, callForNumbers } from "../call-api.ts";
+import { type CompatCall, callApi, callForNumbers, withTimeout } from "../call-api.ts";
 import { commandLine, jobInfo, statesOf } from "./job-info.ts";
 
 const PAGE_DEFAULT = 100;
@@ -33,12 +33,10 @@ export async function listJobs(
   const page = await collect(compatCall, request, nodeId);
   if (!page.ok) return page;
   const { jobs, nextPageToken, total } = page.value;
-  const isAll = isPlain(request) && nodeId === "";
   return ok({
     jobs: jobs.map((job) => jobInfo(job, numbers.value)),
     nextPageToken,
-    // For a filter that nl keeps no count for, this is the number of matches seen so far.
-    totalCount: isAll ? total : jobs.length,
+    totalCount: total,
   });
 }
 
@@ -47,12 +45,10 @@ export async function* streamJobs(
   compatCall: CompatCall,
   request: Partial<ListJobsRequest>,
 ): AsyncGenerator<Result<JobInfo, NlError>> {
-  const { clock } = compatCall.platform;
   let pageToken = "";
   do {
     // Each page gets a new deadline: a slow reader may take longer than one call.
-    const deadlineMillis = clock.monotonicMillis() + PAGE_MILLIS_MAX;
-    const inTime = { ...compatCall, caller: { ...compatCall.caller, deadlineMillis } };
+    const inTime = withTimeout(compatCall, PAGE_MILLIS_MAX);
     const page = await listJobs(inTime, { ...ALL, ...request, pageToken });
     if (!page.ok) return yield page;
     for (const job of page.value.jobs) yield ok(job);
@@ -76,38 +72,67 @@ type Page = {
   readonly total: number;
 };
 
+/**
+ * nl counts jobs only by state. For any other filter, the first page reads on to count the matches,
+ * and the page token carries that count.
+ */
 async function collect(
   compatCall: CompatCall,
   request: ListJobsRequest,
   nodeId: string,
 ): Promise<Result<Page, NlError>> {
   const size = Math.min(request.pageSize || PAGE_DEFAULT, PAGE_MAX);
-  const limit = isPlain(request) ? size : PAGE_MAX;
-  const states = statesOf(request.statusFilter);
-  const found: Job[] = [];
-  let cursor = request.pageToken;
-  let total = 0;
-  for (let read = 0; read < PAGES_READ_MAX; read++) {
-    const asked = ListRequest.fromPartial({ states, nodeId, limit, cursor });
-    const page = await callApi(compatCall, JobsService.listJobs, asked);
-    if (!page.ok) return page;
-    total = page.value.total;
-    found.push(...page.value.jobs.filter((job) => matches(request, job)));
-    cursor = page.value.nextCursor;
-    if (cursor === "" || found.length >= size) break;
+  const [cursor = "", counted] = request.pageToken.split("~");
+  const filters = { ...filtersOf(request), nodeId, cursor };
+  const { commandFilter } = request;
+  if (nodeId + commandFilter === "" && filters.submittedSince + filters.submittedBefore === 0) {
+    return scan(compatCall, { ...filters, limit: size }, { commandFilter, size, mustCount: false });
   }
-  const jobs = found.slice(0, size);
-  const last = jobs.at(-1);
-  // Matches beyond this page start the next one.
-  const isCut = found.length > size && last !== undefined;
-  return ok({ jobs, nextPageToken: isCut ? formatCursor(last) : cursor, total });
+  const wanted = { commandFilter, size, mustCount: counted === undefined };
+  const page = await scan(compatCall, { ...filters, limit: PAGE_MAX }, wanted);
+  if (!page.ok) return page;
+  const { jobs, nextPageToken, matchCount } = page.value;
+  const total = Number(counted) || matchCount;
+  return ok({ jobs, nextPageToken: nextPageToken && `${nextPageToken}~${total}`, total });
 }
 
-/** True if nl's own job list supports every filter in the request. */
-const isPlain = (request: ListJobsRequest): boolean =>
-  request.commandFilter === "" && request.createdAfterMs === 0 && request.createdBeforeMs === 0;
+/** nomad-lite's time bounds are inclusive, and may be negative. */
+const filtersOf = ({ statusFilter, createdAfterMs, createdBeforeMs }: ListJobsRequest) => ({
+  states: statesOf(statusFilter),
+  submittedSince: Math.max(createdAfterMs, 0),
+  submittedBefore: createdBeforeMs === 0 ? 0 : Math.max(createdBeforeMs + 1, 1),
+});
 
-const matches = (request: ListJobsRequest, job: Job): boolean =>
-  commandLine(job).includes(request.commandFilter) &&
-  job.submittedAt >= request.createdAfterMs &&
-  (request.createdBeforeMs === 0 || job.submittedAt <= request.createdBeforeMs);
+type Wanted = {
+  readonly commandFilter: string;
+  readonly size: number;
+  /** Whether to keep reading after the page is full. */
+  readonly mustCount: boolean;
+};
+
+async function scan(
+  compatCall: CompatCall,
+  first: Partial<ListRequest>,
+  { commandFilter, size, mustCount }: Wanted,
+): Promise<Result<Page & { readonly matchCount: number }, NlError>> {
+  const jobs: Job[] = [];
+  let [cursor, matchCount, total] = [first.cursor ?? "", 0, 0];
+  for (let read = 0; read < PAGES_READ_MAX; read++) {
+    const asked = ListRequest.fromPartial({ ...first, cursor });
+    const page = await callApi(compatCall, JobsService.listJobs, asked);
+    if (!page.ok) return page;
+    const matching = page.value.jobs.filter((job) => hasCommand(job, commandFilter));
+    jobs.push(...matching.slice(0, size - jobs.length));
+    matchCount += matching.length;
+    total = page.value.total;
+    cursor = page.value.nextCursor;
+    if (cursor === "" || (matchCount >= size && !mustCount)) break;
+  }
+  const last = jobs.at(-1);
+  // Matches beyond this page start the next one.
+  const isCut = matchCount > size && last !== undefined;
+  return ok({ jobs, nextPageToken: isCut ? formatCursor(last) : cursor, total, matchCount });
+}
+
+const hasCommand = (job: Job, text: string): boolean =>
+  commandLine(job).toLowerCase().includes(text.toLowerCase());

@@ -61,15 +61,17 @@ describe("gRPC", () => {
     finish(failing.jobId, "", 3);
     const failed = await statusOnce(failing.jobId, JobStatus.FAILED);
     const { jobId } = await call(plain, RPC.submitJob, { command: "sleep 60" });
+    await statusOnce(jobId, JobStatus.RUNNING);
     const cancelled = await call(plain, RPC.cancelJob, { jobId });
-    await statusOnce(jobId, JobStatus.CANCELLED);
+    const afterwards = await call(plain, RPC.getJobStatus, { jobId });
 
     expect(failed.exitCode).toBe(3);
     expect(failed.error).toContain("3");
-    expect(cancelled.success).toBe(true);
+    expect(cancelled).toEqual({ success: true, message: `job ${jobId} cancelled` });
+    expect(afterwards.status).toBe(JobStatus.CANCELLED);
     const again = rejection(plain, RPC.cancelJob, { jobId: failing.jobId });
     expect(await again).toMatchObject({ code: status.FAILED_PRECONDITION });
-    expect((await again).details).toContain(`${failing.jobId} is already failed`);
+    expect((await again).details).toBe("job is already failed");
   });
 
   test("errors have the codes that its clients expect", async () => {
@@ -93,18 +95,21 @@ describe("gRPC", () => {
     const client = await cluster.client();
     for (let i = 0; i < 5; i++)
       value(await client.submitJob({ jobId: newJobId(), spec: specOf("echo", "page") }));
-    const list = { ...NO_FILTER, commandFilter: "echo page", pageSize: 2 };
+    const list = { ...NO_FILTER, commandFilter: "ECHO page", pageSize: 2 };
     const pages: (readonly JobInfo[])[] = [];
+    const totals: number[] = [];
     let pageToken = "";
     do {
       const page = await call(plain, RPC.listJobs, { ...list, pageToken });
       pages.push(page.jobs);
+      totals.push(page.totalCount);
       pageToken = page.nextPageToken;
     } while (pageToken !== "");
     const all = await call(plain, RPC.listJobs, NO_FILTER);
     const [newest] = all.jobs;
     const before = (newest?.createdAtMs ?? 0) - 3_600_000;
     const older = await call(plain, RPC.listJobs, { ...NO_FILTER, createdBeforeMs: before });
+    const since = await call(plain, RPC.listJobs, { ...NO_FILTER, createdAfterMs: 1, pageSize: 1 });
     const elsewhere = await call(plain, RPC.listJobs, { ...NO_FILTER, workerIdFilter: 99 });
     const streamed: JobInfo[] = [];
     for await (const job of plain.streamJobs({ statusFilter: JobStatus.CANCELLED })) {
@@ -114,7 +119,8 @@ describe("gRPC", () => {
     const found = pages.flat();
     expect(pages.map((jobs) => jobs.length)).toEqual([2, 2, 1]);
     expect(new Set(found.map(({ jobId }) => jobId)).size).toBe(5);
-    expect(all.totalCount).toBe(all.jobs.length);
+    expect(totals).toEqual([5, 5, 5]);
+    expect([all.totalCount, since.totalCount]).toEqual([all.jobs.length, all.jobs.length]);
     expect([older.jobs, elsewhere.jobs]).toEqual([[], []]);
     expect(streamed.map(({ command }) => command)).toEqual(["sleep 60"]);
   });
@@ -150,23 +156,36 @@ describe("gRPC", () => {
     expect(ends).toContainEqual([JobStatus.FAILED, 3]);
   });
 
-  test("leadership transfer and drain require an authorized certificate", async () => {
+  test("a leadership transfer requires an authorized certificate", async () => {
     const admin = await certified("admin");
     const denied = await rejection(plain, RPC.transferLeadership, { targetNodeId: 0 });
     const { leaderId } = await call(plain, RPC.getClusterStatus, {});
     const targetNodeId = (leaderId % 3) + 1;
     const moved = await call(admin, RPC.transferLeadership, { targetNodeId });
-    const drained = await call(admin, RPC.drainNode, {});
-    const client = await cluster.client();
-    const drains = value(await client.listNodes()).nodes.filter(
-      (node) => node.eligibility !== "ready",
-    );
-    value(await client.undrainNode("n2"));
 
     expect(denied.code).toBe(status.PERMISSION_DENIED);
+    expect(denied.details).toContain("--compat-role");
     expect(moved).toMatchObject({ success: true, newLeaderId: targetNodeId });
-    expect(drained.success).toBe(true);
-    expect(drains.map(({ id }) => id)).toEqual(["n2"]);
+  });
+
+  test("a drain succeeds only after the node's jobs have finished", async () => {
+    const admin = await certified("admin");
+    const client = await cluster.client();
+    const n2 = async () => value(await client.listNodes()).nodes.find(({ id }) => id === "n2");
+    while ((await n2())?.running === 0) await submitRunning();
+
+    const draining = call(admin, RPC.drainNode, {});
+    const seenThen = draining.then(n2);
+    while ((await n2())?.eligibility === "ready");
+    for (const { jobId } of (await call(plain, RPC.listJobs, RUNNING_ON_N2)).jobs) {
+      await statusOnce(jobId, JobStatus.RUNNING);
+      finish(jobId, "", 0);
+    }
+
+    expect((await draining).success).toBe(true);
+    expect(await seenThen).toMatchObject({ eligibility: "drained", running: 0 });
+    expect((await call(admin, RPC.getClusterStatus, {})).leaderId).not.toBe(2);
+    value(await client.undrainNode("n2"));
   });
 
   test("a node serves none of it unless it is enabled", async () => {
@@ -212,6 +231,23 @@ test("REST: the cluster, a job from submission to its output, and errors", async
   expect(codes.map((answer) => answer.status)).toEqual([400, 400, 400, 401]);
 });
 
+test("the health probes respond in JSON, and without a leader no other node is alive", async () => {
+  const { leaderId } = await call(plain, RPC.getClusterStatus, {});
+  const healthy = [await read("/health/live"), await read("/health/ready")];
+
+  for (const { id } of cluster.nodes.slice(1)) await cluster.stopNode(id);
+  while ((await call(plain, RPC.getClusterStatus, {})).leaderId !== 0);
+  const unready = await fetch(`${web}/health/ready`);
+
+  expect(healthy).toEqual([{ status: "ok" }, { status: "ok", leader_id: leaderId }]);
+  expect(unready.status).toBe(503);
+  expect(await unready.json()).toEqual({ status: "no_leader", leader_id: null });
+  expect(await read("/api/cluster")).toMatchObject({
+    role: expect.stringMatching(/^(?:follower|candidate)$/),
+    nodes: [{ is_alive: true }, { is_alive: false }, { is_alive: false }],
+  });
+});
+
 const SUBMITTED = z.looseObject({ job_id: z.string() });
 
 const read = async (path: string): Promise<unknown> => (await fetch(`${web}${path}`)).json();
@@ -225,6 +261,13 @@ const NO_FILTER = {
   createdAfterMs: 0,
   createdBeforeMs: 0,
 };
+
+const RUNNING_ON_N2 = { ...NO_FILTER, statusFilter: JobStatus.RUNNING, workerIdFilter: 2 };
+
+async function submitRunning(): Promise<void> {
+  const { jobId } = await call(plain, RPC.submitJob, { command: "sleep 60" });
+  await statusOnce(jobId, JobStatus.RUNNING);
+}
 
 /** The name that their clients expect of every server. */
 const NAMED = { "grpc.ssl_target_name_override": "nomad-lite-cluster" };

@@ -1,0 +1,33 @@
+import { type Job, JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
+import { err, ok, type Result } from "../../lib/result.ts";
+import type { NlError } from "../../model/error-code.ts";
+import { unknownJob } from "../pipeline/errors.ts";
+import { type CompatCall, callApi, withTimeout } from "./call-api.ts";
+
+/** Well below the 10 s deadline of Conductor's client. */
+const STOP_MILLIS_MAX = 3_000;
+
+export async function getJob(compatCall: CompatCall, jobId: string): Promise<Result<Job, NlError>> {
+  const found = await callApi(compatCall, JobsService.getJob, { jobId, stale: false });
+  if (!found.ok) return found;
+  return found.value.job === undefined ? err(unknownJob(jobId)) : ok(found.value.job);
+}
+
+/**
+ * Cancels a job, and waits briefly for its task to stop: these clients have no state for a job that
+ * is stopping, and expect the next status to be final. Returns whether the job has stopped.
+ */
+export async function cancelAndWait(
+  compatCall: CompatCall,
+  jobId: string,
+): Promise<Result<boolean, NlError>> {
+  const cancelled = await callApi(compatCall, JobsService.cancelJob, { jobId });
+  if (!cancelled.ok) return cancelled;
+  if (cancelled.value.state === "cancelled") return ok(true);
+  const briefly = withTimeout(compatCall, STOP_MILLIS_MAX);
+  const waited = await callApi(briefly, JobsService.waitJob, { jobId, stale: true });
+  return ok(waited.ok && (waited.value.job?.finishedAt ?? 0) > 0);
+}
+
+export const cancelMessage = (jobId: string, hasStopped: boolean): string =>
+  `job ${jobId} cancelled${hasStopped ? "" : "; it is still stopping"}`;
