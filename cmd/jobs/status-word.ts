@@ -37,8 +37,9 @@ export async function printStatusWord(
 async function statusOf(client: Reader, id: string, signal: AbortSignal): Promise<Status> {
   const found = await client.getJob(id);
   // The outcome of a removed or expired job is remembered, and a wait returns it at once.
-  if (!found.ok && found.error.code === "expired")
+  if (!found.ok && found.error.code === "expired") {
     return ofJob(orFail(await client.waitJob(id, signal)));
+  }
   // A full id was once printed by a submission. Anything else is more likely a typing error.
   if (found.ok || found.error.code !== "not_found" || !isJobId(id)) {
     const { job } = orFail(found);
