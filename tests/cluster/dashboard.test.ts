@@ -148,6 +148,14 @@ describe.skipIf(isMissing("chromium"))("the dashboard", () => {
 
     for (const tab of tabs) await tab.goto(new URL(`/jobs/${id}`, page.url()).href);
     for (const tab of tabs) await tab.getByText("1 line", { exact: true }).waitFor();
+    // A new tab shows its content without waiting for its turn, which here never comes.
+    const newest = await page.context().newPage();
+    await newest.addInitScript(
+      'navigator.locks.request("nl-stream-turn", () => new Promise(() => {}))',
+    );
+    await newest.goto(new URL(`/jobs/${id}`, page.url()).href);
+    await newest.getByText("1 line", { exact: true }).waitFor();
+    await newest.close();
     await cluster.nl(["signal", "-s", "USR1", id]);
 
     for (const tab of tabs) {

@@ -2,10 +2,12 @@ import { urlOf } from "./base-path.ts";
 
 /**
  * Over HTTP/1.1, all tabs of a browser share six connections to a server. Three streams stay open,
- * the others take turns on a fourth connection, and two connections remain for requests.
+ * the others take turns on a fourth connection, and at least one remains for requests.
  */
 const SLOTS = ["nl-stream-1", "nl-stream-2", "nl-stream-3"];
 const TURN = "nl-stream-turn";
+/** A page opens its streams one after another, and would wait for a whole round with each. */
+const FIRST_TURN = "nl-stream-first-turn";
 /** How long a turn lasts once the server has responded. */
 const TURN_MILLIS = 250;
 /** A server that does not respond, or a slow snapshot, must not block the other streams. */
@@ -47,12 +49,12 @@ async function run(reader: StreamReader, signal: AbortSignal): Promise<void> {
   const catchUp = () => connect(reader, signal, (source) => turn(reader, source, signal));
   // Outside a secure context there are no locks, and only hidden tabs give up their connections.
   const locks: LockManager | undefined = navigator.locks;
-  while (!signal.aborted) {
+  for (let queue = FIRST_TURN; !signal.aborted; queue = TURN) {
     if (locks === undefined) await (document.hidden ? catchUp() : stay());
     else {
       await inFreeSlot(locks, stay);
       // The request is rejected if the signal aborts while it is queued.
-      await locks.request(TURN, { signal }, catchUp).catch(() => undefined);
+      await locks.request(queue, { signal }, catchUp).catch(() => undefined);
     }
     await wait(PAUSE_MILLIS[document.visibilityState], signal);
   }
