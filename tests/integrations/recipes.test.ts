@@ -151,42 +151,27 @@ describe.skipIf(isMissing("snakemake"))("Snakemake", () => {
   const Snakefile = `${recipe("rule count")}
 rule broken:
     output: "broken.txt"
-    shell: "echo no such table >&2; exit 7"
+    shell: "until [ -e proceed ]; do sleep 0.05; done; echo no such table >&2; exit 7"
 rule slow:
     output: "slow.txt"
     shell: "sleep 602"
 `;
+  const polled = project("polled", { Snakefile });
+  const interrupted = project("interrupted", { Snakefile });
   const snakemake = (words: string, directory: string) =>
     start(`exec ${recipe("snakemake ")} ${words}`, directory);
+  let polling: ReturnType<typeof start>;
 
-  // Concurrent, because most of their time goes into starting Python.
-  test.concurrent("runs rules through a leader change, and reports a failed one", async () => {
-    const directory = project("snakemake", { Snakefile });
-    const running = snakemake("count broken -k --seconds-between-status-checks 1", directory);
-    const [count] = await jobs(1, "--name", "count");
-    const [broken] = await jobs(1, "--name", "broken");
-
-    const leader = await cluster.leader();
-    await cluster.kill(leader);
-    const duringElection = await cluster.nl(["status", count?.id ?? ""]);
-    cluster.startAgent(leader, "--driver", "process");
-    const { code, stderr } = await running.outcome;
-
-    expect(duringElection.stdout).toMatch(/^(running|success)\n$/);
-    expect(code).toBe(1);
-    expect(read(directory, "count.txt"), stderr).toBe("1\n2\n");
-    expect(stderr).toContain("(Rule: count)");
-    expect(stderr).toContain(`external_jobid: ${broken?.id}`);
-    expect((await cluster.nl(["logs", broken?.id ?? ""])).stderr).toContain("no such table");
-    expect(count?.spec).toMatchObject({ cpuMillis: 2000, memoryBytes: 500 * 2 ** 20 });
-    expect(broken?.spec).toMatchObject({ cpuMillis: 1000, memoryBytes: 1000 * 2 ** 20 });
+  // Started early, because most of its time goes into starting Python.
+  beforeAll(() => {
+    polling = snakemake("count broken --keep-going --seconds-between-status-checks 1", polled);
   });
 
-  test.concurrent("cancels its jobs on Ctrl-C", async () => {
-    const directory = project("snakemake-slow", { Snakefile });
-    await start(recipe("mkdir -p ~/.local/bin"), directory).outcome;
+  test("cancels its jobs on Ctrl-C", async () => {
+    await start(recipe("mkdir -p ~/.local/bin"), interrupted).outcome;
     // Snakemake does not cancel the jobs whose status it is checking, so it must not check.
-    const running = snakemake("slow --seconds-between-status-checks 600", directory);
+    const running = snakemake("slow --seconds-between-status-checks 600 2>log", interrupted);
+    await until("the job is submitted", () => read(interrupted, "log").includes("Submitted job"));
     await jobs(1, "--name", "slow", "--state", "running");
 
     running.signal("SIGINT");
@@ -194,5 +179,26 @@ rule slow:
     const [slow] = await jobs(1, "--name", "slow", "--state", "cancelled");
     expect((await cluster.nl(["status", slow?.id ?? ""])).stdout).toBe("failed\n");
     running.signal("SIGKILL");
+  });
+
+  test("polls through a leader change, and reports a finished and a failed rule", async () => {
+    const [count] = await jobs(1, "--name", "count");
+    const [broken] = await jobs(1, "--name", "broken");
+
+    const leader = await cluster.leader();
+    await cluster.kill(leader);
+    const duringElection = await cluster.nl(["status", broken?.id ?? ""]);
+    cluster.startAgent(leader, "--driver", "process");
+    writeFileSync(join(polled, "proceed"), "");
+    const { code, stderr } = await polling.outcome;
+
+    expect(duringElection).toMatchObject({ code: 0, stdout: "running\n" });
+    expect(code).toBe(1);
+    expect(stderr).toContain("(Rule: count)");
+    expect(read(polled, "count.txt")).toBe("1\n2\n");
+    expect(stderr).toContain(`external_jobid: ${broken?.id}`);
+    expect((await cluster.nl(["logs", broken?.id ?? ""])).stderr).toContain("no such table");
+    expect(count?.spec).toMatchObject({ cpuMillis: 2000, memoryBytes: 500 * 2 ** 20 });
+    expect(broken?.spec).toMatchObject({ cpuMillis: 1000, memoryBytes: 1000 * 2 ** 20 });
   });
 });
