@@ -1,6 +1,7 @@
 import { accessSync, constants, existsSync, statfsSync } from "node:fs";
 import { dirname } from "node:path";
 import { defaultNodeConfig } from "../../engine/model/node/node-config.ts";
+import { hasPerl } from "../../engine/task-host/server/run-task-host.ts";
 import { formatBytes } from "../../engine/ui/view/format.ts";
 import { describeSystemError } from "../cli/fs-failure.ts";
 import { findFreePorts, firstTaken, holderOf } from "../dev-cluster/processes/ports.ts";
@@ -12,6 +13,7 @@ export async function findMachine(root: string, hasCluster: boolean): Promise<re
   return [
     networkFinding(),
     gitFinding(),
+    perlFinding(),
     directoryFinding(root),
     diskFinding(root),
     clockFinding(),
@@ -30,6 +32,12 @@ function gitFinding(): Finding {
   if (Bun.which("git") !== null) return fine("git", "lets --upload detect tracked files");
   const lacks = "not found: --upload also leaves out tracked files that match an ignore rule";
   return warning("git", lacks, installCommand("git"));
+}
+
+function perlFinding(): Finding {
+  if (hasPerl()) return fine("perl", "lets the elements of an array reuse a sandbox");
+  const lacks = "not found: arrays and nl map work, but start each element more slowly";
+  return warning("perl", lacks, installCommand("perl"));
 }
 
 function directoryFinding(root: string): Finding {

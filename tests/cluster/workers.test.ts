@@ -87,6 +87,40 @@ test("its jobs get the artifacts of their dependencies", async () => {
   expect(ran).toMatchObject({ code: 0, stdout: "made\n" });
 });
 
+test("an element in a warm sandbox reaches no port or file of its node", async () => {
+  const ports = [0, HTTP_OFFSET, WORKER_OFFSET].map((offset) => cluster.portBase + offset);
+  const secret = `${lab.path("w1")} ${cluster.root} /run/secrets /work`;
+  const script = `cat /proc/1/comm; ls -d ${secret} 2>/dev/null; env | grep NL_DATA_DIR
+    grep -F ${lab.directory} /proc/self/mountinfo
+    perl -MIO::Socket::INET -e 'IO::Socket::INET->new("127.0.0.1:$_") and print for @ARGV' ${ports.join(" ")}`;
+
+  const ran = await cluster.nl(["map", "-j", "1", "--", "sh", "-c", script, ":::", "a", "b"]);
+
+  expect([ran.code, ran.stdout]).toEqual([0, "nl-starter\n".repeat(2)]);
+});
+
+test("an array with queued elements survives the death of its agent and task host", async () => {
+  const items = Array.from({ length: 150 }, (_, index) => `${index}\n`).join("");
+  const command = ["sh", "-c", 'sleep 0.02; echo "$NL_ARRAY_ITEM"'];
+  const mapped = await cluster.nl(["map", "-d", "-j", "2", "--", ...command], { stdin: items });
+  const array = mapped.stdout.trim();
+  const queued = async () => (await countElements(array, "assigned")) > 2;
+  const finished = () => countElements(array, "completed");
+
+  await until("attempts are queued", queued);
+  worker.kill("SIGKILL");
+  await worker.exited;
+  const before = await finished();
+  worker = startWorker();
+  await until("the array goes on", async () => (await finished()) > before + 10);
+  await until("attempts are queued again", queued);
+  const { pid } = await Bun.file(taskHostPidFile()).json();
+  process.kill(pid, "SIGKILL");
+
+  const attached = await cluster.nl(["map", "-k", "--attach", array]);
+  expect(attached).toMatchObject({ code: 0, stdout: items });
+});
+
 test("it follows a CA rotation", async () => {
   const begun = await cluster.nl(["certs", "rotate", "--authority"]);
   const ended = await cluster.nl(["certs", "rotate", "--authority", "--finish"]);
@@ -160,6 +194,17 @@ function startWorker(): Bun.Subprocess {
 async function jobOf(id: string) {
   const found = await client.getJob(id);
   return found.ok ? found.value.job : undefined;
+}
+
+async function countElements(array: string, state: "assigned" | "completed"): Promise<number> {
+  const listed = await client.listJobs({ array, states: [state], limit: 200 });
+  if (!listed.ok) throw new Error(listed.error.message);
+  return listed.value.jobs.length;
+}
+
+function taskHostPidFile(): string {
+  const scan = new Bun.Glob("**/task-host.pid").scanSync({ cwd: lab.path("w1"), absolute: true });
+  return [...scan][0] ?? "";
 }
 
 async function jobs() {

@@ -92,6 +92,15 @@ if (!isMissing("root")) {
 if (!isMissing("root") && !isMissing("bubblewrap")) {
   describe("a warm sandbox of an ordinary user", () => {
     warmSandboxContract(async (scripts) => (await asUser("warm", scripts)).results);
+
+    test("is not needed: without Perl, each element gets a new sandbox", async () => {
+      const hide = 'mount --bind /dev/null "$(command -v perl)" && exec "$@"';
+      const withoutPerl = ["unshare", "--mount", "sh", "-c", hide, "sh"];
+
+      const { results } = await asUser("warm", ["cat /proc/1/comm", "exit 7"], withoutPerl);
+
+      expect(results).toMatchObject([{ stdout: "bwrap\n" }, { exit: { exitCode: 7 } }]);
+    });
   });
 }
 
@@ -135,10 +144,14 @@ beforeAll(async () => {
 });
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
-async function asUser(sandbox: string, scripts: readonly string[]): Promise<Answer> {
+async function asUser(
+  sandbox: string,
+  scripts: readonly string[],
+  wrapper: readonly string[] = [],
+): Promise<Answer> {
   const become = ["setpriv", `--reuid=${USER}`, `--regid=${USER}`, "--clear-groups"];
   const program = [join(directory, "bun"), "--no-env-file", join(directory, "program.js")];
-  const child = Bun.spawn([...become, ...program, sandbox, "20", ...scripts], {
+  const child = Bun.spawn([...wrapper, ...become, ...program, sandbox, "20", ...scripts], {
     cwd: directory,
     env: { PATH: "/usr/bin:/bin", HOME: directory, TMPDIR: join(directory, "tmp") },
     stderr: "inherit",

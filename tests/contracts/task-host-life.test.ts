@@ -5,10 +5,12 @@ import type { AttemptId } from "../../engine/model/ids.ts";
 import type { DriverChoice } from "../../engine/model/job-spec.ts";
 import type { OutputChunk, OutputReader } from "../../engine/platform/output-reader.ts";
 import type { DriverStatus } from "../../engine/platform/task-host.ts";
+import { descendantsOf } from "../../engine/task-host/drivers/process/process-table.ts";
 import { isMissing } from "../support/requirements.ts";
 import { commandLines } from "./process-list.ts";
 import { Agent, taskRequest } from "./task-host.ts";
-import { HostLab } from "./task-host-lab.ts";
+import { HostLab, isAlive } from "./task-host-lab.ts";
+import { SANDBOX_ID } from "./warm-sandbox.ts";
 
 // These tests start real processes and containers, which is slow on a busy machine.
 setDefaultTimeout(60_000);
@@ -151,6 +153,27 @@ test("a surviving host uses the settings of its next agent", async () => {
   expect(lab.hostPid()).toBe(pid);
 });
 
+test.skipIf(isMissing("bubblewrap"))("a timeout or a cancel discards a warm sandbox", async () => {
+  const { agent, client } = await world();
+  const run = async (script: string, isCancelled = false) => {
+    const request = {
+      ...taskRequest(sh(`${SANDBOX_ID}; ${script}`), { timeoutMillis: 1_000 }),
+      array: "a",
+    };
+    const output = async () => text(await readAll(client, request.attemptId));
+    await agent.start(request);
+    while (isCancelled && (await output()) === "") await Bun.sleep(5);
+    if (isCancelled) await agent.stop(request.attemptId, "cancelled");
+    await agent.phase(request.attemptId, "exited");
+    return await output();
+  };
+
+  const ids = [await run("sleep 600"), await run("sleep 600", true), await run("true")];
+
+  expect(new Set(ids).size).toBe(3);
+  for (const id of ids) expect(id).toStartWith("(nl-starter) ");
+});
+
 describe("a host that is killed", () => {
   test("its processes die with it; the next host reports that and restarts none", async () => {
     const { lab, agent, client } = await world();
@@ -190,6 +213,34 @@ describe("a host that is killed", () => {
     expect((await next.agent.phase(request.attemptId, "exited")).end).toBe("agent-fault");
     expect(isRunning(sleep)).toBe(false);
   });
+
+  test.each(["process", "plain"] as const)(
+    "its starters and their elements die (%s)",
+    async (driver) => {
+      const { lab, agent, client } = await world(driver);
+      const sleep = uniqueSleep();
+      const element = (script: string) => ({ ...taskRequest(sh(script)), array: "a" });
+      const busy = element(`cat /proc/$PPID/comm; (setsid sleep ${sleep} &); sleep ${sleep}`);
+      const done = element("true");
+      await agent.start(busy);
+      await lab.until(
+        () => commandLines().filter((line) => line === `sleep ${sleep}`).length === 2,
+      );
+      while (text(await readAll(client, busy.attemptId)) === "") await Bun.sleep(5);
+      await agent.start(done);
+      await agent.phase(done.attemptId, "exited");
+      const processes = descendantsOf(lab.hostPid() ?? 0).map(({ pid }) => pid);
+      agent.disconnect();
+
+      await lab.killHost();
+      const next = await again(lab);
+
+      expect((await next.agent.phase(busy.attemptId, "exited")).end).toBe("agent-fault");
+      expect(isRunning(sleep)).toBe(false);
+      expect(text(await readAll(next.client, busy.attemptId))).toBe("nl-starter\n");
+      await lab.until(() => !processes.some(isAlive));
+    },
+  );
 
   test("the agent starts another one automatically", async () => {
     const { lab, agent } = await world();

@@ -1,6 +1,6 @@
 import { afterAll, describe, expect, setDefaultTimeout, test } from "bun:test";
-import { mkdirSync, renameSync, writeFileSync } from "node:fs";
-import { userInfo } from "node:os";
+import { chmodSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir, userInfo } from "node:os";
 import { join } from "node:path";
 import type { JobSpec } from "../../engine/model/job-spec.ts";
 import { bubblewrapSandbox } from "../../engine/task-host/drivers/process/bubblewrap.ts";
@@ -103,6 +103,20 @@ if (!isMissing("bubblewrap")) {
     expect(exit.throttledMillis).toBeGreaterThan(0);
   });
 
+  test("a line of 64 MB arrives whole, and takes none of the element's memory", async () => {
+    const resources = { cpuMillis: 2000, memoryBytes: 32 * 1024 * 1024, pids: 32 };
+    const before = await idOf({ resources });
+    let bytes = 0;
+    const onOutput: TaskLaunch["onOutput"] = (_, chunk) => {
+      bytes += chunk.length;
+    };
+
+    const { exit } = await lab.run(sh("head -c 64000000 /dev/zero"), { resources }, { onOutput });
+
+    expect([exit.exitCode, bytes]).toEqual([0, 64_000_000]);
+    expect(await idOf({ resources })).toBe(before);
+  });
+
   test("an element sees a volume that was replaced after the one before", async () => {
     const source = join(lab.directory, "volume");
     const mounts = [{ source, target: "/data", readOnly: true }];
@@ -145,6 +159,34 @@ describe("an array with here, without cgroups", () => {
     expect(first.stdout).toMatch(new RegExp(`^nl-starter\n\\d+ ${lab.directory} /h ${name}\n$`));
     expect(second.stdout).toBe(first.stdout);
   });
+
+  test.skipIf(isMissing("root"))(
+    "has only the rights of another account, as has its starter",
+    async () => {
+      const directory = mkdtempSync(join(tmpdir(), "nl-here-"));
+      const [closed, id] = [join(directory, "closed"), 65_534];
+      chmodSync(directory, 0o755);
+      mkdirSync(closed, { mode: 0o700 });
+      const other = {
+        account: { ...account, name: "nobody", uid: id, gid: id, needsAdmin: false },
+      };
+      const show = `cat /proc/$PPID/comm; echo $PPID
+      grep -hE '^(Uid|Gid|Groups|CapPrm|CapEff)' /proc/$PPID/status /proc/self/status | xargs`;
+      const runIn = (here: string) => lab.run(sh(show), { here }, other);
+
+      const [first, second] = [await runIn(directory), await runIn(directory)];
+      const denied = await runIn(closed).catch(String);
+      chmodSync(directory, 0o700);
+      const deniedLater = await runIn(directory).catch(String);
+
+      rmSync(directory, { recursive: true });
+      const [ids, none] = [` ${id}`.repeat(4), "0".repeat(16)];
+      const rights = `Uid:${ids} Gid:${ids} Groups: ${id} CapPrm: ${none} CapEff: ${none}`;
+      expect(first.stdout).toMatch(new RegExp(`^nl-starter\n\\d+\n${rights} ${rights}\n$`));
+      expect(second.stdout).toBe(first.stdout);
+      for (const error of [denied, deniedLater]) expect(error).toContain("cannot enter it");
+    },
+  );
 
   test("leaves no process behind, even one without the job's variables", async () => {
     const sleep = `2000.${process.pid}`;

@@ -9,7 +9,25 @@ type RunElements = (scripts: readonly string[]) => Promise<readonly Ran[]>;
 /** Differs between sandboxes: the first process and its start time, and the network namespace. */
 export const SANDBOX_ID = "echo $(cut -d ' ' -f 2,22 /proc/1/stat) $(readlink /proc/self/ns/net)";
 
+const IS_ARM = process.arch === "arm64";
+const O_CREAT = 0o100;
+
 const perl = (program: string): string => `perl -e ${quoted(program)}`;
+
+/** Opens a POSIX message queue with these flags, and prints whether that worked. */
+const openQueue = (flags: number): string =>
+  perl(
+    `print syscall(${IS_ARM ? 180 : 240}, my $name = "q", ${flags}, 0600, 0) >= 0 ? "open" : "none"`,
+  );
+
+/** Sends SIGKILL and SIGSTOP in ways that name no process id in a system call's first argument. */
+const INDIRECT_SIGNALS = perl(`use Fcntl;
+  for $signal (9, 19) {
+    sysopen $process, "/proc/1", O_RDONLY and syscall 424, fileno $process, $signal, 0, 0;
+    pipe my $from, my $to;
+    fcntl $from, F_SETOWN, 1; fcntl $from, 10, $signal; fcntl $from, F_SETFL, 020000;
+    syswrite $to, "x";
+  }`);
 
 /** What a warm sandbox promises, whether root or an ordinary user creates it. */
 export function warmSandboxContract(run: RunElements): void {
@@ -35,11 +53,20 @@ export function warmSandboxContract(run: RunElements): void {
     expect([later[0], later[2]]).toEqual([fresh, fresh]);
   });
 
+  test("an element finds no message queue of the one before", async () => {
+    const both = `${openQueue(O_CREAT)}; ${openQueue(0)}`;
+
+    expect(await inOneSandbox(both, openQueue(0))).toEqual(["openopen", "none"]);
+  });
+
   test("an element has only its own variables, files and process attributes", async () => {
     const show = `env | grep -v ^NL_ATTEMPT= | sort; ls /proc/self/fd; umask; cat /proc/self/limits
-      grep -E '^(Sig[BI]|Cap|NoNew|Seccomp:|Groups)' /proc/self/status`;
+      grep -E '^(Sig[BI]|Cap|NoNew|Seccomp:|Groups|Cpus_)' /proc/self/status
+      nice; ionice; pwd; cat /proc/self/oom_score_adj`;
+    const change = `export A=1; umask 0; trap '' TERM; exec 7</dev/null; cd /usr; ulimit -n 9
+      renice -n 5 -u $(id -u); ionice -c 3 -u $(id -u); echo 1000 >/proc/self/oom_score_adj`;
 
-    const [before, , after] = await inOneSandbox(show, "export A=1; umask 0; ulimit -n 9", show);
+    const [before, , after] = await inOneSandbox(show, change, show);
 
     expect(after).toBe(before ?? "");
     expect(before).toContain("\n0\n1\n2\n3\n0022\n");
@@ -54,7 +81,11 @@ export function warmSandboxContract(run: RunElements): void {
       ...["cat /proc/1/environ", "cat /proc/1/maps", ": </proc/1/mem", ": >/proc/1/fd/1"],
     ].map((script) => `(${script}) >/dev/null 2>&1 && echo '${script}'`);
 
-    const outputs = await inOneSandbox(`${attempts.join("\n")}\necho tried`, "kill -KILL -1 0");
+    const outputs = await inOneSandbox(
+      `${attempts.join("\n")}\necho tried`,
+      "kill -KILL -1 0",
+      INDIRECT_SIGNALS,
+    );
 
     expect(outputs[0]).toBe("tried\n");
   });
@@ -84,6 +115,15 @@ export function warmSandboxContract(run: RunElements): void {
     const results = await run([serve, serve]);
 
     expect(results.map(({ stdout }) => stdout)).toEqual(["served", "served"]);
+  });
+
+  test("an element cannot reach a listener on the machine's loopback", async () => {
+    using listener = Bun.listen({ hostname: "127.0.0.1", port: 0, socket: { data() {} } });
+    const connect = `use IO::Socket::INET; IO::Socket::INET->new("127.0.0.1:${listener.port}")`;
+
+    const [id, tried] = await run([SANDBOX_ID, `${SANDBOX_ID}; ${perl(`${connect} or print $!`)}`]);
+
+    expect(tried?.stdout).toBe(`${id?.stdout}Connection refused`);
   });
 
   test("each element is measured by itself", async () => {

@@ -15,7 +15,7 @@ import { Cgroups } from "../drivers/process/cgroups.ts";
 import { leaveParentCgroup, removeOwnCgroup } from "../drivers/process/own-cgroup.ts";
 import { plainSandbox } from "../drivers/process/plain.ts";
 import { ProcessDriver } from "../drivers/process/process-driver.ts";
-import { isRoot } from "../drivers/process/sandbox.ts";
+import { isInstalled, isRoot } from "../drivers/process/sandbox.ts";
 import { unshareSandbox } from "../drivers/process/unshare.ts";
 import { userScope } from "../drivers/process/user-scope.ts";
 import { bootMillis } from "../lease/boot-clock.ts";
@@ -127,6 +127,9 @@ async function serve({ options, directory, lock, journal }: Serving): Promise<nu
   lock.release();
   return EXIT_DONE;
 }
+
+/** Whether a task host finds the Perl that warm sandboxes need. It ignores the user's PATH. */
+export const hasPerl = (): boolean => isInstalled("perl");
 
 /** Probes each driver once, as a node of this user would, in a temporary directory and cgroups. */
 export async function tryDrivers(): Promise<readonly DriverStatus[]> {
