@@ -23,9 +23,10 @@ function submit(from: number, to: number, spec: Partial<JobSpec> = {}): void {
   for (let number = from; number <= to; number++) cluster.submit(number, spec);
 }
 
-/** Plans and applies the assignments, after `turnover` jobs like the first have ended. */
-function schedule(turnover: number): Plan {
-  const counts = new Map([[node(1), new Map([[slotKeyOf(cluster.job(1), 1) ?? "", turnover]])]]);
+/** Plans and applies the assignments, after `turnover` jobs like each of `like` have ended. */
+function schedule(turnover: number, like = [1]): Plan {
+  const keys = like.map((number) => slotKeyOf(cluster.job(number), 1) ?? "");
+  const counts = new Map([[node(1), new Map(keys.map((key) => [key, turnover]))]]);
   const made = plan({
     ...HEALTHY,
     view: cluster.state,
@@ -103,6 +104,23 @@ test("recalls for a higher priority that waits for the same quota", () => {
   cluster.submit(7, { priority: 100 });
 
   expect(schedule(100).recalls).toEqual(firstAttempts(5, 6));
+});
+
+test("a higher priority that is queued itself still recalls the lower ones", () => {
+  submit(5, 6);
+  schedule(100);
+  cluster.finish(2, 0);
+  cluster.run({
+    kind: "register-node",
+    node: nodeInfo(1, { featureLevel: STORE_LEVEL, slots: 5 }),
+  });
+  submit(7, 8, { priority: 100 });
+  cluster.submit(9);
+
+  const made = schedule(100, [1, 7]);
+
+  expect([assigned(made), made.recalls]).toEqual([[7, 8], firstAttempts(6)]);
+  expect(schedule(100, [1, 7])).toMatchObject({ assignments: [], recalls: firstAttempts(6) });
 });
 
 test("a later job leaves new slots to the queued attempts", () => {

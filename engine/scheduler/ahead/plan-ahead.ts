@@ -9,7 +9,7 @@ import {
 import type { Demand } from "../../state/store/demand.ts";
 import { isBefore, priorityOf } from "../../state/store/pending-queue.ts";
 import type { QueueMember } from "../../state/store/slot-queues.ts";
-import type { Capacity } from "../capacity.ts";
+import { type Capacity, demandOf } from "../capacity.ts";
 import type { CountedUnits } from "../counted-units.ts";
 import type { FairShare } from "../fair-share.ts";
 import { closedTo, permanentObstacle } from "../feasibility.ts";
@@ -75,15 +75,20 @@ class AheadDraft {
   readonly #assignments: Assignment[] = [];
   readonly #recalls = new Set<AttemptId>();
   readonly #addedOn = new Map<NodeId, number>();
+  /** The slot keys for which lower priorities have made way. */
+  readonly #outranking = new Set<string | null>();
+  readonly #lowestPriority: number;
 
   constructor(input: PlanInput, filled: Filled) {
     this.#input = input;
     this.#filled = filled;
     this.#queues = queuesOf(input, filled);
+    this.#lowestPriority = Math.min(...this.#queues.map(({ job }) => priorityOf(job)));
   }
 
   plan(): AheadPlan {
     for (const queue of this.#queues) this.#review(queue);
+    for (const queue of this.#queues) if (queue.queued.length > 0) this.#outrank(queue.job);
     if (this.#queues.length > 0) this.#fill();
     return { assignments: this.#assignments, recalls: [...this.#recalls] };
   }
@@ -136,6 +141,7 @@ class AheadDraft {
     if (best === undefined) return false;
     const nodeId = best.capacity.node.id;
     best.added += 1;
+    this.#outrank(job);
     this.#addedOn.set(nodeId, (this.#addedOn.get(nodeId) ?? 0) + 1);
     this.#assignments.push({ jobId: job.id, number: 1, nodeId, cause: "first", isAhead: true });
     return true;
@@ -147,12 +153,23 @@ class AheadDraft {
     return queue.isOpen && fullness(queue) < 1 && onNode < QUEUED_PER_NODE_MAX;
   }
 
+  /** A job that waits in a queue still comes before the lower priorities in other queues. */
+  #outrank(job: QueuedJob): void {
+    const priority = priorityOf(job);
+    if (priority <= this.#lowestPriority) return;
+    const key = slotKeyOf(job, 1);
+    if (this.#outranking.has(key)) return;
+    this.#outranking.add(key);
+    const lower = this.#queues.filter((queue) => priorityOf(queue.job) < priority);
+    this.#yieldTo(job, demandOf(job), lower);
+  }
+
   /** No later job may be queued for a slot that this job waits for. */
-  #yieldTo(job: QueuedJob, demand: Demand): void {
+  #yieldTo(job: QueuedJob, demand: Demand, queues = this.#queues): void {
     const { shares, units } = this.#filled;
     if (units.areExhaustedFor(demand.asks)) return;
     const reached = shares.limitsReached(job);
-    for (const queue of this.#queues) {
+    for (const queue of queues) {
       const isInTheWay =
         reached.length > 0
           ? reached.every((limit) => shares.countsAgainst(queue.job, limit))
