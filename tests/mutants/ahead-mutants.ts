@@ -2,6 +2,7 @@ import type { Edit, Mutant } from "./mutant.ts";
 
 const RULES = "engine/state/jobs/attempts/assigned-ahead.ts";
 const PLAN = "engine/scheduler/ahead/plan-ahead.ts";
+const RECONCILE = "engine/executor/reconcile.ts";
 const PLAN_TESTS = "engine/scheduler/ahead/plan-ahead.test.ts";
 const NODE_TESTS = "engine/executor/assigned-ahead.test.ts";
 
@@ -20,11 +21,11 @@ const tested = (tests: string, ...mutant: Parameters<typeof node>): Mutant => ({
 /** Bugs of the rules for attempts that are assigned ahead of free slots. */
 export const AHEAD_MUTANTS: readonly Mutant[] = [
   node("A0", "a node starts a queued attempt before its turn", {
-    file: "engine/executor/reconcile.ts",
+    file: RECONCILE,
     find: " && !input.waiting.has(attempt.id)",
     replace: "",
   }),
-  tested(NODE_TESTS, "A1", "a node starts more queued attempts than tasks have ended", {
+  node("A1", "a node starts more queued attempts than tasks have ended", {
     file: "engine/executor/slot-turns.ts",
     find: "freeSlots -= 1;",
     replace: "freeSlots -= 0;",
@@ -77,7 +78,7 @@ export const AHEAD_MUTANTS: readonly Mutant[] = [
     replace: "if (!isInTheWay || priorityOf(job) >= 0) continue;",
   }),
   node("A9", "a once job is assigned ahead", { file: RULES, find: "!spec.once &&", replace: "" }),
-  tested(NODE_TESTS, "A10", "queued attempts stay in the way of a higher priority", {
+  node("A10", "queued attempts stay in the way of a higher priority", {
     file: PLAN,
     find: "isBefore(job, member.job)",
     replace: "isBefore(member.job, member.job)",
@@ -87,7 +88,7 @@ export const AHEAD_MUTANTS: readonly Mutant[] = [
     find: "queued.slice(EXCESS * turnover)",
     replace: "queued.slice(EXCESS * QUEUED_PER_NODE_MAX)",
   }),
-  tested(NODE_TESTS, "A12", "a worker node keeps its queued starts after its lease has expired", {
+  node("A12", "a worker node keeps its queued starts after its lease has expired", {
     file: "engine/executor/remote-executor.ts",
     find: "this.#queued.clear();",
     replace: "",
@@ -110,6 +111,70 @@ export const AHEAD_MUTANTS: readonly Mutant[] = [
   tested(PLAN_TESTS, "A15", "a queue keeps its slots above a fair share", {
     file: PLAN,
     find: " || shares.isAboveShare(job)",
+    replace: "",
+  }),
+  node("A17", "a job that must not rerun is assigned ahead", {
+    file: RULES,
+    find: 'spec.onLost === "rerun" &&',
+    replace: "",
+  }),
+  node("A18", "a job with a concurrency key is assigned ahead", {
+    file: RULES,
+    find: "spec.concurrency === null &&",
+    replace: "",
+  }),
+  node("A19", "a job with named resources is assigned ahead", {
+    file: RULES,
+    find: "spec.reserve.length === 0 &&",
+    replace: "",
+  }),
+  node("A20", "a server starts a recalled attempt", {
+    file: RECONCILE,
+    find: "attempt.isRecalled || input.drain !== null",
+    replace: "input.drain !== null",
+  }),
+  node(
+    "A21",
+    "a draining node starts its queued attempts",
+    {
+      file: RECONCILE,
+      find: "attempt.isRecalled || input.drain !== null",
+      replace: 'attempt.isRecalled || (input.drain !== null && attempt.ahead === "")',
+    },
+    {
+      file: "engine/leader/decide-for-host.ts",
+      find: "takesWork && attempt.state",
+      replace: '(takesWork || (agent !== null && attempt.ahead !== "")) && attempt.state',
+    },
+  ),
+  node("A22", "a server starts a queued attempt of a cancelled job", {
+    file: RECONCILE,
+    find: "wanted.isCancelling || isLeaving",
+    replace: '(wanted.isCancelling && attempt.ahead === "") || isLeaving',
+  }),
+  node("A23", "a worker node is not ordered to decline a recalled attempt", {
+    file: "engine/leader/decide-for-host.ts",
+    find: " && !attempt.isRecalled",
+    replace: "",
+  }),
+  node("A24", "a worker node starts a queued attempt before its turn", {
+    file: "engine/executor/queued-starts.ts",
+    find: "if (turns.waiting.has(attemptId)) continue;",
+    replace: "",
+  }),
+  node("A25", "a queued attempt that ends passes on a slot that it does not have", {
+    file: "engine/state/jobs/attempts/report-attempts.ts",
+    find: " && !isQueued(before))",
+    replace: ")",
+  }),
+  tested(PLAN_TESTS, "A26", "a lower priority keeps its queue while a higher one is queued", {
+    file: PLAN,
+    find: "this.#outrank(queue.job);",
+    replace: "",
+  }),
+  tested(PLAN_TESTS, "A27", "a lower priority is queued in the plan that queues a higher one", {
+    file: PLAN,
+    find: "this.#outrank(job);",
     replace: "",
   }),
 ];

@@ -63,8 +63,8 @@ export type Checker = {
   readonly onNodeChanged?: (node: NodeRecord) => void;
   /** The cluster's feature level has risen. `understood` is the level that each node registered. */
   readonly onLevelRaised?: (level: number, understood: readonly number[]) => void;
-  /** A leader has made this plan from this view. */
-  readonly onPlan?: (plan: Plan, view: ClusterView) => void;
+  /** A leader has made this plan from this view. `suspects` have been silent for too long. */
+  readonly onPlan?: (plan: Plan, view: ClusterView, suspects: ReadonlySet<NodeId>) => void;
   /** A schedule as it is after a change. */
   readonly onSchedule?: (schedule: Schedule) => void;
   readonly onTaskStarted?: (task: TaskEvent) => void;

@@ -14,6 +14,7 @@ import { heldJobsWait } from "./checkers/jobs/held-jobs-wait.ts";
 import { jobsWaitForOthers } from "./checkers/jobs/jobs-wait-for-others.ts";
 import { keysAreForOne } from "./checkers/jobs/keys-are-for-one.ts";
 import { memoryGrowsAfterKills } from "./checkers/jobs/memory-grows-after-kills.ts";
+import { prioritiesComeFirst } from "./checkers/jobs/priorities-come-first.ts";
 import { queuesKeepOrder } from "./checkers/jobs/queues-keep-order.ts";
 import { resultsFinal } from "./checkers/jobs/results-final.ts";
 import { schedulesFireOnce } from "./checkers/jobs/schedules-fire-once.ts";
@@ -40,6 +41,7 @@ import { removalsKeepQuorum } from "./checkers/raft/removals-keep-quorum.ts";
 import { stateMachineSafety } from "./checkers/raft/state-machine-safety.ts";
 import { transfersEnd } from "./checkers/raft/transfers-end.ts";
 import { truncationAboveCommit } from "./checkers/raft/truncation-above-commit.ts";
+import type { Coverage } from "./coverage.ts";
 
 /** The safety properties of Raft. */
 export function raftCheckers(
@@ -72,7 +74,7 @@ export function raftCheckers(
 }
 
 /** The guarantees about jobs and attempts. `now` is the true time. */
-export const jobCheckers = (now: () => UnixMillis): readonly Checker[] => [
+export const jobCheckers = (now: () => UnixMillis, coverage: Coverage): readonly Checker[] => [
   schedulesFireOnce(now),
   backfillsRunOnce(),
   attemptsStartOnce(),
@@ -89,6 +91,7 @@ export const jobCheckers = (now: () => UnixMillis): readonly Checker[] => [
   tasksKeepLimits(),
   tasksFitTheirNode(),
   queuesKeepOrder(),
+  prioritiesComeFirst(coverage),
   tasksEndFirst(),
   heldJobsWait(),
   memoryGrowsAfterKills(),

@@ -21,6 +21,13 @@ export type Coverage = Record<Fault, number> & {
   /** Attempts that were assigned ahead, and those of them that were recalled. */
   ahead: number;
   recalled: number;
+  aheadOnWorker: number;
+  aheadOfQuota: number;
+  aheadOfMaxParallel: number;
+  recalledForPriority: number;
+  drainedInQueue: number;
+  cancelledInQueue: number;
+  lostInQueue: number;
   held: number;
   lostNodes: number;
   heldByHost: number;
@@ -89,6 +96,13 @@ export const noCoverage = (): Coverage => ({
   elements: 0,
   ahead: 0,
   recalled: 0,
+  aheadOnWorker: 0,
+  aheadOfQuota: 0,
+  aheadOfMaxParallel: 0,
+  recalledForPriority: 0,
+  drainedInQueue: 0,
+  cancelledInQueue: 0,
+  lostInQueue: 0,
   held: 0,
   lostNodes: 0,
   heldByHost: 0,

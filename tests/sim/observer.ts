@@ -3,6 +3,7 @@ import type { Message, SnapshotMeta, Status } from "../../engine/raft/types.ts";
 import type { Plan } from "../../engine/scheduler/plan.ts";
 import type {
   Attempt,
+  AttemptState,
   ClusterView,
   Job,
   JobState,
@@ -24,6 +25,7 @@ import {
 import { noCoverage } from "./coverage.ts";
 import { describeConf, describeMessage } from "./describe-message.ts";
 import type { Fault } from "./fault.ts";
+import { countAhead } from "./node/queue-coverage.ts";
 import { isSameStatus } from "./same-status.ts";
 import { type DiskProfile, SimDisk } from "./world/disk.ts";
 import type { DiskBacking } from "./world/disk-backing.ts";
@@ -198,8 +200,8 @@ export class Observer {
     for (const fact of facts) if (fact.index > seenTo) this.#fact(fact, view);
   }
 
-  planned(plan: Plan, view: ClusterView): void {
-    this.#call.onPlan(plan, view);
+  planned(plan: Plan, view: ClusterView, suspects: ReadonlySet<NodeId>): void {
+    this.#call.onPlan(plan, view, suspects);
   }
 
   taskStarted(task: TaskEvent): void {
@@ -255,9 +257,7 @@ export class Observer {
         return;
       case "attempt-changed":
         this.say(() => `attempt ${fact.attemptId} on ${fact.nodeId} ${fact.state}`);
-        if (fact.state === "assigned") this.#countRerun(view.attempt(fact.attemptId));
-        if (fact.state === "assigned" && view.attempt(fact.attemptId)?.ahead)
-          this.coverage.ahead += 1;
+        this.#count(view.attempt(fact.attemptId), fact.state, view);
         if (fact.state === "lost" && !view.nodes.has(fact.nodeId)) this.#abandon(fact.attemptId);
         this.#call.onAttemptState(fact.attemptId, fact.state, view);
         return;
@@ -315,8 +315,11 @@ export class Observer {
     if (task !== undefined) this.taskEnded(task);
   }
 
-  #countRerun(attempt: Attempt | undefined): void {
-    if (attempt?.cause === "node-lost") this.coverage.reruns += 1;
+  /** The view shows the attempt after the whole batch, so `state` may be an earlier one. */
+  #count(attempt: Attempt | undefined, state: AttemptState, view: ClusterView): void {
+    if (attempt === undefined) return;
+    if (state === "assigned" && attempt.cause === "node-lost") this.coverage.reruns += 1;
+    countAhead(this.coverage, { ...attempt, state }, view);
   }
 
   #nodeChanged(node: NodeRecord | undefined): void {

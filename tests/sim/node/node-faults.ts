@@ -9,8 +9,6 @@ import type { NodeOperator } from "./node-operator.ts";
 import type { SimNode } from "./sim-node.ts";
 
 const UNDRAIN_MILLIS = 300;
-/** Longer than a node takes to learn that its lease has expired. */
-const CALM_PROGRAM_MILLIS = 1_000;
 
 /** How far the clocks of most machines are off at most. */
 export const CLOCK_JUMP_MILLIS_MAX = 2_000;
@@ -56,10 +54,7 @@ export function nodeFaults({
     if (fault === "drain") drain(machine);
   };
   const calm = (): void => {
-    for (const { host } of machines) {
-      host.restart();
-      host.calm(CALM_PROGRAM_MILLIS);
-    }
+    for (const { host } of machines) host.calm();
     undrainAll(cluster, ask);
   };
   return { act, calm, onHalted: (peer: PeerId) => restartHalted(cluster, peer, random) };

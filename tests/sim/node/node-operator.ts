@@ -93,7 +93,9 @@ export class NodeOperator {
   }
 
   #act({ nodes }: ClusterView): void {
-    const staying = [...nodes.values()].filter(({ seat }) => seat !== "leaving");
+    const staying = [...nodes.values()].filter(
+      ({ seat }) => seat === "voter" || seat === "learner",
+    );
     const voters = staying.filter(({ seat }) => seat === "voter");
     const learners = staying.filter(({ seat }) => seat === "learner");
     const mayJoin =

@@ -39,6 +39,11 @@ export type NodeProfile = Pick<CoreProfile, "disk" | "network"> & {
   readonly changeMillisMax: number | null;
   /** Task hosts speak for agents that are away; those of older versions do not. */
   readonly hostsStandIn: boolean;
+  readonly hasWorker: boolean;
+  /** False: all jobs run on the worker node. */
+  readonly serversRunJobs: boolean;
+  /** Short jobs take the place of most others, which would keep them from being assigned ahead. */
+  readonly isAboutQueues: boolean;
 };
 
 const EVERYTHING: Theme = {
@@ -75,6 +80,16 @@ const DEPOSED: Theme = {
   jobs: { longShare: 0.8, veryLongShare: 0.6, stubbornShare: 0.8, gracesMillis: [1_000] },
 };
 
+/** Few faults at random times, so that queues fill. `QueueFaults` then aims at them. */
+const QUEUES: Theme = {
+  ...EVERYTHING,
+  menuShare: 0.3,
+  firstFaultMillis: [1_000, 6_000],
+};
+
+/** Of the seeds that would otherwise stay at the first feature level. */
+const QUEUES_CHANCE = 0.25;
+
 /** So many jobs more come where some of them are flows and arrays. */
 const RELATED_EXTRA = 8;
 
@@ -103,9 +118,23 @@ export function nodeProfile(random: SimRandom): NodeProfile {
   };
   // Of the first level there is an upgrade to see, of the newest all that jobs can do.
   const isNewest = !profile.isUpgraded && random.chance(0.6);
-  if (!isNewest) return { ...profile, featureLevel: FEATURE_LEVEL_FIRST, relatedShare: 0 };
-  const jobCount = profile.jobCount - RELATED_EXTRA;
-  return { ...profile, featureLevel: FEATURE_LEVEL, jobCount, relatedShare: 0.4 };
+  const first = {
+    ...profile,
+    featureLevel: FEATURE_LEVEL_FIRST,
+    relatedShare: 0,
+    hasWorker: false,
+    serversRunJobs: true,
+    isAboutQueues: false,
+  };
+  const newest = { ...first, featureLevel: FEATURE_LEVEL, isUpgraded: false };
+  if (isNewest) {
+    const jobCount = profile.jobCount - RELATED_EXTRA;
+    return { ...newest, jobCount, relatedShare: 0.4, hasWorker: random.chance(0.25) };
+  }
+  if (!random.chance(QUEUES_CHANCE)) return first;
+  const hasWorker = random.chance(0.5);
+  const serversRunJobs = !hasWorker || random.chance(0.4);
+  return { ...newest, theme: QUEUES, jobCount: 3, hasWorker, serversRunJobs, isAboutQueues: true };
 }
 
 /** How often each theme comes, in twelve seeds. */

@@ -7,8 +7,6 @@ import type { ClusterView } from "../../../engine/state/cluster-state.ts";
 import type { Fact } from "../../../engine/state/fact.ts";
 import { FEATURE_LEVEL_FIRST, STORE_LEVEL } from "../../../engine/state/feature-level.ts";
 import { RESERVATION } from "../../../engine/state/resources/reservation.ts";
-import { BACKFILL } from "../../../engine/state/schedules/backfill.ts";
-import { SCHEDULE } from "../../../engine/state/schedules/schedule.ts";
 import { type Member, must } from "../checker.ts";
 import { unfinishedBackfill } from "../checkers/jobs/backfills-run-once.ts";
 import { whatStays } from "../checkers/jobs/jobs-end.ts";
@@ -29,16 +27,21 @@ import { Machine } from "./machine.ts";
 import { CLOCK_JUMP_MILLIS_MAX, nodeFaults } from "./node-faults.ts";
 import { NodeOperator } from "./node-operator.ts";
 import { type NodeProfile, nodeProfile } from "./node-profile.ts";
+import { QueueFaults } from "./queue-faults.ts";
 import { gpuLabelsOf } from "./resource-workload.ts";
-import { simControlLink } from "./sim-control-link.ts";
+import { longArray } from "./short-jobs.ts";
+import { leaderCalls, simControlLink } from "./sim-control-link.ts";
 import { simHostLink } from "./sim-host-link.ts";
 import { ELECTION_TICKS, SimNode } from "./sim-node.ts";
+import { SimWorker, WORKER } from "./sim-worker.ts";
 import { isKnown, Workload } from "./workload.ts";
 
 const FAULTY_MILLIS = 8_000;
 const CALM_MILLIS_MIN = 2_000;
 /** By then every job must be finished on every node. */
 const CALM_MILLIS_MAX = 25_000;
+/** Their jobs may all have to pass through one slot, with slow disks. */
+const QUEUES_CALM_MILLIS_MAX = 120_000;
 const STEP_MILLIS = 250;
 const RAISE_MILLIS = 700;
 const READ_MILLIS_MAX = 2_000;
@@ -59,6 +62,8 @@ export class NodeSimulation implements World {
   readonly #workload: Workload;
   /** Null in a cluster that stays below its feature level. */
   readonly #store: SimStore | null;
+  readonly #worker: SimWorker | null;
+  readonly #queueFaults: QueueFaults;
   readonly #alerts: AlertReceiver;
   readonly #nemesis: Nemesis;
   readonly #calm: () => void;
@@ -92,6 +97,14 @@ export class NodeSimulation implements World {
     this.#workload = new Workload(this.#cluster, new SimRandom(seed, "workload"));
     const hasStore = this.#profile.featureLevel >= STORE_LEVEL;
     this.#store = hasStore ? new SimStore(this.#cluster, new SimRandom(seed, "store")) : null;
+    this.#worker = this.#workerOf(new SimRandom(seed, "worker"));
+    this.#queueFaults = new QueueFaults({
+      cluster: this.#cluster,
+      machines: this.#machines,
+      worker: this.#worker,
+      workload: this.#workload,
+      random: new SimRandom(seed, "queues"),
+    });
     this.#quorums = new Quorums(this.#cluster);
     this.#operator = this.#operatorOf(new SimRandom(seed, "operator"));
     const random = new SimRandom(seed, "nemesis");
@@ -126,25 +139,20 @@ export class NodeSimulation implements World {
   /** Faults, then calm in which every job must end and every node must agree. */
   run(): RunReport {
     for (const peer of this.#cluster.peers) this.#cluster.start(peer);
-    const { jobCount: count, relatedShare } = this.#profile;
-    const jobs = { ...this.#profile.theme.jobs, count, relatedShare };
-    this.#workload.start({ jobs, withinMillis: FAULTY_MILLIS - 1_000 });
-    if (this.#profile.featureLevel >= SCHEDULE.level) this.#workload.schedule(jobs);
-    if (this.#profile.featureLevel >= BACKFILL.level) this.#workload.backfill();
-    if (this.#profile.featureLevel >= STORE_LEVEL) this.#workload.growMemory();
-    if (this.#profile.featureLevel >= STORE_LEVEL) this.#workload.contendForUnits();
-    if (this.#profile.featureLevel >= STORE_LEVEL) this.#workload.shortJobs();
-    this.#store?.start(this.#workload);
+    this.#worker?.start();
+    this.#startWorkload();
     this.#operator?.start();
     this.#nemesis.start();
     if (this.#profile.isUpgraded) this.#raiseLater();
     this.#time.runUntil(this.#faultyMillis);
     this.#nemesis.stop();
+    this.#queueFaults.stop();
     this.#calm();
     this.#workload.stop();
     this.#operator?.stop();
     this.#time.runUntil(this.#faultyMillis + CALM_MILLIS_MIN);
-    while (this.#trouble() !== "" && this.#time.now < this.#faultyMillis + CALM_MILLIS_MAX) {
+    const calmMillis = this.#profile.isAboutQueues ? QUEUES_CALM_MILLIS_MAX : CALM_MILLIS_MAX;
+    while (this.#trouble() !== "" && this.#time.now < this.#faultyMillis + calmMillis) {
       this.#time.runUntil(this.#time.now + STEP_MILLIS);
     }
     must(this.#trouble() === "", "liveness", () => `after calm ${this.#trouble()}`);
@@ -152,6 +160,27 @@ export class NodeSimulation implements World {
     this.#mustAnswerReads();
     const { coverage, hash } = this.observer;
     return { seed: this.#seed, hash, millis: this.#time.now, coverage };
+  }
+
+  #startWorkload(): void {
+    const { jobCount: count, relatedShare, featureLevel, isAboutQueues } = this.#profile;
+    const workload = this.#workload;
+    const jobs = { ...this.#profile.theme.jobs, count, relatedShare };
+    workload.start({ jobs, withinMillis: FAULTY_MILLIS - 1_000 });
+    if (featureLevel < STORE_LEVEL) return;
+    workload.setResources();
+    if (isAboutQueues) {
+      workload.shortJobs(longArray, 1_000);
+      workload.shortJobs(longArray);
+      workload.shortJobs();
+      return;
+    }
+    workload.schedule(jobs);
+    workload.backfill();
+    workload.growMemory();
+    workload.contendForUnits();
+    workload.shortJobs();
+    this.#store?.start(workload);
   }
 
   #observe(trace: Trace): Observer {
@@ -166,7 +195,7 @@ export class NodeSimulation implements World {
     const timing = { now, ...ticks, latestMillis };
     observer.use([
       ...raftCheckers(observer.members, bootstrap.conf, timing),
-      ...jobCheckers(clock),
+      ...jobCheckers(clock, observer.coverage),
     ]);
     return observer;
   }
@@ -195,6 +224,13 @@ export class NodeSimulation implements World {
     });
   }
 
+  #workerOf(random: SimRandom): SimWorker | null {
+    const [cluster, store] = [this.#cluster, this.#store];
+    if (!this.#profile.hasWorker || store === null) return null;
+    const machine = this.#machine(WORKER, null);
+    return new SimWorker({ cluster, machine, store, random, logger: this.#logger(WORKER.nodeId) });
+  }
+
   #addMachine(): PeerId {
     const member = this.observer.enlist(null);
     this.#machines.push(this.#machine(member, null));
@@ -202,7 +238,10 @@ export class NodeSimulation implements World {
     return member.peerId;
   }
 
-  #machine({ nodeId, peerId }: Member, bootstrap: Uint8Array | null): Machine {
+  #machine(
+    { nodeId, peerId }: Pick<Member, "nodeId" | "peerId">,
+    bootstrap: Uint8Array | null,
+  ): Machine {
     const random = new SimRandom(this.#seed, `host ${nodeId}`);
     const link: HostLink = {
       holdTasks: (...asked) => simHostLink(this.#cluster, peerId, random).holdTasks(...asked),
@@ -225,12 +264,14 @@ export class NodeSimulation implements World {
     const machine = this.#machines[peerId - 1];
     assert(machine !== undefined, "every node has a machine");
     this.#applied.set(peerId, disk.durable.snapshotIndex);
+    const site = { nodeId, peerId, process, machine };
     return new SimNode({
       nodeId,
       peerId,
       tickMillis: this.#profile.tickMillis,
       heartbeatTicks: this.#profile.heartbeatTicks,
       campaigns: peerId !== this.#profile.reluctant,
+      runsJobs: this.#profile.serversRunJobs,
       featureLevel: this.#levelOf(peerId, life),
       labels: gpuLabelsOf(nodeId, life),
       clock: machine.clock,
@@ -244,10 +285,10 @@ export class NodeSimulation implements World {
       transport: this.#cluster.network.open(peerId, process, machine),
       notifier: this.#alerts.notifier(machine.clock.timersOf(process)),
       taskHost: machine.host.connect(process),
-      storePorts: this.#store?.open(member, process, machine) ?? null,
+      storePorts: this.#store?.open(site, leaderCalls(this.#cluster, site)) ?? null,
       controlLink: simControlLink(this.#cluster, peerId, { process, machine }),
       onFacts: (facts, view) => this.#onFacts(peerId, facts, view),
-      onPlan: (plan, view) => this.observer.planned(plan, view),
+      onPlan: (...planned) => this.observer.planned(...planned),
       onRestored: (view) => this.#onRestored(member, view),
       onStopped: (reason, error) => {
         if (error === null) this.#dismiss(member, reason);
@@ -294,6 +335,7 @@ export class NodeSimulation implements World {
     this.observer.facts(peer, facts, view);
     this.#alerts.onFacts(facts, view);
     this.#store?.onFacts(facts, view);
+    this.#queueFaults.onApplied(view);
     const aheadMillis = view.appliedAt - EPOCH_MILLIS - this.#time.now;
     must(aheadMillis <= LOG_AHEAD_MILLIS_MAX, "the log keeps the time of most", () => {
       return `index ${view.appliedIndex} is stamped ${aheadMillis} ms ahead`;
@@ -328,7 +370,9 @@ export class NodeSimulation implements World {
     if (this.#workload.unanswered > 0) return `${this.#workload.unanswered} calls have no answer`;
     const open = whatStays(first) || unfinishedBackfill(first) || this.#alerts.trouble(first);
     if (open !== "") return open;
-    const running = this.#machines.find(({ host }) => host.runningCount > 0);
+    const running = [...this.#machines, this.#worker?.machine].find(
+      (one) => one?.host.runningCount,
+    );
     if (running !== undefined) return `${running.nodeId} still runs a task`;
     const [held] = first.records(RESERVATION).keys();
     if (held !== undefined) return `${held} still holds units`;

@@ -5,11 +5,19 @@ import { encodeSpec } from "../../../engine/state/jobs/spec-codec.ts";
 import { PROJECT_QUOTA } from "../checkers/jobs/tasks-keep-limits.ts";
 import type { SimRandom } from "../world/sim-random.ts";
 import type { Submission } from "./related-jobs.ts";
-import { scriptCommand } from "./sim-task.ts";
+import { SHORT, scriptCommand } from "./sim-task.ts";
 
 /** Enough short jobs to fill the nodes or reach a limit, so that some are assigned ahead. */
-export function shortJobs(random: SimRandom): Submission {
-  const specs = random.pick([arrays, arrays, separateJobs])(random);
+export const shortJobs = (random: SimRandom): Submission =>
+  submissionOf(random, random.pick([arrays, arrays, separateJobs])(random));
+
+/** One array that runs long enough for its queues to become deep. */
+export function longArray(random: SimRandom): Submission {
+  const array = { count: 60, maxParallel: random.pick([0, 2, 3, 4]), items: [], only: [] };
+  return submissionOf(random, [{ ...shortSpec(random), priority: random.pick([40, 50]), array }]);
+}
+
+function submissionOf(random: SimRandom, specs: readonly JobSpec[]): Submission {
   const isLimited = random.chance(0.25);
   const { project, running } = PROJECT_QUOTA;
   const jobs = specs.map((spec) => ({
@@ -25,21 +33,36 @@ export function shortJobs(random: SimRandom): Submission {
   return isLimited ? { ...submission, first } : submission;
 }
 
+/** What queued attempts must make way for: a job, one that needs a whole node, or an array. */
+export function urgentJob(random: SimRandom): Submission {
+  const array = random.pick([null, { count: 8, maxParallel: 0, items: [], only: [] }]);
+  const resources = { ...SPEC_DEFAULTS.resources, cpuMillis: random.pick([2_000, 2_000, 4_000]) };
+  const jobId = mintJobId((n) => random.below(n));
+  const jobs = [
+    { jobId, spec: encodeSpec({ ...shortSpec(random), resources, array, priority: 100 }) },
+  ];
+  return { body: { kind: "submit-jobs", jobs }, jobIds: [jobId] };
+}
+
 /** Two arrays that differ in their limit, and perhaps in their priority. */
 const arrays = (random: SimRandom): readonly JobSpec[] =>
-  [random.pick([1, 2]), random.pick([0, 3])].map((maxParallel) => ({
+  [random.pick([0, 1, 2]), random.pick([0, 0, 3])].map((maxParallel) => ({
     ...shortSpec(random),
     priority: random.pick([50, 50, 90]),
     once: random.chance(0.1),
-    array: { count: 15, maxParallel, items: [], only: [] },
+    array: { count: maxParallel === 0 ? 24 : 12, maxParallel, items: [], only: [] },
   }));
 
-/** A few are larger, longer or more urgent than the others, or fail and are retried. */
+/** A few are larger, longer or more urgent than the others, fail, or may not be assigned ahead. */
 const separateJobs = (random: SimRandom): readonly JobSpec[] =>
-  Array.from({ length: 35 }, () => {
+  Array.from({ length: 35 }, (_, index) => {
     const spec = shortSpec(random);
-    if (random.chance(0.85)) return spec;
+    if (random.chance(0.8)) return spec;
     return random.pick<JobSpec>([
+      { ...spec, once: true },
+      { ...spec, onLost: random.pick(["fail", "wait"]) },
+      { ...spec, concurrency: { key: `key-${index}`, overlap: "queue" } },
+      { ...spec, reserve: ["licence"] },
       { ...spec, resources: { ...spec.resources, cpuMillis: 4_000 } },
       { ...spec, command: script(600, 0) },
       { ...spec, priority: 90 },
@@ -49,12 +72,12 @@ const separateJobs = (random: SimRandom): readonly JobSpec[] =>
 
 const shortSpec = (random: SimRandom): JobSpec => ({
   ...SPEC_DEFAULTS,
-  name: "short",
+  name: SHORT,
   image: "",
   env: {},
   labels: {},
   driver: "plain",
-  command: script(random.pick([5, 10, 20]), 0),
+  command: script(random.pick([10, 20, 40]), 0),
   resources: { ...SPEC_DEFAULTS.resources, cpuMillis: 2_000 },
   killGraceMillis: 50,
 });

@@ -1,4 +1,3 @@
-import type { LeaderDuties } from "../../../engine/leader/leader-duties.ts";
 import { err, type Result } from "../../../engine/lib/result.ts";
 import { type NlError, nlError } from "../../../engine/model/error-code.ts";
 import { NOBODY, type PeerId } from "../../../engine/model/ids.ts";
@@ -9,6 +8,11 @@ import type { SimProcess } from "../world/sim-process.ts";
 import type { Machine } from "./machine.ts";
 import type { SimNode } from "./sim-node.ts";
 
+export type LeaderCall = <T>(
+  done: Done<T, NlError>,
+  serve: (leader: SimNode, answer: Done<T, NlError>) => void,
+) => void;
+
 const CALL_MILLIS_MAX = 1_200;
 
 /** Calls from a node's executor to its presumed leader, over the faulty network. */
@@ -17,39 +21,41 @@ export function simControlLink(
   self: PeerId,
   { process, machine }: { readonly process: SimProcess; readonly machine: Machine },
 ): ControlLink {
-  const call = leaderCalls(cluster, self, process);
+  const call = leaderCalls(cluster, { peerId: self, process });
   return {
     heartbeat: (beat, done) => {
-      call(done, (duties, answer) => duties.heartbeat(beat, answer));
+      call(done, ({ duties }, answer) => duties.heartbeat(beat, answer));
       process.beatLeft();
     },
     report: (reports, done) => {
       if (machine.delayedReports === null) {
-        call(done, (duties, answer) => duties.report(reports, answer));
+        call(done, ({ duties }, answer) => duties.report(reports, answer));
         return;
       }
       machine.delayedReports.push(reports);
       onceWithin(process, done);
     },
-    register: (node, done) => call(done, (duties, answer) => duties.register(node, answer)),
+    register: (node, done) => call(done, ({ duties }, answer) => duties.register(node, answer)),
   };
 }
 
-/** Makes calls to the presumed leader. Request and response may be lost. */
-export function leaderCalls(cluster: SimCluster<SimNode>, self: PeerId, process: SimProcess) {
-  return <T>(
-    done: Done<T, NlError>,
-    serve: (duties: LeaderDuties, answer: Done<T, NlError>) => void,
-  ): void => {
+/** Makes calls to the node that `guide` takes for the leader. Request and response may be lost. */
+export function leaderCalls(
+  cluster: SimCluster<SimNode>,
+  { peerId: self, process }: { readonly peerId: PeerId; readonly process: SimProcess },
+  guide = (): PeerId => self,
+): LeaderCall {
+  return (done, serve) => {
     const answer = onceWithin(process, done);
-    const leader = cluster.driver(self)?.replica.status().leader ?? NOBODY;
+    const server = cluster.driver(guide());
+    const leader = server?.isStarted ? server.replica.status().leader : NOBODY;
     if (leader === NOBODY) {
       process.soon(() => answer(err(nlError("no_leader", "nobody leads", "try again"))));
       return;
     }
     cluster.network.packet(self, leader, () => {
       cluster.within(leader, (node) => {
-        serve(node.duties, (result) => {
+        serve(node, (result) => {
           cluster.network.packet(leader, self, () => process.run(() => answer(result)));
         });
       });

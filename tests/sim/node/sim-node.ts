@@ -26,6 +26,7 @@ import {
   type SnapshotMemory,
 } from "../../../engine/storage/snapshots/memory-snapshots.ts";
 import { NODE_SIZE } from "../checkers/jobs/tasks-fit-their-node.ts";
+import { withdrawnFrom, withoutWithdrawnStarts } from "../checkers/jobs/withdrawn-starts.ts";
 import type { Driver } from "../cluster.ts";
 import { CLUSTER_ID, httpAddressOf, rpcAddressOf, storeIdOf } from "../founding.ts";
 import { type StorePorts, startNodeData } from "../store/sim-node-data.ts";
@@ -40,6 +41,7 @@ export type SimNodeOptions = {
   readonly tickMillis: number;
   readonly heartbeatTicks: number;
   readonly campaigns: boolean;
+  readonly runsJobs: boolean;
   /** The feature level of the nl version that this process runs. */
   readonly featureLevel: number;
   readonly labels: Readonly<Record<string, string>>;
@@ -58,7 +60,7 @@ export type SimNodeOptions = {
   readonly notifier: Notifier;
   readonly controlLink: ControlLink;
   readonly onFacts: (facts: readonly Fact[], view: ClusterView) => void;
-  readonly onPlan: (plan: Plan, view: ClusterView) => void;
+  readonly onPlan: (plan: Plan, view: ClusterView, suspects: ReadonlySet<NodeId>) => void;
   readonly onRestored: (view: ClusterView) => void;
   /** The process is about to exit: its disk has failed, or (null) it was removed from the cluster. */
   readonly onStopped: (reason: string, error: StorageError | null) => void;
@@ -113,10 +115,10 @@ export class SimNode implements Driver {
       timers,
       random,
       logger,
-      settings: { ...tenth(LEADER_DEFAULTS), reportBatchMillis: 5, ...SOON_GONE },
+      settings: { ...tenth(LEADER_DEFAULTS), ...BATCHING, ...SOON_GONE },
       leaderLink: { greet: (_node, done) => timers.soon(done) },
       notifier: options.notifier,
-      onPlanned: (plan) => options.onPlan(plan, this.replica.view),
+      onPlanned: (plan) => options.onPlan(plan, this.replica.view, this.#suspects()),
       isDiskLow: () => false,
       results: simResults(timers, random),
     });
@@ -139,6 +141,11 @@ export class SimNode implements Driver {
     return this.replica.status().raft;
   }
 
+  #suspects(): ReadonlySet<NodeId> {
+    const silent = [...this.duties.hearings()].filter(([, { suspect }]) => suspect);
+    return new Set(silent.map(([nodeId]) => nodeId));
+  }
+
   #noticing(timers: Timers): Timers {
     const noticed = (callback: () => void) => (): void => {
       this.#hasTurned = true;
@@ -158,16 +165,10 @@ function executorOf(options: SimNodeOptions, replica: Replica): Executor {
     nodeId,
     clusterId: CLUSTER_ID,
     registration: {
-      peerId,
-      storeId: storeIdOf(nodeId),
-      roles: ["server", "worker"],
-      rpcAddress: rpcAddressOf(nodeId),
-      httpAddress: httpAddressOf(nodeId),
-      ...NODE_SIZE,
-      memoryBytes: 8 * 2 ** 30,
+      ...registrationOf(nodeId, peerId),
+      roles: options.runsJobs ? ["server", "worker"] : ["server"],
       labels: options.labels,
       featureLevel: options.featureLevel,
-      version: VERSION,
     },
     feed: {
       get view() {
@@ -176,7 +177,7 @@ function executorOf(options: SimNodeOptions, replica: Replica): Executor {
       subscribe: (listener) => replica.listen(listener),
     },
     specOf,
-    taskHost,
+    taskHost: withoutWithdrawnStarts(taskHost, () => withdrawnFrom(replica.view, nodeId)),
     controlLink,
     clock,
     timers,
@@ -186,14 +187,31 @@ function executorOf(options: SimNodeOptions, replica: Replica): Executor {
     onOutvoted: () => {
       throw new Error(`${nodeId} has another state than the others`);
     },
-    settings: { ...tenth(EXECUTOR_DEFAULTS), ...LESS_OFTEN, ...(storePorts ? {} : FEW_KEPT) },
+    settings: { ...EXECUTOR_SETTINGS, ...(storePorts ? {} : FEW_KEPT) },
   });
 }
 
 const VERSION = "sim";
 
+export const registrationOf = (nodeId: NodeId, peerId: PeerId) => ({
+  peerId,
+  storeId: storeIdOf(nodeId),
+  rpcAddress: rpcAddressOf(nodeId),
+  httpAddress: httpAddressOf(nodeId),
+  ...NODE_SIZE,
+  memoryBytes: 8 * 2 ** 30,
+  version: VERSION,
+});
+
 /** Still three heartbeats within a lease, and fewer that show nothing new. */
-const LESS_OFTEN = { heartbeatMillis: 400, lookMillis: 400 };
+export const EXECUTOR_SETTINGS = {
+  ...tenth(EXECUTOR_DEFAULTS),
+  heartbeatMillis: 400,
+  lookMillis: 400,
+};
+
+/** Tasks and disks are not ten times faster, so at a tenth these would leave the queues empty. */
+const BATCHING = { reportBatchMillis: 5, turnoverMillis: 500 };
 
 /** Without the data store, only this limit makes a task host forget the tasks of kept jobs. */
 const FEW_KEPT = { finishedKept: 10 };

@@ -38,6 +38,8 @@ export type SimTaskHostOptions = {
 type Agent = { readonly process: SimProcess; readonly onEvent: (event: TaskHostEvent) => void };
 
 const CALL_MILLIS_MAX = 2;
+/** Longer than a node takes to learn that its lease has expired. */
+const CALM_PROGRAM_MILLIS = 1_000;
 
 /** In a job's `env`: how long the agent downloads its input before the start reaches the host. */
 export const DOWNLOAD_MILLIS = "DOWNLOAD_MILLIS";
@@ -60,6 +62,7 @@ export class SimTaskHost {
   #isUp = true;
   #isCalm = false;
   #programMillisMax = Number.POSITIVE_INFINITY;
+  #stalledUntilMillis = 0;
 
   constructor(options: SimTaskHostOptions) {
     this.#options = options;
@@ -132,11 +135,17 @@ export class SimTaskHost {
     this.#tell({ kind: "disconnected", detail: "the task host is gone" });
   }
 
-  /** From now on no program runs for longer: waiting for one shows nothing. */
-  calm(programMillisMax: number): void {
+  /** Programs that start during this time do not end before it has passed. */
+  stall(millis: number): void {
+    this.#stalledUntilMillis = this.#options.time.now + millis;
+  }
+
+  /** From now on the host is up, and no program runs for long: waiting for one shows nothing. */
+  calm(): void {
+    this.restart();
     this.#isCalm = true;
-    this.#programMillisMax = programMillisMax;
-    for (const task of this.#tasks.values()) task.endWithin(programMillisMax);
+    this.#programMillisMax = CALM_PROGRAM_MILLIS;
+    for (const task of this.#tasks.values()) task.endWithin(CALM_PROGRAM_MILLIS);
   }
 
   restart(): void {
@@ -251,7 +260,8 @@ export class SimTaskHost {
       time,
       now: () => clock.now(),
       mayStart: () => this.#isUp && this.#holdsLease(),
-      programMillisMax: () => this.#programMillisMax,
+      runMillisOf: (millis: number) =>
+        Math.min(Math.max(millis, this.#stalledUntilMillis - time.now), this.#programMillisMax),
       onStarted,
       onEnded,
       onChange: (task: TaskStatus) => {

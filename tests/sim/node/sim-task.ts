@@ -19,6 +19,10 @@ export type Script = {
 /** In a job's `env`: how much output its program writes. */
 export const OUTPUT_BYTES = "OUTPUT_BYTES";
 
+/** The name of jobs that start as fast as in a warm sandbox. */
+export const SHORT = "short";
+const WARM_START_SHARE = 0.1;
+
 export const scriptCommand = (script: Script): readonly string[] => [
   "sim",
   String(script.runMillis),
@@ -49,8 +53,8 @@ export type TaskWorld = {
   readonly time: VirtualTime;
   readonly now: () => UnixMillis;
   readonly mayStart: () => boolean;
-  /** How long a program that starts now runs at most. */
-  readonly programMillisMax: () => number;
+  /** How long a program that starts now runs, if its script specifies `millis`. */
+  readonly runMillisOf: (millis: number) => number;
   readonly onStarted: (task: TaskEvent) => void;
   readonly onEnded: (task: TaskEvent) => void;
   readonly onChange: (status: TaskStatus) => void;
@@ -93,10 +97,11 @@ export class SimTask {
   begin(): void {
     const random = new SimRandom(0, this.request.attemptId);
     const { time } = this.#world;
-    time.after(random.between(0.5, 20), () => {
+    const scale = this.request.spec.name === SHORT ? WARM_START_SHARE : 1;
+    time.after(scale * random.between(0.5, 20), () => {
       if (!this.isOver) this.#change({ phase: "starting" });
     });
-    time.after(20 + random.between(0.5, 60), () => {
+    time.after(scale * (20 + random.between(0.5, 60)), () => {
       if (!this.isOver) this.#spawn();
     });
   }
@@ -152,7 +157,7 @@ export class SimTask {
     const { time } = this.#world;
     const { timeoutMillis, killGraceMillis } = this.request.spec;
     time.after(timeoutMillis, () => this.stop("timeout", killGraceMillis));
-    const runMillis = Math.min(this.#script.runMillis, this.#world.programMillisMax());
+    const runMillis = this.#world.runMillisOf(this.#script.runMillis);
     time.after(runMillis, () => {
       if (!this.isOver) this.#exit();
     });

@@ -68,8 +68,7 @@ export class Workload {
     }
     if (options.jobs.relatedShare > 0 && options.jobs.veryLongShare > 0) {
       this.#cluster.time.after(200, () => {
-        for (const submission of contendingJobs(this.#random))
-          this.#untilAcked(submission, () => {});
+        for (const submission of contendingJobs(this.#random)) this.submit(submission);
       });
     }
     this.#readLater();
@@ -145,9 +144,13 @@ export class Workload {
     this.#cluster.time.after(delayMillis, () => startBackfill(this.#commands, this.#random));
   }
 
-  contendForUnits(): void {
+  setResources(): void {
     const { time } = this.#cluster;
     for (const body of SET_RESOURCES) time.after(100, () => this.#commands.until(body, () => {}));
+  }
+
+  contendForUnits(): void {
+    const { time } = this.#cluster;
     time.after(200, () => this.#submitSpec(holdingSpec()));
     time.after(200, () => this.#submitSpec(holdingSpec(), 1));
     for (const spec of claimingSpecs(this.#random)) {
@@ -155,9 +158,20 @@ export class Workload {
     }
   }
 
-  shortJobs(): void {
-    const submit = (): void => this.#submitRelated(shortJobs(this.#random));
-    this.#cluster.time.after(this.#random.between(200, 5_000), submit);
+  /** Some of them need the resources of `setResources`. */
+  shortJobs(jobsOf = shortJobs, untilMillis = 5_000): void {
+    const submit = (): void => this.#submitRelated(jobsOf(this.#random));
+    this.#cluster.time.after(this.#random.between(200, untilMillis), submit);
+  }
+
+  submit(submission: Submission): void {
+    this.#untilAcked(submission, () => {});
+  }
+
+  cancel(jobId: JobId): void {
+    this.#commands.until({ kind: "cancel-job", jobId }, (outcome, index) => {
+      if (outcome.kind === "ok") this.#cluster.observer.acked(index, { kind: "cancelled", jobId });
+    });
   }
 
   /** Some of the jobs are removed later, if they have finished and nothing needs them. */
@@ -232,12 +246,7 @@ export class Workload {
   }
 
   #cancelLater(jobId: JobId): void {
-    this.#cluster.time.after(this.#random.between(1, 1_000), () => {
-      this.#commands.until({ kind: "cancel-job", jobId }, (outcome, index) => {
-        if (outcome.kind === "ok")
-          this.#cluster.observer.acked(index, { kind: "cancelled", jobId });
-      });
-    });
+    this.#cluster.time.after(this.#random.between(1, 1_000), () => this.cancel(jobId));
   }
 
   #readLater(): void {

@@ -3,45 +3,82 @@ import { BlobKeeper } from "../../../engine/blobs/blob-keeper.ts";
 import { HostWithJobData } from "../../../engine/blobs/host-with-job-data.ts";
 import { BLOB_DEFAULTS } from "../../../engine/blobs/settings.ts";
 import { err, ok } from "../../../engine/lib/result.ts";
+import type { BlobSource } from "../../../engine/model/blobs/manifest.ts";
 import { nlError } from "../../../engine/model/error-code.ts";
+import type { AttemptId } from "../../../engine/model/ids.ts";
 import type { BlobControl, BlobStore } from "../../../engine/platform/blob-store.ts";
 import type { TaskHost } from "../../../engine/platform/task-host.ts";
 import type { Replica } from "../../../engine/replica/replica.ts";
 import { NO_SUSPECTS } from "../../../engine/scheduler/inputs/blob-holders.ts";
 import { manifestOf } from "../../../engine/scheduler/inputs/manifest-of.ts";
 import { isFinished } from "../../../engine/state/jobs/attempts/attempt-lifecycle.ts";
-import type { SimNodeOptions } from "../node/sim-node.ts";
+import type { SimCluster } from "../cluster.ts";
+import { rpcAddressOf } from "../founding.ts";
+import type { LeaderCall } from "../node/sim-control-link.ts";
+import type { SimNode, SimNodeOptions } from "../node/sim-node.ts";
 import { tenth } from "../node/tenth.ts";
 
 export type StorePorts = Pick<BlobControl, "sync"> & { readonly store: BlobStore };
 
 export type SimNodeData = { readonly keeper: BlobKeeper; readonly taskHost: TaskHost };
 
-/** Starts the data store of a server, wired as in `engine/node/node-data.ts`. */
-export function startNodeData(
-  { nodeId, clock, timers, logger, taskHost }: SimNodeOptions,
-  { store, sync }: StorePorts,
-  replica: Replica,
-): SimNodeData {
-  const getInputs: BlobControl["getInputs"] = (attemptId, done) =>
-    timers.after(1, () => {
-      const { view } = replica;
-      const attempt = view.attempt(attemptId);
-      const job = attempt && !isFinished(attempt) && view.jobs.get(attempt.jobId);
-      if (!job) return done(err(nlError("forbidden", "the attempt has finished", "")));
-      const situation = { view, now: replica.time(), suspects: NO_SUSPECTS };
-      done(ok(manifestOf(situation, job, () => ({ status: "unavailable", detail: "no record" }))));
-    });
-  const control = { sync, getInputs };
-  const shared = { store, control, clock, timers, logger, settings: tenth(BLOB_DEFAULTS) };
-  const role = { holder: nodeId, takesCopies: true, relays: () => [] };
-  const keeper = new BlobKeeper({ ...shared, ...role, isDiskLow: () => false });
+type Agent = Pick<SimNodeOptions, "nodeId" | "clock" | "timers" | "logger" | "taskHost">;
+
+type Role = Pick<BlobControl, "getInputs"> & {
+  readonly takesCopies: boolean;
+  readonly servers: () => readonly BlobSource[];
+};
+
+/** Starts the data store of a server. */
+export function startNodeData(agent: Agent, ports: StorePorts, replica: Replica): SimNodeData {
+  const data = start(agent, ports, {
+    getInputs: (attemptId, done) => agent.timers.after(1, () => done(inputsOf(replica, attemptId))),
+    takesCopies: true,
+    servers: () => [],
+  });
   replica.listen({
     onFacts: (facts) => {
-      if (facts.some(concernsBlobs)) keeper.syncSoon();
+      if (facts.some(concernsBlobs)) data.keeper.syncSoon();
     },
   });
+  return data;
+}
+
+/** Starts the data store of a worker node. */
+export function startWorkerData(
+  agent: Agent,
+  ports: StorePorts,
+  { cluster, call }: { readonly cluster: SimCluster<SimNode>; readonly call: LeaderCall },
+): SimNodeData {
+  return start(agent, ports, {
+    getInputs: (attemptId, done) =>
+      call(done, ({ replica }, answer) => answer(inputsOf(replica, attemptId))),
+    takesCopies: false,
+    servers: () =>
+      cluster.observer.members.map(({ nodeId }) => ({ nodeId, address: rpcAddressOf(nodeId) })),
+  });
+}
+
+/** Wired as in `engine/node/node-data.ts`. */
+function start(
+  { nodeId, clock, timers, logger, taskHost }: Agent,
+  { store, sync }: StorePorts,
+  { getInputs, takesCopies, servers }: Role,
+): SimNodeData {
+  const control = { sync, getInputs };
+  const shared = { store, control, clock, timers, logger, settings: tenth(BLOB_DEFAULTS) };
+  const role = { holder: nodeId, takesCopies, relays: servers };
+  const keeper = new BlobKeeper({ ...shared, ...role, isDiskLow: () => false });
   keeper.start();
-  const options = { ...shared, keeper, servers: () => [], isRead: () => false };
+  const options = { ...shared, keeper, servers, isRead: () => false };
   return { keeper, taskHost: new HostWithJobData(taskHost, options) };
+}
+
+function inputsOf(replica: Replica, attemptId: AttemptId) {
+  const { view } = replica;
+  const attempt = view.attempt(attemptId);
+  const job = attempt && !isFinished(attempt) && view.jobs.get(attempt.jobId);
+  if (!job) return err(nlError("forbidden", "the attempt has finished", ""));
+  const situation = { view, now: replica.time(), suspects: NO_SUSPECTS };
+  return ok(manifestOf(situation, job, () => ({ status: "unavailable", detail: "no record" })));
 }

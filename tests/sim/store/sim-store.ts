@@ -1,10 +1,9 @@
 import type { BlobId, Holder } from "../../../engine/model/blobs/blob-id.ts";
-import type { NodeId } from "../../../engine/model/ids.ts";
+import type { NodeId, PeerId } from "../../../engine/model/ids.ts";
 import type { TaskRequest } from "../../../engine/platform/task-host.ts";
 import { BLOB, type BlobRecord } from "../../../engine/state/blobs/blob.ts";
 import type { ClusterView } from "../../../engine/state/cluster-state.ts";
 import type { Fact } from "../../../engine/state/fact.ts";
-import type { Member } from "../checker.ts";
 import { lacksSecondCopy, mustBeWithHolders } from "../checkers/store/copies-survive.ts";
 import { mustHaveInputs } from "../checkers/store/inputs-are-complete.ts";
 import {
@@ -16,7 +15,7 @@ import {
 import { leftOver } from "../checkers/store/unreferenced-data-goes.ts";
 import type { SimCluster } from "../cluster.ts";
 import type { Machine } from "../node/machine.ts";
-import { leaderCalls } from "../node/sim-control-link.ts";
+import type { LeaderCall } from "../node/sim-control-link.ts";
 import type { SimNode } from "../node/sim-node.ts";
 import type { SimTask } from "../node/sim-task.ts";
 import type { Workload } from "../node/workload.ts";
@@ -26,6 +25,14 @@ import { BlobDisk, uploadOf } from "./blob-disk.ts";
 import { SimBlobStore, type SimBlobStoreOptions } from "./sim-blob-store.ts";
 import type { StorePorts } from "./sim-node-data.ts";
 import { dataFlow } from "./store-workload.ts";
+
+/** One life of the agent of a server or a worker node. */
+type Site = {
+  readonly nodeId: NodeId;
+  readonly peerId: PeerId;
+  readonly process: SimProcess;
+  readonly machine: Machine;
+};
 
 const LIMITS_BYTES = [2 ** 30, 2 ** 30, 200_000];
 const DAMAGE_CHANCE = 0.5;
@@ -37,6 +44,7 @@ export class SimStore {
   readonly #random: SimRandom;
   readonly #limitBytes: number;
   readonly #disks = new Map<Holder, BlobDisk>();
+  readonly #sites = new Map<Holder, Site>();
   /** Each record as it was last checked. */
   readonly #records = new Map<BlobId, BlobRecord>();
   /** The view that has applied the most entries. */
@@ -63,7 +71,9 @@ export class SimStore {
   }
 
   /** The ports for one life of an agent. A copy may have been damaged since the last. */
-  open({ nodeId, peerId }: Member, process: SimProcess, { host }: Machine): StorePorts {
+  open(site: Site, call: LeaderCall): StorePorts {
+    const { nodeId, peerId, process, machine } = site;
+    this.#sites.set(nodeId, site);
     const [disk, random] = [this.#diskOf(nodeId), this.#random];
     if (disk.blobs.size > 0 && random.chance(DAMAGE_CHANCE)) {
       disk.damage(random.pick([...disk.blobs.keys()]));
@@ -71,10 +81,10 @@ export class SimStore {
     }
     const { network, observer } = this.#cluster;
     const visit: SimBlobStoreOptions["visit"] = (source, read) => {
-      const other = observer.members.find((member) => member.nodeId === source);
+      const other = this.#sites.get(source);
       if (other === undefined) return;
       network.packet(peerId, other.peerId, () => {
-        this.#cluster.within(other.peerId, () => {
+        other.process.run(() => {
           const arrive = read(this.#diskOf(other.nodeId));
           network.packet(other.peerId, peerId, () => process.run(arrive));
         });
@@ -85,11 +95,10 @@ export class SimStore {
       observer.coverage.removedBlobs += 1;
       if (this.#newest !== null) mustNotBeHolder(this.#newest, nodeId, id);
     };
-    const taskOf: SimBlobStoreOptions["taskOf"] = (attemptId) => host.task(attemptId);
-    const call = leaderCalls(this.#cluster, peerId, process);
+    const taskOf: SimBlobStoreOptions["taskOf"] = (attemptId) => machine.host.task(attemptId);
     return {
       store: new SimBlobStore({ disk, process, random, taskOf, visit, onRemove }),
-      sync: (report, done) => call(done, (duties, answer) => duties.syncBlobs(report, answer)),
+      sync: (report, done) => call(done, ({ duties }, answer) => duties.syncBlobs(report, answer)),
     };
   }
 

@@ -6,7 +6,7 @@ const NAME = "queues keep order";
 
 /**
  * No job is assigned ahead while an earlier one waits only for capacity, and no job at all that a
- * lost node would harm. O(ready jobs)
+ * lost node would harm, or that holds a key or counted resources. O(ready jobs)
  */
 export function queuesKeepOrder(): Checker {
   return {
@@ -20,16 +20,19 @@ export function queuesKeepOrder(): Checker {
         if (assignment === undefined && needsOnlyCapacity(job)) passed ??= job;
         if (!assignment?.isAhead) continue;
         must(passed === null, NAME, () => `${job.id} is assigned ahead before ${passed?.id}`);
-        const { once, onLost, concurrency } = specOf(job.spec);
-        const isAllowed = !once && onLost === "rerun" && concurrency === null;
-        must(isAllowed, NAME, () => `${job.id} must not be assigned ahead`);
+        must(mayWaitOnNode(job), NAME, () => `${job.id} must not be assigned ahead`);
       }
     },
   };
 }
 
+function mayWaitOnNode({ spec }: Job): boolean {
+  const { once, onLost, concurrency, gpus, reserve } = specOf(spec);
+  return !once && onLost === "rerun" && concurrency === null && gpus === "" && reserve.length === 0;
+}
+
 /** The jobs with these names fit on every idle node. */
-function needsOnlyCapacity({ spec }: Job): boolean {
+export function needsOnlyCapacity({ spec }: Job): boolean {
   const { name, array, gpus, reserve } = specOf(spec);
   const hasLimit = spec.project !== "" || array?.maxParallel || gpus !== "" || reserve.length > 0;
   return (name === "short" || name === "sim") && !hasLimit;

@@ -1,0 +1,107 @@
+import { RemoteExecutor } from "../../../engine/executor/remote-executor.ts";
+import { ok } from "../../../engine/lib/result.ts";
+import type { NlError } from "../../../engine/model/error-code.ts";
+import { type AttemptId, NOBODY, type NodeId, type PeerId } from "../../../engine/model/ids.ts";
+import type { Done } from "../../../engine/platform/completion.ts";
+import type { HostBeat, HostLink, HostOrders } from "../../../engine/platform/host-link.ts";
+import type { Logger } from "../../../engine/platform/logger.ts";
+import { FEATURE_LEVEL } from "../../../engine/state/feature-level.ts";
+import { PropertyViolated } from "../checker.ts";
+import { withdrawnFrom, withoutWithdrawnStarts } from "../checkers/jobs/withdrawn-starts.ts";
+import type { SimCluster } from "../cluster.ts";
+import { startWorkerData } from "../store/sim-node-data.ts";
+import type { SimStore } from "../store/sim-store.ts";
+import { SimProcess } from "../world/sim-process.ts";
+import type { SimRandom } from "../world/sim-random.ts";
+import type { Machine } from "./machine.ts";
+import { leaderCalls } from "./sim-control-link.ts";
+import { EXECUTOR_SETTINGS, registrationOf, type SimNode } from "./sim-node.ts";
+
+/** A worker node has no peer id. The network knows it by one that no server reaches. */
+export const WORKER = { nodeId: "w1" as NodeId, peerId: 100 as PeerId } as const;
+
+type Options = {
+  readonly cluster: SimCluster<SimNode>;
+  readonly machine: Machine;
+  readonly store: SimStore;
+  readonly random: SimRandom;
+  readonly logger: Logger;
+};
+
+/** The leader's orders, and what a checker expects the node to learn from them. */
+type Answer = HostOrders & { readonly withdrawn: readonly AttemptId[] };
+
+/** The agent of a worker node across its restarts, wired as in `engine/node/worker.ts`. */
+export class SimWorker {
+  readonly machine: Machine;
+  readonly #options: Options;
+  #process: SimProcess | null = null;
+
+  constructor(options: Options) {
+    this.machine = options.machine;
+    this.#options = options;
+  }
+
+  get process(): SimProcess | null {
+    return this.#process;
+  }
+
+  crash(): void {
+    this.#options.cluster.observer.say(() => `${WORKER.nodeId} is killed`);
+    this.#process?.die();
+    this.#process = null;
+  }
+
+  start(): void {
+    if (this.#process !== null) return;
+    const { cluster, machine, store, random, logger } = this.#options;
+    const { nodeId, clock } = machine;
+    const process = new SimProcess({ time: cluster.time, afterTurn() {}, onSuicide() {} });
+    this.#process = process;
+    cluster.observer.say(() => `${nodeId} starts`);
+    const timers = clock.timersOf(process);
+    const call = leaderCalls(cluster, { ...WORKER, process }, () => random.pick(cluster.peers));
+    const shared = { nodeId, clock, timers, logger };
+    const ports = store.open({ ...WORKER, process, machine }, call);
+    const taskHost = machine.host.connect(process);
+    const data = startWorkerData({ ...shared, taskHost }, ports, { cluster, call });
+    let withdrawn: readonly AttemptId[] = [];
+    const holdTasks: HostLink["holdTasks"] = (beat, done) =>
+      call<Answer>(
+        (answer) => {
+          if (answer.ok && answer.value.granted) withdrawn = answer.value.withdrawn;
+          done(answer);
+        },
+        (leader, answer) => serve(leader, beat, answer),
+      );
+    new RemoteExecutor({
+      ...shared,
+      registration: {
+        ...registrationOf(nodeId, NOBODY),
+        roles: ["worker"],
+        labels: {},
+        featureLevel: FEATURE_LEVEL,
+      },
+      taskHost: withoutWithdrawnStarts(data.taskHost, () => withdrawn),
+      link: { holdTasks },
+      controlLink: {
+        register: (node, done) => call(done, ({ duties }, answer) => duties.register(node, answer)),
+      },
+      stats: () => ({ memoryUsedBytes: 0, cpuUsedMillis: 0, lowDisk: false }),
+      onServers: () => {},
+      onRefused: ({ message }) => {
+        throw new PropertyViolated("members stay", `${nodeId} is rejected: ${message}`);
+      },
+      settings: EXECUTOR_SETTINGS,
+    }).start();
+  }
+}
+
+function serve({ duties, replica }: SimNode, beat: HostBeat, done: Done<Answer, NlError>): void {
+  duties.holdTasks(beat, (orders) => {
+    if (!orders.ok) return done(orders);
+    const starts = orders.value.starts.map((request) => ({ request, secrets: [] }));
+    const withdrawn = withdrawnFrom(replica.view, beat.nodeId);
+    done(ok({ ...orders.value, starts, servers: [], withdrawn }));
+  });
+}
