@@ -188,6 +188,9 @@ export interface TaskDriver {
 /** The ID of `nobody`, the default user of tasks. */
 export const NOBODY_ID = 65534;
 
+/** For each process of a task, with every driver. */
+export const OPEN_FILES_MAX = 1024;
+
 export const EMPTY_SANDBOX: Pick<TaskLaunch, "mounts" | "stdin" | "uid" | "gid" | "mayBeRoot"> = {
   mounts: [],
   stdin: null,

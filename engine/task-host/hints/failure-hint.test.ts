@@ -15,6 +15,7 @@ beforeEach(() => {
 afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
 type Run = Partial<JobSpec> & {
+  readonly end?: "exited" | "timeout";
   readonly exitCode?: number;
   readonly uid?: number;
   readonly exit?: Parameters<typeof failureHint>[0]["exit"];
@@ -22,7 +23,7 @@ type Run = Partial<JobSpec> & {
 
 async function hintFor(
   printed: string,
-  { exitCode = 2, uid, exit = {}, ...fields }: Run,
+  { end = "exited", exitCode = 2, uid, exit = {}, ...fields }: Run,
 ): Promise<string> {
   const output = new TaskOutput(mkdtempSync(join(directory, "output")), { keepBytes: 1024 });
   await output.write("stderr", Buffer.from(`${printed}\n`));
@@ -31,7 +32,7 @@ async function hintFor(
   const hint = await failureHint({
     spec,
     driver: spec.here === "" ? "bubblewrap" : "plain",
-    outcome: { end: "exited", exitCode, signal: "", detail: "", ...NOT_MEASURED },
+    outcome: { end, exitCode, signal: "", detail: "still running", ...NOT_MEASURED },
     exit,
     output,
     sandbox: { spec, mounts, uid: uid ?? process.getuid?.() ?? 0 },
@@ -59,6 +60,11 @@ test.each<[string, Run, string]>([
   ["[Errno 111] Connection refused", {}, expect.stringContaining("--network host")],
   ["Network is unreachable", { exitCode: 0 }, ""],
   ["bad address", { network: "bridge" }, ""],
+  ["OSError: [Errno 24] Too many open files", {}, "each process is limited to 1024 open files"],
+  ["EMFILE", { here: "/home/alice" }, expect.stringContaining("ulimit -n")],
+  ["Too many open files in system", {}, ""],
+  ["", { end: "timeout", exit: { hasHitPids: true } }, `still running; ${PIDS}`],
+  ["Connection refused", { end: "timeout" }, ""],
   ["no such table", {}, ""],
 ])("the hint for %p with %j", async (printed, run, hint) => {
   expect(await hintFor(printed, run)).toEqual(hint);

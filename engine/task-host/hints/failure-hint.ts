@@ -2,7 +2,7 @@ import { enforcedLimit } from "../../model/here.ts";
 import { formatNumber } from "../../model/job-fields/format-value.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { shmBytesOf, tmpBytesOf } from "../drivers/process/sandbox.ts";
-import type { TaskExit } from "../drivers/task-driver.ts";
+import { OPEN_FILES_MAX, type TaskExit } from "../drivers/task-driver.ts";
 import type { TaskOutput } from "../output/task-output.ts";
 import type { Outcome } from "../tasks/task-end.ts";
 import { linkHint, type SandboxView } from "./link-hint.ts";
@@ -20,6 +20,7 @@ type Ended = {
 /** What shells, C libraries and language runtimes print at each limit. */
 const NO_PROCESS =
   /can(?:not|'t) fork|fork(?:\(\))?(?: failed)?: (?:retry|resource temporarily)|(?:spawn|pthread_create|new thread).*(?:EAGAIN|resource temporarily|failed)|can't start new thread|create (?:new )?(?:native|OS) thread|spawn thread|BlockingIOError: \[Errno 11\] Resource/i;
+const NO_DESCRIPTOR = /Too many open files(?! in system)|EMFILE/i;
 const NO_SPACE = /No space left on device|ENOSPC/i;
 const NO_NETWORK =
   /Temporary failure in name resolution|Network is unreachable|Could not resolve host|bad address|Temporary failure resolving|EAI_AGAIN|ENETUNREACH|could not translate host name/i;
@@ -35,13 +36,14 @@ const LAST_BYTES = 4096;
 export async function failureHint(ended: Ended): Promise<string> {
   const { spec, outcome, exit, sandbox } = ended;
   const hasFailed = outcome.end === "exited" ? outcome.exitCode !== 0 : outcome.end === "signalled";
+  const pids = pidsHint(spec);
+  // A fork bomb does not exit by itself.
+  if (outcome.end === "timeout" && exit.hasHitPids && pids) return `${outcome.detail}; ${pids}`;
   if (!hasFailed) return "";
   const lines = await lastLines(ended.output);
   const matching = (sign: RegExp): string[] => lines.filter((line) => sign.test(line));
-  const pids = enforcedLimit(spec, "pids", spec.resources.pids);
-  if (Number.isFinite(pids) && (exit.hasHitPids || matching(NO_PROCESS).length > 0)) {
-    return `the job is limited to ${pids} processes and threads: raise the limit with --pids N`;
-  }
+  if (pids && (exit.hasHitPids || matching(NO_PROCESS).length > 0)) return pids;
+  if (matching(NO_DESCRIPTOR).length > 0) return filesHint(spec);
   if (ended.driver === "plain") return "";
   if (exit.hasFilledTmp) return limited("/tmp", tmpBytesOf(spec), "--tmp");
   return (
@@ -49,6 +51,18 @@ export async function failureHint(ended: Ended): Promise<string> {
     networkHint(spec, matching) ||
     (sandbox === null ? "" : await linkHint(sandbox, matching(NOT_FOUND)))
   );
+}
+
+function pidsHint(spec: JobSpec): string {
+  const pids = enforcedLimit(spec, "pids", spec.resources.pids);
+  if (!Number.isFinite(pids)) return "";
+  return `the job is limited to ${pids} processes and threads: raise the limit with --pids N`;
+}
+
+/** No flag raises it. Only with `here` is it a soft limit. */
+function filesHint({ here }: JobSpec): string {
+  const limit = `each process is limited to ${OPEN_FILES_MAX} open files`;
+  return here === "" ? limit : `${limit}: raise the limit with ulimit -n`;
 }
 
 /** Reads both streams, because test runners and `2>&1` print errors on standard output. */

@@ -2,7 +2,7 @@ import type { ContainerCreateOptions, MountSettings } from "dockerode";
 import { parseAttemptId } from "../../../model/ids.ts";
 import type { JobSpec } from "../../../model/job-spec.ts";
 import { assignedGpus, withRenumberedGpus } from "../../gpus/assigned-gpus.ts";
-import type { TaskLaunch } from "../task-driver.ts";
+import { OPEN_FILES_MAX, type TaskLaunch } from "../task-driver.ts";
 import type { DaemonCapabilities } from "./capabilities.ts";
 import { chosenUser } from "./user.ts";
 
@@ -90,7 +90,7 @@ function hostConfig({ launch, capabilities }: ContainerPlan): ContainerCreateOpt
     IpcMode: "private",
     ShmSize: spec.shmBytes || TMPFS_BYTES,
     Ulimits: [
-      { Name: "nofile", Soft: 1024, Hard: 1024 },
+      { Name: "nofile", Soft: OPEN_FILES_MAX, Hard: OPEN_FILES_MAX },
       { Name: "core", Soft: 0, Hard: 0 },
     ],
     Tmpfs: targets.has("/tmp") ? {} : { "/tmp": tmp },

@@ -8,12 +8,13 @@ import { Changes } from "../../tasks/changes.ts";
 import { meterProcess } from "../../usage/process-meter.ts";
 import { EarlyOutput } from "../early-output.ts";
 import { signalNumber, signalOf } from "../exit-signal.ts";
-import type {
-  RunningTask,
-  StartFailure,
-  TaskExit,
-  TaskLaunch,
-  TerminalSize,
+import {
+  OPEN_FILES_MAX,
+  type RunningTask,
+  type StartFailure,
+  type TaskExit,
+  type TaskLaunch,
+  type TerminalSize,
 } from "../task-driver.ts";
 import type { TaskCgroup } from "./cgroups.ts";
 import { feedPipe } from "./feed-pipe.ts";
@@ -251,7 +252,7 @@ function limited(argv: readonly string[], { cgroup, launch }: Start): readonly s
   // When memory is short, the kernel should kill tasks before nl.
   const first = "echo 500 >/proc/self/oom_score_adj 2>/dev/null; ";
   // As in a shell, a job with `here` may raise its limit of open files.
-  const files = `ulimit ${launch.account === undefined ? "-n" : "-S -n"} 1024 2>/dev/null; `;
+  const files = `ulimit ${launch.account === undefined ? "-n" : "-S -n"} ${OPEN_FILES_MAX} 2>/dev/null; `;
   const script = `${join}${first}umask 022; ulimit -c 0; ${files}exec "$@"`;
   return ["/bin/sh", "-c", script, "nl", ...(cgroup?.joinFiles ?? []), "--", ...argv];
 }
