@@ -17,16 +17,16 @@ import type { World } from "../cli/world.ts";
 import { cancelOnInterrupt } from "../jobs/cancel-on-interrupt.ts";
 import { endSentence } from "../jobs/job-exit-code.ts";
 import { ArrayProgress } from "./array-progress.ts";
-import { ElementProblems, failureOf } from "./array-report.ts";
+import { ElementProblems, failureOf, finishedCount } from "./array-report.ts";
 import { ElementOutput } from "./element-output.ts";
 
 /**
- * The least time between calls while the array runs, so that each returns many elements. It grows
- * with the time that the array has taken, so that it delays the end by only a small share.
+ * The least time between calls while the array runs, so that each returns many elements. It is
+ * shortest near the start and near the expected end, which it would otherwise delay.
  */
-const BATCH_MILLIS_MIN = 40;
+const BATCH_MILLIS_MIN = 25;
 const BATCH_MILLIS_MAX = 250;
-const BATCH_SHARE = 1 / 10;
+const BATCH_SHARE = 1 / 4;
 
 type Following = {
   readonly client: Pick<Client, "waitElements" | "readOutput" | "cancelJob">;
@@ -99,10 +99,17 @@ async function* batches(following: Following): AsyncGenerator<WaitElementsRespon
     const { next, open, array } = answer.value;
     position = { next, open };
     yield answer.value;
-    const grownMillis = Math.min((askedAt - startedAt) * BATCH_SHARE, BATCH_MILLIS_MAX);
-    const restMillis = askedAt + Math.max(BATCH_MILLIS_MIN, grownMillis) - performance.now();
-    if (restMillis > 0 && array?.finishedAt === 0) await pause(restMillis, signal);
+    const restMillis = askedAt + batchMillis(array, askedAt - startedAt) - performance.now();
+    if (restMillis > 0) await pause(restMillis, signal);
   }
+}
+
+function batchMillis(array: Job | undefined, elapsedMillis: number): number {
+  if (array?.finishedAt !== 0) return 0;
+  const finished = finishedCount(array);
+  const leftMillis = (elapsedMillis * ((array.elements?.total ?? 0) - finished)) / (finished || 1);
+  const millis = Math.min(elapsedMillis, leftMillis) * BATCH_SHARE;
+  return Math.min(Math.max(millis, BATCH_MILLIS_MIN), BATCH_MILLIS_MAX);
 }
 
 function report(array: Job, { failures, gaps }: Problems, world: World): number {
