@@ -47,10 +47,7 @@ my ($signals, $host, $empty, %fresh, $traffic, $no_traffic);
 my ($main, $status, $cpu_micros, $peak_kibibytes);
 
 set_up();
-while (read_exactly(4, my $length)) {
-  read_exactly(unpack("V", $length), my $request) or last;
-  run(split /\0/, $request, -1);
-}
+1 while run();
 
 sub call {
   my ($name, @arguments) = @_;
@@ -82,28 +79,35 @@ sub set_up {
   $no_traffic = traffic();
 }
 
-sub read_exactly {
-  $_[1] = "";
-  sysread STDIN, $_[1], $_[0] - length $_[1], length $_[1] or return 0 while length $_[1] < $_[0];
-  return 1;
+# A request with its length, or an empty string at the end of the input.
+sub read_request {
+  my ($from) = @_;
+  my $request = "";
+  while (length($request) < 4 || length($request) < 4 + unpack "V", $request) {
+    sysread $from, $request, CHUNK_BYTES, length $request or return "";
+  }
+  return $request;
 }
 
 sub header { pack "V5", @_ }
 
+# The child is prepared while the host and the agent choose the next element. Its request passes
+# through the starter, so that no other child can take it if this one fails.
 sub run {
-  my ($directory, $count, @words) = @_;
-  my %environment = splice @words, 0, $count;
   pipe my $stdout, my $to_stdout and pipe my $stderr, my $to_stderr or die "pipe: $!\n";
+  pipe my $requests, my $to_child or die "pipe: $!\n";
   # The element may reopen them as /dev/stdout and /dev/stderr.
   chmod 0666, $to_stdout, $to_stderr if $setting{uid};
   ($status, $cpu_micros, $peak_kibibytes) = (undef, 0, 0);
   $main = fork // die "fork: $!\n";
   if ($main == 0) {
+    close $to_child;
     isolate() if $is_isolated;
-    become($directory, \%environment, \@words, $to_stdout, $to_stderr);
+    become(read_request($requests) || exit, $to_stdout, $to_stderr);
   }
-  close $to_stdout;
-  close $to_stderr;
+  close $_ for $to_stdout, $to_stderr, $requests;
+  print $to_child read_request(\*STDIN) || return 0;
+  close $to_child;
   my %pipes = (1 => $stdout, 2 => $stderr);
   my $unsent = relay(\%pipes);
   my $is_full = $is_isolated && $status && is_full("/tmp");
@@ -119,6 +123,7 @@ sub run {
     vec(my $writable = "", fileno $host, 1) = 1;
     select undef, $writable, undef, undef;
   }
+  return 1;
 }
 
 # Leaves the child with the identity, capabilities and filter of a task in a new sandbox.
@@ -137,7 +142,8 @@ sub isolate {
 
 # The child itself reports the start, so an element that was not reported has not run.
 sub become {
-  my ($directory, $environment, $words, $stdout, $stderr) = @_;
+  my ($request, $stdout, $stderr) = @_;
+  my ($directory, $count, @words) = split /\0/, substr($request, 4), -1;
   call "prctl", PR_SET_PDEATHSIG, SIGKILL;
   call "setsid";
   call "rt_sigprocmask", SIG_UNBLOCK, $child_signal, 0, 8;
@@ -145,11 +151,11 @@ sub become {
   call "dup3", fileno $empty, 0, 0;
   call "dup3", fileno $stdout, 1, 0;
   call "dup3", fileno $stderr, 2, 0;
-  %ENV = %$environment;
+  %ENV = splice @words, 0, $count;
   syswrite $host, header(STARTED, $$) or exit 1;
-  exec { $words->[0] } @$words;
+  exec { $words[0] } @words;
   # A shell reports why the command cannot run, and exits with 126 or 127.
-  exec "/bin/sh", "-c", 'exec "$@"', "nl", @$words;
+  exec "/bin/sh", "-c", 'exec "$@"', "nl", @words;
   exit 126;
 }
 

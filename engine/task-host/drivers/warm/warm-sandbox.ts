@@ -197,7 +197,9 @@ export class WarmSandbox {
     const starter = this.#starter;
     if (starter !== null) {
       if (!sandbox.isNamespace) await killDescendants(starter);
-      await starter.kill();
+      // A cgroup lists its processes, which saves a scan of all processes of the machine.
+      if (cgroup === null) await starter.kill();
+      else cgroup.kill();
       await starter.exited;
     }
     this.#meters.close();
