@@ -49,10 +49,12 @@ function submitAsBob(number: number): void {
   cluster.change({ kind: "submit-jobs", jobs }, { principal: "user/bob" });
 }
 
-test("queues half of the recent turnover, up to a limit per slot", () => {
+test("queues half of the recent turnover, within limits per slot", () => {
   submit(5, 100);
 
-  expect(assigned(schedule(6))).toEqual([5, 6, 7]);
+  expect(assigned(schedule(SLOTS - 1))).toEqual([5]);
+  expect(assigned(schedule(SLOTS))).toHaveLength(2 * SLOTS - 1);
+  expect(assigned(schedule(5 * SLOTS))).toHaveLength(SLOTS / 2);
   schedule(1_000);
 
   expect(cluster.state.slotQueues.queuedOn(node(1))).toBe(SLOTS * QUEUED_PER_SLOT_MAX);

@@ -195,7 +195,10 @@ class AheadDraft {
 }
 
 function fullness({ queued, added, turnover, slots }: Queue): number {
-  const wanted = Math.min(Math.floor(turnover * FILL), slots * QUEUED_PER_SLOT_MAX);
+  const share = Math.floor(turnover * FILL);
+  // The count understates the rate until a whole window has passed.
+  const atLeast = share > 0 && turnover >= slots ? slots * EXCESS : 0;
+  const wanted = Math.min(Math.max(share, atLeast), slots * QUEUED_PER_SLOT_MAX);
   return wanted === 0 ? 1 : (queued.length + added) / wanted;
 }
 
