@@ -14,6 +14,9 @@ export type JobDataOptions = InputStagerOptions &
 
 type Start = Parameters<TaskHost["startTask"]>;
 
+const hasInputs = ({ spec, missing = "" }: TaskRequest): boolean =>
+  missing === "" && (spec.upload !== "" || spec.after.length > 0);
+
 /** Connects a task host to the store: inputs are staged before a task, and its data sealed after it. */
 export class HostWithJobData implements TaskHost {
   readonly #host: TaskHost;
@@ -48,8 +51,8 @@ export class HostWithJobData implements TaskHost {
 
   startTask(...start: Start): void {
     const [request] = start;
-    const { attemptId, spec, missing = "" } = request;
-    if ((spec.upload === "" && spec.after.length === 0) || missing !== "") {
+    const { attemptId } = request;
+    if (!hasInputs(request)) {
       this.#host.startTask(...start);
       return;
     }
@@ -59,6 +62,11 @@ export class HostWithJobData implements TaskHost {
     const done = (staged: Staged): void => this.#onStaged(attemptId, staged);
     if (request.hasManifest === false) this.#stageForOlderLeader(request, done);
     else this.#stager.stage(request, done);
+  }
+
+  startInTurn(...[request, turn, done]: Parameters<TaskHost["startInTurn"]>): void {
+    if (hasInputs(request)) this.#options.timers.soon(done);
+    else this.#host.startInTurn(request, turn, done);
   }
 
   stopTask(...stop: Parameters<TaskHost["stopTask"]>): void {

@@ -7,18 +7,19 @@ import type { Clock } from "../platform/clock.ts";
 import type { ControlLink } from "../platform/control-link.ts";
 import type { Logger } from "../platform/logger.ts";
 import type { Random } from "../platform/random.ts";
-import type { TaskHost, TaskHostEvent } from "../platform/task-host.ts";
+import type { TaskHost, TaskHostEvent, TaskRequest } from "../platform/task-host.ts";
 import type { Timers } from "../platform/timers.ts";
 import type { Attempt, SpecRecord } from "../state/cluster-state.ts";
 import type { AttemptReport, RegisterNode } from "../state/command.ts";
 import type { Fact } from "../state/fact.ts";
 import { taskSpec } from "../state/jobs/task-spec.ts";
 import type { ClusterFeed } from "./cluster-feed.ts";
+import { EarlyStarts } from "./early-starts.ts";
 import { HeartbeatSender } from "./heartbeat-sender.ts";
 import { Lease } from "./lease.ts";
 import { Pace } from "./pace.ts";
 import { PendingStarts } from "./pending-starts.ts";
-import { type Action, declineOf, reconcile } from "./reconcile.ts";
+import { type Action, declineOf, mayStart, reconcile } from "./reconcile.ts";
 import { Registration } from "./registration.ts";
 import { ReportDelay } from "./report-delay.ts";
 import type { ExecutorSettings } from "./settings.ts";
@@ -70,6 +71,7 @@ class RunningExecutor implements Executor {
   readonly #options: ExecutorOptions;
   readonly #tasks = new TaskTable();
   readonly #pendingStarts = new PendingStarts();
+  readonly #earlyStarts: EarlyStarts;
   readonly #lease: Lease;
   readonly #hostPace: Pace;
   readonly #reportPace: Pace;
@@ -89,6 +91,7 @@ class RunningExecutor implements Executor {
     this.#options = options;
     const { clock } = options;
     this.#time = new SteadyTime(clock.now(), clock.monotonicMillis());
+    this.#earlyStarts = new EarlyStarts(options.taskHost, this.#tasks, this.#pendingStarts);
     this.#lease = new Lease(settings.termAfterMillis);
     this.#hostPace = new Pace(settings, random);
     this.#reportPace = new Pace(settings, random);
@@ -209,7 +212,9 @@ class RunningExecutor implements Executor {
       tasks: this.#tasks.open,
       specOf: this.#options.specOf,
     });
-    const turns = slotTurns(queueOrdersOf(feed.view, nodeId), (id) => this.#tasks.hasEnded(id));
+    const queues = queueOrdersOf(feed.view, nodeId);
+    const turns = slotTurns(queues, (id) => this.#tasks.hasEnded(id));
+    const drain = feed.view.nodes.get(nodeId)?.drain ?? null;
     const actions = reconcile({
       nodeId,
       attempts,
@@ -219,7 +224,7 @@ class RunningExecutor implements Executor {
       waiting: turns.waiting,
       isListed: this.#tasks.isListed,
       mayAct,
-      drain: feed.view.nodes.get(nodeId)?.drain ?? null,
+      drain,
       appliedIndex: feed.view.appliedIndex,
       now: this.#time.at(feed.view.appliedAt, clock.monotonicMillis()),
     });
@@ -234,6 +239,12 @@ class RunningExecutor implements Executor {
     }
     const isDeferred = this.#reportDelay.defers(turns);
     this.#perform(isDeferred ? actions.filter(({ kind }) => kind !== "report") : actions);
+    if (mayAct && this.#tasks.isListed) {
+      this.#earlyStarts.send(queues, (id) => {
+        const wanted = attempts.get(id);
+        return wanted && mayStart(wanted, drain) ? this.#requestOf(wanted.attempt) : null;
+      });
+    }
     this.#removeOutdated();
   }
 
@@ -268,17 +279,23 @@ class RunningExecutor implements Executor {
     }
   }
 
-  #startTask(attempt: Attempt): void {
-    const { feed, taskHost, clusterId, specOf, logger, clock } = this.#options;
-    const job = feed.view.jobs.get(attempt.jobId);
-    if (job === undefined) return;
-    if (!this.#hostPace.takeDue(attempt.id, "start", clock.monotonicMillis())) return;
-    const call = this.#tasks.begin(attempt.id);
-    const { principal } = job;
-    const request = { attemptId: attempt.id, fence: attempt.fence, clusterId, principal };
+  #requestOf({ id: attemptId, jobId, fence }: Attempt): TaskRequest | null {
+    const { feed, clusterId, specOf } = this.#options;
+    const job = feed.view.jobs.get(jobId);
+    if (job === undefined) return null;
     const spec = taskSpec(feed.view, job, specOf(job.spec));
+    const { principal, links } = job;
+    return { attemptId, fence, clusterId, principal, spec, array: links?.array ?? "" };
+  }
+
+  #startTask(attempt: Attempt): void {
+    const { taskHost, logger, clock } = this.#options;
+    if (!this.#hostPace.takeDue(attempt.id, "start", clock.monotonicMillis())) return;
+    const request = this.#requestOf(attempt);
+    if (request === null) return;
+    const call = this.#tasks.begin(attempt.id);
     const returned = this.#pendingStarts.add(request);
-    taskHost.startTask({ ...request, spec, array: job.links?.array ?? "" }, (started) => {
+    taskHost.startTask(request, (started) => {
       returned();
       if (started.ok) return;
       const { kind, detail } = started.error;
@@ -290,7 +307,7 @@ class RunningExecutor implements Executor {
       // If the host is unavailable, only its next task list shows whether it has the task.
       if (kind === "unavailable") return;
       const nowMillis = clock.monotonicMillis();
-      const patienceMillis = spec.startTimeoutMillis;
+      const patienceMillis = request.spec.startTimeoutMillis;
       this.#tasks.refuse({ attemptId: attempt.id, call, detail, nowMillis, patienceMillis });
     });
     this.#heartbeats.renewHost();
@@ -310,7 +327,8 @@ class RunningExecutor implements Executor {
       const { kind, detail } = declined.error;
       const fields = { ...this.#named(attemptId), kind, detail };
       logger.log("warn", "cannot decline an attempt", fields);
-      if (kind === "unavailable") return;
+      // An early start may still reach the host.
+      if (kind === "unavailable" || this.#pendingStarts.has(attemptId)) return;
       const nowMillis = clock.monotonicMillis();
       this.#tasks.refuse({ attemptId, call: null, detail, nowMillis, patienceMillis });
       this.#wake();

@@ -6,6 +6,7 @@ const NONE = { kind: "unavailable", detail: "this node does not accept jobs" } a
 export const noTasks = (soon: (callback: () => void) => void): TaskHost => ({
   start: () => {},
   startTask: (_request, done) => soon(() => done({ ok: false, error: NONE })),
+  startInTurn: (_request, _turn, done) => soon(done),
   stopTask: (_stop, done) => soon(() => done({ ok: true, value: undefined })),
   decline: (_declined, done) => soon(() => done({ ok: false, error: NONE })),
   removeTask: (_attemptId, done) => soon(() => done({ ok: true, value: undefined })),

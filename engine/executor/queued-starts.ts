@@ -1,5 +1,6 @@
 import type { AttemptId } from "../model/ids.ts";
 import type { QueueOrder, TaskStart } from "../platform/host-link.ts";
+import type { TaskRequest } from "../platform/task-host.ts";
 import { type SlotTurns, slotTurns } from "./slot-turns.ts";
 import type { TaskTable } from "./task-table.ts";
 
@@ -53,8 +54,18 @@ export class QueuedStarts {
     return due;
   }
 
+  queues(): readonly QueueOrder[] {
+    return [...new Set(this.#starts.values().map(({ queue }) => queue))];
+  }
+
   turns(): SlotTurns {
-    return this.#turnsOf([...new Set(this.#starts.values().map(({ queue }) => queue))]);
+    return this.#turnsOf(this.queues());
+  }
+
+  /** Null for a start that has secrets, which the task host gets only at its turn. */
+  requestOf(attemptId: AttemptId): TaskRequest | null {
+    const request = this.#starts.get(attemptId)?.start.request;
+    return request?.spec.secrets.length === 0 ? request : null;
   }
 
   drop(attemptId: AttemptId): void {

@@ -98,11 +98,15 @@ function withoutTask(input: ReconcileInput, wanted: WantedAttempt): readonly Act
   if (input.starting.has(attempt.id)) return input.mayAct ? [{ kind: "start", attempt }] : [];
   const rejection = input.givenUp.get(attempt.id);
   if (rejection !== undefined) return [report(givenUpReport(input.nodeId, wanted, rejection))];
-  const isLeaving = attempt.isRecalled || input.drain !== null;
-  if (attempt.state !== "assigned" || wanted.isCancelling || isLeaving) {
-    return [{ kind: "decline", attempt }];
-  }
+  if (!mayStart(wanted, input.drain)) return [{ kind: "decline", attempt }];
   return input.mayAct && !input.waiting.has(attempt.id) ? [{ kind: "start", attempt }] : [];
+}
+
+/** Whether a live attempt that has no task should get one. */
+export function mayStart(wanted: WantedAttempt, drain: DrainIntent | null): boolean {
+  const { attempt } = wanted;
+  const isLeaving = attempt.isRecalled || drain !== null;
+  return attempt.state === "assigned" && !wanted.isCancelling && !isLeaving;
 }
 
 /** The task host can record nothing, so the log must rule out a later start instead. */

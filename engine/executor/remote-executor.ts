@@ -9,6 +9,7 @@ import type { Logger } from "../platform/logger.ts";
 import type { TaskHost, TaskHostEvent, TaskStatus } from "../platform/task-host.ts";
 import type { Timers } from "../platform/timers.ts";
 import type { RegisterNode } from "../state/command.ts";
+import { EarlyStarts } from "./early-starts.ts";
 import { PendingStarts } from "./pending-starts.ts";
 import { QueuedStarts } from "./queued-starts.ts";
 import { ReportDelay } from "./report-delay.ts";
@@ -50,6 +51,7 @@ export class RemoteExecutor {
   readonly #tasks = new TaskTable();
   readonly #pendingStarts = new PendingStarts();
   readonly #queued = new QueuedStarts(this.#tasks);
+  readonly #earlyStarts: EarlyStarts;
   readonly #reportDelay: ReportDelay;
   #isRunning = false;
   #isRegistered = false;
@@ -68,6 +70,7 @@ export class RemoteExecutor {
 
   constructor(options: RemoteExecutorOptions) {
     this.#options = options;
+    this.#earlyStarts = new EarlyStarts(options.taskHost, this.#tasks, this.#pendingStarts);
     this.#reportDelay = new ReportDelay(options, "worker", () => {
       if (this.#hasNews) this.#tell();
     });
@@ -112,6 +115,7 @@ export class RemoteExecutor {
   #startQueued(): void {
     if (!this.isLed || !this.#tasks.isListed) return;
     for (const start of this.#queued.takeDue()) this.#startTask(start);
+    this.#earlyStarts.send(this.#queued.queues(), (id) => this.#queued.requestOf(id));
   }
 
   #register(): void {

@@ -13,6 +13,10 @@ export const withSecrets = (host: TaskHost, api: Api): TaskHost => ({
     if (request.spec.secrets.length === 0) host.startTask(request, done);
     else void api.openSecrets(request).then((opened) => host.startTask(request, done, opened));
   },
+  startInTurn: (request, turn, done) => {
+    if (request.spec.secrets.length === 0) host.startInTurn(request, turn, done);
+    else setImmediate(done);
+  },
 });
 
 /** Adds a warning to the node's status if jobs fall back to a weaker driver. */
@@ -35,6 +39,7 @@ export function withWarnings(host: TaskHost, choice: DriverChoice, warnings: str
 const methodsOf = (host: TaskHost): TaskHost => ({
   start: (onEvent) => host.start(onEvent),
   startTask: (...start) => host.startTask(...start),
+  startInTurn: (...start) => host.startInTurn(...start),
   stopTask: (stop, done) => host.stopTask(stop, done),
   decline: (declined, done) => host.decline(declined, done),
   removeTask: (attemptId, done) => host.removeTask(attemptId, done),

@@ -23,6 +23,9 @@ export type TaskRequest = {
   readonly array?: string;
 };
 
+/** The turn of a queued attempt has come when fewer than `slots` of those `ahead` are unfinished. */
+export type Turn = { readonly ahead: readonly AttemptId[]; readonly slots: number };
+
 /** A secret of the job. It is sent separately, because the request is written to disk. */
 export type TaskSecret =
   | { readonly kind: "open"; readonly name: string; readonly value: Uint8Array }
@@ -96,6 +99,12 @@ export interface TaskHost {
     done: Done<void, TaskHostError>,
     secrets?: readonly TaskSecret[],
   ): void;
+  /**
+   * Like `startTask`, but the host first waits briefly for the attempt's turn. It gives up without
+   * a trace if the turn does not come, the connection ends, or another call names the attempt.
+   * Only the task's status tells whether it has started.
+   */
+  startInTurn(request: TaskRequest, turn: Turn, done: () => void): void;
   /** A task that is not there counts as stopped. */
   stopTask(stop: TaskStop, done: Done<void, TaskHostError>): void;
   /**

@@ -77,7 +77,7 @@ function ownCases(lab: Lab, cluster: UpCluster, binary: string | null): readonly
     return performance.now() - from;
   };
   const instant = { jobs: JOBS, sleepMillis: 0 };
-  const sleeping = { jobs: Math.ceil(JOBS / 2), sleepMillis: SLEEP_MILLIS };
+  const sleeping = { jobs: JOBS, sleepMillis: SLEEP_MILLIS };
   const seconds = SLEEP_MILLIS / 1000;
   return [
     { name: "nl map, sandboxed", ...instant, run: array("", "/bin/true", 1) },

@@ -11,6 +11,7 @@ import type {
   TaskHostEvent,
   TaskRequest,
   TaskStatus,
+  Turn,
 } from "../../engine/platform/task-host.ts";
 
 /** A task host and what a test needs around it; one for each test. */
@@ -50,6 +51,10 @@ export class Agent {
 
   start(request: TaskRequest): Promise<Result<void, TaskHostError>> {
     return new Promise((done) => this.#host.startTask(request, done));
+  }
+
+  startInTurn(request: TaskRequest, turn: Turn): Promise<void> {
+    return new Promise((done) => this.#host.startInTurn(request, turn, () => done()));
   }
 
   stop(
@@ -123,6 +128,7 @@ export function taskHostContract(name: string, create: () => Promise<TaskHostWor
     const inWorld = () => ({ world, agent });
 
     runsTasks(inWorld);
+    startsInTurn(inWorld);
     stopsTasks(inWorld);
     fences(inWorld);
     tellsAgents(inWorld);
@@ -179,6 +185,52 @@ function runsTasks(inWorld: InWorld): void {
     await later.listed();
     expect(later.tasks.has(request.attemptId)).toBe(false);
     later.disconnect();
+  });
+}
+
+function startsInTurn(inWorld: InWorld): void {
+  /** One slot, which a running task holds. */
+  async function behindRunningTask() {
+    const { world, agent } = inWorld();
+    const [holder, queued] = [taskRequest(world.runsOn), taskRequest(world.runsOn)];
+    agent.renew();
+    await agent.start(holder);
+    await agent.phase(holder.attemptId, "running");
+    return { world, agent, holder, queued, turn: { ahead: [holder.attemptId], slots: 1 } };
+  }
+
+  test("starts a queued attempt when the task ahead of it ends, and not the one behind it", async () => {
+    const { world, agent, holder, queued, turn } = await behindRunningTask();
+    const last = taskRequest(world.runsOn);
+    const calls = [
+      agent.startInTurn(queued, turn),
+      agent.startInTurn(last, { ...turn, ahead: [holder.attemptId, queued.attemptId] }),
+    ];
+
+    await agent.stop(holder.attemptId, "cancelled", 0);
+    await Promise.all(calls);
+
+    const { finishedAt } = await agent.phase(holder.attemptId, "exited");
+    const { startedAt } = await agent.phase(queued.attemptId, "running");
+    expect(startedAt ?? 0).toBeGreaterThanOrEqual(finishedAt ?? Number.POSITIVE_INFINITY);
+    expect(agent.tasks.has(last.attemptId)).toBe(false);
+  });
+
+  test("a start that waits for its turn does not outlive its agent", async () => {
+    const { world, agent, holder, queued, turn } = await behindRunningTask();
+    void agent.startInTurn(queued, turn);
+    // Calls keep their order, so the host has the start by the time that this one returns.
+    await agent.start(holder);
+    agent.disconnect();
+
+    const next = new Agent(world);
+    await next.listed();
+    await next.stop(holder.attemptId, "cancelled", 0);
+    await next.phase(holder.attemptId, "exited");
+
+    expect((await next.remove(holder.attemptId)).ok).toBe(true);
+    expect(next.tasks.has(queued.attemptId)).toBe(false);
+    next.disconnect();
   });
 }
 

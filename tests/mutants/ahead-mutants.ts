@@ -4,6 +4,8 @@ const RULES = "engine/state/jobs/attempts/assigned-ahead.ts";
 const PLAN = "engine/scheduler/ahead/plan-ahead.ts";
 const RECONCILE = "engine/executor/reconcile.ts";
 const PLAN_TESTS = "engine/scheduler/ahead/plan-ahead.test.ts";
+const WAITING = "engine/task-host/tasks/waiting-starts.ts";
+const WAITING_TESTS = "engine/task-host/tasks/waiting-starts.test.ts";
 const NODE_TESTS = "engine/executor/assigned-ahead.test.ts";
 
 const node = (id: string, what: string, ...edits: Edit[]): Mutant => ({
@@ -130,16 +132,16 @@ export const AHEAD_MUTANTS: readonly Mutant[] = [
   }),
   node("A20", "a server starts a recalled attempt", {
     file: RECONCILE,
-    find: "attempt.isRecalled || input.drain !== null",
-    replace: "input.drain !== null",
+    find: "attempt.isRecalled || drain !== null",
+    replace: "drain !== null",
   }),
   node(
     "A21",
     "a draining node starts its queued attempts",
     {
       file: RECONCILE,
-      find: "attempt.isRecalled || input.drain !== null",
-      replace: 'attempt.isRecalled || (input.drain !== null && attempt.ahead === "")',
+      find: "attempt.isRecalled || drain !== null",
+      replace: 'attempt.isRecalled || (drain !== null && attempt.ahead === "")',
     },
     {
       file: "engine/leader/decide-for-host.ts",
@@ -149,8 +151,8 @@ export const AHEAD_MUTANTS: readonly Mutant[] = [
   ),
   node("A22", "a server starts a queued attempt of a cancelled job", {
     file: RECONCILE,
-    find: "wanted.isCancelling || isLeaving",
-    replace: '(wanted.isCancelling && attempt.ahead === "") || isLeaving',
+    find: "!wanted.isCancelling && !isLeaving",
+    replace: '!(wanted.isCancelling && attempt.ahead === "") && !isLeaving',
   }),
   node("A23", "a worker node is not ordered to decline a recalled attempt", {
     file: "engine/leader/decide-for-host.ts",
@@ -176,5 +178,25 @@ export const AHEAD_MUTANTS: readonly Mutant[] = [
     file: PLAN,
     find: "this.#outrank(job);",
     replace: "",
+  }),
+  node("A28", "a task host starts a waiting attempt one turn early", {
+    file: WAITING,
+    find: ".length < slots;",
+    replace: ".length <= slots;",
+  }),
+  node("A29", "an early start does not name the queued attempts ahead of it", {
+    file: "engine/executor/early-starts.ts",
+    find: "unfinished.slice(0, slots + at)",
+    replace: "unfinished.slice(0, slots)",
+  }),
+  node("A30", "a server sends an early start for an attempt that is withdrawn", {
+    file: "engine/executor/executor.ts",
+    find: "wanted && mayStart(wanted, drain) ?",
+    replace: "wanted ?",
+  }),
+  tested(WAITING_TESTS, "A31", "a waiting start outlives a suspend", {
+    file: WAITING,
+    find: "finish(this.#options.nowMillis() <= untilMillis)",
+    replace: "finish(true)",
   }),
 ];

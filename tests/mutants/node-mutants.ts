@@ -113,11 +113,10 @@ export const NODE_MUTANTS: readonly Mutant[] = [
   },
   node("N15", "a decline is reported before the task host has recorded it", {
     file: "engine/executor/reconcile.ts",
-    find: '    return [{ kind: "decline", attempt }];',
-    replace: `    if (attempt.state === "assigned" && !wanted.isCancelling) {
-      return [report(phaseReport(input.nodeId, attempt, "declined"))];
-    }
-    return [{ kind: "decline", attempt }];`,
+    find: 'return [{ kind: "decline", attempt }];',
+    replace: `return attempt.state === "assigned" && !wanted.isCancelling
+      ? [report(phaseReport(input.nodeId, attempt, "declined"))]
+      : [{ kind: "decline", attempt }];`,
   }),
   node("N16", "an on_lost: fail task outlives the lease", {
     file: "engine/state/jobs/task-spec.ts",

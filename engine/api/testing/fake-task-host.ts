@@ -65,6 +65,10 @@ export class FakeTaskHost
     });
   }
 
+  startInTurn(...[, , done]: Parameters<TaskHost["startInTurn"]>): void {
+    setImmediate(done);
+  }
+
   stopTask(
     stop: Parameters<TaskHost["stopTask"]>[0],
     done: Parameters<TaskHost["stopTask"]>[1],

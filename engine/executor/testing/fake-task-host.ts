@@ -12,8 +12,10 @@ import type {
   TaskPhase,
   TaskRequest,
   TaskStatus,
+  Turn,
 } from "../../platform/task-host.ts";
 import type { Timers } from "../../platform/timers.ts";
+import { WaitingStarts } from "../../task-host/tasks/waiting-starts.ts";
 
 /** A status with defaults for everything that a test does not care about. */
 export function taskStatus(attemptId: string, phase: TaskPhase): TaskStatus {
@@ -47,11 +49,17 @@ export class FakeTaskHost implements TaskHost {
   readonly tasks = new Map<AttemptId, TaskStatus>();
   readonly #timers: Timers;
   readonly #clock: Clock;
+  readonly #waiting: WaitingStarts;
   #onEvent: (event: TaskHostEvent) => void = () => {};
 
   constructor(world: { readonly timers: Timers; readonly clock: Clock }) {
     this.#timers = world.timers;
     this.#clock = world.clock;
+    this.#waiting = new WaitingStarts({
+      hasEnded: (attemptId) => this.tasks.get(attemptId)?.phase === "exited",
+      nowMillis: () => world.clock.monotonicMillis(),
+      after: (millis, callback) => world.timers.after(millis, callback),
+    });
   }
 
   start(onEvent: (event: TaskHostEvent) => void): void {
@@ -68,6 +76,7 @@ export class FakeTaskHost implements TaskHost {
   }
 
   disconnect(): void {
+    this.#waiting.dropAll();
     this.#tell({ kind: "disconnected", detail: "broken pipe" });
   }
 
@@ -82,6 +91,13 @@ export class FakeTaskHost implements TaskHost {
     this.#timers.after(this.runMillis, () => this.#exit(attemptId, { exitCode: this.exitCode }));
   }
 
+  startInTurn(request: TaskRequest, turn: Turn, done: () => void): void {
+    this.#waiting.add(request.attemptId, turn, (isDue) => {
+      if (isDue) this.startTask(request, done);
+      else this.#timers.soon(done);
+    });
+  }
+
   stopTask(
     stop: { readonly attemptId: AttemptId; readonly graceMillis: number; readonly reason: string },
     done: Done<void, TaskHostError>,
@@ -94,6 +110,7 @@ export class FakeTaskHost implements TaskHost {
 
   decline(declined: Declined, done: Done<void, TaskHostError>): void {
     this.declined.push(declined);
+    this.#waiting.drop(declined.attemptId);
     this.#later(done);
     if (this.tasks.has(declined.attemptId)) return;
     const { attemptId, fence, end } = declined;
@@ -111,12 +128,14 @@ export class FakeTaskHost implements TaskHost {
   }
 
   stop(): void {
+    this.#waiting.dropAll();
     this.#onEvent = () => {};
   }
 
   #exit(attemptId: AttemptId, how: Partial<TaskStatus>): void {
     const finishedAt: UnixMillis = this.#clock.now();
     this.#change(attemptId, { end: "exited", ...how, finishedAt, phase: "exited" });
+    this.#waiting.releaseDue();
   }
 
   #change(attemptId: AttemptId, change: Partial<TaskStatus>): void {

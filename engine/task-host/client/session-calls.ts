@@ -9,7 +9,7 @@ import { BatchWriter } from "../batch-writer.ts";
 export const SESSION_START_BYTES_MAX = 32 * 1024;
 const CALLS_PER_BATCH_MAX = 100;
 
-const NO_START = Buffer.alloc(0);
+const NO_CALL = { start: Buffer.alloc(0), startInTurn: Buffer.alloc(0), remove: "" };
 
 type Options = {
   readonly write: (calls: SessionCall[], done: () => void) => void;
@@ -32,11 +32,15 @@ export class SessionCalls {
   }
 
   start(request: Buffer, done: Done<void, TaskHostError>): void {
-    this.#add({ id: ++this.#lastId, start: request, remove: "" }, done);
+    this.#add({ ...NO_CALL, id: ++this.#lastId, start: request }, done);
+  }
+
+  startInTurn(request: Buffer, done: () => void): void {
+    this.#add({ ...NO_CALL, id: ++this.#lastId, startInTurn: request }, done);
   }
 
   remove(attemptId: AttemptId, done: Done<void, TaskHostError>): void {
-    this.#add({ id: ++this.#lastId, start: NO_START, remove: attemptId }, done);
+    this.#add({ ...NO_CALL, id: ++this.#lastId, remove: attemptId }, done);
   }
 
   onReply({ id, error, detail }: SessionReply): void {

@@ -13,6 +13,7 @@ import type {
 } from "../../../proto/gen/nl/v1/jobs.ts";
 import {
   type SessionEvents,
+  StartInTurn,
   StartTaskRequest,
   type TaskHostHelloResponse,
   TaskHostService,
@@ -42,6 +43,7 @@ import type {
   TaskHostEvent,
   TaskRequest,
   TaskSecret,
+  Turn,
 } from "../../platform/task-host.ts";
 import type { TaskSignaller } from "../../platform/task-signaller.ts";
 import { type HostSettings, writeSettings } from "../server/host-settings.ts";
@@ -156,6 +158,13 @@ export class TaskHostClient
     this.#call(done, (wire, callback) =>
       wire.start(message, NO_METADATA, deadline(CALL_MILLIS), callback),
     );
+  }
+
+  startInTurn(request: TaskRequest, { ahead, slots }: Turn, done: () => void): void {
+    const message = { start: encodeRequest(request), ahead: [...ahead], slots };
+    const bytes = asBuffer(StartInTurn.encode(message).finish());
+    if (this.#session === null || bytes.length > SESSION_START_BYTES_MAX) setImmediate(done);
+    else this.#session.startInTurn(bytes, done);
   }
 
   stopTask(stop: Parameters<TaskHost["stopTask"]>[0], done: Done<void, TaskHostError>): void {

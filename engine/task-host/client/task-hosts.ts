@@ -29,6 +29,7 @@ import type {
   TaskRequest,
   TaskSecret,
   TaskStatus,
+  Turn,
 } from "../../platform/task-host.ts";
 import type { TaskSignaller } from "../../platform/task-signaller.ts";
 import { countArtifacts, readArtifacts } from "../artifacts/read-artifacts.ts";
@@ -95,6 +96,11 @@ export class TaskHosts
     const detail = `this attempt was started with fence ${known.fence}, not ${request.fence}`;
     const isSame = known.fence === request.fence;
     setImmediate(() => done(isSame ? ok(undefined) : err({ kind: "refused", detail })));
+  }
+
+  startInTurn(request: TaskRequest, turn: Turn, done: () => void): void {
+    if (this.#holderOf(request.attemptId) === undefined) this.#own.startInTurn(request, turn, done);
+    else setImmediate(done);
   }
 
   stopTask(stop: Parameters<TaskHost["stopTask"]>[0], done: Done<void, TaskHostError>): void {

@@ -13,6 +13,7 @@ import {
   type SessionCall,
   type SessionCalls,
   type ShutdownRequest,
+  StartInTurn,
   StartTaskRequest,
   type TaskHostServer as TaskHostHandlers,
   TaskHostService,
@@ -189,9 +190,12 @@ export class TaskHostServer {
   #session(call: ServerDuplexStream<SessionCalls, WireEvents>): void {
     const { tasks } = this.#options;
     const events = new SessionEvents((batch, done) => call.write(batch, done));
-    const cancel = tasks.listen((status) =>
-      events.addStatus(status, status.phase === "exited" || !tasks.isElement(status.attemptId)),
-    );
+    const cancel = tasks.listen((status) => {
+      // While starts are waiting here, the next slot to become free does not need the agent.
+      const isUrgent =
+        status.phase === "exited" ? !tasks.hasWaitingStarts : !tasks.isElement(status.attemptId);
+      events.addStatus(status, isUrgent);
+    });
     const onLeave = (): void => {
       cancel();
       events.close();
@@ -203,26 +207,36 @@ export class TaskHostServer {
     });
   }
 
-  async #perform({ id, start, remove }: SessionCall, events: SessionEvents): Promise<void> {
-    const isStart = remove === "";
+  async #perform(call: SessionCall, events: SessionEvents): Promise<void> {
     try {
-      const result = isStart
-        ? await this.#start(StartTaskRequest.decode(start))
-        : await this.#options.tasks.remove(remove as AttemptId);
-      events.addReply(id, result, !(isStart && result.ok));
+      const result = await this.#resultOf(call);
+      events.addReply(call.id, result, call.remove !== "" || !result.ok);
     } catch (error) {
-      events.addReply(id, err({ kind: "unavailable", detail: String(error) }), true);
+      events.addReply(call.id, err({ kind: "unavailable", detail: String(error) }), true);
     }
+  }
+
+  async #resultOf(call: SessionCall): Promise<Result<void, TaskHostError>> {
+    const { tasks } = this.#options;
+    if (call.remove !== "") return tasks.remove(call.remove as AttemptId);
+    if (call.startInTurn.length === 0) return this.#start(StartTaskRequest.decode(call.start));
+    const { start, ahead, slots } = StartInTurn.decode(call.startInTurn);
+    const request = start && decodeRequest(start);
+    if (request) await tasks.startInTurn(request, { ahead: ahead as AttemptId[], slots });
+    return ok(undefined);
   }
 
   /** Counts the call as an agent until it ends. Calls `list` once the list of tasks is complete. */
   #attach(call: NodeJS.EventEmitter, onLeave: () => void, list: () => void): void {
     const { tasks, onAgents } = this.#options;
+    tasks.dropWaitingStarts();
     this.#watchers.add(call);
     onAgents(this.#watchers.size);
     const leave = (): void => {
       onLeave();
-      if (this.#watchers.delete(call)) onAgents(this.#watchers.size);
+      if (!this.#watchers.delete(call)) return;
+      tasks.dropWaitingStarts();
+      onAgents(this.#watchers.size);
     };
     for (const event of ["cancelled", "close", "error", "finish"]) call.once(event, leave);
     void tasks.written().then(() => {

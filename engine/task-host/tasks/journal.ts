@@ -126,8 +126,8 @@ export class Journal {
   }
 
   /** Like `append`, for a record that neither a start nor a report waits for. */
-  appendDeferred(record: JournalRecord): Promise<boolean> {
-    this.#deferral ??= setTimeout(() => this.#startWriting(), DEFER_MILLIS);
+  appendDeferred(record: JournalRecord, millis = DEFER_MILLIS): Promise<boolean> {
+    this.#deferral ??= setTimeout(() => this.#startWriting(), millis);
     return this.#enqueue(record);
   }
 

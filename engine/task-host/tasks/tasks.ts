@@ -20,7 +20,9 @@ import type {
   TaskSecret,
   TaskStatus,
   TaskStop,
+  Turn,
 } from "../../platform/task-host.ts";
+import { afterMillis } from "../after-millis.ts";
 import type { DriverLadder } from "../drivers/driver-ladder.ts";
 import type { RunningTask, TaskDriver } from "../drivers/task-driver.ts";
 import { ExecSessions } from "../exec/exec-sessions.ts";
@@ -28,7 +30,7 @@ import { JobDirectory } from "../files/job-directory.ts";
 import { prepareSandbox } from "../files/prepare-sandbox.ts";
 import { sealedPaths } from "../files/sealed.ts";
 import { SecretFiles } from "../files/secret-files.ts";
-import { bootId } from "../lease/boot-clock.ts";
+import { bootId, bootMillis } from "../lease/boot-clock.ts";
 import type { LeaseFile } from "../lease/lease-file.ts";
 import { LeaseGuard } from "../lease/lease-guard.ts";
 import type { OutputRetention } from "../output/output-retention.ts";
@@ -40,8 +42,11 @@ import { type Began, beganNow, type Journal, type JournalledTask } from "./journ
 import { Leftovers } from "./leftovers.ts";
 import { Task, type TaskWorld } from "./task.ts";
 import type { TaskInput } from "./task-input.ts";
+import { WaitingStarts } from "./waiting-starts.ts";
 
 const RETRY_MILLIS = 1000;
+/** Long enough for the start of a short element to share the sync of its exit. */
+const ELEMENT_START_DEFER_MILLIS = 200;
 
 type Entry =
   | { readonly kind: "live"; readonly task: Task }
@@ -68,6 +73,13 @@ export class Tasks {
   /** Accepted but not yet in the journal. They are not reported, as they may still be rejected. */
   readonly #unwritten = new Map<AttemptId, Promise<boolean>>();
   readonly #programs = new ExecSessions();
+  readonly #waiting = new WaitingStarts({
+    // The journal knows an exit before it is durable, so the next intent can share its sync.
+    hasEnded: (id) =>
+      this.#options.journal.tasks.get(id)?.kind === "finished" && !this.#unwritten.has(id),
+    nowMillis: bootMillis,
+    after: afterMillis,
+  });
   #isEnding = false;
 
   constructor(options: Options) {
@@ -82,6 +94,10 @@ export class Tasks {
 
   get liveCount(): number {
     return this.#liveTasks.size;
+  }
+
+  get hasWaitingStarts(): boolean {
+    return this.#waiting.size > 0;
   }
 
   /** Whether the attempt is a live element of an array. */
@@ -114,6 +130,7 @@ export class Tasks {
     request: TaskRequest,
     secrets: readonly TaskSecret[] = [],
   ): Promise<Result<void, TaskHostError>> {
+    this.#waiting.drop(request.attemptId);
     const known = this.#entries.get(request.attemptId);
     if (known !== undefined) return sameFence(known, request);
     if (this.#isEnding) return err(refused("the task host is shutting down"));
@@ -132,6 +149,18 @@ export class Tasks {
     return ok(undefined);
   }
 
+  /** Resolves when the attempt has been started, or when this call can no longer start it. */
+  startInTurn(request: TaskRequest, turn: Turn): Promise<unknown> {
+    return new Promise((resolve) => {
+      this.#waiting.add(request.attemptId, turn, (isDue) => resolve(isDue && this.start(request)));
+    });
+  }
+
+  /** A start must not outlive the connection of the agent that sent it. */
+  dropWaitingStarts(): void {
+    this.#waiting.dropAll();
+  }
+
   /**
    * Ensures that the attempt never starts on this machine. It is journaled before it is reported,
    * so that no agent starts it later. An attempt that another host may have started, or may still
@@ -140,6 +169,7 @@ export class Tasks {
   async decline(declined: Declined): Promise<Result<void, TaskHostError>> {
     const { attemptId, fence, end } = declined;
     const { directory, journal } = this.#options;
+    this.#waiting.drop(attemptId);
     if (this.#entries.has(attemptId)) return ok(undefined);
     if (!beginsOnlyHere(directory, attemptId)) {
       return err(refused("another task host of this node may have started the attempt"));
@@ -178,9 +208,7 @@ export class Tasks {
   }
 
   usage(): TaskUsage[] {
-    return [...this.#entries.values()].flatMap((entry) =>
-      entry.kind === "live" ? (entry.task.usage() ?? []) : [],
-    );
+    return this.#live().flatMap((task) => task.usage() ?? []);
   }
 
   exchange(call: ExecCall): Promise<Result<ExecUpdate, TaskHostError>> {
@@ -299,7 +327,9 @@ export class Tasks {
         const record = { kind: "started", attemptId, driver, ...began } as const;
         // A task that dies with its host needs the record only for the report of that death.
         const isNeeded = ladder.driver(driver)?.outlivesHost ?? true;
-        return isNeeded ? journal.append(record) : journal.appendDeferred(record);
+        if (isNeeded) return journal.append(record);
+        const millis = this.isElement(attemptId) ? ELEMENT_START_DEFER_MILLIS : undefined;
+        return journal.appendDeferred(record, millis);
       },
       onChange: () => this.#tell(task().status),
       onEnd: (status) => this.#onEnd(status),
@@ -328,7 +358,10 @@ export class Tasks {
 
   async #onEnd(status: TaskStatus): Promise<void> {
     this.#secrets.remove(status.attemptId);
-    while (!(await this.#options.journal.append({ kind: "exit", status }))) {
+    const record = (): Promise<boolean> => this.#options.journal.append({ kind: "exit", status });
+    const recording = record();
+    this.#waiting.releaseDue();
+    for (let isDurable = await recording; !isDurable; isDurable = await record()) {
       await Bun.sleep(RETRY_MILLIS);
     }
     this.#entries.set(status.attemptId, { kind: "finished", status });

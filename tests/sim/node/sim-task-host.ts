@@ -14,6 +14,7 @@ import type {
   TaskStatus,
 } from "../../../engine/platform/task-host.ts";
 import { LeaseProxy } from "../../../engine/task-host/lease/lease-proxy.ts";
+import { WaitingStarts } from "../../../engine/task-host/tasks/waiting-starts.ts";
 import type { TaskEvent } from "../checker.ts";
 import type { SimClock, SimProcess } from "../world/sim-process.ts";
 import type { SimRandom } from "../world/sim-random.ts";
@@ -57,6 +58,7 @@ export class SimTaskHost {
   readonly #tasks = new Map<AttemptId, SimTask>();
   readonly #declined = new Map<AttemptId, TaskStatus>();
   readonly #standIn: LeaseProxy | null;
+  readonly #waiting: WaitingStarts;
   #lease: Lease | null = null;
   #agent: Agent | null = null;
   #isUp = true;
@@ -67,6 +69,12 @@ export class SimTaskHost {
   constructor(options: SimTaskHostOptions) {
     this.#options = options;
     this.#standIn = this.#createStandIn();
+    const { time, clock } = options;
+    this.#waiting = new WaitingStarts({
+      hasEnded: (id) => this.#declined.has(id) || this.#tasks.get(id)?.isOver === true,
+      nowMillis: () => clock.monotonicMillis(),
+      after: (millis, callback) => time.after(clock.trueMillis(millis), callback),
+    });
   }
 
   /** The connection of one agent life. */
@@ -89,6 +97,18 @@ export class SimTaskHost {
         const start = (): void => call(done, () => this.#start(request));
         if (readyAt > time.now && !this.#isCalm) time.after(readyAt - time.now, start);
         else start();
+      },
+      startInTurn: (request, turn, done) => {
+        const { time } = this.#options;
+        const answer = (): void => void time.after(this.#delayMillis(), () => process.run(done));
+        const finish = (isDue: boolean): void => {
+          if (isDue && this.#isUp && !process.isDead) this.#start(request);
+          answer();
+        };
+        const hasInputs = request.spec.upload !== "" || request.spec.after.length > 0;
+        if (hasInputs || DOWNLOAD_MILLIS in request.spec.env) answer();
+        else
+          time.after(this.#delayMillis(), () => this.#waiting.add(request.attemptId, turn, finish));
       },
       stopTask: ({ attemptId, reason, graceMillis }, done) =>
         call(done, () => {
@@ -155,6 +175,7 @@ export class SimTaskHost {
   }
 
   #list(): void {
+    this.#waiting.dropAll();
     this.#tell({ kind: "connected", drivers: DRIVERS });
     for (const task of this.#statuses()) this.#tell({ kind: "task", task });
     this.#tell({ kind: "listed" });
@@ -266,6 +287,7 @@ export class SimTaskHost {
       onEnded,
       onChange: (task: TaskStatus) => {
         if (this.#tasks.has(task.attemptId)) this.#tell({ kind: "task", task });
+        if (task.phase === "exited") this.#waiting.releaseDue();
       },
     };
   }

@@ -139,6 +139,15 @@ export interface SessionCall {
   start: Uint8Array;
   /** If set, the attempt whose task to remove. */
   remove: string;
+  /** If set, an encoded StartInTurn. A host that does not know it rejects the call. */
+  startInTurn: Uint8Array;
+}
+
+/** Starts the task when fewer than `slots` of the attempts `ahead` are unfinished. */
+export interface StartInTurn {
+  start: StartTaskRequest | undefined;
+  ahead: string[];
+  slots: number;
 }
 
 export interface SessionEvents {
@@ -1413,7 +1422,7 @@ export const SessionCalls: MessageFns<SessionCalls> = {
 };
 
 function createBaseSessionCall(): SessionCall {
-  return { id: 0, start: new Uint8Array(0), remove: "" };
+  return { id: 0, start: new Uint8Array(0), remove: "", startInTurn: new Uint8Array(0) };
 }
 
 export const SessionCall: MessageFns<SessionCall> = {
@@ -1426,6 +1435,9 @@ export const SessionCall: MessageFns<SessionCall> = {
     }
     if (message.remove !== "") {
       writer.uint32(26).string(message.remove);
+    }
+    if (message.startInTurn.length !== 0) {
+      writer.uint32(34).bytes(message.startInTurn);
     }
     return writer;
   },
@@ -1467,6 +1479,14 @@ export const SessionCall: MessageFns<SessionCall> = {
             message.remove = reader.string();
             continue;
           }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.startInTurn = reader.bytes();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1487,6 +1507,88 @@ export const SessionCall: MessageFns<SessionCall> = {
     message.id = object.id ?? 0;
     message.start = object.start ?? new Uint8Array(0);
     message.remove = object.remove ?? "";
+    message.startInTurn = object.startInTurn ?? new Uint8Array(0);
+    return message;
+  },
+};
+
+function createBaseStartInTurn(): StartInTurn {
+  return { start: undefined, ahead: [], slots: 0 };
+}
+
+export const StartInTurn: MessageFns<StartInTurn> = {
+  encode(message: StartInTurn, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.start !== undefined) {
+      StartTaskRequest.encode(message.start, writer.uint32(10).fork()).join();
+    }
+    for (const v of message.ahead) {
+      writer.uint32(18).string(v!);
+    }
+    if (message.slots !== 0) {
+      writer.uint32(24).uint32(message.slots);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): StartInTurn {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseStartInTurn();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.start = StartTaskRequest.decode(reader, reader.uint32());
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.ahead.push(reader.string());
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.slots = reader.uint32();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<StartInTurn>): StartInTurn {
+    return StartInTurn.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<StartInTurn>): StartInTurn {
+    const message = createBaseStartInTurn();
+    message.start = (object.start !== undefined && object.start !== null)
+      ? StartTaskRequest.fromPartial(object.start)
+      : undefined;
+    message.ahead = object.ahead?.map((e) => e) || [];
+    message.slots = object.slots ?? 0;
     return message;
   },
 };

@@ -24,6 +24,10 @@ export function withoutWithdrawnStarts(
   withdrawn: () => readonly AttemptId[],
 ): TaskHost {
   const requested = new Set<AttemptId>();
+  const check = (attemptId: AttemptId): void => {
+    const isAllowed = requested.has(attemptId) || !withdrawn().includes(attemptId);
+    must(isAllowed, "withdrawn attempts do not start", () => `${attemptId} is started`);
+  };
   return {
     start: (...call) => host.start(...call),
     stopTask: (...call) => host.stopTask(...call),
@@ -32,11 +36,13 @@ export function withoutWithdrawnStarts(
     renewLease: (...call) => host.renewLease(...call),
     stop: () => host.stop(),
     startTask: (request, ...rest) => {
-      const { attemptId } = request;
-      const isAllowed = requested.has(attemptId) || !withdrawn().includes(attemptId);
-      must(isAllowed, "withdrawn attempts do not start", () => `${attemptId} is started`);
-      requested.add(attemptId);
+      check(request.attemptId);
+      requested.add(request.attemptId);
       host.startTask(request, ...rest);
+    },
+    startInTurn: (request, ...rest) => {
+      check(request.attemptId);
+      host.startInTurn(request, ...rest);
     },
   };
 }

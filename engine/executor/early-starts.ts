@@ -1,0 +1,48 @@
+import type { AttemptId } from "../model/ids.ts";
+import type { QueueOrder } from "../platform/host-link.ts";
+import type { TaskHost, TaskRequest, Turn } from "../platform/task-host.ts";
+import type { PendingStarts } from "./pending-starts.ts";
+import type { TaskTable } from "./task-table.ts";
+
+/** How many queued attempts the task host gets for each slot. */
+const PER_SLOT = 2;
+
+/**
+ * Sends the first attempts of each slot queue to the task host before their turn, so that a slot
+ * does not stay idle for a round trip to the agent. Each is sent once. If that has no effect, the
+ * attempt is started like any other.
+ */
+export class EarlyStarts {
+  readonly #host: TaskHost;
+  readonly #tasks: TaskTable;
+  readonly #pendingStarts: PendingStarts;
+  #sent = new Set<AttemptId>();
+
+  constructor(host: TaskHost, tasks: TaskTable, pendingStarts: PendingStarts) {
+    this.#host = host;
+    this.#tasks = tasks;
+    this.#pendingStarts = pendingStarts;
+  }
+
+  /** `requestOf` returns null for an attempt that must not start. */
+  send(queues: readonly QueueOrder[], requestOf: (id: AttemptId) => TaskRequest | null): void {
+    const before = this.#sent;
+    this.#sent = new Set();
+    for (const [attemptId, turn] of queues.flatMap((queue) => this.#nextOf(queue))) {
+      this.#sent.add(attemptId);
+      const request = before.has(attemptId) ? null : requestOf(attemptId);
+      if (request !== null)
+        this.#host.startInTurn(request, turn(), this.#pendingStarts.add(request));
+    }
+  }
+
+  /** The rule of `slotTurns`. Most turns are never needed, and listing them all is quadratic. */
+  #nextOf({ holders, queued }: QueueOrder): readonly (readonly [AttemptId, () => Turn])[] {
+    const slots = holders.length;
+    const unfinished = [...holders, ...queued].filter((id) => !this.#tasks.hasEnded(id));
+    return unfinished
+      .slice(slots, slots * (1 + PER_SLOT))
+      .map((id, at) => [id, () => ({ ahead: unfinished.slice(0, slots + at), slots })] as const)
+      .filter(([id]) => this.#tasks.mayBegin(id));
+  }
+}
