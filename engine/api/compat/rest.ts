@@ -5,7 +5,6 @@ import { JobsService, ListJobsRequest } from "../../../proto/gen/nl/v1/jobs.ts";
 import { ok, type Result } from "../../lib/result.ts";
 import { ERROR_CODES, type NlError } from "../../model/error-code.ts";
 import type { CompatSettings } from "../../model/node/node-config.ts";
-import { health, probeCaller } from "../http/health.ts";
 import { DEADLINE_MILLIS, identify } from "../http/identify.ts";
 import { readDocument, validate } from "../http/input.ts";
 import { problemResponse } from "../http/problem.ts";
@@ -36,12 +35,10 @@ export function serveCompat(app: Hono<Bound>, deps: WebDeps, compat: CompatSetti
     return answer({ api, nodeId, platform, caller: caller.value }, context);
   };
   if (compat.clients.includes("conductor")) serveConductor(app, answering);
-  if (compat.clients.includes("nomad-lite")) serveNomadLite(app, deps, answering);
+  if (compat.clients.includes("nomad-lite")) serveNomadLite(app, answering);
 }
 
-function serveNomadLite(app: Hono<Bound>, deps: WebDeps, answering: Answering): void {
-  app.get("/health/live", () => Response.json({ status: "ok" }));
-  app.get("/health/ready", () => showReadiness(deps));
+function serveNomadLite(app: Hono<Bound>, answering: Answering): void {
   app.get("/api/cluster", answering(showCluster));
   app.get("/api/jobs", answering(showJobs));
   app.post("/api/jobs", answering(submit));
@@ -60,15 +57,6 @@ async function callerOf(
   const deadlineMillis = deps.platform.clock.monotonicMillis() + DEADLINE_MILLIS;
   const principal = plainCaller(compat);
   return ok({ principal, shown: null, deadlineMillis, signal: req.raw.signal, forwarded: false });
-}
-
-/** nl's own readiness check, with nomad-lite's response body. */
-async function showReadiness(deps: WebDeps): Promise<Response> {
-  const { ok: isReady, status } = await health(deps);
-  if (!isReady) return Response.json({ status: "no_leader", leader_id: null }, { status });
-  const { api, nodeId, platform } = deps;
-  const cluster = await getClusterStatus({ api, nodeId, platform, caller: probeCaller(deps) });
-  return Response.json({ status: "ok", leader_id: (cluster.ok && cluster.value.leaderId) || null });
 }
 
 async function showCluster(compatCall: CompatCall): Promise<Response> {

@@ -1,25 +1,22 @@
 import { ClusterService } from "../../../proto/gen/nl/v1/cluster.ts";
 import { nlError } from "../../model/error-code.ts";
 import { noLeader } from "../pipeline/errors.ts";
-import type { WebCaller } from "./identify.ts";
 import { problemResponse } from "./problem.ts";
 import { callApi } from "./route.ts";
 import type { WebDeps } from "./web-deps.ts";
 
 /** Reports whether this node can serve. Load balancers and supervisors call it without a token. */
 export async function health(deps: WebDeps): Promise<Response> {
-  const status = await callApi({ deps, caller: probeCaller(deps) }, ClusterService.getStatus, {});
+  const caller = {
+    principal: { kind: "node", nodeId: deps.nodeId } as const,
+    shown: null,
+    deadlineMillis: deps.platform.clock.monotonicMillis() + 1_000,
+    signal: new AbortController().signal,
+    forwarded: false,
+  };
+  const status = await callApi({ deps, caller }, ClusterService.getStatus, {});
   if (!status.ok) return problemResponse(status.error);
   if (status.value.leaderId === "") return problemResponse(noLeader());
   if (status.value.ready) return new Response("READY\n");
   return problemResponse(nlError("unreachable", "this node is still catching up", "", 1_000));
 }
-
-/** A probe has no credential, so the node calls its API as itself. */
-export const probeCaller = ({ nodeId, platform }: WebDeps): WebCaller => ({
-  principal: { kind: "node", nodeId },
-  shown: null,
-  deadlineMillis: platform.clock.monotonicMillis() + 1_000,
-  signal: new AbortController().signal,
-  forwarded: false,
-});

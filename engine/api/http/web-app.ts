@@ -29,8 +29,6 @@ export type WebApp = (request: Request, arrival: Arrival) => Promise<Response>;
 /** Pages, REST and events of a node: the same on each of its listeners. */
 export function createWebApp(deps: WebDeps): WebApp {
   const app = new Hono<{ Bindings: Arrival }>({ strict: false });
-  // First, because nomad-lite has its own responses for two of the health paths.
-  if (deps.compat !== null) serveCompat(app, deps, deps.compat);
   for (const path of ["/health/live", "/health"]) app.get(path, () => new Response("OK\n"));
   for (const path of ["/health/ready", "/ready"]) app.get(path, () => health(deps));
   app.get("/metrics", ({ req, env }) => metrics(deps, req.raw, env));
@@ -49,6 +47,7 @@ export function createWebApp(deps: WebDeps): WebApp {
     const path = route.path.replace("{id}", ":id").replace("{path}", ":path{.+}");
     app.on(route.verb.toUpperCase(), path, (context) => answer(deps, route, context));
   }
+  if (deps.compat !== null) serveCompat(app, deps, deps.compat);
   app.notFound(({ req }) => nothingFor(req.method, req.path));
   app.onError((bug) => {
     deps.onBug(bug);

@@ -231,17 +231,18 @@ test("REST: the cluster, a job from submission to its output, and errors", async
   expect(codes.map((answer) => answer.status)).toEqual([400, 400, 400, 401]);
 });
 
-test("the health probes respond in JSON, and without a leader no other node is alive", async () => {
-  const { leaderId } = await call(plain, RPC.getClusterStatus, {});
-  const healthy = [await read("/health/live"), await read("/health/ready")];
+test("the health probes keep nl's own response bodies", async () => {
+  const probe = async (path: string): Promise<string> => (await fetch(`${web}${path}`)).text();
 
+  expect([await probe("/health/live"), await probe("/health/ready")]).toEqual(["OK\n", "READY\n"]);
+});
+
+test("without a leader, the node is not ready and no other node is alive", async () => {
   for (const { id } of cluster.nodes.slice(1)) await cluster.stopNode(id);
   while ((await call(plain, RPC.getClusterStatus, {})).leaderId !== 0);
   const unready = await fetch(`${web}/health/ready`);
 
-  expect(healthy).toEqual([{ status: "ok" }, { status: "ok", leader_id: leaderId }]);
   expect(unready.status).toBe(503);
-  expect(await unready.json()).toEqual({ status: "no_leader", leader_id: null });
   expect(await read("/api/cluster")).toMatchObject({
     role: expect.stringMatching(/^(?:follower|candidate)$/),
     nodes: [{ is_alive: true }, { is_alive: false }, { is_alive: false }],
