@@ -83,7 +83,7 @@ test("a job that waits for a retry or is held is running", async () => {
   expect(await status(id)).toEqual(RUNNING);
 });
 
-test("a flow is not taken for an unknown job", async () => {
+test("a flow is not reported as an unknown job", async () => {
   const getFlow = async () => ok({ flow: { state: "running" } });
 
   expect(await status(newJobId(), { getFlow } as unknown as Client)).toEqual(RUNNING);

@@ -100,9 +100,9 @@ export interface TaskHost {
     secrets?: readonly TaskSecret[],
   ): void;
   /**
-   * Like `startTask`, but the host first waits briefly for the attempt's turn. It gives up without
-   * a trace if the turn does not come, the connection ends, or another call names the attempt.
-   * Only the task's status tells whether it has started.
+   * Like `startTask`, but the host first waits briefly for the attempt's turn. It discards the
+   * request if the turn does not come, the connection ends, or the attempt is started or declined
+   * by another call. Only the task's status shows whether it has started.
    */
   startInTurn(request: TaskRequest, turn: Turn, done: () => void): void;
   /** A task that is not there counts as stopped. */

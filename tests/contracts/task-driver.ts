@@ -305,7 +305,7 @@ function limitsMemory(lab: DriverLab): void {
 
   test("reports that a failed task hit the limit of processes", async () => {
     const resources = { cpuMillis: 1000, memoryBytes: 64 * 1024 * 1024, pids: 20 };
-    // The task outlives the rejection, as a container's counter is gone when it has exited.
+    // The task outlives the rejection, as a container's counter is deleted at its exit.
     const started = await lab.start(["sleep", "60"], { resources });
     await lab.open(started, sh("exec >/dev/null 2>&1; while :; do sleep 2 & done"));
     await started.task.kill();

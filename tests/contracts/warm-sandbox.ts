@@ -53,7 +53,7 @@ export function warmSandboxContract(run: RunElements): void {
     expect([later[0], later[2]]).toEqual([fresh, fresh]);
   });
 
-  test("an element finds no message queue of the one before", async () => {
+  test("an element finds no message queue of the previous element", async () => {
     const both = `${openQueue(O_CREAT)}; ${openQueue(0)}`;
 
     expect(await inOneSandbox(both, openQueue(0))).toEqual(["openopen", "none"]);

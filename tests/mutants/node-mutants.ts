@@ -7,7 +7,7 @@ const node = (id: string, what: string, edit: Edit): Mutant => ({
   edits: [edit],
 });
 
-/** For the executor's unit tests: the simulator meets it too seldom. */
+/** For the executor's unit tests: the simulator rarely reaches these cases. */
 const tested = (id: string, what: string, tests: string, edit: Edit): Mutant => ({
   ...node(id, what, edit),
   noticedBy: { tests: `engine/executor/${tests}.test.ts` },

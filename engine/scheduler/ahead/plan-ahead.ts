@@ -75,7 +75,7 @@ class AheadDraft {
   readonly #assignments: Assignment[] = [];
   readonly #recalls = new Set<AttemptId>();
   readonly #addedOn = new Map<NodeId, number>();
-  /** The slot keys for which lower priorities have made way. */
+  /** The slot keys to which lower priorities have already yielded. */
   readonly #outranking = new Set<string | null>();
   readonly #lowestPriority: number;
 

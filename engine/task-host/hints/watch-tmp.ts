@@ -1,7 +1,7 @@
 import { closeSync, constants, openSync, statfsSync } from "node:fs";
 import type { TaskLaunch } from "../drivers/task-driver.ts";
 
-/** A task that ends sooner has hardly filled anything, and so costs nothing. */
+/** A task that ends sooner is unlikely to fill /tmp, so it is not watched. */
 const DELAY_MILLIS = 10;
 
 /** Call it once, after the task has exited. Returns whether a failed task left /tmp full. */

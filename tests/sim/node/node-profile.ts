@@ -42,7 +42,7 @@ export type NodeProfile = Pick<CoreProfile, "disk" | "network"> & {
   readonly hasWorker: boolean;
   /** False: all jobs run on the worker node. */
   readonly serversRunJobs: boolean;
-  /** Short jobs take the place of most others, which would keep them from being assigned ahead. */
+  /** Short jobs replace most others, which would keep them from being assigned ahead. */
   readonly isAboutQueues: boolean;
 };
 

@@ -33,7 +33,7 @@ function submissionOf(random: SimRandom, specs: readonly JobSpec[]): Submission 
   return isLimited ? { ...submission, first } : submission;
 }
 
-/** What queued attempts must make way for: a job, one that needs a whole node, or an array. */
+/** What queued attempts must yield to: a job, one that needs a whole node, or an array. */
 export function urgentJob(random: SimRandom): Submission {
   const array = random.pick([null, { count: 8, maxParallel: 0, items: [], only: [] }]);
   const resources = { ...SPEC_DEFAULTS.resources, cpuMillis: random.pick([2_000, 2_000, 4_000]) };

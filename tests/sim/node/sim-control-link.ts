@@ -39,7 +39,7 @@ export function simControlLink(
   };
 }
 
-/** Makes calls to the node that `guide` takes for the leader. Request and response may be lost. */
+/** Calls the node that `guide` considers the leader. Request and response may be lost. */
 export function leaderCalls(
   cluster: SimCluster<SimNode>,
   { peerId: self, process }: { readonly peerId: PeerId; readonly process: SimProcess },

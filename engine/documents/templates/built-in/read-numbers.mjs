@@ -46,7 +46,7 @@ export function readNumbers({ name, cells, unit }, table) {
   return numbers;
 }
 
-/** A row of totals, whatever its label. Of fewer than three terms, it is often a coincidence. */
+/** Detects totals under any label. With fewer than three terms, a match is often a coincidence. */
 function endsWithSum(numbers) {
   const terms = numbers.slice(0, -1).filter(Boolean);
   const sum = terms.reduce((total, number) => total + number, 0);
