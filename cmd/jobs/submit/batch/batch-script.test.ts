@@ -130,6 +130,19 @@ test.each([
   await expect(jobOf(option)).rejects.toThrow(/^standard input: .* is not supported/);
 });
 
+test.each(["--job-name=my array job", "--comment=before the deadline", "--array=1-3 samples"])(
+  "the extra words of %s are only reported, because they change nothing",
+  async (option) => {
+    const { said } = await submit(scriptOf(option));
+
+    expect(said).toContainEqual(expect.stringContaining("it is not an option"));
+  },
+);
+
+test("an option without its hyphens is rejected on the line after a job name", async () => {
+  await expect(submit("#!/bin/sh\n#SBATCH -J a\n#SBATCH hold\nmake\n")).rejects.toThrow("hold");
+});
+
 test.each([
   "--gres=gpu:2",
   "--gres=tmp:10G,gpu:a100:2",

@@ -34,6 +34,9 @@ const DECISIVE = [
   "wrap",
 ];
 
+/** The words after these options are probably the rest of an unquoted value. */
+const FREE_TEXT = ["job-name", "comment"];
+
 const OTHER_DIRECTIVE = /^(#(?:PBS|BSUB|MSUB|OAR|PJM|COBALT|SLURM|flux:|\$))[ \t]+-/m;
 
 /** Converts the `#SBATCH` lines of a script to job fields. `args` are the script's arguments. */
@@ -99,8 +102,10 @@ function strayError({ word, after }: Directives["stray"][number]): SpecError | n
   if (/^(?:[\u2010-\u2015\u2212]|hetjob$|packjob$)/.test(word)) {
     return rejected("start options with ASCII hyphens, and describe a single job");
   }
+  if (FREE_TEXT.includes(after) && !word.includes("=")) return null;
   if (DECISIVE.includes(word.replace(/=.*/, ""))) return rejected(`did you mean --${word}?`);
-  return DECISIVE.includes(after) ? rejected(`write the value of --${after} without spaces`) : null;
+  const continuesValue = after === "array" ? /^[\d,:%-]+$/.test(word) : DECISIVE.includes(after);
+  return continuesValue ? rejected(`write the value of --${after} without spaces`) : null;
 }
 
 /** The error for an option that was not applied and must not be ignored. */

@@ -1,6 +1,8 @@
+type Word = { readonly text: string; readonly startsLine: boolean };
+
 type StrayWord = {
   readonly word: string;
-  /** The option before the word; empty if there is none. */
+  /** The option before the word on its line; empty if there is none. */
   readonly after: string;
 };
 
@@ -48,26 +50,28 @@ export function readDirectives(text: string): Directives {
   const command = lines.findIndex((line) => !/^\s*(?:#|$)/.test(line));
   const isRead = (line: string, at: number) =>
     DIRECTIVE.test(line) && (command < 0 || at < command);
-  const words = lines
-    .filter(isRead)
-    .flatMap(
-      (line) => line.replace(DIRECTIVE, "").match(/(?:[^\s"'#]|"[^"]*"|'[^']*')+|#.*/g) ?? [],
-    )
-    .filter((word) => !word.startsWith("#"))
-    .map((word) => word.replaceAll(/"([^"]*)"|'([^']*)'/g, "$1$2"));
+  const words = lines.filter(isRead).flatMap(wordsOf);
   const unreadLines = lines.flatMap((line, at) =>
     DIRECTIVE.test(line.trimStart()) && !isRead(line, at) ? [at + 1] : [],
   );
   return { ...parseWords(words), unreadLines };
 }
 
-function parseWords(words: string[]): Pick<Directives, "options" | "stray"> {
+function wordsOf(line: string): Word[] {
+  return (line.replace(DIRECTIVE, "").match(/(?:[^\s"'#]|"[^"]*"|'[^']*')+|#.*/g) ?? [])
+    .filter((word) => !word.startsWith("#"))
+    .map((word) => word.replaceAll(/"([^"]*)"|'([^']*)'/g, "$1$2"))
+    .map((text, at) => ({ text, startsLine: at === 0 }));
+}
+
+function parseWords(words: Word[]): Pick<Directives, "options" | "stray"> {
   const options = new Map<string, string>();
   const stray: StrayWord[] = [];
   let after = "";
   for (let word = words.shift(); word !== undefined; word = words.shift()) {
-    const option = readOption(word, words);
-    if (option === null) stray.push({ word, after });
+    if (word.startsLine) after = "";
+    const option = readOption(word.text, words);
+    if (option === null) stray.push({ word: word.text, after });
     else options.set(...option);
     after = option?.[0] ?? after;
   }
@@ -75,18 +79,18 @@ function parseWords(words: string[]): Pick<Directives, "options" | "stray"> {
 }
 
 /** Takes a separate value from `rest`, and puts the other letters of `-vH` back there. */
-function readOption(word: string, rest: string[]): [name: string, value: string] | null {
+function readOption(word: string, rest: Word[]): [name: string, value: string] | null {
   const [, long, letter, attached = ""] = /^-(?:-([^=]+)|(\w))=?(.*)$/.exec(word) ?? [];
   const written = long ?? letter;
   if (written === undefined) return null;
   const known = long === undefined ? OPTIONS.find((one) => one.letter === letter) : expand(long);
   const { name, hasValue } = known ?? { name: written, hasValue: true };
   if (long === undefined && !hasValue && attached !== "") {
-    rest.unshift(`-${attached}`);
+    rest.unshift({ text: `-${attached}`, startsLine: false });
     return [name, ""];
   }
-  const isSeparate = hasValue && attached === "" && rest[0]?.startsWith("-") === false;
-  return [name, isSeparate ? (rest.shift() ?? "") : attached];
+  const isSeparate = hasValue && attached === "" && rest[0]?.text.startsWith("-") === false;
+  return [name, isSeparate ? (rest.shift()?.text ?? "") : attached];
 }
 
 /** As with getopt_long, an unambiguous prefix stands for the option. */
