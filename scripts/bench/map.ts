@@ -9,8 +9,8 @@ import { clientOf, nlCommand, run, type UpCluster, up } from "./lab/up-cluster.t
 import type { BenchOptions } from "./options.ts";
 
 const JOBS = Number(process.env["NL_BENCH_JOBS"] ?? 2000);
-/** For the cases without a target, so that a round takes under a minute. */
-const FEW_JOBS = Math.ceil(JOBS / 8);
+/** For the cases without a target, so that a round takes about a minute. */
+const FEW_JOBS = Math.ceil(JOBS / 4);
 /** The concurrency of three two-core nodes when each job reserves half a core. */
 const SLOTS = 12;
 const SLEEP_MILLIS = 100;
@@ -35,7 +35,7 @@ export async function benchMap(lab: Lab, options: BenchOptions): Promise<void> {
   const cluster = await up(lab, { name: "up", binary: options.binary, driver: "process" });
   const peers = (await installedPeers()).map(({ name, script }) => ({
     name,
-    jobs: name === GNU_PARALLEL ? JOBS : 2 * FEW_JOBS,
+    jobs: name === GNU_PARALLEL ? JOBS : FEW_JOBS,
     sleepMillis: 0,
     run: (jobs: number) => timeScript(script(jobs, SLOTS)),
   }));
@@ -72,7 +72,9 @@ function ownCases(lab: Lab, cluster: UpCluster, binary: string | null): readonly
     const file = join(lab.directory, "jobs.jsonl");
     writeFileSync(file, '{"command":["/bin/true"]}\n'.repeat(jobs));
     const from = performance.now();
-    await timeScript(`${nl} submit -q --jsonl -f '${file}' >/dev/null`);
+    // Polling from the start would take a tenth of the machine.
+    const waitForLast = `tail -n 1 | xargs ${nl} wait >/dev/null`;
+    await timeScript(`${nl} submit -q --jsonl -f '${file}' | ${waitForLast}`);
     await allFinished(cluster);
     return performance.now() - from;
   };

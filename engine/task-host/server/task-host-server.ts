@@ -191,10 +191,9 @@ export class TaskHostServer {
     const { tasks } = this.#options;
     const events = new SessionEvents((batch, done) => call.write(batch, done));
     const cancel = tasks.listen((status) => {
+      const isAwaited = status.phase === "exited" || !tasks.isElement(status.attemptId);
       // While starts are waiting here, the next slot to become free does not need the agent.
-      const isUrgent =
-        status.phase === "exited" ? !tasks.hasWaitingStarts : !tasks.isElement(status.attemptId);
-      events.addStatus(status, isUrgent);
+      events.addStatus(status, isAwaited && !tasks.hasWaitingStarts);
     });
     const onLeave = (): void => {
       cancel();
