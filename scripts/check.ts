@@ -1,6 +1,7 @@
 import { cpSync, mkdtempSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { BRIEF_RUN_SETTINGS } from "./brief-run.ts";
 
 /** The static checks: format, lint, types, dead code and generated code. */
 
@@ -46,7 +47,8 @@ async function checkOn(): Promise<void> {
 
 /** Empty when the command succeeded, else what it printed. */
 async function output(command: readonly string[]): Promise<string> {
-  const child = Bun.spawn([...command], { cwd: root, stdout: "pipe", stderr: "pipe" });
+  const env = { ...process.env, ...BRIEF_RUN_SETTINGS };
+  const child = Bun.spawn([...command], { cwd: root, env, stdout: "pipe", stderr: "pipe" });
   const [stdout, stderr] = await Promise.all([child.stdout.text(), child.stderr.text()]);
   const exitCode = await child.exited;
   return exitCode === 0 ? "" : `${stdout}${stderr}`.trim() || `exit ${exitCode}`;

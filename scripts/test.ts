@@ -1,8 +1,10 @@
-import { existsSync, mkdtempSync, rmSync } from "node:fs";
+import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import knownFlaky from "../tests/flaky.json";
+import { SHORT_LIFE_SETTINGS } from "../tests/support/long-run.ts";
 import { findTool, TOOLS } from "../tests/support/requirements.ts";
+import { BRIEF_RUN_SETTINGS } from "./brief-run.ts";
 import { reject } from "./command-line.ts";
 import {
   addTallies,
@@ -31,6 +33,9 @@ type Suite = {
   readonly rerunsFailures?: boolean;
   /** The tests run the built binary instead of the source. */
   readonly usesBinary?: boolean;
+  readonly env?: Readonly<Record<string, string | undefined>>;
+  /** Runs only when it is named. */
+  readonly isOptional?: boolean;
 };
 
 const SUITES: readonly Suite[] = [
@@ -50,10 +55,11 @@ const SUITES: readonly Suite[] = [
     ],
     limit: 600,
     lanes: 2,
+    env: BRIEF_RUN_SETTINGS,
   },
   { name: "simulator", paths: ["tests/sim"], limit: 600, lanes: 2 },
   { name: "scenarios", paths: ["tests/scenarios"], limit: 120, lanes: 1 },
-  { name: "contracts", paths: ["tests/contracts"], limit: 600, lanes: 2, rerunsFailures: true },
+  { name: "contracts", paths: ["tests/contracts"], limit: 600, lanes: 3, rerunsFailures: true },
   {
     name: "cluster",
     paths: ["tests/cluster"],
@@ -61,6 +67,7 @@ const SUITES: readonly Suite[] = [
     lanes: 3,
     rerunsFailures: true,
     usesBinary: true,
+    env: SHORT_LIFE_SETTINGS,
   },
   {
     name: "integrations",
@@ -69,6 +76,19 @@ const SUITES: readonly Suite[] = [
     lanes: 3,
     rerunsFailures: true,
     usesBinary: true,
+    env: SHORT_LIFE_SETTINGS,
+  },
+  {
+    name: "long",
+    paths: [...new Bun.Glob("tests/**/*.test.ts").scanSync(root)].filter((path) =>
+      readFileSync(join(root, path), "utf8").includes("isLongRun"),
+    ),
+    limit: 900,
+    lanes: 2,
+    rerunsFailures: true,
+    usesBinary: true,
+    env: { NL_TEST_LONG: "1" },
+    isOptional: true,
   },
 ];
 /** More failed files than this are not flakiness. */
@@ -88,10 +108,12 @@ let program: string | undefined;
 const missing = missingRequirements();
 if (missing.length > 0) reportMissing();
 
-if (wanted.length === 0 || wanted.includes("checks")) add("checks", runChecks());
+const checked = wanted.length === 0 || wanted.includes("checks") ? runChecks() : null;
 for (const suite of SUITES) {
-  if (wanted.length === 0 || wanted.includes(suite.name)) add(suite.name, await run(suite));
+  const isWanted = wanted.length === 0 ? !suite.isOptional : wanted.includes(suite.name);
+  if (isWanted) add(suite.name, await run(suite));
 }
+await checked;
 console.log(formatTally(total));
 process.exit(total.failed === 0 && total.passed > 0 ? 0 : 1);
 
@@ -106,19 +128,24 @@ function add(name: string, { tally, millis, output }: Outcome): void {
 
 type Outcome = { readonly tally: Tally; readonly millis: number; readonly output: string };
 
-function runChecks(): Outcome {
+/** Runs beside the suites, at the lowest priority: in the time that their tests spend waiting. */
+async function runChecks(): Promise<void> {
   const started = performance.now();
-  const { stdout, stderr, exitCode } = Bun.spawnSync([...bun, "scripts/check.ts"], { cwd: root });
+  const argv = ["nice", "-n", "19", ...bun, "scripts/check.ts"];
+  const child = Bun.spawn(argv, { cwd: root, stdout: "pipe", stderr: "pipe" });
+  const [stdout, stderr] = await Promise.all([child.stdout.text(), child.stderr.text()]);
+  const exitCode = await child.exited;
   const output = `${stdout}${stderr}`;
   const passed = output.match(/^✓/gm)?.length ?? 0;
   const failed = (output.match(/^✗/gm)?.length ?? 0) + (exitCode !== 0 && passed === 0 ? 1 : 0);
   const millis = performance.now() - started;
-  return { tally: { ...EMPTY_TALLY, passed, failed }, millis, output };
+  add("checks", { tally: { ...EMPTY_TALLY, passed, failed }, millis, output });
 }
 
 async function run(suite: Suite): Promise<Outcome> {
   const env = {
     ...process.env,
+    ...suite.env,
     // A proxy that the machine names does not lead to what a test has started here.
     NO_PROXY: "localhost,127.0.0.1",
     no_proxy: "localhost,127.0.0.1",

@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
 import { type Browser, chromium, type Page } from "playwright-core";
+import { isLongRun } from "../support/long-run.ts";
 import { isMissing } from "../support/requirements.ts";
 import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
@@ -8,9 +9,10 @@ import { LocalCluster } from "./harness/local-cluster.ts";
 /** End-to-end tests of the dashboard in Chromium, on a real three-node cluster. */
 
 const HOSTILE = "</script><img src=x onerror=alert(1)>";
-const MANY = 10_000;
+const MANY = isLongRun ? 10_000 : 2_000;
 const SCREEN = { width: 1280, height: 860 };
 const PHONE = 360;
+const AXE = readFileSync(require.resolve("axe-core/axe.min.js"), "utf8");
 
 const lab = new Lab();
 const cluster = await LocalCluster.place(lab, "dev");
@@ -195,7 +197,7 @@ describe.skipIf(isMissing("chromium"))("the dashboard", () => {
     expect(await faultsOf("Schedule")).toEqual([]);
   });
 
-  test("10,000 jobs can be scrolled and filtered, and the filter is in the URL", async () => {
+  test("thousands of jobs can be scrolled and filtered, and the filter is in the URL", async () => {
     const lines = Array.from({ length: MANY }, (_, at) =>
       JSON.stringify({ name: `bulk-${at}`, run: "true", resources: { cpu: 900 } }),
     );
@@ -208,13 +210,13 @@ describe.skipIf(isMissing("chromium"))("the dashboard", () => {
     await page.keyboard.press("End");
     await box.getByText(HOSTILE, { exact: true }).first().waitFor();
     expect(await box.getByRole("row").count()).toBeLessThan(100);
-    await page.getByLabel("Filter").fill("state:pending bulk-77");
+    await page.getByLabel("Filter").fill("state:pending bulk-17");
     await page.getByText("111 of").waitFor();
-    expect(page.url()).toContain("q=state%3Apending+bulk-77");
+    expect(page.url()).toContain("q=state%3Apending+bulk-17");
     await page.reload();
     await page.getByText("111 of").waitFor();
     await page.getByRole("button", { name: "Name" }).click();
-    await box.getByRole("row").nth(1).getByText("bulk-77", { exact: true }).click();
+    await box.getByRole("row").nth(1).getByText("bulk-17", { exact: true }).click();
     await page
       .getByText(/^is too small/)
       .first()
@@ -282,13 +284,15 @@ describe.skipIf(isMissing("chromium"))("the dashboard", () => {
 
 /** A page's accessibility violations in both colour schemes, and overflow at phone width. */
 async function faultsOf(name: string): Promise<readonly string[]> {
-  const axe = readFileSync(require.resolve("axe-core/axe.min.js"), "utf8");
+  // The page's CSP blocks injected scripts, so axe is loaded through the debugger.
+  if (await page.evaluate("window.axe === undefined")) await page.evaluate(AXE);
   const found: string[] = [];
   for (const colorScheme of ["light", "dark"] as const) {
     await page.emulateMedia({ colorScheme });
-    // The page's CSP blocks injected scripts, so axe is loaded through the debugger.
-    const rules = colorScheme === "light" ? "{}" : "{ runOnly: ['color-contrast'] }";
-    const result = await page.evaluate(`${axe}; axe.run(${rules})`);
+    const rules = colorScheme === "light" ? {} : { runOnly: ["color-contrast"] };
+    // Describing the elements that pass takes longer than checking them.
+    const options = JSON.stringify({ ...rules, resultTypes: ["violations"] });
+    const result = await page.evaluate(`axe.run(${options}).then(({ violations }) => violations)`);
     found.push(...violationsOf(result).map((what) => `${name}, ${colorScheme}: ${what}`));
   }
   await page.setViewportSize({ width: PHONE, height: 780 });
@@ -301,6 +305,6 @@ async function faultsOf(name: string): Promise<readonly string[]> {
 type Violation = { readonly id: string; readonly nodes: readonly { readonly html: string }[] };
 
 const violationsOf = (result: unknown): readonly string[] =>
-  (result as { readonly violations: readonly Violation[] }).violations.map(
+  (result as readonly Violation[]).map(
     ({ id, nodes }) => `${id}: ${nodes.map(({ html }) => html.slice(0, 120)).join(" ")}`,
   );

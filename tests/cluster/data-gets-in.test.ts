@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { chmodSync, mkdirSync, readFileSync, utimesSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
+import { isLongRun } from "../support/long-run.ts";
 import { isMissing } from "../support/requirements.ts";
 import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
@@ -172,7 +173,8 @@ test.skipIf(drivers.length === 0)("a schedule keeps the upload next to its file"
 test("a fan-out passes each item on, and its reruns keep or reread the list", async () => {
   const shared = lab.path("shared");
   const write = (name: string, text: string) => writeFileSync(join(shared, name), text);
-  const common = { volumes: [`${shared}:/shared:ro`], resources: { cpu: 0.1 } };
+  const driver = isLongRun ? "auto" : "process";
+  const common = { driver, volumes: [`${shared}:/shared:ro`], resources: { cpu: 0.1 } };
   const jobs = {
     list: { ...common, run: "cp /shared/list .", result: "./list" },
     part: {

@@ -73,7 +73,7 @@ test("the npm package has everything needed to run a job", async () => {
   const other = await LocalCluster.place(lab, "from-npm", program);
   const PATH = `${join(process.execPath, "..")}:${process.env["PATH"]}`;
 
-  const up = ["up", "--nodes", "1", "--port-base", String(other.portBase)];
+  const up = ["up", "--nodes", "1", "--driver", "process", "--port-base", String(other.portBase)];
   const job = await other.nl([...up, "--", "echo", "hello"], { env: { PATH } });
   await other.nl(["down", "--now"], { env: { PATH } });
 
@@ -86,7 +86,7 @@ test.skipIf(isMissing("root") || Bun.which("dpkg-deb") === null)(
     const file = lab.path("nl.deb");
     mkdirSync(lab.path("machine"));
 
-    await run(join(root, "scripts/debian/build"), binary, "amd64", file);
+    await run("env", "GZIP_LEVEL=0", join(root, "scripts/debian/build"), binary, "amd64", file);
     const script = join(root, "scripts/debian/try-package.sh");
     const said = await run("unshare", "--mount", "sh", script, lab.path("machine"), file);
 

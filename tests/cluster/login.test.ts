@@ -14,7 +14,9 @@ beforeAll(async () => {
   issuer = await startIssuer();
   cluster = await LocalCluster.place(lab, "cluster");
   const env = { NL_OIDC_ISSUER: issuer.url, NL_OIDC_AUDIENCE: "nl", NL_OIDC_REQUIRE: "aud=nl" };
-  const up = await cluster.nl(["up", "--port-base", `${cluster.portBase}`], { env });
+  const up = await cluster.nl(["up", "--driver", "process", "--port-base", `${cluster.portBase}`], {
+    env,
+  });
   expect(up.code).toBe(0);
 }, 120_000);
 afterAll(async () => {

@@ -4,6 +4,7 @@ import { dirname, join } from "node:path";
 import { run } from "../../cmd/jobs/run.ts";
 import { submit } from "../../cmd/jobs/submit.ts";
 import { map } from "../../cmd/map/map.ts";
+import { isLongRun } from "../support/long-run.ts";
 import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
 
@@ -56,7 +57,8 @@ describe("the manual", () => {
     mkdirSync(lab.path("bin"));
     const nl = `#!/bin/sh\nexec ${cluster.shellCommand()} "$@"\n`;
     writeFileSync(lab.path("bin", "nl"), nl, { mode: 0o755 });
-    await cluster.up();
+    // A container costs far more CPU time than a process sandbox.
+    await cluster.up("--driver", isLongRun ? "auto" : "process");
   });
 
   test.each(pages)(

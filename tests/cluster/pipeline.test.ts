@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { isLongRun } from "../support/long-run.ts";
 import { isMissing } from "../support/requirements.ts";
 import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
@@ -64,13 +65,13 @@ describe.skipIf(isMissing("docker"))("the pipeline of the manual", () => {
   });
 
   test.each([
-    ["in the image", IMAGE],
-    ["in an upload", "alpine:latest, upload: ."],
+    ["in the image", `image: ${IMAGE}`],
+    ["in an upload", `${isLongRun ? "image: alpine:latest" : "driver: process"}, upload: .`],
   ])(
     "runs with its scripts %s",
-    async (_, image) => {
+    async (_, defaults) => {
       const file = blockOf("yaml")
-        .replace("etl:3", image)
+        .replace("image: etl:3", defaults)
         .replace("https://hooks.example.com", `http://127.0.0.1:${webhook.port}`);
       writeFileSync(join(directory, "etl.yaml"), file);
       await nl("apply", "etl.yaml");

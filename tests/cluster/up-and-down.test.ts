@@ -331,7 +331,7 @@ describe("nl agent --ephemeral", () => {
 
   test("has the runtime settings of a node, however it was started", async () => {
     const words = ["agent", "--ephemeral", "--driver", "plain"];
-    const { child, said } = await printing("by-hand", words);
+    const { child, said } = await printing("by-hand", words, { MIMALLOC_ALLOW_THP: undefined });
     // A signal before this point would hit a process that has no node yet.
     await until("it serves", () => said().includes("serving"));
 
@@ -363,11 +363,11 @@ describe("nl agent --ephemeral", () => {
 const pidIn = (file: string): number | null => Number(readFileSync(file, "utf8")) || null;
 
 /** Starts `nl` and waits for its first output. */
-async function printing(name: string, words: readonly string[]) {
+async function printing(name: string, words: readonly string[], env = {}) {
   const file = lab.path(`${name}.out`);
   const output = openSync(file, "a");
   const child = Bun.spawn([...program(...words)], {
-    env: { ...cluster.env, TMPDIR: lab.directory },
+    env: { ...cluster.env, TMPDIR: lab.directory, ...env },
     stdout: output,
     stderr: output,
   });

@@ -19,6 +19,7 @@ import {
   Scratch,
 } from "../../engine/storage/testing/scratch-log.ts";
 import { cutOff, flipped, gone, type Harm, zeroedPage, zeroedSector } from "../support/harm.ts";
+import { isLongRun } from "../support/long-run.ts";
 import { type Draw, seeded } from "../support/seeded.ts";
 
 /**
@@ -28,8 +29,8 @@ import { type Draw, seeded } from "../support/seeded.ts";
  */
 
 const SEED = Number(process.env["NL_SEED"] ?? 20_261_128);
-const FLIPS = 200;
-const OTHERS = 25;
+const FLIPS = isLongRun ? 200 : 50;
+const OTHERS = isLongRun ? 25 : 8;
 /** A file system without a disk: nothing here depends on what an fsync does. */
 const MEMORY = "/dev/shm";
 /** The timeout of each test below. On an idle machine they take about two seconds. */

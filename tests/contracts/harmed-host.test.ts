@@ -6,6 +6,7 @@ import type { OutputChunk } from "../../engine/platform/output-reader.ts";
 import type { TaskRequest } from "../../engine/platform/task-host.ts";
 import type { TaskHostClient } from "../../engine/task-host/client/task-host-client.ts";
 import { flipped } from "../support/harm.ts";
+import { isLongRun } from "../support/long-run.ts";
 import { type Draw, seeded } from "../support/seeded.ts";
 import { Agent, taskRequest } from "./task-host.ts";
 import { HostLab } from "./task-host-lab.ts";
@@ -18,8 +19,8 @@ import { HostLab } from "./task-host-lab.ts";
 
 const SEED = Number(process.env["NL_SEED"] ?? 20_261_128);
 /** Flips in the journal, which decides what starts again. Each one costs a host start. */
-const FLIPS = 10;
-const OTHER_FLIPS = 3;
+const FLIPS = isLongRun ? 10 : 5;
+const OTHER_FLIPS = isLongRun ? 3 : 1;
 const FILE_MILLIS = 300_000;
 const EXIT_DAMAGED = 74;
 const JOURNAL = "tasks.journal";

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { $ } from "bun";
 import { Lab } from "../cluster/harness/lab.ts";
 import { placeBinary } from "../cluster/harness/program.ts";
+import { isLongRun } from "../support/long-run.ts";
 import { isMissing, toolPath } from "../support/requirements.ts";
 
 const lab = new Lab();
@@ -12,8 +13,8 @@ test.skipIf(isMissing("lintian"))(
   "lintian finds no error in the Debian package",
   async () => {
     const [binary, file] = [lab.path("nl"), lab.path("nl.deb")];
-    // lintian needs much longer for the real program than for a small one, so only CI checks that.
-    if (process.env["CI"]) await placeBinary(binary);
+    // lintian needs much longer for the real program than for a small one.
+    if (isLongRun) await placeBinary(binary);
     else await Bun.write(binary, Bun.file("/bin/true"));
     await $`${join(import.meta.dir, "../../scripts/debian/build")} ${binary} amd64 ${file}`.quiet();
 

@@ -31,7 +31,9 @@ beforeAll(async () => {
   ];
   cluster = await LocalCluster.place(lab, "cluster");
   const env = { NL_OIDC_ISSUERS: JSON.stringify(issuers) };
-  const up = await cluster.nl(["up", "--port-base", `${cluster.portBase}`], { env });
+  const up = await cluster.nl(["up", "--driver", "process", "--port-base", `${cluster.portBase}`], {
+    env,
+  });
   expect(up).toMatchObject({ code: 0 });
   ({ fingerprint } = JSON.parse((await cluster.nl(["certs", "show", "-o", "json"])).stdout));
 }, 120_000);

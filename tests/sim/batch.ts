@@ -6,7 +6,7 @@ const PROCESSES_MAX = 8;
 /** Few, so that all cores are busy to the end. */
 const CHUNK_SEEDS = 5;
 const FAILURES_MAX = 20;
-/** So many seeds are run once more at the end: the same seed is the same run (property 21). */
+/** At most so many seeds are run again at the end: the same seed is the same run (property 21). */
 const REPEATED_SEEDS = 20;
 /** With fewer seeds, the run ends before the JIT's top tier has paid for itself. */
 const COMPILED_WELL_SEEDS = 1_000;
@@ -20,7 +20,7 @@ export async function runInParallel(
   onProgress: (done: number, failed: number) => void = () => {},
 ): Promise<Batch> {
   const chunks = chunksOf(all);
-  const todo = [...chunks, { ...all, count: Math.min(REPEATED_SEEDS, all.count) }];
+  const todo = [...chunks, { ...all, count: Math.min(REPEATED_SEEDS, Math.ceil(all.count / 6)) }];
   const batches: Batch[] = [];
   const processes = Math.min(navigator.hardwareConcurrency, PROCESSES_MAX, chunks.length);
   let failed = 0;

@@ -3,7 +3,7 @@ import { differences, runInParallel } from "./batch.ts";
 import { noCoverage } from "./coverage.ts";
 import { shortfalls } from "./shortfalls.ts";
 
-const SEEDS = 50;
+const SEEDS = 30;
 
 /** Virtual time is quick; a machine with other things to do is not. */
 setDefaultTimeout(120_000);

@@ -1,4 +1,7 @@
-const EVERY_MILLIS = 25;
+const PAUSE_MILLIS_MIN = 25;
+/** The longer a wait has lasted, the rarer the polls: they take CPU time from what is awaited. */
+const PAUSE_SHARE = 1 / 40;
+const PAUSE_MILLIS_MAX = 250;
 /** Generous, because only a real failure waits this long: a slow machine is not one. */
 const LIMIT_MILLIS = 60_000;
 
@@ -11,7 +14,7 @@ export async function until<T>(
   ask: () => Promise<T | null | false> | T | null | false,
   limitMillis = LIMIT_MILLIS,
 ): Promise<T> {
-  const deadline = performance.now() + limitMillis;
+  const started = performance.now();
   let trouble = "";
   for (;;) {
     try {
@@ -21,9 +24,10 @@ export async function until<T>(
     } catch (cause) {
       trouble = `: ${cause instanceof Error ? cause.message : String(cause)}`;
     }
-    if (performance.now() > deadline) {
+    const waited = performance.now() - started;
+    if (waited > limitMillis) {
       throw new Error(`not within ${limitMillis} ms: ${what}${trouble}`);
     }
-    await Bun.sleep(EVERY_MILLIS);
+    await Bun.sleep(Math.min(PAUSE_MILLIS_MAX, Math.max(PAUSE_MILLIS_MIN, waited * PAUSE_SHARE)));
   }
 }
