@@ -131,7 +131,8 @@ type Outcome = { readonly tally: Tally; readonly millis: number; readonly output
 /** Runs beside the suites, at the lowest priority: in the time that their tests spend waiting. */
 async function runChecks(): Promise<void> {
   const started = performance.now();
-  const argv = ["nice", "-n", "19", ...bun, "scripts/check.ts"];
+  const priority = wanted.length === 1 ? [] : ["nice", "-n", "19"];
+  const argv = [...priority, ...bun, "scripts/check.ts"];
   const child = Bun.spawn(argv, { cwd: root, stdout: "pipe", stderr: "pipe" });
   const [stdout, stderr] = await Promise.all([child.stdout.text(), child.stderr.text()]);
   const exitCode = await child.exited;

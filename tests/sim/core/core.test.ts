@@ -1,8 +1,9 @@
 import { describe, expect, setDefaultTimeout, test } from "bun:test";
 import { runInParallel } from "../batch.ts";
-import { FULL_BATCH_SEEDS, shortfalls } from "../shortfalls.ts";
+import { shortfalls } from "../shortfalls.ts";
 
-const SEEDS = FULL_BATCH_SEEDS;
+/** CI runs thousands of seeds. */
+const SEEDS = 80;
 
 /** Virtual time is quick; a machine with other things to do is not. */
 setDefaultTimeout(120_000);
