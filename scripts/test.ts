@@ -38,6 +38,20 @@ type Suite = {
   readonly isOptional?: boolean;
 };
 
+/** Tests of rare faults and operations, and of the browser, which would exceed ten minutes in all. */
+const ONLY_LONG = [
+  ...["backup", "broken-invariant", "dashboard", "differing-state", "failing-disk", "failover"],
+  ...["harmed-node", "install", "joining", "low-disk", "members", "overload", "recover"],
+  ...["recovered-by-mistake", "rolling-restart", "saved-snapshot", "snapshots", "upgrade"],
+].map((name) => `tests/cluster/${name}.test.ts`);
+
+const testFiles = (directory: string): string[] => [
+  ...new Bun.Glob(`${directory}/**/*.test.ts`).scanSync(root),
+];
+
+const hasLongForm = (path: string): boolean =>
+  readFileSync(join(root, path), "utf8").includes("isLongRun");
+
 const SUITES: readonly Suite[] = [
   {
     name: "units",
@@ -62,7 +76,7 @@ const SUITES: readonly Suite[] = [
   { name: "contracts", paths: ["tests/contracts"], limit: 600, lanes: 3, rerunsFailures: true },
   {
     name: "cluster",
-    paths: ["tests/cluster"],
+    paths: testFiles("tests/cluster").filter((path) => !ONLY_LONG.includes(path)),
     limit: 1200,
     lanes: 3,
     rerunsFailures: true,
@@ -80,11 +94,9 @@ const SUITES: readonly Suite[] = [
   },
   {
     name: "long",
-    paths: [...new Bun.Glob("tests/**/*.test.ts").scanSync(root)].filter((path) =>
-      readFileSync(join(root, path), "utf8").includes("isLongRun"),
-    ),
-    limit: 900,
-    lanes: 2,
+    paths: testFiles("tests").filter((path) => ONLY_LONG.includes(path) || hasLongForm(path)),
+    limit: 1200,
+    lanes: 3,
     rerunsFailures: true,
     usesBinary: true,
     env: { NL_TEST_LONG: "1" },
@@ -114,6 +126,7 @@ for (const suite of SUITES) {
   if (isWanted) add(suite.name, await run(suite));
 }
 await checked;
+if (wanted.length === 0) console.log("- long         not run here; CI runs it: scripts/test long");
 console.log(formatTally(total));
 process.exit(total.failed === 0 && total.passed > 0 ? 0 : 1);
 

@@ -9,7 +9,6 @@ import { openNode } from "../../engine/node/open-node.ts";
 import { type RunningNode, startNode } from "../../engine/node/server.ts";
 import { AMPLE_DISK } from "../../engine/storage/disk/disk-watch.ts";
 import { flipped } from "../support/harm.ts";
-import { isLongRun } from "../support/long-run.ts";
 import { type Draw, seeded } from "../support/seeded.ts";
 import { newJob } from "./harness/jobs.ts";
 import { Lab } from "./harness/lab.ts";
@@ -25,9 +24,9 @@ import { until } from "./harness/until.ts";
  */
 
 const SEED = Number(process.env["NL_SEED"] ?? 20_261_128);
-const FLIPS = isLongRun ? 10 : 3;
+const FLIPS = 10;
 /** `tests/contracts/harmed-files.test.ts` flips many more bits in the log's files. */
-const LOG_FLIPS = isLongRun ? 4 : 2;
+const LOG_FLIPS = 4;
 const FILE_MILLIS = 120_000;
 
 const lab = new Lab();

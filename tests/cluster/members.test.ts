@@ -1,7 +1,6 @@
 import { afterAll, beforeAll, describe, expect, setDefaultTimeout, test } from "bun:test";
 import { existsSync, rmSync } from "node:fs";
 import type { GrpcClient } from "../../engine/client/grpc-client.ts";
-import { isLongRun } from "../support/long-run.ts";
 import { newJob } from "./harness/jobs.ts";
 import { type JoiningAgent, startJoining } from "./harness/joining-agent.ts";
 import { Lab } from "./harness/lab.ts";
@@ -17,8 +16,6 @@ import { until } from "./harness/until.ts";
 
 const CHANGE_MILLIS = 60_000;
 const HTTP_OFFSET = 10;
-/** Without a pause, the writers take the CPU from the nodes that are joining. */
-const WRITE_PAUSE_MILLIS = isLongRun ? 0 : 25;
 
 setDefaultTimeout(4 * CHANGE_MILLIS);
 
@@ -230,7 +227,6 @@ async function keepSubmitting(isFinished: () => boolean): Promise<void> {
     const answer = await writer.submitJob(job);
     if (answer.ok) acked.push(job.jobId);
     else refused.push(`${answer.error.code}: ${answer.error.message}`);
-    await Bun.sleep(WRITE_PAUSE_MILLIS);
   }
 }
 

@@ -4,7 +4,6 @@ import { join } from "node:path";
 import { logTail } from "../../cmd/dev-cluster/processes/node-process.ts";
 import type { GrpcClient } from "../../engine/client/grpc-client.ts";
 import { createModel, reduce } from "../../engine/ui/view/model.ts";
-import { isLongRun } from "../support/long-run.ts";
 import { newJob } from "./harness/jobs.ts";
 import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
@@ -18,7 +17,6 @@ import { until } from "./harness/until.ts";
 const FLAGS = ["--snapshot-entries", "300", "--snapshot-keep", "50"];
 const FIRST = 200;
 const MISSED = 1_500;
-const MEANWHILE = isLongRun ? 1_500 : 400;
 const CLIENTS = 32;
 const LIMIT_MILLIS = 120_000;
 
@@ -56,7 +54,7 @@ describe("a follower that was frozen while the log was compacted past it", () =>
       return status.ok && status.value.firstIndex > FIRST + MISSED / 2;
     });
     cluster.signal(frozen, "SIGCONT");
-    await submit(control, MEANWHILE);
+    await submit(control, MISSED);
 
     await until("nl top shows every job", () => model.jobs.size === acked.length);
     await alike();
