@@ -2,6 +2,7 @@ import { cpSync, mkdtempSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Catch } from "../tests/mutants/hunt.ts";
+import knownSeeds from "../tests/mutants/known-seeds.json";
 import { applyEdit, type Mutant } from "../tests/mutants/mutant.ts";
 import { MUTANTS } from "../tests/mutants/mutants.ts";
 import { countOf, parseWords } from "./command-line.ts";
@@ -9,7 +10,7 @@ import { countOf, parseWords } from "./command-line.ts";
 /**
  * Applies each deliberate bug to a copy of the source and runs simulator seeds until one fails,
  * from several disjoint seed ranges. The script fails if a mutant survives any range, or if a seed
- * fails without a mutant. Usage: `bun scripts/mutants.ts [--starts N] [--seeds N] [ID…]`
+ * fails without a mutant. Usage: `bun scripts/mutants.ts [--starts N] [--seeds N] [--known] [ID…]`
  */
 
 const root = join(import.meta.dir, "..");
@@ -26,6 +27,7 @@ const { values, positionals } = parseWords({
   options: {
     starts: { type: "string", default: "5" },
     seeds: { type: "string", default: "1000" },
+    known: { type: "boolean", default: false },
   },
 });
 
@@ -70,9 +72,11 @@ async function prepare(directory: string, mutant: Mutant): Promise<void> {
   }
 }
 
-async function catchesOf(directory: string, { noticedBy }: Mutant): Promise<readonly Catch[]> {
+async function catchesOf(directory: string, { id, noticedBy }: Mutant): Promise<readonly Catch[]> {
   if (typeof noticedBy === "string") {
-    return await hunt(directory, [noticedBy, String(seeds), ...starts.map(String)]);
+    const offset = values.known ? ((knownSeeds as Record<string, number>)[id] ?? 0) : 0;
+    const firsts = starts.map((start) => String(start + offset));
+    return await hunt(directory, [noticedBy, String(seeds), ...firsts]);
   }
   const child = Bun.spawnSync([process.execPath, "test", `./${noticedBy.tests}`], {
     cwd: directory,

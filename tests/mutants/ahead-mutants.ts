@@ -90,7 +90,7 @@ export const AHEAD_MUTANTS: readonly Mutant[] = [
     find: "queued.slice(EXCESS * turnover)",
     replace: "queued.slice(EXCESS * QUEUED_PER_NODE_MAX)",
   }),
-  node("A12", "a worker node keeps its queued starts after its lease has expired", {
+  tested(NODE_TESTS, "A12", "a worker node keeps its queued starts after its lease has expired", {
     file: "engine/executor/remote-executor.ts",
     find: "this.#queued.clear();",
     replace: "",
