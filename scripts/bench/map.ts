@@ -135,7 +135,7 @@ function report(samples: ReadonlyMap<Case, readonly Sample[]>): string {
   const rows = [...samples].map(([{ name, sleepMillis }, rounds]) => {
     const perSecond = median(rounds.map((one) => one.perSecond));
     const ratios = rounds.map((one, at) => one.perSecond / (parallel[at]?.perSecond ?? Number.NaN));
-    const busy = `${Math.round((perSecond * sleepMillis) / 10 / SLOTS)} % busy`;
+    const busy = `${((perSecond * sleepMillis) / 10 / SLOTS).toFixed(1)} % busy`;
     const cpu = PARTS.map((part) =>
       name.startsWith("nl ") || part === "total"
         ? millis(median(rounds.map(({ cpuPerJob }) => cpuPerJob[part])))
