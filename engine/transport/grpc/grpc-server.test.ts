@@ -122,6 +122,39 @@ describe("a node's gRPC server", () => {
     for (const callback of due) expect(callback).not.toThrow();
   });
 
+  test("closes a connection only if its CA was untrusted throughout the grace period", async () => {
+    const due: (() => void)[] = [];
+    const after = (_millis: number, callback: () => void) => {
+      due.push(callback);
+      return () => {};
+    };
+    const held = { ...tls };
+    const server = new GrpcServer({ tls: held, timers: { ...realTimers, after } });
+    cleanups.push(() => server.stop(0));
+    const accepted = Promise.withResolvers<TLSSocket>();
+    server.serve(RAFT_PROTOCOL, accepted.resolve);
+    const port = value(await server.listen({ host: "127.0.0.1", port: 0 }));
+    const other = await lab.node("green", "n2" as NodeId);
+    const trust = (caPem: string): void => {
+      held.caPem = caPem;
+      server.renew();
+    };
+    trust(tls.caPem);
+    trust(tls.caPem + other.caPem);
+    const own = { ca: tls.caPem, cert: other.certificatePem, key: other.keyPem };
+    const peer = { ...own, servername: "node-n1", ALPNProtocols: [RAFT_PROTOCOL] };
+    const calling = connectTls({ host: "127.0.0.1", port, ...peer }).on("error", () => {});
+    cleanups.push(() => calling.destroy());
+    const socket = await accepted.promise;
+
+    for (const callback of due.splice(0)) callback();
+    expect(socket.destroyed).toBe(false);
+
+    trust(tls.caPem);
+    for (const callback of due.splice(0)) callback();
+    expect(socket.destroyed).toBe(true);
+  });
+
   test("rejects plain text and a client without a certificate", async () => {
     const { port, drained } = await start();
     const bare = new NodesClient(

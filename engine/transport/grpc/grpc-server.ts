@@ -85,7 +85,10 @@ export class GrpcServer {
     const isForgotten = (socket: TLSSocket): boolean => {
       // Despite its type, this is null for a connection that is closing.
       const raw = (socket.getPeerCertificate() as PeerCertificate | null)?.raw;
-      return raw !== undefined && !isTrusted(new X509Certificate(raw), caPem);
+      if (raw === undefined) return false;
+      const certificate = new X509Certificate(raw);
+      // A later change may have added the caller's CA in the meantime.
+      return !isTrusted(certificate, caPem) && !isTrusted(certificate, this.#tls.caPem);
     };
     this.#timers.after(LAST_ANSWER_MILLIS, () => this.#guard.endAll(isForgotten));
   }
