@@ -27,9 +27,13 @@ async function until(condition: () => boolean | Promise<boolean>): Promise<void>
 async function startHold(): Promise<{ readonly jobId: string; readonly attempt: AttemptId }> {
   const jobId = newJobId();
   value(await client.submitJob({ jobId, spec: specOf("hold") }));
-  const attempt = `${jobId}.1` as AttemptId;
   await until(async () => value(await client.getJob(jobId)).job?.state === "running");
-  return { jobId, attempt };
+  return { jobId, attempt: await runningAttempt(jobId) };
+}
+
+async function runningAttempt(jobId: string): Promise<AttemptId> {
+  await until(() => tasks().attemptOf(jobId) !== undefined);
+  return tasks().attemptOf(jobId) as AttemptId;
 }
 
 const tasks = () => {
@@ -76,7 +80,7 @@ describe("jobs", () => {
 
   test("a unique prefix of four characters finds the job, an unknown id does not", async () => {
     const jobId = newJobId();
-    value(await client.submitJob({ jobId, spec: specOf("true") }));
+    value(await client.submitJob({ jobId, spec: specOf("exit", "0") }));
 
     const found = value(await client.getJob(jobId.slice(0, 8)));
     const unknown = await client.getJob(newJobId());
@@ -135,6 +139,8 @@ describe("lists", () => {
     } while (cursor !== "");
 
     expect(seen).toEqual([...ids].reverse());
+    // Later tests must find free slots, or their jobs are assigned ahead and may be recalled.
+    for (const jobId of ids) value(await client.waitJob(jobId, soon()));
   });
 
   test("filters by state and counts exactly", async () => {
@@ -178,14 +184,13 @@ describe("output", () => {
     const jobId = newJobId();
     const text: string[] = [];
     value(await client.submitJob({ jobId, spec: specOf("hold") }));
-    const attempt = `${jobId}.1` as AttemptId;
 
     const reading = (async () => {
       for await (const chunk of client.readOutput({ jobId, follow: true }, soon())) {
         text.push(value(chunk).data.toString());
       }
     })();
-    await until(() => tasks().running.includes(attempt));
+    const attempt = await runningAttempt(jobId);
     tasks().write(attempt, "one ");
     await until(() => text.join("") === "one ");
     tasks().write(attempt, "two");

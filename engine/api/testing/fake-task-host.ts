@@ -105,6 +105,11 @@ export class FakeTaskHost
       .map(([id]) => id);
   }
 
+  /** The job's running attempt. A job that was assigned ahead and recalled first runs as attempt 2. */
+  attemptOf(jobId: string): AttemptId | undefined {
+    return this.running.find((id) => parseAttemptId(id).jobId === jobId);
+  }
+
   /** The secrets of the job's latest start. */
   secretsOf(jobId: string): readonly TaskSecret[] | undefined {
     return this.#secrets.get(jobId);
