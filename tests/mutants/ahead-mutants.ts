@@ -85,10 +85,15 @@ export const AHEAD_MUTANTS: readonly Mutant[] = [
     find: "isBefore(job, member.job)",
     replace: "isBefore(member.job, member.job)",
   }),
-  tested(NODE_TESTS, "A11", "queued attempts stay behind long jobs", {
+  tested(PLAN_TESTS, "A11", "queued attempts stay behind long jobs", {
     file: PLAN,
     find: "queued.slice(EXCESS * turnover)",
     replace: "queued.slice(EXCESS * QUEUED_PER_NODE_MAX)",
+  }),
+  tested(PLAN_TESTS, "A32", "an attempt waits behind a long job beside free slots", {
+    file: PLAN,
+    find: "if (isStuck) this.#recall(queue, queued);",
+    replace: "",
   }),
   tested(NODE_TESTS, "A12", "a worker node keeps its queued starts after its lease has expired", {
     file: "engine/executor/remote-executor.ts",

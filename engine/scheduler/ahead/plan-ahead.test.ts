@@ -138,6 +138,26 @@ test("a later job leaves new slots to the queued attempts", () => {
   expect(assigned(schedule(100))).toEqual([8]);
 });
 
+test("recalls the attempts that a queue has become too slow for", () => {
+  submit(5, 8);
+  schedule(10);
+  expect(schedule(1).recalls).toEqual([]);
+
+  cluster.wait(1_000);
+
+  expect(schedule(1).recalls).toEqual(firstAttempts(7, 8));
+});
+
+test("recalls at once if the short jobs ended before the assignment was committed", () => {
+  cluster.wait(60_000);
+  cluster.submit(5);
+  cluster.finishAll([2, 3, 4]);
+  const ahead = { jobId: job(5), number: 1, nodeId: node(1), cause: "first" } as const;
+  cluster.run({ kind: "assign-attempts", assignments: [{ ...ahead, isAhead: true }] });
+
+  expect(schedule(100).recalls).toEqual(firstAttempts(5));
+});
+
 test("recalls when a quota is lowered", () => {
   submit(5, 6);
   schedule(100);

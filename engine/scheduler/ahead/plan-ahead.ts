@@ -1,4 +1,4 @@
-import type { AttemptId, JobId, NodeId } from "../../model/ids.ts";
+import { type AttemptId, attemptId, type JobId, type NodeId } from "../../model/ids.ts";
 import type { QueuedJob } from "../../state/cluster-state.ts";
 import type { Assignment } from "../../state/command.ts";
 import {
@@ -45,6 +45,8 @@ type Queue = {
   readonly queued: readonly QueueMember[];
   readonly turnover: number;
   readonly slots: number;
+  /** When the newest holder of a slot was assigned. */
+  readonly lastHeldAt: number;
   added: number;
   /** False if the queue is to run empty, so that its slots become free. */
   isOpen: boolean;
@@ -53,6 +55,8 @@ type Queue = {
 /** How much of the recent turnover a queue is filled with, and above how much it is too slow. */
 const FILL = 1 / 2;
 const EXCESS = 2;
+/** A slot that has been held for this many turnover windows is not about to become free. */
+const LONG_HOLD_WINDOWS = 2;
 /** If this many kinds of jobs wait without a queue, the remaining ones are not considered. */
 const KINDS_MAX = 256;
 
@@ -105,9 +109,13 @@ class AheadDraft {
     const isLate = ({ id }: QueueMember): boolean =>
       now - (view.attempt(id)?.assignedAt ?? now) >= windowMillis;
     this.#recall(queue, queued.slice(EXCESS * turnover).filter(isLate));
+    // The short jobs may all have ended between the plan and its commit.
+    const isStuck = now - queue.lastHeldAt >= LONG_HOLD_WINDOWS * windowMillis;
+    if (isStuck) this.#recall(queue, queued);
     const isClosed = closedTo(capacity) !== null || unanswering.has(capacity.node.id);
     const awaitsRecall = queued.some(({ id }) => view.attempt(id)?.isRecalled);
-    if (isOverfull || isClosed || awaitsRecall || shares.isAboveShare(job)) queue.isOpen = false;
+    const mustEmpty = isOverfull || isStuck || isClosed || awaitsRecall;
+    if (mustEmpty || shares.isAboveShare(job)) queue.isOpen = false;
   }
 
   #fill(): void {
@@ -222,7 +230,12 @@ function queuesOf(input: PlanInput, filled: Filled): readonly Queue[] {
       const queued = existing.get(key)?.queued ?? [];
       const turnover = recent?.get(key) ?? 0;
       if (turnover === 0 && queued.length === 0) return [];
-      return { capacity, key, job, queued, turnover, slots: jobs.length, added: 0, isOpen: true };
+      const held = { slots: jobs.length, lastHeldAt: lastAssignedAt(input, jobs) };
+      return { capacity, key, job, queued, turnover, ...held, added: 0, isOpen: true };
     });
   });
 }
+
+/** A job without an attempt is one that this plan assigns. */
+const lastAssignedAt = ({ view, now }: PlanInput, jobs: readonly QueuedJob[]): number =>
+  Math.max(...jobs.map(({ id }) => view.attempt(attemptId(id, 1))?.assignedAt ?? now));
