@@ -106,6 +106,8 @@ export type JobDocument = {
   readonly here?: string;
   /** Host name of the machine that has the `here` directory; the CLI sets its own */
   readonly machine?: string;
+  /** Umask of a job with `here`, such as `"077"`; the CLI sets its own, otherwise 022 */
+  readonly umask?: string;
   /** Where to report failures: a webhook URL, `command`, or `{to, when, format, stderr, secret}` (`nl help notifications`) */
   readonly notify?: string | {
     readonly to: string;
@@ -422,6 +424,8 @@ export type StepDocument = {
   readonly here?: string;
   /** Host name of the machine that has the `here` directory; the CLI sets its own */
   readonly machine?: string;
+  /** Umask of a job with `here`, such as `"077"`; the CLI sets its own, otherwise 022 */
+  readonly umask?: string;
   /** Where to report failures: a webhook URL, `command`, or `{to, when, format, stderr, secret}` (`nl help notifications`) */
   readonly notify?: string | {
     readonly to: string;
@@ -539,6 +543,7 @@ export type JobSpec = {
   readonly placement: "" | "least-loaded" | "round-robin" | "random" | "capacity-aware" | "binpack" | "spread";
   readonly here: string;
   readonly machine: string;
+  readonly umask: string;
   readonly givenLimits: ReadonlyArray<string>;
   readonly explicit: ReadonlyArray<string>;
   readonly submittedMemoryBytes: number;
@@ -679,6 +684,8 @@ export type JobDefinition = {
   readonly here?: string;
   /** Host name of the machine that has the `here` directory; the CLI sets its own */
   readonly machine?: string;
+  /** Umask of a job with `here`, such as `"077"`; the CLI sets its own, otherwise 022 */
+  readonly umask?: string;
   /** Where to report failures: a webhook URL, `command`, or `{to, when, format, stderr, secret}` (`nl help notifications`) */
   readonly notify?: string | {
     readonly to: string;

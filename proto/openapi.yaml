@@ -2825,6 +2825,9 @@ components:
         machine:
           description: "Host name of the machine that has the `here` directory; the CLI sets its own"
           type: string
+        umask:
+          description: "Umask of a job with `here`, such as `\"077\"`; the CLI sets its own, otherwise 022"
+          type: string
         notify:
           description: "Where to report failures: a webhook URL, `command`, or `{to, when, format, stderr, secret}` (`nl help notifications`)"
           anyOf:
@@ -3374,6 +3377,8 @@ components:
           type: string
         machine:
           type: string
+        umask:
+          type: string
         givenLimits:
           type: array
           items:
@@ -3521,6 +3526,7 @@ components:
         - placement
         - here
         - machine
+        - umask
         - givenLimits
         - explicit
         - submittedMemoryBytes
@@ -3828,6 +3834,9 @@ components:
           type: string
         machine:
           description: "Host name of the machine that has the `here` directory; the CLI sets its own"
+          type: string
+        umask:
+          description: "Umask of a job with `here`, such as `\"077\"`; the CLI sets its own, otherwise 022"
           type: string
         notify:
           description: "Where to report failures: a webhook URL, `command`, or `{to, when, format, stderr, secret}` (`nl help notifications`)"
@@ -5092,6 +5101,9 @@ components:
           type: string
         machine:
           description: "Host name of the machine that has the `here` directory; the CLI sets its own"
+          type: string
+        umask:
+          description: "Umask of a job with `here`, such as `\"077\"`; the CLI sets its own, otherwise 022"
           type: string
         notify:
           description: "Where to report failures: a webhook URL, `command`, or `{to, when, format, stderr, secret}` (`nl help notifications`)"
@@ -6880,6 +6892,9 @@ components:
           type: string
         machine:
           description: "Host name of the machine that has the `here` directory; the CLI sets its own"
+          type: string
+        umask:
+          description: "Umask of a job with `here`, such as `\"077\"`; the CLI sets its own, otherwise 022"
           type: string
         notify:
           description: "Where to report failures: a webhook URL, `command`, or `{to, when, format, stderr, secret}` (`nl help notifications`)"
@@ -8794,6 +8809,9 @@ components:
           type: string
         machine:
           description: "Host name of the machine that has the `here` directory; the CLI sets its own"
+          type: string
+        umask:
+          description: "Umask of a job with `here`, such as `\"077\"`; the CLI sets its own, otherwise 022"
           type: string
         notify:
           description: "Where to report failures: a webhook URL, `command`, or `{to, when, format, stderr, secret}` (`nl help notifications`)"

@@ -7,6 +7,8 @@ import { isRestricted } from "./restricted.ts";
 
 /** The rules for jobs with `here`, which run without a sandbox as their owner's Unix account. */
 
+export const DEFAULT_UMASK = "022";
+
 const MACHINE = "nl.machine";
 const SHARED = "nl.shared/";
 const ADMIN_ONLY = "admin";

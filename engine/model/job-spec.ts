@@ -73,6 +73,8 @@ export type JobSpec = {
   readonly here: string;
   /** The host name of the machine that has `here`; empty = only nodes that share it. */
   readonly machine: string;
+  /** With `here`, the umask in octal; empty = `DEFAULT_UMASK`. */
+  readonly umask: string;
   /** With `here`, the limits that are enforced even at their default values. */
   readonly givenLimits: readonly string[];
   /** Fields that the cluster's job defaults must not replace. Empty once the job is admitted. */

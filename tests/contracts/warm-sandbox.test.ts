@@ -160,6 +160,15 @@ describe("an array with here, without cgroups", () => {
     expect(second.stdout).toBe(first.stdout);
   });
 
+  test.each(["a", ""])("has the job's umask, or else 022 (array: %j)", async (array) => {
+    const umaskOf = async (umask: string) =>
+      (await lab.run(sh("umask; umask 0"), { here: "/", umask }, { account, array })).stdout;
+
+    const umasks = [await umaskOf("077"), await umaskOf(""), await umaskOf("077")];
+
+    expect(umasks).toEqual(["0077\n", "0022\n", "0077\n"]);
+  });
+
   test.skipIf(isMissing("root"))(
     "has only the rights of another account, as has its starter",
     async () => {

@@ -2,16 +2,16 @@ import { hostname } from "node:os";
 import { dirname, resolve } from "node:path";
 import { eachJob, isMapping } from "../../../engine/documents/flows/each-job.ts";
 import { HERE_HAS_NETWORK } from "../../../engine/documents/jobs/here-rules.ts";
-import { type Limit, withGivenLimits } from "../../../engine/model/here.ts";
+import { DEFAULT_UMASK, type Limit, withGivenLimits } from "../../../engine/model/here.ts";
 import { inheritedValue } from "../../cli/input/invalid-utf8.ts";
 import type { Invocation } from "../../cli/invocation.ts";
 import type { World } from "../../cli/world.ts";
 import { rejection, type SpecChange } from "./spec-values.ts";
 
-/** What the client adds to a job with `here`: its directory, its machine and some variables. */
+/** What the client adds to a job with `here`: its directory, machine, umask and some variables. */
 
 type Fields = Readonly<Record<string, unknown>>;
-type Asked = { readonly invocation: Invocation; readonly world: World };
+type Asked = { readonly invocation: Invocation; readonly world: Pick<World, "env"> };
 
 /** Other variables may hold credentials, and a job's variables are stored in the cluster. */
 const INHERITED =
@@ -20,6 +20,12 @@ const INHERITED =
 function inheritedVariables(own: World["env"]): Readonly<Record<string, string>> {
   const names = Object.keys(own).filter((name) => INHERITED.test(name) && own[name] !== undefined);
   return Object.fromEntries(names.map((name) => [name, inheritedValue(name, own) ?? ""]));
+}
+
+/** Empty for the default, so that most jobs and their printed definitions do without the field. */
+function ownUmask(): string {
+  const umask = process.umask().toString(8).padStart(3, "0");
+  return umask === DEFAULT_UMASK ? "" : umask;
 }
 
 const LIMIT_FLAGS: Readonly<Record<Limit, string>> = {
@@ -37,9 +43,10 @@ export function hereFlag(invocation: Invocation, own: World["env"]): SpecChange 
   return (before) => {
     if (!isHere && before.here === "") return before;
     if (invocation.text("network") === "none") throw rejection(HERE_HAS_NETWORK);
-    if (before.here !== "") return withGivenLimits(before, isGiven);
+    const spec = isHere && before.umask === "" ? { ...before, umask: ownUmask() } : before;
+    if (before.here !== "") return withGivenLimits(spec, isGiven);
     const env = { ...inheritedVariables(own), ...before.env };
-    return withGivenLimits({ ...before, here: process.cwd(), machine: hostname(), env }, isGiven);
+    return withGivenLimits({ ...spec, here: process.cwd(), machine: hostname(), env }, isGiven);
   };
 }
 
@@ -59,11 +66,18 @@ export function withHere(document: unknown, file: string, asked: Asked): Promise
     // A placeholder is filled in later, and must then be an absolute path.
     const here = written.startsWith("$") ? written : resolve(dirname(file), written);
     if ("machine" in job || "machine" in defaults) return { ...job, here };
-    const inherited = Object.entries(inheritedVariables(asked.world.env)).filter(
-      ([name]) => !(name in mappingAt(defaults, ["env"])),
-    );
-    return { ...job, here, machine: hostname(), env: { ...Object.fromEntries(inherited), ...env } };
+    const own = fromCaller(defaults, asked.world.env);
+    return { ...own, ...job, here, env: { ...own.env, ...env } };
   });
+}
+
+/** What a job of a file takes from the caller, unless its flow has a default for it. */
+function fromCaller(defaults: Fields, own: World["env"]): Fields & { readonly env: Fields } {
+  const inherited = Object.entries(inheritedVariables(own)).filter(
+    ([name]) => !(name in mappingAt(defaults, ["env"])),
+  );
+  const umask = "umask" in defaults ? "" : ownUmask();
+  return { machine: hostname(), env: Object.fromEntries(inherited), ...(umask && { umask }) };
 }
 
 function mappingAt(value: unknown, [name, ...rest]: readonly string[]): Fields {

@@ -29,6 +29,9 @@ const CONFLICTS: readonly (readonly [string, (spec: JobSpec) => boolean, string]
 export function checkHere(spec: JobSpec): SpecError | null {
   if (spec.here === "") {
     if (spec.givenLimits.length > 0) return specError("givenLimits", "requires here");
+    if (spec.umask !== "") {
+      return specError("umask", "requires here", "start the job's script with the umask command");
+    }
     return spec.machine === ""
       ? null
       : specError("machine", "requires here", "require: {node: n1}");

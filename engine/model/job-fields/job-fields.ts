@@ -526,6 +526,18 @@ export const JOB_FIELDS = {
     format: { pattern: /^[!-~]{1,255}$/, message: "must be a host name", hint: "machine: build-1" },
     description: "Host name of the machine that has the `here` directory; the CLI sets its own",
   },
+  umask: {
+    type: "text",
+    name: "umask",
+    default: "",
+    level: 6,
+    format: {
+      pattern: /^0?[0-7]{3}$/,
+      message: "must be three octal digits",
+      hint: 'umask: "077"',
+    },
+    description: 'Umask of a job with `here`, such as `"077"`; the CLI sets its own, otherwise 022',
+  },
   givenLimits: {
     type: "list",
     default: [],

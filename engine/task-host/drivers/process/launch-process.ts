@@ -1,5 +1,6 @@
 import { closeSync, existsSync, openSync, readFileSync } from "node:fs";
 import { err, ok, type Result } from "../../../lib/result.ts";
+import { DEFAULT_UMASK } from "../../../model/here.ts";
 import type { MeasuredUse } from "../../../model/usage/measured-use.ts";
 import { afterMillis } from "../../after-millis.ts";
 import { watchTmp } from "../../hints/watch-tmp.ts";
@@ -18,6 +19,7 @@ import {
 } from "../task-driver.ts";
 import type { TaskCgroup } from "./cgroups.ts";
 import { feedPipe } from "./feed-pipe.ts";
+import { quoted } from "./main-program.ts";
 import { initBelow } from "./process-table.ts";
 import { ProcessTree } from "./process-tree.ts";
 import { type PipeReader, readPipe } from "./read-pipe.ts";
@@ -253,7 +255,8 @@ function limited(argv: readonly string[], { cgroup, launch }: Start): readonly s
   const first = "echo 500 >/proc/self/oom_score_adj 2>/dev/null; ";
   // As in a shell, a job with `here` may raise its limit of open files.
   const files = `ulimit ${launch.account === undefined ? "-n" : "-S -n"} ${OPEN_FILES_MAX} 2>/dev/null; `;
-  const script = `${join}${first}umask 022; ulimit -c 0; ${files}exec "$@"`;
+  const umask = `umask ${quoted(launch.spec.umask || DEFAULT_UMASK)} || exit 1; `;
+  const script = `${join}${first}${umask}ulimit -c 0; ${files}exec "$@"`;
   return ["/bin/sh", "-c", script, "nl", ...(cgroup?.joinFiles ?? []), "--", ...argv];
 }
 

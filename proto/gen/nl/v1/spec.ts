@@ -79,6 +79,8 @@ export interface JobSpec {
   givenLimits: string[];
   /** Named resources for each attempt, as NAME=AMOUNT or NAME for 1. Requires feature level 6. */
   reserve: string[];
+  /** The umask of a job with `here`, in octal; empty = 022. Requires feature level 6. */
+  umask: string;
   /**
    * Fields that keep their built-in default although the cluster has its own: image, driver, memory
    * or timeout. Only in a submission; it is never stored.
@@ -238,6 +240,7 @@ function createBaseJobSpec(): JobSpec {
     machine: "",
     givenLimits: [],
     reserve: [],
+    umask: "",
     explicit: [],
     submittedMemoryBytes: 0,
     result: "",
@@ -381,6 +384,9 @@ export const JobSpec: MessageFns<JobSpec> = {
     }
     for (const v of message.reserve) {
       writer.uint32(346).string(v!);
+    }
+    if (message.umask !== "") {
+      writer.uint32(354).string(message.umask);
     }
     for (const v of message.explicit) {
       writer.uint32(370).string(v!);
@@ -778,6 +784,14 @@ export const JobSpec: MessageFns<JobSpec> = {
             message.reserve.push(reader.string());
             continue;
           }
+          case 44: {
+            if (tag !== 354) {
+              break;
+            }
+
+            message.umask = reader.string();
+            continue;
+          }
           case 46: {
             if (tag !== 370) {
               break;
@@ -936,6 +950,7 @@ export const JobSpec: MessageFns<JobSpec> = {
     message.machine = object.machine ?? "";
     message.givenLimits = object.givenLimits?.map((e) => e) || [];
     message.reserve = object.reserve?.map((e) => e) || [];
+    message.umask = object.umask ?? "";
     message.explicit = object.explicit?.map((e) => e) || [];
     message.submittedMemoryBytes = object.submittedMemoryBytes ?? 0;
     message.result = object.result ?? "";
