@@ -1,10 +1,11 @@
 import type { Attempt, Job, MeasuredUse } from "../../proto/gen/nl/v1/jobs.ts";
 import { definitionOf } from "./definition.ts";
+import { elementSpec } from "./element-spec.ts";
 import type { AttemptRecord, JobDetail, JobRecord } from "./job-schema.ts";
 
 /** A job as lists show it, without attempts. */
 export function jobRecord(job: Job): JobRecord {
-  const { spec } = job;
+  const spec = job.spec && job.array !== "" ? elementSpec(job.spec) : job.spec;
   return {
     id: job.id,
     name: nameOf(job),

@@ -4,9 +4,9 @@ import type {
   Job as JobMessage,
 } from "../../../proto/gen/nl/v1/jobs.ts";
 import { JobSpec as SpecMessage } from "../../../proto/gen/nl/v1/spec.ts";
-import { isListedAtStart } from "../../model/job-fields/items-from.ts";
 import { REDACTED } from "../../model/redacted.ts";
 import { withoutRestriction } from "../../model/restricted.ts";
+import { elementSpec } from "../../records/element-spec.ts";
 import { startProgress } from "../../scheduler/why-waiting.ts";
 import type { Attempt, ClusterView, Job, JobRun, SpecRecord } from "../../state/cluster-state.ts";
 import { sizeOf } from "../../state/flows/arrays.ts";
@@ -73,17 +73,10 @@ export function hideAddress(to: string): string {
   return URL.canParse(to) ? `${new URL(to).origin}/${REDACTED}` : REDACTED;
 }
 
-/**
- * A job without its attempts. Elements do not repeat the items of their array, except
- * where released versions did.
- */
+/** A job without its attempts. */
 export function jobListMessage(job: Job): JobMessage {
   const spec = specMessage(job.spec);
-  const { array } = spec;
-  if (array === undefined || !isElement(job)) return row(job, spec);
-  if (array.itemsHash !== undefined) return row(job, { ...spec, array: { ...array, only: [] } });
-  const omitsItems = isListedAtStart(array) || array.placeholders;
-  return row(job, omitsItems ? { ...spec, array: { ...array, items: [] } } : spec);
+  return row(job, isElement(job) ? elementSpec(spec) : spec);
 }
 
 /**
