@@ -29,6 +29,31 @@ const INDIRECT_SIGNALS = perl(`use Fcntl;
     syswrite $to, "x";
   }`);
 
+/** Each entry shows a part of the sandbox, then changes it. Most changes need a user namespace. */
+const SHARED_STATE: Readonly<Record<string, readonly [show: string, change: string]>> = {
+  "mode of /dev/pts/ptmx": ["stat -c %a /dev/pts/ptmx", "chmod 0 /dev/pts/ptmx"],
+  "mode of /dev/pts": ["stat -c %a /dev/pts", "chmod 700 /dev/pts"],
+  "mode of /dev/shm": ["stat -c %a /dev/shm", "chmod 700 /dev/shm"],
+  times: [
+    "find /tmp /dev/shm /dev/pts -mtime +999",
+    "touch -d 2001-01-01 /tmp /dev/shm /dev/pts /dev/pts/ptmx",
+  ],
+  "inode flags": [
+    perl('open $d, "<", "/tmp"; ioctl $d, 0x80086601, $f = pack "q"; print unpack "l", $f'),
+    perl('open $d, "<", "/tmp"; ioctl $d, 0x40086602, $f = pack "q", 0x40'),
+  ],
+  "extended attributes": [
+    perl(`print syscall ${IS_ARM ? 11 : 194}, $p = "/tmp", 0, 0`),
+    perl(`syscall ${IS_ARM ? 5 : 188}, $p = "/tmp", $n = "user.a", $v = "x", 1, 0`),
+  ],
+  // Before Linux 6.14 this setting is the machine's, and only root can write it.
+  pid_max: ["cat /proc/sys/kernel/pid_max", "echo 400 >/proc/sys/kernel/pid_max"],
+  "standard input": [
+    "readlink /proc/self/fd/0; grep -E '^(flags|lock)' /proc/self/fdinfo/0",
+    perl("use Fcntl; fcntl STDIN, F_SETFL, O_NONBLOCK; flock STDIN, 5"),
+  ],
+};
+
 /** What a warm sandbox promises, whether root or an ordinary user creates it. */
 export function warmSandboxContract(run: RunElements): void {
   /** The output of each script, after checking that all ran in one warm sandbox. */
@@ -51,6 +76,16 @@ export function warmSandboxContract(run: RunElements): void {
     expect(left).toContain("Shared memory id");
     expect(fresh).toMatch(/^\/dev\/shm:\n\n\/tmp:\n1777\n1777\n\d\n$/);
     expect([later[0], later[2]]).toEqual([fresh, fresh]);
+  });
+
+  test("an element finds none of the attributes that the one before changed", async () => {
+    const parts = Object.entries(SHARED_STATE);
+
+    const results = await run(parts.flatMap(([, [show, change]]) => [`${show}; ${change}`, show]));
+
+    const shown = (offset: number) =>
+      parts.map(([name], at) => `${name}: ${results[2 * at + offset]?.stdout}`);
+    expect(shown(1)).toEqual(shown(0));
   });
 
   test("an element finds no message queue of the previous element", async () => {

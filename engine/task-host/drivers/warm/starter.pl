@@ -18,6 +18,7 @@ sub SIG_BLOCK () { 0 }
 sub SIG_UNBLOCK () { 1 }
 sub F_SETFL () { 4 }
 sub FIONREAD () { 0x541b }
+sub FS_IOC_GETFLAGS () { 0x80086601 }
 sub O_NONBLOCK () { 04000 }
 sub O_CLOEXEC () { 02000000 }
 sub WNOHANG () { 1 }
@@ -25,6 +26,8 @@ sub WAIT_ALL () { 0x40000000 }
 sub CLONE_NEWNS () { 0x20000 }
 sub CLONE_NEWIPC () { 0x8000000 }
 sub MS_NOSUID_NODEV () { 6 }
+sub MS_BIND () { 0x1000 }
+sub MS_REMOUNT_RDONLY_NOEXEC () { 0x29 }
 sub MNT_DETACH () { 2 }
 sub PR_SET_PDEATHSIG () { 1 }
 sub PR_SET_DUMPABLE () { 4 }
@@ -41,7 +44,9 @@ my $no_capabilities = pack "L6";
 my $capability_header = pack "L2", CAPABILITY_VERSION, 0;
 my $filter_program = pack "S x6 P", length($filter) / 8, $filter;
 my %scratch_bytes = ("/tmp" => $setting{tmp}, "/dev/shm" => $setting{shm});
-my ($signals, $host, $empty, %fresh, $traffic, $no_traffic);
+# For an ordinary user, the elements own these and can change their modes.
+my @terminal_paths = ("/dev/pts", "/dev/pts/ptmx");
+my ($signals, $host, %scratch, %fresh, $terminal_modes, $traffic, $no_traffic);
 
 # The running element: its process, its wait status, and what its processes have used.
 my ($main, $status, $cpu_micros, $peak_kibibytes);
@@ -63,13 +68,18 @@ sub set_up {
   call "rt_sigprocmask", SIG_BLOCK, $child_signal, 0, 8;
   open $signals, "<&=", call("signalfd4", -1, $child_signal, 8, O_CLOEXEC) or die "signalfd: $!\n";
   open $host, ">&", STDOUT and fcntl $host, F_SETFL, O_NONBLOCK or die "output: $!\n";
-  open $empty, "<", "/dev/null" or die "/dev/null: $!\n";
   chdir "/" or die "/: $!\n";
   return unless $is_isolated;
   $$ == 1 or die "not in a process namespace\n";
   # For an ordinary user, bubblewrap's mounts belong to an outer user namespace.
   call "unshare", CLONE_NEWNS;
   mount_scratch($_) for keys %scratch_bytes;
+  $terminal_modes = terminal_modes();
+  # An ordinary user's elements could change the settings of the namespaces, such as pid_max.
+  unless ($setting{uid}) {
+    call "mount", "/proc/sys", "/proc/sys", 0, MS_BIND, 0;
+    call "mount", 0, "/proc/sys", 0, MS_BIND | MS_REMOUNT_RDONLY_NOEXEC | MS_NOSUID_NODEV, 0;
+  }
   for (my $one = 0; syscall($setting{prctl}, PR_CAPBSET_READ, $one) != -1; $one++) {
     call "prctl", PR_CAPBSET_DROP, $one;
   }
@@ -102,8 +112,10 @@ sub run {
   $main = fork // die "fork: $!\n";
   if ($main == 0) {
     close $to_child;
+    # Each element opens its own, because flags and locks stay with an open file.
+    open my $empty, "<", "/dev/null" or die "/dev/null: $!\n";
     isolate() if $is_isolated;
-    become(read_request($requests) || exit, $to_stdout, $to_stderr);
+    become(read_request($requests) || exit, $empty, $to_stdout, $to_stderr);
   }
   close $_ for $to_stdout, $to_stderr, $requests;
   print $to_child read_request(\*STDIN) || return 0;
@@ -142,7 +154,7 @@ sub isolate {
 
 # The child itself reports the start, so an element that was not reported has not run.
 sub become {
-  my ($request, $stdout, $stderr) = @_;
+  my ($request, $empty, $stdout, $stderr) = @_;
   my ($directory, $count, @words) = split /\0/, substr($request, 4), -1;
   call "prctl", PR_SET_PDEATHSIG, SIGKILL;
   call "setsid";
@@ -216,11 +228,15 @@ sub clean_up {
   return 0 if reap(WNOHANG);
   # Closed connections keep their ports for a minute.
   return 0 if $traffic && traffic() ne $no_traffic;
+  return 0 if terminal_modes() ne $terminal_modes;
   for my $path (grep { state_of($_) ne $fresh{$_} } keys %scratch_bytes) {
     eval { call "umount2", $path, MNT_DETACH; mount_scratch($path) } or return 0;
   }
+  utime undef, undef, values %scratch, @terminal_paths;
   return 1;
 }
+
+sub terminal_modes { join " ", map { (stat)[2] } @terminal_paths }
 
 sub is_full {
   my ($path, $counts) = ($_[0], pack "q15");
@@ -236,6 +252,7 @@ sub traffic {
 sub mount_scratch {
   my ($path) = @_;
   call "mount", "tmpfs", $path, "tmpfs", MS_NOSUID_NODEV, "mode=1777,size=$scratch_bytes{$path}";
+  open $scratch{$path}, "<", $path or die "$path: $!\n";
   return $fresh{$path} = state_of($path);
 }
 
@@ -243,6 +260,8 @@ sub mount_scratch {
 # a directory counts its entries.
 sub state_of {
   my ($path) = @_;
-  my ($mode, $links, $uid, $gid, $size) = (stat $path)[2 .. 5, 7];
-  return join " ", $mode, $links, $uid, $gid, $size, syscall $setting{listxattr}, $path, 0, 0;
+  my ($mode, $links, $uid, $gid, $size) = (stat $scratch{$path})[2 .. 5, 7];
+  my $attribute_bytes = syscall $setting{flistxattr}, fileno $scratch{$path}, 0, 0;
+  ioctl $scratch{$path}, FS_IOC_GETFLAGS, my $flags = pack "q";
+  return join " ", $mode, $links, $uid, $gid, $size, $attribute_bytes, unpack "l", $flags;
 }
