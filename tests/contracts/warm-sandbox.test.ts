@@ -197,10 +197,16 @@ describe("an array with here, without cgroups", () => {
     },
   );
 
-  test("leaves no process behind, even one without the job's variables", async () => {
+  test.each([
+    ["an element", "a", ""],
+    ["an element that kills its starter", "a", "kill -KILL $PPID"],
+    ["a single job", "", ""],
+  ])("%s leaves no process behind, even without the job's variables", async (_, array, last) => {
     const sleep = `2000.${process.pid}`;
+    // The pipe closes only when the daemon has its own session and environment.
+    const daemon = `(env -i setsid sh -c 'exec sleep ${sleep} >/dev/null 2>&1' &) | cat`;
 
-    await run(`(env -i setsid sleep ${sleep} &); echo`);
+    await lab.run(sh(`${daemon}; ${last}`), { here: "/" }, { account, array });
 
     expect(commandLines().filter((line) => line.includes(sleep))).toEqual([]);
   });

@@ -20,7 +20,7 @@ import {
 import type { TaskCgroup } from "./cgroups.ts";
 import { feedPipe } from "./feed-pipe.ts";
 import { quoted } from "./main-program.ts";
-import { initBelow } from "./process-table.ts";
+import { initBelow, limitMark } from "./process-table.ts";
 import { ProcessTree } from "./process-tree.ts";
 import { type PipeReader, readPipe } from "./read-pipe.ts";
 import { giveToTask, marksOf, type Sandbox, type SandboxEntry } from "./sandbox.ts";
@@ -249,16 +249,24 @@ function taskPipe(launch: TaskLaunch): ReturnType<typeof createPipe> {
 }
 
 /** Joins the cgroups first, so that everything the task does happens inside them. */
-function limited(argv: readonly string[], { cgroup, launch }: Start): readonly string[] {
+function limited(argv: readonly string[], { sandbox, cgroup, launch }: Start): readonly string[] {
   const join = 'while [ "$1" != -- ]; do echo $$ >"$1" || exit 1; shift; done; shift; ';
   // When memory is short, the kernel should kill tasks before nl.
   const first = "echo 500 >/proc/self/oom_score_adj 2>/dev/null; ";
   // As in a shell, a job with `here` may raise its limit of open files.
   const files = `ulimit ${launch.account === undefined ? "-n" : "-S -n"} ${OPEN_FILES_MAX} 2>/dev/null; `;
   const umask = `umask ${quoted(launch.spec.umask || DEFAULT_UMASK)} || exit 1; `;
-  const script = `${join}${first}${umask}ulimit -c 0; ${files}exec "$@"`;
+  const isContained = sandbox.isNamespace || (cgroup?.joinFiles.length ?? 0) > 0;
+  // A probe has no marks, so all probes would get the same value.
+  const needsMark = !isContained && "NL_JOB_ID" in launch.env;
+  const mark = needsMark ? markProcesses(limitMark(marksOf(launch.env))) : "";
+  const script = `${join}${first}${umask}ulimit -c 0; ${files}${mark}exec "$@"`;
   return ["/bin/sh", "-c", script, "nl", ...(cgroup?.joinFiles ?? []), "--", ...argv];
 }
+
+/** Sets the soft limit of file locks. The option differs between shells. */
+const markProcesses = (mark: bigint): string =>
+  `ulimit -S -x ${mark} 2>/dev/null || ulimit -S -w ${mark} 2>/dev/null; `;
 
 function watch(
   child: Bun.Subprocess,

@@ -15,7 +15,7 @@ import type { Cgroups, TaskCgroup } from "./cgroups.ts";
 import { execInTask } from "./exec.ts";
 import { launchProcess } from "./launch-process.ts";
 import { probeSandbox } from "./probe-sandbox.ts";
-import { processesWithEnvironment, sendSignal } from "./process-table.ts";
+import { markedProcesses, sendSignal } from "./process-table.ts";
 import { isInstalled, marksOf, type Sandbox } from "./sandbox.ts";
 
 /** Runs tasks as host processes in one kind of sandbox, limited by cgroups if available. */
@@ -87,7 +87,7 @@ export class ProcessDriver implements TaskDriver {
     if (launch.array) await this.#sweep((name) => !isWarmName(name));
     const cgroup = this.#cgroups?.find(launch.attemptId) ?? null;
     for (let round = 0; round < 100; round++) {
-      const marked = processesWithEnvironment(marksOf(launch.env));
+      const marked = markedProcesses(marksOf(launch.env));
       const left = new Set([...(cgroup?.processes() ?? []), ...marked]);
       if (left.size === 0) break;
       for (const pid of left) sendSignal(pid, "SIGKILL");

@@ -63,15 +63,25 @@ export function pidNamespace(pid: number): string | null {
   }
 }
 
-/** Processes whose environment, as it was at their start, contains all of `entries`. */
-export function processesWithEnvironment(entries: readonly string[]): readonly number[] {
+/** Processes that started with all of `marks` in their environment, or have their `limitMark`. */
+export function markedProcesses(marks: readonly string[]): readonly number[] {
+  const limit = new RegExp(`^Max file locks +${limitMark(marks)} `, "m");
   return readProcesses()
-    .map(({ pid }) => pid)
-    .filter((pid) => {
+    .filter(({ pid, isZombie }) => {
+      if (isZombie) return false;
       const environment = readText(`/proc/${pid}/environ`)?.split("\0") ?? [];
-      return entries.every((entry) => environment.includes(entry));
-    });
+      if (marks.every((mark) => environment.includes(mark))) return true;
+      return limit.test(readText(`/proc/${pid}/limits`) ?? "");
+    })
+    .map(({ pid }) => pid);
 }
+
+/**
+ * The marks as a value for RLIMIT_LOCKS, which Linux has not enforced since 2.4.25. Unlike its
+ * environment, session and parent, a daemon keeps it.
+ */
+export const limitMark = (marks: readonly string[]): bigint =>
+  BigInt.asUintN(62, Bun.hash.wyhash(marks.join("\0")));
 
 /** Other processes can exit at any time, and not all of them are readable. */
 function readText(path: string): string | null {

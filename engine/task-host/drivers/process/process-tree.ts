@@ -3,8 +3,8 @@ import type { TaskCgroup } from "./cgroups.ts";
 import {
   descendantsOf,
   innermostPid,
+  markedProcesses,
   pidNamespace,
-  processesWithEnvironment,
   readProcess,
   readProcesses,
   sendSignal,
@@ -124,6 +124,6 @@ export class ProcessTree {
   #left(): readonly number[] {
     const { cgroup, isNamespace, marks } = this.#options;
     if (cgroup !== null) return cgroup.processes();
-    return isNamespace ? [] : [...this.#group(), ...processesWithEnvironment(marks)];
+    return isNamespace ? [] : [...this.#group(), ...markedProcesses(marks)];
   }
 }
