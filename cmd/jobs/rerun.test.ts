@@ -5,6 +5,7 @@ test.each([
   ["env.N=1", { env: { A: "x", N: "1" } }],
   ["labels.example.org/part=007", { labels: { "example.org/part": "007" } }],
   ["name=2026", { name: "2026" }],
+  ["umask=277", { umask: "277" }],
   ["retries=3", { retries: 3 }],
   ["resources.memory=2Gi", { resources: { memory: "2Gi" } }],
   ['env={"B":"2"}', { env: { B: "2" } }],

@@ -65,7 +65,7 @@ async function changed(
 type Fields = Readonly<Record<string, unknown>>;
 
 /** Fields whose values are always strings, also when nested: `env.N=1` acts like `-e N=1`. */
-const TEXTS: ReadonlySet<string> = new Set(["name", "image", "user", "concurrency"]);
+const TEXTS: ReadonlySet<string> = new Set(["name", "image", "user", "concurrency", "umask"]);
 const NAMED_TEXTS: ReadonlySet<string> = new Set(["env", "labels", "require", "prefer", "reserve"]);
 
 /** `resources.memory=2Gi`: values are read as in a job file. */
