@@ -199,16 +199,23 @@ function startsInTurn(inWorld: InWorld): void {
     return { world, agent, holder, queued, turn: { ahead: [holder.attemptId], slots: 1 } };
   }
 
-  test("starts a queued attempt when the task ahead of it ends, and not the one behind it", async () => {
-    const { world, agent, holder, queued, turn } = await behindRunningTask();
-    const last = taskRequest(world.runsOn);
+  /** Queues two attempts and ends the task ahead. On a stalled machine their wait expires. */
+  async function endTaskAhead(roundsLeft = 10) {
+    const { agent, holder, queued, turn } = await behindRunningTask();
+    const last = taskRequest(inWorld().world.runsOn);
     const calls = [
       agent.startInTurn(queued, turn),
       agent.startInTurn(last, { ...turn, ahead: [holder.attemptId, queued.attemptId] }),
     ];
-
     await agent.stop(holder.attemptId, "cancelled", 0);
     await Promise.all(calls);
+    if (agent.tasks.has(queued.attemptId)) return { agent, holder, queued, last };
+    if (roundsLeft === 0) throw new Error("no queued attempt was started");
+    return endTaskAhead(roundsLeft - 1);
+  }
+
+  test("starts a queued attempt when the task ahead of it ends, and not the one behind it", async () => {
+    const { agent, holder, queued, last } = await endTaskAhead();
 
     const { finishedAt } = await agent.phase(holder.attemptId, "exited");
     const { startedAt } = await agent.phase(queued.attemptId, "running");

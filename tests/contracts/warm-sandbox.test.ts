@@ -7,7 +7,7 @@ import { bubblewrapSandbox } from "../../engine/task-host/drivers/process/bubble
 import { Cgroups } from "../../engine/task-host/drivers/process/cgroups.ts";
 import { plainSandbox } from "../../engine/task-host/drivers/process/plain.ts";
 import { ProcessDriver } from "../../engine/task-host/drivers/process/process-driver.ts";
-import type { Sandbox } from "../../engine/task-host/drivers/process/sandbox.ts";
+import { isRoot, type Sandbox } from "../../engine/task-host/drivers/process/sandbox.ts";
 import type { TaskLaunch } from "../../engine/task-host/drivers/task-driver.ts";
 import { isMissing } from "../support/requirements.ts";
 import { DriverLab, firstOutput, type Ran } from "./driver-lab.ts";
@@ -60,6 +60,28 @@ if (!isMissing("bubblewrap")) {
     expect(await idOf({ env: { NL_ARRAY_ITEM: "x" } })).toBe(first);
   });
 
+  test("an element has the identity and signal mask of a task in a new sandbox", async () => {
+    // A shell would clear the signal mask.
+    const show = ["grep", "-E", "^(Uid|Gid|Groups|Sig[BI]|Cap|NoNew)", "/proc/self/status"];
+    const groups = process.getgroups?.() ?? [];
+    if (isRoot()) process.setgroups?.([4242]);
+
+    const warm = await lab.run(show, {}, { array: "identity" });
+    const single = await lab.run(show, {}, { array: "" });
+
+    if (isRoot()) process.setgroups?.(groups);
+    expect(warm.stdout).toBe(single.stdout);
+  });
+
+  test("an element has its own session, and none of the starter's variables", async () => {
+    const session = await lab.run(["cut", "-d", " ", "-f", "1,6", "/proc/self/stat"]);
+    const { stdout } = await lab.run(["env"]);
+
+    expect(session.stdout).toMatch(/^(\d+) \1\n$/);
+    const names = stdout.match(/^\w+/gm)?.sort();
+    expect(names?.join(" ")).toBe("HOME NL_ATTEMPT NL_FENCE NL_JOB_ID PATH PWD");
+  });
+
   test("elements that run at once do not share a sandbox", async () => {
     const running = await lab.start(sh(`${SANDBOX_ID}; sleep 1000`));
     await firstOutput(running);
@@ -93,6 +115,29 @@ if (!isMissing("bubblewrap")) {
     expect(exit).toMatchObject({ oomKilled: true, signal: "SIGKILL" });
     expect(next.exit).toMatchObject({ oomKilled: false, exitCode: 0 });
     expect(next.stdout).not.toBe(before);
+  });
+
+  test.if(cgroups !== null)("an element's process limit is not reported for the next", async () => {
+    const resources = { cpuMillis: 2000, memoryBytes: 64 * 1024 * 1024, pids: 8 };
+    const forks = "while (defined($pid = fork)) { $pid or sleep } exit 1";
+
+    const first = await lab.run(["perl", "-e", forks], { resources });
+    const next = await lab.run(["false"], { resources });
+
+    expect([first.exit.hasHitPids, next.exit.hasHitPids]).toEqual([true, false]);
+  });
+
+  test.if(cgroups !== null)("is discarded after an element left memory charged to it", async () => {
+    const source = mkdtempSync("/dev/shm/nl-warm-");
+    chmodSync(source, 0o777);
+    const launch = { mounts: [{ source, target: "/data", readOnly: false }] };
+
+    const first = await lab.run(sh(`${SANDBOX_ID}; head -c 24M /dev/zero >/data/x`), {}, launch);
+    const next = await idOf({}, launch);
+
+    rmSync(source, { recursive: true });
+    expect(first.stdout).toStartWith("(nl-starter) ");
+    expect(next).not.toBe(first.stdout);
   });
 
   test.if(cgroups !== null)("an element is held to its CPU limit", async () => {

@@ -29,6 +29,14 @@ const INDIRECT_SIGNALS = perl(`use Fcntl;
     syswrite $to, "x";
   }`);
 
+/** tkill, tgkill, rt_sigqueueinfo, rt_tgsigqueueinfo and pidfd_open, with signal 0. */
+const CALLS_ON_STARTER = perl(`$info = pack "l3 x116", 0, 0, -1;
+  for (${
+    IS_ARM
+      ? "[130, 1, 0], [131, 1, 1, 0], [138, 1, 0, $info], [240, 1, 1, 0, $info]"
+      : "[200, 1, 0], [234, 1, 1, 0], [129, 1, 0, $info], [297, 1, 1, 0, $info]"
+  }, [434, 1, 0]) { ($call, @rest) = @$_; print "$call\\n" if syscall($call, @rest) != -1 }`);
+
 /** Each entry shows a part of the sandbox, then changes it. Most changes need a user namespace. */
 const SHARED_STATE: Readonly<Record<string, readonly [show: string, change: string]>> = {
   "mode of /dev/pts/ptmx": ["stat -c %a /dev/pts/ptmx", "chmod 0 /dev/pts/ptmx"],
@@ -117,7 +125,7 @@ export function warmSandboxContract(run: RunElements): void {
     ].map((script) => `(${script}) >/dev/null 2>&1 && echo '${script}'`);
 
     const outputs = await inOneSandbox(
-      `${attempts.join("\n")}\necho tried`,
+      `${attempts.join("\n")}\n${CALLS_ON_STARTER}; echo tried`,
       "kill -KILL -1 0",
       INDIRECT_SIGNALS,
     );

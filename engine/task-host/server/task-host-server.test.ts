@@ -28,8 +28,18 @@ let server: TaskHostServer;
 let client: WireClient;
 let journal: Journal;
 let tasks: Tasks;
+let onAgents: () => void;
+
+const request = {
+  attemptId: "testtesttest.1" as AttemptId,
+  fence: 1,
+  clusterId: "c",
+  principal: "user/alice",
+  spec: { ...SPEC_DEFAULTS, name: "", command: ["x"], image: "", env: {}, labels: {} },
+};
 
 beforeEach(async () => {
+  onAgents = () => undefined;
   directory = mkdtempSync(join(tmpdir(), "nl-host-"));
   const opened = await Journal.open(join(directory, "tasks.journal"));
   if (!opened.ok) throw new Error(opened.error.detail);
@@ -46,7 +56,7 @@ beforeEach(async () => {
     nodeId: "n1",
     tasks,
     drivers: async () => [],
-    onAgents: () => undefined,
+    onAgents: () => onAgents(),
     onLease: () => undefined,
     onShutdown: () => undefined,
   });
@@ -84,15 +94,7 @@ test("an agent that connects while a start is being journaled still sees the tas
     killAfterMillis: 9_000,
     servers: [],
   });
-  const spec = { ...SPEC_DEFAULTS, name: "", command: ["x"], image: "", env: {}, labels: {} };
-  const attemptId = "testtesttest.1" as AttemptId;
-  const starting = tasks.start({
-    attemptId,
-    fence: 1,
-    clusterId: "c",
-    principal: "user/alice",
-    spec,
-  });
+  const starting = tasks.start(request);
 
   const told: string[] = [];
   const listed = new Promise<void>((resolve) => {
@@ -107,5 +109,21 @@ test("an agent that connects while a start is being journaled still sees the tas
   disk.resolve();
   await Promise.all([starting, listed]);
 
-  expect(told[0]).toBe(attemptId);
+  expect(told[0]).toBe(request.attemptId);
+});
+
+test("a waiting start is dropped when an agent connects, and when one leaves", async () => {
+  const waitsAfterNextChange = (): Promise<boolean> => {
+    void tasks.startInTurn(request, { ahead: ["ahead.1" as AttemptId], slots: 1 });
+    return new Promise((resolve) => {
+      onAgents = () => resolve(tasks.hasWaitingStarts);
+    });
+  };
+
+  const call = client.watchTasks({}).on("error", () => undefined);
+  const afterConnecting = await waitsAfterNextChange();
+  call.cancel();
+  const afterLeaving = await waitsAfterNextChange();
+
+  expect([afterConnecting, afterLeaving]).toEqual([false, false]);
 });

@@ -90,6 +90,32 @@ test("a declined attempt is reported and never starts, even on a new host", asyn
   expect(tasks.list()).toMatchObject([{ attemptId, phase: "exited", end: "drained", driver: "" }]);
 });
 
+const AHEAD = { attemptId: "testtesttest.0" as AttemptId, fence: 1, end: "drained" } as const;
+const TURN = { ahead: [AHEAD.attemptId], slots: 1 };
+
+test.each(["started", "declined"])("a waiting start is dropped once it is %s", async (how) => {
+  const { tasks, journal } = await opened();
+  journal.append = async () => false;
+  void tasks.startInTurn(request, TURN);
+
+  const call =
+    how === "started" ? tasks.start(request) : tasks.decline({ ...request, end: "drained" });
+
+  expect(tasks.hasWaitingStarts).toBe(false);
+  await call;
+});
+
+test("a decline that is not yet durable gives no waiting start its turn", async () => {
+  const { tasks } = await opened();
+  const declining = tasks.decline(AHEAD);
+
+  void tasks.startInTurn(request, TURN);
+
+  expect(tasks.hasWaitingStarts).toBe(true);
+  tasks.dropWaitingStarts();
+  await declining;
+});
+
 test("a decline that the journal cannot record is rejected", async () => {
   const { tasks, journal } = await opened();
   journal.append = async () => false;

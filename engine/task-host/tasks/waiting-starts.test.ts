@@ -40,3 +40,17 @@ test("a start has expired after a suspend, although its timer has not fired", ()
 
   expect(results).toEqual({ [C]: false });
 });
+
+test("a start whose turn has already come does not wait", () => {
+  waiting.add(B, { ahead: [A], slots: 2 }, (isDue) => Object.assign(results, { [B]: isDue }));
+
+  expect(results).toEqual({ [B]: true });
+});
+
+test("a repeated start replaces the one that is waiting", () => {
+  waiting.add(C, { ahead: [A], slots: 1 }, (isDue) => Object.assign(results, { again: isDue }));
+  expect(results).toEqual({ [C]: false });
+
+  end(A);
+  expect(results).toEqual({ [C]: false, again: true });
+});
