@@ -100,7 +100,8 @@ async function submitOne(invocation: Invocation, world: World): Promise<number> 
     const jobId = await idFor(invocation, client);
     const spec = await completeSpec(await wanted(client), client, { invocation, uploads });
     const defaults = isSandboxedBatchJob(spec) ? await client.getJobDefaults() : null;
-    const whole = completeBatchJob(spec, world, defaults?.ok ? defaults.value : undefined);
+    const cluster = defaults?.ok ? defaults.value : undefined;
+    const whole = completeBatchJob(spec, world, { jobId, cluster });
     await uploads.send(client, whole);
     await submitted(client.submitJob({ jobId, spec: whole }), { jobId, world, patienceMillis: 0 });
     printId(jobId, format, world);

@@ -86,8 +86,8 @@ function mappingAt(value: unknown, [name, ...rest]: readonly string[]): Fields {
 }
 
 /** The script stays readable through its descriptor, so no file is left behind. */
-const OPEN_SCRIPT = `f=$(mktemp) && printf %s "$SBATCH_SCRIPT" | base64 -d >"$f" && chmod 700 "$f" &&
-exec 9<"$f" && rm "$f" && unset SBATCH_SCRIPT && exec "$@"`;
+const OPEN_SCRIPT = `nl_file=$(mktemp) && printf %s "$SBATCH_SCRIPT" | base64 -d >"$nl_file" &&
+chmod 700 "$nl_file" && exec 9<"$nl_file" && rm "$nl_file" && unset SBATCH_SCRIPT && exec "$@"`;
 
 type BatchFields = {
   readonly command: readonly string[];

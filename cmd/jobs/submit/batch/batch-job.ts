@@ -6,25 +6,19 @@ import { formatNumber } from "../../../../engine/model/job-fields/format-value.t
 import { SPEC_DEFAULTS } from "../../../../engine/model/job-fields/spec-defaults.ts";
 import type { JobSpec } from "../../../../engine/model/job-spec.ts";
 import type { World } from "../../../cli/world.ts";
+import { batchOutput, STREAM_VARIABLES } from "./batch-output.ts";
+import { SLURM_ID_FUNCTION } from "./slurm-id.ts";
 
 /** The cluster's job defaults; 0 = the built-in value. */
 type ClusterDefaults = { readonly memoryBytes: number; readonly timeoutMillis: number };
 
+type Submission = { readonly jobId: string; readonly cluster?: ClusterDefaults | undefined };
+
 /** Slurm's name for the copy of the script that it runs. */
 export const SCRIPT_PATH = "/tmp/slurm_script";
 
-/**
- * Sets the variables that are known only on the node. Scripts compute with Slurm's ids, so `number`
- * hashes nl's, with builtins only: an image may have no other programs.
- */
-const START = `number() {
-  n=0 s=$1 all=0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ_.-
-  while [ -n "$s" ]; do
-    rest=\${s#?}; before=\${all%%"\${s%"$rest"}"*}; s=$rest
-    n=$(((n * 67 + \${#before} + 1) % 2147483647))
-  done
-  echo $n
-}
+/** Sets the variables that are known only on the node. */
+const START = `${SLURM_ID_FUNCTION}
 export SLURM_JOB_ID="$(number "$NL_JOB_ID")" SLURM_SUBMIT_DIR="\${SLURM_SUBMIT_DIR:-$PWD}"
 export SLURM_JOBID="$SLURM_JOB_ID"
 [ -z "$NL_ARRAY_ID" ] || export SLURM_ARRAY_JOB_ID="$(number "$NL_ARRAY_ID")" \
@@ -46,9 +40,11 @@ export const batchCommand = (args: readonly string[]): readonly string[] => [
 export function completeBatchJob(
   spec: JobSpec,
   world: Pick<World, "err">,
-  cluster: ClusterDefaults = { memoryBytes: 0, timeoutMillis: 0 },
+  { jobId, cluster = { memoryBytes: 0, timeoutMillis: 0 } }: Submission,
 ): JobSpec {
-  if (spec.here !== "" && spec.command.includes(START)) return withVariables(spec, world);
+  if (spec.here !== "" && spec.command.includes(START)) {
+    return withOutputFiles(withVariables(spec, world), jobId, world);
+  }
   if (!isSandboxedBatchJob(spec)) return spec;
   const keepsAll = spec.artifacts.length === 0 && startsInWorkDirectory(spec);
   const defaults = defaultsOf(spec, cluster);
@@ -60,6 +56,17 @@ export function completeBatchJob(
     world.err("the files that it writes are deleted; keep them with --artifact GLOB\n");
   }
   return { ...withVariables(spec, world), artifacts: keepsAll ? ["**"] : spec.artifacts };
+}
+
+function withOutputFiles(spec: JobSpec, jobId: string, world: Pick<World, "err">): JobSpec {
+  const { command, note } = batchOutput(spec, jobId);
+  world.err(`${note}\n`);
+  const consumed: readonly string[] = Object.values(STREAM_VARIABLES);
+  return {
+    ...spec,
+    command: spec.command.toSpliced(spec.command.indexOf(START) + 1, 0, ...command),
+    env: Object.fromEntries(Object.entries(spec.env).filter(([name]) => !consumed.includes(name))),
+  };
 }
 
 function withVariables(spec: JobSpec, world: Pick<World, "err">): JobSpec {

@@ -1,4 +1,7 @@
-import { expect, test } from "bun:test";
+import { afterAll, expect, test } from "bun:test";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import type { JobSpec } from "../../../../engine/model/job-spec.ts";
 import { Invocation } from "../../../cli/invocation.ts";
 import type { World } from "../../../cli/world.ts";
@@ -6,8 +9,11 @@ import { Uploads } from "../../../uploads/uploads.ts";
 import { parseSpec, readSpecFile } from "../spec-file.ts";
 import { specFlags } from "../spec-flags.ts";
 import { completeBatchJob } from "./batch-job.ts";
+import { slurmId } from "./slurm-id.ts";
 
 type Flags = Readonly<Record<string, string | boolean | readonly string[]>>;
+
+const JOB_ID = "01j9xk5a";
 
 /** The job that `nl submit -f` sends, the warnings about the file, and the notes about the job. */
 async function submit(text: string, flags: Flags = {}, command: readonly string[] = []) {
@@ -26,7 +32,7 @@ async function submit(text: string, flags: Flags = {}, command: readonly string[
     uploads: new Uploads({ invocation, world }),
   });
   const spec = specFlags(invocation, world)(await parseSpec(fields, written, faultOf));
-  const job = completeBatchJob(spec, { err: (line) => void notes.push(`${line}`) });
+  const job = completeBatchJob(spec, { err: (line) => void notes.push(`${line}`) }, { jobId: JOB_ID });
   return { job, said, notes: notes.join(""), text };
 }
 
@@ -37,7 +43,7 @@ const jobOf = (...options: readonly string[]) => submit(scriptOf(...options));
 
 /** Runs the job's command with another program in the place of the script. */
 function outputOf({ command, env }: JobSpec, program: string, own: JobSpec["env"] = {}): string {
-  const whole = { ...env, ...own, NL_JOB_ID: "01j9xk5a", PATH: "/nonexistent" };
+  const whole = { ...env, ...own, NL_JOB_ID: JOB_ID, PATH: "/nonexistent" };
   return Bun.spawnSync(command.with(0, "/bin/sh").with(3, `/usr/bin/${program}`), {
     env: whole,
   }).stdout.toString();
@@ -97,7 +103,7 @@ test("each unsupported option is reported once, with its alternative", async () 
   const { said } = await jobOf("--output=a.txt -n 8", "--output=b.txt --exclusive");
 
   expect(said).toEqual([
-    "standard input: --output=b.txt is ignored: use nl logs\n",
+    "standard input: --output=b.txt is ignored: use nl logs, or add --here\n",
     "standard input: --ntasks=8 is ignored: use --array N, or --cpu N for one task\n",
     "standard input: --exclusive is ignored: nl has no equivalent\n",
   ]);
@@ -244,4 +250,81 @@ test("the script's files are kept, and the default limits are reported", async (
   expect(plain.notes).toContain("a timeout of 1h (--timeout), 256 MiB (--memory)");
   expect(own.job).toMatchObject({ artifacts: ["out"], timeoutMillis: 720 * 3_600_000 });
   expect(own.notes).not.toMatch(/--timeout|--memory|--artifact/);
+});
+
+const scratch = mkdtempSync(join(tmpdir(), "nl-batch-"));
+afterAll(() => rmSync(scratch, { recursive: true }));
+
+/** Starts the job of a script with --here, in a new directory that has the file `old`. */
+async function startHere(options: string, body: string, own: JobSpec["env"] = {}) {
+  const cwd = mkdtempSync(join(scratch, "job-"));
+  writeFileSync(join(cwd, "old"), "old\n");
+  const script = `#!/bin/sh\n#SBATCH -J sim -D ${cwd} ${options}\n${body}\n`;
+  const { job, notes, said } = await submit(script, { here: true });
+  const env = { ...job.env, ...own, NL_JOB_ID: JOB_ID, PATH: "/usr/bin:/bin" };
+  const child = Bun.spawn([...job.command], { cwd, env, stderr: "pipe", detached: true });
+  return { child, cwd, notes, said, read: (name: string) => readFileSync(join(cwd, name), "utf8") };
+}
+
+const BOTH_STREAMS = "echo a; echo b >&2; echo c; exit 3";
+
+test("with --here, the output goes to slurm-ID.out, which is named, and to the job", async () => {
+  const { child, cwd, notes, read } = await startHere("", `echo $SLURM_JOB_ID; ${BOTH_STREAMS}`);
+
+  const output = await child.stdout.text();
+
+  const name = `slurm-${Number.parseInt(output, 10)}.out`;
+  expect(output).toMatch(/^\d+\na\nb\nc\n$/);
+  expect(read(name)).toBe(output);
+  expect(notes).toBe(`the script writes its output to ${cwd}/${name}\n`);
+  expect(await child.exited).toBe(3);
+});
+
+const [ID, ARRAY_ID] = [slurmId(JOB_ID), slurmId("a")];
+
+test.each<[string, Readonly<Record<string, string>>]>([
+  ["-o logs/%x-%j.out -e %x.err", { [`logs/sim-${ID}.out`]: "a\nc\n", "sim.err": "b\n" }],
+  ["-e err", { [`slurm-${ID}.out`]: "a\nc\n", err: "b\n" }],
+  ["-a 7", { [`slurm-${ARRAY_ID}_7.out`]: "a\nb\nc\n" }],
+  ["-a 7 -o %A_%3a.%j", { [`${ARRAY_ID}_007.${ID}`]: "a\nb\nc\n" }],
+  [`-o "it's $HOME 5%%j %q"`, { "it's $HOME 5%j %q": "a\nb\nc\n" }],
+  ["-o old -e ./old", { old: "a\nb\nc\n" }],
+  ["-o old --open-mode=append", { old: "old\na\nb\nc\n" }],
+])("with --here, #SBATCH %s names the files", async (options, files) => {
+  const element = options.startsWith("-a") ? { NL_ARRAY_ID: "a", NL_ARRAY_ITEM: "7" } : {};
+  const { child, said, read } = await startHere(options, BOTH_STREAMS, element);
+
+  const streams = await Promise.all([child.stdout.text(), child.stderr.text()]);
+
+  for (const [name, content] of Object.entries(files)) expect(read(name)).toBe(content);
+  expect(streams).toEqual(Object.keys(files).length === 2 ? ["a\nc\n", "b\n"] : ["a\nb\nc\n", ""]);
+  expect(said).toEqual([]);
+});
+
+test("with --here, the script reads --input, and does not run without its output file", async () => {
+  const reading = await startHere("-i old", "cat");
+  const failing = await startHere("-o old/out", "echo ran");
+
+  expect(await reading.child.stdout.text()).toBe("old\n");
+  expect(await failing.child.stderr.text()).toContain("cannot write ./old/out");
+  expect(await failing.child.exited).toBe(1);
+});
+
+test.each([
+  ["SIGINT", 1],
+  ["SIGUSR1", 1],
+  ["SIGTERM", 1],
+  ["SIGTERM", -1],
+] as const)("with --here, the script handles %s to pid × %d", async (signal, sign) => {
+  const body = `trap 'echo saved; exit 5' ${signal.slice(3)}; echo ready; while :; do sleep 0.05; done 2>&-`;
+  const { child } = await startHere("", body);
+
+  let output = "";
+  for await (const chunk of child.stdout) {
+    output += Buffer.from(chunk).toString();
+    if (output === "ready\n") process.kill(sign * child.pid, signal);
+  }
+
+  expect(output).toBe("ready\nsaved\n");
+  expect(await child.exited).toBe(5);
 });

@@ -4,6 +4,7 @@ import { err, ok, type Result } from "../../../../engine/lib/result.ts";
 import { bytesOf } from "../../../cli/input/decode-text.ts";
 import { parseArrayIndexes } from "../array-indexes.ts";
 import { batchCommand, SCRIPT_PATH } from "./batch-job.ts";
+import { STREAM_VARIABLES } from "./batch-output.ts";
 import { type Directives, hasDirectives, isKnownOption, readDirectives } from "./directives.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -65,7 +66,7 @@ export function readBatchScript(
     name,
     command: batchCommand(args),
     files: { [SCRIPT_PATH]: { ...content, executable: true } },
-    env: take("export", (value) => exportedOf(value, notes)),
+    env: { ...take("export", (value) => exportedOf(value, notes)), ...(isHere && takeStreams(take)) },
     resources: takeResources(take, gpus),
     timeout: take("time", (value) => timeoutOf(value, notes)),
     gpus: gpus === 0 ? undefined : `${gpus}`,
@@ -143,6 +144,11 @@ const asWritten = (option: string, value: string): string =>
   value === "" ? `--${option}` : `--${option}=${value}`;
 
 const SRUN = "srun is not supported: a job is a single task, so run the command without srun";
+
+function takeStreams(take: Take): Fields {
+  const entries = Object.entries(STREAM_VARIABLES).map(([option, name]) => [name, take(option, String)]);
+  return Object.fromEntries(entries.filter(([, value]) => value !== undefined));
+}
 
 /** A job has one task on one node, so all of Slurm's GPU options count the same GPUs. */
 function takeGpus(take: Take, notes: string[]): number {
@@ -253,9 +259,9 @@ function dependencyOf(text: string, name: string): Fields | null {
 
 /** The nl equivalents of unsupported options. */
 const INSTEAD: Readonly<Record<string, string>> = {
-  output: "use nl logs",
-  error: "use nl logs",
-  input: "use --stdin FILE",
+  output: "use nl logs, or add --here",
+  error: "use nl logs, or add --here",
+  input: "use --stdin FILE, or add --here",
   partition: "use --require partition=NAME, and start nodes with --label partition=NAME",
   constraint: "use --require KEY=VALUE",
   nodelist: "use --require node=NAME",
