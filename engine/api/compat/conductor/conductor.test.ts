@@ -178,6 +178,24 @@ test("with certificates, a token identifies the caller", async () => {
   expect(value(await sam.getJob(jobId)).job?.principal).toBe("user/sam");
 });
 
+test("a job that is submitted again with its payload field has the same large payload", async () => {
+  const client = await cluster.client();
+  const large = { ...SUBMISSION, type: "custom", payload: Buffer.alloc(100_000, "#") };
+  const { jobId } = await call(plain, RPC.submitJob, large);
+  const { payload } = (await call(plain, RPC.getJobStatus, { jobId })).job ?? large;
+  const { jobs } = await call(plain, RPC.listJobs, { statusFilter: "", limit: 1, offset: 0 });
+
+  const again = await call(plain, RPC.submitJob, { ...large, payload, priority: 7 });
+  const ofOtherType = await rejection(RPC.submitJob, { ...SUBMISSION, payload });
+
+  const first = value(await client.getJob(jobId)).job?.spec;
+  const second = value(await client.getJob(again.jobId)).job?.spec;
+  expect(first?.upload).toHaveLength(64);
+  expect(second).toMatchObject({ upload: first?.upload, command: first?.command, priority: 70 });
+  expect(jobs[0]?.payload).toEqual(payload);
+  expect(ofOtherType).toBe(status.INVALID_ARGUMENT);
+});
+
 test("a list with a limit of 0 has every job, as their SDK expects", async () => {
   await Promise.all(Array.from({ length: 101 }, () => call(plain, RPC.submitJob, SUBMISSION)));
 

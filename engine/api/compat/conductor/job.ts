@@ -1,11 +1,19 @@
 import type { Job as TheirJob } from "../../../../proto/gen/compat/conductor.ts";
 import type { Job } from "../../../../proto/gen/nl/v1/jobs.ts";
+import { asBuffer } from "../../../lib/as-buffer.ts";
+import { REDACTED } from "../../../model/redacted.ts";
 import { TYPE_LABEL } from "../../../model/template-labels.ts";
 import type { CompatCall } from "../call-api.ts";
 import { readBytes } from "../output.ts";
 
 /** The payload file of the type `custom`; other types read the payload from standard input. */
 const PAYLOAD_FILE = "/work/payload";
+
+/**
+ * Precedes a job's id, instead of a payload that is uploaded or hidden. The SDK's `RetryFailedJob`
+ * submits whatever the field holds, and 4 MiB of payload would not fit in a response with the output.
+ */
+const REFERENCE = "nl:payload-of:";
 
 /** Conductor's priorities range from 0 to 10 and nl's to 100; 5 maps to the midpoint. */
 const PRIORITY_STEP = 10;
@@ -62,7 +70,20 @@ const describe = (reason: string, exitCode: number | undefined): string =>
 
 const timeOf = (millis: number): Date | undefined => (millis === 0 ? undefined : new Date(millis));
 
-function payloadOf({ spec }: Job): Buffer {
-  const file = spec?.files.find(({ path }) => path === PAYLOAD_FILE);
-  return Buffer.from(file?.content ?? spec?.stdin ?? "", "base64");
+/** The id in a payload that `payloadOf` returned as a reference; null for any other payload. */
+export function referencedJob(bytes: Uint8Array): string | null {
+  const payload = asBuffer(bytes);
+  const isReference = payload.toString("latin1", 0, REFERENCE.length) === REFERENCE;
+  return isReference ? payload.toString("utf8", REFERENCE.length) : null;
+}
+
+/** A template appends its payload as the last file, and makes it executable. */
+function payloadOf({ id, spec }: Job): Buffer {
+  if (spec === undefined) return Buffer.alloc(0);
+  const file = spec.files.find(({ path }) => path === PAYLOAD_FILE);
+  const content = file?.content ?? spec.stdin;
+  const mayBeInOtherFile = file === undefined && spec.files.at(-1)?.executable === true;
+  const isElsewhere = spec.upload !== "" || mayBeInOtherFile || content === REDACTED;
+  const isReference = isElsewhere && TYPE_LABEL in spec.labels;
+  return isReference ? Buffer.from(`${REFERENCE}${id}`) : Buffer.from(content, "base64");
 }

@@ -22,12 +22,12 @@ import { fromFailure, type NlError, nlError } from "../../../model/error-code.ts
 import { type JobId, mintJobId } from "../../../model/ids.ts";
 import { levelOfSpec } from "../../../model/job-fields/spec-defaults.ts";
 import type { JobSpec } from "../../../model/job-spec.ts";
-import { VERSION_LABEL } from "../../../model/template-labels.ts";
-import { specToMessage } from "../../../model/wire/spec-message.ts";
+import { TYPE_LABEL, VERSION_LABEL } from "../../../model/template-labels.ts";
+import { specFromMessage, specToMessage } from "../../../model/wire/spec-message.ts";
 import { specByType } from "../../templates/spec-by-type.ts";
 import { type CompatCall, callApi } from "../call-api.ts";
 import { cancelAndWait, cancelMessage, getJob } from "../job-calls.ts";
-import { conductorJob, conductorJobWithResult, conductorPriority } from "./job.ts";
+import { conductorJob, conductorJobWithResult, conductorPriority, referencedJob } from "./job.ts";
 
 const RETRIES_MAX = 1_000;
 
@@ -36,25 +36,59 @@ export async function submitJob(
   compatCall: CompatCall,
   request: SubmitJobRequest,
 ): Promise<Result<SubmitJobResponse, NlError>> {
-  const { type, payload, priority, maxRetries, timeoutSeconds } = request;
-  if (type === "") {
+  if (request.type === "") {
     return err(nlError("invalid_argument", "type: is required", "list types with nl template ls"));
   }
-  const typed = { name: type, parameters: {}, payload };
-  const spec = await specByType((rpc, asked) => callApi(compatCall, rpc, asked), typed);
-  if (!spec.ok) return spec;
-  const count = Math.min(Math.max(maxRetries, 0), RETRIES_MAX);
-  const jobId = await submit(compatCall, {
-    ...spec.value,
-    network: networkOf(spec.value),
-    priority: conductorPriority(priority),
-    retries: { ...spec.value.retries, count },
-    timeoutMillis: timeoutSeconds > 0 ? timeoutSeconds * 1_000 : spec.value.timeoutMillis,
-  });
+  const original = referencedJob(request.payload);
+  const jobId = await (original === null
+    ? submitTyped(compatCall, request)
+    : submitAgain(compatCall, original, request));
   if (!jobId.ok) return jobId;
   // This is the status of the call, not of the job: the client treats any other value as a failure.
   return ok({ jobId: jobId.value, status: "success", message: "the job is submitted" });
 }
+
+async function submitTyped(
+  compatCall: CompatCall,
+  request: SubmitJobRequest,
+): Promise<Result<JobId, NlError>> {
+  const typed = { name: request.type, parameters: {}, payload: request.payload };
+  const spec = await specByType((rpc, asked) => callApi(compatCall, rpc, asked), typed);
+  if (!spec.ok) return spec;
+  return submit(compatCall, withOptions({ ...spec.value, network: networkOf(spec.value) }, request));
+}
+
+/** A rerun with changes, which only the job's owner may request. */
+async function submitAgain(
+  compatCall: CompatCall,
+  jobId: string,
+  request: SubmitJobRequest,
+): Promise<Result<JobId, NlError>> {
+  const found = await getJob(compatCall, jobId);
+  if (!found.ok) return found;
+  const message = found.value.spec;
+  if (message?.labels[TYPE_LABEL] !== request.type) {
+    const sentence = `payload: refers to job ${jobId}, which is not of type ${request.type}`;
+    return err(nlError("invalid_argument", sentence, "send the payload itself"));
+  }
+  const before = specFromMessage(message);
+  if (!before.ok) return err(nlError("invalid_spec", before.error));
+  const spec = specToMessage(withOptions(before.value, request));
+  const newJobId = mintJobId((n) => compatCall.platform.random.below(n));
+  const rerun = { jobId, newJobId, spec, onlyFailed: false };
+  const again = await callApi(compatCall, JobsService.rerunJob, rerun);
+  return again.ok ? ok(newJobId) : again;
+}
+
+const withOptions = (
+  spec: JobSpec,
+  { priority, maxRetries, timeoutSeconds }: SubmitJobRequest,
+): JobSpec => ({
+  ...spec,
+  priority: conductorPriority(priority),
+  retries: { ...spec.retries, count: Math.min(Math.max(maxRetries, 0), RETRIES_MAX) },
+  timeoutMillis: timeoutSeconds > 0 ? timeoutSeconds * 1_000 : spec.timeoutMillis,
+});
 
 /** The Conductor client has no `--network`, but a built-in type that fetches a URL needs one. */
 function networkOf({ network, labels, env }: JobSpec): JobSpec["network"] {
