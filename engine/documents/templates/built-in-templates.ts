@@ -7,6 +7,7 @@ import readCsv from "./built-in/read-csv.mjs" with { type: "text" };
 import readNumbers from "./built-in/read-numbers.mjs" with { type: "text" };
 import runPacked from "./built-in/run-packed.mjs" with { type: "text" };
 import scrapePage from "./built-in/scrape-page.mjs" with { type: "text" };
+import singleColumn from "./built-in/single-column.mjs" with { type: "text" };
 import summarizeData from "./built-in/summarize-data.mjs" with { type: "text" };
 
 const FETCH_PARAMETERS = [
@@ -120,6 +121,7 @@ const DATA_ANALYSIS = {
     "main.mjs": summarizeData,
     "read-csv.mjs": readCsv,
     "read-numbers.mjs": readNumbers,
+    "single-column.mjs": singleColumn,
     "node_modules/papaparse/papaparse.min.js": csvParser,
   }),
 };

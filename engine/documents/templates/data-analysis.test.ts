@@ -93,3 +93,39 @@ test("parameters replace the guesses", () => {
 
   expect(out).toContain("\ncolumn 2,2,2,1.2,2,1.6,1.6,3.2\n");
 });
+
+test.each([
+  ["Preis\n1,5\n2,25\n3\n", {}],
+  ['"Preis, netto"\n1,5\n2,25\n3\n', {}],
+  ["Bericht\n\nPreis (netto, EUR)\n1,5\nNA\n2,25\n3,0\n", {}],
+  ["Preis,netto\n1,5\n2,25\n3,0\n", { decimal: "comma" }],
+])("%j with %j is one column of decimal commas", (data, given) => {
+  const { out, err } = analyze(data, given);
+
+  expect(out).toMatch(/^column,.*\n.*,3,3,1.5,3,2.25,2.25,6.75\n$/);
+  expect(err).toContain("read as one column");
+});
+
+test.each([
+  "Preis, EUR\n1,5\n2,25\n",
+  "Gewicht, netto\n1,5\n2\n",
+  "Gewicht, netto\n1,05\n2,10\n",
+  "Gewicht, netto\n1,5 kg\nfehlt\n2,1 kg\n",
+  "Amount, USD\n1,200\n15,300\n",
+])("%j is rejected, because its commas may belong to the numbers", (data) => {
+  const { code, out, err } = analyze(data);
+
+  expect([code, out]).toEqual([1, ""]);
+  expect(err).toMatch(/line 2: .* may be one number.*delimiter=';'.*delimiter=,/);
+});
+
+test.each(["id,count\n1,05\n2,25\n", "x, y\n1,5\n2,25\n", "year,EUR\n1,5\n2,25\n"])(
+  "%j has two columns, and the other reading is reported unless the separator is given",
+  (data) => {
+    const guessed = analyze(data);
+
+    expect(guessed.out).toEndWith(",2,2,5,25,15,15,30\n");
+    expect(guessed.err).toContain("is read as two values");
+    expect(analyze(data, { delimiter: "," })).toEqual({ ...guessed, err: "2 records\n" });
+  },
+);

@@ -1,6 +1,7 @@
 /** Finds the table in a CSV file. Every guess and every skipped row is reported. */
 import Papa from "papaparse/papaparse.min.js";
-import { isGap } from "./read-numbers.mjs";
+import { isGap, isNumber } from "./read-numbers.mjs";
+import { singleColumnIn } from "./single-column.mjs";
 
 /** In order of preference: a comma is the most likely to be part of a value. */
 const DELIMITERS = ["\t", ";", ",", "|"];
@@ -39,7 +40,8 @@ export function readCsv(source) {
   return { columns: columns.filter(isUsed), count: records.length, delimiter };
 }
 
-const hasSeveralValues = ({ cells }) => /[\s;,|:^~¦§\p{Cc}]/u.test(cells[0]);
+const hasSeveralValues = ({ cells }) =>
+  /[\s;,|:^~¦§\p{Cc}]/u.test(cells[0]) && !isNumber({ value: cells[0] });
 
 /** The non-empty rows. `width` leaves out the empty cells with which spreadsheets pad a row. */
 function parse(text, delimiter, preview) {
@@ -68,8 +70,27 @@ function detectDelimiter(text) {
   });
   const best = Math.max(...scores);
   const delimiter = best === 0 ? "," : DELIMITERS[scores.indexOf(best)];
-  if (delimiter !== ",") console.error(`using the separator ${JSON.stringify(delimiter)}`);
+  if (delimiter === ",") return commasSeparate(text) ? "," : ";";
+  console.error(`using the separator ${JSON.stringify(delimiter)}`);
   return delimiter;
+}
+
+/** A file with one column has no separator, so spreadsheets do not quote its commas. */
+function commasSeparate(text) {
+  const single = singleColumnIn(text);
+  if (single === null) return true;
+  const row = `line ${single.line}: ${JSON.stringify(single.value)}`;
+  const [forOne, forTwo] = ["for one column, set -p delimiter=';'", "for two, set -p delimiter=,"];
+  if (single.reading === "either") {
+    fail(`${row} may be one number with a decimal or thousands comma: ${forOne}; ${forTwo}`);
+  }
+  const isTwo = single.reading === "two";
+  console.error(
+    isTwo
+      ? `${row} is read as two values, not with a decimal comma; ${forOne}`
+      : `${row} is read as one column; ${forTwo}`,
+  );
+  return isTwo;
 }
 
 /** Of equally common numbers, the largest wins. */
@@ -86,7 +107,7 @@ function findHeader(rows) {
   if (given !== "auto") return givenHeader(rows, given);
   const sample = rows.slice(0, SAMPLE_ROWS);
   const { value: width } = mostCommon(sample.map((row) => row.width));
-  const header = rows.find((row) => row.width >= width);
+  const header = (width === 1 && belowTitle(sample)) || rows.find((row) => row.width >= width);
   const below = rows[rows.indexOf(header) + 1]?.cells ?? [];
   const number = header.cells.find((cell, at) => isValue(cell, below[at] ?? ""));
   const remedy = "give the header's line with -p header=N, or -p header=none";
@@ -108,6 +129,12 @@ function findHeader(rows) {
     );
   }
   return header;
+}
+
+/** A title is as wide as a single column, so only a blank line or `#` sets it apart. */
+function belowTitle(rows) {
+  const at = rows.findIndex(({ cells }) => isNumber({ value: cells[0] })) - 1;
+  return at > 0 && (rows[at].isAfterBlank || rows[at - 1].cells[0].startsWith("#")) && rows[at];
 }
 
 /** A year or a gap can also be a column's name, so the cell below decides. */

@@ -88,7 +88,7 @@ function whyNotNumbers(cells, unit, example) {
     return "it has nested JSON; pass a list of flat records";
   }
   const numeric = cells.filter(({ value }) => /^\W*\d[\d.,\s]*[\p{L}%]{0,4}"?$/u.test(value));
-  const wrong = cells.filter((cell) => marksFitting([cell]).length === 0);
+  const wrong = cells.filter((cell) => !isNumber(cell));
   if (wrong.length === 0) return "it mixes decimal points and decimal commas";
   const isText = wrong.length === cells.length && numeric.length * 2 < cells.length;
   if (isText) return "";
@@ -99,6 +99,8 @@ function whyNotNumbers(cells, unit, example) {
 }
 
 export const isGap = ({ value }) => typeof value === "string" && GAP.test(value.trim());
+
+export const isNumber = (cell) => marksFitting([cell]).length > 0;
 
 function marksFitting(cells) {
   const given = process.env.NL_PARAM_decimal;
