@@ -32,7 +32,11 @@ async function submit(text: string, flags: Flags = {}, command: readonly string[
     uploads: new Uploads({ invocation, world }),
   });
   const spec = specFlags(invocation, world)(await parseSpec(fields, written, faultOf));
-  const job = completeBatchJob(spec, { err: (line) => void notes.push(`${line}`) }, { jobId: JOB_ID });
+  const job = completeBatchJob(
+    spec,
+    { err: (line) => void notes.push(`${line}`) },
+    { jobId: JOB_ID },
+  );
   return { job, said, notes: notes.join(""), text };
 }
 

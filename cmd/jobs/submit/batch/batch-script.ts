@@ -66,7 +66,10 @@ export function readBatchScript(
     name,
     command: batchCommand(args),
     files: { [SCRIPT_PATH]: { ...content, executable: true } },
-    env: { ...take("export", (value) => exportedOf(value, notes)), ...(isHere && takeStreams(take)) },
+    env: {
+      ...take("export", (value) => exportedOf(value, notes)),
+      ...(isHere && takeStreams(take)),
+    },
     resources: takeResources(take, gpus),
     timeout: take("time", (value) => timeoutOf(value, notes)),
     gpus: gpus === 0 ? undefined : `${gpus}`,
@@ -146,7 +149,10 @@ const asWritten = (option: string, value: string): string =>
 const SRUN = "srun is not supported: a job is a single task, so run the command without srun";
 
 function takeStreams(take: Take): Fields {
-  const entries = Object.entries(STREAM_VARIABLES).map(([option, name]) => [name, take(option, String)]);
+  const entries = Object.entries(STREAM_VARIABLES).map(([option, name]) => [
+    name,
+    take(option, String),
+  ]);
   return Object.fromEntries(entries.filter(([, value]) => value !== undefined));
 }
 

@@ -55,7 +55,10 @@ async function submitTyped(
   const typed = { name: request.type, parameters: {}, payload: request.payload };
   const spec = await specByType((rpc, asked) => callApi(compatCall, rpc, asked), typed);
   if (!spec.ok) return spec;
-  return submit(compatCall, withOptions({ ...spec.value, network: networkOf(spec.value) }, request));
+  return submit(
+    compatCall,
+    withOptions({ ...spec.value, network: networkOf(spec.value) }, request),
+  );
 }
 
 /** A rerun with changes, which only the job's owner may request. */
