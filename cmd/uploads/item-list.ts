@@ -2,6 +2,7 @@ import { isUtf8 } from "node:buffer";
 import { nlError } from "../../engine/model/error-code.ts";
 import { ITEM_BYTES_MAX, ITEMS_BLOB_BYTES_MAX } from "../../engine/model/job-fields/items-from.ts";
 import { ARRAY_COUNT_MAX } from "../../engine/model/job-spec.ts";
+import { decoderOf } from "../cli/input/decode-text.ts";
 import { NlFailure } from "../cli/nl-failure.ts";
 
 /** Items as they are stored: each followed by NUL. One buffer is far smaller than many strings. */
@@ -15,13 +16,16 @@ export const listOf = (items: readonly string[]): ItemList => ({
   count: items.length,
 });
 
-/** One item per line, or per NUL. Nothing is trimmed or skipped, as in GNU parallel. */
+/** One item per line, or per NUL. No item is trimmed or skipped, as in GNU parallel. */
 export async function readItems(
   input: AsyncIterable<Uint8Array>,
   { name, endsWithNul }: { readonly name: string; readonly endsWithNul: boolean },
 ): Promise<ItemList> {
   const separator = endsWithNul ? 0 : NEWLINE;
-  const bytes = await readAll(input, separator, name);
+  const written = await readAll(input, name);
+  const bytes = terminated(endsWithNul ? written : withUnixLines(written, name), separator);
+  // UTF-16 can grow when it is converted.
+  checkSize(bytes.length - 1, name);
   let count = 0;
   for (let start = 0; start < bytes.length; count++) {
     if (count === ARRAY_COUNT_MAX) throw tooLarge(`${name} has more than ${ARRAY_COUNT_MAX} items`);
@@ -36,25 +40,48 @@ export async function readItems(
   return { bytes, count };
 }
 
-/** Adds the separator after the last item if it is missing. */
-async function readAll(
-  input: AsyncIterable<Uint8Array>,
-  separator: number,
-  name: string,
-): Promise<Buffer> {
+async function readAll(input: AsyncIterable<Uint8Array>, name: string): Promise<Buffer> {
   const parts: Uint8Array[] = [];
   let size = 0;
-  let last = separator;
   for await (const part of input) {
     size += part.length;
-    if (size >= ITEMS_BLOB_BYTES_MAX) {
-      throw tooLarge(`${name} is larger than ${ITEMS_BLOB_BYTES_MAX / 1024 ** 2} MiB`);
-    }
+    checkSize(size, name);
     parts.push(part);
-    last = part.at(-1) ?? last;
   }
-  return Buffer.concat(last === separator ? parts : [...parts, Buffer.of(separator)]);
+  return Buffer.concat(parts);
 }
+
+function checkSize(sizeBytes: number, name: string): void {
+  if (sizeBytes < ITEMS_BLOB_BYTES_MAX) return;
+  throw tooLarge(`${name} is larger than ${ITEMS_BLOB_BYTES_MAX / 1024 ** 2} MiB`);
+}
+
+/** Converts a list that was saved on Windows or by a spreadsheet. Other input is not copied. */
+function withUnixLines(written: Buffer, name: string): Buffer {
+  const decoder = decoderOf(written);
+  const utf8 = decoder.encoding === "utf-8" ? written : Buffer.from(decoder.decode(written));
+  const bytes = utf8.subarray(utf8.toString("hex", 0, 3) === "efbbbf" ? 3 : 0);
+  if (!bytes.includes("\r")) return bytes;
+  // Latin-1 keeps every byte.
+  const text = bytes.toString("latin1");
+  if (!/(?<!\r)\n/.test(text)) {
+    return Buffer.from(text.replace(text.includes("\n") ? /\r\n/g : /\r/g, "\n"), "latin1");
+  }
+  const end = text.indexOf("\r\n");
+  if (end < 0) return bytes;
+  const line = text.slice(0, end).split("\n").length;
+  throw new NlFailure(
+    nlError(
+      "invalid_argument",
+      `line ${line} of ${name} ends with a carriage return, unlike other lines`,
+      "convert the list with dos2unix; if it is part of the item, use nl map -0",
+    ),
+  );
+}
+
+/** Adds the separator after the last item if it is missing. */
+const terminated = (bytes: Buffer, separator: number): Buffer =>
+  (bytes.at(-1) ?? separator) === separator ? bytes : Buffer.concat([bytes, Buffer.of(separator)]);
 
 function checkItem(item: Buffer, where: string): void {
   const invalid = (problem: string, hint: string) =>
