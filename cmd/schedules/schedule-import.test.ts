@@ -231,6 +231,8 @@ test.each([
   ["@daily ~/bin/a", "~/bin/a", "line 1: uses the home directory"],
   ["@daily ./a.sh", "./a.sh", "line 1: uses the home directory"],
   ["@daily date +%F", "date +", "the command ends at the first %"],
+  ["@daily curl localhost/a%20b", "curl localhost/a", "the command ends at the first %"],
+  ["@daily df | grep 90%", "df | grep 90", "the command ends at the first %"],
   ["TZ=Pacific/Fiji\n@daily a", "a", "set CRON_TZ"],
 ])("%j runs %j and warns: %s", async (crontab, run, warning) => {
   const { code, err } = await imported(crontab);

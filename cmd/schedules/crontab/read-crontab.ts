@@ -89,9 +89,12 @@ function readLines({ file, text, timezone }: Crontab, isOfSystem: boolean): read
 
 const TZ_WARNING = "TZ applies to the commands, not to their start times; for those, set CRON_TZ";
 
+/** Programs that are given text after `%` on purpose. Elsewhere it is usually a mistake. */
+const READS_INPUT = /^(?:\S*\/)?(?:mailx?|sendmail|wall|write|cat)(?:\s[^+|;&]*)?$/;
+
 const doubtsAbout = ({ user, command, input }: CrontabEntry): readonly string[] => [
   user !== "" && isWrapperOrBuiltin(user) ? `"${user}" is read as a user, not as a program` : "",
-  input !== "" && /\+["']?$/.test(command)
+  input !== null && !READS_INPUT.test(command)
     ? "as in cron, the command ends at the first %; write \\% for a percent sign"
     : "",
 ];
@@ -114,7 +117,7 @@ function fieldsOf(entry: CrontabEntry, settings: Settings): Fields {
     ...(/^(?:Etc\/)?UTC$/.test(timezone) ? {} : { timezone }),
     ...(Object.keys(env).length === 0 ? {} : { env }),
     ...linesFor(settings, command),
-    ...(entry.input === "" ? {} : { stdin: entry.input }),
+    ...(entry.input ? { stdin: entry.input } : {}),
     // The command was written for the host's programs, not for those of an image.
     driver: "process",
   };

@@ -14,8 +14,8 @@ export type CrontabEntry = {
   /** Empty for the crontab's owner. */
   readonly user: string;
   readonly command: string;
-  /** The command's standard input; empty for none. */
-  readonly input: string;
+  /** The command's standard input; null if the line has no unescaped `%`. */
+  readonly input: string | null;
 };
 
 const COMMENT = /^(?:#+ ?(.*))?$/;
@@ -71,6 +71,7 @@ function taskOf(text: string): Pick<CrontabEntry, "command" | "input"> {
   const [command = "", ...lines] = text
     .split(/(?<!\\)%/)
     .map((part) => part.replaceAll("\\%", "%"));
+  if (lines.length === 0) return { command: command.trim(), input: null };
   const input = lines.join("\n");
   const isWhole = input === "" || input.endsWith("\n");
   return { command: command.trim(), input: isWhole ? input : `${input}\n` };
