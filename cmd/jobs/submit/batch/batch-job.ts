@@ -39,7 +39,7 @@ export const batchCommand = (args: readonly string[]): readonly string[] => [
  */
 export function completeBatchJob(
   spec: JobSpec,
-  world: Pick<World, "err">,
+  world: Pick<World, "env" | "err">,
   { jobId, cluster = { memoryBytes: 0, timeoutMillis: 0 } }: Submission,
 ): JobSpec {
   if (spec.here !== "" && spec.command.includes(START)) {
@@ -69,7 +69,9 @@ function withOutputFiles(spec: JobSpec, jobId: string, world: Pick<World, "err">
   };
 }
 
-function withVariables(spec: JobSpec, world: Pick<World, "err">): JobSpec {
+const SET_ON_NODE = /^(?:USER|LOGNAME|SHELL|SHLVL|HOSTNAME|(?:OLD)?PWD|_|NL_\w+|SLURM_\w+)$/;
+
+function withVariables(spec: JobSpec, world: Pick<World, "env" | "err">): JobSpec {
   const env = { ...variablesOf(spec), ...spec.env };
   const script = spec.files.find(({ path }) => path === SCRIPT_PATH)?.content;
   const code = atob(script ?? env["SBATCH_SCRIPT"] ?? "").replaceAll(/^[ \t]*#.*/gm, "");
@@ -78,7 +80,12 @@ function withVariables(spec: JobSpec, world: Pick<World, "err">): JobSpec {
     code.includes(`${name}=`) ||
     (START.includes(`${name}=`) && (spec.array !== null || !name.includes("_ARRAY_")));
   // `${NAME:-…}` has a default.
-  const read = new Set(code.match(/\bSLURMD?_[A-Z_]+\b(?!:?[-=+])/g));
+  const ofSlurm = code.match(/\bSLURMD?_[A-Z_]+\b(?!:?[-=+])/g) ?? [];
+  // sbatch passes on all of the caller's variables.
+  const ofCaller = (code.match(/(?<=\$\{?)\w+/g) ?? []).filter(
+    (name) => spec.here !== "" && Object.hasOwn(world.env, name) && !SET_ON_NODE.test(name),
+  );
+  const read = new Set([...ofSlurm, ...ofCaller]);
   const missing = [...read].filter((name) => !isSet(name)).join(", ");
   if (missing !== "") {
     world.err(`the script reads ${missing}, which this job does not have; use --env NAME=VALUE\n`);

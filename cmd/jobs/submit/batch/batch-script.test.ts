@@ -14,13 +14,14 @@ import { slurmId } from "./slurm-id.ts";
 type Flags = Readonly<Record<string, string | boolean | readonly string[]>>;
 
 const JOB_ID = "01j9xk5a";
+const OWN_ENV = { DATA: "1", MODE: "1", OWN: "1", GIVEN: "1", HOME: "/", USER: "a", PWD: "/" };
 
 /** The job that `nl submit -f` sends, the warnings about the file, and the notes about the job. */
 async function submit(text: string, flags: Flags = {}, command: readonly string[] = []) {
   const said: string[] = [];
   const notes: string[] = [];
   const world = {
-    env: {},
+    env: OWN_ENV,
     readInput: async () => text,
     err: (line: string) => void said.push(line),
   } as unknown as World;
@@ -34,7 +35,7 @@ async function submit(text: string, flags: Flags = {}, command: readonly string[
   const spec = specFlags(invocation, world)(await parseSpec(fields, written, faultOf));
   const job = completeBatchJob(
     spec,
-    { err: (line) => void notes.push(`${line}`) },
+    { env: OWN_ENV, err: (line) => void notes.push(`${line}`) },
     { jobId: JOB_ID },
   );
   return { job, said, notes: notes.join(""), text };
@@ -81,6 +82,9 @@ test.each<[string, object]>([
   ["-a 0,4,10-14:2", array([0, 4, 10, 12, 14])],
   ["--array=1-3,2", array([1, 2, 3])],
   ["--arr=1-2", array([1, 2])],
+  ["--array = 1-2 --time= 1 --job-name =a", { ...array([1, 2]), timeoutMillis: 60_000, name: "a" }],
+  ["-J a\\ b\\#1", { name: "a b#1" }],
+  ["--mem=1.5G", { resources: { memoryBytes: 1536 * 2 ** 20 } }],
   ["--begin=now --requeue", { name: "-" }],
   ["--export=NONE,A=1", { env: { A: "1" } }],
   ["--depend afterok:a,singleton -J x", { after: [{ job: "a" }], concurrency: { key: "x" } }],
@@ -213,6 +217,22 @@ test("a directive that sbatch does not read is reported", async () => {
 
   expect(job.array).toBeNull();
   expect(said).toEqual([expect.stringContaining("line 3 is ignored")]);
+});
+
+test.each(["#sbatch", "#SBTACH", "#SBATCH:"])("a line with %s is reported", async (start) => {
+  const { said } = await submit(
+    `#!/bin/sh\n${start} --array=1-3\n##SBATCH -H\n# SBATCH -H\nmake\n`,
+  );
+
+  expect(said).toEqual([expect.stringContaining("line 2 is ignored")]);
+});
+
+test("with --here, your variables that the script reads and does not get are reported", async () => {
+  const script = `#!/bin/sh\nOWN=1\nls $DATA \${MODE:-a} $OWN $GIVEN $UNSET $HOME $USER $PWD\n`;
+
+  const { notes } = await submit(script, { here: true, env: ["GIVEN=1"] });
+
+  expect(notes).toContain("the script reads DATA, MODE, which this job does not have");
 });
 
 test("a carriage return is kept, unless it is the script's line ending", async () => {

@@ -136,7 +136,8 @@ function warningsOf(text: string, { options, stray, unreadLines }: Directives): 
     ),
     ...stray.map(({ word }) => `"${word}" in an #SBATCH line is ignored: it is not an option`),
     ...unreadLines.map(
-      (line) => `line ${line} is ignored, as in sbatch: it is indented or follows a command`,
+      (line) =>
+        `line ${line} is ignored, as in sbatch: it is misspelled, is indented or follows a command`,
     ),
     ...(other === undefined ? [] : [`${other} lines are ignored: use #SBATCH lines`]),
     ...(/^[^#\n]*\bsrun\s/m.test(text) ? [SRUN] : []),
@@ -224,7 +225,8 @@ const onlyOne = (text: string): true | null => (/^1(?:-1)?$/.test(text) ? true :
 
 /** `4G`; the default unit is mebibytes. */
 function mebibytesOf(text: string): number | null {
-  const [, amount, unit = "M"] = /^([1-9]\d*)([KMGT])?B?$/i.exec(text) ?? [];
+  const [, amount, unit = "M"] =
+    /^(?=[\d.]*[1-9])(\d+(?:\.\d+)?)(?:([KMGT])i?)?B?$/i.exec(text) ?? [];
   const power = "KMGT".indexOf(unit.toUpperCase()) - 1;
   return amount === undefined ? null : Math.ceil(Number(amount) * 1024 ** power);
 }
@@ -278,6 +280,8 @@ const INSTEAD: Readonly<Record<string, string>> = {
   gres: "use --gpus N for GPUs, and --reserve NAME=N for other resources",
   licenses: "write NAME:COUNT, joined by commas (nl help resources)",
   mem: "use --memory SIZE",
+  "mem-per-cpu": "use --memory SIZE",
+  "cpus-per-task": "use --cpu N",
   time: "use --timeout TIME, at most 720h",
   hold: "remove it, and submit the script when it should run",
   deadline: "remove it; --timeout limits the run time",

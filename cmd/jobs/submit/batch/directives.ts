@@ -17,6 +17,9 @@ export type Directives = {
 
 const DIRECTIVE = /^#SBATCH(?=[\s-])/;
 
+/** Probably meant as a directive, unlike `##SBATCH` and `# SBATCH`, which disable one. */
+const LIKE_DIRECTIVE = /^\s*#(?:SBATCH[\s-]|S?B[ATCH]{3,5}:?\s+-)/i;
+
 export const hasDirectives = (text: string): boolean => /^#SBATCH[\s-]/m.test(text);
 
 /** The options of sbatch(1) that take no separate value, with their letters. */
@@ -52,15 +55,19 @@ export function readDirectives(text: string): Directives {
     DIRECTIVE.test(line) && (command < 0 || at < command);
   const words = lines.filter(isRead).flatMap(wordsOf);
   const unreadLines = lines.flatMap((line, at) =>
-    DIRECTIVE.test(line.trimStart()) && !isRead(line, at) ? [at + 1] : [],
+    LIKE_DIRECTIVE.test(line) && !isRead(line, at) ? [at + 1] : [],
   );
   return { ...parseWords(words), unreadLines };
 }
 
+const WORD = /(?:\\.|[^\s"'#]|"[^"]*"|'[^']*')+|#.*/g;
+
 function wordsOf(line: string): Word[] {
-  return (line.replace(DIRECTIVE, "").match(/(?:[^\s"'#]|"[^"]*"|'[^']*')+|#.*/g) ?? [])
+  // `--time = 10` means `--time=10`.
+  const options = line.replace(DIRECTIVE, "").replaceAll(/(\s--[\w-]+)\s+=/g, "$1=");
+  return (options.match(WORD) ?? [])
     .filter((word) => !word.startsWith("#"))
-    .map((word) => word.replaceAll(/"([^"]*)"|'([^']*)'/g, "$1$2"))
+    .map((word) => word.replaceAll(/\\(.)|"([^"]*)"|'([^']*)'/g, "$1$2$3"))
     .map((text, at) => ({ text, startsLine: at === 0 }));
 }
 
