@@ -44,6 +44,7 @@ const FORWARDED = TASK_SIGNALS.filter((name) => !["KILL", "STOP", "CONT", "TERM"
  * The script writes to the files itself, and `tail` copies them to the job's output. The shell stays
  * as the main process, because the job would otherwise end before `tail` has read the last lines.
  * It passes signals on, except the SIGTERM of a cancel, which reaches every process: `nl_idle` too.
+ * A signal interrupts `wait`; a second `wait` returns 127 if the first had the exit code after all.
  */
 const RUN = `nl_open() {
   { [ -d "\${1%/*}/" ] || mkdir -p -- "\${1%/*}"; } && true >>"$1" &&
@@ -69,7 +70,11 @@ sleep 2147483647 >/dev/null 2>&1 & nl_idle=$!
 env --default-signal=INT,QUIT "$@" <&8 >&6 2>&7 6>&- 7>&- 8<&- & nl_job=$!
 nl_copy "$nl_out" "$nl_out_at" 2>/dev/null & nl_copies=$!
 [ "$nl_err" -ef "$nl_out" ] || { nl_copy "$nl_err" "$nl_err_at" >&2 2>/dev/null & nl_copies="$nl_copies $!"; }
-while nl_again=; wait $nl_job 2>/dev/null; nl_code=$?; [ -n "$nl_again" ]; do :; done
+wait $nl_job 2>/dev/null; nl_code=$?
+while [ -n "$nl_again" ] && [ $nl_code -gt 128 ]; do
+  nl_again=; wait $nl_job 2>/dev/null; nl_next=$?
+  [ $nl_next = 127 ] || nl_code=$nl_next
+done
 kill -KILL $nl_idle 2>/dev/null
 wait $nl_copies 2>/dev/null
 exit $nl_code`;
