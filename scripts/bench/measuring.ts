@@ -31,7 +31,7 @@ type Row = readonly [string, number];
 async function meterMillis(cgroup: MeteredCgroup | null): Promise<number> {
   const child = Bun.spawn(["/bin/true"]);
   await child.exited;
-  const timeOne = (): number => millisOf(() => meterProcess(child, cgroup).finish());
+  const timeOne = (): number => millisOf(() => meterProcess(child, cgroup, 0).finish());
   return median(Array.from({ length: ATTEMPTS }, timeOne));
 }
 

@@ -29,6 +29,7 @@ export class ElementMeters {
   /** The memory in use before the first element, and how much more before the current one. */
   #emptyBytes: number | null = null;
   #leftoverBytes = 0;
+  #startedAtMillis = 0;
 
   constructor(cgroup: MeteredCgroup | null) {
     this.#paths = cgroup?.paths ?? null;
@@ -37,6 +38,7 @@ export class ElementMeters {
 
   /** Call it before each element starts. */
   reset(): void {
+    this.#startedAtMillis = performance.now();
     if (this.#paths === null) return;
     this.#before ??= cgroupTotals(this.#paths);
     if (this.#peakFd !== null) writeSync(this.#peakFd, "0");
@@ -54,7 +56,11 @@ export class ElementMeters {
       mainPid ??= findMain();
       return mainPid === null ? NO_SAMPLE : treeSample(mainPid);
     };
-    const meter = new UsageMeter({ read, outlivesTask: this.#peakFd !== null });
+    const meter = new UsageMeter({
+      read,
+      outlivesTask: this.#peakFd !== null,
+      startedAtMillis: this.#startedAtMillis,
+    });
     const finish = (reaped: Reaped | null): MeasuredUse => {
       const totals = paths && cgroupTotals(paths);
       const use = largerUse(meter.stop(), totals === null ? NOT_MEASURED : this.#own(totals));

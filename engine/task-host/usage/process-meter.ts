@@ -20,14 +20,22 @@ type Child = Pick<Bun.Subprocess, "pid" | "resourceUsage">;
  * Measures a task of a process driver. With a complete cgroup the result is exact, and a short task
  * costs only the reads at its end. Otherwise it is the best of the samples and of getrusage(2).
  */
-export function meterProcess(child: Child, cgroup: MeteredCgroup | null): ProcessMeter {
+export function meterProcess(
+  child: Child,
+  cgroup: MeteredCgroup | null,
+  startedAtMillis: number,
+): ProcessMeter {
   const read = (): UsageSample => {
     if (cgroup === null) return treeSample(child.pid);
     const sample = cgroupSample(cgroup.paths);
     if (sample.cpuTimeMillis !== null) return sample;
     return { ...sample, cpuTimeMillis: treeSample(child.pid).cpuTimeMillis };
   };
-  const meter = new UsageMeter({ read, outlivesTask: cgroup?.isComplete ?? false });
+  const meter = new UsageMeter({
+    read,
+    outlivesTask: cgroup?.isComplete ?? false,
+    startedAtMillis,
+  });
   const finish = (): MeasuredUse => {
     const use = largerUse(
       meter.stop(),

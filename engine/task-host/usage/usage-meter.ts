@@ -12,6 +12,8 @@ export type UsageSource = {
    * after the last sample is lost, so samples are frequent.
    */
   readonly outlivesTask: boolean;
+  /** The `performance.now()` before the task was started. A busy host creates its meter later. */
+  readonly startedAtMillis?: number;
 };
 
 /** The pause between frequent samples as a share of the task's age, which bounds the error. */
@@ -26,7 +28,7 @@ type CpuReading = { readonly cpuTimeMillis: number; readonly atMillis: number };
 /** Samples one task until `stop`, and keeps its totals and its current use. */
 export class UsageMeter {
   readonly #source: UsageSource;
-  readonly #startedAtMillis = performance.now();
+  readonly #startedAtMillis: number;
   #total: MeasuredUse = NOT_MEASURED;
   #memoryBytes: number | null = null;
   #cpuUsedMillis: number | null = null;
@@ -37,6 +39,7 @@ export class UsageMeter {
 
   constructor(source: UsageSource) {
     this.#source = source;
+    this.#startedAtMillis = source.startedAtMillis ?? performance.now();
     // Counters that outlive a task start with it. Others may be those of an adopted container.
     if (source.outlivesTask) this.#rateFrom = { cpuTimeMillis: 0, atMillis: this.#startedAtMillis };
     this.#schedule();

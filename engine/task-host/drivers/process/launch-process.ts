@@ -69,13 +69,16 @@ export async function launchProcess(start: Start): Promise<Result<LaunchedProces
   const entry = start.sandbox.enter(start.launch);
   if (!entry.ok) return err({ kind: "not-started", detail: entry.error });
   const { terminal } = start;
+  const startedAtMillis = performance.now();
   const spawned = terminal ? spawnOn(terminal, entry.value, start) : spawn(entry.value, start);
   if (!spawned.ok) {
     await start.cgroup?.remove();
     return spawned;
   }
   const mainPid = await entered(start, spawned.value);
-  if (mainPid !== null) return unlessAborted(start, runningTask(start, spawned.value, mainPid));
+  if (mainPid !== null) {
+    return unlessAborted(start, runningTask(start, spawned.value, { mainPid, startedAtMillis }));
+  }
   await spawned.value.child.exited;
   await spawned.value.outputEnded();
   await start.cgroup?.remove();
@@ -328,7 +331,11 @@ async function drained(readers: readonly PipeReader[], most = OF_PIPES): Promise
   clearInterval(timer);
 }
 
-function runningTask(start: Start, spawned: Spawned, mainPid: number): LaunchedProcess {
+function runningTask(
+  start: Start,
+  spawned: Spawned,
+  { mainPid, startedAtMillis }: { readonly mainPid: number; readonly startedAtMillis: number },
+): LaunchedProcess {
   const { sandbox, launch, cgroup } = start;
   const { child } = spawned;
   const tree = new ProcessTree({
@@ -340,7 +347,7 @@ function runningTask(start: Start, spawned: Spawned, mainPid: number): LaunchedP
   });
   // After the exit the pid may be reused. Remaining processes are killed below.
   const hasEnded = (): boolean => child.exitCode !== null || child.signalCode !== null;
-  const meter = meterProcess(child, cgroup?.metered ?? null);
+  const meter = meterProcess(child, cgroup?.metered ?? null, startedAtMillis);
   // Process 1 of the unshare driver does not have the task's root directory.
   const tmp = sandbox.name === "bubblewrap" ? watchTmp(launch, () => initBelow(child.pid)) : null;
   const exited = async (): Promise<TaskExit> => {
