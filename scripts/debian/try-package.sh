@@ -19,7 +19,9 @@ exec chroot "$1/root" sh -euc '
   dpkg --install --force-depends /root/nl.deb
   test ! -L "$enabled"
   dpkg --remove nl
-  test -d /var/lib/nl && ! test -e /usr/local/bin/nl
+  test -d /var/lib/nl
+  test ! -L /usr/local/bin/nl
   dpkg --purge nl
-  ! getent passwd nl && ! test -e /var/lib/nl
+  test -z "$(getent passwd nl)"
+  test ! -e /var/lib/nl
   echo clean'

@@ -86,7 +86,7 @@ test.skipIf(isMissing("root") || Bun.which("dpkg-deb") === null)(
     const file = lab.path("nl.deb");
     mkdirSync(lab.path("machine"));
 
-    await run("env", "GZIP_LEVEL=0", join(root, "scripts/debian/build"), binary, "amd64", file);
+    await run(join(root, "scripts/debian/build"), binary, "amd64", file);
     const script = join(root, "scripts/debian/try-package.sh");
     const said = await run("unshare", "--mount", "sh", script, lab.path("machine"), file);
 
