@@ -256,6 +256,7 @@ export interface ClusterView {
   ready(now: UnixMillis): IterableIterator<Job>;
   /** The ready jobs grouped by demand, for placement. */
   readyKinds(now: UnixMillis): ReadyKinds<QueuedJob>;
+  countReady(now: UnixMillis): number;
   /** The number of ready jobs ahead of this job. */
   countAhead(id: JobId, now: UnixMillis): number;
   /** When the next backoff ends after `now`; null if no job is in backoff. */

@@ -1,4 +1,5 @@
 import { Counter, Gauge, Histogram, type Registry } from "prom-client";
+import type { UnixMillis } from "../model/ids.ts";
 import { TYPE_LABEL } from "../model/template-labels.ts";
 import type { Attempt, AttemptState, ClusterView, Job } from "../state/cluster-state.ts";
 import type { Fact } from "../state/fact.ts";
@@ -131,7 +132,11 @@ function firstSlotAt(state: AttemptState, attempt: Attempt, view: ClusterView): 
 }
 
 /** The number of jobs in each state, identical on every node. */
-export function jobGauges(register: Registry, view: () => ClusterView): void {
+export function jobGauges(
+  register: Registry,
+  view: () => ClusterView,
+  now: () => UnixMillis,
+): void {
   const registers = [register];
   new Gauge({
     name: "nl_jobs",
@@ -140,6 +145,14 @@ export function jobGauges(register: Registry, view: () => ClusterView): void {
     labelNames: ["state"],
     collect() {
       for (const [state, count] of Object.entries(view().counts)) this.set({ state }, count);
+    },
+  });
+  new Gauge({
+    name: "nl_jobs_runnable",
+    help: "Pending jobs that are not held, blocked by other jobs or waiting for a retry",
+    registers,
+    collect() {
+      this.set(view().countReady(now()));
     },
   });
   new Gauge({

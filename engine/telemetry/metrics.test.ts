@@ -53,7 +53,7 @@ describe("metrics", () => {
 
   const startedAt = (at: number): Metrics =>
     new Metrics({
-      now: () => 0 as UnixMillis,
+      now: () => cluster.now,
       startedAt: at as UnixMillis,
       isLeader: () => figures.isLeader,
       view: () => cluster.state,
@@ -112,6 +112,22 @@ describe("metrics", () => {
     expect(text).toContain('nl_attempts_total{cause="first"} 2\n');
     expect(text).toContain("nl_scheduling_latency_seconds_sum 1\n");
     expect(text).toContain('nl_jobs{state="completed"} 1\n');
+  });
+
+  test("count a pending job as runnable unless it is held or in backoff", async () => {
+    const retries = { ...specWith({}).retries, count: 1, backoffMillis: 5_000 };
+    cluster.start(1, { retries });
+    cluster.finish(1, 2);
+    cluster.submit(2);
+    cluster.submit(3);
+    cluster.run({ kind: "hold-job", jobId: job(3) });
+
+    const inBackoff = await metrics.text();
+    cluster.wait(5_000);
+
+    expect(inBackoff).toContain('nl_jobs{state="pending"} 3\n');
+    expect(inBackoff).toContain("nl_jobs_runnable 1\n");
+    expect(await metrics.text()).toContain("nl_jobs_runnable 2\n");
   });
 
   test("show each schedule's last success, missed runs and alerts, until it is removed", async () => {

@@ -44,7 +44,7 @@ export class Metrics {
     this.jobs = new JobMeters(this.#registry);
     this.#isLeader = isLeader;
     this.onDelivery = notificationMeters(this.#registry, view, now);
-    jobGauges(this.#registry, view);
+    jobGauges(this.#registry, view, now);
     workerGauges(this.#registry, view);
     objectStoreGauges(this.#registry, view, now);
     scheduleMeters(this.#registry, view);

@@ -60,16 +60,26 @@ tests:
   - name: jobs are stuck after a restart
     interval: 1m
     input_series:
-      - { series: 'nl_jobs{state="pending"}', values: 50x30 }
+      - { series: 'nl_jobs_runnable', values: 50x30 }
       - { series: 'nl_worker_slots{node="n1",state="used"}', values: 0x30 }
     promql_expr_test:
       - expr: count(ALERTS{alertname="NlJobsWait", alertstate="firing"}) or vector(0)
         eval_time: 25m
         exp_samples: [{ value: 1 }]
-  - name: jobs wait behind a long one
+  - name: only held jobs, their dependents and retries in backoff are pending
     interval: 1m
     input_series:
       - { series: 'nl_jobs{state="pending"}', values: 50x30 }
+      - { series: 'nl_jobs_runnable', values: 0x30 }
+      - { series: 'nl_worker_slots{node="n1",state="used"}', values: 0x30 }
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="NlJobsWait", alertstate="firing"}) or vector(0)
+        eval_time: 25m
+        exp_samples: [{ value: 0 }]
+  - name: jobs wait behind a long one
+    interval: 1m
+    input_series:
+      - { series: 'nl_jobs_runnable', values: 50x30 }
       - { series: 'nl_worker_slots{node="n1",state="used"}', values: 1x30 }
       - { series: 'nl_attempts_total', values: 1x30 }
     promql_expr_test:
@@ -79,7 +89,7 @@ tests:
   - name: short jobs run between scrapes
     interval: 1m
     input_series:
-      - { series: 'nl_jobs{state="pending"}', values: 50x30 }
+      - { series: 'nl_jobs_runnable', values: 50x30 }
       - { series: 'nl_worker_slots{node="n1",state="used"}', values: 0x30 }
       - { series: 'nl_attempts_total', values: 0+9x30 }
     promql_expr_test:

@@ -39,15 +39,15 @@ groups:
           summary: "{{ $value }} worker nodes are lost"
           action: nl node ls
       - alert: NlJobsWait
-        # Waiting behind running jobs is not an outage.
+        # Waiting behind running jobs, or for a release, a dependency or a retry, is not an outage.
         expr: >
-          max(nl_jobs{state="pending"}) > 0
+          max(nl_jobs_runnable) > 0
           unless sum(rate(nl_attempts_total[10m])) > 0
           unless max(nl_worker_slots{state="used"}) > 0
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $value }} jobs are pending, but none is running or has started for ten minutes"
+          summary: "{{ $value }} jobs are runnable, but none is running or has started for ten minutes"
           action: "See why each job is waiting: nl ps"
       - alert: NlJobsFail
         expr: >

@@ -133,6 +133,10 @@ export class PendingQueue<J extends Waiting> {
     return { due, rows: this.#kinds.rows() };
   }
 
+  countReady(now: UnixMillis): number {
+    return this.#ready.size + this.#delayedUntil(now).length;
+  }
+
   /** The number of ready jobs ahead of this job. */
   countAhead(job: J, now: UnixMillis): number {
     const others = this.#delayedUntil(now).filter((other) => byQueuePosition(other, job) < 0);

@@ -256,6 +256,10 @@ export class StateStore implements ClusterView {
     return this.#queue.kinds(now);
   }
 
+  countReady(now: UnixMillis): number {
+    return this.#queue.countReady(now);
+  }
+
   countAhead(id: JobId, now: UnixMillis): number {
     return this.#queue.countAhead(this.#known(id), now);
   }
