@@ -11,7 +11,8 @@ import {
   upload,
   waitJob,
 } from "./jobs.ts";
-import { readLogs } from "./logs.ts";
+import { readJobLogs } from "./logs.ts";
+import { callOptions, connectOptions } from "./options.ts";
 import { mapItems, runJob } from "./run.ts";
 import { Servers } from "./servers.ts";
 
@@ -20,31 +21,33 @@ export { JobError, NlError } from "./errors.ts";
 const RETRY_MILLIS = 60_000;
 const REQUEST_TIMEOUT_MILLIS = 15_000;
 
-export function connect(settings: ConnectOptions = {}): Client {
+export function connect(options?: ConnectOptions): Client {
   const { env } = process;
+  const settings = connectOptions(options);
+  const { retryMillis = RETRY_MILLIS, requestTimeoutMillis = REQUEST_TIMEOUT_MILLIS } = settings;
   const servers = new Servers({
     urls: urlsOf(settings.url ?? env["NL_URL"] ?? ""),
     token: tokenOf(settings.token ?? env["NL_TOKEN"] ?? ""),
-    ca: settings.ca ?? (env["NL_CA"] ? readFileSync(env["NL_CA"], "utf8") : undefined),
-    retryMillis: settings.retryMillis ?? RETRY_MILLIS,
-    timeoutMillis: settings.requestTimeoutMillis ?? REQUEST_TIMEOUT_MILLIS,
+    ca: caOf(settings.ca ?? (env["NL_CA"] ? readFileSync(env["NL_CA"], "utf8") : undefined)),
+    retryMillis: millisOf("retryMillis", retryMillis, 0),
+    timeoutMillis: millisOf("requestTimeoutMillis", requestTimeoutMillis, 1),
   });
   return {
-    submit: (job, options = {}) => servers.create("/v1/jobs", job, options),
-    run: (job, options = {}) => runJob(servers, job, options),
-    map: (items, job, options = {}) => mapItems(servers, { items, job }, options),
-    get: (id, options = {}) => getJob(servers, id, options),
-    wait: (id, options = {}) => waitJob(servers, id, options),
-    cancel: (id, options = {}) => cancelJob(servers, id, options),
-    logs: (id, options = {}) => readLogs(servers, id, options),
-    artifacts: (id, options = {}) => listArtifacts(servers, id, options),
-    artifact: (id, path, options = {}) => readArtifact(servers, { id, path }, options),
-    result: (id, options = {}) => readResult(servers, id, options),
-    upload: (tar, options = {}) => upload(servers, tar, options),
-    submitFlow: (flow, options = {}) => submitFlow(servers, flow, options),
-    getFlow: (name, options = {}) => getFlow(servers, name, options),
-    waitFlow: (name, options = {}) => waitFlow(servers, name, options),
-    cancelFlow: (name, options = {}) => cancelFlow(servers, name, options),
+    submit: async (job, given) => servers.create("/v1/jobs", job, callOptions(given)),
+    run: async (job, given) => runJob(servers, job, callOptions(given)),
+    map: async (items, job, given) => mapItems(servers, { items, job }, callOptions(given)),
+    get: async (id, given) => getJob(servers, id, callOptions(given)),
+    wait: async (id, given) => waitJob(servers, id, callOptions(given)),
+    cancel: async (id, given) => cancelJob(servers, id, callOptions(given)),
+    logs: (id, given) => readJobLogs(servers, id, callOptions(given)),
+    artifacts: async (id, given) => listArtifacts(servers, id, callOptions(given)),
+    artifact: async (id, path, given) => readArtifact(servers, { id, path }, callOptions(given)),
+    result: async (id, given) => readResult(servers, id, callOptions(given)),
+    upload: async (tar, given) => upload(servers, tar, callOptions(given)),
+    submitFlow: async (flow, given) => submitFlow(servers, flow, callOptions(given)),
+    getFlow: async (name, given) => getFlow(servers, name, callOptions(given)),
+    waitFlow: async (name, given) => waitFlow(servers, name, callOptions(given)),
+    cancelFlow: async (name, given) => cancelFlow(servers, name, callOptions(given)),
   };
 }
 
@@ -64,4 +67,15 @@ function tokenOf(given: NonNullable<ConnectOptions["token"]>): () => string | Pr
   if (given.trim() !== "") return () => given.trim();
   const hint = "set token or NL_TOKEN to the output of nl token create";
   throw new NlError("unauthenticated", "no token is specified", hint);
+}
+
+function caOf(pem: string | undefined): string | undefined {
+  if (pem === undefined || pem.includes("-----BEGIN ")) return pem;
+  const hint = "pass the contents of ca.pem, or set NL_CA to its path";
+  throw new NlError("invalid_argument", "ca must be a certificate in PEM format", hint);
+}
+
+function millisOf(name: string, millis: number, least: number): number {
+  if (typeof millis === "number" && millis >= least) return millis;
+  throw new NlError("invalid_argument", `${name} must be a number of at least ${least}`);
 }

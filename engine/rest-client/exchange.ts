@@ -45,6 +45,9 @@ const TRANSIENT_CODES: readonly ErrorCode[] = [
 /** Statuses with which a reverse proxy reports that the server behind it is unavailable. */
 const PROXY_STATUSES = [429, 502, 503, 504];
 
+/** A longer timer would fire at once. */
+const TIMER_MILLIS_MAX = 2 ** 31 - 1;
+
 const UNSENT =
   /^(?:ECONNREFUSED|ENOTFOUND|EAI_AGAIN|E(?:HOST|NET)UNREACH|EPROTO)$|CERT|TLS|SSL|VERIFY/;
 
@@ -99,7 +102,7 @@ function guarded<T>(step: Promise<T>, { url, signal, limitMillis }: Guard): Prom
   return new Promise<T>((resolve, reject) => {
     const onAbort = (): void => reject(signal?.reason);
     const onSilence = (): void => reject(unreachable(url, `no response in ${limitMillis} ms`));
-    const timer = setTimeout(onSilence, limitMillis);
+    const timer = setTimeout(onSilence, Math.min(limitMillis, TIMER_MILLIS_MAX));
     signal?.addEventListener("abort", onAbort);
     cleanUp = () => {
       clearTimeout(timer);

@@ -1,3 +1,4 @@
+import { NlError } from "./errors.ts";
 import type { CallOptions, FlowDocument, FlowOptions, FlowStatus } from "./index.d.ts";
 import { isFinished, waitJob } from "./jobs.ts";
 import { type Servers, segment, sleep } from "./servers.ts";
@@ -7,7 +8,12 @@ const POLL_MILLIS = 200;
 export function submitFlow(servers: Servers, flow: FlowDocument, options: FlowOptions) {
   const query = new URLSearchParams();
   for (const [name, value] of Object.entries(options.parameters ?? {})) {
-    if (value !== undefined) query.set(name, `${value}`);
+    if (value === undefined) continue;
+    if (typeof value !== "string" && typeof value !== "boolean" && !Number.isFinite(value)) {
+      const message = `parameter ${name} must be a string, a number or a boolean`;
+      throw new NlError("invalid_argument", message, "use JSON.stringify for other values");
+    }
+    query.set(name, `${value}`);
   }
   return servers.create(`/v1/flows?${query}`, flow, options);
 }

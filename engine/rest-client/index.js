@@ -60,6 +60,7 @@ var TRANSIENT_CODES = [
   "disk_failed"
 ];
 var PROXY_STATUSES = [429, 502, 503, 504];
+var TIMER_MILLIS_MAX = 2 ** 31 - 1;
 var UNSENT = /^(?:ECONNREFUSED|ENOTFOUND|EAI_AGAIN|E(?:HOST|NET)UNREACH|EPROTO)$|CERT|TLS|SSL|VERIFY/;
 async function* exchange(target, request) {
   const { signal, body, pausesMillis = 0 } = request;
@@ -108,7 +109,7 @@ function guarded(step, { url, signal, limitMillis }) {
   return new Promise((resolve, reject) => {
     const onAbort = () => reject(signal?.reason);
     const onSilence = () => reject(unreachable(url, `no response in ${limitMillis} ms`));
-    const timer = setTimeout(onSilence, limitMillis);
+    const timer = setTimeout(onSilence, Math.min(limitMillis, TIMER_MILLIS_MAX));
     signal?.addEventListener("abort", onAbort);
     cleanUp = () => {
       clearTimeout(timer);
@@ -298,6 +299,10 @@ async function readResult(servers, id, options) {
   }
 }
 async function upload(servers, body, { signal }) {
+  if (!ArrayBuffer.isView(body)) {
+    const hint = "create one with tar -cf, and pass its contents as a Uint8Array";
+    throw new NlError("invalid_argument", "upload takes the bytes of a tar archive", hint);
+  }
   const hash = createHash("sha256").update(body).digest("hex");
   await servers.json({
     method: "POST",
@@ -315,8 +320,13 @@ var POLL_MILLIS = 200;
 function submitFlow(servers, flow, options) {
   const query = new URLSearchParams;
   for (const [name, value] of Object.entries(options.parameters ?? {})) {
-    if (value !== undefined)
-      query.set(name, `${value}`);
+    if (value === undefined)
+      continue;
+    if (typeof value !== "string" && typeof value !== "boolean" && !Number.isFinite(value)) {
+      const message = `parameter ${name} must be a string, a number or a boolean`;
+      throw new NlError("invalid_argument", message, "use JSON.stringify for other values");
+    }
+    query.set(name, `${value}`);
   }
   return servers.create(`/v1/flows?${query}`, flow, options);
 }
@@ -345,6 +355,20 @@ async function cancelFlow(servers, name, options) {
 // engine/rest-client/logs.ts
 import { StringDecoder } from "node:string_decoder";
 var BEAT_MILLIS = 1e4;
+async function* readJobLogs(servers, id, options) {
+  let isEmpty = true;
+  for await (const chunk of readLogs(servers, id, options)) {
+    isEmpty = false;
+    yield chunk;
+  }
+  if (!isEmpty)
+    return;
+  const job = await getJob(servers, id, options);
+  if (!job.spec?.array || job.array !== undefined)
+    return;
+  const hint = `read each element, such as ${job.id}/0`;
+  throw new NlError("invalid_argument", `job ${job.id} is an array, and has no output`, hint);
+}
 async function* readLogs(servers, id, { follow = false, stream, attempt = 0, signal }) {
   const query = new URLSearchParams({ follow: `${follow}`, attempt: `${attempt}` });
   if (stream !== undefined)
@@ -365,13 +389,18 @@ async function* readLogs(servers, id, { follow = false, stream, attempt = 0, sig
     query.set("since", position ?? "");
     yield chunkOf(JSON.parse(data), decoders);
   }
+  for (const { decoder, ...source } of decoders.values()) {
+    const text = decoder.end();
+    if (text !== "")
+      yield { ...source, data: Buffer.alloc(0), text, skippedBytes: 0 };
+  }
 }
 function chunkOf(output, decoders) {
   const { attempt, skippedBytes } = output;
   const stream = output.stream === "stderr" ? "stderr" : "stdout";
   const data = Buffer.from(output.data, "base64");
-  const decoder = decoders.get(`${attempt} ${stream}`) ?? new StringDecoder("utf8");
-  decoders.set(`${attempt} ${stream}`, decoder);
+  const decoder = decoders.get(`${attempt} ${stream}`)?.decoder ?? new StringDecoder("utf8");
+  decoders.set(`${attempt} ${stream}`, { attempt, stream, decoder });
   return { attempt, stream, data, text: decoder.write(data), skippedBytes };
 }
 async function* eventsUntilEnd(body, follow) {
@@ -399,6 +428,36 @@ async function* eventsOf(body) {
       yield Object.fromEntries(fields.map(([, name, value]) => [name, value]));
     }
   }
+}
+
+// engine/rest-client/options.ts
+var CONNECT_NAMES = {
+  url: true,
+  token: true,
+  ca: true,
+  retryMillis: true,
+  requestTimeoutMillis: true
+};
+var CALL_NAMES = {
+  signal: true,
+  idempotencyKey: true,
+  check: true,
+  maxParallel: true,
+  parameters: true,
+  follow: true,
+  stream: true,
+  attempt: true
+};
+var connectOptions = (given = {}) => known(given, CONNECT_NAMES);
+var callOptions = (given) => known(given ?? {}, CALL_NAMES);
+function known(given, names) {
+  if (typeof given !== "object")
+    throw new NlError("invalid_argument", "options must be an object");
+  const unknown = Object.keys(given).find((name) => !Object.hasOwn(names, name));
+  if (unknown === undefined)
+    return given;
+  const hint = `known options: ${Object.keys(names).join(", ")}`;
+  throw new NlError("invalid_argument", `unknown option ${unknown}`, hint);
 }
 
 // engine/rest-client/run.ts
@@ -553,31 +612,33 @@ function describeFailure({ state, exitCode, reason, stderr, missingBytes }) {
 // engine/rest-client/connect.ts
 var RETRY_MILLIS = 60000;
 var REQUEST_TIMEOUT_MILLIS = 15000;
-function connect(settings = {}) {
+function connect(options) {
   const { env } = process;
+  const settings = connectOptions(options);
+  const { retryMillis = RETRY_MILLIS, requestTimeoutMillis = REQUEST_TIMEOUT_MILLIS } = settings;
   const servers = new Servers({
     urls: urlsOf(settings.url ?? env["NL_URL"] ?? ""),
     token: tokenOf(settings.token ?? env["NL_TOKEN"] ?? ""),
-    ca: settings.ca ?? (env["NL_CA"] ? readFileSync(env["NL_CA"], "utf8") : undefined),
-    retryMillis: settings.retryMillis ?? RETRY_MILLIS,
-    timeoutMillis: settings.requestTimeoutMillis ?? REQUEST_TIMEOUT_MILLIS
+    ca: caOf(settings.ca ?? (env["NL_CA"] ? readFileSync(env["NL_CA"], "utf8") : undefined)),
+    retryMillis: millisOf("retryMillis", retryMillis, 0),
+    timeoutMillis: millisOf("requestTimeoutMillis", requestTimeoutMillis, 1)
   });
   return {
-    submit: (job, options = {}) => servers.create("/v1/jobs", job, options),
-    run: (job, options = {}) => runJob(servers, job, options),
-    map: (items, job, options = {}) => mapItems(servers, { items, job }, options),
-    get: (id, options = {}) => getJob(servers, id, options),
-    wait: (id, options = {}) => waitJob(servers, id, options),
-    cancel: (id, options = {}) => cancelJob(servers, id, options),
-    logs: (id, options = {}) => readLogs(servers, id, options),
-    artifacts: (id, options = {}) => listArtifacts(servers, id, options),
-    artifact: (id, path, options = {}) => readArtifact(servers, { id, path }, options),
-    result: (id, options = {}) => readResult(servers, id, options),
-    upload: (tar, options = {}) => upload(servers, tar, options),
-    submitFlow: (flow, options = {}) => submitFlow(servers, flow, options),
-    getFlow: (name, options = {}) => getFlow(servers, name, options),
-    waitFlow: (name, options = {}) => waitFlow(servers, name, options),
-    cancelFlow: (name, options = {}) => cancelFlow(servers, name, options)
+    submit: async (job, given) => servers.create("/v1/jobs", job, callOptions(given)),
+    run: async (job, given) => runJob(servers, job, callOptions(given)),
+    map: async (items, job, given) => mapItems(servers, { items, job }, callOptions(given)),
+    get: async (id, given) => getJob(servers, id, callOptions(given)),
+    wait: async (id, given) => waitJob(servers, id, callOptions(given)),
+    cancel: async (id, given) => cancelJob(servers, id, callOptions(given)),
+    logs: (id, given) => readJobLogs(servers, id, callOptions(given)),
+    artifacts: async (id, given) => listArtifacts(servers, id, callOptions(given)),
+    artifact: async (id, path, given) => readArtifact(servers, { id, path }, callOptions(given)),
+    result: async (id, given) => readResult(servers, id, callOptions(given)),
+    upload: async (tar, given) => upload(servers, tar, callOptions(given)),
+    submitFlow: async (flow, given) => submitFlow(servers, flow, callOptions(given)),
+    getFlow: async (name, given) => getFlow(servers, name, callOptions(given)),
+    waitFlow: async (name, given) => waitFlow(servers, name, callOptions(given)),
+    cancelFlow: async (name, given) => cancelFlow(servers, name, callOptions(given))
   };
 }
 function urlsOf(given) {
@@ -598,6 +659,17 @@ function tokenOf(given) {
     return () => given.trim();
   const hint = "set token or NL_TOKEN to the output of nl token create";
   throw new NlError("unauthenticated", "no token is specified", hint);
+}
+function caOf(pem) {
+  if (pem === undefined || pem.includes("-----BEGIN "))
+    return pem;
+  const hint = "pass the contents of ca.pem, or set NL_CA to its path";
+  throw new NlError("invalid_argument", "ca must be a certificate in PEM format", hint);
+}
+function millisOf(name, millis, least) {
+  if (typeof millis === "number" && millis >= least)
+    return millis;
+  throw new NlError("invalid_argument", `${name} must be a number of at least ${least}`);
 }
 export {
   JobError,

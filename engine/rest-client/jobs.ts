@@ -65,6 +65,10 @@ export async function readResult(servers: Servers, id: string, options: CallOpti
 }
 
 export async function upload(servers: Servers, body: Uint8Array, { signal }: CallOptions) {
+  if (!ArrayBuffer.isView(body)) {
+    const hint = "create one with tar -cf, and pass its contents as a Uint8Array";
+    throw new NlError("invalid_argument", "upload takes the bytes of a tar archive", hint);
+  }
   const hash = createHash("sha256").update(body).digest("hex");
   await servers.json({
     method: "POST",

@@ -1,8 +1,9 @@
 import { StringDecoder } from "node:string_decoder";
 import type { Problem } from "../../proto/openapi.js";
+import { NlError } from "./errors.ts";
 import { problemError, type Request, TransientError } from "./exchange.ts";
 import type { LogChunk, LogOptions } from "./index.d.ts";
-import { jobPath } from "./jobs.ts";
+import { getJob, jobPath } from "./jobs.ts";
 import type { Servers } from "./servers.ts";
 
 /** A server-sent event. A keep-alive comment is an event without a name. */
@@ -13,8 +14,24 @@ type OutputEvent = Pick<LogChunk, "attempt" | "skippedBytes"> & {
   readonly data: string;
 };
 
+type Decoding = Pick<LogChunk, "attempt" | "stream"> & { readonly decoder: StringDecoder };
+
 /** The interval of a server's keep-alive comments. */
 const BEAT_MILLIS = 10_000;
+
+/** Like `readLogs`, but rejects an array, whose own output is always empty. */
+export async function* readJobLogs(servers: Servers, id: string, options: LogOptions) {
+  let isEmpty = true;
+  for await (const chunk of readLogs(servers, id, options)) {
+    isEmpty = false;
+    yield chunk;
+  }
+  if (!isEmpty) return;
+  const job = await getJob(servers, id, options);
+  if (!job.spec?.array || job.array !== undefined) return;
+  const hint = `read each element, such as ${job.id}/0`;
+  throw new NlError("invalid_argument", `job ${job.id} is an array, and has no output`, hint);
+}
 
 export async function* readLogs(
   servers: Servers,
@@ -30,7 +47,7 @@ export async function* readLogs(
     pausesMillis: BEAT_MILLIS,
     signal,
   });
-  const decoders = new Map<string, StringDecoder>();
+  const decoders = new Map<string, Decoding>();
   const events = servers.stream(request, (body) => eventsUntilEnd(body, follow));
   for await (const { id: position, event, data = "" } of events) {
     if (event !== "output") continue;
@@ -39,14 +56,19 @@ export async function* readLogs(
     query.set("since", position ?? "");
     yield chunkOf(JSON.parse(data) as OutputEvent, decoders);
   }
+  for (const { decoder, ...source } of decoders.values()) {
+    // The output ended within a character.
+    const text = decoder.end();
+    if (text !== "") yield { ...source, data: Buffer.alloc(0), text, skippedBytes: 0 };
+  }
 }
 
-function chunkOf(output: OutputEvent, decoders: Map<string, StringDecoder>): LogChunk {
+function chunkOf(output: OutputEvent, decoders: Map<string, Decoding>): LogChunk {
   const { attempt, skippedBytes } = output;
   const stream = output.stream === "stderr" ? "stderr" : "stdout";
   const data = Buffer.from(output.data, "base64");
-  const decoder = decoders.get(`${attempt} ${stream}`) ?? new StringDecoder("utf8");
-  decoders.set(`${attempt} ${stream}`, decoder);
+  const decoder = decoders.get(`${attempt} ${stream}`)?.decoder ?? new StringDecoder("utf8");
+  decoders.set(`${attempt} ${stream}`, { attempt, stream, decoder });
   return { attempt, stream, data, text: decoder.write(data), skippedBytes };
 }
 

@@ -37,6 +37,17 @@ async function runsJobs(): Promise<void> {
   await assert.rejects(nl.get("000000000000"), NlError);
 }
 
+async function readsAllOutput(): Promise<void> {
+  const cut = await nl.run({ ...small, run: String.raw`printf 'a\342\202'` });
+  const array = await nl.submit({ ...small, run: "echo a", array: { count: 1 } });
+
+  let read = "";
+  for await (const { text } of nl.logs(cut.id)) read += text;
+
+  assert.equal(read, "a\ufffd");
+  await assert.rejects(nl.logs(array, { follow: true }).next(), /is an array/);
+}
+
 async function mapsItems(): Promise<void> {
   const job = { ...small, run: 'echo "<$NL_ARRAY_ITEM>"; [ "$NL_ARRAY_ITEM" != 2 ]' };
   const outcomes = await nl.map(["a; b", 2, ""], job, { maxParallel: 1, check: false });
@@ -111,13 +122,17 @@ async function faultyProxy(onResponse: (data: Buffer, client: Socket) => void): 
 
 async function submitsOnceIfResponsesAreLost(): Promise<void> {
   const created: string[] = [];
-  const record = (data: Buffer) => created.push(...(/(?<="id":")\w+/.exec(`${data}`) ?? []));
-  const closing = await faultyProxy((data, client) => record(data) > 0 && client.destroy());
-  const silent = await faultyProxy(record);
-  const url = [closing, silent, `http://127.0.0.1:${httpPort}`];
+  const silent = await faultyProxy(() => {});
+  const losing = await faultyProxy((data, client) => {
+    const id = /(?<="id":")\w+/.exec(`${data}`)?.[0];
+    if (id !== undefined && created.push(id) === 1) client.destroy();
+    else client.write(data);
+  });
+  const hurried = connect({ url: [silent, losing], requestTimeoutMillis: 1_000 });
 
-  const id = await connect({ url, requestTimeoutMillis: 1_000 }).submit({ ...small, run: "true" });
+  const id = await hurried.submit({ ...small, run: "true" });
 
+  assert(created.length > 1);
   assert.deepEqual(new Set(created), new Set([id]));
 }
 
@@ -163,6 +178,7 @@ async function followsThroughFailover(): Promise<void> {
 
 await Promise.all([
   runsJobs(),
+  readsAllOutput(),
   mapsItems(),
   fetchesFiles(),
   runsFlows(),
