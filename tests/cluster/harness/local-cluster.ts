@@ -15,9 +15,8 @@ import { until } from "./until.ts";
 
 const PORTS_FROM = 10_000;
 const PORTS_SPAN = 20_000;
-const PORT_STEP = 20;
-/** gRPC ports and the HTTPS ports ten above them, including those of nodes that join or move. */
-const PORTS_NEEDED = 20;
+/** Ten each for gRPC, HTTPS and loopback HTTP, including those of nodes that join or move. */
+const PORTS_NEEDED = 30;
 const HTTP_OFFSET = 10;
 /** The maximum number of test files that run concurrently. */
 const LANES_MAX = 4;
@@ -245,8 +244,8 @@ type How = { readonly portBase: number; readonly program: readonly string[] };
 
 async function freePorts(): Promise<number> {
   // Ports are not reserved until the nodes run, so concurrent files use disjoint ranges.
-  const step = LANES_MAX * PORT_STEP;
-  const own = (Number(process.env["BUN_TEST_WORKER_ID"] ?? 0) % LANES_MAX) * PORT_STEP;
+  const step = LANES_MAX * PORTS_NEEDED;
+  const own = (Number(process.env["BUN_TEST_WORKER_ID"] ?? 0) % LANES_MAX) * PORTS_NEEDED;
   const from = PORTS_FROM + own + Math.floor((Math.random() * PORTS_SPAN) / step) * step;
   const first = await findFreePorts(from, PORTS_NEEDED, step);
   if (first === null) throw new Error("no free ports for a cluster");
