@@ -7,6 +7,7 @@ import { type Browser, chromium } from "playwright-core";
 import { freePorts, LiveCluster, value } from "../../engine/api/testing/live-cluster.ts";
 import type { JobId, NodeId, UnixMillis } from "../../engine/model/ids.ts";
 import { issueNodeCertificate } from "../../engine/security/certificates/certificates.ts";
+import { until } from "../cluster/harness/until.ts";
 import { isMissing, toolPath } from "../support/requirements.ts";
 
 /** The dashboard in Chromium behind nginx, which is configured with the manual's own example. */
@@ -93,6 +94,7 @@ describe.skipIf(isMissing("nginx", "chromium"))("behind nginx, under a path pref
     await page.waitForURL(`${base}/jobs/*`);
     await page.reload();
     await page.getByText("running").first().waitFor();
+    await until("the task runs", () => cluster.nodes.some(({ tasks }) => tasks.running.length > 0));
     for (const { tasks } of cluster.nodes) {
       for (const id of tasks.running) tasks.write(id, "while it runs\n");
     }

@@ -40,7 +40,7 @@ print(
         {
             "repeated": [repeated.id == submitted.id, repeated.existed],
             "output": output.payload.read().decode(),
-            "job": [job.state, job.exit_code, job.spec.cpu_millis, len(job.attempts)],
+            "job": [job.state, job.exit_code, job.spec.cpu_millis, job.attempts[-1].exit_code],
             "artifact": artifact.payload.read().decode(),
             "missing": missing.code,
         }

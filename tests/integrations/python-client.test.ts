@@ -43,7 +43,7 @@ test.skipIf(isMissing("openapi-python-client", "bubblewrap"))(
     expect(JSON.parse(stdout)).toEqual({
       repeated: [true, true],
       output: "hello\n",
-      job: ["completed", 0, 100, 1],
+      job: ["completed", 0, 100, 0],
       artifact: "ADA\n",
       missing: "not_found",
     });

@@ -99,8 +99,7 @@ slow%: ; @echo partial >$@; sleep 600
     running.signal("SIGINT");
     await running.outcome;
 
-    const states = (await jobs(2, "--command", "sleep 600")).map(({ state }) => state);
-    expect(states).toEqual(["cancelled", "cancelled"]);
+    await jobs(2, "--command", "sleep 600", "--state", "cancelled");
     expect(written()).toEqual([]);
   });
 });
@@ -132,11 +131,13 @@ describe.skipIf(isMissing("bubblewrap"))("in a sandbox", () => {
       CLIENT_KEY_PEM: read(admin, "ci/client-key.pem"),
     };
     const checkout = project("ci", { "test.sh": "echo testing; echo '<a/>' >report.xml; exit 3" });
+    const stuck = project("ci-endless", { "test.sh": "echo started; sleep 601" });
 
     const failing = start(step.run, checkout, env);
-    const endless = start(step.run, project("ci-endless", { "test.sh": "sleep 601" }), env);
+    const endless = start(`exec >../ci.log\n${step.run}`, stuck, env);
     const failed = await failing.outcome;
-    await jobs(1, "--command", "test.sh", "--state", "running");
+    // The job may already run before the step has set its trap.
+    await until("the step follows its job", () => read(lab.directory, "ci.log") !== "");
     endless.signal("SIGINT");
 
     expect(env).toContainKeys(Object.keys(step.env) as (keyof typeof env)[]);
@@ -178,7 +179,6 @@ rule slow:
 
     const [slow] = await jobs(1, "--name", "slow", "--state", "cancelled");
     expect((await cluster.nl(["status", slow?.id ?? ""])).stdout).toBe("failed\n");
-    running.signal("SIGKILL");
   });
 
   test("polls through a leader change, and reports a finished and a failed rule", async () => {

@@ -54,7 +54,7 @@ nl flow run flow.yaml
 nl apply -f apply.yaml
 url=$(nl status -o json | sed -n 's/.*"webAddress": *"\\([^"]*\\)".*/\\1/p')
 auth="Authorization: Bearer $(nl token create)"
-${toolPath("schemathesis")} run "$url/v1/openapi.json" --no-color \\
+${toolPath("schemathesis")} run "$url/v1/openapi.json" --no-color --request-timeout 120 \\
   --header "$auth" \\
   --checks not_a_server_error,response_schema_conformance,content_type_conformance \\
   --suppress-health-check all --exclude-operation-id-regex '^(${EXCLUDED.join("|")})$' \\

@@ -8,6 +8,7 @@ import { completeLogin, type OpenIdProvider, startProvider } from "./openid-prov
 
 const ANN = "Ann.Lee+nl@corp.example";
 const SECRET = "s3cret+/ =";
+const PROMPT = /^open (\S+)(?: and enter (\S+))?\n/m;
 
 const lab = new Lab();
 let cluster: LocalCluster;
@@ -54,10 +55,11 @@ async function logIn(laptop: string, login: string, ...flags: string[]): Promise
   const child = Bun.spawn([...(await program()), ...words], { env, stderr: "pipe" });
   let printed = "";
   for await (const chunk of child.stderr) {
-    const text = Buffer.from(chunk).toString();
-    printed += text;
-    const [, url, user_code = ""] = /^open (\S+)(?: and enter (\S+))?/.exec(text) ?? [];
-    if (url !== undefined) await completeLogin(url, { login, password: "any", user_code });
+    const hasOpened = PROMPT.test(printed);
+    printed += Buffer.from(chunk).toString();
+    const [, url, user_code = ""] = PROMPT.exec(printed) ?? [];
+    if (url === undefined || hasOpened) continue;
+    await completeLogin(url, { login, password: "any", user_code });
   }
   return printed;
 }
