@@ -1,22 +1,35 @@
-import { afterAll, expect, test } from "bun:test";
+import { afterAll, beforeEach, expect, test } from "bun:test";
 import { connect } from "./connect.ts";
 
-/** Mistakes that the compiler does not see, above all in JavaScript. */
+/** What a real cluster does too rarely or too slowly for `tests/integrations`. */
 
+/** Longer than a timer that has overflowed. */
 const DELAY_MILLIS = 20;
+
+let responses: string[] = [];
+let requests: string[] = [];
 const server = Bun.serve({
   hostname: "127.0.0.1",
   port: 0,
-  // Slower than a timer that has overflowed.
-  fetch: () => Bun.sleep(DELAY_MILLIS).then(() => Response.json({ api: 1, id: "a", job: {} })),
+  async fetch({ url }) {
+    requests.push(url.slice(new URL(url).origin.length));
+    await Bun.sleep(DELAY_MILLIS);
+    return new Response(responses.shift() ?? json({ id: "a" }));
+  },
+});
+beforeEach(() => {
+  responses = [];
+  requests = [];
 });
 afterAll(() => server.stop(true));
 
-const settings = { url: server.url.href, token: "t", retryMillis: 0 };
+const json = (fields: object): string => JSON.stringify({ api: 1, ...fields });
+const settings = { url: server.url.href, token: "t" };
 const nl = connect(settings);
 const job = { run: "true" };
 const untyped = (value: unknown) => value as never;
 
+// The compiler does not see these mistakes in JavaScript.
 test.each<[string, () => unknown]>([
   ["unknown option max_parallel", () => nl.map([], job, untyped({ max_parallel: 1 }))],
   ["unknown option idempotency_key", () => nl.submit(job, untyped({ idempotency_key: "k" }))],
@@ -46,7 +59,40 @@ test("one object of options can be passed to every method", async () => {
 });
 
 test("an infinite timeout waits for the response", async () => {
-  const patient = connect({ ...settings, requestTimeoutMillis: Number.POSITIVE_INFINITY });
+  const patient = connect({ ...settings, requestTimeoutMillis: Infinity, retryMillis: 0 });
 
   expect(await patient.submit(job)).toBe("a");
+});
+
+test("requests keep the path prefix of the URL", async () => {
+  await connect({ ...settings, url: `${server.url.href}nl/` }).submit(job);
+
+  expect(requests).toEqual(["/nl/v1/jobs"]);
+});
+
+test("wait continues after the server's time limit", async () => {
+  responses = ["running", "failed"].map((state) => json({ job: { id: "abcd", state } }));
+
+  expect((await nl.wait("abcd")).state).toBe("failed");
+});
+
+test("waitFlow continues between two steps, with the same flow", async () => {
+  responses = ["running", "failed"].map((state) => json({ flow: { id: "f1", state }, steps: [] }));
+
+  const { flow } = await nl.waitFlow("nightly");
+
+  expect([flow?.state, requests.at(-1)]).toEqual(["failed", "/v1/flows/f1"]);
+});
+
+test("logs resumes with its options if a proxy ends the response early", async () => {
+  const output = (id: string, text: string): string => {
+    const data = { attempt: 2, stream: "stderr", skippedBytes: 0, data: btoa(text) };
+    return `event: output\nid: ${id}\ndata: ${JSON.stringify(data)}\n\n`;
+  };
+  responses = [output("2.1", "a"), `${output("2.2", "b")}event: end\n\n`];
+
+  const chunks = await Array.fromAsync(nl.logs("abcd", { attempt: 2, stream: "stderr" }));
+
+  expect(chunks.map(({ text }) => text)).toEqual(["a", "b"]);
+  expect(requests.at(-1)).toEndWith("attempt=2&stream=stderr&since=2.1");
 });

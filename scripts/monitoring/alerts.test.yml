@@ -1,6 +1,24 @@
 # promtool test rules alerts.test.yml
 rule_files: [alerts.yml]
 tests:
+  - name: a healthy cluster raises no alert
+    interval: 1m
+    input_series:
+      - { series: 'up{job="nl",instance="a"}', values: 1x70 }
+      - { series: 'up{job="other",instance="b"}', values: 0x70 }
+      - { series: 'nl_raft_is_leader{instance="a"}', values: 1x70 }
+      - { series: 'nl_ready{instance="a"}', values: 1x70 }
+      - { series: 'nl_disk_ok', values: 1x70 }
+      - { series: 'nl_workers{state="ready"}', values: 3x70 }
+      - { series: 'nl_workers{state="lost"}', values: 0x70 }
+      - { series: 'nl_raft_leader_changes_total', values: 0+0.1x70 }
+      - { series: 'nl_certificate_ends_seconds{of="node"}', values: 31536000x70 }
+      - { series: 'nl_latency_seconds{of="log_write",quantile="0.99"}', values: 0.01x70 }
+      - { series: 'nl_notification_receivers_failing', values: 0x70 }
+    promql_expr_test:
+      - expr: ALERTS
+        eval_time: 65m
+        exp_samples: []
   - name: all servers are down
     interval: 1m
     input_series:

@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, describe, expect, test } from "bun:test";
+import { afterAll, beforeAll, describe, expect, setDefaultTimeout, test } from "bun:test";
 import { mkdtemp, rm } from "node:fs/promises";
 import { connect } from "node:net";
 import { tmpdir } from "node:os";
@@ -14,6 +14,10 @@ import { isMissing, toolPath } from "../support/requirements.ts";
 
 const manual = await Bun.file(join(import.meta.dir, "../../cmd/help/dashboard.md")).text();
 const QUIET = ["--no-first-run", "--disable-background-networking", "--disable-component-update"];
+
+/** Starting Chromium and bundling the dashboard take most of a minute on a busy machine. */
+const STEP_MILLIS = 120_000;
+setDefaultTimeout(2 * STEP_MILLIS);
 
 let directory = "";
 let cluster: LiveCluster;
@@ -81,6 +85,7 @@ describe.skipIf(isMissing("nginx", "chromium"))("behind nginx, under a path pref
 
   test("a user logs in, submits a job and follows it, without leaving the prefix", async () => {
     const page = await browser.newPage({ ignoreHTTPSErrors: true });
+    page.setDefaultTimeout(STEP_MILLIS);
     const wrong: string[] = [];
     page.on("response", (response) => {
       const url = response.url();

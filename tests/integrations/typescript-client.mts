@@ -56,6 +56,7 @@ async function mapsItems(): Promise<void> {
     outcomes.map(({ state, stdout }) => `${state} ${stdout}`),
     ["completed <a; b>\n", "failed <2>\n", "completed <>\n"],
   );
+  assert.equal((await nl.get(outcomes[0]?.id ?? "")).spec?.array?.maxParallel, 1);
   await assert.rejects(nl.map([1, 2], job), /1 of 2 items failed/);
   await assert.rejects(nl.map(["a\0b"], job), /item 0/);
   assert.deepEqual(await nl.map([], job), []);
