@@ -6,7 +6,7 @@ import { connect } from "./connect.ts";
 /** Longer than a timer that has overflowed. */
 const DELAY_MILLIS = 20;
 
-let responses: string[] = [];
+let responses: (string | Response)[] = [];
 let requests: string[] = [];
 const server = Bun.serve({
   hostname: "127.0.0.1",
@@ -14,7 +14,8 @@ const server = Bun.serve({
   async fetch({ url }) {
     requests.push(url.slice(new URL(url).origin.length));
     await Bun.sleep(DELAY_MILLIS);
-    return new Response(responses.shift() ?? json({ id: "a" }));
+    const response = responses.shift() ?? json({ id: "a" });
+    return typeof response === "string" ? new Response(response) : response;
   },
 });
 beforeEach(() => {
@@ -95,4 +96,26 @@ test("logs resumes with its options if a proxy ends the response early", async (
 
   expect(chunks.map(({ text }) => text)).toEqual(["a", "b"]);
   expect(requests.at(-1)).toEndWith("attempt=2&stream=stderr&since=2.1");
+});
+
+test("run reports a lost node as the job's failure, without waiting for that node", async () => {
+  const attempts = [{ state: "lost", startedAt: "2026-01-01T00:00:00Z" }];
+  const lost = { id: "abcd", state: "failed", reason: "node-lost", exitCode: null, attempts };
+  responses = [json(lost), json({ job: lost }), "event: end\n\n"];
+
+  await expect(nl.run(job)).rejects.toThrow("job abcd failed (node-lost)");
+
+  expect(requests.at(-1)).toContain("follow=true");
+});
+
+test("a server's explanation is reported, and not that the last server tried is down", async () => {
+  const problem = { type: "urn:nl:error:no_leader", code: "no_leader", detail: "no leader" };
+  responses = [Response.json(problem, { status: 503 })];
+  const stopped = Bun.serve({ hostname: "127.0.0.1", port: 0, fetch: () => new Response() });
+  const url = [server.url.href, stopped.url.href];
+  await stopped.stop(true);
+
+  const getting = connect({ ...settings, url, retryMillis: 0 }).get("abcd");
+
+  await expect(getting).rejects.toMatchObject({ code: "no_leader" });
 });

@@ -154,6 +154,7 @@ class Servers {
   }
   async* stream(build, read) {
     const { urls, token, ca, timeoutMillis } = this.#settings;
+    let cause = null;
     for (let failures = 0, failingSince = 0;; ) {
       const [at, request] = [this.#current, build()];
       const target = { url: urls[at], token: await token(), ca, timeoutMillis };
@@ -161,6 +162,7 @@ class Servers {
         for await (const item of read(exchange(target, request))) {
           this.#hasConnected = true;
           failures = 0;
+          cause = null;
           yield item;
         }
         return;
@@ -168,9 +170,10 @@ class Servers {
         if (!(error instanceof TransientError))
           throw error;
         this.#moveOn(at, error);
+        cause = clearerOf(cause, error);
         if (failures++ === 0)
           failingSince = performance.now();
-        await sleep(this.#backoff(error, failures, failingSince), request.signal);
+        await sleep(this.#backoff(cause, failures, failingSince), request.signal);
       }
     }
   }
@@ -244,6 +247,9 @@ function sleep(millis, signal) {
     if (signal?.aborted)
       finish();
   });
+}
+function clearerOf(earlier, latest) {
+  return earlier !== null && latest.isUnsent ? earlier : latest;
 }
 async function* concatenated(body) {
   const chunks = [];
@@ -574,12 +580,13 @@ var SKIPPED = {
 async function outcomeOf(servers, job, { signal }) {
   const output = { stdout: [], stderr: [] };
   let skippedBytes = 0;
-  for await (const chunk of readLogs(servers, job.id, { signal })) {
+  const last = job.attempts.findLast(({ startedAt }) => startedAt !== null);
+  const follow = last?.state === "lost";
+  for await (const chunk of readLogs(servers, job.id, { follow, signal })) {
     output[chunk.stream].push(chunk.data);
     skippedBytes += chunk.skippedBytes;
   }
   const [stdout, stderr] = [Buffer.concat(output.stdout), Buffer.concat(output.stderr)];
-  const last = job.attempts.findLast(({ startedAt }) => startedAt !== null);
   const writtenBytes = (last?.stdoutBytes ?? 0) + (last?.stderrBytes ?? 0);
   return {
     id: job.id,

@@ -147,12 +147,14 @@ const SKIPPED: Omit<Outcome, "id"> = {
 async function outcomeOf(servers: Servers, job: Job, { signal }: CallOptions): Promise<Outcome> {
   const output: Record<"stdout" | "stderr", Uint8Array[]> = { stdout: [], stderr: [] };
   let skippedBytes = 0;
-  for await (const chunk of readLogs(servers, job.id, { signal })) {
+  const last = job.attempts.findLast(({ startedAt }) => startedAt !== null);
+  // Only a following read ends without an error if the attempt's node stays away.
+  const follow = last?.state === "lost";
+  for await (const chunk of readLogs(servers, job.id, { follow, signal })) {
     output[chunk.stream].push(chunk.data);
     skippedBytes += chunk.skippedBytes;
   }
   const [stdout, stderr] = [Buffer.concat(output.stdout), Buffer.concat(output.stderr)];
-  const last = job.attempts.findLast(({ startedAt }) => startedAt !== null);
   const writtenBytes = (last?.stdoutBytes ?? 0) + (last?.stderrBytes ?? 0);
   return {
     id: job.id,

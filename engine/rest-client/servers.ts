@@ -33,6 +33,7 @@ export class Servers {
     read: (body: AsyncIterable<Buffer>) => AsyncIterable<T>,
   ): AsyncGenerator<T> {
     const { urls, token, ca, timeoutMillis } = this.#settings;
+    let cause: TransientError | null = null;
     for (let failures = 0, failingSince = 0; ; ) {
       const [at, request] = [this.#current, build()];
       const target = { url: urls[at] as URL, token: await token(), ca, timeoutMillis };
@@ -40,14 +41,16 @@ export class Servers {
         for await (const item of read(exchange(target, request))) {
           this.#hasConnected = true;
           failures = 0;
+          cause = null;
           yield item;
         }
         return;
       } catch (error) {
         if (!(error instanceof TransientError)) throw error;
         this.#moveOn(at, error);
+        cause = clearerOf(cause, error);
         if (failures++ === 0) failingSince = performance.now();
-        await sleep(this.#backoff(error, failures, failingSince), request.signal);
+        await sleep(this.#backoff(cause, failures, failingSince), request.signal);
       }
     }
   }
@@ -125,6 +128,11 @@ export function sleep(millis: number, signal: AbortSignal | undefined): Promise<
     signal?.addEventListener("abort", finish);
     if (signal?.aborted) finish();
   });
+}
+
+/** A server that is down explains less than one that has responded. */
+function clearerOf(earlier: TransientError | null, latest: TransientError): TransientError {
+  return earlier !== null && latest.isUnsent ? earlier : latest;
 }
 
 async function* concatenated(body: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
