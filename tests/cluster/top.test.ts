@@ -31,11 +31,13 @@ describe.skipIf(isMissing("tmux"))("nl top at 80×24", () => {
   test("shows the leader, the members and the jobs", async () => {
     const leader = await cluster.leader();
 
-    const screen = await terminal.untilShows(/live via n\d/);
+    // The status, the members and the jobs arrive separately.
+    await terminal.untilShows(new RegExp(`▲ leader ${leader}.*live via n\\d`));
+    for (const id of cluster.nodeIds) {
+      await terminal.untilShows(new RegExp(`${id} .*(leader|follower)`));
+    }
     const full = await terminal.untilShows(new RegExp(`${running}.*running`));
 
-    expect(screen).toContain(`▲ leader ${leader}`);
-    for (const id of cluster.nodeIds) expect(full).toMatch(new RegExp(`${id} .*(leader|follower)`));
     expect(full).toMatch(new RegExp(`${done} quick .*completed`));
     expect(full.split("\n").every((line) => Bun.stringWidth(line) <= 80)).toBe(true);
     expect(await terminal.isAlternate()).toBe(true);
