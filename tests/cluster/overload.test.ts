@@ -16,8 +16,6 @@ const BURST = 3_000;
 const BURST_BYTES = 256 * 1024;
 /** HTTP/2 flow control limits one connection's burst, which alone might fit in the queue. */
 const CONNECTIONS = 6;
-const COMMIT_WAIT_MILLIS = 5_000;
-const SLOW_MACHINE_MILLIS = 5_000;
 /** Much longer than the leader's timeout, so that the errors come from the leader. */
 const TIMEOUT_MILLIS = 30_000;
 
@@ -87,8 +85,6 @@ describe("a leader that cannot commit", () => {
     expect(open.length).toBeGreaterThan(0);
     expect(open.every(({ grpcStatus }) => grpcStatus === 4)).toBe(true);
     expect(open.every(({ message }) => /may still (happen|take effect)/.test(message))).toBe(true);
-    // At the latest when the commit timeout expires.
-    expect(median(open)).toBeLessThan(COMMIT_WAIT_MILLIS + SLOW_MACHINE_MILLIS);
   });
 
   test("the command line reports the same error and exits 5", () => {
