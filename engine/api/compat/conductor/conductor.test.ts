@@ -7,6 +7,7 @@ import {
 } from "../../../../proto/gen/compat/conductor.ts";
 import { attemptId, type JobId, type UnixMillis } from "../../../model/ids.ts";
 import { issueClientCertificate } from "../../../security/certificates/certificates.ts";
+import type { Role } from "../../../security/identity.ts";
 import { freePorts, LiveCluster, value } from "../../testing/live-cluster.ts";
 
 /** Makes the calls of a released Conductor client, with its field numbers. */
@@ -155,13 +156,7 @@ test("the cluster reports its health over gRPC and HTTP", async () => {
 });
 
 test("with certificates, a token identifies the caller", async () => {
-  const now = Date.now() as UnixMillis;
-  const { authority } = cluster;
-  const made = { user: "bob", role: "viewer", now } as const;
-  const leaf = value(await issueClientCertificate(authority, made));
-  const pems = [authority.certificatePem, leaf.keyPem, leaf.certificatePem] as const;
-  const [ca, key, certificate] = pems.map((pem) => Buffer.from(pem));
-  const secure = connected(cluster.addresses[0] ?? "", credentials.createSsl(ca, key, certificate));
+  const secure = await connectedAs("bob", "viewer");
   const sam = await cluster.client({ user: "sam", role: "submitter" });
   const { token } = value(await sam.createToken({ user: "", role: "", lifetimeMillis: 0 }));
   const bearer = (text: string): Metadata => {
@@ -196,6 +191,18 @@ test("a job that is submitted again with its payload field has the same large pa
   expect(ofOtherType).toBe(status.INVALID_ARGUMENT);
 });
 
+test("the reference to a payload gives another user neither the payload nor a job", async () => {
+  const large = { ...SUBMISSION, type: "custom", payload: Buffer.alloc(100_000, "#") };
+  const { jobId } = await call(plain, RPC.submitJob, large);
+  const payload = Buffer.from(`nl:payload-of:${jobId}`);
+
+  for (const role of ["submitter", "operator"] as const) {
+    const again = call(await connectedAs("eve", role), RPC.submitJob, { ...large, payload });
+
+    await expect(again).rejects.toMatchObject({ code: status.PERMISSION_DENIED });
+  }
+});
+
 test("a list with a limit of 0 has every job, as their SDK expects", async () => {
   await Promise.all(Array.from({ length: 101 }, () => call(plain, RPC.submitJob, SUBMISSION)));
 
@@ -214,6 +221,15 @@ function connected(address: string, tls = credentials.createInsecure()): MasterS
   const client = new MasterServiceClient(address, tls, named);
   clients.push(client);
   return client;
+}
+
+async function connectedAs(user: string, role: Role): Promise<MasterServiceClient> {
+  const { authority } = cluster;
+  const now = Date.now() as UnixMillis;
+  const leaf = value(await issueClientCertificate(authority, { user, role, now }));
+  const pems = [authority.certificatePem, leaf.keyPem, leaf.certificatePem] as const;
+  const [ca, key, certificate] = pems.map((pem) => Buffer.from(pem));
+  return connected(cluster.addresses[0] ?? "", credentials.createSsl(ca, key, certificate));
 }
 
 type Rpc<Req, Res> = {
