@@ -7,6 +7,7 @@ import { problemResponse } from "../http/problem.ts";
 import { type Call, json, type Route, routeOf } from "../http/route.ts";
 import { streamOf } from "../http/stream-of.ts";
 import { downloadHeaders } from "./download-headers.ts";
+import { storedPath } from "./read-artifacts.ts";
 
 const QUERY = z.strictObject({
   attempt: count(1_000_000).default(0).describe("default: the latest finished attempt"),
@@ -58,9 +59,15 @@ async function file(call: Call): Promise<Response> {
   const query = validate(QUERY, queryOf(call.request.url));
   if (!query.ok) return problemResponse(query.error);
   const request = { jobId: call.id, attempt: query.value.attempt, path: call.path };
+  let isFile = false;
   for await (const head of call.deps.api.readArtifacts(call.caller, { ...request, list: true })) {
     if (!head.ok) return problemResponse(head.error);
-    if (head.value.path !== call.path) return problemResponse(invalid("path: is a directory"));
+    isFile = head.value.path === storedPath(call.path);
+    if (!isFile) return problemResponse(invalid("path: is a directory"));
+  }
+  // The list leaves out links and empty directories.
+  if (!isFile) {
+    return problemResponse(invalid("path: is not a regular file", `nl cp ${call.id}: DIR`));
   }
   const reading = call.deps.api.readArtifacts(call.caller, { ...request, list: false });
   const chunks = await begin(call, reading);

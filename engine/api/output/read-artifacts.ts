@@ -37,7 +37,7 @@ export async function* readArtifacts(
   if (rejection !== null) return yield err(rejection);
   const attempt = endedAttempt(view, job.value, request.attempt);
   if (!attempt.ok) return yield attempt;
-  const wanted = { path: plain(request.path), list: request.list, signal: caller.signal };
+  const wanted = { path: storedPath(request.path), list: request.list, signal: caller.signal };
   let isThere = request.path === "";
   for await (const chunk of artifactsOf(context, attempt.value, wanted)) {
     isThere = true;
@@ -131,7 +131,9 @@ export function endedAttempt(
   return err(nlError("wrong_state", sentence, `nl wait ${job.id}`));
 }
 
-const plain = (path: string): string => path.replace(/^(\.\/)+/, "").replace(/\/+$/, "");
+/** The path as it is stored. */
+export const storedPath = (path: string): string =>
+  path.replace(/^(\.\/)+/, "").replace(/\/+$/, "");
 
 const message = (chunk: ArtifactChunk): PieceMessage => ({ ...chunk, data: asBuffer(chunk.data) });
 
