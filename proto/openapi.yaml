@@ -486,7 +486,7 @@ paths:
             text/event-stream:
               schema:
                 type: string
-                description: "events: output {attempt, stream, offset, skippedBytes, data} with data in base64; end; or broken with a Problem"
+                description: "events: output {attempt, stream, offset, skippedBytes, skippedCause, data} with data in base64; end; or broken with a Problem"
         default:
           description: error
           content:

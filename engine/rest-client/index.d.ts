@@ -117,8 +117,10 @@ export type LogChunk = {
   readonly data: Uint8Array;
   /** `data` as UTF-8. A character that spans two chunks is in the second. */
   readonly text: string;
-  /** Bytes before this chunk that were not kept, for example because of `output_keep`. */
+  /** Bytes of either stream before this chunk that were not kept, as with `output_keep`. */
   readonly skippedBytes: number;
+  /** Why output is missing here. With `cut-off`, the node was lost and the amount is unknown. */
+  readonly skippedCause: string;
 };
 
 export type Outcome = {

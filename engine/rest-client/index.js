@@ -361,6 +361,7 @@ async function cancelFlow(servers, name, options) {
 // engine/rest-client/logs.ts
 import { StringDecoder } from "node:string_decoder";
 var BEAT_MILLIS = 1e4;
+var NO_GAP = { skippedBytes: 0, skippedCause: "" };
 async function* readJobLogs(servers, id, options) {
   let isEmpty = true;
   for await (const chunk of readLogs(servers, id, options)) {
@@ -398,16 +399,16 @@ async function* readLogs(servers, id, { follow = false, stream, attempt = 0, sig
   for (const { decoder, ...source } of decoders.values()) {
     const text = decoder.end();
     if (text !== "")
-      yield { ...source, data: Buffer.alloc(0), text, skippedBytes: 0 };
+      yield { ...source, data: Buffer.alloc(0), text, ...NO_GAP };
   }
 }
 function chunkOf(output, decoders) {
-  const { attempt, skippedBytes } = output;
+  const { attempt, skippedBytes, skippedCause = "" } = output;
   const stream = output.stream === "stderr" ? "stderr" : "stdout";
   const data = Buffer.from(output.data, "base64");
   const decoder = decoders.get(`${attempt} ${stream}`)?.decoder ?? new StringDecoder("utf8");
   decoders.set(`${attempt} ${stream}`, { attempt, stream, decoder });
-  return { attempt, stream, data, text: decoder.write(data), skippedBytes };
+  return { attempt, stream, data, text: decoder.write(data), skippedBytes, skippedCause };
 }
 async function* eventsUntilEnd(body, follow) {
   let hasEnded = false;

@@ -10,6 +10,8 @@ import type { Servers } from "./servers.ts";
 type SentEvent = { readonly id?: string; readonly event?: string; readonly data?: string };
 
 type OutputEvent = Pick<LogChunk, "attempt" | "skippedBytes"> & {
+  /** Absent on servers of earlier versions. */
+  readonly skippedCause?: string;
   readonly stream: string;
   readonly data: string;
 };
@@ -18,6 +20,8 @@ type Decoding = Pick<LogChunk, "attempt" | "stream"> & { readonly decoder: Strin
 
 /** The interval of a server's keep-alive comments. */
 const BEAT_MILLIS = 10_000;
+
+const NO_GAP = { skippedBytes: 0, skippedCause: "" } as const;
 
 /** Like `readLogs`, but rejects an array, whose own output is always empty. */
 export async function* readJobLogs(servers: Servers, id: string, options: LogOptions) {
@@ -59,17 +63,17 @@ export async function* readLogs(
   for (const { decoder, ...source } of decoders.values()) {
     // The output ended within a character.
     const text = decoder.end();
-    if (text !== "") yield { ...source, data: Buffer.alloc(0), text, skippedBytes: 0 };
+    if (text !== "") yield { ...source, data: Buffer.alloc(0), text, ...NO_GAP };
   }
 }
 
 function chunkOf(output: OutputEvent, decoders: Map<string, Decoding>): LogChunk {
-  const { attempt, skippedBytes } = output;
+  const { attempt, skippedBytes, skippedCause = "" } = output;
   const stream = output.stream === "stderr" ? "stderr" : "stdout";
   const data = Buffer.from(output.data, "base64");
   const decoder = decoders.get(`${attempt} ${stream}`)?.decoder ?? new StringDecoder("utf8");
   decoders.set(`${attempt} ${stream}`, { attempt, stream, decoder });
-  return { attempt, stream, data, text: decoder.write(data), skippedBytes };
+  return { attempt, stream, data, text: decoder.write(data), skippedBytes, skippedCause };
 }
 
 /** Only the event `end` proves that the output is complete. */

@@ -8,7 +8,11 @@ import { outputRoute } from "./output-route.ts";
 const [STDOUT, STDERR] = [1, 2];
 
 /** The response body for a job that wrote 4 bytes to standard output, of which `chunks` are kept. */
-async function bodyOf(query: string, chunks: readonly Partial<OutputChunk>[]): Promise<string> {
+async function bodyOf(
+  query: string,
+  chunks: readonly Partial<OutputChunk>[],
+  accept = "*/*",
+): Promise<string> {
   const job = GetJobResponse.fromPartial({
     job: { attempts: [{ stdoutBytes: 4, stderrBytes: 9 }] },
   });
@@ -22,7 +26,7 @@ async function bodyOf(query: string, chunks: readonly Partial<OutputChunk>[]): P
     deps: { api, platform: { clock: bunClock(), timers: { after: () => () => {} } } },
     caller: { signal: new AbortController().signal },
     id: "a",
-    request: new Request(`http://localhost/v1/jobs/a/output${query}`),
+    request: new Request(`http://localhost/v1/jobs/a/output${query}`, { headers: { accept } }),
     lastsLong: () => {},
   } as unknown as Call;
   return (await outputRoute.handle(call)).text();
@@ -45,4 +49,26 @@ test("a single stream has a mark only if the gap took some of its own bytes", as
   expect(await bodyOf("?stream=stdout", [out("ab"), stderr, out("d")])).toBe(
     "abd\n[nl: parts of this output are missing]\n",
   );
+});
+
+async function eventsOf(query: string, chunks: readonly Partial<OutputChunk>[]) {
+  const body = await bodyOf(query, chunks, "text/event-stream");
+  return [...body.matchAll(/^data: (\{".*)$/gm)].map(([, data]): unknown => JSON.parse(data ?? ""));
+}
+
+test("events report output that was cut off, although its size is unknown", async () => {
+  expect(await eventsOf("", [out("ab"), { offset: 2, skippedCause: "cut-off" }])).toMatchObject([
+    { data: btoa("ab"), skippedCause: "" },
+    { data: "", offset: 2, skippedBytes: 0, skippedCause: "cut-off" },
+  ]);
+});
+
+test("events of a single stream report every gap, without the other stream's data", async () => {
+  const stderr = { stream: STDERR, data: Buffer.from("ee") };
+  const chunks = [stderr, { ...stderr, ...GAP }, { skippedBytes: 3, skippedCause: "quota" }];
+
+  expect(await eventsOf("?stream=stdout", chunks)).toMatchObject([
+    { stream: "stdout", data: "", ...GAP },
+    { stream: "stdout", data: "", skippedBytes: 3, skippedCause: "quota" },
+  ]);
 });

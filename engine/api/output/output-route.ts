@@ -36,8 +36,8 @@ export const outputRoute: Route = {
     [EVENTS_TYPE]: z
       .string()
       .describe(
-        "events: output {attempt, stream, offset, skippedBytes, data} with data in base64; " +
-          "end; or broken with a Problem",
+        "events: output {attempt, stream, offset, skippedBytes, skippedCause, data} " +
+          "with data in base64; end; or broken with a Problem",
       ),
   },
   async handle(call) {
@@ -85,15 +85,17 @@ type Sent = { attempt: number; bytes: number; hasGap: boolean };
 /** The headers are gone by the time a gap is found, so it is marked in the body. */
 function* bytesOf(chunk: OutputChunk, query: Query, sent: Sent): Generator<Uint8Array> {
   const { attempt, stream, data, skippedBytes, skippedCause } = chunk;
-  const isGap = skippedBytes > 0 || skippedCause !== "";
   if (attempt !== sent.attempt && data.length > 0) Object.assign(sent, { attempt, bytes: 0 });
   // With one stream, the gap may belong to the other.
-  if (query.stream !== undefined) sent.hasGap ||= isGap;
-  else if (isGap) yield gapMark(skippedBytes > 0 ? `${skippedBytes} bytes` : "parts", skippedCause);
+  if (query.stream !== undefined) sent.hasGap ||= isGap(chunk);
+  else if (isGap(chunk))
+    yield gapMark(skippedBytes > 0 ? `${skippedBytes} bytes` : "parts", skippedCause);
   if (data.length === 0 || (query.stream ?? STREAMS[stream]) !== STREAMS[stream]) return;
   sent.bytes += data.length;
   yield data;
 }
+
+const isGap = (chunk: OutputChunk): boolean => chunk.skippedBytes > 0 || chunk.skippedCause !== "";
 
 const gapMark = (amount: string, cause = ""): Uint8Array =>
   Buffer.from(`\n[nl: ${amount} of this output are missing${cause && ` (${cause})`}]\n`);
@@ -125,12 +127,14 @@ async function events(call: Call, query: Query): Promise<Response> {
   return new Response(body, { headers: EVENT_HEADERS });
 }
 
+/** A gap may belong to either stream, so a reader of one stream gets every gap. */
 function* eventsOf(chunk: OutputChunk, query: Query): Generator<string> {
-  const { attempt, offset, data, skippedBytes } = chunk;
-  const stream = STREAMS[chunk.stream] ?? "";
-  const isWanted = query.stream === undefined || query.stream === stream;
-  if (!isWanted || (data.length === 0 && skippedBytes === 0)) return;
-  const record = { attempt, stream, offset, skippedBytes, data: asBuffer(data).toString("base64") };
+  const { attempt, offset, skippedBytes, skippedCause } = chunk;
+  const stream = query.stream ?? STREAMS[chunk.stream] ?? "";
+  const data = asBuffer(stream === STREAMS[chunk.stream] ? chunk.data : Buffer.alloc(0));
+  if (data.length === 0 && !isGap(chunk)) return;
+  const gap = { skippedBytes, skippedCause };
+  const record = { attempt, stream, offset, ...gap, data: data.toString("base64") };
   yield sentEvent("output", record, `${attempt}.${offset + data.length}`);
 }
 

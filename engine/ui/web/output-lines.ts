@@ -18,6 +18,7 @@ type Written = {
   readonly attempt: number;
   readonly stream: string;
   readonly skippedBytes: number;
+  readonly skippedCause: string;
   readonly data: string;
 };
 
@@ -66,15 +67,16 @@ export class OutputLines {
     });
   }
 
-  #take({ attempt, stream, skippedBytes, data }: Written): void {
+  #take({ attempt, stream, skippedBytes, skippedCause, data }: Written): void {
     if (attempt !== this.#attempt && this.#attempt !== 0) {
       this.#finishLines();
       this.#lines.push(`── attempt ${attempt} ──`);
     }
     this.#attempt = attempt;
-    if (skippedBytes > 0) {
+    if (skippedBytes > 0 || skippedCause !== "") {
       this.#finishLines();
-      this.#lines.push(`… ${formatCount(skippedBytes)} bytes truncated …`);
+      const amount = skippedBytes > 0 ? `${formatCount(skippedBytes)} bytes` : "output";
+      this.#lines.push(`… ${amount} truncated …`);
     }
     const bytes = Uint8Array.from(atob(data), (letter) => letter.charCodeAt(0));
     const decoder = this.#decoders.get(stream) ?? new TextDecoder();
