@@ -1,4 +1,4 @@
-import { unreachable } from "../../../lib/assert.ts";
+import { assert, unreachable } from "../../../lib/assert.ts";
 import { ARGUMENT_RULES, type ArgumentRule, CLONE3, ENOSYS, EPERM } from "./seccomp-rules.ts";
 import { ALLOWED_CALLS } from "./system-calls.ts";
 
@@ -26,28 +26,50 @@ export function seccompFilter(
     ifEqual(AUDIT_ARCH[machine], 1, 0),
     answer(KILL_PROCESS),
     load(NUMBER_OFFSET),
-    ...(machine === "x64" ? rejectX32() : []),
-    ifEqual(CLONE3[machine], 0, 1),
-    answer(reject(ENOSYS)),
-    ...[...ARGUMENT_RULES, ...moreRules].flatMap((rule) => argumentRule(rule, machine)),
-    ...allowedRanges(machine).flatMap(allowRange),
-    // A C library tries calls that are newer than this list, and falls back on ENOSYS.
-    ifGreater(newestNumber(machine), 0, 1),
-    answer(reject(ENOSYS)),
-    answer(reject(EPERM)),
+    ...search(rangesOf(machine, [...ARGUMENT_RULES, ...moreRules])),
   ];
   return encode(program);
 }
 
-/** On x86-64 every system call has a second number for the x32 ABI. */
-const X32_BIT = 0x40000000;
+/** The calls from `first` up to the next range. Every path of `body` returns. */
+type Range = { readonly first: number; readonly body: readonly Instruction[] };
 
-const rejectX32 = (): readonly Instruction[] => [ifAtLeast(X32_BIT, 0, 1), answer(reject(ENOSYS))];
+/** The longest jump of a comparison. */
+const JUMP_MAX = 255;
 
-function argumentRule(rule: ArgumentRule, machine: FilterMachine): readonly Instruction[] {
-  const body = [load(ARGUMENTS_OFFSET + 8 * rule.argument), ...argumentTest(rule)];
-  // The argument tests always return, so the call number is still loaded for the next rule.
-  return [ifEqual(rule[machine], 0, body.length), ...body];
+/** A binary search, because the kernel runs a new filter once for every call number. */
+function search(ranges: readonly Range[]): readonly Instruction[] {
+  const half = ranges.length >> 1;
+  const middle = ranges[half];
+  assert(middle !== undefined, "every call number is in a range");
+  if (half === 0) return middle.body;
+  const lower = search(ranges.slice(0, half));
+  assert(lower.length <= JUMP_MAX, "a comparison can jump over half of the filter");
+  return [ifAtLeast(middle.first, lower.length, 0), ...lower, ...search(ranges.slice(half))];
+}
+
+function rangesOf(machine: FilterMachine, rules: readonly ArgumentRule[]): readonly Range[] {
+  const allowed = new Set(ALLOWED_CALLS.flatMap((call) => call[machine] ?? []));
+  const newest = Math.max(...allowed);
+  const [allow, deny, unknown] = [
+    [answer(ALLOW)],
+    [answer(reject(EPERM))],
+    [answer(reject(ENOSYS))],
+  ];
+  const bodyOf = (number: number): readonly Instruction[] => {
+    if (number === CLONE3[machine]) return unknown;
+    const rule = rules.find((one) => one[machine] === number);
+    if (rule === undefined) return allowed.has(number) ? allow : deny;
+    return [load(ARGUMENTS_OFFSET + 8 * rule.argument), ...argumentTest(rule)];
+  };
+  const ranges: Range[] = [];
+  for (let first = 0; first <= newest; first++) {
+    const body = bodyOf(first);
+    if (body !== ranges.at(-1)?.body) ranges.push({ first, body });
+  }
+  // A C library tries calls that are newer than this list, and falls back on ENOSYS. The numbers of
+  // the x32 ABI are in this range too.
+  return [...ranges, { first: newest + 1, body: unknown }];
 }
 
 function argumentTest({ test, errno }: ArgumentRule): readonly Instruction[] {
@@ -66,33 +88,6 @@ function argumentTest({ test, errno }: ArgumentRule): readonly Instruction[] {
 const valueTests = (values: readonly number[], action: number): readonly Instruction[] =>
   values.flatMap((value) => [ifEqual(value, 0, 1), answer(action)]);
 
-type Range = { readonly first: number; readonly last: number };
-
-/** Neighbouring numbers share a comparison: the filter runs on every call of the task. */
-function allowedRanges(machine: FilterMachine): readonly Range[] {
-  const numbers = allowedNumbers(machine);
-  const ranges: Range[] = [];
-  for (const number of numbers) {
-    const last = ranges.at(-1);
-    if (last?.last === number - 1) ranges[ranges.length - 1] = { ...last, last: number };
-    else ranges.push({ first: number, last: number });
-  }
-  return ranges;
-}
-
-function allowedNumbers(machine: FilterMachine): readonly number[] {
-  const conditional = new Set(ARGUMENT_RULES.map((rule) => rule[machine]));
-  const numbers = ALLOWED_CALLS.map((call) => call[machine]).filter((number) => number !== null);
-  return [...new Set(numbers)].filter((number) => !conditional.has(number)).sort((a, b) => a - b);
-}
-
-const newestNumber = (machine: FilterMachine): number => Math.max(...allowedNumbers(machine));
-
-const allowRange = ({ first, last }: Range): readonly Instruction[] =>
-  first === last
-    ? [ifEqual(first, 0, 1), answer(ALLOW)]
-    : [ifAtLeast(first, 0, 2), ifGreater(last, 1, 0), answer(ALLOW)];
-
 /** Offsets in the kernel's `struct seccomp_data` (little-endian: the low word comes first). */
 const NUMBER_OFFSET = 0;
 const ARCH_OFFSET = 4;
@@ -108,11 +103,6 @@ const load = (offset: number): Instruction => instruction(0x20, offset);
 const answer = (action: number): Instruction => instruction(0x06, action);
 const ifEqual = (constant: number, ifTrue: number, ifFalse: number): Instruction => ({
   ...instruction(0x15, constant),
-  ifTrue,
-  ifFalse,
-});
-const ifGreater = (constant: number, ifTrue: number, ifFalse: number): Instruction => ({
-  ...instruction(0x25, constant),
   ifTrue,
   ifFalse,
 });
