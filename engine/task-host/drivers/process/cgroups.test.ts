@@ -69,3 +69,24 @@ test("the host's own cgroup is not mistaken for a task's", async () => {
 
   expect(await cgroups?.names()).toEqual(["j.1"]);
 });
+
+const WEIGHTS = [
+  ["2", ["cgroup.controllers"], "nl/cpu.weight", 100],
+  ["1", ["memory", "cpu", "pids"].map((name) => `${name}/cgroup.procs`), "cpu/nl/cpu.shares", 1024],
+] as const;
+
+test.each(WEIGHTS)(
+  "version %s: all jobs together get the default weight for each core, unless it was changed",
+  async (_version, files, weightFile, standard) => {
+    for (const file of files) await Bun.write(join(root, file), "");
+    const weightAfter = async (before: number, cores: number): Promise<number> => {
+      await Bun.write(join(root, weightFile), `${before}\n`);
+      Cgroups.open("h1", root, cores);
+      return Number(read(weightFile));
+    };
+
+    expect(await weightAfter(standard, 8)).toBe(8 * standard);
+    expect(await weightAfter(standard, 384)).toBe(100 * standard);
+    expect(await weightAfter(50, 8)).toBe(50);
+  },
+);

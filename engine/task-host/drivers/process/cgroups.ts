@@ -1,5 +1,6 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { readdir, rmdir } from "node:fs/promises";
+import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import type { Resources } from "../../../model/job-spec.ts";
 import { type CgroupPaths, hasAllTotals } from "../../usage/cgroup-usage.ts";
@@ -29,6 +30,11 @@ const MEMORY_MINIMUM_BYTES = 4 * 1024 * 1024;
 /** The sandbox's own processes: the one outside and the first one inside. */
 const SANDBOX_PIDS = 4;
 
+/** The CPU weight of a new cgroup in versions 2 and 1, and the largest multiple that both accept. */
+const DEFAULT_WEIGHT = 100;
+const DEFAULT_SHARES = 1024;
+const WEIGHT_FACTOR_MAX = 100;
+
 /** An exited process leaves its cgroup shortly after its parent is notified. */
 const REMOVE_ROUNDS_MAX = 50;
 const REMOVE_PAUSE_MILLIS = 20;
@@ -51,16 +57,23 @@ export class Cgroups {
   }
 
   /** Returns null if this process cannot create cgroups (not root, or a restricted container). */
-  static open(hostKey: string, root = "/sys/fs/cgroup"): Cgroups | null {
+  static open(
+    hostKey: string,
+    root = "/sys/fs/cgroup",
+    cores = availableParallelism(),
+  ): Cgroups | null {
     try {
       if (existsSync(join(root, "cgroup.controllers"))) {
-        return new Cgroups([openUnified(root, hostKey)], true);
+        const parent = openUnified(root, hostKey);
+        raiseWeight(join(root, "nl", "cpu.weight"), DEFAULT_WEIGHT, cores);
+        return new Cgroups([parent], true);
       }
       const controllers = ["memory", "cpu", "pids"];
       if (!controllers.every((name) => existsSync(join(root, name, "cgroup.procs")))) return null;
       if (hasSeparateAccounting(root)) controllers.push("cpuacct");
       const parents = controllers.map((name) => join(root, name, "nl", hostKey));
       for (const parent of parents) mkdirSync(parent, { recursive: true });
+      raiseWeight(join(root, "cpu", "nl", "cpu.shares"), DEFAULT_SHARES, cores);
       return new Cgroups(parents, false);
     } catch {
       return null;
@@ -160,6 +173,16 @@ function openUnified(root: string, hostKey: string): string {
     writeFileSync(join(level, "cgroup.subtree_control"), "+memory +cpu +pids");
   }
   return parent;
+}
+
+/**
+ * With the default weight, all jobs together would get no more CPU than any one busy service. One
+ * weight for each core still leaves such a service, or the agent, most of a core. A weight that an
+ * administrator has set is kept.
+ */
+function raiseWeight(file: string, defaultWeight: number, cores: number): void {
+  if (readLines(file)[0] !== `${defaultWeight}`) return;
+  writeFileSync(file, `${defaultWeight * Math.min(cores, WEIGHT_FACTOR_MAX)}`);
 }
 
 function processesIn(directory: string): readonly number[] {
