@@ -378,3 +378,54 @@ test("a host still shuts down while its journal rejects a start", async () => {
 
   expect(await started).toMatchObject({ ok: false });
 });
+
+test("a start that has waited needs no further write in its turn", async () => {
+  const { tasks, journal } = await opened();
+  const holder = { ...request, attemptId: AHEAD.attemptId };
+  const append = spyOn(journal, "append");
+  const started = tasks.startInTurn(request, TURN);
+  await journal.close();
+  expect((await opened()).journal.tasks.get(request.attemptId)?.kind).toBe("unfinished");
+  expect(tasks.list()).toEqual([]);
+
+  await tasks.start(holder);
+
+  expect(await started).toEqual(ok(undefined));
+  const intents = append.mock.calls.flatMap(([one]) => (one.kind === "intent" ? one.request : []));
+  expect(intents).toEqual([holder]);
+  await tasks.stopAll(0);
+});
+
+test("a start whose intent could not be written does not run in its turn", async () => {
+  const { tasks, journal } = await opened();
+  const deferred = spyOn(journal, "appendDeferred").mockResolvedValueOnce(false);
+  const started = tasks.startInTurn(request, TURN);
+  deferred.mockRestore();
+
+  await tasks.start({ ...request, attemptId: AHEAD.attemptId });
+
+  expect(await started).toMatchObject({ ok: false, error: { kind: "refused" } });
+  expect(tasks.list().map(({ attemptId }) => attemptId)).toEqual([AHEAD.attemptId]);
+  await tasks.stopAll(0);
+});
+
+test.each(["dropped", "stopped"])("a new host does not know a start that was %s", async (how) => {
+  const { tasks, journal } = await opened();
+  void tasks.startInTurn(request, TURN);
+
+  if (how === "dropped") tasks.dropWaitingStarts();
+  else await tasks.stopAll(0);
+  await journal.close();
+
+  expect((await opened()).journal.tasks.size).toBe(0);
+});
+
+test("a start that waits does not replace the record of a finished attempt", async () => {
+  const { tasks, journal } = await opened();
+  await tasks.decline({ ...request, end: "drained" });
+
+  void tasks.startInTurn(request, TURN);
+  tasks.dropWaitingStarts();
+
+  expect(journal.tasks.get(request.attemptId)?.kind).toBe("finished");
+});

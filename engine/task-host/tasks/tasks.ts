@@ -1,5 +1,4 @@
 import { existsSync, readdirSync, renameSync } from "node:fs";
-import { readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { AttemptId, UnixMillis } from "../../model/ids.ts";
@@ -24,13 +23,13 @@ import type {
 } from "../../platform/task-host.ts";
 import { afterMillis } from "../after-millis.ts";
 import type { DriverLadder } from "../drivers/driver-ladder.ts";
-import type { RunningTask, TaskDriver } from "../drivers/task-driver.ts";
+import type { TaskDriver } from "../drivers/task-driver.ts";
 import { ExecSessions } from "../exec/exec-sessions.ts";
 import { JobDirectory } from "../files/job-directory.ts";
 import { prepareSandbox } from "../files/prepare-sandbox.ts";
 import { sealedPaths } from "../files/sealed.ts";
 import { SecretFiles } from "../files/secret-files.ts";
-import { bootId, bootMillis } from "../lease/boot-clock.ts";
+import { bootMillis } from "../lease/boot-clock.ts";
 import type { LeaseFile } from "../lease/lease-file.ts";
 import { LeaseGuard } from "../lease/lease-guard.ts";
 import type { OutputRetention } from "../output/output-retention.ts";
@@ -38,15 +37,16 @@ import { ReaderHold } from "../output/reader-hold.ts";
 import { TaskOutput } from "../output/task-output.ts";
 import { beginsOnlyHere } from "../server/other-hosts.ts";
 import { readPermissions } from "../server/permissions-file.ts";
-import { type Began, beganNow, type Journal, type JournalledTask } from "./journal.ts";
+import { findRunning } from "./find-running.ts";
+import { beganNow, type Journal, type JournalledTask, type JournalRecord } from "./journal.ts";
 import { Leftovers } from "./leftovers.ts";
 import { Task, type TaskWorld } from "./task.ts";
 import type { TaskInput } from "./task-input.ts";
 import { WaitingStarts } from "./waiting-starts.ts";
 
 const RETRY_MILLIS = 1000;
-/** Long enough for the start of a short element to share the sync of its exit. */
-const ELEMENT_START_DEFER_MILLIS = 200;
+/** Long enough for a record to share the sync of the next exit of a short task. */
+const NEXT_EXIT_MILLIS = 200;
 
 type Entry =
   | { readonly kind: "live"; readonly task: Task }
@@ -126,19 +126,45 @@ export class Tasks {
   }
 
   /** Succeeds once the intent is on disk. Starting a known attempt changes nothing. */
-  async start(
+  start(
     request: TaskRequest,
     secrets: readonly TaskSecret[] = [],
   ): Promise<Result<void, TaskHostError>> {
     this.#waiting.drop(request.attemptId);
+    return this.#start(request, secrets, null);
+  }
+
+  /**
+   * Resolves when the attempt has been started, or when this call can no longer start it. The
+   * intent is journaled during the wait, so that the slot does not stay idle for a sync.
+   */
+  startInTurn(request: TaskRequest, turn: Turn): Promise<unknown> {
+    const { attemptId } = request;
+    const { journal } = this.#options;
+    const { promise, resolve } = Promise.withResolvers<unknown>();
+    let intent: Promise<boolean> | null = null;
+    this.#waiting.add(attemptId, turn, (isDue) => {
+      resolve(isDue && this.#start(request, [], intent));
+      const isWithdrawn = intent !== null && !this.#entries.has(attemptId);
+      if (isWithdrawn) void journal.appendDeferred({ kind: "removed", attemptId });
+    });
+    if (this.#waiting.has(attemptId) && !this.#entries.has(attemptId)) {
+      intent = journal.appendDeferred(intentOf(request), NEXT_EXIT_MILLIS);
+    }
+    return promise;
+  }
+
+  async #start(
+    request: TaskRequest,
+    secrets: readonly TaskSecret[],
+    intent: Promise<boolean> | null,
+  ): Promise<Result<void, TaskHostError>> {
     const known = this.#entries.get(request.attemptId);
     if (known !== undefined) return sameFence(known, request);
     if (this.#isEnding) return err(refused("the task host is shutting down"));
     if (!this.#lease.holds()) return err(refused("this node has no valid lease"));
     const task = this.#create(request);
-    const { journal } = this.#options;
-    const at = Date.now() as UnixMillis;
-    const writing = journal.append({ kind: "intent", request, at });
+    const writing = intent ?? this.#options.journal.append(intentOf(request));
     if (!(await this.#write(request.attemptId, writing))) {
       return err(refused("cannot write the task journal of this node: is its disk full?"));
     }
@@ -147,13 +173,6 @@ export class Tasks {
     void task.run();
     this.#lease.enforce();
     return ok(undefined);
-  }
-
-  /** Resolves when the attempt has been started, or when this call can no longer start it. */
-  startInTurn(request: TaskRequest, turn: Turn): Promise<unknown> {
-    return new Promise((resolve) => {
-      this.#waiting.add(request.attemptId, turn, (isDue) => resolve(isDue && this.start(request)));
-    });
   }
 
   /** A start must not outlive the connection of the agent that sent it. */
@@ -272,6 +291,7 @@ export class Tasks {
   /** Permanently stops every task, and resolves when their outcomes are durable. */
   async stopAll(graceMillisMax: number): Promise<void> {
     this.#isEnding = true;
+    this.#waiting.dropAll();
     for (const task of this.#live()) {
       task.stop("shutdown", Math.min(graceMillisMax, task.request.spec.killGraceMillis));
     }
@@ -328,7 +348,7 @@ export class Tasks {
         // A task that dies with its host needs the record only for the report of that death.
         const isNeeded = ladder.driver(driver)?.outlivesHost ?? true;
         if (isNeeded) return journal.append(record);
-        const millis = this.isElement(attemptId) ? ELEMENT_START_DEFER_MILLIS : undefined;
+        const millis = this.isElement(attemptId) ? NEXT_EXIT_MILLIS : undefined;
         return journal.appendDeferred(record, millis);
       },
       onChange: () => this.#tell(task().status),
@@ -381,34 +401,10 @@ export class Tasks {
     task.output.recover();
     const began = known.started ?? beganNow(known.acceptedAt);
     const resume = async (): Promise<void> => {
-      const { running, driver } = await this.#findRunning(task, known.started);
+      const { running, driver } = await findRunning(this.#options.ladder, task, known.started);
       await task.resume(running, driver, began);
     };
     void resume();
-  }
-
-  /**
-   * Without a recorded driver, the crash came before or during the start. Only tasks that die with
-   * their host can remain, so there is no need to wait for a daemon that may not exist.
-   */
-  async #findRunning(
-    task: Task,
-    started: (Began & { readonly driver: string }) | null,
-  ): Promise<{ readonly running: RunningTask | null; readonly driver: string }> {
-    const { ladder } = this.#options;
-    const lastOutputAt = await newestWrite(this.#outputOf(task.request.attemptId));
-    const isOfAnotherBoot = started !== null && started.bootId !== bootId();
-    const before = { delivered: task.output.totals, lastOutputAt, isOfAnotherBoot };
-    const candidates = ladder
-      .all()
-      .filter(({ name, outlivesHost }) =>
-        started === null ? !outlivesHost : name === started.driver,
-      );
-    for (const driver of candidates) {
-      const running = await insist(() => driver.adopt(task.launch(), before));
-      if (running !== null) return { running, driver: driver.name };
-    }
-    return { running: null, driver: started?.driver ?? "" };
   }
 
   /**
@@ -448,30 +444,14 @@ export class Tasks {
   }
 }
 
+const intentOf = (request: TaskRequest): JournalRecord => ({
+  kind: "intent",
+  request,
+  at: Date.now() as UnixMillis,
+});
+
 const driverOf = (known: JournalledTask): string =>
   known.kind === "finished" ? known.status.driver : (known.started?.driver ?? "");
-
-/** Retries an operation that fails only while a daemon is unavailable. */
-async function insist<T>(action: () => Promise<T>): Promise<T> {
-  for (;;) {
-    try {
-      return await action();
-    } catch {
-      await Bun.sleep(RETRY_MILLIS);
-    }
-  }
-}
-
-async function newestWrite(directory: string): Promise<number> {
-  const names = await readdir(directory).catch(() => []);
-  const times = names.map((name) =>
-    stat(join(directory, name)).then(
-      ({ size, mtimeMs }) => (size > 0 ? mtimeMs : 0),
-      () => 0,
-    ),
-  );
-  return Math.max(0, ...(await Promise.all(times)));
-}
 
 function sameFence(known: Entry, request: TaskRequest): Result<void, TaskHostError> {
   const fence = known.kind === "live" ? known.task.request.fence : known.status.fence;

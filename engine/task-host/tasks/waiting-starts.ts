@@ -19,8 +19,8 @@ type Waiting = {
 };
 
 /**
- * The starts that wait for a slot of this machine. They are only in memory: until its turn, an
- * attempt is as unknown to the host as one whose start has not arrived.
+ * The starts that wait for a slot of this machine. Until its turn, the host treats an attempt
+ * like one whose start has not arrived.
  */
 export class WaitingStarts {
   readonly #options: Options;
@@ -33,6 +33,10 @@ export class WaitingStarts {
 
   get size(): number {
     return this.#waiting.size;
+  }
+
+  has(attemptId: AttemptId): boolean {
+    return this.#waiting.has(attemptId);
   }
 
   /** Calls `done` once: with true when the attempt's turn comes, or else with false. */

@@ -62,6 +62,7 @@ export class SimTaskHost {
   #lease: Lease | null = null;
   #agent: Agent | null = null;
   #isUp = true;
+  #isCrashing = false;
   #isCalm = false;
   #programMillisMax = Number.POSITIVE_INFINITY;
   #stalledUntilMillis = 0;
@@ -103,6 +104,7 @@ export class SimTaskHost {
         const answer = (): void => void time.after(this.#delayMillis(), () => process.run(done));
         const finish = (isDue: boolean): void => {
           if (isDue && this.#isUp && !process.isDead) this.#start(request);
+          else if (this.#isCrashing) this.#loseIntent(request);
           answer();
         };
         const hasInputs = request.spec.upload !== "" || request.spec.after.length > 0;
@@ -152,6 +154,9 @@ export class SimTaskHost {
     this.#isUp = false;
     this.#lease = null;
     for (const task of this.#tasks.values()) task.loseHost();
+    this.#isCrashing = true;
+    this.#waiting.dropAll();
+    this.#isCrashing = false;
     this.#tell({ kind: "disconnected", detail: "the task host is gone" });
   }
 
@@ -210,6 +215,15 @@ export class SimTaskHost {
       bootMillis: () => clock.monotonicMillis(),
       after: (millis, callback) => time.after(clock.trueMillis(millis), callback),
     });
+  }
+
+  /** The next host finds the intent of a waiting start if it was synced, and assumes that it ran. */
+  #loseIntent({ attemptId, fence }: TaskRequest): void {
+    const isSynced = fence % 2 === 0;
+    if (!isSynced || this.#knows(attemptId)) return;
+    const now = this.#options.clock.now();
+    const ended = { end: "agent-fault", startedAt: now, finishedAt: now } as const;
+    this.#declined.set(attemptId, { attemptId, fence, phase: "exited", ...NOTHING_RAN, ...ended });
   }
 
   #decline({ attemptId, fence, end }: Declined): void {

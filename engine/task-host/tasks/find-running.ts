@@ -1,0 +1,56 @@
+import { readdir, stat } from "node:fs/promises";
+import { join } from "node:path";
+import type { DriverLadder } from "../drivers/driver-ladder.ts";
+import type { RunningTask } from "../drivers/task-driver.ts";
+import { bootId } from "../lease/boot-clock.ts";
+import type { Began } from "./journal.ts";
+import type { Task } from "./task.ts";
+
+const RETRY_MILLIS = 1_000;
+
+/**
+ * Looks for a task of the previous host. Without a recorded driver, the crash came before or during
+ * the start. Only tasks that die with their host can remain, so there is no need to wait for a
+ * daemon that may not exist.
+ */
+export async function findRunning(
+  ladder: DriverLadder,
+  task: Task,
+  started: (Began & { readonly driver: string }) | null,
+): Promise<{ readonly running: RunningTask | null; readonly driver: string }> {
+  const lastOutputAt = await newestWrite(task.output.directory);
+  const isOfAnotherBoot = started !== null && started.bootId !== bootId();
+  const before = { delivered: task.output.totals, lastOutputAt, isOfAnotherBoot };
+  const candidates = ladder
+    .all()
+    .filter(({ name, outlivesHost }) =>
+      started === null ? !outlivesHost : name === started.driver,
+    );
+  for (const driver of candidates) {
+    const running = await insist(() => driver.adopt(task.launch(), before));
+    if (running !== null) return { running, driver: driver.name };
+  }
+  return { running: null, driver: started?.driver ?? "" };
+}
+
+/** Retries an operation that fails only while a daemon is unavailable. */
+async function insist<T>(action: () => Promise<T>): Promise<T> {
+  for (;;) {
+    try {
+      return await action();
+    } catch {
+      await Bun.sleep(RETRY_MILLIS);
+    }
+  }
+}
+
+async function newestWrite(directory: string): Promise<number> {
+  const names = await readdir(directory).catch(() => []);
+  const times = names.map((name) =>
+    stat(join(directory, name)).then(
+      ({ size, mtimeMs }) => (size > 0 ? mtimeMs : 0),
+      () => 0,
+    ),
+  );
+  return Math.max(0, ...(await Promise.all(times)));
+}
