@@ -65,10 +65,13 @@ beforeEach(async () => {
   client = new WireClient(address.target, credentials.createInsecure());
 });
 
-afterEach(() => {
+afterEach(async () => {
   client.close();
   server.stop();
   address.close();
+  await tasks.stopAll(0);
+  // An open file handle throws when it is collected, in whichever test runs then.
+  await journal.close();
   rmSync(directory, { recursive: true });
 });
 
