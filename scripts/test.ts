@@ -41,8 +41,9 @@ type Suite = {
 /** Tests of rare faults and operations, and of the browser, which would exceed ten minutes in all. */
 const ONLY_LONG = [
   ...["backup", "broken-invariant", "dashboard", "differing-state", "failing-disk", "failover"],
-  ...["harmed-node", "install", "joining", "low-disk", "members", "overload", "recover"],
-  ...["recovered-by-mistake", "rolling-restart", "saved-snapshot", "snapshots", "upgrade"],
+  ...["harmed-node", "install", "joining", "leader-kills", "low-disk", "members", "overload"],
+  ...["recover", "recovered-by-mistake", "rolling-restart", "saved-snapshot", "snapshots"],
+  ...["up-and-down", "upgrade"],
 ].map((name) => `tests/cluster/${name}.test.ts`);
 
 const testFiles = (directory: string): string[] => [
