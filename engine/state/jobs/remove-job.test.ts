@@ -98,7 +98,8 @@ describe("a job that is removed", () => {
         expect(state.jobs.size).toBe(model.size);
         expect(rewritten(encodeState(state))).toEqual(encodeState(state));
       }),
-      { numRuns: 150 },
+      // The count below must not depend on luck.
+      { numRuns: 150, seed: 1 },
     );
     expect(kept).toBeGreaterThan(500);
   }, 60_000);

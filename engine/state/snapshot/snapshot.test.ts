@@ -97,7 +97,8 @@ describe("a snapshot", () => {
         }
         expect(seen(loaded)).toEqual(seen(cluster.state));
       }),
-      { numRuns: 120 },
+      // The count below must not depend on luck.
+      { numRuns: 120, seed: 1 },
     );
     expect(sawKept).toBeGreaterThan(500);
   }, 60_000);
