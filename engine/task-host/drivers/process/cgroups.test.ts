@@ -1,4 +1,5 @@
-import { afterEach, beforeEach, expect, test } from "bun:test";
+import { afterEach, beforeEach, expect, spyOn, test } from "bun:test";
+import * as fs from "node:fs";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -90,3 +91,17 @@ test.each(WEIGHTS)(
     expect(await weightAfter(50, 8)).toBe(50);
   },
 );
+
+test("limits still apply if the weight cannot be raised", async () => {
+  const [, files, weightFile, standard] = WEIGHTS[1];
+  for (const file of files) await Bun.write(join(root, file), "");
+  await Bun.write(join(root, weightFile), `${standard}\n`);
+  const write = spyOn(fs, "writeFileSync").mockImplementation(() => {
+    throw new Error("EACCES");
+  });
+
+  const cgroups = Cgroups.open("h1", root, 8);
+  write.mockRestore();
+
+  expect(cgroups?.limits).toEqual(["memory", "cpu", "pids"]);
+});

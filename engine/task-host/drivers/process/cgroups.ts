@@ -182,7 +182,11 @@ function openUnified(root: string, hostKey: string): string {
  */
 function raiseWeight(file: string, defaultWeight: number, cores: number): void {
   if (readLines(file)[0] !== `${defaultWeight}`) return;
-  writeFileSync(file, `${defaultWeight * Math.min(cores, WEIGHT_FACTOR_MAX)}`);
+  try {
+    writeFileSync(file, `${defaultWeight * Math.min(cores, WEIGHT_FACTOR_MAX)}`);
+  } catch {
+    // The weight only affects speed. Jobs must still get their limits.
+  }
 }
 
 function processesIn(directory: string): readonly number[] {
