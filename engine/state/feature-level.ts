@@ -27,8 +27,11 @@ export const PIPELINES_LEVEL = 5;
  */
 export const STORE_LEVEL = 6;
 
+/** The level of version 1.0. It is the only one whose rules may still change. */
+export const V1_LEVEL = 7;
+
 /** The highest feature level that this version supports. */
-export const FEATURE_LEVEL = 6;
+export const FEATURE_LEVEL: number = V1_LEVEL;
 
 /**
  * The level that a node advertises: at most the configured hold level, but at least the cluster's

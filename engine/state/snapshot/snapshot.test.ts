@@ -256,10 +256,10 @@ describe("a loader rejects with a message", () => {
 
   test("a higher feature level", () => {
     const later = new TestCluster();
-    later.state.raiseFeatureLevel(7);
+    later.state.raiseFeatureLevel(FEATURE_LEVEL + 1);
 
     expect(rejectionOf(encodeState(later.state))).toContain(
-      `feature level 7, but this version supports ${FEATURE_LEVEL}`,
+      `feature level ${FEATURE_LEVEL + 1}, but this version supports ${FEATURE_LEVEL}`,
     );
   });
 
