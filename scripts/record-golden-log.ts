@@ -1,6 +1,10 @@
 import { existsSync } from "node:fs";
+import type { CommandBody } from "../engine/state/command.ts";
+import { declarationOf } from "../engine/state/command-table.ts";
+import { FLOWS_LEVEL } from "../engine/state/feature-level.ts";
 import { encodeState } from "../engine/state/snapshot/state-walk.ts";
 import { TestCluster } from "../engine/state/testing/test-cluster.ts";
+import { Coverage } from "../tests/golden/logs/coverage.ts";
 import {
   describeOutcomes,
   type GoldenEntry,
@@ -9,14 +13,20 @@ import {
 } from "../tests/golden/logs/golden-log.ts";
 import { CLUSTER_GENERATORS, USERS } from "../tests/golden/logs/random-cluster-commands.ts";
 import { JOB_GENERATORS } from "../tests/golden/logs/random-job-commands.ts";
+import { PIPELINE_GENERATORS } from "../tests/golden/logs/random-pipeline-commands.ts";
+import { STORE_GENERATORS } from "../tests/golden/logs/random-store-commands.ts";
 import { SimRandom } from "../tests/sim/world/sim-random.ts";
 import { reject } from "./command-line.ts";
 
-/** Records the golden log of a feature level. Run it once, on the commit that releases the level. */
+/**
+ * Records the golden log of a feature level. Run it once, on the commit that releases the level. The
+ * log passes through the earlier levels, so that it also has their records and each upgrade.
+ */
 
-const ENTRY_COUNT = 5_000;
-/** The API does not propose these below feature level 3. */
-const LEVEL_3_COMMANDS = /schedule|template|quota|flow|hold-|release-|drop-|reseal-/;
+const EARLIER_LEVEL_ENTRIES = 400;
+/** The log continues beyond the minimum until it covers the level. */
+const ENTRIES_MIN = 7_000;
+const ENTRIES_MAX = 12_000;
 
 const featureLevel = Number(process.argv[2]);
 if (!Number.isInteger(featureLevel)) reject("usage: record-golden-log.ts LEVEL");
@@ -24,25 +34,52 @@ const path = goldenLogPath(featureLevel);
 if (existsSync(path)) reject(`${path} exists, and a released level is never recorded again`);
 
 const random = new SimRandom(featureLevel, "golden log");
-const generators = [...JOB_GENERATORS, ...CLUSTER_GENERATORS].flatMap(([weight, generator]) =>
-  Array.from({ length: weight }, () => generator),
-);
-const cluster = new TestCluster({ nodes: 3, featureLevel });
-const before = encodeState(cluster.state).toBase64();
+const generators = [JOB_GENERATORS, CLUSTER_GENERATORS, PIPELINE_GENERATORS, STORE_GENERATORS]
+  .flat()
+  .flatMap(([weight, generator]) => Array.from({ length: weight }, () => generator));
+const cluster = new TestCluster({ nodes: 3, featureLevel: FLOWS_LEVEL });
+const { state } = cluster;
+const coverage = new Coverage(featureLevel);
+const before = encodeState(state).toBase64();
 const entries: GoldenEntry[] = [];
-while (entries.length < ENTRY_COUNT) {
-  const body = random.pick(generators)(random, cluster);
-  if (body === null || (featureLevel < 3 && LEVEL_3_COMMANDS.test(body.kind))) continue;
-  const change = cluster.change(body, { principal: `user/${random.pick(USERS)}` });
-  entries.push({
-    data: cluster.entries.at(-1)?.data.toBase64() ?? "",
-    outcomes: describeOutcomes(change),
-    hash: cluster.state.stateHash(),
-  });
-  cluster.wait(random.pick([1, 100, 3_000, 20_000]));
+
+while (state.featureLevel < featureLevel) {
+  for (let i = 0; i < EARLIER_LEVEL_ENTRIES; i++) record(randomCommand());
+  upgrade(state.featureLevel + 1);
+}
+while (entries.length < ENTRIES_MIN || coverage.missing(state).length > 0) {
+  if (entries.length === ENTRIES_MAX) {
+    reject(`extend the generators, which do not reach: ${coverage.missing(state).join(", ")}`);
+  }
+  record(randomCommand());
 }
 
 const commit = Bun.spawnSync(["git", "rev-parse", "--short=8", "HEAD"]).stdout.toString().trim();
-const log: GoldenLog = { commit, before, after: encodeState(cluster.state).toBase64(), entries };
+const log: GoldenLog = { commit, before, after: encodeState(state).toBase64(), entries };
 await Bun.write(path, Bun.gzipSync(JSON.stringify(log), { level: 9 }));
-console.log(`recorded ${entries.length} entries in ${path}`, cluster.state.counts);
+console.log(`recorded ${entries.length} entries in ${path}`, state.counts);
+
+function randomCommand(): CommandBody {
+  for (;;) {
+    const body = random.pick(generators)(random, cluster);
+    if (body !== null && declarationOf(body).level <= state.featureLevel) return body;
+  }
+}
+
+function upgrade(level: number): void {
+  for (const { id: nodeId, ...node } of [...state.nodes.values()]) {
+    record({ kind: "register-node", node: { ...node, nodeId, featureLevel: level } });
+  }
+  record({ kind: "raise-feature-level", featureLevel: level });
+}
+
+function record(body: CommandBody): void {
+  const change = cluster.change(body, { principal: `user/${random.pick(USERS)}` });
+  coverage.note(state, change);
+  entries.push({
+    data: cluster.entries.at(-1)?.data.toBase64() ?? "",
+    outcomes: describeOutcomes(change),
+    hash: state.stateHash(),
+  });
+  cluster.wait(random.pick([1, 100, 3_000, 20_000]));
+}

@@ -8,11 +8,13 @@ export const USERS = ["alice", "bob", "carol"];
 const ROLES = ["admin", "operator", "submitter", "viewer"] as const;
 
 /** Nodes 1 to 3 run the jobs and stay; the others join and leave. */
-const founder = (random: SimRandom) => node(1 + random.below(3));
+export const founder = (random: SimRandom) => node(1 + random.below(3));
 const newcomer = (random: SimRandom) => node(4 + random.below(30));
 const joined: (...args: Parameters<Generator>) => ReturnType<typeof node> = (random, { state }) =>
   random.pick([newcomer(random), ...[...state.nodes.keys()].slice(3)]);
-const tokenId = (random: SimRandom) => `token-${random.below(4)}`;
+/** New ids each hour, because an id is used once and its token expires. */
+const tokenId = (random: SimRandom, now: UnixMillis) =>
+  `token-${Math.floor(now / 3_600_000)}-${random.below(2)}`;
 const credentialId = (random: SimRandom) => `credential-${random.below(20)}`;
 const expiry = (random: SimRandom, now: UnixMillis) =>
   (now + random.pick([1_000, 3_600_000, 86_400_000])) as UnixMillis;
@@ -28,6 +30,7 @@ export const CLUSTER_GENERATORS: readonly (readonly [number, Generator])[] = [
       node: nodeInfo(1 + random.below(3), {
         featureLevel: state.featureLevel,
         slots: 1 + random.below(8),
+        labels: random.chance(0.7) ? { "nl.gpus/ids": "0,1,2" } : {},
       }),
     }),
   ],
@@ -45,22 +48,22 @@ export const CLUSTER_GENERATORS: readonly (readonly [number, Generator])[] = [
   [8, (random) => ({ kind: "undrain-node", nodeId: founder(random) })],
   [1, (_, { state }) => ({ kind: "raise-feature-level", featureLevel: state.featureLevel })],
   [
-    1,
-    (random) => ({
+    2,
+    (random, { now }) => ({
       kind: "create-join-token",
-      tokenId: tokenId(random),
+      tokenId: tokenId(random, now),
       secretHash: "ab12",
       role: random.pick(["server", "worker"] as const),
       lifetimeMillis: 3_600_000,
       uses: 1 + random.below(3),
     }),
   ],
-  [1, (random) => ({ kind: "revoke-join-token", tokenId: tokenId(random) })],
+  [1, (random, { now }) => ({ kind: "revoke-join-token", tokenId: tokenId(random, now) })],
   [
     2,
-    (random, { state }) => ({
+    (random, { state, now }) => ({
       kind: "redeem-join-token",
-      tokenId: tokenId(random),
+      tokenId: tokenId(random, now),
       secretHash: "ab12",
       node: {
         name: newcomer(random),
@@ -74,7 +77,7 @@ export const CLUSTER_GENERATORS: readonly (readonly [number, Generator])[] = [
     }),
   ],
   [
-    1,
+    3,
     (random, cluster) => ({
       kind: "set-seat",
       nodeId: joined(random, cluster),

@@ -2,20 +2,22 @@ import { type JobId, mintJobId, type UnixMillis } from "../../../engine/model/id
 import { secretsOf, WHENS } from "../../../engine/model/job-spec.ts";
 import type { AttemptEnd } from "../../../engine/model/run-facts.ts";
 import { OVERLAPS } from "../../../engine/model/schedule.ts";
-import type { CommandBody, SubmittedJob } from "../../../engine/state/command.ts";
-import { bindFlow } from "../../../engine/state/flows/bind-flow.ts";
+import type { AttemptReport, CommandBody, SubmittedJob } from "../../../engine/state/command.ts";
+import { FLOWS_LEVEL, PIPELINES_LEVEL, STORE_LEVEL } from "../../../engine/state/feature-level.ts";
+import { bindFlow, type NamedSpec } from "../../../engine/state/flows/bind-flow.ts";
+import { grownMemoryOf } from "../../../engine/state/jobs/attempts/grow-memory.ts";
 import { encodeSpec } from "../../../engine/state/jobs/spec-codec.ts";
 import { NOTIFICATION } from "../../../engine/state/notifications/notification.ts";
 import { firingIds } from "../../../engine/state/schedules/fire-schedule.ts";
 import { SCHEDULE } from "../../../engine/state/schedules/schedule.ts";
 import { node, reportOf, type TestCluster } from "../../../engine/state/testing/test-cluster.ts";
 import type { SimRandom } from "../../sim/world/sim-random.ts";
-import { randomSpec } from "./random-spec.ts";
+import { pickOrOmit, randomSpec } from "./random-spec.ts";
 
 /** Returns null when the state offers nothing to act on. */
 export type Generator = (random: SimRandom, cluster: TestCluster) => CommandBody | null;
 
-const SCHEDULE_NAMES = ["nightly", "hourly", "weekly"];
+export const SCHEDULE_NAMES = ["nightly", "hourly", "weekly"];
 const ENDS: readonly AttemptEnd[] = [
   "signalled",
   "timeout",
@@ -30,9 +32,9 @@ const ENDS: readonly AttemptEnd[] = [
   "agent-fault",
 ];
 
-const mint = (random: SimRandom): JobId => mintJobId((n) => random.below(n));
+export const mint = (random: SimRandom): JobId => mintJobId((n) => random.below(n));
 const jobIds = ({ state }: TestCluster): readonly JobId[] => [...state.jobs.keys()];
-const recentJob = (random: SimRandom, cluster: TestCluster): JobId =>
+export const recentJob = (random: SimRandom, cluster: TestCluster): JobId =>
   random.pick([mint(random), ...jobIds(cluster).slice(-25)]);
 const finishedJobs = (random: SimRandom, { state }: TestCluster): readonly JobId[] =>
   [...state.finished()].slice(0, 12).flatMap(({ id }) => (random.chance(0.5) ? [id] : []));
@@ -59,26 +61,41 @@ const submitJobs: Generator = (random, cluster) => ({
   ...(random.chance(0.2) ? { mayUseAll: true } : {}),
 });
 
-function steps(random: SimRandom, count: number) {
+export function randomSteps(random: SimRandom, level: number, count: number): readonly NamedSpec[] {
   const names = ["a", "b", "c"].slice(0, count);
   return names.map((name, i) => {
     const before = names.slice(0, i).filter(() => random.chance(0.7));
     const after = before.map((job) => ({ job, when: random.pick(WHENS) }));
-    return { name, spec: { ...randomSpec(random, 3, []), after } };
+    const spec = { ...randomSpec(random, Math.max(level, FLOWS_LEVEL), []), after };
+    if (level < PIPELINES_LEVEL) return { name, spec };
+    const isFinally = i > 0 && i === count - 1 && random.chance(0.3);
+    const flowTimeoutMillis = random.pick([0, 0, 0, 120_000]);
+    return { name, spec: { ...spec, isFinally, flowTimeoutMillis } };
   });
 }
 
-const submitFlow: Generator = (random) => {
-  const flow = bindFlow({ flowId: mint(random), name: "flow", jobs: steps(random, 3) });
+const submitFlow: Generator = (random, { state }) => {
+  const jobs = randomSteps(random, state.featureLevel, 3);
+  const flow = bindFlow({ flowId: mint(random), name: "flow", jobs });
   return flow.ok ? { kind: "submit-flow", flow: flow.value, mayUseAll: random.chance(0.2) } : null;
 };
 
+const release: Generator = (random, cluster) => {
+  const held = [...cluster.state.jobs.values()].filter(({ reason }) => reason === "held");
+  const jobId = random.pick([recentJob(random, cluster), ...held.map(({ id }) => id)]);
+  return { kind: "release-job", jobId };
+};
+
 const assign: Generator = (random, { state, now }) => {
-  const assignments = [...state.ready(now)].slice(0, 1 + random.below(4)).map(({ id, run }) => ({
+  // Not only the head of the queue, which may wait for a resource that never becomes free.
+  const ready = [...state.ready(now)];
+  const first = random.chance(0.5) ? 0 : random.below(ready.length + 1);
+  const assignments = ready.slice(first, first + 1 + random.below(4)).map(({ id, run, spec }) => ({
     jobId: id,
     number: (run?.attempt ?? 0) + 1,
     nodeId: node(1 + random.below(3)),
     cause: run?.cause ?? "first",
+    grownMemoryBytes: grownMemoryOf(spec),
   }));
   return assignments.length === 0 ? null : { kind: "assign-attempts", assignments };
 };
@@ -90,7 +107,7 @@ const report: Generator = (random, cluster) => {
     : cluster.state.attemptsOf(recentJob(random, cluster));
   if (attempts.length === 0) return null;
   const times = { startedAt: (cluster.now - 50) as UnixMillis, finishedAt: cluster.now };
-  const change = random.pick<Parameters<typeof reportOf>[1]>([
+  const change = random.pick<Partial<AttemptReport>>([
     { phase: "starting", detail: "pulling the image" },
     { phase: "running", startedAt: times.startedAt },
     { phase: "declined" },
@@ -99,11 +116,23 @@ const report: Generator = (random, cluster) => {
     { ...times, end: "exited", exitCode: random.pick([1, 2, 124]) },
     { ...times, end: random.pick(ENDS), signal: "KILL" },
     { end: random.pick(ENDS) },
+    ...(cluster.state.featureLevel < STORE_LEVEL ? [] : measuredEnds(random, times)),
   ]);
   return { kind: "report-attempts", reports: [reportOf(random.pick(attempts), change)] };
 };
 
-const putSchedule: Generator = (random, { now }) => ({
+function measuredEnds(
+  random: SimRandom,
+  times: Partial<AttemptReport>,
+): readonly Partial<AttemptReport>[] {
+  const use = { ...times, cpuTimeMillis: 40, throttledMillis: 5, peakMemoryBytes: 2 ** 25 };
+  return [
+    { ...use, end: "exited", exitCode: 0, driver: "bubblewrap", stderrBytes: random.below(100) },
+    { ...use, end: "oom-killed", memoryAvailableBytes: pickOrOmit(random, [100 * 2 ** 20]) },
+  ];
+}
+
+const putSchedule: Generator = (random, { state, now }) => ({
   kind: "put-schedule",
   name: random.pick(SCHEDULE_NAMES),
   order: {
@@ -115,7 +144,7 @@ const putSchedule: Generator = (random, { now }) => ({
     overlap: random.pick(OVERLAPS),
     catchUpMax: random.below(3),
     jitterMillis: 0,
-    jobs: steps(random, 1 + random.below(2)).map(({ name, spec }) => ({
+    jobs: randomSteps(random, state.featureLevel, 1 + random.below(2)).map(({ name, spec }) => ({
       name,
       spec: encodeSpec(spec),
       secrets: secretsOf(spec),
@@ -124,6 +153,14 @@ const putSchedule: Generator = (random, { now }) => ({
   paused: random.pick([null, null, false, true]),
   nextAt: (now + 60_000) as UnixMillis,
   mayUseAll: random.chance(0.3),
+  ...(state.featureLevel >= PIPELINES_LEVEL && {
+    alert: {
+      noSuccessForMillis: random.pick([0, 300_000]),
+      runningForMillis: random.pick([0, 60_000]),
+    },
+    takeOver: random.chance(0.2),
+    ...(random.chance(0.3) && { parameters: '{"day":{}}', source: "[]" }),
+  }),
 });
 
 const fireSchedule: Generator = (random, { state, now }) => {
@@ -159,7 +196,7 @@ export const JOB_GENERATORS: readonly (readonly [number, Generator])[] = [
   [110, report],
   [5, (random, cluster) => ({ kind: "cancel-job", jobId: recentJob(random, cluster) })],
   [2, (random, cluster) => ({ kind: "hold-job", jobId: recentJob(random, cluster) })],
-  [4, (random, cluster) => ({ kind: "release-job", jobId: recentJob(random, cluster) })],
+  [4, release],
   [3, (random, cluster) => ({ kind: "remove-job", jobId: recentJob(random, cluster) })],
   [1, (random, cluster) => ({ kind: "drop-dead-letters", jobIds: finishedJobs(random, cluster) })],
   [
@@ -179,7 +216,12 @@ export const JOB_GENERATORS: readonly (readonly [number, Generator])[] = [
   ],
   [3, putSchedule],
   [8, fireSchedule],
-  [1, (random) => ({ kind: "remove-schedule", ...scheduleTarget(random) })],
+  // Rare, so that a schedule outlives its recent firings.
+  [
+    1,
+    (random) =>
+      random.chance(0.3) ? { kind: "remove-schedule", ...scheduleTarget(random) } : null,
+  ],
   [
     1,
     (random) => ({ kind: "pause-schedule", paused: random.chance(0.4), ...scheduleTarget(random) }),

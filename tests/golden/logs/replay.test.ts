@@ -7,7 +7,11 @@ import { COMMANDS } from "../../../engine/state/command-table.ts";
 import type { ClusterState } from "../../../engine/state/create-state.ts";
 import { decodeState } from "../../../engine/state/snapshot/state-loader.ts";
 import { encodeState } from "../../../engine/state/snapshot/state-walk.ts";
+import { Coverage } from "./coverage.ts";
 import { describeOutcomes, readGoldenLog } from "./golden-log.ts";
+
+/** Later logs include the commands and records of the levels below this one. */
+const COVERED_FROM_LEVEL = 4;
 
 function load(snapshot: string): ClusterState {
   const loaded = decodeState(Uint8Array.fromBase64(snapshot));
@@ -18,10 +22,14 @@ function load(snapshot: string): ClusterState {
 describe.each([
   { level: 2, commandCount: 24 },
   { level: 3, commandCount: 37 },
+  { level: 4, commandCount: 37 },
+  { level: 5, commandCount: 45 },
+  { level: 6, commandCount: 54 },
 ])("the golden log of feature level $level", ({ level, commandCount }) => {
-  test("replays to the same outcomes, state hashes and snapshot", async () => {
+  test("replays every command and record kind to the same outcomes, hashes and snapshot", async () => {
     const log = await readGoldenLog(level);
     const state = load(log.before);
+    const coverage = new Coverage(level);
 
     for (const { data, outcomes, hash } of log.entries) {
       const index = following(state.appliedIndex);
@@ -30,9 +38,11 @@ describe.each([
       const where = `entry ${index}, ${applied.value.command?.body.kind}`;
       const actual = { where, outcomes: describeOutcomes(applied.value), hash: state.stateHash() };
       expect(actual).toEqual({ where, outcomes, hash });
+      coverage.note(state, applied.value);
     }
 
     expect(encodeState(state).toBase64()).toBe(log.after);
+    if (level >= COVERED_FROM_LEVEL) expect(coverage.missing(state)).toEqual([]);
   });
 
   test("ends in a snapshot that opens with the same hash and is written back unchanged", async () => {
