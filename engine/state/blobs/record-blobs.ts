@@ -10,7 +10,7 @@ import type { BlobChanges, SealedAttempt, StoredBlob } from "../../model/blobs/b
 import type { AttemptId, UnixMillis } from "../../model/ids.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
-import { STORE_LEVEL } from "../feature-level.ts";
+import { STORE_LEVEL, V1_LEVEL } from "../feature-level.ts";
 import type { LogCommand, WireMessage } from "../log-command.ts";
 import { parseEnum } from "../parse-enum.ts";
 import { BLOB, type BlobRecord, UNSEALED } from "./blob.ts";
@@ -38,7 +38,7 @@ function applyRecordBlobs(applying: Applying, changes: RecordBlobs): Outcome {
   if (holder !== OBJECT_STORE && !state.nodes.has(holder)) return applying.done(true);
   const known = (ids: readonly BlobId[]) => ids.flatMap((id) => state.records(BLOB).get(id) ?? []);
   for (const blob of known(changes.dropped)) putIfChanged(applying, without(blob, holder));
-  for (const sealed of changes.sealed) recordSealed(applying, holder, sealed);
+  for (const sealed of permittedSealed(applying, changes)) recordSealed(applying, holder, sealed);
   for (const upload of changes.uploads) recordUpload(applying, holder, upload);
   for (const blob of known(changes.added)) addHolder(applying, blob, holder);
   // Checked here, because a job may have started to need the blob since the leader chose it.
@@ -50,15 +50,25 @@ function applyRecordBlobs(applying: Applying, changes: RecordBlobs): Outcome {
   return applying.done();
 }
 
+/** Knowing a hash does not make a worker node a holder of another node's data. */
+function permittedSealed(applying: Applying, { holder, sealed }: RecordBlobs) {
+  const { state } = applying;
+  if (state.featureLevel < V1_LEVEL || isServer(applying, holder)) return sealed;
+  return sealed.filter(({ attemptId }) => state.attempt(attemptId)?.nodeId === holder);
+}
+
+const isServer = ({ state }: Applying, holder: Holder): boolean =>
+  holder === OBJECT_STORE || (state.nodes.get(holder)?.roles.includes("server") ?? false);
+
 /** The first report counts. A node that has lost its copy may report the same blob again. */
 function recordSealed(applying: Applying, holder: Holder, { attemptId, blobs }: SealedAttempt) {
   const { state } = applying;
   const attempt = state.attempt(attemptId);
   if (attempt === undefined) return;
   const isOrigin = attempt.nodeId === holder;
-  const isServer = holder === OBJECT_STORE || state.nodes.get(holder)?.roles.includes("server");
   const isFree = (id: BlobId): boolean => !isUpload(id) && !state.records(BLOB).has(id);
-  const mayRecord = (content: string) => isOrigin || (content === "excerpt" && isServer);
+  const mayRecord = (content: string) =>
+    isOrigin || (content === "excerpt" && isServer(applying, holder));
   for (const { id, content, sizeBytes } of blobs) {
     const recorded = state.blobs.of(attemptId, content);
     if (recorded?.id === id) addHolder(applying, recorded, holder);
