@@ -77,7 +77,8 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
   // Output and artifacts may contain secrets, so viewers cannot read them.
   "Jobs.ReadOutput": { roles: OWNERS, runsOn: "any", retry: "safe", rest: ["GET /v1/jobs/{id}/output"], stream: "server" },
   "Jobs.ReadArtifacts": { roles: OWNERS, runsOn: "any", retry: "safe", rest: ["GET /v1/jobs/{id}/artifacts", "GET /v1/jobs/{id}/artifacts/{path}"], stream: "server" },
-  "Jobs.WriteInput": { roles: OWNERS, runsOn: "any", retry: "idempotent", rest: ["POST /v1/jobs/{id}/input"], limitBytes: CHUNK_BYTES, waits: true },
+  // A job may evaluate its input, which then has the rights of an exec session.
+  "Jobs.WriteInput": { roles: OWNERS_OR_ADMINS, runsOn: "any", retry: "idempotent", rest: ["POST /v1/jobs/{id}/input"], limitBytes: CHUNK_BYTES, waits: true },
   "Jobs.SignalJob": { roles: OWNERS, runsOn: "any", retry: "never", rest: ["POST /v1/jobs/{id}/signal"] },
   // An exec session can read the job's secrets.
   "Programs.Exchange": { roles: OWNERS_OR_ADMINS, runsOn: "any", retry: "idempotent", rest: ["POST /v1/jobs/{id}/exec"], limitBytes: EXEC_BYTES, waits: true },

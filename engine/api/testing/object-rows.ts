@@ -196,7 +196,7 @@ const JOB_ROWS: readonly Row[] = [
   row(JobsService.removeJob, "job_id", "operator", job),
   row(JobsService.readOutput, "job_id", "operator", job),
   row(JobsService.readArtifacts, "job_id", "operator", job),
-  row(JobsService.writeInput, "job_id", "operator", job),
+  row(JobsService.writeInput, "job_id", "admin", job),
   row(JobsService.dropDeadLetters, "job_ids", "operator", jobs),
   row(JobsService.signalJob, "job_id", "operator", async (named) => ({
     jobId: await named.job(),
