@@ -1,2 +1,11 @@
 /** The placeholder for a value that only its owner may see. */
 export const REDACTED = "(hidden)";
+
+/** Ends every hint that quotes a job's output or files. Stored jobs have it, so it cannot change. */
+export const OUTSIDE_SANDBOX = "outside the sandbox: use --here, or mount it with --volume";
+
+/** The detail of a job or an attempt, for a user who may not read its output. The hint comes first. */
+export function redactDetail(detail: string): string {
+  const end = detail.lastIndexOf(OUTSIDE_SANDBOX);
+  return end < 0 ? detail : `a link or an interpreter is ${detail.slice(end)}`;
+}

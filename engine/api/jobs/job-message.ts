@@ -4,7 +4,7 @@ import type {
   Job as JobMessage,
 } from "../../../proto/gen/nl/v1/jobs.ts";
 import { JobSpec as SpecMessage } from "../../../proto/gen/nl/v1/spec.ts";
-import { REDACTED } from "../../model/redacted.ts";
+import { REDACTED, redactDetail } from "../../model/redacted.ts";
 import { withoutRestriction } from "../../model/restricted.ts";
 import { elementSpec } from "../../records/element-spec.ts";
 import { startProgress } from "../../scheduler/why-waiting.ts";
@@ -51,10 +51,20 @@ export function jobMessage(job: Job, view: ClusterView, waitingFor = ""): JobMes
   };
 }
 
-/** Keeps only the names of environment variables and the paths of files. */
+/** Keeps only the names of environment variables and the paths of files, and quotes no output. */
 export function withoutSecrets(message: JobMessage): JobMessage {
-  const { spec } = message;
-  return spec === undefined ? message : { ...message, spec: specWithoutSecrets(spec) };
+  const { spec, attempts } = message;
+  return {
+    ...withoutQuotes(message),
+    spec: spec && specWithoutSecrets(spec),
+    attempts: attempts.map(withoutQuotes),
+  };
+}
+
+/** A detail may quote the job's output and files. */
+export function withoutQuotes<Message extends { detail: string }>(message: Message): Message {
+  const detail = redactDetail(message.detail);
+  return detail === message.detail ? message : { ...message, detail };
 }
 
 export function specWithoutSecrets(spec: SpecMessage): SpecMessage {

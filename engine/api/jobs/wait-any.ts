@@ -9,7 +9,7 @@ import type { ApiContext } from "../pipeline/context.ts";
 import { draining, overloaded, unknownJob } from "../pipeline/errors.ts";
 import { readView } from "../pipeline/read.ts";
 import { endMessage, gaveUp, isOver, WAIT_MILLIS_MAX, WAITERS_MAX } from "./get-job.ts";
-import { jobSummaryMessage } from "./job-message.ts";
+import { briefJob } from "./redact-job.ts";
 
 const JOBS_MAX = 5_000;
 /** Delay after the first job finishes, so that jobs finishing together share one response. */
@@ -24,24 +24,28 @@ export async function waitAny(
   if (jobIds.length > JOBS_MAX) return err(tooMany(jobIds.length));
   const reading = await readView(context, caller, false);
   if (!reading.ok) return reading;
-  const first = ended(reading.value.view, jobIds);
+  const first = ended(reading.value.view, caller, jobIds);
   if (!first.ok || first.value.jobs.length > 0 || jobIds.length === 0) return first;
   if (context.jobChanges.size >= WAITERS_MAX) return err(overloaded());
   await someEnd(context, caller, new Set(jobIds));
   if (context.stopping.aborted) return err(draining(context.nodeId));
   if (caller.signal?.aborted === true) return err(gaveUp(jobIds[0] as JobId));
-  return ended(context.replica.view, jobIds);
+  return ended(context.replica.view, caller, jobIds);
 }
 
 /** A locally applied final state never changes. */
-function ended(view: ClusterView, jobIds: readonly string[]): Result<WaitAnyResponse, NlError> {
+function ended(
+  view: ClusterView,
+  caller: Caller,
+  jobIds: readonly string[],
+): Result<WaitAnyResponse, NlError> {
   const jobs: JobMessage[] = [];
   for (const id of jobIds) {
     const job = view.jobs.get(id as JobId);
     const expired = job === undefined ? view.expired(id as JobId) : undefined;
     if (expired !== undefined) jobs.push(endMessage(expired));
     else if (job === undefined) return err(unknownJob(id));
-    else if (isOver(job)) jobs.push({ ...jobSummaryMessage(job, view), spec: undefined });
+    else if (isOver(job)) jobs.push(briefJob(caller, job, view));
   }
   return ok({ jobs });
 }

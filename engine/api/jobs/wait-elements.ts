@@ -15,7 +15,7 @@ import type { ApiContext } from "../pipeline/context.ts";
 import { draining, overloaded } from "../pipeline/errors.ts";
 import { readView } from "../pipeline/read.ts";
 import { endMessage, isOver, WAITERS_MAX } from "./get-job.ts";
-import { jobSummaryMessage } from "./job-message.ts";
+import { briefJob } from "./redact-job.ts";
 import { resolveJob } from "./resolve-job.ts";
 import { whyWaiting } from "./why-waiting.ts";
 
@@ -38,16 +38,17 @@ export async function waitElements(
 ): Promise<Result<WaitElementsResponse, NlError>> {
   const reading = await readView(context, caller, false);
   if (!reading.ok) return reading;
-  const first = finishedElements(context, request);
+  const first = finishedElements(context, caller, request);
   if (!first.ok || first.value.elements.length > 0 || first.value.done) return first;
   if (context.jobChanges.size >= WAITERS_MAX) return err(overloaded());
   await someEnd(context, first.value.array?.id ?? "");
   if (context.stopping.aborted) return err(draining(context.nodeId));
-  return finishedElements(context, request);
+  return finishedElements(context, caller, request);
 }
 
 function finishedElements(
   context: ApiContext,
+  caller: Caller,
   request: WaitElementsRequest,
 ): Result<WaitElementsResponse, NlError> {
   const { view } = context.replica;
@@ -61,11 +62,11 @@ function finishedElements(
   if (request.open.length > OPEN_MAX || request.open.some((position) => position >= created)) {
     return err(nlError("invalid_argument", "invalid positions", "use the last response's"));
   }
-  const { elements, next, open, waiter } = collect(view, job, request);
+  const { elements, next, open, waiter } = collect({ view, caller }, job, request);
   const why = elements.length > 0 ? null : whyWaiting(context);
   const { id } = waiter ?? job;
   return ok({
-    array: brief(job, view),
+    array: briefJob(caller, job, view),
     elements,
     next,
     open,
@@ -75,7 +76,9 @@ function finishedElements(
   });
 }
 
-function collect(view: ClusterView, array: Job, request: WaitElementsRequest) {
+type Reading = { readonly view: ClusterView; readonly caller: Caller };
+
+function collect({ view, caller }: Reading, array: Job, request: WaitElementsRequest) {
   const only = specOf(array.spec).array?.only ?? [];
   const elements: FinishedElement[] = [];
   let waiter: Job | undefined;
@@ -89,7 +92,7 @@ function collect(view: ClusterView, array: Job, request: WaitElementsRequest) {
       waiter ??= job;
       return false;
     }
-    const element = job === undefined ? deleted(view, array, index) : finished(view, job);
+    const element = job === undefined ? deleted(view, array, index) : finished(view, caller, job);
     length += (element.job?.arrayItem?.length ?? 0) + (element.job?.detail.length ?? 0);
     elements.push(element);
     return true;
@@ -105,11 +108,11 @@ function collect(view: ClusterView, array: Job, request: WaitElementsRequest) {
   return { elements, next, open, waiter };
 }
 
-function finished(view: ClusterView, job: Job): FinishedElement {
+function finished(view: ClusterView, caller: Caller, job: Job): FinishedElement {
   const last = view.attemptsOf(job.id).at(-1);
   const hasOutput =
     last !== undefined && (last.stdoutBytes + last.stderrBytes > 0 || last.outputAtLeast);
-  return { job: brief(job, view), hasOutput };
+  return { job: briefJob(caller, job, view), hasOutput };
 }
 
 /** Whether it wrote anything is no longer known. */
@@ -118,11 +121,6 @@ function deleted(view: ClusterView, array: Job, arrayIndex: number): FinishedEle
   const end = expired === undefined ? JobMessage.create() : endMessage(expired);
   return { job: { ...end, array: array.id, arrayIndex }, hasOutput: true };
 }
-
-const brief = (job: Job, view: ClusterView): JobMessage => ({
-  ...jobSummaryMessage(job, view),
-  spec: undefined,
-});
 
 /** Resolves when the array or one of its elements finishes, or when the wait must end. */
 function someEnd({ platform, jobChanges, replica }: ApiContext, array: string): Promise<void> {

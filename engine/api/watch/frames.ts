@@ -2,7 +2,12 @@ import { type ClusterEvent, type WatchDelta, WatchFrame } from "../../../proto/g
 import type { JobId, NodeId } from "../../model/ids.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import type { Fact } from "../../state/fact.ts";
-import { jobMessage, jobSummaryMessage, withoutSecrets } from "../jobs/job-message.ts";
+import {
+  jobMessage,
+  jobSummaryMessage,
+  withoutQuotes,
+  withoutSecrets,
+} from "../jobs/job-message.ts";
 import { nodeMessage } from "../nodes/node-message.ts";
 import type { NodeContact } from "../pipeline/leader-duties.ts";
 import { usedBy } from "../usage/used-by.ts";
@@ -41,7 +46,10 @@ export type RowSource = {
 
 export function jobRow(source: RowSource, job: Job): WatchDelta["jobs"][number] {
   if (!source.isDetailed) {
-    return { ...jobSummaryMessage(job, source.view), used: usedBy(job, source.view) };
+    return withoutQuotes({
+      ...jobSummaryMessage(job, source.view),
+      used: usedBy(job, source.view),
+    });
   }
   const isWaiting = job.state === "pending" || job.state === "assigned";
   const waitingFor = isWaiting ? source.waitingFor(job.id) : "";

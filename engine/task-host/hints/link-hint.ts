@@ -1,6 +1,7 @@
 import { constants, lstat, open, readlink, realpath } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { cleanLine } from "../../lib/clean-text.ts";
+import { OUTSIDE_SANDBOX } from "../../model/redacted.ts";
 import type { Mount, TaskLaunch } from "../drivers/task-driver.ts";
 
 /** What a task saw of the node's files. */
@@ -17,7 +18,6 @@ const LINKS_MAX = 40;
 /** Linux reads as much of a script. */
 const FIRST_LINE_BYTES = 256;
 const PATH_SHOWN_MAX = 200;
-const WAY_OUT = "outside the sandbox: use --here, or mount it with --volume";
 
 /** How shells and init processes name a script whose interpreter is missing. */
 const NOT_EXECUTED =
@@ -49,14 +49,14 @@ async function problemOf(
 ): Promise<string> {
   const found = await resolveAsTask(sandbox, path);
   if (found === null) return "";
-  if (found.kind === "outside") return `links to ${shown(found.path)}, which is ${WAY_OUT}`;
+  if (found.kind === "outside") return `links to ${shown(found.path)}, which is ${OUTSIDE_SANDBOX}`;
   const interpreter = await interpreterOf(found, sandbox.uid).catch(() => null);
   if (interpreter === null) return "";
   const target = await resolveAsTask(sandbox, resolve("/", sandbox.spec.workdir, interpreter));
   if (target?.kind !== "outside") return "";
   const needs = `needs ${shown(interpreter)}, which`;
-  if (target.isLinked) return `${needs} links to ${shown(target.path)}, ${WAY_OUT}`;
-  return isNotExecuted ? `${needs} is ${WAY_OUT}` : "";
+  if (target.isLinked) return `${needs} links to ${shown(target.path)}, ${OUTSIDE_SANDBOX}`;
+  return isNotExecuted ? `${needs} is ${OUTSIDE_SANDBOX}` : "";
 }
 
 const shown = (path: string): string => cleanLine(path).slice(0, PATH_SHOWN_MAX);
