@@ -89,6 +89,26 @@ test.each<[string, string, Role, boolean]>([
 });
 
 test.each([
+  ["alice", { everyMillis: 2_000 }, true],
+  ["root", { everyMillis: 2_000 }, false],
+  ["root", { catchUpMax: 5 }, false],
+  ["root", { paused: true }, true],
+  ["root", {}, true],
+])("%s may set alice's schedule with %j: %p", async (name, change, may) => {
+  const { fake, context, as } = cluster();
+  const jobs = [{ name: "a", spec: specToMessage(HERE) }];
+  const put = (caller: ReturnType<typeof as>, fields: object) => {
+    const schedule = { name: "s", everyMillis: 1e7, jobs, ...fields };
+    return fake.settle(putSchedule(context, caller, PutScheduleRequest.fromPartial({ schedule })));
+  };
+  await put(as("alice", "submitter"), {});
+
+  const changed = await put(as(name, "admin"), change);
+
+  expect(changed.ok || changed.error.code).toBe(may || "forbidden");
+});
+
+test.each([
   { run: "id", here: "/" },
   { jobs: { a: { run: "id", here: "/" } } },
   { defaults: { here: "/" }, jobs: { a: { run: "id" } } },

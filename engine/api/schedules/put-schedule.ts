@@ -25,7 +25,7 @@ import type { PutSchedule } from "../../state/schedules/put-schedule.ts";
 import { SCHEDULE, type Schedule, type ScheduledJob } from "../../state/schedules/schedule.ts";
 import { auditOnBehalf, inNameOf, isOwner, nameOf } from "../access/as-owner.ts";
 import { needsLevel } from "../access/errors.ts";
-import { isSameWork, restrictFor } from "../access/node-account.ts";
+import { isSameWork, rejectStart, restrictFor } from "../access/node-account.ts";
 import { defaultsFor } from "../defaults/fill-defaults.ts";
 import { flowRejection } from "../flows/flow-rejection.ts";
 import { admitSpec } from "../jobs/submit/admit-spec.ts";
@@ -65,6 +65,8 @@ export async function putSchedule(
   if (rejection !== null) return err(rejection);
   const principal = authorOf(owner.principal);
   const { change, fields } = compared(known, body, principal);
+  const foreign = rejectTiming(view, caller, { known, principal, fields });
+  if (foreign !== null) return err(foreign);
   const previousOwner = change === "same" ? "" : previousOwnerOf(known, principal);
   const answer = { change, fields, previousOwner, nextAt: body.nextAt ?? 0 };
   if (answer.change === "same" || dryRun) return ok({ index: view.appliedIndex, ...answer });
@@ -73,6 +75,26 @@ export async function putSchedule(
   if (!put.ok) return put;
   auditOnBehalf(context, caller, { owner: { principal }, what: `change schedule ${body.name}` });
   return ok({ index: put.value.index, ...answer });
+}
+
+/** `principal` owns the schedule after the change. */
+type Change = Pick<Wanted, "known"> & {
+  readonly principal: string;
+  readonly fields: readonly string[];
+};
+
+/** Changing when another user's schedule runs starts it as surely as running it does. */
+function rejectTiming(
+  view: ClusterView,
+  caller: Caller,
+  { known, principal, fields }: Change,
+): NlError | null {
+  const isTiming = (field: string): boolean => field !== "paused" && !field.startsWith("alert.");
+  if (known?.principal !== principal || isOwner(caller, known)) return null;
+  if (!fields.some(isTiming)) return null;
+  const { id, jobs } = known;
+  const specs = jobs.map(({ spec }) => spec);
+  return rejectStart(caller, view, { subject: `schedule ${id}`, principal, specs });
 }
 
 const previousOwnerOf = (known: Schedule | undefined, owner: string): string =>
