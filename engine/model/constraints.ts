@@ -69,10 +69,14 @@ export const firstLack = (
 ): Need | null =>
   needs.find(({ label, writes, isFreeToOwner, isMet }) => {
     if (isMet !== undefined) return !isMet(labels);
-    if (isFreeToOwner && labels[OWNER] === principal) return false;
+    if (isFreeToOwner && isOwnedBy(labels, principal)) return false;
     const has = labels[label];
     return has === undefined || (writes && has === "ro");
   }) ?? null;
+
+/** Whether the machine belongs to this user. */
+export const isOwnedBy = (labels: NodeLabels, principal: string): boolean =>
+  labels[OWNER] === principal;
 
 export function needsOf(spec: JobSpec): readonly Need[] {
   const needs = spec.volumes.map(needOfVolume);

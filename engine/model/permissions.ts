@@ -4,6 +4,9 @@ import { NO_GPUS, type NodeGpus } from "./node/gpus.ts";
 export type Permissions = {
   /** Jobs may run as uid 0 of their container. */
   readonly rootUser: boolean;
+  /** IDs of this node's accounts and groups that any job may use together with a shared mount. */
+  readonly uids: readonly number[];
+  readonly gids: readonly number[];
   readonly hostNetwork: boolean;
   readonly gpus: boolean;
   readonly offeredGpus: NodeGpus;
@@ -50,6 +53,8 @@ export type Account = {
 
 export const NO_PERMISSIONS: Permissions = {
   rootUser: false,
+  uids: [],
+  gids: [],
   hostNetwork: false,
   gpus: false,
   offeredGpus: NO_GPUS,

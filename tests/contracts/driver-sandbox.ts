@@ -75,6 +75,17 @@ export function providesEnvironment(lab: DriverLab): void {
     expect(stdout).toEndWith("\nnobody\n/tmp\n");
   });
 
+  test("a job with a shared mount does not get the ID of an account of the node", async () => {
+    const allowedIds = { uids: [], gids: [65_534], account: undefined };
+    const hasRealIds = process.getuid?.() === 0 || lab.driver.name === "docker";
+
+    const outcome = await lab
+      .run(["id", "-u"], { user: "1:65534" }, { uid: 1, allowedIds })
+      .then(({ stdout }) => stdout, String);
+
+    expect(outcome).toContain(hasRealIds ? "nl agent --allow uid=1" : "1\n");
+  });
+
   test("runs programs from /tmp, which has the requested size", async () => {
     const tool = "printf '#!/bin/sh\\necho ran\\n' >/tmp/tool; chmod +x /tmp/tool; /tmp/tool";
     const size = "df -k /tmp | tail -1 | awk '{print $2}'";

@@ -137,6 +137,15 @@ test("all errors are reported at once, each with its source", async () => {
   ]);
 });
 
+test.each(["uid=0", "gid=staff", "uid=", "gid=4294967295"])(
+  "--allow %s is rejected",
+  async (allow) => {
+    const { said } = await settled({ env: { NL_ALLOW: allow } });
+
+    expect(said).toContain(`"${allow}" needs a number from 1 to 2147483647`);
+  },
+);
+
 test("unsafe settings: production rejects, staging warns, development accepts", async () => {
   const file = (profile: string) =>
     [

@@ -3,6 +3,7 @@ import { dirname } from "node:path";
 import type { ArgsDef } from "citty";
 import { unreachable } from "../../../engine/lib/assert.ts";
 import { NO_PERMISSIONS, type Owner, type Permissions } from "../../../engine/model/permissions.ts";
+import { isUserId, USER_ID_MAX } from "../../../engine/model/user-ids.ts";
 import { isUserName } from "../../../engine/security/user-name.ts";
 import type { Invocation } from "../../cli/invocation.ts";
 import { UsageError } from "../../cli/usage-error.ts";
@@ -15,7 +16,7 @@ export const PERMISSION_ARGS = {
     type: "string",
     valueHint: "LIST",
     description:
-      "Privileges that jobs may use: root-user, host-network, device=/dev/NAME, gpus, plain, none",
+      "Privileges that jobs may use: root-user, uid=ID, gid=ID, host-network, device=/dev/NAME, gpus, plain, none",
   },
   gpu: {
     type: "string",
@@ -72,6 +73,10 @@ function allow(permissions: Permissions, text: string): Permissions {
   if (text.startsWith("device=/dev/")) {
     return { ...permissions, devices: [...permissions.devices, text.slice("device=".length)] };
   }
+  if (text.startsWith("uid="))
+    return { ...permissions, uids: [...permissions.uids, parseId(text)] };
+  if (text.startsWith("gid="))
+    return { ...permissions, gids: [...permissions.gids, parseId(text)] };
   const known = ALLOWED.find((word) => word === text);
   switch (known) {
     case "root-user":
@@ -89,11 +94,18 @@ function allow(permissions: Permissions, text: string): Permissions {
     case undefined:
       throw new UsageError(
         `--allow: unknown privilege "${text}"`,
-        `one or more of: ${ALLOWED.join(", ")}, device=/dev/NAME`,
+        `one or more of: ${ALLOWED.join(", ")}, uid=ID, gid=ID, device=/dev/NAME`,
       );
     default:
       return unreachable(known);
   }
+}
+
+function parseId(text: string): number {
+  const id = Number(/^[ug]id=(\d+)$/.exec(text)?.[1]);
+  if (isUserId(id) && id !== 0) return id;
+  const hint = id === 0 ? "use --allow root-user" : "for example uid=1000,gid=1000";
+  throw new UsageError(`--allow: "${text}" needs a number from 1 to ${USER_ID_MAX}`, hint);
 }
 
 function volumeOf(text: string): readonly [string, string] {

@@ -23,12 +23,13 @@ import { FakeNode } from "../testing/fake-node.ts";
 
 const id = (number: number) => `${number}`.padStart(12, "0") as JobId;
 const PLAIN = specWith({ name: "a", driver: "plain", labels: { team: "x" } });
+const CACHE = [{ source: "cache", target: "/c", readOnly: false }];
 
 /** One node at feature level 3 that alice owns. She calls with credentials of different roles. */
 function machine() {
   const fake = new FakeNode();
   const { context } = fake;
-  const labels = { "nl.owner": "user/alice", "nl.plain": "user/alice" };
+  const labels = { "nl.owner": "user/alice", "nl.plain": "user/alice", "nl.volume/cache": "" };
   const { nodeId } = context;
   const node = { nodeId, peerId: fake.peerId, labels, drivers: ["plain"], featureLevel: 3 };
   fake.apply({ kind: "register-node", node: nodeInfo(1, node) });
@@ -161,6 +162,8 @@ test("a job loses the owner's rights when its user is demoted before it starts",
 test.each<[string, Partial<JobSpec>, string, boolean]>([
   ["fell back to plain", { driver: "auto" }, "plain", true],
   ["mounts a directory", { volumes: [{ source: "/a", target: "/a", readOnly: true }] }, "", true],
+  ["uses a volume as another user", { volumes: CACHE, user: "1001" }, "bubblewrap", true],
+  ["uses a volume as nobody", { volumes: CACHE }, "bubblewrap", false],
   ["runs in a sandbox", { driver: "auto" }, "bubblewrap", false],
 ])("exec and input for an admin's job that %s", async (_, spec, driver, needsAdmin) => {
   const { fake, context, view, as, submit } = machine();

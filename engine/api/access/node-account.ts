@@ -1,5 +1,5 @@
 import { isMapping, JOB_PARTS } from "../../documents/flows/each-job.ts";
-import { firstLack, needsOf } from "../../model/constraints.ts";
+import { firstLack, isOwnedBy, needsOf } from "../../model/constraints.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import { accountNeedsAdmin } from "../../model/here.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
@@ -60,9 +60,17 @@ export function rejectEntry(caller: Caller, view: ClusterView, attempt: Attempt)
   if (foreign !== null || isAdmin(caller) || node === undefined) return foreign;
   // Until the node has reported its driver, it may be plain.
   const mayBePlain = attempt.driver === "plain" || attempt.driver === "";
-  return usesAccount(specOf(job.spec), node, { principal: job.principal, mayBePlain })
-    ? needsAdmin(`job ${job.id}`, node)
-    : null;
+  const [spec, { principal }] = [specOf(job.spec), job];
+  const isPrivileged =
+    usesAccount(spec, node, { principal, mayBePlain }) || mayUseAdminId(spec, node, principal);
+  return isPrivileged ? needsAdmin(`job ${job.id}`, node) : null;
+}
+
+/** Whether the job may use a shared mount with an ID that only the admin role allowed it. */
+function mayUseAdminId(spec: JobSpec, { labels }: NodeRecord, principal: string): boolean {
+  const choosesId = spec.user !== "" || spec.image !== "";
+  if (isRestricted(spec) || spec.volumes.length === 0 || !choosesId) return false;
+  return isOwnedBy(labels, principal) || accountNeedsAdmin(labels, principal);
 }
 
 /** A schedule, or a job or flow that is to run again. `subject` names it in the error. */

@@ -24,6 +24,14 @@ export function enclosingMount(target: string, mounts: readonly Mount[]): Mount 
   return around.sort((a, b) => b.target.length - a.target.length)[0] ?? null;
 }
 
+/** The IDs that a job may use although they belong to an account or a group of this node. */
+export type AllowedIds = {
+  readonly uids: readonly number[];
+  readonly gids: readonly number[];
+  /** The account of the job's owner, whose groups are also allowed. */
+  readonly account: Account | undefined;
+};
+
 /** Everything a driver needs to run one attempt. */
 export type TaskLaunch = {
   readonly attemptId: AttemptId;
@@ -52,6 +60,8 @@ export type TaskLaunch = {
   readonly gid: number;
   /** The node allows user and group 0. */
   readonly mayBeRoot: boolean;
+  /** Set for a job with a shared mount. The driver checks the IDs that the task really gets. */
+  readonly allowedIds?: AllowedIds | undefined;
   /** Set for a job with `here`, after the node's settings have been checked. */
   readonly account?: Account;
   /** The device files of the attempt's GPUs, which a process sandbox adds to its /dev. */

@@ -87,6 +87,19 @@ describe("the sandbox of a task", () => {
     expect(named).toMatchObject({ uid: 7, gid: 8 });
   });
 
+  test("with a volume, has the IDs that the node lists and those that it chose", async () => {
+    const getuid = spyOn(process, "getuid").mockReturnValue(1234);
+    const node = { volumes: { cache: at("data") }, uids: [7] };
+    const job = { artifacts: ["out/*"], volumes: [volume("cache")] };
+
+    const chosen = await prepared(job, node);
+    const named = await prepared({ ...job, user: "1234" }, node);
+    getuid.mockRestore();
+
+    expect(chosen.allowedIds?.uids).toEqual([65_534, 7, 1234]);
+    expect(named.allowedIds?.uids).toEqual([65_534, 7]);
+  });
+
   test("is not created if a requirement is not met", async () => {
     const place = await prepare({}, ALICE, "after: what build left is gone");
 

@@ -12,6 +12,7 @@ import { privilegedPrincipal } from "../../model/restricted.ts";
 import { hasIdOutOfRange, USER_ID_MAX } from "../../model/user-ids.ts";
 import type { TaskRequest } from "../../platform/task-host.ts";
 import { makeArtifactDirectories } from "../artifacts/artifact-directories.ts";
+import { allowedIds } from "../drivers/allowed-ids.ts";
 import {
   type Mount,
   NOBODY_ID,
@@ -29,7 +30,7 @@ import { writeFiles } from "./write-files.ts";
 /** The part of a task launch that describes the sandbox. */
 export type PreparedSandbox = Pick<
   TaskLaunch,
-  "spec" | "mounts" | "stdin" | "uid" | "gid" | "mayBeRoot" | "account"
+  "spec" | "mounts" | "stdin" | "uid" | "gid" | "mayBeRoot" | "allowedIds" | "account"
 > &
   Pick<GivenSecrets, "variables">;
 
@@ -92,6 +93,7 @@ async function prepare(preparing: Preparing): Promise<Result<PreparedSandbox, St
   return ok({
     ...ids,
     mayBeRoot: permissions.rootUser,
+    allowedIds: allowedIds(request, permissions, ownUser(spec)),
     spec: { ...spec, user: name, workdir: startDirectory(spec) },
     mounts: [...mounts.value, ...upload.value, ...artifacts, ...files, ...runtimeOf(spec)].sort(
       byDepth,

@@ -8,7 +8,7 @@ import { statusOf } from "./failure.ts";
 import { feedInput } from "./input.ts";
 import { ContainerOutput } from "./output.ts";
 import { unenforcedLimits } from "./unenforced-limits.ts";
-import { allowedUser, type ImageUsers } from "./user.ts";
+import { checkedUser, type ImageUsers } from "./user.ts";
 
 type Starting = {
   readonly docker: Dockerode;
@@ -68,7 +68,9 @@ async function createChecked(
     : options;
   let container = await createContainer(docker, first, gate.signal);
   const accounts = await unlessAborted(gate.signal, users.accounts(container, imageId));
-  const user = accounts.ok ? allowedUser(options.User ?? "", accounts.value, launch) : accounts;
+  const user = accounts.ok
+    ? await checkedUser(options.User ?? "", accounts.value, launch)
+    : accounts;
   if (!user.ok) {
     await discardQuietly(container);
     return user;

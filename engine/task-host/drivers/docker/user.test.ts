@@ -1,5 +1,7 @@
 import { expect, test } from "bun:test";
-import { allowedUser } from "./user.ts";
+import { ok } from "../../../lib/result.ts";
+import type { IdLookup } from "../allowed-ids.ts";
+import { allowedUser, checkedUser } from "./user.ts";
 
 const accounts = {
   passwd:
@@ -36,4 +38,29 @@ test.each([
 
 test("group 0 is kept if the node allows root", () => {
   expect([chosen("ops", true), chosen("app:wheel", true)]).toEqual(["ops", "app:wheel"]);
+});
+
+/** For a job with a volume, on a node on which `taken` is the ID of an account and of a group. */
+async function withVolume(user: string, taken: number): Promise<string> {
+  const allowedIds = { uids: [65534], gids: [65534], account: undefined };
+  const launch = { uid: 65534, gid: 65534, mayBeRoot: false, allowedIds };
+  const lookup: IdLookup = async (_, id) => ok(id === taken ? ["taken"] : null);
+  const checked = await checkedUser(user, accounts, launch, lookup);
+  return checked.ok ? checked.value : checked.error.detail;
+}
+
+test.each([
+  ["app", 100, "uid=100"],
+  ["app", 101, "gid=101"],
+  ["100", 101, "gid=101"],
+  ["app:staff", 50, "gid=50"],
+  ["5000", 5000, "uid=5000"],
+  ["7", 7, "uid=7"],
+  ["7", 8, "uid=8"],
+])("with a volume, %s is rejected if the node has the ID %d", async (user, taken, listed) => {
+  expect(await withVolume(user, taken)).toEndWith(`--allow ${listed}`);
+});
+
+test("with a volume, a user loses its other groups only if the node has one of them", async () => {
+  expect([await withVolume("app", 50), await withVolume("app", 51)]).toEqual(["app:101", "app"]);
 });

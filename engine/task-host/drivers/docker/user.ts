@@ -2,6 +2,7 @@ import { posix } from "node:path";
 import type Dockerode from "dockerode";
 import { err, ok, type Result } from "../../../lib/result.ts";
 import { isUserId, USER_ID_MAX } from "../../../model/user-ids.ts";
+import { type IdLookup, rejectIds } from "../allowed-ids.ts";
 import type { StartFailure, TaskLaunch } from "../task-driver.ts";
 import { isNotFound } from "./failure.ts";
 
@@ -49,6 +50,44 @@ export class ImageUsers {
     this.#known.set(imageId, { passwd, group });
     return ok({ passwd, group });
   }
+}
+
+/** Like `allowedUser`, and for a job with a shared mount without another account's or group's ID. */
+export async function checkedUser(
+  wanted: string,
+  accounts: Accounts,
+  launch: Pick<TaskLaunch, "uid" | "gid" | "mayBeRoot" | "allowedIds">,
+  lookup?: IdLookup,
+): Promise<Result<string, StartFailure>> {
+  const user = allowedUser(wanted, accounts, launch);
+  const { allowedIds } = launch;
+  if (!user.ok || allowedIds === undefined) return user;
+  const { uids, gids, otherGids } = possibleIds(user.value, accounts);
+  const foreign = await rejectIds({ uids, gids }, allowedIds, lookup);
+  if (foreign !== null) return err(foreign);
+  // Root is allowed, and owns set-uid files that can take any group.
+  if (uids.every((uid) => uid === 0)) return user;
+  if ((await rejectIds({ uids: [], gids: otherGids }, allowedIds, lookup)) === null) return user;
+  // With an explicit group, Docker adds no supplementary groups.
+  const alone = `${user.value.split(":")[0]}:${gids[0]}`;
+  return checkedUser(alone, accounts, launch, lookup);
+}
+
+/** Runtimes differ in whether a number is an ID or a name in the image, so both count. */
+function possibleIds(user: string, { passwd, group }: Accounts) {
+  const [name = "", groupName = ""] = user.split(":");
+  const idsIn = (file: string, key: string): readonly number[] => [
+    ...(isNumber(key) ? [Number(key)] : []),
+    ...rowsOf(file).flatMap((row) => (row[0] === key ? [idOf(row[2])] : [])),
+  ];
+  const uids = idsIn(passwd, name);
+  if (groupName !== "") return { uids, gids: idsIn(group, groupName), otherGids: [] };
+  const rows = rowsOf(passwd).filter((row) => isRowOf(row, name));
+  const names = new Set(rows.map(([own]) => own));
+  const otherGids = rowsOf(group)
+    .filter(([, , , members = ""]) => members.split(",").some((one) => names.has(one)))
+    .map(([, , id]) => idOf(id));
+  return { uids, gids: rows.map(([, , , gid]) => idOf(gid)), otherGids };
 }
 
 /**
@@ -116,7 +155,10 @@ const isNumber = (text: string): boolean => /^\+?\d+$/.test(text);
 
 /** The first line with that name or ID wins, as in runc. */
 const rowOf = (file: string, name: string): readonly string[] | undefined =>
-  rowsOf(file).find(([own, , id]) => own === name || (isNumber(name) && idOf(id) === Number(name)));
+  rowsOf(file).find((row) => isRowOf(row, name));
+
+const isRowOf = ([own, , id]: readonly string[], name: string): boolean =>
+  own === name || (isNumber(name) && idOf(id) === Number(name));
 
 /** A non-numeric ID is 0, as in runc. */
 const idOf = (field = ""): number => (isNumber(field) ? Number(field) : 0);

@@ -2,6 +2,7 @@ import { err, ok, type Result } from "../../../lib/result.ts";
 import { enforcedLimit } from "../../../model/here.ts";
 import type { AttemptId } from "../../../model/ids.ts";
 import { withGpuAccess } from "../../gpus/gpu-devices.ts";
+import { rejectIds } from "../allowed-ids.ts";
 import type {
   DriverProbe,
   ExecLaunch,
@@ -16,7 +17,7 @@ import { execInTask } from "./exec.ts";
 import { launchProcess } from "./launch-process.ts";
 import { probeSandbox } from "./probe-sandbox.ts";
 import { markedProcesses, sendSignal } from "./process-table.ts";
-import { isInstalled, marksOf, type Sandbox } from "./sandbox.ts";
+import { isInstalled, isRoot, marksOf, type Sandbox } from "./sandbox.ts";
 
 /** Runs tasks as host processes in one kind of sandbox, limited by cgroups if available. */
 export class ProcessDriver implements TaskDriver {
@@ -61,6 +62,14 @@ export class ProcessDriver implements TaskDriver {
     const withGpus = withGpuAccess(requested, { hasOwnDevices: this.#sandbox.isNamespace });
     if (!withGpus.ok) return err({ kind: "not-started", detail: withGpus.error });
     const launch = withGpus.value;
+    // Unless nl is root, the task's IDs exist only inside its sandbox.
+    if (launch.allowedIds !== undefined && isRoot()) {
+      const foreign = await rejectIds(
+        { uids: [launch.uid], gids: [launch.gid] },
+        launch.allowedIds,
+      );
+      if (foreign !== null) return err(foreign);
+    }
     const warm = await this.#warm.start(launch, gate);
     if (warm !== null) return warm;
     const cgroup = this.#limit(launch.attemptId, launch);
