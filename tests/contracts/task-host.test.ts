@@ -28,7 +28,7 @@ function simulatedWorld(): TaskHostWorld {
     random,
     clock,
     link: null,
-    onAccepted: () => undefined,
+    unpack: () => true,
     onForgotten: () => undefined,
     onStarted: () => undefined,
     onEnded: () => undefined,

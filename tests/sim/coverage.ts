@@ -1,7 +1,8 @@
 import { FAULTS, type Fault } from "./fault.ts";
+import { STORE_MINIMA, type StoreCounter } from "./store/store-coverage.ts";
 
 /** How often each fault and situation occurred in one run. Too little coverage fails a batch. */
-export type Coverage = Record<Fault, number> & {
+export type Coverage = Record<Fault | StoreCounter, number> & {
   elections: number;
   crashes: number;
   torn: number;
@@ -77,8 +78,12 @@ export type Coverage = Record<Fault, number> & {
   overtaken: number;
 };
 
+const zeros = <Key extends string>(keys: readonly Key[]): Record<Key, number> =>
+  Object.fromEntries(keys.map((key) => [key, 0])) as Record<Key, number>;
+
 export const noCoverage = (): Coverage => ({
-  ...(Object.fromEntries(FAULTS.map((fault) => [fault, 0])) as Record<Fault, number>),
+  ...zeros(FAULTS),
+  ...zeros(Object.keys(STORE_MINIMA) as StoreCounter[]),
   elections: 0,
   crashes: 0,
   torn: 0,

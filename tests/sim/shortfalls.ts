@@ -2,6 +2,7 @@ import { MODEL_FAULTS } from "./core/core-faults.ts";
 import type { Coverage } from "./coverage.ts";
 import { FAULTS, type Fault } from "./fault.ts";
 import { median, type RunReport, total } from "./run.ts";
+import { STORE_MINIMA } from "./store/store-coverage.ts";
 
 /** The batch size that the totals below assume. */
 export const FULL_BATCH_SEEDS = 200;
@@ -122,6 +123,11 @@ const MINIMA: Readonly<Record<string, Minima>> = {
       trimmedBlobs: 20,
       removedBlobs: 200,
     },
+  },
+  store: {
+    seedMillis: 10_000,
+    medians: { finished: 20, staged: 5 },
+    totals: { ...STORE_MINIMA, collected: 1, damagedBlobs: 1, lostNodes: 1, expulsions: 1 },
   },
   sqlite: {
     seedMillis: 7_000,

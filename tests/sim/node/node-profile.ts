@@ -39,11 +39,14 @@ export type NodeProfile = Pick<CoreProfile, "disk" | "network"> & {
   readonly changeMillisMax: number | null;
   /** Task hosts speak for agents that are away; those of older versions do not. */
   readonly hostsStandIn: boolean;
-  readonly hasWorker: boolean;
-  /** False: all jobs run on the worker node. */
+  readonly workerCount: number;
+  /** False: all jobs run on worker nodes. */
   readonly serversRunJobs: boolean;
   /** Short jobs replace most others, which would keep them from being assigned ahead. */
   readonly isAboutQueues: boolean;
+  /** Users and faults of the data store replace most others. */
+  readonly isAboutData: boolean;
+  readonly jobsKeptMillis: number;
 };
 
 const EVERYTHING: Theme = {
@@ -87,6 +90,17 @@ const QUEUES: Theme = {
   firstFaultMillis: [1_000, 6_000],
 };
 
+/** Few faults, so that much data is stored. `DataFaults` then aims at its holders. */
+const DATA: Theme = {
+  ...EVERYTHING,
+  menu: [
+    ...(["kill", "power", "die-mid-turn", "freeze", "isolate", "one-way"] as const),
+    ...(["transfer", "kill-host", "lose-node", "wipe"] as const),
+  ],
+  ticksMillis: [50, 100],
+  firstFaultMillis: [1_500, 6_000],
+};
+
 /** Of the seeds that would otherwise stay at the first feature level. */
 const QUEUES_CHANCE = 0.25;
 
@@ -122,19 +136,48 @@ export function nodeProfile(random: SimRandom): NodeProfile {
     ...profile,
     featureLevel: FEATURE_LEVEL_FIRST,
     relatedShare: 0,
-    hasWorker: false,
+    workerCount: 0,
     serversRunJobs: true,
     isAboutQueues: false,
+    isAboutData: false,
+    jobsKeptMillis: 2_000,
   };
   const newest = { ...first, featureLevel: FEATURE_LEVEL, isUpgraded: false };
   if (isNewest) {
     const jobCount = profile.jobCount - RELATED_EXTRA;
-    return { ...newest, jobCount, relatedShare: 0.4, hasWorker: random.chance(0.25) };
+    return { ...newest, jobCount, relatedShare: 0.4, workerCount: random.chance(0.25) ? 1 : 0 };
   }
   if (!random.chance(QUEUES_CHANCE)) return first;
-  const hasWorker = random.chance(0.5);
-  const serversRunJobs = !hasWorker || random.chance(0.4);
-  return { ...newest, theme: QUEUES, jobCount: 3, hasWorker, serversRunJobs, isAboutQueues: true };
+  const workerCount = random.chance(0.5) ? 1 : 0;
+  const serversRunJobs = workerCount === 0 || random.chance(0.4);
+  return {
+    ...newest,
+    theme: QUEUES,
+    jobCount: 3,
+    workerCount,
+    serversRunJobs,
+    isAboutQueues: true,
+  };
+}
+
+/** The worlds of the `store` layer. In some, jobs do not expire, so that the stores fill up. */
+export function storeProfile(random: SimRandom): NodeProfile {
+  return {
+    ...nodeProfile(random),
+    theme: DATA,
+    tickMillis: random.pick(DATA.ticksMillis),
+    featureLevel: FEATURE_LEVEL,
+    isUpgraded: false,
+    jobCount: 0,
+    relatedShare: 0,
+    faultPauseMillisMax: random.pick([2_000, 5_000]),
+    changeMillisMax: random.pick([null, null, 1_500]),
+    workerCount: random.pick([0, 2, 2, 3]),
+    serversRunJobs: true,
+    isAboutQueues: false,
+    isAboutData: true,
+    jobsKeptMillis: random.pick([2_000, 4_000, 600_000]),
+  };
 }
 
 /** How often each theme comes, in twelve seeds. */

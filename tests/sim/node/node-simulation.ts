@@ -33,7 +33,7 @@ import { longArray } from "./short-jobs.ts";
 import { leaderCalls, simControlLink } from "./sim-control-link.ts";
 import { simHostLink } from "./sim-host-link.ts";
 import { ELECTION_TICKS, SimNode } from "./sim-node.ts";
-import { SimWorker, WORKER } from "./sim-worker.ts";
+import { SimWorker, workerIds } from "./sim-worker.ts";
 import { isKnown, Workload } from "./workload.ts";
 
 const FAULTY_MILLIS = 8_000;
@@ -62,7 +62,7 @@ export class NodeSimulation implements World {
   readonly #workload: Workload;
   /** Null in a cluster that stays below its feature level. */
   readonly #store: SimStore | null;
-  readonly #worker: SimWorker | null;
+  readonly #workers: readonly SimWorker[];
   readonly #queueFaults: QueueFaults;
   readonly #alerts: AlertReceiver;
   readonly #nemesis: Nemesis;
@@ -73,10 +73,10 @@ export class NodeSimulation implements World {
   /** Nodes that have left, as soon as one node has applied that. */
   readonly #former = new Set<NodeId>();
 
-  constructor(seed: number, trace: Trace, limits: Limits) {
+  constructor(seed: number, trace: Trace, limits: Limits, drawProfile = nodeProfile) {
     this.#seed = seed;
     this.#faultyMillis = Math.min(FAULTY_MILLIS, limits.untilMillis ?? FAULTY_MILLIS);
-    this.#profile = nodeProfile(new SimRandom(seed, "profile"));
+    this.#profile = drawProfile(new SimRandom(seed, "profile"));
     this.observer = this.#observe(trace);
     this.#alerts = new AlertReceiver(this.#time, new SimRandom(seed, "alerts"));
     const bootstrap = bootstrapBytes(this.#profile.nodeCount, this.#profile.featureLevel);
@@ -95,13 +95,12 @@ export class NodeSimulation implements World {
     });
     this.#snapshotNetwork = this.#snapshots(new SimRandom(seed, "snapshots"));
     this.#workload = new Workload(this.#cluster, new SimRandom(seed, "workload"));
-    const hasStore = this.#profile.featureLevel >= STORE_LEVEL;
-    this.#store = hasStore ? new SimStore(this.#cluster, new SimRandom(seed, "store")) : null;
-    this.#worker = this.#workerOf(new SimRandom(seed, "worker"));
+    this.#store = this.#createStore(new SimRandom(seed, "store"));
+    this.#workers = this.#createWorkers(new SimRandom(seed, "worker"));
     this.#queueFaults = new QueueFaults({
       cluster: this.#cluster,
       machines: this.#machines,
-      worker: this.#worker,
+      workers: this.#workers,
       workload: this.#workload,
       random: new SimRandom(seed, "queues"),
     });
@@ -139,7 +138,7 @@ export class NodeSimulation implements World {
   /** Faults, then calm in which every job must end and every node must agree. */
   run(): RunReport {
     for (const peer of this.#cluster.peers) this.#cluster.start(peer);
-    this.#worker?.start();
+    for (const worker of this.#workers) worker.start();
     this.#startWorkload();
     this.#operator?.start();
     this.#nemesis.start();
@@ -147,6 +146,8 @@ export class NodeSimulation implements World {
     this.#time.runUntil(this.#faultyMillis);
     this.#nemesis.stop();
     this.#queueFaults.stop();
+    this.#store?.stop();
+    for (const worker of this.#workers) worker.calm();
     this.#calm();
     this.#workload.stop();
     this.#operator?.stop();
@@ -168,6 +169,10 @@ export class NodeSimulation implements World {
     const jobs = { ...this.#profile.theme.jobs, count, relatedShare };
     workload.start({ jobs, withinMillis: FAULTY_MILLIS - 1_000 });
     if (featureLevel < STORE_LEVEL) return;
+    if (this.#profile.isAboutData) {
+      this.#store?.startUsersAndFaults(workload, this.#workers);
+      return;
+    }
     workload.setResources();
     if (isAboutQueues) {
       workload.shortJobs(longArray, 1_000);
@@ -224,11 +229,19 @@ export class NodeSimulation implements World {
     });
   }
 
-  #workerOf(random: SimRandom): SimWorker | null {
+  #createStore(random: SimRandom): SimStore | null {
+    const { featureLevel, isAboutData } = this.#profile;
+    return featureLevel < STORE_LEVEL ? null : new SimStore(this.#cluster, random, isAboutData);
+  }
+
+  #createWorkers(random: SimRandom): readonly SimWorker[] {
     const [cluster, store] = [this.#cluster, this.#store];
-    if (!this.#profile.hasWorker || store === null) return null;
-    const machine = this.#machine(WORKER, null);
-    return new SimWorker({ cluster, machine, store, random, logger: this.#logger(WORKER.nodeId) });
+    if (store === null) return [];
+    return Array.from({ length: this.#profile.workerCount }, (_, index) => {
+      const ids = workerIds(index);
+      const [machine, logger] = [this.#machine(ids, null), this.#logger(ids.nodeId)];
+      return new SimWorker({ cluster, peerId: ids.peerId, machine, store, random, logger });
+    });
   }
 
   #addMachine(): PeerId {
@@ -252,7 +265,7 @@ export class NodeSimulation implements World {
       link: this.#profile.hostsStandIn ? link : null,
       time: this.#time,
       random: new SimRandom(this.#seed, `machine ${nodeId}`),
-      onAccepted: (request) => this.#store?.onAccepted(nodeId, request),
+      unpack: (request) => this.#store?.unpack(nodeId, request) ?? true,
       onForgotten: (task) => this.#store?.onForgotten(task),
       onStarted: (task) => this.observer.taskStarted(task),
       onEnded: (task) => this.observer.taskEnded(task),
@@ -273,6 +286,7 @@ export class NodeSimulation implements World {
       campaigns: peerId !== this.#profile.reluctant,
       runsJobs: this.#profile.serversRunJobs,
       featureLevel: this.#levelOf(peerId, life),
+      jobsKeptMillis: this.#profile.jobsKeptMillis,
       labels: gpuLabelsOf(nodeId, life),
       clock: machine.clock,
       timers: machine.clock.timersOf(process),
@@ -331,7 +345,7 @@ export class NodeSimulation implements World {
   #onFacts(peer: PeerId, facts: readonly Fact[], view: ClusterView): void {
     this.observer.applied(peer, this.#applied.get(peer) ?? (0 as Index), view.appliedIndex);
     this.#applied.set(peer, view.appliedIndex);
-    for (const fact of facts) if (fact.kind === "node-removed") this.#former.add(fact.nodeId);
+    for (const fact of facts) if (fact.kind === "node-removed") this.#onRemoved(fact.nodeId);
     this.observer.facts(peer, facts, view);
     this.#alerts.onFacts(facts, view);
     this.#store?.onFacts(facts, view);
@@ -340,6 +354,12 @@ export class NodeSimulation implements World {
     must(aheadMillis <= LOG_AHEAD_MILLIS_MAX, "the log keeps the time of most", () => {
       return `index ${view.appliedIndex} is stamped ${aheadMillis} ms ahead`;
     });
+  }
+
+  #onRemoved(nodeId: NodeId): void {
+    this.#former.add(nodeId);
+    const worker = this.#workers.find(({ machine }) => machine.nodeId === nodeId);
+    if (worker !== undefined) this.#time.soon(() => worker.retire());
   }
 
   #onRestored({ peerId, disk }: Member, view: ClusterView): void {
@@ -370,9 +390,8 @@ export class NodeSimulation implements World {
     if (this.#workload.unanswered > 0) return `${this.#workload.unanswered} calls have no answer`;
     const open = whatStays(first) || unfinishedBackfill(first) || this.#alerts.trouble(first);
     if (open !== "") return open;
-    const running = [...this.#machines, this.#worker?.machine].find(
-      (one) => one?.host.runningCount,
-    );
+    const machines = [...this.#machines, ...this.#workers.map(({ machine }) => machine)];
+    const running = machines.find(({ host }) => host.runningCount > 0);
     if (running !== undefined) return `${running.nodeId} still runs a task`;
     const [held] = first.records(RESERVATION).keys();
     if (held !== undefined) return `${held} still holds units`;

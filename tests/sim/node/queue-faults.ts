@@ -7,19 +7,19 @@ import type { Machine } from "./machine.ts";
 import { RepeatedCommands } from "./repeated-commands.ts";
 import { urgentJob } from "./short-jobs.ts";
 import type { SimNode } from "./sim-node.ts";
-import { type SimWorker, WORKER } from "./sim-worker.ts";
+import { FIRST_WORKER, type SimWorker } from "./sim-worker.ts";
 import type { Workload } from "./workload.ts";
 
 type Options = {
   readonly cluster: SimCluster<SimNode>;
   /** Of the servers, by peer id. */
   readonly machines: readonly Machine[];
-  readonly worker: SimWorker | null;
+  readonly workers: readonly SimWorker[];
   readonly workload: Workload;
   readonly random: SimRandom;
 };
 
-/** A server or the worker node. */
+/** A server or a worker node. */
 type Target = {
   readonly peerId: PeerId;
   readonly machine: Machine;
@@ -67,7 +67,7 @@ export class QueueFaults {
     if (cluster.time.now < this.#nextAtMillis) return;
     const busy = [...view.nodes.keys()].filter((id) => view.slotQueues.queuedOn(id) >= QUEUED_MIN);
     if (busy.length === 0) return;
-    const nodeId = busy.includes(WORKER.nodeId) ? WORKER.nodeId : random.pick(busy);
+    const nodeId = busy.includes(FIRST_WORKER) ? FIRST_WORKER : random.pick(busy);
     this.#strikes += 1;
     this.#nextAtMillis = cluster.time.now + random.between(...PAUSE_MILLIS);
     const isFenced = cluster.time.now < FENCE_UNTIL_MILLIS && random.chance(FENCE_CHANCE);
@@ -82,10 +82,6 @@ export class QueueFaults {
 
   stop(): void {
     this.#isOver = true;
-    const { worker } = this.#options;
-    worker?.process?.thaw();
-    worker?.start();
-    worker?.machine.host.calm();
   }
 
   #strike(strike: Strike, target: Target, view: ClusterView): void {
@@ -126,11 +122,12 @@ export class QueueFaults {
   }
 
   #targetOf(nodeId: NodeId): Target | undefined {
-    const { cluster, machines, worker } = this.#options;
-    if (worker?.machine.nodeId === nodeId) {
-      const { machine, process } = worker;
+    const { cluster, machines, workers } = this.#options;
+    const worker = workers.find(({ machine }) => machine.nodeId === nodeId);
+    if (worker !== undefined) {
+      const { peerId, machine, process } = worker;
       return {
-        ...WORKER,
+        peerId,
         machine,
         process,
         crash: () => worker.crash(),

@@ -17,9 +17,11 @@ const CALL_LOSS = 0.03;
 export class RepeatedCommands {
   readonly #cluster: SimCluster<SimNode>;
   readonly #random: SimRandom;
+  readonly #principal: string;
   #unanswered = 0;
 
-  constructor(cluster: SimCluster<SimNode>, random: SimRandom) {
+  constructor(cluster: SimCluster<SimNode>, random: SimRandom, principal = "user/sim:admin") {
+    this.#principal = principal;
     this.#cluster = cluster;
     this.#random = random;
   }
@@ -57,7 +59,7 @@ export class RepeatedCommands {
       : random.pick(this.#cluster.peers);
     this.#travel(() => {
       this.#cluster.within(peer, (node) => {
-        const proposal = { principal: "user/sim:admin", body: call.body };
+        const proposal = { principal: this.#principal, body: call.body };
         node.replica.propose(proposal, (applied) => {
           const outcome = applied.ok ? applied.value.outcomes[0] : undefined;
           if (!applied.ok) this.#travel(() => this.#retry(call));

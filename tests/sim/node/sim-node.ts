@@ -44,6 +44,7 @@ export type SimNodeOptions = {
   readonly runsJobs: boolean;
   /** The feature level of the nl version that this process runs. */
   readonly featureLevel: number;
+  readonly jobsKeptMillis: number;
   readonly labels: Readonly<Record<string, string>>;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -78,6 +79,7 @@ export class SimNode implements Driver {
 
   constructor(options: SimNodeOptions) {
     const { nodeId, peerId, clock, timers, random, logger, logStore, transport } = options;
+    const { jobsKeptMillis } = options;
     const snapshots = new MemorySnapshots(timers, options.snapshots);
     const snapshotLink = options.snapshotNetwork.open(peerId, timers, snapshots);
     this.replica = createReplica({
@@ -115,7 +117,7 @@ export class SimNode implements Driver {
       timers,
       random,
       logger,
-      settings: { ...tenth(LEADER_DEFAULTS), ...BATCHING, ...SOON_GONE },
+      settings: { ...tenth(LEADER_DEFAULTS), ...BATCHING, ...SOON_GONE, jobsKeptMillis },
       leaderLink: { greet: (_node, done) => timers.soon(done) },
       notifier: options.notifier,
       onPlanned: (plan) => options.onPlan(plan, this.replica.view, this.#suspects()),
@@ -217,4 +219,4 @@ const BATCHING = { reportBatchMillis: 5, turnoverMillis: 500 };
 const FEW_KEPT = { finishedKept: 10 };
 
 /** Jobs expire while faults are still active, so that retried submissions meet deleted jobs. */
-const SOON_GONE = { jobsKeptMillis: 2_000, endedMillisMin: 1_000, collectMillis: 250 };
+const SOON_GONE = { endedMillisMin: 1_000, collectMillis: 250 };

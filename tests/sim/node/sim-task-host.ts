@@ -28,8 +28,8 @@ export type SimTaskHostOptions = {
   readonly clock: SimClock;
   /** Null: it is of a version that cannot speak for its agent. */
   readonly link: HostLink | null;
-  /** The host unpacks the inputs of a task that will run. */
-  readonly onAccepted: (request: TaskRequest) => void;
+  /** The host unpacks the inputs of a task that will run. False: one of them is damaged. */
+  readonly unpack: (request: TaskRequest) => boolean;
   /** The host deletes a finished task, with its output and files. */
   readonly onForgotten: (task: SimTask) => void;
   readonly onStarted: (task: TaskEvent) => void;
@@ -237,8 +237,9 @@ export class SimTaskHost {
   #start(request: TaskRequest): TaskHostError | null {
     if (this.#knows(request.attemptId)) return null;
     if (!this.#holdsLease()) return { kind: "refused", detail: "the lease does not hold" };
-    if (!request.missing) this.#options.onAccepted(request);
-    this.#begin(new SimTask(request, this.#taskWorld(), this.#options.nodeId));
+    const task = new SimTask(request, this.#taskWorld(), this.#options.nodeId);
+    this.#begin(task);
+    if (!request.missing && !this.#options.unpack(request)) task.abort();
     return null;
   }
 

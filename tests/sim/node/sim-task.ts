@@ -19,6 +19,9 @@ export type Script = {
 /** In a job's `env`: how much output its program writes. */
 export const OUTPUT_BYTES = "OUTPUT_BYTES";
 
+/** In a job's `env`: the share of its attempts that exit with 1, whatever the script specifies. */
+export const FAILURE_CHANCE = "FAILURE_CHANCE";
+
 /** The name of jobs that start as fast as in a warm sandbox. */
 export const SHORT = "short";
 const WARM_START_SHARE = 0.1;
@@ -139,6 +142,11 @@ export class SimTask {
     this.#end({ end: "agent-fault", exitCode: null, outputAtLeast: true });
   }
 
+  /** The host could not unpack its inputs. */
+  abort(): void {
+    this.#end({ end: "agent-fault", exitCode: null, detail: "an input on this node is damaged" });
+  }
+
   #spawn(): void {
     const { missing = "" } = this.request;
     if (missing !== "") {
@@ -164,8 +172,11 @@ export class SimTask {
   }
 
   #exit(): void {
-    const { exitCode, needsBytes = 0 } = this.#script;
-    const fits = needsBytes <= this.request.spec.resources.memoryBytes;
+    const { attemptId, spec } = this.request;
+    const { needsBytes = 0 } = this.#script;
+    const fails = new SimRandom(1, attemptId).chance(Number(spec.env[FAILURE_CHANCE] ?? 0));
+    const exitCode = fails ? 1 : this.#script.exitCode;
+    const fits = needsBytes <= spec.resources.memoryBytes;
     this.#end(fits ? { end: "exited", exitCode } : { end: "oom-killed", exitCode: 137 });
   }
 

@@ -6,7 +6,7 @@ import type { Done } from "../../../engine/platform/completion.ts";
 import type { HostBeat, HostLink, HostOrders } from "../../../engine/platform/host-link.ts";
 import type { Logger } from "../../../engine/platform/logger.ts";
 import { FEATURE_LEVEL } from "../../../engine/state/feature-level.ts";
-import { PropertyViolated } from "../checker.ts";
+import { type Member, PropertyViolated } from "../checker.ts";
 import { withdrawnFrom, withoutWithdrawnStarts } from "../checkers/jobs/withdrawn-starts.ts";
 import type { SimCluster } from "../cluster.ts";
 import { startWorkerData } from "../store/sim-node-data.ts";
@@ -18,10 +18,16 @@ import { leaderCalls } from "./sim-control-link.ts";
 import { EXECUTOR_SETTINGS, registrationOf, type SimNode } from "./sim-node.ts";
 
 /** A worker node has no peer id. The network knows it by one that no server reaches. */
-export const WORKER = { nodeId: "w1" as NodeId, peerId: 100 as PeerId } as const;
+export const workerIds = (index: number): Pick<Member, "nodeId" | "peerId"> => ({
+  nodeId: `w${index + 1}` as NodeId,
+  peerId: (100 + index) as PeerId,
+});
+
+export const FIRST_WORKER: NodeId = workerIds(0).nodeId;
 
 type Options = {
   readonly cluster: SimCluster<SimNode>;
+  readonly peerId: PeerId;
   readonly machine: Machine;
   readonly store: SimStore;
   readonly random: SimRandom;
@@ -34,11 +40,14 @@ type Answer = HostOrders & { readonly withdrawn: readonly AttemptId[] };
 /** The agent of a worker node across its restarts, wired as in `engine/node/worker.ts`. */
 export class SimWorker {
   readonly machine: Machine;
+  readonly peerId: PeerId;
   readonly #options: Options;
   #process: SimProcess | null = null;
+  #isRetired = false;
 
   constructor(options: Options) {
     this.machine = options.machine;
+    this.peerId = options.peerId;
     this.#options = options;
   }
 
@@ -47,22 +56,37 @@ export class SimWorker {
   }
 
   crash(): void {
-    this.#options.cluster.observer.say(() => `${WORKER.nodeId} is killed`);
+    this.#options.cluster.observer.say(() => `${this.machine.nodeId} is killed`);
     this.#process?.die();
     this.#process = null;
   }
 
+  /** The node has left the cluster, and its machine is switched off. */
+  retire(): void {
+    this.#isRetired = true;
+    this.crash();
+    this.machine.host.crash();
+  }
+
+  /** Repairs every fault. */
+  calm(): void {
+    if (this.#isRetired) return;
+    this.#process?.thaw();
+    this.start();
+    this.machine.host.calm();
+  }
+
   start(): void {
-    if (this.#process !== null) return;
-    const { cluster, machine, store, random, logger } = this.#options;
+    if (this.#process !== null || this.#isRetired) return;
+    const { cluster, peerId, machine, store, random, logger } = this.#options;
     const { nodeId, clock } = machine;
     const process = new SimProcess({ time: cluster.time, afterTurn() {}, onSuicide() {} });
     this.#process = process;
     cluster.observer.say(() => `${nodeId} starts`);
     const timers = clock.timersOf(process);
-    const call = leaderCalls(cluster, { ...WORKER, process }, () => random.pick(cluster.peers));
+    const call = leaderCalls(cluster, { peerId, process }, () => random.pick(cluster.peers));
     const shared = { nodeId, clock, timers, logger };
-    const ports = store.open({ ...WORKER, process, machine }, call);
+    const ports = store.open({ nodeId, peerId, process, machine }, call);
     const taskHost = machine.host.connect(process);
     const data = startWorkerData({ ...shared, taskHost }, ports, { cluster, call });
     let withdrawn: readonly AttemptId[] = [];

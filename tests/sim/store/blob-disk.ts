@@ -1,13 +1,14 @@
 import { type BlobId, packBlob, uploadBlob } from "../../../engine/model/blobs/blob-id.ts";
 import type { StagedInputs } from "../../../engine/model/blobs/manifest.ts";
-import type { NodeId } from "../../../engine/model/ids.ts";
+import type { JobId, NodeId } from "../../../engine/model/ids.ts";
+import type { TaskRequest } from "../../../engine/platform/task-host.ts";
 
 /** A blob without its bytes. */
 export type SimBlob = {
   readonly id: BlobId;
   readonly sizeBytes: number;
-  /** For files: what the program wrote, as `writtenBy` names it. */
-  readonly text?: string;
+  /** For files: the job that wrote them, and whether its program succeeded. Its result is its id. */
+  readonly origin?: { readonly jobId: JobId; readonly isComplete: boolean };
   /** For the list of an attempt's inputs. */
   readonly staged?: StagedInputs;
 };
@@ -27,21 +28,34 @@ export class BlobDisk {
   readonly onceDamaged = new Set<BlobId>();
   /** Uploads that a user sent to this node less than an hour ago. */
   readonly newUploads = new Set<BlobId>();
-  readonly #limitBytes: number;
+  readonly limitBytes: number;
 
   constructor(nodeId: NodeId, limitBytes: number) {
     this.nodeId = nodeId;
-    this.#limitBytes = limitBytes;
+    this.limitBytes = limitBytes;
+  }
+
+  get usedBytes(): number {
+    let bytes = 0;
+    for (const { sizeBytes } of this.blobs.values()) bytes += sizeBytes;
+    return bytes;
   }
 
   get excessBytes(): number {
-    let bytes = 0;
-    for (const { sizeBytes } of this.blobs.values()) bytes += sizeBytes;
-    return Math.max(0, bytes - this.#limitBytes);
+    return Math.max(0, this.usedBytes - this.limitBytes);
   }
 
   intact(id: BlobId): SimBlob | undefined {
     return this.damaged.has(id) ? undefined : this.blobs.get(id);
+  }
+
+  /** Whether a fault has struck a blob that this task starts with. */
+  hasDamagedInput({ inputs, spec }: TaskRequest): boolean {
+    const first = inputs ?? uploadBlob(spec.upload);
+    const { upload = null, parts = [] } = this.intact(first)?.staged ?? {};
+    return [first, ...(upload === null ? [] : [upload]), ...parts.map(({ files }) => files)].some(
+      (id) => this.onceDamaged.has(id) && this.intact(id) === undefined,
+    );
   }
 
   write(blob: SimBlob): void {
@@ -55,7 +69,13 @@ export class BlobDisk {
   }
 
   damage(id: BlobId): void {
-    this.damaged.add(id);
+    if (this.blobs.has(id)) this.damaged.add(id);
+    this.onceDamaged.add(id);
+  }
+
+  /** The file disappears, and the node does not know. */
+  lose(id: BlobId): void {
+    this.delete(id);
     this.onceDamaged.add(id);
   }
 }

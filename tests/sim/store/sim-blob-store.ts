@@ -1,7 +1,9 @@
 import { err, ok, type Result } from "../../../engine/lib/result.ts";
 import type { BlobId, Holder } from "../../../engine/model/blobs/blob-id.ts";
 import type { SealedBlob } from "../../../engine/model/blobs/blob-sync.ts";
+import type { Input } from "../../../engine/model/blobs/manifest.ts";
 import type { AttemptId } from "../../../engine/model/ids.ts";
+import { resultVariable } from "../../../engine/model/variable-name.ts";
 import type { BlobStore } from "../../../engine/platform/blob-store.ts";
 import type { Done } from "../../../engine/platform/completion.ts";
 import type { SimTask } from "../node/sim-task.ts";
@@ -18,6 +20,8 @@ export type SimBlobStoreOptions = {
   /** Runs `read` at the source, and its result back here, unless the network loses either. */
   readonly visit: (source: Holder, read: (disk: BlobDisk) => () => void) => void;
   readonly onRemove: (id: BlobId) => void;
+  /** A read has met a damaged or missing copy on this disk. */
+  readonly onBadCopy: (disk: BlobDisk, id: BlobId) => void;
 };
 
 type Args<Method extends "list" | "seal" | "excerpt" | "receive" | "verify" | "assemble"> =
@@ -95,9 +99,11 @@ export class SimBlobStore implements BlobStore {
     });
     visit(source.nodeId, (other) => {
       const read = blobs.flatMap(({ id }) => other.intact(id) ?? []);
+      const bad = blobs.filter(({ id }) => other.onceDamaged.has(id) && !other.intact(id));
       return () => {
         if (isOver) return;
         cancel();
+        for (const { id } of bad) this.#options.onBadCopy(other, id);
         this.#later(done, () => {
           const intact = read.filter(() => !random.chance(TRANSFER_DAMAGE_CHANCE));
           for (const blob of intact) this.#disk.write(blob);
@@ -110,7 +116,10 @@ export class SimBlobStore implements BlobStore {
   verify(...[ids, done]: Args<"verify">): void {
     this.#later(done, () => {
       const damaged = ids.filter((id) => this.#disk.intact(id) === undefined);
-      for (const id of damaged) this.#disk.delete(id);
+      for (const id of damaged) {
+        this.#options.onBadCopy(this.#disk, id);
+        this.#disk.delete(id);
+      }
       return ok(damaged);
     });
   }
@@ -124,8 +133,21 @@ export class SimBlobStore implements BlobStore {
       const staged = { upload: upload?.id ?? null, parts };
       const list = { id: packOf(JSON.stringify(staged)), sizeBytes: 50 };
       this.#disk.write({ ...list, staged });
-      return ok({ inputs: list.id, env: {}, created: [list] });
+      return ok({ inputs: list.id, env: this.#results(inputs), created: [list] });
     });
+  }
+
+  #results(inputs: readonly Input[]): Record<string, string> {
+    const env: Record<string, string> = {};
+    for (const { directory, parts, isList } of inputs) {
+      const values = parts.map(({ files, result }) => {
+        const origin = files && result !== "" ? this.#disk.blobs.get(files.id)?.origin : undefined;
+        return origin?.isComplete ? origin.jobId : null;
+      });
+      const value = isList ? values : values[0];
+      if (value) env[resultVariable(directory)] = JSON.stringify(value);
+    }
+    return env;
   }
 
   #later<T, E>(done: Done<T, E>, work: () => Result<T, E>): void {

@@ -18,13 +18,17 @@ import type { Machine } from "../node/machine.ts";
 import type { LeaderCall } from "../node/sim-control-link.ts";
 import type { SimNode } from "../node/sim-node.ts";
 import type { SimTask } from "../node/sim-task.ts";
+import type { SimWorker } from "../node/sim-worker.ts";
 import type { Workload } from "../node/workload.ts";
 import type { SimProcess } from "../world/sim-process.ts";
 import type { SimRandom } from "../world/sim-random.ts";
 import { BlobDisk, uploadOf } from "./blob-disk.ts";
+import { DataFaults } from "./data-faults.ts";
+import { DataUsers } from "./data-users.ts";
+import { JobHistory } from "./job-history.ts";
 import { SimBlobStore, type SimBlobStoreOptions } from "./sim-blob-store.ts";
 import type { StorePorts } from "./sim-node-data.ts";
-import { dataFlow } from "./store-workload.ts";
+import { dataFlow, MIXED_SIZES } from "./store-workload.ts";
 
 /** One life of the agent of a server or a worker node. */
 type Site = {
@@ -35,6 +39,8 @@ type Site = {
 };
 
 const LIMITS_BYTES = [2 ** 30, 2 ** 30, 200_000];
+/** Where each node has its own limit, the limits from which the nodes of one seed draw. */
+const MIXED_LIMITS_BYTES = [[400_000], [400_000, 800_000], [400_000, 2 ** 30], [2 ** 30]];
 const DAMAGE_CHANCE = 0.5;
 const UPLOAD_RETRY_MILLIS = 300;
 
@@ -42,7 +48,9 @@ const UPLOAD_RETRY_MILLIS = 300;
 export class SimStore {
   readonly #cluster: SimCluster<SimNode>;
   readonly #random: SimRandom;
-  readonly #limitBytes: number;
+  readonly #limitsBytes: readonly number[];
+  readonly #history = new JobHistory();
+  #actors: readonly (DataUsers | DataFaults)[] = [];
   readonly #disks = new Map<Holder, BlobDisk>();
   readonly #sites = new Map<Holder, Site>();
   /** Each record as it was last checked. */
@@ -52,22 +60,39 @@ export class SimStore {
   #checkedIndex = 0;
   #uploading = 0;
 
-  constructor(cluster: SimCluster<SimNode>, random: SimRandom) {
+  constructor(cluster: SimCluster<SimNode>, random: SimRandom, hasMixedLimits: boolean) {
     this.#cluster = cluster;
     this.#random = random;
-    this.#limitBytes = random.pick(LIMITS_BYTES);
+    this.#limitsBytes = hasMixedLimits
+      ? random.pick(MIXED_LIMITS_BYTES)
+      : [random.pick(LIMITS_BYTES)];
   }
 
   /** Submits flows, the first with an upload. */
   start(workload: Workload): void {
     const { time } = this.#cluster;
     const submit = (upload: BlobId | null): void =>
-      workload.submitAndRemove(dataFlow(this.#random, upload));
+      workload.submitAndRemove(dataFlow(this.#random, { ...MIXED_SIZES, upload }));
     time.after(this.#random.between(200, 2_000), () => {
       this.#uploading += 1;
       this.#upload(uploadOf("directory"), submit);
     });
     time.after(this.#random.between(200, 5_000), () => submit(null));
+  }
+
+  /** As `start`, with several users and with faults that aim at their data. */
+  startUsersAndFaults(workload: Workload, workers: readonly SimWorker[]): void {
+    const [cluster, random, disks] = [this.#cluster, this.#random, this.#disks];
+    this.#actors = [
+      new DataUsers(cluster, random, this.#history),
+      new DataFaults({ cluster, workers, disks, random }),
+    ];
+    for (const actor of this.#actors) actor.start();
+    if (random.chance(0.3)) this.start(workload);
+  }
+
+  stop(): void {
+    for (const actor of this.#actors) actor.stop();
   }
 
   /** The ports for one life of an agent. A copy may have been damaged since the last. */
@@ -95,16 +120,23 @@ export class SimStore {
       observer.coverage.removedBlobs += 1;
       if (this.#newest !== null) mustNotBeHolder(this.#newest, nodeId, id);
     };
+    const onBadCopy = (holder: BlobDisk): void => {
+      observer.coverage[holder === disk ? "damageFoundLocally" : "damageFoundRemotely"] += 1;
+    };
     const taskOf: SimBlobStoreOptions["taskOf"] = (attemptId) => machine.host.task(attemptId);
     return {
-      store: new SimBlobStore({ disk, process, random, taskOf, visit, onRemove }),
+      store: new SimBlobStore({ disk, process, random, taskOf, visit, onRemove, onBadCopy }),
       sync: (report, done) => call(done, ({ duties }, answer) => duties.syncBlobs(report, answer)),
     };
   }
 
-  onAccepted(nodeId: NodeId, request: TaskRequest): void {
+  /** Like a task host, it returns false if a fault has struck an input since it was verified. */
+  unpack(nodeId: NodeId, request: TaskRequest): boolean {
+    const disk = this.#diskOf(nodeId);
+    if (disk.hasDamagedInput(request)) return false;
     if (request.inputs !== undefined) this.#cluster.observer.coverage.staged += 1;
-    mustHaveInputs(request, this.#diskOf(nodeId));
+    mustHaveInputs(request, disk, this.#history);
+    return true;
   }
 
   onForgotten(task: SimTask): void {
@@ -116,6 +148,9 @@ export class SimStore {
     if (view.appliedIndex <= checkedIndex) return;
     [this.#newest, this.#checkedIndex] = [view, view.appliedIndex];
     for (const fact of facts) {
+      if (fact.kind === "job-changed" && fact.index > checkedIndex) {
+        this.#history.note(fact.jobId, fact.state, view.jobs.get(fact.jobId));
+      }
       if (fact.kind !== "record-changed" || fact.recordKind !== BLOB.name) continue;
       if (fact.index > checkedIndex) this.#check(fact.id as BlobId, view);
     }
@@ -124,6 +159,7 @@ export class SimStore {
   /** Empty when the disks match the state, and every blob has its copies. */
   trouble(view: ClusterView): string {
     if (this.#uploading > 0) return "an upload is not acknowledged";
+    if (this.#actors.some(({ unanswered }) => unanswered > 0)) return "a call has no response";
     return lacksSecondCopy(view, this.#disks) || leftOver(view, this.#disks);
   }
 
@@ -164,8 +200,13 @@ export class SimStore {
   }
 
   #diskOf(nodeId: NodeId): BlobDisk {
-    const disk = this.#disks.get(nodeId) ?? new BlobDisk(nodeId, this.#limitBytes);
+    const disk = this.#disks.get(nodeId) ?? new BlobDisk(nodeId, this.#drawLimit());
     this.#disks.set(nodeId, disk);
     return disk;
+  }
+
+  #drawLimit(): number {
+    const [first = 0, ...others] = this.#limitsBytes;
+    return others.length === 0 ? first : this.#random.pick(this.#limitsBytes);
   }
 }

@@ -1,26 +1,108 @@
 import { type BlobId, uploadBlob } from "../../../../engine/model/blobs/blob-id.ts";
+import { parseAttemptId } from "../../../../engine/model/ids.ts";
 import type { TaskRequest } from "../../../../engine/platform/task-host.ts";
 import { must } from "../../checker.ts";
 import type { BlobDisk } from "../../store/blob-disk.ts";
-import { EXPECTS, EXPECTS_UPLOAD } from "../../store/task-data.ts";
+import { isArray, type JobHistory, type PastJob } from "../../store/job-history.ts";
+import { EXPECTS_UPLOAD } from "../../store/task-data.ts";
 
 const NAME = "inputs are complete";
 
+/** Files that a job must find in `directory`, written by any successful run of `producer`. */
+type Required = {
+  readonly directory: string;
+  readonly producer: PastJob;
+  /** Of the element; null for a single job. */
+  readonly index: number | null;
+};
+
 /**
- * No attempt starts with a missing or wrong input. What the workload promised is compared with the
- * node's disk, not with the replicated state.
+ * No attempt starts without the files and results of its completed dependencies, or with those of
+ * another job. The history of all jobs is compared with the node's disk and the task's variables,
+ * so neither the replicated state nor the manifest is trusted. O(jobs) with an array as dependency
  */
-export function mustHaveInputs({ attemptId, spec, inputs }: TaskRequest, disk: BlobDisk): void {
-  const staged = inputs === undefined ? undefined : disk.intact(inputs)?.staged;
-  const upload = (spec.env[EXPECTS_UPLOAD] ?? "") as BlobId;
-  if (upload !== "") {
-    const given = inputs === undefined ? uploadBlob(spec.upload) : staged?.upload;
-    const isRight = given === upload && disk.intact(upload) !== undefined;
-    must(isRight, NAME, () => `${attemptId} starts on ${disk.nodeId} without its upload`);
+export function mustHaveInputs(request: TaskRequest, disk: BlobDisk, history: JobHistory): void {
+  const { attemptId, spec } = request;
+  const job = history.get(parseAttemptId(attemptId).jobId);
+  must(job !== undefined, NAME, () => `${attemptId} starts before its job is committed`);
+  mustHaveUpload(request, disk);
+  const written = completeInputs(request, disk, history);
+  for (const { directory, producer, index } of requiredInputs(job, history)) {
+    const writer = written.get(directory);
+    const isRight =
+      writer?.firstRun === producer.firstRun && (index === null || writer.element?.index === index);
+    must(isRight, NAME, () => `${attemptId} starts without ${directory}, from ${producer.id}`);
+    const result = spec.env[`NL_RESULT_${producer.spec.name.toUpperCase()}`] ?? "";
+    must(producer.spec.result === "" || result.includes(writer.id), NAME, () => {
+      return `${attemptId} starts without the result of ${directory}, from ${producer.id}`;
+    });
   }
-  const found = (staged?.parts ?? [])
-    .map(({ directory, files }) => `${directory}=${disk.intact(files)?.text ?? "(unreadable)"}`)
-    .join();
-  const promised = spec.env[EXPECTS] ?? found;
-  must(found === promised, NAME, () => `${attemptId} starts with [${found}], not [${promised}]`);
+}
+
+/** Only a required input can keep a job from starting, so alarms and `finally` steps run. */
+export function mustHaveRequiredInput(job: PastJob, history: JobHistory, detail: string): void {
+  const hasAny = job.spec.upload !== "" || requiredInputs(job, history).length > 0;
+  must(hasAny, NAME, () => `${job.id} requires no input, but fails: ${detail}`);
+}
+
+function mustHaveUpload({ attemptId, spec, inputs }: TaskRequest, disk: BlobDisk): void {
+  const upload = (spec.env[EXPECTS_UPLOAD] ?? "") as BlobId;
+  if (upload === "") return;
+  const given = inputs ? disk.intact(inputs)?.staged?.upload : uploadBlob(spec.upload);
+  const isRight = given === upload && disk.intact(upload) !== undefined;
+  must(isRight, NAME, () => `${attemptId} starts on ${disk.nodeId} without its upload`);
+}
+
+/** The writer of each staged directory whose program succeeded. */
+function completeInputs(
+  { attemptId, inputs }: TaskRequest,
+  disk: BlobDisk,
+  history: JobHistory,
+): ReadonlyMap<string, PastJob> {
+  const job = history.get(parseAttemptId(attemptId).jobId);
+  const producers = job === undefined ? [] : history.producers(job);
+  const staged = inputs === undefined ? undefined : disk.intact(inputs)?.staged;
+  const written = new Map<string, PastJob>();
+  for (const { directory, files } of staged?.parts ?? []) {
+    const origin = disk.intact(files)?.origin;
+    const writer = history.get(origin?.jobId ?? "");
+    const isRelated = producers.some(({ firstRun }) => firstRun === writer?.firstRun);
+    must(writer !== undefined && isRelated, NAME, () => {
+      return `${attemptId} starts with unreadable or foreign files in ${directory}`;
+    });
+    if (origin?.isComplete) written.set(directory, writer);
+    else written.delete(directory);
+  }
+  return written;
+}
+
+function requiredInputs(job: PastJob, history: JobHistory): readonly Required[] {
+  const producers = history.producers(job);
+  return producers
+    .filter(({ state }) => state === "completed")
+    .flatMap((producer): Required | Required[] => {
+      const { name } = producer.spec;
+      if (!isArray(producer)) return { directory: name, producer, index: null };
+      const runs = producers.filter(({ firstRun }) => firstRun === producer.firstRun);
+      return requiredIndexes(producer, runs, history).map((index) => {
+        return { directory: `${name}/${index}`, producer, index };
+      });
+    });
+}
+
+/** A partial rerun that completes its array makes the elements of the earlier runs required too. */
+function requiredIndexes(
+  array: PastJob,
+  runs: readonly PastJob[],
+  history: JobHistory,
+): readonly number[] {
+  const completedIn = (arrays: readonly PastJob[]): ReadonlySet<number> =>
+    new Set(
+      history.all().flatMap(({ element, state }) => {
+        const isOfThem = element !== null && arrays.some(({ id }) => id === element.array);
+        return isOfThem && state === "completed" ? element.index : [];
+      }),
+    );
+  const together = completedIn(runs);
+  return [...(together.size === array.spec.array?.count ? together : completedIn([array]))];
 }
