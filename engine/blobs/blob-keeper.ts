@@ -5,6 +5,7 @@ import type {
   BlobReport,
   SealedAttempt,
   StoredBlob,
+  StoreSpace,
 } from "../model/blobs/blob-sync.ts";
 import type { BlobLocation, BlobSource } from "../model/blobs/manifest.ts";
 import type { Index } from "../model/ids.ts";
@@ -26,6 +27,8 @@ export type BlobKeeperOptions = {
   /** On a worker node, the servers. */
   readonly relays: () => readonly BlobSource[];
   readonly isDiskLow: () => boolean;
+  /** Absent for object storage, which has no limit. */
+  readonly space?: () => StoreSpace;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly logger: Logger;
@@ -106,6 +109,7 @@ export class BlobKeeper {
 
   /** For an upload that was removed to keep its user within the limit. */
   noteEvicted(id: BlobId): void {
+    this.#options.logger.log("debug", "deleting an upload over its user's limit", { blob: id });
     this.#changes.add("trimmed", id, () => this.noteDropped(id));
     this.syncSoon();
   }
@@ -134,6 +138,7 @@ export class BlobKeeper {
       seenIndex: this.#seenIndex,
       excessBytes: store.excessBytes,
       isDiskLow: isDiskLow(),
+      space: this.#options.space?.(),
     };
     control.sync(report, (orders) => {
       if (!this.#isRunning) return;
@@ -170,6 +175,9 @@ export class BlobKeeper {
     const requested = Math.max(0, this.#dueAtMillis - clock.monotonicMillis());
     this.#dueAtMillis = Number.POSITIVE_INFINITY;
     if (orders === null) {
+      // The lost response may have ordered removals, which would otherwise wait for the audit.
+      if (this.#options.store.excessBytes > 0 || this.#options.isDiskLow())
+        this.inventory.checkAll();
       this.#syncWithin(settings.retryMillis);
       return;
     }

@@ -58,6 +58,12 @@ export class CollectJobs {
       this.#scheduleIn(collectMillis);
       return;
     }
+    for (const job of body.jobIds) {
+      this.#leadership.options.logger.log("debug", "deleting a finished job and its data", {
+        job,
+        why: body.rule === "age" ? "its retention time has passed" : "too many jobs are stored",
+      });
+    }
     this.#leadership.propose(body, (proposed) => {
       if (this.#leadership.isOver) return;
       const isMore = proposed.ok && body.jobIds.length === JOBS_PER_ENTRY_MAX;

@@ -76,6 +76,7 @@ export function createNodeData(options: Options): NodeData {
     takesCopies: isServer,
     relays: servers,
     isDiskLow: () => disk.shortage() !== null,
+    space: () => bytes.space(disk.spareBytes()),
   });
   const stager = new InputStager({ ...shared, keeper });
   const legacyCopies = new LegacyCopies(join(directory, COPIES_DIRECTORY));

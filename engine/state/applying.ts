@@ -1,6 +1,7 @@
 import type { AttemptId, Index, PeerId, UnixMillis } from "../model/ids.ts";
 import { forgetData } from "./blobs/attempt-data.ts";
 import { EVACUATION } from "./blobs/evacuation.ts";
+import { STORE_SHORTAGE } from "./blobs/store-shortage.ts";
 import { FORMER_NODE } from "./cluster/former-node.ts";
 import { JOIN_TOKEN } from "./cluster/join-token.ts";
 import type { Attempt, JoinToken, NodeRecord } from "./cluster-state.ts";
@@ -128,6 +129,7 @@ export class Applying {
     const { id, peerId } = node;
     this.state.removeNode(id);
     this.remove(EVACUATION, id);
+    this.remove(STORE_SHORTAGE, id);
     const { at: removedAt, principal } = this;
     this.state.table(FORMER_NODE).put({ id, peerId, removedAt, principal });
     this.facts.push({ ...this.#position(), kind: "node-removed", nodeId: id });

@@ -8,6 +8,7 @@ import { FAIL_WITHOUT_INPUTS } from "./blobs/fail-without-inputs.ts";
 import { FORGET_UPLOADS } from "./blobs/forget-uploads.ts";
 import { SET_OBJECT_STORE } from "./blobs/object-store.ts";
 import { RECORD_BLOBS } from "./blobs/record-blobs.ts";
+import { TRIM_BLOBS } from "./blobs/trim-blobs.ts";
 import { CREATE_JOIN_TOKEN } from "./cluster/create-join-token.ts";
 import { FORGET_NODE } from "./cluster/forget-node.ts";
 import { LEAVE_NODE } from "./cluster/leave-node.ts";
@@ -73,6 +74,7 @@ export const COMMANDS = {
   failWithoutInputs: FAIL_WITHOUT_INPUTS,
   finishEvacuation: FINISH_EVACUATION,
   setObjectStore: SET_OBJECT_STORE,
+  trimBlobs: TRIM_BLOBS,
 
   submitFlow: SUBMIT_FLOW,
   timeOutFlow: TIME_OUT_FLOW,

@@ -19,6 +19,7 @@ export const reportToWire = (nodeId: NodeId, report: BlobReport): wire.SyncBlobs
   changes: changesToWire(report.changes),
   checks: [...report.checks],
   failed: [...report.failed],
+  space: report.space,
 });
 
 export function reportFromWire(request: wire.SyncBlobsRequest): BlobReport {

@@ -1,48 +1,220 @@
-import type { BlobReport } from "../../model/blobs/blob-sync.ts";
-import { BLOB, type BlobRecord } from "../../state/blobs/blob.ts";
-import type { BlobLifetime } from "../../state/blobs/blob-lifetime.ts";
+import { Heap } from "../../lib/heap.ts";
+import type { BlobId } from "../../model/blobs/blob-id.ts";
+import { bytesOnDisk } from "../../model/blobs/store-limits.ts";
+import type { NodeId, UnixMillis } from "../../model/ids.ts";
+import type { BlobRecord } from "../../state/blobs/blob.ts";
+import { BlobLifetime } from "../../state/blobs/blob-lifetime.ts";
+import { type OtherCopies, otherCopies } from "../../state/blobs/other-copies.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
+import { V1_LEVEL } from "../../state/feature-level.ts";
+import { type Holdings, isLargeOutput, type UserHoldings } from "./holdings.ts";
 
-/** Reducing a smaller output to the head and tail of both streams would save almost nothing. */
-export const LARGE_BYTES = 256 * 1024;
-/** Deleting this little does not help a disk that others have filled. Only the limit evicts it. */
-const SMALL_BYTES = 16 * 1024;
-/** How much one round frees on a disk that is low on space. */
-const LOW_DISK_STEP_BYTES = 256 * 1024 * 1024;
+export type TrimInput = {
+  readonly view: ClusterView;
+  readonly now: UnixMillis;
+  readonly suspects: ReadonlySet<NodeId>;
+  readonly holdings: Holdings;
+  /** How far the holdings are over the limit of the store. */
+  readonly excessBytes: number;
+  /** How much the disk lacks until the node accepts jobs again. */
+  readonly lackingDiskBytes: number;
+  /** Whether the blob is due for a second copy that a holder can make now. */
+  readonly isCopyDue: (blob: BlobRecord) => boolean;
+  /** The free capacity of the other servers that take copies. */
+  readonly spareBytes: ReadonlyMap<NodeId, number>;
+  /** The blobs that an earlier decision is moving. */
+  readonly moving: Pick<ReadonlySet<BlobId>, "has">;
+  /** False for a blob that other servers have failed to copy. */
+  readonly mayMove: (blob: BlobRecord) => boolean;
+};
+
+export type Move = { readonly blob: BlobRecord; readonly target: NodeId };
+
+export type Trimming = {
+  /** Copies that object storage or two other nodes also have. */
+  readonly redundant: readonly BlobRecord[];
+  /** Copies to give up for good. Of a large output, the head and tail stay. */
+  readonly trimmed: readonly BlobRecord[];
+  /** Last copies that another server has space for. They stay until it has them. */
+  readonly moves: readonly Move[];
+  /** The users whose needed data stays in place of what is lacking, sorted. */
+  readonly heldBack: readonly string[];
+};
+
+/** Limit on each list of a decision. The next one continues. */
 const TRIMMED_MAX = 250;
+/** Limit on the blobs among which one decision chooses. */
+const CANDIDATES_MAX = 10_000;
+/** The head and tail of one stream. If both streams are large, the next decision frees the rest. */
+const EXCERPT_BYTES = 128 * 1024;
 
-/** What a holder that is short of space gives up: large blobs before small ones, oldest first. */
-export function chooseTrimmed(
-  view: ClusterView,
-  lifetime: BlobLifetime,
-  { changes: { holder }, excessBytes, isDiskLow }: BlobReport,
-): readonly BlobRecord[] {
-  const wantedBytes = Math.max(excessBytes, isDiskLow ? LOW_DISK_STEP_BYTES : 0);
-  if (wantedBytes === 0 || view.blobs.heldCount(holder) === 0) return [];
-  const sizes = [isLarge, isMedium, ...(excessBytes > 0 ? [() => true] : [])];
-  for (const hasSize of sizes) {
-    const candidates = Iterator.from(view.records(BLOB).values()).filter(
-      (blob) => hasSize(blob) && blob.holders.includes(holder) && !lifetime.isNeeded(blob),
-    );
-    const chosen = firstBytes(candidates.take(TRIMMED_MAX), wantedBytes);
-    if (chosen.length > 0) return chosen;
+/**
+ * Decides what a node that is short of space gives up: redundant copies first, and then
+ * the oldest data of the user who stores the most, beginning with the middle of large output.
+ */
+export function chooseTrimmed(input: TrimInput): Trimming {
+  const { excessBytes, lackingDiskBytes } = input;
+  if (lackingDiskBytes > excessBytes) {
+    const draft = new Draft(input, lackingDiskBytes);
+    // If something else has filled the disk, the node would lose its data and still take no jobs.
+    if (draft.endsShortage) return draft.trimming();
+    return { ...new Draft(input, excessBytes).trimming(), redundant: draft.trimming().redundant };
   }
-  return [];
+  return new Draft(input, excessBytes).trimming();
 }
 
-/** An excerpt can be a little larger than the threshold, and goes only after whole outputs. */
-const isLarge = ({ content, sizeBytes }: BlobRecord): boolean =>
-  sizeBytes > LARGE_BYTES && content !== "excerpt";
+/** One user's turn: what is left of the holdings, and the blobs that could be taken next. */
+type Share = {
+  readonly principal: string;
+  bytes: number;
+  readonly candidates: Iterator<BlobRecord>;
+  /** What has been passed over so far. */
+  readonly spared: { neededBytes: number; copyingBytes: number; isInput: boolean };
+};
 
-const isMedium = ({ sizeBytes }: BlobRecord): boolean => sizeBytes > SMALL_BYTES;
+class Draft {
+  readonly #input: TrimInput;
+  readonly #lifetime: BlobLifetime;
+  readonly #redundant = new Set<BlobRecord>();
+  readonly #taken = new Set<BlobRecord>();
+  readonly #heldBack: string[] = [];
+  /** Negative when more than enough is chosen. */
+  #lackingBytes: number;
+  /** Needed data that counts as freed, so that nothing is deleted in its place. */
+  #excusedBytes = 0;
 
-function firstBytes(blobs: Iterable<BlobRecord>, wantedBytes: number): readonly BlobRecord[] {
-  const chosen: BlobRecord[] = [];
-  let bytes = 0;
-  for (const blob of blobs) {
-    chosen.push(blob);
-    bytes += blob.sizeBytes;
-    if (bytes >= wantedBytes) break;
+  constructor(input: TrimInput, lackingBytes: number) {
+    this.#input = input;
+    this.#lifetime = new BlobLifetime(input.view, input.now);
+    this.#lackingBytes = lackingBytes;
+    this.#dropRedundant((blob) => !this.#lifetime.isNeeded(blob));
+    // A job can fetch files again. A needed upload stays, because its node records who has sent it.
+    if (input.view.featureLevel >= V1_LEVEL)
+      this.#dropRedundant(({ content }) => content === "files");
+    if (this.#wantsMore) this.#takeFromLargestUsers();
+    this.#keepSurplus();
   }
-  return chosen;
+
+  get endsShortage(): boolean {
+    return this.#isFull || this.#lackingBytes + this.#excusedBytes <= 0;
+  }
+
+  trimming(): Trimming {
+    const spareBytes = new Map(this.#input.spareBytes);
+    const trimmed: BlobRecord[] = [];
+    const moves: Move[] = [];
+    for (const blob of this.#taken.values().take(TRIMMED_MAX)) {
+      const isLast = this.#otherCopies(blob) !== "one";
+      if (isLast && this.#input.moving.has(blob.id)) continue;
+      const target =
+        isLast && this.#input.mayMove(blob) ? reserveSpace(spareBytes, blob) : undefined;
+      if (target === undefined) trimmed.push(blob);
+      else moves.push({ blob, target });
+    }
+    return { redundant: [...this.#redundant], trimmed, moves, heldBack: this.#heldBack.sort() };
+  }
+
+  get #isFull(): boolean {
+    return this.#redundant.size === TRIMMED_MAX || this.#taken.size === CANDIDATES_MAX;
+  }
+
+  get #wantsMore(): boolean {
+    return this.#lackingBytes > 0 && !this.#isFull;
+  }
+
+  #dropRedundant(mayDrop: (blob: BlobRecord) => boolean): void {
+    for (const blob of this.#input.holdings.replicated()) {
+      if (!this.#wantsMore) return;
+      if (this.#redundant.has(blob) || this.#otherCopies(blob) !== "enough" || !mayDrop(blob))
+        continue;
+      this.#redundant.add(blob);
+      this.#lackingBytes -= bytesOnDisk(blob.sizeBytes);
+    }
+  }
+
+  #takeFromLargestUsers(): void {
+    const shares = new Heap<Share>(
+      (a, b) => (a.bytes === b.bytes ? a.principal < b.principal : a.bytes > b.bytes),
+      [...this.#input.holdings.users()].map((user) => this.#share(user)),
+    );
+    for (let share = shares.pop(); share !== undefined && this.#wantsMore; share = shares.pop()) {
+      const { done, value: blob } = share.candidates.next();
+      if (done === true) {
+        this.#excuse(share);
+        continue;
+      }
+      this.#taken.add(blob);
+      this.#lackingBytes -= freedBytes(blob);
+      share.bytes -= freedBytes(blob);
+      shares.push(share);
+    }
+  }
+
+  #share(user: Readonly<UserHoldings>): Share {
+    let { bytes } = user;
+    for (const { id, sizeBytes } of this.#redundant) {
+      if (user.blobs.has(id)) bytes -= bytesOnDisk(sizeBytes);
+    }
+    const spared = { neededBytes: 0, copyingBytes: 0, isInput: false };
+    return { principal: user.principal, bytes, spared, candidates: this.#candidates(user, spared) };
+  }
+
+  *#candidates(user: Readonly<UserHoldings>, spared: Share["spared"]): Generator<BlobRecord> {
+    for (const blob of largeOutputsFirst(user)) {
+      if (this.#redundant.has(blob)) continue;
+      if (this.#input.isCopyDue(blob)) spared.copyingBytes += bytesOnDisk(blob.sizeBytes);
+      else if (!this.#lifetime.isNeeded(blob)) yield blob;
+      else {
+        spared.neededBytes += bytesOnDisk(blob.sizeBytes);
+        spared.isInput ||= blob.content === "files";
+      }
+    }
+  }
+
+  /** The largest user has only spared data left, for which no other user pays. */
+  #excuse({ principal, spared }: Share): void {
+    this.#lackingBytes -= spared.copyingBytes;
+    if (this.#lackingBytes <= 0) return;
+    this.#lackingBytes -= spared.neededBytes;
+    this.#excusedBytes += spared.neededBytes;
+    // Uploads have a limit of their own.
+    if (spared.isInput) this.#heldBack.push(principal);
+  }
+
+  /** Keeps the blobs that a larger one, chosen after them, has made it unnecessary to take. */
+  #keepSurplus(): void {
+    const newestFirst = [...this.#taken].reverse();
+    const keepIfSurplus = (blob: BlobRecord): void => {
+      if (this.#lackingBytes + freedBytes(blob) > 0) return;
+      this.#taken.delete(blob);
+      this.#lackingBytes += freedBytes(blob);
+    };
+    for (const blob of newestFirst) if (!isLargeOutput(blob)) keepIfSurplus(blob);
+    if (this.#taken.values().every(isLargeOutput))
+      [...this.#taken].reverse().forEach(keepIfSurplus);
+  }
+
+  #otherCopies(blob: BlobRecord): OtherCopies {
+    const { view, holdings, suspects } = this.#input;
+    return otherCopies(view, blob, { holder: holdings.holder, suspects });
+  }
+}
+
+function* largeOutputsFirst(user: Readonly<UserHoldings>): Generator<BlobRecord> {
+  yield* user.largeOutputs.values();
+  yield* user.blobs.values().filter((blob) => !isLargeOutput(blob));
+}
+
+const freedBytes = (blob: BlobRecord): number =>
+  bytesOnDisk(blob.sizeBytes) - (isLargeOutput(blob) ? EXCERPT_BYTES : 0);
+
+/** Takes space for the blob from the first server that has enough, and returns that server. */
+function reserveSpace(spareBytes: Map<NodeId, number>, blob: BlobRecord): NodeId | undefined {
+  for (const [target, bytes] of spareBytes) {
+    const leftBytes = bytes - bytesOnDisk(blob.sizeBytes);
+    if (leftBytes < 0 || blob.holders.includes(target)) continue;
+    spareBytes.set(target, leftBytes);
+    return target;
+  }
+  return undefined;
 }

@@ -8,7 +8,6 @@ import {
   REPORTED_MAX,
 } from "../../model/blobs/blob-sync.ts";
 import type { NlError } from "../../model/error-code.ts";
-import type { NodeId } from "../../model/ids.ts";
 import type { Done } from "../../platform/completion.ts";
 import { BLOB, type BlobRecord } from "../../state/blobs/blob.ts";
 import { BlobLifetime } from "../../state/blobs/blob-lifetime.ts";
@@ -17,20 +16,15 @@ import { STORE_LEVEL } from "../../state/feature-level.ts";
 import { noLeader } from "../heartbeats.ts";
 import type { Leadership } from "../leadership.ts";
 import { proposeError } from "../propose-error.ts";
-import { chooseTrimmed, LARGE_BYTES } from "./choose-trimmed.ts";
 import { DeletedBlobs } from "./deleted-blobs.ts";
 import { EvacuateNodes } from "./evacuate-nodes.ts";
 import { RepairQueue } from "./repair-queue.ts";
+import { type GivenUp, type NodeHealth, TrimStores } from "./trim-stores.ts";
 
 /** Records examined for one page of an audit. */
 const AUDITED_AT_ONCE = 5_000;
 /** Unused uploads are looked for once in this many garbage collection intervals. */
 const EXPIRY_INTERVAL = 2;
-
-type NodeHealth = {
-  readonly suspects: () => ReadonlySet<NodeId>;
-  readonly lowOnDisk: () => ReadonlySet<NodeId>;
-};
 
 /**
  * The leader's half of the data store. Holders report what they have, and learn what to copy and
@@ -40,6 +34,7 @@ export class ManageBlobs {
   readonly #leadership: Leadership;
   readonly #repairs: RepairQueue;
   readonly #evacuations: EvacuateNodes;
+  readonly #trimming: TrimStores;
   readonly #deleted: DeletedBlobs;
   readonly #audits = new Map<Holder, Iterator<BlobRecord>>();
 
@@ -47,6 +42,7 @@ export class ManageBlobs {
     this.#leadership = leadership;
     this.#repairs = new RepairQueue(leadership, suspects);
     this.#evacuations = new EvacuateNodes(leadership, this.#repairs, lowOnDisk);
+    this.#trimming = new TrimStores(leadership, this.#repairs, { suspects, lowOnDisk });
     this.#deleted = new DeletedBlobs(leadership.options.replica.view.appliedIndex);
   }
 
@@ -58,6 +54,7 @@ export class ManageBlobs {
   onFacts(facts: readonly Fact[]): void {
     const records = this.#leadership.options.replica.view.records(BLOB);
     this.#repairs.onFacts(facts);
+    this.#trimming.onFacts(facts);
     for (const fact of facts) {
       if (fact.kind === "node-changed") this.#leadership.after(1, () => this.#evacuations.review());
       if (fact.kind !== "record-changed" || fact.recordKind !== BLOB.name) continue;
@@ -82,17 +79,23 @@ export class ManageBlobs {
     const { view } = this.#leadership.options.replica;
     const changes = view.featureLevel < STORE_LEVEL ? null : this.#changesFor(report);
     if (changes === null || !hasChanges(changes)) {
-      done(ok(this.#orders(report, [])));
+      this.#trim(report, done);
       return;
     }
     this.#leadership.propose({ kind: "record-blobs", ...changes }, (proposed) => {
       if (!proposed.ok) done(err(proposeError(proposed.error)));
       else if (this.#leadership.isOver) done(err(noLeader()));
-      else done(ok(this.#orders(report, changes.trimmed)));
+      else this.#trim(report, done);
     });
   }
 
-  /** Adds what the leader concludes from the checked blobs and from the holder's free space. */
+  #trim(report: BlobReport, done: Done<BlobOrders, NlError>): void {
+    this.#trimming.trim(report, (givenUp) => {
+      done(this.#leadership.isOver ? err(noLeader()) : ok(this.#orders(report, givenUp)));
+    });
+  }
+
+  /** Adds what the leader concludes from the checked blobs. */
   #changesFor(report: BlobReport): BlobChanges {
     const { view } = this.#leadership.options.replica;
     const { changes, checks } = report;
@@ -118,11 +121,10 @@ export class ManageBlobs {
       sealed: changes.sealed.filter(({ blobs }) => blobs.length > 0),
       uploads: isServer ? [...changes.uploads, ...unrecorded] : [],
       added: [...(isServer ? changes.added : []), ...checks.map(({ id }) => id).filter(isWanted)],
-      trimmed: [...changes.trimmed, ...chooseTrimmed(view, lifetime, report).map(({ id }) => id)],
     };
   }
 
-  #orders(report: BlobReport, trimmed: readonly BlobId[]): BlobOrders {
+  #orders(report: BlobReport, { whole, cut }: GivenUp): BlobOrders {
     const { view } = this.#leadership.options.replica;
     const { holder, sealed, added } = report.changes;
     const records = view.records(BLOB);
@@ -130,26 +132,35 @@ export class ManageBlobs {
     const reported = [...report.checks, ...sealed.flatMap(({ blobs }) => blobs)];
     const extra = [...reported.map(({ id }) => id), ...added].filter(isExtra);
     const isWorthKeeping = this.#cachePolicy(report);
-    const given = trimmed.filter(isExtra).flatMap((id) => records.get(id) ?? []);
-    const hasExcerpt = ({ content, sizeBytes }: BlobRecord): boolean =>
-      content === "output" && sizeBytes > LARGE_BYTES;
+    // Output that is being cut stays until its head and tail are stored.
+    const unwanted = extra.filter((id) => !isWorthKeeping(id) && !cut.some((one) => one.id === id));
+    for (const blob of unwanted) {
+      const why = records.has(blob) ? "the node is not its holder" : "nothing refers to it";
+      this.#leadership.options.logger.log("debug", "deleting job data", {
+        node: holder,
+        blob,
+        why,
+      });
+    }
     this.#repairs.noteFailed(report.failed);
     this.#evacuations.review();
     return {
       index: view.appliedIndex,
       maySeal: view.featureLevel >= STORE_LEVEL,
-      remove: [
-        ...extra.filter((id) => !isWorthKeeping(id)),
-        ...given.filter((blob) => !hasExcerpt(blob)).map(({ id }) => id),
-      ],
+      remove: [...unwanted, ...whole],
       cached: extra.filter(isWorthKeeping),
-      excerpts: given
-        .filter(hasExcerpt)
-        .flatMap(({ id, attemptId }) => (attemptId === "" ? [] : { id, attemptId })),
-      copies: report.wantsCopies ? this.#repairs.take(holder) : [],
+      excerpts: cut.flatMap(({ id, attemptId }) => (attemptId === "" ? [] : { id, attemptId })),
+      copies: this.#copies(report),
       ...this.#deleted.after(report.seenIndex),
       ...this.#audit(report),
     };
+  }
+
+  #copies(report: BlobReport): BlobOrders["copies"] {
+    const moves = this.#trimming.takeMoves(report);
+    return moves.length > 0 || !report.wantsCopies
+      ? moves
+      : this.#repairs.take(report.changes.holder);
   }
 
   /** Which of the blobs that a node has without being their holder may save it another download. */
@@ -191,7 +202,7 @@ export class ManageBlobs {
 
   /** Pauses while clocks disagree, because the age of an upload is then unreliable. */
   #expireUploadsLater(): void {
-    const { replica, settings } = this.#leadership.options;
+    const { replica, settings, logger } = this.#leadership.options;
     this.#leadership.after(EXPIRY_INTERVAL * settings.collectMillis, () => {
       this.#expireUploadsLater();
       if (replica.status().strayClocks.length > 0) return;
@@ -199,6 +210,7 @@ export class ManageBlobs {
       const uploads = Iterator.from(replica.view.blobs.uploads());
       const expired = uploads.filter((blob) => lifetime.isExpired(blob)).take(REPORTED_MAX);
       const ids = [...expired.map(({ id }) => id)];
+      for (const blob of ids) logger.log("debug", "deleting an unused upload", { blob });
       if (ids.length > 0) this.#leadership.propose({ kind: "forget-uploads", ids }, () => {});
     });
   }

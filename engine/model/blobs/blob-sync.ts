@@ -26,6 +26,16 @@ export type BlobChanges = {
   readonly trimmed: readonly BlobId[];
 };
 
+/** The space of a node's store. */
+export type StoreSpace = {
+  /** Includes cached blobs, and those that are being removed. */
+  readonly usedBytes: number;
+  /** How much more fits within the limit, without making the disk low. */
+  readonly spareBytes: number;
+  /** How much must be freed until the disk is no longer low. */
+  readonly lackingDiskBytes: number;
+};
+
 /** A holder's call to the leader. */
 export type BlobReport = {
   readonly changes: BlobChanges;
@@ -42,6 +52,8 @@ export type BlobReport = {
   /** Bytes over the limit of the store. */
   readonly excessBytes: number;
   readonly isDiskLow: boolean;
+  /** Absent for object storage, and for a node of an earlier version. */
+  readonly space?: StoreSpace | undefined;
 };
 
 /** The leader's response, sent after the reported changes are committed. */

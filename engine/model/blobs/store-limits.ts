@@ -11,3 +11,9 @@ export const READ_BYTES_MAX = 2 * MIB;
 
 /** A new upload stays this long, so that its sender has time to submit the job. */
 export const NEW_UPLOAD_MILLIS = 3_600_000;
+
+const BLOCK_BYTES = 4096;
+
+/** What a blob of this size counts against the limit: a file takes whole blocks. */
+export const bytesOnDisk = (sizeBytes: number): number =>
+  Math.ceil(sizeBytes / BLOCK_BYTES) * BLOCK_BYTES;

@@ -16,6 +16,7 @@ export class BlobIndex {
   readonly #heldCounts = new Map<Holder, number>();
   readonly #keptJobs = new Map<BlobId, number>();
   readonly #unfinishedJobs = new Map<BlobId, number>();
+  readonly #uploadOwners = new Map<BlobId, string>();
 
   of(attemptId: AttemptId, content: SealedContent): BlobRecord | undefined {
     return this.#sealed[content].get(attemptId);
@@ -38,6 +39,11 @@ export class BlobIndex {
     return this.#unfinishedJobs.has(upload);
   }
 
+  /** One of the users whose jobs have named this upload. Nodes may differ, so `apply` must not use it. */
+  uploadOwner(upload: BlobId): string | undefined {
+    return this.#uploadOwners.get(upload);
+  }
+
   /** Null stands for a record that is new, or deleted. */
   noteBlob(before: BlobRecord | null, after: BlobRecord | null): void {
     for (const holder of before?.holders ?? []) count(this.#heldCounts, holder, -1);
@@ -54,6 +60,8 @@ export class BlobIndex {
   #countJob(job: StoredJob, by: 1 | -1): void {
     for (const id of uploadsOfRecord(job.spec)) {
       count(this.#keptJobs, id, by);
+      if (by === 1) this.#uploadOwners.set(id, job.principal);
+      else if (!this.#keptJobs.has(id)) this.#uploadOwners.delete(id);
       if (!isJobFinished(job)) count(this.#unfinishedJobs, id, by);
     }
   }

@@ -14,7 +14,7 @@ import { STORE_LEVEL, V1_LEVEL } from "../feature-level.ts";
 import type { LogCommand, WireMessage } from "../log-command.ts";
 import { parseEnum } from "../parse-enum.ts";
 import { BLOB, type BlobRecord, UNSEALED } from "./blob.ts";
-import { BlobLifetime } from "./blob-lifetime.ts";
+import { giveUpCopies } from "./trim-blobs.ts";
 
 type RecordBlobs = BlobChanges & { readonly kind: "record-blobs" };
 
@@ -33,7 +33,7 @@ export const RECORD_BLOBS: LogCommand<RecordBlobs, "recordBlobs"> = {
 };
 
 function applyRecordBlobs(applying: Applying, changes: RecordBlobs): Outcome {
-  const { state, at } = applying;
+  const { state } = applying;
   const { holder } = changes;
   if (holder !== OBJECT_STORE && !state.nodes.has(holder)) return applying.done(true);
   const known = (ids: readonly BlobId[]) => ids.flatMap((id) => state.records(BLOB).get(id) ?? []);
@@ -41,12 +41,7 @@ function applyRecordBlobs(applying: Applying, changes: RecordBlobs): Outcome {
   for (const sealed of permittedSealed(applying, changes)) recordSealed(applying, holder, sealed);
   for (const upload of changes.uploads) recordUpload(applying, holder, upload);
   for (const blob of known(changes.added)) addHolder(applying, blob, holder);
-  // Checked here, because a job may have started to need the blob since the leader chose it.
-  const lifetime = new BlobLifetime(state, at);
-  for (const blob of known(changes.trimmed)) {
-    if (lifetime.isNeeded(blob) || !blob.holders.includes(holder)) continue;
-    applying.put(BLOB, { ...without(blob, holder), isTrimmed: true });
-  }
+  giveUpCopies(applying, holder, changes.trimmed);
   return applying.done();
 }
 

@@ -4,6 +4,7 @@ import { SCHEDULE_HEALTH } from "../alerts/schedule-health.ts";
 import { BLOB, UNSEALED } from "../blobs/blob.ts";
 import { EVACUATION } from "../blobs/evacuation.ts";
 import { OBJECT_STORE_STATE } from "../blobs/object-store.ts";
+import { STORE_SHORTAGE } from "../blobs/store-shortage.ts";
 import { FORMER_NODE } from "../cluster/former-node.ts";
 import { JOIN_TOKEN } from "../cluster/join-token.ts";
 import { JOB_DEFAULTS } from "../defaults/job-defaults.ts";
@@ -53,4 +54,5 @@ export const RECORD_KINDS: readonly RecordKind[] = [
   UNSEALED,
   EVACUATION,
   OBJECT_STORE_STATE,
+  STORE_SHORTAGE,
 ];

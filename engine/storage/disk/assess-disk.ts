@@ -20,6 +20,9 @@ export const FULL_BYTES = 16 * 1024 * 1024;
 /** Hysteresis: low space ends above its threshold, so that the status does not flap. */
 const ENOUGH = 1.1;
 
+/** The free space at which a low disk is no longer low. */
+export const enoughBytes = (minFreeBytes: number): number => Math.ceil(minFreeBytes * ENOUGH);
+
 /** Pure: the same measurements give the same result. */
 export function assessDisk(state: DiskState, minFreeBytes: number): DiskAssessment {
   const { freeBytes, hasBallast, wasLow } = state;

@@ -6,7 +6,7 @@ import type { StorageError } from "../../platform/log-store.ts";
 import type { Logger } from "../../platform/logger.ts";
 import type { Timers } from "../../platform/timers.ts";
 import { attempt, attemptAsync } from "../storage-exception.ts";
-import { assessDisk, FULL_BYTES } from "./assess-disk.ts";
+import { assessDisk, enoughBytes, FULL_BYTES } from "./assess-disk.ts";
 import { hasBallast, makeBallast, releaseBallast, removeUnfinishedBallast } from "./ballast.ts";
 
 /** Even at the write speed of a fast disk, half of the reserved space is left after this time. */
@@ -42,6 +42,12 @@ export class DiskWatch implements DiskSpace {
 
   shortage(): string | null {
     return this.#shortage;
+  }
+
+  /** 0 if the disk cannot be queried, so that nothing is deleted from it or moved to it. */
+  spareBytes(): number {
+    const disk = attempt("measuring the free space", () => statfsSync(this.#directory));
+    return disk.ok ? disk.value.bavail * disk.value.bsize - enoughBytes(this.#minFreeBytes()) : 0;
   }
 
   /** Checks immediately, so that a node does not advertise free space before it has measured it. */
@@ -116,7 +122,12 @@ export class DiskWatch implements DiskSpace {
 }
 
 /** The disk watch of a node that keeps everything in memory. */
-export const AMPLE_DISK: DiskSpace = { shortage: () => null, start: () => {}, stop: () => {} };
+export const AMPLE_DISK: DiskSpace = {
+  shortage: () => null,
+  spareBytes: () => Infinity,
+  start: () => {},
+  stop: () => {},
+};
 
 /** Releases the ballast before a log is opened on a full disk. */
 export function releaseBallastWhenFull(directory: string): void {

@@ -2,15 +2,14 @@ import { mkdirSync, renameSync, rmSync, statSync } from "node:fs";
 import { open, readdir, rename, rm, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { type BlobId, isBlobId, isUpload } from "../../model/blobs/blob-id.ts";
-import type { StoredBlob } from "../../model/blobs/blob-sync.ts";
+import type { StoredBlob, StoreSpace } from "../../model/blobs/blob-sync.ts";
+import { bytesOnDisk } from "../../model/blobs/store-limits.ts";
 import { blobPath, STORE_DIRECTORY, UPLOADS_DIRECTORY } from "../../model/node/host-directories.ts";
 import type { BlobBytes, BlobPage, BlobRange, BlobSlice } from "../../platform/blob-store.ts";
 
 const SHARDS = 256;
 /** Small writes are combined up to this size. */
 const WRITE_BYTES = 256 * 1024;
-/** What a small file takes on disk. */
-const BLOCK_BYTES = 4096;
 
 type Options = {
   /** The node's directory. */
@@ -28,6 +27,8 @@ export class BlobFiles implements BlobBytes {
   readonly #created = new Set<string>();
   /** The bytes in each directory: counted by each listing, and adjusted in between. */
   readonly #usedBytes = new Map<string, number>();
+  /** Of the blobs that have left the store, but not yet the disk. */
+  #deletingBytes = 0;
 
   constructor(options: Options) {
     this.#options = options;
@@ -41,8 +42,17 @@ export class BlobFiles implements BlobBytes {
   }
 
   get excessBytes(): number {
-    const usedBytes = this.#usedBytes.values().reduce((sum, bytes) => sum + bytes, 0);
-    return Math.max(0, usedBytes - this.#options.limitBytes());
+    return Math.max(0, this.#storedBytes - this.#options.limitBytes());
+  }
+
+  /** `spareDiskBytes` is negative if the disk lacks space. */
+  space(spareDiskBytes: number): StoreSpace {
+    const belowLimitBytes = this.#options.limitBytes() - this.#storedBytes;
+    return {
+      usedBytes: this.#storedBytes + this.#deletingBytes,
+      spareBytes: Math.max(0, Math.min(belowLimitBytes, spareDiskBytes)),
+      lackingDiskBytes: Math.max(0, -spareDiskBytes),
+    };
   }
 
   sizeOf(id: BlobId): number | null {
@@ -56,7 +66,7 @@ export class BlobFiles implements BlobBytes {
   /** Counts an upload that was written by `UploadFiles`. */
   count(id: BlobId, sizeBytes: number, by: 1 | -1 = 1): void {
     const directory = dirname(this.#path(id));
-    const bytes = (this.#usedBytes.get(directory) ?? 0) + by * onDisk(sizeBytes);
+    const bytes = (this.#usedBytes.get(directory) ?? 0) + by * bytesOnDisk(sizeBytes);
     this.#usedBytes.set(directory, Math.max(0, bytes));
   }
 
@@ -77,7 +87,7 @@ export class BlobFiles implements BlobBytes {
       const deleted = sizeBytes > WRITE_BYTES ? this.#scratchFile() : null;
       if (deleted === null) rmSync(this.#path(id));
       else renameSync(this.#path(id), deleted);
-      if (deleted !== null) rm(deleted, { force: true }).catch(() => undefined);
+      if (deleted !== null) void this.#delete(deleted, sizeBytes);
       this.count(id, sizeBytes, -1);
     } catch {
       // The next listing finds it again.
@@ -134,9 +144,19 @@ export class BlobFiles implements BlobBytes {
       return found === null ? [] : { id, sizeBytes: found.size };
     };
     const blobs = (await Promise.all(ids.map(sized))).flat();
-    const usedBytes = blobs.reduce((sum, { sizeBytes }) => sum + onDisk(sizeBytes), 0);
+    const usedBytes = blobs.reduce((sum, { sizeBytes }) => sum + bytesOnDisk(sizeBytes), 0);
     this.#usedBytes.set(directory, usedBytes);
     return blobs;
+  }
+
+  get #storedBytes(): number {
+    return this.#usedBytes.values().reduce((sum, bytes) => sum + bytes, 0);
+  }
+
+  async #delete(path: string, sizeBytes: number): Promise<void> {
+    this.#deletingBytes += sizeBytes;
+    await rm(path, { force: true }).catch(() => undefined);
+    this.#deletingBytes -= sizeBytes;
   }
 
   #scratchFile(): string {
@@ -178,5 +198,4 @@ async function writeDurably(path: string, chunks: AsyncIterable<Uint8Array>) {
   }
 }
 
-const onDisk = (bytes: number): number => Math.ceil(bytes / BLOCK_BYTES) * BLOCK_BYTES;
 const hex = (shard: number): string => shard.toString(16).padStart(2, "0");

@@ -42,6 +42,17 @@ export interface StoredBlob {
   sizeBytes: number;
 }
 
+/** Frees space in the store of one node; since feature level 7. */
+export interface TrimBlobs {
+  nodeId: string;
+  /** Copies to delete if object storage or two other nodes still have them. */
+  redundant: string[];
+  /** Copies to delete for good, unless a job needs them. */
+  trimmed: string[];
+  /** The users whose needed data keeps the store over its limit. */
+  heldBack: string[];
+}
+
 /** Deletes the records of uploads that nothing refers to. */
 export interface ForgetUploads {
   ids: string[];
@@ -406,6 +417,97 @@ export const StoredBlob: MessageFns<StoredBlob> = {
     const message = createBaseStoredBlob();
     message.id = object.id ?? "";
     message.sizeBytes = object.sizeBytes ?? 0;
+    return message;
+  },
+};
+
+function createBaseTrimBlobs(): TrimBlobs {
+  return { nodeId: "", redundant: [], trimmed: [], heldBack: [] };
+}
+
+export const TrimBlobs: MessageFns<TrimBlobs> = {
+  encode(message: TrimBlobs, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.nodeId !== "") {
+      writer.uint32(10).string(message.nodeId);
+    }
+    for (const v of message.redundant) {
+      writer.uint32(18).string(v!);
+    }
+    for (const v of message.trimmed) {
+      writer.uint32(26).string(v!);
+    }
+    for (const v of message.heldBack) {
+      writer.uint32(34).string(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): TrimBlobs {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseTrimBlobs();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.nodeId = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.redundant.push(reader.string());
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.trimmed.push(reader.string());
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.heldBack.push(reader.string());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<TrimBlobs>): TrimBlobs {
+    return TrimBlobs.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<TrimBlobs>): TrimBlobs {
+    const message = createBaseTrimBlobs();
+    message.nodeId = object.nodeId ?? "";
+    message.redundant = object.redundant?.map((e) => e) || [];
+    message.trimmed = object.trimmed?.map((e) => e) || [];
+    message.heldBack = object.heldBack?.map((e) => e) || [];
     return message;
   },
 };

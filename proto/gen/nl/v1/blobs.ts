@@ -41,6 +41,17 @@ export interface SyncBlobsRequest {
   /** Bytes over the limit of the store. */
   excessBytes: number;
   isDiskLow: boolean;
+  /** Absent for object storage, and for a node of an earlier version. */
+  space: StoreSpace | undefined;
+}
+
+export interface StoreSpace {
+  /** Includes cached blobs, and those that are being removed. */
+  usedBytes: number;
+  /** How much more fits within the limit, without making the disk low. */
+  spareBytes: number;
+  /** How much must be freed until the disk is no longer low. */
+  lackingDiskBytes: number;
 }
 
 export interface SyncBlobsResponse {
@@ -149,6 +160,7 @@ function createBaseSyncBlobsRequest(): SyncBlobsRequest {
     seenIndex: 0,
     excessBytes: 0,
     isDiskLow: false,
+    space: undefined,
   };
 }
 
@@ -180,6 +192,9 @@ export const SyncBlobsRequest: MessageFns<SyncBlobsRequest> = {
     }
     if (message.isDiskLow !== false) {
       writer.uint32(72).bool(message.isDiskLow);
+    }
+    if (message.space !== undefined) {
+      StoreSpace.encode(message.space, writer.uint32(122).fork()).join();
     }
     return writer;
   },
@@ -269,6 +284,14 @@ export const SyncBlobsRequest: MessageFns<SyncBlobsRequest> = {
             message.isDiskLow = reader.bool();
             continue;
           }
+          case 15: {
+            if (tag !== 122) {
+              break;
+            }
+
+            message.space = StoreSpace.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -297,6 +320,88 @@ export const SyncBlobsRequest: MessageFns<SyncBlobsRequest> = {
     message.seenIndex = object.seenIndex ?? 0;
     message.excessBytes = object.excessBytes ?? 0;
     message.isDiskLow = object.isDiskLow ?? false;
+    message.space = (object.space !== undefined && object.space !== null)
+      ? StoreSpace.fromPartial(object.space)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseStoreSpace(): StoreSpace {
+  return { usedBytes: 0, spareBytes: 0, lackingDiskBytes: 0 };
+}
+
+export const StoreSpace: MessageFns<StoreSpace> = {
+  encode(message: StoreSpace, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.usedBytes !== 0) {
+      writer.uint32(8).uint64(message.usedBytes);
+    }
+    if (message.spareBytes !== 0) {
+      writer.uint32(16).uint64(message.spareBytes);
+    }
+    if (message.lackingDiskBytes !== 0) {
+      writer.uint32(24).uint64(message.lackingDiskBytes);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): StoreSpace {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseStoreSpace();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.usedBytes = longToNumber(reader.uint64());
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.spareBytes = longToNumber(reader.uint64());
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.lackingDiskBytes = longToNumber(reader.uint64());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<StoreSpace>): StoreSpace {
+    return StoreSpace.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<StoreSpace>): StoreSpace {
+    const message = createBaseStoreSpace();
+    message.usedBytes = object.usedBytes ?? 0;
+    message.spareBytes = object.spareBytes ?? 0;
+    message.lackingDiskBytes = object.lackingDiskBytes ?? 0;
     return message;
   },
 };

@@ -6,7 +6,14 @@
 
 /* eslint-disable */
 import { BinaryReader, BinaryWriter } from "@bufbuild/protobuf/wire";
-import { FailWithoutInputs, FinishEvacuation, ForgetUploads, RecordBlobs, SetObjectStore } from "./blob_command.ts";
+import {
+  FailWithoutInputs,
+  FinishEvacuation,
+  ForgetUploads,
+  RecordBlobs,
+  SetObjectStore,
+  TrimBlobs,
+} from "./blob_command.ts";
 import {
   AdvanceBackfill,
   CancelBackfill,
@@ -88,6 +95,7 @@ export interface Command {
     | { $case: "failWithoutInputs"; value: FailWithoutInputs }
     | { $case: "finishEvacuation"; value: FinishEvacuation }
     | { $case: "setObjectStore"; value: SetObjectStore }
+    | { $case: "trimBlobs"; value: TrimBlobs }
     | undefined;
 }
 
@@ -626,6 +634,9 @@ export const Command: MessageFns<Command> = {
       case "setObjectStore":
         SetObjectStore.encode(message.kind.value, writer.uint32(1122).fork()).join();
         break;
+      case "trimBlobs":
+        TrimBlobs.encode(message.kind.value, writer.uint32(1250).fork()).join();
+        break;
     }
     return writer;
   },
@@ -1099,6 +1110,14 @@ export const Command: MessageFns<Command> = {
             message.kind = { $case: "setObjectStore", value: SetObjectStore.decode(reader, reader.uint32()) };
             continue;
           }
+          case 156: {
+            if (tag !== 1250) {
+              break;
+            }
+
+            message.kind = { $case: "trimBlobs", value: TrimBlobs.decode(reader, reader.uint32()) };
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1441,6 +1460,12 @@ export const Command: MessageFns<Command> = {
       case "setObjectStore": {
         if (object.kind?.value !== undefined && object.kind?.value !== null) {
           message.kind = { $case: "setObjectStore", value: SetObjectStore.fromPartial(object.kind.value) };
+        }
+        break;
+      }
+      case "trimBlobs": {
+        if (object.kind?.value !== undefined && object.kind?.value !== null) {
+          message.kind = { $case: "trimBlobs", value: TrimBlobs.fromPartial(object.kind.value) };
         }
         break;
       }

@@ -1,0 +1,155 @@
+import { describe, expect, test } from "bun:test";
+import { hashOf, OBJECT_STORE } from "../../model/blobs/blob-id.ts";
+import type { BlobRecord } from "../../state/blobs/blob.ts";
+import { blobId, MIB, StoredData } from "../../state/testing/stored-data.ts";
+import { node } from "../../state/testing/test-cluster.ts";
+import { chooseTrimmed, type TrimInput } from "./choose-trimmed.ts";
+import { Holdings } from "./holdings.ts";
+
+const NOTHING = { redundant: [], trimmed: [], moves: [], heldBack: [] };
+const BOB = { user: "bob" };
+
+/** The decision for n1, with job numbers in place of blobs. */
+function choose({ state: view, now }: StoredData, input: Partial<TrimInput>) {
+  const { redundant, trimmed, moves, heldBack } = chooseTrimmed({
+    view,
+    now,
+    suspects: new Set(),
+    holdings: new Holdings(view, node(1)),
+    excessBytes: 0,
+    lackingDiskBytes: 0,
+    isCopyDue: () => false,
+    spareBytes: new Map(),
+    moving: new Set(),
+    mayMove: () => true,
+    ...input,
+  });
+  const number = ({ id }: BlobRecord): number => Number(hashOf(id));
+  return {
+    redundant: redundant.map(number),
+    trimmed: trimmed.map(number),
+    moves: moves.map(({ blob, target }) => `${number(blob)} to ${target}`),
+    heldBack,
+  };
+}
+
+describe("redundant copies", () => {
+  function withCopies(): StoredData {
+    const cluster = new StoredData();
+    cluster.setObjectStore();
+    cluster.store(1, MIB, { copies: [node(2)] });
+    cluster.store(2, MIB, { copies: [OBJECT_STORE] });
+    cluster.store(3, MIB, { copies: [node(2), node(3)] });
+    return cluster;
+  }
+
+  test("are dropped before older data, and only as many as are lacking", () => {
+    const cluster = withCopies();
+
+    expect(choose(cluster, { excessBytes: 1 })).toEqual({ ...NOTHING, redundant: [2] });
+    expect(choose(cluster, { excessBytes: 2 * MIB })).toEqual({ ...NOTHING, redundant: [2, 3] });
+    expect(choose(cluster, { excessBytes: 2 * MIB + 1 }).trimmed).toEqual([1]);
+  });
+
+  test("that a job needs are dropped after the others, but before any other data", () => {
+    const cluster = withCopies();
+    cluster.consume("alice", 4, [2]);
+
+    expect(choose(cluster, { excessBytes: 2 * MIB })).toEqual({ ...NOTHING, redundant: [3, 2] });
+  });
+
+  test("do not rely on failing object storage, or on a node that is silent or lost", () => {
+    const cluster = withCopies();
+    cluster.setObjectStore("access denied");
+
+    const silent = choose(cluster, { excessBytes: MIB, suspects: new Set([node(3)]) });
+    cluster.mark(3, "lost");
+
+    expect([silent.redundant, choose(cluster, { excessBytes: MIB }).redundant]).toEqual([[], []]);
+  });
+});
+
+describe("other data", () => {
+  test("is taken from the user who stores the most, oldest first, until another stores more", () => {
+    const cluster = new StoredData();
+    cluster.store(1, MIB);
+    cluster.store(2, 1.5 * MIB);
+    for (const number of [3, 4, 5, 6]) cluster.store(number, MIB, BOB);
+
+    expect(choose(cluster, { excessBytes: 2 * MIB }).trimmed).toEqual([3, 4]);
+    expect(choose(cluster, { excessBytes: 3 * MIB }).trimmed).toEqual([3, 4, 1]);
+  });
+
+  test("is cut before any is deleted, if it is large output", () => {
+    const cluster = new StoredData();
+    cluster.store(1, MIB);
+    cluster.store(2, MIB, { content: "output" });
+
+    expect(choose(cluster, { excessBytes: MIB / 2 }).trimmed).toEqual([2]);
+    expect(choose(cluster, { excessBytes: MIB }).trimmed).toEqual([2, 1]);
+  });
+
+  test("stays if a larger blob that must be deleted anyway frees enough", () => {
+    const cluster = new StoredData();
+    cluster.store(1, 100);
+    cluster.store(2, 10 * MIB);
+
+    expect(choose(cluster, { excessBytes: 5 * MIB }).trimmed).toEqual([2]);
+  });
+
+  test("frees a whole block, however small it is", () => {
+    const cluster = new StoredData();
+    for (const number of [1, 2]) cluster.store(number, 10);
+
+    expect(choose(cluster, { excessBytes: 4096 }).trimmed).toEqual([1]);
+  });
+
+  test("is deleted for a low disk only if that ends the shortage", () => {
+    const cluster = new StoredData();
+    for (const number of [1, 2]) cluster.store(number, MIB);
+
+    expect(choose(cluster, { lackingDiskBytes: MIB }).trimmed).toEqual([1]);
+    expect(choose(cluster, { lackingDiskBytes: 3 * MIB }).trimmed).toEqual([]);
+    expect(choose(cluster, { lackingDiskBytes: 3 * MIB, excessBytes: 1 }).trimmed).toEqual([1]);
+  });
+
+  test("is moved to a server that has space for it, if it is the last copy", () => {
+    const cluster = new StoredData();
+    for (const number of [1, 2]) cluster.store(number, MIB);
+    const input = { excessBytes: 2 * MIB, spareBytes: new Map([[node(2), 1.5 * MIB]]) };
+
+    expect(choose(cluster, input)).toEqual({ ...NOTHING, moves: ["1 to n2"], trimmed: [2] });
+    expect(choose(cluster, { excessBytes: MIB, moving: new Set([blobId(1)]) })).toEqual(NOTHING);
+  });
+});
+
+describe("spared data", () => {
+  function withLargeUser(): StoredData {
+    const cluster = new StoredData();
+    cluster.store(1, 10 * MIB);
+    for (const number of [2, 3, 4]) cluster.store(number, 8 * MIB, BOB);
+    return cluster;
+  }
+
+  test("costs no user anything while its second copy is made", () => {
+    const isCopyDue = ({ id }: BlobRecord): boolean => id !== blobId(1);
+
+    expect(choose(withLargeUser(), { excessBytes: 18 * MIB, isCopyDue })).toEqual(NOTHING);
+  });
+
+  test("holds back its owner if a job needs it, and costs other users nothing", () => {
+    const cluster = withLargeUser();
+    cluster.consume("bob", 5, [2, 3, 4]);
+
+    const heldBack = ["user/bob"];
+    expect(choose(cluster, { excessBytes: 18 * MIB })).toEqual({ ...NOTHING, heldBack });
+    expect(choose(cluster, { excessBytes: 25 * MIB }).trimmed).toEqual([1]);
+  });
+
+  test("holds back no user while its owner has enough other data", () => {
+    const cluster = withLargeUser();
+    cluster.consume("bob", 5, [2, 3]);
+
+    expect(choose(cluster, { excessBytes: MIB })).toEqual({ ...NOTHING, trimmed: [4] });
+  });
+});

@@ -1,0 +1,99 @@
+import { type BlobId, OBJECT_STORE } from "../../model/blobs/blob-id.ts";
+import { bytesOnDisk } from "../../model/blobs/store-limits.ts";
+import { type NodeId, parseAttemptId } from "../../model/ids.ts";
+import { BLOB, type BlobRecord } from "../../state/blobs/blob.ts";
+import type { ClusterView } from "../../state/cluster-state.ts";
+
+/** Reducing a smaller output to the head and tail of both streams would save almost nothing. */
+const LARGE_BYTES = 256 * 1024;
+/** The owner of an upload that no job names. */
+const NO_OWNER = "";
+
+/** What one user stores on a node, oldest first. */
+export type UserHoldings = {
+  readonly principal: string;
+  bytes: number;
+  readonly blobs: Map<BlobId, BlobRecord>;
+  readonly largeOutputs: Map<BlobId, BlobRecord>;
+};
+
+/** Whether trimming leaves the head and tail of this blob. */
+export const isLargeOutput = ({ content, sizeBytes }: BlobRecord): boolean =>
+  content === "output" && sizeBytes > LARGE_BYTES;
+
+/**
+ * The blobs of one node, by user. A full store is trimmed after almost every report, which must not
+ * cost a pass over all records. Mutable: its owner calls `update` for each record that changes.
+ */
+export class Holdings {
+  readonly holder: NodeId;
+  readonly #users = new Map<string, UserHoldings>();
+  readonly #owners = new Map<BlobId, UserHoldings>();
+  readonly #replicated = new Map<BlobId, BlobRecord>();
+
+  constructor(view: ClusterView, holder: NodeId) {
+    this.holder = holder;
+    for (const id of view.records(BLOB).keys()) this.update(view, id);
+  }
+
+  get bytes(): number {
+    return this.#users.values().reduce((sum, { bytes }) => sum + bytes, 0);
+  }
+
+  users(): Iterable<Readonly<UserHoldings>> {
+    return this.#users.values();
+  }
+
+  /** The blobs that object storage or two other nodes are recorded to have. */
+  replicated(): Iterable<BlobRecord> {
+    return this.#replicated.values();
+  }
+
+  owner(id: BlobId): string {
+    return this.#owners.get(id)?.principal ?? NO_OWNER;
+  }
+
+  update(view: ClusterView, id: BlobId): void {
+    const blob = view.records(BLOB).get(id);
+    if (blob?.holders.includes(this.holder)) this.#put(blob, ownerPrincipal(view, blob));
+    else this.#remove(id);
+  }
+
+  /** An upload is recorded before its job is submitted, and that does not change its record. */
+  updateOwners(view: ClusterView): void {
+    for (const id of this.#users.get(NO_OWNER)?.blobs.keys() ?? []) this.update(view, id);
+  }
+
+  #put(blob: BlobRecord, principal: string): void {
+    const { id, holders } = blob;
+    if (this.owner(id) !== principal) this.#remove(id);
+    const user = this.#users.get(principal) ?? {
+      principal,
+      bytes: 0,
+      blobs: new Map(),
+      largeOutputs: new Map(),
+    };
+    this.#users.set(principal, user);
+    this.#owners.set(id, user);
+    if (!user.blobs.has(id)) user.bytes += bytesOnDisk(blob.sizeBytes);
+    user.blobs.set(id, blob);
+    if (isLargeOutput(blob)) user.largeOutputs.set(id, blob);
+    if (holders.length > 2 || holders.includes(OBJECT_STORE)) this.#replicated.set(id, blob);
+    else this.#replicated.delete(id);
+  }
+
+  #remove(id: BlobId): void {
+    const user = this.#owners.get(id);
+    if (user === undefined) return;
+    user.bytes -= bytesOnDisk(user.blobs.get(id)?.sizeBytes ?? 0);
+    for (const index of [user.blobs, user.largeOutputs, this.#owners, this.#replicated]) {
+      index.delete(id);
+    }
+    if (user.blobs.size === 0) this.#users.delete(user.principal);
+  }
+}
+
+function ownerPrincipal(view: ClusterView, { id, attemptId }: BlobRecord): string {
+  if (attemptId === "") return view.blobs.uploadOwner(id) ?? NO_OWNER;
+  return view.jobs.get(parseAttemptId(attemptId).jobId)?.principal ?? NO_OWNER;
+}

@@ -1,0 +1,232 @@
+import { type BlobId, OBJECT_STORE } from "../../model/blobs/blob-id.ts";
+import { type BlobReport, noChanges } from "../../model/blobs/blob-sync.ts";
+import type { BlobLocation } from "../../model/blobs/manifest.ts";
+import { bytesOnDisk } from "../../model/blobs/store-limits.ts";
+import type { NodeId } from "../../model/ids.ts";
+import { locationOf } from "../../scheduler/inputs/blob-holders.ts";
+import { BLOB, type BlobRecord } from "../../state/blobs/blob.ts";
+import { isObjectStoreWritable } from "../../state/blobs/object-store.ts";
+import { otherCopies } from "../../state/blobs/other-copies.ts";
+import { storeShortage } from "../../state/blobs/store-shortage.ts";
+import type { CommandBody } from "../../state/command.ts";
+import type { Fact } from "../../state/fact.ts";
+import { V1_LEVEL } from "../../state/feature-level.ts";
+import type { Leadership } from "../leadership.ts";
+import { chooseTrimmed, type Trimming } from "./choose-trimmed.ts";
+import { takesCopies } from "./copy-need.ts";
+import { Holdings, isLargeOutput } from "./holdings.ts";
+import type { RepairQueue } from "./repair-queue.ts";
+
+/** A blob is no longer spared for a copy that has failed this often. */
+const FAILURES_MAX = 5;
+/** How long a disk is low before it costs data, in suspect timeouts. Temporary files pass sooner. */
+const LOW_DISK_DELAY = 2;
+/** What is freed after each such delay on a node of an earlier version, which reports no amount. */
+const LOW_DISK_STEP_BYTES = 64 * 1024 * 1024;
+
+const NOTHING: Trimming = { redundant: [], trimmed: [], moves: [], heldBack: [] };
+
+export type NodeHealth = {
+  readonly suspects: () => ReadonlySet<NodeId>;
+  readonly lowOnDisk: () => ReadonlySet<NodeId>;
+};
+
+/** The copies that a holder has given up, and is to remove. */
+export type GivenUp = { readonly whole: readonly BlobId[]; readonly cut: readonly BlobRecord[] };
+
+export const NOTHING_GIVEN_UP: GivenUp = { whole: [], cut: [] };
+
+/** Carries out `chooseTrimmed` for the nodes that report a lack of space. Local to one term. */
+export class TrimStores {
+  readonly #leadership: Leadership;
+  readonly #repairs: RepairQueue;
+  readonly #health: NodeHealth;
+  /** Only for the nodes that have been short of space. */
+  readonly #holdings = new Map<NodeId, Holdings>();
+  readonly #spareBytes = new Map<NodeId, number>();
+  readonly #lowSinceMillis = new Map<NodeId, number>();
+  /** After a decision that freed nothing, when the next one is due. */
+  readonly #dueAtMillis = new Map<NodeId, number>();
+  /** The last copies that are being moved, with their targets. */
+  readonly #moves = new Map<BlobId, NodeId>();
+  /** How often a move has failed, until the blob's record changes. */
+  readonly #failures = new Map<BlobId, number>();
+  /** One decision at a time, so that each sees the copies that the one before it has left. */
+  #isProposing = false;
+
+  constructor(leadership: Leadership, repairs: RepairQueue, health: NodeHealth) {
+    this.#leadership = leadership;
+    this.#repairs = repairs;
+    this.#health = health;
+  }
+
+  onFacts(facts: readonly Fact[]): void {
+    const { view } = this.#leadership.options.replica;
+    for (const fact of facts) {
+      if (fact.kind === "node-removed") this.#holdings.delete(fact.nodeId);
+      if (fact.kind !== "record-changed" || fact.recordKind !== BLOB.name) continue;
+      this.#failures.delete(fact.id as BlobId);
+      for (const holdings of this.#holdings.values()) holdings.update(view, fact.id as BlobId);
+    }
+  }
+
+  /** Call it when the changes of the report are applied, so that they count. */
+  trim(report: BlobReport, done: (givenUp: GivenUp) => void): void {
+    const { holder } = report.changes;
+    const trimming = holder === OBJECT_STORE ? null : this.#decide(holder, report);
+    const body = trimming && holder !== OBJECT_STORE ? this.#command(holder, trimming) : null;
+    if (trimming === null || body === null) {
+      done(NOTHING_GIVEN_UP);
+      return;
+    }
+    this.#isProposing = true;
+    this.#leadership.propose(body, () => {
+      this.#isProposing = false;
+      // Whatever the outcome, the state shows which copies have been given up.
+      const records = this.#leadership.options.replica.view.records(BLOB);
+      const isGivenUp = ({ id }: BlobRecord): boolean => !records.get(id)?.holders.includes(holder);
+      const { redundant, trimmed } = trimming;
+      const whole = [...redundant, ...trimmed.filter((blob) => !isLargeOutput(blob))];
+      done({
+        whole: ids(whole.filter(isGivenUp)),
+        cut: trimmed.filter(isLargeOutput).filter(isGivenUp),
+      });
+    });
+  }
+
+  /** The last copies that the reporting server is to take over from nodes that are short of space. */
+  takeMoves({ changes: { holder }, failed, space, wantsCopies }: BlobReport): BlobLocation[] {
+    const { view } = this.#leadership.options.replica;
+    for (const id of failed) {
+      if (this.#moves.delete(id)) this.#failures.set(id, (this.#failures.get(id) ?? 0) + 1);
+    }
+    if (!wantsCopies) return [];
+    const order: BlobLocation[] = [];
+    let spareBytes = space?.spareBytes ?? 0;
+    for (const [id] of this.#moves.entries().filter(([, target]) => target === holder)) {
+      const blob = view.records(BLOB).get(id);
+      const bytes = bytesOnDisk(blob?.sizeBytes ?? 0);
+      if (blob === undefined || blob.holders.includes(holder) || bytes > spareBytes) {
+        this.#moves.delete(id);
+        continue;
+      }
+      spareBytes -= bytes;
+      order.push(locationOf(view, blob, this.#health.suspects()));
+    }
+    return order;
+  }
+
+  /** Null if no decision is due. */
+  #decide(holder: NodeId, report: BlobReport): Trimming | null {
+    const { replica, clock, settings } = this.#leadership.options;
+    const { view } = replica;
+    const nowMillis = clock.monotonicMillis();
+    this.#spareBytes.set(holder, report.space?.spareBytes ?? 0);
+    const lackingDiskBytes = this.#lackingDiskBytes(holder, report);
+    if (this.#isProposing || !view.nodes.has(holder)) return null;
+    if (report.excessBytes === 0 && lackingDiskBytes === 0) return NOTHING;
+    if (nowMillis < (this.#dueAtMillis.get(holder) ?? 0)) return null;
+    const holdings = this.#holdings.get(holder) ?? new Holdings(view, holder);
+    this.#holdings.set(holder, holdings);
+    holdings.updateOwners(view);
+    // Cached inputs, and blobs that are being removed, leave the store without a decision.
+    const passingBytes = Math.max(0, (report.space?.usedBytes ?? 0) - holdings.bytes);
+    const servers = this.#serversWithDiskSpace();
+    const trimming = chooseTrimmed({
+      view,
+      now: replica.time(),
+      suspects: this.#health.suspects(),
+      holdings,
+      excessBytes: report.excessBytes - passingBytes,
+      lackingDiskBytes: lackingDiskBytes - passingBytes,
+      isCopyDue: (blob) => this.#isCopyDue(blob, servers),
+      spareBytes: this.#spareBytesOn(servers),
+      moving: this.#moves,
+      mayMove: ({ id }) => this.#failureCount(id) < FAILURES_MAX,
+    });
+    for (const { blob, target } of trimming.moves) this.#moves.set(blob.id, target);
+    const isIdle = trimming.redundant.length + trimming.trimmed.length === 0;
+    if (isIdle) this.#dueAtMillis.set(holder, nowMillis + settings.watchMillis);
+    this.#log(holdings, trimming);
+    return trimming;
+  }
+
+  #lackingDiskBytes(holder: NodeId, { isDiskLow, space }: BlobReport): number {
+    const { clock, settings } = this.#leadership.options;
+    const nowMillis = clock.monotonicMillis();
+    const sinceMillis = this.#lowSinceMillis.get(holder) ?? nowMillis;
+    if (isDiskLow) this.#lowSinceMillis.set(holder, sinceMillis);
+    else this.#lowSinceMillis.delete(holder);
+    if (!isDiskLow || nowMillis - sinceMillis < LOW_DISK_DELAY * settings.suspectMillis) return 0;
+    if (space !== undefined) return space.lackingDiskBytes;
+    this.#lowSinceMillis.set(holder, nowMillis);
+    return LOW_DISK_STEP_BYTES;
+  }
+
+  #serversWithDiskSpace(): readonly NodeId[] {
+    const { nodes } = this.#leadership.options.replica.view;
+    const unfit = this.#health.suspects().union(this.#health.lowOnDisk());
+    return [...nodes.values().filter(takesCopies)].flatMap(({ id }) => (unfit.has(id) ? [] : id));
+  }
+
+  #isCopyDue(blob: BlobRecord, servers: readonly NodeId[]): boolean {
+    const { view } = this.#leadership.options.replica;
+    if (this.#repairs.need(blob) === null) return false;
+    if (this.#failureCount(blob.id) >= FAILURES_MAX) return false;
+    return isObjectStoreWritable(view) || servers.some((id) => !blob.holders.includes(id));
+  }
+
+  #failureCount(id: BlobId): number {
+    return this.#repairs.failureCount(id) + (this.#failures.get(id) ?? 0);
+  }
+
+  /** Also forgets the moves to any other node. */
+  #spareBytesOn(servers: readonly NodeId[]): ReadonlyMap<NodeId, number> {
+    const records = this.#leadership.options.replica.view.records(BLOB);
+    // A server that has not reported to this leader yet may have space.
+    const spare = new Map(servers.map((id) => [id, this.#spareBytes.get(id) ?? Infinity]));
+    for (const [id, target] of this.#moves) {
+      const bytes = spare.get(target);
+      if (bytes === undefined) this.#moves.delete(id);
+      else spare.set(target, bytes - bytesOnDisk(records.get(id)?.sizeBytes ?? 0));
+    }
+    return spare;
+  }
+
+  /** Null if nothing would change. */
+  #command(nodeId: NodeId, { redundant, trimmed, heldBack }: Trimming): CommandBody | null {
+    const { view } = this.#leadership.options.replica;
+    const all = ids([...redundant, ...trimmed]);
+    if (view.featureLevel < V1_LEVEL) {
+      return all.length === 0 ? null : { kind: "record-blobs", ...noChanges(nodeId), trimmed: all };
+    }
+    const isSame = storeShortage(view, nodeId).heldBack.join() === heldBack.join();
+    if (all.length === 0 && isSame) return null;
+    return {
+      kind: "trim-blobs",
+      nodeId,
+      redundant: ids(redundant),
+      trimmed: ids(trimmed),
+      heldBack,
+    };
+  }
+
+  #log(holdings: Holdings, { redundant, trimmed }: Trimming): void {
+    const { replica, logger } = this.#leadership.options;
+    const { holder } = holdings;
+    for (const blob of [...redundant, ...trimmed]) {
+      const action = trimmed.includes(blob) && isLargeOutput(blob) ? "cutting" : "deleting";
+      logger.log("debug", `${action} job data to free space`, {
+        node: holder,
+        blob: blob.id,
+        content: blob.content,
+        attempt: blob.attemptId,
+        owner: holdings.owner(blob.id),
+        bytes: blob.sizeBytes,
+        otherCopies: otherCopies(replica.view, blob, { holder }),
+      });
+    }
+  }
+}
+
+const ids = (blobs: readonly BlobRecord[]): readonly BlobId[] => blobs.map(({ id }) => id);

@@ -1,0 +1,38 @@
+import { type Holder, OBJECT_STORE } from "../../model/blobs/blob-id.ts";
+import type { NodeId } from "../../model/ids.ts";
+import type { ClusterView } from "../cluster-state.ts";
+import type { BlobRecord } from "./blob.ts";
+import { objectStoreOf } from "./object-store.ts";
+
+/**
+ * What remains of a blob if one holder gives up its copy. `enough`: object storage or two nodes
+ * have it. `one`: one node does. `unreliable`: only holders that are down, failing or leaving do.
+ */
+export type OtherCopies = "enough" | "one" | "unreliable" | "none";
+
+export function otherCopies(
+  view: ClusterView,
+  blob: BlobRecord,
+  { holder, suspects }: { readonly holder: Holder; readonly suspects?: ReadonlySet<NodeId> },
+): OtherCopies {
+  const others = blob.holders.filter(
+    (one) => one !== holder && (one === OBJECT_STORE || view.nodes.has(one)),
+  );
+  const reliable = others.filter((one) =>
+    one === OBJECT_STORE ? isObjectStoreSound(view) : isStaying(view, one) && !suspects?.has(one),
+  );
+  if (reliable.length >= 2 || reliable.includes(OBJECT_STORE)) return "enough";
+  if (reliable.length === 1) return "one";
+  return others.length > 0 ? "unreliable" : "none";
+}
+
+/** An object may still be in a former location, which may not be readable. */
+function isObjectStoreSound(view: ClusterView): boolean {
+  const store = objectStoreOf(view);
+  return store?.isReadable === true && store.error === "" && store.formerLocations.length === 0;
+}
+
+function isStaying(view: ClusterView, id: NodeId): boolean {
+  const node = view.nodes.get(id);
+  return node?.liveness === "alive" && node.drain === null && node.seat !== "leaving";
+}

@@ -1,0 +1,52 @@
+import { expect, test } from "bun:test";
+import { noChanges } from "../../model/blobs/blob-sync.ts";
+import { STORE_LEVEL } from "../feature-level.ts";
+import { blobId, MIB, StoredData } from "../testing/stored-data.ts";
+import { node } from "../testing/test-cluster.ts";
+import { STORE_SHORTAGE, storeShortage } from "./store-shortage.ts";
+
+const NOTHING = { kind: "trim-blobs", redundant: [], trimmed: [], heldBack: [] } as const;
+
+test("of three nodes that each drop the same redundant copy, only the first does", () => {
+  const cluster = new StoredData();
+  cluster.store(1, MIB, { copies: [node(2), node(3)] });
+
+  for (const number of [1, 2, 3]) {
+    cluster.run({ ...NOTHING, nodeId: node(number), redundant: [blobId(1)] });
+  }
+
+  expect(cluster.blob(1)).toMatchObject({ holders: ["n2", "n3"], isTrimmed: false });
+});
+
+test("counts a last copy once, and no other copy", () => {
+  const cluster = new StoredData();
+  cluster.store(1, MIB);
+  cluster.store(2, MIB, { copies: [node(2)] });
+  const trim = { ...NOTHING, nodeId: node(1), trimmed: [blobId(1), blobId(1), blobId(2)] };
+
+  cluster.run(trim);
+  cluster.run(trim);
+
+  const deleted = { deletedCount: 1, deletedBytes: MIB, deletedAt: cluster.now };
+  expect(storeShortage(cluster.state, node(1))).toMatchObject(deleted);
+});
+
+test("keeps a copy that a job has come to need since the decision", () => {
+  const cluster = new StoredData();
+  cluster.store(1, MIB);
+  cluster.consume("alice", 2, [1]);
+
+  cluster.run({ ...NOTHING, nodeId: node(1), trimmed: [blobId(1)] });
+
+  expect(cluster.blob(1).holders).toEqual([node(1)]);
+});
+
+test("counts nothing below feature level 7", () => {
+  const cluster = new StoredData(STORE_LEVEL);
+  cluster.store(1, MIB);
+
+  cluster.run({ kind: "record-blobs", ...noChanges(node(1)), trimmed: [blobId(1)] });
+
+  expect(cluster.blob(1)).toMatchObject({ holders: [], isTrimmed: true });
+  expect(cluster.state.records(STORE_SHORTAGE).size).toBe(0);
+});
