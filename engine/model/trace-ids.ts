@@ -10,6 +10,9 @@ const NOTHING = /^0+$/;
 /** The environment variable that propagates a trace. */
 export const TRACE_VARIABLE = "TRACEPARENT";
 
+/** The HTTP header or gRPC metadata key that propagates a trace. */
+export const TRACE_HEADER = "traceparent";
+
 /** Returns null if the value is missing or invalid. */
 export function parseTraceParent(text: string | undefined): TraceParent | null {
   const [, traceId = "", spanId = ""] = PARENT.exec(text ?? "") ?? [];

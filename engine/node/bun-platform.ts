@@ -101,9 +101,11 @@ export function bunLogger(options: {
   readonly fields: Readonly<Record<string, LogValue>>;
   readonly isTerminal?: boolean;
 }): Logger {
+  const isEnabled = (level: LogLevel): boolean => RANK[level] >= RANK[options.level()];
   return {
+    isEnabled,
     log(level, message, fields) {
-      if (RANK[level] < RANK[options.level()]) return;
+      if (!isEnabled(level)) return;
       const at = new Date();
       const all = { ...options.fields, ...fields };
       const line = options.isTerminal

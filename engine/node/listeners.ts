@@ -30,7 +30,7 @@ type ListenersOptions = {
 export const WEB_OFFSET = 10;
 
 /** The services behind the listeners. */
-type Inside = Pick<WebDeps, "api" | "metrics" | "onBug">;
+type Inside = Pick<WebDeps, "api" | "metrics" | "onBug" | "onDenied">;
 
 /**
  * A node's listeners other than gRPC: for browsers, REST clients, joining nodes, and the clients
@@ -59,7 +59,7 @@ export class Listeners {
   }
 
   /** If a port cannot be opened, the node logs that and keeps serving. */
-  async open({ api, metrics, onBug }: Inside): Promise<void> {
+  async open({ api, metrics, onBug, onDenied }: Inside): Promise<void> {
     const { identity, httpAddress, tls, config, logger, platform } = this.#options;
     const { nodeId, clusterId } = identity;
     const address = listeningEndpoint(httpAddress, config);
@@ -73,6 +73,7 @@ export class Listeners {
       loadAssets,
       metrics,
       onBug,
+      onDenied,
       compat: config.compat,
     };
     await this.#openPlainly(deps);
@@ -102,13 +103,10 @@ export class Listeners {
     return new OwnCertificate({ paths, clock: platform.clock, logger });
   }
 
-  async #openPlainly({ api, onBug, platform, nodeId, clusterId }: WebDeps): Promise<void> {
+  async #openPlainly({ platform, ...deps }: WebDeps): Promise<void> {
     const { compat } = this.#options.config;
     if (compat === null || compat.plainPort === null) return;
-    const { clock, random, timers } = platform;
-    const everybody = plainCaller(compat);
-    const { access } = this;
-    const options = { api, onBug, clock, random, timers, nodeId, clusterId, everybody, access };
+    const options = { ...deps, ...platform, everybody: plainCaller(compat) };
     this.#plain = await listenPlainly(compat.plainPort, compat, options);
     if (this.#plain !== null) return;
     const port = compat.plainPort;

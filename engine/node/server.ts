@@ -4,6 +4,8 @@ import { registerCompat } from "../api/compat/grpc.ts";
 import { registerApi } from "../api/grpc/register-api.ts";
 import { callOwnApi, createControlLink } from "../api/nodes/control-link.ts";
 import { type Api, createApi } from "../api/pipeline/api.ts";
+import { CallLog } from "../api/pipeline/call-log.ts";
+import { type AnonymousDenial, NOBODY_NAME, operationName } from "../api/pipeline/caller.ts";
 import { metered } from "../api/pipeline/metered.ts";
 import { createExecutor, type Executor } from "../executor/executor.ts";
 import { noTasks } from "../executor/no-tasks.ts";
@@ -117,7 +119,7 @@ export async function startNode(given: NodeParts): Promise<Result<RunningNode, N
   const tracing = { nodeId: identity.nodeId, replica, ...platform, logger, env: process.env };
   startTraces({ ...tracing, onDropped: metrics.onSpansDropped });
   const serving = { parts, platform, replica, links, server, listeners, metrics, audit };
-  const { api, duties, warnings, store, objects } = serve(serving);
+  const { api, duties, warnings, store, objects, onDenied } = serve(serving);
   const place = listeningEndpoint(parts.rpcAddress, parts.config);
   const listening = await server.listen(place);
   if (!listening.ok) {
@@ -133,8 +135,8 @@ export async function startNode(given: NodeParts): Promise<Result<RunningNode, N
   });
   const { clock } = platform;
   const link = createControlLink(callOwnApi({ api, nodeId: identity.nodeId, clock }));
-  const counted = { text: () => metrics.text(), onIdentified: identifying(metrics, audit) };
-  await listeners.open({ api, metrics: counted, onBug: onBugOf(logger) });
+  const counted = { text: () => metrics.text(), onIdentified: metrics.calls.onIdentified };
+  await listeners.open({ api, metrics: counted, onBug: onBugOf(logger), onDenied });
   const onOutvoted = () => failed.resolve({ reason: OUTVOTED, error: null });
   const { webAddress } = listeners;
   const executing = { parts, platform, replica, link, warnings, onOutvoted, webAddress, api };
@@ -221,13 +223,6 @@ type Platform = {
   readonly timers: ReturnType<typeof bunTimers>;
   readonly random: ReturnType<typeof bunRandom>;
 };
-/** An unauthenticated HTTP caller has no name to record. */
-const identifying =
-  (metrics: Metrics, audit: NodeAudit) =>
-  (isKnown: boolean): void => {
-    metrics.calls.onIdentified(isKnown);
-    if (!isKnown) audit.onRefused({ by: "nobody", what: "HTTP", code: "unauthenticated" });
-  };
 
 type Serving = {
   readonly parts: NodeParts & { readonly tls: HeldCertificates };
@@ -239,6 +234,13 @@ type Serving = {
   readonly metrics: Metrics;
   readonly audit: NodeAudit;
 };
+
+const reportDenials =
+  (callLog: CallLog, audit: NodeAudit) =>
+  (denial: AnonymousDenial): void => {
+    callLog.onAnonymousDenial(denial);
+    audit.onRefused({ by: NOBODY_NAME, what: operationName(denial.path), code: denial.code });
+  };
 
 const onBugOf = (logger: Logger) => (bug: unknown) =>
   logger.log("error", "a call failed with an internal error", { bug: String(bug) });
@@ -350,16 +352,18 @@ function serve({ parts, platform, replica, links, server, listeners, metrics, au
     onProgram: audit.onProgram,
     onBug,
   });
-  const api = metered(bare, metrics.calls, platform.clock);
+  const callLog = new CallLog({ ...platform, logger, replica });
+  const api = callLog.wrap(metered(bare, metrics.calls, platform.clock));
+  const onDenied = reportDenials(callLog, audit);
   const { clusterId, nodeId } = identity;
-  const served = { api, clusterId, clock: platform.clock, onBug };
+  const served = { api, clusterId, clock: platform.clock, onBug, onDenied };
   registerApi(server.server, served);
   const { random, timers } = platform;
   const { access } = listeners;
   if (config.compat !== null) {
     registerCompat(server.server, config.compat, { ...served, nodeId, random, timers, access });
   }
-  return { api, duties, warnings, store, objects };
+  return { api, duties, warnings, store, objects, onDenied };
 }
 
 /** A warning that is shown until the leader has repaired the log. */

@@ -4,6 +4,7 @@ import { listenOnLoopback } from "../api/http/loopback-listener.ts";
 import { workerHealth } from "../api/http/worker-health.ts";
 import { type CallServer, createControlLink, createHostLink } from "../api/nodes/control-link.ts";
 import type { Api } from "../api/pipeline/api.ts";
+import { CallLog } from "../api/pipeline/call-log.ts";
 import { createWorkerApi, type WorkerApiOptions } from "../api/pipeline/worker-api.ts";
 import { RemoteExecutor } from "../executor/remote-executor.ts";
 import { EXECUTOR_DEFAULTS } from "../executor/settings.ts";
@@ -17,7 +18,7 @@ import type { TaskHosts } from "../task-host/client/task-hosts.ts";
 import { AnyServer } from "../transport/grpc/any-server.ts";
 import { GrpcBlobLink } from "../transport/grpc/grpc-blob-link.ts";
 import { GrpcServer } from "../transport/grpc/grpc-server.ts";
-import { bunClock, bunTimers } from "./bun-platform.ts";
+import { bunClock, bunRandom, bunTimers } from "./bun-platform.ts";
 import { KnownServers } from "./known-servers.ts";
 import { WEB_OFFSET } from "./listeners.ts";
 import { localUsageReader } from "./local-usage.ts";
@@ -82,7 +83,19 @@ export async function startWorker(parts: WorkerParts): Promise<Result<RunningNod
   });
   const onBug = (bug: unknown) =>
     parts.logger.log("error", "a call failed with an internal error", { bug: String(bug) });
-  registerApi(server.server, { api, clusterId: identity.clusterId, clock: platform.clock, onBug });
+  const callLog = new CallLog({
+    ...platform,
+    random: bunRandom(),
+    logger: parts.logger,
+    replica: null,
+  });
+  registerApi(server.server, {
+    api: callLog.wrap(api),
+    clusterId: identity.clusterId,
+    clock: platform.clock,
+    onBug,
+    onDenied: (denial) => callLog.onAnonymousDenial(denial),
+  });
   const place = listeningEndpoint(parts.rpcAddress, config);
   const listening = await server.listen(place);
   if (!listening.ok) return err(listenError(place, listening.error.kind));

@@ -281,7 +281,8 @@ function readStoredIdentity(directory: string): Identity {
   if (!existsSync(path)) {
     throw new StorageException(
       "foreign",
-      `${directory} is not the data directory of an nl node: check the path`,
+      `${directory} is not the data directory of an nl node: check the path, or create a ` +
+        "node with nl cluster init or nl agent --join",
     );
   }
   const tables = openTables(path);

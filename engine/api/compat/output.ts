@@ -41,6 +41,8 @@ export async function readBytes(
   let end = 0;
   let missing = 0;
   for await (const chunk of api.readOutput({ ...caller, signal }, request)) {
+    // These clients take any error for a failure of the job, and the caller may see its state.
+    if (!chunk.ok && chunk.error.code === "forbidden") break;
     if (!chunk.ok) return { output: Buffer.concat(output), stderr: "", error: chunk.error.message };
     const { stream, data, offset, skippedBytes } = chunk.value;
     missing += Math.max(offset - end, skippedBytes);

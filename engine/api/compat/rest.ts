@@ -5,7 +5,7 @@ import { JobsService, ListJobsRequest } from "../../../proto/gen/nl/v1/jobs.ts";
 import { ok, type Result } from "../../lib/result.ts";
 import { ERROR_CODES, type NlError } from "../../model/error-code.ts";
 import type { CompatSettings } from "../../model/node/node-config.ts";
-import { DEADLINE_MILLIS, identify } from "../http/identify.ts";
+import { DEADLINE_MILLIS, identify, requestTraceId } from "../http/identify.ts";
 import { readDocument, validate } from "../http/input.ts";
 import { problemResponse } from "../http/problem.ts";
 import type { Arrival } from "../http/web-app.ts";
@@ -56,7 +56,8 @@ async function callerOf(
   if (!isNobody || !env.onLoopback || compat.plainPort === null) return known;
   const deadlineMillis = deps.platform.clock.monotonicMillis() + DEADLINE_MILLIS;
   const principal = plainCaller(compat);
-  return ok({ principal, shown: null, deadlineMillis, signal: req.raw.signal, forwarded: false });
+  const call = { deadlineMillis, signal: req.raw.signal, traceId: requestTraceId(req.raw) };
+  return ok({ principal, shown: null, forwarded: false, ...call });
 }
 
 async function showCluster(compatCall: CompatCall): Promise<Response> {

@@ -5,6 +5,7 @@ import type { NodeId } from "../../model/ids.ts";
 import type { Random } from "../../platform/random.ts";
 import type { Timers } from "../../platform/timers.ts";
 import type { Access } from "../../security/tokens/access.ts";
+import { denyCall } from "../grpc/grpc-caller.ts";
 import { type GrpcApiOptions, handleUnary } from "../grpc/register-api.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import type { CompatCall } from "./call-api.ts";
@@ -39,7 +40,7 @@ export const translated = <Req, Res>(
 ): handleUnaryCall<Buffer, Uint8Array> =>
   handleUnary(options, async (call, caller) => {
     const named = await byToken(options, call.metadata, caller);
-    if (!named.ok) return named;
+    if (!named.ok) return denyCall(call, options, named.error);
     const request = decode(rpc, call.request);
     if (!request.ok) return request;
     const answer = await operation(compatCall(options, named.value), request.value);

@@ -1,31 +1,50 @@
 import type { ServerUnaryCall } from "@grpc/grpc-js";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
+import { parseTraceParent, TRACE_HEADER } from "../../model/trace-ids.ts";
 import type { Clock } from "../../platform/clock.ts";
 import { type IdentityError, identifyCaller, type Principal } from "../../security/identity.ts";
 import { presentedCertificate } from "../../security/presented-credential.ts";
-import type { Caller } from "../pipeline/caller.ts";
+import type { AnonymousDenial, Caller } from "../pipeline/caller.ts";
 
 /** The default and maximum deadlines of a call. */
 const DEADLINE_MILLIS_DEFAULT = 30_000;
 const DEADLINE_MILLIS_MAX = 10 * 60_000;
 
-type AnyCall = Pick<ServerUnaryCall<unknown, unknown>, "getAuthContext" | "getDeadline">;
+type AnyCall = Pick<
+  ServerUnaryCall<unknown, unknown>,
+  "getAuthContext" | "getDeadline" | "getPath" | "metadata"
+>;
 
 export type IdentifyingNode = {
   readonly clusterId: string;
   readonly clock: Clock;
   /** The identity of every caller on a port without client certificates. */
   readonly everybody?: Principal;
+  readonly onDenied: (denial: AnonymousDenial) => void;
 };
 
 /** The caller's identity, from the certificate that TLS verified, and the call's deadline. */
 export function callerOf(call: AnyCall, node: IdentifyingNode): Result<Caller, NlError> {
   const identified = identityOf(call, node);
-  if (!identified.ok) return identified;
+  if (!identified.ok) return denyCall(call, node, identified.error);
+  const traceId = sentTraceId(call);
   const deadlineMillis = node.clock.monotonicMillis() + timeoutOf(call, node.clock);
-  return ok({ ...identified.value, deadlineMillis, signal: null, forwarded: false });
+  return ok({ ...identified.value, deadlineMillis, signal: null, forwarded: false, traceId });
 }
+
+/** Reports a call whose credential was rejected, and returns its error. */
+export function denyCall(
+  call: AnyCall,
+  { onDenied }: IdentifyingNode,
+  error: NlError,
+): Result<never, NlError> {
+  onDenied({ path: call.getPath(), code: error.code, traceId: sentTraceId(call) });
+  return err(error);
+}
+
+const sentTraceId = ({ metadata }: AnyCall): string | undefined =>
+  parseTraceParent(metadata.get(TRACE_HEADER)[0]?.toString())?.traceId;
 
 function identityOf(
   call: AnyCall,

@@ -1,5 +1,6 @@
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
+import { parseTraceParent, TRACE_HEADER } from "../../model/trace-ids.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import type { WebDeps } from "./web-deps.ts";
 
@@ -29,8 +30,12 @@ export async function identify(
     deadlineMillis: platform.clock.monotonicMillis() + DEADLINE_MILLIS,
     signal: request.signal,
     forwarded: false,
+    traceId: requestTraceId(request),
   });
 }
+
+export const requestTraceId = ({ headers }: Request): string | undefined =>
+  parseTraceParent(headers.get(TRACE_HEADER) ?? undefined)?.traceId;
 
 /** Cookies are not scoped by port, so two clusters on one machine need different cookie names. */
 export const sessionCookie = (clusterId: string): string => `nl-${clusterId}`;

@@ -1,11 +1,12 @@
 import { type Context, Hono } from "hono";
 import { ClusterService } from "../../../proto/gen/nl/v1/cluster.ts";
 import { SCHEMA_KINDS, schemaText } from "../../documents/schema-files.ts";
+import type { ErrorCode } from "../../model/error-code.ts";
 import { nlError } from "../../model/error-code.ts";
 import { serveCompat } from "../compat/rest.ts";
 import { internalError } from "../grpc/status.ts";
 import { health } from "./health.ts";
-import { identify } from "./identify.ts";
+import { identify, requestTraceId } from "./identify.ts";
 import { rejectInvalidUtf8 } from "./input.ts";
 import { openApi } from "./open-api.ts";
 import { servePages } from "./pages.ts";
@@ -25,6 +26,11 @@ export type Arrival = {
 };
 
 export type WebApp = (request: Request, arrival: Arrival) => Promise<Response>;
+
+const DENIALS: ReadonlyMap<number, ErrorCode> = new Map([
+  [401, "unauthenticated"],
+  [403, "forbidden"],
+]);
 
 /** Pages, REST and events of a node: the same on each of its listeners. */
 export function createWebApp(deps: WebDeps): WebApp {
@@ -58,10 +64,18 @@ export function createWebApp(deps: WebDeps): WebApp {
     const { onLoopback } = arrival;
     const rejection =
       rejectOtherSites(request, { onLoopback, proxyUrl }) ?? rejectInvalidUtf8(request);
+    let isIdentified = false;
+    const identified = (): void => {
+      isIdentified = true;
+      arrival.identified();
+    };
     // A proxy connects over loopback too, and nothing reliably tells its requests from local ones.
-    const trusted = { ...arrival, onLoopback: onLoopback && proxyUrl === null };
+    const trusted = { ...arrival, identified, onLoopback: onLoopback && proxyUrl === null };
     const response =
       rejection === null ? await app.fetch(request, trusted) : problemResponse(rejection);
+    // The pipeline audits the callers that it knows.
+    const code = isIdentified ? undefined : DENIALS.get(response.status);
+    if (code !== undefined) deps.onDenied({ path: "HTTP", code, traceId: requestTraceId(request) });
     // JSON and events contain other users' text, too.
     response.headers.set("x-content-type-options", "nosniff");
     return response;
@@ -93,6 +107,7 @@ async function metrics(deps: WebDeps, request: Request, env: Arrival): Promise<R
   if (!env.onLoopback) {
     const caller = await identify(deps, request);
     if (!caller.ok) return problemResponse(caller.error);
+    env.identified();
     const rejection = await deps.api.refuse(caller.value, ClusterService.getStatus.path);
     if (rejection !== null) return problemResponse(rejection);
   }

@@ -5,6 +5,7 @@ import type { Random } from "../../platform/random.ts";
 import type { Timers } from "../../platform/timers.ts";
 import type { Access } from "../../security/tokens/access.ts";
 import type { Api } from "../pipeline/api.ts";
+import type { AnonymousDenial } from "../pipeline/caller.ts";
 import type { Assets } from "./pages.ts";
 
 /** The dependencies of a node's dashboard and REST API. */
@@ -23,6 +24,7 @@ export type WebDeps = {
     text(): Promise<string>;
     onIdentified(isKnown: boolean): void;
   };
+  readonly onDenied: (denial: AnonymousDenial) => void;
   /** Null if the compatibility routes are disabled. */
   readonly compat: CompatSettings | null;
   /** Called with every unexpected exception. */

@@ -1,7 +1,7 @@
 import { err, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
 import { authorizeCaller } from "./authorize-caller.ts";
-import { authorOf, type Caller, rejectFormer, rejectMethod } from "./caller.ts";
+import { authorOf, type Caller, operationName, rejectFormer, rejectMethod } from "./caller.ts";
 import type { ApiContext } from "./context.ts";
 import { draining } from "./errors.ts";
 import { readView } from "./read.ts";
@@ -52,16 +52,23 @@ export function reauthorize<C extends Caller>(
   return rejection === null ? judged : err(rejection);
 }
 
-/** Records authentication and authorization failures only; other errors are just returned. */
-export function noteRejection(
-  { onRefused, rates }: ApiContext,
-  caller: Caller,
-  { path, rejection }: { readonly path: string; readonly rejection: NlError },
-): void {
-  const { code } = rejection;
-  if (code !== "forbidden" && code !== "unauthenticated") return;
-  rates.chargeRejection(caller);
-  // The path is untrusted input until it matches a method.
-  const what = path.slice(path.lastIndexOf(".") + 1).slice(0, 100);
-  onRefused({ by: authorOf(caller.principal), what, code });
+type Rejected = { readonly path: string; readonly rejection: NlError };
+
+/** Audits a denied call, and counts it against the caller's rate limit. */
+export function noteRejection(context: ApiContext, caller: Caller, rejected: Rejected): void {
+  if (isDenial(rejected.rejection)) context.rates.chargeRejection(caller);
+  auditDenial(context, caller, rejected);
 }
+
+/** For a stream or a batch that was admitted, and so is not charged. Ignores other errors. */
+export function auditDenial(
+  { onRefused }: ApiContext,
+  caller: Caller,
+  { path, rejection }: Rejected,
+): void {
+  if (!isDenial(rejection)) return;
+  onRefused({ by: authorOf(caller.principal), what: operationName(path), code: rejection.code });
+}
+
+export const isDenial = ({ code }: NlError): boolean =>
+  code === "forbidden" || code === "unauthenticated";

@@ -21,9 +21,26 @@ export type Caller = {
   readonly signal: AbortSignal | null;
   /** True if another node forwarded the call; it is never forwarded again. */
   readonly forwarded: boolean;
+  /** From the request's `traceparent`, if it has a valid one. */
+  readonly traceId?: string | undefined;
   /** Set on long-lived calls: records each ownership check, to repeat it when roles change. */
   readonly onOwnerCheck?: (method: string, object: Owned) => void;
 };
+
+/** A request that its transport denied before it had a caller, so the pipeline never sees it. */
+export type AnonymousDenial = {
+  /** The gRPC path, or `HTTP`. */
+  readonly path: string;
+  readonly code: ErrorCode;
+  readonly traceId: string | undefined;
+};
+
+/** The name of an unauthenticated caller in the logs. */
+export const NOBODY_NAME = "nobody";
+
+/** `Jobs/SubmitJob`. The path is untrusted input until it matches a method. */
+export const operationName = (path: string): string =>
+  path.slice(path.lastIndexOf(".") + 1).slice(0, 100);
 
 /** The caller's name in the log. It omits the role, which may change. */
 export const authorOf = (principal: Principal): string =>

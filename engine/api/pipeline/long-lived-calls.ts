@@ -7,7 +7,7 @@ import { USER } from "../../state/access/user.ts";
 import type { Fact } from "../../state/fact.ts";
 import type { WatchSink } from "../watch/subscriber.ts";
 import type { WatchSession } from "../watch/watch-hub.ts";
-import { admitAfterAll, authorize, reauthorize } from "./admit-caller.ts";
+import { admitAfterAll, auditDenial, authorize, reauthorize } from "./admit-caller.ts";
 import { type Caller, rejectUnlessOwner } from "./caller.ts";
 import type { ApiContext } from "./context.ts";
 import { overloaded } from "./errors.ts";
@@ -48,7 +48,9 @@ export class LongLivedCalls {
   #reauthorize(one: LongLived): void {
     const admitted = authorize(this.#context, one.caller, one.path);
     const rejection = admitted.ok ? rejectUses(admitted.value, one) : admitted.error;
-    if (rejection !== null && this.#forget(one)) one.end(rejection);
+    if (rejection === null || !this.#forget(one)) return;
+    auditDenial(this.#context, one.caller, { path: one.path, rejection });
+    one.end(rejection);
   }
 
   /** The caller for the operation. Its role may be outdated by the time it checks an owner. */
@@ -106,6 +108,7 @@ export class LongLivedCalls {
       for await (const item of open(this.#tracked(one, caller.value, signal))) {
         // Not every source stops at the signal: files are read to their end.
         if (refused.signal.aborted) break;
+        if (!item.ok) auditDenial(this.#context, reader, { path, rejection: item.error });
         yield item;
       }
       if (refused.signal.aborted) yield err(refused.signal.reason as NlError);
@@ -158,7 +161,10 @@ export class LongLivedCalls {
         sink.end(error);
       },
     });
-    if (!begun.ok) return begun;
+    if (!begun.ok) {
+      auditDenial(this.#context, asking, { path, rejection: begun.error });
+      return begun;
+    }
     const { drained, close } = begun.value;
     const end = (why: NlError): void => {
       close();

@@ -21,6 +21,7 @@ import {
 import { bunRandom, bunTimers } from "../../node/bun-platform.ts";
 import { newNodes } from "../../node/create-cluster.ts";
 import { type RunningNode, startNode } from "../../node/server.ts";
+import type { Logger } from "../../platform/logger.ts";
 import {
   certificateDirectory,
   saveAuthority,
@@ -68,6 +69,7 @@ export class LiveCluster {
       readonly compat?: readonly CompatSettings[];
       /** Overrides the defaults on every node; the cluster starts at `holdLevel`. */
       readonly node?: Partial<NodeConfig>;
+      readonly logger?: Logger;
     } = {},
   ): Promise<LiveCluster> {
     const now = Date.now() as UnixMillis;
@@ -118,7 +120,7 @@ export class LiveCluster {
         },
         reload: async () => ok({ changed: [], waiting: [] }),
         version: "0.0.0-test",
-        logger: { log: () => {} },
+        logger: config.logger ?? { log: () => {} },
       });
       cluster.nodes.push({ id: nodeId, address: member.rpcAddress, tasks, running: value(node) });
     }

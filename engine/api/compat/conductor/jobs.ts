@@ -36,6 +36,9 @@ export async function submitJob(
   compatCall: CompatCall,
   request: SubmitJobRequest,
 ): Promise<Result<SubmitJobResponse, NlError>> {
+  // Otherwise the caller would be denied the first step, which is to render a template.
+  const denial = await compatCall.api.refuse(compatCall.caller, JobsService.submitJob.path);
+  if (denial !== null) return err(denial);
   if (request.type === "") {
     return err(nlError("invalid_argument", "type: is required", "list types with nl template ls"));
   }

@@ -3,6 +3,7 @@ import type {
   SubmitJobsResponse,
   SubmitOutcome,
 } from "../../../../proto/gen/nl/v1/jobs.ts";
+import { JobsService } from "../../../../proto/gen/nl/v1/jobs.ts";
 import { assert } from "../../../lib/assert.ts";
 import { err, ok, type Result } from "../../../lib/result.ts";
 import { type NlError, nlError } from "../../../model/error-code.ts";
@@ -13,6 +14,7 @@ import type { CommandBody, Outcome, SubmittedJob } from "../../../state/command.
 import type { DefaultValues } from "../../../state/defaults/job-defaults.ts";
 import { FEATURE_LEVEL } from "../../../state/feature-level.ts";
 import { defaultsFor } from "../../defaults/fill-defaults.ts";
+import { auditDenial, isDenial } from "../../pipeline/admit-caller.ts";
 import type { Caller } from "../../pipeline/caller.ts";
 import type { ApiContext } from "../../pipeline/context.ts";
 import {
@@ -122,8 +124,18 @@ export async function submitEntry(
   for (;;) {
     const applied = await propose(context, caller, submission(jobs, mayUseAll(caller)));
     const refused = !applied.ok && applied.error.kind === "overloaded";
-    if (!refused || !(await waitForQueueSpace(context, caller.deadlineMillis))) return applied;
+    if (refused && (await waitForQueueSpace(context, caller.deadlineMillis))) continue;
+    const rejection = entryErrors(applied).find(isDenial);
+    if (rejection) auditDenial(context, caller, { path: JobsService.submitJobs.path, rejection });
+    return applied;
   }
+}
+
+/** The call as a whole succeeds, so the pipeline does not see these. */
+function entryErrors(applied: Result<Applied, Unproposed>): readonly NlError[] {
+  if (!applied.ok) return applied.error.kind === "rejected" ? [applied.error.error] : [];
+  const rejected = applied.value.outcomes.filter((outcome) => outcome.kind === "refused");
+  return rejected.map(({ rejection }) => rejectionError(rejection));
 }
 
 /** False if the deadline passed without free capacity, or the caller disconnected. */

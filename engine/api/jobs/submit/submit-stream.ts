@@ -7,7 +7,7 @@ import type { Result } from "../../../lib/result.ts";
 import type { NlError } from "../../../model/error-code.ts";
 import type { Applied } from "../../../replica/replica.ts";
 import type { SubmittedJob } from "../../../state/command.ts";
-import { reauthorize } from "../../pipeline/admit-caller.ts";
+import { auditDenial, reauthorize } from "../../pipeline/admit-caller.ts";
 import { callAtLeader } from "../../pipeline/at-leader.ts";
 import type { Caller } from "../../pipeline/caller.ts";
 import type { ApiContext } from "../../pipeline/context.ts";
@@ -231,7 +231,10 @@ async function submitWhereverLeaderIs(
   const { entry, method } = submission;
   const { clock } = context.platform;
   const judged = reauthorize(context, stream, JobsService.submitStream.path);
-  if (!judged.ok) return entry.map((slot) => refusedOutcome(slot.job.jobId, judged.error));
+  if (!judged.ok) {
+    auditDenial(context, stream, { path: JobsService.submitStream.path, rejection: judged.error });
+    return entry.map((slot) => refusedOutcome(slot.job.jobId, judged.error));
+  }
   const caller = { ...judged.value, deadlineMillis: clock.monotonicMillis() + ENTRY_MILLIS_MAX };
   const giveUpAt = clock.monotonicMillis() + LEADER_WAIT_MILLIS;
   for (;;) {
