@@ -74,7 +74,7 @@ function jobLines({ report: { jobs }, oldNodes, program }: Restored): readonly s
       "waiting jobs will run, even if they ran after the backup was saved",
       oldNodes === null ? [] : waiting.map(nameOf),
     ),
-    ...section("jobs will fail because the files of earlier jobs are lost", withoutInputs),
+    ...section("jobs may fail because the files of earlier jobs are lost", withoutInputs),
   ];
 }
 

@@ -98,7 +98,7 @@ async function submitOne(invocation: Invocation, world: World): Promise<number> 
   const wanted = await wantedSpec({ invocation, world, uploads, own });
   return withClient({ invocation, world }, async (client) => {
     const jobId = await idFor(invocation, client);
-    const spec = await completeSpec(await wanted(client), client, { invocation, uploads });
+    const spec = await completeSpec(await wanted(client), client, { invocation, world, uploads });
     const defaults = isSandboxedBatchJob(spec) ? await client.getJobDefaults() : null;
     const cluster = defaults?.ok ? defaults.value : undefined;
     const whole = completeBatchJob(spec, world, { jobId, cluster });

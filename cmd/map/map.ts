@@ -112,7 +112,7 @@ async function submit(invocation: Invocation, world: World): Promise<number> {
   const { interrupted } = world;
   return withClient({ invocation, world }, async (client) => {
     const jobId = await idFor(invocation, client);
-    const spec = await completeSpec(wanted, client, { invocation, uploads });
+    const spec = await completeSpec(wanted, client, { invocation, world, uploads });
     await uploads.send(client);
     await submitted(client.submitJob({ jobId, spec }), { jobId, world, patienceMillis: 5_000 });
     if (!invocation.isSet("detach")) {

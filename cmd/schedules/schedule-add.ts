@@ -69,7 +69,7 @@ export const scheduleAdd = command({
     const own = () => commandOf(invocation);
     const wanted = await wantedSpec({ invocation, world, uploads, own });
     return withClient({ invocation, world }, async (client) => {
-      const job = await completeSpec(await wanted(client), client, { invocation, uploads });
+      const job = await completeSpec(await wanted(client), client, { invocation, world, uploads });
       const spec = {
         ...job,
         name: invocation.text("name") ?? name,

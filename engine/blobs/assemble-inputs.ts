@@ -37,12 +37,12 @@ export async function assembleInputs(assembly: Assembly, manifest: Manifest): Pr
     .flatMap((input) => input.parts)
     .flatMap(({ directory, files }) => (files === null ? [] : { directory, files: files.id }));
   const created: StoredBlob[] = [];
-  const values = new Map<string, string>();
+  const values = new Map<Input, string>();
   for (const input of manifest.inputs) {
     const { directory } = input;
-    const value = await jsonOf(assembly, input);
+    const value = await jsonOf(assembly, input).catch(nullIfOptional(input));
     if (value === null) continue;
-    values.set(directory, value);
+    values.set(input, value);
     if (!input.isList) continue;
     const list = await bytes.write(packFiles("", [fileOf(LIST_FILE, value)]), "pack");
     created.push(list);
@@ -57,32 +57,32 @@ export async function assembleInputs(assembly: Assembly, manifest: Manifest): Pr
   return { inputs: inputs.id, env, created: [...created, inputs] };
 }
 
-function variablesOf(spec: JobSpec, values: ReadonlyMap<string, string>): JobSpec["env"] {
+function variablesOf(spec: JobSpec, values: ReadonlyMap<Input, string>): JobSpec["env"] {
   const env: Record<string, string> = {};
   const sources = new Map<string, string>();
-  for (const [directory, value] of values) {
+  const requiredFirst = [...values].sort(([a], [b]) => Number(a.isOptional) - Number(b.isOptional));
+  for (const [{ directory, isOptional }, value] of requiredFirst) {
     const variable = resultVariable(directory);
     const other = sources.get(variable);
+    if (other !== undefined && isOptional) continue;
     if (other !== undefined) {
       const both = `the results of ${other} and ${directory} would both be ${variable}`;
       throw new PermanentError(`${both}: rename one job`);
     }
     sources.set(variable, directory);
     if (Buffer.byteLength(value) <= RESULT_VARIABLE_BYTES_MAX) env[variable] = value;
-    else rejectIfUsed(spec, directory, LIST_FILE);
+    else if (!isOptional) rejectIfUsed(spec, directory, LIST_FILE);
   }
   return env;
 }
 
 /** The JSON text of a dependency's result, or of the list of an array's results. */
 async function jsonOf(assembly: Assembly, input: Input): Promise<string | null> {
-  const { directory, parts, isList, isRequired } = input;
+  const { directory, parts, isList } = input;
   const results: (string | null)[] = [];
   let listBytes = 0;
   for (const part of parts) {
-    const found = await resultOf(assembly, part, isList);
-    if (isRequired) requireResult(part, found);
-    const result = isList ? listedResult(part, found) : singleResult(assembly.spec, part, found);
+    const result = await partResult(assembly, input, part).catch(nullIfOptional(input));
     results.push(result);
     listBytes += result?.length ?? 0;
     if (listBytes > LIST_BYTES_MAX) {
@@ -91,6 +91,24 @@ async function jsonOf(assembly: Assembly, input: Input): Promise<string | null> 
   }
   return isList ? `[${results.map((one) => one ?? "null").join(",")}]` : (results[0] ?? null);
 }
+
+async function partResult(
+  assembly: Assembly,
+  input: Input,
+  part: InputPart,
+): Promise<string | null> {
+  const found = await resultOf(assembly, part, input.isList);
+  if (input.isRequired) requireResult(part, found);
+  return input.isList ? listedResult(part, found) : singleResult(assembly.spec, part, found);
+}
+
+/** A job that did not complete may have left any result, which must not stop its alarm. */
+const nullIfOptional =
+  ({ isOptional }: Input) =>
+  (error: unknown): null => {
+    if (isOptional && error instanceof PermanentError) return null;
+    throw error;
+  };
 
 function requireResult({ directory, isCompleted, result }: InputPart, found: Found): void {
   if (!isCompleted || result === "" || found !== "missing") return;

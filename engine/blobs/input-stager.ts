@@ -1,5 +1,5 @@
 import { hashOf } from "../model/blobs/blob-id.ts";
-import { blobsOf, type Manifest } from "../model/blobs/manifest.ts";
+import { blobsOf, type Manifest, withoutOptional } from "../model/blobs/manifest.ts";
 import type { BlobControl, BlobStore } from "../platform/blob-store.ts";
 import type { TaskRequest } from "../platform/task-host.ts";
 import type { Timers } from "../platform/timers.ts";
@@ -65,9 +65,12 @@ export class InputStager {
       keeper.inventory.checkLater(ids);
     };
     keeper.fetcher.fetch([...blobs.keys()], request.attemptId, (failures) => {
-      const failed = blobs.entries().find(([{ id }]) => failures.has(id));
+      const usable = withoutOptional(manifest, (id) => staging.isSecondTry && failures.has(id));
+      const failed = blobsOf(usable)
+        .entries()
+        .find(([{ id }]) => failures.has(id));
       if (failed === undefined) {
-        this.#assemble(staging, manifest, release);
+        this.#assemble(staging, usable, release);
         return;
       }
       release();

@@ -94,7 +94,7 @@ test("a damaged local copy is reported and replaced before it is used", async ()
 async function dependency(directory: string, text: string, path = "r.json"): Promise<Input> {
   const files = await stored(["n1"], path, text);
   const parts = [{ directory, files, isCompleted: true, result: "r.json" }];
-  return { directory, parts, isList: false, isRequired: true };
+  return { directory, parts, isList: false, isRequired: true, isOptional: false };
 }
 
 function assemble(inputs: readonly Input[], script = "true") {
@@ -130,6 +130,36 @@ test.each([
   const assembled = await assemble(await inputs(), 'echo "$NL_RESULT_MAKE"');
 
   expect(assembled).toEqual(err({ detail: expect.stringContaining(cause), isPermanent: true }));
+});
+
+const optional = (input: Input): Input => ({ ...input, isRequired: false, isOptional: true });
+
+test.each(["", "[1, 2", LARGE])(
+  "an unusable result of a failed job is left out: %#",
+  async (text) => {
+    const inputs = [await dependency("make", text), await dependency("good", "7")].map(optional);
+
+    const assembled = await assemble(inputs, 'echo "$NL_RESULT_MAKE"');
+
+    expect(assembled.ok && assembled.value.env).toEqual({ NL_RESULT_GOOD: "7" });
+  },
+);
+
+test("an unusable result in a failed array is null, and the others are passed", async () => {
+  const [bad, good] = [await dependency("a/0", "{"), await dependency("a/1", "7")];
+  const parts = [...bad.parts, ...good.parts];
+
+  const assembled = await assemble([optional({ ...bad, directory: "a", parts, isList: true })]);
+
+  expect(assembled.ok && assembled.value.env).toEqual({ NL_RESULT_A: "[null,7]" });
+});
+
+test("the result of a failed job never takes the variable of a completed one", async () => {
+  const inputs = [optional(await dependency("a-b", "1")), await dependency("a_b", "2")];
+
+  const assembled = await assemble(inputs);
+
+  expect(assembled.ok && assembled.value.env).toEqual({ NL_RESULT_A_B: "2" });
 });
 
 test("a step that reads a large result from its file starts", async () => {

@@ -1,10 +1,9 @@
 import { err, ok, type Result } from "../lib/result.ts";
 import { resultName } from "../model/artifact-paths.ts";
 import type { AttemptId, JobId } from "../model/ids.ts";
-import { mayAccess } from "../security/ownership.ts";
 import type { ClusterView, Job } from "../state/cluster-state.ts";
 import { specOf } from "../state/jobs/spec-of.ts";
-import { runsOf } from "./inputs/lost-work.ts";
+import { dependencyRuns } from "./inputs/job-inputs.ts";
 
 /** The result file that lists the items of an array, and the name of the job that wrote it. */
 export type ItemsSource = {
@@ -16,10 +15,13 @@ export type ItemsSource = {
 /** The result to read: that of the source's latest completed run, as for any other input. */
 export function itemsSource(view: ClusterView, job: Job): Result<ItemsSource, string> {
   const id = specOf(job.spec).array?.itemsFrom as JobId;
-  const first = view.jobs.get(id);
-  if (first === undefined) return err(`job ${id} has been deleted, and its result with it`);
-  if (!mayAccess(job, first)) return err(`job ${id} belongs to another user`);
-  const source = view.jobs.get(runsOf(view, first)[0] ?? id) ?? first;
+  const source = dependencyRuns(view, job, id).at(-1);
+  if (source === undefined) {
+    const cause = view.jobs.has(id)
+      ? "belongs to another user"
+      : "has been deleted, and its result with it";
+    return err(`job ${id} ${cause}`);
+  }
   const spec = specOf(source.spec);
   const name = spec.name || id;
   if (spec.result === "") return err(`${name} has no result: set result: FILE in that job`);

@@ -12,6 +12,7 @@ import { ACCESS_LEVEL } from "./feature-level.ts";
 import { isFinished, isJobFinished } from "./jobs/attempts/attempt-lifecycle.ts";
 import { DEAD_LETTER } from "./jobs/dead-letter.ts";
 import { withWaitStart } from "./jobs/pending-deadline.ts";
+import { outputsToRecord } from "./jobs/removed-outputs.ts";
 import { submittedSpec } from "./jobs/submitted-spec.ts";
 import { NODE } from "./nodes/node.ts";
 import { RESERVATION } from "./resources/reservation.ts";
@@ -80,6 +81,7 @@ export class Applying {
   removeJob(job: StoredJob, rule: ExpiryRule): void {
     const { id, state, reason, run } = job;
     const { exitCode = null, signal = "", attempt = 0 } = run ?? {};
+    const outputs = outputsToRecord(this.state, job);
     forgetData(this, job);
     this.state.removeJob(id);
     this.remove(DEAD_LETTER, id);
@@ -91,6 +93,7 @@ export class Applying {
       signal,
       rule,
       principal: this.state.featureLevel >= ACCESS_LEVEL ? job.principal : "",
+      outputs,
       removedAt: this.at,
       specHash:
         job.spec.relates || job.spec.hasMemoryMax

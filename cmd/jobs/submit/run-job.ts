@@ -23,6 +23,7 @@ import { cancelOnInterrupt } from "../cancel-on-interrupt.ts";
 import { endSentence, failureCode, jobExitCode } from "../job-exit-code.ts";
 import { withFullIds } from "./full-ids.ts";
 import { notFoundHint } from "./not-found-hint.ts";
+import { noteDeletedDependencies } from "./note-deleted-dependencies.ts";
 import { isRefusedWrite, READ_ONLY_HINT } from "./read-only-root.ts";
 import { reportWaiting } from "./report-waiting.ts";
 import { RunOutput } from "./run-output.ts";
@@ -53,7 +54,7 @@ export async function runJob({ invocation, world, detach }: RunJob): Promise<num
   const client = await openClient(invocation, world);
   try {
     const jobId = await idFor(invocation, client);
-    const whole = await completeSpec(await wanted(client), client, { invocation, uploads });
+    const whole = await completeSpec(await wanted(client), client, { invocation, world, uploads });
     if (!detach) rejectArray(whole);
     await uploads.send(client);
     const submission = {
@@ -100,10 +101,11 @@ function rejectArray({ array }: JobSpec): void {
 export async function completeSpec(
   spec: JobSpec,
   client: Client,
-  { invocation, uploads }: { readonly invocation: Invocation; readonly uploads: Uploads },
+  { invocation, world, uploads }: Omit<RunJob, "detach"> & { readonly uploads: Uploads },
 ): Promise<JobSpec> {
   const path = invocation.text("upload");
   const whole = await withFullIds(spec, client);
+  await noteDeletedDependencies(whole, client, world);
   if (path === null) return whole;
   return orReject(validateSpec({ ...whole, upload: await uploads.pack(path) }));
 }

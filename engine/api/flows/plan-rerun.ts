@@ -16,7 +16,7 @@ import { rerunSpec } from "../jobs/rerun-job.ts";
 import { notAnId } from "../jobs/resolve-job.ts";
 import { rejectionError } from "../pipeline/errors.ts";
 import { flowRejection } from "./flow-rejection.ts";
-import { rerunDependencies } from "./rerun-dependencies.ts";
+import { rejectUncertainInputs, rerunDependencies } from "./rerun-dependencies.ts";
 
 /** A step to rerun. If `isPartial` and it is an array, its completed elements are kept. */
 type Rerun = FlowMember & { readonly isPartial: boolean };
@@ -30,7 +30,19 @@ export function planRerun(
   if (!isJobId(newFlowId)) return err(notAnId(newFlowId));
   const chosen = onlyFailed ? failedPart(view, flow) : allSteps(flow);
   if (!chosen.ok) return chosen;
-  const again = chosen.value;
+  const jobs = rerunSteps(view, flow, chosen.value);
+  if (!jobs.ok) return jobs;
+  const bound = bindFlow({ flowId: newFlowId, name: flow.name, jobs: jobs.value });
+  if (!bound.ok) return err(flowRejection(bound.error));
+  const keepsSteps = onlyFailed && view.featureLevel >= PIPELINES_LEVEL;
+  return keepsSteps ? ok({ ...bound.value, rerunOf: flow.id }) : bound;
+}
+
+function rerunSteps(
+  view: ClusterView,
+  flow: Flow,
+  again: readonly Rerun[],
+): Result<readonly NamedSpec[], NlError> {
   const reruns = new Map<string, Rerun>(again.map((one) => [one.jobId, one]));
   const jobs: NamedSpec[] = [];
   for (const { name, jobId, isPartial } of again) {
@@ -51,10 +63,10 @@ export function planRerun(
     const spec = rerunSpec(view, job, { onlyFailed: isPartial, after: once, steps: reruns });
     jobs.push({ name, spec, rerunOf: jobId });
   }
-  const bound = bindFlow({ flowId: newFlowId, name: flow.name, jobs });
-  if (!bound.ok) return err(flowRejection(bound.error));
-  const keepsSteps = onlyFailed && view.featureLevel >= PIPELINES_LEVEL;
-  return keepsSteps ? ok({ ...bound.value, rerunOf: flow.id }) : bound;
+  const names = new Set(again.map(({ name }) => name));
+  const kept = jobs.flatMap(({ spec }) => spec.after).filter(({ job }) => !names.has(job));
+  const uncertain = rejectUncertainInputs(view, flow, kept);
+  return uncertain === null ? ok(jobs) : err(uncertain);
 }
 
 function allSteps(flow: Flow): Result<readonly Rerun[], NlError> {

@@ -1,9 +1,13 @@
 import { expect, spyOn, test } from "bun:test";
 import type { JobId } from "../../model/ids.ts";
 import { SPEC_DEFAULTS } from "../../model/job-fields/spec-defaults.ts";
+import { STORE_LEVEL, V1_LEVEL } from "../../state/feature-level.ts";
+import { bindFlow } from "../../state/flows/bind-flow.ts";
 import { elementId } from "../../state/flows/element-id.ts";
+import { flowById } from "../../state/flows/flow.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";
-import { job, TestCluster } from "../../state/testing/test-cluster.ts";
+import { job, specWith, TestCluster } from "../../state/testing/test-cluster.ts";
+import { planRerun } from "./plan-rerun.ts";
 import { rerunDependencies } from "./rerun-dependencies.ts";
 
 test("a rerun element is found without scanning a large array", () => {
@@ -37,4 +41,47 @@ test("a rerun element is found without scanning a large array", () => {
 
   expect(after.map((one) => one.job)).toEqual([job(1), job(2), job(3)]);
   expect(looks.mock.calls.length).toBeLessThan(100);
+});
+
+test.each([
+  ["success", 1],
+  ["any", 1],
+  ["failure", 2],
+] as const)("after a completed run and a cancelled one, %s takes run %i", (when, expected) => {
+  const cluster = new TestCluster({ nodes: 1, featureLevel: V1_LEVEL });
+  cluster.start(1);
+  cluster.finish(1, 0);
+  const jobs = [{ jobId: job(2), rerunOf: job(1), spec: encodeSpec(specWith()) }];
+  cluster.run({ kind: "submit-jobs", jobs });
+  cluster.cancel(2);
+
+  const after = rerunDependencies(cluster.state, [{ job: job(1), when }], "user/alice");
+
+  expect(after).toEqual([{ job: job(expected), when: "any" }]);
+});
+
+test.each([
+  [STORE_LEVEL, { ok: false, error: { code: "expired" } }],
+  [V1_LEVEL, { ok: true }],
+])("a rerun needs to know whether a step deleted at level %i had files", (level, expected) => {
+  const cluster = new TestCluster({ nodes: 1, featureLevel: level });
+  const jobs = [
+    { name: "export", spec: specWith() },
+    { name: "publish", spec: specWith({ after: [{ job: "export", when: "success" }] }) },
+  ];
+  const bound = bindFlow({ flowId: job(1), name: "f", jobs });
+  if (!bound.ok) throw new Error("the flow is valid");
+  cluster.run({ kind: "submit-flow", flow: bound.value, mayUseAll: false });
+  for (const [exitCode, { jobId }] of bound.value.jobs.entries()) {
+    const assignment = { jobId, number: 1, nodeId: cluster.node(1).id, cause: "first" } as const;
+    cluster.change({ kind: "assign-attempts", assignments: [assignment] });
+    const attempt = cluster.state.attemptsOf(jobId)[0] ?? expect.unreachable();
+    cluster.reportAttempt(attempt, { end: "exited", exitCode });
+  }
+  cluster.run({ kind: "remove-job", jobId: elementId(job(1), 0) });
+  const flow = flowById(cluster.state, job(1)) ?? expect.unreachable();
+
+  const plan = planRerun(cluster.state, flow, { flow: "f", newFlowId: job(2), onlyFailed: true });
+
+  expect(plan).toMatchObject(expected);
 });

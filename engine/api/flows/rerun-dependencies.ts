@@ -1,5 +1,8 @@
+import { type NlError, nlError } from "../../model/error-code.ts";
 import type { JobId } from "../../model/ids.ts";
-import { mayAccess } from "../../security/ownership.ts";
+import type { JobSpec } from "../../model/job-spec.ts";
+import { uncertainDependency } from "../../scheduler/inputs/removed-input.ts";
+import { mayAccess, type Owned } from "../../security/ownership.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { elementId } from "../../state/flows/element-id.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
@@ -7,8 +10,8 @@ import { specOf } from "../../state/jobs/spec-of.ts";
 
 /**
  * The dependencies of a rerun job. If the same user has rerun a dependency since, its newest run
- * counts; for a partially rerun array, every run counts. A finished dependency does not block the
- * job again, whatever its outcome.
+ * counts, unless that run was unsuccessful and an earlier one completed; for a partially rerun
+ * array, every run counts. A finished dependency does not block the job again, whatever its outcome.
  */
 export function rerunDependencies<When extends string>(
   view: ClusterView,
@@ -17,14 +20,42 @@ export function rerunDependencies<When extends string>(
 ): { readonly job: string; readonly when: When | "any" }[] {
   const again = new Map<string, { readonly job: string; readonly when: When | "any" }>();
   for (const { job, when } of after) {
-    for (const run of runsOf(view, job as JobId, principal)) {
+    for (const run of currentRuns(view, runsOf(view, job as JobId, principal), when)) {
       again.set(run, { job: run, when: isFinished(view, run) ? "any" : when });
     }
   }
   return [...again.values()];
 }
 
-/** The last full run of this job and the partial runs since, oldest first. */
+/** Rejects a rerun that might start without the inputs that its original had. */
+export function rejectUncertainInputs(
+  view: ClusterView,
+  owner: Owned,
+  after: JobSpec["after"],
+): NlError | null {
+  const id = uncertainDependency(view, owner, after);
+  if (id === null) return null;
+  return nlError(
+    "expired",
+    `the rerun depends on job ${id}, which has been deleted with any files and result that it had`,
+    "submit both jobs, or their flow, again",
+  );
+}
+
+/** The last full run and the partial runs since. Only an alarm prefers an unsuccessful rerun. */
+function currentRuns(view: ClusterView, all: readonly JobId[], when: string): readonly JobId[] {
+  const usable = when === "failure" ? -1 : all.findLastIndex((run) => mayComplete(view, run));
+  const spoiled = usable < 0 ? -1 : all.findIndex((run, i) => i > usable && isWhole(view, run));
+  const runs = spoiled < 0 ? all : all.slice(0, spoiled);
+  return runs.slice(
+    Math.max(
+      0,
+      runs.findLastIndex((run) => isWhole(view, run)),
+    ),
+  );
+}
+
+/** The job and all its reruns, oldest first. */
 function runsOf(view: ClusterView, first: JobId, principal: string): readonly JobId[] {
   const runs = new Set([first]);
   // Runs added during the loop are visited too, because a rerun can itself be rerun.
@@ -33,9 +64,7 @@ function runsOf(view: ClusterView, first: JobId, principal: string): readonly Jo
       if (mayAccess({ principal }, again)) runs.add(again.id);
   }
   const order = (id: JobId): number => (view.jobs.has(id) ? view.orderOf(id) : -1);
-  const ordered = [...runs].sort((a, b) => order(a) - order(b));
-  const whole = ordered.findLastIndex((id) => isWhole(view, id));
-  return ordered.slice(Math.max(0, whole));
+  return [...runs].sort((a, b) => order(a) - order(b));
 }
 
 /**
@@ -63,6 +92,9 @@ function isWhole(view: ClusterView, id: JobId): boolean {
   const job = view.jobs.get(id);
   return job !== undefined && !specOf(job.spec).array?.only.length;
 }
+
+const mayComplete = (view: ClusterView, id: JobId): boolean =>
+  !isFinished(view, id) || (view.jobs.get(id) ?? view.expired(id))?.state === "completed";
 
 function isFinished(view: ClusterView, id: JobId): boolean {
   const job = view.jobs.get(id);

@@ -62,8 +62,22 @@ function orEnd(
 }
 
 /** The remembered outcome of an expired job. */
-export const endMessage = ({ id, state, reason, exitCode, signal }: ExpiredJob): JobMessage =>
-  JobMessage.fromPartial({ id, state, reason, exitCode: exitCode ?? undefined, signal });
+export const endMessage = ({
+  id,
+  state,
+  reason,
+  exitCode,
+  signal,
+  outputs,
+}: ExpiredJob): JobMessage =>
+  JobMessage.fromPartial({
+    id,
+    state,
+    reason,
+    exitCode: exitCode ?? undefined,
+    signal,
+    hadOutputs: outputs === "unknown" ? undefined : outputs === "some",
+  });
 
 /** Uses the local state if the job has finished, which is final; otherwise does a fresh read. */
 async function answerNow(

@@ -23,7 +23,7 @@ import { encodeSpec } from "../../state/jobs/spec-codec.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { asOwner, auditOnBehalf, isOwner, nameOf } from "../access/as-owner.ts";
 import { needsLevel } from "../access/errors.ts";
-import { rerunDependencies } from "../flows/rerun-dependencies.ts";
+import { rejectUncertainInputs, rerunDependencies } from "../flows/rerun-dependencies.ts";
 import { type Caller, rejectUnlessOwner } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { proposeOne } from "../pipeline/propose.ts";
@@ -93,6 +93,10 @@ function specBytes(
   const isDone =
     job.state === "completed" || (again.array?.only.length === 0 && !lacksItems(again.array));
   if (onlyFailed && isDone) return err(nothingFailed(job));
+  // A replacement spec may have dropped the dependency.
+  const kept = after.filter((one) => spec?.after.some(({ job: id }) => id === one.job) ?? true);
+  const uncertain = rejectUncertainInputs(view, job, kept);
+  if (uncertain !== null) return err(uncertain);
   const isPart = onlyFailed || isElement(job);
   return ok(spec === undefined ? encodeSpec(again) : changedSpec(spec, job, { again, isPart }));
 }

@@ -14,7 +14,7 @@ import { AwaitInputs } from "./await-inputs.ts";
 const SECOND = 1_000;
 
 /** Job 1 has left a file on n1, which is silent; job 2 waits for it. */
-function waiting(producer: Partial<JobSpec> = {}): FakeCluster {
+function waiting(producer: Partial<JobSpec> = {}, isRemoved = false): FakeCluster {
   const cluster = new FakeCluster(3);
   cluster.start();
   const { replica, nodeId } = cluster.leader();
@@ -37,6 +37,7 @@ function waiting(producer: Partial<JobSpec> = {}): FakeCluster {
   const fence = replica.view.attempt(attemptId)?.fence ?? (0 as Index);
   const ended = { ...NOTHING_RAN, phase: "exited", end: "exited", exitCode: 0 } as const;
   run({ kind: "report-attempts", reports: [{ ...ended, attemptId, nodeId: node(1), fence }] });
+  if (isRemoved) run({ kind: "remove-job", jobId: job(1) });
   const spec = encodeSpec(specWith({ after: [{ job: job(1), when: "success" }] }));
   run({ kind: "submit-jobs", jobs: [{ jobId: job(2), spec }] });
 
@@ -83,4 +84,15 @@ test("a job whose inputs cannot be recomputed fails with the cause at its start 
   expect(dependent()?.run?.detail).toContain(
     "node n1 is not responding, and no other node has a copy",
   );
+});
+
+test("a job whose dependency was removed fails without an attempt, and names it", () => {
+  const cluster = waiting({}, true);
+
+  cluster.world.advance(5 * SECOND);
+
+  expect(cluster.leader().replica.view.jobs.get(job(2))).toMatchObject({
+    state: "failed",
+    run: { attempt: 0, detail: expect.stringContaining(`job ${job(1)} has been deleted`) },
+  });
 });

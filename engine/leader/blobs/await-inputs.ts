@@ -58,7 +58,9 @@ export class AwaitInputs {
     const obstacle = this.#obstacleOf(job);
     if (obstacle === null) return true;
     if (!this.#waiting.has(job.id)) this.#waiting.set(job.id, this.#situation().now);
-    return obstacle.kind === "unknown";
+    // Below `STORE_LEVEL` only an attempt can fail a job.
+    const failsAtStart = this.#situation().view.featureLevel < STORE_LEVEL;
+    return obstacle.kind === "unknown" || (obstacle.kind === "removed" && failsAtStart);
   }
 
   onFacts(facts: readonly Fact[]): void {
@@ -143,7 +145,7 @@ export class AwaitInputs {
       (why.of(rerun.id)?.position ?? 0) > 0;
     const isHopeless = ({ job, since, obstacle: { kind, reruns } }: Wait): boolean => {
       if (job.state !== "pending" || kind === "sealing" || kind === "unknown") return false;
-      if (kind === "lost" && reruns.length === 0) return true;
+      if (kind === "removed" || (kind === "lost" && reruns.length === 0)) return true;
       return situation.now - since >= specOf(job.spec).startTimeoutMillis && !reruns.some(isComing);
     };
     const jobs = waits.filter(isHopeless).map(({ job, obstacle }) => ({

@@ -30,6 +30,8 @@ export type Input<Part = InputPart> = {
   readonly isList: boolean;
   /** The job waited for the dependency's success, so it must not start without its result. */
   readonly isRequired: boolean;
+  /** The dependency did not complete, so the job starts without the parts that are unusable. */
+  readonly isOptional: boolean;
 };
 
 /** Everything that an attempt starts with. */
@@ -60,4 +62,14 @@ export function blobsOf({ upload, inputs }: Manifest): ReadonlyMap<BlobLocation,
     if (files !== null) blobs.set(files, `the files of ${directory}`);
   }
   return blobs;
+}
+
+/** Leaves out the optional files that could not be fetched. */
+export function withoutOptional(manifest: Manifest, hasFailed: (id: BlobId) => boolean): Manifest {
+  const usable = (part: InputPart): InputPart =>
+    part.files !== null && hasFailed(part.files.id) ? { ...part, files: null } : part;
+  const inputs = manifest.inputs.map((input) =>
+    input.isOptional ? { ...input, parts: input.parts.map(usable) } : input,
+  );
+  return { ...manifest, inputs };
 }

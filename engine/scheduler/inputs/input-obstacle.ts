@@ -4,7 +4,6 @@ import { BLOB } from "../../state/blobs/blob.ts";
 import type { Attempt, ClusterView, Job } from "../../state/cluster-state.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
-import { predatesRestore } from "../../state/snapshot/restore-state.ts";
 import { rerunObstacle } from "../rerun-admission.ts";
 import {
   type Availability,
@@ -12,15 +11,17 @@ import {
   filesAvailability,
   type Situation,
 } from "./availability.ts";
-import { jobInputs } from "./job-inputs.ts";
+import { type JobInput, jobInputs, type Producer } from "./job-inputs.ts";
+import { type RemovedInput, removedInput } from "./removed-input.ts";
 
 /** Why the inputs of a job cannot be fetched now. */
 export type InputObstacle = {
   /**
    * `sealing`: it passes by itself. `unknown`: only a start can show whether a copy exists. `away`:
    * a node must return, or the files be recomputed. `lost`: no node will return with them.
+   * `removed`: the job that had them has been deleted.
    */
-  readonly kind: "sealing" | "unknown" | "away" | "lost";
+  readonly kind: "sealing" | "unknown" | "away" | "lost" | "removed";
   /** For `explain`. */
   readonly words: string;
   /** For a job that fails because of it. */
@@ -45,13 +46,18 @@ const WORST_FIRST = ["lost", "away", "unknown", "sealing"] as const;
 export function inputObstacle(situation: Situation, job: Job): InputObstacle | null {
   if (!job.spec.relates && !job.spec.hasUploads) return null;
   const { view } = situation;
-  const problems = problemsOf(situation, job);
+  const inputs = jobInputs(view, job);
+  const removed = removedInput(view, job, inputs);
+  if (removed !== null) return removalObstacle(removed);
+  const problems = problemsOf(situation, job, inputs);
   const worst = WORST_FIRST.flatMap((kind) => problems.find((one) => one.kind === kind) ?? [])[0];
   if (worst === undefined) return null;
   const recomputable = problems.flatMap(({ kind, availability, attempt }) => {
     // Recreating what was deleted on purpose is the user's decision.
     const isAccident = kind !== "sealing" && availability.kind !== "trimmed";
-    return isAccident && attempt !== null && !predatesRestore(view, attempt.fence) ? attempt : [];
+    return isAccident && attempt && view.jobs.get(attempt.jobId)?.state === "completed"
+      ? attempt
+      : [];
   });
   const producers = new Set(problems.flatMap(({ attempt }) => producerOf(view, attempt) ?? []));
   const reruns = [...producers].flatMap((producer) => unfinishedRuns(view, producer));
@@ -59,7 +65,18 @@ export function inputObstacle(situation: Situation, job: Job): InputObstacle | n
   return { kind: worst.kind, words, failure: failureOf(worst), recomputable, reruns };
 }
 
-function problemsOf(situation: Situation, job: Job): readonly Problem[] {
+function removalObstacle({ jobId, directory }: RemovedInput): InputObstacle {
+  const name = directory === null ? `job ${jobId}` : `job ${jobId} (${directory})`;
+  const words = `${name} has been deleted, with its files`;
+  const failure = `${words}; submit it again, together with this job`;
+  return { kind: "removed", words, failure, recomputable: [], reruns: [] };
+}
+
+function problemsOf(
+  situation: Situation,
+  job: Job,
+  inputs: readonly JobInput[],
+): readonly Problem[] {
   const { view } = situation;
   const problems: Problem[] = [];
   const note = (availability: Availability, name: string, attempt: Attempt | null): void => {
@@ -68,13 +85,30 @@ function problemsOf(situation: Situation, job: Job): readonly Problem[] {
   };
   const upload = view.records(BLOB).get(uploadBlob(specOf(job.spec).upload));
   if (upload !== undefined) note(blobAvailability(situation, upload), "its upload", null);
-  for (const { parts } of jobInputs(view, job)) {
-    for (const { attempt, directory } of parts) {
-      if (attempt === null) continue;
-      note(filesAvailability(situation, attempt), `the files of ${directory}`, attempt);
+  for (const input of inputs) {
+    for (const part of input.parts) {
+      note(
+        partAvailability(situation, input, part),
+        `the files of ${part.directory}`,
+        part.attempt,
+      );
     }
   }
   return problems;
+}
+
+/** Optional files count as none unless they can be read now, or are just being stored. */
+export function partAvailability(
+  situation: Situation,
+  { isOptional }: JobInput,
+  { attempt, isCompleted }: Producer,
+): Availability {
+  if (attempt === null) return { kind: "none" };
+  // A restore has made the job run again, and only a completed run replaces its files.
+  if (!isOptional && !isCompleted) return { kind: "lost" };
+  const availability = filesAvailability(situation, attempt);
+  const isUsable = (kindOf(availability) ?? "sealing") === "sealing";
+  return isOptional && !isUsable ? { kind: "none" } : availability;
 }
 
 function kindOf(availability: Availability): Problem["kind"] | null {

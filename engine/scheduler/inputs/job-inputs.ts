@@ -2,48 +2,75 @@ import { leavesFiles, resultName } from "../../model/artifact-paths.ts";
 import type { Input } from "../../model/blobs/manifest.ts";
 import type { JobId } from "../../model/ids.ts";
 import { isListedAtStart, lacksItems } from "../../model/job-fields/items-from.ts";
-import { mayAccess } from "../../security/ownership.ts";
+import { mayAccess, type Owned } from "../../security/ownership.ts";
 import type { Attempt, ClusterView, Job } from "../../state/cluster-state.ts";
 import { expiredElement } from "../../state/flows/displaced-elements.ts";
-import { indexesOf } from "../../state/flows/element-id.ts";
+import { elementId, indexesOf } from "../../state/flows/element-id.ts";
 import { isSkipped } from "../../state/flows/skip-step.ts";
+import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 
 /** A job or element whose files a dependent job finds in `directory`. */
 export type Producer = {
+  readonly jobId: JobId;
   readonly directory: string;
   /** Null if it never ran, or if its record has been deleted. */
   readonly attempt: Attempt | null;
   readonly isCompleted: boolean;
+  /** An element that has been deleted, with any files that it had. */
+  readonly isRemoved: boolean;
   /** The name of its result file; empty = none. */
   readonly result: string;
 };
 
-/** Only dependencies of the same user count: the files of other users' jobs are private. */
-export function jobInputs(view: ClusterView, job: Job): readonly Input<Producer>[] {
-  const runs = specOf(job.spec).after.flatMap((dependency) => {
-    const before = view.jobs.get(dependency.job as JobId);
-    return before !== undefined && mayAccess(job, before) ? runsOf(view, before) : [];
-  });
-  const withFiles = [...new Set(runs)].filter(({ spec }) => leavesFiles(specOf(spec)));
+export type JobInput = Input<Producer> & {
+  /** The job, or an array and its reruns, oldest first. */
+  readonly runs: readonly Job[];
+};
+
+type Source = Omit<JobInput, "directory" | "isRequired">;
+
+/** What a job receives from the dependencies that still exist (see `removed-input.ts`). */
+export function jobInputs(view: ClusterView, job: Job): readonly JobInput[] {
+  const { after } = specOf(job.spec);
+  const all = new Set(after.flatMap(({ job: id }) => dependencyRuns(view, job, id as JobId)));
+  const withFiles = [...all].filter(({ spec }) => leavesFiles(specOf(spec)));
   const required = requiredDirectories(view, job);
+  const awaited = new Set(after.flatMap(({ job: id, when }) => (when === "success" ? id : [])));
   return [...Map.groupBy(withFiles, directoryOf)].flatMap(([directory, sources]) => {
-    const common = { directory, isRequired: required.has(directory) };
-    const arrays = sources.filter(isArray);
-    const inputs = sources
+    const inputs: Source[] = sources
       .filter((source) => !isArray(source))
-      .map((source) => ({ ...common, parts: [partOf(view, source, directory)], isList: false }));
-    return arrays.length === 0 ? inputs : [...inputs, { ...common, ...elementsOf(view, arrays) }];
+      .map((source) => ({
+        runs: [source],
+        parts: [partOf(view, source, directory)],
+        isList: false,
+        // A restore makes a completed job pending again, and it may then fail.
+        isOptional:
+          isJobFinished(source) && source.state !== "completed" && !awaited.has(source.id),
+      }));
+    const arrays = sources.filter(isArray);
+    if (arrays.length > 0) inputs.push(elementsOf(view, arrays));
+    const isAwaited = required.has(directory);
+    return inputs.map((one) => ({ ...one, directory, isRequired: isAwaited && !one.isOptional }));
   });
 }
 
-/** Includes completed reruns. For a single job, only the last run counts. */
-function runsOf(view: ClusterView, job: Job): readonly Job[] {
-  const again = view
-    .rerunsOf(job.id)
-    .filter((run) => mayAccess(job, run) && run.state === "completed");
-  return isArray(job) ? [job, ...again] : [job, ...again].slice(-1);
+/**
+ * The runs whose files stand for a dependency, oldest first: the job and its completed reruns. For
+ * a single job, only the last counts. The files of another user's job are private.
+ */
+export function dependencyRuns(view: ClusterView, owner: Owned, id: JobId): readonly Job[] {
+  const job = view.jobs.get(id);
+  if (job !== undefined && !mayAccess(owner, job)) return [];
+  const again = view.rerunsOf(id).filter((run) => mayAccess(owner, run) && isCompleted(run));
+  // The reruns of a removed job take its place, so their own reruns count too.
+  const runs = job ? [job, ...again] : again.flatMap((run) => dependencyRuns(view, owner, run.id));
+  return runs[0] !== undefined && isArray(runs[0]) ? runs : runs.slice(-1);
 }
+
+/** An element has the spec of its array, but is a single job. */
+export const isArray = ({ spec, links }: Job): boolean =>
+  specOf(spec).array !== null && !links?.array;
 
 /** A rerun waits for `any` outcome of finished jobs, so the conditions of earlier runs count. */
 function requiredDirectories(view: ClusterView, job: Job): ReadonlySet<string> {
@@ -51,8 +78,8 @@ function requiredDirectories(view: ClusterView, job: Job): ReadonlySet<string> {
   const seen = new Set([job]);
   for (const { spec, links } of seen) {
     for (const { job: id, when } of specOf(spec).after) {
-      const before = when === "success" ? view.jobs.get(id as JobId) : undefined;
-      if (before !== undefined) directories.add(directoryOf(before));
+      const runs = when === "success" ? dependencyRuns(view, job, id as JobId) : [];
+      for (const run of runs) directories.add(directoryOf(run));
     }
     const earlier = view.jobs.get((links?.array || links?.rerunOf || "") as JobId);
     if (earlier !== undefined) seen.add(earlier);
@@ -60,50 +87,67 @@ function requiredDirectories(view: ClusterView, job: Job): ReadonlySet<string> {
   return directories;
 }
 
-/** An element of a later run replaces the one with the same index. */
-function elementsOf(
-  view: ClusterView,
-  runs: readonly Job[],
-): Pick<Input<Producer>, "parts" | "isList"> {
-  const parts = new Map<number, Producer>();
+/**
+ * An element of a later run replaces the one with the same index. An array that failed counts as
+ * completed when reruns have completed its other elements.
+ */
+function elementsOf(view: ClusterView, arrays: readonly Job[]): Source {
+  const runs = arrays.toSorted((a, b) => view.orderOf(a.id) - view.orderOf(b.id));
+  const byIndex = new Map<number, Producer>();
   let isList = false;
-  for (const run of runs.toSorted((a, b) => view.orderOf(a.id) - view.orderOf(b.id))) {
+  for (const run of runs) {
     const { array, result } = specOf(run.spec);
     if (array === null) continue;
     // A full run that read its items again may have fewer of them.
-    if (isListedAtStart(array) && array.only.length === 0) parts.clear();
+    if (isListedAtStart(array) && array.only.length === 0) byIndex.clear();
     isList = result !== "" && (!lacksItems(array) || isSkipped(run));
-    for (const index of indexesOf(array)) {
-      const part = elementPart(view, run, index);
-      parts.set(index, laterOf(parts.get(index), part));
+    for (const [position, index] of indexesOf(array).entries()) {
+      const part = elementPart(view, run, { position, index });
+      byIndex.set(index, laterOf(byIndex.get(index), part));
     }
   }
-  return { parts: [...parts].sort(([a], [b]) => a - b).map(([, part]) => part), isList };
+  const parts = [...byIndex].sort(([a], [b]) => a - b).map(([, part]) => part);
+  const isOptional = !runs.some(isCompleted) || !parts.every((part) => part.isCompleted);
+  return { runs, parts, isList, isOptional };
 }
 
 /** An element that never ran replaces nothing. */
 const laterOf = (earlier: Producer | undefined, later: Producer): Producer =>
   later.attempt !== null || later.isCompleted ? later : (earlier ?? later);
 
-function elementPart(view: ClusterView, array: Job, index: number): Producer {
+function elementPart(
+  view: ClusterView,
+  array: Job,
+  { position, index }: { readonly position: number; readonly index: number },
+): Producer {
   const directory = `${directoryOf(array)}/${index}`;
   const element = view.element(array.id, index);
   if (element !== undefined) return partOf(view, element, directory);
-  const isCompleted =
-    array.state === "completed" || expiredElement(view, array, index)?.state === "completed";
-  return { directory, attempt: null, isCompleted, result: resultName(specOf(array.spec)) };
+  const expired = expiredElement(view, array, index);
+  // Without a tombstone, an element that was created may have completed.
+  const wasCreated = position < (array.links?.elements?.created ?? 0);
+  const isDone = isCompleted(array) || (expired ? expired.state === "completed" : wasCreated);
+  return {
+    jobId: elementId(array.id, index),
+    directory,
+    attempt: null,
+    isCompleted: isDone,
+    isRemoved: isDone && expired?.outputs !== "none",
+    result: resultName(specOf(array.spec)),
+  };
 }
 
 function partOf(view: ClusterView, job: Job, directory: string): Producer {
   return {
+    jobId: job.id,
     directory,
     attempt: view.attemptsOf(job.id).findLast(({ state }) => state === "exited") ?? null,
-    isCompleted: job.state === "completed",
+    isCompleted: isCompleted(job),
+    isRemoved: false,
     result: resultName(specOf(job.spec)),
   };
 }
 
-const directoryOf = ({ id, spec }: Job): string => specOf(spec).name.replaceAll("/", "-") || id;
+const isCompleted = ({ state }: Job): boolean => state === "completed";
 
-/** An element has the spec of its array, but is a single job. */
-const isArray = ({ spec, links }: Job): boolean => specOf(spec).array !== null && !links?.array;
+const directoryOf = ({ id, spec }: Job): string => specOf(spec).name.replaceAll("/", "-") || id;

@@ -37,8 +37,12 @@ export function lostWork(view: ClusterView, { waiting, lost }: Losses): readonly
 function dependenciesOf(view: ClusterView, job: Job): readonly Job[] {
   return specOf(job.spec).after.flatMap(({ job: id }) => {
     const before = view.jobs.get(id as JobId);
+    if (before === undefined)
+      return view
+        .rerunsOf(id as JobId)
+        .filter((run) => mayAccess(job, run) && run.state === "completed");
     // A job does not receive the artifacts of another user's job.
-    return before !== undefined && mayAccess(job, before) ? [before] : [];
+    return mayAccess(job, before) ? [before] : [];
   });
 }
 
@@ -85,7 +89,7 @@ function ownId(view: ClusterView, { principal }: Job, seed: string): JobId {
 }
 
 /** Artifacts of a rerun replace the earlier ones (`job-inputs.ts`). Newest first. */
-export const runsOf = (view: ClusterView, { id, principal }: Job): readonly JobId[] => [
+const runsOf = (view: ClusterView, { id, principal }: Job): readonly JobId[] => [
   ...view
     .rerunsOf(id)
     .filter((again) => mayAccess({ principal }, again) && again.state === "completed")

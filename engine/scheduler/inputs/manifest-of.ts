@@ -1,14 +1,15 @@
 import { type BlobId, uploadBlob } from "../../model/blobs/blob-id.ts";
 import type { BlobLocation, InputPart, ManifestAnswer } from "../../model/blobs/manifest.ts";
+import type { JobId } from "../../model/ids.ts";
 import { neverStarted } from "../../model/run-facts.ts";
 import { BLOB } from "../../state/blobs/blob.ts";
 import type { Attempt, Job } from "../../state/cluster-state.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { predatesRestore } from "../../state/snapshot/restore-state.ts";
-import { filesAvailability, type Situation } from "./availability.ts";
+import type { Situation } from "./availability.ts";
 import { liveServers, locationOf } from "./blob-holders.ts";
-import { inputObstacle } from "./input-obstacle.ts";
-import { jobInputs, type Producer } from "./job-inputs.ts";
+import { inputObstacle, partAvailability } from "./input-obstacle.ts";
+import { type JobInput, jobInputs, type Producer } from "./job-inputs.ts";
 
 /** Finds files that have no record. Null: none were left. A status: they are not there (yet). */
 export type FindUnrecorded = (
@@ -28,13 +29,19 @@ export function manifestOf(
   const isLastTry = hasWaitedEnough(situation, job);
   const answer = obstacleOf(situation, job) ?? collect(situation, job, findUnrecorded);
   if (answer.status === "ready") {
-    const isRestored = predatesRestore(situation.view, job.submittedIndex);
+    const isRestored = predatesRestore(situation.view, originalRun(situation, job).submittedIndex);
     // A restore puts the uploads that it has on every server, so waiting would bring no other.
     const isHopeless = isRestored && answer.manifest.upload?.sizeBytes === 0;
     const uploadFailure = isHopeless ? "its upload was not restored: submit the job again" : "";
     return { ...answer, manifest: { ...answer.manifest, isLastTry, uploadFailure } };
   }
   return answer.status === "unavailable" && isLastTry ? { ...answer, status: "missing" } : answer;
+}
+
+/** A rerun has the upload of the job that it repeats. */
+function originalRun({ view }: Situation, job: Job): Job {
+  const run = view.jobs.get((job.links?.array ?? "") as JobId) ?? job;
+  return view.jobs.get((run.links?.rerunOf ?? "") as JobId) ?? run;
 }
 
 function obstacleOf(situation: Situation, job: Job): ManifestAnswer | null {
@@ -48,22 +55,19 @@ function obstacleOf(situation: Situation, job: Job): ManifestAnswer | null {
 
 function collect(situation: Situation, job: Job, findUnrecorded: FindUnrecorded): ManifestAnswer {
   const { upload: hash } = specOf(job.spec);
-  const producers = jobInputs(situation.view, job);
-  const deleted = producers
-    .flatMap(({ isRequired, parts }) => (isRequired ? parts : []))
-    .find(({ isCompleted, attempt }) => isCompleted && attempt === null);
-  if (deleted !== undefined) {
-    return { status: "missing", detail: `${deleted.directory} has been deleted, with its files` };
-  }
   const problems: ManifestAnswer[] = [];
-  const partOf = (producer: Producer): InputPart => {
+  const partOf = (input: JobInput, producer: Producer): InputPart => {
     const { directory, isCompleted, result } = producer;
-    const files = filesOf(situation, producer, findUnrecorded);
+    const files = filesOf(situation, { input, producer }, findUnrecorded);
     if (files === null || "id" in files) return { directory, isCompleted, result, files };
-    problems.push(files);
+    if (!input.isOptional || files.status === "pending") problems.push(files);
     return { directory, isCompleted, result, files: null };
   };
-  const inputs = producers.map((input) => ({ ...input, parts: input.parts.map(partOf) }));
+  const inputs = jobInputs(situation.view, job).map((input) => {
+    const { directory, isList, isRequired, isOptional } = input;
+    const parts = input.parts.map((producer) => partOf(input, producer));
+    return { directory, parts, isList, isRequired, isOptional };
+  });
   const problem = problems.find(({ status }) => status !== "pending") ?? problems[0];
   const upload = hash === "" ? null : blobLocation(situation, uploadBlob(hash));
   return problem ?? { status: "ready", manifest: { upload, inputs, isLastTry: false } };
@@ -71,12 +75,12 @@ function collect(situation: Situation, job: Job, findUnrecorded: FindUnrecorded)
 
 function filesOf(
   situation: Situation,
-  { attempt, directory }: Producer,
+  { input, producer }: { readonly input: JobInput; readonly producer: Producer },
   findUnrecorded: FindUnrecorded,
 ): ReturnType<FindUnrecorded> {
-  if (attempt === null) return null;
-  const availability = filesAvailability(situation, attempt);
-  if (availability.kind === "none") return null;
+  const { attempt, directory } = producer;
+  const availability = partAvailability(situation, input, producer);
+  if (attempt === null || availability.kind === "none") return null;
   if (availability.kind !== "stored") return findUnrecorded(attempt, directory);
   return locationOf(situation.view, availability.blob, situation.suspects);
 }

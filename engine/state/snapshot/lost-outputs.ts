@@ -6,6 +6,7 @@ import { ownerRights } from "../access/owner-rights.ts";
 import type { Attempt, ClusterView, Job } from "../cluster-state.ts";
 import { isElement } from "../flows/job-relations.ts";
 import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
+import { removedOutputs } from "../jobs/removed-outputs.ts";
 import { specOf } from "../jobs/spec-of.ts";
 import { SECRET } from "../secrets/secret.ts";
 import { blobsOfRecord, neededUploads } from "../uploads/pinned-uploads.ts";
@@ -92,7 +93,6 @@ function isInObjectStore(view: ClusterView, job: Job): boolean {
 
 function isRepeatable(view: ClusterView, job: Job, uploads: ReadonlySet<string>): boolean {
   const spec = specOf(job.spec);
-  const isKnown = (id: JobId): boolean => view.jobs.has(id) || view.expired(id) !== undefined;
   return (
     job.state === "completed" &&
     spec.array === null &&
@@ -102,7 +102,7 @@ function isRepeatable(view: ClusterView, job: Job, uploads: ReadonlySet<string>)
     // Dependents read the outputs of the newest rerun instead.
     view.rerunsOf(job.id).length === 0 &&
     (spec.upload === "" || uploads.has(spec.upload)) &&
-    spec.after.every(({ job: id }) => isKnown(id as JobId)) &&
+    spec.after.every(({ job: id }) => removedOutputs(view, job, id as JobId) === "none") &&
     secretsOf(spec).every((name) => view.records(SECRET).has(name)) &&
     ownerRights(view, job.principal).maySubmit
   );

@@ -8,7 +8,7 @@ import type {
   JobState,
 } from "../cluster-state.ts";
 import { ATTEMPT_FIELDS, JOB_FIELDS } from "../jobs/job-fields.ts";
-import type { ExpiredJob, ExpiryRule } from "../store/expired-jobs.ts";
+import type { ExpiredJob, ExpiryRule, Outputs } from "../store/expired-jobs.ts";
 import type { RecordKind, SmallRecord } from "../store/record-kind.ts";
 import { type HashLanes, RecordHasher } from "./record-hasher.ts";
 
@@ -66,6 +66,8 @@ export const CAUSE_NUMBERS: Readonly<Record<AttemptCause, number>> = {
   "agent-fault": 6,
   "out-of-memory": 7,
 };
+
+export const OUTPUTS_NUMBERS: Readonly<Record<Outputs, number>> = { unknown: 0, none: 1, some: 2 };
 
 export const RULE_NUMBERS: Readonly<Record<ExpiryRule, number>> = { age: 1, room: 2, request: 3 };
 
@@ -140,6 +142,7 @@ export function hashExpired(job: ExpiredJob): HashLanes {
   hasher.word(job.specHash);
   hasher.number(job.ordinal);
   if (job.principal !== "") hasher.text(job.principal);
+  if (job.outputs !== "unknown") hasher.word(OUTPUTS_NUMBERS[job.outputs]);
   hasher.end();
   return hasher;
 }

@@ -16,12 +16,18 @@ import type {
   JobRun,
   JobState,
 } from "../cluster-state.ts";
-import { ACCESS_LEVEL } from "../feature-level.ts";
+import { ACCESS_LEVEL, V1_LEVEL } from "../feature-level.ts";
 import type { AttemptFields } from "../jobs/job-fields.ts";
 import type { ExpiredJob, ExpiryRule } from "../store/expired-jobs.ts";
 import type { NewJob, StoredJob } from "../store/state-store.ts";
 import { enumNamesOf, readEnum } from "./enum-numbers.ts";
-import { CAUSE_NUMBERS, REASON_NUMBERS, RULE_NUMBERS, STATE_NUMBERS } from "./record-hash.ts";
+import {
+  CAUSE_NUMBERS,
+  OUTPUTS_NUMBERS,
+  REASON_NUMBERS,
+  RULE_NUMBERS,
+  STATE_NUMBERS,
+} from "./record-hash.ts";
 import type { ByteReader, ByteWriter } from "./snapshot-bytes.ts";
 import type { NumberedSpecs } from "./spec-numbers.ts";
 
@@ -215,6 +221,7 @@ export function writeExpired(writer: ByteWriter, job: ExpiredJob, level: number)
   writer.number(job.specHash >>> 0);
   writer.number(job.ordinal);
   if (level >= ACCESS_LEVEL) writer.word(job.principal);
+  if (level >= V1_LEVEL) writer.byte(OUTPUTS_NUMBERS[job.outputs]);
 }
 
 export const readExpired = (reader: ByteReader, level: number): ExpiredJob => ({
@@ -228,6 +235,7 @@ export const readExpired = (reader: ByteReader, level: number): ExpiredJob => ({
   specHash: reader.number() | 0,
   ordinal: reader.number(),
   principal: level >= ACCESS_LEVEL ? reader.word() : "",
+  outputs: level >= V1_LEVEL ? readEnum(OUTPUTS, reader) : "unknown",
 });
 
 /**
@@ -274,6 +282,7 @@ const JOB_STATES = enumNamesOf<JobState>({
 const ATTEMPT_STATES = enumNamesOf<AttemptState>({ assigned, running, ...attemptOnly });
 const REASONS = enumNamesOf<JobReason>(REASON_NUMBERS);
 const CAUSES = enumNamesOf<AttemptCause>(CAUSE_NUMBERS);
+const OUTPUTS = enumNamesOf(OUTPUTS_NUMBERS);
 const RULES = enumNamesOf<ExpiryRule>(RULE_NUMBERS);
 const ENDS = enumNamesOf<AttemptEnd>(END_NUMBERS);
 

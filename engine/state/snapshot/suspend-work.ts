@@ -23,7 +23,7 @@ export type RestoredJob = {
   readonly isOnce: boolean;
   /** `abandoned`: it was running, and has failed because it may not run again. */
   readonly kind: "waiting" | "interrupted" | "repeated" | "abandoned";
-  /** The dependencies whose outputs are lost and are not made again. */
+  /** The completed dependencies whose outputs are lost, and which the restore does not repeat. */
   readonly lostInputs: readonly JobId[];
 };
 
@@ -84,8 +84,10 @@ export function restoredJobs(view: ClusterView): readonly RestoredJob[] {
   );
   return [...unfinishedJobs(view), ...failed].map((job) => {
     const { name, once: isOnce } = specOf(job.spec);
-    const producers = isJobFinished(job) ? [] : producersOf(view, job).map(({ id }) => id);
-    const lostInputs = producers.filter((id) => view.rerunsOf(id).every(isJobFinished));
+    const producers = isJobFinished(job) ? [] : producersOf(view, job);
+    const lostInputs = producers
+      .filter(({ id, state }) => state === "completed" && view.rerunsOf(id).every(isJobFinished))
+      .map(({ id }) => id);
     return { id: job.id, name, isOnce, kind: kindOf(job), lostInputs };
   });
 }

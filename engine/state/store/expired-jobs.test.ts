@@ -11,6 +11,7 @@ const expired = (id: JobId, number: number): ExpiredJob => ({
     : { state: "completed", reason: "", exitCode: 0, signal: "" }),
   rule: number % 2 === 0 ? "age" : "request",
   removedAt: (1_800_000_000_000 + number) as UnixMillis,
+  outputs: number % 3 === 0 ? "some" : "none",
   principal: number % 5 === 0 ? "" : "user/alice",
   specHash: ~number,
   ordinal: number * 1_024,

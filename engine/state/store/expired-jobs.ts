@@ -6,6 +6,9 @@ import { SlotIndex } from "./slot-index.ts";
 /** Why a job was deleted: its age, lack of capacity (`room`), or a user's request. */
 export type ExpiryRule = "age" | "room" | "request";
 
+/** Whether a deleted job had files or a result. It is not recorded below `V1_LEVEL`. */
+export type Outputs = "unknown" | "none" | "some";
+
 /** The tombstone of a deleted job: enough to resolve dependencies and to prevent a second run. */
 export type ExpiredJob = {
   readonly id: JobId;
@@ -16,6 +19,7 @@ export type ExpiredJob = {
   readonly rule: ExpiryRule;
   /** Its owner; empty if it expired below `ACCESS_LEVEL`. */
   readonly principal: string;
+  readonly outputs: Outputs;
   readonly removedAt: UnixMillis;
   /** Half of the spec's hash, to detect a different spec submitted under the same id. */
   readonly specHash: number;
@@ -24,7 +28,7 @@ export type ExpiredJob = {
 };
 
 /** There are few distinct values, so each is stored once. */
-type End = Pick<ExpiredJob, "state" | "reason" | "exitCode" | "signal" | "rule" | "principal">;
+type End = Omit<ExpiredJob, "id" | "removedAt" | "specHash" | "ordinal">;
 
 const CHUNK_BITS = 9;
 const CHUNK_SIZE = 2 ** CHUNK_BITS;
@@ -99,7 +103,7 @@ export class ExpiredJobs {
     return recordsOf([...this.#chunks], this.#first, this.#next);
   }
 
-  #shared({ state, reason, exitCode, signal, rule, principal }: End): End {
+  #shared({ state, reason, exitCode, signal, rule, principal, outputs }: End): End {
     const last = this.#last;
     // Most jobs end like the previous one, and comparing is much cheaper than a lookup.
     if (
@@ -108,17 +112,18 @@ export class ExpiredJobs {
       last.exitCode === exitCode &&
       last.signal === signal &&
       last.rule === rule &&
-      last.principal === principal
+      last.principal === principal &&
+      last.outputs === outputs
     ) {
       return last;
     }
-    this.#last = this.#find({ state, reason, exitCode, signal, rule, principal });
+    this.#last = this.#find({ state, reason, exitCode, signal, rule, principal, outputs });
     return this.#last;
   }
 
   #find(end: End): End {
-    const { state, reason, exitCode, signal, rule, principal } = end;
-    const key = `${state} ${reason} ${exitCode} ${rule} ${principal} ${signal}`;
+    const { state, reason, exitCode, signal, rule, principal, outputs } = end;
+    const key = `${state} ${reason} ${exitCode} ${rule} ${outputs} ${principal} ${signal}`;
     const known = this.#ends.get(key);
     if (known !== undefined) return known;
     if (this.#ends.size < ENDS_MAX) this.#ends.set(key, end);

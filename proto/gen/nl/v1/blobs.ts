@@ -112,6 +112,8 @@ export interface Input {
   parts: InputPart[];
   isList: boolean;
   isRequired: boolean;
+  /** The dependency did not complete, so the job starts without the parts that are unusable. */
+  isOptional: boolean;
 }
 
 export interface InputPart {
@@ -979,7 +981,7 @@ export const GetInputsResponse: MessageFns<GetInputsResponse> = {
 };
 
 function createBaseInput(): Input {
-  return { directory: "", parts: [], isList: false, isRequired: false };
+  return { directory: "", parts: [], isList: false, isRequired: false, isOptional: false };
 }
 
 export const Input: MessageFns<Input> = {
@@ -995,6 +997,9 @@ export const Input: MessageFns<Input> = {
     }
     if (message.isRequired !== false) {
       writer.uint32(32).bool(message.isRequired);
+    }
+    if (message.isOptional !== false) {
+      writer.uint32(40).bool(message.isOptional);
     }
     return writer;
   },
@@ -1044,6 +1049,14 @@ export const Input: MessageFns<Input> = {
             message.isRequired = reader.bool();
             continue;
           }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.isOptional = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1065,6 +1078,7 @@ export const Input: MessageFns<Input> = {
     message.parts = object.parts?.map((e) => InputPart.fromPartial(e)) || [];
     message.isList = object.isList ?? false;
     message.isRequired = object.isRequired ?? false;
+    message.isOptional = object.isOptional ?? false;
     return message;
   },
 };

@@ -152,7 +152,11 @@ export interface Job {
     | string
     | undefined;
   /** Where its data is stored. Absent in lists, and if it has none. */
-  data?: JobData | undefined;
+  data?:
+    | JobData
+    | undefined;
+  /** For a deleted job: whether it had files or a result. Absent if that was not recorded. */
+  hadOutputs?: boolean | undefined;
 }
 
 export interface JobData {
@@ -1294,6 +1298,7 @@ function createBaseJob(): Job {
     stateThen: undefined,
     nodeThen: undefined,
     data: undefined,
+    hadOutputs: undefined,
   };
 }
 
@@ -1385,6 +1390,9 @@ export const Job: MessageFns<Job> = {
     }
     if (message.data !== undefined) {
       JobData.encode(message.data, writer.uint32(802).fork()).join();
+    }
+    if (message.hadOutputs !== undefined) {
+      writer.uint32(1304).bool(message.hadOutputs);
     }
     return writer;
   },
@@ -1634,6 +1642,14 @@ export const Job: MessageFns<Job> = {
             message.data = JobData.decode(reader, reader.uint32());
             continue;
           }
+          case 163: {
+            if (tag !== 1304) {
+              break;
+            }
+
+            message.hadOutputs = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1684,6 +1700,7 @@ export const Job: MessageFns<Job> = {
     message.stateThen = object.stateThen ?? undefined;
     message.nodeThen = object.nodeThen ?? undefined;
     message.data = (object.data !== undefined && object.data !== null) ? JobData.fromPartial(object.data) : undefined;
+    message.hadOutputs = object.hadOutputs ?? undefined;
     return message;
   },
 };

@@ -1,0 +1,297 @@
+import { describe, expect, test } from "bun:test";
+import { packBlob } from "../../model/blobs/blob-id.ts";
+import { blobsOf } from "../../model/blobs/manifest.ts";
+import type { JobId, NodeId } from "../../model/ids.ts";
+import type { Dependency, JobSpec } from "../../model/job-spec.ts";
+import { BLOB } from "../../state/blobs/blob.ts";
+import type { ClusterState } from "../../state/create-state.ts";
+import { FEATURE_LEVEL, STORE_LEVEL } from "../../state/feature-level.ts";
+import { elementId } from "../../state/flows/element-id.ts";
+import { encodeSpec } from "../../state/jobs/spec-codec.ts";
+import { NODE } from "../../state/nodes/node.ts";
+import { restoreState } from "../../state/snapshot/restore-state.ts";
+import { decodeState } from "../../state/snapshot/state-loader.ts";
+import { encodeState } from "../../state/snapshot/state-walk.ts";
+import { job, node, nodeInfo, specWith, TestCluster } from "../../state/testing/test-cluster.ts";
+import { itemsSource } from "../items-source.ts";
+import { inputObstacle } from "./input-obstacle.ts";
+import { lostWork } from "./lost-work.ts";
+import { manifestOf } from "./manifest-of.ts";
+
+const BUILD = { name: "build", artifacts: ["*"], result: "r.json" };
+const DEPENDENT = 99;
+const shards = (...only: number[]): Partial<JobSpec> => ({
+  ...BUILD,
+  array: { count: 3, maxParallel: 0, items: [], only },
+});
+
+class Cluster extends TestCluster {
+  #blobs = 0;
+
+  constructor(featureLevel = FEATURE_LEVEL, state?: ClusterState) {
+    super({ nodes: 2, featureLevel, ...(state && { state }) });
+  }
+
+  restored(): Cluster {
+    const bootstrap = {
+      clusterId: "c2",
+      clusterName: "test",
+      at: this.now,
+      members: [nodeInfo(1)],
+    };
+    return new Cluster(FEATURE_LEVEL, restoreState(this.state, bootstrap));
+  }
+
+  /** Runs a job, or each element of an array, on n1 and stores its files. */
+  produce(number: number, change: Partial<JobSpec>, exitCodes = [0], rerunOf?: JobId): void {
+    const spec = encodeSpec(specWith(change));
+    const submitted = { jobId: job(number), spec, ...(rerunOf && { rerunOf }) };
+    this.run({ kind: "submit-jobs", jobs: [submitted] });
+    for (const [position, exitCode] of exitCodes.entries()) {
+      const index = change.array?.only[position] ?? position;
+      this.#finish(change.array ? elementId(job(number), index) : job(number), exitCode);
+    }
+  }
+
+  remove(...jobIds: JobId[]): void {
+    this.change({ kind: "collect-jobs", jobIds, rule: "request" });
+  }
+
+  /** No holder is left for any blob. */
+  loseData(isTrimmed = false): void {
+    for (const blob of [...this.state.records(BLOB).values()]) {
+      this.state.table(BLOB).put({ ...blob, holders: [], isTrimmed });
+    }
+  }
+
+  depend(when: Dependency["when"], ...numbers: number[]): void {
+    this.submit(DEPENDENT, { after: numbers.map((number) => ({ job: job(number), when })) });
+  }
+
+  /** The files that the dependent starts with, or why it does not start. */
+  inputs(suspects: readonly NodeId[] = []): readonly string[] | string {
+    const situation = { view: this.state, now: this.now, suspects: new Set(suspects) };
+    const answer = manifestOf(situation, this.job(DEPENDENT), () => expect.unreachable());
+    if (answer.status !== "ready") return `${answer.status}: ${answer.detail}`;
+    return [...blobsOf(answer.manifest).values()].map((name) => name.replace("the files of ", ""));
+  }
+
+  recomputed(): readonly JobId[] {
+    const situation = { view: this.state, now: this.now, suspects: new Set<NodeId>() };
+    const waiting = this.job(DEPENDENT);
+    const lost = new Set(inputObstacle(situation, waiting)?.recomputable);
+    return lostWork(this.state, { waiting: [waiting], lost }).map(({ rerunOf }) => rerunOf);
+  }
+
+  #finish(jobId: JobId, exitCode: number): void {
+    const assignment = { jobId, number: 1, nodeId: node(1), cause: "first" } as const;
+    this.change({ kind: "assign-attempts", assignments: [assignment] });
+    const attempt = this.state.attemptsOf(jobId)[0] ?? expect.unreachable();
+    this.reportAttempt(attempt, { end: "exited", exitCode });
+    const id = packBlob(String(++this.#blobs).padStart(64, "0"));
+    const blobs = [{ id, content: "files", sizeBytes: 1 }] as const;
+    const others = { uploads: [], added: [], dropped: [], trimmed: [] };
+    const sealed = [{ attemptId: attempt.id, blobs }];
+    this.run({ kind: "record-blobs", holder: node(1), sealed, ...others });
+  }
+}
+
+const deleted = (id: JobId) =>
+  expect.stringMatching(new RegExp(`^missing: job ${id} .*has been deleted`));
+
+describe.each(["success", "any"] as const)("a completed dependency, when: %s,", (when) => {
+  test("fails the job by name once it is removed, and is not computed again", () => {
+    const cluster = new Cluster();
+    cluster.produce(1, BUILD);
+    cluster.remove(job(1));
+    cluster.depend(when, 1);
+
+    expect(cluster.inputs()).toEqual(deleted(job(1)));
+    expect(cluster.recomputed()).toEqual([]);
+  });
+
+  test("fails the job if one element is removed", () => {
+    const cluster = new Cluster();
+    cluster.produce(1, shards(), [0, 0, 0]);
+    cluster.remove(elementId(job(1), 1));
+    cluster.depend(when, 1);
+
+    expect(cluster.inputs()).toContain("(build/1) has been deleted");
+  });
+
+  test("is computed again if its files are lost", () => {
+    const cluster = new Cluster();
+    cluster.produce(1, BUILD);
+    cluster.depend(when, 1);
+    cluster.loseData();
+
+    expect(cluster.inputs()).toStartWith("unavailable");
+    expect(cluster.recomputed()).toEqual([job(1)]);
+  });
+});
+
+describe("a removed dependency", () => {
+  test.each([
+    ["had no files", FEATURE_LEVEL, {}, 0],
+    ["failed", FEATURE_LEVEL, BUILD, 1],
+    ["has an older record", STORE_LEVEL, BUILD, 0],
+  ])("does not stop a job if it %s", (_case, level, spec, exitCode) => {
+    const cluster = new Cluster(level);
+    cluster.produce(1, spec, [exitCode]);
+    cluster.remove(job(1));
+    cluster.depend("any", 1);
+
+    expect(cluster.inputs()).toEqual([]);
+  });
+
+  test("does not stop the job of another user, who never receives its files", () => {
+    const cluster = new Cluster();
+    cluster.produce(1, BUILD);
+    cluster.remove(job(1));
+    const spec = encodeSpec(specWith({ after: [{ job: job(1), when: "success" }] }));
+    const jobs = [{ jobId: job(DEPENDENT), spec }];
+    cluster.change({ kind: "submit-jobs", jobs }, { principal: "user/bob" });
+
+    expect(cluster.inputs()).toEqual([]);
+  });
+
+  test("is replaced by its completed rerun, which can be computed again", () => {
+    const cluster = new Cluster();
+    cluster.produce(1, BUILD);
+    cluster.produce(2, BUILD, [0], job(1));
+    cluster.remove(job(1));
+    const array = { count: 0, maxParallel: 0, items: [], only: [], itemsFrom: job(1) };
+    cluster.submit(DEPENDENT, { after: [{ job: job(1), when: "success" }], array });
+
+    expect(cluster.inputs()).toEqual(["build"]);
+    expect(itemsSource(cluster.state, cluster.job(DEPENDENT))).toMatchObject({
+      value: { attemptId: `${job(2)}.1` },
+    });
+    cluster.loseData();
+    expect(cluster.recomputed()).toEqual([job(2)]);
+  });
+
+  test("with an older record prevents the recomputation of the job that read it", () => {
+    const cluster = new Cluster(STORE_LEVEL);
+    cluster.produce(1, BUILD);
+    cluster.produce(2, { ...BUILD, after: [{ job: job(1), when: "success" }] });
+    cluster.remove(job(1));
+    cluster.depend("success", 2);
+    cluster.loseData();
+
+    expect(cluster.recomputed()).toEqual([]);
+  });
+
+  test("keeps in a snapshot whether it had files", () => {
+    const cluster = new Cluster(STORE_LEVEL);
+    for (const number of [1, 2, 3]) cluster.produce(number, number === 3 ? {} : BUILD);
+    cluster.remove(job(1));
+    for (const number of [1, 2]) {
+      cluster.state.table(NODE).put({ ...cluster.node(number), featureLevel: FEATURE_LEVEL });
+    }
+    cluster.run({ kind: "raise-feature-level", featureLevel: FEATURE_LEVEL });
+    cluster.remove(job(2), job(3));
+
+    const loaded = decodeState(encodeState(cluster.state));
+
+    const outputs = [1, 2, 3].map((one) => loaded.ok && loaded.value.expired(job(one))?.outputs);
+    expect(outputs).toEqual(["unknown", "some", "none"]);
+  });
+});
+
+describe("an array that partial reruns have completed", () => {
+  function completedInParts(level = FEATURE_LEVEL): Cluster {
+    const cluster = new Cluster(level);
+    cluster.produce(1, shards(), [0, 1, 1]);
+    cluster.produce(2, shards(1, 2), [0, 1], job(1));
+    cluster.produce(3, shards(2), [0], job(2));
+    return cluster;
+  }
+
+  test("passes the elements of every run, and requires them", () => {
+    const cluster = completedInParts();
+    cluster.depend("any", 1, 2, 3);
+
+    expect(cluster.inputs()).toEqual(["build/0", "build/1", "build/2"]);
+    expect(cluster.inputs([node(1)])).toStartWith("unavailable");
+  });
+
+  test.each([
+    [FEATURE_LEVEL, job(1)],
+    [FEATURE_LEVEL, job(2)],
+    [FEATURE_LEVEL, elementId(job(1), 0)],
+    [STORE_LEVEL, job(1)],
+  ])("at level %i fails the job if %s is removed", (level, id) => {
+    const cluster = completedInParts(level);
+    cluster.remove(id);
+    cluster.depend("any", 1, 2, 3);
+
+    expect(cluster.inputs()).toEqual(deleted(id));
+  });
+
+  test("does not need a removed run whose every element was replaced", () => {
+    const cluster = new Cluster();
+    cluster.produce(1, shards(), [1, 1, 1]);
+    cluster.produce(2, shards(0, 1, 2), [0, 0, 0], job(1));
+    cluster.remove(job(1));
+    cluster.depend("any", 1, 2);
+
+    expect(cluster.inputs()).toHaveLength(3);
+  });
+});
+
+describe.each([
+  ["job", BUILD, [1], ["build"]],
+  ["array", shards(), [0, 1, 0], ["build/0", "build/1", "build/2"]],
+])("the files of a failed %s", (_kind, spec, exitCodes, files) => {
+  function alarm(): Cluster {
+    const cluster = new Cluster();
+    cluster.produce(1, spec, exitCodes);
+    cluster.depend("failure", 1);
+    return cluster;
+  }
+
+  test("are passed while they can be read, and left out while their node is silent", () => {
+    expect(alarm().inputs()).toEqual(files);
+    expect(alarm().inputs([node(1)])).toEqual([]);
+  });
+
+  test.each([false, true])("are left out when no copy is left (trimmed: %p)", (isTrimmed) => {
+    const cluster = alarm();
+    cluster.loseData(isTrimmed);
+
+    expect(cluster.inputs()).toEqual([]);
+    expect(cluster.recomputed()).toEqual([]);
+  });
+});
+
+describe("after a restore", () => {
+  test("a job waits for a dependency that runs again, and causes no second run", () => {
+    const saved = new Cluster();
+    saved.produce(1, BUILD);
+    saved.depend("any", 1);
+
+    const cluster = saved.restored();
+
+    expect(cluster.inputs()).toStartWith("unavailable");
+    expect(cluster.recomputed()).toEqual([]);
+  });
+
+  test("lost files that the restore did not repeat are computed again", () => {
+    const saved = new Cluster();
+    saved.produce(1, shards(), [0, 0, 0]);
+    saved.depend("success", 1);
+
+    expect(saved.restored().recomputed()).toEqual([job(1)]);
+  });
+
+  test("a job whose own dependency was deleted is not repeated", () => {
+    const saved = new Cluster(STORE_LEVEL);
+    saved.produce(1, BUILD);
+    saved.produce(2, { ...BUILD, after: [{ job: job(1), when: "success" }] });
+    saved.remove(job(1));
+    saved.depend("success", 2);
+
+    expect(saved.restored().job(2).state).toBe("completed");
+  });
+});
