@@ -1,6 +1,7 @@
 import type { ArgsDef } from "citty";
 import { plainSpec } from "../../engine/documents/jobs/plain-spec.ts";
 import { placeholderIn } from "../../engine/model/job-fields/item-placeholders.ts";
+import { isPlainItem } from "../../engine/model/job-fields/item-rules.ts";
 import type { JobSpec } from "../../engine/model/job-spec.ts";
 import { command } from "../cli/command.ts";
 import type { Invocation } from "../cli/invocation.ts";
@@ -106,6 +107,12 @@ async function submit(invocation: Invocation, world: World): Promise<number> {
     world.err("nl: there are no items, so nothing was submitted\n");
     return 0;
   }
+  // The cluster does not see the items of a long list until their elements start.
+  const special = items.bytes
+    .toString()
+    .split("\0")
+    .find((item) => !isPlainItem(item));
+  if (special !== undefined) withFlags(specOf(words, { count: 1, items: [special] }));
   const uploads = new Uploads({ invocation, world });
   const wanted = withFlags(specOf(words, uploads.storeItems(items)));
   // Catch interrupts from here on: the array may exist before the response arrives.

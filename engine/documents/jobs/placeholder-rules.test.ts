@@ -1,12 +1,15 @@
 import { expect, test } from "bun:test";
-import { withItem } from "../../model/job-fields/item-placeholders.ts";
+import { bytesWithItem, withItem } from "../../model/job-fields/item-placeholders.ts";
 import { plainSpec } from "./plain-spec.ts";
 import { validateSpec } from "./spec-rules.ts";
 
-const array = { count: 1, maxParallel: 0, items: ["a"], only: [], placeholders: true };
+const array = { count: 1, maxParallel: 0, only: [], placeholders: true };
 
-function errorOf(line: string): string {
-  const result = validateSpec({ ...plainSpec(line.split("|")), array });
+function errorOf(line: string, item = "a"): string {
+  const result = validateSpec({
+    ...plainSpec(line.split("|")),
+    array: { ...array, items: [item] },
+  });
   return result.ok ? "" : result.error.message;
 }
 
@@ -35,8 +38,53 @@ test.each([
   "awk|-f|script|{}",
   "grep|awk|{}",
   "grep|-E|a{2}|{}",
-])("accepts %s", (line) => {
-  expect(errorOf(line)).toBe("");
+  "python3|-u|train.py|-c|{}",
+  "python3|-m|tool|-c|{}",
+  "perl|-w|x.pl|-e|{}",
+  "flock|lock|wc|-c|{}",
+  "timeout|5|grep|awk|{}",
+  "grep|python|-c|{}",
+  "sh|-c|echo {#}",
+  "/opt/my tools/run|{}",
+])("accepts %s with any item", (line) => {
+  expect(errorOf(line, "$(a); 'b'")).toBe("");
+});
+
+test.each([
+  "timeout|60|ssh|host|echo|{}",
+  "nice|ssh|host|echo|{}",
+  "env|PAGER=/bin/cat|ssh|host|echo|{}",
+  "flock|/tmp/diff|ssh|host|echo|{}",
+  "ssh|-o|ProxyCommand=nc {} 22|host",
+  'env|LC_ALL=C|awk|BEGIN { print "{}" }',
+  "env|-i|-Secho {}",
+  'perl|-eprint "{}"',
+  "python3|-cprint('{}')",
+  "perl5.36.0|-e|print '{}'",
+  "node|-p|'{}'",
+  "php|-r|echo '{}';",
+  "psql|-c|select '{}'",
+  "watch|ls|{}",
+  "sed|s/a/{/}/|file",
+])("accepts only plain words in %s", (line) => {
+  expect(errorOf(line, "data/é-1.csv")).toBe("");
+  expect(errorOf(line, "a;b")).toContain('the item "a;b" would run as code');
+});
+
+test("limits the command with the item in it as Linux does", () => {
+  const item = "a".repeat(60_000);
+
+  expect(errorOf("echo|{}{}|{}", item)).toBe("");
+  expect(errorOf(`echo|${"{}".repeat(30_000)}`, item)).toContain("1800000000 bytes");
+  expect(errorOf(`echo${"|{}".repeat(35)}`, item)).toContain("Linux allows 2 MiB");
+});
+
+test("measures a command without building it", () => {
+  const command = ["é{}{.}", "{/}{//}{/.}", "{#}{x}"];
+
+  const built = withItem(command, "ü/a.b", 99).map((word) => Buffer.byteLength(word));
+
+  expect(bytesWithItem(command, "ü/a.b", 99)).toEqual(built);
 });
 
 test("rejects what GNU parallel would read differently", () => {

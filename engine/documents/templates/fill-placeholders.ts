@@ -1,7 +1,7 @@
 import { nearest } from "../../lib/nearest.ts";
+import { codeArguments } from "../../model/job-fields/code-readers.ts";
 import { SPEC_BYTES_MAX } from "../../model/job-spec.ts";
 import { type SpecError, specError } from "../jobs/spec-error.ts";
-import { codeArguments } from "./code-readers.ts";
 import type { Values } from "./parameter-values.ts";
 import { PLACE } from "./placeholder.ts";
 import { evaluatedBy, wayOut, withVariables } from "./script-placeholders.ts";
@@ -167,13 +167,10 @@ function codeAt({ entrypoint, command }: Readonly<Record<string, unknown>>): Cod
   // An empty entrypoint only removes that of the image.
   const fields = all[0]?.word === "" ? all.slice(1) : all;
   const words = fields.map(({ word }) => String(word));
-  // Reversed, so that the outermost program decides: `ssh host sh -c …` is not a local script.
   return new Map(
-    codeArguments(words)
-      .toReversed()
-      .map(({ index, reader, isScript }) => [
-        fields[index]?.field ?? "",
-        { program: words[reader] ?? "", isScript },
-      ]),
+    codeArguments(words).map(({ index, reader, isScript }) => [
+      fields[index]?.field ?? "",
+      { program: words[reader] ?? "", isScript },
+    ]),
   );
 }

@@ -1,5 +1,5 @@
 import { err, ok, type Result } from "../../lib/result.ts";
-import { codeArguments, programOf } from "./code-readers.ts";
+import { codeArguments, programOf } from "../../model/job-fields/code-readers.ts";
 import { PLACE, variableOf } from "./placeholder.ts";
 import { type Hazard, parametersIn, type ShellCommand, ShellScanner } from "./shell-scanner.ts";
 

@@ -1,6 +1,6 @@
 /**
- * Which arguments of a command line a program evaluates as code. The same table serves `command:`
- * lists and the commands of a shell line.
+ * Which arguments of a command line a program evaluates as code. The same table serves the items of
+ * arrays and the parameters of templates, in `command:` lists and in the commands of a shell line.
  */
 
 /** An argument that is evaluated. An index past the last word means standard input. */
@@ -24,34 +24,66 @@ type Reader = {
 };
 
 /** Bounds the work for a command line that consists of interpreter names. */
-const READERS_MAX = 64;
+const READERS_MAX = 16;
 
+/** Each argument is listed once, for its outermost reader: `ssh host sh -c …` is no local script. */
 export function codeArguments(words: readonly string[]): readonly CodeArgument[] {
-  const isWrapped = WRAPPERS.test(programOf(words[0] ?? ""));
-  const readers = words.flatMap((word, at) => {
-    const reader = READERS.find(({ name }) => name.test(programOf(word)));
-    if (reader === undefined) return [];
-    const isProgram = isWrapped || /^(?:--|-exec(?:dir)?)$/.test(words[at - 1] ?? "");
-    const counts = { anywhere: true, program: isProgram, builtin: false }[reader.position];
-    return at === 0 || counts ? [{ at, find: reader.find }] : [];
-  });
-  return readers.flatMap(({ at, find }, count) => {
-    if (count > READERS_MAX) return [];
-    const found = (count < READERS_MAX ? find : everyArgument)(words.slice(at + 1));
-    const keepsVariables = !CLEARS_ENVIRONMENT.test(words.slice(0, at).map(programOf).join(" "));
-    return found.map(({ index, isScript }) => ({
-      index: at + 1 + index,
-      reader: at,
-      isScript: isScript && keepsVariables,
-    }));
-  });
+  const programs = words.map(programOf);
+  const found = new Map<number, CodeArgument>();
+  for (const [count, { at, find }] of readersIn(words).entries()) {
+    const keepsVariables = !CLEARS_ENVIRONMENT.test(programs.slice(0, at).join(" "));
+    for (const one of (count < READERS_MAX ? find : everyArgument)(words.slice(at + 1))) {
+      const index = at + 1 + one.index;
+      if (found.has(index)) continue;
+      found.set(index, { index, reader: at, isScript: one.isScript && keepsVariables });
+    }
+  }
+  return [...found.values()];
 }
 
 export const programOf = (word: string): string => word.slice(word.lastIndexOf("/") + 1);
 
+type Occurrence = { readonly at: number; readonly find: Finder };
+
+/** At most one more than `READERS_MAX`. */
+function readersIn(words: readonly string[]): readonly Occurrence[] {
+  const isWrapped = WRAPPERS.test(programOf(words[0] ?? ""));
+  const readers: Occurrence[] = [];
+  for (const [at, word] of withoutData(words).entries()) {
+    const named = programOf(word);
+    const reader = READERS.find(({ name }) => name.test(named));
+    if (reader === undefined) continue;
+    const isProgram = isWrapped || /^(?:--|-exec(?:dir)?)$/.test(words[at - 1] ?? "");
+    const counts = { anywhere: true, program: isProgram, builtin: false }[reader.position];
+    if (at === 0 || counts) readers.push({ at, find: reader.find });
+    if (readers.length > READERS_MAX) break;
+  }
+  return readers;
+}
+
+/** Drops the arguments of a program that runs none of them, as in `timeout 5 grep awk FILE`. */
+function withoutData(words: readonly string[]): readonly string[] {
+  const at = words.findIndex(
+    (word, position) =>
+      !(WRAPPERS.test(programOf(word)) || (position > 0 && WRAPPER_ARGUMENT.test(word))),
+  );
+  const before = words[at - 1] ?? "";
+  const mayBeValue = before.startsWith("-") || TAKES_OPERAND.test(programOf(before));
+  const isData = !mayBeValue && RUNS_NOTHING.test(programOf(words[at] ?? ""));
+  return isData ? words.slice(0, at + 1) : words;
+}
+
+/** An option, a number or a variable between a wrapper and its program. */
+const WRAPPER_ARGUMENT = /^[-\d]|=/;
+
+/** Wrappers that take a file or a user before the program. */
+const TAKES_OPERAND = /^(?:flock|chroot|gosu|su-exec)$/;
+
+const RUNS_NOTHING = /^(?:[efz]?grep|echo|printf|cat|ls|cp|mv|wc|diff)$/;
+
 /** Programs that run their arguments as another command. */
 const WRAPPERS =
-  /^(?:env|exec|sudo|doas|gosu|su-exec|runuser|setpriv|chroot|unshare|nsenter|nice|ionice|chrt|taskset|nohup|setsid|stdbuf|time|timeout|flock|xargs|busybox|tini|dumb-init|sshpass|strace|docker|podman|kubectl|srun|mpirun|uv|conda|poetry)$/;
+  /^(?:env|exec|sudo|doas|gosu|su-exec|runuser|setpriv|chroot|unshare|nsenter|nice|ionice|chrt|taskset|nohup|setsid|stdbuf|time|timeout|flock|xargs|busybox|tini|dumb-init|sshpass|strace|docker|podman|kubectl|srun|mpirun|mpiexec|prlimit|numactl|systemd-run|xvfb-run|fakeroot|apptainer|singularity|uv|conda|mamba|micromamba|pipenv|poetry)$/;
 
 /** A shell behind one of these does not see the job's variables. */
 const CLEARS_ENVIRONMENT =
@@ -89,16 +121,26 @@ const optionValues =
 const shell: Finder = (args) => {
   const [first = args.length] = operandsOf(args, oneValue(/^[-+][a-z]*[oO]$|^--\w*-?file$/));
   const has = (flag: RegExp) => args.slice(0, first).some((word) => flag.test(word));
-  if (has(/^-[A-Za-z]*c[A-Za-z]*$/)) return [{ index: first, isScript: true }];
-  const readsInput = (args[first] ?? "/dev/stdin") === "/dev/stdin" || has(/^-[a-z]*s[a-z]*$/);
+  if (has(/^-(?=[A-Za-z]*$).*c/)) return [{ index: first, isScript: true }];
+  const readsInput = (args[first] ?? "/dev/stdin") === "/dev/stdin" || has(/^-(?=[a-z]*$).*s/);
   return readsInput ? standardInput(args) : [];
 };
 
 const commandOption = optionValues(/^-[a-z]*?c|^--(?:session-)?command\b/);
 
+/** A second operand starts a command, whose options are its own: `flock FILE wc -c`. */
+const commandAfterFile: Finder = (args) =>
+  commandOption(args.slice(0, operandsOf(args, oneValue(/^-[wEc]$/))[1]));
+
+const splitString: Finder = (args) => {
+  const [first = args.length] = operandsOf(args, oneValue(/^-[uC]$/));
+  const splits = args.slice(0, first).some((word) => /^-\w*S|^--split/.test(word));
+  return splits ? everyArgument(args) : [];
+};
+
 const switchUser: Finder = (args) => {
   if (args.includes("-u")) return [];
-  const isLogin = args.some((word) => /^-$|^-[a-z]*l[a-z]*$|^--login$/.test(word));
+  const isLogin = args.some((word) => /^-$|^-(?=[a-z]*$).*l|^--login$/.test(word));
   const found = commandOption(args).map(({ index }) => ({
     index,
     isScript: !isLogin && args[index]?.startsWith("-") !== true,
@@ -218,10 +260,9 @@ const READERS: readonly Reader[] = [
       .map(code),
   ),
   program(/^(?:ssh|autossh|rsh)$/, ssh),
-  program(/^(?:flock|script)$/, (args) =>
-    commandOption(args.slice(0, operandsOf(args, oneValue(/^-[wEc]$/))[1])),
-  ),
-  program(/^env$/, (args) => (/^-\w*S|^--split/.test(args[0] ?? "") ? everyArgument(args) : [])),
+  anywhere(/^flock$/, commandAfterFile),
+  program(/^script$/, commandAfterFile),
+  anywhere(/^env$/, splitString),
   program(/^sudo$/, onlyWith(/^-[A-Za-z]*[is]$|^--(?:login|shell)$/)),
   program(/^(?:watch|tmux|sg)$/, everyArgument),
   program(/^parallel$/, parallel),
