@@ -12,7 +12,6 @@ import type { Timers } from "../platform/timers.ts";
 import type { Attempt, SpecRecord } from "../state/cluster-state.ts";
 import type { AttemptReport, RegisterNode } from "../state/command.ts";
 import type { Fact } from "../state/fact.ts";
-import { taskSpec } from "../state/jobs/task-spec.ts";
 import type { ClusterFeed } from "./cluster-feed.ts";
 import { EarlyStarts } from "./early-starts.ts";
 import { HeartbeatSender } from "./heartbeat-sender.ts";
@@ -24,6 +23,7 @@ import { Registration } from "./registration.ts";
 import { ReportDelay } from "./report-delay.ts";
 import type { ExecutorSettings } from "./settings.ts";
 import { queueOrdersOf, slotTurns } from "./slot-turns.ts";
+import { taskRequest } from "./task-request.ts";
 import { TaskTable } from "./task-table.ts";
 import { wantedAttempts } from "./wanted-attempts.ts";
 
@@ -279,13 +279,8 @@ class RunningExecutor implements Executor {
     }
   }
 
-  #requestOf({ id: attemptId, jobId, fence }: Attempt): TaskRequest | null {
-    const { feed, clusterId, specOf } = this.#options;
-    const job = feed.view.jobs.get(jobId);
-    if (job === undefined) return null;
-    const spec = taskSpec(feed.view, job, specOf(job.spec));
-    const { principal, links } = job;
-    return { attemptId, fence, clusterId, principal, spec, array: links?.array ?? "" };
+  #requestOf(attempt: Attempt): TaskRequest | null {
+    return taskRequest(this.#options.feed.view, attempt, this.#options);
   }
 
   #startTask(attempt: Attempt): void {

@@ -1,7 +1,9 @@
 import { expect, test } from "bun:test";
+import { assert } from "../lib/assert.ts";
 import type { UnixMillis } from "../model/ids.ts";
 import { NOTHING_RAN } from "../model/run-facts.ts";
-import type { TaskStatus } from "../platform/task-host.ts";
+import type { TaskRequest, TaskStatus } from "../platform/task-host.ts";
+import { V1_LEVEL } from "../state/feature-level.ts";
 import { node, TestCluster } from "../state/testing/test-cluster.ts";
 import { decideForHost } from "./decide-for-host.ts";
 
@@ -21,6 +23,9 @@ const AGENT = {
   waitMillis: 0,
   queued: [],
 };
+
+const IDLE_WORKER = { nodeId: NODE, tasks: [], agent: AGENT };
+const TINY = { cpuMillis: 1, memoryBytes: 1, pids: 1 };
 
 const decideFor = (cluster: TestCluster, tasks: readonly TaskStatus[], now: UnixMillis) => {
   const { reports, ...orders } = decideForHost(
@@ -103,6 +108,61 @@ test("a task starts as it does on a server, and its result is kept", () => {
   const { starts } = decideForHost(beat, cluster.state, cluster.now);
 
   expect(starts.map(({ spec }) => spec.artifacts)).toEqual([["a.txt", "n.json"]]);
+});
+
+/** The start of the only element of an array that no server has validated. */
+function elementStart(command: readonly string[], item: string): TaskRequest | undefined {
+  const cluster = new TestCluster({ nodes: 1, featureLevel: V1_LEVEL });
+  const array = { count: 1, maxParallel: 0, items: [item], only: [], placeholders: true };
+  cluster.submit(1, { command, array });
+  const element = cluster.state.element(cluster.job(1).id, 0);
+  assert(element !== undefined, "the array has created its element");
+  const first = { number: 1, nodeId: NODE, cause: "first", grownMemoryBytes: undefined } as const;
+  cluster.change({ kind: "assign-attempts", assignments: [{ ...first, jobId: element.id }] });
+  return decideForHost(IDLE_WORKER, cluster.state, cluster.now).starts[0];
+}
+
+test("an element whose command is too long with its item fails with the cause", () => {
+  const start = elementStart(["true", "{}".repeat(100)], "a".repeat(60_000));
+
+  expect(start?.missing).toContain("an argument has 6000000 bytes");
+  expect(start?.spec.command).toEqual(["false"]);
+});
+
+test("an element fails if its item would run as code", () => {
+  const command = ["nice", "ssh", "host", "echo", "{}"];
+
+  expect(elementStart(command, "$(id)")?.missing).toContain("would run as code");
+  expect(elementStart(command, "id")?.spec.command.at(-1)).toBe("id");
+});
+
+test("an exception while a task is built fails only that attempt", () => {
+  const cluster = new TestCluster({ nodes: 1 });
+  for (const number of [1, 2]) cluster.submit(number);
+  for (const number of [1, 2]) cluster.assign(number);
+  Object.assign(cluster.job(1), { scheduled: { schedule: "s", at: 0, timezone: "No/Zone" } });
+
+  const { starts } = decideForHost(IDLE_WORKER, cluster.state, cluster.now);
+
+  expect(starts.map(({ missing }) => missing)).toEqual([
+    expect.stringContaining("cannot build the task: RangeError"),
+    undefined,
+  ]);
+});
+
+test("large starts are spread over several responses", () => {
+  const cluster = new TestCluster({ nodes: 1 });
+  for (let number = 1; number <= 200; number++) {
+    cluster.submit(number, { env: { A: "a".repeat(120_000) }, resources: TINY });
+    cluster.assign(number);
+  }
+
+  const first = decideForHost(IDLE_WORKER, cluster.state, cluster.now).starts;
+  const tasks = first.map((_, at) => held(cluster, at + 1));
+  const second = decideForHost({ ...IDLE_WORKER, tasks }, cluster.state, cluster.now).starts;
+
+  expect(first.length * 120_000).toBeWithin(1, 5 * 1024 * 1024);
+  expect(second[0]?.attemptId).toBe(cluster.newest(first.length + 1).id);
 });
 
 test("a drain ends at its deadline, even without an agent", () => {

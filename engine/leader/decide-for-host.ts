@@ -5,21 +5,26 @@ import {
   type WantedAttempt,
 } from "../executor/reconcile.ts";
 import { queueOrdersOf } from "../executor/slot-turns.ts";
+import { taskRequest } from "../executor/task-request.ts";
 import { wantedAttempts } from "../executor/wanted-attempts.ts";
 import type { AttemptId, UnixMillis } from "../model/ids.ts";
+import { stringSizes } from "../model/job-fields/program-size.ts";
 import type { HostBeat, HostOrders } from "../platform/host-link.ts";
 import type { TaskRequest, TaskStop } from "../platform/task-host.ts";
 import type { ClusterView } from "../state/cluster-state.ts";
 import type { AttemptReport } from "../state/command.ts";
 import { isQueued } from "../state/jobs/attempts/assigned-ahead.ts";
 import { specOf } from "../state/jobs/spec-of.ts";
-import { taskSpec } from "../state/jobs/task-spec.ts";
+import { SECRET } from "../state/secrets/secret.ts";
 
 export type Decided = Pick<HostOrders, "stops" | "declines" | "settled" | "queues"> & {
   readonly starts: readonly TaskRequest[];
   /** Reports that the log does not show yet. */
   readonly reports: readonly AttemptReport[];
 };
+
+/** A worker node rejects a response of 16 MiB, and with it the renewal of its lease. */
+const STARTS_BYTES_MAX = 4 * 1024 * 1024;
 
 const NOTHING: Pick<ReconcileInput, "starting" | "givenUp" | "waiting"> = {
   waiting: new Set(),
@@ -58,20 +63,30 @@ export function decideForHost(
     takesWork && attempt.state === "assigned" && !isCancelling && !attempt.isRecalled;
   const kept = new Set(agent?.queued);
   const isKept = ({ attempt }: WantedAttempt): boolean => isQueued(attempt) && kept.has(attempt.id);
-  const starts = missing
-    .filter((one) => mayStart(one) && !isKept(one))
-    .flatMap((one) => requestOf(view, one));
+  const due = missing.filter((one) => mayStart(one) && !isKept(one));
+  const starts = firstRequests(view, due);
   const declines = missing.filter((one) => !mayStart(one)).map(({ attempt }) => declineOf(attempt));
   return { starts, stops, declines, settled, queues: queueOrdersOf(view, nodeId), reports };
 }
 
-function requestOf(view: ClusterView, { attempt }: WantedAttempt): readonly TaskRequest[] {
-  const job = view.jobs.get(attempt.jobId);
-  if (job === undefined) return [];
-  const { id: attemptId, fence } = attempt;
-  const { clusterId } = view;
-  const spec = taskSpec(view, job, specOf(job.spec));
-  return [
-    { attemptId, fence, clusterId, principal: job.principal, spec, array: job.links?.array ?? "" },
-  ];
+/** As many requests as fit into one response, and at least one. The next heartbeat gets more. */
+function firstRequests(view: ClusterView, due: readonly WantedAttempt[]): readonly TaskRequest[] {
+  const requests: TaskRequest[] = [];
+  let bytes = 0;
+  for (const { attempt } of due) {
+    if (bytes >= STARTS_BYTES_MAX) break;
+    const request = taskRequest(view, attempt, { clusterId: view.clusterId, specOf });
+    if (request === null) continue;
+    requests.push(request);
+    bytes += (view.jobs.get(attempt.jobId)?.spec.bytes.length ?? 0) + addedBytes(view, request);
+  }
+  return requests;
+}
+
+/** An upper bound of what a start has beyond the stored spec: its item and its secrets. */
+function addedBytes(view: ClusterView, { spec }: TaskRequest): number {
+  const secrets = spec.secrets.map(
+    ({ name }) => view.records(SECRET).get(name)?.sealed.length ?? 0,
+  );
+  return [...stringSizes(spec), ...secrets].reduce((sum, bytes) => sum + bytes, 0);
 }

@@ -6,10 +6,10 @@ import type { EndedJob } from "../model/notifications/notification-subject.ts";
 import type { FailedElement, Message, ReportedJob } from "../platform/notifier.ts";
 import { mayStillUse } from "../state/access/owner-rights.ts";
 import type { ClusterView, Job } from "../state/cluster-state.ts";
+import { itemOf } from "../state/flows/element-id.ts";
 import { flowById } from "../state/flows/flow.ts";
 import { flowState } from "../state/flows/flow-state.ts";
 import { specOf } from "../state/jobs/spec-of.ts";
-import { taskSpec } from "../state/jobs/task-spec.ts";
 import type { NotificationContent } from "../state/notifications/notification.ts";
 import { SECRET } from "../state/secrets/secret.ts";
 
@@ -73,7 +73,7 @@ function failedElements(view: ClusterView, array: Job, budget: Budget): readonly
     const element = view.element(array.id, index);
     if (element?.state !== "failed") continue;
     const { id, reason, run, spec } = element;
-    const item = taskSpec(view, element, specOf(spec)).env["NL_ARRAY_ITEM"];
+    const item = itemOf(element, specOf(spec).array);
     found.push({
       id,
       index,

@@ -118,3 +118,23 @@ export interface TaskHost {
   /** Disconnects; the tasks keep running. */
   stop(): void;
 }
+
+/**
+ * A request that the task host records as not started, with the cause. It has nothing to fetch or
+ * decrypt, and none of the fields that can outgrow a message.
+ */
+export function failingRequest(request: TaskRequest, cause: string): TaskRequest {
+  const { attemptId, fence, clusterId, principal } = request;
+  const spec = { ...request.spec, ...NOTHING_TO_RUN };
+  return { attemptId, fence, clusterId, principal, spec, missing: cause };
+}
+
+const NOTHING_TO_RUN = {
+  command: ["false"],
+  entrypoint: [],
+  env: {},
+  array: null,
+  after: [],
+  upload: "",
+  secrets: [],
+} as const;

@@ -1,5 +1,6 @@
 import { localDate, localTime } from "../../lib/local-time.ts";
 import { withItem } from "../../model/job-fields/item-placeholders.ts";
+import { itemCodeError, itemSizeError } from "../../model/job-fields/item-rules.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { isRestricted, restricted } from "../../model/restricted.ts";
 import { ownerRights } from "../access/owner-rights.ts";
@@ -10,7 +11,18 @@ import { stateBeforeFinally } from "../flows/flow-state.ts";
 import { withUnitVariables } from "../resources/unit-variables.ts";
 import { SCHEDULE } from "../schedules/schedule.ts";
 
-/** The spec that a task starts with: the job's spec, limited to its owner's current rights. */
+/** Why the item of an element must not be put into its command, or null. */
+export function elementError(job: Job, spec: JobSpec): string | null {
+  const item = spec.array?.placeholders ? itemOf(job, spec.array) : undefined;
+  if (item === undefined) return null;
+  const error = itemSizeError(spec, item, job.links?.index ?? 0) ?? itemCodeError(spec, item);
+  return error === null ? null : `the command ${error.message}; ${error.hint}`;
+}
+
+/**
+ * The spec that a task starts with: the job's spec, limited to its owner's current rights. Check
+ * `elementError` first.
+ */
 export function taskSpec(view: ClusterView, job: Job, spec: JobSpec): JobSpec {
   const keepsRights = isRestricted(spec) || hasAdminRights(view, job);
   const allowed = withUnitVariables(view, job, fenced(keepsRights ? spec : restricted(spec)));

@@ -14,7 +14,6 @@ import type {
 import {
   type SessionEvents,
   StartInTurn,
-  StartTaskRequest,
   type TaskHostHelloResponse,
   TaskHostService,
   TaskHostClient as WireClient,
@@ -60,6 +59,7 @@ import {
 import { hello, watchDrivers } from "./hello.ts";
 import { SESSION_START_BYTES_MAX, SessionCalls } from "./session-calls.ts";
 import { spawnTaskHost } from "./spawn-task-host.ts";
+import { startMessage } from "./start-message.ts";
 
 export type TaskHostClientOptions = {
   /** The host's directory. The host creates it if necessary. */
@@ -149,10 +149,9 @@ export class TaskHostClient
     done: Done<void, TaskHostError>,
     secrets?: readonly TaskSecret[],
   ): void {
-    const message = encodeRequest(request, secrets);
-    const bytes = asBuffer(StartTaskRequest.encode(message).finish());
+    const { message, bytes } = startMessage(request, secrets);
     if (this.#session !== null && bytes.length <= SESSION_START_BYTES_MAX) {
-      this.#session.start(bytes, done);
+      this.#session.start(asBuffer(bytes), done);
       return;
     }
     this.#call(done, (wire, callback) =>
