@@ -8,7 +8,6 @@ import type { Clock } from "../platform/clock.ts";
 import type { Done } from "../platform/completion.ts";
 import type { TaskStatus } from "../platform/task-host.ts";
 import { assembleInputs, PermanentError } from "./assemble-inputs.ts";
-import { packFiles } from "./formats/files-pack.ts";
 import { excerptOf, packOutput } from "./formats/output-pack.ts";
 import { type BlobAccess, openPack } from "./open-pack.ts";
 import { receiveBlobs } from "./receive-blobs.ts";
@@ -111,8 +110,8 @@ export class NodeBlobStore implements BlobStore {
       const id = packBlob(Bun.CryptoHasher.hash("sha256", attemptId, "hex"));
       return [...blobs, { id, sizeBytes: 0, content: "files" }];
     }
-    const files = packFiles(attemptId, tasks.readArtifacts({ attemptId, path: "", list: false }));
-    return [...blobs, { ...(await bytes.write(files, "pack")), content: "files" }];
+    const files = await bytes.link(await tasks.packArtifacts(attemptId));
+    return [...blobs, { ...files, content: "files" }];
   }
 
   #isIntact(id: BlobId): Promise<boolean> {

@@ -21,6 +21,7 @@ export const NULL_TASK_HOST: Reaching = {
   read: nothingRanHere,
   readArtifacts: nothingRanHere,
   readFinishedOutput: nothingRanHere,
+  packArtifacts: () => Promise.reject(new Error("this node does not run jobs")),
   countArtifacts: async () => null,
   writeInput: async () => err("this node does not run jobs"),
   signalTask: async () => REFUSED,

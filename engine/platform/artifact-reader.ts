@@ -1,3 +1,4 @@
+import type { StoredBlob } from "../model/blobs/blob-sync.ts";
 import type { AttemptId } from "../model/ids.ts";
 import type { OutputChunk } from "./output-reader.ts";
 import type { TaskStatus } from "./task-host.ts";
@@ -28,12 +29,17 @@ export type ArtifactRequest = {
   readonly list: boolean;
 };
 
+/** A complete and synced blob outside the store. */
+export type BlobFile = StoredBlob & { readonly path: string };
+
 /** Reads what a task on this machine left, once it has ended. */
 export interface ArtifactReader {
   /** Throws when the attempt is unknown here, or its files were deleted. */
   readArtifacts(request: ArtifactRequest): AsyncIterable<ArtifactChunk>;
   /** Null if none were collected. */
   countArtifacts(attemptId: AttemptId): Promise<number | null>;
+  /** Moves the files into a pack, which the task keeps. They can still be read. May be repeated. */
+  packArtifacts(attemptId: AttemptId): Promise<BlobFile>;
   readFinishedOutput(task: TaskStatus): AsyncIterable<OutputChunk>;
 }
 

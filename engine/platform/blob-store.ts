@@ -5,6 +5,7 @@ import type { BlobSource, Manifest, ManifestAnswer } from "../model/blobs/manife
 import type { NlError } from "../model/error-code.ts";
 import type { AttemptId } from "../model/ids.ts";
 import type { JobSpec } from "../model/job-spec.ts";
+import type { BlobFile } from "./artifact-reader.ts";
 import type { Done } from "./completion.ts";
 import type { TaskStatus } from "./task-host.ts";
 
@@ -79,6 +80,8 @@ export interface BlobBytes extends Pick<BlobStore, "sizeOf" | "remove" | "excess
   read(range: BlobRange): Promise<BlobSlice | null>;
   /** Names the blob by its content. Throws if that is not `expected`, and stores nothing. */
   write(chunks: AsyncIterable<Uint8Array>, expected: BlobId | "tar" | "pack"): Promise<StoredBlob>;
+  /** Adds a file without copying it, if the disk allows that. The file stays, and must not change. */
+  link(file: BlobFile): Promise<StoredBlob>;
   page(cursor: string): Promise<BlobPage>;
 }
 

@@ -162,6 +162,10 @@ export class FakeTaskHost
 
   async *readArtifacts(): AsyncGenerator<never> {}
 
+  packArtifacts(): Promise<never> {
+    return Promise.reject(new Error("these tasks leave no files"));
+  }
+
   async countArtifacts(attemptId: AttemptId): Promise<number | null> {
     return this.#tasks.get(attemptId)?.leavesFiles ? 0 : null;
   }

@@ -1,5 +1,5 @@
 import { type ArtifactChunk, isWithin } from "../../platform/artifact-reader.ts";
-import { type PackReader, writePack } from "./pack.ts";
+import { type PackReader, packTrailer, writePack } from "./pack.ts";
 
 /** The artifacts of one attempt: the contents of its files, and an index that describes them. */
 
@@ -34,6 +34,10 @@ export function packFiles(
   }
   return writePack(content(), (): Index => ({ owner, files }));
 }
+
+/** What follows the contents of the files in the pack that `packFiles` gives. */
+export const filesTrailer = (owner: string, files: readonly PackedFile[]): Buffer =>
+  packTrailer({ owner, files } satisfies Index);
 
 export const packedFiles = async (pack: PackReader): Promise<readonly PackedFile[]> =>
   (await pack.index<Index>()).index.files;

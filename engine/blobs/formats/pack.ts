@@ -7,7 +7,7 @@ import { crc32c } from "../../lib/crc32c.ts";
  * be read and checked without hashing all of it.
  */
 
-const BLOCK_BYTES = 64 * 1024;
+export const BLOCK_BYTES = 64 * 1024;
 const CHECK_BYTES = 4;
 const STORED_BLOCK_BYTES = BLOCK_BYTES + CHECK_BYTES;
 const BLOCKS_PER_READ = 16;
@@ -47,10 +47,32 @@ export async function* writePack(
     }
   }
   for await (const bytes of content) yield* cut(bytes);
-  const json = Buffer.from(JSON.stringify(index()));
-  yield* cut(Buffer.concat([json, uint32(json.length)]));
+  yield* cut(packTrailer(index()));
   if (filled > 0) yield endBlock();
 }
+
+/** What follows the content. */
+export function packTrailer(index: unknown): Buffer {
+  const json = Buffer.from(JSON.stringify(index));
+  return Buffer.concat([json, uint32(json.length)]);
+}
+
+/** The stored form of whole blocks. Only the last block of a pack may be short. */
+export function withChecksums(bytes: Buffer): Buffer {
+  const stored: Buffer[] = [];
+  for (let offset = 0; offset < bytes.length; offset += BLOCK_BYTES) {
+    const block = bytes.subarray(offset, offset + BLOCK_BYTES);
+    stored.push(block, uint32(crc32c(0, block)));
+  }
+  return Buffer.concat(stored);
+}
+
+/** Where the start of a block, or the end of the pack, is stored. */
+export const storedOffset = (offset: number): number =>
+  offset + CHECK_BYTES * Math.ceil(offset / BLOCK_BYTES);
+
+export const areBlocksIntact = (stored: Uint8Array): boolean =>
+  blocksOf(stored).every(isBlockIntact);
 
 /** Reads one pack. Throws if it is damaged. */
 export class PackReader {
@@ -100,7 +122,7 @@ export class PackReader {
     const from = block * STORED_BLOCK_BYTES;
     const length = Math.min(BLOCKS_PER_READ * STORED_BLOCK_BYTES, this.#source.sizeBytes - from);
     const isIntact = (stored: Uint8Array): boolean =>
-      stored.length === length && blocksOf(stored).every(isBlockIntact);
+      stored.length === length && areBlocksIntact(stored);
     const stored = await this.#source.read(from, length, isIntact);
     const contents = blocksOf(stored).map((one) => one.subarray(0, -CHECK_BYTES));
     this.#window = { offset: block * BLOCK_BYTES, bytes: Buffer.concat(contents) };

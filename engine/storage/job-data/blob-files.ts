@@ -1,10 +1,11 @@
-import { mkdirSync, renameSync, rmSync, statSync } from "node:fs";
-import { open, readdir, rename, rm, stat } from "node:fs/promises";
+import { createReadStream, mkdirSync, renameSync, rmSync, statSync } from "node:fs";
+import { link, open, readdir, rename, rm, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { type BlobId, isBlobId, isUpload } from "../../model/blobs/blob-id.ts";
 import type { StoredBlob, StoreSpace } from "../../model/blobs/blob-sync.ts";
 import { bytesOnDisk } from "../../model/blobs/store-limits.ts";
 import { blobPath, STORE_DIRECTORY, UPLOADS_DIRECTORY } from "../../model/node/host-directories.ts";
+import type { BlobFile } from "../../platform/artifact-reader.ts";
 import type { BlobBytes, BlobPage, BlobRange, BlobSlice } from "../../platform/blob-store.ts";
 
 const SHARDS = 256;
@@ -124,6 +125,23 @@ export class BlobFiles implements BlobBytes {
       await rm(scratch, { force: true }).catch(() => undefined);
       throw error;
     }
+  }
+
+  async link({ path, id, sizeBytes }: BlobFile): Promise<StoredBlob> {
+    const [scratch, target] = [this.#scratchFile(), this.#path(id)];
+    const isNew = this.sizeOf(id) === null;
+    try {
+      await link(path, scratch);
+      await rename(scratch, join(this.#ensure(dirname(target)), id));
+    } catch {
+      // The store may be on another file system, or on one without hard links.
+      return await this.write(createReadStream(path), id);
+    } finally {
+      // Renaming a link to another link of the same file keeps both.
+      await rm(scratch, { force: true });
+    }
+    if (isNew) this.count(id, sizeBytes);
+    return { id, sizeBytes };
   }
 
   /** One directory per page, skipping empty ones. */

@@ -1,4 +1,8 @@
+import { existsSync } from "node:fs";
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
 import type { ArtifactChunk } from "../../platform/artifact-reader.ts";
+import { isTrimmed } from "../output/trim-output.ts";
 
 /** The index next to a task's output: which files are artifacts, and their original names. */
 export const ARTIFACTS_INDEX = "artifacts.json";
@@ -6,5 +10,30 @@ export const ARTIFACTS_INDEX = "artifacts.json";
 /** Links and directories. They have an index of their own, which earlier versions do not read. */
 export const ENTRIES_INDEX = "entries.json";
 
+/** The pack into which the agent moves the files. */
+export const ARTIFACTS_PACK = "artifacts.pack";
+
 /** `file` is the name under which a regular file is stored. */
 export type ArtifactFile = Omit<ArtifactChunk, "offset" | "data"> & { readonly file: string };
+
+/** `position` is that of its first byte in the content of the pack. */
+export type IndexedFile = ArtifactFile & { readonly position: number };
+
+/** The artifacts of an output directory, ordered by name. Throws if they have been deleted. */
+export async function readIndex(directory: string): Promise<readonly IndexedFile[]> {
+  if (!existsSync(join(directory, ARTIFACTS_INDEX))) {
+    const isDeleted = isTrimmed(directory);
+    throw new Error(
+      isDeleted ? "they were deleted to free disk space on this node" : "none were saved",
+    );
+  }
+  const indexes = [ARTIFACTS_INDEX, ENTRIES_INDEX].map((name) => join(directory, name));
+  const texts = await Promise.all(indexes.filter(existsSync).map((path) => readFile(path, "utf8")));
+  const files: ArtifactFile[] = texts.flatMap((text) => JSON.parse(text));
+  files.sort((one, other) => (one.path < other.path ? -1 : 1));
+  let end = 0;
+  return files.map((file) => {
+    end += file.sizeBytes;
+    return { ...file, position: end - file.sizeBytes };
+  });
+}

@@ -14,6 +14,7 @@ import type {
   ArtifactChunk,
   ArtifactReader,
   ArtifactRequest,
+  BlobFile,
 } from "../../platform/artifact-reader.ts";
 import type { Done } from "../../platform/completion.ts";
 import type { InputChunk, InputTaken, InputWriter } from "../../platform/input-writer.ts";
@@ -32,6 +33,7 @@ import type {
   Turn,
 } from "../../platform/task-host.ts";
 import type { TaskSignaller } from "../../platform/task-signaller.ts";
+import { packArtifacts } from "../artifacts/pack-artifacts.ts";
 import { countArtifacts, readArtifacts } from "../artifacts/read-artifacts.ts";
 import { TaskOutput } from "../output/task-output.ts";
 import { lockDirectory } from "../server/host-lock.ts";
@@ -148,11 +150,13 @@ export class TaskHosts
     yield* (this.#holderOf(request.attemptId) ?? this.#own).read(request);
   }
 
-  /** Reads directly from disk, because the files of a finished task no longer change. */
+  /** Reads directly from disk, because its host no longer touches the files of a finished task. */
   async *readArtifacts({ attemptId, ...wanted }: ArtifactRequest): AsyncGenerator<ArtifactChunk> {
-    const directory = this.#outputOf(attemptId);
-    if (directory === undefined) throw new Error("this node has no files of that attempt");
-    yield* readArtifacts(directory, wanted);
+    yield* readArtifacts(this.#requireOutput(attemptId), wanted);
+  }
+
+  async packArtifacts(attemptId: AttemptId): Promise<BlobFile> {
+    return packArtifacts(this.#requireOutput(attemptId), attemptId);
   }
 
   async countArtifacts(attemptId: AttemptId): Promise<number | null> {
@@ -172,6 +176,12 @@ export class TaskHosts
     output.find(offset);
     const { signal } = new AbortController();
     yield* output.read({ offset: 0, tailBytes: 0, follow: false, holds: false, signal });
+  }
+
+  #requireOutput(attemptId: AttemptId): string {
+    const directory = this.#outputOf(attemptId);
+    if (directory === undefined) throw new Error("this node has no files of that attempt");
+    return directory;
   }
 
   /** Undefined for an attempt that left nothing. Hosts of other versions get no new attempts. */

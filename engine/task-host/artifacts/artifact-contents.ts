@@ -1,0 +1,78 @@
+import { constants, type FileHandle, open } from "node:fs/promises";
+import { join } from "node:path";
+import { PackReader } from "../../blobs/formats/pack.ts";
+import { ARTIFACTS_PACK, type IndexedFile } from "./artifact-index.ts";
+
+/**
+ * Reads the artifacts of one output directory before, while and after `packArtifacts` moves them:
+ * whatever is missing at the end of a file is in the pack.
+ */
+export class ArtifactContents implements AsyncDisposable {
+  readonly #directory: string;
+  #handle: FileHandle | null;
+  #pack: PackReader | null = null;
+
+  private constructor(directory: string, handle: FileHandle | null) {
+    this.#directory = directory;
+    this.#handle = handle;
+  }
+
+  /** Opens the pack in advance, so that a slow reader can finish after the task is removed. */
+  static async open(directory: string): Promise<ArtifactContents> {
+    const opening = open(join(directory, ARTIFACTS_PACK), constants.O_CREAT, 0o600);
+    return new ArtifactContents(directory, await opening.catch(() => null));
+  }
+
+  /** Throws if the bytes are in neither the file nor the pack. */
+  async read(artifact: IndexedFile, offset: number, length: number): Promise<Buffer> {
+    const left = await readLeft(join(this.#directory, artifact.file), offset, length);
+    if (left.length === length) return left;
+    try {
+      const pack = await this.#openPack();
+      const moved = await pack.read(artifact.position + offset + left.length, length - left.length);
+      return Buffer.concat([left, moved]);
+    } catch (error) {
+      throw new Error(`${artifact.path} is truncated`, { cause: error });
+    }
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#handle?.close();
+  }
+
+  /** The pack has its final size before any file is shortened. */
+  async #openPack(): Promise<PackReader> {
+    this.#handle ??= await open(join(this.#directory, ARTIFACTS_PACK), "r");
+    this.#pack ??= await packReader(this.#handle);
+    return this.#pack;
+  }
+}
+
+async function packReader(handle: FileHandle): Promise<PackReader> {
+  return new PackReader({
+    sizeBytes: (await handle.stat()).size,
+    async read(offset, length, isIntact) {
+      const bytes = await readAt(handle, offset, length);
+      if (!isIntact(bytes)) throw new Error("the pack is damaged");
+      return bytes;
+    },
+  });
+}
+
+export async function readAt(handle: FileHandle, offset: number, length: number): Promise<Buffer> {
+  const { buffer, bytesRead } = await handle.read(Buffer.allocUnsafe(length), 0, length, offset);
+  return buffer.subarray(0, bytesRead);
+}
+
+/** The part of the range that is still in the file. */
+async function readLeft(path: string, offset: number, length: number): Promise<Buffer> {
+  await using handle = await open(path, "r").catch((error: NodeJS.ErrnoException) => {
+    if (error.code === "ENOENT") return null;
+    throw error;
+  });
+  if (handle === null) return Buffer.alloc(0);
+  const bytes = await readAt(handle, offset, length);
+  // A read that races with a truncation may return zeros for the part that is cut off.
+  const { size } = await handle.stat();
+  return bytes.subarray(0, Math.max(0, size - offset));
+}

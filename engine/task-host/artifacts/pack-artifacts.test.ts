@@ -1,0 +1,143 @@
+import { afterEach, beforeEach, expect, mock, spyOn, test } from "bun:test";
+import { randomBytes } from "node:crypto";
+import {
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  truncateSync,
+  writeFileSync,
+} from "node:fs";
+import { type FileHandle, open } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { packFiles } from "../../blobs/formats/files-pack.ts";
+import { hashOf } from "../../model/blobs/blob-id.ts";
+import { ARTIFACTS_INDEX } from "./artifact-index.ts";
+import { packArtifacts, STEP_BYTES } from "./pack-artifacts.ts";
+import { readArtifacts } from "./read-artifacts.ts";
+
+const ALL = { path: "", list: false };
+const RANDOM = randomBytes(3 * STEP_BYTES);
+const MIXED = [10, 0, 2 * STEP_BYTES + 70_001, 5, STEP_BYTES];
+
+let directory = "";
+beforeEach(() => {
+  directory = mkdtempSync(join(tmpdir(), "nl-pack-"));
+});
+afterEach(() => {
+  mock.restore();
+  rmSync(directory, { recursive: true, force: true });
+});
+
+const hash = (chunks: readonly Uint8Array[]): string =>
+  Bun.CryptoHasher.hash("sha256", Buffer.concat(chunks), "hex");
+
+/** Returns the hashes of the contents, and of the pack that a stream of the same files gives. */
+async function leave(sizes: readonly number[]) {
+  const contents = sizes.map((size, i) => RANDOM.subarray(i, i + size));
+  const index = contents.map((content, i) => {
+    writeFileSync(join(directory, `artifact-${i}`), content);
+    return { path: `f${i}`, executable: false, file: `artifact-${i}`, sizeBytes: content.length };
+  });
+  writeFileSync(join(directory, ARTIFACTS_INDEX), JSON.stringify(index));
+  const streamed = await Array.fromAsync(packFiles("a.1", readArtifacts(directory, ALL)));
+  return { contents: hash(contents), pack: hash(streamed) };
+}
+
+const read = async (): Promise<string> =>
+  hash((await Array.fromAsync(readArtifacts(directory, ALL))).map(({ data }) => data));
+
+const usedBytes = (): number =>
+  readdirSync(directory).reduce(
+    (sum, name) => sum + statSync(join(directory, name)).blocks * 512,
+    0,
+  );
+
+/** Runs `action` instead of each sync, when a step is on the disk twice. */
+async function onSync(action: (pack: FileHandle) => Promise<void>): Promise<void> {
+  await using handle = await open(directory, "r");
+  const prototype: FileHandle = Object.getPrototypeOf(handle);
+  spyOn(prototype, "datasync").mockImplementation(function (this: FileHandle) {
+    return action(this);
+  });
+}
+
+test.each([[MIXED], [[0]], [[1]], [[STEP_BYTES]], [[STEP_BYTES - 1, 2]]])(
+  "files of %j bytes give the same pack as a stream, every time",
+  async (sizes) => {
+    const expected = await leave(sizes);
+
+    const first = await packArtifacts(directory, "a.1");
+    const second = await packArtifacts(directory, "a.1");
+
+    expect(second).toEqual(first);
+    expect(hashOf(first.id)).toBe(expected.pack);
+    expect(hash([readFileSync(first.path)])).toBe(expected.pack);
+    expect(statSync(first.path).size).toBe(first.sizeBytes);
+    expect(await read()).toBe(expected.contents);
+  },
+);
+
+test("one large file needs the space of one step, and can be read at each", async () => {
+  const { contents } = await leave([3 * STEP_BYTES]);
+  const before = usedBytes();
+  const steps: { readonly extraBytes: number; readonly contents: string }[] = [];
+  await onSync(
+    async () => void steps.push({ extraBytes: usedBytes() - before, contents: await read() }),
+  );
+
+  await packArtifacts(directory, "a.1");
+
+  expect(steps.map((step) => step.contents)).toEqual(Array(4).fill(contents));
+  expect(Math.max(...steps.map((step) => step.extraBytes))).toBeLessThan(1.5 * STEP_BYTES);
+  expect(usedBytes() - before).toBeLessThan(STEP_BYTES / 2);
+});
+
+test.each([0, 1, 2, 3])("nothing is lost if step %d does not reach the disk", async (failing) => {
+  const expected = await leave(MIXED);
+  let step = 0;
+  await onSync(async (pack) => {
+    if (step++ !== failing) return;
+    await pack.write(Buffer.alloc(100), 0, 100, (3 - failing) * STEP_BYTES + 2_000);
+    throw new Error("no space left on device");
+  });
+
+  await expect(packArtifacts(directory, "a.1")).rejects.toThrow("no space");
+
+  expect(await read()).toBe(expected.contents);
+  expect(hashOf((await packArtifacts(directory, "a.1")).id)).toBe(expected.pack);
+});
+
+test("a file that a crash has brought back changes nothing", async () => {
+  const expected = await leave(MIXED);
+  const large = readFileSync(join(directory, "artifact-2"));
+  await packArtifacts(directory, "a.1");
+
+  writeFileSync(join(directory, "artifact-2"), large);
+
+  expect(hashOf((await packArtifacts(directory, "a.1")).id)).toBe(expected.pack);
+  expect(await read()).toBe(expected.contents);
+});
+
+test("a reader that has begun finishes after the files are packed and removed", async () => {
+  const { contents } = await leave(MIXED);
+  const chunks: Uint8Array[] = [];
+
+  for await (const { data } of readArtifacts(directory, ALL)) {
+    if (chunks.push(data) !== 3) continue;
+    await packArtifacts(directory, "a.1");
+    rmSync(directory, { recursive: true });
+  }
+
+  expect(hash(chunks)).toBe(contents);
+});
+
+test.each([0, 100, STEP_BYTES])("a file that was cut to %d bytes is not stored", async (size) => {
+  await leave([STEP_BYTES + 500]);
+  truncateSync(join(directory, "artifact-0"), size);
+
+  await expect(packArtifacts(directory, "a.1")).rejects.toThrow("truncated");
+  await expect(read()).rejects.toThrow("f0 is truncated");
+});

@@ -1,0 +1,102 @@
+import { statSync } from "node:fs";
+import { constants, type FileHandle, open, rm, truncate } from "node:fs/promises";
+import { join } from "node:path";
+import { filesTrailer } from "../../blobs/formats/files-pack.ts";
+import {
+  areBlocksIntact,
+  BLOCK_BYTES,
+  storedOffset,
+  withChecksums,
+} from "../../blobs/formats/pack.ts";
+import { packBlob } from "../../model/blobs/blob-id.ts";
+import type { BlobFile } from "../../platform/artifact-reader.ts";
+import { ArtifactContents, readAt } from "./artifact-contents.ts";
+import { ARTIFACTS_PACK, type IndexedFile, readIndex } from "./artifact-index.ts";
+
+/** How much content is on the disk twice at a time. Each step costs one sync. */
+export const STEP_BYTES = 64 * BLOCK_BYTES;
+
+/** A range of one file. */
+type Part = { readonly artifact: IndexedFile; readonly from: number; readonly to: number };
+
+/**
+ * Moves the artifacts of an output directory into one pack in that directory (ADR-0043). The pack is
+ * a sparse file that is written from its end, so that each synced step can be cut off the end of the
+ * files. Their lengths are the only record of progress. After an error or a crash, call it again.
+ */
+export async function packArtifacts(directory: string, owner: string): Promise<BlobFile> {
+  const artifacts = await readIndex(directory);
+  const contentBytes = artifacts.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+  const trailer = filesTrailer(
+    owner,
+    artifacts.map(({ file: _name, ...packed }) => packed),
+  );
+  const path = join(directory, ARTIFACTS_PACK);
+  await using pack = await open(path, constants.O_RDWR | constants.O_CREAT, 0o600);
+  await using parent = await open(directory, "r");
+  await parent.sync();
+  await using contents = await ArtifactContents.open(directory);
+  const lastStart = contentBytes - (contentBytes % STEP_BYTES);
+  for (let start = lastStart; start >= 0; start -= STEP_BYTES) {
+    const parts = partsOfStep(artifacts, start);
+    if (isMoved(directory, parts)) continue;
+    const bytes: Buffer[] = [];
+    for (const { artifact, from, to } of parts) {
+      bytes.push(await contents.read(artifact, from, to - from));
+    }
+    if (start === lastStart) bytes.push(trailer);
+    await writeAt(pack, storedOffset(start), withChecksums(Buffer.concat(bytes)));
+    await pack.datasync();
+    for (const part of parts.toReversed()) await cutOff(directory, part);
+  }
+  const sizeBytes = storedOffset(contentBytes + trailer.length);
+  return { id: packBlob(await verifiedHash(pack, sizeBytes)), sizeBytes, path };
+}
+
+function partsOfStep(artifacts: readonly IndexedFile[], start: number): readonly Part[] {
+  return artifacts.flatMap((artifact) => {
+    const from = Math.max(0, start - artifact.position);
+    const to = Math.min(artifact.sizeBytes, start + STEP_BYTES - artifact.position);
+    return from < to ? { artifact, from, to } : [];
+  });
+}
+
+/** The first part of a step is cut off last. */
+function isMoved(directory: string, [first]: readonly Part[]): boolean {
+  if (first === undefined) return false;
+  const size = statSync(join(directory, first.artifact.file), { throwIfNoEntry: false })?.size ?? 0;
+  return size < first.artifact.sizeBytes && size <= keptBytes(first);
+}
+
+/** Whole blocks: a file system zeroes the rest of a partial one, perhaps before a crash undoes the cut. */
+const keptBytes = ({ from }: Part): number => Math.ceil(from / BLOCK_BYTES) * BLOCK_BYTES;
+
+async function cutOff(directory: string, part: Part): Promise<void> {
+  const path = join(directory, part.artifact.file);
+  const length = keptBytes(part);
+  if (length === 0) return rm(path, { force: true });
+  if (length >= part.artifact.sizeBytes) return;
+  // If nl is not root, another user may own the file. It is then removed as a whole, later.
+  await truncate(path, length).catch(() => undefined);
+}
+
+async function writeAt(handle: FileHandle, offset: number, bytes: Buffer): Promise<void> {
+  for (let done = 0; done < bytes.length; ) {
+    done += (await handle.write(bytes, done, bytes.length - done, offset + done)).bytesWritten;
+  }
+}
+
+/** A file that something else has shortened leaves a hole, which must not get a valid name. */
+async function verifiedHash(pack: FileHandle, sizeBytes: number): Promise<string> {
+  const hasher = new Bun.CryptoHasher("sha256");
+  const stepBytes = storedOffset(STEP_BYTES);
+  for (let offset = 0; offset < sizeBytes; offset += stepBytes) {
+    const length = Math.min(stepBytes, sizeBytes - offset);
+    const stored = await readAt(pack, offset, length);
+    if (stored.length < length || !areBlocksIntact(stored)) {
+      throw new Error("an artifact is truncated or damaged");
+    }
+    hasher.update(stored);
+  }
+  return hasher.digest("hex");
+}
