@@ -97,8 +97,9 @@ export interface BlobLink {
 export type StoredObject = { readonly url: string; readonly sizeBytes: number };
 
 /**
- * An S3-compatible service. Objects are named `s3://bucket/key`. Every method has a deadline, and
- * throws an error whose message contains no credentials.
+ * An S3-compatible service. Objects are named `s3://bucket/key`. Every method has a deadline, retries
+ * transient errors, and throws an error with the service's explanation and without credentials. A
+ * bucket that does not exist is an error.
  */
 export interface ObjectStorage {
   /** Null if there is no such object. */

@@ -2,6 +2,7 @@ import { resolve } from "node:path";
 import type { NodeConfig } from "../../../engine/model/node/node-config.ts";
 import {
   type BackupSettings,
+  isRegionName,
   type ObjectStoreAccess,
   parseObjectUrl,
 } from "../../../engine/model/node/object-store-settings.ts";
@@ -83,7 +84,7 @@ export function storeAccessOf(given: Invocation): ObjectStoreAccess {
     throw new UsageError(message, "for example https://s3.example.com:9000");
   }
   const region = given.text("store-region");
-  if (region !== null && !/^[\w-]{1,64}$/.test(region)) {
+  if (region !== null && !isRegionName(region)) {
     throw new UsageError("--store-region must be the name of a region", "for example eu-west-1");
   }
   const file = given.text("store-credentials");

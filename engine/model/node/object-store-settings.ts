@@ -25,8 +25,13 @@ const URL_LENGTH_MAX = 800;
 export const parseObjectUrl = (text: string): string | null =>
   text.length <= URL_LENGTH_MAX && OBJECT_URL.test(text) ? text.replace(/\/$/, "") : null;
 
+export const isRegionName = (text: string): boolean => /^[\w-]{1,64}$/.test(text);
+
 /** The last part of a URL. */
 export const objectName = (url: string): string => url.slice(url.lastIndexOf("/") + 1);
+
+/** A URL without its last part. */
+export const parentUrl = (url: string): string => url.slice(0, url.lastIndexOf("/"));
 
 export const dataDirectory = (location: string): string => `${location}/data`;
 export const backupDirectory = (location: string): string => `${location}/backups`;

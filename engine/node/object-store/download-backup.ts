@@ -5,6 +5,7 @@ import { type NlError, nlError } from "../../model/error-code.ts";
 import type { ObjectStoreAccess } from "../../model/node/object-store-settings.ts";
 import { findBackup } from "../../offline/stored-backups.ts";
 import type { Environment } from "../../storage/object-store/s3-options.ts";
+import { S3Error } from "../../storage/object-store/s3-requests.ts";
 import { S3Storage } from "../../storage/object-store/s3-storage.ts";
 
 type Options = {
@@ -12,6 +13,9 @@ type Options = {
   readonly env: Environment;
   readonly path: string;
 };
+
+/** How long each chunk is retried, so that a long download outlasts a short outage. */
+const RESUME_MILLIS = 120_000;
 
 /** Copies the newest backup in `url` to a file, still encrypted. Returns the backup's own URL. */
 export async function downloadBackup(
@@ -21,10 +25,15 @@ export async function downloadBackup(
   const storage = new S3Storage(access, env);
   try {
     const found = await findBackup(storage, url);
-    if (found.ok) await writeFile(path, objectChunks(storage, found.value), { mode: 0o600 });
+    if (!found.ok) return found;
+    // A wrong endpoint is reported here, without the long retries.
+    await storage.read(found.value, { offset: 0, length: 1 });
+    const resuming = new S3Storage(access, env, { retryMillis: RESUME_MILLIS });
+    await writeFile(path, objectChunks(resuming, found.value), { mode: 0o600 });
     return found;
   } catch (error) {
     const hint = "check the URL, the endpoint and the keys: nl help object-storage";
-    return err(nlError("refused", (error as Error).message, hint));
+    const code = error instanceof S3Error && error.code === "NoSuchBucket" ? "not_found" : "refused";
+    return err(nlError(code, (error as Error).message, hint));
   }
 }

@@ -1,8 +1,10 @@
 import { readFile } from "node:fs/promises";
-import type { S3Options } from "bun";
 import type { ObjectStoreAccess } from "../../model/node/object-store-settings.ts";
+import type { SigningKeys } from "./sign-request.ts";
 
 export type Environment = Readonly<Record<string, string | undefined>>;
+
+type S3Options = SigningKeys & { readonly endpoint?: string; readonly region?: string };
 
 /** Reads the credentials file on each call, so that keys can be rotated. Throws if there are no keys. */
 export async function s3Options(access: ObjectStoreAccess, env: Environment): Promise<S3Options> {
@@ -16,16 +18,32 @@ export async function s3Options(access: ObjectStoreAccess, env: Environment): Pr
         : `${file} has no aws_access_key_id and aws_secret_access_key for this profile`,
     );
   }
-  const sessionToken = keys["AWS_SESSION_TOKEN"];
+  const sessionToken = keys["AWS_SESSION_TOKEN"] ?? "";
   const endpoint = access.endpoint || env["AWS_ENDPOINT_URL_S3"] || env["AWS_ENDPOINT_URL"];
-  const region = access.region || env["AWS_REGION"] || env["AWS_DEFAULT_REGION"];
+  const profileRegion = file === null ? undefined : keys["REGION"];
+  const region = access.region || env["AWS_REGION"] || env["AWS_DEFAULT_REGION"] || profileRegion;
   return {
     accessKeyId,
     secretAccessKey,
-    ...(sessionToken ? { sessionToken } : {}),
+    sessionToken,
     ...(endpoint ? { endpoint } : {}),
     ...(region ? { region } : {}),
   };
+}
+
+/**
+ * The URL of a bucket, with a trailing slash, and the region to sign for. Bun's client derives the
+ * endpoint from the region, or the region from the endpoint, and a presigned URL has both.
+ */
+export function bucketAddress(
+  options: S3Options,
+  bucket: string,
+  reportedRegion: string | undefined,
+): { readonly base: string; readonly region: string } {
+  const override = reportedRegion === undefined ? {} : { region: reportedRegion };
+  const url = new URL(Bun.S3Client.presign("key", { ...options, ...override, bucket }));
+  const region = url.searchParams.get("X-Amz-Credential")?.split("/").at(-3) ?? "";
+  return { base: new URL(".", url).href, region };
 }
 
 /** One section of a file in the format of `~/.aws/credentials`, with its names in upper case. */

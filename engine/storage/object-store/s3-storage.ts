@@ -1,7 +1,8 @@
-import type { S3Client } from "bun";
 import type { ObjectStoreAccess } from "../../model/node/object-store-settings.ts";
 import type { BlobSlice, ObjectStorage, StoredObject } from "../../platform/blob-store.ts";
-import { type Environment, s3Options } from "./s3-options.ts";
+import type { Environment } from "./s3-options.ts";
+import { S3Error, type S3Request, S3Requests, type S3Response } from "./s3-requests.ts";
+import { xmlElements, xmlText } from "./xml-elements.ts";
 
 const MIB = 1024 * 1024;
 /** A write holds a few parts in memory. */
@@ -9,138 +10,138 @@ const PART_BYTES = 8 * MIB;
 /** S3 allows 10,000 parts. */
 const PARTS_MAX = 9_000;
 
-/** A read ends before the call of the worker node that it may be relayed for. */
-const LIMITS = { requestMillis: 15_000, partMillis: 120_000, pageSize: 1_000 };
+/** With its retries, a read ends before the call of the worker node that it may be relayed for. */
+const LIMITS = { requestMillis: 15_000, retryMillis: 3_000, partMillis: 120_000, partRetryMillis: 15_000, pageSize: 1_000 };
 
-/** `code` is S3's or the runtime's name for the error. */
-class RequestError extends Error {
-  readonly code: string;
+type Request = Omit<S3Request, "timeoutMillis" | "retryMillis">;
+type Part = Buffer<ArrayBuffer>;
 
-  constructor(what: string, code: string) {
-    super(`cannot ${what}: ${code}`);
-    this.code = code;
-  }
-}
-
-/** The port `ObjectStorage` on Bun's S3 client. */
+/** The port `ObjectStorage` on the S3 API. Every write carries a checksum. */
 export class S3Storage implements ObjectStorage {
-  readonly #access: ObjectStoreAccess;
-  readonly #env: Environment;
+  readonly #requests: S3Requests;
   readonly #limits: typeof LIMITS;
 
   constructor(access: ObjectStoreAccess, env: Environment, limits: Partial<typeof LIMITS> = {}) {
-    this.#access = access;
-    this.#env = env;
+    this.#requests = new S3Requests(access, env);
     this.#limits = { ...LIMITS, ...limits };
   }
 
-  /** Uses a signed URL, because the client neither cancels a read nor reports the object's size. */
-  async read(...[url, { offset, length }]: Parameters<ObjectStorage["read"]>) {
-    const { client, key } = await this.#open(url);
-    return this.#request(`read ${url}`, async (signal): Promise<BlobSlice | null> => {
-      const headers = { range: `bytes=${offset}-${offset + Math.max(1, length) - 1}` };
-      const options = { headers, signal, redirect: "manual", decompress: false } as const;
-      const response = await fetch(client.presign(key), options);
-      const sizeBytes = Number(response.headers.get("content-range")?.split("/")[1]);
-      if (response.status === 206 && sizeBytes > 0) {
-        return { sizeBytes, data: (await response.bytes()).subarray(0, length) };
-      }
-      // A service may answer a range that covers the whole object with the object.
-      if (response.ok && offset === 0 && Number(response.headers.get("content-length")) <= length) {
-        const data = await response.bytes();
-        return { sizeBytes: data.length, data };
-      }
-      await response.body?.cancel();
-      if (response.status === 404 || response.status === 416) return null;
-      throw new RequestError(`read ${url}`, `HTTP ${response.status}`);
-    });
+  async read(
+    ...[url, { offset, length }]: Parameters<ObjectStorage["read"]>
+  ): Promise<BlobSlice | null> {
+    const action = `read ${url}`;
+    const headers = { range: `bytes=${offset}-${offset + Math.max(1, length) - 1}` };
+    const response = await this.#send({ action, method: "GET", url, headers }).catch(nullIfAbsent);
+    if (response === null) return null;
+    const { status, body } = response;
+    const data = new Uint8Array(body.buffer, body.byteOffset, Math.min(body.length, length));
+    const sizeBytes = Number(response.headers.get("content-range")?.split("/")[1]);
+    if (status === 206 && sizeBytes > 0) return { sizeBytes, data };
+    // A service may answer a range that covers the whole object with the object.
+    if (status === 200 && offset === 0) return { sizeBytes: body.length, data };
+    throw new S3Error(`cannot ${action}: the service ignores ranges`, status);
   }
 
-  /** Uses a stream, whose error aborts the upload. The client's `writer()` would complete it. */
   async write(url: string, chunks: AsyncIterable<Uint8Array>, sizeBytes: number): Promise<void> {
-    const { client, key } = await this.#open(url);
-    const what = `write ${url}`;
-    const { partMillis, requestMillis } = this.#limits;
+    const request = { action: `write ${url}`, url };
     if (sizeBytes <= PART_BYTES) {
-      const data = Buffer.concat(await Array.fromAsync(chunks));
-      const millis = data.length < MIB ? requestMillis : partMillis;
-      await this.#request(what, () => client.write(key, data, { retry: 1 }), millis);
+      const body = Buffer.concat(await Array.fromAsync(chunks));
+      await this.#send({ ...request, method: "PUT", body });
       return;
     }
-    const partSize = Math.max(PART_BYTES, Math.ceil(sizeBytes / PARTS_MAX));
-    const source = chunks[Symbol.asyncIterator]();
-    let sourceError: unknown = null;
-    const send = (signal: AbortSignal, extendDeadline: () => void) => {
-      const pull = async (stream: ReadableStreamDefaultController<Uint8Array>): Promise<void> => {
-        const next = await source.next().catch((error: unknown) => {
-          sourceError = error;
-          throw error;
-        });
-        signal.throwIfAborted();
-        extendDeadline();
-        if (next.done === true) stream.close();
-        else stream.enqueue(next.value);
-      };
-      const body = new Response(new ReadableStream({ pull }));
-      return client.write(key, body, { partSize, queueSize: 2, retry: 1 });
-    };
-    await this.#request(what, send, partMillis).catch((error: unknown) => {
-      throw sourceError ?? error;
-    });
+    const started = await this.#send({ ...request, method: "POST", query: { uploads: "" } });
+    const upload = { ...request, query: { uploadId: xmlText(`${started.body}`, "UploadId") } };
+    try {
+      const partBytes = Math.max(PART_BYTES, Math.ceil(sizeBytes / PARTS_MAX));
+      const list = await this.#writeParts(upload, splitIntoParts(chunks, partBytes));
+      const body = Buffer.from(`<CompleteMultipartUpload>${list}</CompleteMultipartUpload>`);
+      const headers = { "content-type": "application/xml" };
+      await this.#send({ ...upload, method: "POST", headers, body });
+    } catch (error) {
+      await this.#send({ ...upload, method: "DELETE" }).catch(() => {});
+      throw error;
+    }
   }
 
   async remove(url: string): Promise<void> {
-    const { client, key } = await this.#open(url);
-    await this.#request(`delete ${url}`, () => client.delete(key));
+    await this.#send({ action: `delete ${url}`, method: "DELETE", url }).catch(nullIfAbsent);
   }
 
-  /** A bucket that does not exist is empty. */
   async *list(directory: string): AsyncGenerator<StoredObject> {
-    const { client, bucket, key: prefix } = await this.#open(`${directory}/`);
-    const query = { prefix, delimiter: "/", maxKeys: this.#limits.pageSize };
+    const action = `list ${directory}`;
+    const url = directory.split("/", 3).join("/");
+    const prefix = `${directory}/`.slice(url.length + 1);
+    const all = { "list-type": "2", prefix, delimiter: "/", "max-keys": `${this.#limits.pageSize}` };
     for (let from = {}; ; ) {
-      const listing = this.#request(`list ${directory}`, () => client.list({ ...query, ...from }));
-      const page = await listing.catch((error: RequestError) => {
-        if (error.code !== "NoSuchBucket") throw error;
-      });
-      if (page === undefined) return;
-      const directories = (page.commonPrefixes ?? []).map((one) => ({ key: one.prefix, size: 0 }));
-      for (const { key, size = 0 } of [...(page.contents ?? []), ...directories]) {
-        yield { url: `s3://${bucket}/${key}`, sizeBytes: size };
-      }
-      if (page.isTruncated !== true) return;
-      const continuationToken = page.nextContinuationToken;
+      const query = { ...all, ...from };
+      const { status, body } = await this.#send({ action, method: "GET", url, query });
+      const xml = body.toString();
+      const token = xmlText(xml, "NextContinuationToken");
+      const isTruncated = xmlText(xml, "IsTruncated") === "true";
       // A partial listing would pass for the loss of the other objects.
-      if (!continuationToken) throw new RequestError(`list ${directory}`, "no continuation token");
-      from = { continuationToken };
+      if (!/<\/ListBucket\w*>\s*$/.test(xml) || (isTruncated && token === "")) {
+        throw new S3Error(`cannot ${action}: the response is not a complete listing`, status);
+      }
+      for (const object of xmlElements(xml, "Contents")) {
+        const sizeBytes = Number(xmlText(object, "Size"));
+        yield { url: `${url}/${xmlText(object, "Key")}`, sizeBytes };
+      }
+      for (const child of xmlElements(xml, "CommonPrefixes")) {
+        yield { url: `${url}/${xmlText(child, "Prefix")}`, sizeBytes: 0 };
+      }
+      if (!isTruncated) return;
+      from = { "continuation-token": token };
     }
   }
 
-  async #open(url: string): Promise<{ client: S3Client; bucket: string; key: string }> {
-    const [bucket = "", ...path] = url.slice("s3://".length).split("/");
-    const client = new Bun.S3Client({ ...(await s3Options(this.#access, this.#env)), bucket });
-    return { client, bucket, key: path.join("/") };
+  /** Reads the next part while one is sent. Returns the list of parts, as XML. */
+  async #writeParts(upload: Omit<Request, "method">, parts: AsyncIterator<Part>): Promise<string> {
+    let list = "";
+    for (let number = 1, part = await parts.next(); part.done !== true; number++) {
+      const query = { ...upload.query, partNumber: `${number}` };
+      const sending = this.#send({ ...upload, method: "PUT", query, body: part.value });
+      const [{ headers }, next] = await Promise.all([sending, parts.next()]);
+      list += `<Part><PartNumber>${number}</PartNumber><ETag>${headers.get("etag")}</ETag></Part>`;
+      part = next;
+    }
+    return list;
   }
 
-  /** Reports only the code of an error, because its message may quote a signed request. */
-  async #request<T>(
-    what: string,
-    send: (signal: AbortSignal, extendDeadline: () => void) => Promise<T>,
-    millis = this.#limits.requestMillis,
-  ): Promise<T> {
-    const controller = new AbortController();
-    const timeout = Promise.withResolvers<never>();
-    const timer = setTimeout(() => {
-      timeout.reject(new RequestError(what, `no response within ${millis / 1000}s`));
-      controller.abort();
-    }, millis);
-    try {
-      return await Promise.race([send(controller.signal, () => timer.refresh()), timeout.promise]);
-    } catch (error) {
-      if (error instanceof RequestError) throw error;
-      throw new RequestError(what, String((error as { code?: unknown }).code ?? "request failed"));
-    } finally {
-      clearTimeout(timer);
+  #send(request: Request): Promise<S3Response> {
+    const { requestMillis, partMillis, retryMillis, partRetryMillis } = this.#limits;
+    const { method, body } = request;
+    const isSlow = body !== undefined && (method === "POST" || body.length >= MIB);
+    const limits = isSlow
+      ? { timeoutMillis: partMillis, retryMillis: partRetryMillis }
+      : { timeoutMillis: requestMillis, retryMillis };
+    return this.#requests.send({ ...request, ...limits });
+  }
+}
+
+/** A bucket that does not exist is an error, because its name may be wrong. */
+function nullIfAbsent(error: unknown): null {
+  const isAbsent = error instanceof S3Error && [404, 416].includes(error.status);
+  if (isAbsent && error.code !== "NoSuchBucket") return null;
+  throw error;
+}
+
+/** All parts but the last have the same size, which some services require. */
+async function* splitIntoParts(
+  chunks: AsyncIterable<Uint8Array>,
+  partBytes: number,
+): AsyncGenerator<Part> {
+  let part = Buffer.allocUnsafe(partBytes);
+  let filled = 0;
+  for await (const chunk of chunks) {
+    for (let offset = 0; offset < chunk.length; ) {
+      const taken = chunk.subarray(offset, offset + partBytes - filled);
+      part.set(taken, filled);
+      offset += taken.length;
+      filled += taken.length;
+      if (filled < partBytes) continue;
+      yield part;
+      [part, filled] = [Buffer.allocUnsafe(partBytes), 0];
     }
   }
+  if (filled > 0) yield part.subarray(0, filled);
 }

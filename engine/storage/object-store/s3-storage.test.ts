@@ -1,0 +1,122 @@
+import { afterAll, beforeEach, expect, test } from "bun:test";
+import { S3Storage } from "./s3-storage.ts";
+import { signRequest } from "./sign-request.ts";
+
+const KEYS = { AWS_ACCESS_KEY_ID: "the-key-id", AWS_SECRET_ACCESS_KEY: "the-secret" };
+const RANGE = { offset: 0, length: 5 };
+const EMPTY_LISTING = "<ListBucketResult></ListBucketResult>";
+
+let respond: (request: Request) => Response | Promise<Response>;
+let requests: Request[] = [];
+const server = Bun.serve({
+  hostname: "127.0.0.1",
+  port: 0,
+  fetch: (request) => {
+    requests.push(new Request(request.url, { method: request.method, headers: request.headers }));
+    return respond(request);
+  },
+});
+afterAll(() => server.stop(true));
+beforeEach(() => {
+  requests = [];
+});
+
+const connect = (retryMillis = 60_000): S3Storage =>
+  new S3Storage({ endpoint: server.url.origin, region: null, credentialsFile: null }, KEYS, {
+    retryMillis,
+    partRetryMillis: retryMillis,
+  });
+
+const failure = (status: number, code: string, more = ""): Response =>
+  new Response(`<Error><Code>${code}</Code>${more}</Error>`, { status });
+
+test("signs the example of the S3 API reference", () => {
+  const url = new URL("https://examplebucket.s3.amazonaws.com/test.txt");
+  const emptyHash = Bun.CryptoHasher.hash("sha256", "", "hex");
+  const headers = { range: "bytes=0-9", "x-amz-content-sha256": emptyHash };
+  const secretAccessKey = "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY";
+
+  const { authorization } = signRequest(
+    { method: "GET", url, headers, region: "us-east-1", isoTime: "2013-05-24T00:00:00.000Z" },
+    { accessKeyId: "id", secretAccessKey, sessionToken: "" },
+  );
+
+  expect(authorization).toEndWith(
+    "Signature=f0e8bdb87c964420e857bd35b5d6ed310bd44f0170aba48dd91039c6036bdb41",
+  );
+});
+
+test.each([500, 503, 429])("repeats a read and a listing after HTTP %d", async (status) => {
+  respond = ({ url }) =>
+    requests.length % 3 > 0
+      ? failure(status, "SlowDown")
+      : new Response(url.includes("list-type") ? EMPTY_LISTING : "hello");
+
+  expect((await connect().read("s3://bucket/a", RANGE))?.sizeBytes).toBe(5);
+  expect(await Array.fromAsync(connect().list("s3://bucket/a"))).toEqual([]);
+});
+
+test("stops repeating at its limit", async () => {
+  respond = () => failure(503, "SlowDown");
+
+  await expect(connect(0).read("s3://bucket/a", RANGE)).rejects.toThrow("SlowDown (HTTP 503)");
+});
+
+test("reports a rejection at once, with the explanation and without credentials", async () => {
+  respond = () => failure(403, "AccessDenied", "<Message>the-key-id can&apos;t\nread</Message>");
+
+  await expect(connect().read("s3://bucket/a", RANGE)).rejects.toThrow(
+    "cannot read s3://bucket/a: AccessDenied: *** can't read (HTTP 403)",
+  );
+  expect(requests).toHaveLength(1);
+});
+
+test("takes neither a missing bucket nor a web page for an empty directory", async () => {
+  respond = () => failure(404, "NoSuchBucket");
+  await expect(connect().list("s3://bucket/a").next()).rejects.toThrow("NoSuchBucket");
+  await expect(connect().read("s3://bucket/a", RANGE)).rejects.toThrow("NoSuchBucket");
+
+  respond = () => new Response("<html></html>");
+  await expect(connect().list("s3://bucket/a").next()).rejects.toThrow("not a complete listing");
+});
+
+test("signs for the region that the service reports for each bucket", async () => {
+  respond = ({ url, headers }) => {
+    const region = url.includes("/old/") ? "eu-west-1" : "us-west-2";
+    if (headers.get("authorization")?.includes(`/${region}/`)) return new Response("hello");
+    return new Response("", { status: 301, headers: { "x-amz-bucket-region": region } });
+  };
+  const storage = connect();
+
+  for (const bucket of ["old", "new", "old"]) await storage.read(`s3://${bucket}/a`, RANGE);
+
+  expect(requests).toHaveLength(5);
+});
+
+test.each([
+  [5, 1],
+  [9 * 2 ** 20, 2],
+])("sends a checksum with each part of %d bytes", async (size, parts) => {
+  const matches: boolean[] = [];
+  respond = async (request) => {
+    const checksum = Bun.CryptoHasher.hash("md5", await request.bytes(), "base64");
+    if (request.method === "PUT") matches.push(request.headers.get("content-md5") === checksum);
+    return new Response("<UploadId>1</UploadId>");
+  };
+
+  await connect().write("s3://bucket/a", new Blob([new Uint8Array(size)]).stream(), size);
+
+  expect(matches).toEqual(Array(parts).fill(true));
+});
+
+test("aborts an upload whose completion fails in the body of a response", async () => {
+  respond = async (request) =>
+    (await request.text()).startsWith("<Complete")
+      ? failure(200, "InternalError")
+      : new Response("<UploadId>1</UploadId>");
+
+  const writing = connect(0).write("s3://bucket/a", new Blob(["a"]).stream(), 2 ** 30);
+
+  await expect(writing).rejects.toThrow("InternalError");
+  expect(requests.at(-1)?.method).toBe("DELETE");
+});
