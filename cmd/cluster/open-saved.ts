@@ -16,7 +16,8 @@ import { UsageError } from "../cli/usage-error.ts";
 import type { World } from "../cli/world.ts";
 import { decryptionKey } from "./backup-key.ts";
 
-type Saved = SavedSnapshot & { readonly backup: Backup | null };
+type Saved = SavedSnapshot & { readonly backup: Backup | null; readonly backupUrl?: string };
+type LocalFile = Pick<Saved, "backupUrl"> & { readonly path: string };
 
 /** Obtains the key for the command's file, and returns the function that reads the file. */
 export async function savedFileReader(
@@ -24,7 +25,7 @@ export async function savedFileReader(
   world: World,
 ): Promise<() => Promise<Saved>> {
   const name = invocation.first();
-  const path = await localPath(invocation, world);
+  const { path, ...origin } = await localFile(invocation, world);
   const isBackup = await isEncrypted(path);
   const key = await decryptionKey(invocation, world);
   if (key === null) {
@@ -42,16 +43,16 @@ export async function savedFileReader(
   }
   return async () => {
     const backup = orFail(await openBackupFile(path, key, name));
-    return { ...backup.saved, backup };
+    return { ...backup.saved, ...origin, backup };
   };
 }
 
 /** Downloads a backup from object storage to a file that lasts as long as the command. */
-async function localPath(invocation: Invocation, world: World): Promise<string> {
+async function localFile(invocation: Invocation, world: World): Promise<LocalFile> {
   const name = invocation.first();
   if (!name.startsWith("s3://")) {
     const flag = Object.keys(STORE_ACCESS_ARGS).find((one) => invocation.isGiven(one));
-    if (flag === undefined) return name;
+    if (flag === undefined) return { path: name };
     throw new UsageError(`--${flag} requires an s3:// URL instead of a file`);
   }
   const url = objectUrlOf("the URL", name);
@@ -60,6 +61,7 @@ async function localPath(invocation: Invocation, world: World): Promise<string> 
   const directory = mkdtempSync(join(tmpdir(), "nl-backup-"));
   process.once("exit", () => rmSync(directory, { recursive: true, force: true }));
   const path = join(directory, "backup.age");
-  world.err(`downloaded ${orFail(await downloadBackup(url, { access, env: world.env, path }))}\n`);
-  return path;
+  const backupUrl = orFail(await downloadBackup(url, { access, env: world.env, path }));
+  world.err(`downloaded ${backupUrl}\n`);
+  return { path, backupUrl };
 }

@@ -44,7 +44,7 @@ export function restoreText(restored: Restored): string {
     ...scheduleLines(restored),
     ...lossLines(restored),
     ...section(
-      "job data is copied from object storage; the servers need the store setting and its keys",
+      "job data is copied from object storage; the servers need a working store setting and its keys",
       restored.report.dataLocations,
     ),
     ...nodeLines(restored),

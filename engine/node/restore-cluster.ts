@@ -17,6 +17,7 @@ import type { Bootstrap } from "../state/command.ts";
 import type { ClusterState } from "../state/create-state.ts";
 import { NOTIFICATION } from "../state/notifications/notification.ts";
 import { SCHEDULE } from "../state/schedules/schedule.ts";
+import { readNextToBackup } from "../state/snapshot/restore-objects.ts";
 import { restoreState } from "../state/snapshot/restore-state.ts";
 import {
   isOwnerRestricted,
@@ -33,6 +34,8 @@ import { UploadFiles } from "../storage/job-data/upload-files.ts";
 export type RestoreSource = SavedSnapshot & {
   /** Null for a plain snapshot. A complete backup keeps the cluster's id, CA and users. */
   readonly backup: Backup | null;
+  /** Where in object storage the backup was read; absent for a local file. */
+  readonly backupUrl?: string;
   /** Decrypts the secrets of a plain snapshot; null: they are dropped. */
   readonly caKeyPem: string | null;
   /** Returns further files for the cluster's directory, by relative path. */
@@ -59,12 +62,13 @@ export type RestoreReport = {
 
 /** Builds the first state of a restored cluster, and decides what may start in it. */
 export function restoreCluster(
-  { state: saved, backup }: RestoreSource,
+  { state: saved, backup, backupUrl }: RestoreSource,
   { bootstrap, user }: { readonly bootstrap: Bootstrap; readonly user: string },
 ): { readonly state: ClusterState; readonly report: RestoreReport } {
   const droppedNotifications = saved.records(NOTIFICATION).size;
   const uploads = new Set(backup?.manifest.uploads);
   const state = restoreState(saved, bootstrap, uploads);
+  if (backupUrl !== undefined) readNextToBackup(state, backupUrl);
   // A plain restore has no user records, so only its administrator is known to be allowed.
   const restrictedSchedules =
     backup === null ? pauseSchedules(state, (one) => isOwnerRestricted(saved, one)) : [];

@@ -140,7 +140,7 @@ export async function startNode(given: NodeParts): Promise<Result<RunningNode, N
   const onOutvoted = () => failed.resolve({ reason: OUTVOTED, error: null });
   const { webAddress } = listeners;
   const executing = { parts, platform, replica, link, warnings, onOutvoted, webAddress, api };
-  const executor = startExecutor({ ...executing, store });
+  const executor = startExecutor({ ...executing, store, objects });
 
   return ok({
     failed: failed.promise,
@@ -399,6 +399,7 @@ type Executing = {
   readonly onOutvoted: () => void;
   readonly api: Api;
   readonly store: NodeData;
+  readonly objects: NodeObjectStore;
   /** The dashboard uses this to link to other nodes when its own is down. */
   readonly webAddress: string;
 };
@@ -426,7 +427,7 @@ function startExecutor(executing: Executing): Executor {
         return worker === null ? 0 : config.slots;
       },
       get labels() {
-        return { ...nodeLabels(config), "nl.web": webAddress };
+        return { ...nodeLabels(config), ...executing.objects.labels, "nl.web": webAddress };
       },
       get featureLevel() {
         return supportedLevel(config.holdLevel, replica.view.featureLevel);

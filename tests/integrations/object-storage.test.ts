@@ -17,7 +17,7 @@ import { LocalCluster } from "../cluster/harness/local-cluster.ts";
 import { program } from "../cluster/harness/program.ts";
 import { until } from "../cluster/harness/until.ts";
 import { isMissing } from "../support/requirements.ts";
-import { FaultyProxy, S3_KEYS, startSeaweedFs } from "./seaweedfs.ts";
+import { deleteBucket, FaultyProxy, S3_KEYS, startSeaweedFs } from "./seaweedfs.ts";
 
 const lab = new Lab();
 let proxy: FaultyProxy | undefined;
@@ -66,7 +66,7 @@ describe.skipIf(isMissing("seaweedfs"))("with SeaweedFS", () => {
       const url = "s3://jobs/slow";
       await storage.write(url, textOf("hello"), 5);
       const range = { offset: 1, length: 3 };
-      const impatient = storageAt(network.endpoint, { requestMillis: 50 });
+      const impatient = storageAt(network.endpoint, { requestMillis: 50, retryMillis: 0 });
       network.delayMillis = 300;
 
       const slice = await storageAt(network.endpoint).read(url, range);
@@ -105,7 +105,9 @@ describe.skipIf(isMissing("seaweedfs"))("with SeaweedFS", () => {
       const location = `s3://jobs/blobs-${size}`;
       const { signal } = new AbortController();
       const ignored = { recordedSize: () => null, onError: () => {} };
-      const store = new ObjectBlobStore({ storage, location, link, signal, ...ignored });
+      const createHasher = () => new Bun.CryptoHasher("sha256");
+      const ports = { storage, link, createHasher };
+      const store = new ObjectBlobStore({ ...ports, location, signal, ...ignored });
       const source = { nodeId: "n1" as NodeId, address: "" };
 
       for (const one of [damaged, id]) {
@@ -277,6 +279,38 @@ describe.skipIf(isMissing("seaweedfs"))("with SeaweedFS", () => {
       expect(await urlsIn(`${old}/data`)).toHaveLength(3);
       const ambiguous = await cluster.nl(`snapshot inspect ${source}`.split(" "), { env });
       expect(ambiguous.stderr).toContain("has the backups of 2 clusters");
+    });
+
+    test("is restored from a copy of the bucket after the original is deleted", async () => {
+      const since = Date.now();
+      await statusWhen("a new backup", ({ objectStore }) => (objectStore?.backupAt ?? 0) > since);
+      await nl("down --now");
+      rmSync(cluster.root, { recursive: true });
+      const copy = location.replace(STORE, "s3://replica/copy");
+      for (const directory of ["data", "backups"]) {
+        for (const object of await Array.fromAsync(storage.list(`${location}/${directory}`))) {
+          const url = object.url.replace(location, copy);
+          await storage.write(url, objectChunks(storage, object.url), object.sizeBytes);
+        }
+      }
+      await deleteBucket(endpoint, "jobs");
+      const target = `--dir ${cluster.root} --nodes 1 --port-base ${cluster.portBase}`;
+      const source = `s3://replica/copy --store-endpoint ${endpoint} --identity key.txt`;
+
+      await nl(`snapshot restore ${source} ${target}`);
+      const env = { ...S3_KEYS, NL_STORE: "s3://replica/new", NL_STORE_ENDPOINT: endpoint };
+      expect(await cluster.nl(["up"], { env })).toMatchObject({ code: 0 });
+
+      expect((await nl("logs build")).stdout).toBe("building\n");
+      const status = await statusWhen(
+        "its data is copied",
+        ({ objectStore, warnings }) =>
+          !!objectStore?.available && !warnings.join().includes("being copied"),
+      );
+      expect(status.warnings.join()).not.toContain("not found");
+      expect(await urlsIn(`${status.objectStore?.location}/data`)).toHaveLength(3);
+      await nl("cp build:a.txt restored.txt");
+      expect(readFileSync(lab.path("restored.txt"), "utf8")).toBe("built\n");
     });
   });
 });

@@ -1,6 +1,7 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { connect, createServer, type Server, type Socket } from "node:net";
 import { findFreePorts } from "../../cmd/dev-cluster/processes/ports.ts";
+import { S3Requests } from "../../engine/storage/object-store/s3-requests.ts";
 import type { Lab } from "../cluster/harness/lab.ts";
 import { until } from "../cluster/harness/until.ts";
 import { toolPath } from "../support/requirements.ts";
@@ -51,6 +52,13 @@ export async function startSeaweedFs(lab: Lab): Promise<number> {
   // Once it has a volume, it delays writes until about 15 seconds after its start.
   await until("SeaweedFS stores objects", write);
   return port;
+}
+
+/** SeaweedFS deletes the objects with it. */
+export async function deleteBucket(endpoint: string, bucket: string): Promise<void> {
+  const requests = new S3Requests({ endpoint, region: null, credentialsFile: null }, S3_KEYS);
+  const limits = { timeoutMillis: 60_000, retryMillis: 0 };
+  await requests.send({ action: "delete it", method: "DELETE", url: `s3://${bucket}`, ...limits });
 }
 
 async function freePorts(): Promise<number> {

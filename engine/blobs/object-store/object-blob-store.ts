@@ -11,13 +11,20 @@ import type {
 import { receiveBlobs } from "../receive-blobs.ts";
 import { BadObjectError, objectChunks } from "./read-objects.ts";
 
+export type Hasher = {
+  update(chunk: Uint8Array): unknown;
+  digest(encoding: "hex"): string;
+};
+
 type Options = {
   readonly storage: ObjectStorage;
   /** The only directory that is written to, or deleted from. */
   readonly location: string;
   readonly link: BlobLink;
-  /** The size that the replicated state has for a blob in object storage; null if it has none. */
+  /** The size that the replicated state has for a blob; null if it has no record. */
   readonly recordedSize: (id: BlobId) => number | null;
+  /** Computes the SHA-256 of a blob that is being written. */
+  readonly createHasher: (id: BlobId) => Hasher;
   readonly onError: (message: string) => void;
   /** No request starts after it is aborted, because another leader may have taken over. */
   readonly signal: AbortSignal;
@@ -36,6 +43,7 @@ export class ObjectBlobStore implements KeptBlobs {
   readonly #sizes = new Map<BlobId, number>();
   /** The blobs that are only in a former location so far, with that location. */
   readonly #inherited = new Map<BlobId, string>();
+  readonly #damagedUrls = new Set<string>();
   readonly #removals = new Map<BlobId, Promise<void>>();
   readonly #lanes = Array.from({ length: REQUESTS_MAX }, () => Promise.resolve());
   #listing = this.#sizes.entries();
@@ -44,31 +52,46 @@ export class ObjectBlobStore implements KeptBlobs {
     this.#options = options;
   }
 
-  /** Call it first. Throws unless every listing is complete. */
-  async load(formerLocations: readonly string[]): Promise<void> {
-    const { storage, location: own } = this.#options;
-    for (const location of [own, ...formerLocations]) {
-      for await (const object of storage.list(dataDirectory(location)))
-        this.#note(object, location);
+  /** Call it first. Throws unless the listing is complete. */
+  async load(): Promise<void> {
+    const { storage, location } = this.#options;
+    for await (const object of storage.list(dataDirectory(location))) this.#note(object, location);
+  }
+
+  /** Notes and reports the recorded blobs in a location that the store lacks. Throws if it fails. */
+  async search(location: string, onFound: (id: BlobId) => void): Promise<void> {
+    const { storage, recordedSize, signal } = this.#options;
+    for await (const object of storage.list(dataDirectory(location))) {
+      signal.throwIfAborted();
+      const id = objectName(object.url);
+      if (!isBlobId(id) || recordedSize(id) === null || this.#removals.has(id)) continue;
+      if (this.#note(object, location)) onFound(id);
     }
   }
 
-  /** Copies the blobs of former locations, and reports each one. Throws if the service fails. */
-  async adopt(onDone: (id: BlobId) => void): Promise<void> {
-    const { storage, signal } = this.#options;
+  /**
+   * Copies the blobs that were found in former locations, and reports each one. Stops if the
+   * service fails, and returns its error, or null.
+   */
+  async adopt(onCopied: (id: BlobId) => void): Promise<unknown> {
     const remaining = this.#inherited.entries();
+    const errors: unknown[] = [];
     const copyRemaining = async (): Promise<void> => {
-      for (const [id, location] of remaining) {
-        const chunks = objectChunks(storage, `${dataDirectory(location)}/${id}`);
-        await this.#write(id, chunks, this.sizeOf(id) ?? 0).catch((error: unknown) => {
-          if (!(error instanceof BadObjectError)) throw error;
-          this.remove(id);
-        });
-        signal.throwIfAborted();
-        onDone(id);
-      }
+      for (const [id, location] of remaining) if (await this.#copy(id, location)) onCopied(id);
     };
-    await Promise.all(Array.from({ length: REQUESTS_MAX }, copyRemaining));
+    const copying = () => copyRemaining().catch((error: unknown) => errors.push(error));
+    await Promise.all(Array.from({ length: REQUESTS_MAX }, copying));
+    return errors[0] ?? null;
+  }
+
+  /** Whether the blob is in the cluster's own directory. */
+  isStored(id: BlobId): boolean {
+    return this.#sizes.has(id) && !this.#inherited.has(id);
+  }
+
+  /** Whether its object was found and was wrong, which no setting explains. */
+  isDamaged(id: BlobId): boolean {
+    return this.#damagedUrls.has(this.#urlOf(id));
   }
 
   sizeOf(id: BlobId): number | null {
@@ -116,22 +139,36 @@ export class ObjectBlobStore implements KeptBlobs {
     queueMicrotask(() => done(err("object storage is never trimmed")));
   }
 
-  /** An object of the wrong size counts as missing, so it is copied again. */
-  #note({ url, sizeBytes }: StoredObject, location: string): void {
+  /** Returns whether the store gained a blob. An object of the wrong size is copied again. */
+  #note({ url, sizeBytes }: StoredObject, location: string): boolean {
     const id = objectName(url);
-    if (!isBlobId(id) || this.#sizes.has(id)) return;
-    const isOwn = location === this.#options.location;
-    const recorded = this.#options.recordedSize(id);
-    if (recorded === null ? !isOwn : recorded !== sizeBytes) return;
+    if (!isBlobId(id) || this.#sizes.has(id)) return false;
+    if ((this.#options.recordedSize(id) ?? sizeBytes) !== sizeBytes) this.#damagedUrls.add(url);
+    if (this.#damagedUrls.has(url)) return false;
     this.#sizes.set(id, sizeBytes);
-    if (!isOwn) this.#inherited.set(id, location);
+    if (location !== this.#options.location) this.#inherited.set(id, location);
+    return true;
+  }
+
+  /** Returns false for a damaged object. After a failure, a search may find another copy. */
+  async #copy(id: BlobId, location: string): Promise<boolean> {
+    const url = `${dataDirectory(location)}/${id}`;
+    try {
+      await this.#write(id, objectChunks(this.#options.storage, url), this.sizeOf(id) ?? 0);
+      return true;
+    } catch (error) {
+      if (this.#inherited.has(id)) this.remove(id);
+      if (!(error instanceof BadObjectError)) throw error;
+      this.#damagedUrls.add(url);
+      return false;
+    }
   }
 
   async #write(id: BlobId, chunks: AsyncIterable<Uint8Array>, size: number): Promise<StoredBlob> {
-    const { storage, signal } = this.#options;
+    const { storage, signal, createHasher } = this.#options;
     let sizeBytes = 0;
     const verified = async function* () {
-      const hasher = new Bun.CryptoHasher("sha256");
+      const hasher = createHasher(id);
       for await (const chunk of chunks) {
         signal.throwIfAborted();
         hasher.update(chunk);
@@ -144,6 +181,7 @@ export class ObjectBlobStore implements KeptBlobs {
     await storage.write(this.#urlOf(id), verified(), size);
     this.#sizes.set(id, sizeBytes);
     this.#inherited.delete(id);
+    this.#damagedUrls.delete(this.#urlOf(id));
     return { id, sizeBytes };
   }
 

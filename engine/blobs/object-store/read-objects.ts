@@ -20,10 +20,14 @@ export function withObjectStore(
 ): BlobLink {
   const readRange = async (range: BlobRange) => {
     if (storage === null) throw new Error("this server has no store setting");
+    const errors: unknown[] = [];
     for (const location of locations()) {
-      const slice = await storage.read(`${dataDirectory(location)}/${range.id}`, range);
-      if (slice !== null) return slice;
+      const url = `${dataDirectory(location)}/${range.id}`;
+      const slice = await storage.read(url, range).catch((error) => void errors.push(error));
+      if (slice) return slice;
     }
+    // A location that cannot be read may have it.
+    if (errors.length > 0) throw errors[0];
     return null;
   };
   return {

@@ -33,7 +33,8 @@ export async function downloadBackup(
     return found;
   } catch (error) {
     const hint = "check the URL, the endpoint and the keys: nl help object-storage";
-    const code = error instanceof S3Error && error.code === "NoSuchBucket" ? "not_found" : "refused";
+    const code =
+      error instanceof S3Error && error.code === "NoSuchBucket" ? "not_found" : "refused";
     return err(nlError(code, (error as Error).message, hint));
   }
 }

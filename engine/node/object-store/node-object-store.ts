@@ -3,20 +3,26 @@ import { callOwnApi } from "../../api/nodes/control-link.ts";
 import type { Api } from "../../api/pipeline/api.ts";
 import type { LocalData } from "../../blobs/local-data.ts";
 import { withObjectStore } from "../../blobs/object-store/read-objects.ts";
+import { BLOB_DEFAULTS } from "../../blobs/settings.ts";
 import { ok } from "../../lib/result.ts";
+import type { NodeLabels } from "../../model/constraints.ts";
 import type { NodeId } from "../../model/ids.ts";
 import type { NodeConfig } from "../../model/node/node-config.ts";
 import type { BlobLink, BlobRange } from "../../platform/blob-store.ts";
-import { BLOB } from "../../state/blobs/blob.ts";
-import { objectStoreOf } from "../../state/blobs/object-store.ts";
-import type { Fact } from "../../state/fact.ts";
+import type { DiskSpace } from "../../platform/disk-space.ts";
+import { readableLocations } from "../../state/blobs/object-store.ts";
 import { STORE_LEVEL } from "../../state/feature-level.ts";
 import { S3Storage } from "../../storage/object-store/s3-storage.ts";
-import { ObjectStoreTerm, type TermOptions } from "./object-store-term.ts";
+import { ObjectStoreDuties } from "./object-store-duties.ts";
+import { saveTimedBackup } from "./save-timed-backup.ts";
+import { STORE_TIMES, type StoreContext } from "./store-context.ts";
 
-type Options = Omit<TermOptions, "nodeId" | "api" | "control" | "store"> & {
+type Options = Omit<StoreContext, "nodeId" | "store" | "times"> & {
   readonly identity: { readonly nodeId: NodeId };
   readonly config: Pick<NodeConfig, "objectStore">;
+  readonly directory: string;
+  readonly disk: Pick<DiskSpace, "shortage">;
+  readonly link: BlobLink;
 };
 
 /** Object storage on a server: every server reads it, and the leader writes it. */
@@ -24,9 +30,7 @@ export class NodeObjectStore {
   /** Reads from other nodes and from object storage. */
   readonly link: BlobLink;
   readonly #options: Options;
-  readonly #store: TermOptions["store"];
-  #term: ObjectStoreTerm | null = null;
-  #isStopped = false;
+  readonly #duties: ObjectStoreDuties;
 
   constructor(options: Options) {
     const settings = options.config.objectStore;
@@ -35,57 +39,47 @@ export class NodeObjectStore {
         ? settings
         : { ...settings, storage: new S3Storage(settings, process.env) };
     this.#options = options;
-    this.#store = store;
+    this.#duties = new ObjectStoreDuties({
+      ...options,
+      nodeId: options.identity.nodeId,
+      store,
+      times: STORE_TIMES,
+      isDiskLow: () => options.disk.shortage() !== null,
+    });
     this.link = withObjectStore(options.link, {
       storage: store === null || store === "off" ? null : store.storage,
-      locations: () => {
-        const { location = "", formerLocations = [] } = objectStoreOf(options.replica.view) ?? {};
-        return [location, ...formerLocations].filter((one) => one !== "");
-      },
-      onError: () => this.#term?.noteError(),
+      locations: () => readableLocations(options.replica.view),
+      onError: () => this.#duties.noteError(),
     });
   }
 
+  get labels(): NodeLabels {
+    return this.#duties.labels;
+  }
+
   start(api: Api, data: LocalData): void {
-    const { replica, identity, clock } = this.#options;
+    const { identity, clock, directory } = this.#options;
     const { nodeId } = identity;
-    const control = createBlobControl(nodeId, callOwnApi({ api, nodeId, clock }));
-    const link = withOwnBlobs(data);
-    let ledTerm = 0;
-    const review = (): void => {
-      const { role, ready, raft } = replica.status();
-      const leads = role === "leader" && ready && replica.view.featureLevel >= STORE_LEVEL;
-      const term = leads && !this.#isStopped ? raft.term : 0;
-      if (term === ledTerm) return;
-      ledTerm = term;
-      this.#term?.stop();
-      const options = { ...this.#options, nodeId, api, control, link, store: this.#store };
-      this.#term = term === 0 ? null : new ObjectStoreTerm(options);
-      this.#term?.start();
-    };
-    const reviewSoon = (): void => queueMicrotask(review);
-    const onFacts = (facts: readonly Fact[]): void => {
-      if (facts.some(({ kind }) => kind === "feature-level-raised")) reviewSoon();
-      if (facts.some(concernsBlobs)) this.#term?.syncSoon();
-    };
-    replica.listen({ onFacts, onRole: reviewSoon, onLeading: reviewSoon });
-    review();
+    this.#duties.start({
+      control: createBlobControl(nodeId, callOwnApi({ api, nodeId, clock })),
+      link: withOwnBlobs(data),
+      blobSettings: BLOB_DEFAULTS,
+      createHasher: () => new Bun.CryptoHasher("sha256"),
+      saveBackup: (order) => saveTimedBackup({ ...order, api, directory }),
+    });
   }
 
   stop(): void {
-    this.#isStopped = true;
-    this.#term?.stop();
+    this.#duties.stop();
   }
 
   warnings(): readonly string[] {
     const { featureLevel } = this.#options.replica.view;
-    if (this.#store === null || this.#store === "off" || featureLevel >= STORE_LEVEL) return [];
+    const settings = this.#options.config.objectStore;
+    if (settings === null || settings === "off" || featureLevel >= STORE_LEVEL) return [];
     return [`object storage needs feature level ${STORE_LEVEL}; the cluster is at ${featureLevel}`];
   }
 }
-
-const concernsBlobs = (fact: Fact): boolean =>
-  fact.kind === "node-changed" || (fact.kind === "record-changed" && fact.recordKind === BLOB.name);
 
 function withOwnBlobs({ nodeId, bytes, link, onMissing }: LocalData): BlobLink {
   const readOwn = async (range: BlobRange) => {

@@ -1,60 +1,62 @@
-import { setTimeout as sleep } from "node:timers/promises";
-import type { Api } from "../../api/pipeline/api.ts";
-import { BlobKeeper } from "../../blobs/blob-keeper.ts";
-import { ObjectBlobStore } from "../../blobs/object-store/object-blob-store.ts";
-import { BLOB_DEFAULTS } from "../../blobs/settings.ts";
-import { type BlobId, OBJECT_STORE } from "../../model/blobs/blob-id.ts";
-import { type ObjectStoreSettings, objectName } from "../../model/node/object-store-settings.ts";
-import type { BlobControl, BlobLink, ObjectStorage } from "../../platform/blob-store.ts";
-import type { Clock } from "../../platform/clock.ts";
-import type { Logger } from "../../platform/logger.ts";
-import type { Random } from "../../platform/random.ts";
-import type { Timers } from "../../platform/timers.ts";
-import type { Replica } from "../../replica/replica.ts";
-import { BLOB } from "../../state/blobs/blob.ts";
+import { pollDelayMillis } from "../../lib/poll-delay.ts";
+import type { UnixMillis } from "../../model/ids.ts";
+import { storedBackups } from "../../offline/stored-backups.ts";
+import type { ObjectStorage } from "../../platform/blob-store.ts";
 import {
   type ObjectStoreState,
   objectStoreOf,
+  readableLocations,
+  storedAtLevel,
   UNUSED_OBJECT_STORE,
 } from "../../state/blobs/object-store.ts";
+import type { StoreAbility } from "../../state/blobs/store-settings.ts";
 import { randomText } from "../random-text.ts";
-import { saveTimedBackup } from "./save-timed-backup.ts";
+import {
+  type ConfiguredStore,
+  errorText,
+  otherServers,
+  type StoreContext,
+  sleep,
+} from "./store-context.ts";
+import {
+  type Choice,
+  candidateLocations,
+  checkReads,
+  chooseLocation,
+  formerLocationsAfterMove,
+  probe,
+  succeeds,
+} from "./store-locations.ts";
+import { type SessionPorts, StoreSession } from "./store-session.ts";
 
-export type TermOptions = {
-  readonly nodeId: string;
-  readonly directory: string;
-  readonly replica: Replica;
-  readonly api: Pick<Api, "saveTimedBackup">;
-  readonly control: Pick<BlobControl, "sync">;
-  /** Reads from every node, this one included. */
-  readonly link: BlobLink;
-  /** Null: the node has no store setting. */
-  readonly store: (ObjectStoreSettings & { readonly storage: ObjectStorage }) | "off" | null;
-  readonly clock: Clock;
-  readonly timers: Timers;
-  readonly random: Random;
-  readonly logger: Logger;
+export type BackupOrder = {
+  readonly store: ConfiguredStore;
+  readonly location: string;
+  readonly now: UnixMillis;
+  readonly signal: AbortSignal;
 };
 
-type Store = Exclude<TermOptions["store"], "off" | null>;
+export type TermPorts = SessionPorts & {
+  /** Returns a warning, or the empty string. Throws if nothing was saved. */
+  readonly saveBackup: (order: BackupOrder) => Promise<string>;
+};
 
-const TICK_MILLIS = 250;
-/** The delay after an error doubles between these. */
-const RETRY_MILLIS = { min: 1_000, max: 30_000 };
-/** How often a store that shows no errors is checked. */
-const CHECK_MILLIS = 30_000;
-const BACKUP_RETRY_MILLIS = 60_000;
-const ERROR_LENGTH_MAX = 1_000;
+type Options = StoreContext &
+  TermPorts & {
+    /** Called when the leader fails at a duty, with the ability that a successor would need. */
+    readonly onUnable: (needed: Exclude<StoreAbility, "none">) => void;
+  };
 
 /** What the leader does for object storage during one term: copies, deletions and backups. */
 export class ObjectStoreTerm {
-  readonly #options: TermOptions;
+  readonly #options: Options;
   readonly #ended = new AbortController();
-  #keeper: BlobKeeper | null = null;
+  #active: { readonly session: StoreSession; readonly location: string } | null = null;
   #hasError = false;
+  #hasBackupFailed = false;
   #updates: Promise<unknown> = Promise.resolve();
 
-  constructor(options: TermOptions) {
+  constructor(options: Options) {
     this.#options = options;
   }
 
@@ -70,11 +72,10 @@ export class ObjectStoreTerm {
 
   stop(): void {
     this.#ended.abort();
-    this.#keeper?.stop();
   }
 
   syncSoon(): void {
-    this.#keeper?.syncSoon();
+    this.#active?.session.syncSoon();
   }
 
   /** Has the service checked soon. */
@@ -83,7 +84,7 @@ export class ObjectStoreTerm {
   }
 
   async #repeat(work: () => Promise<void>): Promise<void> {
-    const { clock, logger } = this.#options;
+    const { clock, timers, times, logger } = this.#options;
     const { signal } = this.#ended;
     for (let delayMillis = 0; !signal.aborted; ) {
       const startedAtMillis = clock.monotonicMillis();
@@ -92,138 +93,169 @@ export class ObjectStoreTerm {
         delayMillis = 0;
       } catch (error) {
         if (signal.aborted) return;
-        logger.log("warn", "object storage failed", { why: messageOf(error) });
-        if (clock.monotonicMillis() - startedAtMillis > CHECK_MILLIS) delayMillis = 0;
-        delayMillis = Math.min(RETRY_MILLIS.max, Math.max(RETRY_MILLIS.min, 2 * delayMillis));
+        logger.log("warn", "object storage failed", { why: errorText(error) });
+        if (clock.monotonicMillis() - startedAtMillis > times.checkMillis) delayMillis = 0;
+        delayMillis = Math.min(times.checkMillis, Math.max(times.retryMillis, 2 * delayMillis));
       }
-      await this.#sleep(delayMillis || TICK_MILLIS).catch(() => {});
+      const pollMillis = pollDelayMillis(clock.monotonicMillis(), times.pollMillis);
+      await sleep(timers, delayMillis || pollMillis, signal).catch(() => {});
     }
   }
 
-  /** A missing setting may be an oversight on one server, so only `off` gives up the data. */
+  /** One server's setting may be an oversight, so only `off` on every server gives up the data. */
   async #disable(): Promise<void> {
-    const { replica, store, nodeId } = this.#options;
-    const error = `the leader, ${nodeId}, has no store setting: set it on every server, or set it to off`;
-    if (objectStoreOf(replica.view) !== undefined) {
-      await this.#update(store === "off" ? null : { error, isReadable: false });
-    }
-    this.stop();
+    const { replica, store, nodeId, onUnable } = this.#options;
+    const others = otherServers(this.#options);
+    const remaining = others.filter((other) => other.store !== "off");
+    const isUnused =
+      readableLocations(replica.view).length === 0 && remaining.every((one) => one.store === "");
+    if (isUnused || (store === "off" && remaining.length === 0)) return this.#update(null);
+    const names = remaining.map(({ node }) => node.id).join(", ");
+    const error =
+      store === "off"
+        ? `store is off on the leader, ${nodeId}, but not on ${names}: use one setting on every server`
+        : `the leader, ${nodeId}, has no store setting: set it on every server, or set it to off`;
+    await this.#update({ error, isReadable: false });
+    onUnable("copies");
   }
 
-  /** Keeps the objects in line with the state until the next audit, which lists them again. */
-  async #serve({ url, storage }: Store): Promise<void> {
-    const { location, formerLocations } = await this.#claim(url);
-    const session = new AbortController();
-    const signal = AbortSignal.any([session.signal, this.#ended.signal]);
-    const store = new ObjectBlobStore({
-      storage,
-      location,
-      signal,
-      link: this.#options.link,
-      recordedSize: (id) => this.#recordedSize(id),
-      onError: () => this.noteError(),
-    });
+  /** Runs one session: until an error, a move, or the next audit, which lists the objects again. */
+  async #serve(store: ConfiguredStore): Promise<void> {
+    const { storage } = store;
+    const ended = new AbortController();
+    const signal = AbortSignal.any([ended.signal, this.#ended.signal]);
     try {
-      await probe(storage, location);
-      await store.load(formerLocations);
+      const choice = await this.#claim(store);
+      const { location } = choice;
+      const session = new StoreSession({
+        ...this.#options,
+        storage,
+        location,
+        signal,
+        update: (change) => this.#update(change, signal),
+        onError: () => this.noteError(),
+      });
+      await session.load();
       await this.#update({ error: "", isReadable: true });
-      const keeper = this.#startKeeper(store);
-      await Promise.all([this.#adopt(store, keeper), this.#watch(storage, location, signal)]);
+      this.#active = { session, location };
+      await Promise.race([session.run(), this.#watch(store, choice, signal)]);
     } catch (error) {
-      session.abort();
-      this.#keeper?.stop();
-      const isReadable = await check(storage, location).then(Boolean, () => false);
-      await this.#update({ error: messageOf(error), isReadable });
+      this.#active = null;
+      ended.abort();
+      await this.#update({ error: errorText(error), isReadable: await this.#canRead(storage) });
+      this.#options.onUnable("copies");
       throw error;
     } finally {
-      session.abort();
-      this.#keeper?.stop();
+      this.#active = null;
+      ended.abort();
     }
   }
 
-  /** The name is random, because a restored cluster has the id of the one that may still run. */
-  async #claim(url: string): Promise<ObjectStoreState> {
+  /** Only a location that works is recorded, so a wrong setting leaves nothing to undo. */
+  async #claim({ url, storage }: ConfiguredStore): Promise<Choice> {
     const { replica, random } = this.#options;
-    const known = objectStoreOf(replica.view) ?? UNUSED_OBJECT_STORE;
-    const name = objectName(known.location) || `${replica.view.clusterId}-${randomText(random, 8)}`;
-    const location = `${url}/${name}`;
-    if (location === known.location) return known;
-    const all = [known.location, ...known.formerLocations];
-    const formerLocations = all.filter((one) => one !== "" && one !== location);
-    const claimed = { ...UNUSED_OBJECT_STORE, location, formerLocations };
-    await this.#update(claimed);
-    return claimed;
+    // Random, because a restored cluster has the id of the one that may still run.
+    const newName = `${replica.view.clusterId}-${randomText(random, 8)}`;
+    const candidates = candidateLocations(this.#options, url, newName);
+    const choice = await chooseLocation(storage, candidates);
+    const { location, settingError } = choice;
+    if (location === objectStoreOf(replica.view)?.location) {
+      await this.#update({ settingError });
+      return choice;
+    }
+    const earlier = readableLocations(replica.view);
+    const formerLocations = await formerLocationsAfterMove(storage, location, earlier);
+    await this.#update({ ...UNUSED_OBJECT_STORE, location, formerLocations });
+    return choice;
   }
 
-  #startKeeper(store: ObjectBlobStore): BlobKeeper {
-    this.#keeper = new BlobKeeper({
-      ...this.#options,
-      holder: OBJECT_STORE,
-      store,
-      takesCopies: true,
-      relays: () => [],
-      isDiskLow: () => false,
-      settings: BLOB_DEFAULTS,
-    });
-    this.#keeper.start();
-    return this.#keeper;
-  }
-
-  async #adopt(store: ObjectBlobStore, keeper: BlobKeeper): Promise<void> {
-    await store.adopt((id) => {
-      if (store.sizeOf(id) === null) keeper.noteDropped(id);
-      else keeper.inventory.check([id]);
-    });
-    await this.#update({ formerLocations: [] });
-  }
-
-  /** Returns when an audit is due, and throws when the service fails. */
-  async #watch(storage: ObjectStorage, location: string, signal: AbortSignal): Promise<void> {
-    const { clock } = this.#options;
-    const auditAtMillis = clock.monotonicMillis() + BLOB_DEFAULTS.auditMillis;
-    let checkedAtMillis = clock.monotonicMillis();
+  /** Returns when an audit or a move is due, and throws when the service fails. */
+  async #watch(store: ConfiguredStore, choice: Choice, signal: AbortSignal): Promise<void> {
+    const { clock, timers, times, blobSettings } = this.#options;
+    const { url, storage } = store;
+    const auditAtMillis = clock.monotonicMillis() + blobSettings.auditMillis;
+    let checkAtMillis = clock.monotonicMillis() + times.checkMillis;
     while (clock.monotonicMillis() < auditAtMillis) {
-      await sleep(TICK_MILLIS, undefined, { signal });
-      const test = this.#hasError ? probe : check;
-      if (!this.#hasError && clock.monotonicMillis() - checkedAtMillis < CHECK_MILLIS) continue;
+      await sleep(timers, times.pollMillis, signal);
+      const [best = ""] = candidateLocations(this.#options, url, "");
+      if (this.#isOutdated(choice, best)) return;
+      if (!this.#hasError && clock.monotonicMillis() < checkAtMillis) continue;
+      const test = this.#hasError ? probe : checkReads;
       this.#hasError = false;
-      await test(storage, location);
-      checkedAtMillis = clock.monotonicMillis();
+      await test(storage, choice.location);
+      if (await this.#canMove(storage, choice, best)) return;
+      checkAtMillis = clock.monotonicMillis() + times.checkMillis;
     }
   }
 
-  async #backUp({ url, storage, backups: settings }: Store): Promise<void> {
-    const { replica, nodeId } = this.#options;
-    const { location, error, backupAt } = objectStoreOf(replica.view) ?? UNUSED_OBJECT_STORE;
-    if (location !== `${url}/${objectName(location)}` || error !== "") return;
-    if (settings.recipients.length === 0) {
+  /** The settings of other servers may change, and an entry that timed out may be committed late. */
+  #isOutdated({ location, settingError }: Choice, best: string): boolean {
+    const state = objectStoreOf(this.#options.replica.view);
+    const wasBest = settingError === "";
+    return state?.location !== location || state.error !== "" || wasBest !== (best === location);
+  }
+
+  async #canMove(storage: ObjectStorage, { location }: Choice, best: string): Promise<boolean> {
+    return best !== location && succeeds(probe(storage, best));
+  }
+
+  async #canRead(storage: ObjectStorage): Promise<boolean> {
+    const locations = readableLocations(this.#options.replica.view);
+    return succeeds(Promise.any(locations.map((location) => checkReads(storage, location))));
+  }
+
+  async #backUp(store: ConfiguredStore): Promise<void> {
+    const { replica, nodeId, timers, times, onUnable } = this.#options;
+    const { recipients, everyMillis } = store.backups;
+    const location = this.#active?.location;
+    if (location === undefined) return;
+    if (recipients.length === 0) {
       const backupError = `none are saved, because ${nodeId} has no backup-recipient setting`;
-      return this.#update({ backupError });
+      await this.#update({ backupError });
+      return onUnable("backups");
     }
     const now = replica.time();
-    if (Math.abs(now - backupAt) < settings.everyMillis) return;
+    const { backupAt } = objectStoreOf(replica.view) ?? UNUSED_OBJECT_STORE;
+    if (Math.abs(now - backupAt) < everyMillis) return;
     const { signal } = this.#ended;
     try {
-      const saving = { ...this.#options, storage, location, settings, now, signal };
-      await this.#update({ backupAt: now, backupError: await saveTimedBackup(saving) });
+      const warning = await this.#options.saveBackup({ store, location, now, signal });
+      const deleteError = await this.#deleteOldestBackups(store, location).catch(errorText);
+      this.#hasBackupFailed = false;
+      await this.#update({ backupAt: now, backupError: warning || deleteError });
     } catch (failure) {
       this.noteError();
-      await this.#update({ backupError: `the last one failed: ${messageOf(failure)}` });
-      await this.#sleep(Math.min(BACKUP_RETRY_MILLIS, settings.everyMillis));
+      await this.#update({ backupError: `the last one failed: ${errorText(failure)}` });
+      if (this.#hasBackupFailed) onUnable("backups");
+      this.#hasBackupFailed = true;
+      await sleep(timers, Math.min(times.backupRetryMillis, everyMillis), signal);
     }
+  }
+
+  /** Keeps as many as the server with the highest `backup-keep` would. */
+  async #deleteOldestBackups({ storage, backups }: ConfiguredStore, location: string): Promise<""> {
+    const others = otherServers(this.#options).map(({ backupKeep }) => backupKeep);
+    const keep = Math.max(backups.keep, ...others);
+    const urls = await storedBackups(storage, location);
+    for (const url of urls.slice(0, -keep)) await storage.remove(url);
+    return "";
   }
 
   /** One change at a time, because each entry has the whole record. Throws if it is not committed. */
-  #update(change: Partial<ObjectStoreState> | null): Promise<void> {
-    const { replica, nodeId } = this.#options;
+  #update(change: Partial<ObjectStoreState> | null, signal = this.#ended.signal): Promise<void> {
+    const { replica, nodeId, timers } = this.#options;
     const propose = async (): Promise<void> => {
-      this.#ended.signal.throwIfAborted();
-      const known = objectStoreOf(replica.view);
-      const state = change && { ...(known ?? UNUSED_OBJECT_STORE), ...change };
+      signal.throwIfAborted();
+      const { view } = replica;
+      const known = objectStoreOf(view) ?? null;
+      const changed = { ...(known ?? UNUSED_OBJECT_STORE), ...change };
+      const state = change && storedAtLevel(changed, view.featureLevel);
       if (Bun.deepEquals(state, known)) return;
       const body = { kind: "set-object-store", state } as const;
       const isCommitted = await new Promise<boolean>((resolve) =>
-        replica.propose({ principal: `node/${nodeId}`, body }, ({ ok }) => resolve(ok)),
+        replica.propose({ principal: `node/${nodeId}`, body }, ({ ok }) =>
+          timers.soon(() => resolve(ok)),
+        ),
       );
       if (!isCommitted) throw new Error("its state could not be committed");
     };
@@ -231,32 +263,4 @@ export class ObjectStoreTerm {
     this.#updates = update.catch(() => {});
     return update;
   }
-
-  #recordedSize(id: BlobId): number | null {
-    const blob = this.#options.replica.view.records(BLOB).get(id);
-    return blob?.holders.includes(OBJECT_STORE) ? blob.sizeBytes : null;
-  }
-
-  #sleep(millis: number): Promise<void> {
-    return sleep(millis, undefined, { signal: this.#ended.signal });
-  }
 }
-
-const probeUrl = (location: string): string => `${location}/probe`;
-
-/** Throws unless objects can be written and deleted. */
-async function probe(storage: ObjectStorage, location: string): Promise<void> {
-  await storage.write(probeUrl(location), new Blob(["nl\n"]).stream(), 0);
-  await storage.remove(probeUrl(location));
-}
-
-/** Throws unless reads are answered. */
-async function check(storage: ObjectStorage, location: string): Promise<true> {
-  await storage.read(probeUrl(location), { offset: 0, length: 1 });
-  return true;
-}
-
-const messageOf = (error: unknown): string =>
-  (error instanceof Error ? error.message : String(error))
-    .slice(0, ERROR_LENGTH_MAX)
-    .toWellFormed();

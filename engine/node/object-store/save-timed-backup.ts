@@ -3,35 +3,22 @@ import { join } from "node:path";
 import type { Api } from "../../api/pipeline/api.ts";
 import type { Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
-import type { UnixMillis } from "../../model/ids.ts";
-import {
-  type BackupSettings,
-  backupDirectory,
-  backupName,
-} from "../../model/node/object-store-settings.ts";
+import { backupDirectory, backupName } from "../../model/node/object-store-settings.ts";
 import { createEncrypter, writeBackupFile } from "../../offline/backup-file.ts";
 import { fileChunks } from "../../offline/chunk-reader.ts";
-import { storedBackups } from "../../offline/stored-backups.ts";
-import type { ObjectStorage } from "../../platform/blob-store.ts";
+import type { BackupOrder } from "./object-store-term.ts";
 
-type Options = {
+type Options = BackupOrder & {
   readonly api: Pick<Api, "saveTimedBackup">;
-  readonly storage: ObjectStorage;
-  readonly location: string;
-  readonly settings: BackupSettings;
   /** The node's data directory. */
   readonly directory: string;
-  readonly now: UnixMillis;
-  readonly signal: AbortSignal;
 };
 
-/**
- * Saves a complete backup, and deletes the oldest ones. Returns a warning, or the empty string.
- * Throws if nothing was saved.
- */
+/** Saves a complete backup. Returns a warning, or the empty string. Throws if nothing was saved. */
 export async function saveTimedBackup(options: Options): Promise<string> {
-  const { api, storage, location, settings, now, signal } = options;
-  const encrypter = orThrow(await createEncrypter({ kind: "keys", keys: settings.recipients }));
+  const { api, location, now, signal } = options;
+  const { storage, backups } = options.store;
+  const encrypter = orThrow(await createEncrypter({ kind: "keys", keys: backups.recipients }));
   const chunks = async function* () {
     for await (const chunk of api.saveTimedBackup(signal)) yield orThrow(chunk).data;
   };
@@ -49,18 +36,11 @@ export async function saveTimedBackup(options: Options): Promise<string> {
       fileChunks(path),
       Bun.file(path).size,
     );
-    const warning = await deleteOldest(options).catch((error: Error) => error.message);
     const missing = manifest.missingUploads.length;
-    return missing === 0 ? warning : `the newest lacks uploads that no server has: ${missing}`;
+    return missing === 0 ? "" : `the newest lacks uploads that no server has: ${missing}`;
   } finally {
     await rm(scratch, { recursive: true, force: true });
   }
-}
-
-async function deleteOldest({ storage, location, settings }: Options): Promise<""> {
-  const backups = await storedBackups(storage, location);
-  for (const url of backups.slice(0, -settings.keep)) await storage.remove(url);
-  return "";
 }
 
 function orThrow<T>(result: Result<T, NlError>): T {

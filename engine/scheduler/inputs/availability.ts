@@ -1,7 +1,8 @@
-import type { Holder } from "../../model/blobs/blob-id.ts";
+import { type Holder, OBJECT_STORE } from "../../model/blobs/blob-id.ts";
 import type { NodeId, UnixMillis } from "../../model/ids.ts";
 import { hasCollectedFiles } from "../../state/blobs/attempt-data.ts";
 import { type BlobRecord, UNSEALED } from "../../state/blobs/blob.ts";
+import { isObjectMissing } from "../../state/blobs/object-store.ts";
 import type { Attempt, ClusterView } from "../../state/cluster-state.ts";
 import { predatesRestore } from "../../state/snapshot/restore-state.ts";
 import { holdersOf, isReachable } from "./blob-holders.ts";
@@ -25,7 +26,7 @@ export type Availability =
    * the attempt's node, or a server with a copy, has the files.
    */
   | { readonly kind: "unrecorded"; readonly isNodeUp: boolean }
-  /** Only these holders have it, and they are down. */
+  /** Only these holders have it, and they are down or do not find it. */
   | { readonly kind: "away"; readonly holders: readonly Holder[] }
   /** Every holder has left the cluster or lost its copy. */
   | { readonly kind: "lost" }
@@ -54,6 +55,8 @@ export function blobAvailability({ view, suspects }: Situation, blob: BlobRecord
   if (blob.sizeBytes === 0) return { kind: "none" };
   const holders = holdersOf(view, blob);
   if (holders.length === 0) return { kind: blob.isTrimmed ? "trimmed" : "lost" };
-  const isUp = holders.some((holder) => isReachable(view, holder, suspects));
+  const isMissing = (holder: Holder): boolean =>
+    holder === OBJECT_STORE && isObjectMissing(view, blob.id);
+  const isUp = holders.some((holder) => isReachable(view, holder, suspects) && !isMissing(holder));
   return isUp ? { kind: "stored", blob } : { kind: "away", holders };
 }

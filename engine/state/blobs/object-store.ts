@@ -1,11 +1,11 @@
-import { OBJECT_STORE } from "../../model/blobs/blob-id.ts";
+import { type BlobId, OBJECT_STORE } from "../../model/blobs/blob-id.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import type { Applying } from "../applying.ts";
 import type { ClusterView } from "../cluster-state.ts";
 import type { Outcome } from "../command.ts";
-import { STORE_LEVEL } from "../feature-level.ts";
+import { STORE_LEVEL, V1_LEVEL } from "../feature-level.ts";
 import type { LogCommand } from "../log-command.ts";
-import { flag, list, number, text } from "../store/record-fields.ts";
+import { flag, later, list, number, text } from "../store/record-fields.ts";
 import { recordKind } from "../store/record-kind.ts";
 import { BLOB } from "./blob.ts";
 
@@ -24,7 +24,18 @@ export type ObjectStoreState = {
   /** When the newest backup in `location` was started; 0 = there is none. */
   readonly backupAt: UnixMillis;
   readonly backupError: string;
+  /** Why the location of a changed `store` setting is not in use; empty if it is. */
+  readonly settingError: string;
+  /** Why a former location cannot be read; empty if all can. */
+  readonly formerError: string;
+  /** Recorded objects that are in no location and on no reachable node. */
+  readonly missingCount: number;
+  /** Some of them, separated by commas. */
+  readonly missingIds: string;
 };
+
+/** The fields that were added at `V1_LEVEL`. */
+const NO_FINDINGS = { settingError: "", formerError: "", missingCount: 0, missingIds: "" };
 
 export const UNUSED_OBJECT_STORE: ObjectStoreState = {
   location: "",
@@ -33,6 +44,7 @@ export const UNUSED_OBJECT_STORE: ObjectStoreState = {
   isReadable: true,
   backupAt: 0 as UnixMillis,
   backupError: "",
+  ...NO_FINDINGS,
 };
 
 /** There is at most one. */
@@ -51,6 +63,10 @@ export const OBJECT_STORE_STATE = recordKind<ObjectStoreState & { readonly id: s
     isReadable: flag(),
     backupAt: number(),
     backupError: text(),
+    settingError: later<string>(V1_LEVEL, "", text()),
+    formerError: later<string>(V1_LEVEL, "", text()),
+    missingCount: later<number>(V1_LEVEL, 0, number()),
+    missingIds: later<string>(V1_LEVEL, "", text()),
   },
 });
 
@@ -61,6 +77,18 @@ export function isObjectStoreWritable(view: ClusterView): boolean {
   const store = objectStoreOf(view);
   return store !== undefined && store.location !== "" && store.error === "";
 }
+
+/** Where an object may be, in the order to try. */
+export function readableLocations(view: ClusterView): readonly string[] {
+  const { location, formerLocations } = objectStoreOf(view) ?? UNUSED_OBJECT_STORE;
+  return [location, ...formerLocations].filter((one) => one !== "");
+}
+
+export const isObjectMissing = (view: ClusterView, id: BlobId): boolean =>
+  objectStoreOf(view)?.missingIds.includes(id) ?? false;
+
+export const storedAtLevel = (state: ObjectStoreState, level: number): ObjectStoreState =>
+  level >= V1_LEVEL ? state : { ...state, ...NO_FINDINGS };
 
 /** A null state turns object storage off. */
 type SetObjectStore = {
@@ -86,7 +114,8 @@ export const SET_OBJECT_STORE: LogCommand<SetObjectStore, "setObjectStore"> = {
 
 function applySetObjectStore(applying: Applying, { state }: SetObjectStore): Outcome {
   if (state !== null) {
-    applying.put(OBJECT_STORE_STATE, { ...state, id: OBJECT_STORE });
+    const stored = storedAtLevel(state, applying.state.featureLevel);
+    applying.put(OBJECT_STORE_STATE, { ...stored, id: OBJECT_STORE });
     return applying.done();
   }
   applying.remove(OBJECT_STORE_STATE, OBJECT_STORE);

@@ -26,10 +26,11 @@ export function otherCopies(
   return others.length > 0 ? "unreliable" : "none";
 }
 
-/** An object may still be in a former location, which may not be readable. */
+/** An object may still be in a former location, which may not be readable, or be missing. */
 function isObjectStoreSound(view: ClusterView): boolean {
   const store = objectStoreOf(view);
-  return store?.isReadable === true && store.error === "" && store.formerLocations.length === 0;
+  if (store === undefined || store.formerLocations.length > 0) return false;
+  return store.isReadable && store.error === "" && store.missingCount === 0;
 }
 
 function isStaying(view: ClusterView, id: NodeId): boolean {

@@ -5,6 +5,7 @@ import { BLOB } from "../blobs/blob.ts";
 import { objectStoreOf, UNUSED_OBJECT_STORE } from "../blobs/object-store.ts";
 import { FEATURE_LEVEL } from "../feature-level.ts";
 import { job, node, START, TestCluster } from "../testing/test-cluster.ts";
+import { readNextToBackup } from "./restore-objects.ts";
 import { restoreState } from "./restore-state.ts";
 
 const location = "s3://bucket/prefix/old";
@@ -40,6 +41,26 @@ test("a complete restore keeps the data in object storage, but only reads the ol
     { id: blobOf(1), holders: [OBJECT_STORE] },
   ]);
   expect([1, 2].map((one) => state.jobs.get(job(one))?.state)).toEqual(["completed", "pending"]);
+});
+
+test("a restore reads next to its backup first, also for a move that was in progress", () => {
+  const cluster = halfStored();
+  const moving = {
+    ...UNUSED_OBJECT_STORE,
+    location,
+    formerLocations: ["s3://bucket/prefix/older"],
+  };
+  cluster.run({ kind: "set-object-store", state: moving });
+  const state = restored(cluster, cluster.state.clusterId);
+
+  readNextToBackup(state, "s3://replica/p/old/backups/1.age");
+
+  expect(objectStoreOf(state)?.formerLocations).toEqual([
+    "s3://replica/p/old",
+    "s3://replica/p/older",
+    location,
+    "s3://bucket/prefix/older",
+  ]);
 });
 
 test("a plain restore has no object storage, and repeats the jobs whose files were there", () => {

@@ -1,6 +1,12 @@
 import { OBJECT_STORE } from "../../model/blobs/blob-id.ts";
+import { backupDirectory, objectName, parentUrl } from "../../model/node/object-store-settings.ts";
 import { BLOB, type BlobRecord } from "../blobs/blob.ts";
-import { OBJECT_STORE_STATE, objectStoreOf, UNUSED_OBJECT_STORE } from "../blobs/object-store.ts";
+import {
+  OBJECT_STORE_STATE,
+  objectStoreOf,
+  readableLocations,
+  UNUSED_OBJECT_STORE,
+} from "../blobs/object-store.ts";
 import type { ClusterView } from "../cluster-state.ts";
 import type { ClusterState } from "../create-state.ts";
 
@@ -15,9 +21,8 @@ export const outlivesNodes = (view: ClusterView, blob: BlobRecord | undefined): 
  * directory becomes a former location, which is only read.
  */
 export function restoreObjects(saved: ClusterState, state: ClusterState): void {
-  const store = objectStoreOf(saved);
-  if (store === undefined) return;
-  const formerLocations = [store.location, ...store.formerLocations].filter((one) => one !== "");
+  if (objectStoreOf(saved) === undefined) return;
+  const formerLocations = readableLocations(saved);
   state
     .table(OBJECT_STORE_STATE)
     .put({ ...UNUSED_OBJECT_STORE, id: OBJECT_STORE, formerLocations });
@@ -26,4 +31,19 @@ export function restoreObjects(saved: ClusterState, state: ClusterState): void {
     const holders = blob.holders.filter((holder) => holder === OBJECT_STORE);
     state.table(BLOB).put({ ...blob, holders });
   }
+}
+
+/**
+ * Makes a restored cluster read first from the directory of its backup, and from the directories
+ * next to it that have the names of its other locations. The bucket may be a copy of the original.
+ */
+export function readNextToBackup(state: ClusterState, backupUrl: string): void {
+  const store = objectStoreOf(state);
+  const directory = parentUrl(parentUrl(backupUrl));
+  if (store === undefined || parentUrl(backupUrl) !== backupDirectory(directory)) return;
+  const isBucket = directory.split("/").length === 3;
+  const others = isBucket ? [] : store.formerLocations.slice(1);
+  const siblings = others.map((one) => `${parentUrl(directory)}/${objectName(one)}`);
+  const formerLocations = [...new Set([directory, ...siblings, ...store.formerLocations])];
+  state.table(OBJECT_STORE_STATE).put({ ...store, id: OBJECT_STORE, formerLocations });
 }

@@ -14,7 +14,12 @@ const section = (name: string) =>
 writeFileSync(credentialsFile, `${section("default")}${section("other")}region = ap-south-1`);
 
 test("takes the keys from the selected profile of the file, not from the environment", async () => {
-  const env = { AWS_ACCESS_KEY_ID: "env-id", AWS_PROFILE: "other", AWS_REGION: "eu", AWS_SESSION_TOKEN: "env-token" };
+  const env = {
+    AWS_ACCESS_KEY_ID: "env-id",
+    AWS_PROFILE: "other",
+    AWS_REGION: "eu",
+    AWS_SESSION_TOKEN: "env-token",
+  };
 
   expect(await s3Options(access, env)).toEqual({
     accessKeyId: "other-id",

@@ -11,7 +11,13 @@ const PART_BYTES = 8 * MIB;
 const PARTS_MAX = 9_000;
 
 /** With its retries, a read ends before the call of the worker node that it may be relayed for. */
-const LIMITS = { requestMillis: 15_000, retryMillis: 3_000, partMillis: 120_000, partRetryMillis: 15_000, pageSize: 1_000 };
+const LIMITS = {
+  requestMillis: 15_000,
+  retryMillis: 2_000,
+  partMillis: 120_000,
+  partRetryMillis: 15_000,
+  pageSize: 1_000,
+};
 
 type Request = Omit<S3Request, "timeoutMillis" | "retryMillis">;
 type Part = Buffer<ArrayBuffer>;
@@ -71,7 +77,12 @@ export class S3Storage implements ObjectStorage {
     const action = `list ${directory}`;
     const url = directory.split("/", 3).join("/");
     const prefix = `${directory}/`.slice(url.length + 1);
-    const all = { "list-type": "2", prefix, delimiter: "/", "max-keys": `${this.#limits.pageSize}` };
+    const all = {
+      "list-type": "2",
+      prefix,
+      delimiter: "/",
+      "max-keys": `${this.#limits.pageSize}`,
+    };
     for (let from = {}; ; ) {
       const query = { ...all, ...from };
       const { status, body } = await this.#send({ action, method: "GET", url, query });

@@ -91,6 +91,13 @@ export interface ObjectStoreState {
   isReadable: boolean;
   backupAt: number;
   backupError: string;
+  /** The rest is since feature level 7. Why the location of a changed setting is not in use. */
+  settingError: string;
+  /** Why a former location cannot be read. */
+  formerError: string;
+  /** Recorded objects that are not found, and some of their ids, separated by commas. */
+  missingCount: number;
+  missingIds: string;
 }
 
 function createBaseRecordBlobs(): RecordBlobs {
@@ -826,7 +833,18 @@ export const SetObjectStore: MessageFns<SetObjectStore> = {
 };
 
 function createBaseObjectStoreState(): ObjectStoreState {
-  return { location: "", formerLocations: [], error: "", isReadable: false, backupAt: 0, backupError: "" };
+  return {
+    location: "",
+    formerLocations: [],
+    error: "",
+    isReadable: false,
+    backupAt: 0,
+    backupError: "",
+    settingError: "",
+    formerError: "",
+    missingCount: 0,
+    missingIds: "",
+  };
 }
 
 export const ObjectStoreState: MessageFns<ObjectStoreState> = {
@@ -848,6 +866,18 @@ export const ObjectStoreState: MessageFns<ObjectStoreState> = {
     }
     if (message.backupError !== "") {
       writer.uint32(50).string(message.backupError);
+    }
+    if (message.settingError !== "") {
+      writer.uint32(58).string(message.settingError);
+    }
+    if (message.formerError !== "") {
+      writer.uint32(66).string(message.formerError);
+    }
+    if (message.missingCount !== 0) {
+      writer.uint32(72).uint64(message.missingCount);
+    }
+    if (message.missingIds !== "") {
+      writer.uint32(82).string(message.missingIds);
     }
     return writer;
   },
@@ -913,6 +943,38 @@ export const ObjectStoreState: MessageFns<ObjectStoreState> = {
             message.backupError = reader.string();
             continue;
           }
+          case 7: {
+            if (tag !== 58) {
+              break;
+            }
+
+            message.settingError = reader.string();
+            continue;
+          }
+          case 8: {
+            if (tag !== 66) {
+              break;
+            }
+
+            message.formerError = reader.string();
+            continue;
+          }
+          case 9: {
+            if (tag !== 72) {
+              break;
+            }
+
+            message.missingCount = longToNumber(reader.uint64());
+            continue;
+          }
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.missingIds = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -936,6 +998,10 @@ export const ObjectStoreState: MessageFns<ObjectStoreState> = {
     message.isReadable = object.isReadable ?? false;
     message.backupAt = object.backupAt ?? 0;
     message.backupError = object.backupError ?? "";
+    message.settingError = object.settingError ?? "";
+    message.formerError = object.formerError ?? "";
+    message.missingCount = object.missingCount ?? 0;
+    message.missingIds = object.missingIds ?? "";
     return message;
   },
 };
