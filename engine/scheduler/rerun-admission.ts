@@ -5,7 +5,8 @@ import { specOf } from "../state/jobs/spec-of.ts";
 import { rejectExcess } from "../state/jobs/submit-jobs.ts";
 import { rejectOverlap } from "../state/schedules/overlap.ts";
 import { SECRET } from "../state/secrets/secret.ts";
-import { uncertainDependency } from "./inputs/removed-input.ts";
+import { jobInputs } from "./inputs/job-inputs.ts";
+import { removedInput, uncertainDependency } from "./inputs/removed-input.ts";
 
 /**
  * Why a rerun of a job for its own user would be rejected now; null if it would be accepted. It
@@ -21,15 +22,16 @@ export function rerunObstacle(view: ClusterView, job: Job): string | null {
   }
   const overlap = rejectOverlap(view, job);
   if (overlap !== null) return `schedule ${overlap.name} is still running job ${overlap.jobId}`;
-  const removed = uncertainDependency(view, job, specOf(job.spec).after);
-  if (removed !== null) return `its dependency ${removed} has been deleted`;
   for (const name of secretsOf({ ...specOf(job.spec), notify: [] })) {
     const secret = view.records(SECRET).get(name);
     if (secret === undefined) return `secret ${name} does not exist`;
     if (!mayStillUse(view, secret, job))
       return `${nameOf(job.principal)} may not use the secret ${name}`;
   }
-  return null;
+  const removed =
+    removedInput(view, job, jobInputs(view, job))?.jobId ??
+    uncertainDependency(view, job, specOf(job.spec).after);
+  return removed === null ? null : `its dependency ${removed} has been deleted`;
 }
 
 const nameOf = (subject: string): string => subject.replace(/^user\//, "");

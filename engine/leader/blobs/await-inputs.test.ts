@@ -13,8 +13,13 @@ import { AwaitInputs } from "./await-inputs.ts";
 
 const SECOND = 1_000;
 
+type Variant = { readonly isRemoved?: boolean; readonly array?: JobSpec["array"] };
+
 /** Job 1 has left a file on n1, which is silent; job 2 waits for it. */
-function waiting(producer: Partial<JobSpec> = {}, isRemoved = false): FakeCluster {
+function waiting(
+  producer: Partial<JobSpec> = {},
+  { isRemoved = false, array = null }: Variant = {},
+): FakeCluster {
   const cluster = new FakeCluster(3);
   cluster.start();
   const { replica, nodeId } = cluster.leader();
@@ -38,7 +43,7 @@ function waiting(producer: Partial<JobSpec> = {}, isRemoved = false): FakeCluste
   const ended = { ...NOTHING_RAN, phase: "exited", end: "exited", exitCode: 0 } as const;
   run({ kind: "report-attempts", reports: [{ ...ended, attemptId, nodeId: node(1), fence }] });
   if (isRemoved) run({ kind: "remove-job", jobId: job(1) });
-  const spec = encodeSpec(specWith({ after: [{ job: job(1), when: "success" }] }));
+  const spec = encodeSpec(specWith({ after: [{ job: job(1), when: "success" }], array }));
   run({ kind: "submit-jobs", jobs: [{ jobId: job(2), spec }] });
 
   const { clock, timers, random } = cluster.world;
@@ -55,7 +60,7 @@ function waiting(producer: Partial<JobSpec> = {}, isRemoved = false): FakeCluste
   const leadership = new Leadership(1 as Term, options);
   const inputs = new AwaitInputs(leadership, { suspects: () => suspects, onChange: () => {} });
   inputs.start();
-  const dependent = replica.view.jobs.get(job(2));
+  const dependent = replica.view.element(job(2), 0) ?? replica.view.jobs.get(job(2));
   expect(dependent && inputs.mayStart(dependent)).toBe(false);
   return cluster;
 }
@@ -87,7 +92,7 @@ test("a job whose inputs cannot be recomputed fails with the cause at its start 
 });
 
 test("a job whose dependency was removed fails without an attempt, and names it", () => {
-  const cluster = waiting({}, true);
+  const cluster = waiting({}, { isRemoved: true });
 
   cluster.world.advance(5 * SECOND);
 
@@ -96,3 +101,19 @@ test("a job whose dependency was removed fails without an attempt, and names it"
     run: { attempt: 0, detail: expect.stringContaining(`job ${job(1)} has been deleted`) },
   });
 });
+
+test.each([{ count: 100_000 }, { count: 0, itemsFrom: job(1) }])(
+  "an array with %j fails as a whole when an input will never come",
+  (size) => {
+    const array = { ...size, maxParallel: 1, items: [], only: [] };
+    const cluster = waiting({}, { isRemoved: true, array });
+
+    cluster.world.advance(5 * SECOND);
+
+    expect(cluster.leader().replica.view.jobs.get(job(2))).toMatchObject({
+      state: "failed",
+      reason: "not-started",
+      run: { detail: expect.stringContaining(`job ${job(1)} has been deleted`) },
+    });
+  },
+);

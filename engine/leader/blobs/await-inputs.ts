@@ -7,7 +7,8 @@ import { WhyWaiting } from "../../scheduler/why-waiting.ts";
 import { BLOB, UNSEALED } from "../../state/blobs/blob.ts";
 import type { Attempt, Job, SpecRecord } from "../../state/cluster-state.ts";
 import type { Fact } from "../../state/fact.ts";
-import { FLOWS_LEVEL, STORE_LEVEL } from "../../state/feature-level.ts";
+import { FLOWS_LEVEL, STORE_LEVEL, V1_LEVEL } from "../../state/feature-level.ts";
+import { isArray } from "../../state/flows/job-relations.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import type { Leadership } from "../leadership.ts";
@@ -84,9 +85,9 @@ export class AwaitInputs {
     const { view } = this.#leadership.options.replica;
     if (view.featureLevel < FLOWS_LEVEL) return;
     if (this.#waiting.size > 0) this.#options.onChange();
-    const pending = this.#pendingWaits();
-    const reruns = this.#recompute([...pending, ...this.#otherWaits()]);
-    if (view.featureLevel >= STORE_LEVEL && reruns.length === 0) this.#failHopeless(pending);
+    const waits = [...this.#pendingWaits(), ...this.#otherWaits()];
+    const reruns = this.#recompute(waits);
+    if (view.featureLevel >= STORE_LEVEL && reruns.length === 0) this.#failHopeless(waits);
   }
 
   #pendingWaits(): readonly Wait[] {
@@ -143,13 +144,17 @@ export class AwaitInputs {
       rerun.state !== "pending" ||
       this.#waiting.has(rerun.id) ||
       (why.of(rerun.id)?.position ?? 0) > 0;
-    const isHopeless = ({ job, since, obstacle: { kind, reruns } }: Wait): boolean => {
+    const isHopeless = ({ job, since, obstacle }: Wait): boolean => {
+      const { kind, reruns } = obstacle;
       if (job.state !== "pending" || kind === "sealing" || kind === "unknown") return false;
-      if (kind === "removed" || (kind === "lost" && reruns.length === 0)) return true;
+      if (isPermanent(obstacle)) return true;
       return situation.now - since >= specOf(job.spec).startTimeoutMillis && !reruns.some(isComing);
     };
-    const jobs = waits.filter(isHopeless).map(({ job, obstacle }) => ({
-      jobId: job.id,
+    // Arrays come first, so that their failed elements are not replaced.
+    const arrays = situation.view.featureLevel >= V1_LEVEL ? hopelessArrays(waits) : [];
+    const single = waits.filter(isHopeless).map(({ job, obstacle }) => [job.id, obstacle] as const);
+    const jobs = [...arrays, ...single].map(([jobId, obstacle]) => ({
+      jobId,
       detail: obstacle.failure.slice(0, DETAIL_LENGTH_MAX).toWellFormed(),
     }));
     for (let from = 0; from < jobs.length; from += FAILED_PER_ENTRY_MAX) {
@@ -162,6 +167,19 @@ export class AwaitInputs {
     const { replica } = this.#leadership.options;
     return { view: replica.view, now: replica.time(), suspects: this.#options.suspects() };
   }
+}
+
+const isPermanent = ({ kind, reruns }: InputObstacle): boolean =>
+  kind === "removed" || (kind === "lost" && reruns.length === 0);
+
+/** The arrays whose items or elements wait for an input that will never come. */
+function hopelessArrays(waits: readonly Wait[]): ReadonlyMap<JobId, InputObstacle> {
+  const arrays = new Map<JobId, InputObstacle>();
+  for (const { job, obstacle } of waits) {
+    const id = isArray(job) ? job.id : (job.links?.array ?? "");
+    if (id !== "" && isPermanent(obstacle)) arrays.set(id, obstacle);
+  }
+  return arrays;
 }
 
 const isAssigned = ({ state }: Attempt): boolean => state === "assigned";

@@ -61,8 +61,10 @@ export function inputObstacle(situation: Situation, job: Job): InputObstacle | n
   });
   const producers = new Set(problems.flatMap(({ attempt }) => producerOf(view, attempt) ?? []));
   const reruns = [...producers].flatMap((producer) => unfinishedRuns(view, producer));
-  const words = wordsFor(view, worst);
-  return { kind: worst.kind, words, failure: failureOf(worst), recomputable, reruns };
+  const producer = worst.kind === "sealing" ? undefined : producerOf(view, worst.attempt);
+  const rejection = producer === undefined ? null : rerunObstacle(view, producer);
+  const words = wordsFor(view, worst, rejection);
+  return { kind: worst.kind, words, failure: failureOf(worst, rejection), recomputable, reruns };
 }
 
 function removalObstacle({ jobId, directory }: RemovedInput): InputObstacle {
@@ -135,7 +137,7 @@ function producerOf(view: ClusterView, attempt: Attempt | null): Job | undefined
 const unfinishedRuns = (view: ClusterView, producer: Job): readonly Job[] =>
   [producer, ...view.rerunsOf(producer.id)].filter((run) => !isJobFinished(run));
 
-function wordsFor(view: ClusterView, problem: Problem): string {
+function wordsFor(view: ClusterView, problem: Problem, rejection: string | null): string {
   const { kind, name, attempt } = problem;
   if (kind === "sealing") return `waits for node ${attempt?.nodeId} to store ${name}`;
   const producer = producerOf(view, attempt);
@@ -143,17 +145,17 @@ function wordsFor(view: ClusterView, problem: Problem): string {
   if (rerun !== undefined) return `waits for ${rerun.id} to recompute ${name}`;
   if (kind === "lost") return `cannot get ${name}: ${causeOf(problem)}`;
   const waits = `waits for node ${nodesOf(problem)}, which has ${name}`;
-  const rejection = producer === undefined ? null : rerunObstacle(view, producer);
   return rejection === null ? waits : `${waits}: it cannot be rerun because ${rejection}`;
 }
 
-function failureOf(problem: Problem): string {
+function failureOf(problem: Problem, rejection: string | null): string {
   const { name, attempt } = problem;
   const remedy =
     attempt === null
       ? "upload it again with nl run --upload DIR or nl apply -f FILE"
       : `recreate them with nl rerun ${attempt.jobId}`;
-  return `cannot read ${name}: ${causeOf(problem)}; ${remedy}`;
+  const obstacle = rejection === null ? "" : `, which is not possible now because ${rejection}`;
+  return `cannot read ${name}: ${causeOf(problem)}; ${remedy}${obstacle}`;
 }
 
 function causeOf(problem: Problem): string {

@@ -6,6 +6,7 @@ import { mayAccess, type Owned } from "../../security/ownership.ts";
 import type { Attempt, ClusterView, Job } from "../../state/cluster-state.ts";
 import { expiredElement } from "../../state/flows/displaced-elements.ts";
 import { elementId, indexesOf } from "../../state/flows/element-id.ts";
+import { isArray } from "../../state/flows/job-relations.ts";
 import { isSkipped } from "../../state/flows/skip-step.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
@@ -67,10 +68,6 @@ export function dependencyRuns(view: ClusterView, owner: Owned, id: JobId): read
   const runs = job ? [job, ...again] : again.flatMap((run) => dependencyRuns(view, owner, run.id));
   return runs[0] !== undefined && isArray(runs[0]) ? runs : runs.slice(-1);
 }
-
-/** An element has the spec of its array, but is a single job. */
-export const isArray = ({ spec, links }: Job): boolean =>
-  specOf(spec).array !== null && !links?.array;
 
 /** A rerun waits for `any` outcome of finished jobs, so the conditions of earlier runs count. */
 function requiredDirectories(view: ClusterView, job: Job): ReadonlySet<string> {

@@ -171,16 +171,20 @@ describe("a removed dependency", () => {
     expect(cluster.recomputed()).toEqual([job(2)]);
   });
 
-  test("with an older record prevents the recomputation of the job that read it", () => {
-    const cluster = new Cluster(STORE_LEVEL);
-    cluster.produce(1, BUILD);
-    cluster.produce(2, { ...BUILD, after: [{ job: job(1), when: "success" }] });
-    cluster.remove(job(1));
-    cluster.depend("success", 2);
-    cluster.loseData();
+  test.each([STORE_LEVEL, FEATURE_LEVEL])(
+    "at level %i prevents the recomputation of its reader",
+    (level) => {
+      const cluster = new Cluster(level);
+      cluster.produce(1, BUILD);
+      cluster.produce(2, { ...BUILD, after: [{ job: job(1), when: "success" }] });
+      cluster.remove(job(1));
+      cluster.depend("success", 2);
+      cluster.loseData();
 
-    expect(cluster.recomputed()).toEqual([]);
-  });
+      expect(cluster.recomputed()).toEqual([]);
+      expect(cluster.inputs()).toContain(`its dependency ${job(1)} has been deleted`);
+    },
+  );
 
   test("keeps in a snapshot whether it had files", () => {
     const cluster = new Cluster(STORE_LEVEL);

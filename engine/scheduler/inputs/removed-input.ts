@@ -3,9 +3,10 @@ import type { Dependency } from "../../model/job-spec.ts";
 import type { Owned } from "../../security/ownership.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { elementId } from "../../state/flows/element-id.ts";
+import { isArray } from "../../state/flows/job-relations.ts";
 import { removedOutputs } from "../../state/jobs/removed-outputs.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
-import { dependencyRuns, isArray, type JobInput } from "./job-inputs.ts";
+import { dependencyRuns, type JobInput } from "./job-inputs.ts";
 
 /** A removed job or element, and the directory of its files if that is still known. */
 export type RemovedInput = { readonly jobId: JobId; readonly directory: string | null };

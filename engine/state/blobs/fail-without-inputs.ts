@@ -1,9 +1,14 @@
 import type { JobId } from "../../model/ids.ts";
+import { lacksItems } from "../../model/job-fields/items-from.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
-import { STORE_LEVEL } from "../feature-level.ts";
+import { STORE_LEVEL, V1_LEVEL } from "../feature-level.ts";
+import { continueArray, hasElementsLeft } from "../flows/arrays.ts";
+import { isArray } from "../flows/job-relations.ts";
 import { NEVER_RUN } from "../jobs/attempts/never-run.ts";
+import { specOf } from "../jobs/spec-of.ts";
 import { type LogCommand, summarize } from "../log-command.ts";
+import type { StoredJob } from "../store/state-store.ts";
 
 type FailWithoutInputs = {
   readonly kind: "fail-without-inputs";
@@ -28,9 +33,18 @@ function applyFailWithoutInputs(applying: Applying, { jobs }: FailWithoutInputs)
   const { state, index: updatedIndex, at: finishedAt } = applying;
   for (const { jobId, detail } of jobs) {
     const job = state.jobs.get(jobId);
+    if (job?.state === "running" && state.featureLevel >= V1_LEVEL)
+      stopArray(applying, job, detail);
     if (job?.state !== "pending" || job.reason === "held" || job.reason === "blocked") continue;
     const run = { ...(job.run ?? NEVER_RUN), finishedAt, notBefore: null, detail };
     applying.putJob({ ...job, state: "failed", reason: "not-started", updatedIndex, run });
   }
   return applying.done();
+}
+
+/** All elements have the same inputs. The array creates no more, and fails after its last one. */
+function stopArray(applying: Applying, job: StoredJob, detail: string): void {
+  if (!isArray(job) || !(hasElementsLeft(job) || lacksItems(specOf(job.spec).array))) return;
+  const run = { ...(job.run ?? NEVER_RUN), detail };
+  continueArray(applying, { ...job, reason: "not-started", run });
 }

@@ -170,6 +170,9 @@ function noteIn<K>(
 export const isElement = ({ links }: Pick<Job, "links">): boolean =>
   links !== null && links.array !== "";
 
+/** An element has the spec of its array, but is a single job. */
+export const isArray = (job: Job): boolean => specOf(job.spec).array !== null && !isElement(job);
+
 const isNew = (job: StoredJob): boolean => job.state === "pending" && job.run === null;
 
 const isBlocked = (job: StoredJob): boolean => job.state === "pending" && job.reason === "blocked";
