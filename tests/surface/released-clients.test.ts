@@ -5,6 +5,7 @@ import { issueClientCertificate } from "../../engine/security/certificates/certi
 import { until } from "../cluster/harness/until.ts";
 import * as first from "./client-0f29857.ts";
 import * as second from "./client-a5f305d4.ts";
+import * as third from "./client-e7a266bd.ts";
 
 const cluster = await LiveCluster.start(1);
 afterAll(() => cluster.stop());
@@ -52,5 +53,16 @@ test("a program written against the client of a5f305d4 keeps working", async () 
     name: "greet",
     secrets: ["key"],
     role: "admin",
+  });
+});
+
+test("a program written against the clients of e7a266bd keeps working", async () => {
+  expect(await third.runFlows(options)).toEqual({ flows: 2, shmBytes: 1 << 20 });
+  expect(await third.useSchedules(options)).toEqual({ names: 1 });
+  expect(await third.administer(options)).toEqual({ hasQuota: true, timeoutMillis: 120_000 });
+  expect(await third.useRest(options)).toEqual({
+    isSame: true,
+    state: "cancelled",
+    missing: "not_found",
   });
 });

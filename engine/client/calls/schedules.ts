@@ -12,6 +12,7 @@ import {
 import { err, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
 import type { JobId } from "../../model/ids.ts";
+import { type SubmittedSpec, withDefaults } from "../../model/job-fields/spec-defaults.ts";
 import type { ScheduleDefinition } from "../../model/schedule.ts";
 import { scheduleToMessage } from "../../model/wire/schedule-message.ts";
 import type { UnaryCalls } from "../unary-calls.ts";
@@ -25,10 +26,15 @@ type Answer<T> = Promise<Result<T, NlError>>;
 /** The feature level of alert rules, parameters and `takeOver`. */
 const PIPELINES_LEVEL = 5;
 
+/** What a client program passes: it may have been written before the newer job fields existed. */
+type SubmittedSchedule = Omit<ScheduleDefinition, "jobs"> & {
+  readonly jobs: readonly { readonly name: string; readonly spec: SubmittedSpec }[];
+};
+
 export interface ScheduleCalls {
   /** Creates or updates a schedule. `dryRun` only reports what would change. */
   putSchedule(
-    schedule: ScheduleDefinition,
+    schedule: SubmittedSchedule,
     dryRun: boolean,
     options?: {
       /** Replaces another user's schedule and makes the caller its owner. */
@@ -61,7 +67,9 @@ export interface ScheduleCalls {
 }
 
 export const scheduleCalls = (calls: UnaryCalls): ScheduleCalls => ({
-  putSchedule: async (schedule, dryRun, { takeOver = false } = {}) => {
+  putSchedule: async (submitted, dryRun, { takeOver = false } = {}) => {
+    const jobs = submitted.jobs.map((job) => ({ ...job, spec: withDefaults(job.spec) }));
+    const schedule = { ...submitted, jobs };
     const isNewer = takeOver || schedule.source !== undefined || schedule.alert !== undefined;
     const level = isNewer ? PIPELINES_LEVEL : 0;
     const tooOld = await requireLevel(calls, Math.max(level, levelOfJobs(schedule.jobs)));
