@@ -1,5 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import { hashOf, OBJECT_STORE } from "../../model/blobs/blob-id.ts";
+import { noChanges } from "../../model/blobs/blob-sync.ts";
 import type { BlobRecord } from "../../state/blobs/blob.ts";
 import { blobId, MIB, StoredData } from "../../state/testing/stored-data.ts";
 import { node } from "../../state/testing/test-cluster.ts";
@@ -78,6 +79,19 @@ describe("other data", () => {
 
     expect(choose(cluster, { excessBytes: 2 * MIB }).trimmed).toEqual([3, 4]);
     expect(choose(cluster, { excessBytes: 3 * MIB }).trimmed).toEqual([3, 4, 1]);
+  });
+
+  test("is as old as its job, however late its copy has reached the node", () => {
+    const cluster = new StoredData();
+    for (const number of [1, 2]) cluster.store(number, MIB);
+    const holdings = new Holdings(cluster.state, node(2));
+
+    for (const id of [blobId(2), blobId(1)]) {
+      cluster.run({ kind: "record-blobs", ...noChanges(node(2)), added: [id] });
+      holdings.update(cluster.state, id);
+    }
+
+    expect(choose(cluster, { holdings, excessBytes: MIB }).trimmed).toEqual([1]);
   });
 
   test("is cut before any is deleted, if it is large output", () => {

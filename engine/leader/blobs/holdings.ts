@@ -3,6 +3,7 @@ import { bytesOnDisk } from "../../model/blobs/store-limits.ts";
 import { type NodeId, parseAttemptId } from "../../model/ids.ts";
 import { BLOB, type BlobRecord } from "../../state/blobs/blob.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
+import { BlobsByAge } from "./blobs-by-age.ts";
 
 /** Reducing a smaller output to the head and tail of both streams would save almost nothing. */
 const LARGE_BYTES = 256 * 1024;
@@ -13,8 +14,8 @@ const NO_OWNER = "";
 export type UserHoldings = {
   readonly principal: string;
   bytes: number;
-  readonly blobs: Map<BlobId, BlobRecord>;
-  readonly largeOutputs: Map<BlobId, BlobRecord>;
+  readonly blobs: BlobsByAge;
+  readonly largeOutputs: BlobsByAge;
 };
 
 /** Whether trimming leaves the head and tail of this blob. */
@@ -55,29 +56,31 @@ export class Holdings {
 
   update(view: ClusterView, id: BlobId): void {
     const blob = view.records(BLOB).get(id);
-    if (blob?.holders.includes(this.holder)) this.#put(blob, ownerPrincipal(view, blob));
+    if (blob?.holders.includes(this.holder)) this.#put(view, blob);
     else this.#remove(id);
   }
 
   /** An upload is recorded before its job is submitted, and that does not change its record. */
   updateOwners(view: ClusterView): void {
-    for (const id of this.#users.get(NO_OWNER)?.blobs.keys() ?? []) this.update(view, id);
+    const unowned = [...(this.#users.get(NO_OWNER)?.blobs.values() ?? [])];
+    for (const { id } of unowned) this.update(view, id);
   }
 
-  #put(blob: BlobRecord, principal: string): void {
+  #put(view: ClusterView, blob: BlobRecord): void {
     const { id, holders } = blob;
+    const principal = ownerPrincipal(view, blob);
     if (this.owner(id) !== principal) this.#remove(id);
     const user = this.#users.get(principal) ?? {
       principal,
       bytes: 0,
-      blobs: new Map(),
-      largeOutputs: new Map(),
+      blobs: new BlobsByAge(),
+      largeOutputs: new BlobsByAge(),
     };
     this.#users.set(principal, user);
     this.#owners.set(id, user);
     if (!user.blobs.has(id)) user.bytes += bytesOnDisk(blob.sizeBytes);
-    user.blobs.set(id, blob);
-    if (isLargeOutput(blob)) user.largeOutputs.set(id, blob);
+    user.blobs.put(view, blob);
+    if (isLargeOutput(blob)) user.largeOutputs.put(view, blob);
     if (holders.length > 2 || holders.includes(OBJECT_STORE)) this.#replicated.set(id, blob);
     else this.#replicated.delete(id);
   }
