@@ -1,15 +1,17 @@
 import type { BlobId, Holder } from "../model/blobs/blob-id.ts";
 import type { BlobLocation, BlobSource } from "../model/blobs/manifest.ts";
 import type { AttemptId } from "../model/ids.ts";
-import type { KeptBlobs } from "../platform/blob-store.ts";
+import type { KeptBlobs, TransferError } from "../platform/blob-store.ts";
+import type { CopyChecker } from "./copy-checker.ts";
 
 type Options = {
   readonly holder: Holder;
   readonly store: KeptBlobs;
   /** The servers that fetch for a worker node what it cannot reach itself. */
   readonly relays: () => readonly BlobSource[];
-  /** Called with a local copy that did not match its hash, and was removed. */
-  readonly onDamaged: (id: BlobId) => void;
+  readonly checker: Pick<CopyChecker, "verify" | "suspect">;
+  /** Called with a blob that this holder should have, but does not. */
+  readonly onMissing: (id: BlobId) => void;
 };
 
 /** The blobs that could not be fetched, each with the last reason. */
@@ -33,19 +35,12 @@ export class BlobFetcher {
     attemptId: AttemptId | "",
     done: (failures: Failures) => void,
   ): void {
-    const { store, onDamaged } = this.#options;
-    const isHere = ({ id }: BlobLocation): boolean => store.sizeOf(id) !== null;
-    store.verify(
-      blobs.filter(isHere).map(({ id }) => id),
-      (damaged) => {
-        for (const id of damaged.ok ? damaged.value : []) onDamaged(id);
-        this.#download(
-          blobs.filter((blob) => !isHere(blob)),
-          attemptId,
-          done,
-        );
-      },
-    );
+    const { store, checker } = this.#options;
+    const ids = blobs.map(({ id }) => id);
+    checker.verify(ids, () => {
+      const absent = blobs.filter(({ id }) => store.sizeOf(id) === null);
+      this.#download(absent, attemptId, done);
+    });
   }
 
   #download(...[blobs, attemptId, done]: Parameters<BlobFetcher["fetch"]>): void {
@@ -67,9 +62,9 @@ export class BlobFetcher {
   }
 
   #plan(blob: BlobLocation): Download {
-    const { holder, relays, onDamaged } = this.#options;
+    const { holder, relays, onMissing } = this.#options;
     const others = blob.sources.filter(({ nodeId }) => nodeId !== holder);
-    if (blob.sizeBytes > 0 && others.length < blob.sources.length) onDamaged(blob.id);
+    if (blob.sizeBytes > 0 && others.length < blob.sources.length) onMissing(blob.id);
     const direct = others.map((source) => ({ source, mayRelay: false }));
     const relayed = relays().map((source) => ({ source, mayRelay: true }));
     return { blob, steps: [...direct, ...relayed], failure: "no other node has a copy" };
@@ -88,14 +83,26 @@ export class BlobFetcher {
       }
       const blobs = group.map(({ blob: { id, sizeBytes } }) => ({ id, sizeBytes }));
       store.receive({ ...step, blobs, attemptId }, (received) => {
+        if (!received.ok) this.#noteFailure(group, step, received.error);
         const missing = new Set(group.filter(({ blob }) => store.sizeOf(blob.id) === null));
         for (const download of group) {
           if (!missing.has(download)) this.#finish(download.blob.id, null);
           download.steps = download.steps.slice(1);
-          if (!received.ok) download.failure = received.error;
         }
         this.#advance([...missing], attemptId);
       });
+    }
+  }
+
+  #noteFailure(downloads: readonly Download[], step: Step, error: TransferError): void {
+    const badCopies = new Set(error.badCopies);
+    for (const download of downloads) {
+      const { blob } = download;
+      download.failure = error.detail;
+      if (!badCopies.has(blob.id)) continue;
+      // A relay does not reveal which holder it read.
+      const sources = step.mayRelay ? [step.source, ...blob.sources] : [step.source];
+      for (const { nodeId } of sources) this.#options.checker.suspect(blob.id, nodeId);
     }
   }
 

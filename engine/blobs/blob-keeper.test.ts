@@ -19,6 +19,7 @@ const NO_ORDERS: BlobOrders = {
   cached: [],
   excerpts: [],
   copies: [],
+  verify: [],
   deleted: [],
   hasGap: false,
   expected: [],

@@ -9,12 +9,14 @@ import type {
 } from "../model/blobs/blob-sync.ts";
 import type { BlobLocation, BlobSource } from "../model/blobs/manifest.ts";
 import type { Index } from "../model/ids.ts";
-import type { BlobControl, KeptBlobs } from "../platform/blob-store.ts";
+import type { BlobControl, KeptBlobs, ScrubLog } from "../platform/blob-store.ts";
 import type { Clock } from "../platform/clock.ts";
 import type { Logger } from "../platform/logger.ts";
 import type { Timers } from "../platform/timers.ts";
 import { BlobFetcher } from "./blob-fetcher.ts";
 import { BlobInventory } from "./blob-inventory.ts";
+import { CopyChecker } from "./copy-checker.ts";
+import { Scrub } from "./scrub.ts";
 import type { BlobSettings } from "./settings.ts";
 import { UnreportedChanges } from "./unreported-changes.ts";
 
@@ -29,6 +31,8 @@ export type BlobKeeperOptions = {
   readonly isDiskLow: () => boolean;
   /** Absent for object storage, which has no limit. */
   readonly space?: () => StoreSpace;
+  /** Absent for object storage, which is listed instead of read. */
+  readonly scrubLog?: ScrubLog;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly logger: Logger;
@@ -42,9 +46,11 @@ export type BlobKeeperOptions = {
 export class BlobKeeper {
   readonly inventory: BlobInventory;
   readonly fetcher: BlobFetcher;
+  readonly checker: CopyChecker;
   /** Called when the cluster's feature level first allows sealing. */
   onMaySeal: () => void = () => {};
   readonly #options: BlobKeeperOptions;
+  readonly #scrub: Scrub | null;
   readonly #changes = new UnreportedChanges();
   /** Output that is removed when its excerpt is written, unless this node holds it again by then. */
   readonly #trimming = new Set<BlobId>();
@@ -63,7 +69,18 @@ export class BlobKeeper {
   constructor(options: BlobKeeperOptions) {
     this.#options = options;
     this.inventory = new BlobInventory(options.store, () => this.syncSoon());
-    this.fetcher = new BlobFetcher({ ...options, onDamaged: (id) => this.noteDropped(id) });
+    const onDropped = (id: BlobId): void => this.noteDropped(id);
+    const checker = new CopyChecker({
+      ...options,
+      onDropped,
+      onReadable: (id) => this.inventory.check([id]),
+      onReport: () => this.syncSoon(),
+    });
+    this.checker = checker;
+    this.fetcher = new BlobFetcher({ ...options, checker, onMissing: onDropped });
+    const { scrubLog } = options;
+    const verify = checker.verify.bind(checker);
+    this.#scrub = scrubLog === undefined ? null : new Scrub({ ...options, scrubLog, verify });
   }
 
   get maySeal(): boolean {
@@ -72,11 +89,14 @@ export class BlobKeeper {
 
   start(): void {
     this.#isRunning = true;
+    this.#scrub?.start();
     this.#syncWithin(0);
   }
 
   stop(): void {
     this.#isRunning = false;
+    this.#scrub?.stop();
+    this.checker.stop();
     this.#cancelTimer();
   }
 
@@ -103,6 +123,7 @@ export class BlobKeeper {
   }
 
   noteDropped(id: BlobId): void {
+    if (this.checker.isUnreadable(id)) return;
     this.#changes.add("dropped", id);
     this.syncSoon();
   }
@@ -129,7 +150,9 @@ export class BlobKeeper {
     this.#dueAtMillis = Number.POSITIVE_INFINITY;
     this.#startPeriodicChecks();
     const [changes, confirm] = this.#changes.take(holder, (id) => store.sizeOf(id) !== null);
+    const [findings, confirmFindings] = this.checker.takeReport();
     const report: BlobReport = {
+      ...findings,
       changes,
       checks: this.inventory.takeChecks(),
       failed: this.#failed.splice(0),
@@ -144,6 +167,7 @@ export class BlobKeeper {
       if (!this.#isRunning) return;
       if (orders.ok) {
         confirm();
+        confirmFindings();
         for (const id of heldAfter(changes)) this.#trimming.delete(id);
         this.#obey(orders.value);
       } else {
@@ -198,6 +222,7 @@ export class BlobKeeper {
     this.inventory.check(orders.deleted);
     if (orders.hasGap || isNewLevel) this.inventory.checkAll();
     this.#compare(orders);
+    for (const id of orders.verify) this.checker.suspect(id);
     for (const output of orders.excerpts) this.#trim(output);
     if (orders.copies.length > 0) this.#copy(orders.copies);
     if (isNewLevel) this.onMaySeal();

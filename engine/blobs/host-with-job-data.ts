@@ -3,7 +3,7 @@ import { uploadBlob } from "../model/blobs/blob-id.ts";
 import type { BlobSource } from "../model/blobs/manifest.ts";
 import type { AttemptId } from "../model/ids.ts";
 import type { TaskHost, TaskHostEvent, TaskRequest } from "../platform/task-host.ts";
-import { InputStager, type InputStagerOptions, type Staged } from "./input-stager.ts";
+import { InputStager, type InputStagerOptions, type Release, type Staged } from "./input-stager.ts";
 import { TaskSealer, type TaskSealerOptions } from "./task-sealer.ts";
 
 export type JobDataOptions = InputStagerOptions &
@@ -25,7 +25,7 @@ export class HostWithJobData implements TaskHost {
   readonly #sealer: TaskSealer;
   /** A start is repeated until the task appears, and the repetitions share one staging. */
   readonly #staging = new Map<AttemptId, Start[]>();
-  readonly #releases = new Map<AttemptId, () => void>();
+  readonly #releases = new Map<AttemptId, Release>();
   #onEvent: (event: TaskHostEvent) => void = () => {};
   #isStopped = false;
 
@@ -42,9 +42,10 @@ export class HostWithJobData implements TaskHost {
     this.#host.start((event) => {
       onEvent(event);
       if (event.kind !== "task") return;
-      const { attemptId, phase } = event.task;
+      const { attemptId, phase, end } = event.task;
       // By then the task host has unpacked the inputs.
-      if (phase === "running" || phase === "exited") this.#release(attemptId);
+      if (phase === "running" || phase === "exited")
+        this.#release(attemptId, end === "agent-fault");
       if (phase === "exited") this.#sealer.add(event.task);
     });
   }
@@ -107,9 +108,9 @@ export class HostWithJobData implements TaskHost {
       // The attempt may have been declined meanwhile, and then no event follows.
       const { timers } = this.#options;
       const cancel = timers.after(asked.spec.startTimeoutMillis, () => this.#release(attemptId));
-      this.#releases.set(attemptId, () => {
+      this.#releases.set(attemptId, (isSuspect) => {
         cancel();
-        staged.release();
+        staged.release(isSuspect);
       });
       this.#host.startTask(staged.request, done, secrets);
     } else if (staged.kind === "missing") {
@@ -139,8 +140,8 @@ export class HostWithJobData implements TaskHost {
     });
   }
 
-  #release(attemptId: AttemptId): void {
-    this.#releases.get(attemptId)?.();
+  #release(attemptId: AttemptId, isSuspect = false): void {
+    this.#releases.get(attemptId)?.(isSuspect);
     this.#releases.delete(attemptId);
   }
 }

@@ -14,9 +14,12 @@ export type InputStagerOptions = {
   readonly settings: BlobSettings;
 };
 
+/** `isSuspect`: the task host failed before the task ran, possibly on a damaged input. */
+export type Release = (isSuspect?: boolean) => void;
+
 export type Staged =
   /** Every input is here and verified, and stays until `release` is called. */
-  | { readonly kind: "ready"; readonly request: TaskRequest; readonly release: () => void }
+  | { readonly kind: "ready"; readonly request: TaskRequest; readonly release: Release }
   /**
    * `missing`: the attempt fails. `unavailable`: it gives up its slot, and the job waits. `unknown`:
    * no server answered.
@@ -60,7 +63,8 @@ export class InputStager {
     const blobs = blobsOf(manifest);
     const ids = [...blobs.keys()].map(({ id }) => id);
     const unpin = keeper.inventory.pin(ids);
-    const release = (): void => {
+    const release: Release = (isSuspect = false) => {
+      if (isSuspect) for (const id of ids) keeper.checker.suspect(id);
       unpin();
       keeper.inventory.checkLater(ids);
     };
@@ -84,7 +88,7 @@ export class InputStager {
     });
   }
 
-  #assemble({ request, done }: Staging, manifest: Manifest, releaseFetched: () => void): void {
+  #assemble({ request, done }: Staging, manifest: Manifest, releaseFetched: Release): void {
     const { store, keeper } = this.#options;
     const { spec } = request;
     if (!manifest.inputs.some(({ isList, parts }) => isList || parts.some(hasRun))) {
@@ -102,8 +106,8 @@ export class InputStager {
       }
       const { inputs, env } = assembled.value;
       const unpin = keeper.inventory.pin(ids);
-      const release = (): void => {
-        releaseFetched();
+      const release: Release = (isSuspect) => {
+        releaseFetched(isSuspect);
         unpin();
         keeper.inventory.checkLater(ids);
       };

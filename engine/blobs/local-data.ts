@@ -1,4 +1,3 @@
-import type { BlobId } from "../model/blobs/blob-id.ts";
 import type { BlobKeeper } from "./blob-keeper.ts";
 import type { InputStager } from "./input-stager.ts";
 import type { LegacyCopies } from "./legacy-copies.ts";
@@ -9,6 +8,4 @@ export type LocalData = BlobAccess & {
   readonly keeper: Pick<BlobKeeper, "fetcher" | "inventory" | "noteUpload" | "syncSoon">;
   readonly stager: Pick<InputStager, "stage">;
   readonly legacyCopies: Pick<LegacyCopies, "has" | "output" | "artifacts" | "retain">;
-  /** Called with a blob that was asked for and is not here. */
-  readonly onMissing: (id: BlobId) => void;
 };

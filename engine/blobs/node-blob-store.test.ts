@@ -1,22 +1,24 @@
-import { afterEach, beforeEach, expect, test } from "bun:test";
+import { afterEach, beforeEach, expect, spyOn, test } from "bun:test";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { err, ok } from "../lib/result.ts";
-import type { BlobId } from "../model/blobs/blob-id.ts";
+import type { BlobId, Holder } from "../model/blobs/blob-id.ts";
 import type { BlobLocation, Input } from "../model/blobs/manifest.ts";
 import { nlError } from "../model/error-code.ts";
 import type { NodeId } from "../model/ids.ts";
 import { SPEC_DEFAULTS } from "../model/job-fields/spec-defaults.ts";
 import type { JobSpec } from "../model/job-spec.ts";
 import { blobPath } from "../model/node/host-directories.ts";
-import { bunClock } from "../node/bun-platform.ts";
 import { NULL_TASK_HOST } from "../node/null-task-host.ts";
 import type { BlobLink, BlobStore } from "../platform/blob-store.ts";
 import { BlobFiles } from "../storage/job-data/blob-files.ts";
 import { BlobFetcher, type Failures } from "./blob-fetcher.ts";
-import { packFiles } from "./formats/files-pack.ts";
+import { CopyChecker } from "./copy-checker.ts";
+import { packedFiles, packFiles } from "./formats/files-pack.ts";
 import { NodeBlobStore } from "./node-blob-store.ts";
+import { openPack } from "./open-pack.ts";
+import { BLOB_DEFAULTS } from "./settings.ts";
 
 let root = "";
 beforeEach(() => {
@@ -31,6 +33,9 @@ const filesOn = (node: string): BlobFiles =>
     releaseUpload: () => true,
   });
 
+const ignore = (): void => {};
+const INTACT = ok({ damaged: [], unreadable: [] });
+
 /** Node n1. It reaches the files of the other nodes, except those of `down`. */
 function node() {
   const link: BlobLink = {
@@ -40,14 +45,28 @@ function node() {
         : ok(await Promise.all(ranges.map((range) => filesOn(nodeId).read(range)))),
   };
   const [nodeId, bytes] = ["n1" as NodeId, filesOn("n1")];
-  const damaged: BlobId[] = [];
-  const onDamaged = (id: BlobId) => void damaged.push(id);
-  const others = { tasks: NULL_TASK_HOST, clock: bunClock(), discard: bytes.discard.bind(bytes) };
-  const store = new NodeBlobStore({ nodeId, bytes, link, onDamaged, ...others });
-  const fetcher = new BlobFetcher({ holder: nodeId, store, relays: () => [], onDamaged });
+  const others = { tasks: NULL_TASK_HOST, discard: bytes.discard.bind(bytes) };
+  const onBadCopy = (id: BlobId, holder: Holder) => checker.suspect(id, holder);
+  const access = { nodeId, bytes, link, onBadCopy };
+  const store = new NodeBlobStore({ ...access, ...others });
+  const dropped: BlobId[] = [];
+  const onDropped = (id: BlobId) => void dropped.push(id);
+  const checker: CopyChecker = new CopyChecker({
+    holder: nodeId,
+    store,
+    timers: { after: () => ignore, soon: ignore },
+    logger: { log: ignore },
+    settings: BLOB_DEFAULTS,
+    onDropped,
+    onReadable: ignore,
+    onReport: ignore,
+  });
+  const fetching = { holder: nodeId, store, checker, relays: () => [], onMissing: ignore };
+  const fetcher = new BlobFetcher(fetching);
+  const suspected = () => checker.takeReport()[0].suspects.map(({ holder }): string => holder);
   const fetch = (blob: BlobLocation) =>
     new Promise<Failures>((done) => fetcher.fetch([blob], "", done));
-  return { store, fetch, damaged };
+  return { access, store, fetch, dropped, suspected };
 }
 
 /** Stores one file on each of the nodes. */
@@ -66,10 +85,11 @@ const damage = (on: string, { id, sizeBytes }: BlobLocation): void =>
 test("a blob is fetched past a holder that is down and one whose copy is damaged", async () => {
   const blob = await stored(["down", "n2", "n3"], "f", "x".repeat(3_000_000));
   damage("n2", blob);
-  const { store, fetch } = node();
+  const { store, fetch, suspected } = node();
 
   expect((await fetch(blob)).size).toBe(0);
-  expect(await new Promise((done) => store.verify([blob.id], done))).toEqual(ok([]));
+  expect(suspected()).toEqual(["n2"]);
+  expect(await new Promise((done) => store.verify([blob.id], done))).toEqual(INTACT);
 });
 
 test("a blob that no holder delivers intact is not stored", async () => {
@@ -81,14 +101,65 @@ test("a blob that no holder delivers intact is not stored", async () => {
   expect(store.sizeOf(blob.id)).toBeNull();
 });
 
-test("a damaged local copy is reported and replaced before it is used", async () => {
+test("a damaged local copy is reported and replaced before each use", async () => {
   const blob = await stored(["n1", "n2"], "f", "data");
+  const { store, fetch, dropped } = node();
+  await fetch(blob);
   damage("n1", blob);
-  const { store, fetch, damaged } = node();
 
   expect((await fetch(blob)).size).toBe(0);
-  expect(damaged).toContain(blob.id);
-  expect(await new Promise((done) => store.verify([blob.id], done))).toEqual(ok([]));
+  expect(dropped).toEqual([blob.id]);
+  expect(await new Promise((done) => store.verify([blob.id], done))).toEqual(INTACT);
+});
+
+test("a reader reports the damaged and missing copies that it passes, but not a holder that is down", async () => {
+  const blob = await stored(["down", "n2", "n3", "n4"], "f", "data");
+  damage("n2", blob);
+  filesOn("n3").discard(blob.id);
+  const { access, suspected } = node();
+
+  const files = await packedFiles(openPack(access, blob));
+
+  expect(files).toMatchObject([{ path: "f" }]);
+  expect(suspected()).toEqual(["n2", "n3"]);
+});
+
+test("a copy that the receiver cannot write casts no suspicion on its source", async () => {
+  const blob = await stored(["n2"], "f", "data");
+  const { access, fetch, suspected } = node();
+  spyOn(access.bytes, "write").mockRejectedValue(new Error("no space left on device"));
+
+  expect((await fetch(blob)).size).toBe(1);
+  expect(suspected()).toEqual([]);
+});
+
+test("the only copy outlasts a read error, and is used again afterwards", async () => {
+  const blob = await stored(["n1"], "f", "data");
+  const { access, fetch, dropped } = node();
+  spyOn(access.bytes, "read").mockRejectedValueOnce(new Error("too many open files"));
+
+  const failures = [(await fetch(blob)).size, (await fetch(blob)).size];
+
+  expect(failures).toEqual([1, 0]);
+  expect(dropped).toEqual([]);
+});
+
+test("a copy that is read wrongly once is kept", async () => {
+  const blob = await stored(["n1"], "f", "data");
+  const { access, fetch } = node();
+  const wrong = { sizeBytes: blob.sizeBytes, data: Buffer.alloc(blob.sizeBytes) };
+  spyOn(access.bytes, "read").mockResolvedValueOnce(wrong);
+
+  expect((await fetch(blob)).size).toBe(0);
+});
+
+test("an unreadable input is replaced from another holder", async () => {
+  const blob = await stored(["n1", "n2"], "f", "data");
+  const { access, store, fetch } = node();
+  spyOn(access.bytes, "read").mockRejectedValue(new Error("input/output error"));
+
+  expect((await fetch(blob)).size).toBe(0);
+  expect(store.sizeOf(blob.id)).toBe(blob.sizeBytes);
 });
 
 async function dependency(directory: string, text: string, path = "r.json"): Promise<Input> {

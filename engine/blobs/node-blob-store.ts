@@ -1,24 +1,18 @@
 import { err, ok } from "../lib/result.ts";
-import { type BlobId, hashOf, packBlob } from "../model/blobs/blob-id.ts";
+import { type BlobId, packBlob } from "../model/blobs/blob-id.ts";
 import type { SealedBlob } from "../model/blobs/blob-sync.ts";
-import { READ_BYTES_MAX } from "../model/blobs/store-limits.ts";
 import type { ArtifactReader } from "../platform/artifact-reader.ts";
-import type { BlobStore } from "../platform/blob-store.ts";
-import type { Clock } from "../platform/clock.ts";
+import type { BlobBytes, BlobStore, Verified } from "../platform/blob-store.ts";
 import type { Done } from "../platform/completion.ts";
 import type { TaskStatus } from "../platform/task-host.ts";
 import { assembleInputs, PermanentError } from "./assemble-inputs.ts";
 import { excerptOf, packOutput } from "./formats/output-pack.ts";
 import { type BlobAccess, openPack } from "./open-pack.ts";
 import { receiveBlobs } from "./receive-blobs.ts";
-
-/** The elements of an array share their inputs, which are not hashed again for each. */
-const VERIFIED_MILLIS = 10 * 60_000;
-const VERIFIED_MAX = 100_000;
+import { type CopyState, verifyCopy } from "./verify-copy.ts";
 
 type Options = BlobAccess & {
   readonly tasks: ArtifactReader;
-  readonly clock: Clock;
   /** Removes a blob even if it is a new upload. */
   readonly discard: (id: BlobId) => void;
 };
@@ -29,7 +23,9 @@ type Args<Method extends "list" | "seal" | "excerpt" | "receive" | "verify" | "a
 /** The store of one node: its files, its task host's finished tasks, and links to other holders. */
 export class NodeBlobStore implements BlobStore {
   readonly #options: Options;
-  readonly #verified = new Map<BlobId, { atMillis: number; isIntact: Promise<boolean> }>();
+  /** Attempts that start together share one read. An earlier result is never trusted. */
+  readonly #verifying = new Map<BlobId, Promise<CopyState>>();
+  readonly #unreadable = new Set<BlobId>();
 
   constructor(options: Options) {
     this.#options = options;
@@ -40,7 +36,7 @@ export class NodeBlobStore implements BlobStore {
   }
 
   sizeOf(id: BlobId): number | null {
-    return this.#options.bytes.sizeOf(id);
+    return this.#unreadable.has(id) ? null : this.#options.bytes.sizeOf(id);
   }
 
   remove(id: BlobId): boolean {
@@ -65,19 +61,19 @@ export class NodeBlobStore implements BlobStore {
   }
 
   receive(...[transfer, done]: Args<"receive">): void {
-    void receiveBlobs(this.#options, transfer).then((failure) => {
-      for (const { id } of transfer.blobs) this.#verified.delete(id);
-      done(failure === null ? ok(undefined) : err(failure));
-    });
+    const { bytes, link } = this.#options;
+    const write: BlobBytes["write"] = async (chunks, expected) => {
+      const blob = await bytes.write(chunks, expected);
+      this.#unreadable.delete(blob.id);
+      return blob;
+    };
+    void receiveBlobs({ bytes: { write }, link }, transfer).then((failure) =>
+      done(failure === null ? ok(undefined) : err(failure)),
+    );
   }
 
   verify(...[ids, done]: Args<"verify">): void {
-    const findDamaged = async (): Promise<readonly BlobId[]> => {
-      const damaged: BlobId[] = [];
-      for (const id of ids) if (!(await this.#isIntact(id))) damaged.push(id);
-      return damaged;
-    };
-    void findDamaged().then((damaged) => done(ok(damaged)));
+    void this.#verifyAll(ids).then((verified) => done(ok(verified)));
   }
 
   assemble(...[manifest, spec, done]: Args<"assemble">): void {
@@ -89,11 +85,6 @@ export class NodeBlobStore implements BlobStore {
       (error: Error) =>
         done(err({ detail: error.message, isPermanent: error instanceof PermanentError })),
     );
-  }
-
-  /** Makes the next `verify` read the blob again. */
-  distrust(id: BlobId): void {
-    this.#verified.delete(id);
   }
 
   async #seal(task: TaskStatus): Promise<readonly SealedBlob[]> {
@@ -114,30 +105,25 @@ export class NodeBlobStore implements BlobStore {
     return [...blobs, { ...files, content: "files" }];
   }
 
-  #isIntact(id: BlobId): Promise<boolean> {
-    const atMillis = this.#options.clock.monotonicMillis();
-    const known = this.#verified.get(id);
-    if (known !== undefined && atMillis - known.atMillis < VERIFIED_MILLIS) return known.isIntact;
-    if (this.#verified.size >= VERIFIED_MAX) this.#verified.clear();
-    const hashing = this.#hash(id).catch(() => "");
-    const isIntact = hashing.then((hash) => {
-      if (hash === hashOf(id)) return true;
-      this.#options.discard(id);
-      this.#verified.delete(id);
-      return false;
-    });
-    this.#verified.set(id, { atMillis, isIntact });
-    return isIntact;
+  async #verifyAll(ids: readonly BlobId[]): Promise<Verified> {
+    const [damaged, unreadable]: [BlobId[], BlobId[]] = [[], []];
+    for (const id of ids) {
+      const verifying = this.#verifying.get(id) ?? this.#verify(id);
+      this.#verifying.set(id, verifying);
+      const state = await verifying;
+      if (state === "damaged") damaged.push(id);
+      if (state === "unreadable") unreadable.push(id);
+    }
+    return { damaged, unreadable };
   }
 
-  async #hash(id: BlobId): Promise<string> {
-    const hasher = new Bun.CryptoHasher("sha256");
-    for (let offset = 0; ; offset += READ_BYTES_MAX) {
-      const slice = await this.#options.bytes.read({ id, offset, length: READ_BYTES_MAX });
-      if (slice === null) return "";
-      hasher.update(slice.data);
-      if (offset + READ_BYTES_MAX >= slice.sizeBytes) return hasher.digest("hex");
-    }
+  async #verify(id: BlobId): Promise<CopyState> {
+    const state = await verifyCopy(this.#options.bytes, id);
+    this.#verifying.delete(id);
+    if (state === "damaged") this.#options.discard(id);
+    if (state === "unreadable") this.#unreadable.add(id);
+    else this.#unreadable.delete(id);
+    return state;
   }
 }
 

@@ -1,5 +1,5 @@
 import { err, ok, type Result } from "../lib/result.ts";
-import type { BlobId, Holder } from "../model/blobs/blob-id.ts";
+import { type BlobId, type Holder, OBJECT_STORE } from "../model/blobs/blob-id.ts";
 import type { BlobLocation, BlobSource } from "../model/blobs/manifest.ts";
 import type { BlobBytes, BlobLink, BlobRange } from "../platform/blob-store.ts";
 import { PackReader } from "./formats/pack.ts";
@@ -8,8 +8,8 @@ export type BlobAccess = {
   readonly nodeId: Holder;
   readonly bytes: BlobBytes;
   readonly link: BlobLink;
-  /** Called with a blob that this node should have, but cannot read. */
-  readonly onDamaged: (id: BlobId) => void;
+  /** Called with a copy that is damaged or missing. */
+  readonly onBadCopy: (id: BlobId, holder: Holder) => void;
 };
 
 /** Reads a pack from this node, or else from any holder. A source that fails is not asked again. */
@@ -23,9 +23,9 @@ export function openPack(access: BlobAccess, { id, sizeBytes, sources }: BlobLoc
     async read(offset, length, isIntact) {
       for (let source = remaining[0]; source !== undefined; source = remaining[0]) {
         const read = await readFrom(access, source, { id, offset, length });
-        if (read.ok && isIntact(read.value)) return read.value;
-        failure = read.ok ? `the copy on node ${source.nodeId} is damaged` : read.error;
-        if (source.nodeId === access.nodeId) access.onDamaged(id);
+        if (read.ok && read.value !== null && isIntact(read.value)) return read.value;
+        failure = read.ok ? describeBadCopy(source, read.value) : read.error;
+        if (read.ok) access.onBadCopy(id, source.nodeId);
         remaining.shift();
       }
       throw new Error(failure);
@@ -33,16 +33,20 @@ export function openPack(access: BlobAccess, { id, sizeBytes, sources }: BlobLoc
   });
 }
 
+function describeBadCopy({ nodeId }: BlobSource, data: Uint8Array | null): string {
+  const location = nodeId === OBJECT_STORE ? "in object storage" : `on node ${nodeId}`;
+  return `the copy ${location} is ${data === null ? "missing" : "damaged"}`;
+}
+
+/** Null if the source responds without the data. */
 async function readFrom(
   { nodeId, bytes, link }: BlobAccess,
   source: BlobSource,
   range: BlobRange,
-): Promise<Result<Uint8Array, string>> {
+): Promise<Result<Uint8Array | null, string>> {
   const read =
     source.nodeId === nodeId
       ? ok([await bytes.read(range).catch(() => null)])
       : await link.read(source, { ranges: [range], attemptId: "", mayRelay: false });
-  if (!read.ok) return err(read.error.message);
-  const [slice] = read.value;
-  return slice ? ok(slice.data) : err(`the copy on node ${source.nodeId} is missing`);
+  return read.ok ? ok(read.value[0]?.data ?? null) : err(read.error.message);
 }

@@ -1,6 +1,14 @@
+import { BadCopyError } from "../model/blobs/bad-copy-error.ts";
+import type { BlobId } from "../model/blobs/blob-id.ts";
 import type { StoredBlob } from "../model/blobs/blob-sync.ts";
 import { READ_BYTES_MAX } from "../model/blobs/store-limits.ts";
-import type { BlobBytes, BlobLink, BlobSlice, Transfer } from "../platform/blob-store.ts";
+import type {
+  BlobBytes,
+  BlobLink,
+  BlobSlice,
+  Transfer,
+  TransferError,
+} from "../platform/blob-store.ts";
 
 const CHUNK_BYTES = READ_BYTES_MAX / 2;
 /** Blobs per request. Their files are written and synced side by side. */
@@ -12,23 +20,29 @@ type Ports = { readonly bytes: Pick<BlobBytes, "write">; readonly link: BlobLink
  * Stores the blobs of one source, small ones in batches and large ones in chunks. Returns why some
  * are missing, or null. Stops at once if the source does not answer.
  */
-export async function receiveBlobs(ports: Ports, transfer: Transfer): Promise<string | null> {
-  let failure: string | null = null;
+export async function receiveBlobs(
+  ports: Ports,
+  transfer: Transfer,
+): Promise<TransferError | null> {
+  const badCopies: BlobId[] = [];
+  let detail: string | null = null;
   for (const batch of batchesOf(transfer.blobs)) {
     const ranges = batch.map((blob) => ({ id: blob.id, offset: 0, length: firstLength(blob) }));
     const read = await ports.link.read(transfer.source, { ...transfer, ranges });
-    if (!read.ok) return read.error.message;
+    if (!read.ok) return { detail: read.error.message, badCopies };
     const writes = batch.map(async (blob, at) => {
       const first = read.value[at];
-      if (!first) throw new Error("it does not have the data");
-      await ports.bytes.write(chunksOf(ports, { transfer, blob, first }), blob.id);
+      try {
+        if (!first) throw new BadCopyError("it does not have the data");
+        await ports.bytes.write(chunksOf(ports, { transfer, blob, first }), blob.id);
+      } catch (error) {
+        if (error instanceof BadCopyError) badCopies.push(blob.id);
+        detail = `from ${transfer.source.nodeId}: ${(error as Error).message}`;
+      }
     });
-    for (const write of await Promise.allSettled(writes)) {
-      if (write.status === "fulfilled") continue;
-      failure = `from ${transfer.source.nodeId}: ${(write.reason as Error).message}`;
-    }
+    await Promise.all(writes);
   }
-  return failure;
+  return detail === null ? null : { detail, badCopies };
 }
 
 const firstLength = ({ sizeBytes }: StoredBlob): number =>
@@ -65,7 +79,7 @@ async function* chunksOf({ link }: Ports, { transfer, blob, first }: Download) {
     const read = await reading;
     if (!read.ok) throw new Error(read.error.message);
     data = read.value[0]?.data ?? new Uint8Array();
-    if (data.length === 0) throw new Error("its copy is truncated");
+    if (data.length === 0) throw new BadCopyError("its copy is truncated");
   }
   yield data;
 }

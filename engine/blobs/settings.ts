@@ -10,6 +10,12 @@ export type BlobSettings = {
   readonly cacheMillis: number;
   /** The interval between comparisons of the whole store with the replicated state. */
   readonly auditMillis: number;
+  /** The delay before a copy that could not be read is read again. It doubles with each failure. */
+  readonly recheckMillis: number;
+  /** The interval between the starts of two passes that hash every local copy. */
+  readonly scrubMillis: number;
+  /** The interval between checks whether a pass is due. The first follows the node's start. */
+  readonly scrubPollMillis: number;
   /** How long the task host keeps a sealed task. Longer than the lease, after which a late order to start it is ignored. */
   readonly releaseMillis: number;
 };
@@ -20,5 +26,8 @@ export const BLOB_DEFAULTS: BlobSettings = {
   retryMillis: 500,
   cacheMillis: 15_000,
   auditMillis: 6 * 3_600_000,
+  recheckMillis: 30_000,
+  scrubMillis: 3 * 24 * 3_600_000,
+  scrubPollMillis: 30_000,
   releaseMillis: 16_000,
 };

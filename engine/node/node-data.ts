@@ -8,7 +8,7 @@ import { LegacyCopies } from "../blobs/legacy-copies.ts";
 import type { LocalData } from "../blobs/local-data.ts";
 import { NodeBlobStore } from "../blobs/node-blob-store.ts";
 import { BLOB_DEFAULTS } from "../blobs/settings.ts";
-import { type BlobId, hashOf, uploadBlob } from "../model/blobs/blob-id.ts";
+import { type BlobId, type Holder, hashOf, uploadBlob } from "../model/blobs/blob-id.ts";
 import type { BlobSource } from "../model/blobs/manifest.ts";
 import type { AttemptId } from "../model/ids.ts";
 import { COPIES_DIRECTORY, UPLOADS_DIRECTORY } from "../model/node/host-directories.ts";
@@ -19,6 +19,7 @@ import type { OutputReader } from "../platform/output-reader.ts";
 import type { TaskHost } from "../platform/task-host.ts";
 import type { Timers } from "../platform/timers.ts";
 import { BlobFiles } from "../storage/job-data/blob-files.ts";
+import { ScrubFile } from "../storage/job-data/scrub-file.ts";
 import { UploadFiles } from "../storage/job-data/upload-files.ts";
 import type { NodeParts } from "./server.ts";
 
@@ -59,12 +60,8 @@ export function createNodeData(options: Options): NodeData {
     limitBytes: () => config.storeLimitBytes,
     releaseUpload: (id) => uploads.release(hashOf(id)),
   });
-  const onMissing = (id: BlobId): void => keeper.noteDropped(id);
-  const onDamaged = (id: BlobId): void => {
-    store.distrust(id);
-    store.verify([id], (damaged) => damaged.ok && damaged.value.length > 0 && onMissing(id));
-  };
-  const access = { nodeId, bytes, link, onDamaged };
+  const onBadCopy = (id: BlobId, holder: Holder): void => keeper.checker.suspect(id, holder);
+  const access = { nodeId, bytes, link, onBadCopy };
   const store = new NodeBlobStore({ ...options, ...access, discard: (id) => bytes.discard(id) });
   const servers = options.servers ?? (() => []);
   const isServer = options.servers === null;
@@ -75,6 +72,7 @@ export function createNodeData(options: Options): NodeData {
     holder: nodeId,
     takesCopies: isServer,
     relays: servers,
+    scrubLog: new ScrubFile(directory),
     isDiskLow: () => disk.shortage() !== null,
     space: () => bytes.space(disk.spareBytes()),
   });
@@ -82,7 +80,7 @@ export function createNodeData(options: Options): NodeData {
   const legacyCopies = new LegacyCopies(join(directory, COPIES_DIRECTORY));
   const { outputReader, isRead } = countReaders(tasks);
   return {
-    data: { ...access, keeper, stager, legacyCopies, onMissing },
+    data: { ...access, keeper, stager, legacyCopies },
     uploads,
     keeper,
     outputReader,

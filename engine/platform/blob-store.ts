@@ -3,7 +3,7 @@ import type { BlobId } from "../model/blobs/blob-id.ts";
 import type { BlobOrders, BlobReport, SealedBlob, StoredBlob } from "../model/blobs/blob-sync.ts";
 import type { BlobSource, Manifest, ManifestAnswer } from "../model/blobs/manifest.ts";
 import type { NlError } from "../model/error-code.ts";
-import type { AttemptId } from "../model/ids.ts";
+import type { AttemptId, UnixMillis } from "../model/ids.ts";
 import type { JobSpec } from "../model/job-spec.ts";
 import type { BlobFile } from "./artifact-reader.ts";
 import type { Done } from "./completion.ts";
@@ -32,6 +32,16 @@ export type Assembled = {
 /** `isPermanent`: every other attempt would fail in the same way. */
 export type AssemblyError = { readonly detail: string; readonly isPermanent: boolean };
 
+/** `badCopies`: the blobs that the source lacks or delivered damaged. */
+export type TransferError = { readonly detail: string; readonly badCopies: readonly BlobId[] };
+
+export type Verified = {
+  /** They did not match their hash, and were removed. */
+  readonly damaged: readonly BlobId[];
+  /** They are kept, but have no size until they are verified or received again. */
+  readonly unreadable: readonly BlobId[];
+};
+
 /** One page of a store's contents. `next` is null after the last. */
 export type BlobPage = { readonly blobs: readonly StoredBlob[]; readonly next: string | null };
 
@@ -53,15 +63,30 @@ export interface BlobStore {
   /** Stores the head and tail of an output. */
   excerpt(id: BlobId, attemptId: AttemptId, done: Done<SealedBlob, string>): void;
   /** Stores as many of the blobs as the source delivers intact. The error says why not all. */
-  receive(transfer: Transfer, done: Done<void, string>): void;
-  /** Removes those of the blobs that do not match their hash, and returns them. */
-  verify(ids: readonly BlobId[], done: Done<readonly BlobId[], never>): void;
+  receive(transfer: Transfer, done: Done<void, TransferError>): void;
+  /** Hashes those of the blobs that are here. */
+  verify(ids: readonly BlobId[], done: Done<Verified, never>): void;
   /** Every blob of the manifest must be here. */
   assemble(manifest: Manifest, spec: JobSpec, done: Done<Assembled, AssemblyError>): void;
 }
 
 /** What a holder that runs no tasks provides. */
 export type KeptBlobs = Omit<BlobStore, "seal" | "assemble">;
+
+/** The progress of a pass that verifies every blob of a store. */
+export type ScrubPosition = {
+  readonly startedAt: UnixMillis;
+  /** The page in progress; null if the pass is complete. */
+  readonly cursor: string | null;
+  /** The last verified blob of that page; empty if there is none. */
+  readonly lastId: string;
+};
+
+/** Keeps the position across restarts, as far as the disk allows. */
+export interface ScrubLog {
+  load(): ScrubPosition | null;
+  save(position: ScrubPosition): void;
+}
 
 /** How a holder reaches the servers about job data. */
 export interface BlobControl {
@@ -78,7 +103,7 @@ export type BlobSlice = { readonly sizeBytes: number; readonly data: Uint8Array 
 export interface BlobBytes extends Pick<BlobStore, "sizeOf" | "remove" | "excessBytes"> {
   /** Null if the blob is not here. */
   read(range: BlobRange): Promise<BlobSlice | null>;
-  /** Names the blob by its content. Throws if that is not `expected`, and stores nothing. */
+  /** Names the blob by its content. Throws `BadCopyError` if that is not `expected`. */
   write(chunks: AsyncIterable<Uint8Array>, expected: BlobId | "tar" | "pack"): Promise<StoredBlob>;
   /** Adds a file without copying it, if the disk allows that. The file stays, and must not change. */
   link(file: BlobFile): Promise<StoredBlob>;

@@ -17,8 +17,8 @@ export const STORE_MUTANTS: readonly Mutant[] = [
   }),
   mutant("S2", "a local copy is used without checking its hash", {
     file: "engine/blobs/blob-fetcher.ts",
-    find: "blobs.filter(isHere).map(({ id }) => id),",
-    replace: "[],",
+    find: "checker.verify(ids,",
+    replace: "checker.verify([],",
   }),
   mutant("S3", "files that are not stored yet count as none", {
     file: "engine/scheduler/inputs/availability.ts",

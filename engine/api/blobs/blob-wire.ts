@@ -20,6 +20,8 @@ export const reportToWire = (nodeId: NodeId, report: BlobReport): wire.SyncBlobs
   checks: [...report.checks],
   failed: [...report.failed],
   space: report.space,
+  suspects: [...report.suspects],
+  unreadable: [...report.unreadable],
 });
 
 export function reportFromWire(request: wire.SyncBlobsRequest): BlobReport {
@@ -29,6 +31,11 @@ export function reportFromWire(request: wire.SyncBlobsRequest): BlobReport {
     changes: changesFromWire(request.changes),
     checks: request.checks.map(storedFromWire),
     failed: request.failed.map(parseBlobId),
+    suspects: request.suspects.map(({ id, holder }) => ({
+      id: parseBlobId(id),
+      holder: holder as Holder,
+    })),
+    unreadable: request.unreadable.map(parseBlobId),
     audit: parseEnum(["", "start", "continue"] as const, request.audit),
     seenIndex: request.seenIndex as Index,
   };
@@ -42,6 +49,7 @@ export function ordersToWire(orders: BlobOrders): wire.SyncBlobsResponse {
     cached: [...orders.cached],
     excerpts: [...orders.excerpts],
     copies: orders.copies.map((location) => addresses.write(location)),
+    verify: [...orders.verify],
     deleted: [...orders.deleted],
     expected: [...orders.expected],
     nodes: addresses.nodes(),
@@ -60,6 +68,7 @@ export function ordersFromWire(response: wire.SyncBlobsResponse): BlobOrders {
       attemptId: attemptId as AttemptId,
     })),
     copies: response.copies.map((location) => addresses.read(location)),
+    verify: response.verify.map(parseBlobId),
     deleted: response.deleted.map(parseBlobId),
     expected: response.expected.map(parseBlobId),
   };

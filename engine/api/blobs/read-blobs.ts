@@ -48,13 +48,13 @@ export function rangesOf({ ranges }: ReadBlobsRequest): Result<readonly BlobRang
 }
 
 export async function readSlices(
-  { bytes, onMissing }: Pick<LocalData, "bytes" | "onMissing">,
+  { nodeId, bytes, onBadCopy }: Pick<LocalData, "nodeId" | "bytes" | "onBadCopy">,
   ranges: readonly BlobRange[],
   relay: ((range: BlobRange) => Promise<BlobSlice | null>) | null,
 ): Promise<ReadBlobsResponse> {
   const read = async (range: BlobRange) => {
     const local = await bytes.read(range).catch(() => null);
-    if (local === null && relay === null) onMissing(range.id);
+    if (local === null && relay === null) onBadCopy(range.id, nodeId);
     const { sizeBytes = 0, data = new Uint8Array() } = local ?? (await relay?.(range)) ?? {};
     return { sizeBytes, data: asBuffer(data) };
   };
@@ -72,10 +72,15 @@ function areInputs(context: ApiContext, job: Job, ranges: readonly BlobRange[]):
 
 async function readElsewhere(context: ApiContext, range: BlobRange): Promise<BlobSlice | null> {
   for (const source of blobLocation(situationOf(context), range.id).sources) {
-    if (source.nodeId === context.nodeId) continue;
+    if (source.nodeId === context.nodeId) {
+      context.data.onBadCopy(range.id, source.nodeId);
+      continue;
+    }
     const request = { ranges: [range], attemptId: "", mayRelay: false } as const;
     const read = await context.data.link.read(source, request);
-    if (read.ok && read.value[0]) return read.value[0];
+    if (!read.ok) continue;
+    if (read.value[0]) return read.value[0];
+    context.data.onBadCopy(range.id, source.nodeId);
   }
   return null;
 }

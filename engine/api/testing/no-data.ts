@@ -5,7 +5,6 @@ import type { LocalData } from "../../blobs/local-data.ts";
 import { NodeBlobStore } from "../../blobs/node-blob-store.ts";
 import { ok } from "../../lib/result.ts";
 import type { NodeId } from "../../model/ids.ts";
-import { bunClock } from "../../node/bun-platform.ts";
 import { NULL_TASK_HOST } from "../../node/null-task-host.ts";
 import type { BlobBytes, BlobLink } from "../../platform/blob-store.ts";
 
@@ -26,16 +25,17 @@ const ignore = (): void => {};
 /** The store of a node that has no job data and can get none. */
 export function noData(): LocalData {
   const nodeId = "n1" as NodeId;
-  const access = { nodeId, bytes: NO_BYTES, link: NO_HOLDERS, onDamaged: ignore };
-  const others = { tasks: NULL_TASK_HOST, clock: bunClock(), discard: ignore };
+  const access = { nodeId, bytes: NO_BYTES, link: NO_HOLDERS, onBadCopy: ignore };
+  const others = { tasks: NULL_TASK_HOST, discard: ignore };
   const store = new NodeBlobStore({ ...access, ...others });
-  const fetcher = new BlobFetcher({ holder: nodeId, store, relays: () => [], onDamaged: ignore });
+  const checker = { suspect: ignore, verify: (_ids: unknown, done: () => void) => done() };
+  const fetching = { holder: nodeId, store, checker, relays: () => [], onMissing: ignore };
+  const fetcher = new BlobFetcher(fetching);
   const inventory = new BlobInventory(store, ignore);
   return {
     ...access,
     keeper: { fetcher, inventory, noteUpload: ignore, syncSoon: ignore },
     stager: { stage: (request, done) => done({ kind: "ready", request, release: ignore }) },
     legacyCopies: new LegacyCopies("/nonexistent"),
-    onMissing: ignore,
   };
 }

@@ -3,12 +3,25 @@ import type { BlobPart, BlobRequest } from "../../platform/result-reader.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { fetchUpload } from "./uploads.ts";
 
-/** Reads a part of a blob for the leader's duties. It is fetched first if this server lacks it. */
+/** A list is read in many parts, and is not hashed for each. */
+const VERIFIED_MILLIS = 10_000;
+
+const verified = new WeakMap<ApiContext, Set<string>>();
+
+/** Reads a part of a blob for the leader's duties, from a copy that was verified or fetched first. */
 export async function readBlob(
   context: ApiContext,
   { hash, offset }: BlobRequest,
 ): Promise<Result<BlobPart, string>> {
-  await fetchUpload(context, hash).catch(() => {});
+  const recent = verified.get(context) ?? new Set();
+  verified.set(context, recent);
+  if (offset === 0 || !recent.has(hash)) await fetchUpload(context, hash).catch(() => {});
   const part = await context.uploads.read(hash, offset).catch(() => null);
-  return part === null ? err("no reachable server has it") : ok(part);
+  if (part === null) {
+    recent.delete(hash);
+    return err("no reachable server has it");
+  }
+  if (!recent.has(hash)) context.platform.timers.after(VERIFIED_MILLIS, () => recent.delete(hash));
+  recent.add(hash);
+  return ok(part);
 }

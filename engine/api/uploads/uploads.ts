@@ -149,11 +149,11 @@ function mayRead({ replica, olderWorkers }: ApiContext, caller: Caller, hash: st
   });
 }
 
-/** Fetches an upload from any holder, for a reader on this server. It stays for a while. */
+/** Verifies an upload or fetches it from any holder, for a reader on this server. It stays for a while. */
 export async function fetchUpload(context: ApiContext, hash: string): Promise<void> {
-  const { keeper, bytes } = context.data;
+  const { keeper } = context.data;
   const id = uploadBlob(hash);
-  if (!isBlobId(id) || bytes.sizeOf(id) !== null) return;
+  if (!isBlobId(id)) return;
   const unpin = keeper.inventory.pin([id]);
   const location = blobLocation(situationOf(context), id);
   await new Promise((resolve) => keeper.fetcher.fetch([location], "", resolve));

@@ -1,20 +1,19 @@
 import { err, ok } from "../../lib/result.ts";
+import { BadCopyError } from "../../model/blobs/bad-copy-error.ts";
 import { type BlobId, hashOf, isBlobId } from "../../model/blobs/blob-id.ts";
 import type { StoredBlob } from "../../model/blobs/blob-sync.ts";
 import { dataDirectory, objectName } from "../../model/node/object-store-settings.ts";
 import type {
   BlobLink,
+  BlobRange,
   KeptBlobs,
   ObjectStorage,
   StoredObject,
+  Verified,
 } from "../../platform/blob-store.ts";
 import { receiveBlobs } from "../receive-blobs.ts";
-import { BadObjectError, objectChunks } from "./read-objects.ts";
-
-export type Hasher = {
-  update(chunk: Uint8Array): unknown;
-  digest(encoding: "hex"): string;
-};
+import { type Hasher, verifyCopy } from "../verify-copy.ts";
+import { objectChunks } from "./read-objects.ts";
 
 type Options = {
   readonly storage: ObjectStorage;
@@ -23,7 +22,7 @@ type Options = {
   readonly link: BlobLink;
   /** The size that the replicated state has for a blob; null if it has no record. */
   readonly recordedSize: (id: BlobId) => number | null;
-  /** Computes the SHA-256 of a blob that is being written. */
+  /** Computes the SHA-256 of a blob that is being written or verified. */
   readonly createHasher: (id: BlobId) => Hasher;
   readonly onError: (message: string) => void;
   /** No request starts after it is aborted, because another leader may have taken over. */
@@ -130,13 +129,33 @@ export class ObjectBlobStore implements KeptBlobs {
     );
   }
 
-  /** Objects are hashed when they are written, and by their readers. */
-  verify(...[, done]: Args<"verify">): void {
-    queueMicrotask(() => done(ok([])));
+  verify(...[ids, done]: Args<"verify">): void {
+    void this.#verifyAll(ids).then((verified) => done(ok(verified)));
   }
 
   excerpt(...[, , done]: Args<"excerpt">): void {
     queueMicrotask(() => done(err("object storage is never trimmed")));
+  }
+
+  /** An error of the service allows no conclusion about one object, so it goes to `onError`. */
+  async #verifyAll(ids: readonly BlobId[]): Promise<Verified> {
+    const { storage, signal, onError, createHasher } = this.#options;
+    const read = (range: BlobRange) => {
+      signal.throwIfAborted();
+      return storage.read(this.#urlOf(range.id), range);
+    };
+    const damaged: BlobId[] = [];
+    // `adopt` hashes the objects of former locations.
+    for (const id of ids.filter((one) => this.isStored(one))) {
+      const state = await verifyCopy({ read, createHasher }, id);
+      if (state === "unreadable") onError(`cannot read ${id}`);
+      if (state === "missing") this.#sizes.delete(id);
+      if (state !== "damaged") continue;
+      this.#damagedUrls.add(this.#urlOf(id));
+      this.remove(id);
+      damaged.push(id);
+    }
+    return { damaged, unreadable: [] };
   }
 
   /** Returns whether the store gained a blob. An object of the wrong size is copied again. */
@@ -158,7 +177,7 @@ export class ObjectBlobStore implements KeptBlobs {
       return true;
     } catch (error) {
       if (this.#inherited.has(id)) this.remove(id);
-      if (!(error instanceof BadObjectError)) throw error;
+      if (!(error instanceof BadCopyError)) throw error;
       this.#damagedUrls.add(url);
       return false;
     }
@@ -175,7 +194,7 @@ export class ObjectBlobStore implements KeptBlobs {
         sizeBytes += chunk.length;
         yield chunk;
       }
-      if (hasher.digest("hex") !== hashOf(id)) throw new BadObjectError(`${id} is damaged`);
+      if (hasher.digest("hex") !== hashOf(id)) throw new BadCopyError(`${id} is damaged`);
     };
     await this.#removals.get(id);
     await storage.write(this.#urlOf(id), verified(), size);

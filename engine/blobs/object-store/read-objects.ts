@@ -1,4 +1,5 @@
 import { err, ok } from "../../lib/result.ts";
+import { BadCopyError } from "../../model/blobs/bad-copy-error.ts";
 import { OBJECT_STORE } from "../../model/blobs/blob-id.ts";
 import { READ_BYTES_MAX } from "../../model/blobs/store-limits.ts";
 import { nlError } from "../../model/error-code.ts";
@@ -44,14 +45,11 @@ export function withObjectStore(
   };
 }
 
-/** Thrown when an object is missing or damaged, although the service works. */
-export class BadObjectError extends Error {}
-
 /** A whole object, with a deadline for each chunk. */
 export async function* objectChunks(storage: ObjectStorage, url: string) {
   for (let offset = 0; ; ) {
     const slice = await storage.read(url, { offset, length: READ_BYTES_MAX });
-    if (!slice?.data.length) throw new BadObjectError(`${url} does not exist`);
+    if (!slice?.data.length) throw new BadCopyError(`${url} does not exist`);
     yield slice.data;
     offset += slice.data.length;
     if (offset >= slice.sizeBytes) return;

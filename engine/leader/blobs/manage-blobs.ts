@@ -9,6 +9,7 @@ import {
 } from "../../model/blobs/blob-sync.ts";
 import type { NlError } from "../../model/error-code.ts";
 import type { Done } from "../../platform/completion.ts";
+import { isReachable } from "../../scheduler/inputs/blob-holders.ts";
 import { BLOB, type BlobRecord } from "../../state/blobs/blob.ts";
 import { BlobLifetime } from "../../state/blobs/blob-lifetime.ts";
 import type { Fact } from "../../state/fact.ts";
@@ -19,6 +20,7 @@ import { proposeError } from "../propose-error.ts";
 import { DeletedBlobs } from "./deleted-blobs.ts";
 import { EvacuateNodes } from "./evacuate-nodes.ts";
 import { RepairQueue } from "./repair-queue.ts";
+import { replaceableCopies, SuspectCopies } from "./suspect-copies.ts";
 import { type GivenUp, type NodeHealth, TrimStores } from "./trim-stores.ts";
 
 /** Records examined for one page of an audit. */
@@ -36,10 +38,13 @@ export class ManageBlobs {
   readonly #evacuations: EvacuateNodes;
   readonly #trimming: TrimStores;
   readonly #deleted: DeletedBlobs;
+  readonly #suspects: NodeHealth["suspects"];
+  readonly #suspectCopies = new SuspectCopies();
   readonly #audits = new Map<Holder, Iterator<BlobRecord>>();
 
   constructor(leadership: Leadership, { suspects, lowOnDisk }: NodeHealth) {
     this.#leadership = leadership;
+    this.#suspects = suspects;
     this.#repairs = new RepairQueue(leadership, suspects);
     this.#evacuations = new EvacuateNodes(leadership, this.#repairs, lowOnDisk);
     this.#trimming = new TrimStores(leadership, this.#repairs, { suspects, lowOnDisk });
@@ -109,7 +114,7 @@ export class ManageBlobs {
       if (holder === OBJECT_STORE) return true;
       if (blob.isTrimmed) return false;
       const isOrigin = blob.attemptId !== "" && view.attempt(blob.attemptId)?.nodeId === holder;
-      const hasCopies = blob.holders.some((one) => one === OBJECT_STORE || view.nodes.has(one));
+      const hasCopies = blob.holders.some((one) => isReachable(view, one, this.#suspects()));
       return (isServer || isOrigin) && (!hasCopies || this.#repairs.need(blob) !== null);
     };
     const unrecorded = checks.filter(
@@ -121,6 +126,7 @@ export class ManageBlobs {
       sealed: changes.sealed.filter(({ blobs }) => blobs.length > 0),
       uploads: isServer ? [...changes.uploads, ...unrecorded] : [],
       added: [...(isServer ? changes.added : []), ...checks.map(({ id }) => id).filter(isWanted)],
+      dropped: [...changes.dropped, ...replaceableCopies(view, report, this.#suspects())],
     };
   }
 
@@ -130,7 +136,8 @@ export class ManageBlobs {
     const records = view.records(BLOB);
     const isExtra = (id: BlobId): boolean => records.get(id)?.holders.includes(holder) !== true;
     const reported = [...report.checks, ...sealed.flatMap(({ blobs }) => blobs)];
-    const extra = [...reported.map(({ id }) => id), ...added].filter(isExtra);
+    const obsolete = report.unreadable.filter((id) => !records.has(id));
+    const extra = [...reported.map(({ id }) => id), ...obsolete, ...added].filter(isExtra);
     const isWorthKeeping = this.#cachePolicy(report);
     // Output that is being cut stays until its head and tail are stored.
     const unwanted = extra.filter((id) => !isWorthKeeping(id) && !cut.some((one) => one.id === id));
@@ -142,7 +149,7 @@ export class ManageBlobs {
         why,
       });
     }
-    this.#repairs.noteFailed(report.failed);
+    this.#repairs.noteFailed(holder, report.failed);
     this.#evacuations.review();
     return {
       index: view.appliedIndex,
@@ -151,6 +158,7 @@ export class ManageBlobs {
       cached: extra.filter(isWorthKeeping),
       excerpts: cut.flatMap(({ id, attemptId }) => (attemptId === "" ? [] : { id, attemptId })),
       copies: this.#copies(report),
+      verify: this.#suspectCopies.exchange(view, report),
       ...this.#deleted.after(report.seenIndex),
       ...this.#audit(report),
     };

@@ -91,10 +91,11 @@ export class RepairQueue {
     }
   }
 
-  noteFailed(ids: readonly BlobId[]): void {
+  /** Only the holder that was ordered to copy can delay a copy, or make a drain give up on it. */
+  noteFailed(holder: Holder, ids: readonly BlobId[]): void {
     const { clock, settings } = this.#leadership.options;
     for (const id of ids) {
-      if (!this.#queue.delete(id)) continue;
+      if (this.#copying.get(id) !== holder || !this.#queue.delete(id)) continue;
       this.#queue.add(id);
       const count = this.failureCount(id) + 1;
       const delayMillis = settings.watchMillis * Math.min(BACKOFF_MAX, 2 ** (count - 1));

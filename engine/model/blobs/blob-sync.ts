@@ -35,6 +35,8 @@ export type StoreSpace = {
   /** How much must be freed until the disk is no longer low. */
   readonly lackingDiskBytes: number;
 };
+/** A copy that a reader found damaged or missing. */
+export type SuspectCopy = { readonly id: BlobId; readonly holder: Holder };
 
 /** A holder's call to the leader. */
 export type BlobReport = {
@@ -43,6 +45,10 @@ export type BlobReport = {
   readonly checks: readonly StoredBlob[];
   /** Ordered copies that could not be made. */
   readonly failed: readonly BlobId[];
+  /** Copies of other holders that the caller could not use. */
+  readonly suspects: readonly SuspectCopy[];
+  /** Own copies whose reads keep failing. The caller keeps them. */
+  readonly unreadable: readonly BlobId[];
   /** True only if no earlier order is in progress. */
   readonly wantsCopies: boolean;
   /** Requests a page of the blobs that the holder should have. */
@@ -67,6 +73,8 @@ export type BlobOrders = {
   /** Output to reduce to its head and tail, and then remove. */
   readonly excerpts: readonly { readonly id: BlobId; readonly attemptId: AttemptId }[];
   readonly copies: readonly BlobLocation[];
+  /** Copies of the caller that a reader could not use. */
+  readonly verify: readonly BlobId[];
   /** Blobs whose records were deleted after `seenIndex`. The holder checks those that it has. */
   readonly deleted: readonly BlobId[];
   /** The leader does not know all of those, so the holder checks every blob. */

@@ -81,10 +81,10 @@ export class NodeObjectStore {
   }
 }
 
-function withOwnBlobs({ nodeId, bytes, link, onMissing }: LocalData): BlobLink {
+function withOwnBlobs({ nodeId, bytes, link, onBadCopy }: LocalData): BlobLink {
   const readOwn = async (range: BlobRange) => {
     const slice = await bytes.read(range).catch(() => null);
-    if (slice === null) onMissing(range.id);
+    if (slice === null) onBadCopy(range.id, nodeId);
     return slice;
   };
   return {

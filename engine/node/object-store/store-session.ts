@@ -1,6 +1,7 @@
 import { BlobKeeper } from "../../blobs/blob-keeper.ts";
-import { type Hasher, ObjectBlobStore } from "../../blobs/object-store/object-blob-store.ts";
+import { ObjectBlobStore } from "../../blobs/object-store/object-blob-store.ts";
 import type { BlobSettings } from "../../blobs/settings.ts";
+import type { Hasher } from "../../blobs/verify-copy.ts";
 import { type BlobId, OBJECT_STORE } from "../../model/blobs/blob-id.ts";
 import type { BlobControl, BlobLink, ObjectStorage } from "../../platform/blob-store.ts";
 import { BLOB, type BlobRecord } from "../../state/blobs/blob.ts";

@@ -1,6 +1,7 @@
 import { createReadStream, mkdirSync, renameSync, rmSync, statSync } from "node:fs";
 import { link, open, readdir, rename, rm, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import { BadCopyError } from "../../model/blobs/bad-copy-error.ts";
 import { type BlobId, isBlobId, isUpload } from "../../model/blobs/blob-id.ts";
 import type { StoredBlob, StoreSpace } from "../../model/blobs/blob-sync.ts";
 import { bytesOnDisk } from "../../model/blobs/store-limits.ts";
@@ -96,7 +97,10 @@ export class BlobFiles implements BlobBytes {
   }
 
   async read({ id, offset, length }: BlobRange): Promise<BlobSlice | null> {
-    const file = await open(this.#path(id), "r").catch(() => null);
+    const file = await open(this.#path(id), "r").catch((error: NodeJS.ErrnoException) => {
+      if (error.code === "ENOENT") return null;
+      throw error;
+    });
     if (file === null) return null;
     try {
       const { size: sizeBytes } = await file.stat();
@@ -114,7 +118,7 @@ export class BlobFiles implements BlobBytes {
       const { hash, sizeBytes } = await writeDurably(scratch, chunks);
       const id = `${hash}.${expected.split(".").at(-1)}` as BlobId;
       if (isBlobId(expected) && id !== expected)
-        throw new Error("the data does not match its hash");
+        throw new BadCopyError("the data does not match its hash");
       const path = this.#path(id);
       if (this.sizeOf(id) === null) this.count(id, sizeBytes);
       // A rename that a power failure undoes is found by the audit at the next start.

@@ -95,7 +95,7 @@ export class SimBlobStore implements BlobStore {
     let isOver = false;
     const cancel = process.after(TRANSFER_TIMEOUT_MILLIS, () => {
       isOver = true;
-      done(err(`${source.nodeId} is not responding`));
+      done(err({ detail: `${source.nodeId} is not responding`, badCopies: [] }));
     });
     visit(source.nodeId, (other) => {
       const read = blobs.flatMap(({ id }) => other.intact(id) ?? []);
@@ -107,7 +107,9 @@ export class SimBlobStore implements BlobStore {
         this.#later(done, () => {
           const intact = read.filter(() => !random.chance(TRANSFER_DAMAGE_CHANCE));
           for (const blob of intact) this.#disk.write(blob);
-          return intact.length === blobs.length ? ok(undefined) : err("it is missing or damaged");
+          if (intact.length === blobs.length) return ok(undefined);
+          const badCopies = blobs.map(({ id }) => id).filter((id) => this.sizeOf(id) === null);
+          return err({ detail: "it is missing or damaged", badCopies });
         });
       };
     });
@@ -115,12 +117,12 @@ export class SimBlobStore implements BlobStore {
 
   verify(...[ids, done]: Args<"verify">): void {
     this.#later(done, () => {
-      const damaged = ids.filter((id) => this.#disk.intact(id) === undefined);
+      const damaged = ids.filter((id) => this.#disk.blobs.has(id) && !this.#disk.intact(id));
       for (const id of damaged) {
         this.#options.onBadCopy(this.#disk, id);
         this.#disk.delete(id);
       }
-      return ok(damaged);
+      return ok({ damaged, unreadable: [] });
     });
   }
 

@@ -41,8 +41,17 @@ export interface SyncBlobsRequest {
   /** Bytes over the limit of the store. */
   excessBytes: number;
   isDiskLow: boolean;
+  /** Copies of other holders that the caller found damaged or missing. */
+  suspects: SuspectCopy[];
+  /** Own copies whose reads keep failing. */
+  unreadable: string[];
   /** Absent for object storage, and for a node of an earlier version. */
   space: StoreSpace | undefined;
+}
+
+export interface SuspectCopy {
+  id: string;
+  holder: string;
 }
 
 export interface StoreSpace {
@@ -70,6 +79,8 @@ export interface SyncBlobsResponse {
   expected: string[];
   isAuditComplete: boolean;
   nodes: BlobNode[];
+  /** Copies of the caller that a reader could not use. */
+  verify: string[];
 }
 
 /** Output to reduce to its head and tail before it is removed. */
@@ -162,6 +173,8 @@ function createBaseSyncBlobsRequest(): SyncBlobsRequest {
     seenIndex: 0,
     excessBytes: 0,
     isDiskLow: false,
+    suspects: [],
+    unreadable: [],
     space: undefined,
   };
 }
@@ -194,6 +207,12 @@ export const SyncBlobsRequest: MessageFns<SyncBlobsRequest> = {
     }
     if (message.isDiskLow !== false) {
       writer.uint32(72).bool(message.isDiskLow);
+    }
+    for (const v of message.suspects) {
+      SuspectCopy.encode(v!, writer.uint32(82).fork()).join();
+    }
+    for (const v of message.unreadable) {
+      writer.uint32(90).string(v!);
     }
     if (message.space !== undefined) {
       StoreSpace.encode(message.space, writer.uint32(122).fork()).join();
@@ -286,6 +305,22 @@ export const SyncBlobsRequest: MessageFns<SyncBlobsRequest> = {
             message.isDiskLow = reader.bool();
             continue;
           }
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.suspects.push(SuspectCopy.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 11: {
+            if (tag !== 90) {
+              break;
+            }
+
+            message.unreadable.push(reader.string());
+            continue;
+          }
           case 15: {
             if (tag !== 122) {
               break;
@@ -322,9 +357,78 @@ export const SyncBlobsRequest: MessageFns<SyncBlobsRequest> = {
     message.seenIndex = object.seenIndex ?? 0;
     message.excessBytes = object.excessBytes ?? 0;
     message.isDiskLow = object.isDiskLow ?? false;
+    message.suspects = object.suspects?.map((e) => SuspectCopy.fromPartial(e)) || [];
+    message.unreadable = object.unreadable?.map((e) => e) || [];
     message.space = (object.space !== undefined && object.space !== null)
       ? StoreSpace.fromPartial(object.space)
       : undefined;
+    return message;
+  },
+};
+
+function createBaseSuspectCopy(): SuspectCopy {
+  return { id: "", holder: "" };
+}
+
+export const SuspectCopy: MessageFns<SuspectCopy> = {
+  encode(message: SuspectCopy, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.id !== "") {
+      writer.uint32(10).string(message.id);
+    }
+    if (message.holder !== "") {
+      writer.uint32(18).string(message.holder);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SuspectCopy {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSuspectCopy();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.id = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.holder = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<SuspectCopy>): SuspectCopy {
+    return SuspectCopy.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<SuspectCopy>): SuspectCopy {
+    const message = createBaseSuspectCopy();
+    message.id = object.id ?? "";
+    message.holder = object.holder ?? "";
     return message;
   },
 };
@@ -421,6 +525,7 @@ function createBaseSyncBlobsResponse(): SyncBlobsResponse {
     expected: [],
     isAuditComplete: false,
     nodes: [],
+    verify: [],
   };
 }
 
@@ -458,6 +563,9 @@ export const SyncBlobsResponse: MessageFns<SyncBlobsResponse> = {
     }
     for (const v of message.nodes) {
       BlobNode.encode(v!, writer.uint32(90).fork()).join();
+    }
+    for (const v of message.verify) {
+      writer.uint32(98).string(v!);
     }
     return writer;
   },
@@ -563,6 +671,14 @@ export const SyncBlobsResponse: MessageFns<SyncBlobsResponse> = {
             message.nodes.push(BlobNode.decode(reader, reader.uint32()));
             continue;
           }
+          case 12: {
+            if (tag !== 98) {
+              break;
+            }
+
+            message.verify.push(reader.string());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -591,6 +707,7 @@ export const SyncBlobsResponse: MessageFns<SyncBlobsResponse> = {
     message.expected = object.expected?.map((e) => e) || [];
     message.isAuditComplete = object.isAuditComplete ?? false;
     message.nodes = object.nodes?.map((e) => BlobNode.fromPartial(e)) || [];
+    message.verify = object.verify?.map((e) => e) || [];
     return message;
   },
 };

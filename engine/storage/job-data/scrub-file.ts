@@ -1,0 +1,43 @@
+import { readFileSync, renameSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import type { UnixMillis } from "../../model/ids.ts";
+import type { ScrubLog, ScrubPosition } from "../../platform/blob-store.ts";
+
+const FILE_NAME = "scrub.json";
+
+/** The position of the scrub, in the node's directory. It is not synced: losing it repeats a pass. */
+export class ScrubFile implements ScrubLog {
+  readonly #path: string;
+  /** Also serves while the disk is full. */
+  #position: ScrubPosition | null = null;
+
+  constructor(directory: string) {
+    this.#path = join(directory, FILE_NAME);
+  }
+
+  load(): ScrubPosition | null {
+    this.#position ??= readPosition(this.#path);
+    return this.#position;
+  }
+
+  save(position: ScrubPosition): void {
+    this.#position = position;
+    try {
+      writeFileSync(`${this.#path}.part`, JSON.stringify(position), { mode: 0o600 });
+      renameSync(`${this.#path}.part`, this.#path);
+    } catch {
+      // The next step saves again.
+    }
+  }
+}
+
+function readPosition(path: string): ScrubPosition | null {
+  try {
+    const { startedAt, cursor, lastId } = JSON.parse(readFileSync(path, "utf8"));
+    const isCursor = cursor === null || typeof cursor === "string";
+    if (!Number.isFinite(startedAt) || !isCursor || typeof lastId !== "string") return null;
+    return { startedAt: startedAt as UnixMillis, cursor, lastId };
+  } catch {
+    return null;
+  }
+}
