@@ -105,7 +105,7 @@ export class CopyChecker {
     this.#isChecking = true;
     this.verify([id], () => {
       const sizeBytes = store.sizeOf(id);
-      if (sizeBytes === null) onDropped(id);
+      if (sizeBytes === null && !this.isUnreadable(id)) onDropped(id);
       if (this.#isStopped) return;
       this.#cancelPause = timers.after((sizeBytes ?? 0) / BYTES_PER_MILLI, () => {
         this.#isChecking = false;

@@ -4,21 +4,26 @@ import type { BlobRecord } from "../../state/blobs/blob.ts";
 import { isObjectStoreWritable } from "../../state/blobs/object-store.ts";
 import type { ClusterView, NodeRecord } from "../../state/cluster-state.ts";
 
-/** `evacuate`: every copy is on a draining node. `second`: there is only one, or none in object storage. */
+/** `evacuate`: every copy that counts is on a draining node. `second`: there is only one, or none in object storage. */
 export type CopyNeed = "evacuate" | "second" | null;
 
 export type CopyPolicy = {
   /** Larger output and files get no second copy. Uploads always do. */
   readonly copyLimitBytes: number;
+  /** The holders whose copies do not replace that of a draining node. */
+  readonly unresponsive: ReadonlySet<Holder>;
 };
 
 /** The one rule for when a blob is copied. Null too if no holder can be read. */
 export function copyNeed(view: ClusterView, blob: BlobRecord, policy: CopyPolicy): CopyNeed {
-  // The service keeps its own copies, also during an outage.
-  if (blob.holders.includes(OBJECT_STORE)) return null;
   const reachable = blob.holders.filter((holder) => isReachable(view, holder));
-  if (reachable.length === 0) return null;
-  if (reachable.every((holder) => nodeOf(view, holder)?.drain)) return "evacuate";
+  const isDraining = (holder: Holder): boolean => Boolean(nodeOf(view, holder)?.drain);
+  // The service keeps its own copies, also during an outage.
+  const isStaying = (holder: Holder): boolean =>
+    (holder === OBJECT_STORE || (reachable.includes(holder) && !isDraining(holder))) &&
+    !policy.unresponsive.has(holder);
+  if (reachable.some(isDraining) && !blob.holders.some(isStaying)) return "evacuate";
+  if (reachable.length === 0 || blob.holders.includes(OBJECT_STORE)) return null;
   if (isObjectStoreWritable(view)) return "second";
   const lasting = reachable.filter((holder) => nodeOf(view, holder)?.seat !== "leaving");
   if (lasting.length >= 2 || blob.isTrimmed || blob.content === "excerpt") return null;

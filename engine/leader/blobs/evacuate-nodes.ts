@@ -1,38 +1,50 @@
+import { type Holder, OBJECT_STORE } from "../../model/blobs/blob-id.ts";
 import { type NodeId, parseAttemptId } from "../../model/ids.ts";
 import { BLOB, type BlobRecord, UNSEALED, type Unsealed } from "../../state/blobs/blob.ts";
-import { isEvacuated } from "../../state/blobs/evacuation.ts";
 import { isObjectStoreWritable } from "../../state/blobs/object-store.ts";
 import type { DrainIntent, NodeRecord } from "../../state/cluster-state.ts";
 import { summarize } from "../../state/log-command.ts";
 import type { Leadership } from "../leadership.ts";
 import { takesCopies } from "./copy-need.ts";
+import { DrainResponses } from "./drain-responses.ts";
 import type { RepairQueue } from "./repair-queue.ts";
+import type { NodeHealth } from "./trim-stores.ts";
 
 /** A drain stops waiting for a copy that has failed this often. */
 const FAILURES_MAX = 5;
 /** How long past its deadline a drain waits for a node to store its output, in lost-node timeouts. */
 const SEALING_TIMEOUT = 10;
 
-/** Completes a drain when the data that only its node has is copied, or cannot be copied. */
+/** Completes a drain when each blob of its node is with a holder that responds, or cannot be copied. */
 export class EvacuateNodes {
   readonly #leadership: Leadership;
   readonly #repairs: RepairQueue;
   readonly #lowOnDisk: () => ReadonlySet<NodeId>;
+  readonly #responses: DrainResponses;
   readonly #proposed = new Set<NodeId>();
 
-  constructor(leadership: Leadership, repairs: RepairQueue, lowOnDisk: () => ReadonlySet<NodeId>) {
+  constructor(leadership: Leadership, repairs: RepairQueue, { suspects, lowOnDisk }: NodeHealth) {
     this.#leadership = leadership;
     this.#repairs = repairs;
     this.#lowOnDisk = lowOnDisk;
+    this.#responses = new DrainResponses(leadership, suspects);
+  }
+
+  noteResponse(holder: Holder): void {
+    this.#responses.review();
+    this.#responses.noteResponse(holder);
   }
 
   review(): void {
     const { view } = this.#leadership.options.replica;
+    this.#responses.review();
+    this.#repairs.discount(this.#responses.unresponsive());
     if (!this.#repairs.isCurrent) return;
     for (const node of view.nodes.values()) {
       const { id, drain } = node;
       if (drain === null || this.#proposed.has(id) || view.liveAttempts(id).length > 0) continue;
-      if (isEvacuated(view, node) || this.#isSealing(id, drain) || this.#isCopying(id)) continue;
+      if (!this.#responses.isSettled(id) || this.#isSealing(id, drain) || this.#isCopying(id))
+        continue;
       this.#finish(node, drain);
     }
   }
@@ -52,13 +64,13 @@ export class EvacuateNodes {
   #isCopying(id: NodeId): boolean {
     const { view } = this.#leadership.options.replica;
     const hasSpace = (node: NodeRecord): boolean => !this.#lowOnDisk().has(node.id);
-    const hasServer = [...view.nodes.values()].filter(takesCopies).some(hasSpace);
-    if (!hasServer && !isObjectStoreWritable(view)) return false;
-    return this.#repairs
-      .blobs()
-      .some(
-        (blob) => this.#isAlone(blob, id) && this.#repairs.failureCount(blob.id) < FAILURES_MAX,
-      );
+    const servers = [...view.nodes.values()].filter(takesCopies).filter(hasSpace);
+    const targets: Holder[] = servers.map((server) => server.id);
+    if (isObjectStoreWritable(view)) targets.push(OBJECT_STORE);
+    const canBeCopied = (blob: BlobRecord): boolean =>
+      this.#repairs.failureCount(blob.id) < FAILURES_MAX &&
+      targets.some((target) => !blob.holders.includes(target));
+    return this.#repairs.blobs().some((blob) => this.#isAlone(blob, id) && canBeCopied(blob));
   }
 
   #isAlone(blob: BlobRecord, id: NodeId): boolean {

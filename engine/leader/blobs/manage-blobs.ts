@@ -46,7 +46,7 @@ export class ManageBlobs {
     this.#leadership = leadership;
     this.#suspects = suspects;
     this.#repairs = new RepairQueue(leadership, suspects);
-    this.#evacuations = new EvacuateNodes(leadership, this.#repairs, lowOnDisk);
+    this.#evacuations = new EvacuateNodes(leadership, this.#repairs, { suspects, lowOnDisk });
     this.#trimming = new TrimStores(leadership, this.#repairs, { suspects, lowOnDisk });
     this.#deleted = new DeletedBlobs(leadership.options.replica.view.appliedIndex);
   }
@@ -70,6 +70,7 @@ export class ManageBlobs {
   /** A deposed leader must not answer: it would order the removal of blobs that it does not know. */
   sync(report: BlobReport, done: Done<BlobOrders, NlError>): void {
     const { replica } = this.#leadership.options;
+    this.#evacuations.noteResponse(report.changes.holder);
     const isIdle = !hasChanges(report.changes) && report.checks.length === 0;
     replica.readBarrier(
       (read) => {
@@ -203,7 +204,6 @@ export class ManageBlobs {
   }
 
   #watch(): void {
-    this.#repairs.review();
     this.#evacuations.review();
     this.#leadership.after(this.#leadership.options.settings.watchMillis, () => this.#watch());
   }

@@ -29,6 +29,7 @@ export class RepairQueue {
   /** The node table as the last scan saw it. */
   #nodes = "";
   #hasObjectStore = false;
+  #unresponsive: ReadonlySet<Holder> = new Set();
 
   constructor(leadership: Leadership, suspects: () => ReadonlySet<NodeId>) {
     this.#leadership = leadership;
@@ -51,6 +52,12 @@ export class RepairQueue {
     }
   }
 
+  /** Has the blobs of draining nodes copied if only these holders have them too. */
+  discount(unresponsive: ReadonlySet<Holder>): void {
+    this.#unresponsive = unresponsive;
+    this.review();
+  }
+
   /** Examines every blob again if the nodes or the settings have changed. */
   review(): void {
     const { replica, settings } = this.#leadership.options;
@@ -65,7 +72,8 @@ export class RepairQueue {
       for (const [id, copier] of this.#copying)
         if (copier === OBJECT_STORE) this.#copying.delete(id);
     }
-    const summary = [settings.copyLimitBytes, hasObjectStore, ...nodes].join();
+    const unresponsive = [...this.#unresponsive].sort();
+    const summary = [settings.copyLimitBytes, hasObjectStore, ...nodes, ...unresponsive].join();
     if (summary === this.#nodes) return;
     this.#nodes = summary;
     const isRunning = this.#scan !== null;
@@ -75,7 +83,8 @@ export class RepairQueue {
 
   need(blob: BlobRecord): CopyNeed {
     const { replica, settings } = this.#leadership.options;
-    return copyNeed(replica.view, blob, settings);
+    const { copyLimitBytes } = settings;
+    return copyNeed(replica.view, blob, { copyLimitBytes, unresponsive: this.#unresponsive });
   }
 
   failureCount(id: BlobId): number {
@@ -133,7 +142,7 @@ export class RepairQueue {
 
   /** Object storage takes every copy. When it fails one that a drain waits for, servers try in turn. */
   #isTurnOf(blob: BlobRecord, holder: Holder): boolean {
-    if (!this.#hasObjectStore) return true;
+    if (!this.#hasObjectStore || blob.holders.includes(OBJECT_STORE)) return true;
     const isForServer =
       this.failureCount(blob.id) % 2 === 1 &&
       this.need(blob) === "evacuate" &&

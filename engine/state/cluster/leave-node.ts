@@ -1,6 +1,8 @@
 import type { NodeId, UnixMillis } from "../../model/ids.ts";
 import type { Applying } from "../applying.ts";
+import { EVACUATION } from "../blobs/evacuation.ts";
 import type { Outcome } from "../command.ts";
+import { V1_LEVEL } from "../feature-level.ts";
 import type { LogCommand } from "../log-command.ts";
 
 type LeaveNode = {
@@ -27,6 +29,10 @@ function applyLeaveNode(applying: Applying, command: LeaveNode): Outcome {
   const { nodeId } = command;
   const node = applying.state.nodes.get(nodeId);
   if (node === undefined) return { kind: "refused", rejection: { kind: "unknown-node", nodeId } };
+  // The holders that an earlier drain relied on may have failed since.
+  if (node.seat !== "leaving" && applying.state.featureLevel >= V1_LEVEL) {
+    applying.remove(EVACUATION, nodeId);
+  }
   applying.putNode({
     ...node,
     seat: "leaving",

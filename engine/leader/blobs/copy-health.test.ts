@@ -1,0 +1,206 @@
+import { describe, expect, test } from "bun:test";
+import { type Holder, OBJECT_STORE, uploadBlob } from "../../model/blobs/blob-id.ts";
+import { type BlobOrders, type BlobReport, noChanges } from "../../model/blobs/blob-sync.ts";
+import type { Index, NodeId, Term } from "../../model/ids.ts";
+import { FakeCluster } from "../../replica/testing/fake-cluster.ts";
+import { BLOB } from "../../state/blobs/blob.ts";
+import { EVACUATION } from "../../state/blobs/evacuation.ts";
+import { UNUSED_OBJECT_STORE } from "../../state/blobs/object-store.ts";
+import type { CommandBody } from "../../state/command.ts";
+import { FEATURE_LEVEL } from "../../state/feature-level.ts";
+import { node, nodeInfo } from "../../state/testing/test-cluster.ts";
+import { Leadership } from "../leadership.ts";
+import { LEADER_DEFAULTS } from "../settings.ts";
+import { ManageBlobs } from "./manage-blobs.ts";
+
+const UPLOAD = { id: uploadBlob("a".repeat(64)), sizeBytes: 1 };
+const { id } = UPLOAD;
+const [n1, n2, n3] = [node(1), node(2), node(3)];
+
+const IDLE: Omit<BlobReport, "changes"> = {
+  checks: [],
+  failed: [],
+  suspects: [],
+  unreadable: [],
+  wantsCopies: true,
+  audit: "",
+  seenIndex: 0 as Index,
+  excessBytes: 0,
+  isDiskLow: false,
+};
+
+/** Three servers, and one blob with these holders. No holder reports unless the test does. */
+function startLeader(holders: readonly Holder[]) {
+  const cluster = new FakeCluster(3);
+  cluster.start();
+  const { replica, nodeId } = cluster.leader();
+  const { clock, timers, random } = cluster.world;
+  const wait = (millis: number): void => cluster.world.advance(millis);
+  const run = (body: CommandBody): void => {
+    replica.propose({ principal: "user/alice", body }, () => {});
+    wait(20);
+  };
+  for (const number of [1, 2, 3]) {
+    run({ kind: "register-node", node: nodeInfo(number, { featureLevel: FEATURE_LEVEL }) });
+  }
+  run({ kind: "raise-feature-level", featureLevel: FEATURE_LEVEL });
+  if (holders.includes(OBJECT_STORE)) {
+    run({ kind: "set-object-store", state: { ...UNUSED_OBJECT_STORE, location: "s3://b/c" } });
+  }
+  for (const holder of holders) {
+    run({ kind: "record-blobs", ...noChanges(holder), uploads: [UPLOAD] });
+  }
+  const leadership = new Leadership(1 as Term, {
+    nodeId,
+    replica,
+    clock,
+    timers,
+    random,
+    settings: LEADER_DEFAULTS,
+    version: "test",
+    logger: { log: () => {} },
+    notifier: { send: () => {} },
+    leaderLink: { greet: () => {} },
+    results: { read: () => {}, readBlob: () => {} },
+    isDiskLow: () => false,
+  });
+  const [suspects, lowOnDisk] = [new Set<NodeId>(), new Set<NodeId>()];
+  const health = { suspects: () => suspects, lowOnDisk: () => lowOnDisk };
+  const blobs = new ManageBlobs(leadership, health);
+  replica.listen({ onFacts: (facts) => blobs.onFacts(facts) });
+  blobs.start();
+  const sync = (holder: Holder, report: Partial<BlobReport> = {}): BlobOrders | undefined => {
+    const responses: BlobOrders[] = [];
+    blobs.sync({ ...IDLE, changes: noChanges(holder), ...report }, (orders) => {
+      if (orders.ok) responses.push(orders.value);
+    });
+    wait(100);
+    return responses[0];
+  };
+  return {
+    run,
+    wait,
+    sync,
+    suspects,
+    lowOnDisk,
+    drain: () => run({ kind: "drain-node", nodeId: n1, deadlineMillis: 1_000, message: "" }),
+    holders: () => replica.view.records(BLOB).get(id)?.holders,
+    /** What the finished drain of n1 leaves there; undefined while it is in progress. */
+    uncopied: () => replica.view.records(EVACUATION).get(n1)?.remaining,
+  };
+}
+
+describe("a report of a bad copy", () => {
+  test.each<Holder>([n2, OBJECT_STORE])(
+    "makes %s verify it once, and changes no record",
+    (holder) => {
+      const { sync, holders } = startLeader([n1, holder]);
+
+      sync(n3, { suspects: [{ id, holder }] });
+
+      expect([sync(n1), sync(holder), sync(holder)].map((orders) => orders?.verify)).toEqual([
+        [],
+        [id],
+        [],
+      ]);
+      expect(holders()).toEqual([n1, holder]);
+    },
+  );
+
+  test("is ignored if that node is no holder", () => {
+    const { sync } = startLeader([n1, n2]);
+
+    sync(n1, { suspects: [{ id, holder: n3 }] });
+
+    expect(sync(n3)?.verify).toEqual([]);
+  });
+});
+
+describe("an unreadable copy", () => {
+  test("is replaced if another holder responds", () => {
+    const { sync, holders } = startLeader([n1, n2]);
+
+    const orders = sync(n1, { unreadable: [id], wantsCopies: false });
+
+    expect([holders(), orders?.remove]).toEqual([[n2], []]);
+    expect(sync(n3)?.copies).toMatchObject([{ id }]);
+  });
+
+  test("stays recorded if it may be the last", () => {
+    const { sync, holders, suspects } = startLeader([n1, n2]);
+    suspects.add(n2);
+
+    sync(n1, { unreadable: [id] });
+
+    expect(holders()).toEqual([n1, n2]);
+  });
+});
+
+test("an unrecorded copy is recorded, not removed, while every holder is down", () => {
+  const { run, sync, holders } = startLeader([n2]);
+  run({ kind: "mark-node", nodeId: n2, liveness: "lost" });
+
+  const orders = sync(n1, { checks: [UPLOAD], isDiskLow: true });
+
+  expect([holders(), orders?.remove]).toEqual([[n2, n1], []]);
+});
+
+describe("a drain", () => {
+  test("completes when the other holder has responded since it began", () => {
+    const { sync, drain, wait, uncopied } = startLeader([n1, n2]);
+    sync(n2);
+
+    drain();
+    wait(5_000);
+    expect(uncopied()).toBeUndefined();
+
+    sync(n2);
+    expect(uncopied()).toBe("");
+  });
+
+  test.each<Holder>([n2, OBJECT_STORE])("makes another copy first if %s stays silent", (silent) => {
+    const { sync, drain, wait, uncopied } = startLeader([n1, silent]);
+
+    drain();
+    wait(12_000);
+    expect(sync(n3)?.copies).toMatchObject([{ id }]);
+    expect(uncopied()).toBeUndefined();
+
+    sync(n3, { changes: { ...noChanges(n3), added: [id] } });
+    expect(uncopied()).toBe("");
+  });
+
+  test("completes and names the data if no node can take it", () => {
+    const { drain, wait, uncopied, suspects, lowOnDisk } = startLeader([n1, n2]);
+    suspects.add(n2);
+    lowOnDisk.add(n3);
+
+    drain();
+    wait(1_000);
+
+    expect(uncopied()).toBe("1 upload");
+  });
+
+  test("does not give up on failures that a node reports without an order", () => {
+    const { sync, drain, uncopied } = startLeader([n1]);
+    drain();
+
+    for (let count = 0; count < 10; count++) sync(n2, { failed: [id], wantsCopies: false });
+
+    expect(uncopied()).toBeUndefined();
+    expect(sync(n3)?.copies).toMatchObject([{ id }]);
+  });
+
+  test("does not spare a later leave from waiting for the other holder", () => {
+    const { run, sync, drain, wait, uncopied } = startLeader([n1, n2]);
+    drain();
+    sync(n2);
+
+    run({ kind: "leave-node", nodeId: n1, deadlineMillis: 1_000 });
+    wait(5_000);
+    expect(uncopied()).toBeUndefined();
+
+    sync(n2);
+    expect(uncopied()).toBe("");
+  });
+});
