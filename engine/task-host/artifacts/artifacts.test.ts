@@ -1,5 +1,13 @@
 import { afterEach, beforeEach, expect, test } from "bun:test";
-import { linkSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import {
+  linkSync,
+  mkdirSync,
+  mkdtempSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { SPEC_DEFAULTS } from "../../model/job-fields/spec-defaults.ts";
@@ -102,6 +110,20 @@ test("skips and reports files over the limit", async () => {
 
   expect(said).toContain("1 skipped");
   expect(Object.keys(await kept())).toEqual(["same", "small"]);
+});
+
+test("moves a file that has hard links, and keeps the mode of each", async () => {
+  const spec = specOf({ artifacts: ["*"] });
+  const work = makeArtifactDirectories(spec, directory)[0]?.source ?? "";
+  writeFileSync(join(work, "a"), "data", { mode: 0o700 });
+  linkSync(join(work, "a"), join(work, "b"));
+  const output = join(directory, "output");
+
+  await collect(spec);
+
+  const files = await Array.fromAsync(readArtifacts(output, { path: "", list: true }));
+  expect(files.map(({ mode }) => mode)).toEqual([0o700, 0o700]);
+  expect(statSync(join(output, "artifact-0")).nlink).toBe(2);
 });
 
 test("leaves files in a volume in place", async () => {

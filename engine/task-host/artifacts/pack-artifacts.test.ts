@@ -1,6 +1,7 @@
 import { afterEach, beforeEach, expect, mock, spyOn, test } from "bun:test";
 import { randomBytes } from "node:crypto";
 import {
+  linkSync,
   mkdtempSync,
   readdirSync,
   readFileSync,
@@ -119,6 +120,17 @@ test("a file that a crash has brought back changes nothing", async () => {
 
   expect(hashOf((await packArtifacts(directory, "a.1")).id)).toBe(expected.pack);
   expect(await read()).toBe(expected.contents);
+});
+
+test("two artifacts that are links to one file are both complete", async () => {
+  await leave([STEP_BYTES + 70_000, STEP_BYTES + 70_000]);
+  rmSync(join(directory, "artifact-1"));
+  linkSync(join(directory, "artifact-0"), join(directory, "artifact-1"));
+  const contents = await read();
+
+  await packArtifacts(directory, "a.1");
+
+  expect(await read()).toBe(contents);
 });
 
 test("a reader that has begun finishes after the files are packed and removed", async () => {

@@ -75,7 +75,8 @@ async function cutOff(directory: string, part: Part): Promise<void> {
   const path = join(directory, part.artifact.file);
   const length = keptBytes(part);
   if (length === 0) return rm(path, { force: true });
-  if (length >= part.artifact.sizeBytes) return;
+  // Another artifact may be a hard link to the same file.
+  if (length >= part.artifact.sizeBytes || statSync(path).nlink > 1) return;
   // If nl is not root, another user may own the file. It is then removed as a whole, later.
   await truncate(path, length).catch(() => undefined);
 }

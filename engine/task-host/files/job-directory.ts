@@ -315,21 +315,20 @@ async function moveFile(entry: Buffer, target: string): Promise<boolean> {
   const fd = orNull(() => openSync(entry, OPEN_ENTRY));
   if (fd === null) return false;
   try {
-    const stats = fstatSync(fd);
-    if (!stats.isFile()) return false;
-    const copy = () => copyFile(`/proc/self/fd/${fd}`, target);
-    // A file with other hard links is copied, so that they keep their mode. Renaming fails if a
-    // container created the directory as another user.
-    await (stats.nlink > 1 ? copy() : rename(entry, target).catch(copy));
+    if (!fstatSync(fd).isFile()) return false;
+    // Renaming fails if a container created the directory as another user.
+    await rename(entry, target).catch(() => copyFile(`/proc/self/fd/${fd}`, target));
   } finally {
     closeSync(fd);
   }
-  if (!(await lstat(target)).isFile()) {
+  const moved = await lstat(target);
+  if (!moved.isFile()) {
     await JobDirectory.remove(target);
     return false;
   }
-  // If nl is not root, another user may own the file, which must then be readable as it is.
-  await chmod(target, 0o600).catch(() => undefined);
+  // Other hard links keep their mode. If nl is not root, another user may own the file, which must
+  // then be readable as it is.
+  if (moved.nlink === 1) await chmod(target, 0o600).catch(() => undefined);
   return true;
 }
 
