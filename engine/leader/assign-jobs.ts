@@ -1,5 +1,6 @@
 import type { UnixMillis } from "../model/ids.ts";
 import { PLAN_LIMITS, type PlanInput, plan } from "../scheduler/plan.ts";
+import { STORE_SHORTAGE } from "../state/blobs/store-shortage.ts";
 import type { Assignment, CommandBody } from "../state/command.ts";
 import type { Fact } from "../state/fact.ts";
 import { STORE_LEVEL } from "../state/feature-level.ts";
@@ -130,7 +131,7 @@ function concernsPlacement(fact: Fact): boolean {
     case "stale-ignored":
       return true;
     case "record-changed":
-      return fact.recordKind === QUOTA.name || fact.recordKind === RESOURCE.name;
+      return [QUOTA, RESOURCE, STORE_SHORTAGE].some(({ name }) => name === fact.recordKind);
     case "attempt-recalled":
     case "job-removed":
     case "members-changed":

@@ -11,6 +11,7 @@ import { type Capacity, capacitiesOf, demandOf } from "./capacity.ts";
 import { CountedUnits } from "./counted-units.ts";
 import { FairShare } from "./fair-share.ts";
 import { FreeCapacity } from "./free-capacity.ts";
+import { HeldBackJobs } from "./inputs/held-back-jobs.ts";
 import { type Head, JobsInOrder } from "./jobs-in-order.ts";
 import { bestOf, closestTo, commonScore } from "./ranking.ts";
 
@@ -61,6 +62,7 @@ type Draft = {
   readonly inFlight: ReadonlySet<JobId>;
   readonly shares: FairShare;
   readonly units: CountedUnits;
+  readonly heldBack: HeldBackJobs;
   keptCount: number;
 };
 
@@ -76,6 +78,7 @@ export function plan(input: PlanInput): Plan {
     rooms: new FreeCapacity(capacities),
     shares: new FairShare(input.view, capacities, input.inFlight),
     units: new CountedUnits(input.view, input.inFlight),
+    heldBack: new HeldBackJobs(input.view),
     assignments: [],
     placed: new Map(),
     queued: new QueuedAttempts(input.view),
@@ -84,8 +87,8 @@ export function plan(input: PlanInput): Plan {
   };
   do fill(draft);
   while (draft.shares.giveTheRest());
-  const { assignments, placed, shares, units } = draft;
-  const ahead = planAhead(input, { capacities, assignments, placed, shares, units });
+  const { assignments, placed, shares, units, heldBack } = draft;
+  const ahead = planAhead(input, { capacities, assignments, placed, shares, units, heldBack });
   return {
     assignments: [...assignments, ...ahead.assignments],
     recalls: ahead.recalls,
@@ -124,8 +127,12 @@ const mayKeep = ({ keptCount, input }: Draft): boolean => keptCount < input.limi
 function settle(draft: Draft, { job, demand }: Head): boolean {
   if (draft.inFlight.has(job.id) || draft.placed.has(job.id)) return true;
   if (draft.input.hasInputs?.(job) === false) return true;
+  if (draft.heldBack.closedNodes(job).length === draft.input.view.nodes.size) return true;
   draft.queued.reserveBefore(job, (earlier) => reserve(draft, earlier));
-  return draft.shares.mayHaveMore(job) && (place(draft, job, demand) || keep(draft, demand));
+  if (!draft.shares.mayHaveMore(job)) return false;
+  if (place(draft, job, demand) || keep(draft, job, demand)) return true;
+  // Another user's job with the same demand may still fit.
+  return draft.heldBack.closedNodes(job).length > 0;
 }
 
 /** Sets free capacity aside for a job that waits for a slot on a full node. */
@@ -160,12 +167,26 @@ function bestFor(draft: Draft, job: QueuedJob, demand: Demand): Capacity | undef
   const openings = draft.rooms.for(demand.asks);
   if (!openings.mayFit(demand)) return undefined;
   const isLikeOthers =
-    job.run === null && unreachablePeers.size === 0 && !draft.units.areClaimedBy(demand.asks);
+    job.run === null &&
+    unreachablePeers.size === 0 &&
+    draft.heldBack.closedNodes(job).length === 0 &&
+    !draft.units.areClaimedBy(demand.asks);
   const score = isLikeOthers ? commonScore(demand, policy) : null;
   if (score !== null) return openings.best(demand, score);
-  const fitting = draft.units.fitting(openings.fitting(demand), demand.asks);
+  const fitting = draft.units.fitting(openTo(draft, job, openings.fitting(demand)), demand.asks);
   const wanted = awayFromLast(answering(draft, fitting), job);
   return bestOf(wanted, { job, demand }, policy);
+}
+
+function openTo(
+  draft: Draft,
+  job: QueuedJob,
+  capacities: readonly Capacity[],
+): readonly Capacity[] {
+  const closed = draft.heldBack.closedNodes(job);
+  return closed.length === 0
+    ? capacities
+    : capacities.filter(({ node }) => !closed.includes(node.id));
 }
 
 /** Prefers nodes that respond to the leader, if any of them fits. */
@@ -183,10 +204,11 @@ function awayFromLast(fitting: readonly Capacity[], job: QueuedJob): readonly Ca
 }
 
 /** Reserves the node that is closest to having enough capacity for the job. */
-function keep(draft: Draft, demand: Demand): boolean {
+function keep(draft: Draft, job: QueuedJob, demand: Demand): boolean {
   const openings = draft.rooms.for(demand.asks);
   if (draft.units.awaitUnits(openings, demand) || !mayKeep(draft)) return false;
-  const capacity = closestTo(draft.units.fitting(openings.holding(demand), demand.asks), demand);
+  const holding = openTo(draft, job, openings.holding(demand));
+  const capacity = closestTo(draft.units.fitting(holding, demand.asks), demand);
   if (capacity === undefined) return false;
   draft.units.setAside(capacity.node, demand.asks);
   draft.rooms.keep(capacity);

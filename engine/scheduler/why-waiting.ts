@@ -4,6 +4,7 @@ import type { ClusterView, Job, SpecRecord } from "../state/cluster-state.ts";
 import { freeParallel } from "../state/flows/max-parallel.ts";
 import { isQueued } from "../state/jobs/attempts/assigned-ahead.ts";
 import { specOf } from "../state/jobs/spec-of.ts";
+import { summarize } from "../state/log-command.ts";
 import { QUOTA, quotaOf, quotaSubjectsOf } from "../state/quotas/quota.ts";
 import type { Demand } from "../state/store/demand.ts";
 import { blockedBy } from "./blocked-by.ts";
@@ -18,6 +19,7 @@ import {
   permanentObstacle,
 } from "./feasibility.ts";
 import { awaitedItems } from "./inputs/awaited-items.ts";
+import { HeldBackJobs } from "./inputs/held-back-jobs.ts";
 import { inputObstacle } from "./inputs/input-obstacle.ts";
 import { MissingUnits } from "./missing-units.ts";
 
@@ -46,6 +48,7 @@ type Reasons = Omit<Waiting, "position"> & { readonly isForRoom: boolean };
 export class WhyWaiting {
   readonly #input: WhyInput;
   readonly #units: MissingUnits;
+  readonly #heldBack: HeldBackJobs;
   readonly #reasons = new Map<string, Reasons>();
   readonly #inputs = new Map<SpecRecord, Map<string, string | null>>();
   #rooms: readonly Capacity[] | null = null;
@@ -53,6 +56,7 @@ export class WhyWaiting {
   constructor(input: WhyInput) {
     this.#input = input;
     this.#units = new MissingUnits(input.view);
+    this.#heldBack = new HeldBackJobs(input.view);
   }
 
   /** Null when the job is unknown or does not wait. */
@@ -66,7 +70,7 @@ export class WhyWaiting {
     if (job.state !== "pending") return null;
     const kept = keptBy(view, job, now) ?? keptByQuota(view, job) ?? keptByArray(view, job);
     if (kept !== null) return { words: kept, position: 0, nodes: [] };
-    const { isForRoom, ...reasons } = this.#reasonsFor(demandOf(job));
+    const { isForRoom, ...reasons } = this.#reasonsForJob(job);
     return { ...reasons, position: isForRoom ? view.countAhead(jobId, now) + 1 : 0 };
   }
 
@@ -87,6 +91,26 @@ export class WhyWaiting {
     this.#inputs.set(spec, known);
     if (!known.has(principal)) known.set(principal, inputObstacle(this.#input, job)?.words ?? null);
     return known.get(principal) ?? null;
+  }
+
+  #reasonsForJob(job: Job): Reasons {
+    const demand = demandOf(job);
+    const reasons = this.#reasonsFor(demand);
+    const closed = this.#heldBack.closedNodes(job);
+    if (closed.length === 0) return reasons;
+    const suitable = (this.#rooms ?? [])
+      .filter((capacity) => permanentObstacle(capacity, demand) === null)
+      .map(({ node }) => node.id);
+    const full = suitable.filter((id) => closed.includes(id));
+    const files = `files that ${job.principal.replace(/^user\//, "")}'s unfinished jobs need`;
+    const nodes = reasons.nodes.map(({ nodeId, reason }) => ({
+      nodeId,
+      reason: full.includes(nodeId) ? `is over its store-limit with ${files}` : reason,
+    }));
+    if (full.length === 0 || full.length < suitable.length) return { ...reasons, nodes };
+    const remedy = "let those jobs finish, cancel them, or raise store-limit";
+    const words = `${files} fill the store of ${summarize(full, String)}: ${remedy}`;
+    return { isForRoom: false, words, nodes };
   }
 
   #reasonsFor(demand: Demand): Reasons {

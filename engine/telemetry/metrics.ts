@@ -8,6 +8,7 @@ import { JobMeters, jobGauges } from "./job-meters.ts";
 import { type CountDeliveries, notificationMeters } from "./notification-meters.ts";
 import { type AppliedEntry, RaftMeters } from "./raft-meters.ts";
 import { scheduleMeters } from "./schedule-meters.ts";
+import { storeMeters } from "./store-meters.ts";
 import { type ReadLiveUsage, usageCounters, usageGauges } from "./usage-meters.ts";
 
 type Sources = {
@@ -47,6 +48,7 @@ export class Metrics {
     jobGauges(this.#registry, view, now);
     workerGauges(this.#registry, view);
     objectStoreGauges(this.#registry, view, now);
+    storeMeters(this.#registry, view);
     scheduleMeters(this.#registry, view);
     nodeGauges(this.#registry, figures);
     usageGauges(this.#registry, liveUsage);

@@ -13,6 +13,7 @@ import type { ReplicaStatus } from "../../replica/replica.ts";
 import type { ClusterView, NodeRecord } from "../../state/cluster-state.ts";
 import { FEATURE_LEVEL } from "../../state/feature-level.ts";
 import { objectStoreMessage, objectStoreWarnings } from "../blobs/object-store-status.ts";
+import { shortageWarnings } from "../blobs/shortage-warnings.ts";
 import { deliveryWarnings } from "../notifications/delivery-warnings.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
@@ -140,6 +141,7 @@ function warnings(
   const older = uptimeMillis < REGISTERED_MILLIS ? "" : heldBackBy(context.replica.view);
   if (older !== "") found.push(older);
   found.push(...objectStoreWarnings(context.replica.view));
+  found.push(...shortageWarnings(context.replica.view, context.platform.clock.now()));
   found.push(...deliveryWarnings(context.replica.view, context.platform.clock.now()));
   for (const { nodeId, clockAheadMillis: ahead } of peers) {
     if (ahead === 0) continue;

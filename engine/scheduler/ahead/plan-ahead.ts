@@ -13,6 +13,7 @@ import { type Capacity, demandOf } from "../capacity.ts";
 import type { CountedUnits } from "../counted-units.ts";
 import type { FairShare } from "../fair-share.ts";
 import { closedTo, permanentObstacle } from "../feasibility.ts";
+import type { HeldBackJobs } from "../inputs/held-back-jobs.ts";
 import { JobsInOrder } from "../jobs-in-order.ts";
 import type { PlanInput } from "../plan.ts";
 
@@ -34,6 +35,7 @@ type Filled = {
   readonly placed: ReadonlyMap<JobId, QueuedJob>;
   readonly shares: FairShare;
   readonly units: CountedUnits;
+  readonly heldBack: HeldBackJobs;
 };
 
 /** A slot queue as this plan changes it. */
@@ -141,7 +143,7 @@ class AheadDraft {
   #enqueue(job: QueuedJob, demand: Demand): boolean {
     const key = slotKeyOf(job, (job.run?.attempt ?? 0) + 1);
     let best: Queue | undefined;
-    for (const queue of this.#queues) {
+    for (const queue of this.#openTo(job, this.#queues)) {
       if (queue.key !== key || !this.#hasSpace(queue)) continue;
       if (permanentObstacle(queue.capacity, demand) !== null) continue;
       if (best === undefined || fullness(queue) < fullness(best)) best = queue;
@@ -153,6 +155,12 @@ class AheadDraft {
     this.#addedOn.set(nodeId, (this.#addedOn.get(nodeId) ?? 0) + 1);
     this.#assignments.push({ jobId: job.id, number: 1, nodeId, cause: "first", isAhead: true });
     return true;
+  }
+
+  #openTo(job: QueuedJob, queues: readonly Queue[]): readonly Queue[] {
+    const closed = this.#filled.heldBack.closedNodes(job);
+    if (closed.length === 0) return queues;
+    return queues.filter(({ capacity }) => !closed.includes(capacity.node.id));
   }
 
   #hasSpace(queue: Queue): boolean {
@@ -177,7 +185,7 @@ class AheadDraft {
     const { shares, units } = this.#filled;
     if (units.areExhaustedFor(demand.asks)) return;
     const reached = shares.limitsReached(job);
-    for (const queue of queues) {
+    for (const queue of this.#openTo(job, queues)) {
       const isInTheWay =
         reached.length > 0
           ? reached.every((limit) => shares.countsAgainst(queue.job, limit))

@@ -290,6 +290,10 @@ export class StateStore implements ClusterView {
     return neededBy(this, job);
   }
 
+  dependentsOf(id: JobId): readonly Job[] {
+    return this.relations.dependentsOf(id, this.jobs);
+  }
+
   element(array: JobId, index: number): Job | undefined {
     return this.relations.displaced.find(this.jobs, array, index);
   }

@@ -1,0 +1,68 @@
+import { leavesFiles } from "../../model/artifact-paths.ts";
+import type { JobId, NodeId } from "../../model/ids.ts";
+import { STORE_SHORTAGE } from "../../state/blobs/store-shortage.ts";
+import type { ClusterView, Job } from "../../state/cluster-state.ts";
+import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
+import { specOf } from "../../state/jobs/spec-of.ts";
+
+const NO_NODES: readonly NodeId[] = [];
+
+/**
+ * A node whose store is over its limit with data that a user's jobs need starts no new jobs of that
+ * user. The jobs that lead to the data being consumed are exempt, or it would be needed for ever.
+ * Valid for one state of the view.
+ */
+export class HeldBackJobs {
+  readonly #view: ClusterView;
+  readonly #nodesByUser = new Map<string, NodeId[]>();
+  /** By job, or by array for its elements. */
+  readonly #isExempt = new Map<JobId, boolean>();
+
+  constructor(view: ClusterView) {
+    this.#view = view;
+    for (const { id, heldBack } of view.records(STORE_SHORTAGE).values()) {
+      for (const user of heldBack) {
+        this.#nodesByUser.set(user, [...(this.#nodesByUser.get(user) ?? []), id]);
+      }
+    }
+  }
+
+  /** The nodes on which this pending job may not start. */
+  closedNodes(job: Job): readonly NodeId[] {
+    const nodes = this.#nodesByUser.get(job.principal);
+    if (nodes === undefined || (job.run?.attempt ?? 0) > 0) return NO_NODES;
+    const array = job.links?.array ? this.#view.jobs.get(job.links.array) : undefined;
+    const run = array ?? job;
+    // It recreates files that another job waits for.
+    if (run.links?.rerunOf && this.#view.neededBy(run) !== null) return NO_NODES;
+    const isExempt = this.#isExempt.get(run.id) ?? this.#leadsToConsumer(run);
+    if (array !== undefined) this.#isExempt.set(array.id, isExempt);
+    return isExempt ? NO_NODES : nodes;
+  }
+
+  #leadsToConsumer(job: Job): boolean {
+    const reached = new Set([job]);
+    for (const one of reached) {
+      const known = this.#isExempt.get(one.id);
+      if (known === false) continue;
+      if (known ?? this.#isConsumer(one)) {
+        this.#isExempt.set(one.id, true);
+        return true;
+      }
+      for (const dependent of this.#view.dependentsOf(one.id)) reached.add(dependent);
+    }
+    if (reached.size > 1) for (const { id } of reached) this.#isExempt.set(id, false);
+    return false;
+  }
+
+  /** Whether files that it will receive exist already. */
+  #isConsumer({ spec, principal }: Job): boolean {
+    if (!spec.relates) return false;
+    return specOf(spec).after.some(({ job: id }) => {
+      const producer = this.#view.jobs.get(id as JobId);
+      if (producer?.principal !== principal || !leavesFiles(specOf(producer.spec))) return false;
+      const { completed = 0, failed = 0 } = producer.links?.elements ?? {};
+      return isJobFinished(producer) || completed + failed > 0;
+    });
+  }
+}
