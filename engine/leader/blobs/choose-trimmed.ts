@@ -49,7 +49,7 @@ const CANDIDATES_MAX = 10_000;
 const EXCERPT_BYTES = 128 * 1024;
 
 /**
- * Decides what a node that is short of space gives up: redundant copies first, and then
+ * Decides what a node that is short of space gives up (ADR-0046): redundant copies first, and then
  * the oldest data of the user who stores the most, beginning with the middle of large output.
  */
 export function chooseTrimmed(input: TrimInput): Trimming {

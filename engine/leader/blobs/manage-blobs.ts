@@ -155,7 +155,7 @@ export class ManageBlobs {
     return {
       index: view.appliedIndex,
       maySeal: view.featureLevel >= STORE_LEVEL,
-      remove: [...unwanted, ...whole],
+      remove: [...new Set([...unwanted, ...whole])],
       cached: extra.filter(isWorthKeeping),
       excerpts: cut.flatMap(({ id, attemptId }) => (attemptId === "" ? [] : { id, attemptId })),
       copies: this.#copies(report),

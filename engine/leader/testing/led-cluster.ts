@@ -14,13 +14,17 @@ export class LedCluster extends FakeCluster {
   /** Never answers unless a test replaces `read`. */
   readonly results: ResultReader = { read: () => {}, readBlob: () => {} };
   readonly greeted: NodeId[] = [];
+  /** The level and message of each line. */
+  readonly logged: string[] = [];
 
   constructor(size: number) {
     super(size);
     const { clock, timers, random } = this.world;
     this.led = this.nodes.map((node) => {
       const { replica, nodeId } = node;
-      const logger = { log: () => {} };
+      const logger = {
+        log: (level: string, message: string) => this.logged.push(`${level} ${message}`),
+      };
       const settings = LEADER_DEFAULTS;
       const isDiskLow = () => this.lowOnDisk.has(nodeId);
       const options = {

@@ -1,0 +1,149 @@
+import { expect, test } from "bun:test";
+import { shortageWarnings } from "../../api/blobs/shortage-warnings.ts";
+import { type BlobOrders, type BlobReport, noChanges } from "../../model/blobs/blob-sync.ts";
+import { attemptId, type Index, type UnixMillis } from "../../model/ids.ts";
+import type { JobSpec } from "../../model/job-spec.ts";
+import { BLOB } from "../../state/blobs/blob.ts";
+import { storeShortage } from "../../state/blobs/store-shortage.ts";
+import type { CommandBody } from "../../state/command.ts";
+import { FEATURE_LEVEL, STORE_LEVEL } from "../../state/feature-level.ts";
+import { encodeSpec } from "../../state/jobs/spec-codec.ts";
+import { blobId, MIB } from "../../state/testing/stored-data.ts";
+import { job, node, reportOf, specWith } from "../../state/testing/test-cluster.ts";
+import { LedCluster } from "../testing/led-cluster.ts";
+
+/** Above the copy limit, so that it gets no second copy. */
+const LARGE = 100 * MIB;
+const NO_SPACE = { usedBytes: 0, spareBytes: 0, lackingDiskBytes: 0 };
+
+/** Three servers that have reported that they are full. The test makes their reports. */
+function startCluster(featureLevel = FEATURE_LEVEL) {
+  const cluster = new LedCluster(3);
+  for (const number of [1, 2, 3]) cluster.register(node(number), featureLevel);
+  const { duties, node: leader } = cluster.leading();
+  const { view } = leader.replica;
+  const run = (body: CommandBody): void => {
+    leader.replica.propose({ principal: "user/alice", body }, () => {});
+    cluster.world.advance(20);
+  };
+  const send = (number: number, change: Partial<BlobReport> = {}): BlobOrders[] => {
+    const received: BlobOrders[] = [];
+    const report: BlobReport = {
+      changes: noChanges(node(number)),
+      checks: [],
+      failed: [],
+      wantsCopies: true,
+      audit: "",
+      seenIndex: 0 as Index,
+      excessBytes: 0,
+      isDiskLow: false,
+      space: NO_SPACE,
+      ...change,
+    };
+    duties.syncBlobs(report, (orders) => orders.ok && received.push(orders.value));
+    return received;
+  };
+  const sync = (number: number, change: Partial<BlobReport> = {}): BlobOrders => {
+    // A silent node would become suspect.
+    cluster.register(node(number), featureLevel);
+    const received = send(number, change);
+    cluster.world.advance(1_100);
+    return received[0] ?? expect.unreachable();
+  };
+  const submit = (number: number, change: Partial<JobSpec>): void => {
+    const spec = encodeSpec(specWith(change));
+    run({ kind: "submit-jobs", jobs: [{ jobId: job(number), spec }] });
+  };
+  /** Runs a job on n1, and returns the changes with which n1 reports its files. */
+  const produce = (number: number, sizeBytes: number): BlobReport["changes"] => {
+    submit(number, { artifacts: ["*"], require: ["node=n1"] });
+    const attempt = view.attempt(attemptId(job(number), 1)) ?? expect.unreachable();
+    run({ kind: "report-attempts", reports: [reportOf(attempt, { end: "exited", exitCode: 0 })] });
+    const blobs = [{ id: blobId(number), sizeBytes, content: "files" } as const];
+    return { ...noChanges(node(1)), sealed: [{ attemptId: attempt.id, blobs }] };
+  };
+  const holders = (number: number) => view.records(BLOB).get(blobId(number))?.holders;
+  for (const number of [1, 2, 3]) sync(number);
+  expect(view.featureLevel).toBe(featureLevel);
+  return { cluster, view, send, sync, submit, produce, holders };
+}
+
+test("deletes a last copy as the last resort, logs it, and warns for a day", () => {
+  const { cluster, view, sync, produce } = startCluster();
+
+  const { remove } = sync(1, { changes: produce(1, LARGE), excessBytes: MIB });
+
+  const { deletedAt } = storeShortage(view, node(1));
+  const warningsAfter = (hours: number) =>
+    shortageWarnings(view, (deletedAt + hours * 3_600_000) as UnixMillis);
+  expect(remove).toEqual([blobId(1)]);
+  expect(cluster.logged).toContain("debug deleting job data to free space");
+  expect(warningsAfter(23)).toEqual([expect.stringContaining("n1 deleted the last copy")]);
+  expect(warningsAfter(25)).toEqual([]);
+});
+
+test("spares a blob until its second copy is made", () => {
+  const { sync, produce, holders } = startCluster();
+
+  const before = sync(1, { changes: produce(1, MIB), excessBytes: MIB });
+  sync(2, { changes: { ...noChanges(node(2)), added: [blobId(1)] } });
+  const after = sync(1, { excessBytes: MIB });
+
+  expect([before.remove, after.remove]).toEqual([[], [blobId(1)]]);
+  expect(holders(1)).toEqual([node(2)]);
+  expect(sync(1).copies).toEqual([]);
+});
+
+test("moves a last copy to a server with space, and deletes it only if that keeps failing", () => {
+  const { sync, produce } = startCluster();
+  const space = { ...NO_SPACE, spareBytes: LARGE };
+  sync(3, { space });
+  sync(1, { changes: produce(1, LARGE) });
+
+  for (let failures = 0; failures < 5; failures++) {
+    expect(sync(1, { excessBytes: MIB }).remove).toEqual([]);
+    expect(sync(3, { space }).copies.map(({ id }) => id)).toEqual([blobId(1)]);
+    sync(3, { space, failed: [blobId(1)] });
+  }
+
+  expect(sync(1, { excessBytes: MIB }).remove).toEqual([blobId(1)]);
+});
+
+test("deletes nothing for cached inputs, or for a disk that has only just become low", () => {
+  const { cluster, sync, produce } = startCluster();
+  sync(1, { changes: produce(1, LARGE) });
+  const low = { isDiskLow: true, space: { ...NO_SPACE, lackingDiskBytes: MIB } };
+
+  const cached = sync(1, { excessBytes: MIB, space: { ...NO_SPACE, usedBytes: LARGE + MIB } });
+  const early = sync(1, low);
+  cluster.world.advance(20_000);
+
+  expect([cached.remove, early.remove, sync(1, low).remove]).toEqual([[], [], [blobId(1)]]);
+});
+
+test("holds back a user for as long as needed data is over the limit", () => {
+  const { view, sync, submit, produce } = startCluster();
+  sync(1, { changes: produce(1, LARGE) });
+  submit(2, { after: [{ job: job(1), when: "success" }], require: ["gpu"] });
+  const warnings = () => shortageWarnings(view, 0 as UnixMillis);
+
+  sync(1, { excessBytes: MIB });
+  const whileOver = warnings();
+  sync(1);
+
+  expect(whileOver).toEqual([expect.stringContaining("n1 holds back new jobs of alice")]);
+  expect(warnings()).toEqual([]);
+});
+
+test("below feature level 7, three nodes that report at once do not all drop their copy", () => {
+  const { cluster, send, sync, produce, holders } = startCluster(STORE_LEVEL);
+  sync(1, { changes: produce(1, MIB) });
+  for (const number of [2, 3]) {
+    sync(number, { changes: { ...noChanges(node(number)), added: [blobId(1)] } });
+  }
+
+  for (const number of [1, 2, 3]) send(number, { excessBytes: MIB });
+  cluster.world.advance(500);
+
+  expect(holders(1)).toHaveLength(2);
+});
