@@ -63,6 +63,8 @@ type Draft = {
   readonly shares: FairShare;
   readonly units: CountedUnits;
   readonly heldBack: HeldBackJobs;
+  /** The kinds whose held-back jobs fit on none of the other nodes. */
+  readonly unplaceable: Set<Head["others"]>;
   keptCount: number;
 };
 
@@ -79,6 +81,7 @@ export function plan(input: PlanInput): Plan {
     shares: new FairShare(input.view, capacities, input.inFlight),
     units: new CountedUnits(input.view, input.inFlight),
     heldBack: new HeldBackJobs(input.view),
+    unplaceable: new Set(),
     assignments: [],
     placed: new Map(),
     queued: new QueuedAttempts(input.view),
@@ -124,15 +127,17 @@ function isOpen(draft: Draft, demand: Least): boolean {
 const mayKeep = ({ keptCount, input }: Draft): boolean => keptCount < input.limits.keptMax;
 
 /** Places the job or reserves a node. False if there is no node for it or for similar jobs. */
-function settle(draft: Draft, { job, demand }: Head): boolean {
+function settle(draft: Draft, { job, demand, others }: Head): boolean {
   if (draft.inFlight.has(job.id) || draft.placed.has(job.id)) return true;
   if (draft.input.hasInputs?.(job) === false) return true;
-  if (draft.heldBack.closedNodes(job).length === draft.input.view.nodes.size) return true;
+  const isHeldBack = draft.heldBack.closedNodes(job).length > 0;
+  if (isHeldBack && draft.unplaceable.has(others)) return true;
   draft.queued.reserveBefore(job, (earlier) => reserve(draft, earlier));
   if (!draft.shares.mayHaveMore(job)) return false;
   if (place(draft, job, demand) || keep(draft, job, demand)) return true;
-  // Another user's job with the same demand may still fit.
-  return draft.heldBack.closedNodes(job).length > 0;
+  if (isHeldBack) draft.unplaceable.add(others);
+  // A similar job behind it may be exempt.
+  return isHeldBack;
 }
 
 /** Sets free capacity aside for a job that waits for a slot on a full node. */

@@ -44,10 +44,11 @@ test("starts the owner's new job on another node", () => {
   expect(assigned({ suspects: new Set([node(2)]) })).toEqual(["2 on n3"]);
 });
 
-test("starts the job that consumes the data", () => {
-  cluster.consume("bob", 2, [1]);
+test("starts the job that consumes the data, also behind jobs that are held back", () => {
+  for (const number of [2, 3]) cluster.submitAs("bob", number);
+  cluster.consume("bob", 4, [1]);
 
-  expect(assigned()).toEqual(["2 on n1"]);
+  expect(assigned()).toEqual(["4 on n1"]);
 });
 
 test("starts the jobs that a consumer waits for, but no unrelated flow", () => {

@@ -41,6 +41,8 @@ export class HeldBackJobs {
   }
 
   #leadsToConsumer(job: Job): boolean {
+    // Most jobs stand alone, and a plan may pass a long queue of them.
+    if (this.#view.dependentsOf(job.id).length === 0) return this.#isConsumer(job);
     const reached = new Set([job]);
     for (const one of reached) {
       const known = this.#isExempt.get(one.id);
@@ -51,7 +53,7 @@ export class HeldBackJobs {
       }
       for (const dependent of this.#view.dependentsOf(one.id)) reached.add(dependent);
     }
-    if (reached.size > 1) for (const { id } of reached) this.#isExempt.set(id, false);
+    for (const { id } of reached) this.#isExempt.set(id, false);
     return false;
   }
 

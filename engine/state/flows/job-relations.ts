@@ -50,6 +50,7 @@ export class JobRelations {
 
   /** The jobs that wait for this one, in submission order. */
   dependentsOf(id: JobId, jobs: ReadonlyMap<JobId, StoredJob>): readonly StoredJob[] {
+    if (!this.#dependents.has(id)) return [];
     const dependents: StoredJob[] = [];
     for (const dependent of this.#dependents.get(id) ?? NONE) {
       const job = jobs.get(dependent);
