@@ -32,6 +32,8 @@ function startCluster(featureLevel = FEATURE_LEVEL) {
       changes: noChanges(node(number)),
       checks: [],
       failed: [],
+      suspects: [],
+      unreadable: [],
       wantsCopies: true,
       audit: "",
       seenIndex: 0 as Index,
