@@ -1,47 +1,41 @@
-import { afterAll, beforeAll, describe, expect, test } from "bun:test";
+import { afterAll, beforeAll, describe, expect, setDefaultTimeout, test } from "bun:test";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { ClusterStatus } from "../../engine/client/client.ts";
-import type { GrpcClient } from "../../engine/client/grpc-client.ts";
 import { hostDirectory } from "../../engine/model/node/host-directories.ts";
 import { FEATURE_LEVEL } from "../../engine/state/feature-level.ts";
 import { isMissing } from "../support/requirements.ts";
-import { newJob } from "./harness/jobs.ts";
-import { Lab } from "./harness/lab.ts";
-import { LocalCluster } from "./harness/local-cluster.ts";
-import { oldBuild } from "./harness/old-build.ts";
+import { TEST_MILLIS } from "./harness/lab.ts";
+import { RELEASES } from "./harness/old-build.ts";
+import { ARTIFACT, OldCluster, WITH_ARTIFACT } from "./harness/old-cluster.ts";
 import { isAlive } from "./harness/processes.ts";
 import { readAll } from "./harness/read-all.ts";
 import { Terminal } from "./harness/terminal.ts";
 import { until } from "./harness/until.ts";
-import { Witness } from "./harness/witness.ts";
 
-/** This version against a cluster of the first release: as a client, mixed, and as an upgrade. */
+/** This version against a cluster of each release: as a client, mixed, and as an upgrade. */
 
-/** The snapshot threshold of the old nodes: the lowest that they accept. */
-const SNAPSHOTS = { NL_SNAPSHOT_ENTRIES: "100", NL_SNAPSHOT_KEEP: "0" };
+setDefaultTimeout(TEST_MILLIS);
 
-const lab = new Lab();
-const program = await oldBuild(lab);
-const old = await LocalCluster.place(lab, "dev", program);
-const now = await LocalCluster.place(lab, "dev");
-const witness = new Witness(lab.path("witness"));
-let client: GrpcClient;
+const PLAIN = ["--driver", "plain"];
+/** A job field of feature level 2, and one of level 6. */
+const NEWER_FLAGS = [
+  { level: 2, flags: ["--network", "bridge"] },
+  { level: 6, flags: ["--shm", "1MiB"] },
+];
 
-beforeAll(async () => {
-  const up = await old.nl(["up", "--port-base", `${old.portBase}`, "--driver", "plain"], {
-    env: SNAPSHOTS,
+describe.each([...RELEASES])("a cluster at feature level $featureLevel", (release) => {
+  const newer = NEWER_FLAGS.find(({ level }) => level > release.featureLevel);
+  let cluster: OldCluster;
+
+  beforeAll(async () => {
+    cluster = await OldCluster.start(release);
   });
-  expect(up).toMatchObject({ code: 0 });
-  client = now.client();
-});
-afterAll(() => lab.close());
+  afterAll(() => cluster?.lab.close());
 
-describe("this client against an old cluster", () => {
-  test("supports everything that the old client did", async () => {
-    const ran = await now.nl(["run", "--", "sh", "-c", "echo hi; exit 3"]);
-    const id = (await now.nl(["submit", "--", "sleep", "600"])).stdout.trim();
-    await until("it runs", async () => (await now.nl(["ps"])).stdout.includes("running"));
+  test("this client supports everything that the old client did", async () => {
+    const ran = await cluster.now.nl(["run", ...PLAIN, "--", "sh", "-c", "echo hi; exit 3"]);
+    const id = (await cluster.now.nl(["submit", ...PLAIN, "--", "sleep", "600"])).stdout.trim();
+    await until("it runs", async () => (await cluster.now.nl(["ps"])).stdout.includes("running"));
     const codes = [];
     for (const words of [
       ["cancel", id],
@@ -50,127 +44,182 @@ describe("this client against an old cluster", () => {
       ["drain", "n1"],
       ["undrain", "n1"],
     ]) {
-      codes.push((await now.nl(words)).code);
+      codes.push((await cluster.now.nl(words)).code);
     }
 
     expect(ran).toMatchObject({ code: 3, stdout: "hi\n" });
     expect(codes).toEqual([0, 143, 0, 0, 0]);
   });
 
-  test("rejects a field that the old nl would drop", async () => {
-    const { code, stdout, stderr } = await now.nl([
-      "run",
-      "--network",
-      "bridge",
-      "--",
-      "echo",
-      "x",
-    ]);
-
-    expect({ code, stdout }).toEqual({ code: 125, stdout: "" });
-    expect(stderr).toMatch(/^error: \S+ runs an older nl that does not support this call\nhint: /);
-  });
-
-  test.skipIf(isMissing("tmux"))("shows it in nl top", async () => {
-    const terminal = await Terminal.open(lab, now.env);
-    await terminal.type(now.shellCommand("top"));
+  test.skipIf(isMissing("tmux"))("this client shows the old cluster in nl top", async () => {
+    const terminal = await Terminal.open(cluster.lab, cluster.now.env);
+    await terminal.type(cluster.now.shellCommand("top"));
     await terminal.press("Enter");
 
     await terminal.untilShows(/live via n\d/);
     await terminal.type("q");
   });
-});
 
-describe("an upgrade", () => {
-  test("node by node under load loses nothing, reruns nothing, and enables new features", async () => {
-    const before = await workBefore();
-    const release = lab.path("release");
-    const script = `echo begun; ${witness.script(`until [ -e ${release} ]; do sleep 0.1; done; echo done`)}`;
-    const long = await Promise.all([1, 2, 3].map(() => submit(script)));
-    await until("they run", async () => long.every((id) => witness.starts(id) === 1));
-    const hosts = now.nodeIds.map((id) => now.taskHostPid(id));
-    const load = underLoad();
+  if (newer !== undefined) {
+    test("this client rejects a field that the old nl would drop", async () => {
+      const { code, stdout, stderr } = await cluster.now.nl(["run", ...newer.flags, "--", "true"]);
 
-    await upgrade("n1");
+      expect({ code, stdout }).toEqual({ code: 125, stdout: "" });
+      expect(stderr).toMatch(/^error: .*(runs an older nl|feature level).*\nhint: /);
+    });
+  }
+
+  test("an upgrade node by node under load loses nothing and reruns nothing", async () => {
+    const { now, client, witness } = cluster;
+    const before = await createHistory(cluster);
+    const long = await startLongJobs(cluster);
+    const load = underLoad(cluster);
+
+    await cluster.upgrade("n1");
     await until("n1 leads", async () => (await client.transferLeader("n1")).ok);
-    const early = await now.nl(["run", "--network", "bridge", "--", "true"], {
-      env: { NL_ADDR: now.addressOf("n1") },
-    });
-    await upgrade("n2");
-    await upgrade("n3");
+    const env = { NL_ADDR: now.addressOf("n1") };
+    const early = newer && (await now.nl(["run", ...newer.flags, "--", "true"], { env }));
+    await cluster.upgrade("n2");
+    await cluster.upgrade("n3");
+    // The worker node, if there is one, is still old.
+    const mixed = await readStored(cluster, before.ids);
+    const stored = [...before.ids, ...(await storeOnEachNode(cluster))];
+    const expected = await readStored(cluster, stored);
+    await cluster.upgradeWorker();
     await until("the level rises", async () => {
-      return (await statusOf("n3"))?.featureLevel === FEATURE_LEVEL;
+      return (await cluster.status("n3"))?.featureLevel === FEATURE_LEVEL;
     });
-    const ids = await load.end();
-    const later = await now.nl(["run", "--workdir", "/tmp", "--", "echo", "new"]);
-    const stillHeld = hosts.filter(isAlive);
-    writeFileSync(release, "");
+    const loadIds = await load.end();
+    const later = await now.nl(["run", ...PLAIN, "--workdir", "/tmp", "--", "echo", "new"]);
+    const liveHosts = long.hosts.filter(isAlive);
+    await long.finish();
 
-    expect(early.stderr).toContain("feature level 2, but the cluster is at level 1");
-    expect(early.code).toBe(125);
+    if (early !== undefined) {
+      expect(early.stderr).toContain(`but the cluster is at level ${release.featureLevel}`);
+      expect(early.code).toBe(125);
+    }
     expect(later).toMatchObject({ code: 0, stdout: "new\n" });
-    // The old task hosts are still running, and one of them would have dropped the field.
-    expect(requestsToHosts()).toContain('"workdir":"/tmp"');
-    for (const id of [...ids, ...long]) {
-      const job = await client.waitJob(id, AbortSignal.timeout(30_000));
-      expect(job).toMatchObject({ ok: true, value: { state: "completed" } });
+    // The old task hosts are still running, and may not know the field.
+    expect(requestsToHosts(cluster)).toContain('"workdir":"/tmp"');
+    expect(liveHosts.length).toBeGreaterThan(0);
+    for (const id of [...loadIds, ...long.ids]) {
+      expect(await cluster.wait(id)).toMatchObject({ id, state: "completed" });
       expect(witness.starts(id)).toBe(1);
     }
-    expect(ids.length).toBeGreaterThan(10);
-    for (const id of long) expect((await readAll(client, id)).stdout).toBe("begun\ndone\n");
-    expect(stillHeld.length).toBeGreaterThan(0);
-    await until("the old hosts have ended", () => !hosts.some(isAlive));
-    expect(await toldOf(before.ids)).toEqual(before.told);
+    expect(loadIds.length).toBeGreaterThan(10);
+    await until("the old hosts have ended", () => !long.hosts.some(isAlive));
+    for (const id of long.ids) expect((await readAll(client, id)).stdout).toBe("begun\ndone\n");
+    for (const id of long.readers) expect(await cluster.readArtifact(id)).toBe("input");
+    expect(mixed).toEqual(before.stored);
+    expect(await readStored(cluster, stored)).toEqual(expected);
+    await expectArtifactAsInput(cluster, before.ids.at(-1));
     expect((await now.nl(["cluster", "join", "--revoke", before.token])).code).toBe(0);
-    expect((await now.nl(["node", "ls"])).stdout).toMatch(/^n3 .* drained/m);
+    expect((await now.nl(["node", "ls"])).stdout).toMatch(/^n3 .* drain/m);
   });
 });
 
-/** Gives the old cluster a history that is also in its snapshots. */
-async function workBefore() {
+/** Gives the old cluster a history that is also in its snapshots. It leaves n3 drained. */
+async function createHistory(cluster: OldCluster) {
+  const { old, now, client } = cluster;
   const { stdout: token } = await old.nl(["cluster", "join", "-o", "name"]);
-  const ids = [await submit("echo out; echo err >&2; exit 7"), await submit("seq 1 5000")];
-  for (const id of ids) await client.waitJob(id, AbortSignal.timeout(30_000));
+  const failed = await cluster.submit("echo out; echo err >&2; exit 7");
+  await cluster.wait(failed);
+  const ids = [failed, ...(await storeOnEachNode(cluster))];
   for (let round = 0; round < 60; round++) {
     await client.undrainNode("n3");
     await client.drainNode({ nodeId: "n3", deadlineMillis: 0, message: "disk" });
   }
-  await until("every node has a snapshot", async () => {
-    const all = await Promise.all(now.nodeIds.map(statusOf));
+  await until("every server has a snapshot", async () => {
+    const all = await Promise.all(now.nodeIds.map((id) => cluster.status(id)));
     return all.every((status) => (status?.snapshotIndex ?? 0) > 1);
   });
-  return { token: token.trim(), ids, told: await toldOf(ids) };
+  return { token: token.trim(), ids, stored: await readStored(cluster, ids) };
 }
 
-/** Each job with its attempts and its output. */
-const toldOf = (ids: readonly string[]) =>
+/** Returns a completed job with output and an artifact for each node that takes jobs. */
+function storeOnEachNode(cluster: OldCluster): Promise<readonly string[]> {
+  const { hasArtifacts } = cluster;
+  const store = async (nodeId: string): Promise<string> => {
+    const keep = hasArtifacts ? `echo from ${nodeId} >${ARTIFACT}` : "";
+    const fields = { ...cluster.onNode(nodeId), ...(hasArtifacts && WITH_ARTIFACT) };
+    const id = await cluster.submit(`seq 1 5000; ${keep}`, fields);
+    const { state, detail } = await cluster.wait(id);
+    expect({ state, detail }).toEqual({ state: "completed", detail: "" });
+    const [stored] = await readStored(cluster, [id]);
+    expect(stored?.stdout).toEndWith("\n5000\n");
+    expect(stored?.artifact).toBe(hasArtifacts ? `from ${nodeId}\n` : null);
+    return id;
+  };
+  return Promise.all(cluster.workingNodes.map(store));
+}
+
+/** A new job on a server depends on one that the old version ran on its worker node. */
+async function expectArtifactAsInput({ now, hasWorker }: OldCluster, jobId = ""): Promise<void> {
+  if (!hasWorker) return;
+  const flags = ["--after", jobId, "--driver", "process", "--require", "node=n1"];
+  const dependent = await now.nl(["run", ...flags, "--", "sh", "-c", "cat */*"]);
+  expect(dependent).toMatchObject({ code: 0, stdout: "from w1\n" });
+}
+
+/** Jobs that run on the old task hosts until `finish` is called. */
+async function startLongJobs(cluster: OldCluster) {
+  const { lab, now, client, witness, workingNodes } = cluster;
+  const signal = lab.path("finish");
+  const script = `echo begun; ${witness.script(`until [ -e ${signal} ]; do sleep 0.1; done; echo done`)}`;
+  const ids = await Promise.all(
+    workingNodes.map((id) => cluster.submit(script, cluster.onNode(id))),
+  );
+  // A sandbox hides the lab's files, so these wait for their input instead.
+  const readers = await Promise.all(
+    (cluster.hasArtifacts ? workingNodes : []).map((id) =>
+      cluster.submit(
+        `cat >${ARTIFACT}`,
+        { ...cluster.onNode(id), ...WITH_ARTIFACT },
+        { interactive: true },
+      ),
+    ),
+  );
+  await until("they run", async () => {
+    const found = await Promise.all(readers.map((id) => client.getJob(id)));
+    const isReading = found.every((one) => one.ok && one.value.job?.state === "running");
+    return isReading && ids.every((id) => witness.starts(id) === 1);
+  });
+  const finish = async (): Promise<void> => {
+    writeFileSync(signal, "");
+    for (const jobId of readers) {
+      const input = { jobId, offset: 0, data: Buffer.from("input"), end: true };
+      expect(await client.writeInput(input, AbortSignal.timeout(60_000))).toMatchObject({
+        ok: true,
+      });
+      expect(await cluster.wait(jobId)).toMatchObject({ state: "completed" });
+    }
+  };
+  return { ids, readers, hosts: workingNodes.map((id) => now.taskHostPid(id)), finish };
+}
+
+/** Each job with its attempts, its output and its artifact. */
+const readStored = (cluster: OldCluster, ids: readonly string[]) =>
   Promise.all(
     ids.map(async (id) => {
-      const found = await client.getJob(id);
+      const found = await cluster.client.getJob(id);
       if (!found.ok) throw new Error(found.error.message);
-      // The old version does not report these fields.
+      // Old versions do not report these fields, and the copies of the data may move.
       const job = { ...found.value.job, used: undefined, data: undefined };
-      return { job, output: await readAll(client, id) };
+      const hasArtifact = (job.spec?.artifacts.length ?? 0) > 0;
+      const artifact = hasArtifact ? await cluster.readArtifact(id) : null;
+      return { job, artifact, ...(await readAll(cluster.client, id)) };
     }),
   );
 
-async function submit(script: string): Promise<string> {
-  const job = newJob({ command: ["sh", "-c", script] });
-  const submitted = await client.submitJob(job);
-  if (!submitted.ok) throw new Error(submitted.error.message);
-  return job.jobId;
-}
-
 /** Several clients submit and await jobs in a loop until they are stopped. */
-function underLoad() {
+function underLoad(cluster: OldCluster) {
   const ids: string[] = [];
   let isFinished = false;
   const work = async (): Promise<void> => {
     while (!isFinished) {
-      const id = await submit(witness.script("true"));
+      const id = await cluster.submit(cluster.witness.script("true"));
       ids.push(id);
-      const over = await client.waitJob(id, AbortSignal.timeout(60_000));
-      if (!over.ok) throw new Error(over.error.message);
+      await cluster.wait(id);
     }
   };
   const workers = Promise.all([work(), work()]);
@@ -184,28 +233,8 @@ function underLoad() {
   };
 }
 
-/** Stops the old agent as systemd would, and starts this version instead. */
-async function upgrade(id: string): Promise<void> {
-  const pid = now.agentPid(id);
-  now.signal(id, "SIGTERM");
-  await until(`${id} has stopped`, () => !isAlive(pid));
-  now.start(id);
-  await until(`${id} is in sync`, async () => {
-    const status = await statusOf(id);
-    return status?.ready === true && status.appliedIndex >= status.commitIndex;
-  });
-}
-
-/** This node's own status; null if it does not respond. */
-async function statusOf(id: string): Promise<ClusterStatus | null> {
-  const asking = now.client([now.addressOf(id)]);
-  const status = await asking.getStatus();
-  asking.close();
-  return status.ok && status.value.nodeId === id ? status.value : null;
-}
-
 /** The start requests that this version's task hosts received. */
-function requestsToHosts(): string {
+function requestsToHosts({ now }: OldCluster): string {
   const journals = new Bun.Glob(`*/${hostDirectory()}/tasks.journal`);
   const files = [...journals.scanSync(now.root)].map((file) => join(now.root, file));
   return files.map((file) => readFileSync(file, "utf8")).join("");

@@ -6,7 +6,7 @@ import { SHORT_LIFE_SETTINGS } from "../../support/long-run.ts";
 import { isAlive, processesNaming } from "./processes.ts";
 
 /** The test timeout; each wait in a test has its own, shorter deadline. */
-const TEST_MILLIS = 240_000;
+export const TEST_MILLIS = 240_000;
 
 /**
  * The temporary directory of one test file. No process started from it outlives the file: the

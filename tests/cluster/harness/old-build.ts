@@ -2,25 +2,45 @@ import { mkdirSync, readFileSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import type { Lab } from "./lab.ts";
 
-/** The first release: feature level 1, storage format 1. */
-const COMMIT = "0f29857e22a1cd54baf285f2311779f99d212dbf";
+export type Release = {
+  readonly commit: string;
+  readonly featureLevel: number;
+  /** Let a node run jobs without a sandbox and, if the release has artifacts, also with one. */
+  readonly driverFlags: readonly string[];
+};
+
+/** Oldest first. */
+export const RELEASES = [
+  {
+    commit: "0f29857e22a1cd54baf285f2311779f99d212dbf",
+    featureLevel: 1,
+    driverFlags: ["--driver", "plain"],
+  },
+  { commit: "a5f305d43cb1440c21569e88d0268554d102f9cd", featureLevel: 3, driverFlags: [] },
+  {
+    commit: "e7a266bdc5849d444ed1f80a454f728f772e2e21",
+    featureLevel: 6,
+    driverFlags: ["--allow", "plain"],
+  },
+] as const satisfies readonly Release[];
 
 const repository = join(import.meta.dir, "..", "..", "..");
 
-/** Extracts that release from the git history into the lab and returns its argv. */
-export async function oldBuild(lab: Lab): Promise<readonly string[]> {
+/** Builds a release from the git history in the lab, and returns its argv. */
+export async function oldBuild(lab: Lab, { commit }: Release): Promise<readonly string[]> {
   const directory = lab.path("old-nl");
   mkdirSync(directory);
-  const inHistory = await run(["git", "cat-file", "-e", `${COMMIT}^{commit}`], repository);
+  const inHistory = await run(["git", "cat-file", "-e", `${commit}^{commit}`], repository);
   if (!inHistory.ok) {
-    throw new Error(`this clone lacks commit ${COMMIT}: git fetch --unshallow (${inHistory.said})`);
+    throw new Error(`this clone lacks commit ${commit}: git fetch --unshallow (${inHistory.said})`);
   }
   const archive = join(directory, "nl.tar");
-  await must(["git", "archive", "--output", archive, COMMIT], repository);
+  await must(["git", "archive", "--output", archive, commit], repository);
   await must(["tar", "-xf", archive], directory);
   await addDependencies(directory);
-  const config = `--config=${join(directory, "bunfig.toml")}`;
-  return [process.execPath, config, "--no-env-file", join(directory, "cmd", "nl.ts")];
+  const binary = join(directory, "nl");
+  await must([process.execPath, "scripts/build.ts", binary], directory);
+  return [binary];
 }
 
 /** Reuses the current dependencies if the lock file is the same; otherwise installs its own. */

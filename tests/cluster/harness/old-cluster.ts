@@ -1,0 +1,159 @@
+import { join } from "node:path";
+import type { ClusterStatus, Job } from "../../../engine/client/client.ts";
+import type { GrpcClient } from "../../../engine/client/grpc-client.ts";
+import { newJob } from "./jobs.ts";
+import { Lab } from "./lab.ts";
+import { LocalCluster } from "./local-cluster.ts";
+import { oldBuild, type Release } from "./old-build.ts";
+import { isAlive } from "./processes.ts";
+import { program } from "./program.ts";
+import { until } from "./until.ts";
+import { Witness } from "./witness.ts";
+
+type JobFields = Readonly<Record<string, unknown>>;
+
+export const ARTIFACT = "kept";
+/** A job needs a sandbox to leave artifacts. */
+export const WITH_ARTIFACT: JobFields = { driver: "process", artifacts: [ARTIFACT] };
+
+/** The snapshot threshold of the old nodes: the lowest that they accept. */
+const SNAPSHOTS = { NL_SNAPSHOT_ENTRIES: "100", NL_SNAPSHOT_KEEP: "0" };
+/** The first release has no worker nodes, artifacts or node requirements. */
+const FIRST_RELEASE_LEVEL = 1;
+/** Most jobs run without a sandbox, so that they can write to the lab. */
+const ALLOW_PLAIN = ["--allow", "plain"];
+const HTTP_OFFSET = 10;
+const WORKER_OFFSET = 5;
+const WAIT_MILLIS = 60_000;
+
+/** Three servers of a release, and a worker node if it had them, which a test upgrades. */
+export class OldCluster {
+  readonly lab: Lab;
+  /** The same cluster, with the program of the release and with that of this version. */
+  readonly old: LocalCluster;
+  readonly now: LocalCluster;
+  readonly client: GrpcClient;
+  readonly witness: Witness;
+  readonly hasWorker: boolean;
+  readonly hasArtifacts: boolean;
+  #worker: { readonly process: Bun.Subprocess; readonly flags: readonly string[] } | null = null;
+
+  private constructor(release: Release, parts: Pick<OldCluster, "lab" | "old" | "now">) {
+    this.lab = parts.lab;
+    this.old = parts.old;
+    this.now = parts.now;
+    this.client = parts.now.client();
+    this.witness = new Witness(parts.lab.path("witness"));
+    this.hasWorker = release.featureLevel > FIRST_RELEASE_LEVEL;
+    this.hasArtifacts = this.hasWorker;
+  }
+
+  static async start(release: Release): Promise<OldCluster> {
+    const lab = new Lab();
+    const oldProgram = await oldBuild(lab, release);
+    const old = await LocalCluster.place(lab, "dev", oldProgram);
+    const words = ["up", "--port-base", `${old.portBase}`, ...release.driverFlags];
+    const up = await old.nl(words, { env: SNAPSHOTS });
+    if (up.code !== 0) throw new Error(`nl up failed: ${up.stderr}`);
+    const now = await LocalCluster.place(lab, "dev");
+    const cluster = new OldCluster(release, { lab, old, now });
+    if (cluster.hasWorker)
+      await cluster.#joinWorker([...oldProgram, "agent", ...release.driverFlags]);
+    return cluster;
+  }
+
+  /** Without n3, which the tests drain. The worker node is last. */
+  get workingNodes(): readonly string[] {
+    return this.hasWorker ? ["n1", "n2", "w1"] : ["n1", "n2"];
+  }
+
+  /** Job fields that select a node, if the release supports that. */
+  onNode(nodeId: string): JobFields {
+    return this.hasWorker ? { require: [`node=${nodeId}`] } : {};
+  }
+
+  async submit(
+    script: string,
+    fields: JobFields = {},
+    { interactive = false } = {},
+  ): Promise<string> {
+    const defaults = { driver: "plain", resources: { cpu: 0.1 } };
+    const { jobId, spec } = newJob({ command: ["sh", "-c", script], ...defaults, ...fields });
+    const submitted = await this.client.submitJob({ jobId, spec: { ...spec, interactive } });
+    if (!submitted.ok) throw new Error(submitted.error.message);
+    return jobId;
+  }
+
+  async wait(jobId: string): Promise<Job> {
+    const finished = await this.client.waitJob(jobId, AbortSignal.timeout(WAIT_MILLIS));
+    if (!finished.ok) throw new Error(`${jobId}: ${finished.error.message}`);
+    return finished.value;
+  }
+
+  async readArtifact(jobId: string): Promise<string> {
+    const request = { jobId, attempt: 0, path: ARTIFACT, list: false };
+    const parts: Uint8Array[] = [];
+    for await (const chunk of this.client.readArtifacts(
+      request,
+      AbortSignal.timeout(WAIT_MILLIS),
+    )) {
+      if (!chunk.ok) throw new Error(`${jobId}: ${chunk.error.message}`);
+      parts.push(chunk.value.data);
+    }
+    return Buffer.concat(parts).toString();
+  }
+
+  /** Stops the old agent as systemd would, and starts this version instead. */
+  async upgrade(id: string): Promise<void> {
+    const pid = this.now.agentPid(id);
+    this.now.signal(id, "SIGTERM");
+    await until(`${id} has stopped`, () => !isAlive(pid));
+    this.now.startAgent(id, ...ALLOW_PLAIN);
+    await until(`${id} is in sync`, async () => {
+      const status = await this.status(id);
+      return status?.ready === true && status.appliedIndex >= status.commitIndex;
+    });
+  }
+
+  /** Does nothing if the release had no worker nodes. */
+  async upgradeWorker(): Promise<void> {
+    if (this.#worker === null) return;
+    this.#worker.process.kill("SIGTERM");
+    await this.#worker.process.exited;
+    this.#startWorker(program("agent", ...ALLOW_PLAIN), this.#worker.flags);
+  }
+
+  /** This server's own status; null if it does not respond. */
+  async status(id: string): Promise<ClusterStatus | null> {
+    const client = this.now.client([this.now.addressOf(id)]);
+    const status = await client.getStatus();
+    client.close();
+    return status.ok && status.value.nodeId === id ? status.value : null;
+  }
+
+  async #joinWorker(agent: readonly string[]): Promise<void> {
+    const { old, client } = this;
+    const token = await until("the cluster accepts worker nodes", async () => {
+      const created = await client.createJoinToken({ lifetimeMillis: 0, uses: 0, role: "worker" });
+      return created.ok && created.value.token;
+    });
+    this.#startWorker(agent, [
+      ...["--roles", "worker", "--join", token],
+      ...["--addr", `127.0.0.1:${old.portBase + HTTP_OFFSET}`],
+      ...["--listen", `127.0.0.1:${old.portBase + WORKER_OFFSET}`],
+    ]);
+    await until("the worker node has registered", async () => {
+      const listed = await client.listNodes();
+      const nodes = listed.ok ? listed.value.nodes : [];
+      return nodes.some(({ id, drivers }) => id === "w1" && drivers.length > 0);
+    });
+  }
+
+  #startWorker(agent: readonly string[], flags: readonly string[]): void {
+    const process = Bun.spawn([...agent, "--dir", join(this.now.root, "w1"), ...flags], {
+      env: this.lab.env,
+      stdio: ["ignore", "ignore", Bun.file(this.lab.path("w1.log"))],
+    });
+    this.#worker = { process, flags };
+  }
+}
