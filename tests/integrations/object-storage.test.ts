@@ -123,6 +123,42 @@ describe.skipIf(isMissing("seaweedfs"))("with SeaweedFS", () => {
         true,
       );
     });
+
+    test("gives up a reported object only if it is damaged or missing, not in an outage", async () => {
+      const location = "s3://jobs/reported";
+      const texts = ["good", "damaged", "missing"];
+      const ids = texts.map((text) => packBlob(Bun.CryptoHasher.hash("sha256", text, "hex")));
+      const [good = "", damaged = "", missing = ""] = ids.map((id) => `${location}/data/${id}`);
+      await storage.write(good, textOf("good"), 4);
+      await storage.write(damaged, textOf("DAMAGED"), 7);
+      await storage.write(missing, textOf("missing"), 7);
+      const store = new ObjectBlobStore({
+        storage: storageAt(network.endpoint, { retryMillis: 0 }),
+        location,
+        link: { read: () => expect.unreachable() },
+        createHasher: () => new Bun.CryptoHasher("sha256"),
+        recordedSize: () => null,
+        onError: () => {},
+        signal: new AbortController().signal,
+      });
+      const verifiedSizes = async () => {
+        await new Promise((done) => store.verify(ids, done));
+        return ids.map((id) => store.sizeOf(id));
+      };
+      await store.load();
+      await storage.remove(missing);
+
+      network.setDown(true);
+      const duringOutage = await verifiedSizes();
+      network.setDown(false);
+
+      expect(duringOutage).toEqual([4, 7, 7]);
+      expect(await verifiedSizes()).toEqual([4, null, null]);
+      await until(
+        "one object is left",
+        async () => (await urlsIn(`${location}/data`)).join() === good,
+      );
+    });
   });
 
   describe.skipIf(isMissing("bubblewrap"))("a cluster", () => {
@@ -217,14 +253,21 @@ describe.skipIf(isMissing("seaweedfs"))("with SeaweedFS", () => {
 
     test("drains to a server during an outage, and copies when it is over", async () => {
       const remove = await joinWorker("w2", "a");
+      await nl("run --name early --require pool=a -- seq 999");
+      await objectCount(3);
       network.setDown(true);
       await nl("run --name late --require pool=a -- seq 1000");
 
       await remove();
 
+      expect((await nl("logs early")).stdout).toEndWith("999\n");
+      await nl("rm early");
       expect((await nl("logs late")).stdout).toEndWith("1000\n");
       expect((await nl("status")).stderr).toContain("object storage is unavailable");
       network.setDown(false);
+      await until("the output is copied", async () =>
+        (await nl("inspect late")).stdout.includes("object-store"),
+      );
       await objectCount(3);
     });
 

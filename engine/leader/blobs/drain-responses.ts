@@ -2,7 +2,7 @@ import type { Holder } from "../../model/blobs/blob-id.ts";
 import type { NodeId } from "../../model/ids.ts";
 import { isReachable } from "../../scheduler/inputs/blob-holders.ts";
 import { BLOB } from "../../state/blobs/blob.ts";
-import { isEvacuated } from "../../state/blobs/evacuation.ts";
+import { isEvacuating } from "../../state/blobs/evacuation.ts";
 import type { NodeRecord } from "../../state/cluster-state.ts";
 import type { Leadership } from "../leadership.ts";
 
@@ -33,7 +33,7 @@ export class DrainResponses {
     const { view } = this.#leadership.options.replica;
     for (const id of this.#drains.keys()) if (!view.nodes.has(id)) this.#drains.delete(id);
     for (const node of view.nodes.values()) {
-      if (node.drain === null || isEvacuated(view, node)) this.#drains.delete(node.id);
+      if (!isEvacuating(view, node)) this.#drains.delete(node.id);
       else if (this.#drains.get(node.id)?.key !== drainKey(node)) this.#begin(node);
     }
   }

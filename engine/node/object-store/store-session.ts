@@ -2,13 +2,17 @@ import { BlobKeeper } from "../../blobs/blob-keeper.ts";
 import { ObjectBlobStore } from "../../blobs/object-store/object-blob-store.ts";
 import type { BlobSettings } from "../../blobs/settings.ts";
 import type { Hasher } from "../../blobs/verify-copy.ts";
+import { err } from "../../lib/result.ts";
 import { type BlobId, OBJECT_STORE } from "../../model/blobs/blob-id.ts";
+import { nlError } from "../../model/error-code.ts";
 import type { BlobControl, BlobLink, ObjectStorage } from "../../platform/blob-store.ts";
 import { BLOB, type BlobRecord } from "../../state/blobs/blob.ts";
 import { BlobLifetime } from "../../state/blobs/blob-lifetime.ts";
+import { isEvacuating } from "../../state/blobs/evacuation.ts";
 import { type ObjectStoreState, objectStoreOf } from "../../state/blobs/object-store.ts";
 import { AwaitedObjects } from "./awaited-objects.ts";
 import { errorText, type StoreContext, sleep } from "./store-context.ts";
+import { checkReads, succeeds } from "./store-locations.ts";
 
 export type SessionPorts = {
   readonly control: Pick<BlobControl, "sync">;
@@ -69,13 +73,13 @@ export class StoreSession {
   }
 
   #createKeeper(awaited: AwaitedObjects): BlobKeeper {
-    const { control, blobSettings } = this.#options;
+    const { blobSettings } = this.#options;
     const sync: BlobControl["sync"] = (report, done) => {
       for (const id of report.changes.dropped) awaited.add(id);
       const dropped = report.changes.dropped.filter(
         (id) => this.#hasSearched && awaited.mayForget(id),
       );
-      control.sync({ ...report, changes: { ...report.changes, dropped } }, done);
+      this.#sync({ ...report, changes: { ...report.changes, dropped } }, done);
     };
     return new BlobKeeper({
       ...this.#options,
@@ -87,6 +91,24 @@ export class StoreSession {
       isDiskLow: () => false,
       settings: blobSettings,
     });
+  }
+
+  /** A drain takes a report as a response of the holder, so the service must respond first. */
+  #sync(...[report, done]: Parameters<BlobControl["sync"]>): void {
+    const { control, replica, storage, location, timers, signal, onError } = this.#options;
+    const { view } = replica;
+    if (![...view.nodes.values()].some((node) => isEvacuating(view, node))) {
+      control.sync(report, done);
+      return;
+    }
+    void succeeds(checkReads(storage, location)).then((hasResponded) =>
+      timers.soon(() => {
+        if (signal.aborted) return;
+        if (hasResponded) return control.sync(report, done);
+        onError();
+        done(err(nlError("unreachable", "object storage does not respond")));
+      }),
+    );
   }
 
   async #searchRepeatedly(keeper: BlobKeeper, awaited: AwaitedObjects): Promise<never> {

@@ -62,6 +62,9 @@ export function evacuationOf(view: ClusterView, node: NodeRecord): Evacuation | 
   return evacuation?.drainStartedAt === node.drain?.startedAt ? evacuation : undefined;
 }
 
+export const isEvacuating = (view: ClusterView, node: NodeRecord): boolean =>
+  node.drain !== null && !isEvacuated(view, node);
+
 /** Whether a draining node has no data that must be copied first. Nothing can be read from a lost one. */
 export function isEvacuated(view: ClusterView, node: NodeRecord): boolean {
   if (node.liveness === "lost" || evacuationOf(view, node) !== undefined) return true;
