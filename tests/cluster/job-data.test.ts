@@ -1,9 +1,11 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
-import { mkdirSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { basename } from "node:path";
 import { value } from "../../engine/api/testing/live-cluster.ts";
 import type { GrpcClient } from "../../engine/client/grpc-client.ts";
+import type { BlobId } from "../../engine/model/blobs/blob-id.ts";
 import type { NodeId, UnixMillis } from "../../engine/model/ids.ts";
+import { blobPath } from "../../engine/model/node/host-directories.ts";
 import { channelOf } from "../../engine/node/node-links.ts";
 import {
   certificateDirectory,
@@ -91,6 +93,31 @@ test("a worker cannot read data by its hash, from a server or from another worke
     expect(read).toMatchObject({ ok: false, error: { code: "forbidden" } });
   }
   expect(ids).not.toEqual([]);
+});
+
+test("a damaged copy on a worker is replaced after a server has read it", async () => {
+  const before = blobsOn("w2");
+  const id = await submit("w2", [], "echo precious");
+  await until("it has two copies", async () => (await holders(id, "output")).length === 2);
+  const [, server = ""] = await holders(id, "output");
+  const blob = blobsOn(`dev/${server}`).find(
+    (one) => !before.includes(one) && blobsOn("w2").includes(one),
+  );
+  const path = blobPath(lab.path("w2"), blob as BlobId);
+  writeFileSync(path, readFileSync(path).reverse());
+
+  const logs = await cluster.nl([
+    "logs",
+    id,
+    "--addr",
+    cluster.addressOf(server === "n1" ? "n2" : "n1"),
+  ]);
+
+  expect(logs.stdout).toBe("precious\n");
+  await until("two servers have it", async () =>
+    /^n\d,n\d$/.test(`${await holders(id, "output")}`),
+  );
+  expect(existsSync(path)).toBe(false);
 });
 
 test("a drained worker can be deleted: its data is copied first, whatever its size", async () => {
