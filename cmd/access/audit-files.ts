@@ -4,8 +4,8 @@ import { nlError } from "../../engine/model/error-code.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { NlFailure, orFail } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";
-import { readClusterFile } from "../dev-cluster/cluster-file.ts";
-import { dataRoot } from "../dev-cluster/data-root.ts";
+import { readClusterFile } from "../data-root/cluster-file.ts";
+import { dataRoot } from "../data-root/data-root.ts";
 
 export const DIR_FLAG = {
   type: "string",

@@ -11,8 +11,8 @@ import { programName } from "../cli/program-name.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { World } from "../cli/world.ts";
 import { loginDirectory, rememberRemote } from "../connection/remote-cluster.ts";
-import { readClusterFile } from "../dev-cluster/cluster-file.ts";
-import { dataRoot, forPeople } from "../dev-cluster/data-root.ts";
+import { readClusterFile } from "../data-root/cluster-file.ts";
+import { dataRoot, forPeople } from "../data-root/data-root.ts";
 
 const HTTPS_PORT = 7181;
 const TOKEN_BYTES_MAX = 16 * 1024;

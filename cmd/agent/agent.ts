@@ -14,7 +14,7 @@ import { EXIT_DISK, EXIT_FAILED } from "../cli/report-error.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import { VERSION } from "../cli/version.ts";
 import type { World } from "../cli/world.ts";
-import { writeProcessFile } from "../dev-cluster/processes/process-file.ts";
+import { writeProcessFile } from "../data-root/process-file.ts";
 import { connectAsNode, untilShutdown } from "./drain-on-exit.ts";
 import { ephemeralDirectory } from "./ephemeral-directory.ts";
 import { joinedDirectory } from "./join-defaults.ts";

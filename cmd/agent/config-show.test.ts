@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Invocation } from "../cli/invocation.ts";
 import type { World } from "../cli/world.ts";
-import { clusterText } from "../dev-cluster/cluster-file.ts";
+import { clusterText } from "../data-root/cluster-file.ts";
 import { configShow } from "./config-show.ts";
 
 let root: string;

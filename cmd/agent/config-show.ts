@@ -2,12 +2,12 @@ import { command } from "../cli/command.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";
-import { readClusterFile } from "../dev-cluster/cluster-file.ts";
-import { dataRoot } from "../dev-cluster/data-root.ts";
-import { type SavedSettings, savedChoices } from "../dev-cluster/saved-settings.ts";
+import { readClusterFile, type SavedSettings } from "../data-root/cluster-file.ts";
+import { dataRoot } from "../data-root/data-root.ts";
+import { ownerFlag } from "../dev-cluster/owner-flag.ts";
+import { savedChoices } from "../dev-cluster/saved-settings.ts";
 import { type Printing, printRows } from "../print/print.ts";
 import { nodeSettings } from "./settings/node-settings.ts";
-import { ownerFlag } from "./settings/owner-flag.ts";
 import { SETTING_ARGS, SETTINGS, SETTINGS_REPEAT, variableOf } from "./settings/settings.ts";
 
 export const configShow = command({

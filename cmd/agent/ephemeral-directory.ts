@@ -7,8 +7,8 @@ import { createCluster } from "../../engine/node/create-cluster.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { shellWord } from "../cli/program-name.ts";
 import type { World } from "../cli/world.ts";
+import { findFreePorts } from "../data-root/ports.ts";
 import { DEFAULT_PORT } from "../dev-cluster/create-cluster.ts";
-import { findFreePorts } from "../dev-cluster/processes/ports.ts";
 import { stopCluster } from "../dev-cluster/stop-cluster.ts";
 
 /**

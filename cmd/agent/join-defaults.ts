@@ -5,8 +5,8 @@ import type { NodeAddresses } from "../../engine/node/node-addresses.ts";
 import { splitAddress } from "../../engine/node/node-addresses.ts";
 import { NlFailure } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";
-import { dataRoot } from "../dev-cluster/data-root.ts";
-import { isFree } from "../dev-cluster/processes/ports.ts";
+import { dataRoot } from "../data-root/data-root.ts";
+import { isFree } from "../data-root/ports.ts";
 import { HTTP_OFFSET } from "./settings/listen-addresses.ts";
 
 /** Defaults for a joining node: its data directory and the addresses that it advertises. */

@@ -8,7 +8,7 @@ import { createCluster } from "../../engine/node/create-cluster.ts";
 import { readNodeAddresses } from "../../engine/node/node-addresses.ts";
 import { Invocation } from "../cli/invocation.ts";
 import type { World } from "../cli/world.ts";
-import { writeProcessFile } from "../dev-cluster/processes/process-file.ts";
+import { writeProcessFile } from "../data-root/process-file.ts";
 import { joinOrMove } from "./join-first.ts";
 
 const here = { rpcAddress: "127.0.0.1:4", httpAddress: "127.0.0.1:14" };

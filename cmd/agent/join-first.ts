@@ -8,11 +8,11 @@ import {
   loadNodeIdentity,
 } from "../../engine/security/certificates/certificate-files.ts";
 import { caFingerprint, parseJoinToken } from "../../engine/security/tokens/join-token.ts";
+import { parseAddresses } from "../cli/input/address-flag.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { NlFailure, orFail } from "../cli/nl-failure.ts";
 import { VERSION } from "../cli/version.ts";
 import type { World } from "../cli/world.ts";
-import { parseAddresses } from "../connection/connect.ts";
 import { ownAddresses } from "./join-defaults.ts";
 import { LISTEN_ARGS, listenAddresses } from "./settings/listen-addresses.ts";
 import { rolesOf } from "./settings/node-config-of.ts";

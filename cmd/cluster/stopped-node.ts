@@ -8,7 +8,7 @@ import type { OtherMember } from "../../engine/offline/examine-node.ts";
 import { certificateDirectory } from "../../engine/security/certificates/certificate-files.ts";
 import { nodeServerName } from "../../engine/security/certificates/server-name.ts";
 import { NlFailure } from "../cli/nl-failure.ts";
-import { livingProcess } from "../dev-cluster/processes/process-file.ts";
+import { livingProcess } from "../data-root/process-file.ts";
 
 /** Shared checks of the commands that work on the directory of a stopped node. */
 

@@ -2,8 +2,9 @@ import { expect, test } from "bun:test";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { parseAddresses } from "../cli/input/address-flag.ts";
 import { UsageError } from "../cli/usage-error.ts";
-import { parseAddresses, readPem } from "./connect.ts";
+import { readPem } from "./connect.ts";
 
 test("a malformed address is a usage error, not an internal error", () => {
   expect(parseAddresses("10.0.0.1:7171, [::1]:65535")).toEqual(["10.0.0.1:7171", "[::1]:65535"]);

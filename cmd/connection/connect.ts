@@ -4,21 +4,19 @@ import type { Client } from "../../engine/client/client.ts";
 import type { PoolEvents } from "../../engine/client/node-pool.ts";
 import { cleanLine } from "../../engine/lib/clean-text.ts";
 import { type NlError, nlError } from "../../engine/model/error-code.ts";
-import { parseAddress } from "../agent/settings/listen-addresses.ts";
+import { parseAddresses } from "../cli/input/address-flag.ts";
 import { textOf } from "../cli/input/decode-text.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { NlFailure, orFail } from "../cli/nl-failure.ts";
-import { UsageError } from "../cli/usage-error.ts";
 import type { World } from "../cli/world.ts";
-import { addressOf, readClusterFile } from "../dev-cluster/cluster-file.ts";
-import { dataRoot } from "../dev-cluster/data-root.ts";
-import { agentPid } from "../dev-cluster/processes/node-process.ts";
+import { addressOf, readClusterFile } from "../data-root/cluster-file.ts";
+import { dataRoot } from "../data-root/data-root.ts";
+import { agentPid } from "../data-root/node-process.ts";
 import { joinedMembers } from "./known-members.ts";
 import { leaderFirst, rememberLeader } from "./last-leader.ts";
 import { credentialDirectory, readRemote } from "./remote-cluster.ts";
 
 const REQUEST_TIMEOUT_MILLIS = 60_000;
-const ADDRESSES_MAX = 64;
 
 type Credentials = { readonly ca: string; readonly cert: string; readonly key: string };
 
@@ -102,18 +100,6 @@ export function localAddresses(root: string, now: number): readonly string[] {
     );
   }
   return [...running.map(addressOf), ...joined];
-}
-
-export function parseAddresses(text: string): readonly string[] {
-  const addresses = text
-    .split(",")
-    .map((address) => address.trim())
-    .filter(Boolean);
-  for (const address of addresses) parseAddress("addr", address);
-  if (addresses.length === 0 || addresses.length > ADDRESSES_MAX) {
-    throw new UsageError(`--addr takes 1 to ${ADDRESSES_MAX} addresses`);
-  }
-  return addresses;
 }
 
 const pathsIn = (directory: string): Credentials => ({

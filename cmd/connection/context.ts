@@ -1,7 +1,7 @@
 import { resolve } from "node:path";
 import { command } from "../cli/command.ts";
 import { UsageError } from "../cli/usage-error.ts";
-import { dataRoot, forPeople } from "../dev-cluster/data-root.ts";
+import { dataRoot, forPeople } from "../data-root/data-root.ts";
 import { printRows } from "../print/print.ts";
 import { credentialPaths, givenAddresses, readPem } from "./connect.ts";
 import {

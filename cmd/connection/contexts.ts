@@ -4,7 +4,7 @@ import { nlError } from "../../engine/model/error-code.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { NlFailure } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";
-import { withRootLock } from "../dev-cluster/processes/root-lock.ts";
+import { withRootLock } from "../data-root/root-lock.ts";
 
 /** The flags that select a cluster: `addr` with its certificate files, or `data`. */
 const FLAGS = ["addr", "data", "ca-cert", "cert", "key"] as const;

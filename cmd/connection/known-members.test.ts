@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { FakeServers } from "../../engine/client/testing/fake-server.ts";
 import { ClusterStatus } from "../../proto/gen/nl/v1/cluster.ts";
-import { clusterFile, clusterText } from "../dev-cluster/cluster-file.ts";
+import { clusterFile, clusterText } from "../data-root/cluster-file.ts";
 import { localAddresses } from "./connect.ts";
 import { noteMembers } from "./known-members.ts";
 

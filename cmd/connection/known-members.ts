@@ -1,7 +1,7 @@
 import { readFileSync, renameSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Client } from "../../engine/client/client.ts";
-import { clientDirectory } from "../dev-cluster/cluster-file.ts";
+import { clientDirectory } from "../data-root/cluster-file.ts";
 
 /** Membership rarely changes, so the cached list is refreshed only when it is older than this. */
 const NEWS_MILLIS = 10 * 60_000;

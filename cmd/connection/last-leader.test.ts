@@ -2,7 +2,7 @@ import { afterAll, beforeAll, expect, test } from "bun:test";
 import { mkdirSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { clientDirectory } from "../dev-cluster/cluster-file.ts";
+import { clientDirectory } from "../data-root/cluster-file.ts";
 import { leaderFirst, rememberLeader } from "./last-leader.ts";
 
 const ADDRESSES = ["127.0.0.1:1", "127.0.0.1:2", "127.0.0.1:3"];

@@ -1,6 +1,6 @@
 import { readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { clientDirectory } from "../dev-cluster/cluster-file.ts";
+import { clientDirectory } from "../data-root/cluster-file.ts";
 
 const fileOf = (root: string): string => join(clientDirectory(root), "leader");
 

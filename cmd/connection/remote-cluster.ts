@@ -2,7 +2,7 @@ import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { nlError } from "../../engine/model/error-code.ts";
 import { NlFailure } from "../cli/nl-failure.ts";
-import { clientDirectory, clusterFile } from "../dev-cluster/cluster-file.ts";
+import { clientDirectory, clusterFile } from "../data-root/cluster-file.ts";
 
 /** A remote cluster that the user logged in to with `nl login`. */
 export type RemoteCluster = {

@@ -1,7 +1,7 @@
 import type { Client } from "../../engine/client/client.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import type { World } from "../cli/world.ts";
-import { dataRoot } from "../dev-cluster/data-root.ts";
+import { dataRoot } from "../data-root/data-root.ts";
 import { addressesNamed, openClient } from "./connect.ts";
 import { noteMembers } from "./known-members.ts";
 

@@ -11,9 +11,9 @@ import { HTTP_OFFSET } from "../agent/settings/listen-addresses.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { NlFailure, orFail } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";
+import { clusterText, type LocalCluster, type LocalNode } from "../data-root/cluster-file.ts";
+import { PORT_STEP, reserveFreePorts, reservePorts } from "../data-root/ports.ts";
 import type { Steps } from "../print/steps.ts";
-import { clusterText, type LocalCluster, type LocalNode } from "./cluster-file.ts";
-import { PORT_STEP, reserveFreePorts, reservePorts } from "./processes/ports.ts";
 
 export const DEFAULT_PORT = 7171;
 

@@ -1,6 +1,6 @@
 import { nlError } from "../../engine/model/error-code.ts";
 import { NlFailure, orFail } from "../cli/nl-failure.ts";
-import { type LocalCluster, type LocalNode, readClusterFile } from "./cluster-file.ts";
+import { type LocalCluster, type LocalNode, readClusterFile } from "../data-root/cluster-file.ts";
 
 /** Finds a node of the local cluster, or throws an error that lists the existing ones. */
 export function requireLocalNode(

@@ -3,8 +3,8 @@ import { rename } from "node:fs/promises";
 import { nlError } from "../../engine/model/error-code.ts";
 import { NlFailure } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";
-import { clusterFile } from "./cluster-file.ts";
-import { forPeople } from "./data-root.ts";
+import { clusterFile } from "../data-root/cluster-file.ts";
+import { forPeople } from "../data-root/data-root.ts";
 import { stopCluster } from "./stop-cluster.ts";
 
 /** Stops the cluster in `root` and renames its directory. Only nl's own directories are moved. */

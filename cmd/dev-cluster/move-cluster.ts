@@ -8,9 +8,9 @@ import {
   type LocalNode,
   nodeDirectory,
   rememberChoices,
-} from "./cluster-file.ts";
-import { agentPid } from "./processes/node-process.ts";
-import { reservePorts } from "./processes/ports.ts";
+} from "../data-root/cluster-file.ts";
+import { agentPid } from "../data-root/node-process.ts";
+import { reservePorts } from "../data-root/ports.ts";
 
 /** Assigns a new port range to a stopped cluster; the nodes use it at their next start. */
 export async function moveCluster(

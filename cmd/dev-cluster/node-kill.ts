@@ -2,10 +2,10 @@ import { nlError } from "../../engine/model/error-code.ts";
 import { command } from "../cli/command.ts";
 import { NlFailure } from "../cli/nl-failure.ts";
 import { programName } from "../cli/program-name.ts";
-import { dataRoot } from "./data-root.ts";
+import { dataRoot } from "../data-root/data-root.ts";
+import { agentPid, signal } from "../data-root/node-process.ts";
+import { waitForExit } from "../data-root/process-file.ts";
 import { requireLocalNode } from "./local-node.ts";
-import { agentPid, signal } from "./processes/node-process.ts";
-import { waitForExit } from "./processes/process-file.ts";
 
 export const nodeKill = command({
   name: "kill",

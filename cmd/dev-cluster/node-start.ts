@@ -2,12 +2,12 @@ import { nlError } from "../../engine/model/error-code.ts";
 import { command } from "../cli/command.ts";
 import { ignoringClosedPipe } from "../cli/interrupted.ts";
 import { NlFailure } from "../cli/nl-failure.ts";
+import { dataRoot } from "../data-root/data-root.ts";
+import { agentPid } from "../data-root/node-process.ts";
+import { withRootLock } from "../data-root/root-lock.ts";
 import { Steps } from "../print/steps.ts";
 import { bringUp } from "./bring-up.ts";
-import { dataRoot } from "./data-root.ts";
 import { requireLocalNode } from "./local-node.ts";
-import { agentPid } from "./processes/node-process.ts";
-import { withRootLock } from "./processes/root-lock.ts";
 
 export const nodeStart = command({
   name: "start",

@@ -1,9 +1,9 @@
 import { ownUser } from "../agent/settings/account-flags.ts";
 import { programName, shellWord } from "../cli/program-name.ts";
 import type { World } from "../cli/world.ts";
+import { addressOf, type LocalCluster } from "../data-root/cluster-file.ts";
+import { forPeople } from "../data-root/data-root.ts";
 import type { Up } from "./bring-up.ts";
-import { addressOf, type LocalCluster } from "./cluster-file.ts";
-import { forPeople } from "./data-root.ts";
 
 type Printing = {
   readonly root: string;

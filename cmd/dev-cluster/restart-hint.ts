@@ -1,8 +1,8 @@
 import type { Invocation } from "../cli/invocation.ts";
 import type { World } from "../cli/world.ts";
 import { addressesNamed } from "../connection/connect.ts";
-import { readClusterFile } from "./cluster-file.ts";
-import { dataRoot } from "./data-root.ts";
+import { readClusterFile } from "../data-root/cluster-file.ts";
+import { dataRoot } from "../data-root/data-root.ts";
 
 /** The nodes that `nl up` created, if the command targets them: only these can be started here. */
 export function localNodeIds(invocation: Invocation, world: World): readonly string[] {

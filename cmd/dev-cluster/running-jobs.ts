@@ -1,7 +1,7 @@
 import { NlFailure } from "../cli/nl-failure.ts";
 import { connectTo } from "../connection/connect.ts";
-import { addressOf, clientDirectory, type LocalCluster } from "./cluster-file.ts";
-import { agentPid } from "./processes/node-process.ts";
+import { addressOf, clientDirectory, type LocalCluster } from "../data-root/cluster-file.ts";
+import { agentPid } from "../data-root/node-process.ts";
 
 const ASK_MILLIS = 1_000;
 const SHOWN_MAX = 20;

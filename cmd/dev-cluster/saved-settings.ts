@@ -3,10 +3,7 @@ import { resolve } from "node:path";
 import { SETTINGS, variableOf } from "../agent/settings/settings.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { World } from "../cli/world.ts";
-import type { LocalCluster } from "./cluster-file.ts";
-
-/** Node settings by environment variable name. */
-export type SavedSettings = Readonly<Record<string, string>>;
+import type { LocalCluster, SavedSettings } from "../data-root/cluster-file.ts";
 
 /** Settings that apply to one node or one start, or are saved as flags of `nl up`. */
 const NOT_KEPT: readonly string[] = ["dir", "record", "record-bytes", "driver", "allow"];

@@ -1,13 +1,13 @@
 import { existsSync } from "node:fs";
 import { nlError } from "../../engine/model/error-code.ts";
-import { ownerFlag } from "../agent/settings/owner-flag.ts";
 import { NlFailure } from "../cli/nl-failure.ts";
 import { asTyped } from "../cli/program-name.ts";
+import { type LocalCluster, type LocalNode, nodeDirectory } from "../data-root/cluster-file.ts";
+import { agentPid, logBytes, startAgent } from "../data-root/node-process.ts";
+import { PORT_STEP, reserveFreePorts, reservePorts } from "../data-root/ports.ts";
 import type { Steps } from "../print/steps.ts";
-import { type LocalCluster, type LocalNode, nodeDirectory } from "./cluster-file.ts";
 import { movedFlags } from "./move-cluster.ts";
-import { agentPid, logBytes, startAgent } from "./processes/node-process.ts";
-import { PORT_STEP, reserveFreePorts, reservePorts } from "./processes/ports.ts";
+import { ownerFlag } from "./owner-flag.ts";
 import { savedSettings, settingsOfNode } from "./saved-settings.ts";
 
 export type Starting = {

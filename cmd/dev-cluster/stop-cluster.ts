@@ -1,7 +1,7 @@
-import { readClusterFile } from "./cluster-file.ts";
-import { agentPid, signal, stopAgent, taskHostPids } from "./processes/node-process.ts";
-import { waitForExit } from "./processes/process-file.ts";
-import { type NodeProcess, processesUnder } from "./processes/process-scan.ts";
+import { readClusterFile } from "../data-root/cluster-file.ts";
+import { agentPid, signal, stopAgent, taskHostPids } from "../data-root/node-process.ts";
+import { waitForExit } from "../data-root/process-file.ts";
+import { type NodeProcess, processesUnder } from "../data-root/process-scan.ts";
 
 const AGENT_LIMIT_MILLIS = 8_000;
 /** After a second SIGTERM, a task host kills its tasks and exits within this time. */

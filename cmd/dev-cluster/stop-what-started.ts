@@ -1,7 +1,7 @@
 import { programName } from "../cli/program-name.ts";
 import type { World } from "../cli/world.ts";
-import { signal } from "./processes/node-process.ts";
-import { processesUnder } from "./processes/process-scan.ts";
+import { signal } from "../data-root/node-process.ts";
+import { processesUnder } from "../data-root/process-scan.ts";
 import { stopCluster } from "./stop-cluster.ts";
 
 /**

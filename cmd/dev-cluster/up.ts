@@ -13,21 +13,21 @@ import { asTyped } from "../cli/program-name.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import { VERSION } from "../cli/version.ts";
 import type { World } from "../cli/world.ts";
-import { Steps } from "../print/steps.ts";
-import { bringUp } from "./bring-up.ts";
 import {
   type Choices,
   type LocalCluster,
   readClusterFile,
   rememberChoices,
-} from "./cluster-file.ts";
+} from "../data-root/cluster-file.ts";
+import { dataRoot, forPeople } from "../data-root/data-root.ts";
+import { agentPid } from "../data-root/node-process.ts";
+import { withRootLock } from "../data-root/root-lock.ts";
+import { Steps } from "../print/steps.ts";
+import { bringUp } from "./bring-up.ts";
 import { createLocalCluster, portBase } from "./create-cluster.ts";
-import { dataRoot, forPeople } from "./data-root.ts";
 import { moveAside } from "./move-aside.ts";
 import { moveCluster } from "./move-cluster.ts";
 import { printEndpoints } from "./print-endpoints.ts";
-import { agentPid } from "./processes/node-process.ts";
-import { withRootLock } from "./processes/root-lock.ts";
 import { changedSettings, requireFile, savedSettings } from "./saved-settings.ts";
 import type { Starting } from "./start-nodes.ts";
 import { counted } from "./start-report.ts";

@@ -4,7 +4,7 @@ import { defaultNodeConfig } from "../../engine/model/node/node-config.ts";
 import { hasPerl } from "../../engine/task-host/server/run-task-host.ts";
 import { formatBytes } from "../../engine/ui/view/format.ts";
 import { describeSystemError } from "../cli/fs-failure.ts";
-import { findFreePorts, firstTaken, holderOf } from "../dev-cluster/processes/ports.ts";
+import { findFreePorts, firstTaken, holderOf } from "../data-root/ports.ts";
 import { type Finding, failure, fine, warning } from "./finding.ts";
 import { asRoot, installCommand } from "./install-command.ts";
 

@@ -3,7 +3,7 @@ import { availableParallelism, release, totalmem } from "node:os";
 import type { ClusterStatus } from "../../engine/client/client.ts";
 import { VERSION } from "../cli/version.ts";
 import type { World } from "../cli/world.ts";
-import { type LocalCluster, nodeLog, readClusterFile } from "../dev-cluster/cluster-file.ts";
+import { type LocalCluster, nodeLog, readClusterFile } from "../data-root/cluster-file.ts";
 import type { Finding } from "./finding.ts";
 import { safeLogLine } from "./safe-log-line.ts";
 

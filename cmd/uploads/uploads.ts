@@ -7,7 +7,7 @@ import type { ArraySpec, JobSpec } from "../../engine/model/job-spec.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import type { World } from "../cli/world.ts";
 import { credentialPaths } from "../connection/connect.ts";
-import { dataRoot } from "../dev-cluster/data-root.ts";
+import { dataRoot } from "../data-root/data-root.ts";
 import { withHere } from "../jobs/submit/here.ts";
 import type { ItemList } from "./item-list.ts";
 import { withItemLists } from "./items-file.ts";

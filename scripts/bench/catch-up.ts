@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import type { Client } from "@grpc/grpc-js";
-import { nodeDirectory } from "../../cmd/dev-cluster/cluster-file.ts";
+import { nodeDirectory } from "../../cmd/data-root/cluster-file.ts";
 import { connect, type GrpcClient } from "../../engine/client/grpc-client.ts";
 import { ClusterService, type PeerStatus } from "../../proto/gen/nl/v1/cluster.ts";
 import { JobsService } from "../../proto/gen/nl/v1/jobs.ts";

@@ -1,7 +1,7 @@
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "bun:test";
 import { cpSync, existsSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { nodeLog } from "../../cmd/dev-cluster/cluster-file.ts";
+import { nodeLog } from "../../cmd/data-root/cluster-file.ts";
 import type { NodeId, UnixMillis } from "../../engine/model/ids.ts";
 import { newNodes } from "../../engine/node/create-cluster.ts";
 import { createClusterDirectories, readIdentity } from "../../engine/storage/data-directory.ts";

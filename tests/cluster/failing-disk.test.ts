@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { closeSync, openSync } from "node:fs";
 import { join } from "node:path";
-import { nodeLog } from "../../cmd/dev-cluster/cluster-file.ts";
-import { logBytes, logSince } from "../../cmd/dev-cluster/processes/node-process.ts";
+import { nodeLog } from "../../cmd/data-root/cluster-file.ts";
+import { logBytes, logSince } from "../../cmd/data-root/node-process.ts";
 import type { GrpcClient } from "../../engine/client/grpc-client.ts";
 import { isMissing } from "../support/requirements.ts";
 import { newJob } from "./harness/jobs.ts";

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { cpSync, existsSync, rmSync, statfsSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { nodeDirectory } from "../../cmd/dev-cluster/cluster-file.ts";
+import { nodeDirectory } from "../../cmd/data-root/cluster-file.ts";
 import { isMissing } from "../support/requirements.ts";
 import { mountSmallDisk } from "../support/small-disk.ts";
 import { Lab } from "./harness/lab.ts";

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
-import { nodeDirectory } from "../../cmd/dev-cluster/cluster-file.ts";
+import { nodeDirectory } from "../../cmd/data-root/cluster-file.ts";
 import { Lab } from "./harness/lab.ts";
 import { listAll } from "./harness/list-all.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";

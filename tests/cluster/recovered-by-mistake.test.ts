@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { renameSync } from "node:fs";
-import { nodeDirectory } from "../../cmd/dev-cluster/cluster-file.ts";
+import { nodeDirectory } from "../../cmd/data-root/cluster-file.ts";
 import type { NodeId, PeerId, UnixMillis } from "../../engine/model/ids.ts";
 import { recoverNode } from "../../engine/offline/recover-node.ts";
 import { openStoppedNode } from "../../engine/offline/stopped-node.ts";

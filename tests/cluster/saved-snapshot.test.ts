@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { readClusterFile } from "../../cmd/dev-cluster/cluster-file.ts";
+import { readClusterFile } from "../../cmd/data-root/cluster-file.ts";
 import { newJob } from "./harness/jobs.ts";
 import { Lab } from "./harness/lab.ts";
 import { listAll } from "./harness/list-all.ts";

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
-import { logTail } from "../../cmd/dev-cluster/processes/node-process.ts";
+import { logTail } from "../../cmd/data-root/node-process.ts";
 import type { GrpcClient } from "../../engine/client/grpc-client.ts";
 import { createModel, reduce } from "../../engine/ui/view/model.ts";
 import { newJob } from "./harness/jobs.ts";

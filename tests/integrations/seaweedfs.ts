@@ -1,6 +1,6 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { connect, createServer, type Server, type Socket } from "node:net";
-import { findFreePorts } from "../../cmd/dev-cluster/processes/ports.ts";
+import { findFreePorts } from "../../cmd/data-root/ports.ts";
 import { S3Requests } from "../../engine/storage/object-store/s3-requests.ts";
 import type { Lab } from "../cluster/harness/lab.ts";
 import { until } from "../cluster/harness/until.ts";

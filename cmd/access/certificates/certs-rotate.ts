@@ -9,7 +9,7 @@ import { UsageError } from "../../cli/usage-error.ts";
 import type { World } from "../../cli/world.ts";
 import { credentialPaths, readPem } from "../../connection/connect.ts";
 import { withClient } from "../../connection/with-client.ts";
-import { dataRoot } from "../../dev-cluster/data-root.ts";
+import { dataRoot } from "../../data-root/data-root.ts";
 import { type Printing, printRows } from "../../print/print.ts";
 
 export const certsRotate = command({

@@ -6,7 +6,7 @@ import { caFingerprint } from "../../../engine/security/tokens/join-token.ts";
 import { command } from "../../cli/command.ts";
 import { NlFailure } from "../../cli/nl-failure.ts";
 import { credentialPaths, readPem } from "../../connection/connect.ts";
-import { dataRoot } from "../../dev-cluster/data-root.ts";
+import { dataRoot } from "../../data-root/data-root.ts";
 import { printRecord } from "../../print/print.ts";
 
 export const certsShow = command({

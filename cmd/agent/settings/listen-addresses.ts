@@ -1,10 +1,10 @@
 import type { NodeAddresses } from "../../../engine/node/node-addresses.ts";
+import { parseAddress } from "../../cli/input/address-flag.ts";
 import type { Invocation } from "../../cli/invocation.ts";
 import { UsageError } from "../../cli/usage-error.ts";
 
 /** The default HTTPS port is the gRPC port plus this offset. */
 export const HTTP_OFFSET = 10;
-const ADDRESS = /^(\[[0-9a-fA-F:]+\]|[A-Za-z0-9.-]+):(\d{1,5})$/;
 
 export const LISTEN_ARGS = {
   listen: {
@@ -43,14 +43,4 @@ export function reachable(flag: string, text: string): ReturnType<typeof parseAd
     `--${flag} ${text} is not an address that other nodes can connect to`,
     "use a host name or address of this machine; to listen on all interfaces, add --bind 0.0.0.0",
   );
-}
-
-export function parseAddress(
-  flag: string,
-  text: string,
-): { readonly host: string; readonly port: number } {
-  const [, host = "", digits = ""] = ADDRESS.exec(text) ?? [];
-  const port = Number(digits);
-  if (host !== "" && port > 0 && port < 65_536) return { host, port };
-  throw new UsageError(`--${flag} "${text}" is not an address`, "use the form HOST:PORT");
 }

@@ -9,10 +9,10 @@ import {
   PROFILES,
 } from "../../../engine/model/node/node-config.ts";
 import type { PlainAccess } from "../../../engine/model/node/plain-access.ts";
+import { parseAddresses } from "../../cli/input/address-flag.ts";
 import { durationFlag } from "../../cli/input/duration-flag.ts";
 import type { Invocation } from "../../cli/invocation.ts";
 import { UsageError } from "../../cli/usage-error.ts";
-import { parseAddresses } from "../../connection/connect.ts";
 import { accountFlags } from "./account-flags.ts";
 import { compatFlags } from "./compat-flags.ts";
 import { nodeGpusOf } from "./gpu-flags.ts";

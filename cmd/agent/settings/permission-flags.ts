@@ -7,7 +7,7 @@ import { isUserId, USER_ID_MAX } from "../../../engine/model/user-ids.ts";
 import { isUserName } from "../../../engine/security/user-name.ts";
 import type { Invocation } from "../../cli/invocation.ts";
 import { UsageError } from "../../cli/usage-error.ts";
-import { clientDirectory } from "../../dev-cluster/cluster-file.ts";
+import { clientDirectory } from "../../data-root/cluster-file.ts";
 import { gpuFlag } from "./gpu-flags.ts";
 
 /** Flags that control what jobs may use on this machine. */

@@ -2,8 +2,8 @@ import { variableOf } from "../../agent/settings/settings.ts";
 import type { Invocation } from "../../cli/invocation.ts";
 import type { World } from "../../cli/world.ts";
 import { addressesNamed } from "../../connection/connect.ts";
-import { type LocalCluster, readClusterFile } from "../../dev-cluster/cluster-file.ts";
-import { dataRoot } from "../../dev-cluster/data-root.ts";
+import { type LocalCluster, readClusterFile } from "../../data-root/cluster-file.ts";
+import { dataRoot } from "../../data-root/data-root.ts";
 
 /** The cluster of `nl up`, if the command targets it. */
 export function targetedCluster(invocation: Invocation, world: World): LocalCluster | null {

@@ -1,7 +1,7 @@
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { BinaryReader } from "@bufbuild/protobuf/wire";
-import { findFreePorts } from "../../../cmd/dev-cluster/processes/ports.ts";
+import { findFreePorts } from "../../../cmd/data-root/ports.ts";
 import type { NodeId, UnixMillis } from "../../../engine/model/ids.ts";
 import {
   CERTIFICATE_FILES,

@@ -1,7 +1,7 @@
 import { closeSync, mkdtempSync, openSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { waitForExit } from "../../../cmd/dev-cluster/processes/process-file.ts";
+import { waitForExit } from "../../../cmd/data-root/process-file.ts";
 import { nodeEnvironment } from "../../../engine/model/node/runtime-environment.ts";
 
 const LOG_LINES = 8;

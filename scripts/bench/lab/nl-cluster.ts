@@ -1,8 +1,8 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { selfCommand } from "../../../cmd/cli/process/self-command.ts";
-import { nodeDirectory } from "../../../cmd/dev-cluster/cluster-file.ts";
-import { findFreePorts } from "../../../cmd/dev-cluster/processes/ports.ts";
+import { nodeDirectory } from "../../../cmd/data-root/cluster-file.ts";
+import { findFreePorts } from "../../../cmd/data-root/ports.ts";
 import type { NodeId } from "../../../engine/model/ids.ts";
 import { bunClock, bunRandom } from "../../../engine/node/bun-platform.ts";
 import { createCluster } from "../../../engine/node/create-cluster.ts";

@@ -5,10 +5,10 @@ import {
   clientDirectory,
   nodeDirectory,
   readClusterFile,
-} from "../../../cmd/dev-cluster/cluster-file.ts";
-import { agentPid } from "../../../cmd/dev-cluster/processes/node-process.ts";
-import { findFreePorts } from "../../../cmd/dev-cluster/processes/ports.ts";
-import { livingProcess } from "../../../cmd/dev-cluster/processes/process-file.ts";
+} from "../../../cmd/data-root/cluster-file.ts";
+import { agentPid } from "../../../cmd/data-root/node-process.ts";
+import { findFreePorts } from "../../../cmd/data-root/ports.ts";
+import { livingProcess } from "../../../cmd/data-root/process-file.ts";
 import { stopCluster } from "../../../cmd/dev-cluster/stop-cluster.ts";
 import type { Client } from "../../../engine/client/client.ts";
 import { connect } from "../../../engine/client/grpc-client.ts";

@@ -1,8 +1,8 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { clusterFile, readClusterFile } from "../../../cmd/dev-cluster/cluster-file.ts";
-import { agentPid, logTail, startAgent } from "../../../cmd/dev-cluster/processes/node-process.ts";
-import { findFreePorts } from "../../../cmd/dev-cluster/processes/ports.ts";
+import { clusterFile, readClusterFile } from "../../../cmd/data-root/cluster-file.ts";
+import { agentPid, logTail, startAgent } from "../../../cmd/data-root/node-process.ts";
+import { findFreePorts } from "../../../cmd/data-root/ports.ts";
 import { connect, type GrpcClient } from "../../../engine/client/grpc-client.ts";
 import type { NodeId } from "../../../engine/model/ids.ts";
 import { bunClock, bunRandom } from "../../../engine/node/bun-platform.ts";

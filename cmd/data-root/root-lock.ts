@@ -1,8 +1,8 @@
 import { accessSync, constants } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { Interrupted } from "../../cli/interrupted.ts";
-import type { World } from "../../cli/world.ts";
+import { Interrupted } from "../cli/interrupted.ts";
+import type { World } from "../cli/world.ts";
 import { livingProcess, releaseProcessFile, tryHoldProcessFile } from "./process-file.ts";
 
 const POLL_MILLIS = 100;

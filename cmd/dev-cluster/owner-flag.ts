@@ -1,8 +1,8 @@
 import { X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { identify } from "../../../engine/security/identity.ts";
-import { clientDirectory, type LocalCluster } from "../../dev-cluster/cluster-file.ts";
+import { identify } from "../../engine/security/identity.ts";
+import { clientDirectory, type LocalCluster } from "../data-root/cluster-file.ts";
 
 /** `--owner NAME` for the user whose certificate `nl up` created; empty if the file is missing. */
 export function ownerFlag(root: string, { clusterId }: LocalCluster): readonly string[] {

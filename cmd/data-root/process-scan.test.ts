@@ -2,8 +2,8 @@ import { expect, test } from "bun:test";
 import { mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
-import { hostDirectory } from "../../../engine/model/node/host-directories.ts";
-import { isMissing } from "../../../tests/support/requirements.ts";
+import { hostDirectory } from "../../engine/model/node/host-directories.ts";
+import { isMissing } from "../../tests/support/requirements.ts";
 import { processesUnder, servedBy } from "./process-scan.ts";
 
 const SOURCE = ["/opt/bun", "--config=/x/bunfig.toml", "--no-env-file", "/x/cmd/nl.ts"];

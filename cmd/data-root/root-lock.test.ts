@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { readdirSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
-import type { World } from "../../cli/world.ts";
+import type { World } from "../cli/world.ts";
 import { livingProcess } from "./process-file.ts";
 import { withRootLock } from "./root-lock.ts";
 

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync, readlinkSync } from "node:fs";
 import { basename, dirname, relative, resolve } from "node:path";
-import { isHostDirectory } from "../../../engine/model/node/host-directories.ts";
-import { withoutLinks } from "../data-root.ts";
+import { isHostDirectory } from "../../engine/model/node/host-directories.ts";
+import { withoutLinks } from "./data-root.ts";
 
 /** An agent or task host of a node's directory. */
 export type NodeProcess = {

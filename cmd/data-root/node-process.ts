@@ -1,11 +1,11 @@
 import { spawn } from "node:child_process";
 import { closeSync, existsSync, openSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { isHostDirectory } from "../../../engine/model/node/host-directories.ts";
-import { nodeEnvironment } from "../../../engine/model/node/runtime-environment.ts";
-import { selfCommand } from "../../cli/process/self-command.ts";
-import { agentFile, nodeDirectory, nodeLog } from "../cluster-file.ts";
-import type { SavedSettings } from "../saved-settings.ts";
+import { isHostDirectory } from "../../engine/model/node/host-directories.ts";
+import { nodeEnvironment } from "../../engine/model/node/runtime-environment.ts";
+import { selfCommand } from "../cli/process/self-command.ts";
+import type { SavedSettings } from "./cluster-file.ts";
+import { agentFile, nodeDirectory, nodeLog } from "./cluster-file.ts";
 import { livingProcess, waitForExit, writeProcessFile } from "./process-file.ts";
 
 /** The agent process of a local node. Its task hosts are separate processes. */

@@ -5,7 +5,6 @@ import { err, ok, type Result } from "../../engine/lib/result.ts";
 import { type NlError, nlError } from "../../engine/model/error-code.ts";
 import { fsFailure } from "../cli/fs-failure.ts";
 import { textOf } from "../cli/input/decode-text.ts";
-import type { SavedSettings } from "./saved-settings.ts";
 
 /** A cluster that `nl up` created on this machine: `cluster.json` in its directory. */
 export type LocalCluster = {
@@ -22,6 +21,9 @@ export type LocalCluster = {
   /** The log may still hold the old addresses, so each node is given the others' at startup. */
   readonly hasMoved?: true;
 };
+
+/** Node settings by environment variable name. */
+export type SavedSettings = Readonly<Record<string, string>>;
 
 /** Options that also apply to nodes that are started later. */
 export type Choices = Pick<LocalCluster, "driver" | "allow" | "settings">;
