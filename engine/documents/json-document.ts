@@ -15,7 +15,12 @@ export function readJson(text: string): Result<SpecDocument, DocumentError> | nu
   if (parsed === null) return null;
   const structure = checkStructure(parsed.text);
   if (!structure.ok) return structure;
-  const written = (path: readonly string[]): string | null => sourceAt(parsed.text, path);
+  // The text is parsed a second time only if the spelling of a value matters.
+  let sources: unknown;
+  const written = (path: readonly string[]): string | null => {
+    sources ??= JSON.parse(parsed.text, sourceOf);
+    return sourceAt(sources, path);
+  };
   return ok({ value: parsed.value, written, lineOf: () => 0 });
 }
 
@@ -29,8 +34,9 @@ function parse(text: string): Parsed | null {
   }
 }
 
-const COMMENTS = /"(?:[^"\\]|\\.)*"|\/\/.*|\/\*[\s\S]*?(?:\*\/|$)/g;
-const LAST_COMMAS = /"(?:[^"\\]|\\.)*"|,(?=\s*[}\]])/g;
+/** An unterminated string matches too: otherwise each quote in it would start another search. */
+const COMMENTS = /"(?:[^"\\]|\\.)*"?|\/\/.*|\/\*[\s\S]*?(?:\*\/|$)/g;
+const LAST_COMMAS = /"(?:[^"\\]|\\.)*"?|,(?=\s*[}\]])/g;
 
 /** Replaces comments and trailing commas with spaces, which preserves lines and columns. */
 function withoutExtras(text: string): string {
@@ -62,9 +68,8 @@ function checkStructure(text: string): Result<null, DocumentError> {
 const plainKey = (quoted: string): string =>
   quoted.includes("\\") ? JSON.stringify(JSON.parse(quoted)) : quoted;
 
-/** Parses the text a second time, which is needed only when a value is rejected. */
-function sourceAt(text: string, path: readonly string[]): string | null {
-  let found: unknown = JSON.parse(text, sourceOf);
+function sourceAt(sources: unknown, path: readonly string[]): string | null {
+  let found = sources;
   for (const key of path) found = Reflect.get(Object(found), key);
   return typeof found === "string" ? found : null;
 }

@@ -218,5 +218,7 @@ export const SPEC_FILES_BYTES_MAX = 64 * 1024;
 export const SECRET_BYTES_MAX = 64 * 1024;
 export const ARRAY_COUNT_MAX = 100_000;
 export const DEPENDENCIES_MAX = 256;
+/** All jobs of a flow are submitted in one log entry. */
+export const FLOW_JOBS_MAX = 256;
 /** A result up to this size is also passed in the environment. */
 export const RESULT_VARIABLE_BYTES_MAX = 64 * 1024;

@@ -28,6 +28,8 @@ export const CATCH_UP_ALL = 100;
 /** Limit on the runs that one backfill has in progress. */
 export const BACKFILL_PARALLEL_MAX = 100;
 
+export const SCHEDULE_JOBS_MAX = 100;
+
 /** A schedule as the user defines it. */
 export type ScheduleDefinition = Pick<Timing, "when" | "timezone"> & {
   readonly name: string;

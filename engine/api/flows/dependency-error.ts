@@ -1,9 +1,7 @@
 import { type NlError, nlError } from "../../model/error-code.ts";
+import { FLOW_JOBS_MAX } from "../../model/job-spec.ts";
 import { bindFlow, type NamedSpec } from "../../state/flows/bind-flow.ts";
 import { flowRejection } from "./flow-rejection.ts";
-
-/** All jobs of a flow are submitted in one log entry. */
-const FLOW_JOBS_MAX = 256;
 
 export function rejectJobCount(count: number): NlError | null {
   if (count > 0 && count <= FLOW_JOBS_MAX) return null;

@@ -1,4 +1,6 @@
 import { err, ok, type Result } from "../../lib/result.ts";
+import { FLOW_JOBS_MAX } from "../../model/job-spec.ts";
+import { SCHEDULE_JOBS_MAX } from "../../model/schedule.ts";
 import type { Written } from "../document-error.ts";
 import { type SpecError, specError } from "../jobs/spec-error.ts";
 import { type Values, valuesOf } from "../templates/parameter-values.ts";
@@ -7,7 +9,7 @@ import { fillJob } from "../templates/render-template.ts";
 import { type Parameter, parseParameters } from "../templates/template.ts";
 import { type FindTemplate, type TemplateTypeError, typedJob } from "../templates/typed-jobs.ts";
 import { isMapping, mapping, STEP_PARTS } from "./each-job.ts";
-import { defaultsError, withStepDefaults } from "./step-defaults.ts";
+import { defaultsError, inheritedDefaults, withStepDefaults } from "./step-defaults.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -18,6 +20,8 @@ export type FlowReading = {
   readonly given: Readonly<Record<string, string>>;
   /** What errors call the document. */
   readonly noun: "flow" | "schedule";
+  /** Receives the size of the expanded steps, even after an error. It must start at 0. */
+  readonly spent?: { size: number };
 };
 
 /** A flow or schedule whose steps are plain jobs: no `parameters`, `defaults` or `type` is left. */
@@ -47,17 +51,18 @@ export async function expandFlow(
   if (!parameters.ok) return invalid(parameters.error);
   const values = valuesOf(parameters.value, reading.given, reading.noun);
   if (!values.ok) return invalid(values.error);
-  const wrongDefaults = defaultsError(defaults);
-  if (wrongDefaults !== null) return invalid(wrongDefaults);
+  const wrong = defaultsError(defaults) ?? stepCountError(rest, reading.noun);
+  if (wrong !== null) return invalid(wrong);
   const scope =
     declared === undefined ? null : { parameters: parameters.value, values: values.value };
   const shared = fill(pick(rest, ["name", "notify"]), scope);
   if (!shared.ok) return invalid(shared.error);
   const fields: Record<string, unknown> = { ...rest, ...shared.value };
+  const { spent = { size: 0 } } = reading;
   for (const part of STEP_PARTS) {
     const steps = rest[part];
     if (!isMapping(steps)) continue;
-    const context = { ...reading, scope, defaults: mapping(defaults), path: [part] };
+    const context = { ...reading, scope, defaults: mapping(defaults), path: [part], spent };
     const expanded = await expandSteps(steps, context);
     if (!expanded.ok) return expanded;
     fields[part] = expanded.value;
@@ -70,31 +75,51 @@ export async function expandFlow(
   });
 }
 
+/** Checked before the steps are expanded, which takes time for each. */
+function stepCountError(document: Fields, noun: FlowReading["noun"]): SpecError | null {
+  const count = STEP_PARTS.flatMap((part) => Object.keys(mapping(document[part]))).length;
+  const countMax = noun === "flow" ? FLOW_JOBS_MAX : SCHEDULE_JOBS_MAX;
+  if (count <= countMax) return null;
+  const message = `must have at most ${countMax} entries, not ${count}`;
+  return specError("jobs", message, "for many similar jobs, use an array: array: 200");
+}
+
 type StepContext = FlowReading & {
   readonly scope: Scope;
   readonly defaults: Fields;
   readonly path: readonly string[];
+  readonly spent: { size: number };
 };
 
-/** Far above what a log entry holds. It bounds the work, because each step copies the defaults. */
-const EXPANDED_LENGTH_MAX = 4 * 1024 * 1024;
+/**
+ * Twice what a log entry holds. It bounds the work, because each step copies its defaults, its
+ * template and the parameter values.
+ */
+export const EXPANDED_SIZE_MAX = 1024 * 1024;
+
+/** Even a step without fields takes time to parse. */
+const STEP_SIZE_MIN = 512;
 
 async function expandSteps(steps: Fields, context: StepContext): Promise<Expansion<Fields>> {
   const expanded: [string, unknown][] = [];
-  const defaultsLength = JSON.stringify(context.defaults).length;
-  let length = 0;
   for (const [name, step] of Object.entries(steps)) {
     const path = [...context.path, name];
     const one = isMapping(step) ? await expandStep(step, { ...context, path }) : ok(step);
     if (!one.ok) return one;
     expanded.push([name, one.value]);
-    length += defaultsLength + JSON.stringify(one.value ?? null).length;
-    if (length > EXPANDED_LENGTH_MAX) {
+    if (context.spent.size > EXPANDED_SIZE_MAX) {
       const message = "is too large with the defaults and parameter values in every step";
       return invalid(specError("", message, "move large data to an upload"), context.path);
     }
   }
   return ok(Object.fromEntries(expanded));
+}
+
+/** About the number of bytes that a value takes in a spec. */
+function sizeOf(value: unknown): number {
+  if (typeof value !== "object" || value === null) return String(value).length + 4;
+  const parts: readonly unknown[] = Array.isArray(value) ? value : Object.entries(value);
+  return parts.reduce<number>((size, part) => size + sizeOf(part), 0);
 }
 
 const TEMPLATE_FIELDS = ["type", "parameters", "payload"];
@@ -103,7 +128,7 @@ const TEMPLATE_FIELDS = ["type", "parameters", "payload"];
 async function expandStep(step: Fields, context: StepContext): Promise<Expansion<Fields>> {
   const { scope, path, find, written } = context;
   const { type, ...own } = withStepDefaults(pick(context.defaults, TEMPLATE_FIELDS), step);
-  const defaults = omit(context.defaults, TEMPLATE_FIELDS);
+  const defaults = inheritedDefaults(omit(context.defaults, TEMPLATE_FIELDS), own);
   const found = typeof type === "string" ? await find(type) : ok(null);
   if (!found.ok) return found;
   // Whether an argument is code depends on the entrypoint, wherever that is set.
@@ -117,15 +142,28 @@ async function expandStep(step: Fields, context: StepContext): Promise<Expansion
       ? filled
       : await typedJob({ type, ...filled.value }, { written, path, find, hasName: true });
   if (!typed.ok) return typed;
-  const job = withStepDefaults(filledDefaults.value, typed.value);
+  // The program of a template reads the template's parameters, which may have the same names.
+  const runsTemplate = type !== undefined && (own["run"] ?? own["command"]) === undefined;
+  const job = withVariables(
+    withStepDefaults(filledDefaults.value, typed.value),
+    scope,
+    runsTemplate,
+  );
+  context.spent.size += Math.max(
+    STEP_SIZE_MIN,
+    sizeOf(job),
+    sizeOf([whole, found.value?.template.job]),
+  );
+  return ok(job);
+}
+
+function withVariables(job: Fields, scope: Scope, keepsOwn: boolean): Fields {
   const { env = {} } = job;
-  if (scope === null || !isMapping(env)) return ok(job);
+  if (scope === null || !isMapping(env)) return job;
   const variables = Object.fromEntries(
     [...scope.values].map(([name, value]) => [variableOf(name), value]),
   );
-  // The program of a template reads the template's parameters, which may have the same names.
-  const runsTemplate = type !== undefined && (own["run"] ?? own["command"]) === undefined;
-  return ok({ ...job, env: runsTemplate ? { ...variables, ...env } : { ...env, ...variables } });
+  return { ...job, env: keepsOwn ? { ...variables, ...env } : { ...env, ...variables } };
 }
 
 const fill = (fields: Fields, scope: Scope, whole = fields): Result<Fields, SpecError> =>

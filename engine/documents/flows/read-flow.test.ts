@@ -6,7 +6,7 @@ import { parametersOf } from "../../model/run-parameters.ts";
 import { parseSpecDocument } from "../jobs/spec-document.ts";
 import { readSchedule, renderSource } from "../schedules/read-schedule.ts";
 import { placedError, type TemplateTypeError, templatesBy } from "../templates/typed-jobs.ts";
-import { readFlow } from "./read-flow.ts";
+import { readFlow, readSampleFlow } from "./read-flow.ts";
 
 const TEMPLATES: Readonly<Record<string, object>> = {
   greet: {
@@ -202,6 +202,36 @@ test.each([
   ["defaults: {image: x}, run: x", "defaults: requires jobs"],
 ])("rejects a schedule with %s", async (fields, sentence) => {
   expect(await schedule(`{every: 1h, ${fields}}`).catch(String)).toContain(sentence);
+});
+
+test("a sample that every step rejects does not take one reading for each", async () => {
+  const step = { type: "shell", timeout: "${limit}" };
+  const jobs = Object.fromEntries(Array.from({ length: 100 }, (_, at) => [`s${at}`, step]));
+  let lookups = 0;
+  const counted: typeof find = (name) => {
+    lookups += 1;
+    return find(name);
+  };
+
+  const document = { parameters: [{ name: "limit" }], jobs };
+  const sample = await readSampleFlow(document, { written: () => null, find: counted });
+
+  expect(sample.ok && sample.value?.jobs.length).toBe(100);
+  expect(lookups).toBeLessThanOrEqual(400);
+});
+
+test("counts the steps before it expands them", async () => {
+  const many = Array.from({ length: 257 }, (_, at) => `s${at}: {type: unknown}`).join(", ");
+
+  expect(await steps(`jobs: {${many}}`).catch(String)).toContain("at most 256 entries, not 257");
+});
+
+test("a default that a step replaces does not count towards the size of the flow", async () => {
+  const many = Array.from({ length: 250 }, (_, at) => `s${at}: {run: x}`).join(", ");
+
+  const flow = steps(`defaults: {run: ${"v".repeat(20_000)}}\njobs: {${many}}`);
+
+  expect(Object.keys(await flow)).toHaveLength(250);
 });
 
 test("stops expanding a small document that would become a huge one", async () => {

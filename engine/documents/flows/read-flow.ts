@@ -5,7 +5,13 @@ import { sampleOf } from "../templates/render-template.ts";
 import { parseParameters } from "../templates/template.ts";
 import { placedError, type TemplateTypeError } from "../templates/typed-jobs.ts";
 import { isMapping, mapping, STEP_PARTS } from "./each-job.ts";
-import { type ExpandedFlow, expandFlow, type FlowReading, invalid } from "./expand-flow.ts";
+import {
+  EXPANDED_SIZE_MAX,
+  type ExpandedFlow,
+  expandFlow,
+  type FlowReading,
+  invalid,
+} from "./expand-flow.ts";
 import { type FlowDocument, NOT_A_FLOW, parseFlow } from "./flow-document.ts";
 import { withFlowTemplate } from "./flow-template.ts";
 
@@ -37,7 +43,8 @@ const ESSENTIAL = ["run", "command", "parameters", "result"];
 
 /**
  * Reads a flow with a sample value for each parameter that has none, to find the errors that no
- * value can fix. A field that rejects its sample is left out. Null if that is not possible.
+ * value can fix. A field that rejects its sample is left out. Null if that is not possible, or
+ * takes more work than the largest flow.
  */
 export async function readSampleFlow(
   document: unknown,
@@ -49,14 +56,29 @@ export async function readSampleFlow(
   const declared = parseParameters(whole.value["parameters"] ?? [], reading.written);
   const open = (declared.ok ? declared.value : []).filter((one) => one.default === null);
   const given = Object.fromEntries(open.map((one) => [one.name, sampleOf(one)]));
-  // Each turn removes a field that has a placeholder, so the loop ends.
-  for (let fields = whole.value; ; ) {
-    const flow = await readFlow(fields, { ...reading, given });
+  let fields = whole.value;
+  for (let size = 0; size < EXPANDED_SIZE_MAX; ) {
+    const spent = { size: 0 };
+    const flow = await readFlow(fields, { ...reading, given, spent });
     const path = flow.ok ? null : fieldWithSample(fields, flow.error, Object.keys(given));
     if (path === null) return flow;
-    if (ESSENTIAL.includes(path.at(-1) ?? "")) return ok(null);
-    fields = without(fields, path);
+    if (ESSENTIAL.includes(path.at(-1) ?? "")) break;
+    fields = samePaths(fields, path).reduce(without, fields);
+    size += Math.max(spent.size, JSON.stringify(fields).length);
   }
+  return ok(null);
+}
+
+/** Steps often repeat a value, and each one would take another reading of the whole flow. */
+function samePaths(fields: Fields, path: readonly string[]): readonly (readonly string[])[] {
+  const [part = "", step = "", field] = path;
+  if (field === undefined) return [path];
+  const steps = mapping(fields[part]);
+  const textIn = (name: string): string => JSON.stringify(mapping(steps[name])[field]);
+  const text = textIn(step);
+  return Object.keys(steps)
+    .filter((name) => textIn(name) === text)
+    .map((name) => [part, name, field]);
 }
 
 /** The path of the job field that the error is in, if a sample may have caused the error. */

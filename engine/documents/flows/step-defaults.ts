@@ -7,15 +7,23 @@ type Fields = Readonly<Record<string, unknown>>;
 const MERGED = ["env", "labels", "resources", "retries", "parameters"];
 
 export function withStepDefaults(defaults: Fields, step: Fields): Fields {
-  const { run: _, command: __, ...withoutProgram } = defaults;
-  const hasProgram = step["run"] !== undefined || step["command"] !== undefined;
   const merged = MERGED.flatMap((field) => {
     const [shared, own] = [defaults[field], step[field]];
     if (!isMapping(shared) && !isMapping(own)) return [];
     const [under, over] = [longForm(field, shared), longForm(field, own)];
     return isMapping(under) && isMapping(over) ? [[field, { ...under, ...over }]] : [];
   });
-  return { ...(hasProgram ? withoutProgram : defaults), ...step, ...Object.fromEntries(merged) };
+  return { ...inheritedDefaults(defaults, step), ...step, ...Object.fromEntries(merged) };
+}
+
+/** The defaults that the step does not replace. `run` and `command` replace each other. */
+export function inheritedDefaults(defaults: Fields, step: Fields): Fields {
+  const hasProgram = step["run"] !== undefined || step["command"] !== undefined;
+  const isReplaced = (field: string): boolean =>
+    field === "run" || field === "command"
+      ? hasProgram
+      : Object.hasOwn(step, field) && !MERGED.includes(field);
+  return Object.fromEntries(Object.entries(defaults).filter(([field]) => !isReplaced(field)));
 }
 
 /** `retries: 2` is short for `retries: {count: 2}`. */

@@ -19,6 +19,8 @@ test.each([
   "/bin/bash|-euo|pipefail|-c|--|echo {.}",
   "timeout|5|env|A=1|bash|-lc|echo {/}",
   "flock|lock|-c|echo {}",
+  "flock|--timeout|5|lock|-c|echo {}",
+  "node|-r|./setup.js|-e|f('{}')",
   "su|bob|--command=echo {}",
   "python3|-u|-c|print('{}')",
   "perl|-ne|print {}",

@@ -179,6 +179,4 @@ const UNPASSABLE = "contains a NUL byte or invalid Unicode, which cannot be pass
 /** An argument or a variable's value ends at its first NUL. */
 const isPassable = (text: string): boolean => !text.includes("\0") && text.isWellFormed();
 
-const encoder = new TextEncoder();
-
-const byteLength = (text: string): number => encoder.encode(text).length;
+const byteLength = (text: string): number => Buffer.byteLength(text);

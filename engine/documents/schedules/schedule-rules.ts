@@ -2,13 +2,12 @@ import { cronError } from "../../calendar/cron-error.ts";
 import { nextInstants } from "../../calendar/instants.ts";
 import { timezoneError } from "../../calendar/time-zones.ts";
 import type { UnixMillis } from "../../model/ids.ts";
-import { CATCH_UP_ALL, type ScheduleDefinition } from "../../model/schedule.ts";
+import { CATCH_UP_ALL, SCHEDULE_JOBS_MAX, type ScheduleDefinition } from "../../model/schedule.ts";
 import { type SpecError, specError } from "../jobs/spec-error.ts";
 
 const NAME = /^[A-Za-z0-9][A-Za-z0-9_.-]{0,62}$/;
 const SECOND = 1_000;
 const YEAR = 366 * 86_400 * SECOND;
-const JOBS_MAX = 100;
 /** The number of run times sampled to find the shortest interval. */
 const INSTANTS_SEEN = 10;
 
@@ -33,7 +32,9 @@ const RULES: readonly Rule[] = [checkNames, checkZone, checkWhen, checkCatchUp, 
 
 function checkNames({ name, jobs }: Ruled): SpecError | null {
   if (jobs.length === 0) return specError("jobs", "must not be empty", "run: echo hello");
-  if (jobs.length > JOBS_MAX) return specError("jobs", `must have at most ${JOBS_MAX} entries`);
+  if (jobs.length > SCHEDULE_JOBS_MAX) {
+    return specError("jobs", `must have at most ${SCHEDULE_JOBS_MAX} entries`);
+  }
   if (isScheduleName(name)) return null;
   const message = `"${name}" is not a valid schedule name`;
   return specError("", message, "use 1 to 63 letters, digits, _ . or -");

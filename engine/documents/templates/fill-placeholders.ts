@@ -13,6 +13,8 @@ export type Filling = {
   readonly numbers: ReadonlySet<string>;
   /** Parameters whose type allows arbitrary text. */
   readonly freeTexts: ReadonlySet<string>;
+  /** The scripts that were rewritten for these parameters, by their original text. */
+  readonly scripts: Map<string, string>;
   /** The whole job, if the fields to fill are only a part of it. */
   readonly whole?: Readonly<Record<string, unknown>>;
 };
@@ -39,7 +41,9 @@ export function fillPlaceholders(
   const code = codeAt(filling.whole ?? job);
   const inserted = { length: 0 };
   const fill = (value: unknown, path: readonly string[]): unknown => {
-    if (typeof value === "string") return fillText(value, { path, code, inserted, ...filling });
+    if (typeof value === "string" && value.includes("${")) {
+      return fillText(value, { path, code, inserted, ...filling });
+    }
     if (typeof value !== "object" || value === null) return value;
     if (Array.isArray(value)) return value.map((one, at) => fill(one, [...path, `${at}`]));
     return Object.fromEntries(
@@ -75,14 +79,7 @@ function fillText(text: string, here: Here): unknown {
   const { path, values, numbers, freeTexts } = here;
   const field = path.join(".");
   const code = here.code.get(field);
-  if (field === "run" || code?.isScript === true) {
-    const script = withVariables(text, {
-      isParameter: (name) => values.has(name),
-      isFreeText: (name) => freeTexts.has(name),
-    });
-    if (script.ok) return script.value;
-    throw rejected(field, script.error);
-  }
+  if (field === "run" || code?.isScript === true) return fillScript(text, field, here);
   if (code !== undefined) {
     const parameter = namesIn(text).find((name) => freeTexts.has(name));
     if (parameter !== undefined)
@@ -97,6 +94,18 @@ function fillText(text: string, here: Here): unknown {
   const value = only === undefined ? undefined : values.get(only);
   if (value !== undefined && numbers.has(field)) return plainValue(value);
   return text.replace(PLACE, (place, name: string) => counted(valueAt(place, name, here), here));
+}
+
+function fillScript(text: string, field: string, { values, freeTexts, scripts }: Here): string {
+  const known = scripts.get(text);
+  if (known !== undefined) return known;
+  const script = withVariables(text, {
+    isParameter: (name) => values.has(name),
+    isFreeText: (name) => freeTexts.has(name),
+  });
+  if (!script.ok) throw rejected(field, script.error);
+  scripts.set(text, script.value);
+  return script.value;
 }
 
 const namesIn = (text: string): readonly string[] =>

@@ -60,7 +60,7 @@ function isFine({ type, choices }: Parameter, value: string): boolean {
     case "integer":
       return /^-?\d+$/.test(value) && Number.isSafeInteger(Number(value));
     case "number":
-      return /^-?(?:\d+\.?\d*|\.\d+)(?:[eE][-+]?\d+)?$/.test(value);
+      return /^-?(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][-+]?\d+)?$/.test(value);
     case "boolean":
       return value === "true" || value === "false";
     case "choice":

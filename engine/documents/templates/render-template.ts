@@ -4,7 +4,7 @@ import type { JobSpec } from "../../model/job-spec.ts";
 import { parseJobSpec, pathsOfNumbers } from "../jobs/parse-job-spec.ts";
 import { type SpecError, specError } from "../jobs/spec-error.ts";
 import { validateSpec } from "../jobs/spec-rules.ts";
-import { BadPlaceholder, fillPlaceholders } from "./fill-placeholders.ts";
+import { BadPlaceholder, type Filling, fillPlaceholders } from "./fill-placeholders.ts";
 import { type Values, valuesOf } from "./parameter-values.ts";
 import { variableOf } from "./placeholder.ts";
 import { isFlowTemplate, type Parameter, type Template } from "./template.ts";
@@ -64,6 +64,9 @@ function jobWith({ job, parameters }: Template, values: Values): Result<JobSpec,
 
 type Fields = Template["job"];
 
+/** Many steps may have the same script, and its rewriting depends only on the declarations. */
+const scannedScripts = new WeakMap<readonly Parameter[], Filling["scripts"]>();
+
 /** Fills the placeholders in some fields of the job `whole`. */
 export function fillJob(
   fields: Fields,
@@ -73,13 +76,17 @@ export function fillJob(
     readonly whole: Fields;
   },
 ): Result<Fields, SpecError> {
+  if (!JSON.stringify(fields).includes("${")) return ok(fields);
   const { parameters, values, whole } = scope;
   const freeTexts = new Set(parameters.filter(isFreeText).map(({ name }) => name));
-  const filling = { values, freeTexts, whole };
+  const scripts = scannedScripts.get(parameters) ?? new Map();
+  scannedScripts.set(parameters, scripts);
+  const filling = { values, freeTexts, whole, scripts };
   try {
     // Every value starts as a string, and becomes a number where the schema requires one.
-    const numbers = pathsOfNumbers(fillPlaceholders(fields, { ...filling, numbers: new Set() }));
-    return ok(fillPlaceholders(fields, { ...filling, numbers }));
+    const texts = fillPlaceholders(fields, { ...filling, numbers: new Set() });
+    const numbers = pathsOfNumbers(texts);
+    return ok(numbers.size === 0 ? texts : fillPlaceholders(fields, { ...filling, numbers }));
   } catch (error) {
     if (error instanceof BadPlaceholder) return err(error.fault);
     throw error;

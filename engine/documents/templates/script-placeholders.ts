@@ -1,23 +1,21 @@
 import { err, ok, type Result } from "../../lib/result.ts";
 import { codeArguments, programOf } from "../../model/job-fields/code-readers.ts";
 import { PLACE, variableOf } from "./placeholder.ts";
-import { type Hazard, parametersIn, type ShellCommand, ShellScanner } from "./shell-scanner.ts";
-
-export type Placeholders = {
-  readonly isParameter: (name: string) => boolean;
-  /** Its type allows arbitrary text, which a program could mistake for code. */
-  readonly isFreeText: (name: string) => boolean;
-};
+import {
+  type Hazard,
+  type Placeholders,
+  parameterIn,
+  type ShellCommand,
+  ShellScanner,
+} from "./shell-scanner.ts";
 
 /**
  * Rewrites each placeholder of a shell script to the quoted variable that holds its value, so that
  * the shell treats the value as one word. Other `${…}` belong to the script. Fails where the value
  * would be evaluated in spite of the quotes.
  */
-export function withVariables(
-  script: string,
-  { isParameter, isFreeText }: Placeholders,
-): Result<string, Hazard> {
+export function withVariables(script: string, placeholders: Placeholders): Result<string, Hazard> {
+  const { isParameter, isFreeText } = placeholders;
   const [, first] = script.matchAll(PLACE).find(([, name = ""]) => isParameter(name)) ?? [];
   if (first === undefined) return ok(script);
   if (/<<|\$\(\(/.test(script)) {
@@ -26,7 +24,7 @@ export function withVariables(
       where: "in a script with << or $((, where it cannot be quoted",
     });
   }
-  const { output, hazards, commands } = new ShellScanner(script, isParameter);
+  const { output, hazards, commands } = new ShellScanner(script, placeholders);
   const hazard = [...hazards, ...commands.flatMap(hazardsOf), ...generatedScripts(commands)].find(
     ({ parameter }) => isFreeText(parameter),
   );
@@ -44,13 +42,15 @@ export const evaluatedBy = (program: string): string =>
   `where ${programOf(program)} would evaluate its value as code`;
 
 function hazardsOf(command: ShellCommand): readonly Hazard[] {
+  if ((command.input ?? parameterIn(command.words)) === null) return [];
   const { words, input } = withXargsInput(command);
   const texts = words.map(({ text }) => text);
   return codeArguments(texts).flatMap(({ index, reader }) => {
     // `echo ${x} | grep sh` names a shell without running it.
     const readsInput = reader === 0 || /^(?:sudo|env|exec|busybox|timeout)$/.test(texts[0] ?? "");
-    const parameters = words[index]?.parameters ?? (readsInput ? input : []);
-    return parameters.map((parameter) => ({ parameter, where: evaluatedBy(texts[reader] ?? "") }));
+    const word = words[index];
+    const parameter = word === undefined && readsInput ? input : (word?.parameter ?? null);
+    return parameter === null ? [] : { parameter, where: evaluatedBy(texts[reader] ?? "") };
   });
 }
 
@@ -60,30 +60,31 @@ function withXargsInput({ words, input }: ShellCommand): Omit<ShellCommand, "out
   const line = words.map(({ text }) => text).join(" ");
   const [option, marker = "{}"] = / -\w*I ?(\S+)| -i\b| --replace\b/.exec(line) ?? [];
   if (option === undefined) {
-    return { words: [...words, { text: "input", parameters: [...input] }], input: [] };
+    return { words: [...words, { text: "input", parameter: input }], input: null };
   }
-  const filled = words.map(({ text, parameters }) => ({
+  const filled = words.map(({ text, parameter }) => ({
     text,
-    parameters: text.includes(marker) ? [...parameters, ...input] : parameters,
+    parameter: parameter ?? (text.includes(marker) ? input : null),
   }));
-  return { words: filled, input: [] };
+  return { words: filled, input: null };
 }
 
 const RUNS_FILE = /^(?:(?:ba|da|a|z|k)?sh|source|\.|python[\d.]*|perl|ruby|node)$/;
 
 /** `echo ${x} >job.sh; sh job.sh`: a value is written to a file that is run afterwards. */
 function generatedScripts(commands: readonly ShellCommand[]): readonly Hazard[] {
-  const written = new Map<string, readonly string[]>();
+  const written = new Map<string, string>();
   return commands.flatMap(({ words, input, outputs }) => {
     const [program = "", ...args] = words.map(({ text }) => text);
     const file = RUNS_FILE.test(programOf(program))
       ? args.find((word) => !word.startsWith("-"))
       : program;
-    const evaluated = written.get(file?.replace(/^\.\//, "") ?? "") ?? [];
-    const parameters = [...input, ...parametersIn(words)];
-    for (const output of parameters.length > 0 ? outputs : []) {
-      written.set(output.replace(/^\.\//, ""), parameters);
+    const evaluated = written.get(file?.replace(/^\.\//, "") ?? "");
+    const parameter = input ?? parameterIn(words);
+    if (parameter !== null) {
+      for (const output of outputs) written.set(output.replace(/^\.\//, ""), parameter);
     }
-    return evaluated.map((parameter) => ({ parameter, where: `in ${file}, which is run as code` }));
+    if (evaluated === undefined) return [];
+    return { parameter: evaluated, where: `in ${file}, which is run as code` };
   });
 }

@@ -1,23 +1,37 @@
 import { PLACE, variableOf } from "./placeholder.ts";
 
+export type Placeholders = {
+  readonly isParameter: (name: string) => boolean;
+  /** Its type allows arbitrary text, which a program could mistake for code. */
+  readonly isFreeText: (name: string) => boolean;
+};
+
+/**
+ * A free-text parameter whose value can reach some part of a script, or null. One is enough to
+ * reject the script, and following all of them would multiply the work by their number.
+ */
+export type Reaching = string | null;
+
 export type Word = {
   /** Without quotes; expansions stay as written. */
   text: string;
-  /** Parameters whose values can end up in it: directly, by a substitution or by a variable. */
-  readonly parameters: string[];
+  /** What can end up in it: directly, by a substitution or by a variable. */
+  parameter: Reaching;
 };
 
 export type ShellCommand = {
   /** Without leading keywords, assignments and redirections. */
   readonly words: readonly Word[];
-  /** Parameters whose values can reach its standard input. */
-  readonly input: readonly string[];
+  /** What can reach its standard input. */
+  readonly input: Reaching;
   /** Files that it is redirected to. */
   readonly outputs: readonly string[];
 };
 
 /** A placeholder in a construct where quoting does not keep its value as data. */
 export type Hazard = { readonly parameter: string; readonly where: string };
+
+type Summary = { readonly first: string | null; readonly parameter: Reaching };
 
 const DEPTH_MAX = 64;
 
@@ -41,39 +55,39 @@ export class ShellScanner {
   /** The script with variables in place of the placeholders. */
   output = "";
   readonly #script: string;
-  readonly #isParameter: (name: string) => boolean;
+  readonly #placeholders: Placeholders;
   /** Shell variables that were assigned the value of a parameter. */
-  readonly #variables = new Map<string, readonly string[]>();
-  readonly #seen = new Set<string>();
+  readonly #variables = new Map<string, Reaching>();
+  #seen: Reaching = null;
   #at = 0;
   #depth = 0;
   #isInBackticks = false;
 
-  constructor(script: string, isParameter: (name: string) => boolean) {
+  constructor(script: string, placeholders: Placeholders) {
     this.#script = script;
-    this.#isParameter = isParameter;
+    this.#placeholders = placeholders;
     this.#list(null);
   }
 
-  /** Reads commands up to and including `end`, and returns the parameters in them. */
-  #list(end: ")" | "`" | null): readonly string[] {
+  /** Reads commands up to and including `end`, and returns a parameter in them. */
+  #list(end: ")" | "`" | null): Reaching {
     if (++this.#depth > DEPTH_MAX) {
       this.#hazard(this.#rest(), "in substitutions that are nested too deeply");
     }
-    const all = new Set<string>();
-    let piped: readonly string[] = [];
+    let found: Reaching = null;
+    let piped: Reaching = null;
     let openCases = 0;
     while (this.#at < this.#script.length) {
-      const { first, parameters } = this.#command(piped);
-      for (const name of parameters) all.add(name);
+      const { first, parameter } = this.#command(piped);
+      found ??= parameter;
       openCases += Number(first === "case") - Number(first === "esac");
       // In a case statement a parenthesis ends a pattern.
       if (this.#next === end && (end === "`" || openCases <= 0)) break;
-      piped = this.#continuesPipeline(first === null) ? parameters : [];
+      piped = this.#continuesPipeline(first === null) ? parameter : null;
     }
     this.#take(/./sy);
     this.#depth -= 1;
-    return [...all];
+    return found;
   }
 
   /** Takes the separator after a command. A pipeline may continue on the next line. */
@@ -82,15 +96,15 @@ export class ShellScanner {
     return /^\|&?$/.test(separator) || (separator === "\n" && isEmpty);
   }
 
-  #command(piped: readonly string[]) {
+  #command(piped: Reaching): Summary {
     const words: Word[] = [];
-    const input = [...piped];
+    let input = piped;
     const outputs: string[] = [];
     for (;;) {
       this.#skipBlanks(words);
       this.#checkArithmetic();
       if (this.#match(REDIRECTION) !== null) this.#redirection(outputs);
-      else if (this.#take(/[<>]?\(/y) !== null) input.push(...this.#list(")"));
+      else if (this.#take(/[<>]?\(/y) !== null) input = this.#list(")") ?? input;
       else if (this.#isAtWordEnd) break;
       else this.#addWord(words, this.#word());
     }
@@ -103,12 +117,12 @@ export class ShellScanner {
     if (operator.includes(">")) outputs.push(text);
   }
 
-  #record(words: readonly Word[], input: string[], outputs: readonly string[]) {
+  #record(words: readonly Word[], piped: Reaching, outputs: readonly string[]): Summary {
     const first = words[0]?.text ?? null;
-    if (BLOCK_END.test(first ?? "")) input.push(...this.#seen);
-    if (first === "for") this.#variables.set(words[1]?.text ?? "", parametersIn(words));
-    this.commands.push({ words, input, outputs });
-    return { first, parameters: [...new Set([...input, ...parametersIn(words)])] };
+    const input = piped ?? (BLOCK_END.test(first ?? "") ? this.#seen : null);
+    if (first === "for") this.#variables.set(words[1]?.text ?? "", parameterIn(words));
+    if (words.length + outputs.length > 0) this.commands.push({ words, input, outputs });
+    return { first, parameter: input ?? parameterIn(words) };
   }
 
   /** Inside `[[ … ]]` operators do not end the command. */
@@ -124,8 +138,8 @@ export class ShellScanner {
 
   #addWord(words: Word[], word: Word): void {
     const [, assigned] = ASSIGNMENT.exec(word.text) ?? [];
-    if (assigned !== undefined && word.parameters.length > 0) {
-      this.#variables.set(assigned, [...new Set(word.parameters)]);
+    if (assigned !== undefined && word.parameter !== null) {
+      this.#variables.set(assigned, word.parameter);
     }
     // What came before is the head of a function: `f() {` or `function f {`.
     if (word.text === "{" && (words.length === 1 || words[0]?.text === "function"))
@@ -134,7 +148,7 @@ export class ShellScanner {
   }
 
   #word(): Word {
-    const word: Word = { text: "", parameters: [] };
+    const word: Word = { text: "", parameter: null };
     while (!this.#isAtWordEnd) {
       if (this.#next === "'") this.#singleQuoted(word);
       else if (this.#take(/"/y) !== null) this.#doubleQuoted(word);
@@ -149,7 +163,7 @@ export class ShellScanner {
     this.#at += quoted.length;
     word.text += quoted.replaceAll("'", "");
     this.output += quoted.replace(PLACE, (place, name: string) => {
-      if (!this.#isParameter(name)) return place;
+      if (!this.#placeholders.isParameter(name)) return place;
       this.#note(word, name);
       return `'"${expansionOf(name)}"'`;
     });
@@ -159,26 +173,28 @@ export class ShellScanner {
     while (this.#at < this.#script.length && this.#take(/"/y) === null) this.#chunk(word, true);
   }
 
-  /** One placeholder, expansion or character, inside or outside of double quotes. */
+  /** One placeholder, expansion or run of plain text, inside or outside of double quotes. */
   #chunk(word: Word, isQuoted: boolean): void {
     if (this.#placeholder(word, isQuoted)) return;
     if (this.#next === "$") this.#checkArithmetic();
-    if (this.#take(/\$\(/y) !== null) word.parameters.push(...this.#list(")"));
+    if (this.#take(/\$\(/y) !== null) word.parameter = this.#list(")") ?? word.parameter;
     else if (this.#next === "`" && !this.#isInBackticks) this.#backticks(word);
     else if (!isQuoted && this.#match(/\$'/y) !== null) {
       this.#hazard(this.#take(/\$'(?:\\.|[^'\\])*'?/sy) ?? "", "inside $'…'");
-    } else {
-      const chunk = this.#take(/\\.|\$\$|\$\{?[A-Za-z_]\w*|./sy) ?? "";
-      const [, variable = ""] = /^\$\{?(\w+)/.exec(chunk) ?? [];
-      word.parameters.push(...(this.#variables.get(variable) ?? []));
-      word.text += chunk.replace(/^\\/, "");
-    }
+    } else this.#textOrVariable(word);
+  }
+
+  #textOrVariable(word: Word): void {
+    const chunk = this.#take(/\\.|\$\$|\$\{?[A-Za-z_]\w*|[\w./=-]+|./sy) ?? "";
+    const [, variable = ""] = /^\$\{?(\w+)/.exec(chunk) ?? [];
+    word.parameter ??= this.#variables.get(variable) ?? null;
+    word.text += chunk.replace(/^\\/, "");
   }
 
   #placeholder(word: Word, isQuoted: boolean): boolean {
     const found = this.#match(/\$?\$\{[A-Za-z]\w*\}/y);
     const name = found?.replace(/[${}]/g, "") ?? "";
-    if (found === null || !this.#isParameter(name)) return false;
+    if (found === null || !this.#placeholders.isParameter(name)) return false;
     // Unescaped, the first of `$${price}` would join the second and give the process id.
     if (found.startsWith("$$")) this.output += "\\$";
     this.output += isQuoted ? expansionOf(name) : `"${expansionOf(name)}"`;
@@ -194,7 +210,7 @@ export class ShellScanner {
     if (/\\[\\"`$]/.test(body)) this.#hazard(body, "between backticks that contain escapes");
     this.#take(/`/y);
     this.#isInBackticks = true;
-    word.parameters.push(...this.#list("`"));
+    word.parameter = this.#list("`") ?? word.parameter;
     this.#isInBackticks = false;
   }
 
@@ -203,14 +219,16 @@ export class ShellScanner {
   }
 
   #hazard(text: string, where: string): void {
+    if (!text.includes("${")) return;
     for (const [, parameter = ""] of text.matchAll(PLACE)) {
-      if (this.#isParameter(parameter)) this.hazards.push({ parameter, where });
+      if (this.#placeholders.isParameter(parameter)) this.hazards.push({ parameter, where });
     }
   }
 
   #note(word: Word, name: string): void {
-    word.parameters.push(name);
-    this.#seen.add(name);
+    if (!this.#placeholders.isFreeText(name)) return;
+    word.parameter ??= name;
+    this.#seen ??= name;
   }
 
   get #next(): string {
@@ -238,6 +256,5 @@ export class ShellScanner {
 
 const expansionOf = (name: string): string => `\${${variableOf(name)}}`;
 
-export const parametersIn = (words: readonly Word[]): readonly string[] => [
-  ...new Set(words.flatMap(({ parameters }) => parameters)),
-];
+export const parameterIn = (words: readonly Word[]): Reaching =>
+  words.find(({ parameter }) => parameter !== null)?.parameter ?? null;

@@ -50,8 +50,7 @@ function readersIn(words: readonly string[]): readonly Occurrence[] {
   const isWrapped = WRAPPERS.test(programOf(words[0] ?? ""));
   const readers: Occurrence[] = [];
   for (const [at, word] of withoutData(words).entries()) {
-    const named = programOf(word);
-    const reader = READERS.find(({ name }) => name.test(named));
+    const reader = findReader(programOf(word));
     if (reader === undefined) continue;
     const isProgram = isWrapped || /^(?:--|-exec(?:dir)?)$/.test(words[at - 1] ?? "");
     const counts = { anywhere: true, program: isProgram, builtin: false }[reader.position];
@@ -60,6 +59,9 @@ function readersIn(words: readonly string[]): readonly Occurrence[] {
   }
   return readers;
 }
+
+const findReader = (program: string): Reader | undefined =>
+  ANY_READER.test(program) ? READERS.find(({ name }) => name.test(program)) : undefined;
 
 /** Drops the arguments of a program that runs none of them, as in `timeout 5 grep awk FILE`. */
 function withoutData(words: readonly string[]): readonly string[] {
@@ -111,12 +113,14 @@ const oneValue = (options: RegExp) => (option: string) => (options.test(option) 
 /** `option` matches the option alone; its value is attached (`-cCODE`, `--eval=CODE`) or follows. */
 const optionValues =
   (option: RegExp): Finder =>
-  (args) =>
-    args.flatMap((word, index) => {
-      const found = option.exec(word);
-      if (found === null) return [];
-      return code(found[0] === word ? index + 1 : index);
-    });
+  (args) => {
+    const values: Found[] = [];
+    for (const [index, word] of args.entries()) {
+      const found = word.startsWith("-") ? option.exec(word) : null;
+      if (found !== null) values.push(code(found[0] === word ? index + 1 : index));
+    }
+    return values;
+  };
 
 const shell: Finder = (args) => {
   const [first = args.length] = operandsOf(args, oneValue(/^[-+][a-z]*[oO]$|^--\w*-?file$/));
@@ -130,7 +134,12 @@ const commandOption = optionValues(/^-[a-z]*?c|^--(?:session-)?command\b/);
 
 /** A second operand starts a command, whose options are its own: `flock FILE wc -c`. */
 const commandAfterFile: Finder = (args) =>
-  commandOption(args.slice(0, operandsOf(args, oneValue(/^-[wEc]$/))[1]));
+  commandOption(
+    args.slice(
+      0,
+      operandsOf(args, oneValue(/^-[wEcBIOTm]$|^--(?:timeout|wait|conflict-exit-code)$/))[1],
+    ),
+  );
 
 const splitString: Finder = (args) => {
   const [first = args.length] = operandsOf(args, oneValue(/^-[uC]$/));
@@ -140,7 +149,9 @@ const splitString: Finder = (args) => {
 
 const switchUser: Finder = (args) => {
   if (args.includes("-u")) return [];
-  const isLogin = args.some((word) => /^-$|^-(?=[a-z]*$).*l|^--login$/.test(word));
+  const isLogin = args.some(
+    (word) => word.startsWith("-") && /^-$|^-(?=[a-z]*$).*l|^--login$/.test(word),
+  );
   const found = commandOption(args).map(({ index }) => ({
     index,
     isScript: !isLogin && args[index]?.startsWith("-") !== true,
@@ -157,6 +168,7 @@ const interpreter =
     const file = args.findIndex((word, at) => {
       const before = args[at - 1] ?? "";
       if (word.startsWith("-") || option.exec(before)?.[0] === before) return false;
+      if (/^(?:-r|--require|--import|--preload)$/.test(before)) return false;
       return !before.startsWith("-") || before === "-m" || SCRIPT_FILE.test(word);
     });
     const found = optionValues(option)(file < 0 ? args : args.slice(0, file));
@@ -273,3 +285,6 @@ const READERS: readonly Reader[] = [
   builtin(/^printf$/, (args) => (args[0] === "-v" ? [code(1)] : [])),
   builtin(/^\[\[$/, conditional),
 ];
+
+/** Most words name no reader, and one test finds that out. */
+const ANY_READER = new RegExp(READERS.map(({ name }) => name.source).join("|"));
