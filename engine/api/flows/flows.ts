@@ -61,8 +61,13 @@ export async function submitFlow(
   if (rejection !== null) return err(rejection);
   const jobs: NamedSpec[] = [];
   const known = new Map(flowById(view, flowId)?.jobs.map((step) => [step.name, step.jobId]));
+  let bytes = 0;
   for (const named of request.jobs) {
-    const spec = admitted(named.spec, context, defaultsFor(view, known.get(named.name)));
+    const encoded = named.spec ? SpecMessage.encode(named.spec).finish() : new Uint8Array();
+    bytes += encoded.length;
+    // The exact size is known only later, and validating megabytes first would block the node.
+    if (bytes > 2 * ENTRY_SPEC_BYTES_MAX) return err(tooLarge(`at least ${bytes}`));
+    const spec = admitted(encoded, context, defaultsFor(view, known.get(named.name)));
     if (!spec.ok) return err({ ...spec.error, message: `${named.name}: ${spec.error.message}` });
     jobs.push({ name: named.name, spec: spec.value });
   }
@@ -97,12 +102,18 @@ const flowConflict = (flowId: string): NlError =>
     "use a different id",
   );
 
+const tooLarge = (bytes: string): NlError =>
+  nlError(
+    "too_large",
+    `the flow is too large: ${bytes} bytes (limit: ${ENTRY_SPEC_BYTES_MAX})`,
+    "split it, and have a job submit the next part",
+  );
+
 function admitted(
-  spec: SubmitFlowRequest["jobs"][number]["spec"],
+  bytes: Uint8Array,
   { replica, notifications }: ApiContext,
   defaults: DefaultValues,
 ): Result<NamedSpec["spec"], NlError> {
-  const bytes = spec === undefined ? new Uint8Array() : SpecMessage.encode(spec).finish();
   const known = admitSpec(bytes, replica.view.featureLevel, defaults);
   if (!known.ok) return known;
   const rejection = rejectNotified(known.value.notified, notifications);
@@ -114,10 +125,7 @@ function admitted(
 async function propose(context: ApiContext, submitter: Submitter, flow: SubmittedFlow): Submitting {
   const { caller } = submitter;
   const bytes = flow.jobs.reduce((sum, { spec }) => sum + spec.length, 0);
-  if (bytes > ENTRY_SPEC_BYTES_MAX) {
-    const words = `the flow is too large: ${bytes} bytes (limit: ${ENTRY_SPEC_BYTES_MAX})`;
-    return err(nlError("too_large", words, "split it, and have a job submit the next part"));
-  }
+  if (bytes > ENTRY_SPEC_BYTES_MAX) return err(tooLarge(`${bytes}`));
   const rejectIds = () =>
     rejectFlowIds(context.replica.view, authorOf(caller.principal), idsOf(flow));
   const taken = rejectIds();

@@ -156,6 +156,17 @@ describe("REST", () => {
     expect(second).toMatchObject({ id: first.id, existed: true });
   });
 
+  test("accepts short lines whose templates exceed a batch together", async () => {
+    await callApi("/v1/templates/large", post({ command: ["true", "a".repeat(60_000)] }));
+    const body = `${JSON.stringify({ type: "large", require: ["no-node"] })}\n`.repeat(80);
+    const headers = { "content-type": "application/jsonl" };
+
+    const response = await callApi("/v1/jobs", { method: "POST", headers, body });
+
+    const lines = (await response.text()).trim().split("\n");
+    expect(lines.filter((line) => line.includes('"existed":false'))).toHaveLength(80);
+  });
+
   test("accepts typed jobs wherever a file may contain them", async () => {
     const typed = { type: "test_sleep", parameters: { seconds: 100 } };
     const lines = { ...post(typed), headers: { "content-type": "application/jsonl" } };

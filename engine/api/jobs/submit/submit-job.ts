@@ -59,7 +59,7 @@ export async function submitJobs(
 ): Promise<Result<SubmitJobsResponse, NlError>> {
   if (!context.replica.hasRoom()) return err(overloaded());
   const outcomes: SubmitOutcome[] = new Array(jobs.length);
-  const entries = cutIntoEntries(context, jobs, outcomes);
+  const entries = await cutIntoEntries(context, jobs, outcomes);
   await Promise.all(
     entries.map(async (entry) => {
       const applied = await submitEntry(context, caller, entry);
@@ -85,19 +85,26 @@ export async function submitNewer(
 type Slot = { readonly position: number; readonly job: SubmittedJob };
 
 /** Groups the admissible jobs; the others get their outcome at once. */
-function cutIntoEntries(
+async function cutIntoEntries(
   context: ApiContext,
   jobs: readonly Submission[],
   outcomes: SubmitOutcome[],
-): readonly (readonly Slot[])[] {
+): Promise<readonly (readonly Slot[])[]> {
   const entries: Slot[][] = [];
   let entry: Slot[] = [];
   let room = 0;
-  jobs.forEach((request, position) => {
+  let checkedBytes = 0;
+  for (const [position, request] of jobs.entries()) {
+    // Validating megabytes of specs in one turn would delay heartbeats.
+    if (checkedBytes > ENTRY_SPEC_BYTES_MAX) {
+      await new Promise<void>((resolve) => context.platform.timers.soon(resolve));
+      checkedBytes = 0;
+    }
+    checkedBytes += request.spec.length;
     const admitted = admitJob(context, request);
     if (!admitted.ok) {
       outcomes[position] = refusedOutcome(request.jobId, admitted.error);
-      return;
+      continue;
     }
     const bytes = bytesOf(admitted.value);
     if (bytes > room || entry.length >= ENTRY_JOBS_MAX) {
@@ -107,7 +114,7 @@ function cutIntoEntries(
     }
     entry.push({ position, job: admitted.value });
     room -= bytes;
-  });
+  }
   return entries;
 }
 

@@ -1,6 +1,8 @@
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { isBetweenSpecs, specLineError, withoutComma } from "../../../documents/jobs/spec-line.ts";
 import { err, type Result } from "../../../lib/result.ts";
 import { fromFailure, type NlError, nlError } from "../../../model/error-code.ts";
+import { TYPE_LABEL } from "../../../model/template-labels.ts";
 import { versioned } from "../../../records/versioned.ts";
 import { problemOf } from "../../http/problem.ts";
 import type { Call } from "../../http/route.ts";
@@ -11,6 +13,8 @@ import { readSubmission, type Submission, submitAll } from "./read-submission.ts
 const BATCH = 256;
 const BATCH_BYTES_MAX = 1024 * 1024;
 const LINE_LENGTH_MAX = 128 * 1024;
+/** Lines that have already arrived are read without any wait, so other calls need a turn. */
+const TURN_MILLIS = 50;
 const LINES = /^application\/(jsonl|x-ndjson|json-seq|x-jsonlines)\b/i;
 
 export const isLines = (request: Request): boolean =>
@@ -60,16 +64,28 @@ async function* batches(call: Call): AsyncGenerator<readonly Line[]> {
   const find = templatesFor(call);
   let batch: Line[] = [];
   let bytes = 0;
+  let turnEndsAt = performance.now() + TURN_MILLIS;
   for await (const { number, text } of linesOf(call.request)) {
     if (text !== null && isBetweenSpecs(text)) continue;
-    batch.push({ number, submission: await readLine(call, text, { part: `/${number}`, find }) });
-    bytes += text?.length ?? 0;
+    if (performance.now() > turnEndsAt) {
+      await nextTurn();
+      turnEndsAt = performance.now() + TURN_MILLIS;
+    }
+    const submission = await readLine(call, text, { part: `/${number}`, find });
+    batch.push({ number, submission });
+    bytes += bytesOf(text ?? "", submission);
     if (batch.length < BATCH && bytes < BATCH_BYTES_MAX) continue;
     yield batch;
     batch = [];
     bytes = 0;
   }
   if (batch.length > 0) yield batch;
+}
+
+/** With a template, a short line becomes a large spec. */
+function bytesOf(text: string, submission: Line["submission"]): number {
+  const isTyped = submission.ok && TYPE_LABEL in submission.value.spec.labels;
+  return (isTyped ? JSON.stringify(submission.value.spec) : text).length;
 }
 
 function readLine(
