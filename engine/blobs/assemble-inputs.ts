@@ -6,6 +6,7 @@ import type {
   Manifest,
   StagedInputs,
 } from "../model/blobs/manifest.ts";
+import { programSizeError, stringSizes } from "../model/job-fields/program-size.ts";
 import { type JobSpec, RESULT_VARIABLE_BYTES_MAX } from "../model/job-spec.ts";
 import { resultVariable } from "../model/variable-name.ts";
 import type { Assembled, BlobBytes } from "../platform/blob-store.ts";
@@ -19,6 +20,9 @@ const LIST_BYTES_MAX = 64 * 1024 * 1024;
 /** Each result in the list is parsed at once, which blocks the node. */
 const LISTED_RESULT_BYTES_MAX = 1024 * 1024;
 
+/** Of the kernel's limit, for the variables and arguments that the sandbox adds. */
+const RESERVED_BYTES = 100 * 1024;
+
 /** A retry would fail in the same way. */
 export class PermanentError extends Error {}
 
@@ -27,6 +31,9 @@ type Assembly = {
   readonly open: (files: BlobLocation) => PackReader;
   readonly spec: JobSpec;
 };
+
+/** Null for a result that is too large for a variable: such lists could fill the memory together. */
+type Values = Map<Input, string | null>;
 
 type Found = Buffer | "missing" | "too-large";
 
@@ -37,12 +44,12 @@ export async function assembleInputs(assembly: Assembly, manifest: Manifest): Pr
     .flatMap((input) => input.parts)
     .flatMap(({ directory, files }) => (files === null ? [] : { directory, files: files.id }));
   const created: StoredBlob[] = [];
-  const values = new Map<Input, string>();
+  const values: Values = new Map();
   for (const input of manifest.inputs) {
     const { directory } = input;
     const value = await jsonOf(assembly, input).catch(nullIfOptional(input));
     if (value === null) continue;
-    values.set(input, value);
+    values.set(input, Buffer.byteLength(value) > RESULT_VARIABLE_BYTES_MAX ? null : value);
     if (!input.isList) continue;
     const list = await bytes.write(packFiles("", [fileOf(LIST_FILE, value)]), "pack");
     created.push(list);
@@ -57,8 +64,15 @@ export async function assembleInputs(assembly: Assembly, manifest: Manifest): Pr
   return { inputs: inputs.id, env, created: [...created, inputs] };
 }
 
-function variablesOf(spec: JobSpec, values: ReadonlyMap<Input, string>): JobSpec["env"] {
+function variablesOf(spec: JobSpec, values: Values): JobSpec["env"] {
   const env: Record<string, string> = {};
+  const sizes = [...stringSizes(spec), RESERVED_BYTES];
+  const add = (variable: string, value: string, isOptional: boolean): void => {
+    const bytes = Buffer.byteLength(`${variable}=${value}`);
+    if (isOptional && programSizeError([...sizes, bytes]) !== null) return;
+    sizes.push(bytes);
+    env[variable] = value;
+  };
   const sources = new Map<string, string>();
   const requiredFirst = [...values].sort(([a], [b]) => Number(a.isOptional) - Number(b.isOptional));
   for (const [{ directory, isOptional }, value] of requiredFirst) {
@@ -70,7 +84,7 @@ function variablesOf(spec: JobSpec, values: ReadonlyMap<Input, string>): JobSpec
       throw new PermanentError(`${both}: rename one job`);
     }
     sources.set(variable, directory);
-    if (Buffer.byteLength(value) <= RESULT_VARIABLE_BYTES_MAX) env[variable] = value;
+    if (value !== null) add(variable, value, isOptional);
     else if (!isOptional) rejectIfUsed(spec, directory, LIST_FILE);
   }
   return env;

@@ -233,6 +233,17 @@ test("the result of a failed job never takes the variable of a completed one", a
   expect(assembled.ok && assembled.value.env).toEqual({ NL_RESULT_A_B: "2" });
 });
 
+test("the results of failed jobs are left out where they would exceed the kernel's limit", async () => {
+  const result = await dependency("make", JSON.stringify("x".repeat(65_000)));
+  const inputs = Array.from({ length: 40 }, (_, at) =>
+    optional({ ...result, directory: `d${at}` }),
+  );
+
+  const assembled = await assemble(inputs);
+
+  expect(assembled.ok && Object.keys(assembled.value.env).length).toBe(30);
+});
+
 test("a step that reads a large result from its file starts", async () => {
   const assembled = await assemble([await dependency("make", LARGE)], "cat make/r.json");
 

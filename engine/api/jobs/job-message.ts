@@ -12,6 +12,7 @@ import type { Attempt, ClusterView, Job, JobRun, SpecRecord } from "../../state/
 import { sizeOf } from "../../state/flows/arrays.ts";
 import { itemOf } from "../../state/flows/element-id.ts";
 import { isElement } from "../../state/flows/job-relations.ts";
+import { SpecCache } from "../../state/jobs/spec-cache.ts";
 import { dataLocations } from "../blobs/data-locations.ts";
 import { reservedUnits } from "../resources/pool-messages.ts";
 import { usedBy } from "../usage/used-by.ts";
@@ -21,22 +22,15 @@ const SUMMARY_COMMAND_LENGTH = 256;
 /** Labels are included up to this total length. */
 const SUMMARY_LABELS_LENGTH = 128;
 
-/**
- * Size of the decoded-spec cache. A decoded spec is several times larger than its bytes, so there
- * cannot be one for every pending job.
- */
-const DECODED_MAX = 1_024;
-
 /** Equal specs share one record, so most rows of a list cost no decoding. */
-const decoded = new Map<SpecRecord, SpecMessage>();
-const summaries = new Map<SpecRecord, SpecMessage>();
+const decoded = new SpecCache<SpecMessage>();
+const summaries = new SpecCache<SpecMessage>();
 
 function specMessage(spec: SpecRecord): SpecMessage {
   const known = decoded.get(spec);
   if (known !== undefined) return known;
   const message = withoutRestriction(SpecMessage.decode(spec.bytes));
-  if (decoded.size >= DECODED_MAX) decoded.clear();
-  decoded.set(spec, message);
+  decoded.add(spec, message);
   return message;
 }
 
@@ -145,8 +139,7 @@ function summary(spec: SpecRecord): SpecMessage {
   const labels = firstOf(whole.labels);
   const array = whole.array && { ...whole.array, count: sizeOf(whole.array), items: [], only: [] };
   const message = { ...whole, ...nothing, labels, command: cut(whole.command), array };
-  if (summaries.size >= DECODED_MAX) summaries.clear();
-  summaries.set(spec, message);
+  summaries.add(spec, message);
   return message;
 }
 

@@ -1,0 +1,29 @@
+import type { SpecRecord } from "../cluster-state.ts";
+
+const ENTRIES_MAX = 2048;
+/**
+ * Of the encoded specs; a decoded one is up to ten times as large. The specs of a node's live
+ * attempts should fit, because the executor reads them at every turn.
+ */
+const BYTES_MAX = 64 * 1024 * 1024;
+
+/** Values that are derived from specs. When it is full, the oldest is evicted. */
+export class SpecCache<T> {
+  readonly #values = new Map<SpecRecord, T>();
+  #bytes = 0;
+
+  get(record: SpecRecord): T | undefined {
+    return this.#values.get(record);
+  }
+
+  /** The record must not be in the cache yet. */
+  add(record: SpecRecord, value: T): void {
+    this.#values.set(record, value);
+    this.#bytes += record.bytes.length;
+    for (const oldest of this.#values.keys()) {
+      if (this.#values.size <= ENTRIES_MAX && this.#bytes <= BYTES_MAX) break;
+      this.#values.delete(oldest);
+      this.#bytes -= oldest.bytes.length;
+    }
+  }
+}
