@@ -87,6 +87,15 @@ test("its jobs get the artifacts of their dependencies", async () => {
   expect(ran).toMatchObject({ code: 0, stdout: "made\n" });
 });
 
+test("an element that is too large with its item fails with the cause", async () => {
+  const stdin = `${"a".repeat(60_000)}\nb\n`;
+
+  const ran = await cluster.nl(["map", "--", "test", "-n", "{}".repeat(30_000)], { stdin });
+
+  expect(ran.stderr).toContain("an argument has 1800000000 bytes");
+  expect(ran.code).toBe(1);
+});
+
 test("an element in a warm sandbox reaches no port or file of its node", async () => {
   const ports = [0, HTTP_OFFSET, WORKER_OFFSET].map((offset) => cluster.portBase + offset);
   const secret = `${lab.path("w1")} ${cluster.root} /run/secrets /work`;
