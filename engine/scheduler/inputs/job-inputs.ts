@@ -10,6 +10,7 @@ import { isArray } from "../../state/flows/job-relations.ts";
 import { isSkipped } from "../../state/flows/skip-step.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
+import { withElementReruns } from "./element-reruns.ts";
 
 /** A job or element whose files a dependent job finds in `directory`. */
 export type Producer = {
@@ -35,7 +36,9 @@ type Source = Omit<JobInput, "directory" | "isRequired">;
 export function jobInputs(view: ClusterView, job: Job): readonly JobInput[] {
   const { after } = specOf(job.spec);
   const all = new Set(after.flatMap(({ job: id }) => dependencyRuns(view, job, id as JobId)));
-  const withFiles = [...all].filter(({ spec }) => leavesFiles(specOf(spec)));
+  const withFiles = withElementReruns(view, after, all).filter(({ spec }) =>
+    leavesFiles(specOf(spec)),
+  );
   const required = requiredDirectories(view, job);
   const awaited = new Set(after.flatMap(({ job: id, when }) => (when === "success" ? id : [])));
   return [...Map.groupBy(withFiles, directoryOf)].flatMap(([directory, sources]) => {
@@ -108,9 +111,11 @@ function elementsOf(view: ClusterView, arrays: readonly Job[]): Source {
   return { runs, parts, isList, isOptional };
 }
 
-/** An element that never ran replaces nothing. */
-const laterOf = (earlier: Producer | undefined, later: Producer): Producer =>
-  later.attempt !== null || later.isCompleted ? later : (earlier ?? later);
+/** An element that never ran replaces nothing, and only a completed one replaces a completed one. */
+function laterOf(earlier: Producer | undefined, later: Producer): Producer {
+  if (earlier === undefined || later.isCompleted) return later;
+  return earlier.isCompleted || later.attempt === null ? earlier : later;
+}
 
 function elementPart(
   view: ClusterView,

@@ -4,6 +4,7 @@ import { mayAccess } from "../../security/ownership.ts";
 import { rejectJobIds } from "../../state/access/id-owners.ts";
 import type { Attempt, ClusterView, Job } from "../../state/cluster-state.ts";
 import { elementId, indexesOf } from "../../state/flows/element-id.ts";
+import { isElement } from "../../state/flows/job-relations.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { rerunObstacle } from "../rerun-admission.ts";
 
@@ -63,9 +64,14 @@ function lostOf(
       const newest = runs.map(jobIn).find((one) => one !== undefined);
       return newest !== undefined && lostJobs.get(newest.id) === nodeId;
     };
+    // An element that a job depends on by itself is its own first run.
+    const elementIn = (run: JobId, index: number): Job | undefined =>
+      run === job.id && isElement(job) && job.links?.index === index
+        ? job
+        : view.element(run, index);
     const array = spec.array && {
       ...spec.array,
-      only: indexesOf(spec.array).filter((index) => isLost((run) => view.element(run, index))),
+      only: indexesOf(spec.array).filter((index) => isLost((run) => elementIn(run, index))),
     };
     if (array === null ? !isLost((run) => view.jobs.get(run)) : array.only.length === 0) return [];
     // Its dependencies have finished, and its notifications were already sent.

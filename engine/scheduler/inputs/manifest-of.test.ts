@@ -233,6 +233,24 @@ describe("an array that partial reruns have completed", () => {
     expect(cluster.inputs()).toEqual(deleted(id));
   });
 
+  test("keeps a completed element if a later rerun of it fails", () => {
+    const cluster = completedInParts();
+    cluster.produce(4, shards(0), [1], job(1));
+    cluster.remove(elementId(job(3), 2));
+    cluster.depend("any", 1, 2, 3, 4);
+
+    expect(cluster.inputs()).toContain("(build/2) has been deleted");
+  });
+
+  test("fails the job if its first run is removed, also after a later rerun has failed", () => {
+    const cluster = completedInParts();
+    cluster.produce(4, shards(2), [1], job(3));
+    cluster.remove(job(1));
+    cluster.depend("any", 1, 2, 3, 4);
+
+    expect(cluster.inputs()).toEqual(deleted(job(1)));
+  });
+
   test("does not need a removed run whose every element was replaced", () => {
     const cluster = new Cluster();
     cluster.produce(1, shards(), [1, 1, 1]);
@@ -241,6 +259,33 @@ describe("an array that partial reruns have completed", () => {
     cluster.depend("any", 1, 2);
 
     expect(cluster.inputs()).toHaveLength(3);
+  });
+});
+
+describe("a job that depends on one element", () => {
+  const element = elementId(job(1), 1);
+
+  function withDependent(...after: JobId[]): Cluster {
+    const cluster = new Cluster();
+    cluster.produce(1, shards(), [0, 0, 0]);
+    if (after.length > 1) cluster.produce(2, shards(1), [0], element);
+    cluster.submit(DEPENDENT, { after: after.map((id) => ({ job: id, when: "any" })) });
+    return cluster;
+  }
+
+  test("finds its files in the same directory after the element is rerun", () => {
+    const cluster = withDependent(element);
+    cluster.produce(2, shards(1), [0], element);
+
+    expect(cluster.inputs()).toEqual(["build"]);
+    expect(withDependent(element, job(2)).inputs()).toEqual(["build"]);
+  });
+
+  test("has the element computed again if its files are lost", () => {
+    const cluster = withDependent(element);
+    cluster.loseData();
+
+    expect(cluster.recomputed()).toEqual([element]);
   });
 });
 

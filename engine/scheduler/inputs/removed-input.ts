@@ -62,7 +62,7 @@ function isIncomplete(view: ClusterView, removed: Dependency, { runs, parts }: J
   const last = runs.at(-1);
   const hasCompleted =
     view.expired(removed.job as JobId)?.state === "completed" ||
-    (removed.when !== "failure" && last?.state === "completed");
+    (removed.when !== "failure" && runs.some(({ state }) => state === "completed"));
   const count = last !== undefined && isArray(last) ? (specOf(last.spec).array?.count ?? 0) : 1;
   return hasCompleted && parts.filter(({ isCompleted }) => isCompleted).length < count;
 }
