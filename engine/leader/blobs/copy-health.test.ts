@@ -81,6 +81,8 @@ function startLeader(holders: readonly Holder[]) {
     run,
     wait,
     sync,
+    /** Sends a report, and does not wait for the response. */
+    send: (report: Pick<BlobReport, "changes">) => blobs.sync({ ...IDLE, ...report }, () => {}),
     suspects,
     lowOnDisk,
     drain: () => run({ kind: "drain-node", nodeId: n1, deadlineMillis: 1_000, message: "" }),
@@ -89,6 +91,16 @@ function startLeader(holders: readonly Holder[]) {
     uncopied: () => replica.view.records(EVACUATION).get(n1)?.remaining,
   };
 }
+
+test("a restarted node keeps a copy that its earlier report is about to record", () => {
+  const { send, sync, holders } = startLeader([n1, n2]);
+
+  send({ changes: { ...noChanges(n3), added: [id] } });
+  const orders = sync(n3, { checks: [UPLOAD], isDiskLow: true });
+
+  expect(holders()).toEqual([n1, n2, n3]);
+  expect(orders?.remove).toEqual([]);
+});
 
 describe("a report of a bad copy", () => {
   test.each<Holder>([n2, OBJECT_STORE])(

@@ -41,6 +41,8 @@ export class ManageBlobs {
   readonly #suspects: NodeHealth["suspects"];
   readonly #suspectCopies = new SuspectCopies();
   readonly #audits = new Map<Holder, Iterator<BlobRecord>>();
+  /** Each holder's latest report whose changes were proposed, until they are known to be applied. */
+  readonly #recording = new Map<Holder, BlobReport>();
 
   constructor(leadership: Leadership, { suspects, lowOnDisk }: NodeHealth) {
     this.#leadership = leadership;
@@ -84,11 +86,16 @@ export class ManageBlobs {
   #record(report: BlobReport, done: Done<BlobOrders, NlError>): void {
     const { view } = this.#leadership.options.replica;
     const changes = view.featureLevel < STORE_LEVEL ? null : this.#changesFor(report);
-    if (changes === null || !hasChanges(changes)) {
+    const { holder } = report.changes;
+    // An earlier report, sent before a restart, may yet record what this one would have removed.
+    // An entry of its own, even an empty one, puts this report behind it.
+    if (changes === null || !(hasChanges(changes) || this.#recording.has(holder))) {
       this.#trim(report, done);
       return;
     }
+    this.#recording.set(holder, report);
     this.#leadership.propose({ kind: "record-blobs", ...changes }, (proposed) => {
+      if (proposed.ok && this.#recording.get(holder) === report) this.#recording.delete(holder);
       if (!proposed.ok) done(err(proposeError(proposed.error)));
       else if (this.#leadership.isOver) done(err(noLeader()));
       else this.#trim(report, done);
