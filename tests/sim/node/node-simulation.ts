@@ -42,11 +42,18 @@ const CALM_MILLIS_MIN = 2_000;
 const CALM_MILLIS_MAX = 25_000;
 /** Their jobs may all have to pass through one slot, with slow disks. */
 const QUEUES_CALM_MILLIS_MAX = 120_000;
+/** A leave waits for ten lost-node timeouts if the node does not store the data of its tasks. */
+const DATA_CALM_MILLIS_MAX = 45_000;
 const STEP_MILLIS = 250;
 const RAISE_MILLIS = 700;
 const READ_MILLIS_MAX = 2_000;
 /** Of the time that most clocks show, which are a little off themselves. */
 const LOG_AHEAD_MILLIS_MAX = 10_000 + CLOCK_JUMP_MILLIS_MAX + 1_000;
+
+function calmMillisMax({ isAboutQueues, isAboutData }: NodeProfile): number {
+  if (isAboutQueues) return QUEUES_CALM_MILLIS_MAX;
+  return isAboutData ? DATA_CALM_MILLIS_MAX : CALM_MILLIS_MAX;
+}
 
 /** Whole nodes with real parts, on machines with tasks, under clients and a nemesis. */
 export class NodeSimulation implements World {
@@ -152,7 +159,7 @@ export class NodeSimulation implements World {
     this.#workload.stop();
     this.#operator?.stop();
     this.#time.runUntil(this.#faultyMillis + CALM_MILLIS_MIN);
-    const calmMillis = this.#profile.isAboutQueues ? QUEUES_CALM_MILLIS_MAX : CALM_MILLIS_MAX;
+    const calmMillis = calmMillisMax(this.#profile);
     while (this.#trouble() !== "" && this.#time.now < this.#faultyMillis + calmMillis) {
       this.#time.runUntil(this.#time.now + STEP_MILLIS);
     }

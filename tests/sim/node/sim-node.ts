@@ -120,7 +120,7 @@ export class SimNode implements Driver {
       settings: { ...tenth(LEADER_DEFAULTS), ...BATCHING, ...SOON_GONE, jobsKeptMillis },
       leaderLink: { greet: (_node, done) => timers.soon(done) },
       notifier: options.notifier,
-      onPlanned: (plan) => options.onPlan(plan, this.replica.view, this.#suspects()),
+      onPlanned: (plan) => options.onPlan(plan, this.replica.view, this.suspects()),
       isDiskLow: () => false,
       results: simResults(timers, random),
     });
@@ -143,7 +143,8 @@ export class SimNode implements Driver {
     return this.replica.status().raft;
   }
 
-  #suspects(): ReadonlySet<NodeId> {
+  /** The nodes that this leader has not heard from for too long. */
+  suspects(): ReadonlySet<NodeId> {
     const silent = [...this.duties.hearings()].filter(([, { suspect }]) => suspect);
     return new Set(silent.map(([nodeId]) => nodeId));
   }

@@ -1,6 +1,9 @@
 import { type BlobId, packBlob, uploadBlob } from "../../../engine/model/blobs/blob-id.ts";
+import type { StoreSpace } from "../../../engine/model/blobs/blob-sync.ts";
 import type { StagedInputs } from "../../../engine/model/blobs/manifest.ts";
+import { bytesOnDisk } from "../../../engine/model/blobs/store-limits.ts";
 import type { JobId, NodeId } from "../../../engine/model/ids.ts";
+import type { ScrubLog, ScrubPosition } from "../../../engine/platform/blob-store.ts";
 import type { TaskRequest } from "../../../engine/platform/task-host.ts";
 
 /** A blob without its bytes. */
@@ -12,6 +15,9 @@ export type SimBlob = {
   /** For the list of an attempt's inputs. */
   readonly staged?: StagedInputs;
 };
+
+/** The head and tail of one stream. */
+export const EXCERPT_BYTES = 128 * 1024;
 
 const hash = (text: string): string => Bun.CryptoHasher.hash("sha256", text, "hex");
 
@@ -29,6 +35,7 @@ export class BlobDisk {
   /** Uploads that a user sent to this node less than an hour ago. */
   readonly newUploads = new Set<BlobId>();
   readonly limitBytes: number;
+  #scrubPosition: ScrubPosition | null = null;
 
   constructor(nodeId: NodeId, limitBytes: number) {
     this.nodeId = nodeId;
@@ -37,12 +44,25 @@ export class BlobDisk {
 
   get usedBytes(): number {
     let bytes = 0;
-    for (const { sizeBytes } of this.blobs.values()) bytes += sizeBytes;
+    for (const { sizeBytes } of this.blobs.values()) bytes += bytesOnDisk(sizeBytes);
     return bytes;
   }
 
   get excessBytes(): number {
     return Math.max(0, this.usedBytes - this.limitBytes);
+  }
+
+  /** The disk itself never fills up. */
+  space(): StoreSpace {
+    const { usedBytes, limitBytes } = this;
+    return { usedBytes, spareBytes: Math.max(0, limitBytes - usedBytes), lackingDiskBytes: 0 };
+  }
+
+  scrubLog(): ScrubLog {
+    const save = (position: ScrubPosition): void => {
+      this.#scrubPosition = position;
+    };
+    return { load: () => this.#scrubPosition, save };
   }
 
   intact(id: BlobId): SimBlob | undefined {

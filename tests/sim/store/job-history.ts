@@ -48,6 +48,14 @@ export class JobHistory {
   }
 }
 
+/** For the trace. */
+export function describeJob({ id, owner, spec, element, firstRun }: PastJob): string {
+  const after = spec.after.map(({ job, when }) => `${job}:${when}`);
+  const indexes = element === null ? (spec.array?.only ?? []) : [element.index];
+  const name = `${spec.name}${spec.array === null ? "" : `[${indexes}]`}`;
+  return `job ${id} is ${name} of ${owner}, first run ${firstRun}, after [${after}]`;
+}
+
 export const isArray = ({ spec, element }: PastJob): boolean =>
   spec.array !== null && element === null;
 

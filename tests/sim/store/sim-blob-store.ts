@@ -9,7 +9,7 @@ import type { Done } from "../../../engine/platform/completion.ts";
 import type { SimTask } from "../node/sim-task.ts";
 import type { SimProcess } from "../world/sim-process.ts";
 import type { SimRandom } from "../world/sim-random.ts";
-import { type BlobDisk, packOf } from "./blob-disk.ts";
+import { type BlobDisk, EXCERPT_BYTES, packOf } from "./blob-disk.ts";
 import { dataOf } from "./task-data.ts";
 
 export type SimBlobStoreOptions = {
@@ -29,7 +29,6 @@ type Args<Method extends "list" | "seal" | "excerpt" | "receive" | "verify" | "a
 
 const TRANSFER_TIMEOUT_MILLIS = 500;
 const PAGE_BLOBS = 4;
-const EXCERPT_BYTES = 2_000;
 const WRITE_ERROR_CHANCE = 0.03;
 const TRANSFER_DAMAGE_CHANCE = 0.03;
 const SLOW_CHANCE = 0.05;

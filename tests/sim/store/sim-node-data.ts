@@ -3,10 +3,11 @@ import { BlobKeeper } from "../../../engine/blobs/blob-keeper.ts";
 import { HostWithJobData } from "../../../engine/blobs/host-with-job-data.ts";
 import { BLOB_DEFAULTS } from "../../../engine/blobs/settings.ts";
 import { err, ok } from "../../../engine/lib/result.ts";
+import type { StoreSpace } from "../../../engine/model/blobs/blob-sync.ts";
 import type { BlobSource } from "../../../engine/model/blobs/manifest.ts";
 import { nlError } from "../../../engine/model/error-code.ts";
 import type { AttemptId } from "../../../engine/model/ids.ts";
-import type { BlobControl, BlobStore } from "../../../engine/platform/blob-store.ts";
+import type { BlobControl, BlobStore, ScrubLog } from "../../../engine/platform/blob-store.ts";
 import type { TaskHost } from "../../../engine/platform/task-host.ts";
 import type { Replica } from "../../../engine/replica/replica.ts";
 import { NO_SUSPECTS } from "../../../engine/scheduler/inputs/blob-holders.ts";
@@ -18,7 +19,12 @@ import type { LeaderCall } from "../node/sim-control-link.ts";
 import type { SimNode, SimNodeOptions } from "../node/sim-node.ts";
 import { tenth } from "../node/tenth.ts";
 
-export type StorePorts = Pick<BlobControl, "sync"> & { readonly store: BlobStore };
+export type StorePorts = Pick<BlobControl, "sync"> & {
+  readonly store: BlobStore;
+  readonly space: () => StoreSpace;
+  /** Null: as in production, a pass takes longer than a run, so none is made. */
+  readonly scrubLog: ScrubLog | null;
+};
 
 export type SimNodeData = { readonly keeper: BlobKeeper; readonly taskHost: TaskHost };
 
@@ -28,6 +34,8 @@ type Role = Pick<BlobControl, "getInputs"> & {
   readonly takesCopies: boolean;
   readonly servers: () => readonly BlobSource[];
 };
+
+const FREQUENT_CHECKS = { scrubMillis: 4_000, scrubPollMillis: 1_000, auditMillis: 5_000 };
 
 /** Starts the data store of a server. */
 export function startNodeData(agent: Agent, ports: StorePorts, replica: Replica): SimNodeData {
@@ -62,13 +70,14 @@ export function startWorkerData(
 /** Wired as in `engine/node/node-data.ts`. */
 function start(
   { nodeId, clock, timers, logger, taskHost }: Agent,
-  { store, sync }: StorePorts,
+  { store, sync, space, scrubLog }: StorePorts,
   { getInputs, takesCopies, servers }: Role,
 ): SimNodeData {
   const control = { sync, getInputs };
-  const shared = { store, control, clock, timers, logger, settings: tenth(BLOB_DEFAULTS) };
-  const role = { holder: nodeId, takesCopies, relays: servers };
-  const keeper = new BlobKeeper({ ...shared, ...role, isDiskLow: () => false });
+  const settings = { ...tenth(BLOB_DEFAULTS), ...(scrubLog && FREQUENT_CHECKS) };
+  const shared = { store, control, clock, timers, logger, settings };
+  const role = { holder: nodeId, takesCopies, relays: servers, ...(scrubLog && { scrubLog }) };
+  const keeper = new BlobKeeper({ ...shared, ...role, space, isDiskLow: () => false });
   keeper.start();
   const options = { ...shared, keeper, servers, isRead: () => false };
   return { keeper, taskHost: new HostWithJobData(taskHost, options) };

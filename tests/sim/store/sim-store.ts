@@ -1,18 +1,22 @@
 import type { BlobId, Holder } from "../../../engine/model/blobs/blob-id.ts";
-import type { NodeId, PeerId } from "../../../engine/model/ids.ts";
+import type { BlobOrders, BlobReport } from "../../../engine/model/blobs/blob-sync.ts";
+import type { NlError } from "../../../engine/model/error-code.ts";
+import type { Index, JobId, NodeId, PeerId } from "../../../engine/model/ids.ts";
+import type { Done } from "../../../engine/platform/completion.ts";
 import type { TaskRequest } from "../../../engine/platform/task-host.ts";
 import { BLOB, type BlobRecord } from "../../../engine/state/blobs/blob.ts";
-import type { ClusterView } from "../../../engine/state/cluster-state.ts";
+import type { ClusterView, Job, JobState } from "../../../engine/state/cluster-state.ts";
 import type { Fact } from "../../../engine/state/fact.ts";
 import { lacksSecondCopy, mustBeWithHolders } from "../checkers/store/copies-survive.ts";
-import { mustHaveInputs } from "../checkers/store/inputs-are-complete.ts";
+import { DrainsKeepData } from "../checkers/store/drains-keep-data.ts";
+import { mustHaveInputs, mustHaveRequiredInput } from "../checkers/store/inputs-are-complete.ts";
 import {
   mustBeRecorded,
   mustBeUnneeded,
   mustBeUnreferenced,
   mustNotBeHolder,
 } from "../checkers/store/referenced-data-stays.ts";
-import { leftOver } from "../checkers/store/unreferenced-data-goes.ts";
+import { leftOver, overLimit } from "../checkers/store/unreferenced-data-goes.ts";
 import type { SimCluster } from "../cluster.ts";
 import type { Machine } from "../node/machine.ts";
 import type { LeaderCall } from "../node/sim-control-link.ts";
@@ -22,10 +26,12 @@ import type { SimWorker } from "../node/sim-worker.ts";
 import type { Workload } from "../node/workload.ts";
 import type { SimProcess } from "../world/sim-process.ts";
 import type { SimRandom } from "../world/sim-random.ts";
+import { BadCopies } from "./bad-copies.ts";
 import { BlobDisk, uploadOf } from "./blob-disk.ts";
 import { DataFaults } from "./data-faults.ts";
 import { DataUsers } from "./data-users.ts";
-import { JobHistory } from "./job-history.ts";
+import { type BlobChange, DeletionWatch } from "./deletion-watch.ts";
+import { describeJob, JobHistory } from "./job-history.ts";
 import { SimBlobStore, type SimBlobStoreOptions } from "./sim-blob-store.ts";
 import type { StorePorts } from "./sim-node-data.ts";
 import { dataFlow, MIXED_SIZES } from "./store-workload.ts";
@@ -42,6 +48,7 @@ const LIMITS_BYTES = [2 ** 30, 2 ** 30, 200_000];
 /** Where each node has its own limit, the limits from which the nodes of one seed draw. */
 const MIXED_LIMITS_BYTES = [[400_000], [400_000, 800_000], [400_000, 2 ** 30], [2 ** 30]];
 const DAMAGE_CHANCE = 0.5;
+const SCRUB_CHANCE = 0.3;
 const UPLOAD_RETRY_MILLIS = 300;
 
 /** The data store of the whole cluster: its disks, its clients and the calls of its checkers. */
@@ -50,6 +57,11 @@ export class SimStore {
   readonly #random: SimRandom;
   readonly #limitsBytes: readonly number[];
   readonly #history = new JobHistory();
+  readonly #deletions: DeletionWatch;
+  readonly #drains: DrainsKeepData;
+  readonly #isScrubbed: boolean;
+  /** Null in the `node` layer, which would spend its time waiting for repairs. */
+  readonly #badCopies: BadCopies | null;
   #actors: readonly (DataUsers | DataFaults)[] = [];
   readonly #disks = new Map<Holder, BlobDisk>();
   readonly #sites = new Map<Holder, Site>();
@@ -60,12 +72,19 @@ export class SimStore {
   #checkedIndex = 0;
   #uploading = 0;
 
-  constructor(cluster: SimCluster<SimNode>, random: SimRandom, hasMixedLimits: boolean) {
+  constructor(cluster: SimCluster<SimNode>, random: SimRandom, isAboutData: boolean) {
     this.#cluster = cluster;
     this.#random = random;
-    this.#limitsBytes = hasMixedLimits
-      ? random.pick(MIXED_LIMITS_BYTES)
-      : [random.pick(LIMITS_BYTES)];
+    this.#isScrubbed = isAboutData && random.chance(SCRUB_CHANCE);
+    this.#badCopies = isAboutData ? new BadCopies(cluster, this.#disks, this.#isScrubbed) : null;
+    this.#deletions = new DeletionWatch(cluster, this.#disks, this.#history);
+    this.#drains = new DrainsKeepData({
+      disks: this.#disks,
+      coverage: cluster.observer.coverage,
+      nowMillis: () => cluster.time.now,
+      isDown: (holder) => this.#sites.get(holder)?.process.isDead ?? true,
+    });
+    this.#limitsBytes = isAboutData ? random.pick(MIXED_LIMITS_BYTES) : [random.pick(LIMITS_BYTES)];
   }
 
   /** Submits flows, the first with an upload. */
@@ -99,6 +118,7 @@ export class SimStore {
   open(site: Site, call: LeaderCall): StorePorts {
     const { nodeId, peerId, process, machine } = site;
     this.#sites.set(nodeId, site);
+    this.#drains.onStarted(nodeId);
     const [disk, random] = [this.#diskOf(nodeId), this.#random];
     if (disk.blobs.size > 0 && random.chance(DAMAGE_CHANCE)) {
       disk.damage(random.pick([...disk.blobs.keys()]));
@@ -126,7 +146,9 @@ export class SimStore {
     const taskOf: SimBlobStoreOptions["taskOf"] = (attemptId) => machine.host.task(attemptId);
     return {
       store: new SimBlobStore({ disk, process, random, taskOf, visit, onRemove, onBadCopy }),
-      sync: (report, done) => call(done, ({ duties }, answer) => duties.syncBlobs(report, answer)),
+      scrubLog: this.#isScrubbed ? disk.scrubLog() : null,
+      space: () => disk.space(),
+      sync: (report, done) => call(done, (leader, answer) => this.#sync(leader, report, answer)),
     };
   }
 
@@ -147,26 +169,59 @@ export class SimStore {
     const checkedIndex = this.#checkedIndex;
     if (view.appliedIndex <= checkedIndex) return;
     [this.#newest, this.#checkedIndex] = [view, view.appliedIndex];
-    for (const fact of facts) {
-      if (fact.kind === "job-changed" && fact.index > checkedIndex) {
-        this.#history.note(fact.jobId, fact.state, view.jobs.get(fact.jobId));
-      }
+    const changed = new Map<BlobId, Index>();
+    for (const fact of facts.filter(({ index }) => index > checkedIndex)) {
+      if (fact.kind === "job-changed")
+        this.#noteJob(fact.jobId, fact.state, view.jobs.get(fact.jobId));
       if (fact.kind !== "record-changed" || fact.recordKind !== BLOB.name) continue;
-      if (fact.index > checkedIndex) this.#check(fact.id as BlobId, view);
+      if (!changed.has(fact.id as BlobId)) changed.set(fact.id as BlobId, fact.index);
     }
+    const changes = [...changed.keys()].flatMap((id): BlobChange | [] => {
+      const [before, after] = [this.#records.get(id), view.records(BLOB).get(id)];
+      return before && after ? { before, after } : [];
+    });
+    for (const [id, index] of changed) this.#check(id, index, view);
+    this.#deletions.onChanges(changes, view);
+    this.#drains.onApplied(view);
   }
 
   /** Empty when the disks match the state, and every blob has its copies. */
   trouble(view: ClusterView): string {
     if (this.#uploading > 0) return "an upload is not acknowledged";
     if (this.#actors.some(({ unanswered }) => unanswered > 0)) return "a call has no response";
-    return lacksSecondCopy(view, this.#disks) || leftOver(view, this.#disks);
+    const disks = this.#disks;
+    const badCopy = this.#badCopies?.trouble(view) ?? "";
+    return (
+      badCopy || lacksSecondCopy(view, disks) || leftOver(view, disks) || overLimit(view, disks)
+    );
   }
 
-  #check(id: BlobId, view: ClusterView): void {
+  #sync(leader: SimNode, report: BlobReport, done: Done<BlobOrders, NlError>): void {
+    const onOrders = this.#deletions.onReport(report, leader);
+    leader.duties.syncBlobs(report, (orders) => {
+      // The facts of the same entries reach the checkers in this turn.
+      if (orders.ok) this.#cluster.time.soon(onOrders);
+      done(orders);
+    });
+  }
+
+  #noteJob(jobId: JobId, state: JobState, record: Job | undefined): void {
+    const isNew = this.#history.get(jobId) === undefined;
+    this.#history.note(jobId, state, record);
+    const job = this.#history.get(jobId);
+    if (isNew && job !== undefined) this.#cluster.observer.say(() => describeJob(job));
+    if (job === undefined || state !== "failed" || record?.reason !== "not-started") return;
+    this.#cluster.observer.coverage.failedWithoutInputs += 1;
+    mustHaveRequiredInput(job, this.#history, record.run?.detail ?? "");
+  }
+
+  #check(id: BlobId, index: Index, view: ClusterView): void {
     const { observer } = this.#cluster;
     const [before, blob] = [this.#records.get(id), view.records(BLOB).get(id)];
-    observer.say(() => `blob ${id}: ${blob?.content} ${blob?.attemptId} on ${blob?.holders}`);
+    observer.say(
+      () =>
+        `blob ${id}: ${blob?.sizeBytes} bytes of ${blob?.content} ${blob?.attemptId} on ${blob?.holders}`,
+    );
     if (blob === undefined) {
       if (before !== undefined) mustBeUnreferenced(view, before);
       this.#records.delete(id);
@@ -174,10 +229,11 @@ export class SimStore {
     }
     this.#records.set(id, blob);
     mustBeWithHolders(blob, this.#disks);
+    this.#drains.onBlob(blob);
     if (blob.holders.length > 1) observer.coverage.copiedBlobs += 1;
     if (!blob.isTrimmed || before?.isTrimmed) return;
     observer.coverage.trimmedBlobs += 1;
-    mustBeUnneeded(view, blob);
+    mustBeUnneeded(view, blob, index);
   }
 
   /** Sends it to any server, and again until it is recorded. */

@@ -41,7 +41,14 @@ export function mustHaveInputs(request: TaskRequest, disk: BlobDisk, history: Jo
 
 /** Only a required input can keep a job from starting, so alarms and `finally` steps run. */
 export function mustHaveRequiredInput(job: PastJob, history: JobHistory, detail: string): void {
-  const hasAny = job.spec.upload !== "" || requiredInputs(job, history).length > 0;
+  const awaited = new Set(history.producers(job).map(({ firstRun }) => firstRun));
+  // A rerun that has completed takes the place of a dependency that has not.
+  const hasCompleted = ({ firstRun, state, element }: PastJob): boolean =>
+    awaited.has(firstRun) && state === "completed" && element === null;
+  const hasAny =
+    job.spec.upload !== "" ||
+    history.producers(job).some(({ state }) => state === "completed") ||
+    history.all().some(hasCompleted);
   must(hasAny, NAME, () => `${job.id} requires no input, but fails: ${detail}`);
 }
 
@@ -82,8 +89,10 @@ function requiredInputs(job: PastJob, history: JobHistory): readonly Required[] 
     .filter(({ state }) => state === "completed")
     .flatMap((producer): Required | Required[] => {
       const { name } = producer.spec;
-      if (!isArray(producer)) return { directory: name, producer, index: null };
       const runs = producers.filter(({ firstRun }) => firstRun === producer.firstRun);
+      // The rerun of an element is an array, but replaces the element in its directory.
+      const isSingle = !isArray(producer) || runs.some(({ element }) => element !== null);
+      if (isSingle) return { directory: name, producer, index: null };
       return requiredIndexes(producer, runs, history).map((index) => {
         return { directory: `${name}/${index}`, producer, index };
       });

@@ -1,5 +1,5 @@
 import { type BlobId, hashOf } from "../../../../engine/model/blobs/blob-id.ts";
-import { type NodeId, parseAttemptId } from "../../../../engine/model/ids.ts";
+import { type Index, type NodeId, parseAttemptId } from "../../../../engine/model/ids.ts";
 import { BLOB, type BlobRecord } from "../../../../engine/state/blobs/blob.ts";
 import type { ClusterView, Job } from "../../../../engine/state/cluster-state.ts";
 import { isJobFinished } from "../../../../engine/state/jobs/attempts/attempt-lifecycle.ts";
@@ -36,14 +36,17 @@ export function mustBeUnreferenced(view: ClusterView, { id, attemptId }: BlobRec
   must(job === undefined, NAME, () => `the record of ${id} is deleted before job ${job?.id}`);
 }
 
-/** Files are not trimmed while a step waits for them. A rerun may have been submitted since. O(jobs) */
-export function mustBeUnneeded(view: ClusterView, { id, content, attemptId }: BlobRecord): void {
+/** Files are not trimmed, at `index`, while a job that was submitted earlier waits for them. O(jobs) */
+export function mustBeUnneeded(view: ClusterView, blob: BlobRecord, index: Index): void {
+  const { id, content, attemptId } = blob;
   if (content !== "files" || attemptId === "") return;
   const { jobId } = parseAttemptId(attemptId);
-  const producer = view.jobs.get(jobId)?.links?.array || jobId;
+  const writer = view.jobs.get(jobId);
+  const producer = writer?.links?.array || jobId;
   const waits = (job: Job): boolean =>
     !isJobFinished(job) &&
-    !job.links?.rerunOf &&
+    job.submittedIndex < index &&
+    job.principal === writer?.principal &&
     specOf(job.spec).after.some((before) => before.job === producer);
   const reader = [...view.jobs.values()].find(waits);
   must(reader === undefined, NAME, () => `${id} is trimmed, but ${reader?.id} needs it`);

@@ -2,9 +2,20 @@ import { BLOB, UNSEALED } from "../../../../engine/state/blobs/blob.ts";
 import type { ClusterView } from "../../../../engine/state/cluster-state.ts";
 import type { Disks } from "./copies-survive.ts";
 
+/** A new upload is needed for longer than a run takes. */
+const UPLOAD_BYTES_MAX = 8_192;
+
 /** Nothing unreferenced stays, in the state or on a disk. Returns what is left over, or "". */
 export const leftOver = (view: ClusterView, disks: Disks): string =>
   leftInState(view) || leftOnDisk(view, disks);
+
+/** Once no job needs anything, each store returns to its limit. Returns one that has not, or "". */
+export function overLimit(view: ClusterView, disks: Disks): string {
+  const full = [...view.nodes.keys()].find(
+    (id) => (disks.get(id)?.excessBytes ?? 0) > UPLOAD_BYTES_MAX,
+  );
+  return full === undefined ? "" : `${full} stays over its limit`;
+}
 
 function leftInState(view: ClusterView): string {
   for (const { id, attemptId } of view.records(BLOB).values()) {
