@@ -24,6 +24,7 @@ test.each([
   ["quotas.md", /Secrets \| (\d+)/, USER_LIMITS.secrets],
   ["quotas.md", /Schedules \| (\d+)/, USER_LIMITS.schedules],
   ["quotas.md", /Templates \| (\d+)/, USER_LIMITS.templates],
+  ["quotas.md", /certificates \| ([\d,]+)/, USER_LIMITS.credentials],
 ])("%s has the number that the code uses: %p", async (page, words, holds) => {
   const text = await Bun.file(join(import.meta.dir, page)).text();
 
