@@ -26,6 +26,20 @@ const documents = [
     .map((path) => ({ path, text: read(path) })),
 ];
 
+/** Every file and directory, also without its leading directories: documents abbreviate paths. */
+const knownPaths = new Set(
+  repositoryFiles(".").flatMap((path) => {
+    const parts = path.split("/");
+    return parts.flatMap((_, start) =>
+      parts.slice(start).map((_, last) => parts.slice(start, start + last + 1).join("/")),
+    );
+  }),
+);
+
+/** The names that refer to the repository. Others, such as job.yaml, are files of the reader. */
+const REPOSITORY_PATH = /^(cmd|engine|proto|scripts|tests|tui)\/|\w\.(tsx?|md|proto|binpb|css|pl)$/;
+const PLACEHOLDER = /[*<…]|[A-Z]{2,}(?![A-Z]*\.md$)/;
+
 describe("documents", () => {
   test("name only commands, flags and manual pages that exist", () => {
     const errors = documents.flatMap(({ path, text }) =>
@@ -46,6 +60,32 @@ describe("documents", () => {
     );
 
     expect(errors).toEqual([]);
+  });
+
+  test("name only files and directories that exist", () => {
+    const errors = documents.flatMap(({ path, text }) =>
+      missingPaths(text).map((missing) => `${path}: ${missing}`),
+    );
+
+    expect(errors).toEqual([]);
+  });
+
+  test.each([
+    [
+      "`no-such-file.ts` and `leader/no-such-file.ts`",
+      ["no-such-file.ts", "leader/no-such-file.ts"],
+    ],
+    ["`engine/raft/job-spec.ts`, `aft/take.ts`", ["engine/raft/job-spec.ts", "aft/take.ts"]],
+    [
+      "`engine/no-such/`, `scripts/no.yml`, `NO.md`",
+      ["engine/no-such/", "scripts/no.yml", "NO.md"],
+    ],
+    ["```console\n$ bun test ./tests/no-such\n```", ["./tests/no-such"]],
+    ["| The duty | no-such-file.ts |", ["no-such-file.ts"]],
+    ["`take.ts`, `raft/take.ts`, [x](../engine/raft/take.ts), `nl/cmd/nl.ts`, `cmd/help/`", []],
+    ["`cmd/<feature>/<name>.ts`, `*-record.ts`, `client-COMMIT.ts`, `job.yaml`, `/a/b.ts`", []],
+  ])("the check of files in %p reports %p", (markdown, missing) => {
+    expect(missingPaths(markdown)).toEqual(missing);
   });
 
   test.each([
@@ -130,11 +170,24 @@ describe("the manual", () => {
   });
 });
 
-function markdownFiles(directory: string): readonly string[] {
+function repositoryFiles(directory: string): readonly string[] {
   return readdirSync(join(root, directory), { withFileTypes: true }).flatMap((entry) => {
     const path = join(directory, entry.name);
-    if (!entry.isDirectory()) return path.endsWith(".md") ? [path] : [];
-    return /^(\.|node_modules$|dist$)/.test(entry.name) ? [] : markdownFiles(path);
+    if (!entry.isDirectory()) return [path];
+    return /^(\.|node_modules$|dist$)/.test(entry.name) ? [] : repositoryFiles(path);
+  });
+}
+
+function markdownFiles(directory: string): readonly string[] {
+  return repositoryFiles(directory).filter((path) => path.endsWith(".md"));
+}
+
+function missingPaths(markdown: string): readonly string[] {
+  return (markdown.match(/[\w./*<>…-]*[\w/*>…]/g) ?? []).filter((word) => {
+    // "nl/" starts an import from the package.
+    const path = word.replace(/^(\.\.?\/)+|^nl\//, "");
+    if (path.startsWith("/") || !REPOSITORY_PATH.test(path) || PLACEHOLDER.test(path)) return false;
+    return !knownPaths.has(path.replace(/\/$/, ""));
   });
 }
 

@@ -123,7 +123,7 @@ const SPEC_FIELDS: readonly {
       notify: [{ to: "command", when: "failure", secret: await named.secret() }],
     }),
   },
-  // Anyone may wait for any job. Files and results pass only within one owner (`stage-inputs.ts`).
+  // Anyone may wait for any job. Files and results pass only within one owner.
   {
     field: "after.job",
     others: "submitter",
