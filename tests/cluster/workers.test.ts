@@ -93,7 +93,7 @@ test("an element that is too large with its item fails with the cause", async ()
   const ran = await cluster.nl(["map", "--", "test", "-n", "{}".repeat(30_000)], { stdin });
 
   expect(ran.stderr).toContain("an argument has 1800000000 bytes");
-  expect(ran.code).toBe(1);
+  expect(ran.code).toBe(8);
 });
 
 test("an element in a warm sandbox reaches no port or file of its node", async () => {
