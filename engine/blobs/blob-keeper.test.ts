@@ -29,6 +29,8 @@ const NO_ORDERS: BlobOrders = {
 /** A started keeper with an empty store, whose writes fail when the test says so. */
 function startNode() {
   const blobs = new Set<BlobId>();
+  const unreadable = new Set<BlobId>();
+  const dropped: BlobId[] = [];
   const writes: (() => void)[] = [];
   const due = new Set<() => void>();
   const after = (_millis: number, callback: () => void) => {
@@ -45,7 +47,8 @@ function startNode() {
     seal: (_task, done) => void writes.push(() => done(err("disk full"))),
     excerpt: (_id, _attemptId, done) => void writes.push(() => done(err("disk full"))),
     receive: unused,
-    verify: unused,
+    verify: (ids, done) =>
+      done(ok({ damaged: [], unreadable: ids.filter((id) => unreadable.has(id)) })),
     assemble: unused,
   };
   const shared = {
@@ -59,7 +62,12 @@ function startNode() {
   const keeper = new BlobKeeper({
     ...shared,
     holder: "n1" as NodeId,
-    control: { sync: (report, done) => done(ok(answer(report))) },
+    control: {
+      sync: (report, done) => {
+        dropped.push(...report.changes.dropped);
+        done(ok(answer(report)));
+      },
+    },
     takesCopies: true,
     relays: () => [],
     isDiskLow: () => false,
@@ -75,7 +83,7 @@ function startNode() {
   };
   keeper.start();
   sync();
-  return { blobs, keeper, sealer, sync, failWrites };
+  return { blobs, unreadable, dropped, keeper, sealer, sync, failWrites };
 }
 
 test.each([
@@ -89,6 +97,17 @@ test.each([
   sync();
   failWrites();
   expect(blobs.has(OUTPUT.id)).toBe(isSealedAgain);
+});
+
+test("an audit drops a missing copy, but not one that a disk error hides", () => {
+  const { unreadable, dropped, sync } = startNode();
+  const hidden = packBlob("b".repeat(64));
+  unreadable.add(hidden);
+
+  sync({ expected: [OUTPUT.id, hidden] });
+  sync();
+
+  expect(dropped).toEqual([OUTPUT.id]);
 });
 
 test.each(["before", "after"])(

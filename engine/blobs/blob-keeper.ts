@@ -230,7 +230,13 @@ export class BlobKeeper {
 
   /** Reports the blobs of an audit page that this holder should have, but does not. */
   #compare({ expected, isAuditComplete }: BlobOrders): void {
-    for (const id of expected) if (this.#options.store.sizeOf(id) === null) this.noteDropped(id);
+    const absent = expected.filter((id) => this.#options.store.sizeOf(id) === null);
+    // Only a read distinguishes a missing file from a disk error.
+    if (absent.length > 0) {
+      this.checker.verify(absent, () => {
+        for (const id of absent) this.noteDropped(id);
+      });
+    }
     if (this.#audit !== "") this.#audit = isAuditComplete ? "" : "continue";
   }
 

@@ -1,4 +1,5 @@
 import { AHEAD_MUTANTS } from "./ahead-mutants.ts";
+import { COPY_MUTANTS } from "./copy-mutants.ts";
 import { MEMORY_MUTANTS } from "./memory-mutants.ts";
 import type { Mutant } from "./mutant.ts";
 import { NODE_MUTANTS } from "./node-mutants.ts";
@@ -23,4 +24,5 @@ export const MUTANTS: readonly Mutant[] = [
   ...RESOURCE_MUTANTS,
   ...AHEAD_MUTANTS,
   ...STORE_MUTANTS,
+  ...COPY_MUTANTS,
 ];
