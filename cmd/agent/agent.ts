@@ -19,11 +19,10 @@ import { connectAsNode, untilShutdown } from "./drain-on-exit.ts";
 import { ephemeralDirectory } from "./ephemeral-directory.ts";
 import { joinedDirectory } from "./join-defaults.ts";
 import { hideJoinSecret, JOIN_ARGS, joinOrMove } from "./join-first.ts";
-import { rolesOf } from "./settings/node-config-of.ts";
 import { nodeSettings } from "./settings/node-settings.ts";
 import { withSealed } from "./settings/permission-flags.ts";
 import { type ReloadSettings, runningSettings } from "./settings/running-settings.ts";
-import { DIRECTORY_ARGS, SETTING_ARGS, SETTINGS_REPEAT } from "./settings/settings.ts";
+import { SETTING_ARGS, SETTINGS_REPEAT, settingArgs } from "./settings/settings.ts";
 
 export const agent = command({
   name: "agent",
@@ -38,7 +37,7 @@ export const agent = command({
     "nl agent --ephemeral",
   ],
   args: {
-    ...DIRECTORY_ARGS,
+    ...settingArgs(["dir"]),
     config: {
       type: "string",
       valueHint: "FILE",
@@ -63,7 +62,7 @@ async function runAgent(typed: Invocation, world: World): Promise<number> {
   const { config, reload } = runningSettings(typed, world, started);
   const isEphemeral = invocation.isSet("ephemeral");
   const joins = !isEphemeral && invocation.isGiven("join");
-  const named = invocation.text("dir") ?? (joins ? joinedDirectory(world.env) : null);
+  const named = config.directory ?? (joins ? joinedDirectory(world.env) : null);
   // Make the path absolute: the task host receives it and has another working directory.
   const given = named === null ? null : resolve(named);
   if (isEphemeral) rejectMember(invocation);
@@ -73,7 +72,6 @@ async function runAgent(typed: Invocation, world: World): Promise<number> {
       "for a local cluster: nl up; for an in-memory node: nl agent --ephemeral",
     );
   }
-  const roles = rolesOf(invocation);
   const logger = bunLogger({
     level: () => config.logLevel,
     write: writeLog,
@@ -88,7 +86,7 @@ async function runAgent(typed: Invocation, world: World): Promise<number> {
   const place = given === null ? await ephemeralDirectory(world) : null;
   const directory = given ?? place?.nodeDirectory ?? "";
   try {
-    return await serve({ directory, isEphemeral, roles, config, reload, logger, world });
+    return await serve({ directory, isEphemeral, config, reload, logger, world });
   } finally {
     await place?.remove();
   }
@@ -116,7 +114,6 @@ function writeLog(line: string): void {
 type Serving = {
   readonly directory: string;
   readonly isEphemeral: boolean;
-  readonly roles: ReturnType<typeof rolesOf>;
   readonly config: NodeConfig;
   readonly reload: ReloadSettings;
   readonly logger: NodeLogger;
@@ -151,8 +148,8 @@ async function serve(options: Serving): Promise<number> {
 }
 
 async function startServing(options: Serving) {
-  const { directory, isEphemeral, roles, config, reload, logger } = options;
-  if (roles === "worker") {
+  const { directory, isEphemeral, config, reload, logger } = options;
+  if (config.roles === "worker") {
     throw new UsageError(
       `${directory} is not the data directory of a worker node`,
       "to join as a worker node: --roles worker --join TOKEN (nl cluster join --worker)",
@@ -163,7 +160,8 @@ async function startServing(options: Serving) {
     import("../../engine/node/open-node.ts"),
   ]);
   const opened = orFail(await (isEphemeral ? openEphemeralNode(directory) : openNode(directory)));
-  const worker = roles === "server" ? null : await taskHostsOf(options, opened.identity.nodeId);
+  const worker =
+    config.roles === "server" ? null : await taskHostsOf(options, opened.identity.nodeId);
   const minFreeBytes = () => config.minFreeBytes;
   const disk = diskOf({ directory: isEphemeral ? null : directory, minFreeBytes, logger });
   const parts = { ...opened, disk, worker, config, reload, version: VERSION, logger };

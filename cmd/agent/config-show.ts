@@ -9,6 +9,7 @@ import { savedChoices } from "../dev-cluster/saved-settings.ts";
 import { type Printing, printRows } from "../print/print.ts";
 import { nodeSettings } from "./settings/node-settings.ts";
 import { SETTING_ARGS, SETTINGS, SETTINGS_REPEAT, variableOf } from "./settings/settings.ts";
+import { formatDefault } from "./settings/typed-settings.ts";
 
 export const configShow = command({
   name: "show",
@@ -31,9 +32,9 @@ export const configShow = command({
     const kept = keptHere(typed, world);
     const env = { ...kept, ...world.env };
     const { givens, config } = await nodeSettings(typed, { ...world, env });
-    const rows = Object.entries(SETTINGS).map(([setting, { fallback }]): Row => {
+    const rows = Object.entries(SETTINGS).map(([setting, row]): Row => {
       const given = givens.get(setting);
-      if (given === undefined) return { setting, value: fallback?.(config) ?? "", origin: "" };
+      if (given === undefined) return { setting, value: formatDefault(row, config), origin: "" };
       const { value, origin } = given;
       const isKept = origin === variableOf(setting) && world.env[origin] === undefined;
       return {

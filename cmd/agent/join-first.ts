@@ -15,7 +15,7 @@ import { VERSION } from "../cli/version.ts";
 import type { World } from "../cli/world.ts";
 import { ownAddresses } from "./join-defaults.ts";
 import { LISTEN_ARGS, listenAddresses } from "./settings/listen-addresses.ts";
-import { rolesOf } from "./settings/node-config-of.ts";
+import { readSetting } from "./settings/node-config-of.ts";
 
 export const JOIN_ARGS = {
   join: {
@@ -86,7 +86,7 @@ async function planOf(directory: string, token: string, invocation: Invocation):
     random: bunRandom(),
     name: invocation.text("name") ?? "",
     learner: invocation.isSet("learner"),
-    onlyWorks: rolesOf(invocation) === "worker",
+    onlyWorks: readSetting(invocation, "roles") === "worker",
   };
 }
 

@@ -3,7 +3,8 @@ import { DRIVERS } from "../../engine/model/job-spec.ts";
 import { gpuFlag } from "../agent/settings/gpu-flags.ts";
 import { mergeSettings } from "../agent/settings/merge-settings.ts";
 import { nodeSettings } from "../agent/settings/node-settings.ts";
-import { allowFlag, PERMISSION_ARGS } from "../agent/settings/permission-flags.ts";
+import { allowFlag } from "../agent/settings/permission-flags.ts";
+import { settingArgs } from "../agent/settings/settings.ts";
 import { command } from "../cli/command.ts";
 import { Interrupted, ignoringClosedPipe } from "../cli/interrupted.ts";
 import type { Invocation } from "../cli/invocation.ts";
@@ -48,8 +49,7 @@ export const up = command({
       valueHint: "NAME",
       description: "Task driver: auto, docker, process or plain (default auto)",
     },
-    allow: PERMISSION_ARGS.allow,
-    gpu: PERMISSION_ARGS.gpu,
+    ...settingArgs(["allow", "gpu"]),
     fresh: { type: "boolean", description: "Move existing data aside and start a new cluster" },
   },
   repeat: ["allow", "gpu"],

@@ -1,6 +1,6 @@
 import { accessSync, constants, existsSync, statfsSync } from "node:fs";
 import { dirname } from "node:path";
-import { defaultNodeConfig } from "../../engine/model/node/node-config.ts";
+import { defaultNodeConfig } from "../../engine/model/node/default-node-config.ts";
 import { hasPerl } from "../../engine/task-host/server/run-task-host.ts";
 import { formatBytes } from "../../engine/ui/view/format.ts";
 import { describeSystemError } from "../cli/fs-failure.ts";

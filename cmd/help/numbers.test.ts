@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { LEADER_DEFAULTS } from "../../engine/leader/settings.ts";
 import { COPY_LIMIT_BYTES, STORE_LIMIT_BYTES } from "../../engine/model/blobs/store-limits.ts";
 import { ARRAY_COUNT_MAX } from "../../engine/model/job-spec.ts";
-import { defaultNodeConfig } from "../../engine/model/node/node-config.ts";
+import { defaultNodeConfig } from "../../engine/model/node/default-node-config.ts";
 import { USER_LIMITS } from "../../engine/model/user-limits.ts";
 
 const SECOND = 1_000;

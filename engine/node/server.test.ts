@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { silentLogger, value } from "../../tests/contracts/loopback-lab.ts";
 import { freePorts } from "../api/testing/live-cluster.ts";
 import type { NodeId } from "../model/ids.ts";
-import { defaultNodeConfig } from "../model/node/node-config.ts";
+import { defaultNodeConfig } from "../model/node/default-node-config.ts";
 import { AMPLE_DISK } from "../storage/disk/disk-watch.ts";
 import { bunClock, bunRandom } from "./bun-platform.ts";
 import { createCluster } from "./create-cluster.ts";

@@ -1,5 +1,6 @@
 import { err, ok, type Result } from "../lib/result.ts";
 import type { NodeId } from "../model/ids.ts";
+import { ROLES, type Role } from "../model/node/user-role.ts";
 import { type DerElement, readDer } from "./certificates/der.ts";
 import { isUserName } from "./user-name.ts";
 
@@ -9,8 +10,7 @@ export type Principal =
   | { readonly kind: "node"; readonly nodeId: NodeId; readonly isWorker?: boolean }
   | { readonly kind: "user"; readonly name: string; readonly role: Role };
 
-export const ROLES = ["admin", "operator", "submitter", "viewer"] as const;
-export type Role = (typeof ROLES)[number];
+export { ROLES, type Role };
 
 export const outranks = (role: Role, other: Role): boolean =>
   ROLES.indexOf(role) < ROLES.indexOf(other);

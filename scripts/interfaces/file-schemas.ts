@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { SETTINGS, SETTINGS_REPEAT, type Setting } from "../../cmd/agent/settings/settings.ts";
+import { SETTINGS, type Setting } from "../../cmd/agent/settings/settings.ts";
 import { SECTIONS } from "../../cmd/apply/sections.ts";
 import {
   flowFile,
@@ -33,7 +33,7 @@ const nodeFile = z
     Object.fromEntries(
       Object.entries(SETTINGS).map(([name, setting]) => [
         name,
-        settingSchema(name, setting).optional().describe(setting.description),
+        settingSchema(setting).optional().describe(setting.description),
       ]),
     ),
   )
@@ -59,9 +59,9 @@ export function fileSchema(kind: SchemaKind): string {
 }
 
 /** A value is read as the text of its flag, and may come from a variable, so any scalar will do. */
-function settingSchema(name: string, { type, valueHint }: Setting): z.ZodType {
-  if (type === "boolean") return z.boolean();
+function settingSchema({ repeats, valueHint }: Setting): z.ZodType {
+  if (valueHint === undefined) return z.boolean();
   const scalars = [z.string(), z.number(), z.boolean()];
-  const isList = SETTINGS_REPEAT.includes(name) || valueHint === "LIST";
+  const isList = repeats || valueHint === "LIST";
   return z.union(isList ? [...scalars, z.array(z.union(scalars))] : scalars);
 }

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import type { Client as Channel } from "@grpc/grpc-js";
 import type { Result } from "../../engine/lib/result.ts";
 import { ERROR_CODES, type NlError } from "../../engine/model/error-code.ts";
-import { defaultNodeConfig } from "../../engine/model/node/node-config.ts";
+import { defaultNodeConfig } from "../../engine/model/node/default-node-config.ts";
 import { openNode } from "../../engine/node/open-node.ts";
 import { type RunningNode, startNode } from "../../engine/node/server.ts";
 import { AMPLE_DISK } from "../../engine/storage/disk/disk-watch.ts";

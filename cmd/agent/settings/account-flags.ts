@@ -1,26 +1,9 @@
 import { homedir, hostname } from "node:os";
-import type { ArgsDef } from "citty";
 import type { Account, Permissions } from "../../../engine/model/permissions.ts";
 import { isUserId } from "../../../engine/model/user-ids.ts";
 import { isUserName } from "../../../engine/security/user-name.ts";
 import type { Invocation } from "../../cli/invocation.ts";
 import { UsageError } from "../../cli/usage-error.ts";
-
-/** Flags that control whose jobs may use `here` on this machine, and where. */
-export const ACCOUNT_ARGS = {
-  account: {
-    type: "string",
-    valueHint: "USER=ACCOUNT",
-    description: "Unix account that runs this user's --here jobs; may be repeated",
-  },
-  shared: {
-    type: "string",
-    valueHint: "DIR",
-    description: "Shared storage, for --here jobs from other machines; may be repeated",
-  },
-} as const satisfies ArgsDef;
-
-export const ACCOUNT_REPEAT: readonly string[] = ["account", "shared"];
 
 type UnixUser = Pick<Account, "name" | "uid" | "gid" | "home">;
 

@@ -3,26 +3,6 @@ import { ROLES } from "../../../engine/security/identity.ts";
 import type { Invocation } from "../../cli/invocation.ts";
 import { UsageError } from "../../cli/usage-error.ts";
 
-/** Flags of the compatibility APIs. */
-export const COMPAT_ARGS = {
-  compat: {
-    type: "string",
-    valueHint: "LIST",
-    description:
-      "Compatibility APIs to serve, comma-separated: nomad-lite, conductor (nl help NAME)",
-  },
-  "compat-port": {
-    type: "string",
-    valueHint: "PORT",
-    description: "Port for the compatibility APIs without TLS, on loopback only",
-  },
-  "compat-role": {
-    type: "string",
-    valueHint: "ROLE",
-    description: `Role of clients on --compat-port: ${ROLES.join(", ")} (default submitter)`,
-  },
-} as const;
-
 const KNOWN = COMPAT_CLIENTS.join(" or ");
 
 export function compatFlags(invocation: Invocation): CompatSettings | null {

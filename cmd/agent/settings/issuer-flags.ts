@@ -3,59 +3,16 @@ import {
   ISSUER_DEFAULTS,
   type IssuerSettings,
 } from "../../../engine/model/node/issuer-settings.ts";
+import { SETTING_ROWS } from "../../../engine/model/node/setting-rows.ts";
 import { isRole, ROLES, type Role } from "../../../engine/security/identity.ts";
 import { isUserPrefix } from "../../../engine/security/user-name.ts";
 import { type FlagValue, Invocation } from "../../cli/invocation.ts";
 import { UsageError } from "../../cli/usage-error.ts";
+import { SETTINGS_REPEAT } from "./settings.ts";
 
-/** Flags of the external identity provider (OIDC). */
-export const ISSUER_ARGS = {
-  "oidc-issuer": {
-    type: "string",
-    valueHint: "URL",
-    description: "Accept tokens from this OpenID Connect issuer (nl help single-sign-on)",
-  },
-  "oidc-audience": {
-    type: "string",
-    valueHint: "TEXT",
-    description: "Audience that OIDC tokens must have",
-  },
-  "oidc-user": {
-    type: "string",
-    valueHint: "CLAIM",
-    description: "OIDC claim that holds the user name (default preferred_username)",
-  },
-  "oidc-require": {
-    type: "string",
-    valueHint: "CLAIM=VALUE",
-    description: "Admit only tokens with this claim, even without a user record; may be repeated",
-  },
-  "oidc-groups": {
-    type: "string",
-    valueHint: "CLAIM",
-    description: "OIDC claim that lists the user's groups (default groups)",
-  },
-  "oidc-role": {
-    type: "string",
-    valueHint: "GROUP=ROLE",
-    description: "Admit the members of this group with this role; may be repeated",
-  },
-  "oidc-max-role": {
-    type: "string",
-    valueHint: "ROLE",
-    description: "Highest role for the issuer's users, even with a user record (default admin)",
-  },
-  "oidc-prefix": {
-    type: "string",
-    valueHint: "WORD",
-    description: "Name the issuer's users WORD:NAME",
-  },
-} as const;
-
-export const ISSUER_REPEAT: readonly string[] = ["oidc-require", "oidc-role"];
-
-/** Further issuers: each is a mapping of the settings above, without `oidc-`. */
-export const ISSUER_LIST = "oidc-issuers";
+/** Further issuers: each is a mapping of the other flags, without `oidc-`. */
+const ISSUER_LIST = "oidc-issuers";
+const ISSUER_FLAGS = Object.keys(SETTING_ROWS.issuers.flags).filter((name) => name !== ISSUER_LIST);
 
 /** All issuers. Each has a namespace of its own, so that it cannot speak for another's users. */
 export function issuerFlags(given: Invocation): readonly IssuerSettings[] {
@@ -106,13 +63,13 @@ function entriesOf(text: string): readonly object[] {
 
 function flagOf(key: string, value: unknown): readonly [string, FlagValue] {
   const name = `oidc-${key}`;
-  if (!Object.hasOwn(ISSUER_ARGS, name)) {
-    const known = Object.keys(ISSUER_ARGS).join(", ").replaceAll("oidc-", "");
+  if (!ISSUER_FLAGS.includes(name)) {
+    const known = ISSUER_FLAGS.join(", ").replaceAll("oidc-", "");
     throw new UsageError(`unknown field ${key}`, `use ${known}`);
   }
-  if (typeof value === "string") return [name, ISSUER_REPEAT.includes(name) ? [value] : value];
+  if (typeof value === "string") return [name, SETTINGS_REPEAT.includes(name) ? [value] : value];
   const isList = Array.isArray(value) && value.every((item) => typeof item === "string");
-  if (isList && ISSUER_REPEAT.includes(name)) return [name, value];
+  if (isList && SETTINGS_REPEAT.includes(name)) return [name, value];
   throw new UsageError(`${key} must be text`, "put a number in quotes");
 }
 
@@ -121,7 +78,7 @@ function singleIssuer(given: Invocation): IssuerSettings | null {
   const audience = given.text("oidc-audience");
   const rules = rulesOf(given);
   if (url === null) {
-    const stray = Object.keys(ISSUER_ARGS).find((name) => given.isGiven(name));
+    const stray = ISSUER_FLAGS.find((name) => given.isGiven(name));
     if (stray === undefined) return null;
     throw new UsageError(`--${stray} requires --oidc-issuer URL`);
   }

@@ -1,17 +1,17 @@
+import { assert } from "../../../engine/lib/assert.ts";
 import { cleanLine } from "../../../engine/lib/clean-text.ts";
 import { nearest } from "../../../engine/lib/nearest.ts";
-import { Invocation } from "../../cli/invocation.ts";
+import { type FlagValue, Invocation } from "../../cli/invocation.ts";
 import { UsageError } from "../../cli/usage-error.ts";
 import type { World } from "../../cli/world.ts";
 import { readDocumentFile } from "../../jobs/submit/spec-file.ts";
+import { readSetting } from "./node-config-of.ts";
 import { SETTINGS, SETTINGS_REPEAT, variableOf } from "./settings.ts";
-
-type Value = string | boolean | readonly string[];
 
 /** A setting's value and its source. */
 export type GivenSetting = {
   readonly name: string;
-  readonly value: Value;
+  readonly value: FlagValue;
   /** Such as `--slots`, `NL_SLOTS` or `node.yaml, line 3`. */
   readonly origin: string;
   /** The setting's name in that source. */
@@ -61,29 +61,21 @@ export function failOnErrors(faults: readonly SettingError[], world: World): voi
 const HINT = "for all settings, see: nl help config";
 
 const flagsOf = (invocation: Invocation): readonly GivenSetting[] =>
-  Object.entries(SETTINGS).flatMap(([name, { type }]) => {
-    const called = `--${name}`;
-    const value = SETTINGS_REPEAT.includes(name)
+  Object.entries(SETTINGS).flatMap(([name, { repeats }]) => {
+    if (!invocation.isGiven(name)) return [];
+    const value = repeats
       ? invocation.list(name)
-      : type === "boolean"
-        ? invocation.isSet(name)
-        : invocation.text(name);
-    return invocation.isGiven(name) && value !== null
-      ? [{ name, value, origin: called, called }]
-      : [];
+      : (invocation.text(name) ?? invocation.isSet(name));
+    return [{ name, value, origin: `--${name}`, called: `--${name}` }];
   });
 
 const variablesOf = (env: World["env"]): readonly GivenSetting[] =>
-  Object.entries(SETTINGS).flatMap(([name, { type }]) => {
+  Object.entries(SETTINGS).flatMap(([name, { repeats, valueHint }]) => {
     const called = variableOf(name);
     const text = env[called] ?? "";
     if (text === "") return [];
-    const value = SETTINGS_REPEAT.includes(name)
-      ? text.split(",")
-      : type === "boolean"
-        ? (SWITCHES[text.toLowerCase()] ?? text)
-        : text;
-    return [{ name, value, origin: called, called }];
+    const single = valueHint === undefined ? (SWITCHES[text.toLowerCase()] ?? text) : text;
+    return [{ name, value: repeats ? text.split(",") : single, origin: called, called }];
   });
 
 const SWITCHES: Readonly<Record<string, boolean>> = {
@@ -128,7 +120,7 @@ async function fieldsOf(file: string, world: World): Promise<FileFields> {
 }
 
 type Written = (path: readonly string[]) => string | null;
-type Read = { readonly value: Value } | { readonly fault: string };
+type Read = { readonly value: FlagValue } | { readonly fault: string };
 
 const VARIABLE = /\$\{([A-Za-z_]\w*)(?::-([^}]*))?\}/g;
 /** This setting is a shell command, so its variables are left for the shell to expand. */
@@ -155,7 +147,7 @@ function read(name: string, content: unknown, written: Written): Read {
     const meant = nearest(name, Object.keys(SETTINGS));
     return { fault: `unknown setting ${name}${meant === null ? "" : `: did you mean ${meant}?`}` };
   }
-  if (setting.type === "boolean") {
+  if (setting.valueHint === undefined) {
     return typeof content === "boolean"
       ? { value: content }
       : { fault: `${name} must be true or false` };
@@ -189,14 +181,18 @@ function textsOf(content: unknown, written: Written): readonly (string | null)[]
 /** Validates each value with the setting's reader, and words the errors for the value's source. */
 function faultsOf({ name, value, origin, called }: GivenSetting): readonly SettingError[] {
   const setting = SETTINGS[name];
-  if (setting?.type === "boolean" && typeof value !== "boolean") {
+  assert(setting !== undefined, "only known settings are merged");
+  if (setting.valueHint === undefined && typeof value !== "boolean") {
     return [{ sentence: `${origin} must be 1 or 0, not "${String(value)}"`, hint: HINT }];
   }
-  const values: readonly Value[] = Array.isArray(value) ? value.map((one) => [one]) : [value];
+  const values: readonly FlagValue[] = Array.isArray(value) ? value.map((one) => [one]) : [value];
   return values.flatMap((one) => {
-    const flags = new Map<string, Value>(Object.entries(setting?.companions ?? {})).set(name, one);
+    const flags = new Map<string, FlagValue>(Object.entries(setting.companions ?? {})).set(
+      name,
+      one,
+    );
     try {
-      setting?.read(new Invocation({ flags, positionals: [], command: [] }));
+      readSetting(new Invocation({ flags, positionals: [], command: [] }), setting.field);
       return [];
     } catch (error) {
       if (!(error instanceof UsageError)) throw error;

@@ -3,11 +3,13 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { NodeId } from "../../../engine/model/ids.ts";
+import { defaultNodeConfig } from "../../../engine/model/node/default-node-config.ts";
 import { LoopbackLab } from "../../../tests/contracts/loopback-lab.ts";
 import { Invocation } from "../../cli/invocation.ts";
 import type { World } from "../../cli/world.ts";
 import { nodeSettings } from "./node-settings.ts";
 import { SETTINGS } from "./settings.ts";
+import { formatDefault } from "./typed-settings.ts";
 
 let directory: string;
 beforeAll(async () => {
@@ -195,9 +197,12 @@ test.each([
 });
 
 test("the defaults in the manual are the real defaults", async () => {
-  const said = Object.entries(SETTINGS).flatMap(([name, { description, fallback }]) => {
-    const [, value] = /\(default ([\w.:]+)\)/.exec(description) ?? [];
-    return value === undefined || fallback === undefined ? [] : [[name, value] as const];
+  const base = defaultNodeConfig({ cores: 1, profile: "development" });
+  const said = Object.entries(SETTINGS).flatMap(([name, setting]) => {
+    const [, value] = /\(default ([\w.:]+)\)/.exec(setting.description) ?? [];
+    return value === undefined || formatDefault(setting, base) === ""
+      ? []
+      : [[name, value] as const];
   });
 
   const unsaid = await settled({});

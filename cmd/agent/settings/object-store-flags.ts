@@ -6,49 +6,18 @@ import {
   type ObjectStoreAccess,
   parseObjectUrl,
 } from "../../../engine/model/node/object-store-settings.ts";
+import { SETTING_ROWS } from "../../../engine/model/node/setting-rows.ts";
 import { durationFlag } from "../../cli/input/duration-flag.ts";
 import type { Invocation } from "../../cli/invocation.ts";
 import { UsageError } from "../../cli/usage-error.ts";
+import { settingArgs } from "./settings.ts";
 
 /** Also flags of the commands that read a backup from object storage. */
-export const STORE_ACCESS_ARGS = {
-  "store-endpoint": {
-    type: "string",
-    valueHint: "URL",
-    description: "URL of the S3-compatible service (default: AWS_ENDPOINT_URL, or Amazon S3)",
-  },
-  "store-region": {
-    type: "string",
-    valueHint: "NAME",
-    description: "Region of the bucket (default: AWS_REGION)",
-  },
-  "store-credentials": {
-    type: "string",
-    valueHint: "FILE",
-    description: "AWS credentials file (default: AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY)",
-  },
-} as const;
-
-/** The settings that require `store`. */
-export const STORE_ARGS = {
-  ...STORE_ACCESS_ARGS,
-  "backup-recipient": {
-    type: "string",
-    valueHint: "KEY",
-    description:
-      "Save backups to object storage, encrypted to this age public key; may be repeated",
-  },
-  "backup-every": {
-    type: "string",
-    valueHint: "TIME",
-    description: "Interval between backups to object storage (default 1h)",
-  },
-  "backup-keep": {
-    type: "string",
-    valueHint: "N",
-    description: "Number of backups to keep in object storage (default 24)",
-  },
-} as const;
+export const STORE_ACCESS_ARGS = settingArgs([
+  "store-endpoint",
+  "store-region",
+  "store-credentials",
+]);
 
 const BACKUP_DEFAULTS = { everyMillis: 3_600_000, keep: 24 };
 const EVERY_MILLIS_MIN = 1_000;
@@ -60,7 +29,7 @@ export function objectStoreFlags(given: Invocation): NodeConfig["objectStore"] {
   const settings = { ...storeAccessOf(given), backups: backupsOf(given) };
   if (text === "off") return text;
   if (text !== null) return { ...settings, url: objectUrlOf("--store", text) };
-  const dependent = Object.keys(STORE_ARGS).find((name) => given.isGiven(name));
+  const dependent = Object.keys(SETTING_ROWS.objectStore.flags).find((name) => given.isGiven(name));
   if (dependent === undefined) return null;
   throw new UsageError(`--${dependent} requires --store`, "for example s3://bucket/prefix");
 }

@@ -1,6 +1,5 @@
 import { existsSync } from "node:fs";
 import { dirname } from "node:path";
-import type { ArgsDef } from "citty";
 import { unreachable } from "../../../engine/lib/assert.ts";
 import { NO_PERMISSIONS, type Owner, type Permissions } from "../../../engine/model/permissions.ts";
 import { isUserId, USER_ID_MAX } from "../../../engine/model/user-ids.ts";
@@ -9,40 +8,6 @@ import type { Invocation } from "../../cli/invocation.ts";
 import { UsageError } from "../../cli/usage-error.ts";
 import { clientDirectory } from "../../data-root/cluster-file.ts";
 import { gpuFlag } from "./gpu-flags.ts";
-
-/** Flags that control what jobs may use on this machine. */
-export const PERMISSION_ARGS = {
-  allow: {
-    type: "string",
-    valueHint: "LIST",
-    description:
-      "Privileges that jobs may use: root-user, uid=ID, gid=ID, host-network, device=/dev/NAME, gpus, plain, none",
-  },
-  gpu: {
-    type: "string",
-    valueHint: "ID",
-    description:
-      "Index or UUID of a GPU that jobs may use; may be repeated (default: all, with --allow gpus)",
-  },
-  volume: {
-    type: "string",
-    valueHint: "NAME=DIR",
-    description: "Named directory that jobs may mount; may be repeated",
-  },
-  folder: {
-    type: "string",
-    valueHint: "DIR[:ro]",
-    description: "Directory that jobs may mount; may be repeated",
-  },
-  owner: {
-    type: "string",
-    valueHint: "USER",
-    description:
-      "Owner of this machine; with the admin role, their jobs may mount any directory as nl's user",
-  },
-} as const satisfies ArgsDef;
-
-export const PERMISSION_REPEAT: readonly string[] = ["allow", "gpu", "volume", "folder"];
 
 /** The user `nobody`: jobs must not get root's privileges on this machine. */
 const NOBODY_ID = 65534;

@@ -7,21 +7,18 @@ import type { Invocation } from "../../cli/invocation.ts";
 import { NlFailure } from "../../cli/nl-failure.ts";
 import { UsageError } from "../../cli/usage-error.ts";
 import type { World } from "../../cli/world.ts";
-import { logLevelOf } from "./node-config-of.ts";
 import { type NodeSettings, nodeSettings } from "./node-settings.ts";
 import { SETTINGS } from "./settings.ts";
 
 export type ReloadSettings = NodeParts["reload"];
-
-type Running = NodeConfig & { logLevel: ReturnType<typeof logLevelOf> };
 
 /** The settings of a running node, and a reload function that applies all changes or none. */
 export function runningSettings(
   typed: Invocation,
   world: World,
   started: NodeSettings,
-): { readonly config: Running; readonly reload: ReloadSettings } {
-  const config = runningOf(started);
+): { readonly config: NodeConfig; readonly reload: ReloadSettings } {
+  const config = { ...started.config, given: givenOf(started) };
   let known = started;
   const reload: ReloadSettings = async () => {
     const messages: string[] = [];
@@ -34,12 +31,11 @@ export function runningSettings(
       const names = Object.keys(SETTINGS).filter(
         (name) => givenAs(known, name) !== givenAs(next, name),
       );
-      const changed = names.filter((name) => SETTINGS[name]?.reloads !== undefined);
-      const fields = new Set(changed.map((name) => SETTINGS[name]?.reloads));
-      const values = Object.entries(runningOf(next)).filter(([field]) =>
-        fields.has(field as never),
-      );
-      Object.assign(config, Object.fromEntries(values), { given: givenOf(next) });
+      const changed = names.filter((name) => SETTINGS[name]?.reloads);
+      for (const [name, { field }] of Object.entries(SETTINGS)) {
+        if (changed.includes(name)) Object.assign(config, { [field]: next.config[field] });
+      }
+      Object.assign(config, { given: givenOf(next) });
       // Changes that need a restart are reported at every reload until then.
       const waiting = names.filter((name) => !changed.includes(name));
       known = { ...next, givens: withOld(next, known, waiting) };
@@ -54,12 +50,6 @@ export function runningSettings(
   };
   return { config, reload };
 }
-
-const runningOf = (settings: NodeSettings): Running => ({
-  ...settings.config,
-  logLevel: logLevelOf(settings.invocation),
-  given: givenOf(settings),
-});
 
 /** Without the data directory, which a restore replaces. */
 const givenOf = ({ givens }: NodeSettings): NodeConfig["given"] =>

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import { defaultNodeConfig } from "../../../engine/model/node/node-config.ts";
+import { defaultNodeConfig } from "../../../engine/model/node/default-node-config.ts";
 import { Invocation } from "../../cli/invocation.ts";
 import { snapshotSettings } from "./snapshot-settings.ts";
 

@@ -9,27 +9,6 @@ const ENTRIES_MIN = 100;
 const LOG_BYTES_MIN = 64 * 1024;
 const COUNT_MAX = 1_000_000_000;
 
-/** Flags of `nl agent` that control when a node takes snapshots. */
-export const SNAPSHOT_ARGS = {
-  "snapshot-entries": {
-    type: "string",
-    valueHint: "N",
-    description: "Take a snapshot after this many log entries (default 100000)",
-  },
-  "snapshot-bytes": {
-    type: "string",
-    valueHint: "SIZE",
-    description:
-      "Take a snapshot after this much log data (default 64Mi). With the defaults, the log " +
-      "must also be as large as the last snapshot",
-  },
-  "snapshot-keep": {
-    type: "string",
-    valueHint: "N",
-    description: "Log entries to keep before a snapshot, up to 128Mi (default 10000)",
-  },
-} as const;
-
 export function snapshotSettings(given: Invocation, base: Settings): Settings {
   const entries = given.integer("snapshot-entries", ENTRIES_MIN, COUNT_MAX) ?? base.entries;
   return {

@@ -13,11 +13,8 @@ import {
 } from "../../model/ids.ts";
 import { SPEC_DEFAULTS } from "../../model/job-fields/spec-defaults.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
-import {
-  type CompatSettings,
-  defaultNodeConfig,
-  type NodeConfig,
-} from "../../model/node/node-config.ts";
+import { defaultNodeConfig } from "../../model/node/default-node-config.ts";
+import type { CompatSettings, NodeConfig } from "../../model/node/node-config.ts";
 import { bunRandom, bunTimers } from "../../node/bun-platform.ts";
 import { newNodes } from "../../node/create-cluster.ts";
 import { type RunningNode, startNode } from "../../node/server.ts";

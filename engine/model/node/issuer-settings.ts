@@ -1,4 +1,4 @@
-type Role = "admin" | "operator" | "submitter" | "viewer";
+import type { Role } from "./user-role.ts";
 
 /** An OpenID Connect issuer whose tokens a server accepts. */
 export type IssuerSettings = {

@@ -1,5 +1,6 @@
 import { describe, expect, test } from "bun:test";
-import { defaultNodeConfig, type NodeConfig, validateNodeConfig } from "./node-config.ts";
+import { defaultNodeConfig } from "./default-node-config.ts";
+import { type NodeConfig, validateNodeConfig } from "./node-config.ts";
 
 const base = defaultNodeConfig({ cores: 2, profile: "development" });
 

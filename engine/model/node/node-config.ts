@@ -1,19 +1,20 @@
 import { err, ok, type Result } from "../../lib/result.ts";
-import { COPY_LIMIT_BYTES, STORE_LIMIT_BYTES } from "../blobs/store-limits.ts";
-import { DEFAULT_IMAGE, type Placement } from "../job-spec.ts";
-import {
-  NO_NOTIFICATIONS,
-  type NotificationSettings,
-} from "../notifications/notification-settings.ts";
-import { NO_PERMISSIONS, type Permissions } from "../permissions.ts";
+import type { Placement } from "../job-spec.ts";
+import type { NotificationSettings } from "../notifications/notification-settings.ts";
+import type { Permissions } from "../permissions.ts";
 import type { GivenSettings } from "../wire/backup-manifest.ts";
 import type { IssuerSettings } from "./issuer-settings.ts";
 import type { ObjectStoreSettings } from "./object-store-settings.ts";
 import type { PlainAccess } from "./plain-access.ts";
+import type { Role } from "./user-role.ts";
 
 /** The configuration of one node. Times are in milliseconds, or in ticks if the name says so. */
 export type NodeConfig = {
+  /** The data directory, as given. */
+  readonly directory: string | null;
   readonly profile: Profile;
+  readonly roles: (typeof ROLE_SETS)[number];
+  readonly logLevel: (typeof LOG_LEVELS)[number];
   readonly grpcPort: number;
   readonly httpPort: number;
   /** The host to listen on, if it differs from the advertised one, as behind NAT. */
@@ -82,6 +83,8 @@ export type NodeConfig = {
   readonly given: GivenSettings;
 };
 
+export const ROLE_SETS = ["server", "server,worker", "worker"] as const;
+export const LOG_LEVELS = ["debug", "info", "warn", "error"] as const;
 export const COMPAT_CLIENTS = ["nomad-lite", "conductor"] as const;
 
 export type CompatSettings = {
@@ -92,7 +95,7 @@ export type CompatSettings = {
    */
   readonly plainPort: number | null;
   /** The role of such callers. */
-  readonly role: "admin" | "operator" | "submitter" | "viewer";
+  readonly role: Role;
 };
 
 /** The production profile rejects unsafe settings, and staging warns about them. */
@@ -129,60 +132,6 @@ export type NodeConfigError = {
   readonly setting: string;
   readonly message: string;
 };
-
-const SLOTS_PER_CORE = 2;
-
-export function defaultNodeConfig(machine: {
-  readonly cores: number;
-  readonly profile: Profile;
-}): NodeConfig {
-  return {
-    profile: machine.profile,
-    grpcPort: 7171,
-    httpPort: 7181,
-    bindHost: null,
-    webPort: "beside",
-    ownCertificate: null,
-    proxyUrl: null,
-    issuers: [],
-    tickMillis: 100,
-    electionTicksMin: 10,
-    electionTicksMax: 20,
-    // A round every 300 ms keeps an idle leader and its task host below 1.5 % of a core, and an
-    // election still needs three lost rounds. New entries are sent immediately.
-    heartbeatTicks: 3,
-    campaigns: true,
-    holdLevel: null,
-    workerHeartbeatMillis: 2_000,
-    suspectMillis: 10_000,
-    lostMillis: 30_000,
-    leaseMillis: 15_000,
-    leaseKillMillis: 25_000,
-    minFreeBytes: (machine.profile === "development" ? 512 : 2_048) * 1024 * 1024,
-    slots: SLOTS_PER_CORE * machine.cores,
-    drainOnExitMillis: null,
-    copyLimitBytes: COPY_LIMIT_BYTES,
-    storeLimitBytes: STORE_LIMIT_BYTES,
-    objectStore: null,
-    keepJobsMillis: 7 * 24 * 3_600_000,
-    placement: "least-loaded",
-    labels: {},
-    // More than a node can serve. Until it is lowered, it limits only callers that are denied.
-    callsPerSecond: 100_000,
-    snapshots: { entries: null, logBytes: null, keepEntries: 10_000 },
-    drivers: {
-      choice: "auto",
-      plainFor: "nobody",
-      defaultImage: DEFAULT_IMAGE,
-    },
-    permissions: NO_PERMISSIONS,
-    notifications: NO_NOTIFICATIONS,
-    record: null,
-    membersAt: [],
-    compat: null,
-    given: {},
-  };
-}
 
 /** Returns all errors at once. A node starts only if there are none. */
 export function validateNodeConfig(

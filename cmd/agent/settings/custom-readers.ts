@@ -1,0 +1,114 @@
+import { resolve } from "node:path";
+import { imageError } from "../../../engine/documents/jobs/image-reference.ts";
+import { parseSize } from "../../../engine/documents/sizes.ts";
+import { DRIVERS } from "../../../engine/model/job-spec.ts";
+import type { NodeConfig } from "../../../engine/model/node/node-config.ts";
+import type { SETTING_ROWS, SettingField } from "../../../engine/model/node/setting-rows.ts";
+import { durationFlag } from "../../cli/input/duration-flag.ts";
+import type { Invocation } from "../../cli/invocation.ts";
+import { UsageError } from "../../cli/usage-error.ts";
+import { accountFlags } from "./account-flags.ts";
+import { compatFlags } from "./compat-flags.ts";
+import { issuerFlags } from "./issuer-flags.ts";
+import { labelFlags } from "./label-flags.ts";
+import { notificationFlags } from "./notification-flags.ts";
+import { objectStoreFlags } from "./object-store-flags.ts";
+import { permissionFlags } from "./permission-flags.ts";
+import { snapshotSettings } from "./snapshot-settings.ts";
+import { choiceFlag } from "./typed-settings.ts";
+import { urlFlag } from "./url-flag.ts";
+
+type CustomField = {
+  [F in SettingField]: (typeof SETTING_ROWS)[F] extends { readonly type: object } ? never : F;
+}[SettingField];
+
+/** The readers of the rows that have no `type`. Null keeps the default. */
+export const CUSTOM_READERS: {
+  readonly [F in CustomField]: (given: Invocation, base: NodeConfig) => NodeConfig[F] | null;
+} = {
+  bindHost: readBindHost,
+  webPort: (given) => (given.text("web") === "off" ? "off" : given.integer("web", 1, 65_535)),
+  proxyUrl: (given) => urlFlag(given, "proxy-url"),
+  ownCertificate: readOwnCertificate,
+  drivers: (given, { drivers }) => ({
+    ...drivers,
+    choice: choiceFlag(given, "driver", { values: DRIVERS }) ?? drivers.choice,
+    defaultImage: readImage(given) ?? drivers.defaultImage,
+  }),
+  minFreeBytes: readMinFree,
+  drainOnExitMillis: readDrainOnExit,
+  objectStore: objectStoreFlags,
+  labels: labelFlags,
+  campaigns: (given) => !given.isSet("no-campaign"),
+  record: readRecord,
+  permissions: (given) => ({ ...permissionFlags(given), ...accountFlags(given) }),
+  notifications: notificationFlags,
+  snapshots: (given, { snapshots }) => snapshotSettings(given, snapshots),
+  issuers: issuerFlags,
+  compat: compatFlags,
+};
+
+const HOST = /^[A-Za-z0-9.:-]+$/;
+
+function readBindHost(given: Invocation): string | null {
+  const host = given.text("bind")?.replace(/^\[|\]$/g, "") ?? null;
+  // The ports come from --listen and --http.
+  const isHost = host === null || (HOST.test(host) && !/^[^:]*:\d+$/.test(host));
+  if (isHost) return host;
+  throw new UsageError(`--bind must be a host without a port, not "${host}"`, "--bind 0.0.0.0");
+}
+
+function readOwnCertificate(given: Invocation): NodeConfig["ownCertificate"] {
+  const certificate = given.text("https-cert");
+  const key = given.text("https-key");
+  if (certificate === null && key === null) return null;
+  if (certificate === null) throw new UsageError("--https-key requires --https-cert FILE");
+  if (key === null) throw new UsageError("--https-cert requires --https-key FILE");
+  return { certificate: resolve(certificate), key: resolve(key) };
+}
+
+function readImage(given: Invocation): string | null {
+  const image = given.text("image");
+  const fault = image === null ? null : imageError(image);
+  if (fault === null) return image;
+  throw new UsageError(`--image "${image}" ${fault}`, "for example alpine:3.20");
+}
+
+function readMinFree(given: Invocation): number | null {
+  const text = given.text("min-free");
+  if (text === null) return null;
+  const size = parseSize(text);
+  if (!size.ok) throw new UsageError(`--min-free "${text}" ${size.error}`);
+  return size.value;
+}
+
+/** Timers overflow before a month, and no machine waits a week to shut down. */
+const DRAIN_MILLIS_MAX = 7 * 24 * 3_600_000;
+
+/** A duration of 0 disables the drain. */
+function readDrainOnExit(given: Invocation): number | null {
+  const text = given.text("drain-on-exit");
+  const millis = text === null ? 0 : durationFlag("drain-on-exit", text);
+  if (millis <= DRAIN_MILLIS_MAX) return millis === 0 ? null : millis;
+  throw new UsageError(
+    `--drain-on-exit "${text}" is too long`,
+    "the maximum is 7d; 0 disables the drain",
+  );
+}
+
+const RECORD_SIZE = "256Mi";
+const RECORD_BYTES_MIN = 1024 * 1024;
+
+function readRecord(given: Invocation): NodeConfig["record"] {
+  const path = given.text("record");
+  const size = given.text("record-bytes");
+  if (path === null) {
+    if (size !== null) throw new UsageError("--record-bytes requires --record FILE");
+    return null;
+  }
+  const maxBytes = parseSize(size ?? RECORD_SIZE);
+  if (!maxBytes.ok || maxBytes.value < RECORD_BYTES_MIN) {
+    throw new UsageError(`--record-bytes must be a size of at least 1Mi, not "${size}"`);
+  }
+  return { path: resolve(path), maxBytes: maxBytes.value };
+}

@@ -1,0 +1,60 @@
+import { parseSize } from "../../../engine/documents/sizes.ts";
+import { unreachable } from "../../../engine/lib/assert.ts";
+import type { NodeConfig } from "../../../engine/model/node/node-config.ts";
+import {
+  SETTING_ROWS,
+  type SettingRow,
+  type SettingType,
+} from "../../../engine/model/node/setting-rows.ts";
+import { durationFlag } from "../../cli/input/duration-flag.ts";
+import type { Invocation } from "../../cli/invocation.ts";
+import { UsageError } from "../../cli/usage-error.ts";
+import type { Setting } from "./settings.ts";
+
+/** Null when the flag was not given. */
+export function typedFlag(
+  given: Invocation,
+  name: string,
+  type: SettingType,
+): string | number | null {
+  const text = given.text(name);
+  if (text === null) return null;
+  switch (type.kind) {
+    case "text":
+      return text;
+    case "integer":
+      return given.integer(name, type.min, type.max);
+    case "choice":
+      return choiceFlag(given, name, type);
+    case "duration":
+      return durationFlag(name, text);
+    case "size": {
+      const size = parseSize(text);
+      if (size.ok) return size.value;
+      throw new UsageError(`--${name} must be a size, such as 512Mi or 20Gi, not "${text}"`);
+    }
+    default:
+      return unreachable(type);
+  }
+}
+
+export function choiceFlag<T extends string>(
+  given: Invocation,
+  name: string,
+  choice: { readonly values: readonly T[]; readonly noun?: string; readonly hint?: string },
+): T | null {
+  const { values, noun = name, hint = `one of: ${values.join(", ")}` } = choice;
+  const text = given.text(name);
+  const found = values.find((value) => value === text) ?? null;
+  if (found !== null || text === null) return found;
+  throw new UsageError(`unknown ${noun} "${text}"`, hint);
+}
+
+/** The value of a setting that was not given, as it would be written; empty if it has none. */
+export function formatDefault({ field, format }: Setting, config: NodeConfig): string {
+  const row: SettingRow = SETTING_ROWS[field];
+  const value = config[field];
+  if (!("type" in row) || value === null) return format?.(config) ?? "";
+  if (row.type.kind === "size") return `${Number(value) / 2 ** 20}Mi`;
+  return row.type.kind === "duration" ? `${Number(value) / 3_600_000}h` : String(value);
+}

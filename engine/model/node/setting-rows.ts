@@ -1,0 +1,400 @@
+import { COPY_LIMIT_BYTES, STORE_LIMIT_BYTES } from "../blobs/store-limits.ts";
+import { DEFAULT_IMAGE, DRIVERS, PLACEMENTS } from "../job-spec.ts";
+import { NO_NOTIFICATIONS } from "../notifications/notification-settings.ts";
+import { NO_PERMISSIONS } from "../permissions.ts";
+import { LOG_LEVELS, type NodeConfig, PROFILES, type Profile, ROLE_SETS } from "./node-config.ts";
+import { ROLES } from "./user-role.ts";
+
+/** What defaults may depend on. */
+export type Machine = { readonly cores: number; readonly profile: Profile };
+
+/** A flag of `nl agent`, which is also a field of its file and an environment variable. */
+export type SettingFlag = {
+  /** Absent for a boolean flag. */
+  readonly valueHint?: string;
+  readonly description: string;
+  readonly repeats?: true;
+  /** Placeholder values of the flags that this one requires, so it can be validated alone. */
+  readonly companions?: Readonly<Record<string, string>>;
+  /** The default for `nl config show`, if it does not follow from the row's type. */
+  readonly format?: (config: NodeConfig) => string;
+};
+
+export type SettingType =
+  | { readonly kind: "text" | "size" | "duration" }
+  | { readonly kind: "integer"; readonly min: number; readonly max: number }
+  | {
+      readonly kind: "choice";
+      readonly values: readonly string[];
+      readonly noun?: string;
+      readonly hint?: string;
+    };
+
+/** One flag, or several that share a field. Without a `type`, the CLI has a custom reader. */
+export type SettingRow<T = unknown> = {
+  readonly default: T | ((machine: Machine) => T);
+  /** A running node applies a change, so code that uses the field must read it each time. */
+  readonly reloads?: true;
+} & (
+  | (SettingFlag & { readonly flag: string; readonly type?: SettingType })
+  | (Pick<SettingFlag, "companions"> & { readonly flags: Readonly<Record<string, SettingFlag>> })
+);
+
+export type SettingField = keyof typeof SETTING_ROWS;
+
+/** The fields of `NodeConfig` that an operator can set, in the order of the manual. */
+export const SETTING_ROWS = {
+  directory: {
+    flag: "dir",
+    valueHint: "DIR",
+    description: "Data directory of the node",
+    type: { kind: "text" },
+    default: null,
+  },
+  profile: {
+    flag: "profile",
+    valueHint: "NAME",
+    description: `Security profile: ${PROFILES.join(", ")} (nl help config)`,
+    type: { kind: "choice", values: PROFILES },
+    default: ({ profile }) => profile,
+  },
+  roles: {
+    flag: "roles",
+    valueHint: "LIST",
+    description: "Node roles: server,worker (default), server, or worker (no vote, no Raft log)",
+    type: { kind: "choice", values: ROLE_SETS, hint: "server, or server,worker, or worker" },
+    default: "server,worker",
+  },
+  bindHost: {
+    flag: "bind",
+    valueHint: "HOST",
+    description: "Address to bind to, such as 0.0.0.0, when --listen is a NAT address",
+    default: null,
+  },
+  webPort: {
+    flag: "web",
+    valueHint: "PORT|off",
+    description: "Plain HTTP port, on loopback only (default: the --http port + 10)",
+    default: "beside",
+  },
+  proxyUrl: {
+    flag: "proxy-url",
+    valueHint: "URL",
+    description: "Public address of a reverse proxy for the dashboard (nl help dashboard)",
+    default: null,
+  },
+  ownCertificate: {
+    flags: {
+      "https-cert": {
+        valueHint: "FILE",
+        description: "Browser-trusted HTTPS certificate, with its chain (nl help rest-api)",
+      },
+      "https-key": {
+        valueHint: "FILE",
+        description: "Private key for --https-cert; renewed files are reloaded within a minute",
+      },
+    },
+    companions: { "https-cert": "/", "https-key": "/" },
+    default: null,
+    reloads: true,
+  },
+  drivers: {
+    flags: {
+      driver: {
+        valueHint: "NAME",
+        description: `Task driver: ${DRIVERS.join(", ")}`,
+        format: ({ drivers }) => drivers.choice,
+      },
+      image: {
+        valueHint: "IMAGE",
+        description: `Image for Docker jobs that do not specify one (default ${DEFAULT_IMAGE})`,
+        format: ({ drivers }) => drivers.defaultImage,
+      },
+    },
+    default: { choice: "auto", plainFor: "nobody", defaultImage: DEFAULT_IMAGE },
+  },
+  slots: {
+    flag: "slots",
+    valueHint: "N",
+    description: "Maximum concurrent tasks (default 2 per core)",
+    type: { kind: "integer", min: 1, max: 10_000 },
+    default: ({ cores }) => 2 * cores,
+    reloads: true,
+  },
+  minFreeBytes: {
+    flag: "min-free",
+    valueHint: "SIZE",
+    description: "Minimum free disk space for accepting new jobs (default 512Mi)",
+    default: ({ profile }) => (profile === "development" ? 512 : 2_048) * 2 ** 20,
+    reloads: true,
+    format: ({ minFreeBytes }) => `${minFreeBytes / 2 ** 20}Mi`,
+  },
+  drainOnExitMillis: {
+    flag: "drain-on-exit",
+    valueHint: "TIME",
+    description: "On SIGTERM, drain for at most this time (default: no drain, tasks keep running)",
+    default: null,
+    reloads: true,
+  },
+  keepJobsMillis: {
+    flag: "keep-jobs",
+    valueHint: "TIME",
+    description: "Retention of finished jobs and their output (default 7d); set on all nodes",
+    type: { kind: "duration" },
+    default: 7 * 24 * 3_600_000,
+    reloads: true,
+  },
+  copyLimitBytes: {
+    flag: "copy-limit",
+    valueHint: "SIZE",
+    description:
+      "Largest output or artifacts that get a second copy (default 64Mi); set on all servers",
+    type: { kind: "size" },
+    default: COPY_LIMIT_BYTES,
+    reloads: true,
+  },
+  storeLimitBytes: {
+    flag: "store-limit",
+    valueHint: "SIZE",
+    description: "Disk space for job data; above it the oldest is trimmed (default 20Gi)",
+    type: { kind: "size" },
+    default: STORE_LIMIT_BYTES,
+    reloads: true,
+  },
+  objectStore: {
+    flags: {
+      store: {
+        valueHint: "URL|off",
+        description:
+          "Object storage for job data and backups, s3://bucket/prefix; set on all servers",
+      },
+      "store-endpoint": {
+        valueHint: "URL",
+        description: "URL of the S3-compatible service (default: AWS_ENDPOINT_URL, or Amazon S3)",
+      },
+      "store-region": {
+        valueHint: "NAME",
+        description: "Region of the bucket (default: AWS_REGION)",
+      },
+      "store-credentials": {
+        valueHint: "FILE",
+        description: "AWS credentials file (default: AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY)",
+      },
+      "backup-recipient": {
+        valueHint: "KEY",
+        description:
+          "Save backups to object storage, encrypted to this age public key; may be repeated",
+        repeats: true,
+      },
+      "backup-every": {
+        valueHint: "TIME",
+        description: "Interval between backups to object storage (default 1h)",
+      },
+      "backup-keep": {
+        valueHint: "N",
+        description: "Number of backups to keep in object storage (default 24)",
+      },
+    },
+    companions: { store: "off" },
+    default: null,
+  },
+  labels: {
+    flag: "label",
+    valueHint: "KEY=VALUE",
+    description: "Node label that jobs can select (nl run --require); may be repeated",
+    repeats: true,
+    default: {},
+    reloads: true,
+  },
+  placement: {
+    flag: "placement",
+    valueHint: "POLICY",
+    description: `Default placement policy: ${PLACEMENTS.join(", ")}; set on all nodes`,
+    type: { kind: "choice", values: PLACEMENTS },
+    default: "least-loaded",
+    reloads: true,
+  },
+  callsPerSecond: {
+    flag: "call-rate",
+    valueHint: "N",
+    description: "Maximum API calls per second for each user on this node (default 100000)",
+    type: { kind: "integer", min: 1, max: 1_000_000 },
+    // More than a node can serve. Until it is lowered, it limits only callers that are denied.
+    default: 100_000,
+    reloads: true,
+  },
+  campaigns: {
+    flag: "no-campaign",
+    description:
+      "Do not start elections, except for a leadership transfer or to help another node win",
+    default: true,
+  },
+  holdLevel: {
+    flag: "hold-level",
+    valueHint: "N",
+    description: "Hold the cluster at this feature level (nl help upgrades)",
+    // A level above all known ones is accepted and has no effect.
+    type: { kind: "integer", min: 1, max: 1_000 },
+    default: null,
+  },
+  record: {
+    flags: {
+      record: { valueHint: "FILE", description: "Record every input of the Raft core, for replay" },
+      "record-bytes": {
+        valueHint: "SIZE",
+        description: "Maximum size of the recording; the newest data is kept (default 256Mi)",
+      },
+    },
+    companions: { record: "/" },
+    default: null,
+  },
+  permissions: {
+    flags: {
+      allow: {
+        valueHint: "LIST",
+        description:
+          "Privileges that jobs may use: root-user, uid=ID, gid=ID, host-network, device=/dev/NAME, gpus, plain, none",
+        repeats: true,
+      },
+      gpu: {
+        valueHint: "ID",
+        description:
+          "Index or UUID of a GPU that jobs may use; may be repeated (default: all, with --allow gpus)",
+        repeats: true,
+      },
+      volume: {
+        valueHint: "NAME=DIR",
+        description: "Named directory that jobs may mount; may be repeated",
+        repeats: true,
+      },
+      folder: {
+        valueHint: "DIR[:ro]",
+        description: "Directory that jobs may mount; may be repeated",
+        repeats: true,
+      },
+      owner: {
+        valueHint: "USER",
+        description:
+          "Owner of this machine; with the admin role, their jobs may mount any directory as nl's user",
+      },
+      account: {
+        valueHint: "USER=ACCOUNT",
+        description: "Unix account that runs this user's --here jobs; may be repeated",
+        repeats: true,
+      },
+      shared: {
+        valueHint: "DIR",
+        description: "Shared storage, for --here jobs from other machines; may be repeated",
+        repeats: true,
+      },
+    },
+    default: NO_PERMISSIONS,
+  },
+  notifications: {
+    flags: {
+      "notify-host": {
+        valueHint: "HOST[:PORT]",
+        description: "Host that jobs may send webhooks to, such as *.example.com; may be repeated",
+        repeats: true,
+      },
+      "notify-command": {
+        valueHint: "LINE",
+        description:
+          'Command to run for "notify: command"; it reads the notification on standard input',
+      },
+      "dashboard-url": {
+        valueHint: "URL",
+        description: "Address of the dashboard for links in notifications; by default the leader's",
+      },
+    },
+    default: NO_NOTIFICATIONS,
+    reloads: true,
+  },
+  snapshots: {
+    flags: {
+      "snapshot-entries": {
+        valueHint: "N",
+        description: "Take a snapshot after this many log entries (default 100000)",
+      },
+      "snapshot-bytes": {
+        valueHint: "SIZE",
+        description:
+          "Take a snapshot after this much log data (default 64Mi). With the defaults, the log " +
+          "must also be as large as the last snapshot",
+      },
+      "snapshot-keep": {
+        valueHint: "N",
+        description: "Log entries to keep before a snapshot, up to 128Mi (default 10000)",
+      },
+    },
+    default: { entries: null, logBytes: null, keepEntries: 10_000 },
+  },
+  issuers: {
+    flags: {
+      "oidc-issuer": {
+        valueHint: "URL",
+        description: "Accept tokens from this OpenID Connect issuer (nl help single-sign-on)",
+      },
+      "oidc-audience": { valueHint: "TEXT", description: "Audience that OIDC tokens must have" },
+      "oidc-user": {
+        valueHint: "CLAIM",
+        description: "OIDC claim that holds the user name (default preferred_username)",
+      },
+      "oidc-require": {
+        valueHint: "CLAIM=VALUE",
+        description:
+          "Admit only tokens with this claim, even without a user record; may be repeated",
+        repeats: true,
+      },
+      "oidc-groups": {
+        valueHint: "CLAIM",
+        description: "OIDC claim that lists the user's groups (default groups)",
+      },
+      "oidc-role": {
+        valueHint: "GROUP=ROLE",
+        description: "Admit the members of this group with this role; may be repeated",
+        repeats: true,
+      },
+      "oidc-max-role": {
+        valueHint: "ROLE",
+        description: "Highest role for the issuer's users, even with a user record (default admin)",
+      },
+      "oidc-prefix": { valueHint: "WORD", description: "Name the issuer's users WORD:NAME" },
+      "oidc-issuers": {
+        valueHint: "JSON",
+        description: "List of further OIDC issuers (nl help single-sign-on)",
+        companions: {},
+      },
+    },
+    companions: { "oidc-issuer": "https://-", "oidc-audience": "-" },
+    default: [],
+    reloads: true,
+  },
+  compat: {
+    flags: {
+      compat: {
+        valueHint: "LIST",
+        description:
+          "Compatibility APIs to serve, comma-separated: nomad-lite, conductor (nl help NAME)",
+      },
+      "compat-port": {
+        valueHint: "PORT",
+        description: "Port for the compatibility APIs without TLS, on loopback only",
+      },
+      "compat-role": {
+        valueHint: "ROLE",
+        description: `Role of clients on --compat-port: ${ROLES.join(", ")} (default submitter)`,
+      },
+    },
+    companions: { compat: "nomad-lite" },
+    default: null,
+  },
+  logLevel: {
+    flag: "log-level",
+    valueHint: "LEVEL",
+    description: "Log level: debug, info, warn or error",
+    type: { kind: "choice", values: LOG_LEVELS, noun: "log level" },
+    default: "info",
+    reloads: true,
+  },
+} as const satisfies { readonly [F in keyof NodeConfig]?: SettingRow<NodeConfig[F]> };
