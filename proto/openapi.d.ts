@@ -108,6 +108,8 @@ export type JobDocument = {
   readonly machine?: string;
   /** Umask of a job with `here`, such as `"077"`; the CLI sets its own, otherwise 022 */
   readonly umask?: string;
+  /** Allow placeholders where an item or a parameter would run as code */
+  readonly unsafe_placeholders?: boolean;
   /** Where to report failures: a webhook URL, `command`, or `{to, when, format, stderr, secret}` (`nl help notifications`) */
   readonly notify?: string | {
     readonly to: string;
@@ -426,6 +428,8 @@ export type StepDocument = {
   readonly machine?: string;
   /** Umask of a job with `here`, such as `"077"`; the CLI sets its own, otherwise 022 */
   readonly umask?: string;
+  /** Allow placeholders where an item or a parameter would run as code */
+  readonly unsafe_placeholders?: boolean | Placeholder;
   /** Where to report failures: a webhook URL, `command`, or `{to, when, format, stderr, secret}` (`nl help notifications`) */
   readonly notify?: string | {
     readonly to: string;
@@ -544,6 +548,7 @@ export type JobSpec = {
   readonly here: string;
   readonly machine: string;
   readonly umask: string;
+  readonly unsafePlaceholders: boolean;
   readonly givenLimits: ReadonlyArray<string>;
   readonly explicit: ReadonlyArray<string>;
   readonly submittedMemoryBytes: number;
@@ -686,6 +691,8 @@ export type JobDefinition = {
   readonly machine?: string;
   /** Umask of a job with `here`, such as `"077"`; the CLI sets its own, otherwise 022 */
   readonly umask?: string;
+  /** Allow placeholders where an item or a parameter would run as code */
+  readonly unsafe_placeholders?: boolean;
   /** Where to report failures: a webhook URL, `command`, or `{to, when, format, stderr, secret}` (`nl help notifications`) */
   readonly notify?: string | {
     readonly to: string;

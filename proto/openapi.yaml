@@ -2828,6 +2828,9 @@ components:
         umask:
           description: "Umask of a job with `here`, such as `\"077\"`; the CLI sets its own, otherwise 022"
           type: string
+        unsafe_placeholders:
+          description: Allow placeholders where an item or a parameter would run as code
+          type: boolean
         notify:
           description: "Where to report failures: a webhook URL, `command`, or `{to, when, format, stderr, secret}` (`nl help notifications`)"
           anyOf:
@@ -3379,6 +3382,8 @@ components:
           type: string
         umask:
           type: string
+        unsafePlaceholders:
+          type: boolean
         givenLimits:
           type: array
           items:
@@ -3527,6 +3532,7 @@ components:
         - here
         - machine
         - umask
+        - unsafePlaceholders
         - givenLimits
         - explicit
         - submittedMemoryBytes
@@ -3838,6 +3844,9 @@ components:
         umask:
           description: "Umask of a job with `here`, such as `\"077\"`; the CLI sets its own, otherwise 022"
           type: string
+        unsafe_placeholders:
+          description: Allow placeholders where an item or a parameter would run as code
+          type: boolean
         notify:
           description: "Where to report failures: a webhook URL, `command`, or `{to, when, format, stderr, secret}` (`nl help notifications`)"
           anyOf:
@@ -5105,6 +5114,11 @@ components:
         umask:
           description: "Umask of a job with `here`, such as `\"077\"`; the CLI sets its own, otherwise 022"
           type: string
+        unsafe_placeholders:
+          description: Allow placeholders where an item or a parameter would run as code
+          anyOf:
+            - type: boolean
+            - $ref: "#/components/schemas/Placeholder"
         notify:
           description: "Where to report failures: a webhook URL, `command`, or `{to, when, format, stderr, secret}` (`nl help notifications`)"
           anyOf:
@@ -6896,6 +6910,9 @@ components:
         umask:
           description: "Umask of a job with `here`, such as `\"077\"`; the CLI sets its own, otherwise 022"
           type: string
+        unsafe_placeholders:
+          description: Allow placeholders where an item or a parameter would run as code
+          type: boolean
         notify:
           description: "Where to report failures: a webhook URL, `command`, or `{to, when, format, stderr, secret}` (`nl help notifications`)"
           anyOf:
@@ -8813,6 +8830,11 @@ components:
         umask:
           description: "Umask of a job with `here`, such as `\"077\"`; the CLI sets its own, otherwise 022"
           type: string
+        unsafe_placeholders:
+          description: Allow placeholders where an item or a parameter would run as code
+          anyOf:
+            - type: boolean
+            - $ref: "#/components/schemas/Placeholder"
         notify:
           description: "Where to report failures: a webhook URL, `command`, or `{to, when, format, stderr, secret}` (`nl help notifications`)"
           anyOf:

@@ -75,6 +75,8 @@ export type JobSpec = {
   readonly machine: string;
   /** With `here`, the umask in octal; empty = `DEFAULT_UMASK`. */
   readonly umask: string;
+  /** Items and parameter values may fill arguments that a program evaluates as code. */
+  readonly unsafePlaceholders: boolean;
   /** With `here`, the limits that are enforced even at their default values. */
   readonly givenLimits: readonly string[];
   /** Fields that the cluster's job defaults must not replace. Empty once the job is admitted. */

@@ -220,6 +220,16 @@ test("a sample that every step rejects does not take one reading for each", asyn
   expect(lookups).toBeLessThanOrEqual(400);
 });
 
+test("unsafe_placeholders applies only to the step that has it", async () => {
+  const first =
+    'parameters: [{name: x, default: y}]\njobs:\n  a: {run: "eval ${x}", unsafe_placeholders: true}';
+
+  const both = steps(`${first}\n  b: {run: "eval \${x}"}`);
+
+  expect(await both.catch(String)).toContain("jobs.b.run");
+  expect(Object.keys(await steps(first))).toEqual(["a"]);
+});
+
 test("counts the steps before it expands them", async () => {
   const many = Array.from({ length: 257 }, (_, at) => `s${at}: {type: unknown}`).join(", ");
 

@@ -73,6 +73,12 @@ test.each([
   expect(errorOf(line, "a;b")).toContain('the item "a;b" would run as code');
 });
 
+test("unsafe_placeholders allows items as code", () => {
+  const spec = { ...plainSpec(["sh", "-c", "{}"]), array: { ...array, items: ["echo $HOME"] } };
+
+  expect(validateSpec({ ...spec, unsafePlaceholders: true }).ok).toBe(true);
+});
+
 test("limits the command with the item in it as Linux does", () => {
   const item = "a".repeat(60_000);
 

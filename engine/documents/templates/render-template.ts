@@ -65,7 +65,8 @@ function jobWith({ job, parameters }: Template, values: Values): Result<JobSpec,
 type Fields = Template["job"];
 
 /** Many steps may have the same script, and its rewriting depends only on the declarations. */
-const scannedScripts = new WeakMap<readonly Parameter[], Filling["scripts"]>();
+const checkedScripts = new WeakMap<readonly Parameter[], Filling["scripts"]>();
+const uncheckedScripts: typeof checkedScripts = new WeakMap();
 
 /** Fills the placeholders in some fields of the job `whole`. */
 export function fillJob(
@@ -78,9 +79,12 @@ export function fillJob(
 ): Result<Fields, SpecError> {
   if (!JSON.stringify(fields).includes("${")) return ok(fields);
   const { parameters, values, whole } = scope;
-  const freeTexts = new Set(parameters.filter(isFreeText).map(({ name }) => name));
-  const scripts = scannedScripts.get(parameters) ?? new Map();
-  scannedScripts.set(parameters, scripts);
+  const isUnsafe = whole["unsafe_placeholders"] === true;
+  const guarded = isUnsafe ? [] : parameters;
+  const freeTexts = new Set(guarded.filter(isFreeText).map(({ name }) => name));
+  const scanned = isUnsafe ? uncheckedScripts : checkedScripts;
+  const scripts = scanned.get(parameters) ?? new Map();
+  scanned.set(parameters, scripts);
   const filling = { values, freeTexts, whole, scripts };
   try {
     // Every value starts as a string, and becomes a number where the schema requires one.

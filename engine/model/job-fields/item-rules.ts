@@ -35,7 +35,9 @@ export const commandLine = ({ entrypoint, command }: JobSpec): readonly string[]
 /** The elements of an array share one spec, whose command is analysed once. */
 const analysed = new WeakMap<JobSpec, readonly CodePlaceholder[]>();
 
+/** None if the job allows them. */
 export function codePlaceholders(spec: JobSpec): readonly CodePlaceholder[] {
+  if (spec.unsafePlaceholders) return [];
   const known = analysed.get(spec);
   if (known !== undefined) return known;
   const words = commandLine(spec);
@@ -57,7 +59,7 @@ export function itemCodeError(spec: JobSpec, item: string): ItemError | null {
 
 export const codeError = (code: CodePlaceholder, subject: string): ItemError => ({
   message: `has ${code.placeholder} in the script of ${code.program}, where ${subject} would run as code`,
-  hint: codeHint(code.program),
+  hint: `${codeHint(code.program)}; for trusted items: --unsafe-placeholders`,
 });
 
 /** Null if the command can be started with the item in it. Does not build that command. */

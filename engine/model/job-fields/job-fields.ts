@@ -538,6 +538,14 @@ export const JOB_FIELDS = {
     },
     description: 'Umask of a job with `here`, such as `"077"`; the CLI sets its own, otherwise 022',
   },
+  unsafePlaceholders: {
+    type: "boolean",
+    name: "unsafe_placeholders",
+    default: false,
+    level: 7,
+    description: "Allow placeholders where an item or a parameter would run as code",
+    flag: { name: "unsafe-placeholders" },
+  },
   givenLimits: {
     type: "list",
     default: [],

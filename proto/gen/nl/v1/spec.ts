@@ -81,6 +81,8 @@ export interface JobSpec {
   reserve: string[];
   /** The umask of a job with `here`, in octal; empty = 022. Requires feature level 6. */
   umask: string;
+  /** Allows placeholders where a program evaluates them as code. Requires feature level 7. */
+  unsafePlaceholders: boolean;
   /**
    * Fields that keep their built-in default although the cluster has its own: image, driver, memory
    * or timeout. Only in a submission; it is never stored.
@@ -241,6 +243,7 @@ function createBaseJobSpec(): JobSpec {
     givenLimits: [],
     reserve: [],
     umask: "",
+    unsafePlaceholders: false,
     explicit: [],
     submittedMemoryBytes: 0,
     result: "",
@@ -387,6 +390,9 @@ export const JobSpec: MessageFns<JobSpec> = {
     }
     if (message.umask !== "") {
       writer.uint32(354).string(message.umask);
+    }
+    if (message.unsafePlaceholders !== false) {
+      writer.uint32(360).bool(message.unsafePlaceholders);
     }
     for (const v of message.explicit) {
       writer.uint32(370).string(v!);
@@ -792,6 +798,14 @@ export const JobSpec: MessageFns<JobSpec> = {
             message.umask = reader.string();
             continue;
           }
+          case 45: {
+            if (tag !== 360) {
+              break;
+            }
+
+            message.unsafePlaceholders = reader.bool();
+            continue;
+          }
           case 46: {
             if (tag !== 370) {
               break;
@@ -951,6 +965,7 @@ export const JobSpec: MessageFns<JobSpec> = {
     message.givenLimits = object.givenLimits?.map((e) => e) || [];
     message.reserve = object.reserve?.map((e) => e) || [];
     message.umask = object.umask ?? "";
+    message.unsafePlaceholders = object.unsafePlaceholders ?? false;
     message.explicit = object.explicit?.map((e) => e) || [];
     message.submittedMemoryBytes = object.submittedMemoryBytes ?? 0;
     message.result = object.result ?? "";
