@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import type { Client, OutputChunk } from "../engine/client/client.ts";
 import { ok } from "../engine/lib/result.ts";
-import { OutputFollower } from "./follow-output.ts";
+import { followOutput } from "./follow-output.ts";
 import { TopStore } from "./store.ts";
 
 const chunk = (attempt: number, text: string): OutputChunk => ({
@@ -30,7 +30,7 @@ test("output of a later attempt starts on a new line, below the attempt number",
   const store = new TopStore(() => {});
   store.ui = { ...store.ui, view: "job", jobId: "01j9xk5aaaaa" };
 
-  new OutputFollower(client as Client, store).sync();
+  followOutput(client as Client, store).sync();
   await isRead;
 
   expect(store.ui.log?.lines).toEqual(["one", "cut o", "… attempt 2 …", "two"]);
@@ -48,7 +48,7 @@ test("a long-running progress bar shows its latest state", async () => {
   const store = new TopStore(() => {});
   store.ui = { ...store.ui, view: "job", jobId: "01j9xk5aaaaa" };
 
-  new OutputFollower(client as Client, store).sync();
+  followOutput(client as Client, store).sync();
   await isRead;
 
   expect(store.ui.log?.partial).toBe("2000 of 2000");

@@ -2,63 +2,45 @@ import type { Client, OutputChunk } from "../engine/client/client.ts";
 import { lastWritten } from "../engine/ui/view/logs/output-text.ts";
 import { followedJob, type LogState } from "../engine/ui/view/ui-state.ts";
 import type { TopStore } from "./store.ts";
+import { StreamFollower } from "./stream-follower.ts";
 
 const LINES_MAX = 5_000;
 const LINE_CHARACTERS_MAX = 4_096;
 const TAIL_BYTES = 256 * 1024;
 
 /** Streams the output of the open or previewed job into the store. */
-export class OutputFollower {
-  readonly #client: Client;
-  readonly #store: TopStore;
-  #jobId = "";
-  #stop: AbortController | null = null;
+export function followOutput(client: Client, store: TopStore): StreamFollower {
+  return new StreamFollower(
+    () => followedJob(store.ui),
+    (jobId, signal) => void readOutput(client, store, { jobId, signal }),
+  );
+}
 
-  constructor(client: Client, store: TopStore) {
-    this.#client = client;
-    this.#store = store;
-  }
-
-  /** Called after every change of the store: opens, switches or closes the stream. */
-  sync(): void {
-    const wanted = followedJob(this.#store.ui);
-    if (wanted === this.#jobId) return;
-    this.close();
-    this.#jobId = wanted;
-    if (wanted === "") return;
-    const stop = new AbortController();
-    this.#stop = stop;
-    void this.#read(wanted, stop.signal);
-  }
-
-  close(): void {
-    this.#stop?.abort();
-    this.#stop = null;
-    this.#jobId = "";
-  }
-
-  async #read(jobId: string, signal: AbortSignal): Promise<void> {
-    let log: LogState = { jobId, lines: [], partial: "", dropped: 0, state: "reading", note: "" };
-    const decoder = new TextDecoder();
-    const put = (next: LogState) => {
-      log = next;
-      if (!signal.aborted) this.#store.setLog(log);
-    };
-    put(log);
-    let attempt = 1;
-    const request = { jobId, follow: true, untilJobOver: true, tailBytes: TAIL_BYTES };
-    for await (const chunk of this.#client.readOutput(request, signal)) {
-      if (signal.aborted) return;
-      if (!chunk.ok) return put({ ...log, state: "failed", note: chunk.error.message });
-      const { value } = chunk;
-      if (value.attempt > attempt && value.data.length > 0) {
-        attempt = value.attempt;
-        put(append(log, `${log.partial === "" ? "" : "\n"}… attempt ${attempt} …\n`));
-      }
-      put(append(log, textOf(value, decoder)));
+async function readOutput(
+  client: Client,
+  store: TopStore,
+  { jobId, signal }: { readonly jobId: string; readonly signal: AbortSignal },
+): Promise<void> {
+  let log: LogState = { jobId, lines: [], partial: "", dropped: 0, state: "reading", note: "" };
+  const decoder = new TextDecoder();
+  const put = (next: LogState) => {
+    log = next;
+    if (!signal.aborted) store.setLog(log);
+  };
+  put(log);
+  let attempt = 1;
+  const request = { jobId, follow: true, untilJobOver: true, tailBytes: TAIL_BYTES };
+  for await (const chunk of client.readOutput(request, signal)) {
+    if (signal.aborted) return;
+    if (!chunk.ok) return put({ ...log, state: "failed", note: chunk.error.message });
+    const { value } = chunk;
+    if (value.attempt > attempt && value.data.length > 0) {
+      attempt = value.attempt;
+      put(append(log, `${log.partial === "" ? "" : "\n"}… attempt ${attempt} …\n`));
     }
-    put({ ...log, state: "ended" });
+    put(append(log, textOf(value, decoder)));
   }
+  put({ ...log, state: "ended" });
 }
 
 function textOf({ data, skippedBytes }: OutputChunk, decoder: TextDecoder): string {

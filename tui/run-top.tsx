@@ -6,10 +6,10 @@ import type { Effect } from "../engine/ui/view/ui-state.ts";
 import { changeJobs } from "./change-jobs.ts";
 import { changeSchedule } from "./change-schedule.ts";
 import { guardTerminal } from "./crash-guard.ts";
-import { ElementsFollower } from "./follow-elements.ts";
+import { followElements } from "./follow-elements.ts";
 import { FlowFollower } from "./follow-flow.ts";
-import { JobFollower } from "./follow-job.ts";
-import { OutputFollower } from "./follow-output.ts";
+import { followJob } from "./follow-job.ts";
+import { followOutput } from "./follow-output.ts";
 import { SelectionFollower } from "./follow-selection.ts";
 import { nativeWidth } from "./native-width.ts";
 import { Poller } from "./poller.ts";
@@ -35,9 +35,9 @@ export async function runTop(
   const host: Host = { client, newId, watching: null, quit: () => {}, shell: () => {} };
   const store = new TopStore((effect, target) => perform(host, effect, target));
   const followers = [
-    new OutputFollower(client, store),
-    new JobFollower(client, store),
-    new ElementsFollower(client, store),
+    followOutput(client, store),
+    followJob(client, store),
+    followElements(client, store),
     new FlowFollower(client, store),
     new SelectionFollower(store),
     ...pollsOf(client, store).map((poll) => new Poller(poll)),

@@ -1,7 +1,7 @@
+import { counted } from "../../engine/ui/view/format.ts";
 import { command } from "../cli/command.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import type { World } from "../cli/world.ts";
-import { counted } from "../dev-cluster/start-report.ts";
 import { nodeSettings } from "./settings/node-settings.ts";
 import { SETTINGS, variableOf } from "./settings/settings.ts";
 

@@ -2,6 +2,7 @@ import type { SpecDocument } from "../../engine/documents/document-error.ts";
 import { JOB_PARTS, mapping } from "../../engine/documents/flows/each-job.ts";
 import { FIELD_DESCRIPTIONS } from "../../engine/documents/jobs/field-descriptions.ts";
 import type { FindTemplate } from "../../engine/documents/templates/typed-jobs.ts";
+import { isMapping } from "../../engine/lib/is-mapping.ts";
 import { nearest } from "../../engine/lib/nearest.ts";
 import { ok } from "../../engine/lib/result.ts";
 import { type NlError, nlError } from "../../engine/model/error-code.ts";
@@ -77,7 +78,7 @@ export async function resourcesIn(
 }
 
 function entriesOf(value: unknown, where: string, example: string): [string, unknown][] {
-  if (typeof value === "object" && value !== null && !Array.isArray(value)) {
+  if (isMapping(value)) {
     return Object.entries(value);
   }
   throw new NlFailure(nlError("invalid_spec", `${where}: must be a mapping`, example));

@@ -1,9 +1,10 @@
 import type { Client } from "../../engine/client/client.ts";
 import type { Written } from "../../engine/documents/document-error.ts";
-import { isMapping, mapping } from "../../engine/documents/flows/each-job.ts";
+import { mapping } from "../../engine/documents/flows/each-job.ts";
 import { specError } from "../../engine/documents/jobs/spec-error.ts";
 import type { Template } from "../../engine/documents/templates/template.ts";
 import type { TemplateTypeError } from "../../engine/documents/templates/typed-jobs.ts";
+import { isMapping } from "../../engine/lib/is-mapping.ts";
 import { err, ok, type Result } from "../../engine/lib/result.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { rejectDependencies } from "../flows/reject-dependencies.ts";

@@ -1,4 +1,4 @@
-import { dirname, join, resolve } from "node:path";
+import { dirname, join } from "node:path";
 import { nlError } from "../../engine/model/error-code.ts";
 import type { NodeId, UnixMillis } from "../../engine/model/ids.ts";
 import { bunRandom } from "../../engine/node/bun-platform.ts";
@@ -7,21 +7,19 @@ import { checkSettings, ownerOf } from "../../engine/node/open-node.ts";
 import { type ExaminedNode, examineNode, type Verdict } from "../../engine/offline/examine-node.ts";
 import { type Recovered, recoverNode } from "../../engine/offline/recover-node.ts";
 import { openStoppedNode } from "../../engine/offline/stopped-node.ts";
+import { counted } from "../../engine/ui/view/format.ts";
 import { command } from "../cli/command.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { NlFailure } from "../cli/nl-failure.ts";
 import { EXIT_FAILED } from "../cli/report-error.ts";
-import { UsageError } from "../cli/usage-error.ts";
 import type { World } from "../cli/world.ts";
 import { givenAddresses } from "../connection/connect.ts";
-import { counted } from "../dev-cluster/start-report.ts";
 import {
   hasHealthyMajority,
   namesOf,
   queryMembers,
-  requireNodeData,
   requireNoLeaderAt,
-  requireStopped,
+  stoppedNodeDirectory,
 } from "./stopped-node.ts";
 
 export const clusterRecover = command({
@@ -33,11 +31,7 @@ export const clusterRecover = command({
 });
 
 async function runRecover(invocation: Invocation, world: World): Promise<number> {
-  const given = invocation.text("dir");
-  if (given === null) throw new UsageError("--dir is missing", "specify the node's data directory");
-  const directory = resolve(given);
-  requireNodeData(directory);
-  requireStopped(directory);
+  const directory = stoppedNodeDirectory(invocation);
   const { node, verdict } = await examined(directory);
   await requireAlone(directory, node);
   await requireNoLeaderAt(directory, givenAddresses(invocation, world));

@@ -1,4 +1,3 @@
-import { resolve } from "node:path";
 import { nlError } from "../../engine/model/error-code.ts";
 import { checkSettings } from "../../engine/node/open-node.ts";
 import {
@@ -12,7 +11,6 @@ import { command } from "../cli/command.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { NlFailure } from "../cli/nl-failure.ts";
 import { EXIT_FAILED } from "../cli/report-error.ts";
-import { UsageError } from "../cli/usage-error.ts";
 import type { World } from "../cli/world.ts";
 import { givenAddresses } from "../connection/connect.ts";
 import { type Printing, printRows } from "../print/print.ts";
@@ -20,9 +18,8 @@ import {
   hasHealthyMajority,
   namesOf,
   queryMembers,
-  requireNodeData,
   requireNoLeaderAt,
-  requireStopped,
+  stoppedNodeDirectory,
 } from "./stopped-node.ts";
 
 export const clusterRepair = command({
@@ -37,11 +34,7 @@ export const clusterRepair = command({
 });
 
 async function runRepair(invocation: Invocation, world: World): Promise<number> {
-  const given = invocation.text("dir");
-  if (given === null) throw new UsageError("--dir is missing", "specify the node's data directory");
-  const directory = resolve(given);
-  requireNodeData(directory);
-  requireStopped(directory);
+  const directory = stoppedNodeDirectory(invocation);
   const settings = await checkSettings(directory);
   const found = examineNode(directory);
   const rows = [...found.files, ...settings];

@@ -2,8 +2,8 @@ import { join } from "node:path";
 import { cleanLine } from "../../engine/lib/clean-text.ts";
 import type { BackupNode, GivenSettings } from "../../engine/model/wire/backup-manifest.ts";
 import type { RestoreReport } from "../../engine/node/restore-cluster.ts";
+import { counted } from "../../engine/ui/view/format.ts";
 import { shellWord } from "../cli/program-name.ts";
-import { counted } from "../dev-cluster/start-report.ts";
 import type { ResumeFile } from "./snapshot-resume.ts";
 
 export type Restored = {

@@ -4,13 +4,13 @@ import type { Client } from "../../engine/client/client.ts";
 import { readJson } from "../../engine/documents/json-document.ts";
 import type { Result } from "../../engine/lib/result.ts";
 import { type ErrorCode, type NlError, nlError } from "../../engine/model/error-code.ts";
+import { counted } from "../../engine/ui/view/format.ts";
 import { command } from "../cli/command.ts";
 import { Interrupted } from "../cli/interrupted.ts";
 import { NlFailure, orFail } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { World } from "../cli/world.ts";
 import { withClient } from "../connection/with-client.ts";
-import { counted } from "../dev-cluster/start-report.ts";
 
 export const snapshotResume = command({
   name: "resume",

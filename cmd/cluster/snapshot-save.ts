@@ -9,6 +9,7 @@ import { type NlError, nlError } from "../../engine/model/error-code.ts";
 import type { Index, PeerId, Term } from "../../engine/model/ids.ts";
 import { createEncrypter, writeBackupFile } from "../../engine/offline/backup-file.ts";
 import { writeSnapshotFile } from "../../engine/offline/snapshot-file.ts";
+import { counted } from "../../engine/ui/view/format.ts";
 import { command } from "../cli/command.ts";
 import { Interrupted } from "../cli/interrupted.ts";
 import { NlFailure, orFail } from "../cli/nl-failure.ts";
@@ -16,7 +17,6 @@ import { EXIT_PARTLY_FAILED } from "../cli/report-error.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { World } from "../cli/world.ts";
 import { withClient } from "../connection/with-client.ts";
-import { counted } from "../dev-cluster/start-report.ts";
 import { ProgressLine } from "../print/progress-line.ts";
 import { ENCRYPT_ARGS, encryptionKey } from "./backup-key.ts";
 

@@ -1,5 +1,5 @@
 import { readdirSync, readFileSync } from "node:fs";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { connect as connectTls } from "node:tls";
 import type { Credentials } from "../../engine/client/diagnose-dial.ts";
 import { connect } from "../../engine/client/grpc-client.ts";
@@ -7,7 +7,9 @@ import { nlError } from "../../engine/model/error-code.ts";
 import type { OtherMember } from "../../engine/offline/examine-node.ts";
 import { certificateDirectory } from "../../engine/security/certificates/certificate-files.ts";
 import { nodeServerName } from "../../engine/security/certificates/server-name.ts";
+import type { Invocation } from "../cli/invocation.ts";
 import { NlFailure } from "../cli/nl-failure.ts";
+import { UsageError } from "../cli/usage-error.ts";
 import { livingProcess } from "../data-root/process-file.ts";
 
 /** Shared checks of the commands that work on the directory of a stopped node. */
@@ -24,6 +26,16 @@ export type MemberAnswer = OtherMember & {
 
 /** Any one of these files marks a node's directory, even if the others are lost. */
 const NODE_FILES = ["node.json", "log.sqlite", "mark"];
+
+/** The absolute path of `--dir`, which must be the data directory of a stopped node. */
+export function stoppedNodeDirectory(invocation: Invocation): string {
+  const given = invocation.text("dir");
+  if (given === null) throw new UsageError("--dir is missing", "specify the node's data directory");
+  const directory = resolve(given);
+  requireNodeData(directory);
+  requireStopped(directory);
+  return directory;
+}
 
 export function requireNodeData(directory: string): void {
   // Throws if this user cannot read the directory; otherwise every file would seem to be missing.

@@ -1,6 +1,7 @@
-import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { nlError } from "../../engine/model/error-code.ts";
+import { replaceFile } from "../../engine/storage/disk/replace-file.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { NlFailure } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";
@@ -78,8 +79,7 @@ export function changeContexts(
 
 function write(path: string, contexts: Contexts): void {
   mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
-  writeFileSync(`${path}.new`, `${JSON.stringify(contexts, null, 2)}\n`, { mode: 0o600 });
-  renameSync(`${path}.new`, path);
+  replaceFile(path, `${JSON.stringify(contexts, null, 2)}\n`);
 }
 
 export const unknownContext = (name: string): NlFailure =>

@@ -1,6 +1,7 @@
-import { readFileSync, renameSync, statSync, writeFileSync } from "node:fs";
+import { readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import type { Client } from "../../engine/client/client.ts";
+import { replaceFile } from "../../engine/storage/disk/replace-file.ts";
 import { clientDirectory } from "../data-root/cluster-file.ts";
 
 /** Membership rarely changes, so the cached list is refreshed only when it is older than this. */
@@ -22,9 +23,7 @@ export async function noteMembers(root: string, client: Client, now: number): Pr
     const status = await Promise.race([client.getStatus(), late]);
     if (status?.ok !== true) return;
     const addresses = status.value.peers.map(({ address }) => address).filter(Boolean);
-    const temporary = `${path}.${process.pid}`;
-    writeFileSync(temporary, addresses.join("\n"), { mode: 0o600 });
-    renameSync(temporary, path);
+    replaceFile(path, addresses.join("\n"), `${process.pid}`);
   } catch {
     // The disk is full or not writable: only the nodes of `nl up` will be known.
   }

@@ -1,16 +1,14 @@
-import { readFileSync, renameSync, writeFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { replaceFile } from "../../engine/storage/disk/replace-file.ts";
 import { clientDirectory } from "../data-root/cluster-file.ts";
 
 const fileOf = (root: string): string => join(clientDirectory(root), "leader");
 
 /** Best effort: the next command tries the leader first, saving a hop and a second connection. */
 export function rememberLeader(root: string, address: string): void {
-  const path = fileOf(root);
-  const temporary = `${path}.${process.pid}`;
   try {
-    writeFileSync(temporary, address, { mode: 0o600 });
-    renameSync(temporary, path);
+    replaceFile(fileOf(root), address, `${process.pid}`);
   } catch {
     // The disk is full or not writable: the next command starts with any node.
   }

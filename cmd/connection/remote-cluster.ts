@@ -1,6 +1,7 @@
-import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { nlError } from "../../engine/model/error-code.ts";
+import { replaceFile } from "../../engine/storage/disk/replace-file.ts";
 import { NlFailure } from "../cli/nl-failure.ts";
 import { clientDirectory, clusterFile } from "../data-root/cluster-file.ts";
 
@@ -25,9 +26,7 @@ export function credentialDirectory(root: string): string {
 }
 
 export function rememberRemote(root: string, remote: RemoteCluster): void {
-  const path = fileOf(root);
-  writeFileSync(`${path}.new`, `${JSON.stringify(remote, null, 2)}\n`, { mode: 0o600 });
-  renameSync(`${path}.new`, path);
+  replaceFile(fileOf(root), `${JSON.stringify(remote, null, 2)}\n`);
 }
 
 /** Returns null if there is no login, and throws if it has expired. */

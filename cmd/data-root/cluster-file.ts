@@ -1,8 +1,9 @@
-import { readFileSync, renameSync, statSync, writeFileSync } from "node:fs";
+import { readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { readJson } from "../../engine/documents/json-document.ts";
 import { err, ok, type Result } from "../../engine/lib/result.ts";
 import { type NlError, nlError } from "../../engine/model/error-code.ts";
+import { replaceFile } from "../../engine/storage/disk/replace-file.ts";
 import { fsFailure } from "../cli/fs-failure.ts";
 import { textOf } from "../cli/input/decode-text.ts";
 
@@ -90,9 +91,7 @@ export function rememberChoices(
 ): LocalCluster {
   const chosen = { ...cluster, ...choices };
   if (clusterText(chosen) === clusterText(cluster)) return cluster;
-  const path = clusterFile(root);
-  writeFileSync(`${path}.new`, clusterText(chosen), { mode: 0o600 });
-  renameSync(`${path}.new`, path);
+  replaceFile(clusterFile(root), clusterText(chosen));
   return chosen;
 }
 

@@ -31,6 +31,10 @@ export function withoutLinks(path: string): string {
   return parent === path ? path : join(withoutLinks(parent), basename(path));
 }
 
+/** The path itself, or its closest parent that exists. */
+export const nearestExisting = (path: string): string =>
+  existsSync(path) || dirname(path) === path ? path : nearestExisting(dirname(path));
+
 /** Abbreviates the home directory as `~`, for display. */
 export function forPeople(path: string, env: World["env"]): string {
   const home = env["HOME"] ?? "";

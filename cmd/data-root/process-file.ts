@@ -1,4 +1,5 @@
 import { linkSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { replaceFile } from "../../engine/storage/disk/replace-file.ts";
 
 /**
  * A process that nl started, recorded across runs. The start time guards against pid reuse, so
@@ -13,12 +14,11 @@ export type ProcessRecord = { readonly pid: number; readonly startedTicks: strin
 export function writeProcessFile(path: string, pid: number): void {
   const record: ProcessRecord = { pid, startedTicks: startTicks(pid) ?? "" };
   const text = `${JSON.stringify(record)}\n`;
-  const next = `${path}.new-${process.pid}`;
+  const suffix = `new-${process.pid}`;
   try {
-    writeFileSync(next, text, { mode: 0o600 });
-    renameSync(next, path);
+    replaceFile(path, text, suffix);
   } catch (error) {
-    rmSync(next, { force: true });
+    rmSync(`${path}.${suffix}`, { force: true });
     if ((error as NodeJS.ErrnoException).code !== "ENOSPC") throw error;
     writeFileSync(path, text, { mode: 0o600 });
   }

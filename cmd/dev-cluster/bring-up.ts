@@ -1,6 +1,7 @@
 import type { Client, ClusterStatus, Node } from "../../engine/client/client.ts";
 import { nlError } from "../../engine/model/error-code.ts";
 import { TASK_HOST_AWAY } from "../../engine/model/node-warnings.ts";
+import { counted } from "../../engine/ui/view/format.ts";
 import { sumOf, wholeJobs } from "../../engine/ui/view/job-counts.ts";
 import { Interrupted } from "../cli/interrupted.ts";
 import { NlFailure, orFail } from "../cli/nl-failure.ts";
@@ -12,7 +13,7 @@ import { agentPid, logSince } from "../data-root/node-process.ts";
 import { releasePorts } from "../data-root/ports.ts";
 import { missingQuorum } from "./missing-quorum.ts";
 import { type StartedNode, type Starting, startMissing } from "./start-nodes.ts";
-import { counted, exitReason, mergedWarnings } from "./start-report.ts";
+import { exitReason, mergedWarnings } from "./start-report.ts";
 import { stopWhatStarted } from "./stop-what-started.ts";
 
 /** Only matters on a busy machine: an exited node or a missing quorum is detected immediately. */

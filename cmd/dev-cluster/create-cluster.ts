@@ -1,4 +1,4 @@
-import { accessSync, constants, existsSync, readdirSync, statSync } from "node:fs";
+import { accessSync, constants, readdirSync, statSync } from "node:fs";
 import { mkdir } from "node:fs/promises";
 import { dirname } from "node:path";
 import { nlError } from "../../engine/model/error-code.ts";
@@ -12,6 +12,7 @@ import type { Invocation } from "../cli/invocation.ts";
 import { NlFailure, orFail } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";
 import { clusterText, type LocalCluster, type LocalNode } from "../data-root/cluster-file.ts";
+import { nearestExisting } from "../data-root/data-root.ts";
 import { PORT_STEP, reserveFreePorts, reservePorts } from "../data-root/ports.ts";
 import type { Steps } from "../print/steps.ts";
 
@@ -56,9 +57,6 @@ export function checkNewDirectory(root: string): void {
   const what = isDirectory ? "is not empty" : "is not a directory";
   throw new NlFailure(nlError("refused", `${root} ${what}`, "use a new or empty directory"));
 }
-
-const nearestExisting = (path: string): string =>
-  existsSync(path) || dirname(path) === path ? path : nearestExisting(dirname(path));
 
 async function create(plan: {
   readonly root: string;

@@ -1,4 +1,5 @@
 import { nlError } from "../../engine/model/error-code.ts";
+import { counted } from "../../engine/ui/view/format.ts";
 import { command } from "../cli/command.ts";
 import { limitOf } from "../cli/input/wait-timeout.ts";
 import { Interrupted } from "../cli/interrupted.ts";
@@ -11,7 +12,6 @@ import { type LocalCluster, readClusterFile } from "../data-root/cluster-file.ts
 import { dataRoot } from "../data-root/data-root.ts";
 import { withRootLock } from "../data-root/root-lock.ts";
 import { runningJobs } from "./running-jobs.ts";
-import { counted } from "./start-report.ts";
 import { type Stopped, stopCluster } from "./stop-cluster.ts";
 
 const GRACE_MILLIS = 10_000;

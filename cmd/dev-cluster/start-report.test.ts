@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { counted, exitReason, mergedWarnings } from "./start-report.ts";
+import { exitReason, mergedWarnings } from "./start-report.ts";
 
 test("a node that failed to start is reported with its own error and hint", () => {
   const said = [
@@ -30,12 +30,4 @@ test("a warning of all nodes is printed once, others with their node names", () 
   ]);
 
   expect(merged).toEqual(["no Docker", "n1: damaged"]);
-});
-
-test("counts use the singular or plural", () => {
-  expect([counted(1, "job"), counted(0, "job"), counted(4812, "job")]).toEqual([
-    "1 job",
-    "0 jobs",
-    "4,812 jobs",
-  ]);
 });

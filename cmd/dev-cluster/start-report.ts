@@ -33,7 +33,3 @@ export function mergedWarnings(
     ids.length === nodes.length ? warning : `${ids.join(", ")}: ${warning}`,
   );
 }
-
-/** "1 job", "2 jobs". */
-export const counted = (count: number, noun: string): string =>
-  `${count.toLocaleString("en-US")} ${noun}${count === 1 ? "" : "s"}`;

@@ -1,5 +1,6 @@
 import { nlError } from "../../engine/model/error-code.ts";
 import { DRIVERS } from "../../engine/model/job-spec.ts";
+import { counted } from "../../engine/ui/view/format.ts";
 import { gpuFlag } from "../agent/settings/gpu-flags.ts";
 import { mergeSettings } from "../agent/settings/merge-settings.ts";
 import { nodeSettings } from "../agent/settings/node-settings.ts";
@@ -31,7 +32,6 @@ import { moveCluster } from "./move-cluster.ts";
 import { printEndpoints } from "./print-endpoints.ts";
 import { changedSettings, requireFile, savedSettings } from "./saved-settings.ts";
 import type { Starting } from "./start-nodes.ts";
-import { counted } from "./start-report.ts";
 
 export const up = command({
   name: "up",

@@ -1,13 +1,13 @@
 import type { ClusterStatus } from "../../engine/client/client.ts";
 import { err, type Result } from "../../engine/lib/result.ts";
 import type { NlError } from "../../engine/model/error-code.ts";
+import { counted } from "../../engine/ui/view/format.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { NlFailure } from "../cli/nl-failure.ts";
 import { asTyped } from "../cli/program-name.ts";
 import type { World } from "../cli/world.ts";
 import { openClient } from "../connection/connect.ts";
 import { restartHint } from "../dev-cluster/restart-hint.ts";
-import { counted } from "../dev-cluster/start-report.ts";
 import { type Finding, fine, warning } from "./finding.ts";
 
 /** Returns the status of the selected cluster, or the reason it is unavailable. */

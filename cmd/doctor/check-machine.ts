@@ -1,9 +1,9 @@
-import { accessSync, constants, existsSync, statfsSync } from "node:fs";
-import { dirname } from "node:path";
+import { accessSync, constants, statfsSync } from "node:fs";
 import { defaultNodeConfig } from "../../engine/model/node/default-node-config.ts";
 import { hasPerl } from "../../engine/task-host/server/run-task-host.ts";
 import { formatBytes } from "../../engine/ui/view/format.ts";
 import { describeSystemError } from "../cli/fs-failure.ts";
+import { nearestExisting } from "../data-root/data-root.ts";
 import { findFreePorts, firstTaken, holderOf } from "../data-root/ports.ts";
 import { type Finding, failure, fine, warning } from "./finding.ts";
 import { asRoot, installCommand } from "./install-command.ts";
@@ -48,9 +48,6 @@ function directoryFinding(root: string): Finding {
     return failure("data", `${root}: ${describeSystemError(cause)}`, "export NL_DATA_DIR=DIR");
   }
 }
-
-const nearestExisting = (path: string): string =>
-  existsSync(path) || dirname(path) === path ? path : nearestExisting(dirname(path));
 
 /** Warn when free space is below this multiple of the minimum for accepting jobs. */
 const SCARCE = 4;

@@ -1,3 +1,5 @@
+import { parseMarkdown } from "../../engine/lib/markdown.ts";
+
 type Terminal = {
   readonly columns: number;
   /** Replaces `nl` in a line with the name that the program was started by. */
@@ -10,33 +12,22 @@ const GAP = "  ";
 
 /** Renders a page of the manual as plain text, with aligned tables and indented code. */
 export function renderPage(markdown: string, { columns, asTyped }: Terminal): string {
-  const lines: string[] = [];
-  let table: string[][] = [];
-  let isCode = false;
-  for (const line of markdown.trimEnd().split("\n")) {
-    if (!isCode && line.startsWith("|")) {
-      table.push(cellsOf(line));
-      continue;
-    }
-    lines.push(...tableLines(table, columns));
-    table = [];
-    if (line.startsWith("```")) isCode = !isCode;
-    else lines.push(isCode ? `  ${asTyped(line)}`.trimEnd() : plain(line));
-  }
-  return `${[...lines, ...tableLines(table, columns)].join("\n")}\n`;
+  const parts = parseMarkdown(markdown).map(({ block, source }) => {
+    const gap = source.slice(source.trimEnd().length);
+    if (block.kind === "table") return tableLines(block.rows, columns).join("\n") + gap;
+    const isFenced = block.kind === "code" && source.startsWith("```");
+    if (!isFenced) return source.split("\n").map(plain).join("\n");
+    const lines = block.text.split("\n").map((line) => `  ${asTyped(line)}`.trimEnd());
+    return lines.join("\n") + gap;
+  });
+  return `${parts.join("").trimEnd()}\n`;
 }
 
 const plain = (line: string): string =>
   line.replace(/^#+ /, "").replace(/\[([^\]]+)\]\([^)]+\)/g, "$1");
 
-const cellsOf = (line: string): string[] =>
-  line
-    .replace(/^\||\|$/g, "")
-    .split(/(?<!\\)\|/)
-    .map((cell) => plain(cell.trim()).replaceAll("\\|", "|"));
-
 function tableLines(table: readonly (readonly string[])[], columns: number): readonly string[] {
-  const rows = table.filter((cells) => !cells.every((cell) => /^:?-+:?$/.test(cell)));
+  const rows = table.map((cells) => cells.map(plain));
   const widths = columnWidths(rows, columns);
   return rows.flatMap((cells) => {
     const wrapped = widths.map((width, at) => Bun.wrapAnsi(cells[at] ?? "", width).split("\n"));

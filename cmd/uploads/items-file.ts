@@ -1,5 +1,6 @@
 import { dirname, isAbsolute } from "node:path";
-import { eachJob, isMapping } from "../../engine/documents/flows/each-job.ts";
+import { eachJob } from "../../engine/documents/flows/each-job.ts";
+import { isMapping } from "../../engine/lib/is-mapping.ts";
 import { nlError } from "../../engine/model/error-code.ts";
 import { type ArraySpec, SPEC_BYTES_MAX } from "../../engine/model/job-spec.ts";
 import { describeSystemError } from "../cli/fs-failure.ts";

@@ -1,5 +1,5 @@
 import { cleanLine } from "../../engine/lib/clean-text.ts";
-import { formatBytes, formatCount } from "../../engine/ui/view/format.ts";
+import { counted, formatBytes, formatCount } from "../../engine/ui/view/format.ts";
 import type { World } from "../cli/world.ts";
 import type { Listing } from "./directory-files.ts";
 import type { PackedUpload } from "./pack-upload.ts";
@@ -22,7 +22,7 @@ const fileCountOf = ({ names }: Listing): number =>
 
 function countsOf(listing: Listing): readonly string[] {
   const count = fileCountOf(listing);
-  const files = count === 1 ? "1 file" : `${formatCount(count)} files`;
+  const files = counted(count, "file");
   const { ignoredCount } = listing;
   return ignoredCount === 0 ? [files] : [files, `${formatCount(ignoredCount)} ignored`];
 }

@@ -24,13 +24,13 @@ import {
 } from "../security/certificates/certificates.ts";
 import { isName } from "../security/identity.ts";
 import { deriveSealingKey, type SealingKey } from "../security/secrets/sealing.ts";
+import { randomText } from "../security/tokens/random-text.ts";
 import type { Bootstrap } from "../state/command.ts";
 import { type ClusterState, createState } from "../state/create-state.ts";
 import { FEATURE_LEVEL } from "../state/feature-level.ts";
 import { encodeState } from "../state/snapshot/state-walk.ts";
 import { createClusterDirectories, type NewNode } from "../storage/data-directory.ts";
 import { nodeAddressesPath, nodeAddressesText, splitAddress } from "./node-addresses.ts";
-import { randomText } from "./random-text.ts";
 import { resealSecrets } from "./reseal-secrets.ts";
 import {
   authorityOf,

@@ -12,6 +12,7 @@ import {
 } from "../security/certificates/certificate-files.ts";
 import { createKeyRequest } from "../security/certificates/certificates.ts";
 import { type JoinTokenParts, parseJoinToken } from "../security/tokens/join-token.ts";
+import { randomText } from "../security/tokens/random-text.ts";
 import { FEATURE_LEVEL } from "../state/feature-level.ts";
 import {
   checkNewDirectory,
@@ -25,7 +26,6 @@ import {
 import { syncPath } from "../storage/node-files.ts";
 import { isWorkerOnly, rememberServers } from "./known-servers.ts";
 import { type NodeAddresses, readNodeAddresses, writeNodeAddresses } from "./node-addresses.ts";
-import { randomText } from "./random-text.ts";
 
 /** Creates the directory of a node that joins a cluster, and changes a node's address. */
 

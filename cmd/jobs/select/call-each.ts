@@ -2,7 +2,7 @@ import { cleanLine } from "../../../engine/lib/clean-text.ts";
 import type { Result } from "../../../engine/lib/result.ts";
 import { ERROR_CODES, type ErrorCode, type NlError } from "../../../engine/model/error-code.ts";
 import { versioned } from "../../../engine/records/versioned.ts";
-import { formatCount } from "../../../engine/ui/view/format.ts";
+import { counted, formatCount } from "../../../engine/ui/view/format.ts";
 import { EXIT_PARTLY_FAILED, reportError } from "../../cli/report-error.ts";
 import type { World } from "../../cli/world.ts";
 import { type Format, isForPeople, isJsonFormat } from "../../print/print.ts";
@@ -74,7 +74,7 @@ class Failures {
     const { movedOn, format, world } = this.#options;
     if (!isForPeople(format)) return;
     for (const [code, count] of this.#counts) {
-      const jobs = `${formatCount(count)} ${count === 1 ? "job" : "jobs"}`;
+      const jobs = counted(count, "job");
       if (code === movedOn) world.err(`${jobs} skipped: state changed after selection\n`);
       else if (count > REPORTED_MAX) world.err(`${jobs} in total: ${code}\n`);
     }

@@ -3,7 +3,7 @@ import type { Client, Job, JobSelection } from "../../../engine/client/client.ts
 import { inWaves } from "../../../engine/client/in-waves.ts";
 import type { Result } from "../../../engine/lib/result.ts";
 import type { ErrorCode, NlError } from "../../../engine/model/error-code.ts";
-import { formatCount } from "../../../engine/ui/view/format.ts";
+import { counted } from "../../../engine/ui/view/format.ts";
 import { command, type NlCommand } from "../../cli/command.ts";
 import { interruptible } from "../../cli/input/wait-timeout.ts";
 import type { Invocation } from "../../cli/invocation.ts";
@@ -118,7 +118,7 @@ async function jobsToChange<T>(
 async function confirm(verb: string, count: number, asked: Asked): Promise<boolean> {
   const { invocation, world } = asked;
   if (invocation.isSet("yes")) return true;
-  const jobs = count === 1 ? "1 job" : `${formatCount(count)} jobs`;
+  const jobs = counted(count, "job");
   if (!world.inIsTerminal) {
     throw new UsageError(
       `this would ${verb} ${jobs}, but there is no terminal to ask for confirmation`,

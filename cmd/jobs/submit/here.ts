@@ -1,7 +1,8 @@
 import { hostname } from "node:os";
 import { dirname, resolve } from "node:path";
-import { eachJob, isMapping } from "../../../engine/documents/flows/each-job.ts";
+import { eachJob } from "../../../engine/documents/flows/each-job.ts";
 import { HERE_HAS_NETWORK } from "../../../engine/documents/jobs/here-rules.ts";
+import { isMapping } from "../../../engine/lib/is-mapping.ts";
 import { DEFAULT_UMASK, type Limit, withGivenLimits } from "../../../engine/model/here.ts";
 import { inheritedValue } from "../../cli/input/invalid-utf8.ts";
 import type { Invocation } from "../../cli/invocation.ts";

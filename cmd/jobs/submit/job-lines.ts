@@ -1,8 +1,8 @@
 import { createReadStream, statSync } from "node:fs";
 import type { Submission } from "../../../engine/client/client.ts";
 import type { SpecDocument } from "../../../engine/documents/document-error.ts";
-import { isMapping } from "../../../engine/documents/flows/each-job.ts";
 import { specLineError, withoutComma } from "../../../engine/documents/jobs/spec-line.ts";
+import { isMapping } from "../../../engine/lib/is-mapping.ts";
 import { err, ok, type Result } from "../../../engine/lib/result.ts";
 import { ERROR_CODES, nlError } from "../../../engine/model/error-code.ts";
 import { isJobId, mintJobId } from "../../../engine/model/ids.ts";

@@ -7,6 +7,7 @@ import {
 import { nameOfProgram } from "../../../engine/documents/jobs/plain-spec.ts";
 import type { SpecError } from "../../../engine/documents/jobs/spec-error.ts";
 import { cleanLine } from "../../../engine/lib/clean-text.ts";
+import { isMapping } from "../../../engine/lib/is-mapping.ts";
 import { nlError } from "../../../engine/model/error-code.ts";
 import { JOB_FIELDS } from "../../../engine/model/job-fields/job-fields.ts";
 import type { JobSpec } from "../../../engine/model/job-spec.ts";
@@ -47,7 +48,7 @@ export async function readSpecFile(
   const typed = await withTypes(read, { ...asked, where: name });
   const document = await asked.uploads.packDocument(typed, file);
   const { value, written } = document;
-  if (typeof value === "object" && value !== null && !Array.isArray(value)) {
+  if (isMapping(value)) {
     const faultOf = (fault: SpecError) => locateError(document, [], { where: name, fault });
     return { fields: value as Record<string, unknown>, written, faultOf };
   }

@@ -1,4 +1,5 @@
-import { isMapping, JOB_PARTS } from "../../documents/flows/each-job.ts";
+import { JOB_PARTS } from "../../documents/flows/each-job.ts";
+import { isMapping } from "../../lib/is-mapping.ts";
 import { firstLack, isOwnedBy, needsOf } from "../../model/constraints.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import { accountNeedsAdmin } from "../../model/here.ts";

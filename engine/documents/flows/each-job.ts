@@ -1,3 +1,5 @@
+import { isMapping } from "../../lib/is-mapping.ts";
+
 type Fields = Readonly<Record<string, unknown>>;
 
 /** Transforms one job of a document, given its fields and its path. */
@@ -32,9 +34,6 @@ export async function eachJob(
 }
 
 type DocumentPath = { readonly path?: readonly string[]; readonly parts?: readonly string[] };
-
-export const isMapping = (value: unknown): value is Fields =>
-  typeof value === "object" && value !== null && !Array.isArray(value);
 
 /** Anything but a mapping counts as an empty one. */
 export const mapping = (value: unknown): Fields => (isMapping(value) ? value : {});

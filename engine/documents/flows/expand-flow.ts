@@ -1,3 +1,4 @@
+import { isMapping } from "../../lib/is-mapping.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { FLOW_JOBS_MAX } from "../../model/job-spec.ts";
 import { SCHEDULE_JOBS_MAX } from "../../model/schedule.ts";
@@ -8,7 +9,7 @@ import { variableOf } from "../templates/placeholder.ts";
 import { fillJob } from "../templates/render-template.ts";
 import { type Parameter, parseParameters } from "../templates/template.ts";
 import { type FindTemplate, type TemplateTypeError, typedJob } from "../templates/typed-jobs.ts";
-import { isMapping, mapping, STEP_PARTS } from "./each-job.ts";
+import { mapping, STEP_PARTS } from "./each-job.ts";
 import { defaultsError, inheritedDefaults, withStepDefaults } from "./step-defaults.ts";
 
 type Fields = Readonly<Record<string, unknown>>;

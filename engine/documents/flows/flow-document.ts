@@ -1,3 +1,4 @@
+import { isMapping } from "../../lib/is-mapping.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { formatNumber } from "../../model/job-fields/format-value.ts";
 import { JOB_FIELDS } from "../../model/job-fields/job-fields.ts";
@@ -133,6 +134,3 @@ function placeOf(wrong: string, job: string, document: unknown): string {
   if (wrong === "") return job;
   return /^notify\b/.test(wrong) && !hasOwnNotify(document) ? wrong : `${job}.${wrong}`;
 }
-
-const isMapping = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  typeof value === "object" && value !== null && !Array.isArray(value);

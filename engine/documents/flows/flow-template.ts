@@ -1,9 +1,10 @@
+import { isMapping } from "../../lib/is-mapping.ts";
 import { ok, type Result } from "../../lib/result.ts";
 import { specError } from "../jobs/spec-error.ts";
 import { valuesOf } from "../templates/parameter-values.ts";
 import { declarationOf, isFlowTemplate } from "../templates/template.ts";
 import { givenTexts, labelsOfType, type TemplateTypeError } from "../templates/typed-jobs.ts";
-import { isMapping, mapping } from "./each-job.ts";
+import { mapping } from "./each-job.ts";
 import { type FlowReading, invalid } from "./expand-flow.ts";
 import { withStepDefaults } from "./step-defaults.ts";
 

@@ -1,10 +1,11 @@
+import { isMapping } from "../../lib/is-mapping.ts";
 import { ok, type Result } from "../../lib/result.ts";
 import { FIELD_DESCRIPTIONS } from "../jobs/field-descriptions.ts";
 import { specError } from "../jobs/spec-error.ts";
 import { sampleOf } from "../templates/render-template.ts";
 import { parseParameters } from "../templates/template.ts";
 import { placedError, type TemplateTypeError } from "../templates/typed-jobs.ts";
-import { isMapping, mapping, STEP_PARTS } from "./each-job.ts";
+import { mapping, STEP_PARTS } from "./each-job.ts";
 import {
   EXPANDED_SIZE_MAX,
   type ExpandedFlow,

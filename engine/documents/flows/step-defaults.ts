@@ -1,5 +1,5 @@
+import { isMapping } from "../../lib/is-mapping.ts";
 import { type SpecError, specError } from "../jobs/spec-error.ts";
-import { isMapping } from "./each-job.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
 

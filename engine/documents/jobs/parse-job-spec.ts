@@ -1,4 +1,5 @@
 import type { z } from "zod";
+import { isMapping } from "../../lib/is-mapping.ts";
 import { nearest } from "../../lib/nearest.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type Limit, withGivenLimits } from "../../model/here.ts";
@@ -100,9 +101,6 @@ function rejectValue(value: unknown, path: readonly string[]): SpecError | null 
   }
   return typeof value === "object" && value !== null ? rejectLossy(value, path) : null;
 }
-
-const isMapping = (value: unknown): value is object =>
-  typeof value === "object" && value !== null && !Array.isArray(value);
 
 /** `document` has passed the schema. */
 type Source = { readonly document: Values; readonly written: Written };

@@ -1,8 +1,9 @@
 import { z } from "zod";
+import { isMapping } from "../../lib/is-mapping.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { ScheduleDefinition } from "../../model/schedule.ts";
 import type { Written } from "../document-error.ts";
-import { isMapping, STEP_PARTS } from "../flows/each-job.ts";
+import { STEP_PARTS } from "../flows/each-job.ts";
 import { expandFlow, type FlowReading, invalid, pick } from "../flows/expand-flow.ts";
 import { withFlowTemplate } from "../flows/flow-template.ts";
 import { specError } from "../jobs/spec-error.ts";

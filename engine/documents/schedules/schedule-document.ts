@@ -1,5 +1,6 @@
 import { dailyAt } from "../../calendar/cron-error.ts";
 import { instantOf, timezoneError } from "../../calendar/time-zones.ts";
+import { isMapping } from "../../lib/is-mapping.ts";
 import { nearest } from "../../lib/nearest.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import {
@@ -26,9 +27,6 @@ const FIELDS = Object.keys(SCHEDULE_DESCRIPTIONS).filter(
 );
 
 type Fields = Readonly<Record<string, unknown>>;
-
-const isMapping = (value: unknown): value is Fields =>
-  typeof value === "object" && value !== null && !Array.isArray(value);
 
 /** Parses one schedule of a file. The error's field path is relative to the schedule. */
 export function parseSchedule(

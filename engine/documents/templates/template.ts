@@ -1,4 +1,5 @@
 import { z } from "zod";
+import { isMapping } from "../../lib/is-mapping.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { Written } from "../document-error.ts";
 import { firstIssue } from "../jobs/parse-job-spec.ts";
@@ -169,7 +170,7 @@ function faultOf(one: Parameter, before: readonly Parameter[]): SpecError | null
 export function readTemplate(definition: string): Result<Template, SpecError> {
   try {
     const input: unknown = JSON.parse(definition);
-    if (typeof input === "object" && input !== null && !Array.isArray(input)) {
+    if (isMapping(input)) {
       return parseTemplate(input as Readonly<Record<string, unknown>>);
     }
   } catch {

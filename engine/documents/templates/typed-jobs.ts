@@ -1,10 +1,11 @@
+import { isMapping } from "../../lib/is-mapping.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import { TYPE_LABEL, VERSION_LABEL } from "../../model/template-labels.ts";
 import { specToMessage } from "../../model/wire/spec-message.ts";
 import { definitionOf } from "../../records/definition.ts";
 import type { SpecDocument, Written } from "../document-error.ts";
-import { isMapping, mapping } from "../flows/each-job.ts";
+import { mapping } from "../flows/each-job.ts";
 import { type SpecError, specError } from "../jobs/spec-error.ts";
 import { textOf } from "./parameter-values.ts";
 import type { Template } from "./template.ts";

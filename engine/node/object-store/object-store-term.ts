@@ -2,6 +2,7 @@ import { pollDelayMillis } from "../../lib/poll-delay.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import { storedBackups } from "../../offline/stored-backups.ts";
 import type { ObjectStorage } from "../../platform/blob-store.ts";
+import { randomText } from "../../security/tokens/random-text.ts";
 import {
   type ObjectStoreState,
   objectStoreOf,
@@ -10,7 +11,6 @@ import {
   UNUSED_OBJECT_STORE,
 } from "../../state/blobs/object-store.ts";
 import type { StoreAbility } from "../../state/blobs/store-settings.ts";
-import { randomText } from "../random-text.ts";
 import {
   type ConfiguredStore,
   errorText,

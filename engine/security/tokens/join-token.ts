@@ -1,5 +1,6 @@
 import { createHash, timingSafeEqual, X509Certificate } from "node:crypto";
 import type { Random } from "../../platform/random.ts";
+import { randomText } from "./random-text.ts";
 
 /**
  * A join token, `id.secret.caFingerprint`. Its holder can join, and can verify the cluster before
@@ -14,14 +15,13 @@ export type JoinTokenParts = {
 
 const ID_LENGTH = 8;
 const SECRET_LENGTH = 40;
-const ALPHABET = "0123456789abcdefghjkmnpqrstvwxyz";
 const TOKEN = /^([0-9a-hjkmnp-tv-z]{8})\.([0-9a-hjkmnp-tv-z]{40})\.([A-Za-z0-9_-]{43})$/;
 
 /** 200 random bits of secret. */
 export function mintJoinToken(random: Random, caPem: string): JoinTokenParts {
   return {
-    id: randomWord(random, ID_LENGTH),
-    secret: randomWord(random, SECRET_LENGTH),
+    id: randomText(random, ID_LENGTH),
+    secret: randomText(random, SECRET_LENGTH),
     caFingerprint: caFingerprint(caPem),
   };
 }
@@ -47,6 +47,3 @@ export function isSameHash(left: string, right: string): boolean {
 
 export const caFingerprint = (caPem: string): string =>
   createHash("sha256").update(new X509Certificate(caPem).raw).digest("base64url");
-
-const randomWord = (random: Random, length: number): string =>
-  Array.from({ length }, () => ALPHABET[random.below(ALPHABET.length)] ?? "").join("");

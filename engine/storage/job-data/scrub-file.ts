@@ -1,7 +1,8 @@
-import { readFileSync, renameSync, writeFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { UnixMillis } from "../../model/ids.ts";
 import type { ScrubLog, ScrubPosition } from "../../platform/blob-store.ts";
+import { replaceFile } from "../disk/replace-file.ts";
 
 const FILE_NAME = "scrub.json";
 
@@ -23,8 +24,7 @@ export class ScrubFile implements ScrubLog {
   save(position: ScrubPosition): void {
     this.#position = position;
     try {
-      writeFileSync(`${this.#path}.part`, JSON.stringify(position), { mode: 0o600 });
-      renameSync(`${this.#path}.part`, this.#path);
+      replaceFile(this.#path, JSON.stringify(position), "part");
     } catch {
       // The next step saves again.
     }

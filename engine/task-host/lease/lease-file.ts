@@ -1,5 +1,6 @@
-import { readFileSync, renameSync, writeFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import type { Lease } from "../../platform/task-host.ts";
+import { replaceFile } from "../../storage/disk/replace-file.ts";
 import { bootId } from "./boot-clock.ts";
 
 /**
@@ -27,8 +28,7 @@ export class LeaseFile {
   write(lease: Lease): void {
     const stored: Stored = { bootId: this.#bootId, lease };
     try {
-      writeFileSync(`${this.#path}.new`, JSON.stringify(stored), { mode: 0o600 });
-      renameSync(`${this.#path}.new`, this.#path);
+      replaceFile(this.#path, JSON.stringify(stored));
     } catch {
       // The disk is full. The next host then uses an older lease, which is safe.
     }

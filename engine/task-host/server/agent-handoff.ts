@@ -1,6 +1,7 @@
-import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { err, ok, type Result } from "../../lib/result.ts";
+import { replaceFile } from "../../storage/disk/replace-file.ts";
 
 /** Each agent writes this at startup, because its host may predate the current configuration. */
 export function writeHandoff(
@@ -11,8 +12,7 @@ export function writeHandoff(
   const path = join(directory, name);
   try {
     mkdirSync(directory, { recursive: true, mode: 0o700 });
-    writeFileSync(`${path}.new`, JSON.stringify(content), { mode: 0o600 });
-    renameSync(`${path}.new`, path);
+    replaceFile(path, JSON.stringify(content));
     return ok(undefined);
   } catch (error) {
     return err(String(error));

@@ -1,6 +1,7 @@
 import { expect, test } from "bun:test";
 import {
   cellWidth,
+  counted,
   fit,
   fitRight,
   formatAge,
@@ -57,4 +58,12 @@ test.each([
 
 test("aligns to the right", () => {
   expect(fitRight("42", 5)).toBe("   42");
+});
+
+test("counts use the singular or plural", () => {
+  expect([counted(1, "job"), counted(0, "job"), counted(4812, "job")]).toEqual([
+    "1 job",
+    "0 jobs",
+    "4,812 jobs",
+  ]);
 });

@@ -5,6 +5,10 @@ export function formatCount(value: number): string {
   return String(Math.trunc(value)).replace(/\B(?=(\d{3})+$)/g, ",");
 }
 
+/** "1 job", "4,812 jobs". */
+export const counted = (count: number, noun: string): string =>
+  `${formatCount(count)} ${noun}${count === 1 ? "" : "s"}`;
+
 /** Milliseconds as a clock: 00:42, 12:05, 1:02:03, 2d04h. */
 export function formatClock(millis: number): string {
   const seconds = Math.max(0, Math.floor(millis / 1000));

@@ -1,3 +1,5 @@
+import { isMapping } from "../../lib/is-mapping.ts";
+
 /** The form's raw field values. An empty field means the default. */
 export type JobDraft = {
   readonly run: string;
@@ -68,7 +70,7 @@ function variablesOf(text: string): Readonly<Record<string, string>> {
 export function yamlOf(document: JobDocument, indent = ""): string {
   return Object.entries(document)
     .map(([name, value]) =>
-      isDocument(value)
+      isMapping(value)
         ? `${indent}${nameIn(name)}:\n${yamlOf(value, `${indent}  `)}`
         : `${indent}${nameIn(name)}: ${scalarOf(value, indent)}\n`,
     )
@@ -84,9 +86,6 @@ function scalarOf(value: unknown, indent: string): string {
   if (!isPlain || !value.includes("\n")) return JSON.stringify(value);
   return `|-\n${value.replace(/^(?=.)/gm, `${indent}  `)}`;
 }
-
-const isDocument = (value: unknown): value is JobDocument =>
-  typeof value === "object" && value !== null && !Array.isArray(value);
 
 export function commandOf(draft: JobDraft): string {
   const flags = [

@@ -4,10 +4,10 @@ import {
   type SubmitJobRequest,
   type SubmitOutcome,
 } from "../../../../proto/gen/nl/v1/jobs.ts";
-import { isMapping } from "../../../documents/flows/each-job.ts";
 import { parseJobSpec } from "../../../documents/jobs/parse-job-spec.ts";
 import { parseSpecDocument } from "../../../documents/jobs/spec-document.ts";
 import type { FindTemplate } from "../../../documents/templates/typed-jobs.ts";
+import { isMapping } from "../../../lib/is-mapping.ts";
 import { err, ok, type Result } from "../../../lib/result.ts";
 import type { NlError } from "../../../model/error-code.ts";
 import type { JobId } from "../../../model/ids.ts";

@@ -4,6 +4,7 @@ import { formatDuration } from "../../../lib/format-duration.ts";
 import { formatNumber } from "../../../model/job-fields/format-value.ts";
 import {
   cellWidth,
+  counted,
   fit,
   fitRight,
   formatAge,
@@ -158,9 +159,6 @@ function sparkline(runs: readonly PastRun[], marksFailures: boolean): Line {
 
 const duration = (millis?: number): string => (millis === undefined ? "-" : formatDuration(millis));
 const bytes = (count?: number): string => (count === undefined ? "-" : formatBytes(count));
-const counted = (count: number, noun: string): string =>
-  `${formatCount(count)} ${noun}${count === 1 ? "" : "s"}`;
-
 const successTone = ({ completed, failed }: JobHistory): Tone =>
   failed === 0 ? "ok" : completed >= 9 * failed ? "warn" : "error";
 

@@ -1,7 +1,7 @@
 import type { GetTimelineResponse, TimelineRow, TimeSpan } from "../../../client/client.ts";
 import { cleanLine } from "../../../lib/clean-text.ts";
 import { formatDuration } from "../../../lib/format-duration.ts";
-import { cellWidth, fit, fitRight, formatCount, type Tone } from "../format.ts";
+import { cellWidth, counted, fit, fitRight, type Tone } from "../format.ts";
 import { stateTone } from "../job-rows.ts";
 import { bold, EMPTY_LINE, type Line, plainLine, type Span, span } from "../line.ts";
 import { sparkCell } from "./sparkline.ts";
@@ -84,7 +84,7 @@ function headLines({ flow, total, rows }: GetTimelineResponse, layout: Layout): 
   const period = span(periodText(layout), "muted");
   if (flow === undefined) {
     const some = rows.length < total ? `, the ${rows.length} longest shown` : "";
-    return [[bold(`${formatCount(total)} ${total === 1 ? "job" : "jobs"}`), span(some)], [period]];
+    return [[bold(counted(total, "job")), span(some)], [period]];
   }
   const end = Math.max(flow.submittedAt, ...rows.map(({ spans }) => spans.at(-1)?.to ?? 0));
   const took = `${flow.state === "running" ? "for" : "after"} ${formatDuration(end - flow.submittedAt)}`;

@@ -1,6 +1,6 @@
 import type { Job } from "../../../client/client.ts";
 import { cleanLine } from "../../../lib/clean-text.ts";
-import { formatCount } from "../format.ts";
+import { counted, formatCount } from "../format.ts";
 import type { Scene } from "../frame.ts";
 import { type Line, plainLine, type Size, span } from "../line.ts";
 import type { Model } from "../model.ts";
@@ -80,7 +80,7 @@ function titleOf(log: LogState, place: LogPosition): string {
   const dropped = log.dropped > 0 ? `, ${formatCount(log.dropped)} earlier lines not shown` : "";
   const found = place.ui.search === null ? "" : `${foundWords(log, place.ui.search)} · `;
   const count = linesOf(log).length;
-  const lines = `${formatCount(count)} ${count === 1 ? "line" : "lines"}`;
+  const lines = counted(count, "line");
   return `output · ${lines} · ${found}${stateOf(log, place)}${dropped}`;
 }
 

@@ -1,6 +1,6 @@
 import { useEffect, useState } from "react";
+import { type Block, blocksOf } from "../../../lib/markdown.ts";
 import { urlOf } from "../base-path.ts";
-import { type Block, blocksOf } from "../markdown.ts";
 import { Link } from "../parts/link.tsx";
 
 /** The manual, with the same pages as `nl help`. */

@@ -1,5 +1,5 @@
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "react";
-import { formatCount } from "../../view/format.ts";
+import { counted, formatCount } from "../../view/format.ts";
 import { type Chunk, chunksOf } from "../../view/logs/output-text.ts";
 import { urlOf } from "../base-path.ts";
 import { OutputLines, type OutputState } from "../output-lines.ts";
@@ -149,7 +149,7 @@ function lookOf({ color, isBold }: Chunk): string | undefined {
 }
 
 function titleOf({ lines, dropped, state, note }: OutputState): string {
-  const count = `${formatCount(lines.length)} ${lines.length === 1 ? "line" : "lines"}`;
+  const count = counted(lines.length, "line");
   const older = dropped === 0 ? "" : `, ${formatCount(dropped)} earlier lines in nl logs`;
   const end = state === "reading" ? "" : state === "ended" ? " · complete" : ` · ${note}`;
   return count + older + end;

@@ -1,4 +1,4 @@
-import type { Random } from "../platform/random.ts";
+import type { Random } from "../../platform/random.ts";
 
 const ALPHABET = "0123456789abcdefghjkmnpqrstvwxyz";
 
