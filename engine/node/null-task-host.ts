@@ -1,23 +1,10 @@
 import { err } from "../lib/result.ts";
-import type { TaskUsageReader } from "../model/usage/local-usage.ts";
-import type { ArtifactReader } from "../platform/artifact-reader.ts";
-import type { InputWriter } from "../platform/input-writer.ts";
-import type { OutputReader } from "../platform/output-reader.ts";
-import type { TaskExec } from "../platform/task-exec.ts";
-import type { TaskSignaller } from "../platform/task-signaller.ts";
-
-/** All operations on a machine's tasks, other than starting and stopping them. */
-export type Reaching = OutputReader &
-  ArtifactReader &
-  InputWriter &
-  TaskSignaller &
-  TaskExec &
-  TaskUsageReader;
+import type { TaskAccess } from "../platform/task-access.ts";
 
 const REFUSED = err({ kind: "refused", detail: "this node does not run jobs" } as const);
 
 /** For a server-only node, which has at most copies of output. */
-export const NULL_TASK_HOST: Reaching = {
+export const NULL_TASK_HOST: TaskAccess = {
   read: nothingRanHere,
   readArtifacts: nothingRanHere,
   readFinishedOutput: nothingRanHere,

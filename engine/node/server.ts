@@ -25,6 +25,7 @@ import type { Notifier } from "../platform/notifier.ts";
 import type { ReloadSettings } from "../platform/reload-settings.ts";
 import type { ResultReader } from "../platform/result-reader.ts";
 import type { SnapshotStore } from "../platform/snapshot-store.ts";
+import type { TaskAccess } from "../platform/task-access.ts";
 import type { TaskHost } from "../platform/task-host.ts";
 import { recordedRaft } from "../raft/recorded-raft.ts";
 import type { RecordKeeper } from "../raft/recording.ts";
@@ -51,9 +52,9 @@ import { createNodeData, type NodeData } from "./node-data.ts";
 import { holdCertificates, type Links, linksOf, serverFor } from "./node-links.ts";
 import { createNotifier } from "./node-notifier.ts";
 import { startMetrics, startTraces } from "./node-telemetry.ts";
-import { NULL_TASK_HOST, type Reaching } from "./null-task-host.ts";
+import { NULL_TASK_HOST } from "./null-task-host.ts";
 import { NodeObjectStore } from "./object-store/node-object-store.ts";
-import { withSecrets, withWarnings } from "./server-task-host.ts";
+import { serverTaskHost } from "./server-task-host.ts";
 import { storageStartError } from "./storage-error.ts";
 
 /** Wires the modules of a server node together. It has no logic of its own. */
@@ -75,7 +76,7 @@ export type NodeParts = {
   readonly snapshots: SnapshotStore;
   readonly disk: DiskSpace;
   /** Null on a server-only node. */
-  readonly worker: (TaskHost & Reaching) | null;
+  readonly worker: (TaskHost & TaskAccess) | null;
   /** `reload` changes it in place, so read it here on each use. */
   readonly config: NodeConfig;
   readonly reload: ReloadSettings;
@@ -319,10 +320,7 @@ function serve({ parts, platform, replica, links, server, listeners, metrics, au
     leaderLink: links.leader,
     outputLink: links.output,
     outputReader: store.outputReader,
-    artifactReader: working,
-    inputWriter: working,
-    taskSignaller: working,
-    taskPrograms: working,
+    tasks: working,
     readLocalUsage: localUsageReader(working),
     data: store.data,
     uploads: store.uploads,
@@ -445,7 +443,7 @@ function startExecutor(executing: Executing): Executor {
       worker === null
         ? noTasks((callback) => platform.timers.soon(callback))
         : executing.store.withJobData(
-            withSecrets(withWarnings(worker, config.drivers.choice, warnings), executing.api),
+            serverTaskHost(worker, { api: executing.api, choice: config.drivers.choice, warnings }),
           ),
     controlLink: link,
     ...platform,

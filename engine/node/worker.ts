@@ -159,11 +159,8 @@ const workerApi = (
   createWorkerApi({
     nodeId: identity.nodeId,
     outputReader: store.outputReader,
-    artifactReader: worker,
+    tasks: worker,
     ...serving,
-    inputWriter: worker,
-    taskSignaller: worker,
-    taskPrograms: worker,
     readLocalUsage: localUsageReader(worker),
     reloadSettings: reload,
     givenSettings: () => config.given,

@@ -13,7 +13,7 @@ import { type AttemptId, type NodeId, parseAttemptId, type UnixMillis } from "..
 import type { TaskUsage } from "../model/usage/local-usage.ts";
 import { specFromMessage, specToMessage } from "../model/wire/spec-message.ts";
 import { type OutputChunk, skipCauseOf } from "../platform/output-reader.ts";
-import type { ExecCall, ExecUpdate } from "../platform/task-exec.ts";
+import type { ExecCall, ExecUpdate } from "../platform/task-access.ts";
 import type {
   DriverStatus,
   Lease,

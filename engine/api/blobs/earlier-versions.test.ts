@@ -152,8 +152,8 @@ describe("files that an earlier version left", () => {
       n2.reads += 1;
       yield n2.isUp ? ok(fileOf("a", "1")) : err(nlError("unreachable", "n2 is down"));
     }
-    const artifactReader = { readArtifacts: () => expect.unreachable("n1 has no copy") };
-    Object.assign(context, { outputLink: { readArtifacts }, artifactReader });
+    const tasks = { readArtifacts: () => expect.unreachable("n1 has no copy") };
+    Object.assign(context, { outputLink: { readArtifacts }, tasks });
     const imports = new LegacyImports();
     const find = () => {
       const found = imports.find(context, attempt(), "build");

@@ -7,7 +7,7 @@ import { asBuffer } from "../../lib/as-buffer.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import { attemptId, type JobId } from "../../model/ids.ts";
-import type { TaskExec } from "../../platform/task-exec.ts";
+import type { TaskControl } from "../../platform/task-access.ts";
 import type { Attempt, Job } from "../../state/cluster-state.ts";
 import { needsLevel } from "../access/errors.ts";
 import { rejectEntry } from "../access/node-account.ts";
@@ -36,13 +36,13 @@ export async function exec(
     context.onProgram({ by: authorOf(caller.principal), what: `exec in ${id}` });
   }
   const exact = { ...request, jobId, attempt };
-  if (nodeId === context.nodeId) return answerExec(context.taskPrograms, exact);
+  if (nodeId === context.nodeId) return answerExec(context.tasks, exact);
   return callRunningNode(context, caller, { nodeId, rpc, request: exact });
 }
 
 /** Runs on the node that runs the job. */
 export async function answerExec(
-  programs: TaskExec,
+  programs: TaskControl,
   { jobId, attempt, ...call }: ExchangeRequest,
 ): Promise<Result<ExchangeResponse, NlError>> {
   const id = attemptId(jobId as JobId, attempt);

@@ -46,15 +46,15 @@ export async function signalJob(
 
 /** Also runs on worker nodes. Null means that no attempt of the job runs here. */
 export async function signalHere(
-  { taskSignaller }: Pick<ApiContext, "taskSignaller">,
+  { tasks }: Pick<ApiContext, "tasks">,
   attemptId: AttemptId | null,
   request: SignalJobRequest,
 ): Promise<Result<SignalJobResponse, NlError>> {
   const { jobId } = request;
   const signal = parseSignal(request.signal);
   if (signal === null) return err(unknownSignal(request.signal));
-  const sent: Awaited<ReturnType<typeof taskSignaller.signalTask>> =
-    attemptId === null ? err(NOT_HERE) : await taskSignaller.signalTask(attemptId, signal);
+  const sent: Awaited<ReturnType<typeof tasks.signalTask>> =
+    attemptId === null ? err(NOT_HERE) : await tasks.signalTask(attemptId, signal);
   return sent.ok ? ok({ jobId, signal }) : err(taskError(jobId, sent.error));
 }
 

@@ -49,7 +49,7 @@ export async function writeInput(
     });
   }
   const { offset, data, end } = request;
-  const taken = await context.inputWriter.writeInput({ attemptId: attempt.id, offset, data, end });
+  const taken = await context.tasks.writeInput({ attemptId: attempt.id, offset, data, end });
   return taken.ok ? taken : err(nlError("unreachable", taken.error, "submit the job again"));
 }
 

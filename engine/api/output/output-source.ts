@@ -116,10 +116,7 @@ async function* remoteOutput(
 }
 
 /** The readers for output that is stored on this machine. */
-export type HeldHere = Pick<
-  ApiContext,
-  "nodeId" | "outputReader" | "artifactReader" | "stopping"
-> & {
+export type HeldHere = Pick<ApiContext, "nodeId" | "outputReader" | "tasks" | "stopping"> & {
   readonly data: ApiContext["data"];
   readonly platform: Pick<ApiContext["platform"], "clock">;
 };

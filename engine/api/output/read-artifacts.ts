@@ -93,10 +93,10 @@ async function* here(
   request: ArtifactRequest,
 ): AsyncGenerator<Result<ArtifactChunk, NlError>> {
   try {
-    const { artifactReader, data } = context;
+    const { tasks, data } = context;
     const chunks = data.legacyCopies.has(request.attemptId)
       ? data.legacyCopies.artifacts(request)
-      : artifactReader.readArtifacts(request);
+      : tasks.readArtifacts(request);
     for await (const chunk of chunks) yield ok(chunk);
   } catch (error) {
     if (error instanceof InvariantError) throw error;

@@ -5,7 +5,6 @@ import type { ReadLocalUsage } from "../../model/usage/local-usage.ts";
 import type { GivenSettings } from "../../model/wire/backup-manifest.ts";
 import type { ArtifactReader } from "../../platform/artifact-reader.ts";
 import type { Clock } from "../../platform/clock.ts";
-import type { InputWriter } from "../../platform/input-writer.ts";
 import type { LeaderLink } from "../../platform/leader-link.ts";
 import type { Logger } from "../../platform/logger.ts";
 import type { Notifier } from "../../platform/notifier.ts";
@@ -13,8 +12,7 @@ import type { OutputLink } from "../../platform/output-link.ts";
 import type { OutputReader } from "../../platform/output-reader.ts";
 import type { Random } from "../../platform/random.ts";
 import type { ReloadSettings } from "../../platform/reload-settings.ts";
-import type { TaskExec } from "../../platform/task-exec.ts";
-import type { TaskSignaller } from "../../platform/task-signaller.ts";
+import type { TaskControl } from "../../platform/task-access.ts";
 import type { Timers } from "../../platform/timers.ts";
 import type { UploadStore } from "../../platform/upload-store.ts";
 import type { Replica } from "../../replica/replica.ts";
@@ -44,13 +42,8 @@ export type ApiDeps = {
   readonly outputLink: OutputLink;
   /** Output of attempts that ran on this machine. */
   readonly outputReader: OutputReader;
-  /** Artifacts of attempts that ran on this machine. */
-  readonly artifactReader: Pick<ArtifactReader, "readArtifacts">;
-  /** Writes to the standard input of attempts on this machine. */
-  readonly inputWriter: InputWriter;
-  readonly taskSignaller: TaskSignaller;
-  /** Runs exec sessions in attempts on this machine. */
-  readonly taskPrograms: TaskExec;
+  /** The tasks on this machine, and their artifacts. */
+  readonly tasks: TaskControl & Pick<ArtifactReader, "readArtifacts">;
   readonly readLocalUsage: ReadLocalUsage;
   readonly uploads: UploadStore;
   readonly data: LocalData;

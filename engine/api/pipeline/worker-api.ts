@@ -8,10 +8,7 @@ import { type NlError, nlError } from "../../model/error-code.ts";
 import type { AttemptId } from "../../model/ids.ts";
 import type { ReadLocalUsage } from "../../model/usage/local-usage.ts";
 import type { GivenSettings } from "../../model/wire/backup-manifest.ts";
-import type { InputWriter } from "../../platform/input-writer.ts";
 import type { ReloadSettings } from "../../platform/reload-settings.ts";
-import type { TaskExec } from "../../platform/task-exec.ts";
-import type { TaskSignaller } from "../../platform/task-signaller.ts";
 import type { HeldCertificates } from "../../security/certificates/held-certificates.ts";
 import { readWorkerBlobs, type WorkerBlobs } from "../blobs/worker-blobs.ts";
 import { answerExec } from "../jobs/exec.ts";
@@ -28,12 +25,9 @@ import { answerForwarded } from "./forwarded.ts";
 
 export type WorkerApiOptions = HeldHere &
   WorkerBlobs & {
-    readonly inputWriter: InputWriter;
-    readonly taskSignaller: TaskSignaller;
     readonly readLocalUsage: ReadLocalUsage;
     readonly reloadSettings: ReloadSettings;
     readonly givenSettings: () => GivenSettings;
-    readonly taskPrograms: TaskExec;
     /** Null: no attempt of that job runs here. */
     readonly runningAttempt: (jobId: string) => AttemptId | null;
     readonly certificates: HeldCertificates;
@@ -94,13 +88,13 @@ export function createWorkerApi(options: WorkerApiOptions): Api {
 
 /** The handlers for calls to a job that runs here, and to the node itself. */
 function answersOf(options: WorkerApiOptions): ReadonlyMap<string, Answering> {
-  const { nodeId, inputWriter, taskPrograms, runningAttempt, certificates } = options;
+  const { nodeId, tasks, runningAttempt, certificates } = options;
   return new Map([
     answering(JobsService.writeInput, async ({ jobId, ...chunk }) => {
       const attemptId = runningAttempt(jobId);
       // A finished job reads no more input.
       if (attemptId === null) return ok({ offset: chunk.offset, closed: true });
-      const taken = await inputWriter.writeInput({ attemptId, ...chunk });
+      const taken = await tasks.writeInput({ attemptId, ...chunk });
       return taken.ok ? taken : err(nlError("unreachable", taken.error, "submit the job again"));
     }),
     answering(JobsService.signalJob, (request) =>
@@ -111,7 +105,7 @@ function answersOf(options: WorkerApiOptions): ReadonlyMap<string, Answering> {
     answering(UpkeepService.reloadSettings, () => reloadHere(options)),
     answering(UpkeepService.renewNode, (asked) => renewHere(nodeId, certificates, asked)),
     answering(UpkeepService.holdAuthorities, (asked) => trustHere(nodeId, certificates, asked)),
-    answering(ProgramsService.exchange, (request) => answerExec(taskPrograms, request)),
+    answering(ProgramsService.exchange, (request) => answerExec(tasks, request)),
   ]);
 }
 

@@ -26,14 +26,11 @@ import { noData } from "./no-data.ts";
 
 type Answer = (call: ForwardedCall) => Result<Uint8Array, NlError>;
 
-const NO_TASKS: Pick<
-  ApiContext,
-  "inputWriter" | "taskSignaller" | "taskPrograms" | "readLocalUsage"
-> = {
-  readLocalUsage: async () => ({ tasks: [] }),
-  inputWriter: { writeInput: async () => err("no task runs here") },
-  taskSignaller: { signalTask: async () => err({ kind: "refused", detail: "no task here" }) },
-  taskPrograms: { exchange: async () => err({ kind: "refused", detail: "no task here" }) },
+const NO_TASKS: ApiContext["tasks"] = {
+  readArtifacts: () => none(),
+  writeInput: async () => err("no task runs here"),
+  signalTask: async () => err({ kind: "refused", detail: "no task here" }),
+  exchange: async () => err({ kind: "refused", detail: "no task here" }),
 };
 
 const NO_DUTIES: ApiContext["duties"] = {
@@ -97,12 +94,12 @@ export class FakeNode {
       },
       outputLink: { read: () => none(), readArtifacts: () => none() },
       outputReader: { read: () => none() },
-      artifactReader: { readArtifacts: () => none() },
+      tasks: NO_TASKS,
       data: noData(),
       uploads: { ...NO_UPLOADS },
       notifications: () => NO_NOTIFICATIONS,
       notifier: { send: (_, done) => done(null) },
-      ...NO_TASKS,
+      readLocalUsage: async () => ({ tasks: [] }),
       platform: { clock, timers, random, logger: { log: () => {} } },
       certificates: certificatesOf(options.caPem ?? ""),
       access: new Access({ clock, authorities: noAuthority }),

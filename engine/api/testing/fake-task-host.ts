@@ -2,11 +2,15 @@ import { err, ok, type Result } from "../../lib/result.ts";
 import { type AttemptId, parseAttemptId, type UnixMillis } from "../../model/ids.ts";
 import { NOTHING_RAN } from "../../model/run-facts.ts";
 import type { TaskSignal } from "../../model/task-signals.ts";
-import type { TaskUsage, TaskUsageReader } from "../../model/usage/local-usage.ts";
-import type { ArtifactReader } from "../../platform/artifact-reader.ts";
-import type { InputChunk, InputTaken, InputWriter } from "../../platform/input-writer.ts";
+import type { TaskUsage } from "../../model/usage/local-usage.ts";
 import type { OutputChunk, OutputReader } from "../../platform/output-reader.ts";
-import type { ExecCall, ExecUpdate, TaskExec } from "../../platform/task-exec.ts";
+import type {
+  ExecCall,
+  ExecUpdate,
+  InputChunk,
+  InputTaken,
+  TaskAccess,
+} from "../../platform/task-access.ts";
 import type {
   TaskHost,
   TaskHostError,
@@ -15,7 +19,6 @@ import type {
   TaskSecret,
   TaskStatus,
 } from "../../platform/task-host.ts";
-import type { TaskSignaller } from "../../platform/task-signaller.ts";
 import type { ExecLaunch, RunningExec } from "../../task-host/drivers/task-driver.ts";
 import { ExecSessions } from "../../task-host/exec/exec-sessions.ts";
 
@@ -32,16 +35,7 @@ type FakeTask = {
  * Tasks without processes: `echo …` writes and exits 0, `exit N` exits, `hold` runs until the test
  * makes it write or exit, and `cat` copies its input.
  */
-export class FakeTaskHost
-  implements
-    TaskHost,
-    OutputReader,
-    ArtifactReader,
-    InputWriter,
-    TaskSignaller,
-    TaskExec,
-    TaskUsageReader
-{
+export class FakeTaskHost implements TaskHost, TaskAccess {
   readonly #tasks = new Map<AttemptId, FakeTask>();
   readonly #secrets = new Map<string, readonly TaskSecret[]>();
   readonly #programs = new ExecSessions();

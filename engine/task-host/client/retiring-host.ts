@@ -1,11 +1,15 @@
 import { ok, type Result } from "../../lib/result.ts";
 import type { AttemptId } from "../../model/ids.ts";
 import type { Done } from "../../platform/completion.ts";
-import type { InputChunk, InputTaken } from "../../platform/input-writer.ts";
 import type { OutputChunk, OutputReader } from "../../platform/output-reader.ts";
-import type { ExecCall, ExecUpdate } from "../../platform/task-exec.ts";
+import type {
+  ExecCall,
+  ExecUpdate,
+  InputChunk,
+  InputTaken,
+  TaskControl,
+} from "../../platform/task-access.ts";
 import type { Lease, TaskHost, TaskHostError, TaskStatus } from "../../platform/task-host.ts";
-import type { TaskSignaller } from "../../platform/task-signaller.ts";
 import { afterMillis } from "../after-millis.ts";
 import type { TaskHostClient } from "./task-host-client.ts";
 
@@ -77,7 +81,7 @@ export class RetiringHost {
   }
 
   signalTask(
-    ...asked: Parameters<TaskSignaller["signalTask"]>
+    ...asked: Parameters<TaskControl["signalTask"]>
   ): Promise<Result<void, TaskHostError>> {
     return this.#wake().client.signalTask(...asked);
   }

@@ -30,10 +30,15 @@ import type { Permissions } from "../../model/permissions.ts";
 import type { TaskSignal } from "../../model/task-signals.ts";
 import type { TaskUsage } from "../../model/usage/local-usage.ts";
 import type { Done } from "../../platform/completion.ts";
-import type { InputChunk, InputTaken, InputWriter } from "../../platform/input-writer.ts";
 import type { Logger } from "../../platform/logger.ts";
 import type { OutputChunk, OutputReader } from "../../platform/output-reader.ts";
-import type { ExecCall, ExecUpdate, TaskExec } from "../../platform/task-exec.ts";
+import type {
+  ExecCall,
+  ExecUpdate,
+  InputChunk,
+  InputTaken,
+  TaskControl,
+} from "../../platform/task-access.ts";
 import type {
   Declined,
   Lease,
@@ -44,7 +49,6 @@ import type {
   TaskSecret,
   Turn,
 } from "../../platform/task-host.ts";
-import type { TaskSignaller } from "../../platform/task-signaller.ts";
 import { type HostSettings, writeSettings } from "../server/host-settings.ts";
 import { writePermissions } from "../server/permissions-file.ts";
 import { type SocketAddress, socketAddress } from "../socket-path.ts";
@@ -110,9 +114,7 @@ type Connection = { readonly wire: WireClient; readonly address: SocketAddress }
  * The agent's connection to its task host. Starts a host if none is running, reconnects
  * indefinitely, and reports the status of every task again after each connection.
  */
-export class TaskHostClient
-  implements TaskHost, OutputReader, InputWriter, TaskSignaller, TaskExec
-{
+export class TaskHostClient implements TaskHost, OutputReader, TaskControl {
   readonly #options: TaskHostClientOptions;
   readonly #stopped = new AbortController();
   readonly #awaiting = new Set<(wire: WireClient) => void>();

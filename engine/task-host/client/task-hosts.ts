@@ -10,17 +10,17 @@ import {
 import type { Permissions } from "../../model/permissions.ts";
 import type { TaskSignal } from "../../model/task-signals.ts";
 import type { TaskUsage } from "../../model/usage/local-usage.ts";
-import type {
-  ArtifactChunk,
-  ArtifactReader,
-  ArtifactRequest,
-  BlobFile,
-} from "../../platform/artifact-reader.ts";
+import type { ArtifactChunk, ArtifactRequest, BlobFile } from "../../platform/artifact-reader.ts";
 import type { Done } from "../../platform/completion.ts";
-import type { InputChunk, InputTaken, InputWriter } from "../../platform/input-writer.ts";
 import type { Logger } from "../../platform/logger.ts";
 import type { OutputChunk, OutputReader } from "../../platform/output-reader.ts";
-import type { ExecCall, ExecUpdate, TaskExec } from "../../platform/task-exec.ts";
+import type {
+  ExecCall,
+  ExecUpdate,
+  InputChunk,
+  InputTaken,
+  TaskAccess,
+} from "../../platform/task-access.ts";
 import type {
   Declined,
   Lease,
@@ -32,7 +32,6 @@ import type {
   TaskStatus,
   Turn,
 } from "../../platform/task-host.ts";
-import type { TaskSignaller } from "../../platform/task-signaller.ts";
 import { packArtifacts } from "../artifacts/pack-artifacts.ts";
 import { countArtifacts, readArtifacts } from "../artifacts/read-artifacts.ts";
 import { TaskOutput } from "../output/task-output.ts";
@@ -63,9 +62,7 @@ const READ_TIMEOUT_MILLIS = 5_000;
  * Presents the task hosts of all versions on this node as one. New tasks go to the host of this
  * version, but only after the attempts of all other hosts are known, so none starts twice.
  */
-export class TaskHosts
-  implements TaskHost, OutputReader, ArtifactReader, InputWriter, TaskSignaller, TaskExec
-{
+export class TaskHosts implements TaskHost, TaskAccess {
   readonly #options: TaskHostsOptions;
   readonly #own: TaskHostClient;
   #ending: readonly RetiringHost[] = [];

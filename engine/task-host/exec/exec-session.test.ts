@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import type { AttemptId } from "../../model/ids.ts";
-import type { ExecCall } from "../../platform/task-exec.ts";
+import type { ExecCall } from "../../platform/task-access.ts";
 import type { OutputStream, RunningExec } from "../drivers/task-driver.ts";
 import { ExecSession } from "./exec-session.ts";
 

@@ -1,4 +1,4 @@
-import type { ExecCall, ExecUpdate } from "../../platform/task-exec.ts";
+import type { ExecCall, ExecUpdate } from "../../platform/task-access.ts";
 import { afterMillis } from "../after-millis.ts";
 import type {
   ExecLaunch,

@@ -1,5 +1,5 @@
 import { err, ok, type Result } from "../../lib/result.ts";
-import type { ExecCall, ExecUpdate } from "../../platform/task-exec.ts";
+import type { ExecCall, ExecUpdate } from "../../platform/task-access.ts";
 import type { TaskHostError } from "../../platform/task-host.ts";
 import type { ExecLaunch, RunningExec } from "../drivers/task-driver.ts";
 import { ExecSession } from "./exec-session.ts";

@@ -1,4 +1,4 @@
-import type { InputChunk, InputTaken } from "../../platform/input-writer.ts";
+import type { InputChunk, InputTaken } from "../../platform/task-access.ts";
 import { afterMillis } from "../after-millis.ts";
 import { Changes } from "./changes.ts";
 

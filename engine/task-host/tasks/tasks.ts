@@ -10,7 +10,7 @@ import {
 import { NOTHING_RAN } from "../../model/run-facts.ts";
 import type { TaskSignal } from "../../model/task-signals.ts";
 import type { TaskUsage } from "../../model/usage/local-usage.ts";
-import type { ExecCall, ExecUpdate } from "../../platform/task-exec.ts";
+import type { ExecCall, ExecUpdate } from "../../platform/task-access.ts";
 import type {
   Declined,
   Lease,
