@@ -1,6 +1,6 @@
 import type { AttemptId } from "../model/ids.ts";
 import type { QueueOrder } from "../platform/host-link.ts";
-import type { TaskHost, TaskRequest, Turn } from "../platform/task-host.ts";
+import type { TaskRequest, Turn } from "../platform/task-host.ts";
 import type { PendingStarts } from "./pending-starts.ts";
 import type { TaskTable } from "./task-table.ts";
 
@@ -13,13 +13,11 @@ const PER_SLOT = 2;
  * attempt is started like any other.
  */
 export class EarlyStarts {
-  readonly #host: TaskHost;
   readonly #tasks: TaskTable;
   readonly #pendingStarts: PendingStarts;
   #sent = new Set<AttemptId>();
 
-  constructor(host: TaskHost, tasks: TaskTable, pendingStarts: PendingStarts) {
-    this.#host = host;
+  constructor(tasks: TaskTable, pendingStarts: PendingStarts) {
     this.#tasks = tasks;
     this.#pendingStarts = pendingStarts;
   }
@@ -31,8 +29,7 @@ export class EarlyStarts {
     for (const [attemptId, turn] of queues.flatMap((queue) => this.#nextOf(queue))) {
       this.#sent.add(attemptId);
       const request = before.has(attemptId) ? null : requestOf(attemptId);
-      if (request !== null)
-        this.#host.startInTurn(request, turn(), this.#pendingStarts.add(request));
+      if (request !== null) this.#pendingStarts.startInTurn(request, turn());
     }
   }
 

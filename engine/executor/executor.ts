@@ -24,7 +24,7 @@ import { ReportDelay } from "./report-delay.ts";
 import type { ExecutorSettings } from "./settings.ts";
 import { queueOrdersOf, slotTurns } from "./slot-turns.ts";
 import { taskRequest } from "./task-request.ts";
-import { TaskTable } from "./task-table.ts";
+import { REMOVALS_AT_ONCE, TaskTable } from "./task-table.ts";
 import { wantedAttempts } from "./wanted-attempts.ts";
 
 export type ExecutorOptions = {
@@ -63,14 +63,12 @@ export function createExecutor(options: ExecutorOptions): Executor {
 
 /** This many reports fit into one log entry, even with the longest details. */
 const REPORTS_PER_CALL_MAX = 100;
-/** One entry may delete a thousand job records, and the task host has other work too. */
-const REMOVALS_AT_ONCE = 50;
 
 /** Makes this machine's tasks match its assigned attempts: observe, reconcile, act, report. */
 class RunningExecutor implements Executor {
   readonly #options: ExecutorOptions;
   readonly #tasks = new TaskTable();
-  readonly #pendingStarts = new PendingStarts();
+  readonly #pendingStarts: PendingStarts;
   readonly #earlyStarts: EarlyStarts;
   readonly #lease: Lease;
   readonly #hostPace: Pace;
@@ -91,7 +89,8 @@ class RunningExecutor implements Executor {
     this.#options = options;
     const { clock } = options;
     this.#time = new SteadyTime(clock.now(), clock.monotonicMillis());
-    this.#earlyStarts = new EarlyStarts(options.taskHost, this.#tasks, this.#pendingStarts);
+    this.#pendingStarts = new PendingStarts(options, this.#tasks);
+    this.#earlyStarts = new EarlyStarts(this.#tasks, this.#pendingStarts);
     this.#lease = new Lease(settings.termAfterMillis);
     this.#hostPace = new Pace(settings, random);
     this.#reportPace = new Pace(settings, random);
@@ -233,10 +232,8 @@ class RunningExecutor implements Executor {
     this.#hostPace.retain(isKnown);
     this.#reportPace.retain(isKnown);
     this.#removalPace.retain((id) => this.#tasks.has(id));
-    for (const [id, declined] of this.#pendingStarts.declines()) {
-      const isWanted = mayAct && attempts.get(id)?.standing === "live";
-      if (!(isWanted || this.#tasks.has(id))) this.#options.taskHost.decline(declined, () => {});
-    }
+    const isWanted = (id: AttemptId): boolean => mayAct && attempts.get(id)?.standing === "live";
+    this.#pendingStarts.withdraw((id) => !(isWanted(id) || this.#tasks.has(id)));
     const isDeferred = this.#reportDelay.defers(turns);
     this.#perform(isDeferred ? actions.filter(({ kind }) => kind !== "report") : actions);
     if (mayAct && this.#tasks.isListed) {
@@ -284,27 +281,11 @@ class RunningExecutor implements Executor {
   }
 
   #startTask(attempt: Attempt): void {
-    const { taskHost, logger, clock } = this.#options;
+    const { clock } = this.#options;
     if (!this.#hostPace.takeDue(attempt.id, "start", clock.monotonicMillis())) return;
     const request = this.#requestOf(attempt);
     if (request === null) return;
-    const call = this.#tasks.begin(attempt.id);
-    const returned = this.#pendingStarts.add(request);
-    taskHost.startTask(request, (started) => {
-      returned();
-      if (started.ok) return;
-      const { kind, detail } = started.error;
-      logger.log("warn", "cannot submit a task to the task host", {
-        ...this.#named(attempt.id),
-        kind,
-        detail,
-      });
-      // If the host is unavailable, only its next task list shows whether it has the task.
-      if (kind === "unavailable") return;
-      const nowMillis = clock.monotonicMillis();
-      const patienceMillis = request.spec.startTimeoutMillis;
-      this.#tasks.refuse({ attemptId: attempt.id, call, detail, nowMillis, patienceMillis });
-    });
+    this.#pendingStarts.start({ request }, () => this.#named(attempt.id));
     this.#heartbeats.renewHost();
   }
 
@@ -345,11 +326,7 @@ class RunningExecutor implements Executor {
     taskHost.stopTask({ attemptId, reason, graceMillis }, (stopped) => {
       if (stopped.ok) return;
       const { kind, detail } = stopped.error;
-      logger.log("warn", "cannot stop a task", {
-        ...this.#named(attemptId),
-        kind,
-        detail,
-      });
+      logger.log("warn", "cannot stop a task", { ...this.#named(attemptId), kind, detail });
       this.#hostPace.onFailed(attemptId, clock.monotonicMillis());
     });
   }
@@ -400,11 +377,7 @@ class RunningExecutor implements Executor {
         return;
       }
       const { kind, detail } = removed.error;
-      logger.log("warn", "cannot remove a task", {
-        ...this.#named(attemptId),
-        kind,
-        detail,
-      });
+      logger.log("warn", "cannot remove a task", { ...this.#named(attemptId), kind, detail });
     });
   }
 }

@@ -1,27 +1,67 @@
 import type { AttemptId } from "../model/ids.ts";
-import type { Declined, TaskRequest } from "../platform/task-host.ts";
+import type { Clock } from "../platform/clock.ts";
+import type { Logger } from "../platform/logger.ts";
+import type { Declined, TaskHost, TaskRequest, TaskSecret, Turn } from "../platform/task-host.ts";
+import type { TaskTable } from "./task-table.ts";
+
+type Options = { readonly taskHost: TaskHost; readonly clock: Clock; readonly logger: Logger };
+type Start = { readonly request: TaskRequest; readonly secrets?: readonly TaskSecret[] };
 
 /**
- * Start calls that have not returned. One may wait minutes for the job's input before it reaches the
- * task host. By then the attempt may be lost and the lease valid again, so the host cannot tell that
- * the call is stale: the executor must decline the attempt first.
+ * Starts tasks for both executors, and tracks the calls that have not returned. One may wait minutes
+ * for the job's input before it reaches the task host. By then the attempt may be lost and the lease
+ * valid again, so the host cannot detect that the call is stale: it must be withdrawn first.
  */
 export class PendingStarts {
+  readonly #options: Options;
+  readonly #tasks: TaskTable;
   readonly #calls = new Set<Declined>();
 
-  /** Returns the function to call when the start call returns. */
-  add({ attemptId, fence }: Pick<TaskRequest, "attemptId" | "fence">): () => void {
-    const call = { attemptId, fence, end: "drained" } as const;
-    this.#calls.add(call);
-    return () => this.#calls.delete(call);
+  constructor(options: Options, tasks: TaskTable) {
+    this.#options = options;
+    this.#tasks = tasks;
   }
 
-  /** The decline that withdraws each pending start, by attempt. */
-  declines(): ReadonlyMap<AttemptId, Declined> {
-    return new Map(this.#calls.values().map((call) => [call.attemptId, call]));
+  /** `logFields` identifies the attempt if the start fails. */
+  start({ request, secrets }: Start, logFields: () => Readonly<Record<string, string>>): void {
+    const { taskHost, logger, clock } = this.#options;
+    const { attemptId, spec } = request;
+    const call = this.#tasks.begin(attemptId);
+    const returned = this.#add(request);
+    const done: Parameters<TaskHost["startTask"]>[1] = (started) => {
+      returned();
+      if (started.ok) return;
+      const { kind, detail } = started.error;
+      logger.log("warn", "cannot submit a task to the task host", { ...logFields(), kind, detail });
+      // If the host is unavailable, only its next task list shows whether it has the task.
+      if (kind === "unavailable") return;
+      const nowMillis = clock.monotonicMillis();
+      const patienceMillis = spec.startTimeoutMillis;
+      this.#tasks.refuse({ attemptId, call, detail, nowMillis, patienceMillis });
+    };
+    taskHost.startTask(request, done, secrets);
+  }
+
+  startInTurn(request: TaskRequest, turn: Turn): void {
+    this.#options.taskHost.startInTurn(request, turn, this.#add(request));
+  }
+
+  /** Declines each attempt with a pending start that `isStale` selects, once. */
+  withdraw(isStale: (attemptId: AttemptId) => boolean): void {
+    const declines = new Map(this.#calls.values().map((call) => [call.attemptId, call]));
+    for (const [attemptId, declined] of declines) {
+      if (isStale(attemptId)) this.#options.taskHost.decline(declined, () => {});
+    }
   }
 
   has(attemptId: AttemptId): boolean {
     return this.#calls.values().some((call) => call.attemptId === attemptId);
+  }
+
+  /** Returns the function to call when the start call returns. */
+  #add({ attemptId, fence }: TaskRequest): () => void {
+    const call = { attemptId, fence, end: "drained" } as const;
+    this.#calls.add(call);
+    return () => this.#calls.delete(call);
   }
 }

@@ -15,7 +15,7 @@ import { QueuedStarts } from "./queued-starts.ts";
 import { ReportDelay } from "./report-delay.ts";
 import { reportRejected } from "./report-rejected.ts";
 import type { ExecutorSettings } from "./settings.ts";
-import { TaskTable } from "./task-table.ts";
+import { REMOVALS_AT_ONCE, TaskTable } from "./task-table.ts";
 
 export type RemoteExecutorOptions = {
   readonly nodeId: NodeId;
@@ -38,7 +38,6 @@ export type RemoteExecutorOptions = {
 
 /** Finished tasks reported per heartbeat, oldest first. The rest follow in later ones. */
 const TASKS_REPORTED_MAX = 500;
-const REMOVALS_AT_ONCE = 50;
 
 /**
  * The executor of a worker node, which has no replicated state. It reports its tasks to the leader
@@ -49,7 +48,7 @@ const REMOVALS_AT_ONCE = 50;
 export class RemoteExecutor {
   readonly #options: RemoteExecutorOptions;
   readonly #tasks = new TaskTable();
-  readonly #pendingStarts = new PendingStarts();
+  readonly #pendingStarts: PendingStarts;
   readonly #queued = new QueuedStarts(this.#tasks);
   readonly #earlyStarts: EarlyStarts;
   readonly #reportDelay: ReportDelay;
@@ -70,7 +69,8 @@ export class RemoteExecutor {
 
   constructor(options: RemoteExecutorOptions) {
     this.#options = options;
-    this.#earlyStarts = new EarlyStarts(options.taskHost, this.#tasks, this.#pendingStarts);
+    this.#pendingStarts = new PendingStarts(options, this.#tasks);
+    this.#earlyStarts = new EarlyStarts(this.#tasks, this.#pendingStarts);
     this.#reportDelay = new ReportDelay(options, "worker", () => {
       if (this.#hasNews) this.#tell();
     });
@@ -207,9 +207,7 @@ export class RemoteExecutor {
   /** The lease has expired, so the cluster may give these attempts to other nodes. */
   #withdrawStarts(): void {
     this.#queued.clear();
-    for (const declined of this.#pendingStarts.declines().values()) {
-      this.#options.taskHost.decline(declined, () => {});
-    }
+    this.#pendingStarts.withdraw(() => true);
   }
 
   /** The leader does not know this node, or considers it lost, so the node registers again. */
@@ -258,30 +256,8 @@ export class RemoteExecutor {
     this.#tasks.retainRejections((attemptId) => wanted.has(attemptId));
   }
 
-  #startTask({ request, secrets }: TaskStart): void {
-    const { taskHost, logger, clock } = this.#options;
-    const { attemptId, spec } = request;
-    const call = this.#tasks.begin(attemptId);
-    const returned = this.#pendingStarts.add(request);
-    taskHost.startTask(
-      request,
-      (started) => {
-        returned();
-        if (started.ok) return;
-        const { kind, detail } = started.error;
-        logger.log("warn", "cannot submit a task to the task host", {
-          attempt: attemptId,
-          kind,
-          detail,
-        });
-        // If the host is unavailable, only its next task list shows whether it has the task.
-        if (kind === "unavailable") return;
-        const nowMillis = clock.monotonicMillis();
-        const patienceMillis = spec.startTimeoutMillis;
-        this.#tasks.refuse({ attemptId, call, detail, nowMillis, patienceMillis });
-      },
-      secrets,
-    );
+  #startTask(start: TaskStart): void {
+    this.#pendingStarts.start(start, () => ({ attempt: start.request.attemptId }));
   }
 
   #removeOutdated(): void {

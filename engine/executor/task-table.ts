@@ -1,6 +1,9 @@
 import { type AttemptId, attemptId, type JobId } from "../model/ids.ts";
 import type { DriverStatus, TaskHostEvent, TaskStatus } from "../platform/task-host.ts";
 
+/** One entry may delete a thousand job records, and the task host has other work too. */
+export const REMOVALS_AT_ONCE = 50;
+
 type Rejection = {
   readonly attemptId: AttemptId;
   /** The number of the rejected start call; null for a decline. */

@@ -125,8 +125,8 @@ export const NODE_MUTANTS: readonly Mutant[] = [
   }),
   tested("N17", "a server leaves a delayed start pending after its lease expires", "late-calls", {
     file: "engine/executor/executor.ts",
-    find: "of this.#pendingStarts.declines())",
-    replace: "of [])",
+    find: "!(isWanted(id) || this.#tasks.has(id))",
+    replace: "false",
   }),
   tested(
     "N18",
