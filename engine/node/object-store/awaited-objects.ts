@@ -44,14 +44,11 @@ export class AwaitedObjects {
     );
   }
 
-  /** Whether the state may stop counting on an object that the store lacks. */
-  mayForget(id: BlobId): boolean {
+  /** Whether a reachable node can supply the blob again. */
+  isOnNode(id: BlobId): boolean {
     const { view } = this.#replica;
-    const nodes = view
-      .records(BLOB)
-      .get(id)
-      ?.holders.filter((one) => one !== OBJECT_STORE);
-    return this.#store.isDamaged(id) || (nodes?.some((node) => isReachable(view, node)) ?? true);
+    const holders = view.records(BLOB).get(id)?.holders ?? [];
+    return holders.some((holder) => holder !== OBJECT_STORE && isReachable(view, holder));
   }
 
   #records(): readonly BlobRecord[] {

@@ -6,10 +6,11 @@ import { err } from "../../lib/result.ts";
 import { type BlobId, OBJECT_STORE } from "../../model/blobs/blob-id.ts";
 import { nlError } from "../../model/error-code.ts";
 import type { BlobControl, BlobLink, ObjectStorage } from "../../platform/blob-store.ts";
-import { BLOB, type BlobRecord } from "../../state/blobs/blob.ts";
+import { BLOB } from "../../state/blobs/blob.ts";
 import { BlobLifetime } from "../../state/blobs/blob-lifetime.ts";
 import { isEvacuating } from "../../state/blobs/evacuation.ts";
 import { type ObjectStoreState, objectStoreOf } from "../../state/blobs/object-store.ts";
+import { V1_LEVEL } from "../../state/feature-level.ts";
 import { AwaitedObjects } from "./awaited-objects.ts";
 import { errorText, type StoreContext, sleep } from "./store-context.ts";
 import { checkReads, succeeds } from "./store-locations.ts";
@@ -76,9 +77,7 @@ export class StoreSession {
     const { blobSettings } = this.#options;
     const sync: BlobControl["sync"] = (report, done) => {
       for (const id of report.changes.dropped) awaited.add(id);
-      const dropped = report.changes.dropped.filter(
-        (id) => this.#hasSearched && awaited.mayForget(id),
-      );
+      const dropped = report.changes.dropped.filter((id) => this.#mayDrop(id, awaited));
       this.#sync({ ...report, changes: { ...report.changes, dropped } }, done);
     };
     return new BlobKeeper({
@@ -109,6 +108,16 @@ export class StoreSession {
         done(err(nlError("unreachable", "object storage does not respond")));
       }),
     );
+  }
+
+  /**
+   * Nodes keep their copies while the state counts missing objects. A record is dropped only after
+   * that, or a node could give up its copy in favor of the object at the same time.
+   */
+  #mayDrop(id: BlobId, awaited: AwaitedObjects): boolean {
+    const { view } = this.#options.replica;
+    const isCounted = view.featureLevel < V1_LEVEL || objectStoreOf(view)?.missingCount !== 0;
+    return this.#store.isDamaged(id) || (this.#hasSearched && isCounted && awaited.isOnNode(id));
   }
 
   async #searchRepeatedly(keeper: BlobKeeper, awaited: AwaitedObjects): Promise<never> {
@@ -152,18 +161,15 @@ export class StoreSession {
     return errors[0] ?? "";
   }
 
-  /** Has the missing objects copied again where a node has them, and records the others. */
+  /** Records the missing objects, and has them copied again where a node has them. */
   async #reportMissing(keeper: BlobKeeper, awaited: AwaitedObjects): Promise<void> {
     const { replica, signal, update } = this.#options;
     signal.throwIfAborted();
-    const missing: BlobRecord[] = [];
-    for (const blob of awaited.missing()) {
-      if (awaited.mayForget(blob.id)) keeper.noteDropped(blob.id);
-      else missing.push(blob);
-    }
+    const missing = awaited.missing();
     const lifetime = new BlobLifetime(replica.view, replica.time());
     const listed = new Set([...missing.filter((blob) => lifetime.isNeeded(blob)), ...missing]);
     const ids = [...listed.values().take(MISSING_IDS_MAX)].map(({ id }) => id);
     await update({ missingCount: missing.length, missingIds: ids.join() });
+    for (const { id } of missing) if (this.#mayDrop(id, awaited)) keeper.noteDropped(id);
   }
 }

@@ -28,7 +28,7 @@ export type ObjectStoreState = {
   readonly settingError: string;
   /** Why a former location cannot be read; empty if all can. */
   readonly formerError: string;
-  /** Recorded objects that are in no location and on no reachable node. */
+  /** Recorded objects that were found in no location. */
   readonly missingCount: number;
   /** Some of them, separated by commas. */
   readonly missingIds: string;
