@@ -1,4 +1,5 @@
 import { AHEAD_MUTANTS } from "./ahead-mutants.ts";
+import { BUCKET_MUTANTS } from "./bucket-mutants.ts";
 import { COPY_MUTANTS } from "./copy-mutants.ts";
 import { MEMORY_MUTANTS } from "./memory-mutants.ts";
 import type { Mutant } from "./mutant.ts";
@@ -25,4 +26,5 @@ export const MUTANTS: readonly Mutant[] = [
   ...AHEAD_MUTANTS,
   ...STORE_MUTANTS,
   ...COPY_MUTANTS,
+  ...BUCKET_MUTANTS,
 ];

@@ -1,8 +1,9 @@
+import { BUCKET_MINIMA, type BucketCounter } from "./bucket/bucket-coverage.ts";
 import { FAULTS, type Fault } from "./fault.ts";
 import { STORE_MINIMA, type StoreCounter } from "./store/store-coverage.ts";
 
 /** How often each fault and situation occurred in one run. Too little coverage fails a batch. */
-export type Coverage = Record<Fault | StoreCounter, number> & {
+export type Coverage = Record<Fault | StoreCounter | BucketCounter, number> & {
   elections: number;
   crashes: number;
   torn: number;
@@ -84,6 +85,7 @@ const zeros = <Key extends string>(keys: readonly Key[]): Record<Key, number> =>
 export const noCoverage = (): Coverage => ({
   ...zeros(FAULTS),
   ...zeros(Object.keys(STORE_MINIMA) as StoreCounter[]),
+  ...zeros(Object.keys(BUCKET_MINIMA) as BucketCounter[]),
   elections: 0,
   crashes: 0,
   torn: 0,

@@ -1,5 +1,5 @@
 import { CoreSimulation } from "./core/core-simulation.ts";
-import { storeProfile } from "./node/node-profile.ts";
+import { bucketProfile, storeProfile } from "./node/node-profile.ts";
 import { NodeSimulation } from "./node/node-simulation.ts";
 import { type CreateWorld, type Limits, NO_LIMITS, type Trace, type World } from "./run.ts";
 import { SqliteSimulation } from "./sqlite/sqlite-simulation.ts";
@@ -10,6 +10,7 @@ const LAYERS: Readonly<Record<string, CreateWorld>> = {
   core: (seed, trace, limits) => new CoreSimulation(seed, trace, limits),
   node: (seed, trace, limits) => new NodeSimulation(seed, trace, limits),
   store: (seed, trace, limits) => new NodeSimulation(seed, trace, limits, storeProfile),
+  bucket: (seed, trace, limits) => new NodeSimulation(seed, trace, limits, bucketProfile),
   // Must fail: it shows that the checkers detect lost fsyncs.
   lying: (seed, trace, limits) => new CoreSimulation(seed, trace, { ...limits, ...LYING_DISKS }),
   sqlite: (seed, trace, limits) => new SqliteSimulation(seed, trace, limits),

@@ -1,3 +1,4 @@
+import { BUCKET_MINIMA } from "./bucket/bucket-coverage.ts";
 import { MODEL_FAULTS } from "./core/core-faults.ts";
 import type { Coverage } from "./coverage.ts";
 import { FAULTS, type Fault } from "./fault.ts";
@@ -129,6 +130,7 @@ const MINIMA: Readonly<Record<string, Minima>> = {
     medians: { finished: 20, staged: 5 },
     totals: { ...STORE_MINIMA, collected: 1, damagedBlobs: 1, lostNodes: 1, expulsions: 1 },
   },
+  bucket: { seedMillis: 10_000, medians: { storedObjects: 5 }, totals: BUCKET_MINIMA },
   sqlite: {
     seedMillis: 7_000,
     medians: { elections: 2, crashes: 2, acked: 30, reads: 5 },

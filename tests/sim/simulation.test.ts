@@ -4,6 +4,7 @@ import { noCoverage } from "./coverage.ts";
 import { shortfalls } from "./shortfalls.ts";
 
 const SEEDS = 30;
+const BUCKET_SEEDS = 3;
 
 /** Virtual time is quick; a machine with other things to do is not. */
 setDefaultTimeout(120_000);
@@ -14,6 +15,15 @@ describe("whole nodes", () => {
 
     expect(failures).toEqual([]);
     expect(shortfalls("node", reports)).toEqual([]);
+  });
+
+  test("keep their objects through faults of the bucket and changes of settings", async () => {
+    const batch = { layer: "bucket", from: 0, count: BUCKET_SEEDS };
+
+    const { reports, failures } = await runInParallel(batch);
+
+    expect(failures).toEqual([]);
+    expect(shortfalls("bucket", reports)).toEqual([]);
   });
 
   test("a seed that is another run the second time is a failure of its batch", () => {

@@ -46,6 +46,7 @@ export type NodeProfile = Pick<CoreProfile, "disk" | "network"> & {
   readonly isAboutQueues: boolean;
   /** Users and faults of the data store replace most others. */
   readonly isAboutData: boolean;
+  readonly hasBucket: boolean;
   readonly jobsKeptMillis: number;
 };
 
@@ -140,6 +141,7 @@ export function nodeProfile(random: SimRandom): NodeProfile {
     serversRunJobs: true,
     isAboutQueues: false,
     isAboutData: false,
+    hasBucket: false,
     jobsKeptMillis: 2_000,
   };
   const newest = { ...first, featureLevel: FEATURE_LEVEL, isUpgraded: false };
@@ -179,6 +181,12 @@ export function storeProfile(random: SimRandom): NodeProfile {
     jobsKeptMillis: random.pick([2_000, 4_000, 600_000]),
   };
 }
+
+/** The worlds of the `bucket` layer: those of `store`, with object storage. */
+export const bucketProfile = (random: SimRandom): NodeProfile => ({
+  ...storeProfile(random),
+  hasBucket: true,
+});
 
 /** How often each theme comes, in twelve seeds. */
 const DOZEN: readonly Theme[] = [

@@ -237,8 +237,8 @@ export class NodeSimulation implements World {
   }
 
   #createStore(random: SimRandom): SimStore | null {
-    const { featureLevel, isAboutData } = this.#profile;
-    return featureLevel < STORE_LEVEL ? null : new SimStore(this.#cluster, random, isAboutData);
+    const profile = this.#profile;
+    return profile.featureLevel < STORE_LEVEL ? null : new SimStore(this.#cluster, random, profile);
   }
 
   #createWorkers(random: SimRandom): readonly SimWorker[] {

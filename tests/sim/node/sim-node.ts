@@ -3,6 +3,7 @@ import { createExecutor, type Executor } from "../../../engine/executor/executor
 import { EXECUTOR_DEFAULTS } from "../../../engine/executor/settings.ts";
 import { createLeaderDuties, type LeaderDuties } from "../../../engine/leader/leader-duties.ts";
 import { LEADER_DEFAULTS } from "../../../engine/leader/settings.ts";
+import type { NodeLabels } from "../../../engine/model/constraints.ts";
 import type { NodeId, PeerId } from "../../../engine/model/ids.ts";
 import type { Clock } from "../../../engine/platform/clock.ts";
 import type { ControlLink } from "../../../engine/platform/control-link.ts";
@@ -129,7 +130,13 @@ export class SimNode implements Driver {
       this.#isStarted = true;
       const data = options.storePorts && startNodeData(options, options.storePorts, this.replica);
       this.keeper = data?.keeper ?? null;
-      executorOf({ ...options, taskHost: (data ?? options).taskHost }, this.replica).start();
+      const bucket = options.storePorts?.startBucket(options, this.replica);
+      const labels = (): NodeLabels => ({ ...options.labels, ...bucket?.labels });
+      executorOf(
+        { ...options, taskHost: (data ?? options).taskHost },
+        this.replica,
+        labels,
+      ).start();
     });
   }
 
@@ -161,7 +168,7 @@ export class SimNode implements Driver {
   }
 }
 
-function executorOf(options: SimNodeOptions, replica: Replica): Executor {
+function executorOf(options: SimNodeOptions, replica: Replica, labels: () => NodeLabels): Executor {
   const { nodeId, peerId, clock, timers, random, logger, taskHost, controlLink } = options;
   const { storePorts } = options;
   return createExecutor({
@@ -170,7 +177,9 @@ function executorOf(options: SimNodeOptions, replica: Replica): Executor {
     registration: {
       ...registrationOf(nodeId, peerId),
       roles: options.runsJobs ? ["server", "worker"] : ["server"],
-      labels: options.labels,
+      get labels() {
+        return labels();
+      },
       featureLevel: options.featureLevel,
     },
     feed: {

@@ -18,7 +18,11 @@ export type SimBlobStoreOptions = {
   readonly random: SimRandom;
   readonly taskOf: (attemptId: AttemptId) => SimTask | undefined;
   /** Runs `read` at the source, and its result back here, unless the network loses either. */
-  readonly visit: (source: Holder, read: (disk: BlobDisk) => () => void) => void;
+  readonly visit: (
+    source: Holder,
+    read: (disk: BlobDisk) => () => void,
+    ids: readonly BlobId[],
+  ) => void;
   readonly onRemove: (id: BlobId) => void;
   /** A read has met a damaged or missing copy on this disk. */
   readonly onBadCopy: (disk: BlobDisk, id: BlobId) => void;
@@ -96,7 +100,7 @@ export class SimBlobStore implements BlobStore {
       isOver = true;
       done(err({ detail: `${source.nodeId} is not responding`, badCopies: [] }));
     });
-    visit(source.nodeId, (other) => {
+    const readAtSource = (other: BlobDisk) => {
       const read = blobs.flatMap(({ id }) => other.intact(id) ?? []);
       const bad = blobs.filter(({ id }) => other.onceDamaged.has(id) && !other.intact(id));
       return () => {
@@ -111,7 +115,12 @@ export class SimBlobStore implements BlobStore {
           return err({ detail: "it is missing or damaged", badCopies });
         });
       };
-    });
+    };
+    visit(
+      source.nodeId,
+      readAtSource,
+      blobs.map(({ id }) => id),
+    );
   }
 
   verify(...[ids, done]: Args<"verify">): void {

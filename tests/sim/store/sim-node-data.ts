@@ -13,6 +13,7 @@ import type { Replica } from "../../../engine/replica/replica.ts";
 import { NO_SUSPECTS } from "../../../engine/scheduler/inputs/blob-holders.ts";
 import { manifestOf } from "../../../engine/scheduler/inputs/manifest-of.ts";
 import { isFinished } from "../../../engine/state/jobs/attempts/attempt-lifecycle.ts";
+import type { StartBucket } from "../bucket/sim-object-store.ts";
 import type { SimCluster } from "../cluster.ts";
 import { rpcAddressOf } from "../founding.ts";
 import type { LeaderCall } from "../node/sim-control-link.ts";
@@ -20,6 +21,7 @@ import type { SimNode, SimNodeOptions } from "../node/sim-node.ts";
 import { tenth } from "../node/tenth.ts";
 
 export type StorePorts = Pick<BlobControl, "sync"> & {
+  readonly startBucket: StartBucket;
   readonly store: BlobStore;
   readonly space: () => StoreSpace;
   /** Null: as in production, a pass takes longer than a run, so none is made. */

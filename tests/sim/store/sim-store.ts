@@ -1,4 +1,4 @@
-import type { BlobId, Holder } from "../../../engine/model/blobs/blob-id.ts";
+import { type BlobId, type Holder, OBJECT_STORE } from "../../../engine/model/blobs/blob-id.ts";
 import type { BlobOrders, BlobReport } from "../../../engine/model/blobs/blob-sync.ts";
 import type { NlError } from "../../../engine/model/error-code.ts";
 import type { Index, JobId, NodeId, PeerId } from "../../../engine/model/ids.ts";
@@ -7,6 +7,7 @@ import type { TaskRequest } from "../../../engine/platform/task-host.ts";
 import { BLOB, type BlobRecord } from "../../../engine/state/blobs/blob.ts";
 import type { ClusterView, Job, JobState } from "../../../engine/state/cluster-state.ts";
 import type { Fact } from "../../../engine/state/fact.ts";
+import { SimObjectStore } from "../bucket/sim-object-store.ts";
 import { lacksSecondCopy, mustBeWithHolders } from "../checkers/store/copies-survive.ts";
 import { DrainsKeepData } from "../checkers/store/drains-keep-data.ts";
 import { mustHaveInputs, mustHaveRequiredInput } from "../checkers/store/inputs-are-complete.ts";
@@ -19,6 +20,7 @@ import {
 import { leftOver, overLimit } from "../checkers/store/unreferenced-data-goes.ts";
 import type { SimCluster } from "../cluster.ts";
 import type { Machine } from "../node/machine.ts";
+import type { NodeProfile } from "../node/node-profile.ts";
 import type { LeaderCall } from "../node/sim-control-link.ts";
 import type { SimNode } from "../node/sim-node.ts";
 import type { SimTask } from "../node/sim-task.ts";
@@ -62,6 +64,7 @@ export class SimStore {
   readonly #isScrubbed: boolean;
   /** Null in the `node` layer, which would spend its time waiting for repairs. */
   readonly #badCopies: BadCopies | null;
+  readonly #bucket: SimObjectStore | null;
   #actors: readonly (DataUsers | DataFaults)[] = [];
   readonly #disks = new Map<Holder, BlobDisk>();
   readonly #sites = new Map<Holder, Site>();
@@ -72,7 +75,11 @@ export class SimStore {
   #checkedIndex = 0;
   #uploading = 0;
 
-  constructor(cluster: SimCluster<SimNode>, random: SimRandom, isAboutData: boolean) {
+  constructor(
+    cluster: SimCluster<SimNode>,
+    random: SimRandom,
+    { isAboutData, hasBucket }: NodeProfile,
+  ) {
     this.#cluster = cluster;
     this.#random = random;
     this.#isScrubbed = isAboutData && random.chance(SCRUB_CHANCE);
@@ -84,6 +91,8 @@ export class SimStore {
       nowMillis: () => cluster.time.now,
       isDown: (holder) => this.#sites.get(holder)?.process.isDead ?? true,
     });
+    this.#bucket = hasBucket ? new SimObjectStore(cluster, random) : null;
+    if (this.#bucket !== null) this.#disks.set(OBJECT_STORE, this.#bucket.written);
     this.#limitsBytes = isAboutData ? random.pick(MIXED_LIMITS_BYTES) : [random.pick(LIMITS_BYTES)];
   }
 
@@ -107,11 +116,13 @@ export class SimStore {
       new DataFaults({ cluster, workers, disks, random }),
     ];
     for (const actor of this.#actors) actor.start();
+    this.#bucket?.faults.start();
     if (random.chance(0.3)) this.start(workload);
   }
 
   stop(): void {
     for (const actor of this.#actors) actor.stop();
+    this.#bucket?.faults.stop();
   }
 
   /** The ports for one life of an agent. A copy may have been damaged since the last. */
@@ -125,7 +136,9 @@ export class SimStore {
       this.#cluster.observer.coverage.damagedBlobs += 1;
     }
     const { network, observer } = this.#cluster;
-    const visit: SimBlobStoreOptions["visit"] = (source, read) => {
+    const visit: SimBlobStoreOptions["visit"] = (source, read, ids) => {
+      if (source === OBJECT_STORE)
+        this.#bucket?.read(nodeId, ids, (found) => process.soon(read(found)));
       const other = this.#sites.get(source);
       if (other === undefined) return;
       network.packet(peerId, other.peerId, () => {
@@ -144,11 +157,14 @@ export class SimStore {
       observer.coverage[holder === disk ? "damageFoundLocally" : "damageFoundRemotely"] += 1;
     };
     const taskOf: SimBlobStoreOptions["taskOf"] = (attemptId) => machine.host.task(attemptId);
+    const sync: StorePorts["sync"] = (report, done) =>
+      call(done, (leader, answer) => this.#sync(leader, report, answer));
     return {
       store: new SimBlobStore({ disk, process, random, taskOf, visit, onRemove, onBadCopy }),
       scrubLog: this.#isScrubbed ? disk.scrubLog() : null,
       space: () => disk.space(),
-      sync: (report, done) => call(done, (leader, answer) => this.#sync(leader, report, answer)),
+      sync,
+      startBucket: (agent, replica) => this.#bucket?.startServer(agent, replica, { sync, visit }),
     };
   }
 
@@ -169,6 +185,7 @@ export class SimStore {
     const checkedIndex = this.#checkedIndex;
     if (view.appliedIndex <= checkedIndex) return;
     [this.#newest, this.#checkedIndex] = [view, view.appliedIndex];
+    this.#bucket?.onApplied(view);
     const changed = new Map<BlobId, Index>();
     for (const fact of facts.filter(({ index }) => index > checkedIndex)) {
       if (fact.kind === "job-changed")
@@ -192,7 +209,11 @@ export class SimStore {
     const disks = this.#disks;
     const badCopy = this.#badCopies?.trouble(view) ?? "";
     return (
-      badCopy || lacksSecondCopy(view, disks) || leftOver(view, disks) || overLimit(view, disks)
+      badCopy ||
+      lacksSecondCopy(view, disks) ||
+      leftOver(view, disks) ||
+      overLimit(view, disks) ||
+      (this.#bucket?.trouble(view, disks) ?? "")
     );
   }
 

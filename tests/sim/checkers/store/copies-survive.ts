@@ -1,4 +1,4 @@
-import type { Holder } from "../../../../engine/model/blobs/blob-id.ts";
+import { type Holder, OBJECT_STORE } from "../../../../engine/model/blobs/blob-id.ts";
 import { COPY_LIMIT_BYTES } from "../../../../engine/model/blobs/store-limits.ts";
 import { BLOB, type BlobRecord } from "../../../../engine/state/blobs/blob.ts";
 import type { ClusterView } from "../../../../engine/state/cluster-state.ts";
@@ -27,6 +27,7 @@ export function lacksSecondCopy(view: ClusterView, disks: Disks): string {
   if (view.nodes.size < 2) return "";
   for (const { id, holders, sizeBytes, isTrimmed, content } of view.records(BLOB).values()) {
     if (isTrimmed || content === "excerpt" || sizeBytes > COPY_LIMIT_BYTES / 10) continue;
+    if (holders.includes(OBJECT_STORE)) continue;
     const members = [...view.nodes.keys()].filter((nodeId) => holders.includes(nodeId));
     const isReadable = members.some((nodeId) => disks.get(nodeId)?.intact(id) !== undefined);
     if (isReadable && members.length < 2) return `${id} has only one copy, on ${members}`;
