@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { nlError } from "../../engine/model/error-code.ts";
-import { replaceFile } from "../../engine/storage/disk/replace-file.ts";
+import { replaceFile } from "../../engine/storage/small-files/replace-file.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { NlFailure } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";

@@ -1,7 +1,8 @@
-import { readFileSync, statSync } from "node:fs";
+import { statSync } from "node:fs";
 import { join } from "node:path";
 import type { Client } from "../../engine/client/client.ts";
-import { replaceFile } from "../../engine/storage/disk/replace-file.ts";
+import { replaceFile } from "../../engine/storage/small-files/replace-file.ts";
+import { tryReadFile } from "../../engine/storage/small-files/try-read-file.ts";
 import { clientDirectory } from "../data-root/cluster-file.ts";
 
 /** Membership rarely changes, so the cached list is refreshed only when it is older than this. */
@@ -31,10 +32,6 @@ export async function noteMembers(root: string, client: Client, now: number): Pr
 
 /** Addresses of the members that joined the cluster and are not in `own`. */
 export function joinedMembers(root: string, own: readonly string[]): readonly string[] {
-  try {
-    const noted = readFileSync(fileOf(root), "utf8").split("\n").filter(Boolean);
-    return noted.filter((address) => !own.includes(address));
-  } catch {
-    return [];
-  }
+  const noted = (tryReadFile(fileOf(root)) ?? "").split("\n").filter(Boolean);
+  return noted.filter((address) => !own.includes(address));
 }

@@ -1,6 +1,6 @@
-import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { replaceFile } from "../../engine/storage/disk/replace-file.ts";
+import { replaceFile } from "../../engine/storage/small-files/replace-file.ts";
+import { tryReadFile } from "../../engine/storage/small-files/try-read-file.ts";
 import { clientDirectory } from "../data-root/cluster-file.ts";
 
 const fileOf = (root: string): string => join(clientDirectory(root), "leader");
@@ -16,15 +16,7 @@ export function rememberLeader(root: string, address: string): void {
 
 /** The addresses, with the last known leader first. */
 export function leaderFirst(root: string, addresses: readonly string[]): readonly string[] {
-  const leader = lastLeader(root);
+  const leader = tryReadFile(fileOf(root)) ?? "";
   if (!addresses.includes(leader)) return addresses;
   return [leader, ...addresses.filter((address) => address !== leader)];
-}
-
-function lastLeader(root: string): string {
-  try {
-    return readFileSync(fileOf(root), "utf8");
-  } catch {
-    return "";
-  }
 }

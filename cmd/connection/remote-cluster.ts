@@ -1,7 +1,9 @@
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { join } from "node:path";
+import { tryParseJson } from "../../engine/lib/try-parse-json.ts";
 import { nlError } from "../../engine/model/error-code.ts";
-import { replaceFile } from "../../engine/storage/disk/replace-file.ts";
+import { replaceFile } from "../../engine/storage/small-files/replace-file.ts";
+import { tryReadFile } from "../../engine/storage/small-files/try-read-file.ts";
 import { NlFailure } from "../cli/nl-failure.ts";
 import { clientDirectory, clusterFile } from "../data-root/cluster-file.ts";
 
@@ -42,10 +44,6 @@ export function readRemote(root: string, now: number): readonly string[] | null 
 }
 
 function parse(path: string): RemoteCluster | null {
-  try {
-    const read = Object(JSON.parse(readFileSync(path, "utf8"))) as Partial<RemoteCluster>;
-    return read.format === 1 && Array.isArray(read.addresses) ? (read as RemoteCluster) : null;
-  } catch {
-    return null; // Missing or invalid: the caller reports that there is no cluster.
-  }
+  const read = Object(tryParseJson(tryReadFile(path) ?? "")) as Partial<RemoteCluster>;
+  return read.format === 1 && Array.isArray(read.addresses) ? (read as RemoteCluster) : null;
 }

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { readJson } from "../../engine/documents/json-document.ts";
 import { err, ok, type Result } from "../../engine/lib/result.ts";
 import { type NlError, nlError } from "../../engine/model/error-code.ts";
-import { replaceFile } from "../../engine/storage/disk/replace-file.ts";
+import { replaceFile } from "../../engine/storage/small-files/replace-file.ts";
 import { fsFailure } from "../cli/fs-failure.ts";
 import { textOf } from "../cli/input/decode-text.ts";
 

@@ -1,5 +1,6 @@
-import { readdirSync, readFileSync, readlinkSync } from "node:fs";
+import { readdirSync, readlinkSync } from "node:fs";
 import { createServer, type Server } from "node:net";
+import { tryReadFile } from "../../engine/storage/small-files/try-read-file.ts";
 
 /** The distance between candidate port ranges. */
 export const PORT_STEP = 100;
@@ -109,11 +110,7 @@ function listeningInode(port: number): string | null {
 }
 
 function readLines(path: string): readonly string[] {
-  try {
-    return readFileSync(path, "utf8").split("\n");
-  } catch {
-    return []; // Not Linux: the holder stays unnamed.
-  }
+  return tryReadFile(path)?.split("\n") ?? [];
 }
 
 function holdsSocket(pid: string, inode: string): boolean {

@@ -1,5 +1,5 @@
 import { linkSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
-import { replaceFile } from "../../engine/storage/disk/replace-file.ts";
+import { replaceFile } from "../../engine/storage/small-files/replace-file.ts";
 
 /**
  * A process that nl started, recorded across runs. The start time guards against pid reuse, so

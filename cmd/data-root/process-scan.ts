@@ -1,6 +1,7 @@
-import { readdirSync, readFileSync, readlinkSync } from "node:fs";
+import { readdirSync, readlinkSync } from "node:fs";
 import { basename, dirname, relative, resolve } from "node:path";
 import { isHostDirectory } from "../../engine/model/node/host-directories.ts";
+import { tryReadFile } from "../../engine/storage/small-files/try-read-file.ts";
 import { withoutLinks } from "./data-root.ts";
 
 /** An agent or task host of a node's directory. */
@@ -63,11 +64,7 @@ function processIds(): readonly number[] {
 }
 
 function commandLineOf(pid: number): readonly string[] {
-  try {
-    return readFileSync(`/proc/${pid}/cmdline`, "utf8").split("\0");
-  } catch {
-    return []; // The process exited.
-  }
+  return tryReadFile(`/proc/${pid}/cmdline`)?.split("\0") ?? [];
 }
 
 function workingDirectoryOf(pid: number): string {

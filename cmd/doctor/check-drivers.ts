@@ -1,5 +1,6 @@
-import { accessSync, constants, readFileSync } from "node:fs";
+import { accessSync, constants } from "node:fs";
 import type { DriverStatus } from "../../engine/platform/task-host.ts";
+import { tryReadFile } from "../../engine/storage/small-files/try-read-file.ts";
 import { type Finding, failure, fine, warning } from "./finding.ts";
 import { asRoot, installCommand } from "./install-command.ts";
 
@@ -72,11 +73,7 @@ function sandboxFix(name: keyof typeof PROGRAM_OF): string {
 
 /** Returns null if this kernel does not have the setting. */
 function sysctl(key: string): string | null {
-  try {
-    return readFileSync(`/proc/sys/${key.replaceAll(".", "/")}`, "latin1").trim();
-  } catch {
-    return null;
-  }
+  return tryReadFile(`/proc/sys/${key.replaceAll(".", "/")}`, "latin1")?.trim() ?? null;
 }
 
 function limitsFinding(first: DriverStatus | undefined): Finding {

@@ -1,3 +1,5 @@
+import { tryParseJson } from "../../engine/lib/try-parse-json.ts";
+
 /** Fields of log lines that never come from a job, a user or a setting. */
 const FIELDS = new Set([
   ...["at", "level", "message", "node", "nodeId", "peer", "from", "to", "address", "pid", "id"],
@@ -23,10 +25,6 @@ export function safeLogLine(line: string): string {
 }
 
 function fieldsOf(line: string): Readonly<Record<string, unknown>> | null {
-  try {
-    const parsed: unknown = JSON.parse(line);
-    return typeof parsed === "object" && parsed !== null ? { ...parsed } : null;
-  } catch {
-    return null;
-  }
+  const parsed = tryParseJson(line);
+  return typeof parsed === "object" && parsed !== null ? { ...parsed } : null;
 }

@@ -1,4 +1,5 @@
 import type { Client } from "../../engine/client/client.ts";
+import { tryParseJson } from "../../engine/lib/try-parse-json.ts";
 import { type JobId, mintJobId } from "../../engine/model/ids.ts";
 import type { JobSpec } from "../../engine/model/job-spec.ts";
 import { bunRandom } from "../../engine/node/bun-platform.ts";
@@ -103,10 +104,6 @@ function changedAt(fields: Fields, path: readonly string[], value: unknown): Fie
 }
 
 function readValue(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    // Not a number, a list or a mapping: treat it as a string.
-    return text;
-  }
+  const value = tryParseJson(text);
+  return value === undefined ? text : value;
 }

@@ -1,5 +1,6 @@
 import { isUtf8 } from "node:buffer";
 import type { Client } from "../../engine/client/client.ts";
+import { isJson } from "../../engine/lib/try-parse-json.ts";
 import { resultName } from "../../engine/model/artifact-paths.ts";
 import { nlError } from "../../engine/model/error-code.ts";
 import { command } from "../cli/command.ts";
@@ -54,12 +55,3 @@ async function readResult(
 
 const failure = (what: string, hint: string): NlFailure =>
   new NlFailure(nlError("wrong_state", `the job ${what}`, hint));
-
-function isJson(text: string): boolean {
-  try {
-    JSON.parse(text);
-    return true;
-  } catch {
-    return false;
-  }
-}

@@ -1,6 +1,7 @@
 import { createPublicKey, type KeyObject, X509Certificate } from "node:crypto";
 import { existsSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
+import { tryParseJson } from "../../engine/lib/try-parse-json.ts";
 import { readSmallFile } from "./read-small-file.ts";
 
 /**
@@ -93,10 +94,6 @@ function blocksOf(text: string): readonly (X509Certificate | KeyObject)[] {
 }
 
 function hasField(path: string, field: string): boolean {
-  try {
-    const read = Object(JSON.parse(readSmallFile(path))) as Record<string, unknown>;
-    return read["format"] === 1 && field in read;
-  } catch {
-    return false; // Missing, or not JSON.
-  }
+  const read = Object(tryParseJson(readSmallFile(path))) as Record<string, unknown>;
+  return read["format"] === 1 && field in read;
 }

@@ -1,5 +1,6 @@
 import { createHash, X509Certificate } from "node:crypto";
 import { err, ok, type Result } from "../lib/result.ts";
+import { tryParseJson } from "../lib/try-parse-json.ts";
 import { fromFailure, type NlError, nlError } from "../model/error-code.ts";
 import { type Answered, callHttps } from "./call-https.ts";
 import { CLUSTER_SERVER_NAME } from "./cluster-server-name.ts";
@@ -93,12 +94,8 @@ export function fingerprintOf(caPem: string): string {
 }
 
 export function parseAnswer(text: string): Readonly<Record<string, unknown>> {
-  try {
-    const parsed: unknown = JSON.parse(text);
-    return typeof parsed === "object" && parsed !== null ? { ...parsed } : {};
-  } catch {
-    return {};
-  }
+  const parsed = tryParseJson(text);
+  return typeof parsed === "object" && parsed !== null ? { ...parsed } : {};
 }
 
 function isJoined(answer: Readonly<Record<string, unknown>>): answer is Joined {

@@ -1,4 +1,5 @@
 import { ok, type Result } from "../lib/result.ts";
+import { tryParseJson } from "../lib/try-parse-json.ts";
 import {
   DEPTH_MAX,
   type DocumentError,
@@ -27,11 +28,9 @@ export function readJson(text: string): Result<SpecDocument, DocumentError> | nu
 const MAY_BE_JSON = /^\s*(?:[{[]|\/[/*])/;
 
 function parse(text: string): Parsed | null {
-  try {
-    return { text, value: JSON.parse(text) };
-  } catch {
-    return null; // The YAML reader reports the position of the error.
-  }
+  // The YAML reader reports the position of an error.
+  const value = tryParseJson(text);
+  return value === undefined ? null : { text, value };
 }
 
 /** An unterminated string matches too: otherwise each quote in it would start another search. */

@@ -1,5 +1,5 @@
 import type { AttemptId, Index, NodeId, UnixMillis } from "../model/ids.ts";
-import { type AttemptEnd, neverStarted } from "../model/run-facts.ts";
+import { ABANDONED_ENDS, neverStarted } from "../model/run-facts.ts";
 import type { Declined, StopReason, TaskStatus } from "../platform/task-host.ts";
 import type { Attempt, DrainIntent } from "../state/cluster-state.ts";
 import type { AttemptReport } from "../state/command.ts";
@@ -54,14 +54,6 @@ export type Action =
   | { readonly kind: "settle"; readonly attemptId: AttemptId }
   /** The task has finished and the cluster no longer knows it. */
   | { readonly kind: "remove"; readonly attemptId: AttemptId };
-
-/** Ends that are not results and add nothing to an already recorded loss. */
-const GAVE_UP: ReadonlySet<AttemptEnd> = new Set([
-  "cancelled",
-  "lease-lost",
-  "drained",
-  "agent-fault",
-]);
 
 const CANCELLED_EARLY = { end: "cancelled", detail: "cancelled before it started" } as const;
 
@@ -182,7 +174,7 @@ function notLive(
   // The host declined it while this state lagged. If it were forgotten, it could still start.
   if (wanted === undefined && task.fence > input.appliedIndex) return [];
   const isExited = task.phase === "exited";
-  if (wanted?.standing === "awaited" && task.end !== null && !GAVE_UP.has(task.end)) {
+  if (wanted?.standing === "awaited" && task.end !== null && !ABANDONED_ENDS.has(task.end)) {
     return [report(taskReport(input.nodeId, wanted.attempt, task))];
   }
   if (isExited && wanted !== undefined) return [{ kind: "settle", attemptId }];

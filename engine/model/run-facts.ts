@@ -5,20 +5,30 @@ import { type MeasuredUse, NOT_MEASURED } from "./usage/measured-use.ts";
  * How an attempt ended. `exited` has a code, `signalled` a signal; `not-started`, `no-docker` and
  * `no-image` have neither; `agent-fault` is not charged to the job.
  */
-export type AttemptEnd =
-  | "exited"
-  | "signalled"
-  | "timeout"
-  | "start-timeout"
-  | "oom-killed"
-  | "cancelled"
-  | "output-limit"
-  | "not-started"
-  | "no-docker"
-  | "no-image"
-  | "lease-lost"
-  | "drained"
-  | "agent-fault";
+export type AttemptEnd = (typeof ATTEMPT_ENDS)[number];
+export const ATTEMPT_ENDS = [
+  "exited",
+  "signalled",
+  "timeout",
+  "start-timeout",
+  "oom-killed",
+  "cancelled",
+  "output-limit",
+  "not-started",
+  "no-docker",
+  "no-image",
+  "lease-lost",
+  "drained",
+  "agent-fault",
+] as const;
+
+/** Ends that mean the agent abandoned the task. They add nothing to the recorded loss. */
+export const ABANDONED_ENDS: ReadonlySet<AttemptEnd> = new Set([
+  "cancelled",
+  "lease-lost",
+  "drained",
+  "agent-fault",
+]);
 
 /** What is known about one run of a command, in the same form from task host to job record. */
 export type RunFacts = MeasuredUse & {
@@ -55,3 +65,12 @@ export const NOTHING_RAN: RunFacts = {
 /** Whether the task host ended the attempt before it even chose a driver. */
 export const neverStarted = ({ end, driver, startedAt }: RunFacts): boolean =>
   end === "drained" && driver === "" && startedAt === null;
+
+export const JOB_STATES = [
+  "pending",
+  "assigned",
+  "running",
+  "completed",
+  "failed",
+  "cancelled",
+] as const;

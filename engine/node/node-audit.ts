@@ -1,4 +1,3 @@
-import { readFileSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Clock } from "../platform/clock.ts";
@@ -9,6 +8,7 @@ import { AuditFile } from "../security/audit/audit-file.ts";
 import { type Denial, DenialCounts } from "../security/audit/denial-counts.ts";
 import type { Command, CommandBody, Outcome } from "../state/command.ts";
 import { describeCommand } from "../state/describe-command.ts";
+import { tryReadFile } from "../storage/small-files/try-read-file.ts";
 
 export type NodeAudit = {
   readonly onRefused: (refused: Denial) => void;
@@ -130,10 +130,6 @@ class SeenIndex {
 }
 
 function readNumber(path: string): number {
-  try {
-    return Number(readFileSync(path, "utf8")) || 0;
-  } catch {
-    // The file does not exist yet: the node is new, or predates the audit log.
-    return 0;
-  }
+  // The file is missing if the node is new, or predates the audit log.
+  return Number(tryReadFile(path)) || 0;
 }

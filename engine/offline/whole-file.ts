@@ -2,6 +2,7 @@ import { link, open, rename, rm } from "node:fs/promises";
 import { dirname } from "node:path";
 import type { Result } from "../lib/result.ts";
 import type { NlError } from "../model/error-code.ts";
+import { syncDirectory } from "../storage/small-files/sync-directory.ts";
 import { writeAll } from "../storage/snapshots/snapshot-bytes.ts";
 
 type Fill<T> = (append: (bytes: Uint8Array) => Promise<void>) => Promise<Result<T, NlError>>;
@@ -55,14 +56,5 @@ async function appear(unfinished: string, path: string): Promise<void> {
     // Without hard links, claim the name with an empty file first.
     await (await open(path, "wx", FILE_MODE)).close();
     await rename(unfinished, path);
-  }
-}
-
-async function syncDirectory(path: string): Promise<void> {
-  const directory = await open(path, "r");
-  try {
-    await directory.sync();
-  } finally {
-    await directory.close();
   }
 }

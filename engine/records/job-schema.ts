@@ -1,18 +1,10 @@
 import { z } from "zod";
 import type { ArrayProgress, Attempt, MeasuredUse } from "../../proto/gen/nl/v1/jobs.ts";
 import { jobFileSchema } from "../documents/jobs/job-file-schema.ts";
+import { JOB_STATES } from "../model/run-facts.ts";
 import { jobUsage } from "./live-usage-schema.ts";
 import { boolean, measured, number, oneOf, type ShapeOf, text, time } from "./schema-parts.ts";
 import { spec } from "./spec-schema.ts";
-
-export const JOB_STATES = [
-  "pending",
-  "assigned",
-  "running",
-  "completed",
-  "failed",
-  "cancelled",
-] as const;
 
 const used = z.strictObject({
   peakMemoryBytes: measured,

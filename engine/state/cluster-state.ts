@@ -1,5 +1,5 @@
 import type { AttemptId, Index, JobId, NodeId, PeerId, UnixMillis } from "../model/ids.ts";
-import type { RunFacts } from "../model/run-facts.ts";
+import type { JOB_STATES, RunFacts } from "../model/run-facts.ts";
 import type { BlobIndex } from "./blobs/blob-index.ts";
 import type { JobLinks } from "./jobs/job-fields.ts";
 import type { JobWaits } from "./jobs/job-waits.ts";
@@ -15,7 +15,7 @@ import type { ReadyKinds } from "./store/pending-queue.ts";
 import type { RecordKind, SmallRecord } from "./store/record-kind.ts";
 import type { SlotQueues } from "./store/slot-queues.ts";
 
-export type JobState = "pending" | "assigned" | "running" | "completed" | "failed" | "cancelled";
+export type JobState = (typeof JOB_STATES)[number];
 
 /** Why a job is in its state; empty if there is nothing to add. Lower case in all output. */
 export type JobReason =
@@ -95,14 +95,16 @@ export type JobRun = {
 
 export type AttemptState = "assigned" | "starting" | "running" | "exited" | "declined" | "lost";
 
-export type AttemptCause =
-  | "first"
-  | "retry"
-  | "node-lost"
-  | "drain"
-  | "declined"
-  | "agent-fault"
-  | "out-of-memory";
+export type AttemptCause = (typeof ATTEMPT_CAUSES)[number];
+export const ATTEMPT_CAUSES = [
+  "first",
+  "retry",
+  "node-lost",
+  "drain",
+  "declined",
+  "agent-fault",
+  "out-of-memory",
+] as const;
 
 export type Attempt = RunFacts & {
   readonly id: AttemptId;

@@ -1,4 +1,4 @@
-import { chmodSync, closeSync, existsSync, openSync, readFileSync, writeFileSync } from "node:fs";
+import { chmodSync, closeSync, existsSync, openSync, writeFileSync } from "node:fs";
 import { type Index, NOBODY, type Term } from "../model/ids.ts";
 import { bootConf } from "../raft/boot-state.ts";
 import type { Boot, Entry, HardState, SnapshotMeta } from "../raft/types.ts";
@@ -8,6 +8,7 @@ import { type Identity, type Mark, MarkFile, readMark } from "./mark-file.ts";
 import { DIRECTORY_MODE, FILE_MODE, makePrivate, nodeFiles } from "./node-files.ts";
 import { rebuildLog } from "./rebuild-log.ts";
 import { type LogScan, scanLog } from "./scan-log.ts";
+import { tryReadFile } from "./small-files/try-read-file.ts";
 import {
   digestFileNow,
   findMismatch,
@@ -137,13 +138,9 @@ function lockTables(directory: string): LogTables {
 }
 
 function holder(pidPath: string): string {
-  try {
-    const pid = readFileSync(pidPath, "utf8").trim();
-    return pid === "" ? "another process" : `process ${pid}`;
-  } catch {
-    // The lock holder may be exiting.
-    return "another process";
-  }
+  // The lock holder may be exiting.
+  const pid = tryReadFile(pidPath)?.trim() ?? "";
+  return pid === "" ? "another process" : `process ${pid}`;
 }
 
 function checkIdentity(options: {

@@ -1,4 +1,5 @@
 import { isMapping } from "../../../engine/lib/is-mapping.ts";
+import { tryParseJson } from "../../../engine/lib/try-parse-json.ts";
 import {
   ISSUER_DEFAULTS,
   type IssuerSettings,
@@ -49,12 +50,8 @@ function listedIssuers(given: Invocation): readonly IssuerSettings[] {
 }
 
 function entriesOf(text: string): readonly object[] {
-  try {
-    const list: unknown = JSON.parse(text);
-    if (Array.isArray(list) && list.every(isMapping)) return list;
-  } catch {
-    // Reported below, like any other value that is not a list.
-  }
+  const list = tryParseJson(text);
+  if (Array.isArray(list) && list.every(isMapping)) return list;
   throw new UsageError(
     `--${ISSUER_LIST} must be a list of issuers`,
     'in a flag or variable, use JSON: [{"issuer":"https://…","audience":"nl","prefix":"ci"}]',

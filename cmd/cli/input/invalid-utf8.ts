@@ -1,5 +1,5 @@
 import { isUtf8 } from "node:buffer";
-import { readFileSync } from "node:fs";
+import { tryReadFile } from "../../../engine/storage/small-files/try-read-file.ts";
 import { UsageError } from "../usage-error.ts";
 import type { World } from "../world.ts";
 
@@ -31,11 +31,7 @@ const isSuspect = (text: string): boolean => text.includes("\uFFFD");
 const isIntact = (raw: Buffer | undefined): boolean => raw !== undefined && isUtf8(raw);
 
 function rawEntries(file: "cmdline" | "environ"): readonly Buffer[] {
-  try {
-    const entries = readFileSync(`/proc/self/${file}`, "latin1").split("\0").slice(0, -1);
-    return entries.map((entry) => Buffer.from(entry, "latin1"));
-  } catch {
-    // Without /proc the two cases cannot be told apart, and both are rejected.
-    return [];
-  }
+  // Without /proc the two cases cannot be told apart, and both are rejected.
+  const entries = (tryReadFile(`/proc/self/${file}`, "latin1") ?? "").split("\0").slice(0, -1);
+  return entries.map((entry) => Buffer.from(entry, "latin1"));
 }

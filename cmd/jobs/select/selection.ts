@@ -1,6 +1,6 @@
 import type { ArgsDef } from "citty";
 import type { Client, Job, JobSelection } from "../../../engine/client/client.ts";
-import { JOB_STATES } from "../../../engine/ui/view/filter.ts";
+import { JOB_STATES } from "../../../engine/model/run-facts.ts";
 import { idArguments } from "../../cli/input/id-arguments.ts";
 import { periodFlags, timeArg } from "../../cli/input/time-flags.ts";
 import type { Invocation } from "../../cli/invocation.ts";

@@ -18,7 +18,7 @@ import { CREDENTIAL } from "../../state/access/credential.ts";
 import type { NodeRecord } from "../../state/cluster-state.ts";
 import { SECRET } from "../../state/secrets/secret.ts";
 import { holdAuthorities, renewNode } from "../nodes/renew-node.ts";
-import { isWorker } from "../nodes/renew-worker.ts";
+import { isWorker, NO_KEY } from "../nodes/renew-worker.ts";
 import { asThisNode, callOneNode } from "../pipeline/call-node.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
@@ -126,11 +126,6 @@ const finished = new WeakSet<ApiContext>();
 const newestFirst = (held: Authorities): Authorities =>
   [...held].sort((a, b) => madeAt(b) - madeAt(a));
 
-const NO_KEY = nlError(
-  "refused",
-  "this node does not have the CA certificate and its private key",
-  "try another server",
-);
 const NOT_BEGUN = nlError(
   "wrong_state",
   "there is no CA rotation to finish",

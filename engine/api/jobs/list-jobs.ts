@@ -2,6 +2,7 @@ import type { ListJobsRequest, ListJobsResponse } from "../../../proto/gen/nl/v1
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import type { Index, JobId } from "../../model/ids.ts";
+import { JOB_STATES } from "../../model/run-facts.ts";
 import type { ClusterView, Job, JobState, Submission } from "../../state/cluster-state.ts";
 import { DEAD_LETTER } from "../../state/jobs/dead-letter.ts";
 import { stateAt } from "../history/job-times.ts";
@@ -22,14 +23,7 @@ const ROW_BYTES = 256;
 /** Rows looked at in one call: a filter that matches little may give a short page and a cursor. */
 const SCAN_MAX = 20_000;
 
-const STATES: ReadonlySet<string> = new Set<JobState>([
-  "pending",
-  "assigned",
-  "running",
-  "completed",
-  "failed",
-  "cancelled",
-]);
+const STATES: ReadonlySet<string> = new Set(JOB_STATES);
 
 /** Newest first. A page without `nextCursor` is the last one, however short the others were. */
 export async function listJobs(

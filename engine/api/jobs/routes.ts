@@ -1,9 +1,10 @@
 import { z } from "zod";
 import { type HoldJobResponse, JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
+import { JOB_STATES } from "../../model/run-facts.ts";
 import { TASK_SIGNALS } from "../../model/task-signals.ts";
 import { done } from "../../records/cluster-schema.ts";
 import { jobDetail, jobRecord } from "../../records/job-record.ts";
-import { JOB_STATES, job, jobWithAttempts } from "../../records/job-schema.ts";
+import { job, jobWithAttempts } from "../../records/job-schema.ts";
 import { count, flag, ownId, since } from "../http/input.ts";
 import { IDEMPOTENCY_KEY, type Route, translated } from "../http/route.ts";
 import { outputRoute } from "../output/output-route.ts";

@@ -1,5 +1,6 @@
 import type { ReadSettingsResponse } from "../../../proto/gen/nl/v1/upkeep.ts";
 import { ok, type Result } from "../../lib/result.ts";
+import { tryParseJson } from "../../lib/try-parse-json.ts";
 import type { NlError } from "../../model/error-code.ts";
 import { type GivenSettings, isGivenSettings } from "../../model/wire/backup-manifest.ts";
 import type { ApiContext } from "../pipeline/context.ts";
@@ -14,10 +15,6 @@ export const readSettings = async ({
 
 /** Null for an invalid answer: a worker node must not be able to make backups unusable. */
 export function parseSettings(json: string): GivenSettings | null {
-  try {
-    const value: unknown = json.length > JSON_CHARACTERS_MAX ? null : JSON.parse(json);
-    return isGivenSettings(value) ? value : null;
-  } catch {
-    return null;
-  }
+  const value = json.length > JSON_CHARACTERS_MAX ? null : tryParseJson(json);
+  return isGivenSettings(value) ? value : null;
 }

@@ -16,6 +16,12 @@ import { asThisNode, callOneNode } from "../pipeline/call-node.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 
+export const NO_KEY = nlError(
+  "refused",
+  "this node does not have the CA certificate and its private key",
+  "try another server",
+);
+
 /** A worker has no CA key: it creates a signing request, which a server signs. */
 
 export const isWorker = ({ roles }: Pick<NodeRecord, "roles">): boolean =>
@@ -48,11 +54,6 @@ export async function renewWorker(
   return ask({ nodeId, certificatePem: certified.value });
 }
 
-const NO_KEY = nlError(
-  "refused",
-  "this node does not have the CA certificate and its private key",
-  "try another server",
-);
 const UPGRADE = "run the same version of nl on that node as on the servers";
 
 /** The part of the renewal that runs on the worker. */

@@ -22,6 +22,7 @@ import { bindFlow, type NamedSpec } from "../../state/flows/bind-flow.ts";
 import { decodeSpec } from "../../state/jobs/spec-codec.ts";
 import { rejectSecrets } from "../../state/jobs/submit-jobs.ts";
 import type { PutSchedule } from "../../state/schedules/put-schedule.ts";
+import { whenFromWire } from "../../state/schedules/put-schedule.ts";
 import { SCHEDULE, type Schedule, type ScheduledJob } from "../../state/schedules/schedule.ts";
 import { auditOnBehalf, inNameOf, isOwner, nameOf } from "../access/as-owner.ts";
 import { needsLevel } from "../access/errors.ts";
@@ -37,7 +38,7 @@ import { proposeOne } from "../pipeline/propose.ts";
 import { rejectOverLimit } from "../quotas/record-limits.ts";
 import { mayUseAll } from "../secrets/secrets.ts";
 import { alertRulesOf } from "./alerts.ts";
-import { whenOf, withDefaults } from "./schedule-message.ts";
+import { withDefaults } from "./schedule-message.ts";
 import { renderJobs } from "./schedule-parameters.ts";
 
 /**
@@ -242,7 +243,7 @@ function orderOf(
   const { name, timezone, catchUpMax = 0, jitterMillis, paused = null } = message;
   const overlap = OVERLAPS.find((word) => word === message.overlap);
   if (overlap === undefined) return err(invalid(notOneOf("overlap", OVERLAPS, message.overlap)));
-  const when = whenOf(message);
+  const when = whenFromWire(message);
   const alert = alertRulesOf(context.replica.view, message);
   if (!alert.ok) return alert;
   const jobs = admitJobs(context, message);

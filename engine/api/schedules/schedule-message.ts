@@ -4,9 +4,8 @@ import type {
   Schedule as ScheduleMessage,
 } from "../../../proto/gen/nl/v1/schedules.ts";
 import { JobSpec as SpecMessage } from "../../../proto/gen/nl/v1/spec.ts";
-import type { UnixMillis } from "../../model/ids.ts";
 import { withoutRestriction } from "../../model/restricted.ts";
-import { SCHEDULE_DEFAULTS, type When } from "../../model/schedule.ts";
+import { SCHEDULE_DEFAULTS } from "../../model/schedule.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { BACKFILL } from "../../state/schedules/backfill.ts";
 import type { Schedule, ScheduledJob } from "../../state/schedules/schedule.ts";
@@ -78,12 +77,6 @@ export function backfillMessage(view: ClusterView, name: string): BackfillMessag
   const counts = { total, running: backfill.running.length, completed, failed, skipped };
   return { id, state, from, to, timezone, maxParallel, ...counts, detail };
 }
-
-/** Zero and empty mean unset: the times of a schedule are never zero. */
-export const whenOf = ({ cron, everyMillis, at }: DefinitionMessage): When => {
-  if (cron !== "") return { kind: "cron", cron };
-  return everyMillis > 0 ? { kind: "every", everyMillis } : { kind: "at", at: at as UnixMillis };
-};
 
 /** Fills in the fields that third-party clients omit. */
 export const withDefaults = (message: DefinitionMessage): DefinitionMessage => ({

@@ -1,6 +1,7 @@
 import { z } from "zod";
 import { isMapping } from "../../lib/is-mapping.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
+import { tryParseJson } from "../../lib/try-parse-json.ts";
 import type { ScheduleDefinition } from "../../model/schedule.ts";
 import type { Written } from "../document-error.ts";
 import { STEP_PARTS } from "../flows/each-job.ts";
@@ -93,12 +94,7 @@ export async function renderSource(
 }
 
 function parseSource(source: string): Source | null {
-  try {
-    return sourceSchema.safeParse(JSON.parse(source)).data ?? null;
-  } catch {
-    // Any client can send a source, so invalid JSON is an expected result.
-    return null;
-  }
+  return sourceSchema.safeParse(tryParseJson(source)).data ?? null;
 }
 
 async function render(

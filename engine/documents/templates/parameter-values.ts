@@ -1,5 +1,6 @@
 import { nearest } from "../../lib/nearest.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
+import { isJson } from "../../lib/try-parse-json.ts";
 import { type SpecError, specError } from "../jobs/spec-error.ts";
 import type { Parameter } from "./template.ts";
 
@@ -93,13 +94,3 @@ const SHOWN_MAX = 60;
 
 const shortened = (value: string): string =>
   value.length > SHOWN_MAX ? `${value.slice(0, SHOWN_MAX)}…` : value;
-
-function isJson(text: string): boolean {
-  try {
-    JSON.parse(text);
-    return true;
-  } catch {
-    // Invalid JSON is an expected result here.
-    return false;
-  }
-}

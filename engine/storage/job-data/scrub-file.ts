@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { UnixMillis } from "../../model/ids.ts";
 import type { ScrubLog, ScrubPosition } from "../../platform/blob-store.ts";
-import { replaceFile } from "../disk/replace-file.ts";
+import { replaceFile } from "../small-files/replace-file.ts";
 
 const FILE_NAME = "scrub.json";
 

@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import type { Lease } from "../../platform/task-host.ts";
-import { replaceFile } from "../../storage/disk/replace-file.ts";
+import { replaceFile } from "../../storage/small-files/replace-file.ts";
 import { bootId } from "./boot-clock.ts";
 
 /**

@@ -1,7 +1,7 @@
 import { mkdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { err, ok, type Result } from "../../lib/result.ts";
-import { replaceFile } from "../../storage/disk/replace-file.ts";
+import { replaceFile } from "../../storage/small-files/replace-file.ts";
 
 /** Each agent writes this at startup, because its host may predate the current configuration. */
 export function writeHandoff(

@@ -8,6 +8,7 @@ import type { AttemptId, UnixMillis } from "../../model/ids.ts";
 import { SPEC_DEFAULTS } from "../../model/job-fields/spec-defaults.ts";
 import { NOT_MEASURED } from "../../model/usage/measured-use.ts";
 import type { TaskRequest, TaskStatus } from "../../platform/task-host.ts";
+import { syncDirectory } from "../../storage/small-files/sync-directory.ts";
 import { bootId, bootMillis } from "../lease/boot-clock.ts";
 import type { Ending } from "./task-end.ts";
 
@@ -276,13 +277,4 @@ function damagedAt(path: string, line: number): JournalError {
     `${path} is damaged at line ${line}: the record of which attempts ran on this machine is ` +
     "lost. Remove this node from the cluster and join it again with an empty data directory.";
   return { kind: "damaged", detail };
-}
-
-async function syncDirectory(path: string): Promise<void> {
-  const directory = await open(path, "r");
-  try {
-    await directory.sync();
-  } finally {
-    await directory.close();
-  }
 }

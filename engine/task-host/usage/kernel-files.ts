@@ -1,12 +1,8 @@
-import { readFileSync } from "node:fs";
+import { tryReadFile } from "../../storage/small-files/try-read-file.ts";
 
 /** Empty if the file is missing: its process or cgroup can disappear at any time. */
 export function readKernelFile(path: string): string {
-  try {
-    return readFileSync(path, "latin1");
-  } catch {
-    return "";
-  }
+  return tryReadFile(path, "latin1") ?? "";
 }
 
 /** The content of a file that holds one number, or null. */

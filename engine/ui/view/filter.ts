@@ -1,5 +1,6 @@
 import { nearest } from "../../lib/nearest.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
+import { JOB_STATES } from "../../model/run-facts.ts";
 
 /**
  * The filter grammar shared by all interfaces: space-separated terms that must all match, such as
@@ -31,15 +32,6 @@ export const EVERYTHING: JobFilter = {
   labels: [],
   words: [],
 };
-
-export const JOB_STATES = [
-  "pending",
-  "assigned",
-  "running",
-  "completed",
-  "failed",
-  "cancelled",
-] as const;
 
 const KEYS = {
   state: "states",

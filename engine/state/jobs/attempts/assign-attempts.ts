@@ -1,7 +1,8 @@
 import { attemptId, type JobId, type NodeId } from "../../../model/ids.ts";
 import { NOTHING_RAN } from "../../../model/run-facts.ts";
 import type { Applying } from "../../applying.ts";
-import type { Attempt, AttemptCause, JobRun, NodeRecord } from "../../cluster-state.ts";
+import type { Attempt, JobRun, NodeRecord } from "../../cluster-state.ts";
+import { ATTEMPT_CAUSES } from "../../cluster-state.ts";
 import type { Assignment, Outcome } from "../../command.ts";
 import { STORE_LEVEL } from "../../feature-level.ts";
 import { freeParallel } from "../../flows/max-parallel.ts";
@@ -135,17 +136,7 @@ const assignmentFromWire = (assignment: WireAssignment): Assignment => ({
   jobId: assignment.jobId as JobId,
   number: assignment.number,
   nodeId: assignment.nodeId as NodeId,
-  cause: parseEnum(CAUSES, assignment.cause),
+  cause: parseEnum(ATTEMPT_CAUSES, assignment.cause),
   ...(assignment.ahead ? { isAhead: true } : {}),
   grownMemoryBytes: assignment.grownMemoryBytes,
 });
-
-const CAUSES = [
-  "first",
-  "retry",
-  "node-lost",
-  "drain",
-  "declined",
-  "agent-fault",
-  "out-of-memory",
-] as const satisfies readonly AttemptCause[];

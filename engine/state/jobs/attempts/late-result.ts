@@ -1,14 +1,6 @@
-import type { AttemptEnd } from "../../../model/run-facts.ts";
+import { ABANDONED_ENDS } from "../../../model/run-facts.ts";
 import type { Attempt, ClusterView } from "../../cluster-state.ts";
 import type { AttemptReport } from "../../command.ts";
-
-/** Ends that mean the agent abandoned the task. They add nothing to the recorded loss. */
-const NOT_A_RESULT: ReadonlySet<AttemptEnd> = new Set([
-  "cancelled",
-  "lease-lost",
-  "drained",
-  "agent-fault",
-]);
 
 /**
  * Whether a lost node has returned with a result before the job got another attempt. The work was
@@ -16,7 +8,7 @@ const NOT_A_RESULT: ReadonlySet<AttemptEnd> = new Set([
  */
 export function isLateResult(view: ClusterView, attempt: Attempt, report: AttemptReport): boolean {
   if (attempt.state !== "lost" || report.phase !== "exited") return false;
-  if (report.end === null || NOT_A_RESULT.has(report.end)) return false;
+  if (report.end === null || ABANDONED_ENDS.has(report.end)) return false;
   const job = view.jobs.get(attempt.jobId);
   return job?.state === "pending" && job.run?.attempt === attempt.number;
 }

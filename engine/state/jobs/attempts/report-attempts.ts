@@ -1,6 +1,6 @@
 import { assert, unreachable } from "../../../lib/assert.ts";
 import type { AttemptId, Index, NodeId, UnixMillis } from "../../../model/ids.ts";
-import { type AttemptEnd, neverStarted } from "../../../model/run-facts.ts";
+import { ATTEMPT_ENDS, neverStarted } from "../../../model/run-facts.ts";
 import { NOT_MEASURED } from "../../../model/usage/measured-use.ts";
 import type { Applying } from "../../applying.ts";
 import { expectData } from "../../blobs/attempt-data.ts";
@@ -202,7 +202,7 @@ export const reportFromWire = (report: WireReport): AttemptReport => ({
   phase: parseEnum(PHASES, report.phase),
   startedAt: report.startedAt === 0 ? null : (report.startedAt as UnixMillis),
   finishedAt: report.finishedAt === 0 ? null : (report.finishedAt as UnixMillis),
-  end: report.end === "" ? null : parseEnum(ENDS, report.end),
+  end: report.end === "" ? null : parseEnum(ATTEMPT_ENDS, report.end),
   exitCode: report.exitCode ?? null,
   signal: report.signal,
   detail: report.detail,
@@ -217,18 +217,3 @@ export const reportFromWire = (report: WireReport): AttemptReport => ({
 });
 
 const PHASES = ["starting", "running", "exited", "declined"] as const;
-const ENDS = [
-  "exited",
-  "signalled",
-  "timeout",
-  "start-timeout",
-  "oom-killed",
-  "cancelled",
-  "output-limit",
-  "not-started",
-  "no-docker",
-  "no-image",
-  "lease-lost",
-  "drained",
-  "agent-fault",
-] as const satisfies readonly AttemptEnd[];

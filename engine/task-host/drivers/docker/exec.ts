@@ -1,6 +1,6 @@
-import { readFileSync } from "node:fs";
 import type Dockerode from "dockerode";
 import { err, ok, type Result } from "../../../lib/result.ts";
+import { tryReadFile } from "../../../storage/small-files/try-read-file.ts";
 import { sendSignal } from "../process/process-table.ts";
 import type { ExecLaunch, RunningExec, TerminalSize } from "../task-driver.ts";
 import { textOf } from "./failure.ts";
@@ -103,9 +103,5 @@ async function pidOf(exec: Dockerode.Exec): Promise<number> {
 
 /** On this machine, the same pid may belong to an unrelated process. */
 function isIn(containerId: string, pid: number): boolean {
-  try {
-    return readFileSync(`/proc/${pid}/cgroup`, "latin1").includes(containerId);
-  } catch {
-    return false;
-  }
+  return tryReadFile(`/proc/${pid}/cgroup`, "latin1")?.includes(containerId) ?? false;
 }

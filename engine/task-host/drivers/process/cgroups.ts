@@ -1,8 +1,9 @@
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { readdir, rmdir } from "node:fs/promises";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import type { Resources } from "../../../model/job-spec.ts";
+import { tryReadFile } from "../../../storage/small-files/try-read-file.ts";
 import { type CgroupPaths, hasAllTotals } from "../../usage/cgroup-usage.ts";
 import type { MeteredCgroup } from "../../usage/process-meter.ts";
 import { sendSignal } from "./process-table.ts";
@@ -209,11 +210,7 @@ function counter(lines: readonly string[], name: string): number {
 }
 
 function readLines(path: string): readonly string[] {
-  try {
-    return readFileSync(path, "latin1").split("\n").filter(Boolean);
-  } catch {
-    return [];
-  }
+  return tryReadFile(path, "latin1")?.split("\n").filter(Boolean) ?? [];
 }
 
 async function removeAll(directories: readonly string[]): Promise<void> {

@@ -1,4 +1,5 @@
-import { readdirSync, readFileSync, readlinkSync } from "node:fs";
+import { readdirSync, readlinkSync } from "node:fs";
+import { tryReadFile } from "../../../storage/small-files/try-read-file.ts";
 
 /** One process as `/proc` shows it now. */
 export type ProcessEntry = {
@@ -16,7 +17,7 @@ export function readProcesses(): readonly ProcessEntry[] {
 
 /** Null: there is no such process. */
 export function readProcess(pid: number): ProcessEntry | null {
-  const stat = readText(`/proc/${pid}/stat`);
+  const stat = tryReadFile(`/proc/${pid}/stat`, "latin1");
   if (stat === null) return null;
   // The command name, in parentheses, may contain anything, so count fields from its end.
   const [state, parent, group] = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
@@ -42,14 +43,17 @@ export function descendantsOf(pid: number): readonly ProcessEntry[] {
 
 /** The pid of the process in its innermost pid namespace, or null if it has exited. */
 export function innermostPid(pid: number): number | null {
-  const line = readText(`/proc/${pid}/status`)?.match(/^NSpid:\s+(.*)$/m)?.[1];
+  const line = tryReadFile(`/proc/${pid}/status`, "latin1")?.match(/^NSpid:\s+(.*)$/m)?.[1];
   const last = line?.split(/\s+/).at(-1);
   return last === undefined ? null : Number(last);
 }
 
 /** Process 1 of the pid namespace that `pid` or one of its first descendants has created. */
 export function initBelow(pid: number): number | null {
-  const child = Number.parseInt(readText(`/proc/${pid}/task/${pid}/children`) ?? "", 10);
+  const child = Number.parseInt(
+    tryReadFile(`/proc/${pid}/task/${pid}/children`, "latin1") ?? "",
+    10,
+  );
   if (Number.isNaN(child)) return null;
   return innermostPid(child) === 1 ? child : initBelow(child);
 }
@@ -69,9 +73,9 @@ export function markedProcesses(marks: readonly string[]): readonly number[] {
   return readProcesses()
     .filter(({ pid, isZombie }) => {
       if (isZombie) return false;
-      const environment = readText(`/proc/${pid}/environ`)?.split("\0") ?? [];
+      const environment = tryReadFile(`/proc/${pid}/environ`, "latin1")?.split("\0") ?? [];
       if (marks.every((mark) => environment.includes(mark))) return true;
-      return limit.test(readText(`/proc/${pid}/limits`) ?? "");
+      return limit.test(tryReadFile(`/proc/${pid}/limits`, "latin1") ?? "");
     })
     .map(({ pid }) => pid);
 }
@@ -82,15 +86,6 @@ export function markedProcesses(marks: readonly string[]): readonly number[] {
  */
 export const limitMark = (marks: readonly string[]): bigint =>
   BigInt.asUintN(62, Bun.hash.wyhash(marks.join("\0")));
-
-/** Other processes can exit at any time, and not all of them are readable. */
-function readText(path: string): string | null {
-  try {
-    return readFileSync(path, "latin1");
-  } catch {
-    return null;
-  }
-}
 
 /** Returns false if the process does not exist or belongs to another user. */
 export function sendSignal(pid: number, signal: NodeJS.Signals): boolean {

@@ -1,12 +1,6 @@
-import {
-  chmodSync,
-  lstatSync,
-  mkdirSync,
-  readFileSync,
-  readlinkSync,
-  writeFileSync,
-} from "node:fs";
+import { chmodSync, lstatSync, mkdirSync, readlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { tryReadFile } from "../../../storage/small-files/try-read-file.ts";
 import { NOBODY_ID, type TaskLaunch } from "../task-driver.ts";
 
 /** Links into /usr on most systems, and real directories on others. */
@@ -84,9 +78,5 @@ function outerResolvers(): string {
 
 /** A missing file is treated as empty. */
 function readText(path: string): string {
-  try {
-    return readFileSync(path, "utf8").replace(/\n*$/, "\n");
-  } catch {
-    return "";
-  }
+  return tryReadFile(path)?.replace(/\n*$/, "\n") ?? "";
 }

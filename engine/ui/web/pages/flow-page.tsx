@@ -6,7 +6,6 @@ import { nameOf, stateTone } from "../../view/job-rows.ts";
 import type { Model } from "../../view/model.ts";
 import { waitReason } from "../../view/wait-reasons.ts";
 import { cancelFlow, rerunFlow } from "../actions.ts";
-import type { Question } from "../parts/confirm.tsx";
 import { useElements } from "../parts/element-table.tsx";
 import { FlowGraph, type GraphRow } from "../parts/flow-graph.tsx";
 import { Gantt } from "../parts/gantt.tsx";
@@ -16,14 +15,11 @@ import { Link } from "../parts/link.tsx";
 import { jobOf } from "../records.ts";
 import { relativeTime } from "../times.ts";
 import { every, placeholderOf, useRequest } from "../use-request.ts";
+import type { DetailPageProps } from "./job-page.tsx";
 
-type FlowPageProps = {
-  readonly model: Model;
-  readonly id: string;
+type FlowPageProps = DetailPageProps & {
   /** The selected step; empty to select one by its state. */
   readonly step: string;
-  readonly now: number;
-  readonly onAsk: (question: Question) => void;
 };
 
 const TIMELINE_MILLIS = 2_000;

@@ -27,7 +27,7 @@ import { relativeTime } from "../times.ts";
 import { bytesText, Usage, usageTexts } from "../usage.ts";
 import { useRequest } from "../use-request.ts";
 
-type JobPageProps = {
+export type DetailPageProps = {
   readonly model: Model;
   readonly id: string;
   readonly now: number;
@@ -35,7 +35,7 @@ type JobPageProps = {
 };
 
 /** The job page: status, attempts and live output. */
-export function JobPage({ model, id, now, onAsk }: JobPageProps) {
+export function JobPage({ model, id, now, onAsk }: DetailPageProps) {
   const row = model.jobs.get(id);
   const { job, definition, problem } = useWhole(id, row);
   if (job === null) {
@@ -110,7 +110,7 @@ function useWhole(id: string, row: Job | undefined) {
   };
 }
 
-function Actions({ job, onAsk }: Pick<JobPageProps, "onAsk"> & { readonly job: Job }) {
+function Actions({ job, onAsk }: Pick<DetailPageProps, "onAsk"> & { readonly job: Job }) {
   const { id, state, reason, finishedAt } = job;
   if (finishedAt > 0) {
     return (

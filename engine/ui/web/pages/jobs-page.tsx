@@ -1,5 +1,6 @@
 import { useId, useState } from "react";
-import { EVERYTHING, JOB_STATES, parseFilter } from "../../view/filter.ts";
+import { JOB_STATES } from "../../../model/run-facts.ts";
+import { EVERYTHING, parseFilter } from "../../view/filter.ts";
 import { formatCount } from "../../view/format.ts";
 import { jobRows } from "../../view/job-order.ts";
 import type { Model } from "../../view/model.ts";

@@ -1,24 +1,16 @@
 import type { Node } from "../../../client/client.ts";
 import { hostNameOf } from "../../../model/node/node-labels.ts";
-import type { Model } from "../../view/model.ts";
 import { nodeNotes } from "../../view/node-notes.ts";
 import { peerRows, roleOf, workOf, workTone } from "../../view/peer-rows.ts";
-import type { Question } from "../parts/confirm.tsx";
 import { JobTable } from "../parts/job-table.tsx";
 import { Link } from "../parts/link.tsx";
 import { NodeUsage } from "../parts/node-usage.tsx";
 import { NodeActions } from "../parts/peer-table.tsx";
+import type { DetailPageProps } from "./job-page.tsx";
 import { PeriodChart } from "./timeline-page.tsx";
 
-type NodePageProps = {
-  readonly model: Model;
-  readonly id: string;
-  readonly now: number;
-  readonly onAsk: (question: Question) => void;
-};
-
 /** One node: its usage, its properties, what runs on it and what ran in the last day. */
-export function NodePage({ model, id, now, onAsk }: NodePageProps) {
+export function NodePage({ model, id, now, onAsk }: DetailPageProps) {
   const row = peerRows(model).find((one) => one.id === id);
   if (row === undefined) {
     return (
