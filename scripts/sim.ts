@@ -9,14 +9,14 @@ import { countOf, parseWords, reject } from "./command-line.ts";
 /**
  * `bun run sim SEED` replays one seed with its trace; `--without fault,…`, `--skip n,…` and
  * `--until ms` omit parts of it. `bun run sim --seeds N [--from K]` runs many; `--shrink` prints
- * the smallest command that still fails. With `--layer all`, 70 % of the seeds run the faster core
- * layer and 30 % the node layer.
+ * the smallest command that still fails. `--layer all` divides the seeds among the layers.
  */
 
 const TRACE_LINES = 200;
 const PROGRESS_EVERY = 500;
 const SHRUNK_MAX = 2;
-const CORE_SHARE = 0.7;
+/** The core is by far the fastest. */
+const LAYER_SHARES = { core: 0.7, node: 0.2, store: 0.06, bucket: 0.04 };
 const USAGE = `usage: bun run sim SEED [--layer L] [--without fault,…] [--skip n,…] [--until ms]
        bun run sim --seeds N [--from K] [--layer L|all] [--shrink]`;
 
@@ -80,11 +80,9 @@ function replay(layer: string, one: number, lineCount: number): void {
 }
 
 async function runMany(from: number, count: number): Promise<void> {
-  const ofCore = Math.round(count * CORE_SHARE);
-  if (values.layer !== "all") await runLayer(values.layer, from, count);
-  else {
-    await runLayer("core", from, ofCore);
-    await runLayer("node", from, count - ofCore);
+  const shares = values.layer === "all" ? LAYER_SHARES : { [values.layer]: 1 };
+  for (const [layer, share] of Object.entries(shares)) {
+    await runLayer(layer, from, Math.max(1, Math.round(count * share)));
   }
 }
 

@@ -1,6 +1,7 @@
 import { AHEAD_MUTANTS } from "./ahead-mutants.ts";
 import { BUCKET_MUTANTS } from "./bucket-mutants.ts";
 import { COPY_MUTANTS } from "./copy-mutants.ts";
+import { DATA_MUTANTS } from "./data-mutants.ts";
 import { MEMORY_MUTANTS } from "./memory-mutants.ts";
 import type { Mutant } from "./mutant.ts";
 import { NODE_MUTANTS } from "./node-mutants.ts";
@@ -24,6 +25,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...MEMORY_MUTANTS,
   ...RESOURCE_MUTANTS,
   ...AHEAD_MUTANTS,
+  ...DATA_MUTANTS,
   ...STORE_MUTANTS,
   ...COPY_MUTANTS,
   ...BUCKET_MUTANTS,

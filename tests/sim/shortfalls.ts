@@ -128,7 +128,7 @@ const MINIMA: Readonly<Record<string, Minima>> = {
   store: {
     seedMillis: 10_000,
     medians: { finished: 20, staged: 5 },
-    totals: { ...STORE_MINIMA, collected: 1, damagedBlobs: 1, lostNodes: 1, expulsions: 1 },
+    totals: { ...STORE_MINIMA, collected: 2_000, damagedBlobs: 300, lostNodes: 2, expulsions: 30 },
   },
   bucket: { seedMillis: 10_000, medians: { storedObjects: 5 }, totals: BUCKET_MINIMA },
   sqlite: {

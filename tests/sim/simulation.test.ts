@@ -17,6 +17,15 @@ describe("whole nodes", () => {
     expect(shortfalls("node", reports)).toEqual([]);
   });
 
+  test("keep inputs and last copies while users fill small stores", async () => {
+    const batch = { layer: "store", from: 0, count: 6 };
+
+    const { reports, failures } = await runInParallel(batch);
+
+    expect(failures).toEqual([]);
+    expect(shortfalls("store", reports)).toEqual([]);
+  });
+
   test("keep their objects through faults of the bucket and changes of settings", async () => {
     const batch = { layer: "bucket", from: 0, count: BUCKET_SEEDS };
 

@@ -84,7 +84,7 @@ export class DeletionWatch {
     for (const { id, holders } of givenUp) {
       // A report of earlier damage may arrive after the copy was replaced.
       if (this.#disks.get(nodeId)?.onceDamaged.has(id)) continue;
-      const isLast = !holders.some((one) => one === OBJECT_STORE || view.nodes.has(one));
+      const isLast = !holders.some((holder) => willKeep(view, holder));
       observer.coverage[isLast ? "lastCopiesDeleted" : "otherCopiesDeleted"] += 1;
       if (!isLast) continue;
       if (owners.size > 1) observer.coverage.deletedAmongUsers += 1;
@@ -98,4 +98,11 @@ export class DeletionWatch {
     const suspects = leader?.suspects() ?? new Set();
     return { view, disks: this.#disks, history: this.#history, suspects };
   }
+}
+
+/** A copy on a node that is lost, leaving or removed may never be read again. */
+function willKeep(view: ClusterView, holder: Holder): boolean {
+  if (holder === OBJECT_STORE) return true;
+  const node = view.nodes.get(holder);
+  return node?.liveness === "alive" && node.seat !== "leaving";
 }

@@ -54,6 +54,7 @@ export function storeContents(
   );
   const waiting = history.all().filter((job) => !hasFinished(job));
   const awaited = waiting.flatMap((job) => history.producers(job));
+  const needs = { awaited, history, view };
   const records = view.records(BLOB);
   const copies = [...records.values()]
     .filter(({ id, holders }) => holders.includes(nodeId) || also.has(id))
@@ -63,7 +64,7 @@ export function storeContents(
         blob,
         owner: job?.owner ?? "",
         writtenAt: (blob.attemptId && view.attempt(blob.attemptId)?.finishedAt) || null,
-        need: job === undefined ? "maybe" : needFor(blob, job, { awaited, history }),
+        need: job === undefined ? "maybe" : needFor(blob, job, needs),
         otherNodes: staying.filter(({ id }) => blob.holders.includes(id)).length,
         isInBucket: blob.holders.includes(OBJECT_STORE),
       };
@@ -95,7 +96,11 @@ export function describeContents({ copies, limitBytes, reportedBytes }: StoreCon
 function needFor(
   { content }: BlobRecord,
   job: PastJob,
-  { awaited, history }: { readonly awaited: readonly PastJob[]; readonly history: JobHistory },
+  {
+    awaited,
+    history,
+    view,
+  }: Pick<Moment, "history" | "view"> & { readonly awaited: readonly PastJob[] },
 ): Copy["need"] {
   const related = awaited.filter(({ firstRun }) => firstRun === job.firstRun);
   if (content !== "files" || related.length === 0) return "none";
@@ -104,7 +109,7 @@ function needFor(
   const isReplaced = history
     .all()
     .some(({ id, firstRun, element }) => firstRun === job.firstRun && !element && id !== run);
-  return isRequired && !isReplaced ? "sure" : "maybe";
+  return isRequired && !isReplaced && view.jobs.has(run) ? "sure" : "maybe";
 }
 
 function hasWorkingBucket(view: ClusterView): boolean {

@@ -43,6 +43,8 @@ export function mustBeUnneeded(view: ClusterView, blob: BlobRecord, index: Index
   const { jobId } = parseAttemptId(attemptId);
   const writer = view.jobs.get(jobId);
   const producer = writer?.links?.array || jobId;
+  // No job receives the elements that outlive their array.
+  if (!view.jobs.has(producer)) return;
   const waits = (job: Job): boolean =>
     !isJobFinished(job) &&
     job.submittedIndex < index &&
