@@ -60,10 +60,22 @@ test("the oldest outputs are trimmed to their head and tail first", async () => 
   expect(others.map(({ kept }) => kept)).toEqual([KIB * KIB, KIB * KIB]);
 });
 
+test("on a low disk, an output that fits into the store stays whole", async () => {
+  const settings = { minFreeBytes: Number.MAX_SAFE_INTEGER };
+  const retention = new OutputRetention({ directory, settings, freeBytes: () => 2 * KIB * KIB });
+  const [large, small] = [outputOf("large", 512), outputOf("small")];
+
+  for (const output of [small, large]) retention.add(output);
+
+  expect([small, large].map(isTrimmed)).toEqual([false, true]);
+  expect((await read(large)).kept).toBeGreaterThanOrEqual(128 * KIB);
+});
+
 test("on a full disk, finished outputs are deleted and report the cause", async () => {
   const room = new OutputRetention({
     directory,
     settings: { minFreeBytes: Number.MAX_SAFE_INTEGER },
+    freeBytes: () => 0,
   });
   const output = outputOf("a");
 
@@ -76,6 +88,7 @@ test("small outputs survive a full disk, but not the quota", () => {
   const full = new OutputRetention({
     directory,
     settings: { minFreeBytes: Number.MAX_SAFE_INTEGER },
+    freeBytes: () => 0,
   });
   const small = new OutputRetention({
     directory,

@@ -20,11 +20,13 @@ type Options = {
   readonly directory: string;
   readonly settings: Pick<HostSettings, "minFreeBytes">;
   readonly quotaBytes?: number;
+  readonly freeBytes?: () => number;
 };
 
 /**
- * Manages the disk space for output. When finished output exceeds the quota or the disk is low,
- * the oldest is first trimmed to its head and tail, then deleted.
+ * Manages the disk space for output until it is in the store, where the leader decides what to
+ * delete. Output that exceeds the quota, or that the disk has no space to copy into the store, is
+ * first trimmed to its head and tail, then deleted.
  */
 export class OutputRetention {
   readonly #options: Options;
@@ -48,7 +50,7 @@ export class OutputRetention {
     if (now - this.#lookedAt < POLL_MILLIS) return this.#hasRoom;
     this.#lookedAt = now;
     this.#makeRoom();
-    this.#hasRoom = !this.#isLow();
+    this.#hasRoom = this.#freeBytes() >= this.#options.settings.minFreeBytes;
     return this.#hasRoom;
   };
 
@@ -87,9 +89,11 @@ export class OutputRetention {
   #makeRoom(): void {
     for (let done = 0; done < TRIMMED_MAX; done++) {
       const isOverQuota = this.#bytes > this.#quotaBytes;
-      if (!isOverQuota && !this.#isLow()) return;
-      const [whole] = this.#whole.keys();
-      const [ends] = this.#ends.keys();
+      const freeBytes = this.#freeBytes();
+      if (!isOverQuota && freeBytes >= this.#options.settings.minFreeBytes) return;
+      const oldest = (sizes: ReadonlyMap<string, number>): string | undefined =>
+        sizes.entries().find(([, bytes]) => isOverQuota || bytes > freeBytes)?.[0];
+      const [whole, ends] = [oldest(this.#whole), oldest(this.#ends)];
       const [little] = isOverQuota ? this.#little.keys() : [];
       const last = ends ?? little;
       if (whole !== undefined) this.#trim(whole, ENDS_BYTES);
@@ -109,13 +113,14 @@ export class OutputRetention {
     this.#bytes += bytes;
   }
 
-  #isLow(): boolean {
+  #freeBytes(): number {
+    if (this.#options.freeBytes !== undefined) return this.#options.freeBytes();
     try {
       const { bavail, bsize } = statfsSync(this.#options.directory);
-      return bavail * bsize < this.#options.settings.minFreeBytes;
+      return bavail * bsize;
     } catch {
       // If the free space is unknown, let the write succeed or fail.
-      return false;
+      return Number.POSITIVE_INFINITY;
     }
   }
 }
