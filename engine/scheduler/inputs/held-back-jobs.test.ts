@@ -1,8 +1,9 @@
 import { beforeEach, expect, test } from "bun:test";
 import type { NodeId } from "../../model/ids.ts";
 import { slotKeyOf } from "../../state/jobs/attempts/assigned-ahead.ts";
+import { encodeSpec } from "../../state/jobs/spec-codec.ts";
 import { MIB, StoredData } from "../../state/testing/stored-data.ts";
-import { job, node } from "../../state/testing/test-cluster.ts";
+import { job, node, specWith } from "../../state/testing/test-cluster.ts";
 import { PLAN_LIMITS, type PlanInput, plan } from "../plan.ts";
 import { WhyWaiting } from "../why-waiting.ts";
 
@@ -58,6 +59,39 @@ test("starts the jobs that a consumer waits for, but no unrelated flow", () => {
   cluster.consume("bob", 6, [5]);
 
   expect(assigned()).toEqual(["2 on n1"]);
+});
+
+test("starts the job that holds the concurrency key of a consumer", () => {
+  const concurrency = { key: "k", overlap: "queue" } as const;
+  cluster.submitAs("bob", 2, { concurrency });
+  cluster.submitAs("bob", 3, { concurrency, after: [{ job: job(1), when: "success" }] });
+
+  expect(assigned()).toEqual(["2 on n1"]);
+});
+
+test("starts the steps that precede a consumer which is a finally step", () => {
+  const after = [{ job: job(1), when: "any" }] as const;
+  const jobs = [
+    { name: "work", jobId: job(2), spec: encodeSpec(specWith({})) },
+    { name: "report", jobId: job(3), spec: encodeSpec(specWith({ isFinally: true, after })) },
+  ];
+  const flow = { flowId: job(9), name: "f", jobs };
+  cluster.change({ kind: "submit-flow", flow, mayUseAll: false }, { principal: "user/bob" });
+
+  expect(assigned()).toEqual(["2 on n1"]);
+});
+
+test("starts a consumer whose files come from the rerun of a removed job", () => {
+  const jobs = [
+    { jobId: job(2), spec: encodeSpec(specWith({ artifacts: ["*"] })), rerunOf: job(1) },
+  ];
+  cluster.change({ kind: "submit-jobs", jobs }, { principal: "user/bob" });
+  cluster.assign(2);
+  cluster.finish(2, 0);
+  cluster.change({ kind: "collect-jobs", jobIds: [job(1)], rule: "request" });
+  cluster.consume("bob", 3, [1]);
+
+  expect(assigned()).toEqual(["3 on n1"]);
 });
 
 test("does not assign the owner's new job ahead of a free slot", () => {

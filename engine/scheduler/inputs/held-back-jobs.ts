@@ -2,8 +2,10 @@ import { leavesFiles } from "../../model/artifact-paths.ts";
 import type { JobId, NodeId } from "../../model/ids.ts";
 import { STORE_SHORTAGE } from "../../state/blobs/store-shortage.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
+import { RUNNING_FLOW } from "../../state/flows/flow.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
+import { dependencyRuns } from "./job-inputs.ts";
 
 const NO_NODES: readonly NodeId[] = [];
 
@@ -42,7 +44,7 @@ export class HeldBackJobs {
 
   #leadsToConsumer(job: Job): boolean {
     // Most jobs stand alone, and a plan may pass a long queue of them.
-    if (this.#view.dependentsOf(job.id).length === 0) return this.#isConsumer(job);
+    if (this.#successors(job).next().done) return this.#isConsumer(job);
     const reached = new Set([job]);
     for (const one of reached) {
       const known = this.#isExempt.get(one.id);
@@ -51,18 +53,32 @@ export class HeldBackJobs {
         this.#isExempt.set(one.id, true);
         return true;
       }
-      for (const dependent of this.#view.dependentsOf(one.id)) reached.add(dependent);
+      for (const dependent of this.#successors(one)) reached.add(dependent);
     }
     for (const { id } of reached) this.#isExempt.set(id, false);
     return false;
   }
 
+  /** The jobs that cannot start before this one has finished. */
+  *#successors({ id, links }: Job): Generator<Job> {
+    const view = this.#view;
+    yield* view.dependentsOf(id);
+    const flow = links?.flow ? view.records(RUNNING_FLOW).get(links.flow) : undefined;
+    // The `finally` steps are the last ones, and wait for all others without naming them.
+    const steps = flow?.progress?.steps ?? [];
+    for (let position = steps.length - 1; steps[position]?.isFinally; position--) {
+      const step = view.jobs.get(flow?.jobs[position]?.jobId as JobId);
+      if (step?.reason === "blocked") yield step;
+    }
+  }
+
   /** Whether files that it will receive exist already. */
-  #isConsumer({ spec, principal }: Job): boolean {
-    if (!spec.relates) return false;
-    return specOf(spec).after.some(({ job: id }) => {
-      const producer = this.#view.jobs.get(id as JobId);
-      if (producer?.principal !== principal || !leavesFiles(specOf(producer.spec))) return false;
+  #isConsumer(job: Job): boolean {
+    if (!job.spec.relates) return false;
+    const { after } = specOf(job.spec);
+    const producers = after.flatMap(({ job: id }) => dependencyRuns(this.#view, job, id as JobId));
+    return producers.some((producer) => {
+      if (producer.principal !== job.principal || !leavesFiles(specOf(producer.spec))) return false;
       const { completed = 0, failed = 0 } = producer.links?.elements ?? {};
       return isJobFinished(producer) || completed + failed > 0;
     });

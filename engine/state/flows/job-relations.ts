@@ -59,6 +59,15 @@ export class JobRelations {
     return dependents.sort((a, b) => ordinalOf(a.queueKey) - ordinalOf(b.queueKey));
   }
 
+  /** The dependents of a job, and the jobs that wait for the concurrency key that it holds. */
+  blockedBy(id: JobId, jobs: ReadonlyMap<JobId, StoredJob>): readonly StoredJob[] {
+    const dependents = this.dependentsOf(id, jobs);
+    const spec = jobs.get(id)?.spec;
+    const key = spec?.relates ? specOf(spec).concurrency?.key : undefined;
+    const isHolder = key !== undefined && this.holderOf(key) === id;
+    return isHolder ? [...dependents, ...this.blockedWith(key)] : dependents;
+  }
+
   /** An unfinished job of this user that depends on the given job. */
   followerOf(id: JobId, principal: string): JobId | undefined {
     const [first] = this.#followers.get(`${id} ${principal}`) ?? NONE;

@@ -291,7 +291,7 @@ export class StateStore implements ClusterView {
   }
 
   dependentsOf(id: JobId): readonly Job[] {
-    return this.relations.dependentsOf(id, this.jobs);
+    return this.relations.blockedBy(id, this.jobs);
   }
 
   element(array: JobId, index: number): Job | undefined {
