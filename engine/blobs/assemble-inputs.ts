@@ -40,22 +40,25 @@ type Found = Buffer | "missing" | "too-large";
 /** Reads the results out of the fetched blobs, and lists what the task host must unpack. */
 export async function assembleInputs(assembly: Assembly, manifest: Manifest): Promise<Assembled> {
   const { bytes, spec } = assembly;
-  const parts = manifest.inputs
-    .flatMap((input) => input.parts)
-    .flatMap(({ directory, files }) => (files === null ? [] : { directory, files: files.id }));
+  const parts = manifest.inputs.flatMap(({ parts, isOptional }) =>
+    parts.flatMap(({ directory, files }) =>
+      files === null ? [] : { directory, files: files.id, isOptional },
+    ),
+  );
   const created: StoredBlob[] = [];
   const values: Values = new Map();
   for (const input of manifest.inputs) {
-    const { directory } = input;
+    const { directory, isOptional } = input;
     const value = await jsonOf(assembly, input).catch(nullIfOptional(input));
     if (value === null) continue;
     values.set(input, Buffer.byteLength(value) > RESULT_VARIABLE_BYTES_MAX ? null : value);
     if (!input.isList) continue;
     const list = await bytes.write(packFiles("", [fileOf(LIST_FILE, value)]), "pack");
     created.push(list);
-    parts.push({ directory, files: list.id });
+    parts.push({ directory, files: list.id, isOptional });
   }
   const env = variablesOf(spec, values);
+  parts.sort((a, b) => Number(a.isOptional) - Number(b.isOptional));
   const staged: StagedInputs = { upload: manifest.upload?.id ?? null, parts };
   const inputs = await bytes.write(
     writePack([], () => staged),

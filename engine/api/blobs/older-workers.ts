@@ -75,7 +75,9 @@ async function* archiveOf(data: LocalData, inputs: BlobId): AsyncGenerator<Uint8
   const open = (id: BlobId) =>
     openPack(data, { id, sizeBytes: data.bytes.sizeOf(id) ?? 0, sources: [] });
   const { upload, parts } = (await open(inputs).index<StagedInputs>()).index;
-  for (const { directory, files } of parts) {
+  // A later member of the archive replaces an earlier one, so the optional files come first.
+  const ordered = parts.toSorted((a, b) => Number(b.isOptional) - Number(a.isOptional));
+  for (const { directory, files } of ordered) {
     for await (const chunk of unpackFiles(open(files), { path: "", list: false })) {
       yield* inArchive(directory, chunk);
     }

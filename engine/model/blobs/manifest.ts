@@ -52,7 +52,15 @@ export type ManifestAnswer =
 /** What the task host unpacks into the working directory. It is stored as the index of a pack. */
 export type StagedInputs = {
   readonly upload: BlobId | null;
-  readonly parts: readonly { readonly directory: string; readonly files: BlobId }[];
+  /** The optional ones come last. */
+  readonly parts: readonly StagedPart[];
+};
+
+export type StagedPart = {
+  readonly directory: string;
+  readonly files: BlobId;
+  /** A file whose path is taken is left out. Absent in the packs of earlier versions. */
+  readonly isOptional?: boolean;
 };
 
 /** Each blob of a manifest, with its name for messages. */

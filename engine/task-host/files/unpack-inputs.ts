@@ -5,7 +5,7 @@ import { type PackedFile, packedFiles } from "../../blobs/formats/files-pack.ts"
 import { PackReader } from "../../blobs/formats/pack.ts";
 import { err, type Result } from "../../lib/result.ts";
 import { type BlobId, hashOf } from "../../model/blobs/blob-id.ts";
-import type { StagedInputs } from "../../model/blobs/manifest.ts";
+import type { StagedInputs, StagedPart } from "../../model/blobs/manifest.ts";
 import { blobPath } from "../../model/node/host-directories.ts";
 import { type Creation, JobDirectory, JobPathError, pathError } from "./job-directory.ts";
 import { createWorkDirectory, type Unpacking, unpackUpload } from "./unpack-upload.ts";
@@ -29,10 +29,7 @@ export async function unpackInputs(
   if (!target.ok) return err(`upload: ${target.error}`);
   using directory = JobDirectory.open(target.value);
   for (const part of parts) {
-    const fault = await unpackPart(
-      { ...unpacking, directory, pack: open(part.files) },
-      part.directory,
-    );
+    const fault = await unpackPart({ ...unpacking, directory, pack: open(part.files) }, part);
     if (fault !== null) return err(`inputs: ${fault}: rename the file or the job`);
   }
   return target;
@@ -44,22 +41,27 @@ type Part = Omit<Unpacking, "directory"> & {
 };
 
 /** Returns what is in the way, or null. */
-async function unpackPart(part: Part, prefix: string): Promise<string | null> {
+async function unpackPart(
+  part: Part,
+  { directory: prefix, isOptional }: StagedPart,
+): Promise<string | null> {
   const files = (await packedFiles(part.pack)).map((file) => ({
     ...file,
     path: `${prefix}/${file.path.replace(/^\/+/, "")}`,
   }));
+  const unpacked: PackedFile[] = [];
   for (const file of files) {
     try {
       await unpack(part, file);
+      unpacked.push(file);
     } catch (error) {
       const why = pathError(error);
       if (why === null) throw error;
-      return `cannot unpack ${JSON.stringify(file.path)}: ${why}`;
+      if (!isOptional) return `cannot unpack ${JSON.stringify(file.path)}: ${why}`;
     }
   }
   // Last, because creating an entry needs a writable directory and changes its time.
-  for (const { kind, path, mode = 0o755, modifiedAt = 0 } of files.toReversed()) {
+  for (const { kind, path, mode = 0o755, modifiedAt = 0 } of unpacked.toReversed()) {
     if (kind === "directory") part.directory.finishDirectory(path, mode, modifiedAt);
   }
   return null;
