@@ -30,7 +30,9 @@ export type Availability =
   | { readonly kind: "away"; readonly holders: readonly Holder[] }
   /** Every holder has left the cluster or lost its copy. */
   | { readonly kind: "lost" }
-  | { readonly kind: "trimmed" };
+  | { readonly kind: "trimmed" }
+  /** The attempt's node did not keep all of the files. */
+  | { readonly kind: "incomplete"; readonly note: string };
 
 /** A node that takes longer is probably out of space. The files are then read from its task host. */
 const SEALING_MILLIS_MAX = 120_000;

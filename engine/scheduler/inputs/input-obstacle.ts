@@ -1,4 +1,5 @@
 import { uploadBlob } from "../../model/blobs/blob-id.ts";
+import { omissionNote } from "../../model/blobs/omitted-artifacts.ts";
 import type { JobId } from "../../model/ids.ts";
 import { BLOB } from "../../state/blobs/blob.ts";
 import type { Attempt, ClusterView, Job } from "../../state/cluster-state.ts";
@@ -53,8 +54,9 @@ export function inputObstacle(situation: Situation, job: Job): InputObstacle | n
   const worst = WORST_FIRST.flatMap((kind) => problems.find((one) => one.kind === kind) ?? [])[0];
   if (worst === undefined) return null;
   const recomputable = problems.flatMap(({ kind, availability, attempt }) => {
-    // Recreating what was deleted on purpose is the user's decision.
-    const isAccident = kind !== "sealing" && availability.kind !== "trimmed";
+    // Recreating what was deleted on purpose, or would be omitted again, is the user's decision.
+    const isAccident =
+      kind !== "sealing" && availability.kind !== "trimmed" && availability.kind !== "incomplete";
     return isAccident && attempt && view.jobs.get(attempt.jobId)?.state === "completed"
       ? attempt
       : [];
@@ -108,6 +110,8 @@ export function partAvailability(
   if (attempt === null) return { kind: "none" };
   // A restore has made the job run again, and only a completed run replaces its files.
   if (!isOptional && !isCompleted) return { kind: "lost" };
+  const note = isOptional ? null : omissionNote(attempt.detail);
+  if (note !== null) return { kind: "incomplete", note };
   const availability = filesAvailability(situation, attempt);
   const isUsable = (kindOf(availability) ?? "sealing") === "sealing";
   return isOptional && !isUsable ? { kind: "none" } : availability;
@@ -121,6 +125,7 @@ function kindOf(availability: Availability): Problem["kind"] | null {
     case "unrecorded":
       return availability.isNodeUp ? null : "unknown";
     case "trimmed":
+    case "incomplete":
       return "lost";
     default:
       return availability.kind;
@@ -149,7 +154,11 @@ function wordsFor(view: ClusterView, problem: Problem, rejection: string | null)
 }
 
 function failureOf(problem: Problem, rejection: string | null): string {
-  const { name, attempt } = problem;
+  const { name, attempt, availability } = problem;
+  if (availability.kind === "incomplete") {
+    const remedy = "change that job's artifacts or use a volume, and submit both jobs again";
+    return `${name} are incomplete (${availability.note}); ${remedy}`;
+  }
   const remedy =
     attempt === null
       ? "upload it again with nl run --upload DIR or nl apply -f FILE"
@@ -160,6 +169,7 @@ function failureOf(problem: Problem, rejection: string | null): string {
 
 function causeOf(problem: Problem): string {
   if (problem.availability.kind === "trimmed") return "the data was deleted to free disk space";
+  if (problem.availability.kind === "incomplete") return problem.availability.note;
   if (problem.kind === "lost") return "no node of the cluster has a copy";
   return `node ${nodesOf(problem)} is not responding, and no other node has a copy`;
 }

@@ -11,6 +11,7 @@ import { isSkipped } from "../../state/flows/skip-step.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { withElementReruns } from "./element-reruns.ts";
+import { groupReruns } from "./group-reruns.ts";
 
 /** A job or element whose files a dependent job finds in `directory`. */
 export type Producer = {
@@ -52,8 +53,8 @@ export function jobInputs(view: ClusterView, job: Job): readonly JobInput[] {
         isOptional:
           isJobFinished(source) && source.state !== "completed" && !awaited.has(source.id),
       }));
-    const arrays = sources.filter(isArray);
-    if (arrays.length > 0) inputs.push(elementsOf(view, arrays));
+    const arrays = groupReruns(view, sources.filter(isArray));
+    inputs.push(...arrays.map((runs) => elementsOf(view, runs)));
     const isAwaited = required.has(directory);
     return inputs.map((one) => ({ ...one, directory, isRequired: isAwaited && !one.isOptional }));
   });
@@ -91,8 +92,7 @@ function requiredDirectories(view: ClusterView, job: Job): ReadonlySet<string> {
  * An element of a later run replaces the one with the same index. An array that failed counts as
  * completed when reruns have completed its other elements.
  */
-function elementsOf(view: ClusterView, arrays: readonly Job[]): Source {
-  const runs = arrays.toSorted((a, b) => view.orderOf(a.id) - view.orderOf(b.id));
+function elementsOf(view: ClusterView, runs: readonly Job[]): Source {
   const byIndex = new Map<number, Producer>();
   let isList = false;
   for (const run of runs) {

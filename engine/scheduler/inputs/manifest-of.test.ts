@@ -26,6 +26,8 @@ const shards = (...only: number[]): Partial<JobSpec> => ({
 });
 
 class Cluster extends TestCluster {
+  /** What the node reports with the end of each attempt. */
+  detail = "";
   #blobs = 0;
 
   constructor(featureLevel = FEATURE_LEVEL, state?: ClusterState) {
@@ -87,7 +89,7 @@ class Cluster extends TestCluster {
     const assignment = { jobId, number: 1, nodeId: node(1), cause: "first" } as const;
     this.change({ kind: "assign-attempts", assignments: [assignment] });
     const attempt = this.state.attemptsOf(jobId)[0] ?? expect.unreachable();
-    this.reportAttempt(attempt, { end: "exited", exitCode });
+    this.reportAttempt(attempt, { end: "exited", exitCode, detail: this.detail });
     const id = packBlob(String(++this.#blobs).padStart(64, "0"));
     const blobs = [{ id, content: "files", sizeBytes: 1 }] as const;
     const others = { uploads: [], added: [], dropped: [], trimmed: [] };
@@ -343,4 +345,50 @@ describe("after a restore", () => {
 
     expect(saved.restored().job(2).state).toBe("completed");
   });
+});
+
+describe.each([
+  "artifacts: 2 skipped: over 1 GiB or 10000 files, or a name that is not UTF-8",
+  "artifacts: 2 left out, over 1 GiB or 10000 files",
+  "artifacts: cannot save them: Error: ENOSPC",
+  "artifacts: they cannot be kept: Error: ENOSPC",
+])("a dependency that ended with '%s'", (note) => {
+  function produced(exitCode: number): Cluster {
+    const cluster = new Cluster();
+    cluster.detail = `artifacts: no files match x; ${note}`;
+    cluster.produce(1, BUILD, [exitCode]);
+    cluster.depend("any", 1);
+    return cluster;
+  }
+
+  test("fails the job if it completed, and is not computed again", () => {
+    const cluster = produced(0);
+
+    expect(cluster.inputs()).toStartWith(`missing: the files of build are incomplete (${note});`);
+    expect(cluster.recomputed()).toEqual([]);
+  });
+
+  test("passes what was kept if it failed", () => {
+    expect(produced(1).inputs()).toEqual(["build"]);
+  });
+});
+
+test("a pattern that matched no files does not stop a dependent job", () => {
+  const cluster = new Cluster();
+  cluster.detail = "artifacts: no files match *.gz";
+  cluster.produce(1, BUILD);
+  cluster.depend("success", 1);
+
+  expect(cluster.inputs()).toEqual(["build"]);
+});
+
+test("two arrays with the same name each pass all of their elements", () => {
+  const cluster = new Cluster();
+  cluster.produce(1, shards(), [0, 0, 0]);
+  cluster.produce(2, shards(), [0, 0, 0]);
+  cluster.produce(3, shards(1), [0], job(1));
+  cluster.depend("success", 1, 2);
+
+  const elements = ["build/0", "build/1", "build/2"];
+  expect(cluster.inputs()).toEqual([...elements, ...elements]);
 });

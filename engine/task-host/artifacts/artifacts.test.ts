@@ -6,12 +6,15 @@ import {
   rmSync,
   statSync,
   symlinkSync,
+  truncateSync,
   writeFileSync,
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
+import { omissionNote } from "../../model/blobs/omitted-artifacts.ts";
 import { SPEC_DEFAULTS } from "../../model/job-fields/spec-defaults.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
+import { DEPTH_MAX } from "../files/job-directory.ts";
 import { makeArtifactDirectories } from "./artifact-directories.ts";
 import { collectArtifacts } from "./collect-artifacts.ts";
 import { readArtifacts } from "./read-artifacts.ts";
@@ -146,4 +149,27 @@ test("keeps a matching link, and reports a result that is too large for a variab
 
   expect(Object.keys(await kept())).toEqual(["out", "out/lib.so", "out/lib.so.1", "r.json"]);
   expect(said).toContain("result: over 64 KiB");
+});
+
+test.each([
+  ["out", true],
+  ["**/x", true],
+  ["{out/a,b}", true],
+  ["*.csv", false],
+  ["other/*", false],
+])("a directory that is too deep below out is an omission for %s: %p", async (glob, isOmitted) => {
+  const spec = specOf({ artifacts: [glob] });
+  leave(spec, [`/work/out/${"a/".repeat(DEPTH_MAX + 1)}x`]);
+
+  expect(omissionNote(await collect(spec)) !== null).toBe(isOmitted);
+});
+
+test("an omission is reported first, because a long detail is cut off", async () => {
+  const spec = specOf({ artifacts: ["none", "large"] });
+  leave(spec, ["/work/large"]);
+  truncateSync(join(makeArtifactDirectories(spec, directory)[0]?.source ?? "", "large"), 2 ** 31);
+
+  const detail = await collect(spec);
+
+  expect(detail).toStartWith(`${omissionNote(detail)}; `);
 });

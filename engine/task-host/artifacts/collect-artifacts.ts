@@ -2,6 +2,7 @@ import { isUtf8 } from "node:buffer";
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { artifactName, artifactPattern, resultName } from "../../model/artifact-paths.ts";
+import { skippedNote, unsavedNote } from "../../model/blobs/omitted-artifacts.ts";
 import { type JobSpec, RESULT_VARIABLE_BYTES_MAX } from "../../model/job-spec.ts";
 import { type FoundEntry, JobDirectory } from "../files/job-directory.ts";
 import { artifactDirectories } from "./artifact-directories.ts";
@@ -21,7 +22,8 @@ type Directories = {
 
 /**
  * Moves a task's artifacts to its output directory after all its processes have exited. Returns a
- * message about missing artifacts, if any. The job's result is not affected.
+ * message about missing artifacts, if any. The job's outcome is not affected, but that of the jobs
+ * that need them is.
  */
 export async function collectArtifacts(spec: JobSpec, directories: Directories): Promise<string> {
   if (spec.artifacts.length === 0) return "";
@@ -34,7 +36,7 @@ export async function collectArtifacts(spec: JobSpec, directories: Directories):
     }
     return missing;
   } catch (error) {
-    return `artifacts: cannot save them: ${String(error)}`;
+    return unsavedNote(String(error));
   }
 }
 
@@ -46,7 +48,7 @@ async function collect(spec: JobSpec, { directory, target }: Directories): Promi
   let unsearched = 0;
   for await (const { entry, path } of entriesIn(spec, directory)) {
     if (!("stats" in entry)) {
-      unsearched += 1;
+      if (globs.some(({ mayMatchBelow }) => mayMatchBelow(path))) unsearched += 1;
       continue;
     }
     const matching = globs.filter(({ matches }) => matches(path));
@@ -110,18 +112,34 @@ function whatIsMissing(
   unused: readonly string[],
   { leftOut, unsearched }: Readonly<Record<"leftOut" | "unsearched", number>>,
 ): readonly string[] {
-  const said = unused.length === 0 ? [] : [`artifacts: no files match ${unused.join(", ")}`];
-  if (unsearched > 0) said.push(`artifacts: ${unsearched} directories are unreadable or too deep`);
+  // Omissions come first, because a long detail is cut off.
+  const notes: string[] = [];
   const why = `over 1 GiB or ${FILES_MAX} files, or a name that is not UTF-8`;
-  if (leftOut > 0) said.push(`artifacts: ${leftOut} skipped: ${why}`);
-  return said;
+  if (leftOut > 0) notes.push(skippedNote(leftOut, why));
+  if (unsearched > 0) {
+    notes.push(skippedNote(unsearched, "directories that are unreadable, too deep or too large"));
+  }
+  if (unused.length > 0) notes.push(`artifacts: no files match ${unused.join(", ")}`);
+  return notes;
 }
 
 /** A matching directory includes all its contents. */
 function matcherOf(glob: string, { workdir }: JobSpec) {
   const pattern = artifactPattern(glob, workdir);
   const [whole, below] = [new Bun.Glob(pattern), new Bun.Glob(`${pattern}/**`)];
-  return { matches: (path: string): boolean => whole.match(path) || below.match(path) };
+  const leading = leadingSegments(pattern);
+  return {
+    matches: (path: string): boolean => whole.match(path) || below.match(path),
+    mayMatchBelow: (directory: string): boolean =>
+      directory.split("/").every((name, i) => name === "" || (leading[i]?.match(name) ?? true)),
+  };
+}
+
+/** The segments of a pattern before the first that may span several directories. */
+function leadingSegments(pattern: string): readonly Bun.Glob[] {
+  const segments = pattern.split("/");
+  const end = segments.findIndex((segment) => /\*\*|\{[^}]*$|^!/.test(segment));
+  return (end < 0 ? segments : segments.slice(0, end)).map((segment) => new Bun.Glob(segment));
 }
 
 type Found = { readonly entry: FoundEntry; readonly path: string };

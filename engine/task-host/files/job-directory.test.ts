@@ -98,3 +98,13 @@ test("removal follows no link, and copes with any depth and any name", async () 
   expect(existsSync(job)).toBe(false);
   expect(readdirSync(outside).sort()).toEqual(["one", "two"]);
 });
+
+test("a walk that reaches its limit reports the directories that it has not finished", async () => {
+  using directory = JobDirectory.open(twins().job);
+
+  const entries = await Array.fromAsync(directory.files(2));
+
+  expect(
+    entries.filter(({ kind }) => kind === "unreadable").map(({ path }) => `${path}`),
+  ).toContain("a");
+});

@@ -54,7 +54,7 @@ const { O_CREAT, O_DIRECTORY, O_EXCL, O_NOFOLLOW, O_WRONLY } = constants;
 const OPEN_ENTRY = O_PATH | O_NOFOLLOW | O_CLOEXEC;
 
 /** Each level of a walk holds a file descriptor. */
-const DEPTH_MAX = 256;
+export const DEPTH_MAX = 256;
 /** Entries processed before yielding to the event loop. */
 const BATCH = 128;
 
@@ -157,17 +157,21 @@ export class JobDirectory {
     return child.hasLinkOn(bytesOf(rest.join("/")));
   }
 
-  /** Regular files, directories and links, which are not followed. `entriesMax` counts entries of any kind. */
+  /**
+   * Regular files, directories and links, which are not followed. After `entriesMax` entries of any
+   * kind, each unfinished directory is reported as unreadable.
+   */
   files(entriesMax = Number.POSITIVE_INFINITY): AsyncGenerator<FoundEntry> {
     return this.#walk([], { seen: 0, entriesMax });
   }
 
   async *#walk(above: readonly string[], budget: Budget): AsyncGenerator<FoundEntry> {
     const names = await this.#list().catch(() => null);
-    if (names === null) yield { kind: "unreadable", path: bytesOf(above.join("/")) };
+    const unreadable = { kind: "unreadable", path: bytesOf(above.join("/")) } as const;
+    if (names === null) yield unreadable;
     for (const name of names ?? []) {
       budget.seen += 1;
-      if (budget.seen > budget.entriesMax) return;
+      if (budget.seen > budget.entriesMax) return yield unreadable;
       if (budget.seen % BATCH === 0) await setImmediate();
       yield* this.#visit(name, above, budget);
     }
