@@ -5,6 +5,7 @@ import type { Index, NodeId, Term } from "../model/ids.ts";
 import type { Done } from "../platform/completion.ts";
 import type { Heartbeat, HeartbeatAnswer } from "../platform/control-link.ts";
 import type { HostBeat } from "../platform/host-link.ts";
+import type { LeaderCalls, NodeContact, Orders } from "../platform/leader-calls.ts";
 import type { AttemptReport, RegisterNode } from "../state/command.ts";
 import type { Fact } from "../state/fact.ts";
 import { AssignJobs } from "./assign-jobs.ts";
@@ -29,15 +30,10 @@ import { FeedArrays } from "./waits/feed-arrays.ts";
 import { TimeOutPendingJobs } from "./waits/time-out-pending-jobs.ts";
 import { WatchNodes } from "./watch-nodes.ts";
 import { watchSchedules } from "./watch-schedules.ts";
-import { type Orders, WorkerSessions } from "./worker-sessions.ts";
+import { WorkerSessions } from "./worker-sessions.ts";
 
 /** What the leader has received from a node during its term. */
-type NodeContact = {
-  /** Milliseconds since its last heartbeat arrived here. */
-  readonly lastHeardMillis: number;
-  /** Whether the node has been silent long enough to get no new jobs. */
-  readonly suspect: boolean;
-  readonly lowOnDisk: boolean;
+type HeardNode = NodeContact & {
   /** Null until the node has sent a heartbeat to this leader. */
   readonly beat: Heartbeat | null;
 };
@@ -46,18 +42,9 @@ type NodeContact = {
  * The duties of the leader. While this node is not the leader, or has not applied its own no-op,
  * every call fails with `no_leader` and queries return nothing.
  */
-export interface LeaderDuties {
-  heartbeat(beat: Heartbeat, done: Done<HeartbeatAnswer, NlError>): void;
-  /** For a worker node: renews its lease, reports its finished tasks and returns its orders. */
-  holdTasks(beat: HostBeat, done: Done<Orders, NlError>): void;
-  /** Succeeds once the reports are committed and applied on this node. */
-  report(reports: readonly AttemptReport[], done: Done<Index, NlError>): void;
-  register(node: RegisterNode, done: Done<Index, NlError>): void;
-  /** Records the changes of a holder's store, and returns what it should copy and delete. */
-  syncBlobs(report: BlobReport, done: Done<BlobOrders, NlError>): void;
-  hearings(): ReadonlyMap<NodeId, NodeContact>;
-  /** Records a node's disk status. Call `considerHandOver` when this node's own status changes. */
-  hearDisk(nodeId: NodeId, isLow: boolean): void;
+export interface LeaderDuties extends LeaderCalls {
+  hearings(): ReadonlyMap<NodeId, HeardNode>;
+  /** Call it when this node's own disk status changes. */
   considerHandOver(): void;
   stop(): void;
 }
@@ -156,8 +143,8 @@ class RunningDuties implements LeaderDuties {
     else this.#duties.blobs.sync(report, done);
   }
 
-  hearings(): ReadonlyMap<NodeId, NodeContact> {
-    const hearings = new Map<NodeId, NodeContact>();
+  hearings(): ReadonlyMap<NodeId, HeardNode> {
+    const hearings = new Map<NodeId, HeardNode>();
     const duties = this.#duties;
     if (duties === null) return hearings;
     for (const { nodeId, agoMillis, beat } of duties.nodes.heard()) {

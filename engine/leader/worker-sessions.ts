@@ -2,9 +2,10 @@ import { err, ok } from "../lib/result.ts";
 import type { NlError } from "../model/error-code.ts";
 import type { NodeId } from "../model/ids.ts";
 import type { Done } from "../platform/completion.ts";
-import type { HostBeat, HostOrders } from "../platform/host-link.ts";
+import type { HostBeat } from "../platform/host-link.ts";
+import type { Orders } from "../platform/leader-calls.ts";
 import type { Fact } from "../state/fact.ts";
-import { type Decided, decideForHost } from "./decide-for-host.ts";
+import { decideForHost } from "./decide-for-host.ts";
 import { type Heartbeats, noLeader } from "./heartbeats.ts";
 import type { Leadership } from "./leadership.ts";
 import type { ReportBatcher } from "./report-batcher.ts";
@@ -13,8 +14,6 @@ import type { ReportBatcher } from "./report-batcher.ts";
 const REPORTS_AT_ONCE = 100;
 
 /** The leader's orders. The caller, which holds the key, adds the secrets of the starts. */
-export type Orders = Omit<HostOrders, "starts" | "servers"> & Pick<Decided, "starts">;
-
 const NOT_GRANTED: Orders = {
   granted: false,
   starts: [],

@@ -1,4 +1,4 @@
-import { availableParallelism, loadavg } from "node:os";
+import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { registerCompat } from "../api/compat/grpc.ts";
 import { registerApi } from "../api/grpc/register-api.ts";
@@ -9,7 +9,6 @@ import { type AnonymousDenial, NOBODY_NAME, operationName } from "../api/pipelin
 import { metered } from "../api/pipeline/metered.ts";
 import { createExecutor, type Executor } from "../executor/executor.ts";
 import { noTasks } from "../executor/no-tasks.ts";
-import { EXECUTOR_DEFAULTS } from "../executor/settings.ts";
 import { createLeaderDuties } from "../leader/leader-duties.ts";
 import { LEADER_DEFAULTS } from "../leader/settings.ts";
 import { err, ok, type Result } from "../lib/result.ts";
@@ -43,9 +42,10 @@ import type { GrpcServer } from "../transport/grpc/grpc-server.ts";
 import { TlsSnapshotLink } from "../transport/snapshots/tls-snapshot-link.ts";
 import { TlsTransport } from "../transport/tls-transport.ts";
 import { bunClock, bunRandom, bunTimers } from "./bun-platform.ts";
+import { executorSettings, machineLoad } from "./executor-config.ts";
 import { Listeners } from "./listeners.ts";
 import { localUsageReader } from "./local-usage.ts";
-import { memoryBytes, memoryUsedBytes } from "./machine-memory.ts";
+import { memoryBytes } from "./machine-memory.ts";
 import { addressOfEndpoint, type Endpoint, listeningEndpoint } from "./node-addresses.ts";
 import { type NodeAudit, startAudit } from "./node-audit.ts";
 import { createNodeData, type NodeData } from "./node-data.ts";
@@ -448,20 +448,9 @@ function startExecutor(executing: Executing): Executor {
     controlLink: link,
     ...platform,
     logger,
-    stats: () => ({
-      memoryUsedBytes: memoryUsedBytes(),
-      cpuUsedMillis: Math.round((loadavg()[0] ?? 0) * 1000),
-    }),
+    stats: machineLoad,
     onOutvoted,
-    settings: {
-      ...EXECUTOR_DEFAULTS,
-      heartbeatMillis: config.workerHeartbeatMillis,
-      termAfterMillis: config.leaseMillis,
-      killAfterMillis: config.leaseKillMillis,
-      get finishedKeptMillis() {
-        return config.keepJobsMillis;
-      },
-    },
+    settings: executorSettings(config),
   });
   executor.start();
   return executor;

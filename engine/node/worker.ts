@@ -1,4 +1,4 @@
-import { availableParallelism, loadavg } from "node:os";
+import { availableParallelism } from "node:os";
 import { registerApi } from "../api/grpc/register-api.ts";
 import { listenOnLoopback } from "../api/http/loopback-listener.ts";
 import { workerHealth } from "../api/http/worker-health.ts";
@@ -7,11 +7,9 @@ import type { Api } from "../api/pipeline/api.ts";
 import { CallLog } from "../api/pipeline/call-log.ts";
 import { createWorkerApi, type WorkerApiOptions } from "../api/pipeline/worker-api.ts";
 import { RemoteExecutor } from "../executor/remote-executor.ts";
-import { EXECUTOR_DEFAULTS } from "../executor/settings.ts";
 import { err, ok, type Result } from "../lib/result.ts";
 import type { NlError } from "../model/error-code.ts";
 import { NOBODY } from "../model/ids.ts";
-import type { NodeConfig } from "../model/node/node-config.ts";
 import { nodeLabels } from "../model/node/node-labels.ts";
 import { FEATURE_LEVEL } from "../state/feature-level.ts";
 import type { TaskHosts } from "../task-host/client/task-hosts.ts";
@@ -19,10 +17,11 @@ import { AnyServer } from "../transport/grpc/any-server.ts";
 import { GrpcBlobLink } from "../transport/grpc/grpc-blob-link.ts";
 import { GrpcServer } from "../transport/grpc/grpc-server.ts";
 import { bunClock, bunRandom, bunTimers } from "./bun-platform.ts";
+import { executorSettings, machineLoad } from "./executor-config.ts";
 import { KnownServers } from "./known-servers.ts";
 import { WEB_OFFSET } from "./listeners.ts";
 import { localUsageReader } from "./local-usage.ts";
-import { memoryBytes, memoryUsedBytes } from "./machine-memory.ts";
+import { memoryBytes } from "./machine-memory.ts";
 import { listeningEndpoint, splitAddress } from "./node-addresses.ts";
 import { createNodeData, type NodeData } from "./node-data.ts";
 import { channelOf, holdCertificates } from "./node-links.ts";
@@ -137,11 +136,7 @@ function executing(parts: WorkerParts, call: CallServer) {
     link: createHostLink(call),
     controlLink: createControlLink(call),
     logger,
-    stats: () => ({
-      memoryUsedBytes: memoryUsedBytes(),
-      cpuUsedMillis: Math.round((loadavg()[0] ?? 0) * 1000),
-      lowDisk: disk.shortage() !== null,
-    }),
+    stats: () => ({ ...machineLoad(), lowDisk: disk.shortage() !== null }),
     settings: executorSettings(config),
   };
 }
@@ -186,14 +181,4 @@ const registrationOf = ({ identity, config, rpcAddress, version }: WorkerParts) 
   },
   featureLevel: FEATURE_LEVEL,
   version,
-});
-
-const executorSettings = (config: NodeConfig) => ({
-  ...EXECUTOR_DEFAULTS,
-  heartbeatMillis: config.workerHeartbeatMillis,
-  termAfterMillis: config.leaseMillis,
-  killAfterMillis: config.leaseKillMillis,
-  get finishedKeptMillis() {
-    return config.keepJobsMillis;
-  },
 });

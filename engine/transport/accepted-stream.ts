@@ -144,8 +144,8 @@ export class AcceptedStream {
 }
 
 /** Rejects a caller before reading its hello. */
-export function rejectStream(socket: TLSSocket, timers: Timers, refusal: Rejection): void {
+export function rejectStream(socket: TLSSocket, timers: Timers, frame: Uint8Array): void {
   const ignore = (): void => {};
   const owner = { onFrame: ignore, onTooLong: ignore, onRoom: ignore, onEnd: ignore };
-  new FrameSocket(socket, owner).closeWith(encodeRejection(refusal), timers);
+  new FrameSocket(socket, owner).closeWith(frame, timers);
 }

@@ -11,6 +11,7 @@ import type { TlsIdentity } from "../security/certificates/certificate-files.ts"
 import type { Principal } from "../security/identity.ts";
 import { AcceptedStream, rejectStream } from "./accepted-stream.ts";
 import type { Hello } from "./frame-codec.ts";
+import { encodeRejection } from "./frame-codec.ts";
 import {
   checkAgainstTable,
   checkHello,
@@ -116,7 +117,7 @@ export class TlsTransport implements Transport, Handshake {
     const principal = identifyNode(socket, clusterId);
     if (principal === null) {
       const detail = "only a node of this cluster may open a Raft stream";
-      rejectStream(socket, timers, { kind: "not-a-node", detail });
+      rejectStream(socket, timers, encodeRejection({ kind: "not-a-node", detail }));
       return;
     }
     const from = `${socket.remoteAddress}:${socket.remotePort}`;

@@ -6,9 +6,9 @@ import {
 } from "../../../proto/gen/nl/v1/cluster.ts";
 import { pollDelayMillis } from "../../lib/poll-delay.ts";
 import type { Index, NodeId } from "../../model/ids.ts";
+import type { NodeContact } from "../../platform/leader-calls.ts";
 import { formatPrincipal } from "../../security/identity.ts";
 import type { ApiDeps } from "../pipeline/context.ts";
-import type { NodeContact } from "../pipeline/leader-duties.ts";
 import type { Leadership } from "../pipeline/leadership.ts";
 import { latencyMessage } from "./latency.ts";
 

@@ -1,7 +1,7 @@
 import type { Node as NodeMessage } from "../../../proto/gen/nl/v1/nodes.ts";
+import type { NodeContact } from "../../platform/leader-calls.ts";
 import { evacuationOf, isEvacuated } from "../../state/blobs/evacuation.ts";
 import type { ClusterView, NodeRecord } from "../../state/cluster-state.ts";
-import type { NodeContact } from "../pipeline/leader-duties.ts";
 
 /** A node as clients see it. `hearing` is the leader's contact state; undefined if unknown. */
 export function nodeMessage(

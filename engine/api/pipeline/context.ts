@@ -5,6 +5,7 @@ import type { ReadLocalUsage } from "../../model/usage/local-usage.ts";
 import type { GivenSettings } from "../../model/wire/backup-manifest.ts";
 import type { ArtifactReader } from "../../platform/artifact-reader.ts";
 import type { Clock } from "../../platform/clock.ts";
+import type { LeaderCalls } from "../../platform/leader-calls.ts";
 import type { LeaderLink } from "../../platform/leader-link.ts";
 import type { Logger } from "../../platform/logger.ts";
 import type { Notifier } from "../../platform/notifier.ts";
@@ -27,7 +28,6 @@ import type { JobChanges } from "../jobs/job-changes.ts";
 import type { LiveUsage } from "../usage/live-usage.ts";
 import type { Gate } from "./gate.ts";
 import type { KeyedQueue } from "./keyed-queue.ts";
-import type { LeaderDuties } from "./leader-duties.ts";
 import type { Leadership } from "./leadership.ts";
 import type { CallRates } from "./rate-limits.ts";
 
@@ -36,7 +36,7 @@ export type ApiDeps = {
   readonly nodeId: NodeId;
   readonly version: string;
   readonly replica: Replica;
-  readonly duties: LeaderDuties;
+  readonly duties: LeaderCalls;
   readonly leaderLink: LeaderLink;
   /** Output of attempts that ran elsewhere. */
   readonly outputLink: OutputLink;

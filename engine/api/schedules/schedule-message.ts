@@ -6,6 +6,7 @@ import type {
 import { JobSpec as SpecMessage } from "../../../proto/gen/nl/v1/spec.ts";
 import { withoutRestriction } from "../../model/restricted.ts";
 import { SCHEDULE_DEFAULTS } from "../../model/schedule.ts";
+import { whenToWire } from "../../model/wire/schedule-message.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { BACKFILL } from "../../state/schedules/backfill.ts";
 import type { Schedule, ScheduledJob } from "../../state/schedules/schedule.ts";
@@ -56,9 +57,7 @@ function definitionMessage(schedule: Schedule, detail: Detail): DefinitionMessag
     runningForMillis: schedule.runningForMillis,
     paused,
     source: "",
-    cron: when.kind === "cron" ? when.cron : "",
-    everyMillis: when.kind === "every" ? when.everyMillis : 0,
-    at: when.kind === "at" ? when.at : 0,
+    ...whenToWire(when),
     jobs: jobs.map((job) => ({ name: job.name, spec: specMessage(job, detail) })),
   };
 }

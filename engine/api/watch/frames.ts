@@ -1,5 +1,6 @@
 import { type ClusterEvent, type WatchDelta, WatchFrame } from "../../../proto/gen/nl/v1/watch.ts";
 import type { JobId, NodeId } from "../../model/ids.ts";
+import type { NodeContact } from "../../platform/leader-calls.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import type { Fact } from "../../state/fact.ts";
 import {
@@ -9,7 +10,6 @@ import {
   withoutSecrets,
 } from "../jobs/job-message.ts";
 import { nodeMessage } from "../nodes/node-message.ts";
-import type { NodeContact } from "../pipeline/leader-duties.ts";
 import { usedBy } from "../usage/used-by.ts";
 import type { Change } from "./change-ring.ts";
 import type { PendingChanges } from "./pending-changes.ts";

@@ -1,4 +1,5 @@
-import type { ScheduleDefinition } from "../schedule.ts";
+import type { UnixMillis } from "../ids.ts";
+import type { ScheduleDefinition, When } from "../schedule.ts";
 import { NO_ALERT_RULES } from "../schedule.ts";
 import { specToMessage } from "./spec-message.ts";
 
@@ -14,11 +15,23 @@ export function scheduleToMessage(schedule: ScheduleDefinition) {
     catchUpMax,
     jitterMillis,
     ...(schedule.alert ?? NO_ALERT_RULES),
-    cron: when.kind === "cron" ? when.cron : "",
-    everyMillis: when.kind === "every" ? when.everyMillis : 0,
-    at: when.kind === "at" ? when.at : 0,
+    ...whenToWire(when),
     paused: paused ?? undefined,
     source: schedule.source ?? "",
     jobs: jobs.map((job) => ({ name: job.name, spec: specToMessage(job.spec) })),
   };
+}
+
+/** Zero and empty mean unset: the times of a schedule are never zero. */
+type WireWhen = { readonly cron: string; readonly everyMillis: number; readonly at: number };
+
+export const whenToWire = (when: When): WireWhen => ({
+  cron: when.kind === "cron" ? when.cron : "",
+  everyMillis: when.kind === "every" ? when.everyMillis : 0,
+  at: when.kind === "at" ? when.at : 0,
+});
+
+export function whenFromWire({ cron, everyMillis, at }: WireWhen): When {
+  if (cron !== "") return { kind: "cron", cron };
+  return everyMillis > 0 ? { kind: "every", everyMillis } : { kind: "at", at: at as UnixMillis };
 }

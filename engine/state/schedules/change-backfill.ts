@@ -1,4 +1,5 @@
 import type { Index, UnixMillis } from "../../model/ids.ts";
+import { whenFromWire, whenToWire } from "../../model/wire/schedule-message.ts";
 import { mayAccess } from "../../security/ownership.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome, Rejection } from "../command.ts";
@@ -7,7 +8,6 @@ import { applyCancelJob } from "../jobs/cancel-job.ts";
 import type { LogCommand } from "../log-command.ts";
 import { countFinishedRuns } from "./advance-backfill.ts";
 import { BACKFILL, type BackfillPlan } from "./backfill.ts";
-import { whenFromWire, whenToWire } from "./put-schedule.ts";
 import { runsAt } from "./runs.ts";
 import { SCHEDULE } from "./schedule.ts";
 

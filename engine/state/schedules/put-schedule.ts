@@ -1,11 +1,6 @@
 import type { Index, UnixMillis } from "../../model/ids.ts";
-import {
-  type AlertRules,
-  hasAlertRules,
-  NO_ALERT_RULES,
-  OVERLAPS,
-  type When,
-} from "../../model/schedule.ts";
+import { type AlertRules, hasAlertRules, NO_ALERT_RULES, OVERLAPS } from "../../model/schedule.ts";
+import { whenFromWire, whenToWire } from "../../model/wire/schedule-message.ts";
 import { mayAccess } from "../../security/ownership.ts";
 import { noteScheduleChange } from "../alerts/watch-schedule.ts";
 import type { Applying } from "../applying.ts";
@@ -160,17 +155,4 @@ function putFromWire(value: PutMessage): PutSchedule {
     paused: value.paused ?? null,
     nextAt: (value.nextAt ?? null) as UnixMillis | null,
   };
-}
-
-type WireWhen = Pick<PutMessage, "cron" | "everyMillis" | "at">;
-
-export const whenToWire = (when: When): WireWhen => ({
-  cron: when.kind === "cron" ? when.cron : "",
-  everyMillis: when.kind === "every" ? when.everyMillis : 0,
-  at: when.kind === "at" ? when.at : 0,
-});
-
-export function whenFromWire({ cron, everyMillis, at }: WireWhen): When {
-  if (cron !== "") return { kind: "cron", cron };
-  return everyMillis > 0 ? { kind: "every", everyMillis } : { kind: "at", at: at as UnixMillis };
 }

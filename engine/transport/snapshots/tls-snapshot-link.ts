@@ -13,8 +13,8 @@ import type { Timers } from "../../platform/timers.ts";
 import type { PeerAddress } from "../../platform/transport.ts";
 import type { TlsIdentity } from "../../security/certificates/certificate-files.ts";
 import type { Principal } from "../../security/identity.ts";
+import { rejectStream } from "../accepted-stream.ts";
 import type { Hello } from "../frame-codec.ts";
-import { FrameSocket } from "../frame-socket.ts";
 import { type Handshake, type HandshakeError, identifyNode } from "../handshake.ts";
 import { Pace } from "../pace.ts";
 import { secureOptions } from "../secure-options.ts";
@@ -129,7 +129,8 @@ export class TlsSnapshotLink implements SnapshotLink {
     const { clusterId, timers } = this.#options;
     const principal = identifyNode(socket, clusterId);
     if (principal === null) {
-      rejectTransfer(socket, timers, "only a node of this cluster may send a snapshot");
+      const refusal = "only a node of this cluster may send a snapshot";
+      rejectStream(socket, timers, encodeAck({ refusal }));
       return;
     }
     const caller = `${socket.remoteAddress}:${socket.remotePort}`;
@@ -190,10 +191,4 @@ export class TlsSnapshotLink implements SnapshotLink {
   #note(what: string, peer: string, detail: string): void {
     this.#options.logger.log("warn", what, { peer, detail });
   }
-}
-
-function rejectTransfer(socket: TLSSocket, timers: Timers, refusal: string): void {
-  const ignore = (): void => {};
-  const owner = { onFrame: ignore, onTooLong: ignore, onRoom: ignore, onEnd: ignore };
-  new FrameSocket(socket, owner).closeWith(encodeAck({ refusal }), timers);
 }
