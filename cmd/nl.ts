@@ -53,7 +53,7 @@ async function main(words: readonly string[], world: World): Promise<number> {
 
 async function topicText(name: string, { env, columns }: World): Promise<string> {
   const { renderPage } = await import("./help/render-page.ts");
-  const markdown = (await TOPICS.get(name)?.()) ?? "";
+  const markdown = (await TOPICS.get(name)?.(tree)) ?? "";
   return renderPage(markdown, { columns, asTyped: (line) => asTyped(line, env) });
 }
 

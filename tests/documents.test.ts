@@ -5,6 +5,7 @@ import type { ArgsDef } from "citty";
 import { spellingsOf } from "../cmd/cli/check-flags.ts";
 import { GLOBAL_ARGS, isLeaf, wordsOf } from "../cmd/cli/command.ts";
 import { TOPICS } from "../cmd/help/topics.ts";
+import { tree } from "../cmd/tree.ts";
 import packageJson from "../package.json";
 import { listCommands } from "./surface/command-tree.ts";
 
@@ -15,7 +16,10 @@ const read = (path: string): string => readFileSync(join(root, path), "utf8");
 const commands = new Map((await listCommands()).map((entry) => [entry.path, entry]));
 
 const manual = await Promise.all(
-  [...TOPICS].map(async ([name, load]) => ({ path: `cmd/help/${name}.md`, text: await load() })),
+  [...TOPICS].map(async ([name, load]) => ({
+    path: `cmd/help/${name}.md`,
+    text: await load(tree),
+  })),
 );
 
 /** Manual pages are checked with their generated tables. */

@@ -15,6 +15,7 @@ const POLL_MILLIS = 500;
 export const auditTail = command({
   name: "tail",
   summary: "Show the audit log of the nodes on this machine",
+  operation: "local",
   examples: ["nl audit tail", "nl audit tail -f", "nl audit tail -n 100 -o jsonl"],
   args: {
     lines: {

@@ -9,6 +9,7 @@ import { auditFiles, DIR_FLAG } from "./audit-files.ts";
 export const auditVerify = command({
   name: "verify",
   summary: "Verify that no audit log entry was changed or removed",
+  operation: "local",
   examples: ["nl audit verify", "nl audit verify /var/lib/nl/n1/audit/applied.jsonl"],
   args: { dir: DIR_FLAG },
   positionals: { name: "FILE", min: 0, max: 1 },

@@ -20,6 +20,7 @@ const TOKEN_BYTES_MAX = 16 * 1024;
 export const login = command({
   name: "login",
   summary: "Log in for 12 hours with single sign-on (OIDC) or a token file",
+  operation: "Access.LogIn",
   examples: [
     "nl login nl.example.com",
     "nl login 10.0.0.1:7181 --fingerprint FXBwKcAIMUAH9DqhTg4UDPUduoCanYJ41cSaKjYrCmc",

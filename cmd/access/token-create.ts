@@ -10,6 +10,7 @@ import { printValue } from "../print/print-value.ts";
 export const tokenCreate = command({
   name: "create",
   summary: "Create an API token and print it; it cannot be shown again",
+  operation: "Access.CreateToken",
   examples: [
     "nl token create",
     "nl token create --role viewer --ttl 30d",

@@ -5,6 +5,7 @@ import { printCredentials } from "./print-credentials.ts";
 export const tokenLs = command({
   name: "ls",
   summary: "List your tokens (secrets are not shown); an administrator sees all",
+  operation: "Access.ListCredentials",
   examples: ["nl token ls", "nl token ls -o wide"],
   run: (invocation, world) =>
     withClient({ invocation, world }, async (client) => {

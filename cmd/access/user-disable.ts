@@ -8,6 +8,7 @@ const switching = (
 ): NlCommand =>
   command({
     ...one,
+    operation: "Access.SetUser",
     examples: [`nl user ${one.name} alice`],
     positionals: { name: "NAME", min: 1, max: 1 },
     run: (invocation, world) =>

@@ -7,6 +7,7 @@ import { type Printing, printRows } from "../print/print.ts";
 export const userLs = command({
   name: "ls",
   summary: "List users with a stored role; others have the role in their credential",
+  operation: "Access.ListUsers",
   examples: ["nl user ls", "nl user ls -o json"],
   run: (invocation, world) =>
     withClient({ invocation, world }, async (client) => {

@@ -6,6 +6,7 @@ import { withClient } from "../connection/with-client.ts";
 export const userRm = command({
   name: "rm",
   summary: "Delete a user's record; this does not lock them out, and enables a disabled user",
+  operation: "Access.RemoveUser",
   examples: ["nl user rm alice"],
   positionals: { name: "NAME", min: 1, max: 1 },
   run: (invocation, world) =>

@@ -7,6 +7,7 @@ import { withClient } from "../connection/with-client.ts";
 export const userSet = command({
   name: "set",
   summary: "Set a user's role, overriding the role in their certificates",
+  operation: "Access.SetUser",
   examples: ["nl user set alice --role operator"],
   args: { role: { type: "string", valueHint: "ROLE", description: `Role: ${ROLES.join(", ")}` } },
   positionals: { name: "NAME", min: 1, max: 1 },

@@ -6,6 +6,7 @@ import { printRecord } from "../print/print.ts";
 export const whoami = command({
   name: "whoami",
   summary: "Show your user name, your role and when your credential expires",
+  operation: "Access.WhoAmI",
   examples: ["nl whoami", "nl whoami -o json"],
   run: (invocation, world) =>
     withClient({ invocation, world }, async (client) => {

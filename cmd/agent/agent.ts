@@ -28,6 +28,7 @@ export const agent = command({
   name: "agent",
   ignoresContext: true,
   summary: "Run a node in the foreground, for example under systemd",
+  operation: "local",
   examples: [
     "nl agent --dir /var/lib/nl/n1",
     "nl agent --join TOKEN --addr 10.0.0.1:7181",

@@ -11,6 +11,7 @@ import { formatOf, type Printing, printRows } from "../print/print.ts";
 export const configReload = command({
   name: "reload",
   summary: "Reload the configuration of running nodes and report what needs a restart",
+  operation: "Upkeep.ReloadSettings",
   examples: ["nl config reload", "nl config reload n1"],
   positionals: { name: "[NODE...]", min: 0, max: 64 },
   run: (invocation, world) =>

@@ -14,6 +14,7 @@ import { formatDefault } from "./settings/typed-settings.ts";
 export const configShow = command({
   name: "show",
   summary: "Show the effective configuration of the local nodes or of nl agent",
+  operation: "local",
   examples: [
     "nl config show --origin",
     "nl config show --config /etc/nl/node.yaml --profile production",

@@ -8,6 +8,7 @@ import { SETTINGS, variableOf } from "./settings/settings.ts";
 export const configValidate = command({
   name: "validate",
   summary: "Validate a node's configuration file",
+  operation: "local",
   examples: [
     "nl config validate /etc/nl/node.yaml",
     "nl config validate node.yaml --profile production",

@@ -18,6 +18,7 @@ const UNIT_DIRECTORY = "/etc/systemd/system";
 export const serviceInstall = command({
   name: "install",
   summary: "Install a systemd unit for a node; jobs survive restarts of the service",
+  operation: "local",
   examples: [
     "nl service install --dir /var/lib/nl/n1",
     "nl service install --dir /var/lib/nl/w1 --config /etc/nl/node.yaml --user nl",

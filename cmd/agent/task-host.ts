@@ -7,6 +7,7 @@ export const taskHost = command({
   name: "task-host",
   ignoresContext: true,
   summary: "Run the task host of a node (started by its agent)",
+  operation: "local",
   examples: [],
   args: {
     dir: { type: "string", valueHint: "DIR", description: "Directory for tasks and their output" },

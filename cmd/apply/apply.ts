@@ -17,6 +17,11 @@ type Step = Change & {
 export const apply = command({
   name: "apply",
   summary: "Create or update schedules, templates and named resources from a file",
+  operation: {
+    "(schedules)": "Schedules.PutSchedule",
+    "(templates)": "Templates.PutTemplate",
+    "--take-over": "Schedules.RemoveSchedule",
+  },
   examples: ["nl apply -f jobs.yaml", "nl apply -f jobs.yaml --dry-run"],
   args: {
     file: {

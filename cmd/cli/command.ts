@@ -6,6 +6,7 @@ import {
   type Resolvable,
 } from "citty";
 import { assert } from "../../engine/lib/assert.ts";
+import type { OperationName } from "../../engine/model/operations.ts";
 import { type FlagValue, Invocation } from "./invocation.ts";
 import type { World } from "./world.ts";
 
@@ -21,6 +22,12 @@ export type CommandOptions = {
   readonly name: string;
   /** One line that starts with a verb. */
   readonly summary: string;
+  /**
+   * The API operation whose roles decide who may use the command, for `nl help roles`. A command
+   * with several modes names one for each, by its flag; `""` is the command without one. `local`:
+   * it works on this machine's files and processes, which no role protects.
+   */
+  readonly operation: OperationName | Readonly<Record<string, OperationName>> | "local";
   readonly examples: readonly string[];
   readonly args?: ArgsDef;
   /** Flags of `args` that may be given more than once. */
@@ -50,6 +57,7 @@ export type Strictness = Required<
 
 export type NlCommand = CommandDef & {
   readonly args: ArgsDef;
+  readonly operation: CommandOptions["operation"];
   readonly strict: Strictness;
   readonly start: CommandOptions["run"];
 };
@@ -95,7 +103,7 @@ export function command(options: CommandOptions): NlCommand {
     takesCommand: options.takesCommand ?? false,
     ignoresContext: options.ignoresContext ?? false,
   };
-  return { ...definition, args, strict, start: options.run };
+  return { ...definition, args, operation: options.operation, strict, start: options.run };
 }
 
 /** Combines citty's result with what citty drops: repeated values and the job's command. */

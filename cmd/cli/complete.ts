@@ -10,6 +10,7 @@ export const completeIn = (root: CommandDef): NlCommand =>
   command({
     name: "complete",
     summary: "Print completions for the last word (used by nl completion scripts)",
+    operation: "local",
     examples: [],
     takesCommand: true,
     hidden: true,

@@ -36,6 +36,7 @@ complete -c nl -f -a '(__nl_complete)'
 export const completion = command({
   name: "completion",
   summary: "Print a shell completion script",
+  operation: "local",
   examples: [
     'eval "$(nl completion bash)"',
     'eval "$(nl completion zsh)"',

@@ -6,6 +6,7 @@ const leaf = (name: string, more: object = {}) =>
   command({
     name,
     summary: name,
+    operation: "local",
     examples: [],
     args: {
       image: { type: "string" },
@@ -180,6 +181,7 @@ test("parsing adds no spellings to a flag's declaration", async () => {
   const apply = command({
     name: "apply",
     summary: "Apply",
+    operation: "local",
     examples: [],
     args,
     run: async () => 0,

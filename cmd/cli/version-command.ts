@@ -5,6 +5,7 @@ import { VERSION } from "./version.ts";
 export const version = command({
   name: "version",
   summary: "Print the version of nl",
+  operation: "local",
   examples: ["nl version", "nl version -o json"],
   run: (invocation, world) => {
     const data = { version: VERSION, bun: Bun.version };

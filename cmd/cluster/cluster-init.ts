@@ -14,6 +14,7 @@ import { UsageError } from "../cli/usage-error.ts";
 export const clusterInit = command({
   name: "init",
   summary: "Create a new cluster with this machine as its first server",
+  operation: "local",
   examples: [
     "nl cluster init --dir /var/lib/nl --listen 10.0.0.1:7171",
     "nl cluster init --name prod --dir ./prod --listen 10.0.0.1:7171",

@@ -9,6 +9,7 @@ import { printRecord } from "../print/print.ts";
 export const clusterJoin = command({
   name: "join",
   summary: "Create a join token and print the command to run on the new node",
+  operation: "Cluster.CreateJoinToken",
   examples: [
     "nl cluster join",
     "nl cluster join --worker --uses 20",

@@ -10,6 +10,7 @@ import { toleranceOf } from "./cluster-members.ts";
 export const clusterLeave = command({
   name: "leave",
   summary: "Drain a node and remove it from the cluster permanently",
+  operation: "Cluster.RemoveMember",
   examples: [
     "nl cluster leave n3",
     "nl cluster leave n3 --deadline 5m",

@@ -7,6 +7,7 @@ import { type Printing, printRows } from "../print/print.ts";
 export const clusterLog = command({
   name: "log",
   summary: "List Raft log entries",
+  operation: "Cluster.ListLog",
   examples: ["nl cluster log", "nl cluster log --start 1 --limit 50"],
   args: {
     start: {

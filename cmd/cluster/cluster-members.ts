@@ -8,6 +8,7 @@ import { formatOf, type Printing, printRows } from "../print/print.ts";
 export const clusterMembers = command({
   name: "members",
   summary: "List cluster members with their Raft role and replication lag",
+  operation: "Cluster.ListMembers",
   examples: ["nl cluster members", "nl cluster members -o wide"],
   run: (invocation, world) =>
     withClient({ invocation, world }, async (client) => {

@@ -9,6 +9,7 @@ import { awaitMembers } from "./await-members.ts";
 export const clusterPromote = command({
   name: "promote",
   summary: "Promote a learner to a voter once it has caught up",
+  operation: "Cluster.PromoteMember",
   examples: ["nl cluster promote n4", "nl cluster promote n4 --timeout 30s"],
   args: {
     timeout: {

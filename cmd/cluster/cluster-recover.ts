@@ -25,6 +25,7 @@ import {
 export const clusterRecover = command({
   name: "recover",
   summary: "Recover from one node after permanent loss of quorum (last resort)",
+  operation: "local",
   examples: ["nl cluster recover --dir /var/lib/nl/n1"],
   args: { dir: { type: "string", valueHint: "DIR", description: "Data directory of the node" } },
   run: runRecover,

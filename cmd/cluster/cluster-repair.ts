@@ -25,6 +25,7 @@ import {
 export const clusterRepair = command({
   name: "repair",
   summary: "Check a stopped node's data and repair it where possible",
+  operation: "local",
   examples: ["nl cluster repair --dir /var/lib/nl/n1 --dry-run"],
   args: {
     dir: { type: "string", valueHint: "DIR", description: "Data directory of the node" },

@@ -10,6 +10,7 @@ import { formatOf, type Printing, printRecord, printRows } from "../print/print.
 export const clusterStatus = command({
   name: "status",
   summary: "Show the leader, the Raft log position and each member's lag",
+  operation: "Cluster.GetStatus",
   examples: ["nl cluster status", "nl cluster status -o wide", "nl cluster status -o json"],
   run: (invocation, world) =>
     withClient({ invocation, world }, (client) => show(client, { invocation, world })),

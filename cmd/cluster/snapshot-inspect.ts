@@ -10,6 +10,7 @@ import { savedFileReader } from "./open-saved.ts";
 export const snapshotInspect = command({
   name: "inspect",
   summary: "Verify a snapshot file and show its contents",
+  operation: "local",
   examples: [
     "nl snapshot inspect monday.snap",
     "nl snapshot inspect monday.snap -o json",

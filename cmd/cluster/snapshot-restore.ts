@@ -23,6 +23,7 @@ import { restoreFiles, restoreText } from "./restore-report.ts";
 export const snapshotRestore = command({
   name: "restore",
   summary: "Restore a snapshot or a complete backup into a new cluster",
+  operation: "local",
   examples: [
     "nl snapshot restore monday.age --dir /srv/nl --identity key.txt",
     "nl snapshot restore s3://bucket/prefix --dir /srv/nl --identity key.txt",

@@ -15,6 +15,7 @@ import { withClient } from "../connection/with-client.ts";
 export const snapshotResume = command({
   name: "resume",
   summary: "Release the jobs and resume the schedules that a restore has suspended",
+  operation: "Jobs.ReleaseJob",
   examples: ["nl snapshot resume /srv/nl/resume.json --data /srv/nl"],
   positionals: { name: "FILE", min: 1, max: 1 },
   run: (invocation, world) => {

@@ -23,6 +23,7 @@ import { ENCRYPT_ARGS, encryptionKey } from "./backup-key.ts";
 export const snapshotSave = command({
   name: "save",
   summary: "Save a snapshot or an encrypted, complete backup of a running cluster",
+  operation: { "": "Cluster.SaveSnapshot", "--recipient": "Cluster.SaveBackup" },
   examples: [
     "nl snapshot save monday.snap",
     "nl snapshot save monday.age --passphrase-file -",

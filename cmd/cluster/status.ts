@@ -21,6 +21,7 @@ import { formatOf, printRecord } from "../print/print.ts";
 export const status = command({
   name: "status",
   summary: "Show a summary of the cluster, or a job's status: running, success or failed",
+  operation: "Cluster.GetStatus",
   examples: ["nl status", "nl status -o json", "nl status 01j9xk5a"],
   positionals: { name: "ID", min: 0, max: 1 },
   run: (invocation, world) =>

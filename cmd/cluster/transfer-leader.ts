@@ -6,6 +6,7 @@ import { withClient } from "../connection/with-client.ts";
 export const transferLeader = command({
   name: "transfer-leader",
   summary: "Transfer leadership to another node without failing writes",
+  operation: "Cluster.TransferLeader",
   examples: ["nl transfer-leader", "nl transfer-leader --to n2"],
   args: {
     to: {

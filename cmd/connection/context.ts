@@ -17,6 +17,7 @@ const ONE = { name: "CONTEXT", min: 1, max: 1 } as const;
 export const contextLs = command({
   name: "ls",
   summary: "List contexts; * marks the current one",
+  operation: "local",
   examples: ["nl context ls"],
   ignoresContext: true,
   async run(invocation, world) {
@@ -45,6 +46,7 @@ export const contextLs = command({
 export const contextCurrent = command({
   name: "current",
   summary: "Print the name of the current context, if any",
+  operation: "local",
   examples: ["nl context current"],
   ignoresContext: true,
   async run(invocation, world) {
@@ -61,6 +63,7 @@ export const contextCurrent = command({
 export const contextUse = command({
   name: "use",
   summary: "Set the current context; - selects the local cluster",
+  operation: "local",
   examples: ["nl context use prod", "nl context use -"],
   positionals: ONE,
   ignoresContext: true,
@@ -79,6 +82,7 @@ export const contextUse = command({
 export const contextAdd = command({
   name: "add",
   summary: "Add a context from --addr and certificates, or from --data",
+  operation: "local",
   examples: [
     "nl context add prod --addr 10.0.0.1:7171 --ca-cert ca.pem --cert me.pem --key me-key.pem",
     "nl context add dev",
@@ -110,6 +114,7 @@ export const contextAdd = command({
 export const contextRm = command({
   name: "rm",
   summary: "Remove a context; the cluster and its certificates are kept",
+  operation: "local",
   examples: ["nl context rm prod"],
   positionals: ONE,
   ignoresContext: true,

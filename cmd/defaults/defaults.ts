@@ -17,6 +17,7 @@ type Row = { readonly name: Defaultable; readonly value: string; readonly isSet:
 export const defaultsLs = command({
   name: "ls",
   summary: "List the values for fields that a job does not set",
+  operation: "Shares.GetJobDefaults",
   examples: ["nl defaults ls", "nl defaults ls -o json"],
   run: (invocation, world) =>
     withClient({ invocation, world }, async (client) => {
@@ -28,6 +29,7 @@ export const defaultsLs = command({
 export const defaultsSet = command({
   name: "set",
   summary: "Set the default image, driver, memory or timeout of new jobs",
+  operation: "Shares.SetJobDefaults",
   examples: ["nl defaults set memory=1Gi timeout=6h", "nl defaults set driver=process"],
   positionals: { name: "FIELD=VALUE", min: 1, max: DEFAULTABLE.length },
   run: (invocation, world) => {
@@ -43,6 +45,7 @@ export const defaultsSet = command({
 export const defaultsRm = command({
   name: "rm",
   summary: "Remove job defaults, which restores the built-in values",
+  operation: "Shares.SetJobDefaults",
   examples: ["nl defaults rm memory timeout"],
   positionals: { name: "FIELD", min: 1, max: DEFAULTABLE.length },
   run: (invocation, world) => {

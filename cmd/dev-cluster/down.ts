@@ -19,6 +19,7 @@ const GRACE_MILLIS = 10_000;
 export const down = command({
   name: "down",
   summary: "Stop the local cluster and keep its data for the next nl up",
+  operation: "local",
   examples: ["nl down", "nl down n2", "nl down --now"],
   args: {
     now: { type: "boolean", description: "Stop running jobs immediately, without a grace period" },

@@ -10,6 +10,7 @@ import { requireLocalNode } from "./local-node.ts";
 export const nodeKill = command({
   name: "kill",
   summary: "Kill a node of the local cluster (SIGKILL) to test failover",
+  operation: "local",
   examples: ["nl node kill n2", "nl node start n2"],
   positionals: { name: "NODE", min: 1, max: 1 },
   async run(invocation, world) {

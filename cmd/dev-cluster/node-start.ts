@@ -12,6 +12,7 @@ import { requireLocalNode } from "./local-node.ts";
 export const nodeStart = command({
   name: "start",
   summary: "Start a stopped node of the local cluster",
+  operation: "local",
   examples: ["nl node start n2"],
   positionals: { name: "NODE", min: 1, max: 1 },
   async run(invocation, asked) {

@@ -36,6 +36,7 @@ import type { Starting } from "./start-nodes.ts";
 export const up = command({
   name: "up",
   summary: "Start a local cluster, and optionally run a command as its first job",
+  operation: "local",
   examples: ["nl up", "nl up -- echo hello", "nl up --nodes 1"],
   args: {
     nodes: { type: "string", valueHint: "1|3|5", description: "Number of nodes (default 3)" },

@@ -18,6 +18,7 @@ import { writeBundle } from "./write-bundle.ts";
 export const doctor = command({
   name: "doctor",
   summary: "Check this machine's setup and suggest fixes",
+  operation: "local",
   examples: ["nl doctor", "nl doctor -o json", "nl doctor --bundle nl-report.txt"],
   args: {
     bundle: {

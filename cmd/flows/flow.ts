@@ -27,6 +27,7 @@ const WAIT = {
 export const flowRun = command({
   name: "run",
   summary: "Submit a flow from a file or template and print its id",
+  operation: "Flows.SubmitFlow",
   examples: [
     "nl flow run build.yaml",
     "nl flow run --wait etl.yaml -p region=us",
@@ -64,6 +65,7 @@ export const flowRun = command({
 export const flowLs = command({
   name: "ls",
   summary: "List flows, newest first",
+  operation: "Flows.ListFlows",
   examples: ["nl flow ls", "nl flow ls --name 'nightly*' -o json"],
   args: {
     name: { type: "string", valueHint: "NAME", description: "Filter by name; * matches any text" },
@@ -79,6 +81,7 @@ export const flowLs = command({
 export const flowShow = command({
   name: "show",
   summary: "Show a flow's jobs and their states in dependency order",
+  operation: "Flows.GetFlow",
   examples: ["nl flow show nightly", "nl flow show 01j9xk5a -o json"],
   positionals: { name: "FLOW", min: 1, max: 1 },
   run: (invocation, world) =>
@@ -104,6 +107,7 @@ export const flowShow = command({
 export const flowWait = command({
   name: "wait",
   summary: "Wait for a flow to finish; exit 0 if it completed",
+  operation: "Flows.GetFlow",
   examples: ["nl flow wait nightly", "nl flow wait --timeout 1h 01j9xk5a"],
   args: {
     timeout: {
@@ -132,6 +136,7 @@ export const flowWait = command({
 export const flowCancel = command({
   name: "cancel",
   summary: "Cancel a flow's unfinished jobs; its finally steps still run",
+  operation: "Jobs.CancelJob",
   examples: ["nl flow cancel nightly"],
   positionals: { name: "FLOW", min: 1, max: 1 },
   run: (invocation, world) =>
@@ -158,6 +163,7 @@ async function cancelStep(client: Client, { name, job }: FlowStep, world: World)
 export const flowRerun = command({
   name: "rerun",
   summary: "Rerun all or part of a flow",
+  operation: "Flows.RerunFlow",
   examples: ["nl flow rerun nightly", "nl flow rerun --failed --wait nightly"],
   args: {
     ...WAIT,

@@ -19,6 +19,7 @@ export const searchCommand = (root: CommandDef): NlCommand =>
   command({
     name: "help",
     summary: "Search the manual, command summaries and flags",
+    operation: "local",
     examples: ["nl help --search webhook", "nl help --search 'exit code'"],
     args: {
       search: { type: "string", valueHint: "WORD", description: "Text to find, in any case" },
@@ -46,7 +47,7 @@ export const searchCommand = (root: CommandDef): NlCommand =>
 async function searchHelp(root: CommandDef, text: string): Promise<readonly Line[]> {
   const wanted = text.toLowerCase();
   const pages = await Promise.all(
-    [...TOPICS].map(async ([name, load]) => pageLines(name, await load())),
+    [...TOPICS].map(async ([name, load]) => pageLines(name, await load(root))),
   );
   const isAbout = ([title]: readonly Line[]): boolean =>
     `${title?.page} ${title?.line}`.toLowerCase().includes(wanted);

@@ -1,15 +1,17 @@
-/** Loads a page of the manual as Markdown. */
-type Page = () => Promise<string>;
+import type { CommandDef } from "citty";
+
+/** Loads a page of the manual as Markdown. `tree` is the command tree, which a page may describe. */
+type Page = (tree: CommandDef) => Promise<string>;
 
 /** A Markdown file, followed by an optional part that is generated from the code. */
 const page =
   (load: () => Promise<{ readonly default: string }>, generate?: Page): Page =>
-  async () =>
-    (await load()).default + (generate === undefined ? "" : `\n${await generate()}`);
+  async (tree) =>
+    (await load()).default + (generate === undefined ? "" : `\n${await generate(tree)}`);
 
 const jobFields: Page = async () => (await import("./fields.ts")).jobFieldTable();
 const scheduleFields: Page = async () => (await import("./fields.ts")).scheduleFieldTable();
-const roles: Page = async () => (await import("./roles.ts")).roleTable();
+const roles: Page = async (tree) => (await import("./roles.ts")).roleTable(tree);
 const settings: Page = async () => (await import("./config.ts")).settingsTable();
 
 /** The pages of `nl help PAGE`, in reading order. */

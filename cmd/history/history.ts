@@ -21,6 +21,7 @@ const FULL_WIDTH = 200;
 export const history = command({
   name: "history",
   summary: "Show how a job has run and which limits fit it, or rank all jobs",
+  operation: "History.GetHistory",
   examples: ["nl history", "nl history backup", "nl history 'train-*' --since yesterday -o json"],
   args: {
     since: timeArg("Count jobs submitted since this time"),

@@ -18,6 +18,7 @@ const FILTERS = ["name", "node", "limit"];
 export const timeline = command({
   name: "timeline",
   summary: "Show a Gantt chart of the last day's jobs, or of a flow with its critical path",
+  operation: "History.GetTimeline",
   examples: ["nl timeline", "nl timeline --since 22:00 --until 06:00", "nl timeline nightly"],
   args: {
     since: timeArg("Start the chart at this time"),

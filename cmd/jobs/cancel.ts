@@ -4,6 +4,7 @@ import { LIVE_STATES } from "./select/job-states.ts";
 export const cancel = changeCommand({
   name: "cancel",
   summary: "Cancel jobs (SIGTERM, then SIGKILL after the grace period)",
+  operation: "Jobs.CancelJob",
   examples: [
     "nl cancel 01j9xk5a",
     "nl cancel 01j9 01ja",

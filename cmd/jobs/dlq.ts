@@ -15,6 +15,7 @@ import { SELECT_ARGS, SELECT_REPEAT, selectionOf } from "./select/selection.ts";
 export const dlqLs = command({
   name: "ls",
   summary: "List failed jobs in the dead-letter queue",
+  operation: "Jobs.ListJobs",
   examples: ["nl dlq ls", "nl dlq ls --since 1d -o wide", "nl dlq ls -q | nl dlq retry -"],
   args: SELECT_ARGS,
   repeat: SELECT_REPEAT,
@@ -31,6 +32,7 @@ export const dlqLs = command({
 export const dlqGet = command({
   name: "get",
   summary: INSPECT_SUMMARY,
+  operation: "Jobs.GetJob",
   examples: ["nl dlq get 01j9xk5a"],
   positionals: { name: "ID", min: 1, max: 1 },
   run: inspectOne,
@@ -39,6 +41,7 @@ export const dlqGet = command({
 export const dlqRetry = changeCommand({
   name: "retry",
   summary: "Retry failed jobs with a reset retry count",
+  operation: "Jobs.RerunJob",
   examples: ["nl dlq retry 01j9xk5a", "nl dlq retry --name 'train-*'"],
   selects: () => ({ deadLetters: true }),
   states: FINISHED_STATES,
@@ -54,6 +57,7 @@ export const dlqRetry = changeCommand({
 export const dlqDrop = changeCommand({
   name: "drop",
   summary: "Remove jobs from the dead-letter queue; nl ps --all still lists them",
+  operation: "Jobs.DropDeadLetters",
   examples: ["nl dlq drop 01j9xk5a", "nl dlq drop --all"],
   selects: () => ({ deadLetters: true }),
   states: FINISHED_STATES,

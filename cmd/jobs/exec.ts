@@ -8,6 +8,7 @@ import { idOf } from "./submit/id-of.ts";
 export const exec = command({
   name: "exec",
   summary: "Run a command or a shell inside a running job",
+  operation: "Programs.Exchange",
   examples: [
     "nl exec 01j9xk5a",
     "nl exec 01j9xk5a -- ls -la /tmp",

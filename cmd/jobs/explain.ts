@@ -11,6 +11,7 @@ import { idOf } from "./submit/id-of.ts";
 export const explain = command({
   name: "explain",
   summary: "Explain why a job is pending and what blocks it on each node",
+  operation: "Queue.ExplainJob",
   examples: ["nl explain 01j9xk5a", "nl explain --name 'train-*'"],
   ...SOME_JOBS,
   run: (invocation, world) =>

@@ -5,6 +5,7 @@ const WAITING = ["pending"];
 export const hold = changeCommand({
   name: "hold",
   summary: "Hold pending jobs until they are released",
+  operation: "Jobs.HoldJob",
   examples: ["nl hold 01j9xk5a", "nl hold --name 'train-*'"],
   states: WAITING,
   takes: ({ reason }) => reason !== "held",
@@ -17,6 +18,7 @@ export const hold = changeCommand({
 export const release = changeCommand({
   name: "release",
   summary: "Release held jobs; each keeps its position in the queue",
+  operation: "Jobs.ReleaseJob",
   examples: ["nl release 01j9xk5a", "nl release --name 'train-*'"],
   states: WAITING,
   takes: ({ reason }) => reason === "held",

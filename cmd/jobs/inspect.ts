@@ -19,6 +19,7 @@ export const INSPECT_SUMMARY = "Show all details of a job as JSON (or -o yaml)";
 export const inspect = command({
   name: "inspect",
   summary: INSPECT_SUMMARY,
+  operation: "Jobs.GetJob",
   examples: [
     "nl inspect 01j9xk5a",
     "nl inspect 01j9 -o yaml",

@@ -25,6 +25,7 @@ const LIMIT_MAX = 1_000_000;
 export const ps = command({
   name: "ps",
   summary: "List unfinished jobs, or all jobs with --all, newest first",
+  operation: "Jobs.ListJobs",
   examples: [
     "nl ps",
     "nl ps --all --name 'train-*'",

@@ -14,6 +14,7 @@ const PAGE = 1_000;
 export const queue = command({
   name: "queue",
   summary: "List pending jobs in start order, with the reason each is waiting",
+  operation: "Queue.ListQueue",
   examples: ["nl queue", "nl queue --limit 10 -o json"],
   args: {
     limit: {

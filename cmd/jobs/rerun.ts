@@ -14,6 +14,7 @@ import { parseSpec } from "./submit/spec-file.ts";
 export const rerun = changeCommand({
   name: "rerun",
   summary: "Rerun jobs, optionally with changes, and print the new ids",
+  operation: "Jobs.RerunJob",
   examples: [
     "nl rerun 01j9xk5a",
     "nl rerun --failed --since 1d",

@@ -4,6 +4,7 @@ import { FINISHED_STATES } from "./select/job-states.ts";
 export const rm = changeCommand({
   name: "rm",
   summary: "Remove finished jobs and their output before they expire",
+  operation: "Jobs.RemoveJob",
   examples: ["nl rm 01j9xk5a", "nl rm --state failed", "nl ps -q --state failed | nl rm -"],
   states: FINISHED_STATES,
   isFinal: true,

@@ -20,6 +20,7 @@ const FOREIGN = {
 export const run = command({
   name: "run",
   summary: "Run a command in the cluster, stream its output and return its exit code",
+  operation: "Jobs.SubmitJob",
   examples: [
     "nl run -- echo hello",
     "nl run --here -- ls -l",

@@ -5,6 +5,7 @@ import { SELECT_ARGS } from "./select/selection.ts";
 export const signal = changeCommand({
   name: "signal",
   summary: "Send a signal to running jobs",
+  operation: "Jobs.SignalJob",
   examples: [
     "nl signal -s HUP 01j9xk5a",
     "nl signal -s USR1 --name 'train-*'",

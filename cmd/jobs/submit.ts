@@ -23,6 +23,7 @@ import { submitLines } from "./submit/submit-lines.ts";
 export const submit = command({
   name: "submit",
   summary: "Submit a job, or many with --jsonl, and print the ids",
+  operation: "Jobs.SubmitJob",
   examples: [
     "nl submit --here -- make test",
     "nl submit -f job.yaml --wait",

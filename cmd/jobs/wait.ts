@@ -25,6 +25,7 @@ import { finish } from "./submit/run-job.ts";
 export const wait = command({
   name: "wait",
   summary: "Wait for jobs to finish; for a single job, return its exit code",
+  operation: "Jobs.WaitJob",
   examples: [
     "nl wait 01j9xk5a",
     "nl wait --timeout 10m 01j9 01ja",

@@ -44,6 +44,7 @@ const FOREIGN = {
 export const map = command({
   name: "map",
   summary: "Run a command once for each line of standard input, in parallel",
+  operation: "Jobs.SubmitJob",
   examples: [
     "nl map -k -- echo {#} {} ::: a b c",
     "ls *.csv | nl map --here -- gzip {}",

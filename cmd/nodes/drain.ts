@@ -15,6 +15,7 @@ const POLL_MILLIS = 500;
 export const drain = command({
   name: "drain",
   summary: "Drain a node: stop scheduling jobs on it and wait until it is empty",
+  operation: "Nodes.DrainNode",
   examples: ["nl drain n3", "nl drain n3 --deadline 5m", "nl drain n3 --detach"],
   args: {
     deadline: {

@@ -9,6 +9,7 @@ import { formatOf, isForPeople, type Printing, printRows } from "../print/print.
 export const nodeLs = command({
   name: "ls",
   summary: "List nodes and their capacity",
+  operation: "Nodes.ListNodes",
   examples: ["nl node ls", "nl node ls -o wide"],
   run: (invocation, world) =>
     withClient({ invocation, world }, async (client) => {

@@ -5,6 +5,7 @@ import { withClient } from "../connection/with-client.ts";
 export const undrain = command({
   name: "undrain",
   summary: "Undo a drain so that the node accepts jobs again",
+  operation: "Nodes.UndrainNode",
   examples: ["nl undrain n3"],
   positionals: { name: "NODE", min: 1, max: 1 },
   run: (invocation, world) =>

@@ -7,6 +7,7 @@ import { type Printing, printRows } from "../print/print.ts";
 export const notifyTest = command({
   name: "test",
   summary: 'Send a test message to a webhook, or with "command" to the notification command',
+  operation: "Notifications.TestNotification",
   examples: [
     "nl notify test https://hooks.example.com/x",
     "nl notify test https://chat.example.com/hooks/x --format mattermost",

@@ -14,6 +14,7 @@ import { writeArtifacts } from "./write-artifacts.ts";
 export const cp = command({
   name: "cp",
   summary: "Copy the artifacts (--artifact) of a job or an array to this machine",
+  operation: "Jobs.ReadArtifacts",
   examples: [
     "nl cp 01j9xk5a:out/report.csv .",
     "nl cp 01j9xk5a: results/",

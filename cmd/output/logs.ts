@@ -25,6 +25,7 @@ const { since: _since, until: _until, ...WHICH_ARGS } = SELECT_ARGS;
 export const logs = command({
   name: "logs",
   summary: "Print the stdout and stderr of jobs",
+  operation: "Jobs.ReadOutput",
   examples: [
     "nl logs 01j9xk5a",
     "nl logs -f 01j9xk5a",

@@ -14,6 +14,7 @@ const BYTES_MAX = 64 * 1024;
 export const result = command({
   name: "result",
   summary: "Print the JSON value that a job wrote to its result file",
+  operation: "Jobs.ReadArtifacts",
   examples: ["nl result 01j9xk5a", "nl result 01j9xk5a | jq .rows"],
   positionals: { name: "ID", min: 1, max: 1 },
   run: (invocation, world) =>

@@ -11,6 +11,7 @@ const LIMIT_MAX = 1_000_000;
 export const quotaLs = command({
   name: "ls",
   summary: "List quotas and their current usage",
+  operation: "Shares.ListQuotas",
   examples: ["nl quota ls"],
   run: (invocation, world) =>
     withClient({ invocation, world }, async (client) => {
@@ -23,6 +24,7 @@ export const quotaLs = command({
 export const quotaSet = command({
   name: "set",
   summary: "Set the quota of a user, a project, or all users (*)",
+  operation: "Shares.SetQuota",
   examples: [
     "nl quota set alice --running 20",
     "nl quota set '*' --jobs 10000 --share 1",
@@ -81,6 +83,7 @@ export function limitsOf(invocation: Invocation, known: Limits | undefined): Lim
 export const quotaRm = command({
   name: "rm",
   summary: "Remove the quota of a user or project",
+  operation: "Shares.SetQuota",
   examples: ["nl quota rm alice"],
   positionals: { name: "USER", min: 1, max: 1 },
   run: (invocation, world) =>

@@ -12,6 +12,7 @@ import { bytesText, coresText, UNKNOWN } from "../print/usage-text.ts";
 export const usage = command({
   name: "usage",
   summary: "Show reserved and used resources by day and user, label or node",
+  operation: "Shares.ListUsage",
   examples: ["nl usage", "nl usage --since 7d --labels", "nl usage --nodes", "nl usage -o json"],
   args: {
     since: timeArg("Start from the day of this time"),

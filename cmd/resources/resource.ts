@@ -11,6 +11,7 @@ import { type Printing, printRows } from "../print/print.ts";
 export const resourceLs = command({
   name: "ls",
   summary: "List GPUs and named resources, and the jobs that hold them",
+  operation: "Shares.ListResources",
   examples: ["nl resource ls"],
   run: (invocation, world) =>
     withClient({ invocation, world }, async (client) => {
@@ -22,6 +23,7 @@ export const resourceLs = command({
 export const resourceSet = command({
   name: "set",
   summary: "Set the amount of a named resource in the cluster or on a node",
+  operation: "Shares.SetResource",
   examples: ["nl resource set db=10", "nl resource set licence=4 --node n1"],
   args: {
     node: {
@@ -51,6 +53,7 @@ export const resourceSet = command({
 export const resourceRm = command({
   name: "rm",
   summary: "Remove a named resource, or its amount on a node",
+  operation: "Shares.SetResource",
   examples: ["nl resource rm db", "nl resource rm licence --node n1"],
   args: {
     node: { type: "string", valueHint: "NAME", description: "Remove only this node's amount" },

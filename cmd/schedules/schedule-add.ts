@@ -44,6 +44,7 @@ const TIMING_ARGS: ArgsDef = Object.fromEntries(
 export const scheduleAdd = command({
   name: "add",
   summary: "Create a schedule that runs one command",
+  operation: "Schedules.PutSchedule",
   examples: [
     "nl schedule add backup --cron '15 2 * * *' --here -- ./backup.sh",
     "nl schedule add heartbeat --every 5m -- date",

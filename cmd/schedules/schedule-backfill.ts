@@ -22,6 +22,7 @@ type Io = { readonly invocation: Invocation; readonly world: World };
 export const scheduleBackfill = command({
   name: "backfill",
   summary: "Run a schedule for a range of past dates; without a range, show the progress",
+  operation: { "": "Schedules.BackfillSchedule", "--cancel": "Schedules.CancelBackfill" },
   examples: [
     "nl schedule backfill etl --from 2026-12-01 --to 2026-12-07 --max-parallel 3 --wait",
     "nl schedule backfill etl --from 2026-12-01 --to 2026-12-07 --dry-run",

@@ -11,6 +11,7 @@ import { alertRulesText, lastSuccessText, whenText } from "./schedule-text.ts";
 export const scheduleGet = command({
   name: "get",
   summary: "Show a schedule; -o yaml includes its job definitions",
+  operation: "Schedules.GetSchedule",
   examples: ["nl schedule get nightly", "nl schedule get nightly -o yaml"],
   positionals: { name: "NAME", min: 1, max: 1 },
   run: (invocation, world) =>

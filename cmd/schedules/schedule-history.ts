@@ -11,6 +11,7 @@ import { zonedTime } from "../print/zoned-time.ts";
 export const scheduleHistory = command({
   name: "history",
   summary: "Show a schedule's runs, their jobs, and why any did not start",
+  operation: "Schedules.GetSchedule",
   examples: ["nl schedule history nightly", "nl schedule history nightly -o json"],
   args: {
     limit: { type: "string", valueHint: "N", description: "Show only the latest N runs" },

@@ -16,6 +16,7 @@ import { runHere } from "./crontab/run-here.ts";
 export const scheduleImport = command({
   name: "import",
   summary: "Convert crontabs to a file for nl apply, without contacting a cluster",
+  operation: "local",
   examples: [
     "crontab -l | nl schedule import --here - > jobs.yaml",
     "nl schedule import /etc/crontab /etc/cron.d/*",

@@ -11,6 +11,7 @@ import { lastSuccessText, whenText } from "./schedule-text.ts";
 export const scheduleLs = command({
   name: "ls",
   summary: "List schedules with their next run and last result",
+  operation: "Schedules.ListSchedules",
   examples: ["nl schedule ls", "nl schedule ls -o json"],
   run: (invocation, world) =>
     withClient({ invocation, world }, async (client) => {

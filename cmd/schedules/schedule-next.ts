@@ -13,6 +13,7 @@ const COUNT_MAX = 1_000;
 export const scheduleNext = command({
   name: "next",
   summary: "Show a schedule's next run times in its time zone and in UTC",
+  operation: "Schedules.GetSchedule",
   examples: ["nl schedule next nightly", "nl schedule next nightly 3 --after 2027-03-27"],
   args: {
     after: {

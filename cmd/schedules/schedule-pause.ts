@@ -8,6 +8,7 @@ const switching = (
 ): NlCommand =>
   command({
     ...one,
+    operation: "Schedules.PauseSchedule",
     examples: [`nl schedule ${one.name} nightly`],
     positionals: { name: "NAME", min: 1, max: 1 },
     run: (invocation, world) =>

@@ -5,6 +5,7 @@ import { withClient } from "../connection/with-client.ts";
 export const scheduleRm = command({
   name: "rm",
   summary: "Remove a schedule; jobs it has started keep running",
+  operation: "Schedules.RemoveSchedule",
   examples: ["nl schedule rm nightly"],
   positionals: { name: "NAME", min: 1, max: 1 },
   run: (invocation, world) =>

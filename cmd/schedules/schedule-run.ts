@@ -9,6 +9,7 @@ import { readParameters, TYPE_ARGS, TYPE_REPEAT } from "../templates/type-flags.
 export const scheduleRun = command({
   name: "run",
   summary: "Run a schedule now and print the job ids; regular runs are unaffected",
+  operation: { "": "Schedules.RunSchedule", "--param": "Schedules.PutSchedule" },
   examples: [
     "nl schedule run nightly",
     "nl schedule run etl -p region=us",

@@ -7,6 +7,7 @@ import { type Printing, printRows } from "../print/print.ts";
 export const secretLs = command({
   name: "ls",
   summary: "List the secrets you own or can use (values are not shown)",
+  operation: "Secrets.ListSecrets",
   examples: ["nl secret ls", "nl secret ls -o json"],
   run: (invocation, world) =>
     withClient({ invocation, world }, async (client) => {

@@ -5,6 +5,7 @@ import { withClient } from "../connection/with-client.ts";
 export const secretRm = command({
   name: "rm",
   summary: "Remove a secret; jobs that need it can no longer start",
+  operation: "Secrets.RemoveSecret",
   examples: ["nl secret rm db-password"],
   positionals: { name: "NAME", min: 1, max: 1 },
   run: (invocation, world) =>

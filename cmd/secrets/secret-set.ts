@@ -10,6 +10,7 @@ import { withClient } from "../connection/with-client.ts";
 export const secretSet = command({
   name: "set",
   summary: "Set a secret from a file or standard input; it cannot be read back",
+  operation: "Secrets.SetSecret",
   examples: [
     "nl secret set db-password password.txt",
     "pass show db | nl secret set db-password",

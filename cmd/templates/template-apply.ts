@@ -11,6 +11,7 @@ import { Uploads } from "../uploads/uploads.ts";
 export const templateApply = command({
   name: "apply",
   summary: "Create or update templates from job or flow files with parameters",
+  operation: "Templates.PutTemplate",
   examples: [
     "nl template apply resize.yaml",
     "nl template apply templates/*.yaml",

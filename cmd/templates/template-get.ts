@@ -8,6 +8,7 @@ import { yamlText } from "../print/yaml-text.ts";
 export const templateGet = command({
   name: "get",
   summary: "Print a template in the format that nl template apply reads",
+  operation: "Templates.GetTemplate",
   examples: ["nl template get resize > resize.yaml", "nl template get resize@2"],
   positionals: { name: "NAME[@VERSION]", min: 1, max: 1 },
   run: (invocation, world) =>

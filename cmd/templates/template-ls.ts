@@ -7,6 +7,7 @@ import { type Printing, printRows } from "../print/print.ts";
 export const templateLs = command({
   name: "ls",
   summary: "List your templates and the built-in ones",
+  operation: "Templates.ListTemplates",
   examples: ["nl template ls", "nl template ls -o wide"],
   run: (invocation, world) =>
     withClient({ invocation, world }, async (client) => {

@@ -15,6 +15,7 @@ const { param, payload } = TYPE_ARGS;
 export const templateRender = command({
   name: "render",
   summary: "Print the job or flow file that a template produces, without submitting it",
+  operation: "Templates.RenderTemplate",
   examples: ["nl template render test_sleep -p seconds=5 > job.yaml"],
   args: { param, payload },
   repeat: TYPE_REPEAT,

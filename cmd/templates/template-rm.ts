@@ -5,6 +5,7 @@ import { withClient } from "../connection/with-client.ts";
 export const templateRm = command({
   name: "rm",
   summary: "Remove a template and all its versions; existing jobs are unaffected",
+  operation: "Templates.RemoveTemplate",
   examples: ["nl template rm resize"],
   positionals: { name: "NAME", min: 1, max: 1 },
   run: (invocation, world) =>

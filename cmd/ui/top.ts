@@ -7,6 +7,7 @@ import { newId } from "../jobs/rerun.ts";
 export const top = command({
   name: "top",
   summary: "Monitor and manage jobs and nodes in a live terminal view",
+  operation: "Watch.Watch",
   examples: ["nl top", "nl top --addr 127.0.0.1:7172"],
   async run(invocation, world) {
     if (!(world.outIsTerminal && world.inIsTerminal)) {

@@ -6,6 +6,7 @@ import { printValue } from "../print/print-value.ts";
 export const ui = command({
   name: "ui",
   summary: "Print a login URL for the web dashboard",
+  operation: "Access.CreateLogin",
   examples: ["nl ui"],
   run: (invocation, world) =>
     withClient({ invocation, world }, async (client) => {

@@ -5,6 +5,7 @@ import { oneOf } from "../jobs/submit/spec-values.ts";
 export const schema = command({
   name: "schema",
   summary: "Print the JSON Schema of job, flow, apply, template or node files",
+  operation: "local",
   examples: ["nl schema job >job.schema.json", "nl schema node"],
   positionals: { name: "KIND", min: 1, max: 1 },
   run: async (invocation, world) => {

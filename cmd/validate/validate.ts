@@ -10,6 +10,7 @@ import { KINDS } from "./file-kind.ts";
 export const validate = command({
   name: "validate",
   summary: "Check job, flow, apply, template and node files without a cluster",
+  operation: "local",
   examples: [
     "nl validate jobs.yaml",
     "nl validate deploy/*.yaml",

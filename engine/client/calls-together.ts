@@ -2,17 +2,14 @@ import { CallsService, type ManyResponse } from "../../proto/gen/nl/v1/calls.ts"
 import { asBuffer } from "../lib/as-buffer.ts";
 import { ok } from "../lib/result.ts";
 import { fromFailure, nlError } from "../model/error-code.ts";
+import type { Rpc } from "../model/wire/rpc.ts";
 import type { CallError } from "./call-error.ts";
 
 /** Limits of one batch; the server rejects larger ones. */
 const CALLS_MAX = 1_000;
 const BYTES_MAX = 2 * 1024 * 1024;
 
-export type Rpc<Req, Res> = {
-  readonly path: string;
-  readonly requestSerialize: (request: Req) => Buffer;
-  readonly responseDeserialize: (bytes: Buffer) => Res;
-};
+export type { Rpc };
 
 /** The result of one try. */
 export type Answer<T> =

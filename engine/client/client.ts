@@ -14,6 +14,7 @@ import type { Result } from "../lib/result.ts";
 import type { NlError } from "../model/error-code.ts";
 import type { JobId } from "../model/ids.ts";
 import type { SubmittedSpec } from "../model/job-fields/spec-defaults.ts";
+import type { Rpc } from "../model/wire/rpc.ts";
 import type { AccessCalls } from "./calls/access.ts";
 import type { ClusterCalls } from "./calls/cluster.ts";
 import type { DefaultsCalls } from "./calls/defaults.ts";
@@ -84,7 +85,7 @@ export type ProgramBeside = {
 
 /**
  * A connection to a cluster. It fails over between nodes, and retries the calls that are safe to
- * retry until the request timeout. Unary calls are declared by feature in `calls/`.
+ * retry until the request timeout. `calls/` has the named unary calls, by feature.
  */
 export interface Client
   extends AccessCalls,
@@ -101,6 +102,14 @@ export interface Client
     ScheduleCalls,
     SecretCalls,
     TemplateCalls {
+  /**
+   * Calls any unary RPC of `proto/gen/nl/v1`, such as `SharesService.setQuota`, and retries it as
+   * its declaration allows. The request is sent as it is, whatever the cluster's feature level.
+   */
+  call<Req, Res>(
+    rpc: Rpc<Req, Res> & { readonly responseStream?: false },
+    request: NoInfer<Req>,
+  ): Answer<Res>;
   /** Resolves when the job has finished, however long that takes, or when `signal` aborts. */
   waitJob(idOrPrefix: string, signal: AbortSignal): Answer<Job>;
   /**

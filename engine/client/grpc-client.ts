@@ -62,6 +62,7 @@ export function connect(options: ConnectOptions): GrpcClient {
     ...resourceCalls(calls),
     ...defaultsCalls(calls),
     ...maintenanceCalls(calls),
+    call: (rpc, request) => calls.call(rpc, request),
     waitJob: (idOrPrefix, signal): Answer<Job> => waitJob(calls, idOrPrefix, signal),
     waitJobs: (ids, signal) => waitJobs(calls, ids, signal),
     readOutput: (request, signal) =>

@@ -2,7 +2,7 @@ import type { Client as Channel, ClientUnaryCall, ServiceError } from "@grpc/grp
 import { ClusterService } from "../../proto/gen/nl/v1/cluster.ts";
 import { err, ok, type Result } from "../lib/result.ts";
 import { type ErrorCode, type NlError, nlError } from "../model/error-code.ts";
-import { OPERATIONS_BY_PATH } from "../model/operations.ts";
+import { POLICIES_BY_PATH } from "../model/operations.ts";
 import {
   type CallError,
   callError,
@@ -59,7 +59,7 @@ export type Traits = {
   readonly onDoubt?: (doubt: NlError) => void;
 };
 
-// Released exports. Calls within nl take their kind from the table of operations instead.
+// Released exports. Calls within nl take their kind from their declaration instead.
 export const READ: Traits = { kind: "read", tryMillis: 0, signal: null };
 export const WRITE: Traits = { kind: "write", tryMillis: 0, signal: null };
 export const ONE_OF_MANY: Traits = { ...WRITE, isOneOfMany: true };
@@ -93,13 +93,13 @@ export class UnaryCalls {
     this.#timeoutMillis = Math.min(requestTimeoutMillis, RETRY_MILLIS_MAX);
   }
 
-  /** The RPC's row in the table of operations decides whether it is retried, unless `kind` is given. */
+  /** The operation's declaration decides whether it is retried, unless `kind` is given. */
   async call<Req, Res>(
     rpc: Rpc<Req, Res>,
     request: Req,
     overrides: Partial<Traits> = {},
   ): Promise<Result<Res, NlError>> {
-    const retry = OPERATIONS_BY_PATH.get(rpc.path)?.retry ?? "never";
+    const retry = POLICIES_BY_PATH.get(rpc.path)?.retry ?? "never";
     const traits = { ...TRAITS_BY_RETRY[retry], ...overrides };
     const bytes = encode(rpc, request);
     if (!bytes.ok) return bytes;

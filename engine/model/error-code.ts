@@ -51,6 +51,12 @@ export const nlError = (
   retryAfterMillis = 0,
 ): NlError => ({ code, message, hint, retryAfterMillis });
 
+/** The message of a rejection at a cluster-wide limit. `what` is a plural, such as "secrets". */
+export const limitReached =
+  (what: string, hint: string) =>
+  ({ limit }: { readonly limit: number }): NlError =>
+    nlError("refused", `the cluster has reached its limit of ${limit} ${what}`, hint);
+
 /** Decodes an error from the wire. A code that this version does not know becomes `internal`. */
 export function fromFailure(failure: {
   readonly code: string;

@@ -1,13 +1,13 @@
-import { type Access, type Grants, OPERATIONS, OPERATIONS_BY_PATH } from "../model/operations.ts";
+import { type Access, type Grants, POLICIES, POLICIES_BY_PATH } from "../model/operations.ts";
 import type { Principal } from "./identity.ts";
 
 /** The roles column of the table of operations, for the manual and the tests. */
 export const TABLE: readonly { readonly operation: string; readonly grants: Grants }[] =
-  Object.entries(OPERATIONS).map(([operation, { roles }]) => ({ operation, grants: roles }));
+  Object.entries(POLICIES).map(([operation, { roles }]) => ({ operation, grants: roles }));
 
 /** The access that `principal` has to a gRPC path. An unknown path is denied. */
 export function accessOf(principal: Principal, method: string): Access {
-  return OPERATIONS_BY_PATH.get(method)?.roles[columnOf(principal)] ?? "none";
+  return POLICIES_BY_PATH.get(method)?.roles[columnOf(principal)] ?? "none";
 }
 
 function columnOf(principal: Principal): keyof Grants {

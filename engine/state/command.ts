@@ -1,16 +1,8 @@
 import type { AttemptId, Index, JobId, NodeId, PeerId, UnixMillis } from "../model/ids.ts";
 import type { RunFacts } from "../model/run-facts.ts";
-import type { AccessRejection } from "./access/rejection.ts";
-import type { ClusterRejection } from "./cluster/rejection.ts";
 import type { AttemptCause, NodeRole, RaftRole } from "./cluster-state.ts";
 import type { COMMANDS } from "./command-table.ts";
-import type { JobRejection } from "./jobs/rejection.ts";
-import type { NodeRejection } from "./nodes/rejection.ts";
-import type { QuotaRejection } from "./quotas/rejection.ts";
-import type { ResourceRejection } from "./resources/set-resource.ts";
-import type { ScheduleRejection } from "./schedules/rejection.ts";
-import type { SecretRejection } from "./secrets/rejection.ts";
-import type { TemplateRejection } from "./templates/rejection.ts";
+import type { REJECTIONS } from "./rejection-table.ts";
 
 /**
  * One log entry. Every value that is not a function of the state (ids, times, the caller) is chosen
@@ -100,16 +92,11 @@ export type Outcome =
   | { readonly kind: "ok"; readonly index: Index; readonly existed: boolean }
   | { readonly kind: "refused"; readonly rejection: Rejection };
 
-export type Rejection =
-  | JobRejection
-  | NodeRejection
-  | ClusterRejection
-  | AccessRejection
-  | QuotaRejection
-  | ResourceRejection
-  | SecretRejection
-  | TemplateRejection
-  | ScheduleRejection;
+export type Rejection = {
+  [Kind in keyof typeof REJECTIONS]: { readonly kind: Kind } & Fields<(typeof REJECTIONS)[Kind]>;
+}[keyof typeof REJECTIONS];
+
+type Fields<Row> = Row extends (fields: infer Taken) => unknown ? Taken : never;
 
 /** The initial state of a cluster: the contents of the snapshot at index 1. */
 export type Bootstrap = {

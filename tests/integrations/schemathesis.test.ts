@@ -1,5 +1,5 @@
 import { afterAll, expect, test } from "bun:test";
-import { ROUTES } from "../../engine/api/http/routes.ts";
+import { ROUTES } from "../../engine/api/operations/registry.ts";
 import { Lab } from "../cluster/harness/lab.ts";
 import { LocalCluster } from "../cluster/harness/local-cluster.ts";
 import { isMissing, toolPath } from "../support/requirements.ts";

@@ -1,8 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import { dispatch } from "../../cmd/cli/dispatch.ts";
-import { COMMAND_OPERATIONS, LOCAL_COMMANDS, roleTable } from "../../cmd/help/roles.ts";
+import { roleTable } from "../../cmd/help/roles.ts";
 import { tree } from "../../cmd/tree.ts";
-import { TABLE } from "../../engine/security/roles.ts";
 import { listCommands } from "./command-tree.ts";
 
 test.each([
@@ -28,21 +27,17 @@ describe("nl help roles", () => {
       .filter(({ definition }) => definition.subCommands === undefined)
       .filter(({ path }) => !hidden.some((prefix) => `${path} `.startsWith(prefix)));
 
-    const listed = [...Object.keys(COMMAND_OPERATIONS), ...LOCAL_COMMANDS].map(
-      (row) => `nl ${row.replace(/ (--|\().*/, "")}`,
-    );
+    const listed = (await roleTable(tree)).match(/(?<=`)nl( [a-z][a-z-]*)+/g);
 
     expect(new Set(listed)).toEqual(new Set(visible.map(({ path }) => path)));
   });
 
-  test("names only operations of the role table", () => {
-    const known = new Set(TABLE.map(({ operation }) => operation));
+  test("shows the permissions that the API enforces, for each mode of a command", async () => {
+    const table = await roleTable(tree);
 
-    expect(Object.values(COMMAND_OPERATIONS).filter((name) => !known.has(name))).toEqual([]);
-  });
-
-  test("shows the permissions that the API enforces", () => {
-    expect(roleTable()).toContain("| `nl logs` | - | own | yes | yes |");
+    expect(table).toContain("| `nl logs` | - | own | yes | yes |");
+    expect(table).toContain("| `nl certs rotate` | yes | yes | yes | yes |");
+    expect(table).toContain("| `nl certs rotate --node` | - | - | - | yes |");
   });
 });
 

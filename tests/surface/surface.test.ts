@@ -2,7 +2,7 @@ import { describe, test } from "bun:test";
 import { join } from "node:path";
 import type { ArgsDef } from "citty";
 import { GLOBAL_ARGS } from "../../cmd/cli/command.ts";
-import { ROUTES } from "../../engine/api/http/routes.ts";
+import { ROUTES } from "../../engine/api/operations/registry.ts";
 import { TABLE } from "../../engine/security/roles.ts";
 import { expectGolden } from "../support/golden-file.ts";
 import { listCommands, type TreeEntry } from "./command-tree.ts";
@@ -31,7 +31,7 @@ describe("the public surface is what the golden files say", () => {
   });
 
   test("REST routes", async () => {
-    const rows = ROUTES.map(({ verb, path, query, header, body, answer }) =>
+    const rows = ROUTES.map(({ verb, path, query, header, body, response }) =>
       [
         `${path} ${verb.toUpperCase()}`,
         ...Object.keys(query.shape)
@@ -39,7 +39,7 @@ describe("the public surface is what the golden files say", () => {
           .map((name) => `?${name}`),
         ...(header === undefined ? [] : [`header=${header.name}`]),
         ...Object.keys(body).map((type) => `accepts=${type}`),
-        ...Object.keys(answer).map((type) => `returns=${type}`),
+        ...Object.keys(response).map((type) => `returns=${type}`),
       ].join(" "),
     );
 

@@ -10,6 +10,7 @@ import { UsageError } from "../../cli/usage-error.ts";
 export const certsInit = command({
   name: "init",
   summary: "Create a CA and certificates for nodes and one administrator",
+  operation: "local",
   examples: ["nl certs init --cluster prod --node n1=10.0.0.1 --node n2=10.0.0.2 ./certs"],
   args: {
     cluster: {

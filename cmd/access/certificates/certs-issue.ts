@@ -12,6 +12,7 @@ import { withClient } from "../../connection/with-client.ts";
 export const certsIssue = command({
   name: "issue",
   summary: "Issue a user certificate; the private key is generated locally",
+  operation: "Access.IssueCertificate",
   examples: [
     "nl certs issue --user alice --role operator",
     "nl certs issue --user ci --role submitter --out ci-certs --note 'build server'",

@@ -5,6 +5,7 @@ import { printCredentials } from "../print-credentials.ts";
 export const certsLs = command({
   name: "ls",
   summary: "List issued and revoked user certificates",
+  operation: "Access.ListCredentials",
   examples: ["nl certs ls"],
   run: (invocation, world) =>
     withClient({ invocation, world }, async (client) => {

@@ -6,6 +6,7 @@ import { revokeCredential } from "../revoke-credential.ts";
 export const certsRevoke = command({
   name: "revoke",
   summary: "Revoke a user's certificate and the browser sessions it has opened",
+  operation: "Access.RevokeCredential",
   examples: ["nl certs revoke 5f1c0a9be2d4471f8a6b3c2d1e0f9a8b"],
   positionals: { name: "SERIAL", min: 1, max: 1 },
   run: (invocation, world) =>

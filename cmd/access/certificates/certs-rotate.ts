@@ -15,6 +15,11 @@ import { type Printing, printRows } from "../../print/print.ts";
 export const certsRotate = command({
   name: "rotate",
   summary: "Rotate your certificate, a node's certificate, or the CA",
+  operation: {
+    "": "Access.RenewCertificate",
+    "--node": "Upkeep.RenewNode",
+    "--authority": "Upkeep.RotateAuthority",
+  },
   examples: [
     "nl certs rotate",
     "nl certs rotate --node n1 --node n2",

@@ -12,6 +12,7 @@ import { printRecord } from "../../print/print.ts";
 export const certsShow = command({
   name: "show",
   summary: "Show the identity and expiry of your client certificate",
+  operation: "local",
   examples: ["nl certs show", "nl certs show --cert alice/client.pem"],
   run: async (invocation, world) => {
     const { cert: file, ca } = credentialPaths(

@@ -3,6 +3,7 @@ import type { Client, Job, JobSelection } from "../../../engine/client/client.ts
 import { inWaves } from "../../../engine/client/in-waves.ts";
 import type { Result } from "../../../engine/lib/result.ts";
 import type { ErrorCode, NlError } from "../../../engine/model/error-code.ts";
+import type { OperationName } from "../../../engine/model/operations.ts";
 import { counted } from "../../../engine/ui/view/format.ts";
 import { command, type NlCommand } from "../../cli/command.ts";
 import { interruptible } from "../../cli/input/wait-timeout.ts";
@@ -28,6 +29,7 @@ type ChangeOptions<T> = {
   /** Also the verb of the prompt: "cancel 312 jobs?" */
   readonly name: string;
   readonly summary: string;
+  readonly operation: OperationName;
   readonly examples: readonly string[];
   readonly args?: ArgsDef;
   readonly repeat?: readonly string[];
@@ -51,7 +53,7 @@ type ChangeOptions<T> = {
   readonly word: (answer: T) => string;
 };
 
-type Change<T> = Omit<ChangeOptions<T>, "summary" | "examples">;
+type Change<T> = Omit<ChangeOptions<T>, "summary" | "operation" | "examples">;
 
 /** Defines a command that changes each job of a set: ids, names, `-`, or a selection. */
 export function changeCommand<T>(options: ChangeOptions<T>): NlCommand {
@@ -60,6 +62,7 @@ export function changeCommand<T>(options: ChangeOptions<T>): NlCommand {
   return command({
     name,
     summary,
+    operation: options.operation,
     examples,
     positionals: { ...positionals, orFlags: [...positionals.orFlags, ...selecting] },
     args: { ...args, ...SELECT_ARGS, ...args },

@@ -40,7 +40,7 @@ import { ROLES, type Role } from "../../security/identity.ts";
 import { accessOf } from "../../security/roles.ts";
 import { deriveTokenKeys, signToken, type TokenUse } from "../../security/tokens/tokens.ts";
 import type { Route } from "../http/route.ts";
-import { ROUTES } from "../http/routes.ts";
+import { ROUTES } from "../operations/registry.ts";
 import { LiveCluster, newJobId, specOf, value } from "../testing/live-cluster.ts";
 
 /**

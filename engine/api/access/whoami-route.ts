@@ -2,16 +2,14 @@ import { z } from "zod";
 import { AccessService } from "../../../proto/gen/nl/v1/access.ts";
 import { ROLES } from "../../security/identity.ts";
 import { problemResponse } from "../http/problem.ts";
-import { callApi, json, NOTHING, type Route, routeOf } from "../http/route.ts";
+import { callApi, json, type RouteDeclaration } from "../http/route.ts";
 
 const role = z.enum(ROLES);
 
-export const whoamiRoute: Route = {
-  ...routeOf(AccessService.whoAmI),
-  query: NOTHING,
-  body: {},
+export const whoamiRoute: RouteDeclaration = {
+  route: "GET /v1/whoami",
   summary: "Get the caller's identity and the node that answered",
-  answer: {
+  response: {
     "application/json": z.looseObject({
       user: z.string(),
       role,

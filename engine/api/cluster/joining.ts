@@ -18,11 +18,11 @@ import {
 } from "../../security/tokens/join-token.ts";
 import type { NodeRecord } from "../../state/cluster-state.ts";
 import type { JoiningNode } from "../../state/command.ts";
+import { rejectionError } from "../../state/rejection-table.ts";
 import { grantCredential } from "../access/credential-grant.ts";
 import { serversOf } from "../nodes/worker-session.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
-import { rejectionError } from "../pipeline/errors.ts";
 import { proposeOne } from "../pipeline/propose.ts";
 
 /** The feature level from which every server supports worker nodes. */

@@ -1,19 +1,19 @@
 import { z } from "zod";
-import { ClusterService, type SavedPiece } from "../../../proto/gen/nl/v1/cluster.ts";
+import type { SavedPiece } from "../../../proto/gen/nl/v1/cluster.ts";
 import type { Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
 import { encodeSnapshotHead } from "../../model/wire/snapshot-head.ts";
 import { begin } from "../http/begin.ts";
 import { problemResponse } from "../http/problem.ts";
-import { NOTHING, type Route, routeOf } from "../http/route.ts";
+import type { RouteDeclaration } from "../http/route.ts";
 import { streamOf } from "../http/stream-of.ts";
 
-export const snapshotRoute: Route = {
-  ...routeOf(ClusterService.saveSnapshot),
-  query: NOTHING,
-  body: {},
+export const snapshotRoute: RouteDeclaration = {
+  route: "GET /v1/snapshot",
   summary: "Download a snapshot of the cluster state, for nl snapshot restore",
-  answer: { "application/octet-stream": z.string().describe("verify it with nl snapshot inspect") },
+  response: {
+    "application/octet-stream": z.string().describe("verify it with nl snapshot inspect"),
+  },
   async handle(call) {
     const chunks = await begin(call, call.deps.api.saveSnapshot(call.caller));
     if (!chunks.ok) return problemResponse(chunks.error);

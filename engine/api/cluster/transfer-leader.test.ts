@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import { DrainNodeRequest, NodesService } from "../../../proto/gen/nl/v1/nodes.ts";
+import { METHODS } from "../operations/registry.ts";
 import { callAtLeader } from "../pipeline/at-leader.ts";
-import { METHODS } from "../pipeline/methods.ts";
 import { FakeNode } from "../testing/fake-node.ts";
 import { statusMessage } from "./status.ts";
 import { transferLeader } from "./transfer-leader.ts";

@@ -8,9 +8,10 @@ import type { NodeId } from "../../model/ids.ts";
 import type { TransferOutcome } from "../../replica/replica.ts";
 import { isName } from "../../security/identity.ts";
 import type { NodeRecord } from "../../state/cluster-state.ts";
+import { unknownNode } from "../../state/nodes/rejection.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
-import { noLeader, unknownNode } from "../pipeline/errors.ts";
+import { noLeader } from "../pipeline/errors.ts";
 
 /** Runs on the leader. */
 export async function transferLeader(

@@ -3,6 +3,7 @@ import { asBuffer } from "../../lib/as-buffer.ts";
 import { ok, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
 import type { NodeId } from "../../model/ids.ts";
+import type { Rpc } from "../../model/wire/rpc.ts";
 import type { Clock } from "../../platform/clock.ts";
 import type { Random } from "../../platform/random.ts";
 import type { Timers } from "../../platform/timers.ts";
@@ -25,12 +26,6 @@ export const withTimeout = (compatCall: CompatCall, millis: number): CompatCall 
     deadlineMillis: compatCall.platform.clock.monotonicMillis() + millis,
   },
 });
-
-type Rpc<Req, Res> = {
-  readonly path: string;
-  readonly requestSerialize: (request: Req) => Buffer;
-  readonly responseDeserialize: (bytes: Buffer) => Res;
-};
 
 /** Calls through the normal pipeline, which authorizes the caller and limits the request size. */
 export async function callApi<Req, Res>(

@@ -1,7 +1,7 @@
 import { type Job, JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
-import { unknownJob } from "../pipeline/errors.ts";
+import { unknownJob } from "../../state/jobs/rejection.ts";
 import { type CompatCall, callApi, withTimeout } from "./call-api.ts";
 
 /** Well below the 10 s deadline of Conductor's client. */

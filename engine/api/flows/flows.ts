@@ -28,6 +28,7 @@ import { failedStep, flowState, positionsOf, stepsOf } from "../../state/flows/f
 import { decodeSpec } from "../../state/jobs/spec-codec.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { submittedSpec } from "../../state/jobs/submitted-spec.ts";
+import { rejectionError } from "../../state/rejection-table.ts";
 import { asOwner, auditOnBehalf, isOwner, type Submitter } from "../access/as-owner.ts";
 import { needsLevel } from "../access/errors.ts";
 import { isSameWork } from "../access/node-account.ts";
@@ -40,7 +41,6 @@ import { ENTRY_SPEC_BYTES_MAX, rejectNotified } from "../jobs/submit/submit-job.
 import { whyWaiting } from "../jobs/why-waiting.ts";
 import { authorOf, type Caller, rejectUnlessOwner } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
-import { rejectionError } from "../pipeline/errors.ts";
 import { proposeOne } from "../pipeline/propose.ts";
 import { readView } from "../pipeline/read.ts";
 import { mayUseAll } from "../secrets/secrets.ts";

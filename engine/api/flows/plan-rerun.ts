@@ -12,9 +12,9 @@ import { type Flow, type FlowMember, flowById } from "../../state/flows/flow.ts"
 import { dependenciesOf, isUnsuccessful } from "../../state/flows/flow-progress.ts";
 import { flowState, stepsOf } from "../../state/flows/flow-state.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
+import { rejectionError } from "../../state/rejection-table.ts";
 import { rerunSpec } from "../jobs/rerun-job.ts";
 import { notAnId } from "../jobs/resolve-job.ts";
-import { rejectionError } from "../pipeline/errors.ts";
 import { flowRejection } from "./flow-rejection.ts";
 import { rejectUncertainInputs, rerunDependencies } from "./rerun-dependencies.ts";
 

@@ -16,7 +16,7 @@ import { asBuffer } from "../../lib/as-buffer.ts";
 import { assert } from "../../lib/assert.ts";
 import type { Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
-import { OPERATIONS_BY_PATH, type Operation } from "../../model/operations.ts";
+import { type OperationPolicy, POLICIES_BY_PATH } from "../../model/operations.ts";
 import type { Api } from "../pipeline/api.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import { callerOf, type IdentifyingNode } from "./grpc-caller.ts";
@@ -39,7 +39,7 @@ type Rpc = Pick<MethodDefinition<never, never>, "path" | "requestStream" | "resp
 type Service = Readonly<Record<string, Rpc>>;
 
 /**
- * Serves every row of the table of operations on a gRPC server. Requests are passed on as bytes, so
+ * Serves every declared operation on a gRPC server. Requests are passed on as bytes, so
  * that the pipeline can reject an oversized or malformed one with a proper error.
  */
 export function registerApi(server: Server, options: GrpcApiOptions): void {
@@ -56,7 +56,7 @@ export function registerApi(server: Server, options: GrpcApiOptions): void {
       options.api.forwarded(caller, call.request),
     ),
   };
-  for (const [path, { runsOn, stream }] of OPERATIONS_BY_PATH) {
+  for (const [path, { runsOn, stream }] of POLICIES_BY_PATH) {
     if (runsOn === "task-host") continue;
     const rpc = { path, requestStream: stream === "bidi", responseStream: stream !== undefined };
     const handler = ownHandlers[path] ?? handleMethod(options, path, runsOn);
@@ -71,7 +71,7 @@ const LEADER_TRAILER = "nl-leader";
 function handleMethod(
   options: GrpcApiOptions,
   path: string,
-  runsOn: Operation["runsOn"],
+  runsOn: OperationPolicy["runsOn"],
 ): handleUnaryCall<Buffer, Uint8Array> {
   const { api } = options;
   if (path === JobsService.waitJob.path || path === CallsService.waitAny.path) {

@@ -1,8 +1,8 @@
 import { z } from "zod";
 import { ERROR_CODES } from "../../model/error-code.ts";
+import { ROUTES } from "../operations/registry.ts";
 import { PUBLISHED_AS } from "./input.ts";
 import type { Contents, Route } from "./route.ts";
-import { ROUTES } from "./routes.ts";
 
 type JsonSchema = z.core.JSONSchema.BaseSchema;
 
@@ -44,7 +44,7 @@ const problem = z
   .describe("RFC 9457");
 
 function operationOf(route: Route, named: Schemas): object {
-  const { operationId, summary, path, body, answer } = route;
+  const { operationId, summary, path, body, response } = route;
   const name = operationId.replace(/^./, (first) => first.toUpperCase());
   const requestBody = {
     required: isRequired(body),
@@ -60,7 +60,7 @@ function operationOf(route: Route, named: Schemas): object {
     responses: {
       "2XX": {
         description: "done",
-        content: contentOf(answer, { io: "output", name: `${name}Response`, named }),
+        content: contentOf(response, { io: "output", name: `${name}Response`, named }),
       },
       default: {
         description: "error",

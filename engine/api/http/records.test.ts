@@ -2,9 +2,9 @@ import { afterAll, beforeAll, expect, test } from "bun:test";
 import { join } from "node:path";
 import { z } from "zod";
 import { SCHEMA_KINDS } from "../../documents/schema-files.ts";
+import { ROUTES } from "../operations/registry.ts";
 import { LiveCluster, value } from "../testing/live-cluster.ts";
 import { openApi } from "./open-api.ts";
-import { ROUTES } from "./routes.ts";
 
 let cluster: LiveCluster;
 let address: string;
@@ -32,8 +32,8 @@ async function call(path: string, { id = "", body }: { id?: string; body?: objec
   const { api: _, ...answer } = z.looseObject({}).parse(await response.json());
 
   expect(response.ok, JSON.stringify(answer)).toBe(true);
-  expect(route?.answer["application/json"]?.safeParse(answer).error?.issues).toBeUndefined();
-  expect(route?.answer).toHaveProperty(["application/json"]);
+  expect(route?.response["application/json"]?.safeParse(answer).error?.issues).toBeUndefined();
+  expect(route?.response).toHaveProperty(["application/json"]);
   return answer;
 }
 

@@ -1,10 +1,9 @@
 import { z } from "zod";
 import { asBuffer } from "../../lib/as-buffer.ts";
-import { assert } from "../../lib/assert.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
 import type { JobId } from "../../model/ids.ts";
-import { OPERATIONS_BY_PATH } from "../../model/operations.ts";
+import type { Rpc } from "../../model/wire/rpc.ts";
 import { versioned } from "../../records/versioned.ts";
 import { chosenId } from "./chosen-id.ts";
 import { DEADLINE_MILLIS, type WebCaller } from "./identify.ts";
@@ -39,8 +38,36 @@ export type Route = {
   readonly header?: RequestHeader;
   /** Schemas by content type. */
   readonly body: Contents;
-  readonly answer: Contents;
+  readonly response: Contents;
   readonly handle: (call: Call) => Promise<Response>;
+};
+
+/** A route as its operation declares it. `operationId` defaults to the name of the RPC. */
+export type RouteDeclaration = Pick<Route, "summary" | "header" | "response" | "handle"> &
+  Partial<Pick<Route, "operationId" | "query" | "body">> & {
+    readonly route: `${"GET" | "POST" | "DELETE"} /v1/${string}`;
+    /** The other RPCs that `handle` needs. Their roles are checked before the body is read. */
+    readonly alsoCalls?: readonly { readonly path: string }[];
+  };
+
+/** A route that maps to one unary call. */
+export type Translation<Req, Res, Query, Body> = Pick<
+  RouteDeclaration,
+  "route" | "operationId" | "summary" | "header"
+> & {
+  readonly query?: Query;
+  readonly body?: Body;
+  readonly request: (input: {
+    readonly id: string;
+    readonly query: z.output<Query>;
+    readonly body: z.output<Body>;
+    /** The id of the object to create: derived from `Idempotency-Key`, or random. */
+    readonly newId: JobId;
+  }) => Req;
+  /** The schema of the JSON response. */
+  readonly response: z.ZodType;
+  /** By default, the response message is sent as it is. */
+  readonly toJson?: (response: Res) => object;
 };
 
 export type RequestHeader = { readonly name: string; readonly description: string };
@@ -57,12 +84,6 @@ export const LAST_EVENT_ID: RequestHeader = {
 
 export type Contents = Readonly<Record<string, z.ZodType>>;
 
-export type Rpc<Req, Res> = {
-  readonly path: string;
-  readonly requestSerialize: (request: Req) => Buffer;
-  readonly responseDeserialize: (bytes: Buffer) => Res;
-};
-
 /** Calls the API in this process on behalf of the caller. */
 export async function callApi<Req, Res>(
   { deps, caller }: Pick<Call, "deps" | "caller">,
@@ -76,31 +97,19 @@ export async function callApi<Req, Res>(
   return answer.ok ? ok(rpc.responseDeserialize(asBuffer(answer.value))) : answer;
 }
 
-/**
- * The verb and path that the table of operations declares for `rpc`. If its row lists several routes,
- * `suffix` selects one by the end of its path. The operation id is the name of the RPC, followed by
- * the end of the path for any route but its first.
- */
-export function routeOf(
-  rpc: { readonly path: string },
-  suffix = "",
-): Pick<Route, "verb" | "path" | "serves" | "operationId"> {
-  const routes = OPERATIONS_BY_PATH.get(rpc.path)?.rest ?? [];
-  const route = routes.find((one) => one.endsWith(suffix));
-  assert(route !== undefined, `${rpc.path} has no such route in engine/model/operations.ts`);
+/** Completes a route of the RPC with the gRPC path `rpcPath`. */
+export function bindRoute(rpcPath: string, declaration: RouteDeclaration): Route {
+  const { route, alsoCalls = [], ...rest } = declaration;
   const [verb = "", path = ""] = route.split(" ");
-  const others = [...OPERATIONS_BY_PATH]
-    .filter(([other, { rest }]) => other !== rpc.path && rest.includes(route))
-    .map(([other]) => other);
-  const method = rpc.path.replace(/^.*\/(.)/, (_, first: string) => first.toLowerCase());
-  const words = route === routes[0] ? [] : (path.split("/").at(-1)?.match(/\w+/g) ?? []);
-  const ending = words.map((word) => word.replace(/^./, (first) => first.toUpperCase())).join("");
   return {
-    // The type of `rest` allows only these verbs.
+    // The type of `route` allows only these verbs.
     verb: verb.toLowerCase() as Route["verb"],
     path,
-    operationId: method + ending,
-    serves: [rpc.path, ...others],
+    operationId: rpcPath.replace(/^.*\/(.)/, (_, first: string) => first.toLowerCase()),
+    serves: [rpcPath, ...alsoCalls.map((rpc) => rpc.path)],
+    query: NOTHING,
+    body: {},
+    ...rest,
   };
 }
 
@@ -108,33 +117,14 @@ export const NOTHING = z.strictObject({});
 
 const SMALL_BODY_BYTES = 16 * 1024;
 
-/** A route that maps to one unary call. */
 export function translated<
   Req,
   Res,
   Query extends z.ZodObject = typeof NOTHING,
   Body extends z.ZodObject = typeof NOTHING,
->(
-  rpc: Rpc<Req, Res>,
-  row: Pick<Route, "summary" | "header"> & {
-    /** See `routeOf`. */
-    readonly suffix?: string;
-    readonly operationId?: string;
-    readonly query?: Query;
-    readonly body?: Body;
-    readonly request: (asked: {
-      readonly id: string;
-      readonly query: z.output<Query>;
-      readonly body: z.output<Body>;
-      /** The id of the object to create: derived from `Idempotency-Key`, or random. */
-      readonly newId: JobId;
-    }) => Req;
-    readonly answer: z.ZodType;
-    readonly show: (response: Res) => object;
-  },
-): Route {
-  const { verb, path, serves, operationId } = routeOf(rpc, row.suffix);
-  const { summary, header, answer, show } = row;
+>(rpc: Rpc<Req, Res>, row: Translation<Req, Res, Query, Body>): RouteDeclaration {
+  const { route, operationId, summary, header, toJson = (response) => response as object } = row;
+  const [, path] = route.split(" ");
   const query = row.query ?? NOTHING;
   const handle = async (call: Call): Promise<Response> => {
     const { id, request } = call;
@@ -147,19 +137,17 @@ export function translated<
     // Both type parameters default to `NOTHING`, the schema used when the row has none.
     const input = { query: asked.value as z.output<Query>, body: body.value as z.output<Body> };
     const response = await callApi(call, rpc, row.request({ id, newId: newId.value, ...input }));
-    return response.ok ? json(show(response.value)) : problemResponse(response.error);
+    return response.ok ? json(toJson(response.value)) : problemResponse(response.error);
   };
   return {
-    verb,
-    path,
-    operationId: row.operationId ?? operationId,
+    route,
     summary,
     query,
     handle,
-    ...(header === undefined ? {} : { header }),
-    serves,
+    ...(operationId && { operationId }),
+    ...(header && { header }),
     body: row.body === undefined ? {} : { "application/json": row.body },
-    answer: { "application/json": answer },
+    response: { "application/json": row.response },
   };
 }
 

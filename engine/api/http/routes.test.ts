@@ -1,15 +1,13 @@
 import { describe, expect, test } from "bun:test";
 import { join } from "node:path";
-import { OPERATIONS } from "../../model/operations.ts";
+import { ROUTES } from "../operations/registry.ts";
 import { openApi } from "./open-api.ts";
-import { ROUTES } from "./routes.ts";
 
 describe("the table of routes", () => {
-  test("implements each route in the table of operations exactly once", () => {
-    const declared = new Set(Object.values(OPERATIONS).flatMap(({ rest }) => rest));
-    const implemented = ROUTES.map(({ verb, path }) => `${verb.toUpperCase()} ${path}`);
+  test("has each verb and path once", () => {
+    const names = ROUTES.map(({ verb, path }) => `${verb} ${path}`);
 
-    expect(implemented.sort()).toEqual([...declared].sort());
+    expect(names).toEqual([...new Set(names)]);
   });
 
   test("gives each route its own operation id", () => {
@@ -37,10 +35,21 @@ describe("the table of routes", () => {
 
   test("matches proto/openapi.yaml (UPDATE=1 rewrites it)", async () => {
     const file = join(import.meta.dir, "../../../proto/openapi.yaml");
-    const text = `${Bun.YAML.stringify(openApi(), null, 2)}\n`;
+    const published = Bun.YAML.parse(await Bun.file(file).text()) as ReturnType<typeof openApi>;
+    const current = openApi();
+    const paths = inOrderOf(published.paths, current.paths);
+    const schemas = inOrderOf(published.components.schemas, current.components.schemas);
+    const document = { ...current, paths, components: { ...current.components, schemas } };
+    const text = `${Bun.YAML.stringify(document, null, 2)}\n`;
 
     if (process.env["UPDATE"] === "1") await Bun.write(file, text);
 
     expect(await Bun.file(file).text()).toBe(text);
   });
 });
+
+/** Keeps the published order and appends new keys, so that moving a declaration changes nothing. */
+function inOrderOf(published: object, current: object): object {
+  const kept = Object.entries(published).filter(([key]) => key in current);
+  return { ...Object.fromEntries(kept), ...current };
+}

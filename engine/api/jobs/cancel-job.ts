@@ -2,9 +2,9 @@ import type { CancelJobRequest, CancelJobResponse } from "../../../proto/gen/nl/
 import { JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
+import { unknownJob } from "../../state/jobs/rejection.ts";
 import { type Caller, rejectUnlessOwner } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
-import { unknownJob } from "../pipeline/errors.ts";
 import { proposeOne } from "../pipeline/propose.ts";
 import { readView } from "../pipeline/read.ts";
 import { resolveJob } from "./resolve-job.ts";

@@ -10,7 +10,7 @@ import type { NlError } from "../../model/error-code.ts";
 import { EMPTY_EXEC_REQUEST } from "../../model/wire/empty-exec-request.ts";
 import { readDocument, validate } from "../http/input.ts";
 import { problemResponse } from "../http/problem.ts";
-import { type Call, callApi, json, NOTHING, type Route, routeOf } from "../http/route.ts";
+import { type Call, callApi, json, type RouteDeclaration } from "../http/route.ts";
 
 const BODY_BYTES_MAX = 1024 * 1024;
 /** Limit for both streams together. For more output, the program must write a file. */
@@ -22,13 +22,12 @@ const body = z.strictObject({
   input: z.string().default("").describe("standard input of the program"),
 });
 
-export const execRoute: Route = {
-  ...routeOf(ProgramsService.exchange),
+export const execRoute: RouteDeclaration = {
+  route: "POST /v1/jobs/{id}/exec",
   operationId: "execInJob",
-  query: NOTHING,
   summary: "Run a command inside a running job and wait for it to exit",
   body: { "application/json": body },
-  answer: {
+  response: {
     "application/json": z.looseObject({
       exitCode: z.number(),
       stdout: z.string(),

@@ -1,18 +1,17 @@
 import { z } from "zod";
 import { JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
 import { problemResponse } from "../http/problem.ts";
-import { type Call, callApi, json, NOTHING, type Route, routeOf } from "../http/route.ts";
+import { type Call, callApi, json, type RouteDeclaration } from "../http/route.ts";
 
 const CHUNK_BYTES_MAX = 1024 * 1024;
 
-export const inputRoute: Route = {
-  ...routeOf(JobsService.writeInput),
-  query: NOTHING,
+export const inputRoute: RouteDeclaration = {
+  route: "POST /v1/jobs/{id}/input",
   summary: "Send an interactive job's standard input from the first byte; safe to retry",
   body: {
     "application/octet-stream": z.string().describe("the data; standard input is closed after it"),
   },
-  answer: {
+  response: {
     "application/json": z.looseObject({
       offset: z.number().describe("number of bytes accepted"),
       closed: z.boolean().describe("the job has closed its standard input"),

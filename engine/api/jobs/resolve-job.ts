@@ -5,8 +5,9 @@ import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { expiredElement } from "../../state/flows/displaced-elements.ts";
 import { indexesOf } from "../../state/flows/element-id.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
+import { unknownJob } from "../../state/jobs/rejection.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
-import { expiredJob, unknownJob } from "../pipeline/errors.ts";
+import { expiredJob } from "../pipeline/errors.ts";
 
 /** Base32 without i, l, o, u. Anything else, including invalid UTF-8, is not an id. */
 const PREFIX = /^[0-9a-hjkmnp-tv-z]{4,12}$/;

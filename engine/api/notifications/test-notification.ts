@@ -11,10 +11,10 @@ import { mayNotify } from "../../model/notifications/notification-settings.ts";
 import type { DeliveryError, Message } from "../../platform/notifier.ts";
 import { FAILING_RECEIVER, receiverId } from "../../state/notifications/failing-receiver.ts";
 import { successfulDelivery } from "../../state/notifications/record-delivery.ts";
+import { rejectionError } from "../../state/rejection-table.ts";
 import { isUserOf, SECRET } from "../../state/secrets/secret.ts";
 import { authorOf, type Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
-import { rejectionError } from "../pipeline/errors.ts";
 import { propose } from "../pipeline/propose.ts";
 import { mayUseAll } from "../secrets/secrets.ts";
 

@@ -1,10 +1,9 @@
 import { z } from "zod";
-import { JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
 import { asBuffer } from "../../lib/as-buffer.ts";
 import { begin } from "../http/begin.ts";
 import { count, invalid, queryOf, validate } from "../http/input.ts";
 import { problemResponse } from "../http/problem.ts";
-import { type Call, json, type Route, routeOf } from "../http/route.ts";
+import { type Call, json, type RouteDeclaration } from "../http/route.ts";
 import { streamOf } from "../http/stream-of.ts";
 import { downloadHeaders } from "./download-headers.ts";
 import { storedPath } from "./read-artifacts.ts";
@@ -21,23 +20,21 @@ const artifact = z
   })
   .meta({ id: "Artifact" });
 
-export const ARTIFACT_ROUTES: readonly Route[] = [
+export const ARTIFACT_ROUTES: readonly RouteDeclaration[] = [
   {
-    ...routeOf(JobsService.readArtifacts),
+    route: "GET /v1/jobs/{id}/artifacts",
     operationId: "listArtifacts",
     query: QUERY,
-    body: {},
     summary: "List a job's artifacts",
-    answer: { "application/json": z.looseObject({ artifacts: z.array(artifact) }) },
+    response: { "application/json": z.looseObject({ artifacts: z.array(artifact) }) },
     handle: list,
   },
   {
-    ...routeOf(JobsService.readArtifacts, "/{path}"),
+    route: "GET /v1/jobs/{id}/artifacts/{path}",
     operationId: "downloadArtifact",
     query: QUERY,
-    body: {},
     summary: "Download an artifact",
-    answer: { "application/octet-stream": z.string().describe("the file's contents") },
+    response: { "application/octet-stream": z.string().describe("the file's contents") },
     handle: file,
   },
 ];

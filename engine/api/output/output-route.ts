@@ -4,7 +4,7 @@ import { asBuffer } from "../../lib/as-buffer.ts";
 import { begin } from "../http/begin.ts";
 import { count, flag, invalid, queryOf, validate } from "../http/input.ts";
 import { problemOf, problemResponse } from "../http/problem.ts";
-import { type Call, callApi, LAST_EVENT_ID, type Route, routeOf } from "../http/route.ts";
+import { type Call, callApi, LAST_EVENT_ID, type RouteDeclaration } from "../http/route.ts";
 import { EVENT_HEADERS, EVENTS_TYPE, resumePoint, sentEvent } from "../http/sent-event.ts";
 import { streamOf } from "../http/stream-of.ts";
 import { withBeats } from "../http/with-beats.ts";
@@ -23,13 +23,12 @@ const QUERY = z.strictObject({
 
 type Query = z.output<typeof QUERY>;
 
-export const outputRoute: Route = {
-  ...routeOf(JobsService.readOutput),
+export const outputRoute: RouteDeclaration = {
+  route: "GET /v1/jobs/{id}/output",
   query: QUERY,
-  body: {},
   header: LAST_EVENT_ID,
   summary: "Get a job's output as raw bytes, or as events with Accept: text/event-stream",
-  answer: {
+  response: {
     "application/octet-stream": z
       .string()
       .describe("the raw output; a line [nl: … of this output are missing] marks each gap"),

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import {
   type BackupChunk,
   ClusterService,
@@ -13,8 +14,10 @@ import type {
 import { JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
 import { type WatchRequest, WatchService } from "../../../proto/gen/nl/v1/watch.ts";
 import { WorkerService } from "../../../proto/gen/nl/v1/worker.ts";
+import { assert } from "../../lib/assert.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
+import { POLICIES } from "../../model/operations.ts";
 import { USER_LIMITS } from "../../model/user-limits.ts";
 import type {
   BlobPart,
@@ -30,9 +33,9 @@ import { DigestCache } from "../cluster/digest-cache.ts";
 import { saveBackup, saveTimedBackup } from "../cluster/save-backup.ts";
 import { saveSnapshot } from "../cluster/save-snapshot.ts";
 import { JobChanges } from "../jobs/job-changes.ts";
-import { submitJobsMethod } from "../jobs/methods.ts";
 import { type SubmitChannel, SubmitPipe } from "../jobs/submit/submit-stream.ts";
 import { readStderr, type StderrRequest } from "../notifications/read-stderr.ts";
+import { DECLARED_POLICIES, declaredMethod, METHODS } from "../operations/registry.ts";
 import { readLocalOutput } from "../output/output-source.ts";
 import { readArtifacts, readLocalArtifacts } from "../output/read-artifacts.ts";
 import { readOutput } from "../output/read-output.ts";
@@ -55,7 +58,6 @@ import { KeyedQueue } from "./keyed-queue.ts";
 import { Leadership } from "./leadership.ts";
 import { LongLivedCalls } from "./long-lived-calls.ts";
 import type { Method } from "./method.ts";
-import { METHODS } from "./methods.ts";
 import { CallRates } from "./rate-limits.ts";
 
 /** Limits for each kind of stream on one node. The hub counts watchers itself. */
@@ -110,6 +112,11 @@ export interface Api {
 
 /** Create it after the replica has started, and start it before the first call arrives. */
 export function createApi(deps: ApiDeps): Api {
+  // Authorization reads the generated table, so a stale one would enforce other roles.
+  assert(
+    isDeepStrictEqual(POLICIES, DECLARED_POLICIES),
+    "proto/operations.ts is out of date: bun run generate",
+  );
   const stopping = new AbortController();
   const leadership = new Leadership(deps.replica, deps.platform.timers);
   const digests = new DigestCache(deps, leadership);
@@ -182,6 +189,7 @@ function operations(
     const caller = admitted.value;
     return answered({ context, lasting, asking }, method, { caller, request });
   };
+  const submitJobs = declaredMethod(JobsService.submitJobs);
   const streams = new Gate(SUBMIT_STREAMS_MAX);
   return {
     call,
@@ -209,7 +217,7 @@ function operations(
       if (!left.ok) return left;
       const onOver = left.value;
       // The caller as authenticated: each batch is authorized against the state at that time.
-      const pipe = { context, caller: asking, submitJobs: submitJobsMethod, channel, onOver };
+      const pipe = { context, caller: asking, submitJobs, channel, onOver };
       return ok(new SubmitPipe(pipe));
     },
   };

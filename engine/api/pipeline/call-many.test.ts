@@ -4,9 +4,9 @@ import { JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
 import { asBuffer } from "../../lib/as-buffer.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";
 import { submitJob } from "../jobs/submit/submit-job.ts";
+import { METHODS } from "../operations/registry.ts";
 import { FakeNode } from "../testing/fake-node.ts";
 import { specOf, value } from "../testing/live-cluster.ts";
-import { METHODS } from "./methods.ts";
 
 const id = (n: number): string => String(n).padStart(12, "0");
 

@@ -1,4 +1,4 @@
-import { CallsService, type ManyAnswer } from "../../../proto/gen/nl/v1/calls.ts";
+import type { ManyAnswer, ManyRequest, ManyResponse } from "../../../proto/gen/nl/v1/calls.ts";
 import { asBuffer } from "../../lib/as-buffer.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
@@ -6,15 +6,16 @@ import { waitForQueueSpace } from "../jobs/submit/submit-job.ts";
 import { noteRejection } from "./admit-caller.ts";
 import { type Caller, rejectMethod } from "./caller.ts";
 import type { ApiContext } from "./context.ts";
-import { type Method, method } from "./method.ts";
+import type { Handler, Method } from "./method.ts";
 
 const CALLS_MAX = 1_024;
 /** Half of the proposal queue, which leaves capacity for other callers. */
 const AT_ONCE = 128;
 
 /** Runs a batch of calls to one method. Each call is authorized and answered separately. */
-export const callMany = (methods: ReadonlyMap<string, Method>): Method =>
-  method(CallsService.many, async (context, caller, { method: path, requests }) => {
+export const callMany =
+  (methods: ReadonlyMap<string, Method>): Handler<ManyRequest, ManyResponse> =>
+  async (context, caller, { method: path, requests }) => {
     const one = methods.get(path);
     if (one?.runsOn !== "leader") return err(notForMany());
     const rejection = rejectMethod(caller, path);
@@ -26,7 +27,7 @@ export const callMany = (methods: ReadonlyMap<string, Method>): Method =>
       answers.push(...(await Promise.all(some.map((bytes) => ask(context, caller, one, bytes)))));
     }
     return ok({ answers });
-  });
+  };
 
 async function ask(
   context: ApiContext,

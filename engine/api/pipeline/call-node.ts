@@ -1,17 +1,12 @@
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import type { NodeId } from "../../model/ids.ts";
+import type { Rpc } from "../../model/wire/rpc.ts";
 import type { NodeRecord } from "../../state/cluster-state.ts";
+import { unknownNode } from "../../state/nodes/rejection.ts";
 import type { Caller } from "./caller.ts";
 import type { ApiContext } from "./context.ts";
-import { unknownNode } from "./errors.ts";
 import { forwardedAs } from "./forwarded-as.ts";
-
-type Rpc<Req, Res> = {
-  readonly path: string;
-  readonly requestSerialize: (request: Req) => Buffer;
-  readonly responseDeserialize: (bytes: Buffer) => Res;
-};
 
 type NodeCall<Req, Res> = { readonly rpc: Rpc<Req, Res>; readonly request: Req };
 

@@ -7,7 +7,7 @@ import { type Actor, mayAccess, type Owned } from "../../security/ownership.ts";
 import type { PresentedCredential } from "../../security/presented-credential.ts";
 import { accessOf } from "../../security/roles.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
-import { rejectionError } from "./errors.ts";
+import { rejectionError } from "../../state/rejection-table.ts";
 import { permissionDenied } from "./permission-denied.ts";
 
 /** The caller's identity and deadline. */

@@ -1,46 +1,34 @@
-import { assert } from "../../lib/assert.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
-import {
-  DEFAULT_REQUEST_BYTES,
-  OPERATIONS_BY_PATH,
-  type Operation,
-} from "../../model/operations.ts";
+import type { OperationPolicy } from "../../model/operations.ts";
+import type { ServedRpc } from "../../model/wire/rpc.ts";
 import type { Caller } from "./caller.ts";
 import type { ApiContext } from "./context.ts";
 
-type Handler<Req, Res> = (
+export type Handler<Req, Res> = (
   context: ApiContext,
   caller: Caller,
   request: Req,
 ) => Promise<Result<Res, NlError>>;
 
-/** The parts of a generated method definition that the server needs. */
-type Rpc<Req, Res> = {
-  readonly path: string;
-  readonly requestDeserialize: (bytes: Buffer) => Req;
-  readonly responseSerialize: (response: Res) => Buffer;
-};
-
 /** A unary operation with its handler, in the form that every transport calls: bytes in, bytes out. */
 export type Method = {
   readonly path: string;
-  readonly runsOn: Operation["runsOn"];
+  readonly runsOn: OperationPolicy["runsOn"];
   /** Checked before the request is decoded. */
   readonly limitBytes: number;
   readonly waits: boolean;
   readonly run: Handler<Buffer, Uint8Array>;
 };
 
-/** Binds a handler to the RPC's row in the table of operations. */
-export function method<Req, Res>(rpc: Rpc<Req, Res>, handler: Handler<Req, Res>): Method {
-  const operation = OPERATIONS_BY_PATH.get(rpc.path);
-  assert(operation !== undefined, `${rpc.path} has no row in engine/model/operations.ts`);
+export function method<Req, Res>(
+  rpc: ServedRpc<Req, Res>,
+  handler: Handler<Req, Res>,
+  options: Omit<Method, "path" | "run">,
+): Method {
   return {
+    ...options,
     path: rpc.path,
-    runsOn: operation.runsOn,
-    limitBytes: operation.limitBytes ?? DEFAULT_REQUEST_BYTES,
-    waits: operation.waits ?? false,
     run: async (context, caller, request) => {
       const decoded = decode(rpc, request);
       if (!decoded.ok) return decoded;
@@ -50,7 +38,7 @@ export function method<Req, Res>(rpc: Rpc<Req, Res>, handler: Handler<Req, Res>)
   };
 }
 
-function decode<Req, Res>(rpc: Rpc<Req, Res>, bytes: Buffer): Result<Req, NlError> {
+function decode<Req, Res>(rpc: ServedRpc<Req, Res>, bytes: Buffer): Result<Req, NlError> {
   try {
     return ok(rpc.requestDeserialize(bytes));
   } catch (error) {

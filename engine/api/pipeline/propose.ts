@@ -4,14 +4,16 @@ import type { NlError } from "../../model/error-code.ts";
 import type { Index } from "../../model/ids.ts";
 import type { Applied } from "../../replica/replica.ts";
 import { rejectJobIds } from "../../state/access/id-owners.ts";
+import { notYourUpload } from "../../state/access/rejection.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import type { Command, CommandBody, Outcome } from "../../state/command.ts";
+import { rejectionError } from "../../state/rejection-table.ts";
 import { restrictJobs } from "../access/node-account.ts";
 import { hasLimits, isAddition, rejectOverLimit } from "../quotas/record-limits.ts";
 import { foreignUploads, newBlobsOf, uploadsNamedBy } from "../uploads/upload-access.ts";
 import { authorOf, type Caller } from "./caller.ts";
 import type { ApiContext } from "./context.ts";
-import { notYourUpload, proposeError, rejectionError, type Unproposed } from "./errors.ts";
+import { proposeError, type Unproposed } from "./errors.ts";
 
 /** Commands that only add data. All others finish work or keep the cluster running. */
 const ADDING: ReadonlySet<CommandBody["kind"]> = new Set([

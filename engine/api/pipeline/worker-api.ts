@@ -8,6 +8,7 @@ import { type NlError, nlError } from "../../model/error-code.ts";
 import type { AttemptId } from "../../model/ids.ts";
 import type { ReadLocalUsage } from "../../model/usage/local-usage.ts";
 import type { GivenSettings } from "../../model/wire/backup-manifest.ts";
+import type { ServedRpc } from "../../model/wire/rpc.ts";
 import type { ReloadSettings } from "../../platform/reload-settings.ts";
 import type { HeldCertificates } from "../../security/certificates/held-certificates.ts";
 import { readWorkerBlobs, type WorkerBlobs } from "../blobs/worker-blobs.ts";
@@ -109,14 +110,8 @@ function answersOf(options: WorkerApiOptions): ReadonlyMap<string, Answering> {
   ]);
 }
 
-type Rpc<Req, Res> = {
-  readonly path: string;
-  readonly requestDeserialize: (bytes: Buffer) => Req;
-  readonly responseSerialize: (response: Res) => Buffer;
-};
-
 const answering = <Req, Res>(
-  rpc: Rpc<Req, Res>,
+  rpc: ServedRpc<Req, Res>,
   answer: (request: Req) => Promise<Result<Res, NlError>>,
 ): readonly [string, Answering] => [
   rpc.path,

@@ -13,18 +13,18 @@ import { BACKFILL_PARALLEL_MAX } from "../../model/schedule.ts";
 import { mayAccess } from "../../security/ownership.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { PIPELINES_LEVEL } from "../../state/feature-level.ts";
+import { rejectionError } from "../../state/rejection-table.ts";
 import { hasSucceeded } from "../../state/schedules/advance-backfill.ts";
 import { BACKFILL } from "../../state/schedules/backfill.ts";
+import { unknownSchedule } from "../../state/schedules/rejection.ts";
 import { SCHEDULE, type Schedule } from "../../state/schedules/schedule.ts";
 import { needsLevel } from "../access/errors.ts";
 import { rejectStart } from "../access/node-account.ts";
 import { notAnId } from "../jobs/resolve-job.ts";
 import { actorOf, type Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
-import { rejectionError } from "../pipeline/errors.ts";
 import { proposeOne } from "../pipeline/propose.ts";
 import { backfillTimes } from "./backfill-times.ts";
-import { unknownSchedule } from "./errors.ts";
 import { backfillMessage } from "./schedule-message.ts";
 
 /** Runs on the leader. Returns when the backfill is stored; the leader then starts its runs. */

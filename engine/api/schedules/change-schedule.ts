@@ -12,15 +12,15 @@ import { type NlError, nlError } from "../../model/error-code.ts";
 import { isJobId, type JobId } from "../../model/ids.ts";
 import { mayAccess } from "../../security/ownership.ts";
 import { rejectFlowIds } from "../../state/access/id-owners.ts";
+import { rejectionError } from "../../state/rejection-table.ts";
 import { firingIds } from "../../state/schedules/fire-schedule.ts";
+import { unknownSchedule } from "../../state/schedules/rejection.ts";
 import { SCHEDULE } from "../../state/schedules/schedule.ts";
 import { rejectStart } from "../access/node-account.ts";
 import { notAnId } from "../jobs/resolve-job.ts";
 import { actorOf, type Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
-import { rejectionError } from "../pipeline/errors.ts";
 import { proposeOne } from "../pipeline/propose.ts";
-import { unknownSchedule } from "./errors.ts";
 import { jobsWithValues } from "./jobs-with-values.ts";
 
 export async function removeSchedule(

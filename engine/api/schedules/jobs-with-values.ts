@@ -2,8 +2,10 @@ import { SchedulesService } from "../../../proto/gen/nl/v1/schedules.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import { mayAccess } from "../../security/ownership.ts";
+import { notYourUpload } from "../../state/access/rejection.ts";
 import { isRestrictedSpec, restrictSpec } from "../../state/access/restricted-spec.ts";
 import { rejectSecrets } from "../../state/jobs/submit-jobs.ts";
+import { rejectionError } from "../../state/rejection-table.ts";
 import type { Schedule, ScheduledJob } from "../../state/schedules/schedule.ts";
 import { blobsOf } from "../../state/uploads/pinned-uploads.ts";
 import { nameOf } from "../access/as-owner.ts";
@@ -11,7 +13,6 @@ import { isAdmin } from "../access/node-account.ts";
 import { ENTRY_SPEC_BYTES_MAX } from "../jobs/submit/submit-job.ts";
 import { actorOf, type Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
-import { notYourUpload, rejectionError } from "../pipeline/errors.ts";
 import { admitJobs } from "./put-schedule.ts";
 import { renderJobs } from "./schedule-parameters.ts";
 

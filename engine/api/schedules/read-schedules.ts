@@ -9,12 +9,12 @@ import { err, ok, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import { HISTORY_PAGE_MAX } from "../../model/schedule.ts";
+import { unknownSchedule } from "../../state/schedules/rejection.ts";
 import { SCHEDULE } from "../../state/schedules/schedule.ts";
 import { maySeeValues } from "../jobs/redact-job.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { readView } from "../pipeline/read.ts";
-import { unknownSchedule } from "./errors.ts";
 import { scheduleHistory } from "./schedule-history.ts";
 import { scheduleMessage } from "./schedule-message.ts";
 

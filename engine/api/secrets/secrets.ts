@@ -18,11 +18,11 @@ import { accessOf } from "../../security/roles.ts";
 import { isUserName } from "../../security/user-name.ts";
 import { mayStillUse } from "../../state/access/owner-rights.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
+import { rejectionError } from "../../state/rejection-table.ts";
 import { isUserOf, SECRET } from "../../state/secrets/secret.ts";
 import { rejectNewerUser } from "../access/read-user.ts";
 import { actorOf, type Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
-import { rejectionError } from "../pipeline/errors.ts";
 import { proposeOne } from "../pipeline/propose.ts";
 import { readView } from "../pipeline/read.ts";
 

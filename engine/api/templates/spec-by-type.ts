@@ -5,8 +5,8 @@ import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import { type JobSpec, SPEC_FILES_BYTES_MAX } from "../../model/job-spec.ts";
 import { carryLargePayload, payloadTar } from "../../model/large-payload.ts";
+import type { Rpc } from "../../model/wire/rpc.ts";
 import { specFromMessage } from "../../model/wire/spec-message.ts";
-import type { Rpc } from "../http/route.ts";
 
 /** For clients that send a whole payload in one request. */
 export const PAYLOAD_BYTES_MAX = 4 * 1024 * 1024;

@@ -22,6 +22,7 @@ import { TYPE_LABEL, VERSION_LABEL } from "../../model/template-labels.ts";
 import { specToMessage } from "../../model/wire/spec-message.ts";
 import { mayCall } from "../../security/roles.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
+import { unknownTemplate } from "../../state/templates/rejection.ts";
 import { TEMPLATE, type TemplateRecord, versionId } from "../../state/templates/template.ts";
 import { needsLevel } from "../access/errors.ts";
 import { rejectHereInTemplate } from "../access/node-account.ts";
@@ -31,7 +32,6 @@ import type { ApiContext } from "../pipeline/context.ts";
 import { proposeOne } from "../pipeline/propose.ts";
 import { readView } from "../pipeline/read.ts";
 import { rejectOverLimit } from "../quotas/record-limits.ts";
-import { unknownTemplate } from "./errors.ts";
 import { parameterMessage, templateWithoutValues } from "./template-values.ts";
 
 const NAME = /^[a-z0-9](?:[a-z0-9_.-]{0,61}[a-z0-9])?$/;

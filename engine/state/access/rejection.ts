@@ -1,11 +1,38 @@
-export type AccessRejection =
-  /** The id of a job or flow belongs to another user. */
-  | { readonly kind: "id-taken"; readonly id: string }
-  | { readonly kind: "unknown-user"; readonly name: string }
-  | { readonly kind: "too-many-users"; readonly limit: number }
-  | { readonly kind: "too-many-credentials"; readonly limit: number }
+import { limitReached, type NlError, nlError } from "../../model/error-code.ts";
+
+type Named = { readonly name: string };
+
+/** The error is the same whether or not another user has uploaded it. */
+export const notYourUpload = (hash: string): NlError =>
+  nlError(
+    "forbidden",
+    `upload: you have not uploaded ${hash}, or it has expired`,
+    "upload it first: use --upload DIR, or POST the tar archive to /v1/uploads/HASH",
+  );
+
+export const ACCESS_REJECTIONS = {
+  "id-taken": ({ id }: { readonly id: string }) =>
+    nlError(
+      "job_conflict",
+      `the id ${id} belongs to another user`,
+      "use another id or idempotency key",
+    ),
+  "unknown-user": ({ name }: Named) =>
+    nlError("not_found", `user ${name} not found`, "list users with nl user ls"),
+  "too-many-users": limitReached("users", "remove a user first: nl user rm NAME"),
+  "too-many-credentials": limitReached(
+    "tokens and certificates",
+    "they count until they expire: use shorter lifetimes",
+  ),
   /** The caller lost the admin role while the command was in flight. */
-  | { readonly kind: "not-an-admin"; readonly name: string }
-  | { readonly kind: "last-admin"; readonly name: string }
+  "not-an-admin": ({ name }: Named) =>
+    nlError("forbidden", `${name} is no longer an administrator`, "nl whoami"),
+  "last-admin": ({ name }: Named) =>
+    nlError(
+      "refused",
+      `${name} may be the last administrator, so this change could not be undone`,
+      "add another administrator first: nl user set NAME --role admin",
+    ),
   /** Decided by the API: the replicated state does not record who sent an upload. */
-  | { readonly kind: "not-your-upload"; readonly hash: string };
+  "not-your-upload": ({ hash }: { readonly hash: string }) => notYourUpload(hash),
+};

@@ -1,17 +1,53 @@
+import { limitReached, nlError } from "../../model/error-code.ts";
 import type { NodeId } from "../../model/ids.ts";
 
-export type ClusterRejection =
-  /** The node is leaving the cluster, which cannot be undone. */
-  | { readonly kind: "leaving"; readonly nodeId: NodeId }
-  | { readonly kind: "not-leaving"; readonly nodeId: NodeId }
-  /** The node may still run tasks: it must be drained or lost first. */
-  | { readonly kind: "still-working"; readonly nodeId: NodeId }
-  | { readonly kind: "not-a-server"; readonly nodeId: NodeId }
-  | { readonly kind: "name-taken"; readonly nodeId: NodeId }
-  | { readonly kind: "removed-node"; readonly nodeId: NodeId }
-  | { readonly kind: "too-many-tokens"; readonly limit: number }
-  | {
-      readonly kind: "bad-token";
-      readonly why: "unknown" | "expired" | "used-up" | "revoked" | "wrong-secret";
-    }
-  | { readonly kind: "feature-level"; readonly featureLevel: number };
+type OnNode = { readonly nodeId: NodeId };
+
+const TOKEN_ERRORS = {
+  unknown: "unknown join token",
+  // A wrong secret looks like an unknown token, so that guessing reveals nothing.
+  "wrong-secret": "unknown join token",
+  expired: "this join token has expired",
+  "used-up": "this join token has already been used",
+  revoked: "this join token was revoked",
+} as const;
+
+export const CLUSTER_REJECTIONS = {
+  leaving: ({ nodeId }: OnNode) =>
+    nlError(
+      "wrong_state",
+      `node ${nodeId} is leaving the cluster, which cannot be undone`,
+      "after it has left, it can join again under a new name: nl cluster join",
+    ),
+  "not-leaving": ({ nodeId }: OnNode) =>
+    nlError("wrong_state", `node ${nodeId} is not leaving`, "nl cluster leave"),
+  "still-working": ({ nodeId }: OnNode) =>
+    nlError(
+      "wrong_state",
+      `jobs are still running on node ${nodeId}`,
+      "wait for the drain to finish",
+    ),
+  "not-a-server": ({ nodeId }: OnNode) =>
+    nlError(
+      "wrong_state",
+      `node ${nodeId} is a worker, not a member of the Raft group`,
+      "list the servers with nl cluster members",
+    ),
+  "name-taken": ({ nodeId }: OnNode) =>
+    nlError("refused", `node ${nodeId} already exists`, "choose another name"),
+  "removed-node": ({ nodeId }: OnNode) =>
+    nlError(
+      "refused",
+      `${nodeId} was removed from this cluster, and its name cannot be reused`,
+      "join again with a new name and an empty data directory: nl cluster join",
+    ),
+  "too-many-tokens": limitReached("join tokens", "a token is deleted one week after it expires"),
+  "bad-token": ({ why }: { readonly why: keyof typeof TOKEN_ERRORS }) =>
+    nlError("forbidden", TOKEN_ERRORS[why], "create a new token: nl cluster join"),
+  "feature-level": ({ featureLevel }: { readonly featureLevel: number }) =>
+    nlError(
+      "refused",
+      `the cluster is at feature level ${featureLevel}`,
+      "run the same version of nl on this node as on the cluster",
+    ),
+};

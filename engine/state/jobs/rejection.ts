@@ -1,20 +1,67 @@
+import { type NlError, nlError } from "../../model/error-code.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { JobState } from "../cluster-state.ts";
+import { isJobFinished } from "./attempts/attempt-lifecycle.ts";
 
-export type JobRejection =
-  | { readonly kind: "job-conflict"; readonly jobId: JobId }
-  | { readonly kind: "finally-step"; readonly jobId: JobId }
-  | { readonly kind: "unknown-job"; readonly jobId: JobId }
-  | {
-      readonly kind: "already-over";
-      readonly jobId: JobId;
-      readonly state: string;
-      readonly exitCode: number | null;
-    }
-  /** Only a pending job can be held or released. */
-  | { readonly kind: "not-waiting"; readonly jobId: JobId; readonly state: JobState }
-  | { readonly kind: "key-taken"; readonly key: string; readonly jobId: JobId }
-  | { readonly kind: "not-over"; readonly jobId: JobId; readonly state: JobState }
-  /** An unfinished job needs its output files. */
-  | { readonly kind: "still-needed"; readonly jobId: JobId; readonly by: JobId }
-  | { readonly kind: "queue-full"; readonly limit: number };
+type OnJob = { readonly jobId: JobId };
+type InState = OnJob & { readonly state: JobState };
+type Finished = OnJob & { readonly state: string; readonly exitCode: number | null };
+
+export const unknownJob = (id: string): NlError =>
+  nlError("not_found", `job ${id} not found`, "list jobs with nl ps --all");
+
+export const JOB_REJECTIONS = {
+  "job-conflict": ({ jobId }: OnJob) =>
+    nlError(
+      "job_conflict",
+      `job ${jobId} already exists with a different spec`,
+      "use a different id",
+    ),
+  /** Released clients continue to cancel a flow only after the code `already_over`. */
+  "finally-step": ({ jobId }: OnJob) =>
+    nlError(
+      "already_over",
+      `job ${jobId} is a finally step: it runs even if its flow is cancelled`,
+      "cancel it after the other steps of the flow have finished",
+    ),
+  "unknown-job": ({ jobId }: OnJob) => unknownJob(jobId),
+  "already-over": ({ jobId, state, exitCode }: Finished) => {
+    const code = exitCode === null ? "" : ` with exit code ${exitCode}`;
+    return nlError(
+      "already_over",
+      `job ${jobId} is already ${state}${code}`,
+      `nl inspect ${jobId}`,
+    );
+  },
+  "not-waiting": ({ jobId, state }: InState) =>
+    nlError(
+      "wrong_state",
+      `job ${jobId} is ${state}: only pending jobs can be held or released`,
+      `${isJobFinished({ state }) ? "nl rerun" : "nl cancel"} ${jobId}`,
+    ),
+  "key-taken": ({ jobId, key }: OnJob & { readonly key: string }) =>
+    nlError(
+      "wrong_state",
+      `job ${jobId} holds the concurrency key ${key}`,
+      `nl wait ${jobId}, or set overlap: queue to queue the new job`,
+    ),
+  "not-over": ({ jobId, state }: InState) =>
+    nlError(
+      "wrong_state",
+      `job ${jobId} is ${state}: only finished jobs can be removed`,
+      `nl cancel ${jobId}`,
+    ),
+  "still-needed": ({ by, jobId }: OnJob & { readonly by: JobId }) =>
+    nlError(
+      "wrong_state",
+      `job ${by} has not finished and needs the files of job ${jobId}`,
+      `nl wait ${by}, or nl cancel ${by}`,
+    ),
+  "queue-full": ({ limit }: { readonly limit: number }) =>
+    nlError(
+      "overloaded",
+      `the queue has reached its limit of ${limit} jobs`,
+      "try again after some jobs have finished",
+      1_000,
+    ),
+};

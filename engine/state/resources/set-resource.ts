@@ -4,8 +4,6 @@ import { STORE_LEVEL } from "../feature-level.ts";
 import type { LogCommand } from "../log-command.ts";
 import { RESOURCE, type ResourceAmount } from "./resource.ts";
 
-export type ResourceRejection = { readonly kind: "too-many-resources"; readonly limit: number };
-
 type SetResource = {
   readonly kind: "set-resource";
   readonly name: string;

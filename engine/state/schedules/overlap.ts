@@ -1,9 +1,9 @@
 import type { JobId } from "../../model/ids.ts";
 import { mayAccess } from "../../security/ownership.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
+import type { Rejection } from "../command.ts";
 import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
 import { BACKFILL } from "./backfill.ts";
-import type { ScheduleRejection } from "./rejection.ts";
 import { SCHEDULE, type Schedule } from "./schedule.ts";
 
 /** The unfinished jobs that a new run of a schedule would overlap. */
@@ -46,7 +46,7 @@ export function isLive(view: ClusterView, jobId: JobId): boolean {
 export function rejectOverlap(
   view: ClusterView,
   original: Job | undefined,
-): Extract<ScheduleRejection, { kind: "schedule-still-runs" }> | null {
+): Extract<Rejection, { kind: "schedule-still-runs" }> | null {
   const link = original?.scheduled ?? null;
   if (original === undefined || link === null) return null;
   const schedule = view.records(SCHEDULE).get(link.schedule);

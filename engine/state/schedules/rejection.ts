@@ -1,10 +1,33 @@
+import { limitReached, type NlError, nlError } from "../../model/error-code.ts";
 import type { JobId } from "../../model/ids.ts";
 
-export type ScheduleRejection =
-  | { readonly kind: "unknown-schedule"; readonly name: string }
-  | { readonly kind: "not-your-schedule"; readonly name: string }
-  | { readonly kind: "backfill-running"; readonly name: string }
-  | { readonly kind: "too-many-schedules"; readonly limit: number }
+type Named = { readonly name: string };
+
+export const unknownSchedule = (name: string): NlError =>
+  nlError("not_found", `schedule ${name} not found`, "list schedules with nl schedule ls");
+
+export const SCHEDULE_REJECTIONS = {
+  "unknown-schedule": ({ name }: Named) => unknownSchedule(name),
+  "not-your-schedule": ({ name }: Named) =>
+    nlError(
+      "forbidden",
+      `schedule ${name} belongs to another user`,
+      "only its owner or an administrator can change it: nl schedule ls",
+    ),
+  "backfill-running": ({ name }: Named) =>
+    nlError(
+      "wrong_state",
+      `schedule ${name} already has a running backfill`,
+      `wait for it, or cancel it: nl schedule backfill ${name} --cancel`,
+    ),
+  "too-many-schedules": limitReached("schedules", "remove a schedule first: nl schedule rm NAME"),
   /** The schedule changed after the leader planned this firing, or it was already decided. */
-  | { readonly kind: "firing-outdated"; readonly name: string }
-  | { readonly kind: "schedule-still-runs"; readonly name: string; readonly jobId: JobId };
+  "firing-outdated": ({ name }: Named) =>
+    nlError("wrong_state", `schedule ${name} was modified concurrently`, `nl schedule get ${name}`),
+  "schedule-still-runs": ({ name, jobId }: Named & { readonly jobId: JobId }) =>
+    nlError(
+      "wrong_state",
+      `schedule ${name} is still running job ${jobId}`,
+      `nl wait ${jobId}, or nl cancel ${jobId}`,
+    ),
+};

@@ -6,6 +6,7 @@ import { hashOf, isUpload } from "../../model/blobs/blob-id.ts";
 import type { BlobSource } from "../../model/blobs/manifest.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import type { NodeId } from "../../model/ids.ts";
+import type { Rpc } from "../../model/wire/rpc.ts";
 import type { BlobLink, BlobRead, BlobSlice } from "../../platform/blob-store.ts";
 import { errorOfCall } from "./grpc-failure.ts";
 import { NodeChannels } from "./node-channels.ts";
@@ -15,12 +16,6 @@ const CONNECT_MILLIS = 2_000;
 /** For one response. Keepalives detect a dead peer sooner. */
 const CALL_MILLIS = 20_000;
 const IDLE_MILLIS = 60_000;
-
-type Rpc<Req, Res> = {
-  readonly path: string;
-  readonly requestSerialize: (request: Req) => Buffer;
-  readonly responseDeserialize: (bytes: Buffer) => Res;
-};
 
 type Slices = Result<readonly (BlobSlice | null)[], NlError>;
 

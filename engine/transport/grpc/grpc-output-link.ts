@@ -4,6 +4,7 @@ import { WorkerService } from "../../../proto/gen/nl/v1/worker.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import { type NodeId, parseAttemptId } from "../../model/ids.ts";
+import type { Rpc } from "../../model/wire/rpc.ts";
 import type { ArtifactChunk } from "../../platform/artifact-reader.ts";
 import type { OutputLink } from "../../platform/output-link.ts";
 import { type OutputChunk, skipCauseOf } from "../../platform/output-reader.ts";
@@ -14,12 +15,6 @@ import { NodeChannels } from "./node-channels.ts";
 const CONNECT_MILLIS = 5_000;
 
 const STREAMS = ["none", "stdout", "stderr"] as const;
-
-type Rpc<Req, Res> = {
-  readonly path: string;
-  readonly requestSerialize: (request: Req) => Buffer;
-  readonly responseDeserialize: (bytes: Buffer) => Res;
-};
 
 /** Reads output from the node that holds it, at the reader's pace. */
 export class GrpcOutputLink implements OutputLink {

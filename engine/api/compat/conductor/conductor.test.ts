@@ -6,6 +6,7 @@ import {
   MasterServiceService as RPC,
 } from "../../../../proto/gen/compat/conductor.ts";
 import { attemptId, type JobId, type UnixMillis } from "../../../model/ids.ts";
+import type { Rpc } from "../../../model/wire/rpc.ts";
 import { issueClientCertificate } from "../../../security/certificates/certificates.ts";
 import type { Role } from "../../../security/identity.ts";
 import { freePorts, LiveCluster, value } from "../../testing/live-cluster.ts";
@@ -231,12 +232,6 @@ async function connectedAs(user: string, role: Role): Promise<MasterServiceClien
   const [ca, key, certificate] = pems.map((pem) => Buffer.from(pem));
   return connected(cluster.addresses[0] ?? "", credentials.createSsl(ca, key, certificate));
 }
-
-type Rpc<Req, Res> = {
-  readonly path: string;
-  readonly requestSerialize: (request: Req) => Buffer;
-  readonly responseDeserialize: (bytes: Buffer) => Res;
-};
 
 function call<Req, Res>(
   client: MasterServiceClient,

@@ -11,7 +11,7 @@ import { type Job, JobsService } from "../../../../proto/gen/nl/v1/jobs.ts";
 import { type Node, NodesService } from "../../../../proto/gen/nl/v1/nodes.ts";
 import { err, ok, type Result } from "../../../lib/result.ts";
 import type { NlError } from "../../../model/error-code.ts";
-import { unknownNode } from "../../pipeline/errors.ts";
+import { unknownNode } from "../../../state/nodes/rejection.ts";
 import { type CompatCall, callApi, callForNumbers, withTimeout } from "../call-api.ts";
 import { commandOf, submittedIn } from "./log-command.ts";
 

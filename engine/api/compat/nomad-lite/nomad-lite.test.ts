@@ -8,6 +8,7 @@ import {
   SchedulerServiceClient,
 } from "../../../../proto/gen/compat/nomad_lite.ts";
 import { attemptId, type UnixMillis } from "../../../model/ids.ts";
+import type { Rpc } from "../../../model/wire/rpc.ts";
 import { issueClientCertificate } from "../../../security/certificates/certificates.ts";
 import type { Role } from "../../../security/identity.ts";
 import { freePorts, LiveCluster, newJobId, specOf, value } from "../../testing/live-cluster.ts";
@@ -288,12 +289,6 @@ async function certified(role: Role, node = 1): Promise<SchedulerServiceClient> 
   const tls = credentials.createSsl(ca, key, certificate);
   return connected(cluster.addresses[node] ?? "", tls);
 }
-
-type Rpc<Req, Res> = {
-  readonly path: string;
-  readonly requestSerialize: (request: Req) => Buffer;
-  readonly responseDeserialize: (bytes: Buffer) => Res;
-};
 
 function call<Req, Res>(
   client: SchedulerServiceClient,

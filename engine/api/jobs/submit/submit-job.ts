@@ -13,16 +13,12 @@ import type { Applied } from "../../../replica/replica.ts";
 import type { CommandBody, Outcome, SubmittedJob } from "../../../state/command.ts";
 import type { DefaultValues } from "../../../state/defaults/job-defaults.ts";
 import { FEATURE_LEVEL } from "../../../state/feature-level.ts";
+import { rejectionError } from "../../../state/rejection-table.ts";
 import { defaultsFor } from "../../defaults/fill-defaults.ts";
 import { auditDenial, isDenial } from "../../pipeline/admit-caller.ts";
 import type { Caller } from "../../pipeline/caller.ts";
 import type { ApiContext } from "../../pipeline/context.ts";
-import {
-  overloaded,
-  proposeError,
-  rejectionError,
-  type Unproposed,
-} from "../../pipeline/errors.ts";
+import { overloaded, proposeError, type Unproposed } from "../../pipeline/errors.ts";
 import { propose, proposeOne } from "../../pipeline/propose.ts";
 import { mayUseAll } from "../../secrets/secrets.ts";
 import { notAnId } from "../resolve-job.ts";

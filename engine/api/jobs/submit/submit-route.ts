@@ -4,7 +4,7 @@ import { jobDocument } from "../../../documents/published-schemas.ts";
 import { fromFailure, nlError } from "../../../model/error-code.ts";
 import { flag, invalid, queryOf, readText, validate } from "../../http/input.ts";
 import { problemResponse } from "../../http/problem.ts";
-import { type Call, IDEMPOTENCY_KEY, json, type Route, routeOf } from "../../http/route.ts";
+import { type Call, IDEMPOTENCY_KEY, json, type RouteDeclaration } from "../../http/route.ts";
 import { readSubmission, submitAll } from "./read-submission.ts";
 import { isLines, submitLines } from "./submit-lines.ts";
 
@@ -16,8 +16,9 @@ const QUERY = z.strictObject({
     .describe("the job reads its standard input from /v1/jobs/{id}/input"),
 });
 
-export const submitRoute: Route = {
-  ...routeOf(JobsService.submitJob),
+export const submitRoute: RouteDeclaration = {
+  route: "POST /v1/jobs",
+  alsoCalls: [JobsService.submitJobs, JobsService.submitStream, JobsService.submitNewer],
   query: QUERY,
   header: IDEMPOTENCY_KEY,
   summary: "Submit a job as YAML or JSON, or many jobs as JSON Lines",
@@ -26,7 +27,7 @@ export const submitRoute: Route = {
     "application/yaml": z.string(),
     "application/jsonl": z.string().describe("one spec per line, each with an optional id"),
   },
-  answer: {
+  response: {
     "application/json": z.looseObject({ id: z.string(), existed: z.boolean(), index: z.number() }),
     "application/jsonl": z
       .string()

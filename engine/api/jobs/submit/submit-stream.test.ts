@@ -6,12 +6,12 @@ import { SPEC_BYTES_MAX } from "../../../model/job-spec.ts";
 import { FEATURE_LEVEL } from "../../../state/feature-level.ts";
 import { encodeSpec } from "../../../state/jobs/spec-codec.ts";
 import { nodeInfo } from "../../../state/testing/test-cluster.ts";
+import { declaredMethod } from "../../operations/registry.ts";
 import { createApi } from "../../pipeline/api.ts";
 import type { Caller } from "../../pipeline/caller.ts";
 import { overloaded } from "../../pipeline/errors.ts";
 import { FakeNode } from "../../testing/fake-node.ts";
 import { specOf, value } from "../../testing/live-cluster.ts";
-import { submitJobsMethod } from "../methods.ts";
 import { SubmitPipe } from "./submit-stream.ts";
 
 const spec = encodeSpec(specOf("hold"));
@@ -58,7 +58,13 @@ function open(
   };
   return {
     channel,
-    pipe: new SubmitPipe({ context, caller, submitJobs: submitJobsMethod, channel, onOver }),
+    pipe: new SubmitPipe({
+      context,
+      caller,
+      submitJobs: declaredMethod(JobsService.submitJobs),
+      channel,
+      onOver,
+    }),
   };
 }
 

@@ -1,0 +1,108 @@
+import { z } from "zod";
+import { AccessService } from "../../../proto/gen/nl/v1/access.ts";
+import { UpkeepService } from "../../../proto/gen/nl/v1/upkeep.ts";
+import { done } from "../../records/cluster-schema.ts";
+import { ROLES } from "../../security/identity.ts";
+import { idempotentWrite, type Operation, read, write } from "../operations/declare.ts";
+import { ADMINS, OPERATORS, OWN_USER, USERS } from "../operations/grants.ts";
+import { createLogin, createToken, whoAmI } from "./access.ts";
+import {
+  issueCertificate,
+  listCredentials,
+  logIn,
+  renewCertificate,
+  revokeCredential,
+} from "./credentials.ts";
+import { rotateAuthority } from "./rotate-authority.ts";
+import { listUsers, removeUser, setUser } from "./users.ts";
+import { whoamiRoute } from "./whoami-route.ts";
+
+const role = z.enum(["", ...ROLES]);
+
+export const ACCESS_OPERATIONS: readonly Operation[] = [
+  // No REST route: a leaked token could otherwise renew itself forever. The handler also checks
+  // that the new token grants no more than the caller has.
+  idempotentWrite(AccessService.createToken, createToken, { roles: USERS }),
+  // No REST route: an HTTP caller is already logged in.
+  idempotentWrite(AccessService.createLogin, createLogin, { roles: USERS, runsOn: "any" }),
+  read(AccessService.whoAmI, whoAmI, { roles: USERS, routes: [whoamiRoute] }),
+  // No REST routes: a token must not be exchanged for a certificate.
+  idempotentWrite(AccessService.issueCertificate, issueCertificate, { roles: ADMINS }),
+  idempotentWrite(AccessService.renewCertificate, renewCertificate, { roles: USERS }),
+  // Requires a token from the identity provider, not a credential that the cluster issued.
+  write(AccessService.logIn, logIn, {
+    roles: USERS,
+    route: "POST /v1/login",
+    summary: "Exchange an OpenID Connect token for a certificate",
+    body: z.strictObject({ requestPem: z.string().describe("PKCS #10") }),
+    request: ({ body }) => body,
+    response: z.looseObject({
+      certificatePem: z.string(),
+      caPem: z.string(),
+      serial: z.string(),
+      expiresAt: z.number(),
+      user: z.string(),
+      role,
+      addresses: z.array(z.string()),
+    }),
+  }),
+  // Own: a token sees only itself; a certificate sees those of its user with the same or a lower role.
+  read(AccessService.listCredentials, listCredentials, {
+    roles: OWN_USER,
+    route: "GET /v1/credentials",
+    summary: "List tokens and certificates",
+    request: () => ({}),
+    response: z.looseObject({
+      credentials: z.array(
+        z.looseObject({ id: z.string(), user: z.string(), role, revoked: z.boolean() }),
+      ),
+    }),
+  }),
+  idempotentWrite(AccessService.revokeCredential, revokeCredential, {
+    roles: OWN_USER,
+    route: "POST /v1/credentials/revoke",
+    summary: "Revoke a token or certificate",
+    body: z.strictObject({ id: z.string().describe("token/ID or certificate/SERIAL") }),
+    request: ({ body }) => body,
+    response: done,
+  }),
+  read(AccessService.listUsers, listUsers, {
+    roles: OPERATORS,
+    route: "GET /v1/users",
+    summary: "List user records",
+    request: () => ({}),
+    response: z.looseObject({
+      users: z.array(z.looseObject({ name: z.string(), role, disabled: z.boolean() })),
+    }),
+  }),
+  idempotentWrite(AccessService.setUser, setUser, {
+    roles: ADMINS,
+    route: "POST /v1/users/{id}",
+    summary: "Set a user's role, or disable or enable the user",
+    body: z.strictObject({
+      role: role.default("").describe("if empty, the current value is kept"),
+      disabled: z.boolean().optional(),
+    }),
+    request: ({ id, body }) => ({ name: id, ...body }),
+    response: done,
+  }),
+  write(AccessService.removeUser, removeUser, {
+    roles: ADMINS,
+    route: "DELETE /v1/users/{id}",
+    summary: "Remove a user record; the role in the user's credentials applies again",
+    request: ({ id }) => ({ name: id }),
+    response: done,
+  }),
+  idempotentWrite(UpkeepService.rotateAuthority, rotateAuthority, {
+    roles: ADMINS,
+    route: "POST /v1/authority",
+    summary: "Start or finish a CA rotation",
+    body: z.strictObject({ finish: z.boolean().describe("if true, stop trusting the old CA") }),
+    request: ({ body }) => body,
+    response: z.looseObject({
+      fingerprint: z.string(),
+      expiresAt: z.number(),
+      ending: z.array(z.looseObject({ id: z.string(), user: z.string() })),
+    }),
+  }),
+];

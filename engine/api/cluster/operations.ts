@@ -1,0 +1,108 @@
+import { z } from "zod";
+import { ClusterService } from "../../../proto/gen/nl/v1/cluster.ts";
+import { done, logEntry, member, status } from "../../records/cluster-schema.ts";
+import { count, duration } from "../http/input.ts";
+import { deadline } from "../nodes/operations.ts";
+import {
+  idempotentWrite,
+  type Operation,
+  read,
+  servedByTransport,
+  write,
+} from "../operations/declare.ts";
+import { ADMINS, SERVERS, USERS, USERS_AND_NODES } from "../operations/grants.ts";
+import { createJoinToken, join, revokeJoinToken, USES_MAX } from "./joining.ts";
+import { listLog } from "./list-log.ts";
+import { listMembers, promoteMember, removeMember } from "./members.ts";
+import { snapshotRoute } from "./snapshot-route.ts";
+import { getDigest, getStatus } from "./status.ts";
+import { transferLeader } from "./transfer-leader.ts";
+
+const JOIN_TOKEN_MILLIS = 3_600_000;
+const LOG_LIMIT = 20;
+const LOG_LIMIT_MAX = 1_000;
+
+export const CLUSTER_OPERATIONS: readonly Operation[] = [
+  read(ClusterService.getStatus, getStatus, {
+    roles: USERS_AND_NODES,
+    route: "GET /v1/status",
+    summary: "Get the cluster status as seen by this node",
+    request: () => ({}),
+    response: status,
+  }),
+  // Followers fetch the status that only the leader has.
+  read(ClusterService.getDigest, getDigest, { roles: SERVERS, runsOn: "leader" }),
+  write(ClusterService.transferLeader, transferLeader, {
+    roles: ADMINS,
+    route: "POST /v1/transfer-leader",
+    summary: "Transfer leadership to another node",
+    body: z.strictObject({
+      to: z.string().default("").describe("if empty, the most up-to-date voter"),
+    }),
+    request: ({ body }) => body,
+    response: z.looseObject({ leaderId: z.string(), term: z.number() }),
+  }),
+  read(ClusterService.listMembers, listMembers, {
+    roles: USERS,
+    runsOn: "leader",
+    route: "GET /v1/members",
+    summary: "List cluster members and their Raft roles",
+    request: () => ({}),
+    response: z.looseObject({ members: z.array(member), tolerates: z.number() }),
+  }),
+  // Nobody can use a token whose response was lost, so a retry is harmless.
+  idempotentWrite(ClusterService.createJoinToken, createJoinToken, {
+    roles: ADMINS,
+    route: "POST /v1/join-tokens",
+    summary: "Create a join token",
+    body: z.strictObject({
+      expires: duration.default(JOIN_TOKEN_MILLIS),
+      uses: z.number().int().min(1).max(USES_MAX, `must be at most ${USES_MAX}`).default(1),
+      role: z.enum(["server", "worker"]).default("server").describe("a worker does not vote"),
+    }),
+    request: ({ body }) => ({ role: body.role, lifetimeMillis: body.expires, uses: body.uses }),
+    response: z.looseObject({ token: z.string(), tokenId: z.string(), expiresAt: z.number() }),
+  }),
+  idempotentWrite(ClusterService.revokeJoinToken, revokeJoinToken, {
+    roles: ADMINS,
+    route: "DELETE /v1/join-tokens/{id}",
+    summary: "Revoke a join token",
+    request: ({ id }) => ({ tokenId: id }),
+    response: done,
+  }),
+  // Called by the HTTPS listener for /v1/join. The leader checks the join token again.
+  write(ClusterService.join, join, { roles: SERVERS }),
+  idempotentWrite(ClusterService.promoteMember, promoteMember, {
+    roles: ADMINS,
+    route: "POST /v1/members/{id}/promote",
+    summary: "Promote a learner to a voter",
+    request: ({ id }) => ({ nodeId: id }),
+    response: done,
+  }),
+  idempotentWrite(ClusterService.removeMember, removeMember, {
+    roles: ADMINS,
+    route: "POST /v1/members/{id}/leave",
+    summary: "Drain a node and remove it from the cluster",
+    body: z.strictObject({ deadline }),
+    request: ({ id, body }) => ({ nodeId: id, deadlineMillis: body.deadline }),
+    response: done,
+  }),
+  // Log entries and snapshots contain every job spec.
+  read(ClusterService.listLog, listLog, {
+    roles: ADMINS,
+    route: "GET /v1/log",
+    summary: "List the latest Raft log entries, or those from a given index",
+    query: z.strictObject({
+      from: count(Number.MAX_SAFE_INTEGER).default(0),
+      limit: count(LOG_LIMIT_MAX).default(LOG_LIMIT),
+    }),
+    request: ({ query }) => ({ startIndex: query.from, limit: query.limit }),
+    response: z.looseObject({ entries: z.array(logEntry), commitIndex: z.number() }),
+  }),
+  servedByTransport(ClusterService.saveBackup, { roles: ADMINS, retry: "safe" }),
+  servedByTransport(ClusterService.saveSnapshot, {
+    roles: ADMINS,
+    retry: "safe",
+    routes: [snapshotRoute],
+  }),
+];

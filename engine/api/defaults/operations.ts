@@ -1,0 +1,85 @@
+import { z } from "zod";
+import {
+  type JobDefaults,
+  type SetJobDefaultsRequest,
+  SharesService,
+} from "../../../proto/gen/nl/v1/shares.ts";
+import { plainSpec } from "../../documents/jobs/plain-spec.ts";
+import { validateSpec } from "../../documents/jobs/spec-rules.ts";
+import { err, ok, type Result } from "../../lib/result.ts";
+import { type NlError, nlError } from "../../model/error-code.ts";
+import { changedDefaults, type DefaultValues } from "../../state/defaults/job-defaults.ts";
+import { STORE_LEVEL } from "../../state/feature-level.ts";
+import { needsLevel } from "../access/errors.ts";
+import { idempotentWrite, type Operation, read } from "../operations/declare.ts";
+import { ADMINS, USERS } from "../operations/grants.ts";
+import type { Caller } from "../pipeline/caller.ts";
+import type { ApiContext } from "../pipeline/context.ts";
+import { proposeOne } from "../pipeline/propose.ts";
+import { readView } from "../pipeline/read.ts";
+import { changesOf, defaultsFor } from "./fill-defaults.ts";
+
+type Answer = Promise<Result<JobDefaults, NlError>>;
+
+const fields = {
+  image: z.string().describe("empty for the node's default image"),
+  driver: z.string().describe("auto, docker or process; empty for the built-in default"),
+  memoryBytes: z.int().min(0).describe("0 for the built-in default"),
+  timeoutMillis: z.int().min(0).describe("0 for the built-in default"),
+};
+
+export const DEFAULTS_OPERATIONS: readonly Operation[] = [
+  read(SharesService.getJobDefaults, getJobDefaults, {
+    roles: USERS,
+    route: "GET /v1/defaults",
+    summary: "Get the cluster's job defaults",
+    request: () => ({}),
+    response: z.looseObject(fields),
+  }),
+  idempotentWrite(SharesService.setJobDefaults, setJobDefaults, {
+    roles: ADMINS,
+    route: "POST /v1/defaults",
+    summary: "Set job defaults; omitted fields keep their values",
+    body: z.strictObject(fields).partial(),
+    request: ({ body }) => body,
+    response: z.looseObject(fields),
+  }),
+];
+
+async function getJobDefaults(context: ApiContext, caller: Caller): Answer {
+  const reading = await readView(context, caller, false);
+  return reading.ok ? ok(changedDefaults(defaultsFor(reading.value.view), {})) : reading;
+}
+
+async function setJobDefaults(
+  context: ApiContext,
+  caller: Caller,
+  changes: SetJobDefaultsRequest,
+): Answer {
+  const { view } = context.replica;
+  const values = changedDefaults(defaultsFor(view), changes);
+  const error = needsLevel(view, "a job default", { level: STORE_LEVEL }) ?? errorIn(values);
+  if (error !== null) return err(error);
+  const set = await proposeOne(context, caller, {
+    body: { kind: "set-job-defaults", ...changes },
+    subject: "setting the job defaults",
+  });
+  return set.ok ? ok(values) : set;
+}
+
+/** `plain` is excluded: it would silently give the network to a job that has `network: none`. */
+const DEFAULT_DRIVERS = ["", "auto", "docker", "process"];
+
+/** Together, the defaults must be valid for a job that sets only its command. */
+function errorIn(values: DefaultValues): NlError | null {
+  if (!DEFAULT_DRIVERS.includes(values.driver)) {
+    const hint = "to run every job of a node without a sandbox: nl agent --driver plain";
+    return nlError("invalid_argument", "the default driver must be auto, docker or process", hint);
+  }
+  const spec = { ...plainSpec(["true"]) };
+  for (const [, change] of changesOf(spec, values)) Object.assign(spec, change);
+  const valid = validateSpec(spec);
+  if (valid.ok) return null;
+  const { field, message, suggestion } = valid.error;
+  return nlError("invalid_argument", `${field}: ${message}`, suggestion);
+}

@@ -1,0 +1,82 @@
+import { z } from "zod";
+import { HistoryService } from "../../../proto/gen/nl/v1/history.ts";
+import {
+  historyRecord,
+  overviewRecord,
+  scheduleRunsRecord,
+  timelineRecord,
+} from "../../records/history-record.ts";
+import { history, overview, scheduleRuns, timeline } from "../../records/history-schema.ts";
+import { count, since } from "../http/input.ts";
+import { type Operation, read } from "../operations/declare.ts";
+import { USERS } from "../operations/grants.ts";
+import { HISTORY_LIMIT_MAX } from "./job-history.ts";
+import { OVERVIEW_LIMIT_MAX } from "./overview.ts";
+import { BUCKETS_MAX } from "./period.ts";
+import { getHistory, getOverview, getTimeline, inSlices, listScheduleRuns } from "./reports.ts";
+import { SCHEDULE_RUNS_MAX } from "./schedule-runs.ts";
+import { TIMELINE_ROWS_MAX } from "./timeline.ts";
+
+const text = z.string().default("");
+const time = since.default(0);
+const buckets = count(BUCKETS_MAX).default(0).describe("the number of intervals; 96 by default");
+
+export const HISTORY_OPERATIONS: readonly Operation[] = [
+  // These summarize only what `Jobs.ListJobs` and `Jobs.GetJob` show to every user.
+  read(HistoryService.getHistory, inSlices(getHistory), {
+    roles: USERS,
+    route: "GET /v1/history",
+    summary: "Get the statistics of a job name, or the slowest, most failing and flaky jobs",
+    query: z.strictObject({
+      name: text.describe("a job, flow or schedule; * matches any text"),
+      since: time.describe("submitted since this time: 2h, 03:00, yesterday or a date"),
+      until: time.describe("submitted before this time"),
+      limit: count(HISTORY_LIMIT_MAX).default(0).describe("the length of each list"),
+    }),
+    request: ({ query }) => query,
+    response: history,
+    toJson: historyRecord,
+  }),
+  read(HistoryService.getTimeline, inSlices(getTimeline), {
+    roles: USERS,
+    route: "GET /v1/timeline",
+    summary: "Get the times at which jobs waited and ran, in a period or in one flow",
+    query: z.strictObject({
+      flow: text.describe("a flow id or name"),
+      since: time.describe("2h, 03:00, yesterday or a date; a day before until by default"),
+      until: time.describe("now by default"),
+      name: text.describe("without a flow: a job name; * matches any text"),
+      node: text.describe("without a flow: a node"),
+      limit: count(TIMELINE_ROWS_MAX).default(0).describe("without a flow: the number of rows"),
+      buckets,
+    }),
+    request: ({ query: { node, ...query } }) => ({ ...query, nodeId: node }),
+    response: timeline,
+    toJson: timelineRecord,
+  }),
+  read(HistoryService.getOverview, inSlices(getOverview), {
+    roles: USERS,
+    route: "GET /v1/overview",
+    summary: "Get the failed, late and running jobs, and job counts over time",
+    query: z.strictObject({
+      since: time.describe("2h, 03:00, yesterday or a date; a day ago by default"),
+      limit: count(OVERVIEW_LIMIT_MAX).default(0).describe("the length of each list"),
+      buckets,
+    }),
+    request: ({ query }) => query,
+    response: overview,
+    toJson: overviewRecord,
+  }),
+  read(HistoryService.listScheduleRuns, inSlices(listScheduleRuns), {
+    roles: USERS,
+    route: "GET /v1/schedules/{id}/runs",
+    summary: "List the latest runs of a schedule, with the duration of each step",
+    query: z.strictObject({
+      limit: count(SCHEDULE_RUNS_MAX).default(0).describe("the number of runs; 30 by default"),
+      before: time.describe("only scheduled times before this one"),
+    }),
+    request: ({ id, query }) => ({ ...query, name: id }),
+    response: scheduleRuns,
+    toJson: scheduleRunsRecord,
+  }),
+];

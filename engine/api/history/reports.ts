@@ -1,0 +1,105 @@
+import type {
+  GetHistoryRequest,
+  GetHistoryResponse,
+  GetOverviewRequest,
+  GetOverviewResponse,
+  GetTimelineRequest,
+  GetTimelineResponse,
+  ListScheduleRunsRequest,
+  ListScheduleRunsResponse,
+} from "../../../proto/gen/nl/v1/history.ts";
+import { err, ok, type Result } from "../../lib/result.ts";
+import type { NlError } from "../../model/error-code.ts";
+import type { ClusterView } from "../../state/cluster-state.ts";
+import { unknownSchedule } from "../../state/schedules/rejection.ts";
+import { SCHEDULE } from "../../state/schedules/schedule.ts";
+import { findFlow } from "../flows/flows.ts";
+import { jobSummaryMessage } from "../jobs/job-message.ts";
+import { redactJob } from "../jobs/redact-job.ts";
+import { whyWaiting } from "../jobs/why-waiting.ts";
+import type { Caller } from "../pipeline/caller.ts";
+import type { ApiContext } from "../pipeline/context.ts";
+import { readView } from "../pipeline/read.ts";
+import { history } from "./job-history.ts";
+import { overview } from "./overview.ts";
+import { DAY_MILLIS, periodOf } from "./period.ts";
+import { scheduleRuns } from "./schedule-runs.ts";
+import { runInSlices, type Sliced } from "./slices.ts";
+import { flowTimeline, periodTimeline } from "./timeline.ts";
+
+type Reading = {
+  readonly context: ApiContext;
+  readonly caller: Caller;
+  readonly view: ClusterView;
+  readonly now: number;
+};
+
+type Report<Req, Res> = (reading: Reading, request: Req) => Sliced<Result<Res, NlError>>;
+
+export function inSlices<Req, Res>(report: Report<Req, Res>) {
+  return async (context: ApiContext, caller: Caller, request: Req) => {
+    const reading = await readView(context, caller, false);
+    if (!reading.ok) return reading;
+    const { view } = reading.value;
+    // The leader's clock may be ahead of this node's.
+    const now = Math.max(context.replica.time(), view.appliedAt);
+    const answer = await runInSlices(
+      context,
+      caller,
+      report({ context, caller, view, now }, request),
+    );
+    return answer.ok ? answer.value : answer;
+  };
+}
+
+export function* getHistory(
+  { view }: Reading,
+  request: GetHistoryRequest,
+): Sliced<Result<GetHistoryResponse, NlError>> {
+  const period = periodOf(request.since, request.until || Number.POSITIVE_INFINITY);
+  return period.ok ? ok(yield* history(view, { ...request, ...period.value })) : period;
+}
+
+export function* getTimeline(
+  { view, now }: Reading,
+  request: GetTimelineRequest,
+): Sliced<Result<GetTimelineResponse, NlError>> {
+  if (request.flow !== "") {
+    const flow = findFlow(view, request.flow);
+    if (!flow.ok) return flow;
+    const whole = yield* flowTimeline(view, flow.value, now);
+    const period = periodOf(request.since || whole.since, request.until || whole.until);
+    return period.ok ? ok({ ...whole, ...period.value }) : period;
+  }
+  const until = Math.min(request.until || now, now);
+  const [oldest] = view.jobs.values();
+  const first = oldest !== undefined && oldest.submittedAt < until ? oldest.submittedAt : 0;
+  const period = periodOf(request.since || Math.max(until - DAY_MILLIS, first), until);
+  if (!period.ok) return period;
+  return ok(yield* periodTimeline(view, { ...request, ...period.value, now }));
+}
+
+export function* getOverview(
+  { context, caller, view, now }: Reading,
+  request: GetOverviewRequest,
+): Sliced<Result<GetOverviewResponse, NlError>> {
+  const period = periodOf(request.since || Math.max(0, now - DAY_MILLIS), now);
+  if (!period.ok) return period;
+  const answer = yield* overview(view, { ...request, ...period.value }, (job) => {
+    // The job may have changed or been deleted since the scan passed it.
+    const current = view.jobs.get(job.id);
+    if (current === undefined) return undefined;
+    const waitingFor = whyWaiting(context).inWords(job.id);
+    return redactJob(caller, job, { ...jobSummaryMessage(current, view), waitingFor });
+  });
+  return ok(answer);
+}
+
+export function* listScheduleRuns(
+  { view, now }: Reading,
+  request: ListScheduleRunsRequest,
+): Sliced<Result<ListScheduleRunsResponse, NlError>> {
+  const schedule = view.records(SCHEDULE).get(request.name);
+  if (schedule === undefined) return err(unknownSchedule(request.name));
+  return ok(yield* scheduleRuns(view, schedule, { ...request, now }));
+}

@@ -1,0 +1,215 @@
+import { z } from "zod";
+import {
+  type CancelBackfillResponse,
+  SchedulesService,
+} from "../../../proto/gen/nl/v1/schedules.ts";
+import { scheduleDocument } from "../../documents/published-schemas.ts";
+import { readSchedule } from "../../documents/schedules/read-schedule.ts";
+import { givenTexts } from "../../documents/templates/typed-jobs.ts";
+import { ok, type Result } from "../../lib/result.ts";
+import type { NlError } from "../../model/error-code.ts";
+import { BACKFILL_PARALLEL_MAX, HISTORY_PAGE_MAX } from "../../model/schedule.ts";
+import { scheduleToMessage } from "../../model/wire/schedule-message.ts";
+import { done } from "../../records/cluster-schema.ts";
+import { backfillRecord, scheduleRecord } from "../../records/schedule-record.ts";
+import { backfill, schedule, scheduleWithNextRuns } from "../../records/schedule-schema.ts";
+import { time } from "../../records/schema-parts.ts";
+import { chosenId } from "../http/chosen-id.ts";
+import { count, flag, queryOf, readSpecDocument, validate } from "../http/input.ts";
+import { problemResponse } from "../http/problem.ts";
+import {
+  type Call,
+  callApi,
+  IDEMPOTENCY_KEY,
+  json,
+  NOTHING,
+  type RouteDeclaration,
+  readBody,
+  translated,
+} from "../http/route.ts";
+import { idempotentWrite, type Operation, read, write } from "../operations/declare.ts";
+import { OWNERS, OWNERS_OR_ADMINS, USERS } from "../operations/grants.ts";
+import { documentError, templatesFor } from "../templates/typed-document.ts";
+import { backfillSchedule, cancelBackfill } from "./backfill-schedule.ts";
+import { pauseSchedule, removeSchedule, runSchedule } from "./change-schedule.ts";
+import { putSchedule } from "./put-schedule.ts";
+import { getSchedule, listSchedules } from "./read-schedules.ts";
+
+/** A schedule must fit in one log entry of 512 KiB. */
+const SCHEDULE_BYTES = 480 * 1024;
+const DOCUMENT_BYTES_MAX = 256 * 1024;
+const NEXT_MAX = 1_000;
+
+const putQuery = z.strictObject({
+  dryRun: flag.default(false),
+  takeOver: flag.default(false).describe("replace another user's schedule and become its owner"),
+});
+
+const put = z.looseObject({
+  change: z.enum(["created", "changed", "same"]),
+  fields: z.array(z.string()).describe("names of the changed fields, as in the schedule file"),
+  nextAt: time.nullable(),
+  previousOwner: z.string().describe("empty unless the owner changes"),
+});
+
+const runBody = z.strictObject({
+  parameters: z
+    .record(z.string(), z.unknown())
+    .default({})
+    .describe("values for this run, by name"),
+});
+
+const backfillAnswer = z.looseObject({ index: z.number(), backfill: backfill.nullable() });
+
+const showBackfill = (response: CancelBackfillResponse) => ({
+  index: response.index,
+  backfill: response.backfill === undefined ? null : backfillRecord(response.backfill),
+});
+
+const putRoute: RouteDeclaration = {
+  route: "POST /v1/schedules/{id}",
+  summary: "Create or update a schedule",
+  query: putQuery,
+  body: {
+    "application/yaml": z.string().describe("the schedule, as written under its name in a file"),
+    "application/json": scheduleDocument,
+  },
+  response: { "application/json": put },
+  handle: handlePut,
+};
+
+const runRoute: RouteDeclaration = {
+  route: "POST /v1/schedules/{id}/run",
+  alsoCalls: [SchedulesService.getSchedule],
+  summary: "Start a run of a schedule now",
+  header: IDEMPOTENCY_KEY,
+  body: { "application/json": runBody },
+  response: { "application/json": done.extend({ jobIds: z.array(z.string()) }) },
+  handle: handleRun,
+};
+
+const pauseRoute = (action: "pause" | "resume", summary: string): RouteDeclaration =>
+  translated(SchedulesService.pauseSchedule, {
+    route: `POST /v1/schedules/{id}/${action}`,
+    operationId: `${action}Schedule`,
+    summary,
+    request: ({ id }) => ({ name: id, paused: action === "pause" }),
+    response: done,
+  });
+
+export const SCHEDULE_OPERATIONS: readonly Operation[] = [
+  read(SchedulesService.listSchedules, listSchedules, {
+    roles: USERS,
+    route: "GET /v1/schedules",
+    summary: "List schedules and their next runs",
+    request: () => ({}),
+    response: z.looseObject({ schedules: z.array(schedule), index: z.number() }),
+    toJson: ({ schedules, index }) => ({ schedules: schedules.map(scheduleRecord), index }),
+  }),
+  read(SchedulesService.getSchedule, getSchedule, {
+    roles: USERS,
+    route: "GET /v1/schedules/{id}",
+    summary: "Get a schedule with its history and next runs",
+    query: z.strictObject({
+      next: count(NEXT_MAX).default(0),
+      history: count(HISTORY_PAGE_MAX)
+        .describe("how many runs to return; 20 by default")
+        .optional(),
+      before: z.iso.datetime({ offset: true }).describe("only runs for earlier times").optional(),
+    }),
+    request: ({ id, query }) => ({
+      name: id,
+      nextCount: query.next,
+      after: 0,
+      historyLimit: query.history,
+      historyBefore: query.before === undefined ? undefined : Math.max(1, Date.parse(query.before)),
+    }),
+    response: scheduleWithNextRuns,
+    toJson: ({ schedule: found, next }) => ({
+      ...(found === undefined ? {} : scheduleRecord(found)),
+      next: next.map((at) => new Date(at).toISOString()),
+    }),
+  }),
+  // An administrator may change the times of another user's schedule, but not its jobs.
+  idempotentWrite(SchedulesService.putSchedule, putSchedule, {
+    roles: OWNERS_OR_ADMINS,
+    limitBytes: SCHEDULE_BYTES,
+    routes: [putRoute],
+  }),
+  write(SchedulesService.removeSchedule, removeSchedule, {
+    roles: OWNERS,
+    route: "DELETE /v1/schedules/{id}",
+    summary: "Remove a schedule; its jobs keep running",
+    request: ({ id }) => ({ name: id }),
+    response: done,
+  }),
+  idempotentWrite(SchedulesService.pauseSchedule, pauseSchedule, {
+    roles: OWNERS,
+    routes: [pauseRoute("pause", "Pause a schedule"), pauseRoute("resume", "Resume a schedule")],
+  }),
+  idempotentWrite(SchedulesService.runSchedule, runSchedule, { roles: OWNERS, routes: [runRoute] }),
+  idempotentWrite(SchedulesService.backfillSchedule, backfillSchedule, {
+    roles: OWNERS_OR_ADMINS,
+    route: "POST /v1/schedules/{id}/backfill",
+    summary: "Run a schedule for a range of past times; the schedule shows the progress",
+    header: IDEMPOTENCY_KEY,
+    body: z.strictObject({
+      from: z.string().describe("the first date or time, in the schedule's time zone"),
+      to: z.string().describe("the last date or time, inclusive"),
+      maxParallel: z.int().min(1).max(BACKFILL_PARALLEL_MAX).default(1),
+      rerun: z.boolean().describe("also run the times that have succeeded").default(false),
+      dryRun: z.boolean().describe("only list the times").default(false),
+    }),
+    request: ({ id, body, newId }) => ({ name: id, backfillId: newId, ...body }),
+    response: backfillAnswer.extend({ times: z.array(z.object({ at: time, skip: z.boolean() })) }),
+    toJson: (response) => ({
+      ...showBackfill(response),
+      times: response.times.map(({ at, skip }) => ({ at: new Date(at).toISOString(), skip })),
+    }),
+  }),
+  idempotentWrite(SchedulesService.cancelBackfill, cancelBackfill, {
+    roles: OWNERS,
+    route: "DELETE /v1/schedules/{id}/backfill",
+    summary: "Stop a backfill and cancel its unfinished runs",
+    request: ({ id }) => ({ name: id }),
+    response: backfillAnswer,
+    toJson: showBackfill,
+  }),
+];
+
+async function handlePut(call: Call): Promise<Response> {
+  const query = validate(putQuery, queryOf(call.request.url));
+  if (!query.ok) return problemResponse(query.error);
+  const document = await readSpecDocument(call.request, DOCUMENT_BYTES_MAX);
+  if (!document.ok) return problemResponse(document.error);
+  const { value, written } = document.value;
+  const parsed = await readSchedule(call.id, value, { written, find: templatesFor(call) });
+  if (!parsed.ok) return problemResponse(documentError(parsed.error));
+  const request = { schedule: scheduleToMessage(parsed.value), ...query.value };
+  const answer = await callApi(call, SchedulesService.putSchedule, request);
+  if (!answer.ok) return problemResponse(answer.error);
+  const { nextAt, ...rest } = answer.value;
+  return json({ ...rest, nextAt: nextAt === 0 ? null : new Date(nextAt).toISOString() });
+}
+
+async function handleRun(call: Call): Promise<Response> {
+  const query = validate(NOTHING, queryOf(call.request.url));
+  if (!query.ok) return problemResponse(query.error);
+  const parameters = await valuesInBody(call);
+  if (!parameters.ok) return problemResponse(parameters.error);
+  const jobId = chosenId(call, `/v1/schedules/{id}/run/${call.id}`);
+  if (!jobId.ok) return problemResponse(jobId.error);
+  const request = { name: call.id, jobId: jobId.value, parameters: parameters.value };
+  const answer = await callApi(call, SchedulesService.runSchedule, request);
+  return answer.ok ? json(answer.value) : problemResponse(answer.error);
+}
+
+/** A schedule without parameters ignores any other body, because webhooks send their own. */
+async function valuesInBody(call: Call): Promise<Result<Record<string, string>, NlError>> {
+  const body = await readBody(call.request, runBody);
+  if (body.ok) return ok(givenTexts(runBody.parse(body.value).parameters, () => null));
+  const request = { name: call.id, nextCount: 0, after: 0 };
+  const found = await callApi(call, SchedulesService.getSchedule, request);
+  if (!found.ok) return found;
+  return found.value.schedule?.parameters.length === 0 ? ok({}) : body;
+}

@@ -1,0 +1,16 @@
+import { JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
+import { WorkerService } from "../../../proto/gen/nl/v1/worker.ts";
+import { CHUNK_BYTES, idempotentWrite, type Operation, read } from "../operations/declare.ts";
+import { SERVERS_OR_OWN_NODE, SUBMITTERS } from "../operations/grants.ts";
+import { uploadRoute } from "./upload-route.ts";
+import { putUpload, readUpload } from "./uploads.ts";
+
+export const UPLOAD_OPERATIONS: readonly Operation[] = [
+  idempotentWrite(JobsService.putUpload, putUpload, {
+    roles: SUBMITTERS,
+    runsOn: "any",
+    limitBytes: CHUNK_BYTES,
+    routes: [uploadRoute],
+  }),
+  read(WorkerService.readUpload, readUpload, { roles: SERVERS_OR_OWN_NODE }),
+];
