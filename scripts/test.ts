@@ -1,10 +1,9 @@
-import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import knownFlaky from "../tests/flaky.json";
-import { SHORT_LIFE_SETTINGS } from "../tests/support/long-run.ts";
+import { CPU_BOUND_MILLIS } from "../tests/support/cpu-bound.ts";
 import { findTool, TOOLS } from "../tests/support/requirements.ts";
-import { BRIEF_RUN_SETTINGS } from "./brief-run.ts";
 import { reject } from "./command-line.ts";
 import {
   addTallies,
@@ -15,118 +14,43 @@ import {
   parseTally,
   type Tally,
 } from "./test-report.ts";
+import { QUICK_SUITES, SUITES, type Suite } from "./test-suites.ts";
 
-/** Runs every suite, one line of progress each; the last line is `N passed, N failed`. */
+/**
+ * Runs the suites, one line of progress each; the last line is `N passed, N failed`. Suites that
+ * depend on real time run one after another. The CPU-bound ones run at the same time, in the
+ * background: at the lowest priority, so that they add no load.
+ */
 
 const root = join(import.meta.dir, "..");
 const bun = [process.execPath, `--config=${join(root, "bunfig.toml")}`, "--no-env-file"];
 const isCi = process.env["CI"] === "true";
 
-type Suite = {
-  readonly name: string;
-  readonly paths: readonly string[];
-  /** Timeout in seconds: several times what an idle machine needs. */
-  readonly limit: number;
-  /** Files run in parallel. Two cores are enough for three clusters, which mostly wait. */
-  readonly lanes: number;
-  /** Failed files are rerun alone, to tell a flaky test from a broken one. */
-  readonly rerunsFailures?: boolean;
-  /** The tests run the built binary instead of the source. */
-  readonly usesBinary?: boolean;
-  readonly env?: Readonly<Record<string, string | undefined>>;
-  /** Runs only when it is named. */
-  readonly isOptional?: boolean;
-};
-
-/** Tests of rare faults and operations, and of the browser, which would exceed ten minutes in all. */
-const ONLY_LONG = [
-  ...["backup", "broken-invariant", "dashboard", "differing-state", "failing-disk", "failover"],
-  ...["harmed-node", "install", "joining", "leader-kills", "low-disk", "members", "overload"],
-  ...["recover", "recovered-by-mistake", "rolling-restart", "saved-snapshot", "snapshots"],
-  ...["up-and-down", "upgrade"],
-].map((name) => `tests/cluster/${name}.test.ts`);
-
-const testFiles = (directory: string): string[] => [
-  ...new Bun.Glob(`${directory}/**/*.test.ts`).scanSync(root),
-];
-
-const hasLongForm = (path: string): boolean =>
-  readFileSync(join(root, path), "utf8").includes("isLongRun");
-
-const SUITES: readonly Suite[] = [
-  {
-    name: "units",
-    paths: [
-      "engine",
-      "cmd",
-      "tui",
-      "tests/tidy.test.ts",
-      "tests/pitfalls.test.ts",
-      "tests/documents.test.ts",
-      "tests/mutants",
-      "tests/golden",
-      "tests/surface",
-      "tests/test-report.test.ts",
-    ],
-    limit: 600,
-    lanes: 2,
-    env: BRIEF_RUN_SETTINGS,
-  },
-  { name: "simulator", paths: ["tests/sim"], limit: 600, lanes: 2 },
-  { name: "scenarios", paths: ["tests/scenarios"], limit: 120, lanes: 1 },
-  { name: "contracts", paths: ["tests/contracts"], limit: 600, lanes: 3, rerunsFailures: true },
-  {
-    name: "cluster",
-    paths: testFiles("tests/cluster").filter((path) => !ONLY_LONG.includes(path)),
-    limit: 1200,
-    lanes: 3,
-    rerunsFailures: true,
-    usesBinary: true,
-    env: SHORT_LIFE_SETTINGS,
-  },
-  {
-    name: "integrations",
-    paths: ["tests/integrations"],
-    limit: 600,
-    lanes: 3,
-    rerunsFailures: true,
-    usesBinary: true,
-    env: SHORT_LIFE_SETTINGS,
-  },
-  {
-    name: "long",
-    paths: testFiles("tests").filter((path) => ONLY_LONG.includes(path) || hasLongForm(path)),
-    limit: 1200,
-    lanes: 3,
-    rerunsFailures: true,
-    usesBinary: true,
-    env: { NL_TEST_LONG: "1" },
-    isOptional: true,
-  },
-];
 /** More failed files than this are not flakiness. */
 const RERUN_FILES_MAX = 3;
 
 /** The default of 5 s is too short on a busy machine. */
-const TEST_TIMEOUT = ["--timeout", "60000"];
+const TEST_MILLIS = 60_000;
 /** Longest files first. Reloading all modules for each file would double the work. */
 const PARALLEL_FLAGS = ["--no-isolate", "--timings=tests/timings.json"];
 
-const wanted = process.argv.slice(2);
-const names = ["checks", ...SUITES.map(({ name }) => name)];
+/** Linux shares the CPU between sessions first, so the session needs the low priority too. */
+const LOWEST_PRIORITY = '{ echo 19 >/proc/self/autogroup; } 2>/dev/null; exec nice -n 19 "$@"';
+
+const wanted = process.argv.slice(2).flatMap((name) => (name === "quick" ? QUICK_SUITES : name));
+const names = ["quick", "checks", ...SUITES.map(({ name }) => name)];
 const unknown = wanted.find((name) => !names.includes(name));
 if (unknown !== undefined) reject(`there is no suite ${unknown}; there are ${names.join(", ")}`);
 let total = EMPTY_TALLY;
 let program: string | undefined;
+const suites = SUITES.filter(({ name, isOptional }) =>
+  wanted.length === 0 ? !isOptional : wanted.includes(name),
+);
+const foreground = suites.filter(({ isCpuBound }) => !isCpuBound);
 const missing = missingRequirements();
 if (missing.length > 0) reportMissing();
 
-const checked = wanted.length === 0 || wanted.includes("checks") ? runChecks() : null;
-for (const suite of SUITES) {
-  const isWanted = wanted.length === 0 ? !suite.isOptional : wanted.includes(suite.name);
-  if (isWanted) add(suite.name, await run(suite));
-}
-await checked;
+await Promise.all([runSuites(foreground), runBackground()]);
 if (wanted.length === 0) console.log("- long         not run here; CI runs it: scripts/test long");
 console.log(formatTally(total));
 process.exit(total.failed === 0 && total.passed > 0 ? 0 : 1);
@@ -142,12 +66,30 @@ function add(name: string, { tally, millis, output }: Outcome): void {
 
 type Outcome = { readonly tally: Tally; readonly millis: number; readonly output: string };
 
-/** Runs beside the suites, at the lowest priority: in the time that their tests spend waiting. */
+async function runSuites(list: readonly Suite[]): Promise<void> {
+  for (const suite of list) add(suite.name, await run(suite));
+}
+
+async function runBackground(): Promise<void> {
+  if (wanted.length === 0 || wanted.includes("checks")) await runChecks();
+  await runSuites(suites.filter(({ isCpuBound }) => isCpuBound));
+}
+
+function spawnBun(
+  words: readonly string[],
+  { env, isCpuBound }: Pick<Suite, "env" | "isCpuBound">,
+): Bun.Subprocess<"ignore", "pipe", "pipe"> {
+  // With nothing in the foreground, a low priority would only starve it on a busy machine.
+  const detached = isCpuBound === true && foreground.length > 0;
+  // Ctrl-C does not reach another session, so its processes must end with this one.
+  const argv = detached ? ["sh", "-c", LOWEST_PRIORITY, "sh", ...bun, "--no-orphans"] : bun;
+  const options = { cwd: root, env: env ?? process.env, detached };
+  return Bun.spawn([...argv, ...words], { ...options, stdout: "pipe", stderr: "pipe" });
+}
+
 async function runChecks(): Promise<void> {
   const started = performance.now();
-  const priority = wanted.length === 1 ? [] : ["nice", "-n", "19"];
-  const argv = [...priority, ...bun, "scripts/check.ts"];
-  const child = Bun.spawn(argv, { cwd: root, stdout: "pipe", stderr: "pipe" });
+  const child = spawnBun(["scripts/check.ts"], { isCpuBound: true });
   const [stdout, stderr] = await Promise.all([child.stdout.text(), child.stderr.text()]);
   const exitCode = await child.exited;
   const output = `${stdout}${stderr}`;
@@ -182,18 +124,9 @@ async function run(suite: Suite): Promise<Outcome> {
 async function runFiles(suite: Suite, env: Record<string, string | undefined>): Promise<Outcome> {
   const started = performance.now();
   const paths = suite.paths.map((path) => `./${path}`);
-  const child = Bun.spawn(
-    [
-      ...bun,
-      "test",
-      "--only-failures",
-      ...TEST_TIMEOUT,
-      `--parallel=${suite.lanes}`,
-      ...PARALLEL_FLAGS,
-      ...paths,
-    ],
-    { cwd: root, env, stdout: "pipe", stderr: "pipe" },
-  );
+  const timeout = `--timeout=${suite.isCpuBound ? CPU_BOUND_MILLIS : TEST_MILLIS}`;
+  const flags = ["--only-failures", timeout, `--parallel=${suite.lanes}`, ...PARALLEL_FLAGS];
+  const child = spawnBun(["test", ...flags, ...paths], { ...suite, env });
   const limit = setTimeout(() => child.kill("SIGKILL"), suite.limit * 1000);
   const [stdout, stderr] = await Promise.all([child.stdout.text(), child.stderr.text()]);
   const exitCode = await child.exited;

@@ -1,4 +1,5 @@
 import { describe, expect, setDefaultTimeout, test } from "bun:test";
+import { CPU_BOUND_MILLIS } from "../support/cpu-bound.ts";
 import { createWorld } from "./layers.ts";
 import { runBatch, seedsFrom } from "./run.ts";
 
@@ -7,7 +8,7 @@ const SEEDS = 20;
 const SHOWN_MIN = 14;
 
 /** Virtual time is quick; a machine with other things to do is not. */
-setDefaultTimeout(120_000);
+setDefaultTimeout(CPU_BOUND_MILLIS);
 
 describe("disks that say they are done and are not", () => {
   test("are beyond what Raft bears, and nearly every seed shows it", () => {

@@ -1,4 +1,5 @@
 import { describe, expect, setDefaultTimeout, test } from "bun:test";
+import { CPU_BOUND_MILLIS } from "../support/cpu-bound.ts";
 import { differences, runInParallel } from "./batch.ts";
 import { noCoverage } from "./coverage.ts";
 import { shortfalls } from "./shortfalls.ts";
@@ -7,7 +8,7 @@ const SEEDS = 30;
 const BUCKET_SEEDS = 3;
 
 /** Virtual time is quick; a machine with other things to do is not. */
-setDefaultTimeout(120_000);
+setDefaultTimeout(CPU_BOUND_MILLIS);
 
 describe("whole nodes", () => {
   test(`keep every property in ${SEEDS} bad worlds that were bad enough`, async () => {

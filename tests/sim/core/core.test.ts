@@ -1,4 +1,5 @@
 import { describe, expect, setDefaultTimeout, test } from "bun:test";
+import { CPU_BOUND_MILLIS } from "../../support/cpu-bound.ts";
 import { runInParallel } from "../batch.ts";
 import { shortfalls } from "../shortfalls.ts";
 
@@ -6,7 +7,7 @@ import { shortfalls } from "../shortfalls.ts";
 const SEEDS = 80;
 
 /** Virtual time is quick; a machine with other things to do is not. */
-setDefaultTimeout(120_000);
+setDefaultTimeout(CPU_BOUND_MILLIS);
 
 describe("the raft core alone", () => {
   test(`keeps every property in ${SEEDS} bad worlds that were bad enough`, async () => {

@@ -1,5 +1,6 @@
 import { describe, expect, setDefaultTimeout, test } from "bun:test";
 import type { Index, PeerId, Term } from "../../../engine/model/ids.ts";
+import { CPU_BOUND_MILLIS } from "../../support/cpu-bound.ts";
 import { bootstrapOf } from "../founding.ts";
 import { createWorld } from "../layers.ts";
 import { runBatch, seedsFrom, total } from "../run.ts";
@@ -9,7 +10,7 @@ import { LogImage } from "../world/log-image.ts";
 const SEEDS = 3;
 
 /** Virtual time is quick; a real disk is not. */
-setDefaultTimeout(120_000);
+setDefaultTimeout(CPU_BOUND_MILLIS);
 
 describe("the core on the real log store", () => {
   test(`keeps its properties in ${SEEDS} bad worlds`, () => {

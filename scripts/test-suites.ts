@@ -1,0 +1,90 @@
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { SHORT_LIFE_SETTINGS } from "../tests/support/long-run.ts";
+import { BRIEF_RUN_SETTINGS } from "./brief-run.ts";
+import { createClassifier, type TestKind } from "./test-kinds.ts";
+
+export type Suite = {
+  readonly name: string;
+  readonly paths: readonly string[];
+  /** Timeout in seconds: several times what an idle machine needs. */
+  readonly limit: number;
+  /** Files run in parallel. Two cores are enough for three clusters, which mostly wait. */
+  readonly lanes: number;
+  /** No test depends on its speed, so the suite can use the time that others spend waiting. */
+  readonly isCpuBound?: boolean;
+  /** Failed files are rerun alone, to tell a flaky test from a broken one. */
+  readonly rerunsFailures?: boolean;
+  /** The tests run the built binary instead of the source. */
+  readonly usesBinary?: boolean;
+  readonly env?: Readonly<Record<string, string | undefined>>;
+  /** Runs only when it is named. */
+  readonly isOptional?: boolean;
+};
+
+/** The suites of `scripts/test quick`. */
+export const QUICK_SUITES: readonly string[] = ["units", "scenarios", "io"];
+
+/** Tests of rare faults and operations, and of the browser, which would exceed ten minutes in all. */
+const ONLY_LONG = [
+  ...["backup", "broken-invariant", "dashboard", "differing-state", "failing-disk", "failover"],
+  ...["harmed-node", "install", "joining", "leader-kills", "low-disk", "members", "overload"],
+  ...["recover", "recovered-by-mistake", "rolling-restart", "saved-snapshot", "snapshots"],
+  ...["up-and-down", "upgrade"],
+].map((name) => `tests/cluster/${name}.test.ts`);
+
+/** Each is a suite. All other test files are divided by their `TestKind`. */
+const SUITE_DIRECTORY = /^tests\/(sim|scenarios|contracts|cluster|integrations)\//;
+
+const root = join(import.meta.dir, "..");
+const files = ["cmd", "engine", "tests", "tui"].flatMap((directory) => [
+  ...new Bun.Glob(`${directory}/**/*.test.{ts,tsx}`).scanSync(root),
+]);
+const classify = createClassifier(root);
+const byKind = Map.groupBy(
+  files.filter((path) => !SUITE_DIRECTORY.test(path)),
+  classify,
+);
+
+const filesOfKind = (kind: TestKind): readonly string[] => byKind.get(kind) ?? [];
+
+const filesIn = (directory: string): readonly string[] =>
+  files.filter((path) => path.startsWith(`tests/${directory}/`));
+
+const hasLongForm = (path: string): boolean =>
+  readFileSync(join(root, path), "utf8").includes("isLongRun");
+
+const CPU_BOUND = { limit: 1200, lanes: 2, isCpuBound: true } as const;
+const IN_PROCESS = { limit: 600, lanes: 2, env: BRIEF_RUN_SETTINGS } as const;
+const WITH_BINARY = { lanes: 3, rerunsFailures: true, usesBinary: true } as const;
+
+export const SUITES: readonly Suite[] = [
+  { name: "units", paths: filesOfKind("pure"), ...CPU_BOUND, env: BRIEF_RUN_SETTINGS },
+  { name: "scenarios", paths: filesIn("scenarios"), ...CPU_BOUND },
+  { name: "simulator", paths: filesIn("sim"), ...CPU_BOUND },
+  { name: "io", paths: filesOfKind("timed"), ...IN_PROCESS },
+  { name: "nodes", paths: filesOfKind("cluster"), ...IN_PROCESS },
+  { name: "contracts", paths: filesIn("contracts"), limit: 600, lanes: 3, rerunsFailures: true },
+  {
+    name: "cluster",
+    paths: filesIn("cluster").filter((path) => !ONLY_LONG.includes(path)),
+    limit: 1200,
+    ...WITH_BINARY,
+    env: SHORT_LIFE_SETTINGS,
+  },
+  {
+    name: "integrations",
+    paths: filesIn("integrations"),
+    limit: 600,
+    ...WITH_BINARY,
+    env: SHORT_LIFE_SETTINGS,
+  },
+  {
+    name: "long",
+    paths: files.filter((path) => ONLY_LONG.includes(path) || hasLongForm(path)),
+    limit: 2400,
+    ...WITH_BINARY,
+    env: { NL_TEST_LONG: "1" },
+    isOptional: true,
+  },
+];
