@@ -4,6 +4,7 @@ import { join } from "node:path";
 import knownFlaky from "../tests/flaky.json";
 import { CPU_BOUND_MILLIS } from "../tests/support/cpu-bound.ts";
 import { findTool, TOOLS } from "../tests/support/requirements.ts";
+import { Background, type Child } from "./background.ts";
 import { reject } from "./command-line.ts";
 import {
   addTallies,
@@ -34,9 +35,6 @@ const TEST_MILLIS = 60_000;
 /** Longest files first. Reloading all modules for each file would double the work. */
 const PARALLEL_FLAGS = ["--no-isolate", "--timings=tests/timings.json"];
 
-/** Linux shares the CPU between sessions first, so the session needs the low priority too. */
-const LOWEST_PRIORITY = '{ echo 19 >/proc/self/autogroup; } 2>/dev/null; exec nice -n 19 "$@"';
-
 const wanted = process.argv.slice(2).flatMap((name) => (name === "quick" ? QUICK_SUITES : name));
 const names = ["quick", "checks", ...SUITES.map(({ name }) => name)];
 const unknown = wanted.find((name) => !names.includes(name));
@@ -50,7 +48,8 @@ const foreground = suites.filter(({ isCpuBound }) => !isCpuBound);
 const missing = missingRequirements();
 if (missing.length > 0) reportMissing();
 
-await Promise.all([runSuites(foreground), runBackground()]);
+const background = new Background(foreground.length > 0);
+await Promise.all([runSuites(foreground).then(() => background.promote()), runBackground()]);
 if (wanted.length === 0) console.log("- long         not run here; CI runs it: scripts/test long");
 console.log(formatTally(total));
 process.exit(total.failed === 0 && total.passed > 0 ? 0 : 1);
@@ -75,16 +74,12 @@ async function runBackground(): Promise<void> {
   await runSuites(suites.filter(({ isCpuBound }) => isCpuBound));
 }
 
-function spawnBun(
-  words: readonly string[],
-  { env, isCpuBound }: Pick<Suite, "env" | "isCpuBound">,
-): Bun.Subprocess<"ignore", "pipe", "pipe"> {
-  // With nothing in the foreground, a low priority would only starve it on a busy machine.
-  const detached = isCpuBound === true && foreground.length > 0;
-  // Ctrl-C does not reach another session, so its processes must end with this one.
-  const argv = detached ? ["sh", "-c", LOWEST_PRIORITY, "sh", ...bun, "--no-orphans"] : bun;
-  const options = { cwd: root, env: env ?? process.env, detached };
-  return Bun.spawn([...argv, ...words], { ...options, stdout: "pipe", stderr: "pipe" });
+function spawnBun(words: readonly string[], options: Pick<Suite, "env" | "isCpuBound">): Child {
+  const { env = process.env, isCpuBound = false } = options;
+  const piped = { cwd: root, env, stdout: "pipe", stderr: "pipe" } as const;
+  // Ctrl-C does not reach the background's session, so its processes must end with this one.
+  if (isCpuBound) return background.spawn([...bun, "--no-orphans", ...words], piped);
+  return Bun.spawn([...bun, ...words], piped);
 }
 
 async function runChecks(): Promise<void> {

@@ -1,7 +1,8 @@
 import { afterAll, expect, test } from "bun:test";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { getPriority, tmpdir } from "node:os";
 import { dirname, join } from "node:path";
+import { Background } from "../scripts/background.ts";
 import { createClassifier } from "../scripts/test-kinds.ts";
 import { QUICK_SUITES, SUITES } from "../scripts/test-suites.ts";
 
@@ -40,4 +41,15 @@ test("the quick suites have unit tests, and no test that starts a cluster", () =
 
   expect(paths).toContain("engine/raft/election.test.ts");
   expect(paths).not.toContain("engine/api/pipeline/live.test.ts");
+});
+
+test("background work has the lowest priority until it is promoted", async () => {
+  const background = new Background(true);
+  const niceness = async (): Promise<number> =>
+    Number(await background.spawn(["nice"], { stdout: "pipe", stderr: "pipe" }).stdout.text());
+
+  const before = await niceness();
+  background.promote();
+
+  expect([before, await niceness()]).toEqual([19, getPriority()]);
 });
