@@ -2,6 +2,7 @@ import { beforeEach, expect, test } from "bun:test";
 import { err, ok } from "../lib/result.ts";
 import { nlError } from "../model/error-code.ts";
 import { type AttemptId, type JobId, NOBODY, type NodeId } from "../model/ids.ts";
+import { SPEC_DEFAULTS } from "../model/job-fields/spec-defaults.ts";
 import type { HostLink } from "../platform/host-link.ts";
 import type { TaskRequest } from "../platform/task-host.ts";
 import { RemoteExecutor } from "./remote-executor.ts";
@@ -217,7 +218,7 @@ test("a delayed order does not start an abandoned attempt", () => {
   for (let number = 1; number <= 10; number++) {
     cluster.world.advance(500);
     const attemptId = `ba9876543210.${number}` as AttemptId;
-    start({ attemptId, fence: 1 } as TaskRequest, () => {});
+    start({ attemptId, fence: 1, spec: SPEC_DEFAULTS } as TaskRequest, () => {});
   }
   expect(cluster.job(JOB)?.state).toBe("failed");
   host.startTask = start;

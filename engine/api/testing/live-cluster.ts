@@ -3,6 +3,7 @@ import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connect, type GrpcClient } from "../../client/grpc-client.ts";
+import { FakeTaskHost } from "../../executor/testing/fake-task-host.ts";
 import { ok, type Result } from "../../lib/result.ts";
 import {
   type JobId,
@@ -15,7 +16,7 @@ import { SPEC_DEFAULTS } from "../../model/job-fields/spec-defaults.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { defaultNodeConfig } from "../../model/node/default-node-config.ts";
 import type { CompatSettings, NodeConfig } from "../../model/node/node-config.ts";
-import { bunRandom, bunTimers } from "../../node/bun-platform.ts";
+import { bunClock, bunRandom, bunTimers } from "../../node/bun-platform.ts";
 import { newNodes } from "../../node/create-cluster.ts";
 import { type RunningNode, startNode } from "../../node/server.ts";
 import type { Logger } from "../../platform/logger.ts";
@@ -34,7 +35,6 @@ import { FEATURE_LEVEL } from "../../state/feature-level.ts";
 import { AMPLE_DISK } from "../../storage/disk/disk-watch.ts";
 import { MemoryLogStore } from "../../storage/memory-log-store.ts";
 import { MemorySnapshots, snapshotMemory } from "../../storage/snapshots/memory-snapshots.ts";
-import { FakeTaskHost } from "./fake-task-host.ts";
 
 const CLUSTER_ID = "live-cluster";
 
@@ -97,7 +97,9 @@ export class LiveCluster {
       const snapshots = snapshotMemory([[fresh.snapshot.id, fresh.snapshotBytes]]);
       const own = cluster.directoryOf(nodeId);
       value(await saveAuthority(certificateDirectory(own), authority));
-      const tasks = new FakeTaskHost();
+      const tasks = new FakeTaskHost({ timers, clock: bunClock() });
+      tasks.runMillis = null;
+      tasks.limits = [];
       const node = await startNode({
         identity: { ...member, clusterId: CLUSTER_ID },
         rpcAddress: member.rpcAddress,

@@ -1,21 +1,36 @@
-import { ok } from "../../lib/result.ts";
-import type { AttemptId, UnixMillis } from "../../model/ids.ts";
+import { err, ok, type Result } from "../../lib/result.ts";
+import { type AttemptId, parseAttemptId, type UnixMillis } from "../../model/ids.ts";
 import { NOTHING_RAN } from "../../model/run-facts.ts";
+import type { TaskSignal } from "../../model/task-signals.ts";
+import type { TaskUsage } from "../../model/usage/local-usage.ts";
 import type { Clock } from "../../platform/clock.ts";
 import type { Done } from "../../platform/completion.ts";
+import type { OutputChunk, OutputReader } from "../../platform/output-reader.ts";
+import type {
+  ExecCall,
+  ExecUpdate,
+  InputChunk,
+  InputTaken,
+  TaskAccess,
+} from "../../platform/task-access.ts";
 import type {
   Declined,
+  DriverStatus,
   Lease,
   TaskHost,
   TaskHostError,
   TaskHostEvent,
   TaskPhase,
   TaskRequest,
+  TaskSecret,
   TaskStatus,
   Turn,
 } from "../../platform/task-host.ts";
 import type { Timers } from "../../platform/timers.ts";
+import type { ExecLaunch, RunningExec } from "../../task-host/drivers/task-driver.ts";
+import { ExecSessions } from "../../task-host/exec/exec-sessions.ts";
 import { WaitingStarts } from "../../task-host/tasks/waiting-starts.ts";
+import { FakeOutput } from "./fake-output.ts";
 
 /** A status with defaults for everything that a test does not care about. */
 export function taskStatus(attemptId: string, phase: TaskPhase): TaskStatus {
@@ -32,13 +47,19 @@ export function taskStatus(attemptId: string, phase: TaskPhase): TaskStatus {
 }
 
 /**
- * Tasks run for `runMillis` and exit with `exitCode`, or immediately when stopped. Like the real
- * host, it outlives the executors that connect to it.
+ * Tasks without processes. They run for `runMillis` and exit with `exitCode`, or immediately when
+ * stopped. Like the real host, it outlives the executors that connect to it.
  */
-export class FakeTaskHost implements TaskHost {
+export class FakeTaskHost implements TaskHost, TaskAccess {
   startMillis = 1;
-  runMillis = 100;
+  /**
+   * With null, the command decides: `echo …` writes and exits 0, `exit N` exits, and any other
+   * copies its input until that ends or the test makes it exit.
+   */
+  runMillis: number | null = 100;
   exitCode = 0;
+  /** The limits that its driver claims to enforce. */
+  limits: DriverStatus["limits"] = ["memory"];
   /** Called before a task starts, so it may set the fields above. */
   onStart: (request: TaskRequest) => void = () => {};
   readonly starts: AttemptId[] = [];
@@ -47,6 +68,10 @@ export class FakeTaskHost implements TaskHost {
   readonly removed: AttemptId[] = [];
   readonly leases: Lease[] = [];
   readonly tasks = new Map<AttemptId, TaskStatus>();
+  readonly #outputs = new Map<AttemptId, FakeOutput>();
+  readonly #withFiles = new Set<AttemptId>();
+  readonly #secrets = new Map<string, readonly TaskSecret[]>();
+  readonly #execSessions = new ExecSessions();
   readonly #timers: Timers;
   readonly #clock: Clock;
   readonly #waiting: WaitingStarts;
@@ -68,7 +93,7 @@ export class FakeTaskHost implements TaskHost {
   }
 
   connect(): void {
-    const limits = ["memory"];
+    const { limits } = this;
     const drivers = [{ name: "plain", usable: true, detail: "", limits }] as const;
     this.#tell({ kind: "connected", drivers });
     for (const task of this.tasks.values()) this.#tell({ kind: "task", task });
@@ -80,15 +105,22 @@ export class FakeTaskHost implements TaskHost {
     this.#tell({ kind: "disconnected", detail: "broken pipe" });
   }
 
-  startTask(request: TaskRequest, done: Done<void, TaskHostError>): void {
+  startTask(...[request, done, secrets = []]: Parameters<TaskHost["startTask"]>): void {
     this.#later(done);
-    const { attemptId, fence } = request;
+    const { attemptId, fence, spec } = request;
+    this.#secrets.set(parseAttemptId(attemptId).jobId, secrets);
     if (this.tasks.has(attemptId)) return;
     this.onStart(request);
     this.starts.push(attemptId);
+    this.#outputs.set(attemptId, new FakeOutput());
+    if (spec.artifacts.length > 0) this.#withFiles.add(attemptId);
+    if (this.runMillis === null) {
+      this.#runCommand(request);
+      return;
+    }
     this.#show({ ...taskStatus(attemptId, "starting"), fence });
     this.#timers.after(this.startMillis, () => this.#change(attemptId, { phase: "running" }));
-    this.#timers.after(this.runMillis, () => this.#exit(attemptId, { exitCode: this.exitCode }));
+    this.#timers.after(this.runMillis, () => this.exit(attemptId, this.exitCode));
   }
 
   startInTurn(request: TaskRequest, turn: Turn, done: () => void): void {
@@ -132,9 +164,97 @@ export class FakeTaskHost implements TaskHost {
     this.#onEvent = () => {};
   }
 
+  /** The running attempts. */
+  get running(): readonly AttemptId[] {
+    return [...this.tasks].filter(([, { phase }]) => phase === "running").map(([id]) => id);
+  }
+
+  /** The job's running attempt. A job that was assigned ahead and recalled first runs as attempt 2. */
+  attemptOf(jobId: string): AttemptId | undefined {
+    return this.running.find((id) => parseAttemptId(id).jobId === jobId);
+  }
+
+  /** The secrets of the job's latest start. */
+  secretsOf(jobId: string): readonly TaskSecret[] | undefined {
+    return this.#secrets.get(jobId);
+  }
+
+  write(
+    attemptId: AttemptId,
+    data: string | Uint8Array,
+    stream: OutputChunk["stream"] = "stdout",
+  ): void {
+    this.#output(attemptId).write(data, stream);
+  }
+
+  exit(attemptId: AttemptId, exitCode: number): void {
+    this.#exit(attemptId, { exitCode });
+  }
+
+  async writeInput(chunk: InputChunk): Promise<Result<InputTaken, string>> {
+    const { attemptId, offset, data, end } = chunk;
+    const output = this.#output(attemptId);
+    if (offset > output.length) return err(`the input before byte ${offset} is lost`);
+    output.write(data.subarray(output.length - offset), "stdout");
+    if (end) this.exit(attemptId, 0);
+    return ok({ offset: output.length, closed: end });
+  }
+
+  async readUsage(): Promise<readonly TaskUsage[]> {
+    return [];
+  }
+
+  /** Each task writes the signals that it receives. */
+  async signalTask(attemptId: AttemptId, signal: TaskSignal): Promise<Result<void, TaskHostError>> {
+    this.write(attemptId, `${signal}\n`);
+    return ok(undefined);
+  }
+
+  /** An exec program echoes its input, and exits at the end of it. */
+  exchange(call: ExecCall): Promise<Result<ExecUpdate, TaskHostError>> {
+    const isRunning = this.running.includes(call.attemptId);
+    return this.#execSessions.exchange(call, isRunning ? runEcho : null);
+  }
+
+  async *readArtifacts(): AsyncGenerator<never> {}
+
+  packArtifacts(): Promise<never> {
+    return Promise.reject(new Error("these tasks leave no files"));
+  }
+
+  async countArtifacts(attemptId: AttemptId): Promise<number | null> {
+    return this.#withFiles.has(attemptId) ? 0 : null;
+  }
+
+  readFinishedOutput({ attemptId }: TaskStatus): AsyncGenerator<OutputChunk> {
+    const { signal } = new AbortController();
+    return this.read({ attemptId, offset: 0, tailBytes: 0, follow: false, holds: false, signal });
+  }
+
+  async *read(request: Parameters<OutputReader["read"]>[0]): AsyncGenerator<OutputChunk> {
+    yield* this.#output(request.attemptId).read(request);
+  }
+
+  #runCommand({ attemptId, fence, spec }: TaskRequest): void {
+    this.#show({ ...taskStatus(attemptId, "running"), fence, startedAt: this.#clock.now() });
+    const [program, ...words] = spec.command;
+    if (program === "echo") this.write(attemptId, `${words.join(" ")}\n`);
+    if (program === "echo") this.exit(attemptId, 0);
+    if (program === "exit") this.exit(attemptId, Number(words[0]));
+  }
+
+  #output(attemptId: AttemptId): FakeOutput {
+    const output = this.#outputs.get(attemptId);
+    if (output === undefined) throw new Error(`no task ${attemptId}`);
+    return output;
+  }
+
   #exit(attemptId: AttemptId, how: Partial<TaskStatus>): void {
     const finishedAt: UnixMillis = this.#clock.now();
-    this.#change(attemptId, { end: "exited", ...how, finishedAt, phase: "exited" });
+    const output = this.#outputs.get(attemptId);
+    const stdoutBytes = output?.length ?? 0;
+    this.#change(attemptId, { end: "exited", ...how, finishedAt, stdoutBytes, phase: "exited" });
+    output?.close();
     this.#waiting.releaseDue();
   }
 
@@ -157,4 +277,13 @@ export class FakeTaskHost implements TaskHost {
   #later(done: Done<void, TaskHostError>): void {
     this.#timers.soon(() => done(ok(undefined)));
   }
+}
+
+async function runEcho(program: ExecLaunch): Promise<Result<RunningExec, string>> {
+  const echo = async (): Promise<number> => {
+    await program.onOutput("stderr", Buffer.from(`${program.command.join(" ")}\n`));
+    for await (const chunk of program.stdin) await program.onOutput("stdout", chunk);
+    return 7;
+  };
+  return ok({ exited: echo(), resize: async () => {}, kill: async () => {} });
 }
