@@ -86,7 +86,11 @@ class RunningReplica implements Replica {
       return;
     }
     const { principal, body } = proposal;
-    if (loop.proposals.add({ principal, body, done })) loop.wake();
+    const checked: Proposal["done"] = (result) => {
+      if (result.ok) assertApplied(loop, result.value.index);
+      done(result);
+    };
+    if (loop.proposals.add({ principal, body, done: checked })) loop.wake();
     else loop.answerSoon(() => done(err({ kind: "overloaded" })));
   }
 
@@ -113,7 +117,11 @@ class RunningReplica implements Replica {
     }
     const expiresAtMillis = loop.nowMillis() + this.#options.commitWaitMillis;
     const { isPatient } = options;
-    if (!loop.reads.add({ expiresAtMillis, isPatient, done })) {
+    const checked: Done<Index, ReadFailure> = (result) => {
+      if (result.ok) assertApplied(loop, result.value);
+      done(result);
+    };
+    if (!loop.reads.add({ expiresAtMillis, isPatient, done: checked })) {
       loop.answerSoon(() => done(err("timed-out")));
     } else if (!isPatient) loop.wake();
   }
@@ -205,4 +213,9 @@ class RunningReplica implements Replica {
     assert(this.#loop !== null, "the replica has started");
     return this.#loop;
   }
+}
+
+/** Otherwise a write could be lost after its acknowledgement, or a read could be stale. */
+function assertApplied(loop: Loop, index: Index): void {
+  assert(index <= loop.machine.appliedIndex, "a call succeeds only after its index is applied");
 }

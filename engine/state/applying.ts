@@ -1,5 +1,6 @@
+import { assert } from "../lib/assert.ts";
 import type { AttemptId, Index, PeerId, UnixMillis } from "../model/ids.ts";
-import { forgetData } from "./blobs/attempt-data.ts";
+import { forgetData, hasDataRecord } from "./blobs/attempt-data.ts";
 import { EVACUATION } from "./blobs/evacuation.ts";
 import { STORE_SHORTAGE } from "./blobs/store-shortage.ts";
 import { FORMER_NODE } from "./cluster/former-node.ts";
@@ -9,6 +10,7 @@ import type { Outcome } from "./command.ts";
 import type { ClusterState } from "./create-state.ts";
 import type { Fact } from "./fact.ts";
 import { ACCESS_LEVEL } from "./feature-level.ts";
+import { assertAttemptChange } from "./jobs/attempts/attempt-invariants.ts";
 import { isFinished, isJobFinished } from "./jobs/attempts/attempt-lifecycle.ts";
 import { DEAD_LETTER } from "./jobs/dead-letter.ts";
 import { withWaitStart } from "./jobs/pending-deadline.ts";
@@ -83,6 +85,7 @@ export class Applying {
     const { exitCode = null, signal = "", attempt = 0 } = run ?? {};
     const outputs = outputsToRecord(this.state, job);
     forgetData(this, job);
+    assert(!hasDataRecord(this.state, job), "no blob record outlives its job");
     this.state.removeJob(id);
     this.remove(DEAD_LETTER, id);
     this.state.rememberExpired({
@@ -105,6 +108,7 @@ export class Applying {
   }
 
   putAttempt(attempt: Attempt): void {
+    assertAttemptChange(this.state, attempt);
     this.state.putAttempt(attempt);
     if (isFinished(attempt)) this.remove(RESERVATION, attempt.id);
     this.facts.push({

@@ -1,3 +1,4 @@
+import { assert } from "../../lib/assert.ts";
 import { err, ok } from "../../lib/result.ts";
 import { type BlobId, type Holder, isUpload, OBJECT_STORE } from "../../model/blobs/blob-id.ts";
 import {
@@ -150,6 +151,7 @@ export class ManageBlobs {
     // Output that is being cut stays until its head and tail are stored.
     const unwanted = extra.filter((id) => !isWorthKeeping(id) && !cut.some((one) => one.id === id));
     for (const blob of unwanted) {
+      assert(isExtra(blob), "a holder is never ordered to delete a copy that counts");
       const why = records.has(blob) ? "the node is not its holder" : "nothing refers to it";
       this.#leadership.options.logger.log("debug", "deleting job data", {
         node: holder,

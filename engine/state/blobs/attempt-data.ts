@@ -37,3 +37,10 @@ export function forgetData(applying: Applying, { id, run }: Job): void {
     }
   }
 }
+
+/** Whether output or files of the job's last attempt are recorded. */
+export function hasDataRecord(view: ClusterView, { id, run }: Job): boolean {
+  if (view.featureLevel < STORE_LEVEL || run === null || run.attempt === 0) return false;
+  const attempt = attemptId(id, run.attempt);
+  return SEALED_CONTENTS.some((content) => view.blobs.of(attempt, content) !== undefined);
+}
