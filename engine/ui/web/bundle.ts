@@ -45,17 +45,19 @@ const ICONS = {
 
 /** The manual belongs to the CLI and is bundled here as an asset. */
 const MANUAL = join(directory, "../../../cmd/help/topics.ts");
+const COMMAND_TREE = join(directory, "../../../cmd/tree.ts");
 
 type Manual = {
-  readonly TOPICS: ReadonlyMap<string, () => Promise<string>>;
+  readonly TOPICS: ReadonlyMap<string, (tree: unknown) => Promise<string>>;
   readonly TOPIC_ALIASES: ReadonlyMap<string, string>;
 };
 
 /** The pages of `nl help`, also under their aliases, and an index with their titles. */
 async function manual(): Promise<readonly (readonly [string, string])[]> {
   const { TOPICS, TOPIC_ALIASES }: Manual = await import(MANUAL);
+  const { tree }: { readonly tree: unknown } = await import(COMMAND_TREE);
   const pages = new Map(
-    await Promise.all([...TOPICS].map(async ([name, load]) => [name, await load()] as const)),
+    await Promise.all([...TOPICS].map(async ([name, load]) => [name, await load(tree)] as const)),
   );
   const list = [...pages].map(([name, text]) => `${name} ${/^# (.*)/.exec(text)?.[1] ?? name}`);
   for (const [alias, name] of TOPIC_ALIASES) pages.set(alias, pages.get(name) ?? "");
