@@ -15,11 +15,14 @@ export const STORE_MUTANTS: readonly Mutant[] = [
     find: "if (failed === undefined) {",
     replace: "if (failed === undefined || true) {",
   }),
-  mutant("S2", "a local copy is used without checking its hash", {
-    file: "engine/blobs/blob-fetcher.ts",
-    find: "checker.verify(ids,",
-    replace: "checker.verify([],",
-  }),
+  {
+    ...mutant("S2", "a local copy is used without checking its hash", {
+      file: "engine/blobs/blob-fetcher.ts",
+      find: "checker.verify(ids,",
+      replace: "checker.verify([],",
+    }),
+    noticedBy: "store",
+  },
   mutant("S3", "files that are not stored yet count as none", {
     file: "engine/scheduler/inputs/availability.ts",
     find: ': { kind: "sealing" };',

@@ -32,6 +32,8 @@ export class BlobDisk {
   readonly damaged = new Set<BlobId>();
   /** The blobs that were ever damaged here. Their records may be out of date. */
   readonly onceDamaged = new Set<BlobId>();
+  /** The blobs that the agent has had verified in its current life. A bad copy was removed then. */
+  readonly verified = new Set<BlobId>();
   /** Uploads that a user sent to this node less than an hour ago. */
   readonly newUploads = new Set<BlobId>();
   readonly limitBytes: number;
@@ -69,12 +71,12 @@ export class BlobDisk {
     return this.damaged.has(id) ? undefined : this.blobs.get(id);
   }
 
-  /** Whether a fault has struck a blob that this task starts with. */
+  /** Whether a fault has struck a blob that this task starts with since it was verified. */
   hasDamagedInput({ inputs, spec }: TaskRequest): boolean {
     const first = inputs ?? uploadBlob(spec.upload);
     const { upload = null, parts = [] } = this.intact(first)?.staged ?? {};
     return [first, ...(upload === null ? [] : [upload]), ...parts.map(({ files }) => files)].some(
-      (id) => this.onceDamaged.has(id) && this.intact(id) === undefined,
+      (id) => this.verified.has(id) && this.onceDamaged.has(id) && this.intact(id) === undefined,
     );
   }
 

@@ -45,6 +45,7 @@ export class SimBlobStore implements BlobStore {
   constructor(options: SimBlobStoreOptions) {
     this.#options = options;
     this.#disk = options.disk;
+    this.#disk.verified.clear();
   }
 
   get excessBytes(): number {
@@ -126,6 +127,7 @@ export class SimBlobStore implements BlobStore {
   verify(...[ids, done]: Args<"verify">): void {
     this.#later(done, () => {
       const damaged = ids.filter((id) => this.#disk.blobs.has(id) && !this.#disk.intact(id));
+      for (const id of ids) this.#disk.verified.add(id);
       for (const id of damaged) {
         this.#options.onBadCopy(this.#disk, id);
         this.#disk.delete(id);

@@ -99,7 +99,10 @@ function requiredInputs(job: PastJob, history: JobHistory): readonly Required[] 
     });
 }
 
-/** A partial rerun that completes its array makes the elements of the earlier runs required too. */
+/**
+ * An array and its partial reruns are one dependency, which has completed when each element has.
+ * A partial rerun is a dependency of its own only if the job does not depend on its array too.
+ */
 function requiredIndexes(
   array: PastJob,
   runs: readonly PastJob[],
@@ -113,5 +116,7 @@ function requiredIndexes(
       }),
     );
   const together = completedIn(runs);
-  return [...(together.size === array.spec.array?.count ? together : completedIn([array]))];
+  if (together.size === array.spec.array?.count) return [...together];
+  const isPartOfArray = runs.some(({ spec }) => spec.array?.only.length === 0);
+  return isPartOfArray ? [] : [...completedIn([array])];
 }
