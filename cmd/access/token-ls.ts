@@ -1,5 +1,5 @@
 import { command } from "../cli/command.ts";
-import { withClient } from "../connection/with-client.ts";
+import { usingClient } from "../connection/with-client.ts";
 import { printCredentials } from "./print-credentials.ts";
 
 export const tokenLs = command({
@@ -7,9 +7,8 @@ export const tokenLs = command({
   summary: "List your tokens (secrets are not shown); an administrator sees all",
   operation: "Access.ListCredentials",
   examples: ["nl token ls", "nl token ls -o wide"],
-  run: (invocation, world) =>
-    withClient({ invocation, world }, async (client) => {
-      await printCredentials(client, "token", { invocation, world });
-      return 0;
-    }),
+  run: usingClient(async (client, { invocation, world }) => {
+    await printCredentials(client, "token", { invocation, world });
+    return 0;
+  }),
 });

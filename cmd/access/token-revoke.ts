@@ -1,5 +1,5 @@
 import { command } from "../cli/command.ts";
-import { withClient } from "../connection/with-client.ts";
+import { usingClient } from "../connection/with-client.ts";
 import { revokeCredential } from "./revoke-credential.ts";
 
 export const tokenRevoke = command({
@@ -8,9 +8,8 @@ export const tokenRevoke = command({
   operation: "Access.RevokeCredential",
   examples: ["nl token revoke hT2vQ0m3Xc9aLw7e"],
   positionals: { name: "ID", min: 1, max: 1 },
-  run: (invocation, world) =>
-    withClient({ invocation, world }, async (client) => {
-      await revokeCredential(client, `token/${invocation.first()}`, world);
-      return 0;
-    }),
+  run: usingClient(async (client, { invocation, world }) => {
+    await revokeCredential(client, `token/${invocation.first()}`, world);
+    return 0;
+  }),
 });

@@ -1,7 +1,7 @@
 import type { User } from "../../engine/client/client.ts";
 import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
-import { withClient } from "../connection/with-client.ts";
+import { usingClient } from "../connection/with-client.ts";
 import { type Printing, printRows } from "../print/print.ts";
 
 export const userLs = command({
@@ -9,12 +9,11 @@ export const userLs = command({
   summary: "List users with a stored role; others have the role in their credential",
   operation: "Access.ListUsers",
   examples: ["nl user ls", "nl user ls -o json"],
-  run: (invocation, world) =>
-    withClient({ invocation, world }, async (client) => {
-      const { users } = orFail(await client.listUsers());
-      printRows(users, PRINTING, { invocation, world });
-      return 0;
-    }),
+  run: usingClient(async (client, { invocation, world }) => {
+    const { users } = orFail(await client.listUsers());
+    printRows(users, PRINTING, { invocation, world });
+    return 0;
+  }),
 });
 
 const timeOf = ({ updatedAt }: User): string => new Date(updatedAt).toISOString();

@@ -1,7 +1,7 @@
 import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { asTyped } from "../cli/program-name.ts";
-import { withClient } from "../connection/with-client.ts";
+import { usingClient } from "../connection/with-client.ts";
 
 export const userRm = command({
   name: "rm",
@@ -9,22 +9,21 @@ export const userRm = command({
   operation: "Access.RemoveUser",
   examples: ["nl user rm alice"],
   positionals: { name: "NAME", min: 1, max: 1 },
-  run: (invocation, world) =>
-    withClient({ invocation, world }, async (client) => {
-      const name = invocation.first();
-      orFail(await client.removeUser(name));
-      const disable = asTyped(`nl user disable ${name}`, world.env);
-      world.err(
-        `valid certificates and tokens of ${name} now work with their own role, ` +
-          `even if the user was disabled; to block access: ${disable}\n`,
-      );
-      // The removal has succeeded, even if the caller has just removed their own access.
-      const listed = await client.listSchedules();
-      for (const { principal, definition } of listed.ok ? listed.value.schedules : []) {
-        if (principal !== `user/${name}` || !definition?.paused) continue;
-        const resume = asTyped(`nl schedule resume ${definition.name}`, world.env);
-        world.err(`schedule ${definition.name} of ${name} is paused; to resume it: ${resume}\n`);
-      }
-      return 0;
-    }),
+  run: usingClient(async (client, { invocation, world }) => {
+    const name = invocation.first();
+    orFail(await client.removeUser(name));
+    const disable = asTyped(`nl user disable ${name}`, world.env);
+    world.err(
+      `valid certificates and tokens of ${name} now work with their own role, ` +
+        `even if the user was disabled; to block access: ${disable}\n`,
+    );
+    // The removal has succeeded, even if the caller has just removed their own access.
+    const listed = await client.listSchedules();
+    for (const { principal, definition } of listed.ok ? listed.value.schedules : []) {
+      if (principal !== `user/${name}` || !definition?.paused) continue;
+      const resume = asTyped(`nl schedule resume ${definition.name}`, world.env);
+      world.err(`schedule ${definition.name} of ${name} is paused; to resume it: ${resume}\n`);
+    }
+    return 0;
+  }),
 });

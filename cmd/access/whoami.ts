@@ -1,6 +1,6 @@
 import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
-import { withClient } from "../connection/with-client.ts";
+import { usingClient } from "../connection/with-client.ts";
 import { printRecord } from "../print/print.ts";
 
 export const whoami = command({
@@ -8,22 +8,21 @@ export const whoami = command({
   summary: "Show your user name, your role and when your credential expires",
   operation: "Access.WhoAmI",
   examples: ["nl whoami", "nl whoami -o json"],
-  run: (invocation, world) =>
-    withClient({ invocation, world }, async (client) => {
-      const me = orFail(await client.whoAmI());
-      const { user, role, shown, shownId, shownRole } = me;
-      const until = new Date(me.expiresAt).toISOString();
-      const fields = [
-        ["user", user] as const,
-        [
-          "role",
-          role === shownRole ? role : `${role} (the ${shown} has the role ${shownRole})`,
-        ] as const,
-        ["by", `${shown} ${shownId}`] as const,
-        ["until", until.slice(0, 16).replace("T", " ")] as const,
-      ];
-      const data = { user, role, by: shown, id: shownId, shownRole, expiresAt: until };
-      printRecord({ fields, data, name: user }, { invocation, world });
-      return 0;
-    }),
+  run: usingClient(async (client, { invocation, world }) => {
+    const me = orFail(await client.whoAmI());
+    const { user, role, shown, shownId, shownRole } = me;
+    const until = new Date(me.expiresAt).toISOString();
+    const fields = [
+      ["user", user] as const,
+      [
+        "role",
+        role === shownRole ? role : `${role} (the ${shown} has the role ${shownRole})`,
+      ] as const,
+      ["by", `${shown} ${shownId}`] as const,
+      ["until", until.slice(0, 16).replace("T", " ")] as const,
+    ];
+    const data = { user, role, by: shown, id: shownId, shownRole, expiresAt: until };
+    printRecord({ fields, data, name: user }, { invocation, world });
+    return 0;
+  }),
 });

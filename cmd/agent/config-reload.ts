@@ -5,7 +5,7 @@ import type { Invocation } from "../cli/invocation.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { EXIT_PARTLY_FAILED, reportError } from "../cli/report-error.ts";
 import type { World } from "../cli/world.ts";
-import { withClient } from "../connection/with-client.ts";
+import { usingClient } from "../connection/with-client.ts";
 import { formatOf, type Printing, printRows } from "../print/print.ts";
 
 export const configReload = command({
@@ -14,16 +14,15 @@ export const configReload = command({
   operation: "Upkeep.ReloadSettings",
   examples: ["nl config reload", "nl config reload n1"],
   positionals: { name: "[NODE...]", min: 0, max: 64 },
-  run: (invocation, world) =>
-    withClient({ invocation, world }, async (client) => {
-      const named = invocation.positionals;
-      const known = named.length > 0 ? [] : orFail(await client.listNodes()).nodes;
-      const away = known.filter(({ liveness }) => liveness !== "alive");
-      for (const { id } of away)
-        world.err(`! ${id} is unreachable: it will read its configuration when it starts\n`);
-      const there = known.filter((node) => !away.includes(node)).map(({ id }) => id);
-      return reloadEach(client, [...named, ...there], { invocation, world });
-    }),
+  run: usingClient(async (client, { invocation, world }) => {
+    const named = invocation.positionals;
+    const known = named.length > 0 ? [] : orFail(await client.listNodes()).nodes;
+    const away = known.filter(({ liveness }) => liveness !== "alive");
+    for (const { id } of away)
+      world.err(`! ${id} is unreachable: it will read its configuration when it starts\n`);
+    const there = known.filter((node) => !away.includes(node)).map(({ id }) => id);
+    return reloadEach(client, [...named, ...there], { invocation, world });
+  }),
 });
 
 /** Reloads every node, reports errors after the successful results, and returns the exit code. */

@@ -3,7 +3,7 @@ import { durationFlag } from "../cli/input/duration-flag.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { programName } from "../cli/program-name.ts";
 import { UsageError } from "../cli/usage-error.ts";
-import { withClient } from "../connection/with-client.ts";
+import { usingClient } from "../connection/with-client.ts";
 import { printRecord } from "../print/print.ts";
 
 export const clusterJoin = command({
@@ -37,38 +37,37 @@ export const clusterJoin = command({
       description: "Revoke this join token",
     },
   },
-  run: (invocation, world) =>
-    withClient({ invocation, world }, async (client) => {
-      const revoked = invocation.text("revoke");
-      if (revoked !== null) {
-        const [id = ""] = revoked.split(".");
-        orFail(await client.revokeJoinToken(id));
-        world.err(`token ${id} revoked\n`);
-        return 0;
-      }
-      const lifetimeMillis = durationFlag("expires", invocation.text("expires") ?? "1h");
-      if (lifetimeMillis === 0) {
-        throw new UsageError("--expires must be greater than zero", "for example: 10m, 1h");
-      }
-      const role = invocation.isSet("worker") ? "worker" : "server";
-      const uses = invocation.integer("uses", 1, 1_000) ?? 1;
-      const made = orFail(await client.createJoinToken({ lifetimeMillis, uses, role }));
-      const line = `${programName(world.env)} ${joining(made, role)}`;
-      world.err(
-        "run this on the new machine (see nl agent --help for its directory, address and " +
-          "labels):\n\n",
-      );
-      printRecord(
-        { fields: [["", line]], data: { ...made, command: line }, name: made.token },
-        { invocation, world },
-      );
-      const until = new Date(made.expiresAt).toISOString().slice(0, 16).replace("T", " ");
-      world.err(
-        `\nthe token can be used ${uses === 1 ? "once" : `${uses} times`} and expires ${until} ` +
-          "UTC\n",
-      );
+  run: usingClient(async (client, { invocation, world }) => {
+    const revoked = invocation.text("revoke");
+    if (revoked !== null) {
+      const [id = ""] = revoked.split(".");
+      orFail(await client.revokeJoinToken(id));
+      world.err(`token ${id} revoked\n`);
       return 0;
-    }),
+    }
+    const lifetimeMillis = durationFlag("expires", invocation.text("expires") ?? "1h");
+    if (lifetimeMillis === 0) {
+      throw new UsageError("--expires must be greater than zero", "for example: 10m, 1h");
+    }
+    const role = invocation.isSet("worker") ? "worker" : "server";
+    const uses = invocation.integer("uses", 1, 1_000) ?? 1;
+    const made = orFail(await client.createJoinToken({ lifetimeMillis, uses, role }));
+    const line = `${programName(world.env)} ${joining(made, role)}`;
+    world.err(
+      "run this on the new machine (see nl agent --help for its directory, address and " +
+        "labels):\n\n",
+    );
+    printRecord(
+      { fields: [["", line]], data: { ...made, command: line }, name: made.token },
+      { invocation, world },
+    );
+    const until = new Date(made.expiresAt).toISOString().slice(0, 16).replace("T", " ");
+    world.err(
+      `\nthe token can be used ${uses === 1 ? "once" : `${uses} times`} and expires ${until} ` +
+        "UTC\n",
+    );
+    return 0;
+  }),
 });
 
 const joining = (

@@ -1,7 +1,7 @@
 import type { LogEntry } from "../../engine/client/client.ts";
 import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
-import { withClient } from "../connection/with-client.ts";
+import { usingClient } from "../connection/with-client.ts";
 import { type Printing, printRows } from "../print/print.ts";
 
 export const clusterLog = command({
@@ -21,16 +21,15 @@ export const clusterLog = command({
       description: "Maximum number of entries (default 20)",
     },
   },
-  run: (invocation, world) =>
-    withClient({ invocation, world }, async (client) => {
-      const startIndex = invocation.integer("start", 1, Number.MAX_SAFE_INTEGER) ?? 0;
-      const limit = invocation.integer("limit", 1, 1_000) ?? 20;
-      const log = orFail(await client.listLog({ startIndex, limit }));
-      printRows(log.entries, entryPrinting, { invocation, world });
-      const { firstAvailableIndex, lastIndex, commitIndex } = log;
-      world.err(`log ${firstAvailableIndex}–${lastIndex}, committed up to ${commitIndex}\n`);
-      return 0;
-    }),
+  run: usingClient(async (client, { invocation, world }) => {
+    const startIndex = invocation.integer("start", 1, Number.MAX_SAFE_INTEGER) ?? 0;
+    const limit = invocation.integer("limit", 1, 1_000) ?? 20;
+    const log = orFail(await client.listLog({ startIndex, limit }));
+    printRows(log.entries, entryPrinting, { invocation, world });
+    const { firstAvailableIndex, lastIndex, commitIndex } = log;
+    world.err(`log ${firstAvailableIndex}–${lastIndex}, committed up to ${commitIndex}\n`);
+    return 0;
+  }),
 });
 
 const entryPrinting: Printing<LogEntry> = {

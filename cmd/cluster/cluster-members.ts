@@ -2,7 +2,7 @@ import type { Member } from "../../engine/client/client.ts";
 import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { asTyped } from "../cli/program-name.ts";
-import { withClient } from "../connection/with-client.ts";
+import { usingClient } from "../connection/with-client.ts";
 import { formatOf, type Printing, printRows } from "../print/print.ts";
 
 export const clusterMembers = command({
@@ -10,28 +10,27 @@ export const clusterMembers = command({
   summary: "List cluster members with their Raft role and replication lag",
   operation: "Cluster.ListMembers",
   examples: ["nl cluster members", "nl cluster members -o wide"],
-  run: (invocation, world) =>
-    withClient({ invocation, world }, async (client) => {
-      const listed = orFail(await client.listMembers());
-      printRows(listed.members, PRINTING, { invocation, world });
-      const format = formatOf(invocation);
-      if (format !== "table" && format !== "wide") return 0;
-      for (const { nodeId, peerId, removedAt } of listed.former) {
-        const at = new Date(removedAt).toISOString().slice(0, 16).replace("T", " ");
-        world.err(`  ${nodeId} (peer ${peerId}) left at ${at}\n`);
-      }
-      for (const { nodeId } of listed.members.filter(({ known, active }) => known && !active)) {
-        world.err(`! ${nodeId} is not responding\n`);
-      }
-      if (listed.joint)
-        world.err(
-          "! membership change in progress: both the old and the new voters must reach a quorum\n",
-        );
-      const voters = listed.members.filter(({ role }) => role === "voter" || role === "leader");
-      const silent = voters.filter((voter) => voter.known && !voter.active);
-      world.err(`${asTyped(toleranceOf(voters.length, silent.length), world.env)}\n`);
-      return 0;
-    }),
+  run: usingClient(async (client, { invocation, world }) => {
+    const listed = orFail(await client.listMembers());
+    printRows(listed.members, PRINTING, { invocation, world });
+    const format = formatOf(invocation);
+    if (format !== "table" && format !== "wide") return 0;
+    for (const { nodeId, peerId, removedAt } of listed.former) {
+      const at = new Date(removedAt).toISOString().slice(0, 16).replace("T", " ");
+      world.err(`  ${nodeId} (peer ${peerId}) left at ${at}\n`);
+    }
+    for (const { nodeId } of listed.members.filter(({ known, active }) => known && !active)) {
+      world.err(`! ${nodeId} is not responding\n`);
+    }
+    if (listed.joint)
+      world.err(
+        "! membership change in progress: both the old and the new voters must reach a quorum\n",
+      );
+    const voters = listed.members.filter(({ role }) => role === "voter" || role === "leader");
+    const silent = voters.filter((voter) => voter.known && !voter.active);
+    world.err(`${asTyped(toleranceOf(voters.length, silent.length), world.env)}\n`);
+    return 0;
+  }),
 });
 
 /** Describes how many failures the cluster tolerates, and warns about an even voter count. */

@@ -10,7 +10,7 @@ import { EXIT_FAILED } from "../cli/report-error.ts";
 import type { World } from "../cli/world.ts";
 import { addressesNamed } from "../connection/connect.ts";
 import { nodesUp } from "../connection/nodes-up.ts";
-import { withClient } from "../connection/with-client.ts";
+import { usingClient } from "../connection/with-client.ts";
 import { readClusterFile } from "../data-root/cluster-file.ts";
 import { dataRoot, forPeople } from "../data-root/data-root.ts";
 import { agentPid } from "../data-root/node-process.ts";
@@ -24,32 +24,31 @@ export const status = command({
   operation: "Cluster.GetStatus",
   examples: ["nl status", "nl status -o json", "nl status 01j9xk5a"],
   positionals: { name: "ID", min: 0, max: 1 },
-  run: (invocation, world) =>
-    withClient({ invocation, world }, async (client) => {
-      if (invocation.positionals.length > 0) return printStatusWord(client, { invocation, world });
-      const format = formatOf(invocation);
-      const [answer, nodes] = await Promise.all([client.getStatus(), nodesOf(client)]);
-      const found = orFail(answer);
-      const isLocal = !addressesNamed(invocation, world);
-      const root = dataRoot(invocation.text("data"), world.env);
-      const ended = isLocal ? endedNodes(root) : [];
-      const { up, down } = nodesUp({ found, nodes, ended, isLocal });
-      const isHealthy = found.leaderId !== "" && down.length === 0;
-      const where = isLocal ? ([["data", forPeople(root, world.env)]] as const) : [];
-      printRecord(
-        {
-          fields: [...fieldsOf(found, up), ...storeFields(found, world.now()), ...where],
-          data: found,
-          name: found.clusterName,
-        },
-        { invocation, world },
-      );
-      if (format === "table" || format === "wide") {
-        const notes = nodeNotes(nodes, world.now());
-        sayMore({ found, down, notes, here: localNodeIds(invocation, world), world });
-      }
-      return isHealthy ? 0 : EXIT_FAILED;
-    }),
+  run: usingClient(async (client, { invocation, world }) => {
+    if (invocation.positionals.length > 0) return printStatusWord(client, { invocation, world });
+    const format = formatOf(invocation);
+    const [answer, nodes] = await Promise.all([client.getStatus(), nodesOf(client)]);
+    const found = orFail(answer);
+    const isLocal = !addressesNamed(invocation, world);
+    const root = dataRoot(invocation.text("data"), world.env);
+    const ended = isLocal ? endedNodes(root) : [];
+    const { up, down } = nodesUp({ found, nodes, ended, isLocal });
+    const isHealthy = found.leaderId !== "" && down.length === 0;
+    const where = isLocal ? ([["data", forPeople(root, world.env)]] as const) : [];
+    printRecord(
+      {
+        fields: [...fieldsOf(found, up), ...storeFields(found, world.now()), ...where],
+        data: found,
+        name: found.clusterName,
+      },
+      { invocation, world },
+    );
+    if (format === "table" || format === "wide") {
+      const notes = nodeNotes(nodes, world.now());
+      sayMore({ found, down, notes, here: localNodeIds(invocation, world), world });
+    }
+    return isHealthy ? 0 : EXIT_FAILED;
+  }),
 });
 
 /** Works without a leader too, using the contacted node's view. */

@@ -1,7 +1,7 @@
 import { cleanLine } from "../../engine/lib/clean-text.ts";
 import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
-import { withClient } from "../connection/with-client.ts";
+import { usingClient } from "../connection/with-client.ts";
 
 export const transferLeader = command({
   name: "transfer-leader",
@@ -15,10 +15,9 @@ export const transferLeader = command({
       description: "Target node (default: the most up-to-date one)",
     },
   },
-  run: (invocation, world) =>
-    withClient({ invocation, world }, async (client) => {
-      const { leaderId, term } = orFail(await client.transferLeader(invocation.text("to") ?? ""));
-      world.err(`${cleanLine(leaderId)} is the leader, term ${term}\n`);
-      return 0;
-    }),
+  run: usingClient(async (client, { invocation, world }) => {
+    const { leaderId, term } = orFail(await client.transferLeader(invocation.text("to") ?? ""));
+    world.err(`${cleanLine(leaderId)} is the leader, term ${term}\n`);
+    return 0;
+  }),
 });

@@ -8,7 +8,7 @@ import type { Invocation } from "../cli/invocation.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { World } from "../cli/world.ts";
-import { withClient } from "../connection/with-client.ts";
+import { usingClient, withClient } from "../connection/with-client.ts";
 import { type Printing, printRows } from "../print/print.ts";
 
 type Changes = Parameters<Client["setJobDefaults"]>[0];
@@ -19,11 +19,10 @@ export const defaultsLs = command({
   summary: "List the values for fields that a job does not set",
   operation: "Shares.GetJobDefaults",
   examples: ["nl defaults ls", "nl defaults ls -o json"],
-  run: (invocation, world) =>
-    withClient({ invocation, world }, async (client) => {
-      printRows(rowsOf(orFail(await client.getJobDefaults())), PRINTING, { invocation, world });
-      return 0;
-    }),
+  run: usingClient(async (client, { invocation, world }) => {
+    printRows(rowsOf(orFail(await client.getJobDefaults())), PRINTING, { invocation, world });
+    return 0;
+  }),
 });
 
 export const defaultsSet = command({

@@ -8,7 +8,7 @@ import { waitLimit } from "../cli/input/wait-timeout.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { EXIT_NOT_MET } from "../cli/report-error.ts";
 import type { World } from "../cli/world.ts";
-import { withClient } from "../connection/with-client.ts";
+import { usingClient, withClient } from "../connection/with-client.ts";
 import { newId } from "../jobs/rerun.ts";
 import { LIVE_STATES } from "../jobs/select/job-states.ts";
 import { chosenId, printId } from "../jobs/submit/run-job.ts";
@@ -70,12 +70,11 @@ export const flowLs = command({
   args: {
     name: { type: "string", valueHint: "NAME", description: "Filter by name; * matches any text" },
   },
-  run: (invocation, world) =>
-    withClient({ invocation, world }, async (client) => {
-      const { flows } = orFail(await client.listFlows(invocation.text("name") ?? ""));
-      printRows(flows, PRINTING, { invocation, world });
-      return 0;
-    }),
+  run: usingClient(async (client, { invocation, world }) => {
+    const { flows } = orFail(await client.listFlows(invocation.text("name") ?? ""));
+    printRows(flows, PRINTING, { invocation, world });
+    return 0;
+  }),
 });
 
 export const flowShow = command({
@@ -84,24 +83,23 @@ export const flowShow = command({
   operation: "Flows.GetFlow",
   examples: ["nl flow show nightly", "nl flow show 01j9xk5a -o json"],
   positionals: { name: "FLOW", min: 1, max: 1 },
-  run: (invocation, world) =>
-    withClient({ invocation, world }, async (client) => {
-      const { flow, steps } = orFail(await client.getFlow(invocation.first()));
-      if (flow === undefined) return 0;
-      if (isForPeople(formatOf(invocation))) {
-        const about = [...scheduleLines(flow, steps), ...parameterLines(steps)];
-        const lines = [flowLine(flow), ...about, ...flowLines(steps, world.now())];
-        world.out(`${lines.join("\n")}\n`);
-        return 0;
-      }
-      const data = versioned({ ...flowRecord(flow), steps: steps.map(stepRecord) });
-      printData(
-        data,
-        steps.map(({ job }) => job?.id ?? ""),
-        { invocation, world },
-      );
+  run: usingClient(async (client, { invocation, world }) => {
+    const { flow, steps } = orFail(await client.getFlow(invocation.first()));
+    if (flow === undefined) return 0;
+    if (isForPeople(formatOf(invocation))) {
+      const about = [...scheduleLines(flow, steps), ...parameterLines(steps)];
+      const lines = [flowLine(flow), ...about, ...flowLines(steps, world.now())];
+      world.out(`${lines.join("\n")}\n`);
       return 0;
-    }),
+    }
+    const data = versioned({ ...flowRecord(flow), steps: steps.map(stepRecord) });
+    printData(
+      data,
+      steps.map(({ job }) => job?.id ?? ""),
+      { invocation, world },
+    );
+    return 0;
+  }),
 });
 
 export const flowWait = command({
@@ -139,18 +137,17 @@ export const flowCancel = command({
   operation: "Jobs.CancelJob",
   examples: ["nl flow cancel nightly"],
   positionals: { name: "FLOW", min: 1, max: 1 },
-  run: (invocation, world) =>
-    withClient({ invocation, world }, async (client) => {
-      const { steps } = orFail(await client.getFlow(invocation.first()));
-      const live = steps.filter(({ job }) => LIVE_STATES.includes(job?.state ?? ""));
-      // Cancel in reverse order, or cancelling one job could start its dependents.
-      for (const step of live.filter(({ isFinally }) => !isFinally).toReversed()) {
-        await cancelStep(client, step, world);
-      }
-      const kept = live.filter(({ isFinally }) => isFinally).map(({ name }) => cleanLine(name));
-      if (kept.length > 0) world.err(`finally steps still run: ${kept.join(", ")}\n`);
-      return 0;
-    }),
+  run: usingClient(async (client, { invocation, world }) => {
+    const { steps } = orFail(await client.getFlow(invocation.first()));
+    const live = steps.filter(({ job }) => LIVE_STATES.includes(job?.state ?? ""));
+    // Cancel in reverse order, or cancelling one job could start its dependents.
+    for (const step of live.filter(({ isFinally }) => !isFinally).toReversed()) {
+      await cancelStep(client, step, world);
+    }
+    const kept = live.filter(({ isFinally }) => isFinally).map(({ name }) => cleanLine(name));
+    if (kept.length > 0) world.err(`finally steps still run: ${kept.join(", ")}\n`);
+    return 0;
+  }),
 });
 
 async function cancelStep(client: Client, { name, job }: FlowStep, world: World): Promise<void> {
@@ -173,14 +170,13 @@ export const flowRerun = command({
     },
   },
   positionals: { name: "FLOW", min: 1, max: 1 },
-  run: (invocation, world) =>
-    withClient({ invocation, world }, async (client) => {
-      const newFlowId = newId();
-      const onlyFailed = invocation.isSet("failed");
-      orFail(await client.rerunFlow({ flow: invocation.first(), newFlowId, onlyFailed }));
-      printId(newFlowId, formatOf(invocation), world);
-      return invocation.isSet("wait") ? waitForFlow(client, newFlowId, world) : 0;
-    }),
+  run: usingClient(async (client, { invocation, world }) => {
+    const newFlowId = newId();
+    const onlyFailed = invocation.isSet("failed");
+    orFail(await client.rerunFlow({ flow: invocation.first(), newFlowId, onlyFailed }));
+    printId(newFlowId, formatOf(invocation), world);
+    return invocation.isSet("wait") ? waitForFlow(client, newFlowId, world) : 0;
+  }),
 });
 
 const PRINTING: Printing<FlowInfo> = {

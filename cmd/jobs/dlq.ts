@@ -2,7 +2,7 @@ import type { Answer, Client, Job } from "../../engine/client/client.ts";
 import { err } from "../../engine/lib/result.ts";
 import { nlError } from "../../engine/model/error-code.ts";
 import { command } from "../cli/command.ts";
-import { withClient } from "../connection/with-client.ts";
+import { usingClient } from "../connection/with-client.ts";
 import { formatOf, PrintedList } from "../print/print.ts";
 import { INSPECT_SUMMARY, inspectOne } from "./inspect.ts";
 import { jobPrinting } from "./print-jobs.ts";
@@ -19,14 +19,13 @@ export const dlqLs = command({
   examples: ["nl dlq ls", "nl dlq ls --since 1d -o wide", "nl dlq ls -q | nl dlq retry -"],
   args: SELECT_ARGS,
   repeat: SELECT_REPEAT,
-  run: (invocation, world) =>
-    withClient({ invocation, world }, async (client) => {
-      const selection = { ...selectionOf(invocation, world, []), deadLetters: true };
-      const list = new PrintedList<Job>(jobPrinting(world.now()), formatOf(invocation), world);
-      for await (const { jobs } of jobPages(client, selection)) list.add(jobs);
-      list.end();
-      return 0;
-    }),
+  run: usingClient(async (client, { invocation, world }) => {
+    const selection = { ...selectionOf(invocation, world, []), deadLetters: true };
+    const list = new PrintedList<Job>(jobPrinting(world.now()), formatOf(invocation), world);
+    for await (const { jobs } of jobPages(client, selection)) list.add(jobs);
+    list.end();
+    return 0;
+  }),
 });
 
 export const dlqGet = command({

@@ -1,7 +1,7 @@
 import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { EXIT_INTERRUPTED } from "../cli/report-error.ts";
-import { withClient } from "../connection/with-client.ts";
+import { usingClient } from "../connection/with-client.ts";
 import { runExecSession, SHELL } from "./exec-session.ts";
 import { idOf } from "./submit/id-of.ts";
 
@@ -29,16 +29,15 @@ export const exec = command({
   },
   positionals: { name: "ID", min: 1, max: 1 },
   takesCommand: true,
-  run: (invocation, world) =>
-    withClient({ invocation, world }, async (client) => {
-      const jobId = await idOf(client, invocation.first());
-      const { command } = invocation;
-      const ended = await runExecSession(client, world, {
-        jobId,
-        command: command.length > 0 ? command : SHELL,
-        reads: invocation.isSet("interactive"),
-        wantsTerminal: invocation.isSet("tty"),
-      });
-      return world.interrupted.aborted ? EXIT_INTERRUPTED : orFail(ended);
-    }),
+  run: usingClient(async (client, { invocation, world }) => {
+    const jobId = await idOf(client, invocation.first());
+    const { command } = invocation;
+    const ended = await runExecSession(client, world, {
+      jobId,
+      command: command.length > 0 ? command : SHELL,
+      reads: invocation.isSet("interactive"),
+      wantsTerminal: invocation.isSet("tty"),
+    });
+    return world.interrupted.aborted ? EXIT_INTERRUPTED : orFail(ended);
+  }),
 });

@@ -2,7 +2,7 @@ import type { Client } from "../../engine/client/client.ts";
 import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { programName } from "../cli/program-name.ts";
-import { withClient } from "../connection/with-client.ts";
+import { usingClient } from "../connection/with-client.ts";
 import { printRecord } from "../print/print.ts";
 import { changeJobs } from "./select/change-jobs.ts";
 import { type Asked, isOneWord, SOME_JOBS } from "./select/selection.ts";
@@ -14,26 +14,25 @@ export const explain = command({
   operation: "Queue.ExplainJob",
   examples: ["nl explain 01j9xk5a", "nl explain --name 'train-*'"],
   ...SOME_JOBS,
-  run: (invocation, world) =>
-    withClient({ invocation, world }, async (client) => {
-      if (!isOneWord(invocation)) return explainEach(client, { invocation, world });
-      const explained = orFail(await client.explainJob(await idOf(client, invocation.first())));
-      const { id, state, waitingFor, nodes } = explained;
-      const isWaiting = waitingFor !== "";
-      const more = `for details: ${programName(world.env)} inspect ${id}`;
-      printRecord(
-        {
-          fields: [
-            [id, isWaiting ? `${state}: ${waitingFor}` : `${state}; ${more}`],
-            ...nodes.map(({ nodeId, reason }) => [nodeId, reason] as const),
-          ],
-          data: explained,
-          name: id,
-        },
-        { invocation, world },
-      );
-      return 0;
-    }),
+  run: usingClient(async (client, { invocation, world }) => {
+    if (!isOneWord(invocation)) return explainEach(client, { invocation, world });
+    const explained = orFail(await client.explainJob(await idOf(client, invocation.first())));
+    const { id, state, waitingFor, nodes } = explained;
+    const isWaiting = waitingFor !== "";
+    const more = `for details: ${programName(world.env)} inspect ${id}`;
+    printRecord(
+      {
+        fields: [
+          [id, isWaiting ? `${state}: ${waitingFor}` : `${state}; ${more}`],
+          ...nodes.map(({ nodeId, reason }) => [nodeId, reason] as const),
+        ],
+        data: explained,
+        name: id,
+      },
+      { invocation, world },
+    );
+    return 0;
+  }),
 });
 
 /** Prints one line per job: many jobs are usually blocked for the same reason. */

@@ -3,7 +3,7 @@ import { hostNameOf } from "../../engine/model/node/node-labels.ts";
 import { nodeNotes } from "../../engine/ui/view/node-notes.ts";
 import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
-import { withClient } from "../connection/with-client.ts";
+import { usingClient } from "../connection/with-client.ts";
 import { formatOf, isForPeople, type Printing, printRows } from "../print/print.ts";
 
 export const nodeLs = command({
@@ -11,16 +11,15 @@ export const nodeLs = command({
   summary: "List nodes and their capacity",
   operation: "Nodes.ListNodes",
   examples: ["nl node ls", "nl node ls -o wide"],
-  run: (invocation, world) =>
-    withClient({ invocation, world }, async (client) => {
-      const { nodes } = orFail(await client.listNodes());
-      const sorted = [...nodes].sort((a, b) => (a.id < b.id ? -1 : 1));
-      printRows(sorted, printingFor(sorted), { invocation, world });
-      if (isForPeople(formatOf(invocation))) {
-        for (const note of nodeNotes(sorted, world.now())) world.err(`! ${note}\n`);
-      }
-      return 0;
-    }),
+  run: usingClient(async (client, { invocation, world }) => {
+    const { nodes } = orFail(await client.listNodes());
+    const sorted = [...nodes].sort((a, b) => (a.id < b.id ? -1 : 1));
+    printRows(sorted, printingFor(sorted), { invocation, world });
+    if (isForPeople(formatOf(invocation))) {
+      for (const note of nodeNotes(sorted, world.now())) world.err(`! ${note}\n`);
+    }
+    return 0;
+  }),
 });
 
 /** Omits nl's built-in labels, which describe what jobs may use on the node. */

@@ -1,6 +1,6 @@
 import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
-import { withClient } from "../connection/with-client.ts";
+import { usingClient } from "../connection/with-client.ts";
 
 export const undrain = command({
   name: "undrain",
@@ -8,11 +8,10 @@ export const undrain = command({
   operation: "Nodes.UndrainNode",
   examples: ["nl undrain n3"],
   positionals: { name: "NODE", min: 1, max: 1 },
-  run: (invocation, world) =>
-    withClient({ invocation, world }, async (client) => {
-      const nodeId = invocation.first();
-      orFail(await client.undrainNode(nodeId));
-      world.err(`${nodeId} accepts jobs again\n`);
-      return 0;
-    }),
+  run: usingClient(async (client, { invocation, world }) => {
+    const nodeId = invocation.first();
+    orFail(await client.undrainNode(nodeId));
+    world.err(`${nodeId} accepts jobs again\n`);
+    return 0;
+  }),
 });

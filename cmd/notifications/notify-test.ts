@@ -1,7 +1,7 @@
 import { NOTIFICATION_FORMATS } from "../../engine/model/notifications/notification-format.ts";
 import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
-import { withClient } from "../connection/with-client.ts";
+import { usingClient } from "../connection/with-client.ts";
 import { type Printing, printRows } from "../print/print.ts";
 
 export const notifyTest = command({
@@ -21,17 +21,16 @@ export const notifyTest = command({
     secret: { type: "string", valueHint: "NAME", description: "Secret to sign the request with" },
   },
   positionals: { name: "URL", min: 1, max: 1 },
-  run: (invocation, world) =>
-    withClient({ invocation, world }, async (client) => {
-      const request = {
-        to: invocation.first(),
-        format: invocation.text("format") ?? "",
-        secret: invocation.text("secret") ?? "",
-      };
-      const { format, nodeId } = orFail(await client.testNotification(request));
-      printRows([{ result: "delivered", format, node: nodeId }], PRINTING, { invocation, world });
-      return 0;
-    }),
+  run: usingClient(async (client, { invocation, world }) => {
+    const request = {
+      to: invocation.first(),
+      format: invocation.text("format") ?? "",
+      secret: invocation.text("secret") ?? "",
+    };
+    const { format, nodeId } = orFail(await client.testNotification(request));
+    printRows([{ result: "delivered", format, node: nodeId }], PRINTING, { invocation, world });
+    return 0;
+  }),
 });
 
 type Row = { readonly result: string; readonly format: string; readonly node: string };

@@ -5,7 +5,7 @@ import type { Invocation } from "../cli/invocation.ts";
 import { NlFailure, orFail } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { World } from "../cli/world.ts";
-import { withClient } from "../connection/with-client.ts";
+import { usingClient } from "../connection/with-client.ts";
 import { idOf } from "../jobs/submit/id-of.ts";
 import { type Printing, printRows } from "../print/print.ts";
 import { copyArrayArtifacts, listArrayArtifacts } from "./array-artifacts.ts";
@@ -35,21 +35,20 @@ export const cp = command({
     },
   },
   positionals: { name: "JOB:PATH DEST", min: 1, max: 2 },
-  run: (invocation, world) =>
-    withClient({ invocation, world }, async (client) => {
-      const [from = "", target] = invocation.positionals;
-      const list = invocation.isSet("ls");
-      const [word = "", ...rest] = from.split(":");
-      if (rest.length === 0 && !list) throw new NlFailure(noPath(from));
-      if (target === undefined && !list) throw new NlFailure(noTarget(from));
-      const path = rest.join(":").replace(/^(\.\/)+|\/+$/g, "");
-      const attempt = invocation.integer("attempt", 1, 1_000_000) ?? 0;
-      const jobId = await idOf(client, word);
-      const { job } = orFail(await client.getJob(jobId));
-      const copying = { client, invocation, world, path, target: list ? undefined : target };
-      const isArray = job?.spec?.array !== undefined && job.array === "";
-      return isArray ? copyArray(copying, job) : copyJob(copying, { jobId, attempt });
-    }),
+  run: usingClient(async (client, { invocation, world }) => {
+    const [from = "", target] = invocation.positionals;
+    const list = invocation.isSet("ls");
+    const [word = "", ...rest] = from.split(":");
+    if (rest.length === 0 && !list) throw new NlFailure(noPath(from));
+    if (target === undefined && !list) throw new NlFailure(noTarget(from));
+    const path = rest.join(":").replace(/^(\.\/)+|\/+$/g, "");
+    const attempt = invocation.integer("attempt", 1, 1_000_000) ?? 0;
+    const jobId = await idOf(client, word);
+    const { job } = orFail(await client.getJob(jobId));
+    const copying = { client, invocation, world, path, target: list ? undefined : target };
+    const isArray = job?.spec?.array !== undefined && job.array === "";
+    return isArray ? copyArray(copying, job) : copyJob(copying, { jobId, attempt });
+  }),
 });
 
 type Copying = {

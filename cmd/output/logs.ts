@@ -3,7 +3,7 @@ import { timeArg, timeFlag } from "../cli/input/time-flags.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { World } from "../cli/world.ts";
-import { withClient } from "../connection/with-client.ts";
+import { usingClient } from "../connection/with-client.ts";
 import { FINISHED_STATES, LIVE_STATES } from "../jobs/select/job-states.ts";
 import {
   SELECT_ARGS,
@@ -66,22 +66,21 @@ export const logs = command({
     max: Number.POSITIVE_INFINITY,
     orFlags: Object.keys(WHICH_ARGS),
   },
-  run: (invocation, world) =>
-    withClient({ invocation, world }, async (client) => {
-      const options = optionsOf(invocation, world);
-      const asked = { invocation: invocation.without("since"), world };
-      const states = options.follow ? LIVE_STATES : ["running", ...FINISHED_STATES];
-      const jobs: Selected[] = [];
-      for await (const page of selectedJobs(client, asked, { states })) {
-        const writers = page.map((one) => expandArrays(client, one, states));
-        jobs.push(...(await Promise.all(writers)).flat());
-      }
-      if (jobs.length === 0) world.err("no jobs match\n");
-      if (options.follow && jobs.some(({ job }) => (job?.array ?? "") !== "")) {
-        world.err("nl: array elements that start later are not followed\n");
-      }
-      return readLogs(client, withLabels(jobs), { options, format: formatOf(invocation), world });
-    }),
+  run: usingClient(async (client, { invocation, world }) => {
+    const options = optionsOf(invocation, world);
+    const asked = { invocation: invocation.without("since"), world };
+    const states = options.follow ? LIVE_STATES : ["running", ...FINISHED_STATES];
+    const jobs: Selected[] = [];
+    for await (const page of selectedJobs(client, asked, { states })) {
+      const writers = page.map((one) => expandArrays(client, one, states));
+      jobs.push(...(await Promise.all(writers)).flat());
+    }
+    if (jobs.length === 0) world.err("no jobs match\n");
+    if (options.follow && jobs.some(({ job }) => (job?.array ?? "") !== "")) {
+      world.err("nl: array elements that start later are not followed\n");
+    }
+    return readLogs(client, withLabels(jobs), { options, format: formatOf(invocation), world });
+  }),
 });
 
 function optionsOf(invocation: Invocation, world: World): LogOptions {

@@ -6,7 +6,7 @@ import { nlError } from "../../engine/model/error-code.ts";
 import { command } from "../cli/command.ts";
 import { NlFailure, orFail } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";
-import { withClient } from "../connection/with-client.ts";
+import { usingClient } from "../connection/with-client.ts";
 import { idOf } from "../jobs/submit/id-of.ts";
 
 const BYTES_MAX = 64 * 1024;
@@ -17,18 +17,17 @@ export const result = command({
   operation: "Jobs.ReadArtifacts",
   examples: ["nl result 01j9xk5a", "nl result 01j9xk5a | jq .rows"],
   positionals: { name: "ID", min: 1, max: 1 },
-  run: (invocation, world) =>
-    withClient({ invocation, world }, async (client) => {
-      const { job } = orFail(await client.getJob(await idOf(client, invocation.first())));
-      const path = job?.spec === undefined ? "" : resultName(job.spec);
-      if (job === undefined || path === "")
-        throw failure("has no result", "set result: FILE in the job file");
-      if (job.array === "" && job.spec?.array !== undefined) {
-        throw failure("is an array: each element has its own result", `nl result ${job.id}/0`);
-      }
-      world.out(await readResult(client, { jobId: job.id, path }, world));
-      return 0;
-    }),
+  run: usingClient(async (client, { invocation, world }) => {
+    const { job } = orFail(await client.getJob(await idOf(client, invocation.first())));
+    const path = job?.spec === undefined ? "" : resultName(job.spec);
+    if (job === undefined || path === "")
+      throw failure("has no result", "set result: FILE in the job file");
+    if (job.array === "" && job.spec?.array !== undefined) {
+      throw failure("is an array: each element has its own result", `nl result ${job.id}/0`);
+    }
+    world.out(await readResult(client, { jobId: job.id, path }, world));
+    return 0;
+  }),
 });
 
 /** Returns the result with a trailing newline. */

@@ -3,7 +3,7 @@ import { command } from "../cli/command.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
-import { withClient } from "../connection/with-client.ts";
+import { usingClient, withClient } from "../connection/with-client.ts";
 import { type Printing, printRows } from "../print/print.ts";
 
 const LIMIT_MAX = 1_000_000;
@@ -13,12 +13,11 @@ export const quotaLs = command({
   summary: "List quotas and their current usage",
   operation: "Shares.ListQuotas",
   examples: ["nl quota ls"],
-  run: (invocation, world) =>
-    withClient({ invocation, world }, async (client) => {
-      const { quotas } = orFail(await client.listQuotas());
-      printRows(quotas, PRINTING, { invocation, world });
-      return 0;
-    }),
+  run: usingClient(async (client, { invocation, world }) => {
+    const { quotas } = orFail(await client.listQuotas());
+    printRows(quotas, PRINTING, { invocation, world });
+    return 0;
+  }),
 });
 
 export const quotaSet = command({
@@ -86,13 +85,12 @@ export const quotaRm = command({
   operation: "Shares.SetQuota",
   examples: ["nl quota rm alice"],
   positionals: { name: "USER", min: 1, max: 1 },
-  run: (invocation, world) =>
-    withClient({ invocation, world }, async (client) => {
-      const user = invocation.first();
-      orFail(await client.setQuota({ user, running: 0, jobs: 0, share: 0 }));
-      world.err(`${user} has no quota\n`);
-      return 0;
-    }),
+  run: usingClient(async (client, { invocation, world }) => {
+    const user = invocation.first();
+    orFail(await client.setQuota({ user, running: 0, jobs: 0, share: 0 }));
+    world.err(`${user} has no quota\n`);
+    return 0;
+  }),
 });
 
 const shown = (limit: number): string => (limit === 0 ? "-" : `${limit}`);

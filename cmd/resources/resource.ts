@@ -5,7 +5,7 @@ import { command } from "../cli/command.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { NlFailure, orFail } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
-import { withClient } from "../connection/with-client.ts";
+import { usingClient, withClient } from "../connection/with-client.ts";
 import { type Printing, printRows } from "../print/print.ts";
 
 export const resourceLs = command({
@@ -13,11 +13,10 @@ export const resourceLs = command({
   summary: "List GPUs and named resources, and the jobs that hold them",
   operation: "Shares.ListResources",
   examples: ["nl resource ls"],
-  run: (invocation, world) =>
-    withClient({ invocation, world }, async (client) => {
-      printRows(orFail(await client.listResources()).pools, PRINTING, { invocation, world });
-      return 0;
-    }),
+  run: usingClient(async (client, { invocation, world }) => {
+    printRows(orFail(await client.listResources()).pools, PRINTING, { invocation, world });
+    return 0;
+  }),
 });
 
 export const resourceSet = command({

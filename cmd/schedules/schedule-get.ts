@@ -3,7 +3,7 @@ import { scheduleRecord } from "../../engine/records/schedule-record.ts";
 import { backfillText, firingText } from "../../engine/ui/view/schedule-text.ts";
 import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
-import { withClient } from "../connection/with-client.ts";
+import { usingClient } from "../connection/with-client.ts";
 import { printRecord } from "../print/print.ts";
 import { zonedTime } from "../print/zoned-time.ts";
 import { alertRulesText, lastSuccessText, whenText } from "./schedule-text.ts";
@@ -14,34 +14,33 @@ export const scheduleGet = command({
   operation: "Schedules.GetSchedule",
   examples: ["nl schedule get nightly", "nl schedule get nightly -o yaml"],
   positionals: { name: "NAME", min: 1, max: 1 },
-  run: (invocation, world) =>
-    withClient({ invocation, world }, async (client) => {
-      const { schedule } = orFail(await client.getSchedule(invocation.first()));
-      if (schedule?.definition === undefined) return 0;
-      const { definition, principal, nextAt, history, waiting } = schedule;
-      const { name, timezone, overlap, paused, jobs } = definition;
-      const last = history.at(-1);
-      const fields = [
-        ["name", name],
-        ["when", `${whenText(schedule)} (${timezone})`],
-        ["next", paused ? "paused" : nextAt === 0 ? "never" : zonedTime(nextAt, timezone)],
-        [
-          "last",
-          last === undefined ? "never" : `${zonedTime(last.instant, timezone)} ${firingText(last)}`,
-        ],
-        ["last success", lastSuccessText(schedule)],
-        ["missed runs", `${schedule.missedRuns}`],
-        ["alert rules", alertRulesText(schedule) || "-"],
-        ...schedule.alerts.map(({ detail }) => ["alert", detail] as const),
-        ["overlap", waiting.length === 0 ? overlap : `${overlap}, ${waiting.length} waiting`],
-        ...schedule.parameters.map((one) => ["parameter", `${one.name}=${one.default}`] as const),
-        ...backfillFields(schedule),
-        ["jobs", jobs.map((job) => job.name).join(", ")],
-        ["by", principal.replace("user/", "")],
-      ] as const;
-      printRecord({ fields, data: scheduleRecord(schedule), name }, { invocation, world });
-      return 0;
-    }),
+  run: usingClient(async (client, { invocation, world }) => {
+    const { schedule } = orFail(await client.getSchedule(invocation.first()));
+    if (schedule?.definition === undefined) return 0;
+    const { definition, principal, nextAt, history, waiting } = schedule;
+    const { name, timezone, overlap, paused, jobs } = definition;
+    const last = history.at(-1);
+    const fields = [
+      ["name", name],
+      ["when", `${whenText(schedule)} (${timezone})`],
+      ["next", paused ? "paused" : nextAt === 0 ? "never" : zonedTime(nextAt, timezone)],
+      [
+        "last",
+        last === undefined ? "never" : `${zonedTime(last.instant, timezone)} ${firingText(last)}`,
+      ],
+      ["last success", lastSuccessText(schedule)],
+      ["missed runs", `${schedule.missedRuns}`],
+      ["alert rules", alertRulesText(schedule) || "-"],
+      ...schedule.alerts.map(({ detail }) => ["alert", detail] as const),
+      ["overlap", waiting.length === 0 ? overlap : `${overlap}, ${waiting.length} waiting`],
+      ...schedule.parameters.map((one) => ["parameter", `${one.name}=${one.default}`] as const),
+      ...backfillFields(schedule),
+      ["jobs", jobs.map((job) => job.name).join(", ")],
+      ["by", principal.replace("user/", "")],
+    ] as const;
+    printRecord({ fields, data: scheduleRecord(schedule), name }, { invocation, world });
+    return 0;
+  }),
 });
 
 const backfillFields = ({ backfill }: Schedule) =>

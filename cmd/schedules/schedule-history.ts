@@ -4,7 +4,7 @@ import { firingRecord } from "../../engine/records/schedule-record.ts";
 import { firingText } from "../../engine/ui/view/schedule-text.ts";
 import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
-import { withClient } from "../connection/with-client.ts";
+import { usingClient } from "../connection/with-client.ts";
 import { type Printing, printRows } from "../print/print.ts";
 import { zonedTime } from "../print/zoned-time.ts";
 
@@ -17,24 +17,23 @@ export const scheduleHistory = command({
     limit: { type: "string", valueHint: "N", description: "Show only the latest N runs" },
   },
   positionals: { name: "NAME", min: 1, max: 1 },
-  run: (invocation, world) =>
-    withClient({ invocation, world }, async (client) => {
-      const wanted = invocation.integer("limit", 1, 1_000_000) ?? Number.POSITIVE_INFINITY;
-      const newest: ScheduleFiring[] = [];
-      let timezone = "UTC";
-      for (let hasMore = true; hasMore; ) {
-        const limit = Math.min(wanted - newest.length, HISTORY_PAGE_MAX);
-        const page = { limit, before: newest.at(-1)?.instant ?? 0 };
-        const { schedule } = orFail(await client.getScheduleHistory(invocation.first(), page));
-        const history = schedule?.history ?? [];
-        timezone = schedule?.definition?.timezone ?? timezone;
-        newest.push(...history.toReversed());
-        hasMore = history.length === limit && newest.length < wanted;
-      }
-      // An older server ignores the limit.
-      printRows(newest.slice(0, wanted), printing(timezone), { invocation, world });
-      return 0;
-    }),
+  run: usingClient(async (client, { invocation, world }) => {
+    const wanted = invocation.integer("limit", 1, 1_000_000) ?? Number.POSITIVE_INFINITY;
+    const newest: ScheduleFiring[] = [];
+    let timezone = "UTC";
+    for (let hasMore = true; hasMore; ) {
+      const limit = Math.min(wanted - newest.length, HISTORY_PAGE_MAX);
+      const page = { limit, before: newest.at(-1)?.instant ?? 0 };
+      const { schedule } = orFail(await client.getScheduleHistory(invocation.first(), page));
+      const history = schedule?.history ?? [];
+      timezone = schedule?.definition?.timezone ?? timezone;
+      newest.push(...history.toReversed());
+      hasMore = history.length === limit && newest.length < wanted;
+    }
+    // An older server ignores the limit.
+    printRows(newest.slice(0, wanted), printing(timezone), { invocation, world });
+    return 0;
+  }),
 });
 
 const idsOf = ({ jobs }: ScheduleFiring): readonly string[] => jobs.map(({ id }) => id);

@@ -3,7 +3,7 @@ import { scheduleRecord } from "../../engine/records/schedule-record.ts";
 import { alertKinds, firingText } from "../../engine/ui/view/schedule-text.ts";
 import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
-import { withClient } from "../connection/with-client.ts";
+import { usingClient } from "../connection/with-client.ts";
 import { type Printing, printRows } from "../print/print.ts";
 import { zonedTime } from "../print/zoned-time.ts";
 import { lastSuccessText, whenText } from "./schedule-text.ts";
@@ -13,12 +13,11 @@ export const scheduleLs = command({
   summary: "List schedules with their next run and last result",
   operation: "Schedules.ListSchedules",
   examples: ["nl schedule ls", "nl schedule ls -o json"],
-  run: (invocation, world) =>
-    withClient({ invocation, world }, async (client) => {
-      const { schedules } = orFail(await client.listSchedules());
-      printRows(schedules, PRINTING, { invocation, world });
-      return 0;
-    }),
+  run: usingClient(async (client, { invocation, world }) => {
+    const { schedules } = orFail(await client.listSchedules());
+    printRows(schedules, PRINTING, { invocation, world });
+    return 0;
+  }),
 });
 
 function nextText({ definition, nextAt }: Schedule): string {

@@ -1,6 +1,6 @@
 import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
-import { withClient } from "../connection/with-client.ts";
+import { usingClient } from "../connection/with-client.ts";
 
 export const scheduleRm = command({
   name: "rm",
@@ -8,11 +8,10 @@ export const scheduleRm = command({
   operation: "Schedules.RemoveSchedule",
   examples: ["nl schedule rm nightly"],
   positionals: { name: "NAME", min: 1, max: 1 },
-  run: (invocation, world) =>
-    withClient({ invocation, world }, async (client) => {
-      const name = invocation.first();
-      orFail(await client.removeSchedule(name));
-      world.err(`schedule ${name} removed\n`);
-      return 0;
-    }),
+  run: usingClient(async (client, { invocation, world }) => {
+    const name = invocation.first();
+    orFail(await client.removeSchedule(name));
+    world.err(`schedule ${name} removed\n`);
+    return 0;
+  }),
 });

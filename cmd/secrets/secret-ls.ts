@@ -1,7 +1,7 @@
 import type { Secret } from "../../engine/client/client.ts";
 import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
-import { withClient } from "../connection/with-client.ts";
+import { usingClient } from "../connection/with-client.ts";
 import { type Printing, printRows } from "../print/print.ts";
 
 export const secretLs = command({
@@ -9,12 +9,11 @@ export const secretLs = command({
   summary: "List the secrets you own or can use (values are not shown)",
   operation: "Secrets.ListSecrets",
   examples: ["nl secret ls", "nl secret ls -o json"],
-  run: (invocation, world) =>
-    withClient({ invocation, world }, async (client) => {
-      const { secrets } = orFail(await client.listSecrets());
-      printRows(secrets, PRINTING, { invocation, world });
-      return 0;
-    }),
+  run: usingClient(async (client, { invocation, world }) => {
+    const { secrets } = orFail(await client.listSecrets());
+    printRows(secrets, PRINTING, { invocation, world });
+    return 0;
+  }),
 });
 
 const timeOf = ({ updatedAt }: Secret): string => new Date(updatedAt).toISOString();

@@ -1,7 +1,7 @@
 import { versioned } from "../../engine/records/versioned.ts";
 import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
-import { withClient } from "../connection/with-client.ts";
+import { usingClient } from "../connection/with-client.ts";
 import { formatOf, isJsonFormat } from "../print/print.ts";
 import { yamlText } from "../print/yaml-text.ts";
 
@@ -11,15 +11,14 @@ export const templateGet = command({
   operation: "Templates.GetTemplate",
   examples: ["nl template get resize > resize.yaml", "nl template get resize@2"],
   positionals: { name: "NAME[@VERSION]", min: 1, max: 1 },
-  run: (invocation, world) =>
-    withClient({ invocation, world }, async (client) => {
-      const { definition, ...template } = orFail(await client.getTemplate(invocation.first()));
-      const document: unknown = JSON.parse(definition);
-      if (isJsonFormat(formatOf(invocation))) {
-        world.out(`${JSON.stringify(versioned({ ...template, definition: document }))}\n`);
-      } else {
-        world.out(yamlText(document));
-      }
-      return 0;
-    }),
+  run: usingClient(async (client, { invocation, world }) => {
+    const { definition, ...template } = orFail(await client.getTemplate(invocation.first()));
+    const document: unknown = JSON.parse(definition);
+    if (isJsonFormat(formatOf(invocation))) {
+      world.out(`${JSON.stringify(versioned({ ...template, definition: document }))}\n`);
+    } else {
+      world.out(yamlText(document));
+    }
+    return 0;
+  }),
 });

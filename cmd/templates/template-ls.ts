@@ -1,7 +1,7 @@
 import type { Template } from "../../engine/client/client.ts";
 import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
-import { withClient } from "../connection/with-client.ts";
+import { usingClient } from "../connection/with-client.ts";
 import { type Printing, printRows } from "../print/print.ts";
 
 export const templateLs = command({
@@ -9,12 +9,11 @@ export const templateLs = command({
   summary: "List your templates and the built-in ones",
   operation: "Templates.ListTemplates",
   examples: ["nl template ls", "nl template ls -o wide"],
-  run: (invocation, world) =>
-    withClient({ invocation, world }, async (client) => {
-      const { templates } = orFail(await client.listTemplates());
-      printRows(templates, PRINTING, { invocation, world });
-      return 0;
-    }),
+  run: usingClient(async (client, { invocation, world }) => {
+    const { templates } = orFail(await client.listTemplates());
+    printRows(templates, PRINTING, { invocation, world });
+    return 0;
+  }),
 });
 
 const namesOf = (parameters: Template["parameters"]): string =>

@@ -1,6 +1,6 @@
 import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
-import { withClient } from "../connection/with-client.ts";
+import { usingClient } from "../connection/with-client.ts";
 
 export const templateRm = command({
   name: "rm",
@@ -8,11 +8,10 @@ export const templateRm = command({
   operation: "Templates.RemoveTemplate",
   examples: ["nl template rm resize"],
   positionals: { name: "NAME", min: 1, max: 1 },
-  run: (invocation, world) =>
-    withClient({ invocation, world }, async (client) => {
-      const name = invocation.first();
-      orFail(await client.removeTemplate(name));
-      world.err(`template ${name} removed\n`);
-      return 0;
-    }),
+  run: usingClient(async (client, { invocation, world }) => {
+    const name = invocation.first();
+    orFail(await client.removeTemplate(name));
+    world.err(`template ${name} removed\n`);
+    return 0;
+  }),
 });

@@ -1,5 +1,5 @@
 import { command } from "../../cli/command.ts";
-import { withClient } from "../../connection/with-client.ts";
+import { usingClient } from "../../connection/with-client.ts";
 import { printCredentials } from "../print-credentials.ts";
 
 export const certsLs = command({
@@ -7,9 +7,8 @@ export const certsLs = command({
   summary: "List issued and revoked user certificates",
   operation: "Access.ListCredentials",
   examples: ["nl certs ls"],
-  run: (invocation, world) =>
-    withClient({ invocation, world }, async (client) => {
-      await printCredentials(client, "certificate", { invocation, world });
-      return 0;
-    }),
+  run: usingClient(async (client, { invocation, world }) => {
+    await printCredentials(client, "certificate", { invocation, world });
+    return 0;
+  }),
 });
