@@ -11,6 +11,10 @@ import type { World } from "../cli/world.ts";
 import { usingClient, withClient } from "../connection/with-client.ts";
 import { newId } from "../jobs/rerun.ts";
 import { LIVE_STATES } from "../jobs/select/job-states.ts";
+import {
+  externalDependencies,
+  noteDeletedDependencies,
+} from "../jobs/submit/note-deleted-dependencies.ts";
 import { chosenId, printId } from "../jobs/submit/run-job.ts";
 import { formatOf, isForPeople, type Printing, printRows } from "../print/print.ts";
 import { printData } from "../print/print-data.ts";
@@ -56,6 +60,7 @@ export const flowRun = command({
       const flowId = chosenId(invocation);
       await uploads.send(client);
       orFail(await client.submitFlow({ flowId, name, jobs }));
+      await noteDeletedDependencies({ after: externalDependencies(jobs) }, client, world);
       printId(flowId, formatOf(invocation), world);
       return invocation.isSet("wait") ? waitForFlow(client, flowId, world) : 0;
     });

@@ -4,7 +4,7 @@ import { expiredJob } from "../../../engine/api/pipeline/errors.ts";
 import { err, ok } from "../../../engine/lib/result.ts";
 import { STORE_LEVEL, V1_LEVEL } from "../../../engine/state/feature-level.ts";
 import { job, TestCluster } from "../../../engine/state/testing/test-cluster.ts";
-import { noteDeletedDependencies } from "./note-deleted-dependencies.ts";
+import { externalDependencies, noteDeletedDependencies } from "./note-deleted-dependencies.ts";
 
 test.each([
   [STORE_LEVEL, 0, 1],
@@ -27,4 +27,14 @@ test.each([
   });
 
   expect(notes).toEqual(Array(count).fill(expect.stringContaining(`${job(1)} has been deleted`)));
+});
+
+test("a flow is checked once for each dependency that is not one of its steps", () => {
+  const external = { job: job(1), when: "success" } as const;
+  const steps = [
+    { name: "a", spec: { after: [external] } },
+    { name: "b", spec: { after: [external, { job: "a", when: "success" } as const] } },
+  ];
+
+  expect(externalDependencies(steps)).toEqual([external]);
 });

@@ -22,3 +22,12 @@ export async function noteDeletedDependencies(
     world.err(`nl: job ${job} has been deleted; any files or result that it had are not passed\n`);
   }
 }
+
+/** The jobs outside a flow that its steps depend on, each once. */
+export function externalDependencies(
+  steps: readonly { readonly name: string; readonly spec: Pick<JobSpec, "after"> }[],
+): JobSpec["after"] {
+  const byJob = new Map(steps.flatMap(({ spec }) => spec.after).map((one) => [one.job, one]));
+  for (const { name } of steps) byJob.delete(name);
+  return [...byJob.values()];
+}
