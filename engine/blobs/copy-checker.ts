@@ -7,7 +7,7 @@ import type { BlobSettings } from "./settings.ts";
 
 type Options = {
   readonly holder: Holder;
-  readonly store: Pick<KeptBlobs, "sizeOf" | "verify">;
+  readonly store: Pick<KeptBlobs, "sizeOf" | "verify" | "partlyReadable">;
   readonly timers: Timers;
   readonly logger: Logger;
   readonly settings: BlobSettings;
@@ -19,7 +19,7 @@ type Options = {
   readonly onReport: () => void;
 };
 
-type Findings = Pick<BlobReport, "suspects" | "unreadable">;
+type Findings = Pick<BlobReport, "suspects" | "unreadable" | "damaged">;
 
 /** Limit on each queue. Further suspects are ignored; their next reader or the scrub finds them. */
 const SUSPECTS_MAX = 10_000;
@@ -53,13 +53,15 @@ export class CopyChecker {
     for (const cancel of this.#rechecks.values()) cancel();
   }
 
+  /** Whether the copy is here without being usable. The leader decides if it stays recorded. */
   isUnreadable(id: BlobId): boolean {
-    return this.#rechecks.has(id);
+    return this.#rechecks.has(id) || this.#isPartlyReadable(id);
   }
 
   /** Has the holder check its copy soon. */
   suspect(id: BlobId, holder = this.#options.holder): void {
     if (holder === this.#options.holder) {
+      if (this.#isPartlyReadable(id)) return;
       if (this.#unchecked.size < SUSPECTS_MAX) this.#unchecked.add(id);
       this.#checkNext();
     } else if (this.#suspects.size < SUSPECTS_MAX) {
@@ -77,6 +79,9 @@ export class CopyChecker {
       for (const id of ids) {
         if (failed.has(id)) this.#noteUnreadable(id);
         else this.#forgetUnreadable(id);
+        if (!this.#isPartlyReadable(id)) continue;
+        logger.log("warn", "a copy of job data is partly damaged", { holder, blob: id });
+        this.#options.onReport();
       }
       for (const id of damaged) {
         logger.log("warn", "removed a damaged copy of job data", { holder, blob: id });
@@ -90,11 +95,17 @@ export class CopyChecker {
   takeReport(): [Findings, () => void] {
     const suspects = [...this.#suspects.entries().take(REPORTED_MAX)];
     const unreadable = [...this.#unreadable.values().take(REPORTED_MAX)];
+    // Repeated in each report, because another holder may return, or a job may need the data.
+    const damaged = [...(this.#options.store.partlyReadable?.values().take(REPORTED_MAX) ?? [])];
     const confirm = (): void => {
       for (const [key] of suspects) this.#suspects.delete(key);
       for (const id of unreadable) this.#unreadable.delete(id);
     };
-    return [{ suspects: suspects.map(([, copy]) => copy), unreadable }, confirm];
+    return [{ suspects: suspects.map(([, copy]) => copy), unreadable, damaged }, confirm];
+  }
+
+  #isPartlyReadable(id: BlobId): boolean {
+    return this.#options.store.partlyReadable?.has(id) ?? false;
   }
 
   #checkNext(): void {

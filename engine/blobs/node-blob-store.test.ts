@@ -66,7 +66,7 @@ function node() {
   const suspected = () => checker.takeReport()[0].suspects.map(({ holder }): string => holder);
   const fetch = (blob: BlobLocation) =>
     new Promise<Failures>((done) => fetcher.fetch([blob], "", done));
-  return { access, store, fetch, dropped, suspected };
+  return { access, store, checker, fetch, dropped, suspected };
 }
 
 /** Stores one file on each of the nodes. */
@@ -110,6 +110,19 @@ test("a damaged local copy is reported and replaced before each use", async () =
   expect((await fetch(blob)).size).toBe(0);
   expect(dropped).toEqual([blob.id]);
   expect(await new Promise((done) => store.verify([blob.id], done))).toEqual(INTACT);
+});
+
+test("a pack with one damaged block is reported, and stays readable until it is replaced", async () => {
+  const blob = await stored(["n1", "n2"], "f", "x".repeat(200_000));
+  writeFileSync(blobPath(join(root, "n1"), blob.id), "y", { flag: "r+" });
+  const { access, checker, fetch, dropped } = node();
+  const local = { ...blob, sources: [] };
+
+  expect((await fetch(local)).size).toBe(1);
+  expect([checker.takeReport()[0].damaged, dropped]).toEqual([[blob.id], []]);
+  expect(`${await openPack(access, local).read(100_000, 3)}`).toBe("xxx");
+  expect((await fetch(blob)).size).toBe(0);
+  expect(checker.takeReport()[0].damaged).toEqual([]);
 });
 
 test("a reader reports the damaged and missing copies that it passes, but not a holder that is down", async () => {

@@ -1,5 +1,5 @@
 import { err, ok } from "../lib/result.ts";
-import { type BlobId, packBlob } from "../model/blobs/blob-id.ts";
+import { type BlobId, isUpload, packBlob } from "../model/blobs/blob-id.ts";
 import type { SealedBlob } from "../model/blobs/blob-sync.ts";
 import type { ArtifactReader } from "../platform/artifact-reader.ts";
 import type { BlobBytes, BlobStore, Verified } from "../platform/blob-store.ts";
@@ -24,8 +24,9 @@ type Args<Method extends "list" | "seal" | "excerpt" | "receive" | "verify" | "a
 export class NodeBlobStore implements BlobStore {
   readonly #options: Options;
   /** Attempts that start together share one read. An earlier result is never trusted. */
-  readonly #verifying = new Map<BlobId, Promise<CopyState>>();
+  readonly #verifying = new Map<BlobId, Promise<CopyState | "partly-readable">>();
   readonly #unreadable = new Set<BlobId>();
+  readonly #partlyReadable = new Set<BlobId>();
 
   constructor(options: Options) {
     this.#options = options;
@@ -35,11 +36,17 @@ export class NodeBlobStore implements BlobStore {
     return this.#options.bytes.excessBytes;
   }
 
+  get partlyReadable(): ReadonlySet<BlobId> {
+    return this.#partlyReadable;
+  }
+
   sizeOf(id: BlobId): number | null {
-    return this.#unreadable.has(id) ? null : this.#options.bytes.sizeOf(id);
+    const isUnusable = this.#unreadable.has(id) || this.#partlyReadable.has(id);
+    return isUnusable ? null : this.#options.bytes.sizeOf(id);
   }
 
   remove(id: BlobId): boolean {
+    this.#partlyReadable.delete(id);
     return this.#options.bytes.remove(id);
   }
 
@@ -65,6 +72,7 @@ export class NodeBlobStore implements BlobStore {
     const write: BlobBytes["write"] = async (chunks, expected) => {
       const blob = await bytes.write(chunks, expected);
       this.#unreadable.delete(blob.id);
+      this.#partlyReadable.delete(blob.id);
       return blob;
     };
     void receiveBlobs({ bytes: { write }, link }, transfer).then((failure) =>
@@ -117,13 +125,24 @@ export class NodeBlobStore implements BlobStore {
     return { damaged, unreadable };
   }
 
-  async #verify(id: BlobId): Promise<CopyState> {
-    const state = await verifyCopy(this.#options.bytes, id);
+  async #verify(id: BlobId): Promise<CopyState | "partly-readable"> {
+    const found = await verifyCopy(this.#options.bytes, id);
+    const state = found === "damaged" && (await this.#hasIndex(id)) ? "partly-readable" : found;
     this.#verifying.delete(id);
     if (state === "damaged") this.#options.discard(id);
     if (state === "unreadable") this.#unreadable.add(id);
     else this.#unreadable.delete(id);
+    if (state === "partly-readable") this.#partlyReadable.add(id);
+    else this.#partlyReadable.delete(id);
     return state;
+  }
+
+  /** Without its index, nothing in a pack can be found. */
+  async #hasIndex(id: BlobId): Promise<boolean> {
+    if (isUpload(id)) return false;
+    const location = { id, sizeBytes: this.#options.bytes.sizeOf(id) ?? 0, sources: [] };
+    const pack = openPack({ ...this.#options, onBadCopy: () => {} }, location);
+    return (await pack.index().catch(() => null)) !== null;
   }
 }
 

@@ -12,7 +12,7 @@ export type Hasher = {
 
 type Reader = Pick<BlobBytes, "read"> & { readonly createHasher?: (id: BlobId) => Hasher };
 
-/** Hashes a whole copy. It is damaged only if two reads agree, because it is then deleted. */
+/** Hashes a whole copy. It is damaged only if two reads agree, because it may then be deleted. */
 export async function verifyCopy(reader: Reader, id: BlobId): Promise<CopyState> {
   try {
     const first = await hashCopy(reader, id);

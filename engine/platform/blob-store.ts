@@ -52,6 +52,8 @@ export type BlobPage = { readonly blobs: readonly StoredBlob[]; readonly next: s
 export interface BlobStore {
   /** Bytes over the store's limit. */
   readonly excessBytes: number;
+  /** Damaged packs that are kept for their intact blocks. They have no size. */
+  readonly partlyReadable?: ReadonlySet<BlobId>;
   /** Null if the blob is not here. */
   sizeOf(id: BlobId): number | null;
   /** Takes effect at once. Returns false for an upload that a user has just sent, which stays. */

@@ -22,6 +22,7 @@ export const reportToWire = (nodeId: NodeId, report: BlobReport): wire.SyncBlobs
   space: report.space,
   suspects: [...report.suspects],
   unreadable: [...report.unreadable],
+  damaged: [...report.damaged],
 });
 
 export function reportFromWire(request: wire.SyncBlobsRequest): BlobReport {
@@ -36,6 +37,7 @@ export function reportFromWire(request: wire.SyncBlobsRequest): BlobReport {
       holder: holder as Holder,
     })),
     unreadable: request.unreadable.map(parseBlobId),
+    damaged: request.damaged.map(parseBlobId),
     audit: parseEnum(["", "start", "continue"] as const, request.audit),
     seenIndex: request.seenIndex as Index,
   };

@@ -8,10 +8,12 @@ import { EVACUATION } from "../../state/blobs/evacuation.ts";
 import { UNUSED_OBJECT_STORE } from "../../state/blobs/object-store.ts";
 import type { CommandBody } from "../../state/command.ts";
 import { FEATURE_LEVEL } from "../../state/feature-level.ts";
+import { blobId, MIB, StoredData } from "../../state/testing/stored-data.ts";
 import { node, nodeInfo } from "../../state/testing/test-cluster.ts";
 import { Leadership } from "../leadership.ts";
 import { LEADER_DEFAULTS } from "../settings.ts";
 import { ManageBlobs } from "./manage-blobs.ts";
+import { replaceableCopies } from "./suspect-copies.ts";
 
 const UPLOAD = { id: uploadBlob("a".repeat(64)), sizeBytes: 1 };
 const { id } = UPLOAD;
@@ -22,6 +24,7 @@ const IDLE: Omit<BlobReport, "changes"> = {
   failed: [],
   suspects: [],
   unreadable: [],
+  damaged: [],
   wantsCopies: true,
   audit: "",
   seenIndex: 0 as Index,
@@ -125,6 +128,39 @@ describe("a report of a bad copy", () => {
     sync(n1, { suspects: [{ id, holder: n3 }] });
 
     expect(sync(n3)?.verify).toEqual([]);
+  });
+});
+
+describe("a partly readable copy", () => {
+  test("is removed and replaced if another holder responds", () => {
+    const { sync, holders } = startLeader([n1, n2]);
+
+    const orders = sync(n1, { damaged: [id], wantsCopies: false });
+
+    expect([holders(), orders?.remove]).toEqual([[n2], [id]]);
+    expect(sync(n3)?.copies).toMatchObject([{ id }]);
+  });
+
+  test("stays if it is the last", () => {
+    const { sync, holders } = startLeader([n1]);
+
+    const orders = sync(n1, { damaged: [id] });
+
+    expect([holders(), orders?.remove]).toEqual([[n1], []]);
+  });
+
+  test.each([
+    ["is given up for a job that needs it computed again", false, [blobId(1)]],
+    ["stays if its job may not run again", true, []],
+  ])("%s", (_title, once, expected) => {
+    const cluster = new StoredData();
+    cluster.store(1, MIB, { spec: { once } });
+    const report = { ...IDLE, changes: noChanges(n1), damaged: [blobId(1)] };
+    const unneeded = replaceableCopies(cluster.state, report, new Set());
+    cluster.consume("alice", 2, [1]);
+
+    expect(unneeded).toEqual([]);
+    expect(replaceableCopies(cluster.state, report, new Set())).toEqual(expected);
   });
 });
 

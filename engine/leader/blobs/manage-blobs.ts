@@ -164,7 +164,7 @@ export class ManageBlobs {
     return {
       index: view.appliedIndex,
       maySeal: view.featureLevel >= STORE_LEVEL,
-      remove: [...new Set([...unwanted, ...whole])],
+      remove: [...new Set([...unwanted, ...whole, ...report.damaged.filter(isExtra)])],
       cached: extra.filter(isWorthKeeping),
       excerpts: cut.flatMap(({ id, attemptId }) => (attemptId === "" ? [] : { id, attemptId })),
       copies: this.#copies(report),

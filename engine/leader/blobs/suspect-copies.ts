@@ -1,9 +1,11 @@
 import type { BlobId, Holder } from "../../model/blobs/blob-id.ts";
 import { type BlobReport, REPORTED_MAX } from "../../model/blobs/blob-sync.ts";
-import type { NodeId } from "../../model/ids.ts";
+import { type NodeId, parseAttemptId } from "../../model/ids.ts";
 import { isReachable } from "../../scheduler/inputs/blob-holders.ts";
-import { BLOB } from "../../state/blobs/blob.ts";
+import { mayRecompute } from "../../scheduler/inputs/lost-work.ts";
+import { BLOB, type BlobRecord } from "../../state/blobs/blob.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
+import { specOf } from "../../state/jobs/spec-of.ts";
 
 /** Per holder. Further reports are ignored; the next reader or the scrub finds those copies. */
 const SUSPECTS_MAX = 10_000;
@@ -26,16 +28,31 @@ export class SuspectCopies {
   }
 }
 
-/** The sender's unreadable copies that stop counting. The last one stays, as the error may pass. */
+/**
+ * The sender's unreadable and damaged copies that stop counting. The last one stays, because a read
+ * error may pass and intact blocks can be read, unless it is damaged and will be computed again.
+ */
 export function replaceableCopies(
   view: ClusterView,
-  { unreadable, changes }: BlobReport,
+  { unreadable, damaged, changes }: BlobReport,
   suspects: ReadonlySet<NodeId>,
 ): readonly BlobId[] {
   const isSource = (holder: Holder): boolean =>
     holder !== changes.holder && isReachable(view, holder, suspects);
-  return unreadable.filter((id) => {
-    const holders = view.records(BLOB).get(id)?.holders ?? [];
-    return holders.includes(changes.holder) && holders.some(isSource);
-  });
+  const held = (ids: readonly BlobId[]): readonly BlobRecord[] =>
+    ids
+      .flatMap((id) => view.records(BLOB).get(id) ?? [])
+      .filter(({ holders }) => holders.includes(changes.holder));
+  return [
+    ...held(unreadable).filter(({ holders }) => holders.some(isSource)),
+    ...held(damaged).filter((blob) => blob.holders.some(isSource) || willRecompute(view, blob)),
+  ].map(({ id }) => id);
+}
+
+function willRecompute(view: ClusterView, { content, attemptId }: BlobRecord): boolean {
+  if (content !== "files" || attemptId === "") return false;
+  const job = view.jobs.get(parseAttemptId(attemptId).jobId);
+  return (
+    job?.state === "completed" && view.neededBy(job) !== null && mayRecompute(specOf(job.spec))
+  );
 }

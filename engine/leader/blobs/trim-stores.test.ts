@@ -34,6 +34,7 @@ function startCluster(featureLevel = FEATURE_LEVEL) {
       failed: [],
       suspects: [],
       unreadable: [],
+      damaged: [],
       wantsCopies: true,
       audit: "",
       seenIndex: 0 as Index,

@@ -49,6 +49,8 @@ export type BlobReport = {
   readonly suspects: readonly SuspectCopy[];
   /** Own copies whose reads keep failing. The caller keeps them. */
   readonly unreadable: readonly BlobId[];
+  /** Own copies that are damaged but partly readable. The leader orders their removal. */
+  readonly damaged: readonly BlobId[];
   /** True only if no earlier order is in progress. */
   readonly wantsCopies: boolean;
   /** Requests a page of the blobs that the holder should have. */

@@ -35,6 +35,9 @@ export function lostWork(view: ClusterView, { waiting, lost }: Losses): readonly
   return [...awaited].flatMap((job) => lostOf(view, job, lostJobs));
 }
 
+export const mayRecompute = ({ once, interactive, onLost }: JobSpec): boolean =>
+  !once && !interactive && onLost === "rerun";
+
 function dependenciesOf(view: ClusterView, job: Job): readonly Job[] {
   return specOf(job.spec).after.flatMap(({ job: id }) => {
     const before = view.jobs.get(id as JobId);
@@ -53,8 +56,7 @@ function lostOf(
   lostJobs: ReadonlyMap<JobId, NodeId>,
 ): readonly LostWork[] {
   const spec = specOf(job.spec);
-  const mayRunAgain = !spec.once && !spec.interactive && spec.onLost === "rerun";
-  if (!mayRunAgain || (spec.artifacts.length === 0 && spec.result === "")) return [];
+  if (!mayRecompute(spec) || (spec.artifacts.length === 0 && spec.result === "")) return [];
   if (rerunObstacle(view, job) !== null) return [];
   const runs = runsOf(view, job);
   return [...new Set(lostJobs.values())].flatMap((nodeId) => {

@@ -13,6 +13,7 @@ export const MIB = 1024 * 1024;
 type Stored = {
   readonly user?: string;
   readonly content?: SealedBlob["content"];
+  readonly spec?: Partial<JobSpec>;
   readonly copies?: readonly Holder[];
 };
 
@@ -39,7 +40,7 @@ export class StoredData extends TestCluster {
   store(number: number, sizeBytes: number, stored: Stored = {}): void {
     const { user = "alice", content = "files", copies = [] } = stored;
     const id = blobId(number);
-    this.submitAs(user, number, { artifacts: ["*"] });
+    this.submitAs(user, number, { artifacts: ["*"], ...stored.spec });
     this.assign(number);
     this.finish(number, 0);
     const sealed = [{ attemptId: this.newest(number).id, blobs: [{ id, sizeBytes, content }] }];

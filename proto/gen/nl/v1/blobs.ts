@@ -46,7 +46,11 @@ export interface SyncBlobsRequest {
   /** Own copies whose reads keep failing. */
   unreadable: string[];
   /** Absent for object storage, and for a node of an earlier version. */
-  space: StoreSpace | undefined;
+  space:
+    | StoreSpace
+    | undefined;
+  /** Own copies that do not match their hash, but are partly readable. */
+  damaged: string[];
 }
 
 export interface SuspectCopy {
@@ -176,6 +180,7 @@ function createBaseSyncBlobsRequest(): SyncBlobsRequest {
     suspects: [],
     unreadable: [],
     space: undefined,
+    damaged: [],
   };
 }
 
@@ -216,6 +221,9 @@ export const SyncBlobsRequest: MessageFns<SyncBlobsRequest> = {
     }
     if (message.space !== undefined) {
       StoreSpace.encode(message.space, writer.uint32(122).fork()).join();
+    }
+    for (const v of message.damaged) {
+      writer.uint32(130).string(v!);
     }
     return writer;
   },
@@ -329,6 +337,14 @@ export const SyncBlobsRequest: MessageFns<SyncBlobsRequest> = {
             message.space = StoreSpace.decode(reader, reader.uint32());
             continue;
           }
+          case 16: {
+            if (tag !== 130) {
+              break;
+            }
+
+            message.damaged.push(reader.string());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -362,6 +378,7 @@ export const SyncBlobsRequest: MessageFns<SyncBlobsRequest> = {
     message.space = (object.space !== undefined && object.space !== null)
       ? StoreSpace.fromPartial(object.space)
       : undefined;
+    message.damaged = object.damaged?.map((e) => e) || [];
     return message;
   },
 };
