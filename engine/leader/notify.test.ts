@@ -136,6 +136,8 @@ test("notifications in backoff are not decoded again for each new one", () => {
     reads += 1;
     return bytes;
   };
+  // First, because eviction reads the size of the spec.
+  forgetDecoded();
   Object.defineProperty(spec, "bytes", { get: read });
 
   for (const number of [2, 3, 4]) {
