@@ -1,9 +1,5 @@
-import { type Access, type Grants, POLICIES, POLICIES_BY_PATH } from "../model/operations.ts";
+import { type Access, type Grants, POLICIES_BY_PATH } from "../model/operations.ts";
 import type { Principal } from "./identity.ts";
-
-/** The roles column of the table of operations, for the manual and the tests. */
-export const TABLE: readonly { readonly operation: string; readonly grants: Grants }[] =
-  Object.entries(POLICIES).map(([operation, { roles }]) => ({ operation, grants: roles }));
 
 /** The access that `principal` has to a gRPC path. An unknown path is denied. */
 export function accessOf(principal: Principal, method: string): Access {

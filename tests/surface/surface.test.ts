@@ -3,7 +3,7 @@ import { join } from "node:path";
 import type { ArgsDef } from "citty";
 import { GLOBAL_ARGS } from "../../cmd/cli/command.ts";
 import { ROUTES } from "../../engine/api/operations/registry.ts";
-import { TABLE } from "../../engine/security/roles.ts";
+import { POLICIES } from "../../engine/model/operations.ts";
 import { expectGolden } from "../support/golden-file.ts";
 import { listCommands, type TreeEntry } from "./command-tree.ts";
 
@@ -22,8 +22,8 @@ describe("the public surface is what the golden files say", () => {
   });
 
   test("roles", async () => {
-    const rows = TABLE.map(({ operation, grants }) => {
-      const allowed = Object.entries(grants).map(([role, access]) => `${role}=${access}`);
+    const rows = Object.entries(POLICIES).map(([operation, { roles }]) => {
+      const allowed = Object.entries(roles).map(([role, access]) => `${role}=${access}`);
       return [operation, ...allowed.toSorted()].join(" ");
     });
 

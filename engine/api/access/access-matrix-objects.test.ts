@@ -5,9 +5,10 @@ import { TemplatesService } from "../../../proto/gen/nl/v1/templates.ts";
 import type { GrpcClient } from "../../client/grpc-client.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import { NO_NOTIFICATIONS } from "../../model/notifications/notification-settings.ts";
+import { POLICIES } from "../../model/operations.ts";
 import { issueClientCertificate } from "../../security/certificates/certificates.ts";
 import { ROLES, type Role } from "../../security/identity.ts";
-import { mayCall, TABLE } from "../../security/roles.ts";
+import { mayCall } from "../../security/roles.ts";
 import { ACCESS_LEVEL, FEATURE_LEVEL } from "../../state/feature-level.ts";
 import { LiveCluster, value } from "../testing/live-cluster.ts";
 import { ROWS, type Row, type Rpc } from "../testing/object-rows.ts";
@@ -49,11 +50,11 @@ const operationOf = ({ path }: Rpc): string => path.replace("/nl.v1.", "").repla
 
 test("every text field that a user without the admin role can send has a row, or names no object", () => {
   const fields = requestFields();
-  const all = TABLE.filter(
-    ({ grants }) => grants.operator ?? grants.submitter ?? grants.viewer,
-  ).flatMap(({ operation }) =>
-    (fields.get(operation) ?? ["?"]).map((path) => `${operation} ${path}`),
-  );
+  const all = Object.entries(POLICIES)
+    .filter(([, { roles }]) => roles.operator ?? roles.submitter ?? roles.viewer)
+    .flatMap(([operation]) =>
+      (fields.get(operation) ?? ["?"]).map((path) => `${operation} ${path}`),
+    );
   const rows = ROWS.map(({ rpc, field }) => `${operationOf(rpc)} ${field}`);
   const isPlain = (field: string): boolean =>
     PLAIN_FIELDS.includes(field.split(/[. ]/).at(-1) ?? "") ||

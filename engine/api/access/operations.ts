@@ -51,7 +51,6 @@ export const ACCESS_OPERATIONS: readonly Operation[] = [
     roles: OWN_USER,
     route: "GET /v1/credentials",
     summary: "List tokens and certificates",
-    request: () => ({}),
     response: z.looseObject({
       credentials: z.array(
         z.looseObject({ id: z.string(), user: z.string(), role, revoked: z.boolean() }),
@@ -70,7 +69,6 @@ export const ACCESS_OPERATIONS: readonly Operation[] = [
     roles: OPERATORS,
     route: "GET /v1/users",
     summary: "List user records",
-    request: () => ({}),
     response: z.looseObject({
       users: z.array(z.looseObject({ name: z.string(), role, disabled: z.boolean() })),
     }),

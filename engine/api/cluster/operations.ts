@@ -27,7 +27,6 @@ export const CLUSTER_OPERATIONS: readonly Operation[] = [
     roles: USERS_AND_NODES,
     route: "GET /v1/status",
     summary: "Get the cluster status as seen by this node",
-    request: () => ({}),
     response: status,
   }),
   // Followers fetch the status that only the leader has.
@@ -47,7 +46,6 @@ export const CLUSTER_OPERATIONS: readonly Operation[] = [
     runsOn: "leader",
     route: "GET /v1/members",
     summary: "List cluster members and their Raft roles",
-    request: () => ({}),
     response: z.looseObject({ members: z.array(member), tolerates: z.number() }),
   }),
   // Nobody can use a token whose response was lost, so a retry is harmless.

@@ -2,6 +2,7 @@ import type { handleUnaryCall, Metadata } from "@grpc/grpc-js";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import type { NodeId } from "../../model/ids.ts";
+import type { ServedRpc } from "../../model/wire/rpc.ts";
 import type { Random } from "../../platform/random.ts";
 import type { Timers } from "../../platform/timers.ts";
 import type { Access } from "../../security/tokens/access.ts";
@@ -27,15 +28,10 @@ export const compatCall = (
   platform: { clock, random, timers },
 });
 
-type Rpc<Req, Res> = {
-  readonly requestDeserialize: (bytes: Buffer) => Req;
-  readonly responseSerialize: (response: Res) => Buffer;
-};
-
 /** Handles a call of another scheduler's protocol by translating it to nl calls. */
 export const translated = <Req, Res>(
   options: CompatOptions,
-  rpc: Rpc<Req, Res>,
+  rpc: ServedRpc<Req, Res>,
   operation: (compatCall: CompatCall, request: Req) => Promise<Result<Res, NlError>>,
 ): handleUnaryCall<Buffer, Uint8Array> =>
   handleUnary(options, async (call, caller) => {
@@ -70,7 +66,7 @@ async function byToken(
   return ok({ ...caller, principal, shown });
 }
 
-function decode<Req>(rpc: Pick<Rpc<Req, never>, "requestDeserialize">, bytes: Buffer) {
+function decode<Req>(rpc: Pick<ServedRpc<Req, never>, "requestDeserialize">, bytes: Buffer) {
   try {
     return ok(rpc.requestDeserialize(bytes));
   } catch (error) {

@@ -33,7 +33,6 @@ export const DEFAULTS_OPERATIONS: readonly Operation[] = [
     roles: USERS,
     route: "GET /v1/defaults",
     summary: "Get the cluster's job defaults",
-    request: () => ({}),
     response: z.looseObject(fields),
   }),
   idempotentWrite(SharesService.setJobDefaults, setJobDefaults, {

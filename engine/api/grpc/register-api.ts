@@ -9,26 +9,20 @@ import {
 import { CallsService } from "../../../proto/gen/nl/v1/calls.ts";
 import { ClusterService } from "../../../proto/gen/nl/v1/cluster.ts";
 import { ForwardService } from "../../../proto/gen/nl/v1/forward.ts";
-import { JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
+import { JobsService, OutputChunk } from "../../../proto/gen/nl/v1/jobs.ts";
 import { WatchService } from "../../../proto/gen/nl/v1/watch.ts";
 import { WorkerService } from "../../../proto/gen/nl/v1/worker.ts";
 import { asBuffer } from "../../lib/as-buffer.ts";
 import { assert } from "../../lib/assert.ts";
 import type { Result } from "../../lib/result.ts";
+import { withDataBytes } from "../../lib/with-data-bytes.ts";
 import type { NlError } from "../../model/error-code.ts";
 import { type OperationPolicy, POLICIES_BY_PATH } from "../../model/operations.ts";
 import type { Api } from "../pipeline/api.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import { callerOf, type IdentifyingNode } from "./grpc-caller.ts";
 import { internalError, statusOf } from "./status.ts";
-import {
-  handleArtifacts,
-  handleOutput,
-  handleSaveBackup,
-  handleSaveSnapshot,
-  handleSubmitStream,
-  handleWatch,
-} from "./streams.ts";
+import { handleStream, handleSubmitStream, handleWatch } from "./streams.ts";
 
 export type GrpcApiOptions = IdentifyingNode & {
   readonly api: Api;
@@ -43,15 +37,23 @@ type Service = Readonly<Record<string, Rpc>>;
  * that the pipeline can reject an oversized or malformed one with a proper error.
  */
 export function registerApi(server: Server, options: GrpcApiOptions): void {
+  const { api } = options;
+  const output = { ...JobsService.readOutput, responseSerialize: withDataBytes(OutputChunk) };
+  const { readArtifacts } = JobsService;
+  const { saveBackup, saveSnapshot } = ClusterService;
   const ownHandlers: Readonly<Record<string, UntypedHandleCall>> = {
     [JobsService.submitStream.path]: handleSubmitStream(options),
-    [JobsService.readOutput.path]: handleOutput(options, "readOutput"),
-    [WorkerService.readLocalOutput.path]: handleOutput(options, "readLocalOutput"),
-    [JobsService.readArtifacts.path]: handleArtifacts(options, "readArtifacts"),
-    [WorkerService.readLocalArtifacts.path]: handleArtifacts(options, "readLocalArtifacts"),
+    [output.path]: handleStream(options, output, api.readOutput),
+    [WorkerService.readLocalOutput.path]: handleStream(options, output, api.readLocalOutput),
+    [readArtifacts.path]: handleStream(options, readArtifacts, api.readArtifacts),
+    [WorkerService.readLocalArtifacts.path]: handleStream(
+      options,
+      readArtifacts,
+      api.readLocalArtifacts,
+    ),
     [WatchService.watch.path]: handleWatch(options),
-    [ClusterService.saveBackup.path]: handleSaveBackup(options),
-    [ClusterService.saveSnapshot.path]: handleSaveSnapshot(options),
+    [saveBackup.path]: handleStream(options, saveBackup, api.saveBackup),
+    [saveSnapshot.path]: handleStream(options, saveSnapshot, api.saveSnapshot),
     [ForwardService.call.path]: handleUnary(options, (call, caller) =>
       options.api.forwarded(caller, call.request),
     ),

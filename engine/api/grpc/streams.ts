@@ -1,19 +1,9 @@
 import type { ServerDuplexStream, ServerWritableStream } from "@grpc/grpc-js";
-import {
-  ClusterService,
-  SaveBackupRequest,
-  SaveSnapshotRequest,
-} from "../../../proto/gen/nl/v1/cluster.ts";
-import {
-  JobsService,
-  OutputChunk,
-  ReadArtifactsRequest,
-  ReadOutputRequest,
-} from "../../../proto/gen/nl/v1/jobs.ts";
+import { JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
 import { WatchRequest } from "../../../proto/gen/nl/v1/watch.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
-import { withDataBytes } from "../../lib/with-data-bytes.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
+import type { ServedRpc } from "../../model/wire/rpc.ts";
 import { readStreamRequest } from "../jobs/submit/submission.ts";
 import type { SubmitPipe } from "../jobs/submit/submit-stream.ts";
 import { DEFAULT_REQUEST_BYTES } from "../operations/declare.ts";
@@ -29,41 +19,14 @@ const OPENING_BYTES_MAX = 4 * 1024;
 type Outgoing = ServerWritableStream<Buffer, Uint8Array>;
 type Both = ServerDuplexStream<Buffer, Uint8Array>;
 
-/** Serves a job's output at the pace of its reader. */
-export const handleOutput =
-  (options: GrpcApiOptions, operation: "readOutput" | "readLocalOutput") =>
+/** Serves an RPC that answers one request with a stream, at the pace of its reader. */
+export const handleStream =
+  <Req, Res>(options: GrpcApiOptions, rpc: ServedRpc<Req, Res>, open: Served<Req, Res>["open"]) =>
   (call: Outgoing): void =>
     serve(options, call, {
-      codec: ReadOutputRequest,
-      open: (caller, request) => options.api[operation](caller, request),
-      serialize: withDataBytes(OutputChunk),
-    });
-
-export const handleArtifacts =
-  (options: GrpcApiOptions, operation: "readArtifacts" | "readLocalArtifacts") =>
-  (call: Outgoing): void =>
-    serve(options, call, {
-      codec: ReadArtifactsRequest,
-      open: (caller, request) => options.api[operation](caller, request),
-      serialize: JobsService.readArtifacts.responseSerialize,
-    });
-
-export const handleSaveSnapshot =
-  (options: GrpcApiOptions) =>
-  (call: Outgoing): void =>
-    serve(options, call, {
-      codec: SaveSnapshotRequest,
-      open: (caller) => options.api.saveSnapshot(caller),
-      serialize: ClusterService.saveSnapshot.responseSerialize,
-    });
-
-export const handleSaveBackup =
-  (options: GrpcApiOptions) =>
-  (call: Outgoing): void =>
-    serve(options, call, {
-      codec: SaveBackupRequest,
-      open: (caller) => options.api.saveBackup(caller),
-      serialize: ClusterService.saveBackup.responseSerialize,
+      codec: { decode: rpc.requestDeserialize },
+      open,
+      serialize: rpc.responseSerialize,
     });
 
 type Served<Req, Res> = {

@@ -57,7 +57,8 @@ export type Translation<Req, Res, Query, Body> = Pick<
 > & {
   readonly query?: Query;
   readonly body?: Body;
-  readonly request: (input: {
+  /** May be omitted only if the request message needs no fields. */
+  readonly request?: (input: {
     readonly id: string;
     readonly query: z.output<Query>;
     readonly body: z.output<Body>;
@@ -68,7 +69,7 @@ export type Translation<Req, Res, Query, Body> = Pick<
   readonly response: z.ZodType;
   /** By default, the response message is sent as it is. */
   readonly toJson?: (response: Res) => object;
-};
+} & (Record<never, never> extends Req ? unknown : { readonly request: unknown });
 
 export type RequestHeader = { readonly name: string; readonly description: string };
 
@@ -136,7 +137,8 @@ export function translated<
     if (!newId.ok) return problemResponse(newId.error);
     // Both type parameters default to `NOTHING`, the schema used when the row has none.
     const input = { query: asked.value as z.output<Query>, body: body.value as z.output<Body> };
-    const response = await callApi(call, rpc, row.request({ id, newId: newId.value, ...input }));
+    const message = row.request?.({ id, newId: newId.value, ...input }) ?? ({} as Req);
+    const response = await callApi(call, rpc, message);
     return response.ok ? json(toJson(response.value)) : problemResponse(response.error);
   };
   return {

@@ -53,7 +53,6 @@ export const NODE_OPERATIONS: readonly Operation[] = [
     roles: USERS,
     route: "GET /v1/usage/live",
     summary: "Get the used and reserved CPU and memory of nodes and running jobs",
-    request: () => ({}),
     response: liveUsage,
     toJson: liveUsageRecord,
   }),

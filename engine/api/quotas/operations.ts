@@ -57,7 +57,6 @@ export const QUOTA_OPERATIONS: readonly Operation[] = [
     roles: USERS,
     route: "GET /v1/quotas",
     summary: "List quotas",
-    request: () => ({}),
     response: z.looseObject({ quotas: z.array(quota) }),
   }),
   idempotentWrite(SharesService.setQuota, setQuota, {

@@ -1,5 +1,4 @@
 import type {
-  ListQuotasRequest,
   ListQuotasResponse,
   ListUsageRequest,
   ListUsageResponse,
@@ -46,7 +45,6 @@ function dayOf({ id, ...had }: Usage): UsageOfDay {
 export async function listQuotas(
   context: ApiContext,
   caller: Caller,
-  _request: ListQuotasRequest,
 ): Promise<Result<ListQuotasResponse, NlError>> {
   const reading = await readView(context, caller, false);
   if (!reading.ok) return reading;

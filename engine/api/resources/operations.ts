@@ -24,7 +24,6 @@ export const RESOURCE_OPERATIONS: readonly Operation[] = [
     roles: USERS,
     route: "GET /v1/resources",
     summary: "List GPUs and named resources, and the jobs that hold them",
-    request: () => ({}),
     response: z.looseObject({ resources: z.array(resource), pools: z.array(resourcePool) }),
   }),
   idempotentWrite(SharesService.setResource, setResource, {

@@ -102,7 +102,6 @@ export const SCHEDULE_OPERATIONS: readonly Operation[] = [
     roles: USERS,
     route: "GET /v1/schedules",
     summary: "List schedules and their next runs",
-    request: () => ({}),
     response: z.looseObject({ schedules: z.array(schedule), index: z.number() }),
     toJson: ({ schedules, index }) => ({ schedules: schedules.map(scheduleRecord), index }),
   }),

@@ -45,7 +45,6 @@ export const SECRET_OPERATIONS: readonly Operation[] = [
     roles: OWNERS_OR_ADMINS,
     route: "GET /v1/secrets",
     summary: "List the secrets that you may use, without their values",
-    request: () => ({}),
     response: z.looseObject({ secrets: z.array(secret), index: z.number() }),
   }),
   write(SecretsService.removeSecret, removeSecret, {

@@ -77,7 +77,6 @@ export const TEMPLATE_OPERATIONS: readonly Operation[] = [
     roles: USERS,
     route: "GET /v1/templates",
     summary: "List templates",
-    request: () => ({}),
     response: z.looseObject({ templates: z.array(template), index: z.number() }),
     toJson: ({ templates, index }) => ({ templates: templates.map(withoutDefinition), index }),
   }),

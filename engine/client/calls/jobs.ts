@@ -1,21 +1,10 @@
-import {
-  CallsService,
-  type WaitElementsRequest,
-  type WaitElementsResponse,
-} from "../../../proto/gen/nl/v1/calls.ts";
+import { CallsService, type WaitElementsRequest } from "../../../proto/gen/nl/v1/calls.ts";
 import {
   type CancelJobResponse,
-  type GetJobResponse,
   JobsService,
-  type ListJobsResponse,
   type PutUploadRequest,
-  type PutUploadResponse,
-  type RemoveJobResponse,
-  type SignalJobResponse,
   type SubmitJobResponse,
-  type SubmitOutcome,
   WriteInputRequest,
-  type WriteInputResponse,
 } from "../../../proto/gen/nl/v1/jobs.ts";
 import { err, ok } from "../../lib/result.ts";
 import { withDataBytes } from "../../lib/with-data-bytes.ts";
@@ -27,58 +16,49 @@ import type { UnaryCalls } from "../unary-calls.ts";
 import { runExec } from "./exec.ts";
 import { listJobs } from "./list-jobs.ts";
 
-export type JobCalls = {
-  submitJob(submission: Submission): Answer<SubmitJobResponse>;
-  /** Returns the outcomes in the order of the submissions. */
-  submitJobs(submissions: readonly Submission[]): Answer<readonly SubmitOutcome[]>;
-  /** `idOrPrefix` is a full id, or a unique prefix of at least four characters. */
-  getJob(idOrPrefix: string, options?: { readonly stale?: boolean }): Answer<GetJobResponse>;
-  listJobs(selection: JobSelection): Answer<ListJobsResponse>;
-  /** The next finished elements of an array. Pass `next` and `open` on to the following call. */
-  waitElements(request: WaitElementsRequest, signal: AbortSignal): Answer<WaitElementsResponse>;
-  cancelJob(idOrPrefix: string): Answer<CancelJobResponse>;
-  /**
-   * Sends a signal such as HUP or USR1 to a running job. Never sent twice, because it is not
-   * idempotent.
-   */
-  signalJob(idOrPrefix: string, signal: string): Answer<SignalJobResponse>;
-  /** Runs a command in a running job's sandbox and returns its exit code. */
-  runProgram(program: ProgramBeside): Answer<number>;
-  /** Removes a finished job and its output. */
-  removeJob(idOrPrefix: string): Answer<RemoveJobResponse>;
-  /**
-   * Writes up to 1 MiB to an interactive job's standard input. The response has the offset of the
-   * next chunk, which is unchanged if the job was not ready to read.
-   */
-  writeInput(chunk: WriteInputRequest, signal: AbortSignal): Answer<WriteInputResponse>;
-  /** Sends one chunk of an upload. The response has the offset of the next chunk. */
-  putUpload(chunk: PutUploadRequest): Answer<PutUploadResponse>;
-};
+export type JobCalls = ReturnType<typeof jobCalls>;
 
 const WRITE_INPUT = {
   ...JobsService.writeInput,
   requestSerialize: withDataBytes(WriteInputRequest),
 };
 
-export function jobCalls(calls: UnaryCalls): JobCalls {
+export function jobCalls(calls: UnaryCalls) {
   return {
-    submitJob: async (submission) => {
+    submitJob: async (submission: Submission) => {
       if (levelOf(submission) > 1) return submitOne(calls, submission);
       const bytes = submissionBytes(submission);
       return bytes.ok ? calls.call(SUBMIT_JOB, bytes.value) : bytes;
     },
-    submitJobs: (submissions: readonly Submission[]): Answer<readonly SubmitOutcome[]> =>
-      submitBatches(calls, submissions),
-    getJob: (jobId, options) =>
+    /** Returns the outcomes in the order of the submissions. */
+    submitJobs: (submissions: readonly Submission[]) => submitBatches(calls, submissions),
+    /** `jobId` is a full id, or a unique prefix of at least four characters. */
+    getJob: (jobId: string, options?: { readonly stale?: boolean }) =>
       calls.call(JobsService.getJob, { jobId, stale: options?.stale ?? false }),
-    listJobs: (request) => listJobs(calls, request),
-    waitElements: (request, signal) => calls.call(CallsService.waitElements, request, { signal }),
-    cancelJob: (jobId) => cancelJob(calls, jobId),
-    signalJob: (jobId, signal) => calls.call(JobsService.signalJob, { jobId, signal }),
-    runProgram: (program) => runExec(calls, program),
-    putUpload: (chunk) => calls.call(JobsService.putUpload, chunk),
-    removeJob: (jobId) => calls.call(JobsService.removeJob, { jobId }, { isOneOfMany: true }),
-    writeInput: (chunk, signal) => calls.call(WRITE_INPUT, chunk, { signal }),
+    listJobs: (request: JobSelection) => listJobs(calls, request),
+    /** The next finished elements of an array. Pass `next` and `open` on to the following call. */
+    waitElements: (request: WaitElementsRequest, signal: AbortSignal) =>
+      calls.call(CallsService.waitElements, request, { signal }),
+    cancelJob: (jobId: string) => cancelJob(calls, jobId),
+    /**
+     * Sends a signal such as HUP or USR1 to a running job. Never sent twice, because it is not
+     * idempotent.
+     */
+    signalJob: (jobId: string, signal: string) =>
+      calls.call(JobsService.signalJob, { jobId, signal }),
+    /** Runs a command in a running job's sandbox and returns its exit code. */
+    runProgram: (program: ProgramBeside) => runExec(calls, program),
+    /** Sends one chunk of an upload. The response has the offset of the next chunk. */
+    putUpload: (chunk: PutUploadRequest) => calls.call(JobsService.putUpload, chunk),
+    /** Removes a finished job and its output. */
+    removeJob: (jobId: string) =>
+      calls.call(JobsService.removeJob, { jobId }, { isOneOfMany: true }),
+    /**
+     * Writes up to 1 MiB to an interactive job's standard input. The response has the offset of the
+     * next chunk, which is unchanged if the job was not ready to read.
+     */
+    writeInput: (chunk: WriteInputRequest, signal: AbortSignal) =>
+      calls.call(WRITE_INPUT, chunk, { signal }),
   };
 }
 

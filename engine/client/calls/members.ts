@@ -1,22 +1,16 @@
-import { ClusterService, type ListMembersResponse } from "../../../proto/gen/nl/v1/cluster.ts";
+import { ClusterService, type RemoveMemberRequest } from "../../../proto/gen/nl/v1/cluster.ts";
 import { ok } from "../../lib/result.ts";
 import type { Answer } from "../client.ts";
 import type { NodePool } from "../node-pool.ts";
 import type { UnaryCalls } from "../unary-calls.ts";
 
-export type MemberCalls = {
-  listMembers(): Answer<ListMembersResponse>;
-  removeMember(request: {
-    readonly nodeId: string;
-    readonly deadlineMillis: number;
-  }): Answer<{ readonly index: number }>;
-};
+export type MemberCalls = ReturnType<typeof memberCalls>;
 
 /**
  * The node being removed may be the only one that this client knows, so it discovers the others
  * first.
  */
-export function memberCalls(calls: UnaryCalls, pool: NodePool): MemberCalls {
+export function memberCalls(calls: UnaryCalls, pool: NodePool) {
   const listMembers = async () => {
     const listed = await calls.call(ClusterService.listMembers, {});
     if (listed.ok) pool.learn(listed.value.members.map(({ rpcAddress }) => rpcAddress));
@@ -24,7 +18,7 @@ export function memberCalls(calls: UnaryCalls, pool: NodePool): MemberCalls {
   };
   return {
     listMembers,
-    removeMember: async (request) => {
+    removeMember: async (request: RemoveMemberRequest): Answer<{ readonly index: number }> => {
       const listed = await listMembers();
       if (!listed.ok) return listed;
       let isInDoubt = false;

@@ -1,16 +1,13 @@
 import {
   NotificationsService,
   type TestNotificationRequest,
-  type TestNotificationResponse,
 } from "../../../proto/gen/nl/v1/notifications.ts";
-import type { Answer } from "../client.ts";
 import type { UnaryCalls } from "../unary-calls.ts";
 
-export type NotificationCalls = {
-  /** Fails if the receiver does not accept the message. */
-  testNotification(request: TestNotificationRequest): Answer<TestNotificationResponse>;
-};
+export type NotificationCalls = ReturnType<typeof notificationCalls>;
 
-export const notificationCalls = (calls: UnaryCalls): NotificationCalls => ({
-  testNotification: (request) => calls.call(NotificationsService.testNotification, request),
+export const notificationCalls = (calls: UnaryCalls) => ({
+  /** Fails if the receiver does not accept the message. */
+  testNotification: (request: TestNotificationRequest) =>
+    calls.call(NotificationsService.testNotification, request),
 });

@@ -1,19 +1,10 @@
-import {
-  type ListResourcesResponse,
-  type SetResourceRequest,
-  type SetResourceResponse,
-  SharesService,
-} from "../../../proto/gen/nl/v1/shares.ts";
-import type { Answer } from "../client.ts";
+import { type SetResourceRequest, SharesService } from "../../../proto/gen/nl/v1/shares.ts";
 import type { UnaryCalls } from "../unary-calls.ts";
 
-export type ResourceCalls = {
-  listResources(): Answer<ListResourcesResponse>;
-  setResource(request: SetResourceRequest): Answer<SetResourceResponse>;
-};
+export type ResourceCalls = ReturnType<typeof resourceCalls>;
 
 /** GPUs and named resources. */
-export const resourceCalls = (calls: UnaryCalls): ResourceCalls => ({
+export const resourceCalls = (calls: UnaryCalls) => ({
   listResources: () => calls.call(SharesService.listResources, {}),
-  setResource: (request) => calls.call(SharesService.setResource, request),
+  setResource: (request: SetResourceRequest) => calls.call(SharesService.setResource, request),
 });
