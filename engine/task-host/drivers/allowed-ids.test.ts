@@ -4,7 +4,7 @@ import { SPEC_DEFAULTS } from "../../model/job-fields/spec-defaults.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { type Account, NO_PERMISSIONS, type Permissions } from "../../model/permissions.ts";
 import { restricted } from "../../model/restricted.ts";
-import { allowedIds, type IdLookup, lookUpId, rejectIds } from "./allowed-ids.ts";
+import { allowedIds, type IdLookup, lookUpId, rejectIds, sharedMountRules } from "./allowed-ids.ts";
 
 const DATABASES = {
   passwd: ["root:x:0", "alice:x:1001", "bob:x:1002", "nl:x:900", "nobody:x:65534"],
@@ -81,4 +81,13 @@ test("an ID that cannot be looked up is rejected", async () => {
 test("finds the accounts and groups of this machine", async () => {
   expect(await lookUpId("passwd", 0)).toEqual(ok(expect.arrayContaining(["root"])));
   expect(await lookUpId("group", 2_000_000_001)).toEqual(ok(null));
+});
+
+test("a job cannot make set-uid files of nl's account in a writable volume", () => {
+  const allowed = allowedIds({ spec: SPEC, principal: "user/bob" }, NO_PERMISSIONS);
+
+  expect(sharedMountRules({ spec: SPEC, allowedIds: allowed }, 1000)).not.toEqual([]);
+  expect(sharedMountRules({ spec: SPEC, allowedIds: allowed }, 0)).toEqual([]);
+  expect(sharedMountRules({ spec: READS, allowedIds: allowed }, 1000)).toEqual([]);
+  expect(sharedMountRules({ spec: SPEC, allowedIds: undefined }, 1000)).toEqual([]);
 });

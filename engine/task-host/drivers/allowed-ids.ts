@@ -4,7 +4,8 @@ import type { JobSpec } from "../../model/job-spec.ts";
 import type { Account, Permissions } from "../../model/permissions.ts";
 import { isRestricted, privilegedPrincipal } from "../../model/restricted.ts";
 import { isUserId } from "../../model/user-ids.ts";
-import { type AllowedIds, NOBODY_ID, type StartFailure } from "./task-driver.ts";
+import { type ArgumentRule, SET_UID_RULES } from "./seccomp/seccomp-rules.ts";
+import { type AllowedIds, NOBODY_ID, type StartFailure, type TaskLaunch } from "./task-driver.ts";
 
 /**
  * A job can read a shared mount as its user and group, and leave set-uid or set-gid files in it. It
@@ -41,6 +42,18 @@ export function allowedIds(
     gids: [...common, ...gids, ...own.map(({ gid }) => gid)],
     account,
   };
+}
+
+/**
+ * Additions to the system call filter. Unless nl is root, a task's files may belong to nl's own
+ * account, which a set-uid file in a shared mount would give to every user of the node.
+ */
+export function sharedMountRules(
+  { spec, allowedIds: allowed }: Pick<TaskLaunch, "spec" | "allowedIds">,
+  ownUid = process.getuid?.(),
+): readonly ArgumentRule[] {
+  const writes = spec.volumes.some(({ readOnly }) => !readOnly);
+  return writes && allowed !== undefined && ownUid !== 0 ? SET_UID_RULES : [];
 }
 
 /** Null if the job may run with all of these IDs. */

@@ -1,9 +1,11 @@
+import { SET_UID_RULES } from "../seccomp/seccomp-rules.ts";
 import { dockerSeccompProfile } from "./seccomp.ts";
 
 /** The limits that this daemon supports and the options that it accepts. See `probe.ts`. */
 export type DaemonCapabilities = {
   /** The value of the `seccomp` option: a profile, or for Podman the path of a profile. */
   readonly seccomp: string;
+  readonly seccompWithoutSetUid: string;
   readonly log: { readonly Type: string; readonly Config: Record<string, string> };
   readonly limits: readonly Limit[];
   /** Whether it can limit the number of files in /tmp. They count as task memory in any case. */
@@ -22,6 +24,7 @@ const LOG_BYTES = "1m";
 export function dockerCapabilities(hostsFile: string | null): DaemonCapabilities {
   return {
     seccomp: dockerSeccompProfile(),
+    seccompWithoutSetUid: dockerSeccompProfile(SET_UID_RULES),
     // The default log driver can turn 50 MB of short lines into 1.8 GB on the host.
     log: { Type: "local", Config: { "max-size": LOG_BYTES, "max-file": "1", compress: "false" } },
     limits: ["memory", "cpu", "pids"],
@@ -31,11 +34,11 @@ export function dockerCapabilities(hostsFile: string | null): DaemonCapabilities
 }
 
 export const podmanCapabilities = (
-  seccompFile: string,
+  profileFiles: Pick<DaemonCapabilities, "seccomp" | "seccompWithoutSetUid">,
   hostsFile: string | null,
 ): DaemonCapabilities => ({
   ...dockerCapabilities(hostsFile),
-  seccomp: seccompFile,
+  ...profileFiles,
   limitsFiles: false,
   log: { Type: "k8s-file", Config: { "max-size": LOG_BYTES } },
 });

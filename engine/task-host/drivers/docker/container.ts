@@ -2,6 +2,7 @@ import type { ContainerCreateOptions, MountSettings } from "dockerode";
 import { parseAttemptId } from "../../../model/ids.ts";
 import type { JobSpec } from "../../../model/job-spec.ts";
 import { assignedGpus, withRenumberedGpus } from "../../gpus/assigned-gpus.ts";
+import { sharedMountRules } from "../allowed-ids.ts";
 import { OPEN_FILES_MAX, type TaskLaunch } from "../task-driver.ts";
 import type { DaemonCapabilities } from "./capabilities.ts";
 import { chosenUser } from "./user.ts";
@@ -81,12 +82,14 @@ function hostConfig({ launch, capabilities }: ContainerPlan): ContainerCreateOpt
   const size = spec.tmpBytes || TMPFS_BYTES;
   const files = capabilities.limitsFiles ? `,nr_inodes=${Math.ceil(size / BYTES_PER_INODE)}` : "";
   const tmp = `rw,exec,nosuid,nodev,mode=1777,size=${size}${files}`;
+  const maySetUid = sharedMountRules(launch).length === 0;
+  const seccomp = maySetUid ? capabilities.seccomp : capabilities.seccompWithoutSetUid;
   return {
     NetworkMode: spec.network,
     ReadonlyRootfs: true,
     Privileged: false,
     CapDrop: ["ALL"],
-    SecurityOpt: ["no-new-privileges", `seccomp=${capabilities.seccomp}`],
+    SecurityOpt: ["no-new-privileges", `seccomp=${seccomp}`],
     IpcMode: "private",
     ShmSize: spec.shmBytes || TMPFS_BYTES,
     Ulimits: [

@@ -5,6 +5,7 @@ import type Dockerode from "dockerode";
 import { err, ok, type Result } from "../../../lib/result.ts";
 import type { AttemptId } from "../../../model/ids.ts";
 import { SPEC_DEFAULTS } from "../../../model/job-fields/spec-defaults.ts";
+import { SET_UID_RULES } from "../seccomp/seccomp-rules.ts";
 import { EMPTY_SANDBOX, type TaskLaunch } from "../task-driver.ts";
 import { type DaemonCapabilities, dockerCapabilities, podmanCapabilities } from "./capabilities.ts";
 import { containerOptions } from "./container.ts";
@@ -57,9 +58,11 @@ async function bestCapabilities(docker: Dockerode, directory: string): Promise<D
   const version: { Components?: { Name: string }[] } = await docker.version();
   const isPodman = version.Components?.some(({ Name: name }) => name === "Podman Engine") === true;
   if (!isPodman) return dockerCapabilities(hostsFile);
-  const seccompFile = join(directory, "seccomp.json");
-  writeFileSync(seccompFile, dockerSeccompProfile());
-  return podmanCapabilities(seccompFile, hostsFile);
+  const seccomp = join(directory, "seccomp.json");
+  const seccompWithoutSetUid = join(directory, "seccomp-without-set-uid.json");
+  writeFileSync(seccomp, dockerSeccompProfile());
+  writeFileSync(seccompWithoutSetUid, dockerSeccompProfile(SET_UID_RULES));
+  return podmanCapabilities({ seccomp, seccompWithoutSetUid }, hostsFile);
 }
 
 /** Any image works, because nothing in it is run. A daemon without images gets an empty one. */

@@ -6,7 +6,11 @@ import { ALLOWED_CALLS } from "../seccomp/system-calls.ts";
  * The process sandbox's rules in the format of Docker's `seccomp=` option. The daemon's default
  * profile allows io_uring and AF_VSOCK.
  */
-export function dockerSeccompProfile(): string {
+export function dockerSeccompProfile(moreRules: readonly ArgumentRule[] = []): string {
+  const rules = [...ARGUMENT_RULES, ...moreRules];
+  const unknown = [CLONE3, ...rules.filter(({ errno }) => errno === ENOSYS)].map(
+    ({ name }) => name,
+  );
   return JSON.stringify({
     defaultAction: "SCMP_ACT_ERRNO",
     archMap: [
@@ -14,15 +18,15 @@ export function dockerSeccompProfile(): string {
       { architecture: "SCMP_ARCH_AARCH64", subArchitectures: [] },
     ],
     syscalls: [
-      { names: alwaysAllowed(), action: "SCMP_ACT_ALLOW", args: [] },
-      { names: [CLONE3.name], action: "SCMP_ACT_ERRNO", errnoRet: ENOSYS, args: [] },
-      ...ARGUMENT_RULES.flatMap(allowances),
+      { names: alwaysAllowed(rules), action: "SCMP_ACT_ALLOW", args: [] },
+      { names: unknown, action: "SCMP_ACT_ERRNO", errnoRet: ENOSYS, args: [] },
+      ...rules.flatMap(allowances),
     ],
   });
 }
 
-function alwaysAllowed(): readonly string[] {
-  const conditional = new Set(ARGUMENT_RULES.map(({ name }) => name));
+function alwaysAllowed(rules: readonly ArgumentRule[]): readonly string[] {
+  const conditional = new Set(rules.map(({ name }) => name));
   return ALLOWED_CALLS.map(({ name }) => name).filter((name) => !conditional.has(name));
 }
 

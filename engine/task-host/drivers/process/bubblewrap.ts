@@ -1,5 +1,6 @@
 import { err, ok } from "../../../lib/result.ts";
 import { openContent } from "../../libc.ts";
+import { sharedMountRules } from "../allowed-ids.ts";
 import { seccompFilter } from "../seccomp/seccomp-filter.ts";
 import type { Mount, TaskLaunch } from "../task-driver.ts";
 import {
@@ -35,7 +36,12 @@ const HOME = "/tmp";
  * root and drops its privileges inside (ADR-0018); other users need a user namespace.
  */
 export function bubblewrapSandbox(): Sandbox {
-  const filter = seccompFilter(process.arch === "arm64" ? "arm64" : "x64");
+  const machine = process.arch === "arm64" ? "arm64" : "x64";
+  const usualFilter = seccompFilter(machine);
+  const filter = (launch: TaskLaunch): Uint8Array => {
+    const rules = sharedMountRules(launch);
+    return rules.length === 0 ? usualFilter : seccompFilter(machine, rules);
+  };
   return {
     name: "bubblewrap",
     caveat: "",
@@ -48,11 +54,11 @@ export function bubblewrapSandbox(): Sandbox {
       }
       const fault = unsupportedOption(launch) ?? pastaError(launch);
       if (fault !== null) return err(fault);
-      return ok(enter(launch, asTask(launch, filter)));
+      return ok(enter(launch, asTask(launch, filter(launch))));
     },
     warm: warmPlan,
     join(launch, { pid, hasTerminal }) {
-      const filterFd = openContent(filter);
+      const filterFd = openContent(filter(launch));
       const place = nsenterCommand(pid, FILTER_FD + 1);
       return {
         argv: [
@@ -116,6 +122,7 @@ function warmPlan(launch: TaskLaunch): WarmPlan | null {
       tmpBytes: tmpBytesOf(spec),
       shmBytes: shmBytesOf(spec),
       hasOwnNetwork: spec.network === "none",
+      moreRules: sharedMountRules(launch),
     },
     element: elementRequest(launch, HOME),
   };

@@ -4,6 +4,7 @@ import type { Result } from "../../../lib/result.ts";
 import type { AttemptId } from "../../../model/ids.ts";
 import type { JobSpec } from "../../../model/job-spec.ts";
 import type { DriverStatus } from "../../../platform/task-host.ts";
+import type { ArgumentRule } from "../seccomp/seccomp-rules.ts";
 import type { TaskLaunch } from "../task-driver.ts";
 
 /**
@@ -49,6 +50,8 @@ export type Isolation = {
   readonly tmpBytes: number;
   readonly shmBytes: number;
   readonly hasOwnNetwork: boolean;
+  /** Additions to the system call filter. */
+  readonly moreRules: readonly ArgumentRule[];
 };
 
 /** What the starter needs to run one element. */

@@ -1,11 +1,13 @@
 import { expect, test } from "bun:test";
 import { dockerSeccompProfile } from "../docker/seccomp.ts";
 import { type FilterMachine, seccompFilter } from "./seccomp-filter.ts";
+import { type ArgumentRule, SET_UID_RULES } from "./seccomp-rules.ts";
 
 /** Runs the filter as the kernel does: classic BPF over `struct seccomp_data`. */
 function verdict(
   machine: FilterMachine,
   call: { readonly number: number; readonly arch?: number; readonly args?: readonly number[] },
+  moreRules: readonly ArgumentRule[] = [],
 ): string {
   const data = new DataView(new ArrayBuffer(64));
   data.setUint32(0, call.number, true);
@@ -13,7 +15,7 @@ function verdict(
   (call.args ?? []).forEach((value, at) => {
     data.setUint32(16 + 8 * at, value >>> 0, true);
   });
-  return nameOf(execute(new DataView(seccompFilter(machine).buffer), data));
+  return nameOf(execute(new DataView(seccompFilter(machine, moreRules).buffer), data));
 }
 
 function execute(program: DataView, data: DataView): number {
@@ -98,6 +100,33 @@ test("filters personality and terminal ioctls by their argument", () => {
   expect(verdict("x64", { number: 135, args: [0x40000] })).toBe("errno 1");
   expect(verdict("x64", { number: 16, args: [1, 0x5401] })).toBe("allow");
   expect(verdict("x64", { number: 16, args: [1, 0x5412] })).toBe("errno 1");
+});
+
+test.each<[string, FilterMachine, number, number]>([
+  ["chmod", "x64", 90, 1],
+  ["fchmod", "arm64", 52, 1],
+  ["fchmodat", "x64", 268, 2],
+  ["fchmodat2", "arm64", 452, 2],
+  ["creat", "x64", 85, 1],
+  ["open", "x64", 2, 2],
+  ["openat", "arm64", 56, 3],
+  ["mknod", "x64", 133, 1],
+  ["mknodat", "arm64", 33, 2],
+])("can deny the set-uid bit in %s on %s", (_name, machine, number, position) => {
+  const withMode = (mode: number) => ({ number, args: [...Array(position).fill(-1), mode] });
+
+  expect(verdict(machine, withMode(0o4755), SET_UID_RULES)).toBe("errno 1");
+  expect(verdict(machine, withMode(0o3777), SET_UID_RULES)).toBe("allow");
+  expect(verdict(machine, withMode(0o4755))).toBe("allow");
+});
+
+test("hides openat2 where it denies the set-uid bit", () => {
+  const { syscalls } = JSON.parse(dockerSeccompProfile(SET_UID_RULES));
+
+  expect(verdict("x64", { number: 437 }, SET_UID_RULES)).toBe("errno 38");
+  expect(syscalls.filter(({ names }: { names: string[] }) => names.includes("openat2"))).toEqual([
+    { names: ["clone3", "openat2"], action: "SCMP_ACT_ERRNO", errnoRet: 38, args: [] },
+  ]);
 });
 
 test("kills a task that uses another architecture's system call ABI", () => {

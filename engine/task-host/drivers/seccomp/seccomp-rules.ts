@@ -1,9 +1,11 @@
+import { ALLOWED_CALLS } from "./system-calls.ts";
+
 /** Calls that are allowed for some values of one argument only. */
 export type ArgumentRule = {
   readonly name: string;
-  readonly x64: number;
-  readonly arm64: number;
-  readonly argument: 0 | 1;
+  readonly x64: number | null;
+  readonly arm64: number | null;
+  readonly argument: number;
   readonly test:
     | { readonly kind: "one-of"; readonly values: readonly number[] }
     | { readonly kind: "none-of"; readonly values: readonly number[] }
@@ -63,6 +65,35 @@ export const ARGUMENT_RULES: readonly ArgumentRule[] = [
     test: { kind: "none-of", values: [TIOCSTI, TIOCLINUX] },
   },
 ];
+
+const S_ISUID = 0o4000;
+
+/** The position of the argument that is a file mode. `mkdir` ignores the set-uid bit. */
+const MODE_ARGUMENTS: Readonly<Record<string, number>> = {
+  chmod: 1,
+  fchmod: 1,
+  fchmodat: 2,
+  fchmodat2: 2,
+  creat: 1,
+  open: 2,
+  openat: 3,
+  mknod: 1,
+  mknodat: 2,
+};
+
+/**
+ * Keep a task from making a set-uid file. The set-gid bit stays allowed, because `chmod` keeps it
+ * on the directories that a group shares.
+ */
+export const SET_UID_RULES = ALLOWED_CALLS.flatMap((call): ArgumentRule | readonly [] => {
+  // Its mode is behind a pointer, which a filter cannot see; programs then fall back to openat.
+  if (call.name === "openat2") {
+    return { ...call, argument: 0, errno: ENOSYS, test: { kind: "one-of", values: [] } };
+  }
+  const argument = MODE_ARGUMENTS[call.name];
+  if (argument === undefined) return [];
+  return { ...call, argument, errno: EPERM, test: { kind: "no-bits", mask: S_ISUID } };
+});
 
 /** Its flags are behind a pointer, which a filter cannot see; C libraries then fall back to clone. */
 export const CLONE3 = { name: "clone3", x64: 435, arm64: 435 } as const;

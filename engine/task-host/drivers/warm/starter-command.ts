@@ -39,8 +39,9 @@ export function starterCommand(
 }
 
 function isolationSettings(machine: FilterMachine, isolation: Isolation): readonly string[] {
+  const rules = [...STARTER_RULES, ...isolation.moreRules];
   const settings = {
-    filter: Buffer.from(seccompFilter(machine, STARTER_RULES)).toString("hex"),
+    filter: Buffer.from(seccompFilter(machine, rules)).toString("hex"),
     tmp: isolation.tmpBytes,
     shm: isolation.shmBytes,
     loopback: Number(isolation.hasOwnNetwork),
