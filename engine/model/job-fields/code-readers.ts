@@ -21,6 +21,8 @@ type Reader = {
   /** Names that are also ordinary words (`train.py eval`) count only where a program can stand. */
   readonly position: "anywhere" | "program" | "builtin";
   readonly find: Finder;
+  /** For the other positions: options that identify the program even behind an unknown wrapper. */
+  readonly findElsewhere?: Finder;
 };
 
 /** Bounds the work for a command line that consists of interpreter names. */
@@ -53,11 +55,17 @@ function readersIn(words: readonly string[]): readonly Occurrence[] {
     const reader = findReader(programOf(word));
     if (reader === undefined) continue;
     const isProgram = isWrapped || /^(?:--|-exec(?:dir)?)$/.test(words[at - 1] ?? "");
-    const counts = { anywhere: true, program: isProgram, builtin: false }[reader.position];
-    if (at === 0 || counts) readers.push({ at, find: reader.find });
+    const find = at === 0 ? reader.find : laterFinder(reader, isProgram);
+    if (find !== undefined) readers.push({ at, find });
     if (readers.length > READERS_MAX) break;
   }
   return readers;
+}
+
+/** For a name that is not the first word. */
+function laterFinder(reader: Reader, isProgram: boolean): Finder | undefined {
+  const counts = { anywhere: true, program: isProgram, builtin: false }[reader.position];
+  return counts ? reader.find : reader.findElsewhere;
 }
 
 const findReader = (program: string): Reader | undefined =>
@@ -137,12 +145,12 @@ const commandAfterFile: Finder = (args) =>
   commandOption(
     args.slice(
       0,
-      operandsOf(args, oneValue(/^-[wEcBIOTm]$|^--(?:timeout|wait|conflict-exit-code)$/))[1],
+      operandsOf(args, oneValue(/^-[wEc]$|^--(?:timeout|wait|conflict-exit-code)$/))[1],
     ),
   );
 
 const splitString: Finder = (args) => {
-  const [first = args.length] = operandsOf(args, oneValue(/^-[uC]$/));
+  const [first = args.length] = operandsOf(args, oneValue(/^-[uC]$|^--(?:unset|chdir)$/));
   const splits = args.slice(0, first).some((word) => /^-\w*S|^--split/.test(word));
   return splits ? everyArgument(args) : [];
 };
@@ -168,7 +176,8 @@ const interpreter =
     const file = args.findIndex((word, at) => {
       const before = args[at - 1] ?? "";
       if (word.startsWith("-") || option.exec(before)?.[0] === before) return false;
-      if (/^(?:-r|--require|--import|--preload)$/.test(before)) return false;
+      if (/^(?:-r|--require|--import|--preload|--(?:experimental-)?loader)$/.test(before))
+        return false;
       return !before.startsWith("-") || before === "-m" || SCRIPT_FILE.test(word);
     });
     const found = optionValues(option)(file < 0 ? args : args.slice(0, file));
@@ -243,7 +252,8 @@ const builtin = (name: RegExp, find: Finder): Reader => ({ name, position: "buil
 const READERS: readonly Reader[] = [
   anywhere(/^(?:(?:r?ba|da|a|z|m?k|ya)?sh|\$\{?(?:SHELL|BASH|0)\b.*)$/, shell),
   anywhere(/^(?:su|runuser)$/, switchUser),
-  anywhere(/^(?:fish|t?csh)$/, interpreter(/^-[a-z]*?c|^--command\b/)),
+  anywhere(/^fish$/, interpreter(/^-[a-z]*?c|^--command\b/)),
+  anywhere(/^t?csh$/, (args) => shell(args).map(({ index }) => code(index))),
   anywhere(/^(?:i?python|pypy|expect)[\d.]*$/, interpreter(/^-[A-Za-z]*?c/)),
   anywhere(/^(?:perl|ruby)[\d.]*$/, interpreter(/^-(?![IMmr])\w*?[eE]/)),
   anywhere(/^(?:node|nodejs|bun|tsx)$/, interpreter(/^-(?:pe|[ep])|^--(?:eval|print)\b/)),
@@ -273,10 +283,11 @@ const READERS: readonly Reader[] = [
   ),
   program(/^(?:ssh|autossh|rsh)$/, ssh),
   anywhere(/^flock$/, commandAfterFile),
-  program(/^script$/, commandAfterFile),
+  anywhere(/^script$/, commandOption),
+  { ...program(/^sg$/, everyArgument), findElsewhere: commandOption },
   anywhere(/^env$/, splitString),
   program(/^sudo$/, onlyWith(/^-[A-Za-z]*[is]$|^--(?:login|shell)$/)),
-  program(/^(?:watch|tmux|sg)$/, everyArgument),
+  program(/^(?:watch|tmux)$/, everyArgument),
   program(/^parallel$/, parallel),
   program(/^\$/, unknownProgram),
   builtin(/^(?:at|batch|crontab|source|\.)$/, standardInput),
