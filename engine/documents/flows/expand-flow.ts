@@ -127,9 +127,11 @@ const TEMPLATE_FIELDS = ["type", "parameters", "payload"];
 
 /** A step's own fields override those of its template, which override the defaults. */
 async function expandStep(step: Fields, context: StepContext): Promise<Expansion<Fields>> {
-  const { scope, path, find, written } = context;
+  const { scope, path, written } = context;
   const { type, ...own } = withStepDefaults(pick(context.defaults, TEMPLATE_FIELDS), step);
   const defaults = inheritedDefaults(omit(context.defaults, TEMPLATE_FIELDS), own);
+  const hasProgram = (own["run"] ?? own["command"]) !== undefined;
+  const find = hasProgram ? withoutProgram(context.find) : context.find;
   const found = typeof type === "string" ? await find(type) : ok(null);
   if (!found.ok) return found;
   // Whether an argument is code depends on the entrypoint, wherever that is set.
@@ -144,7 +146,7 @@ async function expandStep(step: Fields, context: StepContext): Promise<Expansion
       : await typedJob({ type, ...filled.value }, { written, path, find, hasName: true });
   if (!typed.ok) return typed;
   // The program of a template reads the template's parameters, which may have the same names.
-  const runsTemplate = type !== undefined && (own["run"] ?? own["command"]) === undefined;
+  const runsTemplate = type !== undefined && !hasProgram;
   const job = withVariables(
     withStepDefaults(filledDefaults.value, typed.value),
     scope,
@@ -157,6 +159,17 @@ async function expandStep(step: Fields, context: StepContext): Promise<Expansion
   );
   return ok(job);
 }
+
+/** A template's program that the step replaces is neither rendered nor counted. */
+const withoutProgram =
+  (find: FindTemplate): FindTemplate =>
+  async (name) => {
+    const found = await find(name);
+    if (!found.ok) return found;
+    const { template } = found.value;
+    const job = { ...omit(template.job, ["run"]), command: ["true"] };
+    return ok({ ...found.value, template: { ...template, job } });
+  };
 
 function withVariables(job: Fields, scope: Scope, keepsOwn: boolean): Fields {
   const { env = {} } = job;

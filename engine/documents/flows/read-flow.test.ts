@@ -9,6 +9,7 @@ import { placedError, type TemplateTypeError, templatesBy } from "../templates/t
 import { readFlow, readSampleFlow } from "./read-flow.ts";
 
 const TEMPLATES: Readonly<Record<string, object>> = {
+  long: { run: "v".repeat(20_000) },
   greet: {
     parameters: [{ name: "who" }, { name: "times", type: "integer", default: 1 }],
     image: "greeter",
@@ -242,6 +243,12 @@ test("a default that a step replaces does not count towards the size of the flow
   const flow = steps(`defaults: {run: ${"v".repeat(20_000)}}\njobs: {${many}}`);
 
   expect(Object.keys(await flow)).toHaveLength(250);
+});
+
+test("a template's script that a step replaces does not count either", async () => {
+  const many = Array.from({ length: 80 }, (_, at) => `s${at}: {type: long, run: x}`).join(", ");
+
+  expect(Object.keys(await steps(`jobs: {${many}}`))).toHaveLength(80);
 });
 
 test("stops expanding a small document that would become a huge one", async () => {
