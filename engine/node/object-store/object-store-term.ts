@@ -54,6 +54,7 @@ export class ObjectStoreTerm {
   #active: { readonly session: StoreSession; readonly location: string } | null = null;
   #hasError = false;
   #hasBackupFailed = false;
+  #failingSinceMillis: number | null = null;
   #updates: Promise<unknown> = Promise.resolve();
 
   constructor(options: Options) {
@@ -138,17 +139,26 @@ export class ObjectStoreTerm {
       await session.load();
       await this.#update({ error: "", isReadable: true });
       this.#active = { session, location };
+      this.#failingSinceMillis = null;
       await Promise.race([session.run(), this.#watch(store, choice, signal)]);
     } catch (error) {
       this.#active = null;
       ended.abort();
       await this.#update({ error: errorText(error), isReadable: await this.#canRead(storage) });
-      this.#options.onUnable("copies");
+      this.#onSessionFailure();
       throw error;
     } finally {
       this.#active = null;
       ended.abort();
     }
+  }
+
+  /** After a short outage another server may pass its test first, but would do no better. */
+  #onSessionFailure(): void {
+    const { clock, times, onUnable } = this.#options;
+    const nowMillis = clock.monotonicMillis();
+    this.#failingSinceMillis ??= nowMillis;
+    if (nowMillis - this.#failingSinceMillis >= times.handOverMillis) onUnable("copies");
   }
 
   /** Only a location that works is recorded, so a wrong setting leaves nothing to undo. */

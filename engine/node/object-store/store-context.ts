@@ -18,6 +18,8 @@ export const STORE_TIMES = {
   /** How often a store that shows no errors is checked. */
   checkMillis: 30_000,
   backupRetryMillis: 60_000,
+  /** How long a leader fails without interruption before it hands over leadership. */
+  handOverMillis: 12_000,
   /** The longest time for which a server that has handed over leadership does not offer to lead. */
   standDownMillis: 3_600_000,
 };
