@@ -31,7 +31,7 @@ export const STORE_LEVEL = 6;
 export const V1_LEVEL = 7;
 
 /** The highest feature level that this version supports. */
-export const FEATURE_LEVEL: number = V1_LEVEL;
+export const FEATURE_LEVEL = 7;
 
 /**
  * The level that a node advertises: at most the configured hold level, but at least the cluster's
