@@ -122,7 +122,7 @@ export class AwaitInputs {
   #recompute(waits: readonly Wait[]): readonly LostWork[] {
     const { replica, settings, logger } = this.#leadership.options;
     const before = replica.time() - RECOMPUTE_AFTER * settings.lostMillis;
-    const due = waits.filter(({ since, obstacle }) => obstacle.kind === "lost" || since <= before);
+    const due = waits.filter(({ since, obstacle }) => obstacle.isNotFound || since <= before);
     const obstacles = new Map(due.map(({ job, obstacle }) => [obstacle, job]));
     const lost = new Set([...obstacles.keys()].flatMap(({ recomputable }) => recomputable));
     const reruns = lostWork(replica.view, { waiting: [...obstacles.values()], lost });

@@ -27,7 +27,7 @@ export type Availability =
    */
   | { readonly kind: "unrecorded"; readonly isNodeUp: boolean }
   /** Only these holders have it, and they are down or do not find it. */
-  | { readonly kind: "away"; readonly holders: readonly Holder[] }
+  | { readonly kind: "away"; readonly holders: readonly Holder[]; readonly isNotFound?: boolean }
   /** Every holder has left the cluster or lost its copy. */
   | { readonly kind: "lost" }
   | { readonly kind: "trimmed" }
@@ -60,5 +60,6 @@ export function blobAvailability({ view, suspects }: Situation, blob: BlobRecord
   const isMissing = (holder: Holder): boolean =>
     holder === OBJECT_STORE && isObjectMissing(view, blob.id);
   const isUp = holders.some((holder) => isReachable(view, holder, suspects) && !isMissing(holder));
-  return isUp ? { kind: "stored", blob } : { kind: "away", holders };
+  if (isUp) return { kind: "stored", blob };
+  return { kind: "away", holders, isNotFound: holders.every(isMissing) };
 }

@@ -23,6 +23,8 @@ export type InputObstacle = {
    * `removed`: the job that had them has been deleted.
    */
   readonly kind: "sealing" | "unknown" | "away" | "lost" | "removed";
+  /** No node that is down has the data, so a rerun need not wait for one to return. */
+  readonly isNotFound: boolean;
   /** For `explain`. */
   readonly words: string;
   /** For a job that fails because of it. */
@@ -66,14 +68,16 @@ export function inputObstacle(situation: Situation, job: Job): InputObstacle | n
   const producer = worst.kind === "sealing" ? undefined : producerOf(view, worst.attempt);
   const rejection = producer === undefined ? null : rerunObstacle(view, producer);
   const words = wordsFor(view, worst, rejection);
-  return { kind: worst.kind, words, failure: failureOf(worst, rejection), recomputable, reruns };
+  const isNotFound = worst.kind === "lost" || problems.every(isObjectNotFound);
+  const failure = failureOf(worst, rejection);
+  return { kind: worst.kind, isNotFound, words, failure, recomputable, reruns };
 }
 
 function removalObstacle({ jobId, directory }: RemovedInput): InputObstacle {
   const name = directory === null ? `job ${jobId}` : `job ${jobId} (${directory})`;
   const words = `${name} has been deleted, with its files`;
   const failure = `${words}; submit it again, together with this job`;
-  return { kind: "removed", words, failure, recomputable: [], reruns: [] };
+  return { kind: "removed", isNotFound: false, words, failure, recomputable: [], reruns: [] };
 }
 
 function problemsOf(
@@ -149,7 +153,9 @@ function wordsFor(view: ClusterView, problem: Problem, rejection: string | null)
   const [rerun] = producer === undefined ? [] : unfinishedRuns(view, producer);
   if (rerun !== undefined) return `waits for ${rerun.id} to recompute ${name}`;
   if (kind === "lost") return `cannot get ${name}: ${causeOf(problem)}`;
-  const waits = `waits for node ${nodesOf(problem)}, which has ${name}`;
+  const waits = isObjectNotFound(problem)
+    ? `waits for ${name} to be found in object storage`
+    : `waits for node ${nodesOf(problem)}, which has ${name}`;
   return rejection === null ? waits : `${waits}: it cannot be rerun because ${rejection}`;
 }
 
@@ -171,8 +177,12 @@ function causeOf(problem: Problem): string {
   if (problem.availability.kind === "trimmed") return "the data was deleted to free disk space";
   if (problem.availability.kind === "incomplete") return problem.availability.note;
   if (problem.kind === "lost") return "no node of the cluster has a copy";
+  if (isObjectNotFound(problem)) return "the data is not found in object storage";
   return `node ${nodesOf(problem)} is not responding, and no other node has a copy`;
 }
+
+const isObjectNotFound = ({ availability }: Problem): boolean =>
+  availability.kind === "away" && availability.isNotFound === true;
 
 const nodesOf = ({ availability, attempt }: Problem): string =>
   availability.kind === "away" ? availability.holders.join(" or ") : (attempt?.nodeId ?? "");

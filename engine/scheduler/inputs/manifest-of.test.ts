@@ -1,9 +1,10 @@
 import { describe, expect, test } from "bun:test";
-import { packBlob } from "../../model/blobs/blob-id.ts";
+import { OBJECT_STORE, packBlob } from "../../model/blobs/blob-id.ts";
 import { blobsOf } from "../../model/blobs/manifest.ts";
 import type { JobId, NodeId } from "../../model/ids.ts";
 import type { Dependency, JobSpec } from "../../model/job-spec.ts";
 import { BLOB } from "../../state/blobs/blob.ts";
+import { UNUSED_OBJECT_STORE } from "../../state/blobs/object-store.ts";
 import type { ClusterState } from "../../state/create-state.ts";
 import { FEATURE_LEVEL, STORE_LEVEL } from "../../state/feature-level.ts";
 import { elementId } from "../../state/flows/element-id.ts";
@@ -391,4 +392,20 @@ test("two arrays with the same name each pass all of their elements", () => {
 
   const elements = ["build/0", "build/1", "build/2"];
   expect(cluster.inputs()).toEqual([...elements, ...elements]);
+});
+
+test("files that object storage does not find are computed again without waiting for a node", () => {
+  const cluster = new Cluster();
+  cluster.produce(1, BUILD);
+  cluster.depend("success", 1);
+  const [blob = expect.unreachable()] = cluster.state.records(BLOB).values();
+  cluster.state.table(BLOB).put({ ...blob, holders: [OBJECT_STORE] });
+  const missing = { location: "s3://jobs/nl", missingCount: 1, missingIds: blob.id };
+  cluster.run({ kind: "set-object-store", state: { ...UNUSED_OBJECT_STORE, ...missing } });
+
+  const situation = { view: cluster.state, now: cluster.now, suspects: new Set<NodeId>() };
+  const obstacle = inputObstacle(situation, cluster.job(DEPENDENT));
+
+  expect(obstacle).toMatchObject({ kind: "away", isNotFound: true });
+  expect(cluster.recomputed()).toEqual([job(1)]);
 });
