@@ -1,8 +1,14 @@
 import { readFile } from "node:fs/promises";
 import type { ObjectStoreAccess } from "../../model/node/object-store-settings.ts";
-import type { SigningKeys } from "./sign-request.ts";
 
 export type Environment = Readonly<Record<string, string | undefined>>;
+
+export type SigningKeys = {
+  readonly accessKeyId: string;
+  readonly secretAccessKey: string;
+  /** Empty for long-lived keys. */
+  readonly sessionToken: string;
+};
 
 type S3Options = SigningKeys & { readonly endpoint?: string; readonly region?: string };
 

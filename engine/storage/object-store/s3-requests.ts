@@ -1,8 +1,9 @@
+import { stringify } from "node:querystring";
+import { AwsV4Signer } from "aws4fetch";
 import { backoffMillis } from "../../lib/backoff.ts";
 import { cleanLine, clip } from "../../lib/clean-text.ts";
 import { isRegionName, type ObjectStoreAccess } from "../../model/node/object-store-settings.ts";
-import { bucketAddress, type Environment, s3Options } from "./s3-options.ts";
-import { encodeComponent, type SigningKeys, signRequest } from "./sign-request.ts";
+import { bucketAddress, type Environment, type SigningKeys, s3Options } from "./s3-options.ts";
 import { xmlText } from "./xml-elements.ts";
 
 export type S3Request = {
@@ -80,14 +81,16 @@ export class S3Requests {
     const [bucket = "", ...key] = pathSegments(request.url);
     const options = await s3Options(this.#access, this.#env);
     const { base, region } = bucketAddress(options, bucket, this.#regions.get(bucket));
-    const url = new URL(base + key.map(encodeComponent).join("/"));
-    url.search = Object.keys(query)
-      .sort()
-      .map((name) => `${name}=${encodeComponent(query[name] ?? "")}`)
-      .join("&");
+    const path = key.map(encodeURIComponent).join("/");
     const checksum = body && { "content-md5": Bun.CryptoHasher.hash("md5", body, "base64") };
-    const unsigned = { method, url, region, headers: { ...request.headers, ...checksum } };
-    const headers = signRequest({ ...unsigned, isoTime: new Date().toISOString() }, options);
+    const { url, headers } = await new AwsV4Signer({
+      ...options,
+      service: "s3",
+      region,
+      method,
+      url: `${base}${path}?${stringify(query)}`.replace(/\?$/, ""),
+      headers: { ...request.headers, ...checksum },
+    }).sign();
     const signal = AbortSignal.timeout(timeoutMillis);
     const response = await fetchWhole(url, { method, headers, body: body ?? null, signal }).catch(
       (error: { readonly code?: unknown }) => {

@@ -1,6 +1,5 @@
 import { afterAll, beforeEach, expect, test } from "bun:test";
 import { S3Storage } from "./s3-storage.ts";
-import { signRequest } from "./sign-request.ts";
 
 const KEYS = { AWS_ACCESS_KEY_ID: "the-key-id", AWS_SECRET_ACCESS_KEY: "the-secret" };
 const RANGE = { offset: 0, length: 5 };
@@ -30,20 +29,18 @@ const connect = (retryMillis = 60_000): S3Storage =>
 const failure = (status: number, code: string, more = ""): Response =>
   new Response(`<Error><Code>${code}</Code>${more}</Error>`, { status });
 
-test("signs the example of the S3 API reference", () => {
-  const url = new URL("https://examplebucket.s3.amazonaws.com/test.txt");
-  const emptyHash = Bun.CryptoHasher.hash("sha256", "", "hex");
-  const headers = { range: "bytes=0-9", "x-amz-content-sha256": emptyHash };
-  const secretAccessKey = "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY";
+test("encodes keys and tokens, and signs the checksum", async () => {
+  const page =
+    "<IsTruncated>true</IsTruncated><NextContinuationToken>a+ b=</NextContinuationToken>";
+  respond = () =>
+    new Response(`<ListBucketResult>${requests.length === 2 ? page : ""}</ListBucketResult>`);
 
-  const { authorization } = signRequest(
-    { method: "GET", url, headers, region: "us-east-1", isoTime: "2013-05-24T00:00:00.000Z" },
-    { accessKeyId: "id", secretAccessKey, sessionToken: "" },
-  );
+  await connect().write("s3://bucket/a=b/c +é", new Blob(["a"]).stream(), 1);
+  await Array.fromAsync(connect().list("s3://bucket/a"));
 
-  expect(authorization).toEndWith(
-    "Signature=f0e8bdb87c964420e857bd35b5d6ed310bd44f0170aba48dd91039c6036bdb41",
-  );
+  expect(requests[0]?.url).toEndWith("/bucket/a%3Db/c%20%2B%C3%A9");
+  expect(requests[0]?.headers.get("authorization")).toContain("SignedHeaders=content-md5;host;");
+  expect(requests[2]?.url).toEndWith("&continuation-token=a%2B%20b%3D");
 });
 
 test.each([500, 503, 429])("repeats a read and a listing after HTTP %d", async (status) => {
