@@ -94,6 +94,24 @@ describe("other data", () => {
     expect(choose(cluster, { holdings, excessBytes: MIB }).trimmed).toEqual([1]);
   });
 
+  test("is as old as its job, however late the job's end is reported", () => {
+    const cluster = new StoredData();
+    cluster.submitAs("alice", 1, { artifacts: ["*"] });
+    cluster.assign(1);
+    const [attempt, finishedAt] = [cluster.newest(1), cluster.now];
+    const blobs = [{ id: blobId(1), sizeBytes: MIB, content: "files" }] as const;
+    const sealed = [{ attemptId: attempt.id, blobs }];
+    cluster.store(2, MIB);
+    cluster.wait(1_000);
+    cluster.run({ kind: "record-blobs", ...noChanges(node(1)), sealed });
+    const holdings = new Holdings(cluster.state, node(1));
+
+    cluster.reportAttempt(attempt, { end: "exited", exitCode: 0, finishedAt });
+    holdings.updateAges(cluster.state, attempt.id);
+
+    expect(choose(cluster, { holdings, excessBytes: MIB }).trimmed).toEqual([1]);
+  });
+
   test("is cut before any is deleted, if it is large output", () => {
     const cluster = new StoredData();
     cluster.store(1, MIB);

@@ -1,6 +1,6 @@
-import { type BlobId, OBJECT_STORE } from "../../model/blobs/blob-id.ts";
+import { type BlobId, OBJECT_STORE, SEALED_CONTENTS } from "../../model/blobs/blob-id.ts";
 import { bytesOnDisk } from "../../model/blobs/store-limits.ts";
-import { type NodeId, parseAttemptId } from "../../model/ids.ts";
+import { type AttemptId, type NodeId, parseAttemptId } from "../../model/ids.ts";
 import { BLOB, type BlobRecord } from "../../state/blobs/blob.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { BlobsByAge } from "./blobs-by-age.ts";
@@ -58,6 +58,14 @@ export class Holdings {
     const blob = view.records(BLOB).get(id);
     if (blob?.holders.includes(this.holder)) this.#put(view, blob);
     else this.#remove(id);
+  }
+
+  /** An attempt's end, which dates its data, may be reported after that data is recorded. */
+  updateAges(view: ClusterView, attemptId: AttemptId): void {
+    for (const content of SEALED_CONTENTS) {
+      const blob = view.blobs.of(attemptId, content);
+      if (blob !== undefined) this.update(view, blob.id);
+    }
   }
 
   /** An upload is recorded before its job is submitted, and that does not change its record. */

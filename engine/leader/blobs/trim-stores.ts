@@ -2,7 +2,7 @@ import { type BlobId, OBJECT_STORE } from "../../model/blobs/blob-id.ts";
 import { type BlobReport, noChanges } from "../../model/blobs/blob-sync.ts";
 import type { BlobLocation } from "../../model/blobs/manifest.ts";
 import { bytesOnDisk } from "../../model/blobs/store-limits.ts";
-import type { NodeId } from "../../model/ids.ts";
+import type { AttemptId, NodeId } from "../../model/ids.ts";
 import { locationOf } from "../../scheduler/inputs/blob-holders.ts";
 import { BLOB, type BlobRecord } from "../../state/blobs/blob.ts";
 import { isObjectStoreWritable } from "../../state/blobs/object-store.ts";
@@ -64,6 +64,7 @@ export class TrimStores {
     const { view } = this.#leadership.options.replica;
     for (const fact of facts) {
       if (fact.kind === "node-removed") this.#holdings.delete(fact.nodeId);
+      if (fact.kind === "attempt-changed") this.#updateAges(fact.attemptId);
       if (fact.kind !== "record-changed" || fact.recordKind !== BLOB.name) continue;
       this.#failures.delete(fact.id as BlobId);
       for (const holdings of this.#holdings.values()) holdings.update(view, fact.id as BlobId);
@@ -114,6 +115,11 @@ export class TrimStores {
       order.push(locationOf(view, blob, this.#health.suspects()));
     }
     return order;
+  }
+
+  #updateAges(attemptId: AttemptId): void {
+    const { view } = this.#leadership.options.replica;
+    for (const holdings of this.#holdings.values()) holdings.updateAges(view, attemptId);
   }
 
   /** Null if no decision is due. */
