@@ -98,13 +98,16 @@ describe("other data", () => {
     const cluster = new StoredData();
     cluster.submitAs("alice", 1, { artifacts: ["*"] });
     cluster.assign(1);
-    const [attempt, finishedAt] = [cluster.newest(1), cluster.now];
+    const attempt = cluster.newest(1);
+    const finishedAt = cluster.now;
     const blobs = [{ id: blobId(1), sizeBytes: MIB, content: "files" }] as const;
     const sealed = [{ attemptId: attempt.id, blobs }];
+    cluster.wait(1_000);
     cluster.store(2, MIB);
+    const holdings = new Holdings(cluster.state, node(1));
     cluster.wait(1_000);
     cluster.run({ kind: "record-blobs", ...noChanges(node(1)), sealed });
-    const holdings = new Holdings(cluster.state, node(1));
+    holdings.update(cluster.state, blobId(1));
 
     cluster.reportAttempt(attempt, { end: "exited", exitCode: 0, finishedAt });
     holdings.updateAges(cluster.state, attempt.id);
