@@ -8,16 +8,16 @@ import { VERSION } from "./cli/version.ts";
 import type { World } from "./cli/world.ts";
 import { inContext } from "./connection/contexts.ts";
 import { TOPICS } from "./help/topics.ts";
-import { formatOf } from "./print/print.ts";
+import { outputFormat } from "./print/print.ts";
 import { tree } from "./tree.ts";
 
 const commandLine = [...impliedCommand(process.argv0, process.env), ...process.argv.slice(2)];
 await handOverToCoreutils(commandLine);
-if (asksVersionOnly(commandLine)) printVersion();
+if (isVersionRequest(commandLine)) printVersion();
 else await start(commandLine);
 
 /** Scripts call this often, so it is answered before anything else is loaded. */
-function asksVersionOnly(words: readonly string[]): boolean {
+function isVersionRequest(words: readonly string[]): boolean {
   return words.length === 1 && words[0] === "version";
 }
 
@@ -36,7 +36,7 @@ async function main(words: readonly string[], world: World): Promise<number> {
     if (found.kind === "run") {
       return await found.run((command, invocation) => {
         // Reject an unknown output format before reading any configuration.
-        formatOf(invocation);
+        outputFormat(invocation);
         requireUtf8Arguments(words);
         const { ignoresContext } = command.strict;
         return command.start(ignoresContext ? invocation : inContext(invocation, world.env), world);

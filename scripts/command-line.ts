@@ -12,13 +12,13 @@ export function parseWords<const Config extends ParseArgsConfig>(config: Config)
 
 type Range = { readonly least: number; readonly most: number };
 
-export function numberOf(name: string, text: string, { least, most }: Range): number {
+export function parseNumber(name: string, text: string, { least, most }: Range): number {
   const value = Number(text);
   if (text.trim() !== "" && value >= least && value <= most) return value;
   return reject(`--${name} must be a number from ${least} to ${most}, not "${text}"`);
 }
 
-export function countOf(name: string, text: string, least = 1): number {
+export function parseCount(name: string, text: string, least = 1): number {
   const value = Number(text);
   if (text.trim() !== "" && Number.isSafeInteger(value) && value >= least) return value;
   return reject(`--${name} must be an integer of at least ${least}, not "${text}"`);

@@ -5,7 +5,7 @@ import type { Catch } from "../tests/mutants/hunt.ts";
 import knownSeeds from "../tests/mutants/known-seeds.json";
 import { applyEdit, type Mutant } from "../tests/mutants/mutant.ts";
 import { MUTANTS } from "../tests/mutants/mutants.ts";
-import { countOf, parseWords } from "./command-line.ts";
+import { parseCount, parseWords } from "./command-line.ts";
 
 /**
  * Applies each deliberate bug to a copy of the source and runs simulator seeds until one fails,
@@ -34,18 +34,22 @@ const { values, positionals } = parseWords({
 type Outcome = { readonly mutant: Mutant; readonly catches: readonly Catch[] };
 
 const wanted = MUTANTS.filter(({ id }) => positionals.length === 0 || positionals.includes(id));
-const starts = Array.from({ length: countOf("starts", values.starts) }, (_, i) => i * STARTS_APART);
-const seeds = countOf("seeds", values.seeds);
+const starts = Array.from(
+  { length: parseCount("starts", values.starts) },
+  (_, i) => i * STARTS_APART,
+);
+const seeds = parseCount("seeds", values.seeds);
 const outcomes: Outcome[] = [];
 const queue = [...wanted];
 console.log("id   median  seeds to kill      what, and what noticed it");
 await Promise.all(Array.from({ length: navigator.hardwareConcurrency }, work));
 
 const survivors = outcomes.filter(({ catches }) => catches.some(({ seed }) => seed === null));
-const innocent = await failingWithout(outcomes);
-for (const { seed, why } of innocent) console.log(`seed ${seed} fails without a mutant: ${why}`);
+const baselineFailures = await failingWithout(outcomes);
+for (const { seed, why } of baselineFailures)
+  console.log(`seed ${seed} fails without a mutant: ${why}`);
 console.log(`${wanted.length - survivors.length} of ${wanted.length} mutants killed`);
-process.exit(survivors.length + innocent.length === 0 && wanted.length > 0 ? 0 : 1);
+process.exit(survivors.length + baselineFailures.length === 0 && wanted.length > 0 ? 0 : 1);
 
 async function work(): Promise<void> {
   for (let mutant = queue.shift(); mutant !== undefined; mutant = queue.shift()) {
@@ -72,13 +76,13 @@ async function prepare(directory: string, mutant: Mutant): Promise<void> {
   }
 }
 
-async function catchesOf(directory: string, { id, noticedBy }: Mutant): Promise<readonly Catch[]> {
-  if (typeof noticedBy === "string") {
+async function catchesOf(directory: string, { id, detectedBy }: Mutant): Promise<readonly Catch[]> {
+  if (typeof detectedBy === "string") {
     const offset = values.known ? ((knownSeeds as Record<string, number>)[id] ?? 0) : 0;
     const firsts = starts.map((start) => String(start + offset));
-    return await hunt(directory, [noticedBy, String(seeds), ...firsts]);
+    return await hunt(directory, [detectedBy, String(seeds), ...firsts]);
   }
-  const child = Bun.spawnSync([process.execPath, "test", `./${noticedBy.tests}`], {
+  const child = Bun.spawnSync([process.execPath, "test", `./${detectedBy.tests}`], {
     cwd: directory,
   });
   const failed = /^\(fail\) (.*)$/m.exec(child.stderr.toString());
@@ -107,7 +111,7 @@ async function failingWithout(all: readonly Outcome[]): Promise<readonly Catch[]
   const found: Catch[] = [];
   for (const layer of ["core", "node", "store", "bucket"]) {
     const seeds = all
-      .filter(({ mutant }) => mutant.noticedBy === layer)
+      .filter(({ mutant }) => mutant.detectedBy === layer)
       .flatMap(({ catches }) => catches.flatMap(({ seed }) => seed ?? []));
     const unique = [...new Set(seeds)].map(String);
     if (unique.length === 0) continue;
@@ -122,7 +126,7 @@ function print({ mutant, catches }: Outcome): void {
   const tried = catches.map((each) => (each.seed === null ? "–" : String(each.tried)));
   const isKilled = catches.every(({ seed }) => seed !== null);
   const middle = catches.map((each) => each.tried).sort((a, b) => a - b)[catches.length >> 1];
-  const found = typeof mutant.noticedBy === "string" ? String(middle) : "tests";
+  const found = typeof mutant.detectedBy === "string" ? String(middle) : "tests";
   const median = isKilled ? found : "SURVIVED";
   const head = `${mutant.id.padEnd(4)} ${median.padStart(6)}  ${tried.join(" ").padEnd(18)}`;
   console.log(`${head} ${mutant.what}`);

@@ -1,10 +1,10 @@
 import { existsSync } from "node:fs";
+import { FLOWS_LEVEL } from "../engine/model/feature-level.ts";
 import type { CommandBody } from "../engine/state/command.ts";
 import { declarationOf } from "../engine/state/command-table.ts";
-import { FLOWS_LEVEL } from "../engine/state/feature-level.ts";
 import { encodeState } from "../engine/state/snapshot/state-walk.ts";
 import { TestCluster } from "../engine/state/testing/test-cluster.ts";
-import { Coverage } from "../tests/golden/logs/coverage.ts";
+import { LogCoverage } from "../tests/golden/logs/coverage.ts";
 import {
   describeOutcomes,
   type GoldenEntry,
@@ -39,7 +39,7 @@ const generators = [JOB_GENERATORS, CLUSTER_GENERATORS, PIPELINE_GENERATORS, STO
   .flatMap(([weight, generator]) => Array.from({ length: weight }, () => generator));
 const cluster = new TestCluster({ nodes: 3, featureLevel: FLOWS_LEVEL });
 const { state } = cluster;
-const coverage = new Coverage(featureLevel);
+const coverage = new LogCoverage(featureLevel);
 const before = encodeState(state).toBase64();
 const entries: GoldenEntry[] = [];
 

@@ -3,7 +3,7 @@ import { VERSION } from "../cmd/cli/version.ts";
 import { type ReplayEnd, replay } from "../engine/offline/replay.ts";
 import type { TraceEvent } from "../engine/raft/types.ts";
 import { type Kept, readRecording } from "../engine/storage/recording/recording-codec.ts";
-import { countOf, parseWords } from "./command-line.ts";
+import { parseCount, parseWords } from "./command-line.ts";
 
 /**
  * `bun run replay FILE [--trace] [--events] [--until N]` replays a node's recording and reports
@@ -11,7 +11,7 @@ import { countOf, parseWords } from "./command-line.ts";
  */
 
 const AROUND = 8;
-const BYTES_SHOWN = 16;
+const PRINTED_BYTES_MAX = 16;
 
 const { values, positionals } = parseWords({
   allowPositionals: true,
@@ -23,7 +23,7 @@ const { values, positionals } = parseWords({
 });
 process.exitCode = main(
   positionals[0],
-  values.until === undefined ? null : countOf("until", values.until, 0),
+  values.until === undefined ? null : parseCount("until", values.until, 0),
 );
 
 function main(path: string | undefined, until: number | null): number {
@@ -110,4 +110,4 @@ const plain = (value: unknown): string =>
   );
 
 const hexOf = (bytes: Uint8Array): string =>
-  Buffer.from(bytes.subarray(0, BYTES_SHOWN)).toString("hex");
+  Buffer.from(bytes.subarray(0, PRINTED_BYTES_MAX)).toString("hex");

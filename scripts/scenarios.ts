@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { runScenario } from "../tests/scenarios/etcd-adapter.ts";
-import { expectationCount, unnoticed } from "../tests/scenarios/flips.ts";
+import { expectationCount, undetectedFlips } from "../tests/scenarios/flips.ts";
 import type { Block } from "../tests/scenarios/scenario.ts";
 import { reject } from "./command-line.ts";
 
@@ -30,7 +30,10 @@ process.exit(failed === 0 ? 0 : 1);
 
 function problemsOf(blocks: readonly Block[]): readonly string[] {
   try {
-    return [...mismatchesOf(blocks), ...unnoticed(blocks).map((place) => `not noticed: ${place}`)];
+    return [
+      ...mismatchesOf(blocks),
+      ...undetectedFlips(blocks).map((location) => `not noticed: ${location}`),
+    ];
   } catch (error) {
     return [error instanceof Error ? (error.stack ?? error.message) : String(error)];
   }

@@ -47,7 +47,7 @@ async function captureTop(terminal: Terminal, browser: Browser): Promise<void> {
 }
 
 async function capture(lab: Lab, browser: Browser): Promise<void> {
-  const cluster = await LocalCluster.place(lab, "dev");
+  const cluster = await LocalCluster.allocate(lab, "dev");
   await nl(cluster, "up", "--port-base", String(cluster.portBase), "--driver", "process");
   const terminal = await Terminal.open(lab, cluster.env, TERMINAL);
   await terminal.type(cluster.shellCommand("top"));

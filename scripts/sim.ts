@@ -2,9 +2,9 @@ import { runInParallel } from "../tests/sim/batch.ts";
 import { type Fault, isFault } from "../tests/sim/fault.ts";
 import { createWorld, LAYER_NAMES } from "../tests/sim/layers.ts";
 import { type Batch, type Limits, median, total } from "../tests/sim/run.ts";
-import { isTelling, shortfalls } from "../tests/sim/shortfalls.ts";
-import { commandOf, failureOf, shrink } from "../tests/sim/shrink.ts";
-import { countOf, parseWords, reject } from "./command-line.ts";
+import { isSignificant, shortfalls } from "../tests/sim/shortfalls.ts";
+import { findFailure, replayCommand, shrink } from "../tests/sim/shrink.ts";
+import { parseCount, parseWords, reject } from "./command-line.ts";
 
 /**
  * `bun run sim SEED` replays one seed with its trace; `--without fault,…`, `--skip n,…` and
@@ -40,23 +40,23 @@ if (!isLayer) reject(`unknown layer ${values.layer}; use one of: ${LAYER_NAMES.j
 if (values.seeds !== undefined) {
   const isPart = values.without !== "" || values.skip !== "" || values.until !== undefined;
   if (isPart) reject("--without, --skip and --until apply to a single seed, not to --seeds");
-  await runMany(countOf("from", values.from, 0), countOf("seeds", values.seeds));
-} else if (Number.isInteger(seed)) replay(values.layer, seed, countOf("lines", values.lines));
+  await runMany(parseCount("from", values.from, 0), parseCount("seeds", values.seeds));
+} else if (Number.isInteger(seed)) replay(values.layer, seed, parseCount("lines", values.lines));
 else reject(`specify a seed or --seeds N\n${USAGE}`);
 
-function limitsAsked(): Limits {
+function requestedLimits(): Limits {
   return {
-    without: listOf(values.without).map(faultOf),
-    skip: listOf(values.skip).map((text) => countOf("skip", text, 0)),
-    untilMillis: values.until === undefined ? null : countOf("until", values.until),
+    without: splitList(values.without).map(parseFault),
+    skip: splitList(values.skip).map((text) => parseCount("skip", text, 0)),
+    untilMillis: values.until === undefined ? null : parseCount("until", values.until),
   };
 }
 
-function faultOf(name: string): Fault {
+function parseFault(name: string): Fault {
   return isFault(name) ? name : reject(`--without: unknown fault ${name}`);
 }
 
-function listOf(text: string): readonly string[] {
+function splitList(text: string): readonly string[] {
   return text === "" ? [] : text.split(",");
 }
 
@@ -67,7 +67,7 @@ function replay(layer: string, one: number, lineCount: number): void {
     const trace = (line: string): void => void lines.push(line);
     const { hash, millis, coverage } = createWorld(layer, one, {
       trace,
-      limits: limitsAsked(),
+      limits: requestedLimits(),
     }).run();
     show();
     console.log(`seed ${one}: ok, hash ${hash.toString(16)}, ${millis} ms of virtual time`);
@@ -88,10 +88,10 @@ async function runMany(from: number, count: number): Promise<void> {
 
 async function runLayer(layer: string, from: number, count: number): Promise<void> {
   const started = performance.now();
-  let shown = 0;
+  let printedCount = 0;
   const batch = await runInParallel({ layer, from, count }, (done, failed) => {
-    if (done - shown < PROGRESS_EVERY) return;
-    shown = done;
+    if (done - printedCount < PROGRESS_EVERY) return;
+    printedCount = done;
     console.error(`${layer}: ${done} of ${count}, ${failed} failed`);
   });
   summarise(layer, batch, (performance.now() - started) / 1000);
@@ -112,22 +112,22 @@ function summarise(layer: string, { reports, failures }: Batch, seconds: number)
   console.log(
     `${layer}: ${reports.length} seeds passed, ${failures.length} failed; ${pace} (${perSecond}/s)`,
   );
-  const missing = isTelling(layer, reports.length) ? shortfalls(layer, reports) : [];
+  const missing = isSignificant(layer, reports.length) ? shortfalls(layer, reports) : [];
   for (const sentence of missing) console.log(`too tame: ${sentence}`);
   if (failures.length > 0 || missing.length > 0) process.exitCode = 1;
 }
 
 /** Prints what is needed to debug a failure: the commit, the seed and the smallest failing run. */
 function reduce(layer: string, failed: number): void {
-  const failure = failureOf(layer, failed);
+  const failure = findFailure(layer, failed);
   if (failure === null) return;
   const {
     limits,
     failure: least,
     runs,
-  } = shrink(failure, (part) => failureOf(layer, failed, part));
+  } = shrink(failure, (part) => findFailure(layer, failed, part));
   const commit = Bun.spawnSync(["git", "rev-parse", "--short", "HEAD"]).stdout.toString().trim();
   const faults = least.strikes.map(({ fault }) => fault).join(", ");
   console.log(`seed ${failed} at ${commit}, reduced in ${runs} runs to [${faults}]:`);
-  console.log(`  ${commandOf(layer, failed, limits)}\n  ${least.problem}`);
+  console.log(`  ${replayCommand(layer, failed, limits)}\n  ${least.problem}`);
 }

@@ -27,8 +27,8 @@ export const QUICK_SUITES: readonly string[] = ["units", "scenarios", "io"];
 
 /** Tests of rare faults and operations, and of the browser, which would exceed ten minutes in all. */
 const ONLY_LONG = [
-  ...["backup", "broken-invariant", "dashboard", "differing-state", "failing-disk", "failover"],
-  ...["harmed-node", "install", "joining", "leader-kills", "low-disk", "members", "overload"],
+  ...["backup", "broken-invariant", "dashboard", "state-divergence", "failing-disk", "failover"],
+  ...["corrupted-node", "install", "joining", "leader-kills", "low-disk", "members", "overload"],
   ...["recover", "recovered-by-mistake", "rolling-restart", "saved-snapshot", "snapshots"],
   ...["up-and-down", "upgrade"],
 ].map((name) => `tests/cluster/${name}.test.ts`);

@@ -3,7 +3,7 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { ArgsDef } from "citty";
 import { spellingsOf } from "../cmd/cli/check-flags.ts";
-import { GLOBAL_ARGS, isLeaf, wordsOf } from "../cmd/cli/command.ts";
+import { commandSynonyms, GLOBAL_ARGS, isLeaf } from "../cmd/cli/command.ts";
 import { TOPICS } from "../cmd/help/topics.ts";
 import { tree } from "../cmd/tree.ts";
 import packageJson from "../package.json";
@@ -231,7 +231,7 @@ function checkWords(path: string, [word, ...rest]: readonly string[]): readonly 
   if (isLeaf(definition)) return checkWords(path, rest);
   if (path === "nl" && word === "help") return checkHelp(rest);
   if (!/^[a-z][a-z|-]*$/.test(word)) return [];
-  const { aliases = {} } = wordsOf(definition);
+  const { aliases = {} } = commandSynonyms(definition);
   return word.split("|").flatMap((name) => checkWords(`${path} ${aliases[name] ?? name}`, rest));
 }
 

@@ -1,4 +1,4 @@
-import type { Answer } from "../engine/client/client.ts";
+import type { CallResult } from "../engine/client/client.ts";
 import type { NlError } from "../engine/model/error-code.ts";
 import { formatCount } from "../engine/ui/view/format.ts";
 import type { Message } from "../engine/ui/view/ui-state.ts";
@@ -9,27 +9,27 @@ const IN_FLIGHT_MAX = 64;
 export async function changeJobs(
   jobIds: readonly string[],
   done: string,
-  ask: (jobId: string) => Answer<unknown>,
+  call: (jobId: string) => CallResult<unknown>,
   /** The same jobs in dependency order: each wave finishes before the next starts. */
   waves: readonly (readonly string[])[] = [jobIds],
 ): Promise<Message> {
-  const refused: NlError[] = [];
+  const rejections: NlError[] = [];
   for (const wave of waves) {
     const waiting = wave[Symbol.iterator]();
     const next = async (): Promise<void> => {
       for (const jobId of waiting) {
-        const answer = await ask(jobId);
-        if (!answer.ok) refused.push(answer.error);
+        const answer = await call(jobId);
+        if (!answer.ok) rejections.push(answer.error);
       }
     };
     await Promise.all(Array.from({ length: IN_FLIGHT_MAX }, next));
   }
-  const [first] = refused;
+  const [first] = rejections;
   const [only = ""] = jobIds;
   const many = `${formatCount(jobIds.length)} jobs`;
   if (first === undefined) {
     return { text: `${done} ${jobIds.length === 1 ? only : many}`, tone: "ok" };
   }
-  const count = jobIds.length === 1 ? "" : `${formatCount(refused.length)} of ${many}: `;
+  const count = jobIds.length === 1 ? "" : `${formatCount(rejections.length)} of ${many}: `;
   return { text: `${count}${first.message}`, tone: "error" };
 }

@@ -6,7 +6,7 @@ import { changeSchedule } from "./change-schedule.ts";
 import { TopStore } from "./store.ts";
 
 /** Keys act on the displayed state, so a stale row would make a second press repeat the action. */
-test("a schedule's row is updated before the result of the action is shown", async () => {
+test("a schedule's row is updated before the result of the action is displayed", async () => {
   const [before, after] = sampleSchedules();
   const schedules: Schedule[] = after === undefined ? [] : [after];
   const client: Pick<Client, "listSchedules"> = {

@@ -1,12 +1,12 @@
-import type { Answer, Client } from "../engine/client/client.ts";
+import type { CallResult, Client } from "../engine/client/client.ts";
 import type { TopStore } from "./store.ts";
 
 /** Reloads the schedules before returning the result, so that the row and the message agree. */
 export async function changeSchedule(
   client: Pick<Client, "listSchedules">,
   store: TopStore,
-  change: Answer<unknown>,
-): Answer<unknown> {
+  change: CallResult<unknown>,
+): CallResult<unknown> {
   const changed = await change;
   if (!changed.ok) return changed;
   const read = await client.listSchedules();

@@ -30,7 +30,7 @@ test("opens the alternate screen, and leaves it with the cursor visible", async 
 test("rewrites only the rows that changed", async () => {
   const { store, terminal, first } = await open();
 
-  store.say({ text: "a message", tone: "plain" });
+  store.showMessage({ text: "a message", tone: "plain" });
   const second = await terminal.nextFrame();
 
   expect(first).toContain(FOOTER);
@@ -51,9 +51,9 @@ test("sends a slow terminal only the newest frame", async () => {
 
   terminal.stdout.cork();
   terminal.stdout.write(" ".repeat(terminal.stdout.writableHighWaterMark));
-  store.say({ text: "skipped", tone: "plain" });
+  store.showMessage({ text: "skipped", tone: "plain" });
   await Promise.resolve();
-  store.say({ text: "newest", tone: "plain" });
+  store.showMessage({ text: "newest", tone: "plain" });
   const drawn = terminal.nextFrame();
   terminal.stdout.uncork();
 
@@ -68,7 +68,7 @@ test("draws nothing while suspended, and the current state afterwards", async ()
   await display.suspend(async () => {
     terminal.take();
     terminal.stdout.emit("resize");
-    store.say({ text: "meanwhile", tone: "plain" });
+    store.showMessage({ text: "meanwhile", tone: "plain" });
     await Promise.resolve();
     during = terminal.take();
   });

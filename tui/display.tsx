@@ -1,7 +1,7 @@
 import { render, useApp, useInput, usePaste } from "ink";
 import { frame } from "../engine/ui/view/frame.ts";
 import type { Line } from "../engine/ui/view/line.ts";
-import { keysOf } from "./keys.ts";
+import { keyNames } from "./keys.ts";
 import { Screen } from "./screen.tsx";
 import type { TopStore } from "./store.ts";
 
@@ -85,7 +85,7 @@ type InputProps = {
 function Input({ store, onSuspend }: InputProps) {
   onSuspend(useApp().suspendTerminal);
   useInput((input, key) => {
-    for (const name of keysOf(input, key)) store.press(name);
+    for (const name of keyNames(input, key)) store.press(name);
   });
   usePaste((text) => store.paste(text));
   return null;

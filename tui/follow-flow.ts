@@ -8,7 +8,7 @@ export class FlowFollower {
   readonly #store: TopStore;
   /** Identifies the state of the flow at the last request. */
   #mark = "";
-  #isAsking = false;
+  #isFetching = false;
 
   constructor(client: Client, store: TopStore) {
     this.#client = client;
@@ -18,25 +18,25 @@ export class FlowFollower {
   /** Called after every change of the store. */
   sync(): void {
     const { ui, model } = this.#store;
-    if (ui.flowId === "" || this.#isAsking) return;
+    if (ui.flowId === "" || this.#isFetching) return;
     const steps = ui.flow?.info.id === ui.flowId ? ui.flow.steps : [];
     const mark = `${ui.flowId} ${steps.length} ${flowMark(steps, model.jobs)}`;
     if (mark === this.#mark) return;
     this.#mark = mark;
-    this.#isAsking = true;
+    this.#isFetching = true;
     void this.#read(ui.flowId);
   }
 
   close(): void {
-    this.#isAsking = true;
+    this.#isFetching = true;
   }
 
   async #read(flowId: string): Promise<void> {
     const answer = await this.#client.getFlow(flowId);
-    this.#isAsking = false;
+    this.#isFetching = false;
     if (!answer.ok) {
       this.#mark = "";
-      this.#store.say({ text: answer.error.message, tone: "error" });
+      this.#store.showMessage({ text: answer.error.message, tone: "error" });
     } else if (answer.value.flow !== undefined) {
       const { flow: info, steps } = answer.value;
       this.#store.setFlow({ info, steps });

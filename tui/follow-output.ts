@@ -38,12 +38,12 @@ async function readOutput(
       attempt = value.attempt;
       put(append(log, `${log.partial === "" ? "" : "\n"}… attempt ${attempt} …\n`));
     }
-    put(append(log, textOf(value, decoder)));
+    put(append(log, decodeChunk(value, decoder)));
   }
   put({ ...log, state: "ended" });
 }
 
-function textOf({ data, skippedBytes }: OutputChunk, decoder: TextDecoder): string {
+function decodeChunk({ data, skippedBytes }: OutputChunk, decoder: TextDecoder): string {
   const skipped = skippedBytes > 0 ? `… ${skippedBytes} bytes truncated …\n` : "";
   return skipped + decoder.decode(data, { stream: true });
 }

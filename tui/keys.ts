@@ -31,17 +31,17 @@ const CONTROLS: Readonly<Record<string, string>> = {
 const MOUSE = /\[<\d+;\d+;\d+[Mm]|\[M.../;
 
 /** Translates Ink's input into keymap names. Returns several if keys arrived together. */
-export function keysOf(input: string, key: Key): readonly string[] {
+export function keyNames(input: string, key: Key): readonly string[] {
   const named = NAMED.find(([field]) => key[field]);
   if (named !== undefined) return [named[1]];
   if (MOUSE.test(input)) return [];
   if (key.ctrl) return input.length === 1 ? [`ctrl-${input}`] : [];
   if (key.meta) return [];
-  return [...input].flatMap((character) => CONTROLS[character] ?? nameOf(character));
+  return [...input].flatMap((character) => CONTROLS[character] ?? characterKeyNames(character));
 }
 
 /** Ctrl-A to Ctrl-Z are the codes 1 to 26. Other control characters are not keys. */
-function nameOf(character: string): readonly string[] {
+function characterKeyNames(character: string): readonly string[] {
   if (character >= " ") return [character];
   const letter = "abcdefghijklmnopqrstuvwxyz"[character.charCodeAt(0) - 1];
   return letter === undefined ? [] : [`ctrl-${letter}`];

@@ -3,7 +3,7 @@ import type { Client } from "../engine/client/client.ts";
 import { err, ok } from "../engine/lib/result.ts";
 import { nlError } from "../engine/model/error-code.ts";
 import { orderModel } from "../engine/ui/view/testing/order-model.ts";
-import { pollsOf } from "./polls.ts";
+import { createPolls } from "./polls.ts";
 import { TopStore } from "./store.ts";
 
 test("an older server leaves usage unknown without an error, and a flow is named once", async () => {
@@ -22,7 +22,7 @@ test("an older server leaves usage unknown without an error, and a flow is named
       return ok({ flow: flow.info, steps: [], index: 1 });
     },
   };
-  const polls = pollsOf(client as Client, store);
+  const polls = createPolls(client as Client, store);
 
   for (const poll of [...polls, ...polls]) if (poll.isWanted()) await poll.read();
   store.stop();

@@ -1,4 +1,4 @@
-import type { Answer, Client } from "../engine/client/client.ts";
+import type { CallResult, Client } from "../engine/client/client.ts";
 import { findJob, jobChoices, selectedJob } from "../engine/ui/view/selection.ts";
 import type { View } from "../engine/ui/view/ui-state.ts";
 import type { Poll } from "./poller.ts";
@@ -13,7 +13,7 @@ const OVERVIEW_ROWS = 100;
 const [NAME_REQUESTS_MAX, NAMES_MAX] = [16, 5_000];
 
 /** Everything that `nl top` polls. Nothing is requested while it is disconnected. */
-export const pollsOf = (client: Client, store: TopStore): readonly Poll[] =>
+export const createPolls = (client: Client, store: TopStore): readonly Poll[] =>
   [
     usagePoll(client, store),
     overviewPoll(client, store),
@@ -62,7 +62,8 @@ const queuePoll = (client: Client, store: TopStore): Poll => ({
     const rows = answer.ok ? answer.value.jobs : [];
     store.setPolled({ queueReasons: new Map(rows.map(({ id, waitingFor }) => [id, waitingFor])) });
     if (answer.ok) store.setLists({ queue: { rows, total: answer.value.total } });
-    else if (isOpen(store, "queue")) store.say({ text: answer.error.message, tone: "error" });
+    else if (isOpen(store, "queue"))
+      store.showMessage({ text: answer.error.message, tone: "error" });
   },
 });
 
@@ -98,13 +99,13 @@ function unnamedFlows({ ui, model }: TopStore): readonly string[] {
 }
 
 function pagePolls(client: Client, store: TopStore): readonly Poll[] {
-  const page = <T>(view: View, call: () => Answer<T>, apply: (value: T) => void): Poll => ({
+  const page = <T>(view: View, call: () => CallResult<T>, apply: (value: T) => void): Poll => ({
     pauseMillis: view === "flows" ? FLOWS_PAUSE_MILLIS : PAUSE_MILLIS,
     isWanted: () => isOpen(store, view),
     async read() {
       const answer = await call();
       if (answer.ok) apply(answer.value);
-      else store.say({ text: answer.error.message, tone: "error" });
+      else store.showMessage({ text: answer.error.message, tone: "error" });
     },
   });
   return [

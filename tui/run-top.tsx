@@ -1,4 +1,4 @@
-import type { Answer, Client, Watching } from "../engine/client/client.ts";
+import type { CallResult, Client, Watching } from "../engine/client/client.ts";
 import { inWaves } from "../engine/client/in-waves.ts";
 import { ok } from "../engine/lib/result.ts";
 import type { JobId } from "../engine/model/ids.ts";
@@ -13,7 +13,7 @@ import { followOutput } from "./follow-output.ts";
 import { SelectionFollower } from "./follow-selection.ts";
 import { nativeWidth } from "./native-width.ts";
 import { Poller } from "./poller.ts";
-import { pollsOf } from "./polls.ts";
+import { createPolls } from "./polls.ts";
 import { TopStore } from "./store.ts";
 
 const DRAIN_DEADLINE_MILLIS = 3_600_000;
@@ -22,7 +22,7 @@ type TopOptions = {
   readonly useColor: boolean;
   readonly newId: () => JobId;
   /** Opens a shell in a job. It owns the terminal until the promise settles. */
-  readonly openShell: (jobId: string) => Answer<number>;
+  readonly openShell: (jobId: string) => CallResult<number>;
 };
 
 /** Runs `nl top` until the user quits, and returns the exit code. stdin and stdout must be terminals. */
@@ -40,7 +40,7 @@ export async function runTop(
     followElements(client, store),
     new FlowFollower(client, store),
     new SelectionFollower(store),
-    ...pollsOf(client, store).map((poll) => new Poller(poll)),
+    ...createPolls(client, store).map((poll) => new Poller(poll)),
   ];
   const display = openDisplay(store, { stdin: process.stdin, stdout: process.stdout, useColor });
   const unguard = guardTerminal(display.close);
@@ -93,7 +93,10 @@ function perform(host: Host, effect: Effect, store: TopStore): void {
     case "copy":
       process.stdout.write(`\u001b]52;c;${btoa(effect.text)}\u0007`);
       // Terminals do not acknowledge OSC 52.
-      store.say({ text: "copied (if the terminal allows clipboard access)", tone: "plain" });
+      store.showMessage({
+        text: "copied (if the terminal allows clipboard access)",
+        tone: "plain",
+      });
       return;
     case "reconnect":
       host.watching?.reconnect();
@@ -151,30 +154,30 @@ async function rerunAll(
   jobIds: readonly string[],
   store: TopStore,
 ): Promise<void> {
-  store.say({ text: "…", tone: "plain" });
+  store.showMessage({ text: "…", tone: "plain" });
   const waves = await inWaves(
     client,
     jobIds.map((id) => ({ id, job: null })),
   );
-  const ask = (jobId: string): Answer<unknown> =>
+  const call = (jobId: string): CallResult<unknown> =>
     client.rerunJob({ jobId, newJobId: newId(), spec: null, onlyFailed: false });
   const ordered = waves.map((wave) => wave.map(({ id }) => id));
-  store.say(await changeJobs(jobIds, "resubmitted", ask, ordered));
+  store.showMessage(await changeJobs(jobIds, "resubmitted", call, ordered));
 }
 
 function changeAll(store: TopStore, ...change: Parameters<typeof changeJobs>): void {
-  store.say({ text: "…", tone: "plain" });
-  void changeJobs(...change).then((message) => store.say(message));
+  store.showMessage({ text: "…", tone: "plain" });
+  void changeJobs(...change).then((message) => store.showMessage(message));
 }
 
 /** Shows the result of a call on the message line once the cluster has answered. */
-function report(store: TopStore, done: string, call: () => Answer<unknown>): void {
-  store.say({ text: "…", tone: "plain" });
+function report(store: TopStore, done: string, call: () => CallResult<unknown>): void {
+  store.showMessage({ text: "…", tone: "plain" });
   call().then(
     (answer) =>
-      store.say(
+      store.showMessage(
         answer.ok ? { text: done, tone: "ok" } : { text: answer.error.message, tone: "error" },
       ),
-    (cause: unknown) => store.say({ text: String(cause), tone: "error" }),
+    (cause: unknown) => store.showMessage({ text: String(cause), tone: "error" }),
   );
 }

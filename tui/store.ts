@@ -67,7 +67,7 @@ export class TopStore {
     this.#change({ ...this.ui, size });
   }
 
-  say(message: Message): void {
+  showMessage(message: Message): void {
     this.#change({ ...this.ui, message });
   }
 

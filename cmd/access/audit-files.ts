@@ -18,7 +18,7 @@ export type NodeAudit = {
   /** Applied log entries; the same on every node. */
   readonly applied: string;
   /** Requests that this node rejected. */
-  readonly refused: string;
+  readonly rejected: string;
 };
 
 /** The audit log files of the nodes on this machine. */
@@ -33,7 +33,7 @@ export function auditFiles(invocation: Invocation, world: World): readonly NodeA
     .map(([node, home]) => ({
       node,
       applied: join(home, "audit", "applied.jsonl"),
-      refused: join(home, "audit", "refused.jsonl"),
+      rejected: join(home, "audit", "refused.jsonl"),
     }))
     .filter(({ applied }) => existsSync(applied));
   if (found.length > 0) return found;

@@ -1,9 +1,9 @@
 import { type AuditRecord, readLine } from "../../engine/security/audit/audit-chain.ts";
 import { auditFilesOf } from "../../engine/security/audit/audit-file.ts";
 import { command } from "../cli/command.ts";
-import { limitOf } from "../cli/input/wait-timeout.ts";
+import { createWaitLimit } from "../cli/input/wait-timeout.ts";
 import { EXIT_INTERRUPTED } from "../cli/report-error.ts";
-import { formatOf, PrintedList, type Printing } from "../print/print.ts";
+import { outputFormat, PrintedList, type Printing } from "../print/print.ts";
 import { auditFiles, DIR_FLAG, type NodeAudit } from "./audit-files.ts";
 import { GrowingLines } from "./growing-lines.ts";
 
@@ -30,9 +30,9 @@ export const auditTail = command({
   run: async (invocation, world) => {
     const audit = new Audit(auditFiles(invocation, world));
     const count = invocation.integer("lines", 1, LINES_MAX) ?? LINES;
-    const list = new PrintedList(PRINTING, formatOf(invocation), world);
+    const list = new PrintedList(PRINTING, outputFormat(invocation), world);
     list.add((await audit.next(count)).slice(-count));
-    const { signal, within } = limitOf(world.interrupted);
+    const { signal, within } = createWaitLimit(world.interrupted);
     while (invocation.isSet("follow") && !signal.aborted) {
       await within(Bun.sleep(POLL_MILLIS));
       list.add(await audit.next(LINES_MAX));
@@ -46,32 +46,34 @@ export const auditTail = command({
 /** The audit logs of this machine's nodes, merged into one list. */
 class Audit {
   readonly #applied: readonly GrowingLines[];
-  readonly #refused: readonly GrowingLines[];
+  readonly #rejected: readonly GrowingLines[];
   /** Index of the last Raft log entry that was shown. */
   #index = 0;
 
   constructor(nodes: readonly NodeAudit[]) {
-    this.#applied = nodes.map(({ applied }) => linesOf(applied));
-    this.#refused = nodes.map(({ refused }) => linesOf(refused));
+    this.#applied = nodes.map(({ applied }) => openAuditLines(applied));
+    this.#rejected = nodes.map(({ rejected }) => openAuditLines(rejected));
   }
 
   /** Returns the records since the last call in time order, at most the newest `most` per node. */
   async next(most: number): Promise<readonly AuditRecord[]> {
-    const newest = (file: GrowingLines) => newestOf(file, most);
+    const newest = (file: GrowingLines) => newestRecords(file, most);
     const applied = await Promise.all(this.#applied.map(newest));
-    const refused = await Promise.all(this.#refused.map(newest));
+    const rejected = await Promise.all(this.#rejected.map(newest));
     // All nodes record the same cluster events, so the most advanced node has the most.
     const furthest = applied.reduce((best, one) => (lastIndex(one) > lastIndex(best) ? one : best));
-    const known = furthest.findLastIndex((one) => indexOf(one) > 0 && indexOf(one) <= this.#index);
+    const known = furthest.findLastIndex(
+      (one) => logIndex(one) > 0 && logIndex(one) <= this.#index,
+    );
     this.#index = Math.max(this.#index, lastIndex(furthest));
-    return [furthest.slice(known + 1), ...refused]
+    return [furthest.slice(known + 1), ...rejected]
       .flatMap(inTime)
       .sort((a, b) => a.time.localeCompare(b.time))
       .map(({ record }) => record);
   }
 
   async close(): Promise<void> {
-    for (const file of [...this.#applied, ...this.#refused]) await file.close();
+    for (const file of [...this.#applied, ...this.#rejected]) await file.close();
   }
 }
 
@@ -81,44 +83,45 @@ function inTime(records: readonly AuditRecord[]) {
   return records
     .filter(({ kind }) => kind !== "begin")
     .map((record) => {
-      time = timeOf(record) || time;
+      time = recordTime(record) || time;
       return { record, time };
     });
 }
 
-const textOf = (record: AuditRecord, field: string): string => String(record[field] ?? "");
-const timeOf = (record: AuditRecord): string => textOf(record, "at");
-const indexOf = (record: AuditRecord): number => Number(record["index"] ?? 0);
-const lastIndex = (records: readonly AuditRecord[]): number => indexOf(records.at(-1) ?? {});
+const fieldText = (record: AuditRecord, field: string): string => String(record[field] ?? "");
+const recordTime = (record: AuditRecord): string => fieldText(record, "at");
+const logIndex = (record: AuditRecord): number => Number(record["index"] ?? 0);
+const lastIndex = (records: readonly AuditRecord[]): number => logIndex(records.at(-1) ?? {});
 
 /** Includes the previous file's lines, because the log may have just been rotated. */
-const linesOf = (path: string): GrowingLines => new GrowingLines(path, auditFilesOf(path).at(-2));
+const openAuditLines = (path: string): GrowingLines =>
+  new GrowingLines(path, auditFilesOf(path).at(-2));
 
-const newestOf = async (file: GrowingLines, most: number): Promise<readonly AuditRecord[]> =>
+const newestRecords = async (file: GrowingLines, most: number): Promise<readonly AuditRecord[]> =>
   (await file.next())
     // One of the lines may be a file header.
     .slice(-most - 1)
     .map((line) => readLine(line)?.record)
     .filter((record) => record !== undefined);
 
-const whatOf = (record: AuditRecord): string =>
+const describeAction = (record: AuditRecord): string =>
   record["kind"] === "gap"
-    ? `(${textOf(record, "from")}–${textOf(record, "to")}: ${textOf(record, "why")})`
-    : textOf(record, "what");
+    ? `(${fieldText(record, "from")}–${fieldText(record, "to")}: ${fieldText(record, "why")})`
+    : fieldText(record, "what");
 
-function outcomeOf(record: AuditRecord): string {
+function describeOutcome(record: AuditRecord): string {
   const count = Number(record["count"] ?? 1);
-  return count > 1 ? `${textOf(record, "outcome")} ×${count}` : textOf(record, "outcome");
+  return count > 1 ? `${fieldText(record, "outcome")} ×${count}` : fieldText(record, "outcome");
 }
 
 const PRINTING: Printing<AuditRecord> = {
   columns: [
-    { title: "TIME", value: (one) => timeOf(one).slice(0, 19).replace("T", " ") },
-    { title: "INDEX", value: (one) => textOf(one, "index"), alignRight: true },
-    { title: "BY", value: (one) => textOf(one, "by").replace("user/", "") },
-    { title: "WHAT", value: whatOf, shrinks: true },
-    { title: "OUTCOME", value: outcomeOf },
+    { title: "TIME", value: (one) => recordTime(one).slice(0, 19).replace("T", " ") },
+    { title: "INDEX", value: (one) => fieldText(one, "index"), alignRight: true },
+    { title: "BY", value: (one) => fieldText(one, "by").replace("user/", "") },
+    { title: "WHAT", value: describeAction, shrinks: true },
+    { title: "OUTCOME", value: describeOutcome },
   ],
   data: (one) => one,
-  name: (one) => textOf(one, "index"),
+  name: (one) => fieldText(one, "index"),
 };

@@ -17,7 +17,7 @@ export const auditVerify = command({
     const [file] = invocation.positionals;
     const chains =
       file === undefined
-        ? auditFiles(invocation, world).flatMap(({ applied, refused }) => [applied, refused])
+        ? auditFiles(invocation, world).flatMap(({ applied, rejected }) => [applied, rejected])
         : [file];
     for (const chain of chains) {
       let last: string | null = null;

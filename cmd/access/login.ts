@@ -1,6 +1,6 @@
 import { createReadStream } from "node:fs";
 import { mkdir } from "node:fs/promises";
-import type { LoginPlace } from "../../engine/client/log-in.ts";
+import type { IdentityProvider } from "../../engine/client/log-in.ts";
 import { nlError } from "../../engine/model/error-code.ts";
 import { command } from "../cli/command.ts";
 import { Interrupted } from "../cli/interrupted.ts";
@@ -60,12 +60,14 @@ export const login = command({
     const address = /:\d+$/.test(named) ? named : `${named}:${HTTPS_PORT}`;
     const root = dataRoot(invocation.text("data"), world.env);
     if (orFail(readClusterFile(root)) !== null) throw ownCluster(forPeople(root, world.env));
-    const { logIn, loginPlace, trustNode } = await import("../../engine/client/log-in.ts");
+    const { logIn, fetchIdentityProvider, trustNode } = await import(
+      "../../engine/client/log-in.ts"
+    );
     const trust = orFail(await trustNode(address, invocation.text("fingerprint")));
     const token =
       file === undefined
-        ? await askIssuer(
-            orFail(await loginPlace(address, trust, invocation.text("issuer"))),
+        ? await requestIdToken(
+            orFail(await fetchIdentityProvider(address, trust, invocation.text("issuer"))),
             invocation,
             world,
           )
@@ -89,14 +91,18 @@ export const login = command({
 });
 
 /** The device flow is preferred, because it also works over SSH. */
-async function askIssuer(place: LoginPlace, invocation: Invocation, world: World): Promise<string> {
+async function requestIdToken(
+  provider: IdentityProvider,
+  invocation: Invocation,
+  world: World,
+): Promise<string> {
   const { Provider } = await import("../../engine/client/oidc/provider.ts");
   const { deviceFlow } = await import("../../engine/client/oidc/device-flow.ts");
   const { browserFlow } = await import("../../engine/client/oidc/browser-flow.ts");
   const clientSecret =
     invocation.text("client-secret") || world.env["NL_CLIENT_SECRET"] || undefined;
   const options = { show: world.err, signal: world.interrupted, clientSecret };
-  const token = await Provider.logIn(place, options, (provider) =>
+  const token = await Provider.logIn(provider, options, (provider) =>
     invocation.isSet("browser") || provider.endpoint("device_authorization") === null
       ? browserFlow(provider)
       : deviceFlow(provider),

@@ -11,17 +11,17 @@ export async function printCredentials(
   at: { readonly invocation: Invocation; readonly world: World },
 ): Promise<void> {
   const { credentials } = orFail(await client.listCredentials());
-  const shown = credentials.filter(({ id }) => id.startsWith(`${kind}/`));
-  printRows(shown, PRINTING, at);
+  const matching = credentials.filter(({ id }) => id.startsWith(`${kind}/`));
+  printRows(matching, PRINTING, at);
 }
 
-const nameOf = ({ id }: Credential): string => id.slice(id.indexOf("/") + 1);
-const timeOf = (at: number): string => new Date(at).toISOString();
-const shortTime = (at: number): string => timeOf(at).slice(0, 16).replace("T", " ");
+const credentialName = ({ id }: Credential): string => id.slice(id.indexOf("/") + 1);
+const isoTime = (at: number): string => new Date(at).toISOString();
+const shortTime = (at: number): string => isoTime(at).slice(0, 16).replace("T", " ");
 
 const PRINTING: Printing<Credential> = {
   columns: [
-    { title: "ID", value: nameOf },
+    { title: "ID", value: credentialName },
     { title: "USER", value: ({ user }) => user || "?" },
     { title: "ROLE", value: ({ role }) => role || "?" },
     { title: "STATE", value: ({ revoked }) => (revoked ? "revoked" : "valid") },
@@ -31,14 +31,14 @@ const PRINTING: Printing<Credential> = {
     { title: "NOTE", value: ({ note }) => note, shrinks: true },
   ],
   data: (one) => ({
-    id: nameOf(one),
+    id: credentialName(one),
     user: one.user,
     role: one.role,
     revoked: one.revoked,
-    createdAt: timeOf(one.createdAt),
-    expiresAt: timeOf(one.expiresAt),
+    createdAt: isoTime(one.createdAt),
+    expiresAt: isoTime(one.expiresAt),
     by: one.principal,
     note: one.note,
   }),
-  name: nameOf,
+  name: credentialName,
 };

@@ -6,8 +6,8 @@ import type { World } from "../cli/world.ts";
 import { revokeCredential } from "./revoke-credential.ts";
 
 test("a revocation is reported even if listing credentials fails afterwards", async () => {
-  const said: string[] = [];
-  const world = { err: (text: string) => void said.push(text) } as unknown as World;
+  const printed: string[] = [];
+  const world = { err: (text: string) => void printed.push(text) } as unknown as World;
   const client = {
     revokeCredential: async () => ok({}),
     listCredentials: async () => err(nlError("unreachable", "nobody answers", "")),
@@ -15,5 +15,5 @@ test("a revocation is reported even if listing credentials fails afterwards", as
 
   await revokeCredential(client, "token/abc", world);
 
-  expect(said).toEqual(["token abc revoked\n"]);
+  expect(printed).toEqual(["token abc revoked\n"]);
 });

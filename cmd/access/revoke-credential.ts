@@ -10,9 +10,9 @@ export async function revokeCredential(client: Client, id: string, world: World)
   // A credential that was revoked but never issued has no user.
   const isListed =
     !listed.ok || listed.value.credentials.some((one) => one.id === id && one.user !== "");
-  const doubt = isListed
+  const warning = isListed
     ? ""
     : "; warning: the cluster has no record of it, so if it was mistyped, the intended one is " +
       "still valid";
-  world.err(`${what} revoked${doubt}\n`);
+  world.err(`${what} revoked${warning}\n`);
 }

@@ -16,21 +16,21 @@ export const userLs = command({
   }),
 });
 
-const timeOf = ({ updatedAt }: User): string => new Date(updatedAt).toISOString();
+const updateTime = ({ updatedAt }: User): string => new Date(updatedAt).toISOString();
 
 const PRINTING: Printing<User> = {
   columns: [
     { title: "USER", value: ({ name }) => name },
     { title: "ROLE", value: ({ role }) => role || "(as shown)" },
     { title: "STATE", value: ({ disabled }) => (disabled ? "disabled" : "enabled") },
-    { title: "CHANGED", value: (user) => timeOf(user).slice(0, 16).replace("T", " ") },
+    { title: "CHANGED", value: (user) => updateTime(user).slice(0, 16).replace("T", " ") },
     { title: "BY", value: ({ principal }) => principal.replace("user/", "") },
   ],
   data: (user) => ({
     name: user.name,
     role: user.role,
     disabled: user.disabled,
-    updatedAt: timeOf(user),
+    updatedAt: updateTime(user),
     by: user.principal,
   }),
   name: ({ name }) => name,

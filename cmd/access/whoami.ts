@@ -10,18 +10,33 @@ export const whoami = command({
   examples: ["nl whoami", "nl whoami -o json"],
   run: usingClient(async (client, { invocation, world }) => {
     const me = orFail(await client.whoAmI());
-    const { user, role, shown, shownId, shownRole } = me;
+    const {
+      user,
+      role,
+      shown: credentialKind,
+      shownId: credentialId,
+      shownRole: credentialRole,
+    } = me;
     const until = new Date(me.expiresAt).toISOString();
     const fields = [
       ["user", user] as const,
       [
         "role",
-        role === shownRole ? role : `${role} (the ${shown} has the role ${shownRole})`,
+        role === credentialRole
+          ? role
+          : `${role} (the ${credentialKind} has the role ${credentialRole})`,
       ] as const,
-      ["by", `${shown} ${shownId}`] as const,
+      ["by", `${credentialKind} ${credentialId}`] as const,
       ["until", until.slice(0, 16).replace("T", " ")] as const,
     ];
-    const data = { user, role, by: shown, id: shownId, shownRole, expiresAt: until };
+    const data = {
+      user,
+      role,
+      by: credentialKind,
+      id: credentialId,
+      shownRole: credentialRole,
+      expiresAt: until,
+    };
     printRecord({ fields, data, name: user }, { invocation, world });
     return 0;
   }),

@@ -18,7 +18,7 @@ import { writeProcessFile } from "../data-root/process-file.ts";
 import { connectAsNode, untilShutdown } from "./drain-on-exit.ts";
 import { ephemeralDirectory } from "./ephemeral-directory.ts";
 import { joinedDirectory } from "./join-defaults.ts";
-import { hideJoinSecret, JOIN_ARGS, joinOrMove } from "./join-first.ts";
+import { hideJoinSecret, JOIN_ARGS, joinOrMove } from "./join-or-move.ts";
 import { nodeSettings } from "./settings/node-settings.ts";
 import { withSealed } from "./settings/permission-flags.ts";
 import { type ReloadSettings, runningSettings } from "./settings/running-settings.ts";
@@ -84,12 +84,12 @@ async function runAgent(typed: Invocation, world: World): Promise<number> {
   if (given !== null) await joinOrMove(given, invocation, world);
   hideJoinSecret(invocation, world);
   for (const warning of warnings) logger.log("warn", warning);
-  const place = given === null ? await ephemeralDirectory(world) : null;
-  const directory = given ?? place?.nodeDirectory ?? "";
+  const ephemeral = given === null ? await ephemeralDirectory(world) : null;
+  const directory = given ?? ephemeral?.nodeDirectory ?? "";
   try {
     return await serve({ directory, isEphemeral, config, reload, logger, world });
   } finally {
-    await place?.remove();
+    await ephemeral?.remove();
   }
 }
 
@@ -123,7 +123,7 @@ type Serving = {
 
 async function serve(options: Serving): Promise<number> {
   const { directory, isEphemeral, config, logger, world } = options;
-  const reload = telling(options.reload, logger);
+  const reload = withLoggedResult(options.reload, logger);
   const stopping = world.interrupted;
   const start = isWorkerOnly(directory) ? startWorking : startServing;
   const { node, opened } = await start({ ...options, reload });
@@ -133,9 +133,9 @@ async function serve(options: Serving): Promise<number> {
   logger.log("info", "serving", { node: opened.identity.nodeId, address: opened.rpcAddress });
   const connect = connectAsNode(opened, config);
   const own = { nodeId: opened.identity.nodeId, directory, connect, logger };
-  const asked = untilShutdown(own, { config, stopping }).then(() => "asked" as const);
-  const end = await Promise.race([asked, node.failed, bug()]);
-  if (end === "asked") {
+  const shutdown = untilShutdown(own, { config, stopping }).then(() => "shutdown" as const);
+  const end = await Promise.race([shutdown, node.failed, bug()]);
+  if (end === "shutdown") {
     logger.log(
       "info",
       isEphemeral ? "stopping the node and its tasks" : "stopping; tasks keep running",
@@ -162,7 +162,7 @@ async function startServing(options: Serving) {
   ]);
   const opened = orFail(await (isEphemeral ? openEphemeralNode(directory) : openNode(directory)));
   const worker =
-    config.roles === "server" ? null : await taskHostsOf(options, opened.identity.nodeId);
+    config.roles === "server" ? null : await createTaskHosts(options, opened.identity.nodeId);
   const minFreeBytes = () => config.minFreeBytes;
   const disk = diskOf({ directory: isEphemeral ? null : directory, minFreeBytes, logger });
   const parts = { ...opened, disk, worker, config, reload, version: VERSION, logger };
@@ -177,14 +177,14 @@ async function startWorking(options: Serving) {
     import("../../engine/node/open-node.ts"),
   ]);
   const opened = orFail(await openWorker(directory));
-  const worker = await taskHostsOf(options, opened.identity.nodeId);
+  const worker = await createTaskHosts(options, opened.identity.nodeId);
   const disk = diskOf({ directory, minFreeBytes: () => config.minFreeBytes, logger });
   const parts = { ...opened, disk, worker, config, reload, version: VERSION, logger };
   return { opened, node: orFail(await startWorker(parts)) };
 }
 
 /** A signal has no reply, so the result is logged. */
-const telling =
+const withLoggedResult =
   (reload: ReloadSettings, logger: NodeLogger): ReloadSettings =>
   async () => {
     const reloaded = await reload();
@@ -204,7 +204,7 @@ function bug(): Promise<never> {
   return promise;
 }
 
-async function taskHostsOf({ directory, config, logger }: Serving, nodeId: string) {
+async function createTaskHosts({ directory, config, logger }: Serving, nodeId: string) {
   const { TaskHosts } = await import("../../engine/task-host/client/task-hosts.ts");
   const { choice, plainFor } = config.drivers;
   return new TaskHosts({

@@ -14,24 +14,24 @@ const client: Pick<Client, "reloadSettings"> = {
 };
 
 async function reload(...ids: string[]) {
-  const said = { out: [] as string[], err: [] as string[] };
+  const printed = { out: [] as string[], err: [] as string[] };
   const world = {
-    out: (text: string) => said.out.push(text),
-    err: (text: string) => said.err.push(text),
+    out: (text: string) => printed.out.push(text),
+    err: (text: string) => printed.err.push(text),
     env: {},
     columns: 80,
   } as unknown as World;
   const invocation = new Invocation({ flags: new Map(), positionals: ids, command: [] });
   const code = await reloadEach(client, ids, { invocation, world });
-  return { code, out: said.out.join(""), err: said.err.join("") };
+  return { code, out: printed.out.join(""), err: printed.err.join("") };
 }
 
 test("successful reloads are reported even if another node fails", async () => {
-  const { code, ...said } = await reload("zz", "n1");
+  const { code, ...printed } = await reload("zz", "n1");
 
   expect(code).toBe(8);
-  expect(said.out).toContain("n1    slots    -");
-  expect(said.err).toStartWith("error: zz: there is no node zz\n");
+  expect(printed.out).toContain("n1    slots    -");
+  expect(printed.err).toStartWith("error: zz: there is no node zz\n");
   expect(await reload("zz")).toMatchObject({ code: 3, out: "" });
   expect(await reload("n1")).toMatchObject({ code: 0, err: "" });
 });

@@ -6,7 +6,7 @@ import { orFail } from "../cli/nl-failure.ts";
 import { EXIT_PARTLY_FAILED, reportError } from "../cli/report-error.ts";
 import type { World } from "../cli/world.ts";
 import { usingClient } from "../connection/with-client.ts";
-import { formatOf, type Printing, printRows } from "../print/print.ts";
+import { outputFormat, type Printing, printRows } from "../print/print.ts";
 
 export const configReload = command({
   name: "reload",
@@ -17,10 +17,10 @@ export const configReload = command({
   run: usingClient(async (client, { invocation, world }) => {
     const named = invocation.positionals;
     const known = named.length > 0 ? [] : orFail(await client.listNodes()).nodes;
-    const away = known.filter(({ liveness }) => liveness !== "alive");
-    for (const { id } of away)
+    const unreachable = known.filter(({ liveness }) => liveness !== "alive");
+    for (const { id } of unreachable)
       world.err(`! ${id} is unreachable: it will read its configuration when it starts\n`);
-    const there = known.filter((node) => !away.includes(node)).map(({ id }) => id);
+    const there = known.filter((node) => !unreachable.includes(node)).map(({ id }) => id);
     return reloadEach(client, [...named, ...there], { invocation, world });
   }),
 });
@@ -29,21 +29,21 @@ export const configReload = command({
 export async function reloadEach(
   client: Pick<Client, "reloadSettings">,
   ids: readonly string[],
-  asked: { readonly invocation: Invocation; readonly world: World },
+  context: { readonly invocation: Invocation; readonly world: World },
 ): Promise<number> {
   const rows: Row[] = [];
-  const faults: NlError[] = [];
+  const errors: NlError[] = [];
   for (const id of ids) {
     const answer = await client.reloadSettings(id);
     if (answer.ok) {
       const { nodeId, changed, waiting } = answer.value;
       rows.push({ node: nodeId, changed, waiting });
-    } else if (ids.length === 1) faults.push(answer.error);
-    else faults.push({ ...answer.error, message: `${id}: ${answer.error.message}` });
+    } else if (ids.length === 1) errors.push(answer.error);
+    else errors.push({ ...answer.error, message: `${id}: ${answer.error.message}` });
   }
-  if (rows.length > 0 || faults.length === 0) printRows(rows, PRINTING, asked);
-  for (const fault of faults) reportError(fault, asked.world, formatOf(asked.invocation));
-  const [first] = faults;
+  if (rows.length > 0 || errors.length === 0) printRows(rows, PRINTING, context);
+  for (const error of errors) reportError(error, context.world, outputFormat(context.invocation));
+  const [first] = errors;
   if (first === undefined) return 0;
   return rows.length > 0 ? EXIT_PARTLY_FAILED : ERROR_CODES[first.code].exit;
 }

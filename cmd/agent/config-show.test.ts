@@ -19,27 +19,29 @@ beforeAll(async () => {
 afterAll(() => rm(root, { recursive: true }));
 
 /** Returns the displayed value and origin of these settings. */
-async function shown(env: World["env"], flags: Readonly<Record<string, string>> = {}) {
-  const said: string[] = [];
+async function showConfig(env: World["env"], flags: Readonly<Record<string, string>> = {}) {
+  const printed: string[] = [];
   const world = {
-    out: (text: string) => said.push(text),
+    out: (text: string) => printed.push(text),
     env: { NL_DATA_DIR: root, ...env },
     columns: 80,
   } as unknown as World;
   const all = new Map(Object.entries({ origin: true, ...flags }));
   await configShow.start(new Invocation({ flags: all, positionals: [], command: [] }), world);
-  return said
+  return printed
     .join("")
     .split("\n")
     .map((line) => line.replace(/ +/g, " "));
 }
 
-test("settings saved by nl up are shown, and the environment overrides them", async () => {
-  const lines = await shown({ NL_PLACEMENT: "spread" });
+test("prints the settings saved by nl up, and the environment overrides them", async () => {
+  const lines = await showConfig({ NL_PLACEMENT: "spread" });
 
   expect(lines).toContain("slots 3 NL_SLOTS, kept by nl up");
   expect(lines).toContain("allow gpus,root-user NL_ALLOW, kept by nl up");
   expect(lines).toContain("placement spread NL_PLACEMENT");
   // A node with its own directory does not belong to `nl up`.
-  expect(await shown({}, { dir: "/var/lib/nl/n1" })).toContain("placement least-loaded default");
+  expect(await showConfig({}, { dir: "/var/lib/nl/n1" })).toContain(
+    "placement least-loaded default",
+  );
 });

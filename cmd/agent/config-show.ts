@@ -8,7 +8,7 @@ import { ownerFlag } from "../dev-cluster/owner-flag.ts";
 import { savedChoices } from "../dev-cluster/saved-settings.ts";
 import { type Printing, printRows } from "../print/print.ts";
 import { nodeSettings } from "./settings/node-settings.ts";
-import { SETTING_ARGS, SETTINGS, SETTINGS_REPEAT, variableOf } from "./settings/settings.ts";
+import { envVariableName, SETTING_ARGS, SETTINGS, SETTINGS_REPEAT } from "./settings/settings.ts";
 import { formatDefault } from "./settings/typed-settings.ts";
 
 export const configShow = command({
@@ -32,12 +32,12 @@ export const configShow = command({
   run: async (typed, world) => {
     const kept = keptHere(typed, world);
     const env = { ...kept, ...world.env };
-    const { givens, config } = await nodeSettings(typed, { ...world, env });
+    const { givenSettings, config } = await nodeSettings(typed, { ...world, env });
     const rows = Object.entries(SETTINGS).map(([setting, row]): Row => {
-      const given = givens.get(setting);
+      const given = givenSettings.get(setting);
       if (given === undefined) return { setting, value: formatDefault(row, config), origin: "" };
       const { value, origin } = given;
-      const isKept = origin === variableOf(setting) && world.env[origin] === undefined;
+      const isKept = origin === envVariableName(setting) && world.env[origin] === undefined;
       return {
         setting,
         value: String(value),
@@ -49,7 +49,7 @@ export const configShow = command({
   },
 });
 
-const OWNER = variableOf("owner");
+const OWNER = envVariableName("owner");
 
 /** A node with its own directory or configuration file does not belong to `nl up`. */
 function keptHere(typed: Invocation, world: World): SavedSettings {

@@ -10,14 +10,14 @@ test("a file may use variables, but settings in the environment are not validate
   const directory = await mkdtemp(join(tmpdir(), "nl-validate-"));
   const file = join(directory, "node.yaml");
   await writeFile(file, "slots: ${CORES}\n");
-  const said: string[] = [];
+  const printed: string[] = [];
   const env = { CORES: "3", NL_SLOTS: "none", NL_MIN_FREE: "none" };
-  const world = { env, err: (text: string) => void said.push(text) } as unknown as World;
+  const world = { env, err: (text: string) => void printed.push(text) } as unknown as World;
   const typed = new Invocation({ flags: new Map(), positionals: [file], command: [] });
 
   try {
     expect(await configValidate.start(typed, world)).toBe(0);
-    expect(said).toEqual([`${file}: 1 setting, no errors\n`]);
+    expect(printed).toEqual([`${file}: 1 setting, no errors\n`]);
   } finally {
     await rm(directory, { recursive: true });
   }

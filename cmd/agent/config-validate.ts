@@ -3,7 +3,7 @@ import { command } from "../cli/command.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import type { World } from "../cli/world.ts";
 import { nodeSettings } from "./settings/node-settings.ts";
-import { SETTINGS, variableOf } from "./settings/settings.ts";
+import { envVariableName, SETTINGS } from "./settings/settings.ts";
 
 export const configValidate = command({
   name: "validate",
@@ -36,15 +36,18 @@ export async function validateNodeFile(
   world: World,
 ): Promise<number> {
   const typed = invocation.with(new Map([["config", file]]));
-  const { givens, warnings } = await nodeSettings(typed, { ...world, env: othersIn(world.env) });
+  const { givenSettings, warnings } = await nodeSettings(typed, {
+    ...world,
+    env: othersIn(world.env),
+  });
   for (const warning of warnings) world.err(`warning: ${warning}\n`);
-  return [...givens.values()].filter(({ origin }) => origin.startsWith(file)).length;
+  return [...givenSettings.values()].filter(({ origin }) => origin.startsWith(file)).length;
 }
 
 /**
  * Validates the file alone, ignoring this shell's settings. Its values may still use any variable.
  */
 function othersIn(env: World["env"]): World["env"] {
-  const settings = new Set(Object.keys(SETTINGS).map(variableOf));
+  const settings = new Set(Object.keys(SETTINGS).map(envVariableName));
   return Object.fromEntries(Object.entries(env).filter(([name]) => !settings.has(name)));
 }

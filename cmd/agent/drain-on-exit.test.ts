@@ -7,15 +7,15 @@ import { err, ok } from "../../engine/lib/result.ts";
 import { nlError } from "../../engine/model/error-code.ts";
 import { type OwnNode, untilShutdown } from "./drain-on-exit.ts";
 
-const folder = mkdtempSync(join(tmpdir(), "nl-exit-"));
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
+const tempDirectory = mkdtempSync(join(tmpdir(), "nl-exit-"));
+afterAll(() => rmSync(tempDirectory, { recursive: true, force: true }));
 
 const HOUR = 3_600_000;
 const MINUTE = 60_000;
 
 /** A fake single-node cluster that only tracks its drain. */
 function createNode(name: string) {
-  const said: string[] = [];
+  const printed: string[] = [];
   const drains: { readonly deadlineMillis: number; readonly message: string }[] = [];
   const state = { drain: undefined as Node["drain"], drainDeadlineAt: 0, running: 1 };
   const listed = (): Node => {
@@ -42,10 +42,10 @@ function createNode(name: string) {
     },
     close: () => {},
   };
-  const directory = mkdtempSync(join(folder, name));
-  const logger: OwnNode["logger"] = { log: (_level, message) => void said.push(message) };
+  const directory = mkdtempSync(join(tempDirectory, name));
+  const logger: OwnNode["logger"] = { log: (_level, message) => void printed.push(message) };
   const own: OwnNode = { nodeId: "n1", directory, connect: async () => client, logger };
-  return { own, client, state, drain, drains, said };
+  return { own, client, state, drain, drains, printed };
 }
 
 /** Runs a node from startup to shutdown, calling `running` in between. */
@@ -62,7 +62,7 @@ async function until(holds: () => boolean): Promise<void> {
 }
 
 test("drains on exit and undrains at the next start, whatever the setting is then", async () => {
-  const { own, state, drains, said } = createNode("own");
+  const { own, state, drains, printed } = createNode("own");
 
   await live(own, 2 * MINUTE);
   const left = state.drain?.message;
@@ -70,21 +70,21 @@ test("drains on exit and undrains at the next start, whatever the setting is the
 
   expect(drains).toEqual([{ deadlineMillis: 105_000, message: left ?? "" }]);
   expect(left).toContain("--drain-on-exit");
-  expect(said).toEqual(["drained", "undrained: the node was drained by --drain-on-exit"]);
+  expect(printed).toEqual(["drained", "undrained: the node was drained by --drain-on-exit"]);
 });
 
 test("without the setting no request is made, on exit or at startup", async () => {
   const { own } = createNode("off");
-  let asked = 0;
+  let requestCount = 0;
   const connect: OwnNode["connect"] = (timeout) => {
-    asked += 1;
+    requestCount += 1;
     return own.connect(timeout);
   };
 
   await live({ ...own, connect }, null);
   await live({ ...own, connect }, null);
 
-  expect(asked).toBe(0);
+  expect(requestCount).toBe(0);
 });
 
 test("another user's drain keeps its message and only gets an earlier deadline", async () => {
@@ -109,32 +109,32 @@ test("a drain whose message changed while the node was down is not undone", asyn
 });
 
 test("shutdown respects the drain timeout even if the cluster does not respond", async () => {
-  const { own, client, said } = createNode("silent");
+  const { own, client, printed } = createNode("silent");
   const silence = () => new Promise<never>(() => {});
 
   await live({ ...own, connect: async () => ({ ...client, listNodes: silence }) }, 20);
 
-  expect(said).toEqual(["drain timed out with jobs or uncopied data still on the node"]);
+  expect(printed).toEqual(["drain timed out with jobs or uncopied data still on the node"]);
 });
 
 test("jobs can finish during a leader change", async () => {
-  const { own, client, said } = createNode("election");
-  let asked = 0;
+  const { own, client, printed } = createNode("election");
+  let requestCount = 0;
   const listNodes: typeof client.listNodes = async () => {
-    asked += 1;
-    return asked === 2 ? err(nlError("no_leader", "an election")) : client.listNodes();
+    requestCount += 1;
+    return requestCount === 2 ? err(nlError("no_leader", "an election")) : client.listNodes();
   };
 
   await live({ ...own, connect: async () => ({ ...client, listNodes }) }, HOUR);
 
-  expect([asked, said]).toEqual([3, ["drained"]]);
+  expect([requestCount, printed]).toEqual([3, ["drained"]]);
 });
 
 test("a node that cannot be drained logs the reason and exits", async () => {
-  const { own, client, said } = createNode("leaderless");
+  const { own, client, printed } = createNode("leaderless");
   const listNodes = async () => err(nlError("no_leader", "the cluster has no leader"));
 
   await live({ ...own, connect: async () => ({ ...client, listNodes }) }, HOUR);
 
-  expect(said).toEqual(["drain or undrain failed: the cluster has no leader"]);
+  expect(printed).toEqual(["drain or undrain failed: the cluster has no leader"]);
 });

@@ -10,7 +10,7 @@ import {
   certificateDirectory,
   pathsIn,
 } from "../../engine/security/certificates/certificate-files.ts";
-import { endOf, limitOf } from "../cli/input/wait-timeout.ts";
+import { createWaitLimit, whenAborted } from "../cli/input/wait-timeout.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { connectWith } from "../connection/connect.ts";
 import { becomesDrained, findNode } from "../nodes/drain.ts";
@@ -33,7 +33,7 @@ export type OwnNode = {
   readonly nodeId: string;
   readonly directory: string;
   /** Creates a client that presents the node's own certificate. */
-  readonly connect: (patienceMillis: number) => Promise<Draining>;
+  readonly connect: (timeoutMillis: number) => Promise<Draining>;
   readonly logger: NodeLogger;
 };
 
@@ -62,7 +62,7 @@ export async function untilShutdown(
   },
 ): Promise<void> {
   const undrained = undrainAfterStart(node, how.stopping);
-  await endOf(how.stopping);
+  await whenAborted(how.stopping);
   const { drainOnExitMillis } = how.config;
   if (drainOnExitMillis !== null) await drainBeforeEnd(node, drainOnExitMillis, undrained);
 }
@@ -74,14 +74,14 @@ async function drainBeforeEnd(
   undrained: Promise<void>,
 ): Promise<void> {
   const { nodeId, logger } = node;
-  const limit = limitOf(AbortSignal.timeout(millis));
+  const limit = createWaitLimit(AbortSignal.timeout(millis));
   // Otherwise an undrain in progress could be applied after the drain.
   await limit.within(undrained);
   const onLeft = (left: string) => logger.log("info", `draining before shutdown: ${left}`);
   const onUncopied = (warning: string) => logger.log("warn", warning);
   await asNode(node, Math.min(millis, TIMEOUT_MILLIS), async (client) => {
     await limit.within(startDrain(client, node, millis));
-    const watched = patiently(client, limit.signal);
+    const watched = withRetries(client, limit.signal);
     const isEmpty = await becomesDrained(watched, { nodeId, limit, onLeft, onUncopied });
     if (isEmpty) logger.log("info", "drained");
     else logger.log("warn", "drain timed out with jobs or uncopied data still on the node");
@@ -89,7 +89,7 @@ async function drainBeforeEnd(
 }
 
 /** Retries through leader changes, so that an election does not cut running jobs short. */
-const patiently = (client: Draining, over: AbortSignal): Pick<Client, "listNodes"> => ({
+const withRetries = (client: Draining, over: AbortSignal): Pick<Client, "listNodes"> => ({
   listNodes: async () => {
     const giveUpAt = performance.now() + LEADERLESS_MILLIS;
     for (;;) {
@@ -104,7 +104,7 @@ async function startDrain(client: Draining, node: OwnNode, millis: number): Prom
   const { nodeId, directory } = node;
   const { drain, drainDeadlineAt } = findNode(orFail(await client.listNodes()).nodes, nodeId);
   const deadlineMillis = Math.ceil(millis - Math.min(ENDING_MILLIS, millis / 2));
-  if (drain === undefined) writeFileSync(markOf(directory), "", { mode: 0o600 });
+  if (drain === undefined) writeFileSync(markerPath(directory), "", { mode: 0o600 });
   else if (drainDeadlineAt <= Date.now() + deadlineMillis) return;
   // Another user's drain keeps its message, so the next start does not undo it.
   const message = drain?.message ?? EXIT_MESSAGE;
@@ -113,7 +113,7 @@ async function startDrain(client: Draining, node: OwnNode, millis: number): Prom
 
 /** Undoes the drain of the previous exit, and no other, as soon as there is a leader. */
 async function undrainAfterStart(node: OwnNode, stopping: AbortSignal): Promise<void> {
-  const mark = markOf(node.directory);
+  const mark = markerPath(node.directory);
   if (!existsSync(mark)) return;
   await asNode(node, TIMEOUT_MILLIS, async (client) => {
     while (!(await takesWork(client, node))) {
@@ -136,16 +136,16 @@ async function takesWork(client: Draining, { nodeId, logger }: OwnNode): Promise
 }
 
 /** Marker file of a drain on exit. Nodes without it need not query the cluster at each start. */
-const markOf = (directory: string): string => join(directory, "drained-on-exit");
+const markerPath = (directory: string): string => join(directory, "drained-on-exit");
 
 /** Failures are logged and never block the node's startup or shutdown. */
 async function asNode(
   { connect, logger }: OwnNode,
-  patienceMillis: number,
+  timeoutMillis: number,
   work: (client: Draining) => Promise<void>,
 ): Promise<void> {
   try {
-    const client = await connect(patienceMillis);
+    const client = await connect(timeoutMillis);
     try {
       await work(client);
     } finally {

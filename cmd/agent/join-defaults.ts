@@ -28,8 +28,8 @@ export async function ownAddresses(members: readonly string[]): Promise<NodeAddr
     const host = await hostTowards(splitAddress(member));
     if (host === null) continue;
     const port = await freePort(host);
-    const shown = host.includes(":") ? `[${host}]` : host;
-    return { rpcAddress: `${shown}:${port}`, httpAddress: `${shown}:${port + HTTP_OFFSET}` };
+    const urlHost = host.includes(":") ? `[${host}]` : host;
+    return { rpcAddress: `${urlHost}:${port}`, httpAddress: `${urlHost}:${port + HTTP_OFFSET}` };
   }
   const sentence = `cannot join at ${members.join(", ")}: no member is reachable`;
   const hint = "specify the HTTPS address of a running member (usually its gRPC port + 10)";

@@ -13,24 +13,24 @@ afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
 const install = (
   flags: Readonly<Record<string, string | readonly string[]>>,
-  said: string[] = [],
+  printed: string[] = [],
 ) =>
   serviceInstall.start(
     new Invocation({ flags: new Map(Object.entries(flags)), positionals: [], command: [] }),
-    { env: {}, err: (text: string) => said.push(text) } as unknown as World,
+    { env: {}, err: (text: string) => printed.push(text) } as unknown as World,
   );
 
 test("writes the unit to the given directory and prints its path", async () => {
   writeFileSync(join(directory, "node.json"), "{}");
   const units = join(directory, "units");
-  const said: string[] = [];
+  const printed: string[] = [];
 
-  const code = await install({ dir: directory, user: "nl", "unit-dir": units }, said);
+  const code = await install({ dir: directory, user: "nl", "unit-dir": units }, printed);
 
   const path = join(units, "nl.service");
   const command = selfCommand("agent", "--dir", directory);
   expect(code).toBe(0);
-  expect(said.join("")).toContain(`wrote ${path}\n`);
+  expect(printed.join("")).toContain(`wrote ${path}\n`);
   expect(readFileSync(path, "utf8")).toBe(serviceUnit({ command, user: "nl" }));
 });
 

@@ -7,7 +7,7 @@ import { NlFailure } from "../cli/nl-failure.ts";
 import { selfCommand } from "../cli/process/self-command.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import { joinedDirectory } from "./join-defaults.ts";
-import { JOIN_ARGS, joinOrMove } from "./join-first.ts";
+import { JOIN_ARGS, joinOrMove } from "./join-or-move.ts";
 import { serviceUnit } from "./service-unit.ts";
 import { findUser } from "./settings/account-flags.ts";
 import { nodeSettings } from "./settings/node-settings.ts";

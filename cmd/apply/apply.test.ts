@@ -39,8 +39,8 @@ test("a rejected schedule is not reported as created, and those before it are", 
     env: {},
     interrupted: new AbortController().signal,
   } as unknown as World;
-  const place = ["-a", cluster.addresses.join(), "--data", directory];
-  const found = await dispatch(tree, [...place, "apply", "-f", file]);
+  const connectionFlags = ["-a", cluster.addresses.join(), "--data", directory];
+  const found = await dispatch(tree, [...connectionFlags, "apply", "-f", file]);
   if (found.kind !== "run") throw new Error("apply is a command");
 
   const failure = await found.command.start(found.invocation, world).catch(String);

@@ -2,7 +2,7 @@ import type { Client } from "../../engine/client/client.ts";
 import { command } from "../cli/command.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import { withClient } from "../connection/with-client.ts";
-import { formatOf, isForPeople, type Printing, printRows } from "../print/print.ts";
+import { isForPeople, outputFormat, type Printing, printRows } from "../print/print.ts";
 import type { ApplyOptions, Change } from "./desired-resource.ts";
 import { type NamedResource, readDesiredResources } from "./read-file.ts";
 import { SECTIONS } from "./sections.ts";
@@ -44,7 +44,7 @@ export const apply = command({
     if (word !== null && word !== file)
       throw new UsageError("more than one file specified", "apply one file at a time");
     if (file === null) throw new UsageError("no file specified", "nl apply -f jobs.yaml");
-    const format = formatOf(invocation);
+    const format = outputFormat(invocation);
     const { resources, uploads } = await readDesiredResources(file, { invocation, world });
     return withClient({ invocation, world }, async (client) => {
       const steps = [

@@ -23,8 +23,8 @@ export const namedResources: Section = {
     const amounts = parsed.success ? amountsOf(parsed.data) : new Map();
     const wrongName = resourceNameError(name);
     if (amounts.size > 0 && wrongName === null) return ok(desiredFor(name, amounts));
-    const fault = specError("", wrongName ?? SHAPE, "db: 10, or licence: {nodes: {n1: 4}}");
-    return err({ kind: "written", path: [], fault });
+    const error = specError("", wrongName ?? SHAPE, "db: 10, or licence: {nodes: {n1: 4}}");
+    return err({ kind: "written", path: [], cause: error });
   },
   ownNames: async (client) => {
     const listed = await client.listResources();

@@ -9,7 +9,7 @@ import { type NlError, nlError } from "../../engine/model/error-code.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { NlFailure } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";
-import { nameOf, readDocumentFile } from "../jobs/submit/spec-file.ts";
+import { inputName, readDocumentFile } from "../jobs/submit/spec-file.ts";
 import { clusterTemplates, orLocate } from "../templates/typed-jobs.ts";
 import { Uploads } from "../uploads/uploads.ts";
 import type { DesiredResource, Section } from "./desired-resource.ts";
@@ -31,12 +31,12 @@ type DesiredResources = {
 /** Reads every resource in the file. Reports the first validation error with its location. */
 export async function readDesiredResources(
   file: string,
-  asked: { readonly invocation: Invocation; readonly world: World },
+  context: { readonly invocation: Invocation; readonly world: World },
 ): Promise<DesiredResources> {
-  const uploads = new Uploads(asked, "fixed-times");
-  const read = await readDocumentFile(file, asked.world);
+  const uploads = new Uploads(context, "fixed-times");
+  const read = await readDocumentFile(file, context.world);
   const document = await uploads.packDocument(read, file, APPLY_PARTS);
-  return { resources: await resourcesIn(document, file, clusterTemplates(asked)), uploads };
+  return { resources: await resourcesIn(document, file, clusterTemplates(context)), uploads };
 }
 
 export const APPLY_PARTS = ["templates", ...JOB_PARTS];
@@ -47,22 +47,24 @@ export async function resourcesIn(
   file: string,
   others: FindTemplate,
 ): Promise<readonly NamedResource[]> {
-  const where = nameOf(file);
+  const where = inputName(file);
   const find: FindTemplate = async (name) => {
     // A template in the document overrides the cluster's, which may be older.
     const own = mapping(mapping(document.value)["templates"]);
     if (!Object.hasOwn(own, name)) return others(name);
-    const place = ["templates", name];
-    const read = await parseTemplateIn(own[name], (path) => document.written([...place, ...path]));
-    return ok({ template: orLocate(read, document, { where, place }), version: "" });
+    const keyPath = ["templates", name];
+    const read = await parseTemplateIn(own[name], (path) =>
+      document.written([...keyPath, ...path]),
+    );
+    return ok({ template: orLocate(read, document, { where, keyPath }), version: "" });
   };
   const resources: NamedResource[] = [];
-  const parts = entriesOf(document.value, where, "schedules:");
+  const parts = mappingEntries(document.value, where, "schedules:");
   if (parts.some(([part]) => part === "jobs")) throw new NlFailure(aFlow(file, where));
   for (const [part, entries] of parts) {
     const section = SECTIONS.get(part);
     if (section === undefined) throw new NlFailure(unknownPart(part, file, where));
-    const things = entriesOf(
+    const things = mappingEntries(
       entries,
       `${where}: ${part}`,
       `use the name of each ${section.noun} as its key`,
@@ -70,14 +72,14 @@ export async function resourcesIn(
     for (const [name, value] of things) {
       const written = (path: readonly string[]) => document.written([part, name, ...path]);
       const read = await section.read(name, value, { written, find });
-      const resource = orLocate(read, document, { where, place: [part, name] });
+      const resource = orLocate(read, document, { where, keyPath: [part, name] });
       resources.push({ section, name, resource });
     }
   }
   return resources;
 }
 
-function entriesOf(value: unknown, where: string, example: string): [string, unknown][] {
+function mappingEntries(value: unknown, where: string, example: string): [string, unknown][] {
   if (isMapping(value)) {
     return Object.entries(value);
   }

@@ -41,7 +41,7 @@ export async function parseTemplateIn(
   const parsed = isMapping(value)
     ? parseTemplate(value, written)
     : err(specError("", "must be a mapping of fields", "run: echo hello"));
-  return parsed.ok ? parsed : err({ kind: "written", path: [], fault: parsed.error });
+  return parsed.ok ? parsed : err({ kind: "written", path: [], cause: parsed.error });
 }
 
 function desiredFor(name: string, document: object): DesiredResource {

@@ -91,7 +91,7 @@ export function command(options: CommandOptions): NlCommand {
       // Not `definition`: a command can be a copy of another with a different `start`.
       const leaf = context.cmd as NlCommand;
       const { line, start }: RunData = context.data;
-      return start(leaf, invocationOf(leaf, context.args, line));
+      return start(leaf, createInvocation(leaf, context.args, line));
     },
   });
   const strict: Strictness = {
@@ -107,7 +107,11 @@ export function command(options: CommandOptions): NlCommand {
 }
 
 /** Combines citty's result with what citty drops: repeated values and the job's command. */
-export function invocationOf(leaf: NlCommand, parsed: ParsedArgs, line: CheckedLine): Invocation {
+export function createInvocation(
+  leaf: NlCommand,
+  parsed: ParsedArgs,
+  line: CheckedLine,
+): Invocation {
   const flags = new Map<string, FlagValue>();
   for (const [name, values] of line.occurrences) {
     const value: FlagValue | undefined = leaf.strict.repeat.includes(name) ? values : parsed[name];
@@ -140,7 +144,7 @@ export const group = (definition: CommandDef, words: Synonyms = {}): NlGroup => 
   words,
 });
 
-export const wordsOf = (definition: CommandDef): Synonyms =>
+export const commandSynonyms = (definition: CommandDef): Synonyms =>
   "words" in definition ? (definition as NlGroup).words : {};
 
 /** Accepted by every command, before or after its name. */

@@ -15,9 +15,9 @@ export const completeIn = (root: CommandDef): NlCommand =>
     takesCommand: true,
     hidden: true,
     async run(invocation, world) {
-      const hasty = invocation.with(new Map([["request-timeout", TIMEOUT]]));
-      const words = await completions(root, invocation.command, (ask) =>
-        withClient({ invocation: hasty, world: { ...world, err: () => {} } }, ask),
+      const withShortTimeout = invocation.with(new Map([["request-timeout", TIMEOUT]]));
+      const words = await completions(root, invocation.command, (query) =>
+        withClient({ invocation: withShortTimeout, world: { ...world, err: () => {} } }, query),
       );
       if (words.length > 0) world.out(`${words.join("\n")}\n`);
       return 0;

@@ -9,13 +9,15 @@ import { findCommand } from "./dispatch.ts";
 
 const IDS_MAX = 50;
 
-type Ask = (work: (client: Client) => Promise<readonly string[]>) => Promise<readonly string[]>;
+type ClusterQuery = (
+  work: (client: Client) => Promise<readonly string[]>,
+) => Promise<readonly string[]>;
 
 /** Candidates for the last word. Returns none if the words before it are invalid. */
 export async function completions(
   root: CommandDef,
   words: readonly string[],
-  ask: Ask,
+  query: ClusterQuery,
 ): Promise<readonly string[]> {
   const last = words.at(-1) ?? "";
   const before = words.slice(0, -1);
@@ -24,7 +26,12 @@ export async function completions(
     const found =
       leaf === null
         ? await namesIn(command)
-        : await wordsOf(leaf, { last, previous: before.at(-1) ?? "", group: path[1] ?? "", ask });
+        : await candidateWords(leaf, {
+            last,
+            previous: before.at(-1) ?? "",
+            group: path[1] ?? "",
+            query,
+          });
     return found.filter((word) => word.startsWith(last));
   } catch {
     // An error message would appear in the middle of the line that the user is typing.
@@ -48,12 +55,12 @@ type Cursor = {
   readonly previous: string;
   /** The first word of the command. */
   readonly group: string;
-  readonly ask: Ask;
+  readonly query: ClusterQuery;
 };
 
-async function wordsOf(
+async function candidateWords(
   leaf: NlCommand,
-  { last, previous, group, ask }: Cursor,
+  { last, previous, group, query }: Cursor,
 ): Promise<readonly string[]> {
   const args = Object.entries(leaf.args);
   const isPrevious = ([name, definition]: (typeof args)[number]): boolean => {
@@ -61,15 +68,18 @@ async function wordsOf(
     return previous === `--${name}` || aliases.some((alias) => previous === `-${alias}`);
   };
   const [flag, definition] = args.find(isPrevious) ?? [];
-  if (flag !== undefined && Object.hasOwn(VALUES, flag)) return VALUES[flag]?.(ask, last) ?? [];
+  if (flag !== undefined && Object.hasOwn(VALUES, flag)) return VALUES[flag]?.(query, last) ?? [];
   if (definition !== undefined && definition.type !== "boolean") return [];
   if (last.startsWith("-")) return args.map(([name]) => `--${name}`);
   const [kind = ""] = leaf.strict.positionals.name.split(/[^A-Z]/);
   const thing = Object.hasOwn(NAMED, kind) ? NAMED[kind] : NAMED[`${group} ${kind}`];
-  return thing?.(ask, last) ?? [];
+  return thing?.(query, last) ?? [];
 }
 
-type Words = (ask: Ask, prefix: string) => readonly string[] | Promise<readonly string[]>;
+type Words = (
+  query: ClusterQuery,
+  prefix: string,
+) => readonly string[] | Promise<readonly string[]>;
 
 const contextNames = (): readonly string[] => Object.keys(readContexts(process.env).contexts);
 
@@ -79,19 +89,19 @@ const VALUES: Readonly<Record<string, Words>> = {
   output: () => FORMATS,
   signal: () => TASK_SIGNALS,
   context: contextNames,
-  node: (ask) => ask(nodeNames),
-  type: (ask) => ask(templateNames),
-  flow: (ask) => ask(flowNames),
+  node: (query) => query(nodeNames),
+  type: (query) => query(templateNames),
+  flow: (query) => query(flowNames),
 };
 
 /** Candidates for a positional argument, by its name in the usage line. NAME depends on the group. */
 const NAMED: Readonly<Record<string, Words>> = {
   CONTEXT: contextNames,
-  ID: (ask, prefix) => ask((client) => jobIds(client, prefix)),
-  NODE: (ask) => ask(nodeNames),
-  FLOW: (ask) => ask(flowNames),
-  "schedule NAME": (ask) => ask(scheduleNames),
-  "template NAME": (ask) => ask(templateNames),
+  ID: (query, prefix) => query((client) => jobIds(client, prefix)),
+  NODE: (query) => query(nodeNames),
+  FLOW: (query) => query(flowNames),
+  "schedule NAME": (query) => query(scheduleNames),
+  "template NAME": (query) => query(templateNames),
 };
 
 async function flowNames(client: Client): Promise<readonly string[]> {

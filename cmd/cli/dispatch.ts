@@ -4,13 +4,13 @@ import { TOPIC_ALIASES, TOPICS } from "../help/topics.ts";
 import { checkFlags, missingValue, spellingsOf } from "./check-flags.ts";
 import {
   type CheckedLine,
+  commandSynonyms,
+  createInvocation,
   GLOBAL_ARGS,
-  invocationOf,
   isLeaf,
   type NlCommand,
   type RunData,
   resolve,
-  wordsOf,
 } from "./command.ts";
 import type { Invocation } from "./invocation.ts";
 import { UsageError } from "./usage-error.ts";
@@ -59,7 +59,7 @@ const runnable = (command: NlCommand, line: CheckedLine): Runnable => ({
   kind: "run",
   command,
   get invocation() {
-    return invocationOf(command, parseArgs(line.rawArgs, copyFlags(command.args)), line);
+    return createInvocation(command, parseArgs(line.rawArgs, copyFlags(command.args)), line);
   },
   // Called on the leaf: citty passes neither `data` nor the result through parent commands.
   async run(start) {
@@ -91,7 +91,7 @@ async function helpOn(root: CommandDef, words: readonly string[]): Promise<Dispa
 
 /** The manual page closest to `word`. Null if `word` is a command or no page is close. */
 async function pageMeant(root: CommandDef, word: string): Promise<string | null> {
-  const { aliases = {}, guesses = {} } = wordsOf(root);
+  const { aliases = {}, guesses = {} } = commandSynonyms(root);
   const commands = { ...(await resolve(root.subCommands ?? {})), ...aliases, ...guesses };
   return Object.hasOwn(commands, word) ? null : nearest(word, TOPICS.keys());
 }
@@ -135,7 +135,7 @@ async function subCommand(
   path: readonly string[],
 ): Promise<CommandDef> {
   const table = await resolve(parent.subCommands ?? {});
-  const { aliases = {}, guesses = {} } = wordsOf(parent);
+  const { aliases = {}, guesses = {} } = commandSynonyms(parent);
   const name = Object.hasOwn(aliases, word) ? (aliases[word] ?? word) : word;
   if (Object.hasOwn(table, name)) {
     const entry = table[name];

@@ -19,6 +19,6 @@ test.each([
   [["--output=jsonl", "ps"], "jsonl"],
   [["ps", "-o"], null],
   [["run", "--", "ls", "-o", "json"], null],
-])("%p asks for the format %p", (words, format) => {
+])("%p selects the format %p", (words, format) => {
   expect(prescanArgs(words).format).toBe(format);
 });

@@ -80,13 +80,13 @@ test("a second signal ends a command that ignores the first", async () => {
     timeout: 30_000,
     killSignal: "SIGKILL",
   });
-  const said = stubborn.stdout.getReader();
-  await said.read();
+  const stdout = stubborn.stdout.getReader();
+  await stdout.read();
 
   const again = setInterval(() => stubborn.kill("SIGTERM"), 50);
   await stubborn.exited;
   clearInterval(again);
 
   expect(stubborn.signalCode).toBe("SIGTERM");
-  expect(new TextDecoder().decode((await said.read()).value)).toBe("told\n");
+  expect(new TextDecoder().decode((await stdout.read()).value)).toBe("told\n");
 });

@@ -3,8 +3,8 @@ import { asBuffer } from "../../engine/lib/as-buffer.ts";
 import { escapeControls } from "../../engine/lib/clean-text.ts";
 import { nlError } from "../../engine/model/error-code.ts";
 import { type OutputTarget, positionInFile } from "../print/output-target.ts";
-import { textOf } from "./input/decode-text.ts";
-import { linesOf } from "./input/read-lines.ts";
+import { decodeLossless } from "./input/decode-text.ts";
+import { splitLines } from "./input/read-lines.ts";
 import { UNREAD } from "./interrupted.ts";
 import { NlFailure } from "./nl-failure.ts";
 import { reexec } from "./process/self-command.ts";
@@ -27,7 +27,7 @@ export function realWorld(): World {
   return {
     out: (text) => write(STDOUT, text),
     err: (text) => write(STDERR, text),
-    target: (stream) => targetOf(stream === "stdout" ? STDOUT : STDERR),
+    target: (stream) => outputTargetForFd(stream === "stdout" ? STDOUT : STDERR),
     env: process.env,
     get outIsTerminal() {
       return isTerminal(STDOUT);
@@ -52,7 +52,7 @@ export function realWorld(): World {
     },
     readInput,
     input: () => process.stdin,
-    inputLines: () => linesOf(process.stdin),
+    inputLines: () => splitLines(process.stdin),
     forwardKeys,
     now: () => Date.now(),
     get interrupted() {
@@ -129,7 +129,7 @@ function isFull(fd: number, error: unknown): boolean {
   return code === "EAGAIN";
 }
 
-function targetOf(fd: number): OutputTarget {
+function outputTargetForFd(fd: number): OutputTarget {
   // A file has no slow reader, and a synchronous write costs less than a hop to another thread.
   const isFile = fstatSync(fd).isFile();
   return {
@@ -207,7 +207,7 @@ async function readInput(maxBytes: number): Promise<string> {
     }
     parts.push(part);
   }
-  return textOf(Buffer.concat(parts));
+  return decodeLossless(Buffer.concat(parts));
 }
 
 /** timeout(1) signals a process and its group, so two signals within this time count as one. */

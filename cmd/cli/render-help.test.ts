@@ -6,24 +6,24 @@ import { asTyped } from "./program-name.ts";
 import { renderHelp } from "./render-help.ts";
 import { version } from "./version-command.ts";
 
-const place = {
+const helpContext = {
   path: ["nl", "version"],
   columns: 80,
   asTyped: (line: string) => asTyped(line, { NL_PROGRAM: "scripts/nl" }),
 };
 
 test("examples can be pasted from a clone", async () => {
-  expect(await renderHelp(version, place)).toContain("  scripts/nl version -o json\n");
+  expect(await renderHelp(version, helpContext)).toContain("  scripts/nl version -o json\n");
 });
 
-test("a flag that is on by default is shown in its --no- form", async () => {
-  const help = await renderHelp(version, place);
+test("a flag that is on by default is listed in its --no- form", async () => {
+  const help = await renderHelp(version, helpContext);
 
   expect(help).toMatch(/--no-color +Disable colour \(env NO_COLOR\)/);
 });
 
 test("nl --help lists every visible command once, under a title", async () => {
-  const help = await renderHelp(tree, { ...place, path: ["nl"] });
+  const help = await renderHelp(tree, { ...helpContext, path: ["nl"] });
 
   const listed = [...help.matchAll(/^ {2}([a-z-]+) {3,}\S/gm)].map(([, name]) => name);
   const hidden = ["job", "task-host", "complete"];

@@ -1,6 +1,6 @@
 import type { ArgsDef, CommandDef } from "citty";
 import { TOPICS } from "../help/topics.ts";
-import { GLOBAL_ARGS, isLeaf, type NlCommand, resolve, wordsOf } from "./command.ts";
+import { commandSynonyms, GLOBAL_ARGS, isLeaf, type NlCommand, resolve } from "./command.ts";
 import { SECTIONS } from "./help-sections.ts";
 
 type HelpOptions = {
@@ -53,21 +53,21 @@ function flagLines(
     const aliases = "alias" in definition ? [definition.alias ?? []].flat() : [];
     const short = aliases.find((alias) => alias.length === 1);
     const hint = definition.type === "boolean" ? "" : ` ${definition.valueHint ?? "VALUE"}`;
-    const [written, does] = asShown(name, definition);
+    const [written, does] = displayedFlag(name, definition);
     const left = `${short === undefined ? "    " : `-${short}, `}--${written}${hint}`;
     return row(left, does, { left: FLAG_COLUMNS, columns });
   });
 }
 
 /** A flag that is on by default is shown in its `--no-` form. */
-function asShown(name: string, definition: ArgsDef[string]): readonly [string, string] {
+function displayedFlag(name: string, definition: ArgsDef[string]): readonly [string, string] {
   const off = "negativeDescription" in definition ? definition.negativeDescription : undefined;
   return off === undefined ? [name, definition.description ?? ""] : [`no-${name}`, off];
 }
 
 async function groupHelp(command: CommandDef, options: HelpOptions): Promise<readonly string[]> {
   const { path, columns } = options;
-  const { aliases = {} } = wordsOf(command);
+  const { aliases = {} } = commandSynonyms(command);
   const rows = new Map<string, readonly string[]>();
   for (const [name, entry] of Object.entries(await resolve(command.subCommands ?? {}))) {
     const { hidden, description = "" } = await resolve(

@@ -3,11 +3,11 @@ import { report } from "./report-error.ts";
 import type { World } from "./world.ts";
 
 test("an internal error is never mistaken for a job's exit code", () => {
-  const said: string[] = [];
-  const world = { env: {}, err: (text: string) => said.push(text) } as unknown as World;
+  const printed: string[] = [];
+  const world = { env: {}, err: (text: string) => printed.push(text) } as unknown as World;
   const codeWhere = (exitsAsJob: boolean): number =>
     report(new TypeError("x is undefined"), world, { exitsAsJob, format: null });
 
   expect([codeWhere(false), codeWhere(true)]).toEqual([70, 125]);
-  expect(said.join("")).toContain("internal error, please report it: x is undefined");
+  expect(printed.join("")).toContain("internal error, please report it: x is undefined");
 });

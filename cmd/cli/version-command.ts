@@ -1,4 +1,4 @@
-import { formatOf, printRecord } from "../print/print.ts";
+import { outputFormat, printRecord } from "../print/print.ts";
 import { command } from "./command.ts";
 import { VERSION } from "./version.ts";
 
@@ -9,7 +9,7 @@ export const version = command({
   examples: ["nl version", "nl version -o json"],
   run: (invocation, world) => {
     const data = { version: VERSION, bun: Bun.version };
-    const format = formatOf(invocation);
+    const format = outputFormat(invocation);
     if (format === "table") world.out(`nl ${VERSION}\n`);
     else {
       const fields = [

@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import type { BackupKey } from "../../engine/offline/backup-file.ts";
-import { textOf } from "../cli/input/decode-text.ts";
+import { decodeLossless } from "../cli/input/decode-text.ts";
 import { Interrupted } from "../cli/interrupted.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { UsageError } from "../cli/usage-error.ts";
@@ -80,7 +80,7 @@ async function passphraseOf(invocation: Invocation, world: World) {
 }
 
 async function readKeyFile(file: string, prompt: string, world: World): Promise<string> {
-  if (file !== "-") return textOf(readFileSync(file));
+  if (file !== "-") return decodeLossless(readFileSync(file));
   return world.inIsTerminal ? readHidden(prompt, world) : world.readInput(INPUT_BYTES_MAX);
 }
 

@@ -7,15 +7,15 @@ import type { World } from "../cli/world.ts";
 import { clusterInit } from "./cluster-init.ts";
 
 test("init prints environment variables that select the new cluster", async () => {
-  const folder = mkdtempSync(join(tmpdir(), "nl-cluster-init-"));
-  const directory = join(folder, "nl");
+  const tempDirectory = mkdtempSync(join(tmpdir(), "nl-cluster-init-"));
+  const directory = join(tempDirectory, "nl");
   const flags = new Map([
     ["dir", directory],
     ["listen", "127.0.0.1:7171"],
   ]);
-  let talk = "";
+  let output = "";
   const err = (text: string) => {
-    talk += text;
+    output += text;
   };
   const world = { err, out: () => {}, env: {} } as unknown as World;
 
@@ -23,9 +23,9 @@ test("init prints environment variables that select the new cluster", async () =
     new Invocation({ flags, positionals: [], command: [] }),
     world,
   );
-  rmSync(folder, { recursive: true });
+  rmSync(tempDirectory, { recursive: true });
 
   expect(code).toBe(0);
-  expect(talk).toContain(`export NL_ADDR=127.0.0.1:7171 NL_DATA_DIR=${directory}; nl status\n`);
-  expect(talk).toContain("add servers  nl cluster join\n");
+  expect(output).toContain(`export NL_ADDR=127.0.0.1:7171 NL_DATA_DIR=${directory}; nl status\n`);
+  expect(output).toContain("add servers  nl cluster join\n");
 });

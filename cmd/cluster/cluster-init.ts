@@ -63,8 +63,8 @@ export const clusterInit = command({
     world.err(`created cluster ${clusterId} with one server, n1\n\n`);
     world.err(`  start it     ${program} agent --dir ${shellWord(join(directory, "n1"))}\n`);
     // Use environment variables, so that commands printed later also target this cluster.
-    const place = `NL_ADDR=${addresses.rpcAddress} NL_DATA_DIR=${shellWord(directory)}`;
-    world.err(`  use it       export ${place}; ${program} status\n`);
+    const environment = `NL_ADDR=${addresses.rpcAddress} NL_DATA_DIR=${shellWord(directory)}`;
+    world.err(`  use it       export ${environment}; ${program} status\n`);
     world.err(`  add servers  ${program} cluster join\n\n`);
     world.err("! a single server cannot tolerate a failure: add two more\n");
     world.out(`${directory}\n`);

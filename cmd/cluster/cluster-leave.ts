@@ -5,7 +5,7 @@ import { answered, waitLimit } from "../cli/input/wait-timeout.ts";
 import { asTyped, programName } from "../cli/program-name.ts";
 import { withClient } from "../connection/with-client.ts";
 import { awaitMembers } from "./await-members.ts";
-import { toleranceOf } from "./cluster-members.ts";
+import { describeTolerance } from "./cluster-members.ts";
 
 export const clusterLeave = command({
   name: "leave",
@@ -49,17 +49,17 @@ export const clusterLeave = command({
       let voters = 0;
       await awaitMembers({ client, world, limit }, (listed) => {
         voters = listed.members.filter(({ role }) => role === "voter" || role === "leader").length;
-        return leavingOf(listed, nodeId);
+        return leaveProgress(listed, nodeId);
       });
       world.err(`${nodeId} has left the cluster; its name cannot be reused\n`);
-      world.err(`${asTyped(toleranceOf(voters), world.env)}\n`);
+      world.err(`${asTyped(describeTolerance(voters), world.env)}\n`);
       return 0;
     });
   },
 });
 
 /** Describes what the removal is waiting for; null once the node has left. */
-function leavingOf({ members }: ListMembersResponse, nodeId: string): string | null {
+function leaveProgress({ members }: ListMembersResponse, nodeId: string): string | null {
   const member = members.find((one) => one.nodeId === nodeId);
   if (member === undefined) return null;
   if (member.running > 0) {

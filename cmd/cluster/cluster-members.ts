@@ -3,7 +3,7 @@ import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { asTyped } from "../cli/program-name.ts";
 import { usingClient } from "../connection/with-client.ts";
-import { formatOf, type Printing, printRows } from "../print/print.ts";
+import { outputFormat, type Printing, printRows } from "../print/print.ts";
 
 export const clusterMembers = command({
   name: "members",
@@ -13,7 +13,7 @@ export const clusterMembers = command({
   run: usingClient(async (client, { invocation, world }) => {
     const listed = orFail(await client.listMembers());
     printRows(listed.members, PRINTING, { invocation, world });
-    const format = formatOf(invocation);
+    const format = outputFormat(invocation);
     if (format !== "table" && format !== "wide") return 0;
     for (const { nodeId, peerId, removedAt } of listed.former) {
       const at = new Date(removedAt).toISOString().slice(0, 16).replace("T", " ");
@@ -28,13 +28,13 @@ export const clusterMembers = command({
       );
     const voters = listed.members.filter(({ role }) => role === "voter" || role === "leader");
     const silent = voters.filter((voter) => voter.known && !voter.active);
-    world.err(`${asTyped(toleranceOf(voters.length, silent.length), world.env)}\n`);
+    world.err(`${asTyped(describeTolerance(voters.length, silent.length), world.env)}\n`);
     return 0;
   }),
 });
 
 /** Describes how many failures the cluster tolerates, and warns about an even voter count. */
-export function toleranceOf(voters: number, silent = 0): string {
+export function describeTolerance(voters: number, silent = 0): string {
   const tolerates = Math.floor((voters - 1) / 2);
   if (silent > 0) {
     const more = tolerates > silent ? `${tolerates - silent} more` : "no other";
@@ -48,9 +48,9 @@ export function toleranceOf(voters: number, silent = 0): string {
 }
 
 /** The member's current role, and its target role if that differs. */
-function roleOf({ role, seat, liveness }: Member): string {
-  if (seat === "leaving") return `${role}, leaving`;
-  if (seat === "voter" && (role === "learner" || role === "joining")) return `${role}, to vote`;
+function describeRole({ role, seat: raftRole, liveness }: Member): string {
+  if (raftRole === "leaving") return `${role}, leaving`;
+  if (raftRole === "voter" && (role === "learner" || role === "joining")) return `${role}, to vote`;
   return liveness === "lost" ? `${role}, lost` : role;
 }
 
@@ -60,7 +60,7 @@ const PRINTING: Printing<Member> = {
   columns: [
     { title: "NODE", value: ({ nodeId }) => nodeId },
     { title: "PEER", value: ({ peerId }) => (peerId === 0 ? "-" : String(peerId)) },
-    { title: "ROLE", value: roleOf },
+    { title: "ROLE", value: describeRole },
     { title: "MATCH", value: (member) => known(member, member.matchIndex), alignRight: true },
     { title: "LAG", value: (member) => known(member, member.lag), alignRight: true },
     { title: "ADDRESS", value: ({ rpcAddress }) => rpcAddress },

@@ -36,8 +36,8 @@ async function promote(lists: Parameters<typeof ListMembersResponse.fromPartial>
     errIsTerminal: false,
     interrupted: new AbortController().signal,
   } as unknown as World;
-  const place = ["-a", server.address, "--data", directory];
-  const found = await dispatch(tree, [...place, "cluster", "promote", "n4"]);
+  const connectionFlags = ["-a", server.address, "--data", directory];
+  const found = await dispatch(tree, [...connectionFlags, "cluster", "promote", "n4"]);
   if (found.kind !== "run") throw new Error("not a command");
   return found.command.start(found.invocation, world);
 }

@@ -3,7 +3,7 @@ import { nlError } from "../../engine/model/error-code.ts";
 import type { NodeId, UnixMillis } from "../../engine/model/ids.ts";
 import { bunRandom } from "../../engine/node/bun-platform.ts";
 import { newStoreId } from "../../engine/node/create-cluster.ts";
-import { checkSettings, ownerOf } from "../../engine/node/open-node.ts";
+import { checkSettings, directoryOwner } from "../../engine/node/open-node.ts";
 import { type ExaminedNode, examineNode, type Verdict } from "../../engine/offline/examine-node.ts";
 import { type Recovered, recoverNode } from "../../engine/offline/recover-node.ts";
 import { openStoppedNode } from "../../engine/offline/stopped-node.ts";
@@ -16,7 +16,7 @@ import type { World } from "../cli/world.ts";
 import { givenAddresses } from "../connection/connect.ts";
 import {
   hasHealthyMajority,
-  namesOf,
+  memberNames,
   queryMembers,
   requireNoLeaderAt,
   stoppedNodeDirectory,
@@ -36,7 +36,7 @@ async function runRecover(invocation: Invocation, world: World): Promise<number>
   const { node, verdict } = await examined(directory);
   await requireAlone(directory, node);
   await requireNoLeaderAt(directory, givenAddresses(invocation, world));
-  requireGone(directory, node, verdict);
+  requireMajorityLost(directory, node, verdict);
   world.err(consequences(node, verdict));
   if (!(await isConfirmed(invocation, world, node.self.nodeId))) {
     world.err("nothing was changed\n");
@@ -73,13 +73,13 @@ async function requireAlone(directory: string, node: ExaminedNode): Promise<void
   const there = answers.filter(({ isRunning, isVoter }) => isRunning && isVoter);
   if (hasHealthyMajority(answers)) {
     throw rejection(
-      `a healthy majority is responding: ${namesOf(there)}`,
+      `a healthy majority is responding: ${memberNames(there)}`,
       "start this node and the leader will repair it, or remove it and join a new one",
     );
   }
   if (there.length === 0) return;
   throw rejection(
-    `still running: ${namesOf(there)}`,
+    `still running: ${memberNames(there)}`,
     "start this node too: together they may form a majority. Otherwise stop them all and " +
       "recover the node whose log ends in the highest term (on a tie, the longest log): nl " +
       "cluster repair --dry-run --dir DIR",
@@ -90,22 +90,22 @@ async function requireAlone(directory: string, node: ExaminedNode): Promise<void
  * The nodes of `nl up` are in sibling directories and start together, so a majority of intact ones
  * would continue as a second cluster. An intact node is also a better source than a damaged one.
  */
-function requireGone(directory: string, node: ExaminedNode, verdict: Verdict): void {
+function requireMajorityLost(directory: string, node: ExaminedNode, verdict: Verdict): void {
   const voters = node.others.filter(({ isVoter }) => isVoter);
-  const here = voters.filter(({ nodeId }) => isWholeBeside(directory, nodeId));
+  const here = voters.filter(({ nodeId }) => hasIntactSibling(directory, nodeId));
   const isWhole = verdict === "starts-whole";
   const isMajority = (here.length + (isWhole ? 1 : 0)) * 2 > voters.length + 1;
   if (here.length === 0 || (isWhole && !isMajority)) return;
   throw rejection(
-    `intact data of ${namesOf(here)} is on this machine`,
+    `intact data of ${memberNames(here)} is on this machine`,
     `${isMajority ? "start all of them: nl up" : "recover that node"}. If that data must not ` +
       "be used, move it away first",
   );
 }
 
-function isWholeBeside(directory: string, nodeId: NodeId): boolean {
+function hasIntactSibling(directory: string, nodeId: NodeId): boolean {
   const sibling = join(dirname(directory), nodeId);
-  const [own, other] = [ownerOf(directory), ownerOf(sibling)];
+  const [own, other] = [directoryOwner(directory), directoryOwner(sibling)];
   if (!own.ok || !other.ok || own.value.clusterId !== other.value.clusterId) return false;
   return other.value.nodeId === nodeId && examineNode(sibling).verdict === "starts-whole";
 }
@@ -127,7 +127,7 @@ function consequences(node: ExaminedNode, verdict: Verdict): string {
       ? "no other members are recorded"
       : "the other members would be excluded. If restarted, they would form a second cluster " +
         "with the same name and run the same jobs; join them as new nodes instead: " +
-        namesOf(others),
+        memberNames(others),
     "",
   ].join("\n");
 }

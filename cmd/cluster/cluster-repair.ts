@@ -16,7 +16,7 @@ import { givenAddresses } from "../connection/connect.ts";
 import { type Printing, printRows } from "../print/print.ts";
 import {
   hasHealthyMajority,
-  namesOf,
+  memberNames,
   queryMembers,
   requireNoLeaderAt,
   stoppedNodeDirectory,
@@ -69,7 +69,7 @@ async function repair(directory: string, found: Examination, world: World): Prom
   if (node === null) return;
   const answers = await queryMembers(directory, node.others);
   if (hasHealthyMajority(answers)) {
-    const there = namesOf(answers.filter(({ reported }) => reported !== null));
+    const there = memberNames(answers.filter(({ reported }) => reported !== null));
     throw new NlFailure(
       nlError(
         "refused",

@@ -5,7 +5,7 @@ import type { Invocation } from "../cli/invocation.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";
 import { withClient } from "../connection/with-client.ts";
-import { formatOf, type Printing, printRecord, printRows } from "../print/print.ts";
+import { outputFormat, type Printing, printRecord, printRows } from "../print/print.ts";
 
 export const clusterStatus = command({
   name: "status",
@@ -16,21 +16,21 @@ export const clusterStatus = command({
     withClient({ invocation, world }, (client) => show(client, { invocation, world })),
 });
 
-async function show(client: Client, asked: Asked): Promise<number> {
+async function show(client: Client, context: CommandContext): Promise<number> {
   const status = orFail(await client.getStatus());
-  const format = formatOf(asked.invocation);
-  printRecord(recordOf(status, format === "wide"), asked);
+  const format = outputFormat(context.invocation);
+  printRecord(statusRecord(status, format === "wide"), context);
   if (format === "table" || format === "wide") {
-    asked.world.out("\n");
-    printRows(status.peers, peerPrinting, asked);
+    context.world.out("\n");
+    printRows(status.peers, peerPrinting, context);
   }
-  for (const warning of status.warnings) asked.world.err(`! ${status.nodeId}: ${warning}\n`);
+  for (const warning of status.warnings) context.world.err(`! ${status.nodeId}: ${warning}\n`);
   return 0;
 }
 
-type Asked = { readonly invocation: Invocation; readonly world: World };
+type CommandContext = { readonly invocation: Invocation; readonly world: World };
 
-const recordOf = (status: ClusterStatus, isWide: boolean) => ({
+const statusRecord = (status: ClusterStatus, isWide: boolean) => ({
   fields: [
     ["cluster", `${status.clusterName} (${status.clusterId})`],
     ["leader", status.leaderId === "" ? "none" : status.leaderId],

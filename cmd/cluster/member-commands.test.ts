@@ -40,22 +40,22 @@ async function parsed(words: readonly string[]) {
 }
 
 async function nl(...words: readonly string[]) {
-  const said = { stdout: "", stderr: "" };
+  const printed = { stdout: "", stderr: "" };
   const world = {
     out: (text: string) => {
-      said.stdout += text;
+      printed.stdout += text;
     },
     err: (text: string) => {
-      said.stderr += text;
+      printed.stderr += text;
     },
     env: {},
     outIsTerminal: false,
     errIsTerminal: false,
     interrupted: new AbortController().signal,
   } as unknown as World;
-  const place = ["-a", cluster.addresses.join(), "--data", directory];
-  const { command, invocation } = await parsed([...place, ...words]);
-  return { code: await command.start(invocation, world), ...said };
+  const connectionFlags = ["-a", cluster.addresses.join(), "--data", directory];
+  const { command, invocation } = await parsed([...connectionFlags, ...words]);
+  return { code: await command.start(invocation, world), ...printed };
 }
 
 describe("nl cluster", () => {

@@ -5,9 +5,9 @@ import { downloadBackup } from "../../engine/node/object-store/download-backup.t
 import { type Backup, isEncrypted, openBackupFile } from "../../engine/offline/backup-file.ts";
 import { readSnapshotFile, type SavedSnapshot } from "../../engine/offline/snapshot-file.ts";
 import {
-  objectUrlOf,
+  readObjectUrl,
+  readStoreAccess,
   STORE_ACCESS_ARGS,
-  storeAccessOf,
 } from "../agent/settings/object-store-flags.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { orFail } from "../cli/nl-failure.ts";
@@ -55,8 +55,8 @@ async function localFile(invocation: Invocation, world: World): Promise<LocalFil
     if (flag === undefined) return { path: name };
     throw new UsageError(`--${flag} requires an s3:// URL instead of a file`);
   }
-  const url = objectUrlOf("the URL", name);
-  const access = storeAccessOf(invocation);
+  const url = readObjectUrl("the URL", name);
+  const access = readStoreAccess(invocation);
   exemptLoopbackFromProxy(process.env);
   const directory = mkdtempSync(join(tmpdir(), "nl-backup-"));
   process.once("exit", () => rmSync(directory, { recursive: true, force: true }));

@@ -56,13 +56,14 @@ export function restoreText(restored: Restored): string {
 }
 
 function jobLines({ report: { jobs }, oldNodes, program }: Restored): readonly string[] {
-  const ofKind = (kind: RestoredJob["kind"]) => jobs.filter((job) => job.kind === kind).map(nameOf);
+  const ofKind = (kind: RestoredJob["kind"]) =>
+    jobs.filter((job) => job.kind === kind).map(jobLabel);
   const waiting = jobs
     .filter(({ kind }) => kind === "waiting")
     .sort((a, b) => Number(b.isOnce) - Number(a.isOnce));
   const withoutInputs = jobs
     .filter(({ lostInputs }) => lostInputs.length > 0)
-    .map((job) => `${nameOf(job)}: first run ${program} rerun ${job.lostInputs.join(" ")}`);
+    .map((job) => `${jobLabel(job)}: first run ${program} rerun ${job.lostInputs.join(" ")}`);
   return [
     ...section("jobs that were running will run again", ofKind("interrupted")),
     ...section(
@@ -72,13 +73,13 @@ function jobLines({ report: { jobs }, oldNodes, program }: Restored): readonly s
     ...section("completed jobs will run again, as other jobs need their files", ofKind("repeated")),
     ...section(
       "waiting jobs will run, even if they ran after the backup was saved",
-      oldNodes === null ? [] : waiting.map(nameOf),
+      oldNodes === null ? [] : waiting.map(jobLabel),
     ),
     ...section("jobs may fail because the files of earlier jobs are lost", withoutInputs),
   ];
 }
 
-const nameOf = ({ id, name, isOnce }: RestoredJob): string =>
+const jobLabel = ({ id, name, isOnce }: RestoredJob): string =>
   `${id} ${name}${isOnce ? " (once)" : ""}`.trimEnd();
 
 function scheduleLines({ report, oldNodes }: Restored): readonly string[] {

@@ -22,12 +22,12 @@ export const snapshotInspect = command({
     const read = await savedFileReader(invocation, world);
     const { backup, ...saved } = await read();
     if (backup !== null) orFail(await backup.readUploads());
-    printRecord(recordOf(saved, backup?.manifest ?? null), { invocation, world });
+    printRecord(snapshotRecord(saved, backup?.manifest ?? null), { invocation, world });
     return 0;
   },
 });
 
-function recordOf({ snapshot, state }: SavedSnapshot, manifest: BackupManifest | null) {
+function snapshotRecord({ snapshot, state }: SavedSnapshot, manifest: BackupManifest | null) {
   const { index, term, id, bytes, sha256, conf } = snapshot;
   const { clusterId, clusterName, featureLevel, counts } = state;
   const savedAt = new Date(state.appliedAt).toISOString();

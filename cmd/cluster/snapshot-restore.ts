@@ -72,7 +72,7 @@ async function runRestore(invocation: Invocation, world: World): Promise<number>
   if (given === null)
     throw new UsageError("--dir is missing", "specify a directory for the new cluster");
   const root = resolve(given);
-  const nodes = nodesOf(invocation);
+  const nodes = readNodeFlags(invocation);
   checkNewDirectory(root);
   const keyFile = invocation.text("ca-key");
   const caKeyPem = keyFile === null ? null : readFileSync(keyFile, "utf8");
@@ -110,7 +110,7 @@ type RestoredNode = {
 };
 
 /** Returns null for a cluster on this machine. */
-function nodesOf(invocation: Invocation): readonly RestoredNode[] | null {
+function readNodeFlags(invocation: Invocation): readonly RestoredNode[] | null {
   const given = invocation.list("node");
   const count = invocation.text("nodes") ?? "3";
   if (!COUNTS.includes(count)) throw new UsageError(`--nodes takes 1, 3 or 5, not "${count}"`);
@@ -118,7 +118,7 @@ function nodesOf(invocation: Invocation): readonly RestoredNode[] | null {
   if (invocation.isGiven("nodes") || invocation.isGiven("port-base")) {
     throw new UsageError("--node cannot be used with --nodes or --port-base");
   }
-  const nodes = given.map(nodeOf);
+  const nodes = given.map(parseNode);
   const names = new Set(nodes.map(({ id }) => id));
   const addresses = new Set(nodes.flatMap((node) => [node.rpcAddress, node.httpAddress]));
   if (names.size < nodes.length || addresses.size < 2 * nodes.length) {
@@ -130,7 +130,7 @@ function nodesOf(invocation: Invocation): readonly RestoredNode[] | null {
 const NODE = /^([a-z0-9][a-z0-9-]{0,62})=(.*)$/;
 const PORT_MAX = 65_535 - HTTP_OFFSET;
 
-function nodeOf(text: string): RestoredNode {
+function parseNode(text: string): RestoredNode {
   const [, id, address] = NODE.exec(text) ?? [];
   if (id === undefined || address === undefined) {
     throw new UsageError(`--node takes ID=HOST:PORT, not "${text}"`, "n1=10.0.0.1:7171");

@@ -131,11 +131,11 @@ async function save({ client, path, name, mayReplace, world }: Saving): Promise<
   const chunks = client.saveSnapshot(world.interrupted)[Symbol.asyncIterator]();
   const first = await chunks.next();
   if (world.interrupted.aborted) throw new Interrupted("nothing was saved");
-  const snapshot = headOf(first.done === true ? null : orFail(first.value));
+  const snapshot = snapshotHeader(first.done === true ? null : orFail(first.value));
   const progress = new ProgressLine(world);
   const written = await writeSnapshotFile(path, {
     snapshot,
-    chunks: dataOf(chunks, world),
+    chunks: snapshotBytes(chunks, world),
     mayReplace,
     onProgress: (bytes) => progress.show(bytes / snapshot.bytes, `${bytes} bytes`),
   });
@@ -148,7 +148,7 @@ async function save({ client, path, name, mayReplace, world }: Saving): Promise<
   return 0;
 }
 
-async function* dataOf(
+async function* snapshotBytes(
   chunks: AsyncIterator<Result<SavedPiece, NlError>>,
   world: World,
 ): AsyncGenerator<Result<Uint8Array, NlError>> {
@@ -161,7 +161,7 @@ async function* dataOf(
   if (world.interrupted.aborted) throw new Interrupted("nothing was saved");
 }
 
-function headOf(chunk: SavedPiece | null) {
+function snapshotHeader(chunk: SavedPiece | null) {
   const kind = chunk?.kind;
   const snapshot: SavedSnapshot | null = kind?.$case === "snapshot" ? kind.value : null;
   if (snapshot?.conf === undefined) throw new NlFailure(unknownChunk());

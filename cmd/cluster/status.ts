@@ -1,6 +1,6 @@
 import type { Client, ClusterStatus, Node } from "../../engine/client/client.ts";
 import { formatDuration } from "../../engine/lib/format-duration.ts";
-import { type JobCounts, sumOf, wholeJobs } from "../../engine/ui/view/job-counts.ts";
+import { type JobCounts, totalJobCount, wholeJobs } from "../../engine/ui/view/job-counts.ts";
 import { nodeNotes } from "../../engine/ui/view/node-notes.ts";
 import { alertText } from "../../engine/ui/view/schedule-text.ts";
 import { command } from "../cli/command.ts";
@@ -16,7 +16,7 @@ import { dataRoot, forPeople } from "../data-root/data-root.ts";
 import { agentPid } from "../data-root/node-process.ts";
 import { localNodeIds, restartHint } from "../dev-cluster/restart-hint.ts";
 import { printStatusWord } from "../jobs/status-word.ts";
-import { formatOf, printRecord } from "../print/print.ts";
+import { outputFormat, printRecord } from "../print/print.ts";
 
 export const status = command({
   name: "status",
@@ -26,8 +26,8 @@ export const status = command({
   positionals: { name: "ID", min: 0, max: 1 },
   run: usingClient(async (client, { invocation, world }) => {
     if (invocation.positionals.length > 0) return printStatusWord(client, { invocation, world });
-    const format = formatOf(invocation);
-    const [answer, nodes] = await Promise.all([client.getStatus(), nodesOf(client)]);
+    const format = outputFormat(invocation);
+    const [answer, nodes] = await Promise.all([client.getStatus(), listNodes(client)]);
     const found = orFail(answer);
     const isLocal = !addressesNamed(invocation, world);
     const root = dataRoot(invocation.text("data"), world.env);
@@ -37,7 +37,7 @@ export const status = command({
     const where = isLocal ? ([["data", forPeople(root, world.env)]] as const) : [];
     printRecord(
       {
-        fields: [...fieldsOf(found, up), ...storeFields(found, world.now()), ...where],
+        fields: [...statusFields(found, up), ...storeFields(found, world.now()), ...where],
         data: found,
         name: found.clusterName,
       },
@@ -45,14 +45,14 @@ export const status = command({
     );
     if (format === "table" || format === "wide") {
       const notes = nodeNotes(nodes, world.now());
-      sayMore({ found, down, notes, here: localNodeIds(invocation, world), world });
+      printNotes({ found, down, notes, here: localNodeIds(invocation, world), world });
     }
     return isHealthy ? 0 : EXIT_FAILED;
   }),
 });
 
 /** Works without a leader too, using the contacted node's view. */
-async function nodesOf(client: Client): Promise<readonly Node[]> {
+async function listNodes(client: Client): Promise<readonly Node[]> {
   const listed = await client.listNodes({ stale: true });
   return listed.ok ? listed.value.nodes : [];
 }
@@ -73,7 +73,7 @@ type More = {
   readonly world: World;
 };
 
-function sayMore({ found, down, notes, here, world }: More): void {
+function printNotes({ found, down, notes, here, world }: More): void {
   const nl = programName(world.env);
   for (const warning of found.warnings) world.err(`! ${found.nodeId}: ${warning}\n`);
   for (const alert of found.alerts) world.err(`! ${alertText(alert)}\n`);
@@ -89,14 +89,14 @@ function sayMore({ found, down, notes, here, world }: More): void {
   world.err(`next: ${next}\n`);
 }
 
-function fieldsOf(found: ClusterStatus, up: string) {
+function statusFields(found: ClusterStatus, up: string) {
   return [
     ["cluster", found.clusterName],
     ["leader", found.leaderId === "" ? "none" : `${found.leaderId}, term ${found.term}`],
     ["nodes", up],
     ["log", `commit ${found.commitIndex}, applied ${found.appliedIndex}`],
-    ["jobs", jobsOf(wholeJobs(found))],
-    ...elementsOf(found),
+    ["jobs", formatJobCounts(wholeJobs(found))],
+    ...elementFields(found),
     ["asked", `${found.nodeId}, up ${formatDuration(found.uptimeMillis)}`],
   ] as const;
 }
@@ -111,10 +111,12 @@ function storeFields({ objectStore }: ClusterStatus, now: number): (readonly [st
 }
 
 /** An array counts as one job; its elements are reported separately. */
-const elementsOf = ({ elements }: ClusterStatus): readonly (readonly [string, string])[] =>
-  elements === undefined || sumOf(elements) === 0 ? [] : [["elements", jobsOf(elements)]];
+const elementFields = ({ elements }: ClusterStatus): readonly (readonly [string, string])[] =>
+  elements === undefined || totalJobCount(elements) === 0
+    ? []
+    : [["elements", formatJobCounts(elements)]];
 
-function jobsOf(counts: JobCounts | null): string {
+function formatJobCounts(counts: JobCounts | null): string {
   if (counts === null) return "unknown";
   const waiting = counts.pending + counts.assigned;
   const { running, completed, failed, cancelled } = counts;

@@ -38,9 +38,9 @@ test("a removed node is reported as removed, without advice to stop the others",
   const { address } = await servers.start({ unary: () => removed });
   writeCertificates(await servers.credentials());
 
-  const asked = queryMembers(directory, [{ ...N1, address }]);
+  const pending = queryMembers(directory, [{ ...N1, address }]);
 
-  await expect(asked).rejects.toThrow("n3 was removed from this cluster");
+  await expect(pending).rejects.toThrow("n3 was removed from this cluster");
 });
 
 test("a majority that moved is found at the given addresses", async () => {
@@ -75,9 +75,9 @@ test("no member counts as lost if this machine's clock is wrong", async () => {
   const bound = member.address();
   const port = typeof bound === "object" ? bound?.port : 0;
 
-  const asked = queryMembers(directory, [{ ...N1, address: `127.0.0.1:${port}` }]);
+  const pending = queryMembers(directory, [{ ...N1, address: `127.0.0.1:${port}` }]);
 
-  await expect(asked).rejects.toThrow("the current time on this machine");
+  await expect(pending).rejects.toThrow("the current time on this machine");
   member.close();
 });
 

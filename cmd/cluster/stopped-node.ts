@@ -15,7 +15,7 @@ import { livingProcess } from "../data-root/process-file.ts";
 /** Shared checks of the commands that work on the directory of a stopped node. */
 
 /** The time limit for all members to respond. */
-const ASK_MILLIS = 3_000;
+const REQUEST_TIMEOUT_MILLIS = 3_000;
 
 export type MemberAnswer = OtherMember & {
   /** The member's status; null if it did not respond. */
@@ -74,7 +74,7 @@ export async function queryMembers(
   return Promise.all(
     others.map(async (member) => {
       const [reported, isRunning] = await Promise.all([
-        statusOf(member, credentials),
+        queryMemberStatus(member, credentials),
         listens(member, credentials),
       ]);
       return { ...member, reported, isRunning: isRunning || reported !== null };
@@ -92,7 +92,7 @@ export async function requireNoLeaderAt(
 ): Promise<void> {
   if (addresses.length === 0) return;
   const credentials = ownCredentials(directory);
-  const client = connect({ addresses, credentials, requestTimeoutMillis: ASK_MILLIS });
+  const client = connect({ addresses, credentials, requestTimeoutMillis: REQUEST_TIMEOUT_MILLIS });
   const status = await client.getStatus();
   client.close();
   if (!status.ok && status.error.code === "refused") throw new NlFailure(status.error);
@@ -113,14 +113,14 @@ function ownCredentials(directory: string): Credentials {
   return { ca: read("ca.pem"), cert: read("node.pem"), key: read("node-key.pem") };
 }
 
-async function statusOf(
+async function queryMemberStatus(
   { nodeId, address }: OtherMember,
   credentials: Credentials,
 ): Promise<MemberAnswer["reported"]> {
   const client = connect({
     addresses: [address],
     credentials,
-    requestTimeoutMillis: ASK_MILLIS,
+    requestTimeoutMillis: REQUEST_TIMEOUT_MILLIS,
   });
   const status = await client.getStatus();
   client.close();
@@ -155,7 +155,7 @@ async function listens(
   });
   socket.once("secureConnect", () => resolve(true));
   socket.once("error", () => resolve(false));
-  const limit = setTimeout(() => resolve(hasConnected), ASK_MILLIS);
+  const limit = setTimeout(() => resolve(hasConnected), REQUEST_TIMEOUT_MILLIS);
   const isThere = await promise;
   clearTimeout(limit);
   socket.destroy();
@@ -171,5 +171,5 @@ export function hasHealthyMajority(answers: readonly MemberAnswer[]): boolean {
   return answering.length > (voters.length + 1) / 2;
 }
 
-export const namesOf = (members: readonly OtherMember[]): string =>
+export const memberNames = (members: readonly OtherMember[]): string =>
   members.map(({ nodeId, address }) => `${nodeId} (${address})`).join(", ");

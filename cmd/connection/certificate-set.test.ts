@@ -20,9 +20,9 @@ const setIn = (directory: string, nodeId: string) =>
 test("an invalid certificate name leaves no files that block the next attempt", async () => {
   const directory = join(parent, "typo");
 
-  const refused = await setIn(directory, "N1");
+  const rejected = await setIn(directory, "N1");
 
-  expect(refused).toMatchObject({ ok: false, error: { code: "invalid_argument" } });
+  expect(rejected).toMatchObject({ ok: false, error: { code: "invalid_argument" } });
   expect(existsSync(directory)).toBe(false);
 });
 
@@ -30,9 +30,9 @@ test("reports a file that cannot be written", async () => {
   const directory = join(parent, "blocked");
   mkdirSync(join(directory, "ca-key.pem"), { recursive: true });
 
-  const refused = await setIn(directory, "n1");
+  const rejected = await setIn(directory, "n1");
 
-  expect(refused).toMatchObject({
+  expect(rejected).toMatchObject({
     ok: false,
     error: { code: "refused", message: expect.stringContaining("ca-key.pem") },
   });

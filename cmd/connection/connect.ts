@@ -5,11 +5,11 @@ import type { PoolEvents } from "../../engine/client/node-pool.ts";
 import { cleanLine } from "../../engine/lib/clean-text.ts";
 import { type NlError, nlError } from "../../engine/model/error-code.ts";
 import { parseAddresses } from "../cli/input/address-flag.ts";
-import { textOf } from "../cli/input/decode-text.ts";
+import { decodeLossless } from "../cli/input/decode-text.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { NlFailure, orFail } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";
-import { addressOf, readClusterFile } from "../data-root/cluster-file.ts";
+import { localRpcAddress, readClusterFile } from "../data-root/cluster-file.ts";
 import { dataRoot } from "../data-root/data-root.ts";
 import { agentPid } from "../data-root/node-process.ts";
 import { joinedMembers } from "./known-members.ts";
@@ -93,13 +93,13 @@ export function localAddresses(root: string, now: number): readonly string[] {
     throw new NlFailure(nlError("no_cluster", "no cluster is running here", hint));
   }
   const running = cluster.nodes.filter(({ id }) => agentPid(root, id) !== null);
-  const joined = joinedMembers(root, cluster.nodes.map(addressOf));
+  const joined = joinedMembers(root, cluster.nodes.map(localRpcAddress));
   if (running.length + joined.length === 0) {
     throw new NlFailure(
       nlError("no_cluster", `cluster "${cluster.name}" is not running`, "start it again: nl up"),
     );
   }
-  return [...running.map(addressOf), ...joined];
+  return [...running.map(localRpcAddress), ...joined];
 }
 
 const pathsIn = (directory: string): Credentials => ({
@@ -119,7 +119,7 @@ export function credentialPaths(invocation: Invocation, world: World, root: stri
 
 export async function readPem(path: string): Promise<string> {
   try {
-    return textOf(await readFile(path));
+    return decodeLossless(await readFile(path));
   } catch (cause) {
     if ((cause as NodeJS.ErrnoException).code !== "ENOENT") throw cause;
     throw new NlFailure(

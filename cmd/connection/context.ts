@@ -122,7 +122,7 @@ export const contextRm = command({
     const name = invocation.first();
     await changeContexts(world, ({ current, contexts, ...rest }) => {
       if (!Object.hasOwn(contexts, name)) throw unknownContext(name);
-      const { [name]: _gone, ...others } = contexts;
+      const { [name]: _removed, ...others } = contexts;
       return { ...rest, current: current === name ? "" : current, contexts: others };
     });
     return 0;

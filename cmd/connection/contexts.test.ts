@@ -17,7 +17,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(directory, { recursive: true }));
 
-const worldOf = (env: World["env"]): World => {
+const fakeWorld = (env: World["env"]): World => {
   const out = (text: string | Uint8Array): void => {
     printed += text;
     onPrinted();
@@ -35,7 +35,7 @@ async function nl(line: string, env: World["env"] = {}): Promise<string> {
   const found = await dispatch(tree, line.split(" "));
   if (found.kind !== "run") throw new Error("no command");
   printed = "";
-  await found.command.start(found.invocation, worldOf(env));
+  await found.command.start(found.invocation, fakeWorld(env));
   return printed;
 }
 
@@ -43,7 +43,7 @@ async function nl(line: string, env: World["env"] = {}): Promise<string> {
 async function target(line = "ps", env: World["env"] = {}) {
   const found = await dispatch(tree, line.split(" "));
   if (found.kind !== "run") throw new Error("no command");
-  const world = worldOf(env);
+  const world = fakeWorld(env);
   const invocation = inContext(found.invocation, world.env);
   const { cert } = credentialPaths(invocation, world, "/local");
   return { at: givenAddresses(invocation, world).join(), data: invocation.text("data"), cert };
@@ -91,7 +91,7 @@ test("reports a missing context, a missing certificate and an invalid contexts f
 });
 
 test("concurrent changes to the contexts are serialised", async () => {
-  const world = worldOf({});
+  const world = fakeWorld({});
   let adding: Promise<unknown> = Promise.resolve();
 
   await changeContexts(world, async (known) => {

@@ -47,7 +47,7 @@ export function contextName(invocation: Invocation, env: Env): string {
 }
 
 export function readContexts(env: Env): Contexts {
-  const path = fileOf(env);
+  const path = contextsPath(env);
   if (path === null || !existsSync(path)) return NONE;
   try {
     const read = Object(JSON.parse(readFileSync(path, "utf8"))) as Partial<Contexts>;
@@ -69,7 +69,7 @@ export function changeContexts(
   world: World,
   change: (known: Contexts) => Contexts | Promise<Contexts>,
 ): Promise<void> {
-  const path = fileOf(world.env);
+  const path = contextsPath(world.env);
   if (path === null) {
     const sentence = "cannot save contexts: no home directory";
     throw new NlFailure(nlError("refused", sentence, "set HOME or XDG_CONFIG_HOME"));
@@ -85,7 +85,7 @@ function write(path: string, contexts: Contexts): void {
 export const unknownContext = (name: string): NlFailure =>
   new NlFailure(nlError("not_found", `context "${name}" not found`, "nl context ls"));
 
-function fileOf(env: Env): string | null {
+function contextsPath(env: Env): string | null {
   const { XDG_CONFIG_HOME: config = "", HOME: home = "" } = env;
   if (config === "" && home === "") return null;
   return join(config === "" ? join(home, ".config") : config, "nl", "contexts.json");

@@ -15,7 +15,7 @@ afterAll(async () => {
   rmSync(root, { recursive: true });
 });
 
-test("joined members are used when the nodes of nl up are gone", async () => {
+test("joined members are used when the nodes of nl up are unreachable", async () => {
   const nodes = [{ id: "n1", rpcPort: 7171, httpPort: 7181 }];
   writeFileSync(clusterFile(root), clusterText({ format: 1, name: "dev", clusterId: "c", nodes }));
   mkdirSync(join(root, "client"));

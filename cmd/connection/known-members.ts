@@ -6,20 +6,20 @@ import { tryReadFile } from "../../engine/storage/small-files/try-read-file.ts";
 import { clientDirectory } from "../data-root/cluster-file.ts";
 
 /** Membership rarely changes, so the cached list is refreshed only when it is older than this. */
-const NEWS_MILLIS = 10 * 60_000;
+const REFRESH_MILLIS = 10 * 60_000;
 /** The longest delay that a refresh may add to a finished command. */
-const ASK_MILLIS = 500;
+const REQUEST_TIMEOUT_MILLIS = 500;
 
-const fileOf = (root: string): string => join(clientDirectory(root), "members");
+const membersPath = (root: string): string => join(clientDirectory(root), "members");
 
 /** Best effort: caches all member addresses, in case none of the `nl up` nodes remains. */
 export async function noteMembers(root: string, client: Client, now: number): Promise<void> {
-  const path = fileOf(root);
+  const path = membersPath(root);
   try {
     const noted = statSync(path, { throwIfNoEntry: false });
-    if (noted !== undefined && now - noted.mtimeMs < NEWS_MILLIS) return;
+    if (noted !== undefined && now - noted.mtimeMs < REFRESH_MILLIS) return;
     const late = new Promise<null>((resolve) =>
-      setTimeout(() => resolve(null), ASK_MILLIS).unref(),
+      setTimeout(() => resolve(null), REQUEST_TIMEOUT_MILLIS).unref(),
     );
     const status = await Promise.race([client.getStatus(), late]);
     if (status?.ok !== true) return;
@@ -32,6 +32,6 @@ export async function noteMembers(root: string, client: Client, now: number): Pr
 
 /** Addresses of the members that joined the cluster and are not in `own`. */
 export function joinedMembers(root: string, own: readonly string[]): readonly string[] {
-  const noted = (tryReadFile(fileOf(root)) ?? "").split("\n").filter(Boolean);
+  const noted = (tryReadFile(membersPath(root)) ?? "").split("\n").filter(Boolean);
   return noted.filter((address) => !own.includes(address));
 }

@@ -3,12 +3,12 @@ import { replaceFile } from "../../engine/storage/small-files/replace-file.ts";
 import { tryReadFile } from "../../engine/storage/small-files/try-read-file.ts";
 import { clientDirectory } from "../data-root/cluster-file.ts";
 
-const fileOf = (root: string): string => join(clientDirectory(root), "leader");
+const leaderPath = (root: string): string => join(clientDirectory(root), "leader");
 
 /** Best effort: the next command tries the leader first, saving a hop and a second connection. */
 export function rememberLeader(root: string, address: string): void {
   try {
-    replaceFile(fileOf(root), address, `${process.pid}`);
+    replaceFile(leaderPath(root), address, `${process.pid}`);
   } catch {
     // The disk is full or not writable: the next command starts with any node.
   }
@@ -16,7 +16,7 @@ export function rememberLeader(root: string, address: string): void {
 
 /** The addresses, with the last known leader first. */
 export function leaderFirst(root: string, addresses: readonly string[]): readonly string[] {
-  const leader = tryReadFile(fileOf(root)) ?? "";
+  const leader = tryReadFile(leaderPath(root)) ?? "";
   if (!addresses.includes(leader)) return addresses;
   return [leader, ...addresses.filter((address) => address !== leader)];
 }

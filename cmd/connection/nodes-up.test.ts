@@ -19,8 +19,8 @@ test("a lost node is down, including a worker", () => {
 });
 
 test("a worker that was drained before it disappeared is not down", () => {
-  const gone = { roles: ["worker"], liveness: "lost", eligibility: "drained" };
-  const nodes = [sampleNode("w1", gone), sampleNode("w2", { ...gone, liveness: "alive" })];
+  const departed = { roles: ["worker"], liveness: "lost", eligibility: "drained" };
+  const nodes = [sampleNode("w1", departed), sampleNode("w2", { ...departed, liveness: "alive" })];
 
   const known = { found: sampleStatus(), nodes, ended: [], isLocal: true };
 

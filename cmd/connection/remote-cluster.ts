@@ -19,21 +19,21 @@ export type RemoteCluster = {
 /** Next to the local cluster's directory, which must stay free for `nl up`. */
 export const loginDirectory = (root: string): string => `${root}.login`;
 
-const fileOf = (root: string): string => join(loginDirectory(root), "login.json");
+const loginPath = (root: string): string => join(loginDirectory(root), "login.json");
 
 /** The directory of the client certificate. A local cluster takes precedence over a login. */
 export function credentialDirectory(root: string): string {
-  const isRemote = !existsSync(clusterFile(root)) && existsSync(fileOf(root));
+  const isRemote = !existsSync(clusterFile(root)) && existsSync(loginPath(root));
   return isRemote ? loginDirectory(root) : clientDirectory(root);
 }
 
 export function rememberRemote(root: string, remote: RemoteCluster): void {
-  replaceFile(fileOf(root), `${JSON.stringify(remote, null, 2)}\n`);
+  replaceFile(loginPath(root), `${JSON.stringify(remote, null, 2)}\n`);
 }
 
 /** Returns null if there is no login, and throws if it has expired. */
 export function readRemote(root: string, now: number): readonly string[] | null {
-  const remote = parse(fileOf(root));
+  const remote = parse(loginPath(root));
   if (remote === null) return null;
   const { at, addresses, expiresAt } = remote;
   if (expiresAt > now) return addresses;

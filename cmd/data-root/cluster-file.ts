@@ -5,7 +5,7 @@ import { err, ok, type Result } from "../../engine/lib/result.ts";
 import { type NlError, nlError } from "../../engine/model/error-code.ts";
 import { replaceFile } from "../../engine/storage/small-files/replace-file.ts";
 import { fsFailure } from "../cli/fs-failure.ts";
-import { textOf } from "../cli/input/decode-text.ts";
+import { decodeLossless } from "../cli/input/decode-text.ts";
 
 /** A cluster that `nl up` created on this machine: `cluster.json` in its directory. */
 export type LocalCluster = {
@@ -42,7 +42,7 @@ export const nodeDirectory = (root: string, id: string): string => join(root, id
 export const agentFile = (root: string, id: string): string => join(root, id, "agent.json");
 export const nodeLog = (root: string, id: string): string => join(root, id, "nl.log");
 export const clientDirectory = (root: string): string => join(root, "client");
-export const addressOf = (node: LocalNode): string => `127.0.0.1:${node.rpcPort}`;
+export const localRpcAddress = (node: LocalNode): string => `127.0.0.1:${node.rpcPort}`;
 
 /** Null when there is no cluster here. */
 export function readClusterFile(root: string): Result<LocalCluster | null, NlError> {
@@ -55,7 +55,7 @@ export function readClusterFile(root: string): Result<LocalCluster | null, NlErr
   }
   if (isForeign(path)) return err(unreadable(path, "it belongs to another user"));
   // The file may be edited by hand: allow comments, trailing commas and a byte order mark.
-  const read = readJson(textOf(readFileSync(path)));
+  const read = readJson(decodeLossless(readFileSync(path)));
   if (read === null || !read.ok) return err(unreadable(path, "it is not valid JSON"));
   const parsed = Object(read.value.value) as Partial<LocalCluster>;
   if (parsed.format !== 1 || typeof parsed.clusterId !== "string" || !Array.isArray(parsed.nodes)) {

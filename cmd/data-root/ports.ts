@@ -30,7 +30,7 @@ const claims = new Map<number, Server>();
 export async function reservePorts(first: number, count: number): Promise<Obstacle | null> {
   for (let port = first; port < first + count; port++) {
     if (!(await claim(port))) return { port, holder: "another nl process that is starting nodes" };
-    if (!(await isFree(port))) return { port, holder: holderOf(port) };
+    if (!(await isFree(port))) return { port, holder: describePortHolder(port) };
   }
   return null;
 }
@@ -87,11 +87,11 @@ export async function firstTaken(first: number, count: number): Promise<number |
 }
 
 /** "postgres (pid 912)", if this user is allowed to see the process; Linux only. */
-export function holderOf(port: number): string {
+export function describePortHolder(port: number): string {
   const inode = listeningInode(port);
   if (inode === null) return "another process";
   for (const pid of readdirSync("/proc").filter((name) => /^\d+$/.test(name))) {
-    if (holdsSocket(pid, inode)) return `${commandOf(pid)} (pid ${pid})`;
+    if (holdsSocket(pid, inode)) return `${processCommand(pid)} (pid ${pid})`;
   }
   return "another user's process";
 }
@@ -123,6 +123,6 @@ function holdsSocket(pid: string, inode: string): boolean {
   }
 }
 
-function commandOf(pid: string): string {
+function processCommand(pid: string): string {
   return readLines(`/proc/${pid}/comm`)[0] ?? "a process";
 }

@@ -6,18 +6,18 @@ import { livingProcess } from "./process-file.ts";
 import { withRootLock } from "./root-lock.ts";
 
 const interrupted = new AbortController().signal;
-const worldOf = (env: World["env"]) => ({ env, err: () => {}, interrupted }) as unknown as World;
+const fakeWorld = (env: World["env"]) => ({ env, err: () => {}, interrupted }) as unknown as World;
 
 test("only one nl holds a cluster's lock at a time, whatever the environment", async () => {
   const root = `/none/${crypto.randomUUID()}`;
   const { promise: isDone, resolve: finish } = Promise.withResolvers<void>();
   const done: string[] = [];
 
-  const first = withRootLock(root, worldOf({ XDG_RUNTIME_DIR: "/none" }), async () => {
+  const first = withRootLock(root, fakeWorld({ XDG_RUNTIME_DIR: "/none" }), async () => {
     await isDone;
     done.push("first");
   });
-  const second = withRootLock(root, worldOf({}), async () => void done.push("second"));
+  const second = withRootLock(root, fakeWorld({}), async () => void done.push("second"));
   finish();
   await Promise.all([first, second]);
 
@@ -29,7 +29,7 @@ test("a missing or different TMPDIR does not change the lock", async () => {
   const root = `/none/${crypto.randomUUID()}`;
   process.env["TMPDIR"] = "/none";
   try {
-    expect(await withRootLock(root, worldOf({}), async () => "done")).toBe("done");
+    expect(await withRootLock(root, fakeWorld({}), async () => "done")).toBe("done");
   } finally {
     if (before === undefined) delete process.env["TMPDIR"];
     else process.env["TMPDIR"] = before;
@@ -40,12 +40,12 @@ test("a cluster can stop and start when the disk is too full for the lock", asyn
   const root = `/none/${crypto.randomUUID()}`;
   const locks = () => readdirSync("/tmp").filter((name) => /^nl-.*\.lock/.test(name));
   const isOurs = (name: string) => livingProcess(join("/tmp", name)) === process.pid;
-  const lock = await withRootLock(root, worldOf({}), async () => locks().find(isOurs) ?? "");
+  const lock = await withRootLock(root, fakeWorld({}), async () => locks().find(isOurs) ?? "");
   for (const end of ["", `.new-${process.pid}`]) {
     symlinkSync("/dev/full", join("/tmp", `${lock}.${process.pid}${end}`));
   }
 
-  const done = await withRootLock(root, worldOf({}), async () => "done");
+  const done = await withRootLock(root, fakeWorld({}), async () => "done");
 
   expect(done).toBe("done");
   expect(locks().filter((name) => name.startsWith(lock))).toEqual([]);

@@ -20,7 +20,7 @@ export const defaultsLs = command({
   operation: "Shares.GetJobDefaults",
   examples: ["nl defaults ls", "nl defaults ls -o json"],
   run: usingClient(async (client, { invocation, world }) => {
-    printRows(rowsOf(orFail(await client.getJobDefaults())), PRINTING, { invocation, world });
+    printRows(defaultsRows(orFail(await client.getJobDefaults())), PRINTING, { invocation, world });
     return 0;
   }),
 });
@@ -34,7 +34,7 @@ export const defaultsSet = command({
   run: (invocation, world) => {
     const changes = invocation.positionals.map((text) => {
       const [, name, value] = /^([^=]+)=(.+)$/.exec(text) ?? [];
-      if (name !== undefined && value !== undefined) return changeOf(fieldNamed(name), value);
+      if (name !== undefined && value !== undefined) return parseChange(fieldNamed(name), value);
       throw new UsageError(`"${text}" is not FIELD=VALUE`, "for example memory=1Gi");
     });
     return send(changes, invocation, world);
@@ -66,7 +66,7 @@ function fieldNamed(name: string): Defaultable {
   throw new UsageError(`"${name}" is not a job default`, `use one of: ${DEFAULTABLE.join(", ")}`);
 }
 
-function changeOf(field: Defaultable, text: string): Changes {
+function parseChange(field: Defaultable, text: string): Changes {
   if (field === "image" || field === "driver") return { [field]: text };
   const parsed = NUMBER_PARSERS[field === "memory" ? "size" : "duration"](text);
   if (!parsed.ok) throw new UsageError(`${field}: ${parsed.error}`);
@@ -79,11 +79,11 @@ function changeOf(field: Defaultable, text: string): Changes {
 const send = (changes: readonly Changes[], invocation: Invocation, world: World): Promise<number> =>
   withClient({ invocation, world }, async (client) => {
     const values = orFail(await client.setJobDefaults(Object.assign({}, ...changes)));
-    printRows(rowsOf(values), PRINTING, { invocation, world });
+    printRows(defaultsRows(values), PRINTING, { invocation, world });
     return 0;
   });
 
-function rowsOf({ image, driver, memoryBytes, timeoutMillis }: Changes): readonly Row[] {
+function defaultsRows({ image, driver, memoryBytes, timeoutMillis }: Changes): readonly Row[] {
   const memory = formatNumber("size", memoryBytes || SPEC_DEFAULTS.resources.memoryBytes);
   const timeout = formatNumber("duration", timeoutMillis || SPEC_DEFAULTS.timeoutMillis);
   return [

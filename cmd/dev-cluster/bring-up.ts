@@ -1,24 +1,24 @@
 import type { Client, ClusterStatus, Node } from "../../engine/client/client.ts";
 import { nlError } from "../../engine/model/error-code.ts";
-import { TASK_HOST_AWAY } from "../../engine/model/node-warnings.ts";
+import { TASK_HOST_DISCONNECTED } from "../../engine/model/node/node-warnings.ts";
 import { counted } from "../../engine/ui/view/format.ts";
-import { sumOf, wholeJobs } from "../../engine/ui/view/job-counts.ts";
+import { totalJobCount, wholeJobs } from "../../engine/ui/view/job-counts.ts";
 import { Interrupted } from "../cli/interrupted.ts";
 import { NlFailure, orFail } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";
 import { connectTo } from "../connection/connect.ts";
 import { rememberLeader } from "../connection/last-leader.ts";
-import { addressOf, clientDirectory, type LocalNode } from "../data-root/cluster-file.ts";
+import { clientDirectory, type LocalNode, localRpcAddress } from "../data-root/cluster-file.ts";
 import { agentPid, logSince } from "../data-root/node-process.ts";
 import { releasePorts } from "../data-root/ports.ts";
 import { missingQuorum } from "./missing-quorum.ts";
 import { type StartedNode, type Starting, startMissing } from "./start-nodes.ts";
 import { exitReason, mergedWarnings } from "./start-report.ts";
-import { stopWhatStarted } from "./stop-what-started.ts";
+import { stopStartedNodes } from "./stop-started-nodes.ts";
 
 /** Only matters on a busy machine: an exited node or a missing quorum is detected immediately. */
 const START_LIMIT_MILLIS = 60_000;
-const ASK_LIMIT_MILLIS = 2_000;
+const REQUEST_TIMEOUT_MILLIS = 2_000;
 const POLL_MILLIS = 25;
 /** A node can serve without its task host. This long after the election, that is only a warning. */
 const HOST_TIMEOUT_MILLIS = 12_000;
@@ -39,10 +39,10 @@ export type Up = {
  */
 export async function bringUp(options: BringUp): Promise<Up> {
   const { root, cluster, world } = options;
-  const undo = stopWhatStarted(root, world);
+  const undo = stopStartedNodes(root, world);
   const started = await startMissing(options);
   const client = await connectTo(
-    cluster.nodes.map(addressOf),
+    cluster.nodes.map(localRpcAddress),
     clientDirectory(root),
     START_LIMIT_MILLIS,
   );
@@ -52,7 +52,7 @@ export async function bringUp(options: BringUp): Promise<Up> {
   try {
     const leader = await untilUp(new Waiting(options, started, client));
     const leading = cluster.nodes.find(({ id }) => id === leader.leaderId);
-    if (leading !== undefined) rememberLeader(root, addressOf(leading));
+    if (leading !== undefined) rememberLeader(root, localRpcAddress(leading));
     const missing = cluster.nodes.filter(({ id }) => agentPid(root, id) === null);
     const { leaderId, webAddress } = leader;
     return { leaderId, webAddress, missing: missing.map(({ id }) => id) };
@@ -114,7 +114,7 @@ async function printResumed({ options, client }: Waiting): Promise<void> {
   const status = orFail(await client.getStatus());
   const counts = wholeJobs(status);
   if (counts === null) return;
-  const jobs = sumOf(counts);
+  const jobs = totalJobCount(counts);
   if (jobs === 0) return;
   const open = counts.pending + counts.assigned + counts.running;
   const rest = open === 0 ? "" : `, ${open} unfinished`;
@@ -165,19 +165,19 @@ class Waiting {
 
   #clientOf(node: LocalNode): Promise<Client> {
     const directory = clientDirectory(this.options.root);
-    return connectTo([addressOf(node)], directory, ASK_LIMIT_MILLIS);
+    return connectTo([localRpcAddress(node)], directory, REQUEST_TIMEOUT_MILLIS);
   }
 
   async #ready(leader: ClusterStatus, clients: ReadonlyMap<string, Client>): Promise<Ready | null> {
     const ids = this.live.map(({ node }) => node.id);
-    const asked = ids.flatMap((id) => clients.get(id)?.getStatus() ?? []);
-    const [listed, ...answers] = await Promise.all([this.client.listNodes(), ...asked]);
+    const requests = ids.flatMap((id) => clients.get(id)?.getStatus() ?? []);
+    const [listed, ...answers] = await Promise.all([this.client.listNodes(), ...requests]);
     const statuses = answers.flatMap((answer) => (answer.ok ? [answer.value] : []));
-    const isPatient = performance.now() - this.#ledSince < HOST_TIMEOUT_MILLIS;
+    const canWait = performance.now() - this.#ledSince < HOST_TIMEOUT_MILLIS;
     const isInSync = ({ ready, appliedIndex, warnings }: ClusterStatus) =>
       ready &&
       appliedIndex >= leader.commitIndex &&
-      !(isPatient && warnings.includes(TASK_HOST_AWAY));
+      !(canWait && warnings.includes(TASK_HOST_DISCONNECTED));
     if (!listed.ok || statuses.length < ids.length || !statuses.every(isInSync)) return null;
     const nodes = listed.value.nodes.filter(
       ({ id, liveness, version }) => ids.includes(id) && liveness !== "lost" && version !== "",
@@ -185,10 +185,10 @@ class Waiting {
     return nodes.length < ids.length ? null : { statuses, nodes };
   }
 
-  async #poll<T>(late: string, ask: () => Promise<T | null>): Promise<T> {
+  async #poll<T>(late: string, check: () => Promise<T | null>): Promise<T> {
     const deadline = performance.now() + START_LIMIT_MILLIS;
     for (;;) {
-      const answer = await ask();
+      const answer = await check();
       if (this.options.world.interrupted.aborted) throw new Interrupted("");
       this.#checkExitedNodes();
       if (answer !== null) return answer;

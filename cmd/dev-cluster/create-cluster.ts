@@ -98,13 +98,13 @@ export const portBase = (invocation: Invocation): number | null =>
   invocation.integer("port-base", 1024, 32_700);
 
 async function choosePorts(count: number, invocation: Invocation, steps: Steps): Promise<number> {
-  const asked = portBase(invocation);
-  const first = asked ?? DEFAULT_PORT;
+  const requestedBase = portBase(invocation);
+  const first = requestedBase ?? DEFAULT_PORT;
   const obstacle = await reservePorts(first, count);
   if (obstacle === null) return first;
   const { port, holder } = obstacle;
   const free = await reserveFreePorts(first + PORT_STEP, count);
-  if (asked !== null || free === null) {
+  if (requestedBase !== null || free === null) {
     const hint =
       free === null ? "stop the process that uses the port" : `try: nl up --port-base ${free}`;
     throw new NlFailure(nlError("refused", `port ${port} is used by ${holder}`, hint));

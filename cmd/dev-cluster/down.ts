@@ -1,7 +1,7 @@
 import { nlError } from "../../engine/model/error-code.ts";
 import { counted } from "../../engine/ui/view/format.ts";
 import { command } from "../cli/command.ts";
-import { limitOf } from "../cli/input/wait-timeout.ts";
+import { createWaitLimit } from "../cli/input/wait-timeout.ts";
 import { Interrupted } from "../cli/interrupted.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { NlFailure } from "../cli/nl-failure.ts";
@@ -44,13 +44,13 @@ async function runDown(invocation: Invocation, world: World): Promise<number> {
       ...(only === undefined ? {} : { only: [only] }),
     });
   });
-  const stopped = await limitOf(world.interrupted).within(stopping);
+  const stopped = await createWaitLimit(world.interrupted).within(stopping);
   if (stopped === null)
     throw new Interrupted(
       "the shutdown continues in the background; to stop immediately: nl down --now",
     );
   if (!read.ok && stopped.nodes.length === 0) throw new NlFailure(read.error);
-  sayWhatStopped(stopped, cluster, world);
+  reportStopped(stopped, cluster, world);
   return stopped.stuck.length === 0 ? 0 : EXIT_FAILED;
 }
 
@@ -62,7 +62,7 @@ function checkNode(cluster: LocalCluster | null, only: string): void {
   throw new NlFailure(nlError("not_found", `no node "${only}"`, there));
 }
 
-function sayWhatStopped(
+function reportStopped(
   { nodes, stuck }: Stopped,
   cluster: LocalCluster | null,
   world: World,

@@ -3,9 +3,9 @@ import { readNodeAddresses, writeNodeAddresses } from "../../engine/node/node-ad
 import { HTTP_OFFSET } from "../agent/settings/listen-addresses.ts";
 import { NlFailure } from "../cli/nl-failure.ts";
 import {
-  addressOf,
   type LocalCluster,
   type LocalNode,
+  localRpcAddress,
   nodeDirectory,
   rememberChoices,
 } from "../data-root/cluster-file.ts";
@@ -24,7 +24,7 @@ export async function moveCluster(
       nlError(
         "wrong_state",
         `cannot change ports while nodes are running: ${running.map(({ id }) => id).join(" ")} ` +
-          `at ${running.map(addressOf).join(" ")}`,
+          `at ${running.map(localRpcAddress).join(" ")}`,
         `run nl down, then nl up --port-base ${first}; for a second cluster: nl up --data DIR`,
       ),
     );
@@ -50,11 +50,11 @@ export function movedFlags(
 ): readonly string[] {
   if (hasMoved !== true) return [];
   const directory = nodeDirectory(root, node.id);
-  const rpcAddress = addressOf(node);
+  const rpcAddress = localRpcAddress(node);
   const known = readNodeAddresses(directory);
   if (known.ok && known.value.rpcAddress !== rpcAddress) {
     writeNodeAddresses(directory, { rpcAddress, httpAddress: `127.0.0.1:${node.httpPort}` });
   }
-  const others = nodes.filter(({ id }) => id !== node.id).map(addressOf);
+  const others = nodes.filter(({ id }) => id !== node.id).map(localRpcAddress);
   return others.length === 0 ? [] : ["--addr", others.join(",")];
 }

@@ -15,8 +15,8 @@ export const nodeStart = command({
   operation: "local",
   examples: ["nl node start n2"],
   positionals: { name: "NODE", min: 1, max: 1 },
-  async run(invocation, asked) {
-    const world = ignoringClosedPipe(asked);
+  async run(invocation, baseWorld) {
+    const world = ignoringClosedPipe(baseWorld);
     const root = dataRoot(invocation.text("data"), world.env);
     const node = requireLocalNode(root, invocation.first());
     if (agentPid(root, node.id) !== null) {

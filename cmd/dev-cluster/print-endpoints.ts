@@ -1,7 +1,7 @@
 import { ownUser } from "../agent/settings/account-flags.ts";
 import { programName, shellWord } from "../cli/program-name.ts";
 import type { World } from "../cli/world.ts";
-import { addressOf, type LocalCluster } from "../data-root/cluster-file.ts";
+import { type LocalCluster, localRpcAddress } from "../data-root/cluster-file.ts";
 import { forPeople } from "../data-root/data-root.ts";
 import type { Up } from "./bring-up.ts";
 
@@ -22,7 +22,7 @@ export function printEndpoints(printing: Printing): void {
   const without = up.missing.length === 0 ? "" : `, without ${up.missing.join(", ")}`;
   world.err(`
 Cluster is up${without}.
-  rpc    ${nodes.map(addressOf).join(" ")}${webLine(up)}
+  rpc    ${nodes.map(localRpcAddress).join(" ")}${webLine(up)}
   logs   ${forPeople(root, world.env)}/${ids}/nl.log${settingsLine(cluster, world)}${hereLine(cluster)}
 
 Try

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { toleranceOf } from "../cluster/cluster-members.ts";
+import { describeTolerance } from "../cluster/cluster-members.ts";
 import { restartHint } from "./restart-hint.ts";
 
 test("nl node start is suggested only for local nodes", () => {
@@ -8,7 +8,7 @@ test("nl node start is suggested only for local nodes", () => {
 });
 
 test("fault tolerance counts unresponsive nodes as already failed", () => {
-  expect(toleranceOf(3)).toBe("3 voters: 1 may fail");
-  expect(toleranceOf(3, 1)).toBe("! 3 voters, 1 not responding: no other may fail");
-  expect(toleranceOf(5, 1)).toContain("1 more may fail");
+  expect(describeTolerance(3)).toBe("3 voters: 1 may fail");
+  expect(describeTolerance(3, 1)).toBe("! 3 voters, 1 not responding: no other may fail");
+  expect(describeTolerance(5, 1)).toContain("1 more may fail");
 });

@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
-import { SETTINGS, variableOf } from "../agent/settings/settings.ts";
+import { envVariableName, SETTINGS } from "../agent/settings/settings.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { World } from "../cli/world.ts";
 import type { LocalCluster, SavedSettings } from "../data-root/cluster-file.ts";
@@ -12,7 +12,7 @@ const VARIABLES = [
   FILE,
   ...Object.keys(SETTINGS)
     .filter((name) => !NOT_KEPT.includes(name))
-    .map(variableOf),
+    .map(envVariableName),
 ];
 
 /**
@@ -32,12 +32,12 @@ export function savedSettings(env: World["env"], before: SavedSettings = {}): Sa
 /** All settings that `nl up` saved for a cluster, including those from flags. */
 export const savedChoices = ({ settings, driver, allow }: LocalCluster): SavedSettings => ({
   ...settings,
-  ...(driver === undefined ? {} : { [variableOf("driver")]: driver }),
+  ...(driver === undefined ? {} : { [envVariableName("driver")]: driver }),
   // A hand-edited file may have a single string instead of a list.
-  ...(allow === undefined ? {} : { [variableOf("allow")]: String(allow) }),
+  ...(allow === undefined ? {} : { [envVariableName("allow")]: String(allow) }),
 });
 
-const PLAIN_PORT = variableOf("compat-port");
+const PLAIN_PORT = envVariableName("compat-port");
 
 /** Nodes on one machine cannot share a port, so they get consecutive ones. */
 export function settingsOfNode(settings: SavedSettings, at: number): SavedSettings {

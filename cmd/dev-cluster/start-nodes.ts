@@ -98,8 +98,8 @@ async function rejectionOf({ root, cluster, isNew }: Starting, id: string) {
     );
   }
   if (isNew) return null;
-  const { ownerOf } = await import("../../engine/node/open-node.ts");
-  const owner = ownerOf(directory);
+  const { directoryOwner } = await import("../../engine/node/open-node.ts");
+  const owner = directoryOwner(directory);
   // The agent reports an unreadable directory, because it knows which repair is safe.
   if (!owner.ok) return null;
   const { clusterId, nodeId } = owner.value;

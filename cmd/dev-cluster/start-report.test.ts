@@ -2,20 +2,20 @@ import { expect, test } from "bun:test";
 import { exitReason, mergedWarnings } from "./start-report.ts";
 
 test("a node that failed to start is reported with its own error and hint", () => {
-  const said = [
+  const printed = [
     '{"message":"serving"}',
     "error: the log is gone",
     "hint: keep it",
     "code: refused",
   ];
 
-  expect(exitReason(said)).toBe("the log is gone (keep it)");
+  expect(exitReason(printed)).toBe("the log is gone (keep it)");
 });
 
 test("a node that exited without an error is reported with its last log lines", () => {
-  const said = Array.from({ length: 12 }, (_, at) => `line ${at}`);
+  const printed = Array.from({ length: 12 }, (_, at) => `line ${at}`);
 
-  expect(exitReason(said)).toStartWith("last log lines:\n    line 2\n");
+  expect(exitReason(printed)).toStartWith("last log lines:\n    line 2\n");
   expect(exitReason([])).toBe("it logged nothing");
 });
 

@@ -1,6 +1,6 @@
 import { cleanLine } from "../../engine/lib/clean-text.ts";
 
-const LINES_SHOWN = 10;
+const LOG_LINES_MAX = 10;
 
 /**
  * Why a node exited, from its log since the start: its own error and hint, or else its last lines.
@@ -9,7 +9,7 @@ export function exitReason(logLines: readonly string[]): string {
   const at = logLines.findLastIndex((line) => line.startsWith(ERROR));
   if (at < 0) {
     if (logLines.length === 0) return "it logged nothing";
-    return ["last log lines:", ...logLines.slice(-LINES_SHOWN).map(cleanLine)].join("\n    ");
+    return ["last log lines:", ...logLines.slice(-LOG_LINES_MAX).map(cleanLine)].join("\n    ");
   }
   const sentence = cleanLine(logLines[at] ?? "").slice(ERROR.length);
   const next = logLines[at + 1] ?? "";

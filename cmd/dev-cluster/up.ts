@@ -97,14 +97,14 @@ async function start(options: {
   const gpus = invocation.isGiven("gpu") ? { NL_GPU: gpuFlag(invocation).join(",") } : {};
   const settings = savedSettings({ ...world.env, ...gpus }, known?.settings);
   requireFile(settings, world.env);
-  const choices = await choicesOf(invocation, { ...world, env: { ...world.env, ...settings } });
+  const choices = await readChoices(invocation, { ...world, env: { ...world.env, ...settings } });
   const count = known?.nodes.length ?? Number(invocation.text("nodes") ?? "3");
   steps.line(heading(known?.name ?? "dev", count, forPeople(root, world.env)));
   world.err("\n");
   const found =
     known === null
       ? await createLocalCluster({ root, count, invocation, steps, world })
-      : await asAsked(known, invocation, root);
+      : await reconcileWithFlags(known, invocation, root);
   if (interrupted.aborted) throw new Interrupted("the cluster was created but not started: nl up");
   const changed = changedSettings(settings, known?.settings);
   const chosen = changed.length === 0 ? choices : { ...choices, settings };
@@ -122,7 +122,7 @@ async function start(options: {
 /**
  * Reads flags and variables. Invalid settings are reported before a node starts or they are saved.
  */
-async function choicesOf(typed: Invocation, world: World): Promise<Choices> {
+async function readChoices(typed: Invocation, world: World): Promise<Choices> {
   await nodeSettings(typed, world);
   const { invocation } = await mergeSettings(typed, {
     ...world,
@@ -152,7 +152,7 @@ function heading(name: string, count: number, root: string): string {
 /**
  * The existing cluster takes precedence. Conflicting flags are applied or rejected, never ignored.
  */
-async function asAsked(
+async function reconcileWithFlags(
   known: LocalCluster,
   invocation: Invocation,
   root: string,
@@ -168,9 +168,9 @@ async function asAsked(
       ),
     );
   }
-  const asked = portBase(invocation);
-  if (asked === null || asked === known.nodes[0]?.rpcPort) return known;
-  return moveCluster(root, known, asked);
+  const requestedBase = portBase(invocation);
+  if (requestedBase === null || requestedBase === known.nodes[0]?.rpcPort) return known;
+  return moveCluster(root, known, requestedBase);
 }
 
 async function runFirst(invocation: Invocation, world: World): Promise<number> {

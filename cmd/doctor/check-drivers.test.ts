@@ -4,12 +4,15 @@ import { findDrivers } from "./check-drivers.ts";
 
 const LIMITS = ["memory", "cpu", "pids"];
 
-const status = (name: DriverStatus["name"], said: Partial<DriverStatus> = {}): DriverStatus => ({
+const status = (
+  name: DriverStatus["name"],
+  overrides: Partial<DriverStatus> = {},
+): DriverStatus => ({
   name,
   usable: true,
   detail: "",
   limits: LIMITS,
-  ...said,
+  ...overrides,
 });
 
 const statesOf = (drivers: readonly DriverStatus[]) =>

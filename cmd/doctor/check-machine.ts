@@ -4,7 +4,7 @@ import { hasPerl } from "../../engine/task-host/server/run-task-host.ts";
 import { formatBytes } from "../../engine/ui/view/format.ts";
 import { describeSystemError } from "../cli/fs-failure.ts";
 import { nearestExisting } from "../data-root/data-root.ts";
-import { findFreePorts, firstTaken, holderOf } from "../data-root/ports.ts";
+import { describePortHolder, findFreePorts, firstTaken } from "../data-root/ports.ts";
 import { type Finding, failure, fine, warning } from "./finding.ts";
 import { asRoot, installCommand } from "./install-command.ts";
 
@@ -70,9 +70,9 @@ function diskFinding(root: string): Finding {
  */
 function clockFinding(): Finding {
   const time = new Date().toISOString().slice(0, 19).replace("T", " ");
-  const ask = ["timedatectl", "show", "--property=NTPSynchronized", "--value"];
+  const argv = ["timedatectl", "show", "--property=NTPSynchronized", "--value"];
   const output =
-    Bun.which("timedatectl") === null ? "" : Bun.spawnSync(ask).stdout.toString().trim();
+    Bun.which("timedatectl") === null ? "" : Bun.spawnSync(argv).stdout.toString().trim();
   if (output === "no") {
     const detail = `${time} UTC, not synchronised`;
     return warning("clock", detail, asRoot("timedatectl set-ntp true"));
@@ -87,7 +87,7 @@ async function portsFinding(): Promise<Finding> {
   const taken = await firstTaken(first, count);
   if (taken === null) return fine("ports", `${first}-${first + count - 1} are free`);
   const free = await findFreePorts(first + step, count, step);
-  const detail = `${taken} is used by ${holderOf(taken)}`;
+  const detail = `${taken} is used by ${describePortHolder(taken)}`;
   return free === null
     ? failure("ports", detail)
     : warning("ports", detail, `nl up --port-base ${free}`);

@@ -8,7 +8,7 @@ import type { World } from "../cli/world.ts";
 import { readClusterFile } from "../data-root/cluster-file.ts";
 import { dataRoot } from "../data-root/data-root.ts";
 import { localNodeIds } from "../dev-cluster/restart-hint.ts";
-import { formatOf, isForPeople, printRecord } from "../print/print.ts";
+import { isForPeople, outputFormat, printRecord } from "../print/print.ts";
 import { findCluster, queryCluster } from "./check-cluster.ts";
 import { findDrivers } from "./check-drivers.ts";
 import { findMachine } from "./check-machine.ts";
@@ -68,7 +68,7 @@ function print(
   report: Report,
   { invocation, world }: { readonly invocation: Invocation; readonly world: World },
 ): void {
-  if (!isForPeople(formatOf(invocation))) {
+  if (!isForPeople(outputFormat(invocation))) {
     const name = report.canRunJobs ? "ready" : "not-ready";
     printRecord({ fields: [], data: report, name }, { invocation, world });
     return;

@@ -15,7 +15,7 @@ const LEFT_OUT = "…";
 export function safeLogLine(line: string): string {
   // Keep stack frames: they show where a crash happened, but none of its data.
   if (/^\s+at [\w.<>$# ]*\(?[\w/.$-]+:\d+(:\d+)?\)?$/.test(line)) return line;
-  const fields = fieldsOf(line);
+  const fields = parseLogFields(line);
   if (fields === null) return LEFT_OUT;
   const safe = Object.entries(fields).map(([name, value]) => [
     name,
@@ -24,7 +24,7 @@ export function safeLogLine(line: string): string {
   return JSON.stringify(Object.fromEntries(safe));
 }
 
-function fieldsOf(line: string): Readonly<Record<string, unknown>> | null {
+function parseLogFields(line: string): Readonly<Record<string, unknown>> | null {
   const parsed = tryParseJson(line);
   return typeof parsed === "object" && parsed !== null ? { ...parsed } : null;
 }

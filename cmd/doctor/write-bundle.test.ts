@@ -39,8 +39,8 @@ test("the bundle contains versions, findings and the log, but no secrets", () =>
 
   const text = readFileSync(file, "utf8");
   expect(text).not.toContain(PLANTED);
-  for (const told of ["is away", '"serving"', "submit-job.ts:12:5", "NL_TOKEN", '"nl":"']) {
-    expect(text).toContain(told);
+  for (const expected of ["is away", '"serving"', "submit-job.ts:12:5", "NL_TOKEN", '"nl":"']) {
+    expect(text).toContain(expected);
   }
   expect(statSync(file).mode & 0o777).toBe(0o600);
 });

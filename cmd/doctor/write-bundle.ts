@@ -28,7 +28,10 @@ export function writeBundle(file: string, { root, findings, status, env }: Repor
     section("versions", [versions()]),
     section("doctor", findings),
     section("status", status === null ? [] : [status]),
-    section("configuration", [cluster.ok ? shapeOf(cluster.value) : cluster.error, settings(env)]),
+    section("configuration", [
+      cluster.ok ? clusterLayout(cluster.value) : cluster.error,
+      settings(env),
+    ]),
     ...nodes.map(({ id }) => `== log of ${id}\n${lastLines(nodeLog(root, id))}`),
   ];
   writeFileSync(file, sections.join("\n"), { mode: 0o600 });
@@ -47,7 +50,7 @@ const versions = () => ({
 });
 
 /** Users edit this file, so include only the fields that nl reads. */
-const shapeOf = (cluster: LocalCluster | null) =>
+const clusterLayout = (cluster: LocalCluster | null) =>
   cluster === null
     ? null
     : {

@@ -3,28 +3,32 @@ import type { FlowDocument } from "../../engine/documents/flows/flow-document.ts
 import type { Invocation } from "../cli/invocation.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { World } from "../cli/world.ts";
-import { nameOf, readDocumentFile, rejectOtherKind } from "../jobs/submit/spec-file.ts";
+import { inputName, readDocumentFile, rejectOtherKind } from "../jobs/submit/spec-file.ts";
 import { readParameters } from "../templates/type-flags.ts";
 import { clusterTemplates, orLocate } from "../templates/typed-jobs.ts";
 import type { Uploads } from "../uploads/uploads.ts";
 
-type Asked = { readonly invocation: Invocation; readonly world: World; readonly uploads: Uploads };
+type CommandContext = {
+  readonly invocation: Invocation;
+  readonly world: World;
+  readonly uploads: Uploads;
+};
 
 /** Reads a flow from its file, standard input or `--type`, with the values of `-p`. */
-export async function readFlowFile(asked: Asked): Promise<FlowDocument> {
-  const given = readParameters(asked.invocation.list("param"));
-  const { document, where } = await documentOf(asked);
+export async function readFlowFile(context: CommandContext): Promise<FlowDocument> {
+  const given = readParameters(context.invocation.list("param"));
+  const { document, where } = await readFlowDocument(context);
   const { readFlow } = await import("../../engine/documents/flows/read-flow.ts");
   const { value, written } = document;
-  const flow = await readFlow(value, { written, given, find: clusterTemplates(asked) });
+  const flow = await readFlow(value, { written, given, find: clusterTemplates(context) });
   return orLocate(flow, document, { where });
 }
 
-async function documentOf({
+async function readFlowDocument({
   invocation,
   world,
   uploads,
-}: Asked): Promise<{ readonly document: SpecDocument; readonly where: string }> {
+}: CommandContext): Promise<{ readonly document: SpecDocument; readonly where: string }> {
   const [file] = invocation.positionals;
   const type = invocation.text("type");
   if (file === undefined) {
@@ -41,5 +45,5 @@ async function documentOf({
   const read = await readDocumentFile(file, world);
   rejectOtherKind(read.value, file, ["schedules", "templates", "run", "command"]);
   // Before templates and values are applied: neither may name a directory of this machine.
-  return { document: await uploads.packDocument(read, file), where: nameOf(file) };
+  return { document: await uploads.packDocument(read, file), where: inputName(file) };
 }

@@ -1,6 +1,6 @@
 import type { FlowInfo, FlowStep } from "../../engine/client/client.ts";
 import { cleanLine } from "../../engine/lib/clean-text.ts";
-import { parametersOf } from "../../engine/model/run-parameters.ts";
+import { runParameters } from "../../engine/model/run-parameters.ts";
 import { flowCounts, scheduledFor, stepRows, stepTexts } from "../../engine/ui/view/flow-steps.ts";
 
 /** `nightly 01j9xk5a2b3c: running, 3 completed, 1 running`. */
@@ -12,7 +12,9 @@ export const scheduleLines = ({ schedule }: FlowInfo, steps: readonly FlowStep[]
 
 /** The values that all steps share: a step from a template also has the template's. */
 export function parameterLines(steps: readonly FlowStep[]): readonly string[] {
-  const all = steps.flatMap(({ job }) => (job?.spec === undefined ? [] : [parametersOf(job.spec)]));
+  const all = steps.flatMap(({ job }) =>
+    job?.spec === undefined ? [] : [runParameters(job.spec)],
+  );
   const shared = Object.entries(all[0] ?? {})
     .filter(([name, value]) => all.every((values) => values[name] === value))
     .map(([name, value]) => `${name}=${value}`);

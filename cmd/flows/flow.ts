@@ -16,7 +16,7 @@ import {
   noteDeletedDependencies,
 } from "../jobs/submit/note-deleted-dependencies.ts";
 import { chosenId, printId } from "../jobs/submit/run-job.ts";
-import { formatOf, isForPeople, type Printing, printRows } from "../print/print.ts";
+import { isForPeople, outputFormat, type Printing, printRows } from "../print/print.ts";
 import { printData } from "../print/print-data.ts";
 import { TYPE_ARGS, TYPE_REPEAT } from "../templates/type-flags.ts";
 import { Uploads } from "../uploads/uploads.ts";
@@ -61,7 +61,7 @@ export const flowRun = command({
       await uploads.send(client);
       orFail(await client.submitFlow({ flowId, name, jobs }));
       await noteDeletedDependencies({ after: externalDependencies(jobs) }, client, world);
-      printId(flowId, formatOf(invocation), world);
+      printId(flowId, outputFormat(invocation), world);
       return invocation.isSet("wait") ? waitForFlow(client, flowId, world) : 0;
     });
   },
@@ -91,7 +91,7 @@ export const flowShow = command({
   run: usingClient(async (client, { invocation, world }) => {
     const { flow, steps } = orFail(await client.getFlow(invocation.first()));
     if (flow === undefined) return 0;
-    if (isForPeople(formatOf(invocation))) {
+    if (isForPeople(outputFormat(invocation))) {
       const about = [...scheduleLines(flow, steps), ...parameterLines(steps)];
       const lines = [flowLine(flow), ...about, ...flowLines(steps, world.now())];
       world.out(`${lines.join("\n")}\n`);
@@ -128,7 +128,7 @@ export const flowWait = command({
         world.err(`nl: not finished after ${invocation.text("timeout")}\n`);
         return EXIT_NOT_MET;
       }
-      if (!isForPeople(formatOf(invocation))) {
+      if (!isForPeople(outputFormat(invocation))) {
         printData(versioned(flowRecord(flow)), [flow.id], { invocation, world });
       }
       return flowExitCode(flow);
@@ -179,7 +179,7 @@ export const flowRerun = command({
     const newFlowId = newId();
     const onlyFailed = invocation.isSet("failed");
     orFail(await client.rerunFlow({ flow: invocation.first(), newFlowId, onlyFailed }));
-    printId(newFlowId, formatOf(invocation), world);
+    printId(newFlowId, outputFormat(invocation), world);
     return invocation.isSet("wait") ? waitForFlow(client, newFlowId, world) : 0;
   }),
 });

@@ -10,6 +10,6 @@ export async function rejectDependencies(
   const { dependencyError } = await import("../../engine/api/flows/dependency-error.ts");
   const error = dependencyError(flow);
   if (error === null) return null;
-  const fault = { field: "jobs", message: error.message, suggestion: error.hint };
-  return err({ kind: "written", path: [], fault });
+  const specError = { field: "jobs", message: error.message, suggestion: error.hint };
+  return err({ kind: "written", path: [], cause: specError });
 }

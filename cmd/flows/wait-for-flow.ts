@@ -1,6 +1,6 @@
 import type { Client, FlowInfo, FlowStep, Job } from "../../engine/client/client.ts";
 import { cleanLine } from "../../engine/lib/clean-text.ts";
-import { limitOf, type WaitLimit } from "../cli/input/wait-timeout.ts";
+import { createWaitLimit, type WaitLimit } from "../cli/input/wait-timeout.ts";
 import { Interrupted } from "../cli/interrupted.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";
@@ -16,7 +16,7 @@ export const flowExitCode = (flow: FlowInfo | null): number => EXIT_OF[flow?.sta
 
 /** Waits without a time limit, and returns the exit code. */
 export async function waitForFlow(client: Client, id: string, world: World): Promise<number> {
-  const limit = limitOf(world.interrupted);
+  const limit = createWaitLimit(world.interrupted);
   return flowExitCode(await finishedFlow(client, id, { world, limit }));
 }
 

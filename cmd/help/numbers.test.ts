@@ -4,7 +4,7 @@ import { LEADER_DEFAULTS } from "../../engine/leader/settings.ts";
 import { COPY_LIMIT_BYTES, STORE_LIMIT_BYTES } from "../../engine/model/blobs/store-limits.ts";
 import { ARRAY_COUNT_MAX } from "../../engine/model/job-spec.ts";
 import { defaultNodeConfig } from "../../engine/model/node/default-node-config.ts";
-import { USER_LIMITS } from "../../engine/model/user-limits.ts";
+import { USER_LIMITS } from "../../engine/model/users/user-limits.ts";
 
 const SECOND = 1_000;
 const { suspectMillis, leaseMillis, leaseKillMillis, lostMillis } = defaultNodeConfig({
@@ -28,7 +28,7 @@ test.each([
 ])("%s has the number that the code uses: %p", async (page, words, holds) => {
   const text = await Bun.file(join(import.meta.dir, page)).text();
 
-  const [, said = ""] = words.exec(text.replace(/\s+/g, " ")) ?? [];
+  const [, documented = ""] = words.exec(text.replace(/\s+/g, " ")) ?? [];
 
-  expect(Number(said.replaceAll(",", ""))).toBe(holds);
+  expect(Number(documented.replaceAll(",", ""))).toBe(holds);
 });

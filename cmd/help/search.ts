@@ -4,7 +4,7 @@ import { command, GLOBAL_ARGS, type NlCommand, resolve } from "../cli/command.ts
 import { NlFailure } from "../cli/nl-failure.ts";
 import { asTyped } from "../cli/program-name.ts";
 import { UsageError } from "../cli/usage-error.ts";
-import { formatOf, isForPeople, printRows } from "../print/print.ts";
+import { isForPeople, outputFormat, printRows } from "../print/print.ts";
 import { TOPICS } from "./topics.ts";
 
 type Line = {
@@ -33,7 +33,7 @@ export const searchCommand = (root: CommandDef): NlCommand =>
         const message = `no manual page, command or flag mentions "${text}"`;
         throw new NlFailure(nlError("not_found", message, "list commands and pages: nl help"));
       }
-      if (isForPeople(formatOf(invocation))) {
+      if (isForPeople(outputFormat(invocation))) {
         world.out(formatMatches(matches, (line) => asTyped(line, world.env)));
       } else {
         const printing = { columns: [], data: (one: Line) => one, name: (one: Line) => one.page };

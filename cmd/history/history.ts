@@ -9,7 +9,7 @@ import { periodFlags, timeArg } from "../cli/input/time-flags.ts";
 import { NlFailure, orFail } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";
 import { withClient } from "../connection/with-client.ts";
-import { formatOf, isForPeople } from "../print/print.ts";
+import { isForPeople, outputFormat } from "../print/print.ts";
 import { printData } from "../print/print-data.ts";
 import { printLines } from "../print/print-lines.ts";
 
@@ -39,7 +39,7 @@ export const history = command({
       invocation.integer("limit", 1, LIMIT_MAX) ??
       (name === "" ? RANKING_LIMIT_DEFAULT : LIMIT_MAX);
     const request = { name, limit, ...periodFlags(invocation, world) };
-    const format = formatOf(invocation);
+    const format = outputFormat(invocation);
     return withClient({ invocation, world }, async (client) => {
       const answer = orFail(await client.getHistory(request));
       if (name !== "" && answer.names + answer.flows.length === 0) {
@@ -47,7 +47,7 @@ export const history = command({
       }
       const width = world.outIsTerminal && format !== "wide" ? world.columns : FULL_WIDTH;
       if (!isForPeople(format)) {
-        printData(versioned(historyRecord(answer)), namesOf(answer), { invocation, world });
+        printData(versioned(historyRecord(answer)), jobAndFlowNames(answer), { invocation, world });
       } else if (name === "") printLines(rankingLines(answer, width), world);
       else printLines(namedLines(answer, width, world.now()), world);
       reportOmissions(answer, name, world);
@@ -69,7 +69,13 @@ function noRuns(name: string, hasPeriod: boolean): NlFailure {
   return new NlFailure(nlError("not_found", message, "list jobs with nl ps --all"));
 }
 
-function namesOf({ flows, jobs, slowest, mostFailing, flaky }: GetHistoryResponse): string[] {
+function jobAndFlowNames({
+  flows,
+  jobs,
+  slowest,
+  mostFailing,
+  flaky,
+}: GetHistoryResponse): string[] {
   const all = [flows, jobs, slowest, mostFailing, flaky].flat();
   return [...new Set(all.map(({ name }) => cleanLine(name)))];
 }

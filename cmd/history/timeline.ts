@@ -7,7 +7,7 @@ import type { Invocation } from "../cli/invocation.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import { withClient } from "../connection/with-client.ts";
-import { formatOf, isForPeople } from "../print/print.ts";
+import { isForPeople, outputFormat } from "../print/print.ts";
 import { printData } from "../print/print-data.ts";
 import { printLines } from "../print/print-lines.ts";
 
@@ -47,7 +47,7 @@ export const timeline = command({
       );
     }
     const by = arrangementOf(invocation, flow === "" ? "node" : "step");
-    const isChart = isForPeople(formatOf(invocation));
+    const isChart = isForPeople(outputFormat(invocation));
     const request = {
       ...periodFlags(invocation, world),
       flow,

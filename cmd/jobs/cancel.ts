@@ -16,7 +16,7 @@ export const cancel = changeCommand({
   takes: ({ spec, reason }) => !(spec?.isFinally && reason === "blocked"),
   isFinal: true,
   movedOn: "already_over",
-  ask: (client, id) => client.cancelJob(id),
+  call: (client, id) => client.cancelJob(id),
   record: ({ jobId: id, state }) => ({ id, state: stateNow(state) }),
   word: ({ state }) => stateNow(state),
 });

@@ -1,9 +1,9 @@
-import type { Answer, Client, Job } from "../../engine/client/client.ts";
+import type { CallResult, Client, Job } from "../../engine/client/client.ts";
 import { err } from "../../engine/lib/result.ts";
 import { nlError } from "../../engine/model/error-code.ts";
 import { command } from "../cli/command.ts";
 import { usingClient } from "../connection/with-client.ts";
-import { formatOf, PrintedList } from "../print/print.ts";
+import { outputFormat, PrintedList } from "../print/print.ts";
 import { INSPECT_SUMMARY, inspectOne } from "./inspect.ts";
 import { jobPrinting } from "./print-jobs.ts";
 import { newId } from "./rerun.ts";
@@ -21,7 +21,7 @@ export const dlqLs = command({
   repeat: SELECT_REPEAT,
   run: usingClient(async (client, { invocation, world }) => {
     const selection = { ...selectionOf(invocation, world, []), deadLetters: true };
-    const list = new PrintedList<Job>(jobPrinting(world.now()), formatOf(invocation), world);
+    const list = new PrintedList<Job>(jobPrinting(world.now()), outputFormat(invocation), world);
     for await (const { jobs } of jobPages(client, selection)) list.add(jobs);
     list.end();
     return 0;
@@ -45,7 +45,7 @@ export const dlqRetry = changeCommand({
   selects: () => ({ deadLetters: true }),
   states: FINISHED_STATES,
   inOrder: true,
-  ask: (client, jobId) =>
+  call: (client, jobId) =>
     ifFailed(client, jobId, () =>
       client.rerunJob({ jobId, newJobId: newId(), spec: null, onlyFailed: false }),
     ),
@@ -60,7 +60,7 @@ export const dlqDrop = changeCommand({
   examples: ["nl dlq drop 01j9xk5a", "nl dlq drop --all"],
   selects: () => ({ deadLetters: true }),
   states: FINISHED_STATES,
-  ask: async (client, id) => {
+  call: async (client, id) => {
     const dropped = await ifFailed(client, id, () => client.dropDeadLetters([id]));
     return dropped.ok ? { ok: true, value: { id } } : dropped;
   },
@@ -69,7 +69,7 @@ export const dlqDrop = changeCommand({
 });
 
 /** A job that is named by its id can be in any state, and retrying a running one would run it twice. */
-async function ifFailed<T>(client: Client, id: string, change: () => Answer<T>): Answer<T> {
+async function ifFailed<T>(client: Client, id: string, change: () => CallResult<T>): CallResult<T> {
   const found = await client.getJob(id);
   if (!found.ok) return found;
   const state = found.value.job?.state ?? "failed";

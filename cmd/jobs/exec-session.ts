@@ -1,10 +1,10 @@
-import type { Answer, Client, ProgramBeside } from "../../engine/client/client.ts";
+import type { CallResult, Client, ExecProgram } from "../../engine/client/client.ts";
 import type { World } from "../cli/world.ts";
 
 /** Prefers bash and falls back to sh. */
 export const SHELL = ["sh", "-c", "command -v bash >/dev/null && exec bash; exec sh"];
 
-type Wanted = Pick<ProgramBeside, "jobId" | "command"> & {
+type Wanted = Pick<ExecProgram, "jobId" | "command"> & {
   readonly reads: boolean;
   readonly wantsTerminal: boolean;
 };
@@ -14,10 +14,10 @@ export async function runExecSession(
   client: Client,
   world: World,
   { jobId, command, reads, wantsTerminal }: Wanted,
-): Answer<number> {
+): CallResult<number> {
   const isTerminal = world.inIsTerminal && world.outIsTerminal;
   let changed = (): void => {};
-  const terminal: ProgramBeside["terminal"] = {
+  const terminal: ExecProgram["terminal"] = {
     size: () => ({ columns: world.columns, rows: world.rows }),
     onResize: (listener) => {
       changed = listener;

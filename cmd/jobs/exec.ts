@@ -3,7 +3,7 @@ import { orFail } from "../cli/nl-failure.ts";
 import { EXIT_INTERRUPTED } from "../cli/report-error.ts";
 import { usingClient } from "../connection/with-client.ts";
 import { runExecSession, SHELL } from "./exec-session.ts";
-import { idOf } from "./submit/id-of.ts";
+import { resolveJobId } from "./submit/resolve-job-id.ts";
 
 export const exec = command({
   name: "exec",
@@ -30,7 +30,7 @@ export const exec = command({
   positionals: { name: "ID", min: 1, max: 1 },
   takesCommand: true,
   run: usingClient(async (client, { invocation, world }) => {
-    const jobId = await idOf(client, invocation.first());
+    const jobId = await resolveJobId(client, invocation.first());
     const { command } = invocation;
     const ended = await runExecSession(client, world, {
       jobId,

@@ -5,8 +5,8 @@ import { programName } from "../cli/program-name.ts";
 import { usingClient } from "../connection/with-client.ts";
 import { printRecord } from "../print/print.ts";
 import { changeJobs } from "./select/change-jobs.ts";
-import { type Asked, isOneWord, SOME_JOBS } from "./select/selection.ts";
-import { idOf } from "./submit/id-of.ts";
+import { type CommandContext, isOneWord, SOME_JOBS } from "./select/selection.ts";
+import { resolveJobId } from "./submit/resolve-job-id.ts";
 
 export const explain = command({
   name: "explain",
@@ -16,7 +16,9 @@ export const explain = command({
   ...SOME_JOBS,
   run: usingClient(async (client, { invocation, world }) => {
     if (!isOneWord(invocation)) return explainEach(client, { invocation, world });
-    const explained = orFail(await client.explainJob(await idOf(client, invocation.first())));
+    const explained = orFail(
+      await client.explainJob(await resolveJobId(client, invocation.first())),
+    );
     const { id, state, waitingFor, nodes } = explained;
     const isWaiting = waitingFor !== "";
     const more = `for details: ${programName(world.env)} inspect ${id}`;
@@ -36,11 +38,11 @@ export const explain = command({
 });
 
 /** Prints one line per job: many jobs are usually blocked for the same reason. */
-const explainEach = (client: Client, asked: Asked): Promise<number> =>
-  changeJobs(client, asked, {
+const explainEach = (client: Client, context: CommandContext): Promise<number> =>
+  changeJobs(client, context, {
     name: "explain",
     states: ["pending", "assigned"],
-    ask: (_, id) => client.explainJob(id),
+    call: (_, id) => client.explainJob(id),
     record: (explained) => explained,
     word: ({ state, waitingFor }) => (waitingFor === "" ? state : `${state}: ${waitingFor}`),
   });

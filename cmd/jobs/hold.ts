@@ -10,7 +10,7 @@ export const hold = changeCommand({
   states: WAITING,
   takes: ({ reason }) => reason !== "held",
   movedOn: "wrong_state",
-  ask: (client, id) => client.holdJob(id),
+  call: (client, id) => client.holdJob(id),
   record: ({ jobId: id, state, reason }) => ({ id, state, reason }),
   word: () => "held",
 });
@@ -23,7 +23,7 @@ export const release = changeCommand({
   states: WAITING,
   takes: ({ reason }) => reason === "held",
   movedOn: "wrong_state",
-  ask: (client, id) => client.releaseJob(id),
+  call: (client, id) => client.releaseJob(id),
   record: ({ jobId: id, state, reason }) => ({ id, state, reason }),
   word: ({ reason }) => (reason === "blocked" ? "waits for others" : "released"),
 });

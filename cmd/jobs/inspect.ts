@@ -7,11 +7,11 @@ import type { Invocation } from "../cli/invocation.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";
 import { withClient } from "../connection/with-client.ts";
-import { formatOf, isForPeople, PrintedList } from "../print/print.ts";
+import { isForPeople, outputFormat, PrintedList } from "../print/print.ts";
 import { printData } from "../print/print-data.ts";
 import { Missing, namedJobPages } from "./select/named-job-pages.ts";
-import { type Asked, isOneWord, SOME_JOBS } from "./select/selection.ts";
-import { idOf } from "./submit/id-of.ts";
+import { type CommandContext, isOneWord, SOME_JOBS } from "./select/selection.ts";
+import { resolveJobId } from "./submit/resolve-job-id.ts";
 import { RunningUsage } from "./usage/running-usage.ts";
 
 export const INSPECT_SUMMARY = "Show all details of a job as JSON (or -o yaml)";
@@ -34,7 +34,7 @@ export const inspect = command({
 
 export const inspectOne = (invocation: Invocation, world: World): Promise<number> =>
   withClient({ invocation, world }, async (client) => {
-    const { job } = orFail(await client.getJob(await idOf(client, invocation.first())));
+    const { job } = orFail(await client.getJob(await resolveJobId(client, invocation.first())));
     const usage = new RunningUsage(client);
     if (job !== undefined) await usage.load([job]);
     const data = job === undefined ? null : detailOf(job, usage);
@@ -43,15 +43,15 @@ export const inspectOne = (invocation: Invocation, world: World): Promise<number
   });
 
 /** Prints the jobs as a single list, whatever their number. */
-async function inspectMany(client: Client, asked: Asked): Promise<number> {
-  const format = formatOf(asked.invocation);
+async function inspectMany(client: Client, context: CommandContext): Promise<number> {
+  const format = outputFormat(context.invocation);
   const usage = new RunningUsage(client);
   const data = (job: Job) => detailOf(job, usage);
   const printing = { columns: [], data, name: ({ id }: { readonly id: string }) => id };
-  const list = new PrintedList(printing, isForPeople(format) ? "json" : format, asked.world);
-  const missing = new Missing(asked);
+  const list = new PrintedList(printing, isForPeople(format) ? "json" : format, context.world);
+  const missing = new Missing(context);
   let count = 0;
-  for await (const { jobs } of namedJobPages(client, asked, missing.add)) {
+  for await (const { jobs } of namedJobPages(client, context, missing.add)) {
     await usage.load(jobs);
     list.add(jobs);
     count += jobs.length;

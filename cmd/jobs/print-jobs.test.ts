@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import type { Job } from "../../engine/client/client.ts";
-import { nameOf, stateText } from "../../engine/ui/view/job-rows.ts";
+import { jobDisplayName, stateText } from "../../engine/ui/view/job-rows.ts";
 import { jobPrinting } from "./print-jobs.ts";
 
 const inTable = (job: Job, column = "STATE") =>
@@ -39,8 +39,8 @@ test.each([
   ["shards", "a1", "shards/7"],
   ["", "a1", "sh -c work/7"],
   ["shards", "", "shards"],
-])("a job named %p of the array %p is %p, in ps and in top", (name, array, shown) => {
+])("a job named %p of the array %p is %p, in ps and in top", (name, array, displayed) => {
   const job = { array, arrayIndex: 7, spec: { name, command: ["sh", "-c", "work"] } } as Job;
 
-  expect([inTable(job, "NAME"), nameOf(job)]).toEqual([shown, shown]);
+  expect([inTable(job, "NAME"), jobDisplayName(job)]).toEqual([displayed, displayed]);
 });

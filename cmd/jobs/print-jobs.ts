@@ -1,33 +1,33 @@
 import type { Job } from "../../engine/client/client.ts";
 import { formatDuration } from "../../engine/lib/format-duration.ts";
 import { jobRecord } from "../../engine/records/job-record.ts";
-import { failureExitCode, nameOf } from "../../engine/ui/view/job-rows.ts";
+import { failureExitCode, jobDisplayName } from "../../engine/ui/view/job-rows.ts";
 import { detailText } from "../../engine/ui/view/wait-reasons.ts";
 import type { Column, Printing } from "../print/print.ts";
-import { type LiveOf, usageColumns } from "./usage/usage-columns.ts";
+import { type UsageLookup, usageColumns } from "./usage/usage-columns.ts";
 
 /** How jobs are listed: one definition for `ps` and whatever else prints jobs. */
-export const jobPrinting = (now: number, liveOf: LiveOf = () => undefined): Printing<Job> => ({
+export const jobPrinting = (now: number, liveOf: UsageLookup = () => undefined): Printing<Job> => ({
   columns: [
     { title: "ID", value: ({ id }) => id },
     {
       title: "NAME",
-      value: (job) => (job.arrayItem ? nameOf(job) : cut(nameOf(job))),
+      value: (job) => (job.arrayItem ? jobDisplayName(job) : cut(jobDisplayName(job))),
       shrinks: true,
     },
-    { title: "STATE", value: stateOf },
+    { title: "STATE", value: stateText },
     { title: "NODE", value: ({ nodeId }) => (nodeId === "" ? "-" : nodeId) },
     {
       title: "AGE",
       value: ({ submittedAt }) => formatDuration(now - submittedAt),
       alignRight: true,
     },
-    { title: "TOOK", value: (job) => tookOf(job, now), alignRight: true },
+    { title: "TOOK", value: (job) => formatRunTime(job, now), alignRight: true },
     ...usageColumns(liveOf),
     { title: "WHY", value: waitReason },
     { title: "IMAGE", value: ({ spec }) => spec?.image ?? "", isWide: true },
     { title: "BY", value: ({ principal }) => principal, isWide: true },
-    { title: "LABELS", value: labelsOf, isWide: true },
+    { title: "LABELS", value: formatLabels, isWide: true },
     { title: "COMMAND", value: ({ spec }) => (spec?.command ?? []).join(" "), isWide: true },
   ],
   data: jobRecord,
@@ -55,7 +55,7 @@ const NAME_WIDTH = 32;
 const cut = (text: string): string =>
   [...text].length > NAME_WIDTH ? `${[...text].slice(0, NAME_WIDTH - 1).join("")}…` : text;
 
-function stateOf(job: Job): string {
+function stateText(job: Job): string {
   if (job.reason === "skipped") return job.reason;
   const { elements } = job;
   if (elements !== undefined) {
@@ -72,12 +72,12 @@ function stateOf(job: Job): string {
 /** Why the job is waiting, or what went wrong. */
 const waitReason = (job: Job): string => detailText(job) || job.waitingFor;
 
-const labelsOf = ({ spec }: Job): string =>
+const formatLabels = ({ spec }: Job): string =>
   Object.entries(spec?.labels ?? {})
     .map(([key, value]) => (value === "" ? key : `${key}=${value}`))
     .join(",");
 
-function tookOf({ startedAt, finishedAt }: Job, now: number): string {
+function formatRunTime({ startedAt, finishedAt }: Job, now: number): string {
   if (startedAt === 0) return "-";
   return formatDuration((finishedAt === 0 ? now : finishedAt) - startedAt);
 }

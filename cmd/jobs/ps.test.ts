@@ -34,13 +34,13 @@ const client: Pick<Client, "listJobs" | "getFlow" | "getJob" | "getLiveUsage"> =
 };
 
 async function ps(flags: Readonly<Record<string, string | boolean>>, outIsTerminal = false) {
-  const said = { out: "", err: "" };
+  const printed = { out: "", err: "" };
   const world = {
     out(text: string) {
-      said.out += text;
+      printed.out += text;
     },
     err(text: string) {
-      said.err += text;
+      printed.err += text;
     },
     now: () => 0,
     outIsTerminal,
@@ -48,7 +48,7 @@ async function ps(flags: Readonly<Record<string, string | boolean>>, outIsTermin
   } as unknown as World;
   const given = { flags: new Map(Object.entries(flags)), positionals: [], command: [] };
   await listJobs(client, new Invocation(given), world);
-  return said;
+  return printed;
 }
 
 test("output for programs has every job and no truncation message", async () => {

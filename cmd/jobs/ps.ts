@@ -9,14 +9,14 @@ import { EXIT_INTERRUPTED } from "../cli/report-error.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { World } from "../cli/world.ts";
 import { withClient } from "../connection/with-client.ts";
-import { formatOf, isForPeople, PrintedList } from "../print/print.ts";
+import { isForPeople, outputFormat, PrintedList } from "../print/print.ts";
 import { afterControl, CLEAR_SCREEN } from "../print/terminal-controls.ts";
 import { jobPrinting, pastJobPrinting } from "./print-jobs.ts";
 import { type JobPage, jobPages } from "./select/job-pages.ts";
 import { LIVE_STATES } from "./select/job-states.ts";
 import { Missing, namedJobPages } from "./select/named-job-pages.ts";
 import { SELECT_ARGS, SELECT_REPEAT, SOME_JOBS, selectionOf } from "./select/selection.ts";
-import { orderOf } from "./select/sort-jobs.ts";
+import { readSortOrder } from "./select/sort-jobs.ts";
 import { RunningUsage } from "./usage/running-usage.ts";
 
 const LIMIT_DEFAULT = 100;
@@ -68,7 +68,7 @@ type Lister = Pick<Client, "listJobs" | "getFlow" | "getJob" | "getLiveUsage">;
 
 const WATCH_MILLIS = 2_000;
 /** Rows taken by the header, the footer and the cursor line. */
-const ROWS_BESIDE_JOBS = 4;
+const RESERVED_ROWS = 4;
 
 /** Redraws the list periodically, with as many jobs as fit in the terminal. */
 async function watchJobs(client: Lister, invocation: Invocation, world: World): Promise<number> {
@@ -80,7 +80,7 @@ async function watchJobs(client: Lister, invocation: Invocation, world: World): 
     const draw = (text: string | Uint8Array): void => {
       screen += text;
     };
-    const limit = Math.max(1, world.rows - ROWS_BESIDE_JOBS);
+    const limit = Math.max(1, world.rows - RESERVED_ROWS);
     await listJobs(client, invocation, { ...world, out: draw, err: draw }, limit);
     world.out(afterControl(CLEAR_SCREEN, screen));
     await pause(WATCH_MILLIS, world.interrupted);
@@ -95,10 +95,10 @@ export async function listJobs(
   world: World,
   pageLength = LIMIT_DEFAULT,
 ): Promise<number> {
-  const format = formatOf(invocation);
+  const format = outputFormat(invocation);
   const isPaged = isForPeople(format) && world.outIsTerminal;
   const limit = invocation.integer("limit", 1, LIMIT_MAX) ?? (isPaged ? pageLength : Infinity);
-  const order = orderOf(invocation, world.now());
+  const order = readSortOrder(invocation, world.now());
   const activeAt = pastTimeOf(invocation, world);
   const missing = new Missing({ invocation, world });
   const pages =
@@ -113,9 +113,9 @@ export async function listJobs(
     invocation,
     world,
   });
-  if (invocation.isSet("stale")) sayAge(listed.ageMillis, world);
+  if (invocation.isSet("stale")) reportStaleness(listed.ageMillis, world);
   if (invocation.positionals.length > 0) return missing.exitCode(listed.count);
-  sayWhatIsMissing(listed, invocation, world);
+  reportOmittedJobs(listed, invocation, world);
   return 0;
 }
 
@@ -170,7 +170,7 @@ async function printPages(
   pages: AsyncIterable<JobPage>,
   { invocation, world }: { readonly invocation: Invocation; readonly world: World },
 ): Promise<Listed> {
-  const format = formatOf(invocation);
+  const format = outputFormat(invocation);
   const usage = new RunningUsage(client);
   const now = world.now();
   const printing = invocation.isGiven("at") ? pastJobPrinting(now) : jobPrinting(now, usage.of);
@@ -190,20 +190,20 @@ async function printPages(
   return listed;
 }
 
-function sayAge(ageMillis: number, world: World): void {
+function reportStaleness(ageMillis: number, world: World): void {
   const isKnown = ageMillis < UNKNOWN_AGE_MILLIS;
   const age = isKnown ? `at most ${(ageMillis / 1000).toFixed(1)} s ago` : "at an unknown time";
   world.err(`stale read: the node was last up to date ${age}\n`);
 }
 
-function sayWhatIsMissing(
+function reportOmittedJobs(
   { count, total, isCut }: Listed,
   invocation: Invocation,
   world: World,
 ): void {
   const isOfAllStates =
     invocation.isSet("all") || ["state", "at"].some((flag) => invocation.isGiven(flag));
-  if (count === 0 && !isOfAllStates && isForPeople(formatOf(invocation))) {
+  if (count === 0 && !isOfAllStates && isForPeople(outputFormat(invocation))) {
     world.err(
       `no pending or running jobs; to list finished jobs: ${programName(world.env)} ps --all\n`,
     );

@@ -18,17 +18,17 @@ const client: Pick<Client, "listQueue"> = {
 };
 
 async function queue(flags: Readonly<Record<string, string | boolean>>, outIsTerminal: boolean) {
-  const said = { out: [] as string[], err: [] as string[] };
+  const printed = { out: [] as string[], err: [] as string[] };
   const world = {
-    out: (text: string) => said.out.push(text),
-    err: (text: string) => said.err.push(text),
+    out: (text: string) => printed.out.push(text),
+    err: (text: string) => printed.err.push(text),
     now: () => 0,
     outIsTerminal,
     columns: 80,
   } as unknown as World;
   const given = { flags: new Map(Object.entries(flags)), positionals: [], command: [] };
   await listQueue(client, new Invocation(given), world);
-  return { lines: said.out.join("").split("\n").length - 1, err: said.err.join("") };
+  return { lines: printed.out.join("").split("\n").length - 1, err: printed.err.join("") };
 }
 
 test("the queue is truncated only on a terminal, with a message", async () => {

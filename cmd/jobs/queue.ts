@@ -5,7 +5,7 @@ import type { Invocation } from "../cli/invocation.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";
 import { withClient } from "../connection/with-client.ts";
-import { formatOf, isForPeople, PrintedList, type Printing } from "../print/print.ts";
+import { isForPeople, outputFormat, PrintedList, type Printing } from "../print/print.ts";
 
 const LIMIT_DEFAULT = 100;
 const LIMIT_MAX = 1_000_000;
@@ -33,21 +33,21 @@ export async function listQueue(
   invocation: Invocation,
   world: World,
 ): Promise<number> {
-  const format = formatOf(invocation);
+  const format = outputFormat(invocation);
   const isPaged = isForPeople(format) && world.outIsTerminal;
   const limit =
     invocation.integer("limit", 1, LIMIT_MAX) ?? (isPaged ? LIMIT_DEFAULT : Number.MAX_VALUE);
   const list = new PrintedList(queuePrinting(world.now()), format, world);
-  let shown = 0;
+  let printedCount = 0;
   for (let cursor = ""; ; ) {
-    const page = orFail(await client.listQueue(Math.min(PAGE, limit - shown), cursor));
+    const page = orFail(await client.listQueue(Math.min(PAGE, limit - printedCount), cursor));
     list.add(page.jobs);
-    shown += page.jobs.length;
+    printedCount += page.jobs.length;
     cursor = page.nextCursor;
-    if (cursor !== "" && shown < limit) continue;
+    if (cursor !== "" && printedCount < limit) continue;
     list.end();
-    if (cursor !== "") world.err(`showing ${shown} of ${page.total}; more with --limit\n`);
-    if (shown === 0 && isForPeople(format)) world.err("the queue is empty\n");
+    if (cursor !== "") world.err(`showing ${printedCount} of ${page.total}; more with --limit\n`);
+    if (printedCount === 0 && isForPeople(format)) world.err("the queue is empty\n");
     return 0;
   }
 }

@@ -38,7 +38,7 @@ export const rerun = changeCommand({
   selects: (invocation) => (invocation.isSet("failed") ? { deadLetters: true } : {}),
   states: FINISHED_STATES,
   inOrder: true,
-  ask: async (client, jobId, { invocation }) =>
+  call: async (client, jobId, { invocation }) =>
     client.rerunJob({
       jobId,
       newJobId: newId(),

@@ -8,7 +8,7 @@ export const rm = changeCommand({
   examples: ["nl rm 01j9xk5a", "nl rm --state failed", "nl ps -q --state failed | nl rm -"],
   states: FINISHED_STATES,
   isFinal: true,
-  ask: (client, id) => client.removeJob(id),
+  call: (client, id) => client.removeJob(id),
   record: ({ jobId: id }) => ({ id }),
   word: () => "removed",
 });

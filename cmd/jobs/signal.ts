@@ -22,7 +22,7 @@ export const signal = changeCommand({
     state: { ...SELECT_ARGS.state, alias: [] },
   },
   states: ["running"],
-  ask: (client, id, { invocation }) => client.signalJob(id, invocation.text("signal") ?? "TERM"),
+  call: (client, id, { invocation }) => client.signalJob(id, invocation.text("signal") ?? "TERM"),
   record: ({ jobId: id, signal }) => ({ id, signal }),
   word: ({ signal }) => signal,
 });

@@ -4,11 +4,11 @@ import { isJobId } from "../../engine/model/ids.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";
-import { formatOf } from "../print/print.ts";
+import { outputFormat } from "../print/print.ts";
 import { endSentence } from "./job-exit-code.ts";
 import { listLine } from "./select/call-each.ts";
 import { FINISHED_STATES } from "./select/job-states.ts";
-import { idOf } from "./submit/id-of.ts";
+import { resolveJobId } from "./submit/resolve-job-id.ts";
 
 type Reader = Pick<Client, "getJob" | "waitJob" | "listJobs" | "getFlow">;
 
@@ -27,14 +27,14 @@ export async function printStatusWord(
   client: Reader,
   { invocation, world }: { readonly invocation: Invocation; readonly world: World },
 ): Promise<number> {
-  const named = await idOf(client, invocation.first());
-  const { id, status, cause } = await statusOf(client, named, world.interrupted);
+  const named = await resolveJobId(client, invocation.first());
+  const { id, status, cause } = await fetchStatus(client, named, world.interrupted);
   if (cause !== "") world.err(`nl: ${cause}\n`);
-  world.out(listLine({ id, status }, status, formatOf(invocation)));
+  world.out(listLine({ id, status }, status, outputFormat(invocation)));
   return 0;
 }
 
-async function statusOf(client: Reader, id: string, signal: AbortSignal): Promise<Status> {
+async function fetchStatus(client: Reader, id: string, signal: AbortSignal): Promise<Status> {
   const found = await client.getJob(id);
   // The outcome of a removed or expired job is remembered, and a wait returns it at once.
   if (!found.ok && found.error.code === "expired") {
@@ -50,11 +50,11 @@ async function statusOf(client: Reader, id: string, signal: AbortSignal): Promis
   if (!flow.ok && flow.error.code === "not_found") {
     return { id, status: "failed", cause: found.error.message };
   }
-  return { id, status: wordOf(orFail(flow).flow?.state ?? ""), cause: "" };
+  return { id, status: statusForState(orFail(flow).flow?.state ?? ""), cause: "" };
 }
 
 function ofJob(job: Job): Status {
-  const status = wordOf(job.state);
+  const status = statusForState(job.state);
   if (status !== "failed") return { id: job.id, status, cause: "" };
   return {
     id: job.id,
@@ -63,7 +63,7 @@ function ofJob(job: Job): Status {
   };
 }
 
-function wordOf(state: string): Status["status"] {
+function statusForState(state: string): Status["status"] {
   if (!FINISHED_STATES.includes(state)) return "running";
   return state === "completed" ? "success" : "failed";
 }

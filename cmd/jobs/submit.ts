@@ -7,7 +7,7 @@ import { orFail } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { World } from "../cli/world.ts";
 import { withClient } from "../connection/with-client.ts";
-import { formatOf } from "../print/print.ts";
+import { outputFormat } from "../print/print.ts";
 import { TYPE_ARGS, TYPE_REPEAT, wantedSpec } from "../templates/type-flags.ts";
 import { typesOfLines } from "../templates/typed-jobs.ts";
 import { typedSpec } from "../templates/typed-spec.ts";
@@ -49,7 +49,7 @@ export const submit = command({
 });
 
 /** Flags that apply to a single job, each with its equivalent for --jsonl. */
-const OF_ONE_JOB: Readonly<Record<string, string>> = {
+const SINGLE_JOB_FLAGS: Readonly<Record<string, string>> = {
   type: 'put {"type": …, "parameters": …} in each line',
   param: 'put {"type": …, "parameters": …} in each line',
   payload: 'put {"type": …, "payload": …} in each line',
@@ -71,7 +71,7 @@ async function submitMany(invocation: Invocation, world: World): Promise<number>
       "nl submit --jsonl … > ids; nl wait - < ids",
     );
   }
-  for (const [flag, hint] of Object.entries(OF_ONE_JOB)) {
+  for (const [flag, hint] of Object.entries(SINGLE_JOB_FLAGS)) {
     if (invocation.isGiven(flag))
       throw new UsageError(
         `--${flag} applies to a single job and cannot be used with --jsonl`,
@@ -93,9 +93,9 @@ async function submitMany(invocation: Invocation, world: World): Promise<number>
 }
 
 async function submitOne(invocation: Invocation, world: World): Promise<number> {
-  const format = formatOf(invocation);
+  const format = outputFormat(invocation);
   const uploads = new Uploads({ invocation, world });
-  const own = () => bodyOf(invocation, world, uploads);
+  const own = () => readJobSpec(invocation, world, uploads);
   const wanted = await wantedSpec({ invocation, world, uploads, own });
   return withClient({ invocation, world }, async (client) => {
     const jobId = await idFor(invocation, client);
@@ -104,7 +104,7 @@ async function submitOne(invocation: Invocation, world: World): Promise<number> 
     const cluster = defaults?.ok ? defaults.value : undefined;
     const whole = completeBatchJob(spec, world, { jobId, cluster });
     await uploads.send(client, whole);
-    await submitted(client.submitJob({ jobId, spec: whole }), { jobId, world, patienceMillis: 0 });
+    await submitted(client.submitJob({ jobId, spec: whole }), { jobId, world, graceMillis: 0 });
     printId(jobId, format, world);
     if (!invocation.isSet("wait")) return 0;
     const hasStarted = reportWaiting(client, { jobId, world, invocation });
@@ -118,15 +118,19 @@ async function submitOne(invocation: Invocation, world: World): Promise<number> 
 }
 
 /** The job before flags are applied. A command after `--` overrides the one in the file. */
-async function bodyOf(invocation: Invocation, world: World, uploads: Uploads): Promise<JobSpec> {
+async function readJobSpec(
+  invocation: Invocation,
+  world: World,
+  uploads: Uploads,
+): Promise<JobSpec> {
   const file = invocation.text("file");
   const { command: words } = invocation;
   if (file !== null) {
     const read = await readSpecFile(file, { invocation, world, uploads });
-    const { fields, written, faultOf, isScript } = read;
+    const { fields, written, toFailure, isScript } = read;
     const body =
       words.length === 0 || isScript ? fields : { ...fields, run: undefined, command: words };
-    return parseSpec(body, written, faultOf);
+    return parseSpec(body, written, toFailure);
   }
   if (words.length > 0) return typedSpec(words);
   throw new UsageError("nothing to submit", "try: nl submit -- echo hello, or -f job.yaml");

@@ -44,7 +44,7 @@ const client: Waiter = {
 async function wait(
   positionals: readonly string[],
   flags: Readonly<Record<string, string | boolean>>,
-  asked: Partial<Waiter> = {},
+  overrides: Partial<Waiter> = {},
 ) {
   let out = "";
   const world = {
@@ -64,7 +64,7 @@ async function wait(
     command: [],
   });
   const limit = waitLimit(invocation, world);
-  const code = await waitForJobs({ ...client, ...asked }, { invocation, world, limit });
+  const code = await waitForJobs({ ...client, ...overrides }, { invocation, world, limit });
   return { code, out };
 }
 

@@ -8,7 +8,7 @@ import { orFail } from "../cli/nl-failure.ts";
 import { EXIT_INTERRUPTED, EXIT_NOT_MET, EXIT_PARTLY_FAILED } from "../cli/report-error.ts";
 import type { World } from "../cli/world.ts";
 import { withClient } from "../connection/with-client.ts";
-import { formatOf, isForPeople } from "../print/print.ts";
+import { isForPeople, outputFormat } from "../print/print.ts";
 import { ProgressLine } from "../print/progress-line.ts";
 import { endSentence, jobExitCode } from "./job-exit-code.ts";
 import { listLine } from "./select/call-each.ts";
@@ -79,9 +79,9 @@ export async function waitForJobs(client: Waiter, waiting: Waiting): Promise<num
   return EXIT_NOT_MET;
 }
 
-async function idsToWaitFor(client: Waiter, asked: Waiting): Promise<readonly string[]> {
+async function idsToWaitFor(client: Waiter, context: Waiting): Promise<readonly string[]> {
   const ids: string[] = [];
-  for await (const page of selectedJobs(client, asked, { states: [] }))
+  for await (const page of selectedJobs(client, context, { states: [] }))
     ids.push(...page.map(({ id }) => id));
   if (ids.length <= 1) return ids;
   // Standard input may contain id prefixes.
@@ -122,7 +122,7 @@ async function waitForAll(
       return finish(first, world);
     }
     record(jobs, waiting);
-    failed += sayFailed(jobs, waiting);
+    failed += reportFailures(jobs, waiting);
     over += jobs.length;
     const counts =
       `${formatCount(over)} of ${formatCount(ids.length)} finished, ${formatCount(failed)} ` +
@@ -147,22 +147,22 @@ async function isFlowCompleted(
 }
 
 /** Returns the number of failed jobs, and prints the details that their records do not show. */
-function sayFailed(jobs: readonly Job[], { invocation, world }: Waiting): number {
+function reportFailures(jobs: readonly Job[], { invocation, world }: Waiting): number {
   const failed = jobs.filter((job) => jobExitCode(job) !== 0);
-  if (!isForPeople(formatOf(invocation))) return failed.length;
+  if (!isForPeople(outputFormat(invocation))) return failed.length;
   for (const job of failed) if (job.detail !== "") world.err(`${endSentence(job)}\n`);
   return failed.length;
 }
 
 /** Whether to print one line per job. For a single known job the exit code is enough by default. */
 function isRecorded({ invocation }: Waiting): boolean {
-  const isAsked = ["output", "quiet", "any"].some((flag) => invocation.isGiven(flag));
-  return isAsked || !isOneWord(invocation);
+  const isRequested = ["output", "quiet", "any"].some((flag) => invocation.isGiven(flag));
+  return isRequested || !isOneWord(invocation);
 }
 
 function record(jobs: readonly Job[], waiting: Waiting): void {
   if (!isRecorded(waiting)) return;
-  const format = formatOf(waiting.invocation);
+  const format = outputFormat(waiting.invocation);
   const lines = jobs.map(({ id, state, reason, exitCode = null, signal, detail }) => {
     const data = { id, state, exitCode, reason, signal, detail };
     return listLine(data, `${id} ${state} ${exitCode ?? "-"}`, format);

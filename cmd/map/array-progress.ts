@@ -49,8 +49,8 @@ export class ArrayProgress {
     const { world } = this.#options;
     // A position in the queue changes, but is the same reason.
     const reason = remedy || words.replace(/: \S+ in the queue$|\d+/g, "");
-    const isShown = this.#explained.has(reason) || (remedy === "" && world.errIsTerminal);
-    if (isShown || this.#explained.size === REASONS_MAX) return;
+    const isReported = this.#explained.has(reason) || (remedy === "" && world.errIsTerminal);
+    if (isReported || this.#explained.size === REASONS_MAX) return;
     this.#explained.add(reason);
     this.clear();
     world.err(remedy === "" ? `${words}\n` : await withHint({ words, remedy }, this.#options));

@@ -25,7 +25,7 @@ export class ElementProblems {
   }
 }
 
-export function failureOf({ state, reason, exitCode, signal, detail }: Job): string {
+export function describeFailure({ state, reason, exitCode, signal, detail }: Job): string {
   const cause =
     reason === "exit-code" ? `exit code ${exitCode}` : reason === "signal" ? signal : reason;
   return [cause || state, detail].filter(Boolean).join(": ");

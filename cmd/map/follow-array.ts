@@ -17,7 +17,7 @@ import type { World } from "../cli/world.ts";
 import { cancelOnInterrupt } from "../jobs/cancel-on-interrupt.ts";
 import { endSentence } from "../jobs/job-exit-code.ts";
 import { ArrayProgress } from "./array-progress.ts";
-import { ElementProblems, failureOf, finishedCount } from "./array-report.ts";
+import { describeFailure, ElementProblems, finishedCount } from "./array-report.ts";
 import { ElementOutput } from "./element-output.ts";
 
 /**
@@ -61,7 +61,7 @@ export async function followArray(following: Following): Promise<number> {
   try {
     for await (const batch of batches(following)) {
       const { array, elements, done } = batch;
-      for (const job of elements.flatMap(failed)) problems.failures.add(job, failureOf(job));
+      for (const job of elements.flatMap(failed)) problems.failures.add(job, describeFailure(job));
       await output.print(elements, world.interrupted);
       if (array === undefined) continue;
       if (done) {
@@ -87,7 +87,7 @@ async function* batches(following: Following): AsyncGenerator<WaitElementsRespon
   let position = { next: 0, open: [] as number[] };
   const startedAt = performance.now();
   while (!signal.aborted) {
-    const askedAt = performance.now();
+    const requestedAt = performance.now();
     const answer = await client.waitElements({ jobId, inOrder, ...position }, signal);
     if (signal.aborted) return;
     if (!answer.ok) {
@@ -99,7 +99,8 @@ async function* batches(following: Following): AsyncGenerator<WaitElementsRespon
     const { next, open, array } = answer.value;
     position = { next, open };
     yield answer.value;
-    const restMillis = askedAt + batchMillis(array, askedAt - startedAt) - performance.now();
+    const restMillis =
+      requestedAt + batchMillis(array, requestedAt - startedAt) - performance.now();
     if (restMillis > 0) await pause(restMillis, signal);
   }
 }
@@ -117,7 +118,7 @@ function report(array: Job, { failures, gaps }: Problems, world: World): number 
   if (aborted && reason === UNREAD) return EXIT_INTERRUPTED;
   if (gaps.count > 0 && !aborted) world.err(`nl: output is missing from these elements:\n${gaps}`);
   if (array.state !== "completed") {
-    world.err(`nl: ${summaryOf(array)}\n${aborted ? "" : failures}`);
+    world.err(`nl: ${arraySummary(array)}\n${aborted ? "" : failures}`);
     const hint = `to run the items that did not complete: nl rerun ${array.id} --failed`;
     if (array.elements !== undefined) world.err(`hint: ${asTyped(hint, world.env)}\n`);
   }
@@ -129,7 +130,7 @@ function report(array: Job, { failures, gaps }: Problems, world: World): number 
   throw new NlFailure(nlError("output_incomplete", "the output is incomplete", hint));
 }
 
-function summaryOf(array: Job): string {
+function arraySummary(array: Job): string {
   if (array.elements === undefined || array.reason === "not-started") return endSentence(array);
   const { total, completed, failed } = array.elements;
   const counts = [`${formatCount(failed)} of ${formatCount(total)} failed`];

@@ -9,11 +9,11 @@ import { EXIT_INTERRUPTED } from "../cli/report-error.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { World } from "../cli/world.ts";
 import { withClient } from "../connection/with-client.ts";
-import { idOf } from "../jobs/submit/id-of.ts";
+import { resolveJobId } from "../jobs/submit/resolve-job-id.ts";
 import { completeSpec, idFor, printId, submitted } from "../jobs/submit/run-job.ts";
 import { SPEC_ARGS, SPEC_REPEAT, specFlags } from "../jobs/submit/spec-flags.ts";
-import { formatOf } from "../print/print.ts";
-import { listOf, readItems } from "../uploads/item-list.ts";
+import { outputFormat } from "../print/print.ts";
+import { createItemList, readItems } from "../uploads/item-list.ts";
 import { type StoredItems, Uploads } from "../uploads/uploads.ts";
 import { followArray } from "./follow-array.ts";
 
@@ -70,7 +70,7 @@ export const map = command({
     invocation.isGiven("attach") ? attach(invocation, world) : submit(invocation, world),
 });
 
-const printingOf = (invocation: Invocation) => ({
+const readPrintOptions = (invocation: Invocation) => ({
   inOrder: invocation.isSet("keep-order"),
   isTagged: invocation.isSet("tag"),
 });
@@ -84,24 +84,24 @@ function attach(invocation: Invocation, world: World): Promise<number> {
     );
   }
   return withClient({ invocation, world }, async (client) => {
-    const jobId = await idOf(client, invocation.text("attach") ?? "");
+    const jobId = await resolveJobId(client, invocation.text("attach") ?? "");
     return followArray({
       client,
       invocation,
       world,
       jobId,
-      ...printingOf(invocation),
+      ...readPrintOptions(invocation),
       cancels: false,
     });
   });
 }
 
 async function submit(invocation: Invocation, world: World): Promise<number> {
-  const format = formatOf(invocation);
+  const format = outputFormat(invocation);
   const { words, given } = splitItems(invocation, world);
   const withFlags = specFlags(invocation, world);
   // Errors in the command line are reported before a slow input has ended.
-  withFlags(specOf(words, { count: 1, items: [""] }));
+  withFlags(mapSpec(words, { count: 1, items: [""] }));
   const input = { name: "standard input", endsWithNul: invocation.isSet("null") };
   const items = given ?? (await readItems(world.input(), input));
   if (items.count === 0) {
@@ -113,23 +113,23 @@ async function submit(invocation: Invocation, world: World): Promise<number> {
     .toString()
     .split("\0")
     .find((item) => !isPlainItem(item));
-  if (special !== undefined) withFlags(specOf(words, { count: 1, items: [special] }));
+  if (special !== undefined) withFlags(mapSpec(words, { count: 1, items: [special] }));
   const uploads = new Uploads({ invocation, world });
-  const wanted = withFlags(specOf(words, uploads.storeItems(items)));
+  const wanted = withFlags(mapSpec(words, uploads.storeItems(items)));
   // Catch interrupts from here on: the array may exist before the response arrives.
   const { interrupted } = world;
   return withClient({ invocation, world }, async (client) => {
     const jobId = await idFor(invocation, client);
     const spec = await completeSpec(wanted, client, { invocation, world, uploads });
     await uploads.send(client);
-    await submitted(client.submitJob({ jobId, spec }), { jobId, world, patienceMillis: 5_000 });
+    await submitted(client.submitJob({ jobId, spec }), { jobId, world, graceMillis: 5_000 });
     if (!invocation.isSet("detach")) {
       return followArray({
         client,
         invocation,
         world,
         jobId,
-        ...printingOf(invocation),
+        ...readPrintOptions(invocation),
         cancels: true,
       });
     }
@@ -158,10 +158,10 @@ function splitItems(invocation: Invocation, world: World) {
     );
   }
   if (invocation.isSet("null")) throw new UsageError("-0 applies to standard input, not to :::");
-  return { words, given: listOf(items) };
+  return { words, given: createItemList(items) };
 }
 
-const specOf = (words: readonly string[], items: StoredItems): JobSpec => ({
+const mapSpec = (words: readonly string[], items: StoredItems): JobSpec => ({
   ...plainSpec(words.some(placeholderIn) ? words : [...words, "{}"]),
   array: { ...items, only: [], maxParallel: 0, placeholders: true },
 });

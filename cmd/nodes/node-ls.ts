@@ -4,7 +4,7 @@ import { nodeNotes } from "../../engine/ui/view/node-notes.ts";
 import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { usingClient } from "../connection/with-client.ts";
-import { formatOf, isForPeople, type Printing, printRows } from "../print/print.ts";
+import { isForPeople, outputFormat, type Printing, printRows } from "../print/print.ts";
 
 export const nodeLs = command({
   name: "ls",
@@ -15,7 +15,7 @@ export const nodeLs = command({
     const { nodes } = orFail(await client.listNodes());
     const sorted = [...nodes].sort((a, b) => (a.id < b.id ? -1 : 1));
     printRows(sorted, printingFor(sorted), { invocation, world });
-    if (isForPeople(formatOf(invocation))) {
+    if (isForPeople(outputFormat(invocation))) {
       for (const note of nodeNotes(sorted, world.now())) world.err(`! ${note}\n`);
     }
     return 0;
@@ -23,19 +23,19 @@ export const nodeLs = command({
 });
 
 /** Omits nl's built-in labels, which describe what jobs may use on the node. */
-const labelsOf = ({ labels }: Node): string =>
+const formatLabels = ({ labels }: Node): string =>
   Object.entries(labels)
     .filter(([name]) => !name.startsWith("nl."))
     .map(([name, value]) => (value === "" ? name : `${name}=${value}`))
     .join(",");
 
-const resourcesOf = ({ resources }: Node): string =>
+const formatResources = ({ resources }: Node): string =>
   resources.map(({ name, used, amount }) => `${name}=${used}/${amount}`).join(",");
 
 /** Has a column for GPUs and named resources only if some node has any. */
 function printingFor(nodes: readonly Node[]): Printing<Node> {
   if (nodes.every(({ resources }) => resources.length === 0)) return nodePrinting;
-  const columns = [...nodePrinting.columns, { title: "RESOURCES", value: resourcesOf }];
+  const columns = [...nodePrinting.columns, { title: "RESOURCES", value: formatResources }];
   return { ...nodePrinting, columns };
 }
 
@@ -76,7 +76,7 @@ const nodePrinting: Printing<Node> = {
       isWide: true,
       alignRight: true,
     },
-    { title: "LABELS", value: labelsOf, isWide: true },
+    { title: "LABELS", value: formatLabels, isWide: true },
     { title: "VERSION", value: ({ version }) => version, isWide: true },
   ],
   data: (node) => node,

@@ -87,7 +87,7 @@ async function eachElement(reading: Reading, list: boolean, take: Take): Promise
       counts.files += files;
     }
   };
-  const elements = elementsOf(reading);
+  const elements = listElements(reading);
   const outcomes = await Promise.allSettled(
     Array.from({ length: READS_MAX }, () => work(elements)),
   );
@@ -102,7 +102,7 @@ async function eachElement(reading: Reading, list: boolean, take: Take): Promise
   return 0;
 }
 
-async function* elementsOf({ client, array }: Reading): AsyncGenerator<Job> {
+async function* listElements({ client, array }: Reading): AsyncGenerator<Job> {
   for await (const { jobs } of jobPages(client, { array: array.id })) yield* jobs;
 }
 

@@ -6,7 +6,7 @@ import { NlFailure, orFail } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { World } from "../cli/world.ts";
 import { usingClient } from "../connection/with-client.ts";
-import { idOf } from "../jobs/submit/id-of.ts";
+import { resolveJobId } from "../jobs/submit/resolve-job-id.ts";
 import { type Printing, printRows } from "../print/print.ts";
 import { copyArrayArtifacts, listArrayArtifacts } from "./array-artifacts.ts";
 import { writeArtifacts } from "./write-artifacts.ts";
@@ -43,7 +43,7 @@ export const cp = command({
     if (target === undefined && !list) throw new NlFailure(noTarget(from));
     const path = rest.join(":").replace(/^(\.\/)+|\/+$/g, "");
     const attempt = invocation.integer("attempt", 1, 1_000_000) ?? 0;
-    const jobId = await idOf(client, word);
+    const jobId = await resolveJobId(client, word);
     const { job } = orFail(await client.getJob(jobId));
     const copying = { client, invocation, world, path, target: list ? undefined : target };
     const isArray = job?.spec?.array !== undefined && job.array === "";

@@ -1,5 +1,5 @@
 import { cleanLine } from "../../engine/lib/clean-text.ts";
-import { nameOf } from "../../engine/ui/view/job-rows.ts";
+import { jobDisplayName } from "../../engine/ui/view/job-rows.ts";
 import type { Selected } from "../jobs/select/selection.ts";
 import type { LoggedJob } from "./read-logs.ts";
 
@@ -9,7 +9,7 @@ import type { LoggedJob } from "./read-logs.ts";
  */
 export function withLabels(jobs: readonly Selected[]): readonly LoggedJob[] {
   if (jobs.length === 1) return jobs.map(({ id }) => ({ id, label: "" }));
-  const names = jobs.map(({ job }) => (job === null || !job.spec?.name ? "" : nameOf(job)));
+  const names = jobs.map(({ job }) => (job === null || !job.spec?.name ? "" : jobDisplayName(job)));
   const areClear = !names.includes("") && new Set(names).size === names.length;
   const words = areClear ? names : jobs.map(({ id }) => cleanLine(id));
   const width = words.reduce((widest, word) => Math.max(widest, Bun.stringWidth(word)), 0);

@@ -11,7 +11,7 @@ import {
   type Selected,
   selectedJobs,
 } from "../jobs/select/selection.ts";
-import { formatOf } from "../print/print.ts";
+import { outputFormat } from "../print/print.ts";
 import { expandArrays } from "./expand-arrays.ts";
 import { withLabels } from "./log-labels.ts";
 import { type LogOptions, readLogs } from "./read-logs.ts";
@@ -67,11 +67,11 @@ export const logs = command({
     orFlags: Object.keys(WHICH_ARGS),
   },
   run: usingClient(async (client, { invocation, world }) => {
-    const options = optionsOf(invocation, world);
-    const asked = { invocation: invocation.without("since"), world };
+    const options = readLogOptions(invocation, world);
+    const context = { invocation: invocation.without("since"), world };
     const states = options.follow ? LIVE_STATES : ["running", ...FINISHED_STATES];
     const jobs: Selected[] = [];
-    for await (const page of selectedJobs(client, asked, { states })) {
+    for await (const page of selectedJobs(client, context, { states })) {
       const writers = page.map((one) => expandArrays(client, one, states));
       jobs.push(...(await Promise.all(writers)).flat());
     }
@@ -79,11 +79,11 @@ export const logs = command({
     if (options.follow && jobs.some(({ job }) => (job?.array ?? "") !== "")) {
       world.err("nl: array elements that start later are not followed\n");
     }
-    return readLogs(client, withLabels(jobs), { options, format: formatOf(invocation), world });
+    return readLogs(client, withLabels(jobs), { options, format: outputFormat(invocation), world });
   }),
 });
 
-function optionsOf(invocation: Invocation, world: World): LogOptions {
+function readLogOptions(invocation: Invocation, world: World): LogOptions {
   const lines = invocation.integer("lines", 1, LINES_MAX);
   const tailBytes = invocation.integer("tail", 1, TAIL_BYTES_MAX);
   if (lines !== null && tailBytes !== null) {

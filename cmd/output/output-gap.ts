@@ -10,10 +10,10 @@ export const hasGap = ({ skippedBytes, skippedCause }: Gap): boolean =>
 /** How many bytes of a job's output are missing, and why. */
 export const gapSentence = (gap: Gap): string =>
   gap.skippedBytes === 0
-    ? `the rest of the output is missing${causeOf(gap)}`
-    : `${formatCount(gap.skippedBytes)} bytes of the output were not kept${causeOf(gap)}`;
+    ? `the rest of the output is missing${describeGapCause(gap)}`
+    : `${formatCount(gap.skippedBytes)} bytes of the output were not kept${describeGapCause(gap)}`;
 
-function causeOf({ skippedCause, nodeId }: Gap): string {
+function describeGapCause({ skippedCause, nodeId }: Gap): string {
   const node = cleanLine(nodeId);
   switch (skippedCause) {
     case "limit":

@@ -18,7 +18,7 @@ const ALL: LogOptions = {
 type Wrote = { readonly text: string; readonly at?: number; readonly attempt?: number };
 
 /** Serves a job's chunks as a node does: from an offset, or only the last bytes. */
-function clientOf(jobs: Readonly<Record<string, readonly Wrote[]>>): Pick<Client, "readOutput"> {
+function fakeClient(jobs: Readonly<Record<string, readonly Wrote[]>>): Pick<Client, "readOutput"> {
   return {
     async *readOutput({ jobId, offset = 0, tailBytes = 0 }) {
       const chunks = jobs[jobId];
@@ -52,7 +52,7 @@ const chunkOf = ({ at, attempt = 1 }: Wrote, offset: number, data: Buffer): Outp
 async function printed(
   jobs: Readonly<Record<string, readonly Wrote[]>>,
   change: Partial<LogOptions> = {},
-  asked: readonly LoggedJob[] = [{ id: "a", label: "" }],
+  requested: readonly LoggedJob[] = [{ id: "a", label: "" }],
 ) {
   const seen = { out: "", err: "" };
   const target = {
@@ -60,12 +60,12 @@ async function printed(
       seen.out += Buffer.from(bytes);
     },
   };
-  const tell = (text: string): void => {
+  const record = (text: string): void => {
     seen.err += text;
   };
-  const world = { target: () => target, err: tell, env: {} } as unknown as World;
+  const world = { target: () => target, err: record, env: {} } as unknown as World;
   const options = { ...ALL, ...change };
-  const code = await readLogs(clientOf(jobs), asked, { options, format: "table", world });
+  const code = await readLogs(fakeClient(jobs), requested, { options, format: "table", world });
   return { ...seen, code };
 }
 
@@ -85,11 +85,11 @@ describe("timestamps", () => {
   };
 
   test("prefix each line, and missing ones are reported", async () => {
-    const { out, err: said } = await printed(jobs, { showsTimes: true });
+    const { out, err: stderr } = await printed(jobs, { showsTimes: true });
 
     const unknown = "-".padEnd(24);
     expect(out).toBe(`${unknown} old\n${unknown} half\n2026-12-24T10:01:00.000Z new\n`);
-    expect(said).toBe(
+    expect(stderr).toBe(
       "nl: a: some lines have no timestamp because an older nl version ran the job\n",
     );
   });
@@ -104,12 +104,12 @@ describe("timestamps", () => {
 
 test("lines of several jobs are labelled, and a failed read does not stop the rest", async () => {
   const jobs = { a: [{ text: "1\n2" }], b: [{ text: "3\n" }] };
-  const asked = ["a", "gone", "b"].map((id) => ({ id, label: `${id} | ` }));
+  const requested = ["a", "gone", "b"].map((id) => ({ id, label: `${id} | ` }));
 
-  const { out, err: said, code } = await printed(jobs, {}, asked);
+  const { out, err: stderr, code } = await printed(jobs, {}, requested);
 
   expect(out).toBe("a | 1\na | 2\nb | 3\n");
-  expect(said).toContain("no job gone");
+  expect(stderr).toContain("no job gone");
   expect(code).toBe(8);
 });
 

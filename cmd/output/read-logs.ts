@@ -52,7 +52,7 @@ export async function readLogs(
     if (error !== null) reportError(error, world, format);
     codes.add(error === null ? 0 : ERROR_CODES[error.code].exit);
   };
-  const open = ({ id }: LoggedJob): Chunks => prefetched(chunksOf(client, id, options));
+  const open = ({ id }: LoggedJob): Chunks => prefetched(readChunks(client, id, options));
   if (options.follow) await followed(jobs, (job) => print(job, open(job)), world);
   else await inOrder(jobs, open, print);
   const [only = 0] = codes;
@@ -101,7 +101,7 @@ function prefetched<T>(items: AsyncGenerator<T>): AsyncIterable<T> {
   };
 }
 
-async function* chunksOf(
+async function* readChunks(
   client: Reader,
   jobId: string,
   options: LogOptions,

@@ -7,7 +7,7 @@ import { command } from "../cli/command.ts";
 import { NlFailure, orFail } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";
 import { usingClient } from "../connection/with-client.ts";
-import { idOf } from "../jobs/submit/id-of.ts";
+import { resolveJobId } from "../jobs/submit/resolve-job-id.ts";
 
 const BYTES_MAX = 64 * 1024;
 
@@ -18,7 +18,7 @@ export const result = command({
   examples: ["nl result 01j9xk5a", "nl result 01j9xk5a | jq .rows"],
   positionals: { name: "ID", min: 1, max: 1 },
   run: usingClient(async (client, { invocation, world }) => {
-    const { job } = orFail(await client.getJob(await idOf(client, invocation.first())));
+    const { job } = orFail(await client.getJob(await resolveJobId(client, invocation.first())));
     const path = job?.spec === undefined ? "" : resultName(job.spec);
     if (job === undefined || path === "")
       throw failure("has no result", "set result: FILE in the job file");

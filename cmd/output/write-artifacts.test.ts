@@ -71,11 +71,11 @@ test("a truncated file is not written", async () => {
 });
 
 test("links, empty directories and times are restored, but no link out of the destination", async () => {
-  const piece = { sizeBytes: 0, executable: false, offset: 0, data: Buffer.alloc(0) };
-  const link = (path: string, target: string) => ok({ ...piece, path, kind: "link", target });
+  const chunk = { sizeBytes: 0, executable: false, offset: 0, data: Buffer.alloc(0) };
+  const link = (path: string, target: string) => ok({ ...chunk, path, kind: "link", target });
   async function* entries() {
-    yield ok({ ...piece, path: "out/empty", kind: "directory" });
-    yield ok({ ...piece, path: "out/v1", modifiedAt: 1_000_000 });
+    yield ok({ ...chunk, path: "out/empty", kind: "directory" });
+    yield ok({ ...chunk, path: "out/v1", modifiedAt: 1_000_000 });
     yield* [link("out/current", "v1"), link("out/up", "../out/v1"), link("out/here", ".")];
     yield* [link("out/a", "/etc"), link("out/b", "../../x"), link("out/c", "here/../..")];
   }

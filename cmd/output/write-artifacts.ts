@@ -39,10 +39,10 @@ export async function writeFiles(chunks: Chunks, wanted: Wanted): Promise<number
     if (count === 0 && others.length > 0) throw new NlFailure(notOneFile(wanted.path));
     return count;
   }
-  const entries = others.map((piece): Entry => ({ piece, destination: entryPath(piece, wanted) }));
+  const entries = others.map((chunk): Entry => ({ chunk, destination: entryPath(chunk, wanted) }));
   const skipped = writeEntries(entries, wanted.target);
-  for (const { piece } of skipped) {
-    const link = cleanLine(`${piece.path} -> ${piece.target}`);
+  for (const { chunk } of skipped) {
+    const link = cleanLine(`${chunk.path} -> ${chunk.target}`);
     wanted.world.err(`warning: skipped the link ${link}: it leads out of the destination\n`);
   }
   return count + entries.length - skipped.length;
@@ -77,8 +77,11 @@ async function writeRegularFiles(chunks: Chunks, wanted: Wanted): Promise<number
 
 type OpenFile = Pick<WrittenFile, "write" | "finish" | "giveUp">;
 
-function onOutput({ path, sizeBytes }: ArtifactPiece, { path: asked, world }: Wanted): OpenFile {
-  if (path !== asked) throw new NlFailure(notOneFile(asked));
+function onOutput(
+  { path, sizeBytes }: ArtifactPiece,
+  { path: requestedPath, world }: Wanted,
+): OpenFile {
+  if (path !== requestedPath) throw new NlFailure(notOneFile(requestedPath));
   let bytes = 0;
   return {
     write(data) {

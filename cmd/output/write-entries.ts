@@ -3,19 +3,19 @@ import { dirname, join, relative, resolve } from "node:path";
 import type { ArtifactPiece } from "../../engine/client/client.ts";
 
 /** A directory or a symbolic link among the artifacts. */
-export type Entry = { readonly piece: ArtifactPiece; readonly destination: string };
+export type Entry = { readonly chunk: ArtifactPiece; readonly destination: string };
 
 /**
  * Creates directories and links, after the files, so that no file is written through a link.
  * Returns the links that were skipped because they lead out of `root`: a later copy would follow them.
  */
 export function writeEntries(entries: readonly Entry[], root: string): readonly Entry[] {
-  const directories = entries.filter(({ piece }) => piece.kind === "directory");
+  const directories = entries.filter(({ chunk }) => chunk.kind === "directory");
   for (const { destination } of directories) mkdirSync(destination, { recursive: true });
   const skipped = entries.filter(
-    (entry) => entry.piece.kind === "link" && !createLink(entry, root),
+    (entry) => entry.chunk.kind === "link" && !createLink(entry, root),
   );
-  for (const { piece, destination } of directories) setTime(destination, piece);
+  for (const { chunk, destination } of directories) setTime(destination, chunk);
   return skipped;
 }
 
@@ -23,7 +23,7 @@ export function setTime(path: string, { modifiedAt }: ArtifactPiece): void {
   if (modifiedAt !== undefined) utimesSync(path, new Date(), new Date(modifiedAt));
 }
 
-function createLink({ piece: { target = "" }, destination }: Entry, root: string): boolean {
+function createLink({ chunk: { target = "" }, destination }: Entry, root: string): boolean {
   const parent = relative(resolve(root), resolve(dirname(destination)));
   const depth = parent === "" ? 0 : parent.split("/").length;
   const [, up = "", down = ""] = /^((?:\.\.\/)*)(.*)$/s.exec(target) ?? [];

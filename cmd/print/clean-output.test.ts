@@ -18,11 +18,11 @@ test.each(["table", "wide", "name"])("untrusted text cannot move the cursor: %s"
     text += more;
   };
   const world = { out: take, err: take, env: {}, columns: 200 } as unknown as World;
-  const asked = { invocation: given(format), world };
+  const context = { invocation: given(format), world };
   const columns = [{ title: "NAME", value: () => HOSTILE }];
 
-  printRows([{}], { columns, data: () => ({}), name: () => HOSTILE }, asked);
-  printRecord({ fields: [["name", HOSTILE]], data: {}, name: HOSTILE }, asked);
+  printRows([{}], { columns, data: () => ({}), name: () => HOSTILE }, context);
+  printRecord({ fields: [["name", HOSTILE]], data: {}, name: HOSTILE }, context);
   reportError(nlError("refused", HOSTILE, HOSTILE), world, format);
 
   expect(text.match(/␛\[2J/g)).toHaveLength(4);

@@ -21,15 +21,15 @@ export function positionInFile(fd: number): () => boolean {
   if (stats.isCharacterDevice()) return () => true;
   if (!stats.isFile()) return () => false;
   const info = readFileSync(`/proc/self/fdinfo/${fd}`, "utf8");
-  const isAppending = (Number.parseInt(fieldOf(info, "flags"), 8) & O_APPEND) !== 0;
-  const start = isAppending ? stats.size : Number(fieldOf(info, "pos"));
+  const isAppending = (Number.parseInt(fdInfoField(info, "flags"), 8) & O_APPEND) !== 0;
+  const start = isAppending ? stats.size : Number(fdInfoField(info, "pos"));
   return () => {
     ftruncateSync(fd, start);
     return isAppending || seek(fd, start);
   };
 }
 
-const fieldOf = (info: string, name: string): string =>
+const fdInfoField = (info: string, name: string): string =>
   new RegExp(`^${name}:\\s*(\\d+)$`, "m").exec(info)?.[1] ?? "0";
 
 /** Bun has no API to move the file offset that an inherited descriptor shares. */

@@ -1,6 +1,6 @@
 import type { Invocation } from "../cli/invocation.ts";
 import type { World } from "../cli/world.ts";
-import { type Format, formatOf } from "./print.ts";
+import { type Format, outputFormat } from "./print.ts";
 import { yamlText } from "./yaml-text.ts";
 
 /** Prints one full record in a machine-readable format; `ids` are what `-o name` prints. */
@@ -9,7 +9,7 @@ export function printData(
   ids: readonly string[],
   { invocation, world }: { readonly invocation: Invocation; readonly world: World },
 ): void {
-  const format: Format = formatOf(invocation);
+  const format: Format = outputFormat(invocation);
   if (format === "jsonl") world.out(`${JSON.stringify(data)}\n`);
   else if (format === "name") world.out(ids.map((id) => `${id}\n`).join(""));
   else if (format === "yaml") world.out(yamlText(data));

@@ -28,7 +28,7 @@ export type Format = (typeof FORMATS)[number];
 
 export const isJsonFormat = (format: Format): boolean => format === "json" || format === "jsonl";
 
-export function formatOf(invocation: Invocation): Format {
+export function outputFormat(invocation: Invocation): Format {
   if (invocation.isSet("quiet")) return "name";
   const wanted = invocation.text("output") ?? "table";
   const known = FORMATS.find((format) => format === wanted);
@@ -46,7 +46,7 @@ export function printRows<Row>(
   printing: Printing<Row>,
   { invocation, world }: { readonly invocation: Invocation; readonly world: World },
 ): void {
-  const list = new PrintedList(printing, formatOf(invocation), world);
+  const list = new PrintedList(printing, outputFormat(invocation), world);
   list.add(rows);
   list.end();
 }
@@ -102,7 +102,7 @@ export function printRecord(
   },
   { invocation, world }: { readonly invocation: Invocation; readonly world: World },
 ): void {
-  const format = formatOf(invocation);
+  const format = outputFormat(invocation);
   const data = versioned(record.data);
   if (format === "json") world.out(`${JSON.stringify(data, null, 2)}\n`);
   else if (format === "jsonl") world.out(`${JSON.stringify(data)}\n`);

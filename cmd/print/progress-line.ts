@@ -8,8 +8,8 @@ const BAR_CELLS = 24;
 /** A status line on stderr that is redrawn in place; silent if stderr is not a terminal. */
 export class ProgressLine {
   readonly #world: World;
-  #shownAt = Number.NEGATIVE_INFINITY;
-  #isShown = false;
+  #drawnAt = Number.NEGATIVE_INFINITY;
+  #isVisible = false;
 
   constructor(world: World) {
     this.#world = world;
@@ -18,17 +18,17 @@ export class ProgressLine {
   /** Redraws at most ten times a second. `fraction` is 0 to 1, or null if the total is unknown. */
   show(fraction: number | null, text: string): void {
     const now = performance.now();
-    if (!this.#world.errIsTerminal || now - this.#shownAt < REDRAW_MILLIS) return;
-    this.#shownAt = now;
-    this.#isShown = true;
+    if (!this.#world.errIsTerminal || now - this.#drawnAt < REDRAW_MILLIS) return;
+    this.#drawnAt = now;
+    this.#isVisible = true;
     const line = fraction === null ? text : `${bar(fraction)} ${text}`;
     this.#world.err(afterControl(CLEAR_LINE, cut(line, this.#world.errColumns - 1)));
   }
 
   /** Clears the line for other output; the next `show` draws below that. */
   clear(): void {
-    if (this.#isShown) this.#world.err(CLEAR_LINE);
-    this.#isShown = false;
+    if (this.#isVisible) this.#world.err(CLEAR_LINE);
+    this.#isVisible = false;
   }
 }
 

@@ -49,14 +49,14 @@ export const quotaSet = command({
   positionals: { name: "USER", min: 1, max: 1 },
   run: (invocation, world) => {
     const user = invocation.first();
-    limitsOf(invocation, undefined);
+    readLimits(invocation, undefined);
     return withClient({ invocation, world }, async (client) => {
       const { quotas } = orFail(await client.listQuotas());
       const known = quotas.find((one) => one.user === user && one.isOwn);
-      const limits = limitsOf(invocation, known);
+      const limits = readLimits(invocation, known);
       orFail(await client.setQuota({ user, ...limits }));
       const { running, jobs, share } = limits;
-      const words = `running ${shown(running)}, jobs ${shown(jobs)}, share ${shown(share)}`;
+      const words = `running ${formatLimit(running)}, jobs ${formatLimit(jobs)}, share ${formatLimit(share)}`;
       world.err(`quota of ${user}: ${words}\n`);
       return 0;
     });
@@ -66,7 +66,7 @@ export const quotaSet = command({
 type Limits = Pick<QuotaInfo, "running" | "jobs" | "share">;
 
 /** Limits that are not specified keep their current value. */
-export function limitsOf(invocation: Invocation, known: Limits | undefined): Limits {
+export function readLimits(invocation: Invocation, known: Limits | undefined): Limits {
   const limit = (name: string) => invocation.integer(name, 0, LIMIT_MAX);
   const [running, jobs, share] = [limit("running"), limit("jobs"), limit("share")];
   if ((running ?? jobs ?? share) === null) {
@@ -93,11 +93,11 @@ export const quotaRm = command({
   }),
 });
 
-const shown = (limit: number): string => (limit === 0 ? "-" : `${limit}`);
+const formatLimit = (limit: number): string => (limit === 0 ? "-" : `${limit}`);
 
 /** The default quota (`*`) has no usage of its own. */
 const used = ({ user }: QuotaInfo, now: number, limit: number): string =>
-  user === "*" ? shown(limit) : `${now}/${shown(limit)}`;
+  user === "*" ? formatLimit(limit) : `${now}/${formatLimit(limit)}`;
 
 const PRINTING: Printing<QuotaInfo> = {
   columns: [
@@ -112,7 +112,7 @@ const PRINTING: Printing<QuotaInfo> = {
       value: (quota) => used(quota, quota.jobsNow, quota.jobs),
       alignRight: true,
     },
-    { title: "SHARE", value: ({ share }) => shown(share), alignRight: true },
+    { title: "SHARE", value: ({ share }) => formatLimit(share), alignRight: true },
   ],
   data: (quota) => quota,
   name: ({ user }) => user,

@@ -42,7 +42,7 @@ async function nl(...words: readonly string[]): Promise<string> {
   return printed.join("").replace(/ +/g, " ");
 }
 
-function fileOf(resources: object): string {
+function writeResourceFile(resources: object): string {
   const file = join(directory, "resources.json");
   writeFileSync(file, JSON.stringify({ resources }));
   return file;
@@ -52,7 +52,7 @@ test("apply replaces the amounts that a command has set, and prunes", async () =
   await nl("resource", "set", "db=3");
   await nl("resource", "set", "licence=1", "--node", "*");
 
-  const applied = await nl("apply", fileOf({ licence: { cluster: 4 } }), "--prune");
+  const applied = await nl("apply", writeResourceFile({ licence: { cluster: 4 } }), "--prune");
 
   expect(applied).toMatch(/changed resource licence nodes\.\* cluster\nremoved resource db/);
   expect(JSON.parse(await nl("resource", "ls", "-o", "json"))).toMatchObject([
@@ -61,7 +61,7 @@ test("apply replaces the amounts that a command has set, and prunes", async () =
 });
 
 test("a file that names an unknown node changes nothing", async () => {
-  const file = fileOf({ first: 1, second: { nodes: { n9: 1 } } });
+  const file = writeResourceFile({ first: 1, second: { nodes: { n9: 1 } } });
 
   await expect(nl("apply", file)).rejects.toThrow("the cluster has no node n9");
   expect(await nl("resource", "ls")).not.toContain("first");

@@ -39,11 +39,11 @@ export const resourceSet = command({
       const hint = `for example db=10; the amount is a whole number up to ${RESOURCE_AMOUNT_MAX}`;
       throw new UsageError(`"${invocation.first()}" is not NAME=AMOUNT`, hint);
     }
-    const node = nodeOf(invocation);
+    const node = readNodeFlag(invocation);
     return withClient({ invocation, world }, async (client) => {
       const changes = [{ node, amount }];
       orFail(await client.setResource({ name, changes, replace: false, dryRun: false }));
-      world.err(`${name}: ${amount} ${scopeOf(node)}\n`);
+      world.err(`${name}: ${amount} ${describeScope(node)}\n`);
       return 0;
     });
   },
@@ -59,9 +59,9 @@ export const resourceRm = command({
   },
   positionals: { name: "NAME", min: 1, max: 1 },
   run: (invocation, world) => {
-    const [name, node] = [invocation.first(), nodeOf(invocation)];
+    const [name, node] = [invocation.first(), readNodeFlag(invocation)];
     const isWhole = node === "";
-    const what = isWhole ? `resource ${name}` : `amount of ${name} ${scopeOf(node)}`;
+    const what = isWhole ? `resource ${name}` : `amount of ${name} ${describeScope(node)}`;
     return withClient({ invocation, world }, async (client) => {
       const { resources } = orFail(await client.listResources());
       const amounts = resources.find((one) => one.name === name)?.amounts ?? [];
@@ -77,13 +77,13 @@ export const resourceRm = command({
 });
 
 /** Empty for the cluster. An empty flag, as from an unset variable, must not select that. */
-function nodeOf(invocation: Invocation): string {
+function readNodeFlag(invocation: Invocation): string {
   const node = invocation.text("node");
   if (node === "") throw new UsageError("--node is empty", "omit it for the whole cluster");
   return node ?? "";
 }
 
-function scopeOf(node: string): string {
+function describeScope(node: string): string {
   if (node === "") return "in the cluster";
   return node === "*" ? "on each node" : `on ${node}`;
 }

@@ -32,12 +32,12 @@ const TIMING = {
 
 const TIMING_FIELDS = Object.keys(TIMING) as (keyof typeof TIMING)[];
 
-const flagOf = (field: string): string => field.replaceAll("_", "-");
+const flagName = (field: string): string => field.replaceAll("_", "-");
 
 const TIMING_ARGS: ArgsDef = Object.fromEntries(
   TIMING_FIELDS.map((field) => {
     const description = SCHEDULE_DESCRIPTIONS[field].replaceAll("`", "");
-    return [flagOf(field), { type: "string", valueHint: TIMING[field], description }];
+    return [flagName(field), { type: "string", valueHint: TIMING[field], description }];
   }),
 );
 
@@ -65,9 +65,9 @@ export const scheduleAdd = command({
   takesCommand: true,
   run: async (invocation, world) => {
     const name = invocation.first();
-    const { schedule, notify } = await timingOf(name, invocation, world.now());
+    const { schedule, notify } = await readTiming(name, invocation, world.now());
     const uploads = new Uploads({ invocation, world }, "fixed-times");
-    const own = () => commandOf(invocation);
+    const own = () => commandSpec(invocation);
     const wanted = await wantedSpec({ invocation, world, uploads, own });
     return withClient({ invocation, world }, async (client) => {
       const job = await completeSpec(await wanted(client), client, { invocation, world, uploads });
@@ -97,13 +97,13 @@ export const scheduleAdd = command({
   },
 });
 
-function commandOf({ command: words }: Invocation): JobSpec {
+function commandSpec({ command: words }: Invocation): JobSpec {
   if (words.length > 0) return typedSpec(words);
   throw new UsageError("no command specified", "nl schedule add NAME --cron @daily -- COMMAND");
 }
 
 /** The flags are read as the fields of a schedule file, so both have the same rules. */
-async function timingOf(
+async function readTiming(
   name: string,
   invocation: Invocation,
   now: number,
@@ -113,7 +113,7 @@ async function timingOf(
   }
   const clock = clockIn(invocation.text("timezone") ?? SCHEDULE_DEFAULTS.timezone, now);
   const fields = TIMING_FIELDS.flatMap((field) => {
-    const text = invocation.text(flagOf(field));
+    const text = invocation.text(flagName(field));
     if (text === null) return [];
     if (field === "at") return [[field, expandTimeWords(text, clock, "next")]];
     return [[field, field === "catch_up" && /^\d+$/.test(text) ? Number(text) : text]];

@@ -17,7 +17,7 @@ import { zonedTime } from "../print/zoned-time.ts";
 
 const POLL_MILLIS = 500;
 
-type Io = { readonly invocation: Invocation; readonly world: World };
+type CommandContext = { readonly invocation: Invocation; readonly world: World };
 
 export const scheduleBackfill = command({
   name: "backfill",
@@ -51,12 +51,12 @@ export const scheduleBackfill = command({
   },
   positionals: { name: "NAME", min: 1, max: 1 },
   run: (invocation, world) => {
-    const options = optionsOf(invocation);
+    const options = readBackfillOptions(invocation);
     const name = invocation.first();
     const io = { invocation, world };
     return withClient(io, async (client) => {
       if (invocation.toggle("cancel")) orFail(await client.cancelBackfill(name));
-      if (options === null) return report(client, io, await progressOf(client, name));
+      if (options === null) return report(client, io, await fetchBackfill(client, name));
       const backfillId = mintJobId((n) => bunRandom().below(n));
       const answer = orFail(await client.backfillSchedule({ name, backfillId, ...options }));
       if (options.dryRun) {
@@ -65,13 +65,13 @@ export const scheduleBackfill = command({
       }
       const progress = asTyped(`nl schedule backfill ${name}`, world.env);
       world.err(`backfill started; it continues in the cluster. For its progress: ${progress}\n`);
-      return report(client, io, answer.backfill ?? (await progressOf(client, name)));
+      return report(client, io, answer.backfill ?? (await fetchBackfill(client, name)));
     });
   },
 });
 
 /** Null if no new backfill is requested. */
-function optionsOf(invocation: Invocation) {
+function readBackfillOptions(invocation: Invocation) {
   const [from, to] = [invocation.text("from"), invocation.text("to")];
   const maxParallel = invocation.integer("max-parallel", 1, BACKFILL_PARALLEL_MAX);
   const rerun = invocation.toggle("rerun") === true;
@@ -86,14 +86,14 @@ function optionsOf(invocation: Invocation) {
   return { from, to, maxParallel: maxParallel ?? 1, rerun, dryRun };
 }
 
-async function progressOf(client: Client, name: string): Promise<Backfill> {
+async function fetchBackfill(client: Client, name: string): Promise<Backfill> {
   const backfill = orFail(await client.getSchedule(name)).schedule?.backfill;
   if (backfill !== undefined) return backfill;
   const hint = `start one: nl schedule backfill ${name} --from DATE --to DATE`;
   throw new NlFailure(nlError("not_found", `schedule ${name} has no backfill`, hint));
 }
 
-async function report(client: Client, io: Io, first: Backfill): Promise<number> {
+async function report(client: Client, io: CommandContext, first: Backfill): Promise<number> {
   const name = io.invocation.first();
   const waits = io.invocation.toggle("wait") === true;
   const backfill = waits ? await follow(client, io, first) : first;
@@ -108,14 +108,14 @@ async function report(client: Client, io: Io, first: Backfill): Promise<number> 
   return waits && backfill.state !== "completed" ? 1 : 0;
 }
 
-async function follow(client: Client, { invocation, world }: Io, first: Backfill) {
+async function follow(client: Client, { invocation, world }: CommandContext, first: Backfill) {
   const name = invocation.first();
   let backfill = first;
-  for (let shown = ""; backfill.state === "running"; ) {
-    if (backfillText(backfill) !== shown) world.err(`${backfillText(backfill)}\n`);
-    shown = backfillText(backfill);
+  for (let lastPrinted = ""; backfill.state === "running"; ) {
+    if (backfillText(backfill) !== lastPrinted) world.err(`${backfillText(backfill)}\n`);
+    lastPrinted = backfillText(backfill);
     await Bun.sleep(POLL_MILLIS);
-    backfill = await progressOf(client, name);
+    backfill = await fetchBackfill(client, name);
   }
   if (backfill.id === first.id) return backfill;
   const message = `another backfill of ${name} has replaced this one, so its result is unknown`;

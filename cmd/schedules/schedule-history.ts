@@ -36,14 +36,14 @@ export const scheduleHistory = command({
   }),
 });
 
-const idsOf = ({ jobs }: ScheduleFiring): readonly string[] => jobs.map(({ id }) => id);
+const jobIds = ({ jobs }: ScheduleFiring): readonly string[] => jobs.map(({ id }) => id);
 
 const printing = (timezone: string): Printing<ScheduleFiring> => ({
   columns: [
     { title: "TIME", value: ({ instant }) => zonedTime(instant, timezone) },
-    { title: "JOBS", value: (firing) => idsOf(firing).join(" ") || "-" },
+    { title: "JOBS", value: (firing) => jobIds(firing).join(" ") || "-" },
     { title: "WHAT", value: firingText },
   ],
   data: firingRecord,
-  name: (firing) => idsOf(firing).join(" "),
+  name: (firing) => jobIds(firing).join(" "),
 });

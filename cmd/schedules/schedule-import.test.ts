@@ -12,23 +12,23 @@ import { scheduleImport } from "./schedule-import.ts";
 
 type Flags = Readonly<Record<string, string | boolean | readonly string[]>>;
 
-const invocationOf = (flags: Flags): Invocation =>
+const fakeInvocation = (flags: Flags): Invocation =>
   new Invocation({ flags: new Map(Object.entries(flags)), positionals: ["-"], command: [] });
 
 /** Runs the command with a crontab on standard input. */
 async function imported(crontab: string, flags: Flags = {}) {
-  const said: Record<"out" | "err", string[]> = { out: [], err: [] };
+  const printed: Record<"out" | "err", string[]> = { out: [], err: [] };
   const world = {
     env: {},
     readInput: async () => crontab,
-    out: (text: string) => void said.out.push(text),
-    err: (text: string) => void said.err.push(text),
+    out: (text: string) => void printed.out.push(text),
+    err: (text: string) => void printed.err.push(text),
   } as unknown as World;
-  const code = await scheduleImport.start(invocationOf(flags), world);
-  return { code, out: said.out.join(""), err: said.err.join("") };
+  const code = await scheduleImport.start(fakeInvocation(flags), world);
+  return { code, out: printed.out.join(""), err: printed.err.join("") };
 }
 
-async function schedulesOf(crontab: string, flags: Flags = {}) {
+async function importSchedules(crontab: string, flags: Flags = {}) {
   const { out } = await imported(crontab, { output: "json", ...flags });
   const { schedules } = JSON.parse(out) as { readonly schedules: Readonly<Record<string, object>> };
   return schedules;
@@ -62,8 +62,8 @@ test("the output is a file for nl apply, with each schedule named after its comm
   const { code, out, err } = await imported(LINES);
   const world = { readInput: async () => out } as unknown as World;
 
-  const { resources: wishes } = await readDesiredResources("-", {
-    invocation: invocationOf({}),
+  const { resources } = await readDesiredResources("-", {
+    invocation: fakeInvocation({}),
     world,
   });
 
@@ -71,7 +71,7 @@ test("the output is a file for nl apply, with each schedule named after its comm
     code: 0,
     err: "these jobs run in a sandbox; to run them as cron does, add --here\n",
   });
-  expect(wishes.map(({ name }) => name)).toEqual([
+  expect(resources.map(({ name }) => name)).toEqual([
     ...["backup", "backup-incremental", "artisan-schedule-run", "pg_dump", "report", "curl"],
     ...["curl-retry", "mail", "find", "rsync", "docker-exec", "make", "nightly", "a-b", "certbot"],
     ...["cron.daily", "debian-sa1", "checkarray", "cron", "cron-2"],
@@ -120,13 +120,13 @@ describe("an entry keeps its cron semantics:", () => {
       },
     ],
   ])("%s", async (_, crontab, expected) => {
-    const [fields] = Object.values(await schedulesOf(`CRON_TZ=UTC\n${crontab}`));
+    const [fields] = Object.values(await importSchedules(`CRON_TZ=UTC\n${crontab}`));
 
     expect(fields).toEqual({ ...expected, driver: "process" });
   });
 
   test("the time zone is this machine's, or that of a preceding CRON_TZ", async () => {
-    const { a, b } = await schedulesOf("@daily a\nCRON_TZ=Asia/Tokyo\n@daily b");
+    const { a, b } = await importSchedules("@daily a\nCRON_TZ=Asia/Tokyo\n@daily b");
 
     expect(a).not.toHaveProperty("timezone", "Asia/Tokyo");
     expect(b).toHaveProperty("timezone", "Asia/Tokyo");
@@ -138,7 +138,7 @@ describe("an entry keeps its cron semantics:", () => {
     ["0 0 1-7 * */7", "both, where one begins with a star", ["03"]],
     ["0 0 * * 6-7", "Sunday is 7, too", ["02", "03", "09"]],
   ])("%s: %s", async (when, _, days) => {
-    const { a } = await schedulesOf(`${when} a`);
+    const { a } = await importSchedules(`${when} a`);
     const { cron } = a as { readonly cron: string };
 
     const start = Date.parse("2027-01-01T00:00Z") as UnixMillis;
@@ -155,7 +155,7 @@ test.each([
   "(sleep 0.05; echo late >late) >/dev/null 2>&1 & true &",
 ])("the job of %j ends after its background commands", async (line) => {
   const cwd = mkdtempSync(join(tmpdir(), "nl-crontab-"));
-  const [fields] = Object.values(await schedulesOf(`@daily ${line}`));
+  const [fields] = Object.values(await importSchedules(`@daily ${line}`));
   const { run = "", command = ["sh", "-c", run] } = fields as { run?: string; command?: string[] };
 
   await Bun.spawn(command, { cwd, stdout: "ignore" }).exited;
@@ -170,9 +170,9 @@ test("a system crontab has a user column, and the user is noted", async () => {
 
   expect(out).toContain("  # ran as root\n  cron.hourly:\n");
   expect(out).toContain("    run: cd / && run-parts /etc/cron.hourly\n");
-  expect(await schedulesOf("@daily root a.C\n@daily ./b.sh c")).toHaveProperty("b-c");
-  expect(await schedulesOf("@daily ann date", { system: true })).toHaveProperty("date");
-  expect(await schedulesOf("@daily root a.C", { system: false })).toHaveProperty("root");
+  expect(await importSchedules("@daily root a.C\n@daily ./b.sh c")).toHaveProperty("b-c");
+  expect(await importSchedules("@daily ann date", { system: true })).toHaveProperty("date");
+  expect(await importSchedules("@daily root a.C", { system: false })).toHaveProperty("root");
 });
 
 test("an unsupported line is reported and commented out; the rest is converted", async () => {
@@ -198,7 +198,7 @@ test("an unsupported line is reported and commented out; the rest is converted",
 });
 
 test("--set applies to every schedule and is validated first", async () => {
-  const schedules = await schedulesOf("CRON_TZ=UTC\n@daily a\n@daily b", {
+  const schedules = await importSchedules("CRON_TZ=UTC\n@daily a\n@daily b", {
     set: ["network=bridge"],
   });
 
@@ -210,7 +210,7 @@ test("--set applies to every schedule and is validated first", async () => {
 });
 
 test("--set accepts a directory for nl apply to upload", async () => {
-  const { a } = await schedulesOf("CRON_TZ=UTC\n@daily a", { set: ["upload=src"] });
+  const { a } = await importSchedules("CRON_TZ=UTC\n@daily a", { set: ["upload=src"] });
 
   expect(a).toEqual({ cron: "@daily", run: "a", driver: "process", upload: "src" });
 });
@@ -237,7 +237,7 @@ test.each([
 ])("%j runs %j and warns: %s", async (crontab, run, warning) => {
   const { code, err } = await imported(crontab);
 
-  expect(Object.values(await schedulesOf(crontab))[0]).toMatchObject({ run });
+  expect(Object.values(await importSchedules(crontab))[0]).toMatchObject({ run });
   expect(err).toContain(warning);
   expect(code).toBe(0);
 });
@@ -256,7 +256,7 @@ test.each<[string, Flags, string]>([
 });
 
 test("cronie's -n is not part of the command", async () => {
-  expect(await schedulesOf("@daily -n 7z a b")).toMatchObject({ "7z-a-b": { run: "7z a b" } });
+  expect(await importSchedules("@daily -n 7z a b")).toMatchObject({ "7z-a-b": { run: "7z a b" } });
 });
 
 test.each([

@@ -6,9 +6,9 @@ import { command } from "../cli/command.ts";
 import { EXIT_FAILED, EXIT_PARTLY_FAILED } from "../cli/report-error.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import { withChange } from "../jobs/rerun.ts";
-import { nameOf, readText } from "../jobs/submit/spec-file.ts";
+import { inputName, readText } from "../jobs/submit/spec-file.ts";
 import { rejection } from "../jobs/submit/spec-values.ts";
-import { formatOf, isJsonFormat } from "../print/print.ts";
+import { isJsonFormat, outputFormat } from "../print/print.ts";
 import { asSchedules, errorIn } from "./crontab/as-schedules.ts";
 import { type Crontab, type Fields, readCrontab } from "./crontab/read-crontab.ts";
 import { runHere } from "./crontab/run-here.ts";
@@ -51,7 +51,12 @@ export const scheduleImport = command({
     const hasUsers = invocation.toggle("system");
     const crontabs: Crontab[] = [];
     for (const file of invocation.positionals) {
-      crontabs.push({ file: nameOf(file), text: await readText(file, world), hasUsers, timezone });
+      crontabs.push({
+        file: inputName(file),
+        text: await readText(file, world),
+        hasUsers,
+        timezone,
+      });
     }
     const isHere = invocation.isSet("here");
     const importer = { ...ownUser(), machine: hostname() };
@@ -59,13 +64,13 @@ export const scheduleImport = command({
       const read = readCrontab(crontab);
       return isHere ? runHere(read, { path: resolve(crontab.file), importer }) : read;
     });
-    const { schedules, yaml, refused, warnings } = asSchedules(items, complete);
-    const isJson = isJsonFormat(formatOf(invocation));
-    const head = isHere ? headForHere(timezone) : headOf(timezone);
+    const { schedules, yaml, rejected, warnings } = asSchedules(items, complete);
+    const isJson = isJsonFormat(outputFormat(invocation));
+    const head = isHere ? headForHere(timezone) : headerComment(timezone);
     world.out(isJson ? `${JSON.stringify({ schedules })}\n` : `${head}${yaml}`);
-    for (const sentence of [...warnings, ...refused]) world.err(`${cleanLine(sentence)}\n`);
+    for (const sentence of [...warnings, ...rejected]) world.err(`${cleanLine(sentence)}\n`);
     if (!isHere && Object.keys(schedules).length > 0) world.err(SANDBOXED);
-    if (refused.length === 0) return 0;
+    if (rejected.length === 0) return 0;
     return Object.keys(schedules).length === 0 ? EXIT_FAILED : EXIT_PARTLY_FAILED;
   },
 });
@@ -79,7 +84,7 @@ const headForHere = (timezone: string): string => `\
 `;
 
 /** The header that explains, once for all entries, how jobs differ from cron's environment. */
-const headOf = (timezone: string): string => `\
+const headerComment = (timezone: string): string => `\
 # For nl apply -f. Times use this machine's zone, ${timezone}; change it with --set timezone=ZONE.
 #
 # Cron ran these entries on one machine, with full access to it. nl runs each on any node, as nobody

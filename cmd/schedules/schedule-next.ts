@@ -29,7 +29,7 @@ export const scheduleNext = command({
     if (nextCount < 1 || nextCount > COUNT_MAX) {
       throw new UsageError(`N must be an integer from 1 to ${COUNT_MAX}, not "${count}"`);
     }
-    const after = timeOf(invocation.text("after"), world.now());
+    const after = parseStartTime(invocation.text("after"), world.now());
     return withClient({ invocation, world }, async (client) => {
       const { schedule, next } = orFail(await client.getSchedule(name, { nextCount, after }));
       printRows(next, printing(schedule?.definition?.timezone ?? "UTC"), { invocation, world });
@@ -38,7 +38,7 @@ export const scheduleNext = command({
   },
 });
 
-function timeOf(text: string | null, now: number): number {
+function parseStartTime(text: string | null, now: number): number {
   const clock = new Date(now).toISOString();
   const at = text === null ? 0 : parseDate(expandTimeWords(text, clock, "next"), "Z");
   if (at !== null) return at;

@@ -88,7 +88,7 @@ test("-p changes one run of a schedule, for its owner or an administrator", asyn
   expect((await sam("apply -", file("etl"))).err).toContain("nothing to change");
 });
 
-test("only those who may read a schedule's values see its defaults", async () => {
+test("only users that may read a schedule's values see its defaults", async () => {
   await sam("apply -", file("shy"));
   const viewer = await cluster.client({ user: "vic", role: "viewer" });
 
@@ -235,7 +235,7 @@ test("an administrator cannot change what another user's parameters do", async (
   expect([timing.code, await ownerOf("fixed")]).toEqual([0, "user/sam"]);
 });
 
-test("schedule add creates a schedule, and replaces one only when asked to", async () => {
+test("schedule add creates a schedule, and replaces one only on request", async () => {
   const line = "schedule add tidy --cron @daily --timezone Europe/Paris --retries 2";
 
   const results = [

@@ -16,19 +16,19 @@ export const secretLs = command({
   }),
 });
 
-const timeOf = ({ updatedAt }: Secret): string => new Date(updatedAt).toISOString();
+const updateTime = ({ updatedAt }: Secret): string => new Date(updatedAt).toISOString();
 
 const PRINTING: Printing<Secret> = {
   columns: [
     { title: "NAME", value: ({ name }) => name },
     { title: "USERS", value: ({ users }) => users.join(","), shrinks: true },
-    { title: "SET", value: (secret) => timeOf(secret).slice(0, 16).replace("T", " ") },
+    { title: "SET", value: (secret) => updateTime(secret).slice(0, 16).replace("T", " ") },
     { title: "BY", value: ({ principal }) => principal.replace("user/", "") },
   ],
   data: (secret) => ({
     name: secret.name,
     users: secret.users,
-    updatedAt: timeOf(secret),
+    updatedAt: updateTime(secret),
     by: secret.principal,
   }),
   name: ({ name }) => name,

@@ -2,7 +2,7 @@ import { versioned } from "../../engine/records/versioned.ts";
 import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { usingClient } from "../connection/with-client.ts";
-import { formatOf, isJsonFormat } from "../print/print.ts";
+import { isJsonFormat, outputFormat } from "../print/print.ts";
 import { yamlText } from "../print/yaml-text.ts";
 
 export const templateGet = command({
@@ -14,7 +14,7 @@ export const templateGet = command({
   run: usingClient(async (client, { invocation, world }) => {
     const { definition, ...template } = orFail(await client.getTemplate(invocation.first()));
     const document: unknown = JSON.parse(definition);
-    if (isJsonFormat(formatOf(invocation))) {
+    if (isJsonFormat(outputFormat(invocation))) {
       world.out(`${JSON.stringify(versioned({ ...template, definition: document }))}\n`);
     } else {
       world.out(yamlText(document));

@@ -16,7 +16,7 @@ export const templateLs = command({
   }),
 });
 
-const namesOf = (parameters: Template["parameters"]): string =>
+const parameterNames = (parameters: Template["parameters"]): string =>
   parameters.map(({ name }) => name).join(" ");
 
 const PRINTING: Printing<Template> = {
@@ -25,9 +25,9 @@ const PRINTING: Printing<Template> = {
     { title: "VERSION", value: ({ version }) => (version === 0 ? "nl" : `${version}`) },
     {
       title: "NEEDS",
-      value: ({ parameters }) => namesOf(parameters.filter(({ required }) => required)),
+      value: ({ parameters }) => parameterNames(parameters.filter(({ required }) => required)),
     },
-    { title: "TAKES", value: ({ parameters }) => namesOf(parameters), isWide: true },
+    { title: "TAKES", value: ({ parameters }) => parameterNames(parameters), isWide: true },
     { title: "DESCRIPTION", value: ({ description }) => description, shrinks: true },
   ],
   data: ({ definition: _, updatedAt, principal, ...template }) => ({

@@ -4,7 +4,7 @@ import { definitionOf } from "../../engine/records/definition.ts";
 import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { withClient } from "../connection/with-client.ts";
-import { formatOf, isJsonFormat } from "../print/print.ts";
+import { isJsonFormat, outputFormat } from "../print/print.ts";
 import { yamlText } from "../print/yaml-text.ts";
 import { Uploads } from "../uploads/uploads.ts";
 import { renderedFlow } from "./rendered-flow.ts";
@@ -32,7 +32,7 @@ export const templateRender = command({
         : definitionOf(specToMessage(await wanted(client)));
       // The printed file names a large payload by its hash.
       await uploads.send(client);
-      const isJson = isJsonFormat(formatOf(invocation));
+      const isJson = isJsonFormat(outputFormat(invocation));
       world.out(isJson ? `${JSON.stringify(job)}\n` : yamlText(job));
       return 0;
     });

@@ -64,19 +64,23 @@ export function readParameters(pairs: readonly string[]): Readonly<Record<string
   return Object.fromEntries(table);
 }
 
-type Asked = { readonly invocation: Invocation; readonly world: World; readonly uploads: Uploads };
+type CommandContext = {
+  readonly invocation: Invocation;
+  readonly world: World;
+  readonly uploads: Uploads;
+};
 
 /**
  * The spec to run, with the flags applied. `own`, the spec of a job without a template, is read
  * and validated before any request.
  */
 export async function wantedSpec(
-  asked: Asked & { readonly own: () => JobSpec | Promise<JobSpec> },
+  context: CommandContext & { readonly own: () => JobSpec | Promise<JobSpec> },
 ): Promise<(client: Client) => Promise<JobSpec>> {
-  const { invocation, world, own } = asked;
+  const { invocation, world, own } = context;
   const change = specFlags(invocation, world);
   const typed = readType(invocation);
-  if (typed !== null) return async (client) => change(await specOfType(client, typed, asked));
+  if (typed !== null) return async (client) => change(await specOfType(client, typed, context));
   const spec = change(await own());
   return () => Promise.resolve(spec);
 }
@@ -85,7 +89,7 @@ export async function wantedSpec(
 export async function specOfType(
   client: Client,
   typed: TypedJob,
-  { invocation, world, uploads }: Asked,
+  { invocation, world, uploads }: CommandContext,
 ): Promise<JobSpec> {
   const { name, parameters } = typed;
   const payload = typed.payload === null ? null : await readPayload(typed.payload, world);
@@ -111,8 +115,8 @@ export async function specOfType(
     );
   }
   const { withLargePayload } = await import("../uploads/upload-payload.ts");
-  const place = rendered.payloadPlace;
-  return withLargePayload({ payload, place, spec: whole }, uploads);
+  const target = rendered.payloadPlace;
+  return withLargePayload({ payload, target, spec: whole }, uploads);
 }
 
 /** A value that looks like a file name must be a file, so that a typo is not sent as text. */

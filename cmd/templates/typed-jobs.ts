@@ -15,37 +15,44 @@ import { withClient } from "../connection/with-client.ts";
 import { locateError } from "../jobs/submit/locate-error.ts";
 import { rejection } from "../jobs/submit/spec-values.ts";
 
-type Asked = { readonly invocation: Invocation; readonly world: World; readonly where: string };
+type CommandContext = {
+  readonly invocation: Invocation;
+  readonly world: World;
+  readonly where: string;
+};
 
-export const clusterTemplates = (asked: Omit<Asked, "where">): FindTemplate =>
-  templatesBy((name) => withClient(asked, (client) => client.getTemplate(name)));
+export const clusterTemplates = (context: Omit<CommandContext, "where">): FindTemplate =>
+  templatesBy((name) => withClient(context, (client) => client.getTemplate(name)));
 
 /** Applies the template of a job file that has `type: NAME`. */
-export async function withTypes(document: SpecDocument, asked: Asked): Promise<SpecDocument> {
-  return orLocate(await typed(document, clusterTemplates(asked)), document, asked);
+export async function withTypes(
+  document: SpecDocument,
+  context: CommandContext,
+): Promise<SpecDocument> {
+  return orLocate(await typed(document, clusterTemplates(context)), document, context);
 }
 
-/** Throws an error with its line. `place` is the path of the part of the document that was read. */
+/** Throws an error with its line. `keyPath` is the path of the part of the document that was read. */
 export const orLocate = <T>(
   read: Result<T, TemplateTypeError>,
   document: Pick<SpecDocument, "lineOf">,
-  { where, place = [] }: { readonly where: string; readonly place?: readonly string[] },
+  { where, keyPath = [] }: { readonly where: string; readonly keyPath?: readonly string[] },
 ): T =>
-  orThrow(read, (path, fault) => locateError(document, [...place, ...path], { where, fault }));
+  orThrow(read, (path, error) => locateError(document, [...keyPath, ...path], { where, error }));
 
 /** Like `withTypes` for the lines of a file; each template is fetched once. */
 export function typesOfLines(
   client: Pick<Client, "getTemplate">,
 ): (document: SpecDocument) => Promise<SpecDocument> {
   const find = templatesBy((name) => client.getTemplate(name));
-  return async (document) => orThrow(await typed(document, find), (_, fault) => rejection(fault));
+  return async (document) => orThrow(await typed(document, find), (_, error) => rejection(error));
 }
 
 function orThrow<T>(
   whole: Result<T, TemplateTypeError>,
-  failureOf: (path: readonly string[], fault: SpecError) => NlFailure,
+  failureOf: (path: readonly string[], error: SpecError) => NlFailure,
 ): T {
   if (whole.ok) return whole.value;
   const { error } = whole;
-  throw error.kind === "refused" ? new NlFailure(error.error) : failureOf(error.path, error.fault);
+  throw error.kind === "refused" ? new NlFailure(error.error) : failureOf(error.path, error.cause);
 }

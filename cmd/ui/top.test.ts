@@ -8,6 +8,6 @@ const NO_FLAGS = new Invocation({ flags: new Map(), positionals: [], command: []
 test.each([
   [{ outIsTerminal: false, inIsTerminal: true, env: {} }, "nl top needs a terminal"],
   [{ outIsTerminal: true, inIsTerminal: true, env: { TERM: "dumb" } }, "a dumb terminal"],
-])("fails without a usable terminal: %p", async (world, says) => {
-  expect(top.start(NO_FLAGS, world as unknown as World)).rejects.toThrow(says);
+])("fails without a usable terminal: %p", async (world, message) => {
+  expect(top.start(NO_FLAGS, world as unknown as World)).rejects.toThrow(message);
 });

@@ -36,7 +36,7 @@ const ANY_NAME = "\u0001";
 /** Decides what an upload contains. `path` is absolute and has no symbolic links. */
 export function directoryFiles(path: string, { env, certificates }: ListOptions): Listing {
   const top = join(path, "/");
-  const { scope, isIgnoredItself } = scopeOf(top, env);
+  const { scope, isIgnoredItself } = findIgnoreScope(top, env);
   const list = (rules: readonly IgnoreRule[]): Listing => {
     const walk = new Walk(top, env);
     walk.directory(top, { ...scope, rules }, false);
@@ -68,7 +68,10 @@ export const lineage = (directory: string): readonly string[] =>
   [...directory.matchAll(/\//g)].map(({ index }) => directory.slice(0, index + 1));
 
 /** The rules from the root of the enclosing repository, if there is one, down to `top`. */
-function scopeOf(top: string, env: World["env"]): { scope: Scope; isIgnoredItself: boolean } {
+function findIgnoreScope(
+  top: string,
+  env: World["env"],
+): { scope: Scope; isIgnoredItself: boolean } {
   const root = lineage(top).findLast(isRepositoryRoot) ?? top;
   let scope = enter(root, null, env);
   let isIgnoredItself = false;

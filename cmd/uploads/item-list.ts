@@ -2,7 +2,7 @@ import { isUtf8 } from "node:buffer";
 import { nlError } from "../../engine/model/error-code.ts";
 import { ITEM_BYTES_MAX, ITEMS_BLOB_BYTES_MAX } from "../../engine/model/job-fields/items-from.ts";
 import { ARRAY_COUNT_MAX } from "../../engine/model/job-spec.ts";
-import { decoderOf } from "../cli/input/decode-text.ts";
+import { decoderForBom } from "../cli/input/decode-text.ts";
 import { NlFailure } from "../cli/nl-failure.ts";
 
 /** Items as they are stored: each followed by NUL. One buffer is far smaller than many strings. */
@@ -11,7 +11,7 @@ export type ItemList = { readonly bytes: Buffer; readonly count: number };
 const NEWLINE = 10;
 const SPLIT_HINT = "split the list, for example with split -l, and run one array for each part";
 
-export const listOf = (items: readonly string[]): ItemList => ({
+export const createItemList = (items: readonly string[]): ItemList => ({
   bytes: Buffer.from(items.map((item) => `${item}\0`).join("")),
   count: items.length,
 });
@@ -58,7 +58,7 @@ function checkSize(sizeBytes: number, name: string): void {
 
 /** Converts a list that was saved on Windows or by a spreadsheet. Other input is not copied. */
 function withUnixLines(written: Buffer, name: string): Buffer {
-  const decoder = decoderOf(written);
+  const decoder = decoderForBom(written);
   const utf8 = decoder.encoding === "utf-8" ? written : Buffer.from(decoder.decode(written));
   const bytes = utf8.subarray(utf8.toString("hex", 0, 3) === "efbbbf" ? 3 : 0);
   if (!bytes.includes("\r")) return bytes;

@@ -5,7 +5,7 @@ import { nlError } from "../../engine/model/error-code.ts";
 import { type ArraySpec, SPEC_BYTES_MAX } from "../../engine/model/job-spec.ts";
 import { describeSystemError } from "../cli/fs-failure.ts";
 import { NlFailure } from "../cli/nl-failure.ts";
-import { type ItemList, listOf, readItems } from "./item-list.ts";
+import { createItemList, type ItemList, readItems } from "./item-list.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -40,15 +40,17 @@ async function listInFile(array: Fields, file: string): Promise<ItemList | null>
   const other = ["count", "items", "items_hash"].find((field) => field in array);
   if (other !== undefined) throw invalid(`cannot be used with ${other}`, "remove one of them");
   const path = isAbsolute(name) ? name : `${dirname(file)}/${name}`;
-  const list = await readItems(chunksOf(path), { name, endsWithNul: false }).catch((cause) => {
-    if (cause instanceof NlFailure) throw cause;
-    throw invalid(`cannot read ${name}: ${describeSystemError(cause)}`, "check the path");
-  });
+  const list = await readItems(readFileChunks(path), { name, endsWithNul: false }).catch(
+    (cause) => {
+      if (cause instanceof NlFailure) throw cause;
+      throw invalid(`cannot read ${name}: ${describeSystemError(cause)}`, "check the path");
+    },
+  );
   if (list.count === 0) throw invalid(`${name} is empty`, "write one item per line");
   return list;
 }
 
-async function* chunksOf(path: string): AsyncGenerator<Uint8Array> {
+async function* readFileChunks(path: string): AsyncGenerator<Uint8Array> {
   yield* Bun.file(path).stream();
 }
 
@@ -57,7 +59,7 @@ function largeList({ items, items_hash }: Fields): ItemList | null {
   const isPlain = (item: unknown): item is string =>
     typeof item === "string" && item.isWellFormed() && !/\0|\$\{/.test(item);
   if (items_hash !== undefined || !Array.isArray(items) || !items.every(isPlain)) return null;
-  const list = listOf(items);
+  const list = createItemList(items);
   // In a spec, each item takes at least one byte more than in a blob.
   return list.bytes.length + list.count > SPEC_BYTES_MAX ? list : null;
 }

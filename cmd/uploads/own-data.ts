@@ -56,7 +56,7 @@ export class Credentials {
 
   /** Learns the public keys of certificates that are not part of the upload. */
   trust(text: string): void {
-    for (const block of blocksOf(text)) {
+    for (const block of parsePemBlocks(text)) {
       if (block instanceof X509Certificate) this.#publicKeys.push(block.publicKey);
     }
   }
@@ -64,7 +64,7 @@ export class Credentials {
   /** Returns whether the text holds a private key. */
   add(name: string, text: string): boolean {
     const keyCount = this.#keys.length;
-    for (const block of blocksOf(text)) {
+    for (const block of parsePemBlocks(text)) {
       if (block instanceof X509Certificate) {
         this.#publicKeys.push(block.publicKey);
         // The CA certificate is public, and a job needs it to call the cluster.
@@ -81,7 +81,7 @@ export class Credentials {
 }
 
 /** Certificates of nl clusters, and the public half of every private key. */
-function blocksOf(text: string): readonly (X509Certificate | KeyObject)[] {
+function parsePemBlocks(text: string): readonly (X509Certificate | KeyObject)[] {
   return [...text.matchAll(PEM_BLOCKS)].flatMap(([pem, kind]): (X509Certificate | KeyObject)[] => {
     try {
       if (kind !== "CERTIFICATE") return [createPublicKey(pem)];

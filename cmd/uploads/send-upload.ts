@@ -35,23 +35,23 @@ type Sending = PackedUpload & {
 /** Sends the upload if needed. Returns false if the node lost the part already sent. */
 async function trySend(sending: Sending): Promise<boolean> {
   const { client, path, world, hash, totalBytes } = sending;
-  const asked = { hash, totalBytes, offset: 0, data: Buffer.alloc(0) as Buffer };
-  const send = async (request: typeof asked) => {
+  const probe = { hash, totalBytes, offset: 0, data: Buffer.alloc(0) as Buffer };
+  const send = async (request: typeof probe) => {
     const response = orFail(await client.putUpload(request));
     if (response.copies === 1 && response.hasOtherServers) {
       world.err(`warning: only one node has ${path}: no other server could take a copy yet\n`);
     }
     return response;
   };
-  if ((await send(asked)).complete) return true;
+  if ((await send(probe)).complete) return true;
   const progress = new ProgressLine(world);
   try {
     for await (const data of chunks(sending.bytes())) {
       if (world.interrupted.aborted) throw new Interrupted("nothing was submitted");
-      const { offset, complete } = await send({ ...asked, data });
+      const { offset, complete } = await send({ ...probe, data });
       if (complete) return true;
-      asked.offset += data.length;
-      if (offset < asked.offset) return false;
+      probe.offset += data.length;
+      if (offset < probe.offset) return false;
       progress.show(offset / totalBytes, `${formatBytes(offset)} of ${path}`);
     }
     return false;

@@ -22,9 +22,9 @@ export type TarSource = {
  */
 export async function* tarBytes(directory: TarSource): AsyncGenerator<Uint8Array> {
   for (const name of directory.names) {
-    const entry = entryOf(directory, name);
+    const entry = tarEntry(directory, name);
     yield* tarHeader(entry);
-    if (entry.link === "") yield* contentOf(join(directory.path, name), entry.size);
+    if (entry.link === "") yield* readContent(join(directory.path, name), entry.size);
   }
   yield Buffer.alloc(TAR_END_BYTES);
 }
@@ -33,14 +33,14 @@ export async function* tarBytes(directory: TarSource): AsyncGenerator<Uint8Array
 export function tarLength(directory: TarSource): number {
   let bytes = TAR_END_BYTES;
   for (const name of directory.names) {
-    const entry = entryOf(directory, name);
+    const entry = tarEntry(directory, name);
     for (const part of tarHeader(entry)) bytes += part.length;
     bytes += entry.size + paddingAfter(entry.size);
   }
   return bytes;
 }
 
-function entryOf(directory: TarSource, name: string): TarEntry {
+function tarEntry(directory: TarSource, name: string): TarEntry {
   const path = join(directory.path, name);
   const stats = lstatSync(path);
   const link = stats.isSymbolicLink() ? readlinkSync(path) : "";
@@ -54,7 +54,7 @@ function entryOf(directory: TarSource, name: string): TarEntry {
 }
 
 /** Yields exactly the size in the header: a file that changes breaks the hash, not the tar. */
-async function* contentOf(path: string, size: number): AsyncGenerator<Uint8Array> {
+async function* readContent(path: string, size: number): AsyncGenerator<Uint8Array> {
   let left = size;
   if (size > 0) {
     const options = { end: size - 1, highWaterMark: READ_BYTES };

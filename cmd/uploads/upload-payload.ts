@@ -7,15 +7,15 @@ import type { Uploads } from "./uploads.ts";
 type Payload = {
   readonly payload: Uint8Array;
   /** Where the template's job reads the payload: a path, or `stdin`. */
-  readonly place: string;
+  readonly target: string;
   readonly spec: JobSpec;
 };
 
 /** Moves a payload that is too large for the log into an upload, and returns the new spec. */
-export function withLargePayload({ payload, place, spec }: Payload, uploads: Uploads): JobSpec {
-  const carried = carryLargePayload(spec, place);
+export function withLargePayload({ payload, target, spec }: Payload, uploads: Uploads): JobSpec {
+  const carried = carryLargePayload(spec, target);
   if (carried === null) {
-    const sentence = `the payload exceeds this template's limit of 64 KiB for ${place}`;
+    const sentence = `the payload exceeds this template's limit of 64 KiB for ${target}`;
     throw new NlFailure(
       nlError(
         "too_large",

@@ -214,7 +214,7 @@ test("a submodule is sent by its own rules, and named if it is not initialized",
   expect(printed).toContain("left out absent/* (the submodule is not initialized");
 });
 
-test("what cannot be sent is named, and a terminal is shown the size", async () => {
+test("names what cannot be sent, and prints the size on a terminal", async () => {
   write("a", "");
   write("debug.log", "");
   write(".gitignore", "*.log\n");
@@ -229,7 +229,7 @@ test("what cannot be sent is named, and a terminal is shown the size", async () 
   expect(printed).not.toContain("debug.log");
 });
 
-test("a script is shown the size only of an empty or a large upload", async () => {
+test("without a terminal, prints the size only of an empty or a large upload", async () => {
   await sent(at("source"));
   write("a", "small");
   await sent(at("source"));

@@ -13,7 +13,7 @@ import type { ItemList } from "./item-list.ts";
 import { withItemLists } from "./items-file.ts";
 import type { PackedUpload } from "./pack-upload.ts";
 
-type Asked = { readonly invocation: Invocation; readonly world: World };
+type CommandContext = { readonly invocation: Invocation; readonly world: World };
 
 export type StoredItems = Pick<ArraySpec, "count" | "items" | "itemsHash">;
 
@@ -33,13 +33,13 @@ const FIXED_MILLIS = Date.UTC(1980, 1, 1);
  * sent only after the spec has been validated.
  */
 export class Uploads {
-  readonly #asked: Asked;
+  readonly #context: CommandContext;
   readonly #times: { readonly modifiedMillis?: number };
   readonly #hashes = new Map<string, string>();
   readonly #unsent = new Map<string, PackedUpload>();
 
-  constructor(asked: Asked, times: "own-times" | "fixed-times" = "own-times") {
-    this.#asked = asked;
+  constructor(context: CommandContext, times: "own-times" | "fixed-times" = "own-times") {
+    this.#context = context;
     this.#times = times === "fixed-times" ? { modifiedMillis: FIXED_MILLIS } : {};
   }
 
@@ -47,7 +47,7 @@ export class Uploads {
   async pack(path: string): Promise<string> {
     const known = this.#hashes.get(path);
     if (known !== undefined) return known;
-    const { invocation, world } = this.#asked;
+    const { invocation, world } = this.#context;
     const root = dataRoot(invocation.text("data"), world.env);
     const { ca, cert } = credentialPaths(invocation, world, root);
     const { packUpload } = await import("./pack-upload.ts");
@@ -95,7 +95,7 @@ export class Uploads {
       parts,
       store: (list) => this.storeItems(list),
     });
-    const located = await withHere(withItems, file, this.#asked);
+    const located = await withHere(withItems, file, this.#context);
     return { ...document, value: await eachJob(located, withHash, { parts }) };
   }
 
@@ -104,7 +104,7 @@ export class Uploads {
     for (const [hash, packed] of this.#unsent) {
       if (only !== undefined && !specBlobs(only).includes(hash)) continue;
       const { sendUpload } = await import("./send-upload.ts");
-      await sendUpload(client, packed, this.#asked.world);
+      await sendUpload(client, packed, this.#context.world);
       this.#unsent.delete(hash);
     }
   }

@@ -18,8 +18,8 @@ import { withHere } from "../jobs/submit/here.ts";
 import { locateError } from "../jobs/submit/locate-error.ts";
 import {
   batchFields,
+  inputName,
   isBatchScript,
-  nameOf,
   parseSpec,
   readDocument,
   readText,
@@ -28,37 +28,37 @@ import { orLocate } from "../templates/typed-jobs.ts";
 import type { ItemList } from "../uploads/item-list.ts";
 import { withItemLists } from "../uploads/items-file.ts";
 import { Uploads } from "../uploads/uploads.ts";
-import { type FileKind, kindOf } from "./file-kind.ts";
+import { detectFileKind, type FileKind } from "./file-kind.ts";
 
-type Asked = { readonly invocation: Invocation; readonly world: World };
+type CommandContext = { readonly invocation: Invocation; readonly world: World };
 type Fields = Readonly<Record<string, unknown>>;
 
 /** Reads a file with the code of the command that takes it, and throws the same errors. */
 export async function checkFile(
   file: string,
   given: FileKind | null,
-  asked: Asked,
+  context: CommandContext,
 ): Promise<FileKind> {
-  const where = nameOf(file);
-  const text = await readText(file, asked.world);
+  const where = inputName(file);
+  const text = await readText(file, context.world);
   if ((given ?? "job") === "job" && (await isBatchScript(text))) {
-    const { fields, written, faultOf } = batchFields(text, file, asked);
-    await parseSpec(fields, written, faultOf);
+    const { fields, written, toFailure } = batchFields(text, file, context);
+    await parseSpec(fields, written, toFailure);
     return "job";
   }
   const read = given === "node" ? null : await readDocument(text, where);
-  const kind = given ?? kindOf(read?.value);
+  const kind = given ?? detectFileKind(read?.value);
   if (read === null || kind === "node") {
     // Standard input can be read only once.
-    const world = { ...asked.world, readInput: () => Promise.resolve(text) };
-    await validateNodeFile(file, asked.invocation, world);
+    const world = { ...context.world, readInput: () => Promise.resolve(text) };
+    await validateNodeFile(file, context.invocation, world);
     return "node";
   }
   const warn = (sentence: string) =>
-    asked.world.err(`warning: ${cleanLine(`${where}: ${sentence}`)}\n`);
-  const store = (list: ItemList) => new Uploads(asked).storeItems(list);
+    context.world.err(`warning: ${cleanLine(`${where}: ${sentence}`)}\n`);
+  const store = (list: ItemList) => new Uploads(context).storeItems(list);
   const withItems = await withItemLists(read.value, { file, parts: APPLY_PARTS, store });
-  const located = { ...read, value: await withHere(withItems, file, asked) };
+  const located = { ...read, value: await withHere(withItems, file, context) };
   await CHECKS[kind](await withoutCluster(located, { file, kind, warn }), file);
   return kind;
 }
@@ -76,19 +76,19 @@ type Check = (document: SpecDocument, file: string) => Promise<unknown>;
 
 const CHECKS: Readonly<Record<Exclude<FileKind, "node">, Check>> = {
   job: async (document, file) => {
-    const where = nameOf(file);
+    const where = inputName(file);
     const { value, written } = orLocate(await withTypes(document, find), document, { where });
-    await parseSpec(value, written, (fault) => locateError(document, [], { where, fault }));
+    await parseSpec(value, written, (error) => locateError(document, [], { where, error }));
   },
   flow: async (document, file) => {
     const { value, written } = document;
     const sample = await readSampleFlow(value, { written, find });
     const checked = sample.ok ? ((await rejectDependencies(sample.value)) ?? sample) : sample;
-    orLocate(checked, document, { where: nameOf(file) });
+    orLocate(checked, document, { where: inputName(file) });
   },
   template: async (document, file) => {
     const read = await templates.read("", document.value, { written: document.written, find });
-    orLocate(read, document, { where: nameOf(file) });
+    orLocate(read, document, { where: inputName(file) });
   },
   apply: (document, file) => resourcesIn(document, file, find),
 };

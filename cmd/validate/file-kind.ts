@@ -6,7 +6,7 @@ export const KINDS = ["job", "flow", "apply", "template", "node"] as const;
 export type FileKind = (typeof KINDS)[number];
 
 /** Decides by the fields that only one kind of file has. A file without any is read as a job. */
-export function kindOf(document: unknown): FileKind {
+export function detectFileKind(document: unknown): FileKind {
   const fields = mapping(document);
   const has = (...names: readonly string[]) => names.some((name) => Object.hasOwn(fields, name));
   if (has("schedules", "templates")) return "apply";

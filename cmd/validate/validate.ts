@@ -2,9 +2,9 @@ import { cleanLine } from "../../engine/lib/clean-text.ts";
 import { versioned } from "../../engine/records/versioned.ts";
 import { command } from "../cli/command.ts";
 import { report } from "../cli/report-error.ts";
-import { nameOf } from "../jobs/submit/spec-file.ts";
+import { inputName } from "../jobs/submit/spec-file.ts";
 import { oneOf } from "../jobs/submit/spec-values.ts";
-import { formatOf, isJsonFormat } from "../print/print.ts";
+import { isJsonFormat, outputFormat } from "../print/print.ts";
 import { KINDS } from "./file-kind.ts";
 
 export const validate = command({
@@ -28,14 +28,14 @@ export const validate = command({
     const given = invocation.text("kind");
     const kind = given === null ? null : oneOf("--kind", given, KINDS);
     const { checkFile } = await import("./check-file.ts");
-    const format = formatOf(invocation);
+    const format = outputFormat(invocation);
     let exitCode = 0;
     for (const file of invocation.positionals) {
       try {
         const checked = await checkFile(file, kind, { invocation, world });
         const line = isJsonFormat(format)
           ? JSON.stringify(versioned({ file, kind: checked }))
-          : `${cleanLine(nameOf(file))}: valid ${checked} file`;
+          : `${cleanLine(inputName(file))}: valid ${checked} file`;
         world.out(`${line}\n`);
       } catch (failure) {
         // The other files are still checked, so that one run reports them all.

@@ -143,18 +143,18 @@ async function resultOf({ open }: Assembly, part: InputPart, isList: boolean): P
 
 function singleResult(spec: JobSpec, part: InputPart, found: Found): string | null {
   if (found === "too-large") rejectIfUsed(spec, part.directory, part.result);
-  return textOf(part, found);
+  return resultText(part, found);
 }
 
 /** An element that did not complete may have left a partial file, which is no result. */
 function listedResult(part: InputPart, found: Found): string | null {
   if (!part.isCompleted) return null;
-  if (found !== "too-large") return textOf(part, found);
+  if (found !== "too-large") return resultText(part, found);
   throw new PermanentError(`the result of ${part.directory} exceeds 1 MiB: use artifacts instead`);
 }
 
 /** As the job wrote it, without the white space around it. */
-function textOf({ directory }: InputPart, found: Found): string | null {
+function resultText({ directory }: InputPart, found: Found): string | null {
   if (typeof found === "string") return null;
   try {
     const text = new TextDecoder("utf-8", { fatal: true }).decode(found);

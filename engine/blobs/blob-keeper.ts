@@ -169,7 +169,7 @@ export class BlobKeeper {
         confirm();
         confirmFindings();
         for (const id of heldAfter(changes)) this.#trimming.delete(id);
-        this.#obey(orders.value);
+        this.#applyOrders(orders.value);
       } else {
         this.inventory.check(report.checks.map(({ id }) => id));
         // The leader may have moved on by a page.
@@ -213,7 +213,7 @@ export class BlobKeeper {
     this.#syncWithin(Math.min(requested, hasMore ? settings.batchMillis : settings.pollMillis));
   }
 
-  #obey(orders: BlobOrders): void {
+  #applyOrders(orders: BlobOrders): void {
     const isNewLevel = orders.maySeal && !this.#maySeal;
     this.#maySeal ||= orders.maySeal;
     this.#seenIndex = orders.index;

@@ -97,8 +97,8 @@ export class HostWithJobData implements TaskHost {
   #onStaged(attemptId: AttemptId, staged: Staged): void {
     const starts = this.#staging.get(attemptId) ?? [];
     this.#staging.delete(attemptId);
-    const [asked, , secrets] = starts.at(-1) ?? [];
-    if (asked === undefined || this.#isStopped) return;
+    const [startRequest, , secrets] = starts.at(-1) ?? [];
+    if (startRequest === undefined || this.#isStopped) return;
     const done: Start[1] = (result) => {
       if (!result.ok && result.error.kind === "refused") this.#release(attemptId);
       for (const [, one] of starts) one(result);
@@ -107,17 +107,19 @@ export class HostWithJobData implements TaskHost {
       this.#release(attemptId);
       // The attempt may have been declined meanwhile, and then no event follows.
       const { timers } = this.#options;
-      const cancel = timers.after(asked.spec.startTimeoutMillis, () => this.#release(attemptId));
+      const cancel = timers.after(startRequest.spec.startTimeoutMillis, () =>
+        this.#release(attemptId),
+      );
       this.#releases.set(attemptId, (isSuspect) => {
         cancel();
         staged.release(isSuspect);
       });
       this.#host.startTask(staged.request, done, secrets);
     } else if (staged.kind === "missing") {
-      this.#host.startTask({ ...asked, missing: `inputs: ${staged.detail}` }, done, secrets);
+      this.#host.startTask({ ...startRequest, missing: `inputs: ${staged.detail}` }, done, secrets);
     } else if (staged.kind === "unavailable") {
       const { detail } = staged;
-      this.#host.decline({ attemptId, fence: asked.fence, end: "drained", detail }, done);
+      this.#host.decline({ attemptId, fence: startRequest.fence, end: "drained", detail }, done);
     } else done(err({ kind: "refused", detail: `cannot get its inputs: ${staged.detail}` }));
   }
 

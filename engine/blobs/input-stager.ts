@@ -1,4 +1,4 @@
-import { hashOf } from "../model/blobs/blob-id.ts";
+import { blobHash } from "../model/blobs/blob-id.ts";
 import { blobsOf, type Manifest, withoutOptional } from "../model/blobs/manifest.ts";
 import type { BlobControl, BlobStore } from "../platform/blob-store.ts";
 import type { TaskRequest } from "../platform/task-host.ts";
@@ -42,17 +42,17 @@ export class InputStager {
   }
 
   stage(request: TaskRequest, done: Staging["done"]): void {
-    this.#ask({ request, done, isSecondTry: false });
+    this.#request({ request, done, isSecondTry: false });
   }
 
-  #ask(staging: Staging): void {
+  #request(staging: Staging): void {
     const { control, timers, settings } = this.#options;
     const { request, done } = staging;
     control.getInputs(request.attemptId, (answer) => {
       if (!answer.ok) done({ kind: "unknown", detail: answer.error.message });
       else if (answer.value.status === "ready") this.#fetch(staging, answer.value.manifest);
       else if (answer.value.status === "pending") {
-        timers.after(settings.batchMillis, () => this.#ask(staging));
+        timers.after(settings.batchMillis, () => this.#request(staging));
       } else done({ kind: answer.value.status, detail: answer.value.detail });
     });
   }
@@ -81,7 +81,7 @@ export class InputStager {
       const [{ id }, name] = failed;
       const detail = `cannot read ${name}: ${failures.get(id)}`;
       if (!staging.isSecondTry) {
-        timers.after(settings.retryMillis, () => this.#ask({ ...staging, isSecondTry: true }));
+        timers.after(settings.retryMillis, () => this.#request({ ...staging, isSecondTry: true }));
       } else if (id === manifest.upload?.id && manifest.uploadFailure) {
         done({ kind: "missing", detail: manifest.uploadFailure });
       } else done({ kind: manifest.isLastTry ? "missing" : "unavailable", detail });
@@ -112,7 +112,7 @@ export class InputStager {
         keeper.inventory.checkLater(ids);
       };
       // A task with an upload starts in /work, which is where its inputs are.
-      const staged = { ...spec, upload: hashOf(inputs), env: { ...spec.env, ...env } };
+      const staged = { ...spec, upload: blobHash(inputs), env: { ...spec.env, ...env } };
       done({ kind: "ready", request: { ...request, spec: staged, inputs }, release });
     });
   }

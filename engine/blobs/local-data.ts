@@ -1,6 +1,6 @@
 import type { BlobKeeper } from "./blob-keeper.ts";
 import type { InputStager } from "./input-stager.ts";
-import type { LegacyCopies } from "./legacy-copies.ts";
+import type { LegacyCopies } from "./legacy/legacy-copies.ts";
 import type { BlobAccess } from "./open-pack.ts";
 
 /** The job data of one node, as its API uses it. */

@@ -34,7 +34,7 @@ export async function receiveBlobs(
       const first = read.value[at];
       try {
         if (!first) throw new BadCopyError("it does not have the data");
-        await ports.bytes.write(chunksOf(ports, { transfer, blob, first }), blob.id);
+        await ports.bytes.write(downloadChunks(ports, { transfer, blob, first }), blob.id);
       } catch (error) {
         if (error instanceof BadCopyError) badCopies.push(blob.id);
         detail = `from ${transfer.source.nodeId}: ${(error as Error).message}`;
@@ -69,7 +69,7 @@ type Download = {
 };
 
 /** Requests the next chunk while the previous one is written. */
-async function* chunksOf({ link }: Ports, { transfer, blob, first }: Download) {
+async function* downloadChunks({ link }: Ports, { transfer, blob, first }: Download) {
   const sizeBytes = blob.sizeBytes || first.sizeBytes;
   let { data } = first;
   for (let offset = data.length; offset < sizeBytes; offset += data.length) {

@@ -117,7 +117,7 @@ describe("a holder", () => {
     expect(events).toEqual(["dropped"]);
   });
 
-  test("reports a copy as unreadable only if it fails again later, and notices its recovery", () => {
+  test("reports a copy as unreadable only if it fails again later, and detects its recovery", () => {
     const { world, checker, unreadable, events } = createNode(1, MIB);
     const reportedAfter = (millis: number): readonly BlobId[] => {
       world.advance(millis);

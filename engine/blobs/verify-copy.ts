@@ -1,4 +1,4 @@
-import { type BlobId, hashOf } from "../model/blobs/blob-id.ts";
+import { type BlobId, blobHash } from "../model/blobs/blob-id.ts";
 import { READ_BYTES_MAX } from "../model/blobs/store-limits.ts";
 import type { BlobBytes } from "../platform/blob-store.ts";
 
@@ -16,9 +16,9 @@ type Reader = Pick<BlobBytes, "read"> & { readonly createHasher?: (id: BlobId) =
 export async function verifyCopy(reader: Reader, id: BlobId): Promise<CopyState> {
   try {
     const first = await hashCopy(reader, id);
-    const second = first === null || first === hashOf(id) ? first : await hashCopy(reader, id);
+    const second = first === null || first === blobHash(id) ? first : await hashCopy(reader, id);
     if (second === null) return "missing";
-    if (second === hashOf(id)) return "intact";
+    if (second === blobHash(id)) return "intact";
     return second === first ? "damaged" : "unreadable";
   } catch {
     return "unreadable";

@@ -26,30 +26,30 @@ export function cronError(cron: string): CronError | null {
   const own = ownField(cron.trim());
   if (own !== null) return { message: `"${cron}" is not standard cron syntax`, suggestion: own };
   if (cron.trim().startsWith("@")) {
-    const meant = nearest(cron.trim().toLowerCase(), NICKNAMES);
-    return fault(`"${cron}" is not one of ${NICKNAMES.join(", ")}`, meant ?? "");
+    const suggestion = nearest(cron.trim().toLowerCase(), NICKNAMES);
+    return cronFailure(`"${cron}" is not one of ${NICKNAMES.join(", ")}`, suggestion ?? "");
   }
   const daily = dailyAt(cron);
-  if (daily !== null) return fault(`"${cron}" is not a cron expression`, daily);
+  if (daily !== null) return cronFailure(`"${cron}" is not a cron expression`, daily);
   const fields = cron.trim().split(/\s+/);
   if (fields.length !== FIELDS.length) {
-    const meant =
+    const suggestion =
       fields.length > FIELDS.length ? fields.slice(-5) : [...fields, "*", "*", "*", "*"];
-    return fault(
+    return cronFailure(
       `"${cron}" has ${fields.length} fields; cron has ${FIVE}`,
-      meant.slice(0, 5).join(" "),
+      suggestion.slice(0, 5).join(" "),
     );
   }
   const wrong = FIELDS.findIndex((_, at) => !isRight(only(fields, at)));
   const field = FIELDS[wrong];
-  if (field === undefined) return fault(`"${cron}" is not a cron expression`, "");
+  if (field === undefined) return cronFailure(`"${cron}" is not a cron expression`, "");
   const written = fields[wrong] ?? "";
   const { name, first, last, names } = field;
   const words = names.length === 0 ? "" : `, or ${names[0]} to ${names.at(-1)}`;
-  const meant = repaired(written, field).map((text) => fields.with(wrong, text).join(" "));
-  return fault(
+  const suggestion = repaired(written, field).map((text) => fields.with(wrong, text).join(" "));
+  return cronFailure(
     `"${written}" is not a valid ${name} (${first} to ${last}${words})`,
-    meant.find(isRight) ?? "",
+    suggestion.find(isRight) ?? "",
   );
 }
 
@@ -74,9 +74,9 @@ export function dailyAt(text: string): string | null {
 const isRight = (cron: string): boolean =>
   !cron.includes(":") && Cron.validate(cron, { mode: "5-part" }).valid;
 
-const fault = (message: string, meant: string): CronError => ({
+const cronFailure = (message: string, suggestion: string): CronError => ({
   message,
-  suggestion: isRight(meant) ? `did you mean "${meant}"?` : 'for example "15 2 * * *"',
+  suggestion: isRight(suggestion) ? `did you mean "${suggestion}"?` : 'for example "15 2 * * *"',
 });
 
 /** Checks one field by combining it with fields that are known to be valid. */

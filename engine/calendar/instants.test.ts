@@ -7,7 +7,7 @@ const MINUTE = 60_000;
 const HOUR = 60 * MINUTE;
 const DAY = 24 * HOUR;
 const timeOf = (text: string): UnixMillis => Date.parse(text) as UnixMillis;
-const shown = (at: number): string => new Date(at).toISOString().slice(0, 16);
+const formatted = (at: number): string => new Date(at).toISOString().slice(0, 16);
 
 const timing = (when: When, timezone = "UTC", startsAt = 0): Timing => ({
   when,
@@ -65,7 +65,7 @@ const within = (one: Timing, readings: readonly Reading[]): readonly string[] =>
   const [from = 0, to = 0] = [readings[0]?.at, readings.at(-1)?.at];
   const times: string[] = [];
   for (let [at] = nextInstants(one, (from - 1) as UnixMillis, 1); at !== undefined && at <= to; ) {
-    times.push(shown(at));
+    times.push(formatted(at));
     [at] = nextInstants(one, at, 1);
   }
   return times;
@@ -77,12 +77,12 @@ function onceADay(readings: readonly Reading[], minutes: number): readonly strin
   return readings.flatMap(({ at, day, minutes: now }) => {
     if (now < minutes || done.has(day)) return [];
     done.add(day);
-    return [shown(at)];
+    return [formatted(at)];
   });
 }
 
 describe("when clocks change", () => {
-  test.each(ZONES)("%s: schedules do as the clock on the wall says", (zone) => {
+  test.each(ZONES)("%s: schedules follow local time", (zone) => {
     const clock = clockOf(zone);
     for (const day of changingDays(clock)) {
       const readings = Array.from({ length: WATCH_MINUTES }, (_, i) => clock(day + i * MINUTE));
@@ -94,7 +94,7 @@ describe("when clocks change", () => {
       }
       const always = readings
         .filter(({ minutes }) => minutes % 15 === 0)
-        .map(({ at }) => shown(at));
+        .map(({ at }) => formatted(at));
       expect(within(cron("*/15 * * * *", zone), readings)).toEqual(always);
     }
   });
@@ -102,13 +102,13 @@ describe("when clocks change", () => {
   test("a schedule that names its hour runs once, whatever its minutes are", () => {
     const times = cron("*/30 2 * * *", "Europe/Paris");
 
-    expect(nextInstants(times, timeOf("2026-10-24T12:00Z"), 3).map(shown)).toEqual([
+    expect(nextInstants(times, timeOf("2026-10-24T12:00Z"), 3).map(formatted)).toEqual([
       "2026-10-25T00:00",
       "2026-10-25T00:30",
       "2026-10-26T01:00",
     ]);
     // Both times are skipped, so they become one instant at the end of the gap.
-    expect(nextInstants(times, timeOf("2026-03-28T12:00Z"), 2).map(shown)).toEqual([
+    expect(nextInstants(times, timeOf("2026-03-28T12:00Z"), 2).map(formatted)).toEqual([
       "2026-03-29T01:00",
       "2026-03-30T00:00",
     ]);

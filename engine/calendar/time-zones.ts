@@ -6,10 +6,11 @@ import { nextCronTime } from "./cron-times.ts";
 /** Null for a valid named time zone, as known to the cluster's machines. */
 export function timezoneError(name: string): CronError | null {
   if (/^[A-Za-z]/.test(name) && isKnown(name)) return null;
-  const meant = nearestZone(name);
+  const suggestion = nearestZone(name);
   return {
     message: `"${name}" is not a time zone`,
-    suggestion: meant === null ? "for example Europe/Paris, or UTC" : `did you mean ${meant}?`,
+    suggestion:
+      suggestion === null ? "for example Europe/Paris, or UTC" : `did you mean ${suggestion}?`,
   };
 }
 

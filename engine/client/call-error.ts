@@ -5,7 +5,7 @@ import { type ErrorCode, fromFailure, type NlError, nlError } from "../model/err
 const FAILURE_TRAILER = "nl-failure-bin";
 
 /**
- * Why a call failed. `told` is true if the server reported the error in the trailer. Otherwise the
+ * Why a call failed. `serverError` is true if the server reported the error in the trailer. Otherwise the
  * error is derived from the gRPC status, which may come from the connection, a proxy or a failing
  * node.
  */
@@ -14,10 +14,10 @@ export type CallError = { readonly error: NlError; readonly told: boolean };
 export function callError(failure: ServiceError, address: string): CallError {
   const [trailer] =
     failure.metadata instanceof Metadata ? failure.metadata.get(FAILURE_TRAILER) : [];
-  const told = Buffer.isBuffer(trailer) ? decode(trailer) : null;
-  return told === null
+  const serverError = Buffer.isBuffer(trailer) ? decode(trailer) : null;
+  return serverError === null
     ? { error: bareError(failure, address), told: false }
-    : { error: told, told: true };
+    : { error: serverError, told: true };
 }
 
 /** Converts the per-job failure in a batch or stream response. */

@@ -13,7 +13,7 @@ export type Trust = {
   readonly servername?: string;
 };
 
-export type Answered = { readonly status: number; readonly text: string };
+export type HttpsResponse = { readonly status: number; readonly text: string };
 
 const ANSWER_BYTES_MAX = 64 * 1024;
 const TIMEOUT_MILLIS = 15_000;
@@ -21,14 +21,14 @@ const TIMEOUT_MILLIS = 15_000;
 /** Sends one request to a node's HTTPS port. `address` is `host:port`. */
 export function callHttps(
   address: string,
-  asked: {
+  call: {
     readonly path: string;
     readonly body: string | null;
     readonly trust: Trust;
     readonly token?: string;
   },
-): Promise<Result<Answered, NodeJS.ErrnoException>> {
-  const { path, body, trust, token } = asked;
+): Promise<Result<HttpsResponse, NodeJS.ErrnoException>> {
+  const { path, body, trust, token } = call;
   const colon = address.lastIndexOf(":");
   const host = address.slice(0, colon).replaceAll(/[[\]]/g, "");
   const headers = {
@@ -68,3 +68,6 @@ export function callHttps(
 }
 
 const CUT_OFF = "the connection was lost in the middle of the response";
+
+// Released names.
+export type { HttpsResponse as Answered };

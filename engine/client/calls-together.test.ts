@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import { CallsService, ManyRequest } from "../../proto/gen/nl/v1/calls.ts";
 import { JobsService } from "../../proto/gen/nl/v1/jobs.ts";
 import { nlError } from "../model/error-code.ts";
-import { type Answer, CallsTogether, type Rpc } from "./calls-together.ts";
+import { type BatchedResult, CallsTogether, type Rpc } from "./calls-together.ts";
 
 const cancel = JobsService.cancelJob;
 const request = (jobId: string): Buffer => cancel.requestSerialize({ jobId });
@@ -12,7 +12,7 @@ const cancelled = (jobId: string): Buffer =>
 /** A node that cancels every job except "gone". An older node does not support batches. */
 function node(isOlder: boolean) {
   const calls: string[] = [];
-  async function send<Res>(rpc: Rpc<never, Res>, bytes: Buffer): Promise<Answer<Res>> {
+  async function send<Res>(rpc: Rpc<never, Res>, bytes: Buffer): Promise<BatchedResult<Res>> {
     calls.push(rpc.path);
     if (rpc.path !== CallsService.many.path) {
       const { jobId } = cancel.requestDeserialize(bytes);
@@ -50,8 +50,8 @@ test("does not batch a single call, or calls to an older node", async () => {
   const [alone, older, together] = [node(false), node(true), new CallsTogether()];
 
   await together.try(cancel, request("a"), alone.to);
-  const ask = (id: string) => together.try(cancel, request(id), { ...older.to, address: "n2" });
-  const answers = [...(await Promise.all([ask("a"), ask("b")])), await ask("c")];
+  const call = (id: string) => together.try(cancel, request(id), { ...older.to, address: "n2" });
+  const answers = [...(await Promise.all([call("a"), call("b")])), await call("c")];
 
   expect(alone.calls).toEqual([cancel.path]);
   expect(answers.map((answer) => answer.ok && answer.value.jobId)).toEqual(["a", "b", "c"]);

@@ -12,17 +12,17 @@ const BYTES_MAX = 2 * 1024 * 1024;
 export type { Rpc };
 
 /** The result of one try. */
-export type Answer<T> =
+export type BatchedResult<T> =
   | { readonly ok: true; readonly value: T }
   | ({ readonly ok: false } & CallError);
 
 /** Sends one request to the address that the function is bound to. */
-type Send = <Res>(rpc: Rpc<never, Res>, request: Buffer) => Promise<Answer<Res>>;
+type Send = <Res>(rpc: Rpc<never, Res>, request: Buffer) => Promise<BatchedResult<Res>>;
 
 type Waiting = {
   readonly request: Buffer;
   readonly send: Send;
-  readonly answer: (answer: Answer<Buffer>) => void;
+  readonly answer: (answer: BatchedResult<Buffer>) => void;
 };
 
 /**
@@ -38,9 +38,9 @@ export class CallsTogether {
     rpc: Rpc<never, Res>,
     request: Buffer,
     to: { readonly address: string; readonly send: Send },
-  ): Promise<Answer<Res>> {
+  ): Promise<BatchedResult<Res>> {
     if (this.#older.has(to.address)) return to.send(rpc, request);
-    const answer = await new Promise<Answer<Buffer>>((resolve) => {
+    const answer = await new Promise<BatchedResult<Buffer>>((resolve) => {
       const waiting = { request, send: to.send, answer: resolve };
       const key = `${to.address} ${rpc.path}`;
       const others = this.#open.get(key);
@@ -74,7 +74,7 @@ export class CallsTogether {
   }
 }
 
-function answerAt({ answers }: ManyResponse, at: number): Answer<Buffer> {
+function answerAt({ answers }: ManyResponse, at: number): BatchedResult<Buffer> {
   const answer = answers[at];
   if (answer?.failure !== undefined) {
     return { ok: false, error: fromFailure(answer.failure), told: true };
@@ -113,3 +113,6 @@ function cut(all: readonly Waiting[]): readonly (readonly Waiting[])[] {
   }
   return batches;
 }
+
+// Released names.
+export type { BatchedResult as Answer };

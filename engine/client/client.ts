@@ -61,7 +61,7 @@ export type { JobUsage, NodeUsage } from "../../proto/gen/nl/v1/usage.ts";
 export type { ClusterEvent } from "../../proto/gen/nl/v1/watch.ts";
 export type { Secret };
 
-export type Answer<T> = Promise<Result<T, NlError>>;
+export type CallResult<T> = Promise<Result<T, NlError>>;
 
 /** Filters and paging for a job list. An omitted filter matches every job. */
 export type JobSelection = Partial<ListJobsRequest>;
@@ -69,7 +69,7 @@ export type JobSelection = Partial<ListJobsRequest>;
 export type Submission = { readonly jobId: JobId; readonly spec: SubmittedSpec };
 
 /** An exec session: a command that runs in the sandbox of a running job. */
-export type ProgramBeside = {
+export type ExecProgram = {
   readonly jobId: string;
   readonly command: readonly string[];
   /** Null for no terminal, in which case stdout and stderr stay separate. */
@@ -109,9 +109,9 @@ export interface Client
   call<Req, Res>(
     rpc: Rpc<Req, Res> & { readonly responseStream?: false },
     request: NoInfer<Req>,
-  ): Answer<Res>;
+  ): CallResult<Res>;
   /** Resolves when the job has finished, however long that takes, or when `signal` aborts. */
-  waitJob(idOrPrefix: string, signal: AbortSignal): Answer<Job>;
+  waitJob(idOrPrefix: string, signal: AbortSignal): CallResult<Job>;
   /**
    * Yields any number of jobs, given by full id, as they finish, without their specs. Ends when all
    * have finished, when `signal` aborts, or with an error.
@@ -201,3 +201,6 @@ export type WatchEvent =
   | { readonly kind: "lost"; readonly reason: string; readonly retryInMillis: number }
   /** Access was denied, or the node belongs to another cluster. The watch does not retry. */
   | { readonly kind: "refused"; readonly error: NlError };
+
+// Released names.
+export type { CallResult as Answer, ExecProgram as ProgramBeside };

@@ -1,6 +1,6 @@
 import type { Result } from "../lib/result.ts";
 import type { NlError } from "../model/error-code.ts";
-import type { LoginPlace } from "./log-in.ts";
+import type { IdentityProvider } from "./log-in.ts";
 import { deviceFlow } from "./oidc/device-flow.ts";
 import { type LoginOptions, Provider } from "./oidc/provider.ts";
 
@@ -9,6 +9,6 @@ import { type LoginOptions, Provider } from "./oidc/provider.ts";
  * open and the code to enter.
  */
 export const deviceToken = (
-  place: LoginPlace,
+  provider: IdentityProvider,
   options: LoginOptions,
-): Promise<Result<string, NlError>> => Provider.logIn(place, options, deviceFlow);
+): Promise<Result<string, NlError>> => Provider.logIn(provider, options, deviceFlow);

@@ -9,7 +9,7 @@ export type Credentials = { readonly ca: string; readonly cert: string; readonly
 
 const LIMIT_MILLIS = 2_000;
 /** Long enough for another client's handshake to finish. */
-const TURNED_AWAY_MILLIS = 200;
+const REJECTION_WAIT_MILLIS = 200;
 
 /**
  * Finds out why connecting fails by repeating the TLS handshake directly. gRPC does not distinguish
@@ -19,28 +19,28 @@ export async function diagnoseDial(
   addresses: readonly string[],
   credentials: Credentials,
 ): Promise<NlError> {
-  const faults = await Promise.all(addresses.map((address) => dial(address, credentials)));
-  const rejection = faults.find((fault) => fault.kind === "refused");
+  const failures = await Promise.all(addresses.map((address) => dial(address, credentials)));
+  const rejection = failures.find((failure) => failure.kind === "refused");
   if (rejection !== undefined) return rejection.error;
-  const others = faults.filter((fault) => fault.kind !== "refused");
+  const others = failures.filter((failure) => failure.kind !== "refused");
   const closed = others.find(({ kind }) => kind === "turned-away");
   if (closed === undefined) return unreachable(addresses, others.at(-1)?.why ?? "");
   const hint = "too many clients are connecting at once, or the address is not an nl node";
-  return nlError("overloaded", closed.why, hint, TURNED_AWAY_MILLIS);
+  return nlError("overloaded", closed.why, hint, REJECTION_WAIT_MILLIS);
 }
 
 /**
  * `refused`: one side rejected the other's certificate. `turned-away`: the node is running but has
  * reached its limit of concurrent handshakes.
  */
-type Fault =
+type DialFailure =
   | { readonly kind: "refused"; readonly error: NlError }
   | { readonly kind: "turned-away" | "no-answer"; readonly why: string };
 
 const distrust = (why: string): NlError =>
   nlError("unauthenticated", why, "specify this cluster's files with --ca-cert, --cert and --key");
 
-function dial(address: string, credentials: Credentials): Promise<Fault> {
+function dial(address: string, credentials: Credentials): Promise<DialFailure> {
   const colon = address.lastIndexOf(":");
   const socket = connect({
     ...credentials,
@@ -50,14 +50,14 @@ function dial(address: string, credentials: Credentials): Promise<Fault> {
     ALPNProtocols: ["h2"],
     timeout: LIMIT_MILLIS,
   });
-  return fateOf(socket, address).finally(() => socket.destroy());
+  return awaitRejection(socket, address).finally(() => socket.destroy());
 }
 
-function fateOf(socket: TLSSocket, address: string): Promise<Fault> {
+function awaitRejection(socket: TLSSocket, address: string): Promise<DialFailure> {
   let isSecure = false;
   return new Promise((resolve) => {
     const noAnswer = (why: string) => resolve({ kind: "no-answer", why });
-    const turnedAway = () =>
+    const rejected = () =>
       resolve({ kind: "turned-away", why: `${address} is not accepting new connections` });
     const limit = setTimeout(() => noAnswer("the connection timed out"), LIMIT_MILLIS);
     socket.once("close", () => clearTimeout(limit));
@@ -71,9 +71,9 @@ function fateOf(socket: TLSSocket, address: string): Promise<Fault> {
       resolve({ kind: "refused", error: outOfTime(address, error) ?? distrust(why) });
     });
     // A node sends data only after it has accepted the client's certificate.
-    socket.once("data", turnedAway);
+    socket.once("data", rejected);
     socket.once("end", () => {
-      if (!isSecure) return turnedAway();
+      if (!isSecure) return rejected();
       const why = `${address} rejected this client's certificate: it has expired or was issued by another CA`;
       resolve({ kind: "refused", error: distrust(why) });
     });

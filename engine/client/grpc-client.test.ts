@@ -98,7 +98,7 @@ describe("a call", () => {
     const { address } = await servers.start(accepting());
     const port = Number(address.split(":")[1]);
     let turnedAway = 0;
-    const door = createServer((socket) => {
+    const listener = createServer((socket) => {
       socket.on("error", () => socket.destroy());
       if (turnedAway++ < 3) {
         socket.destroy();
@@ -108,9 +108,9 @@ describe("a call", () => {
       inner.on("error", () => socket.destroy());
       socket.pipe(inner).pipe(socket);
     });
-    silent.push(door);
-    await new Promise<void>((done) => door.listen(0, "127.0.0.1", done));
-    const bound = door.address();
+    silent.push(listener);
+    await new Promise<void>((done) => listener.listen(0, "127.0.0.1", done));
+    const bound = listener.address();
     const client = await servers.client([
       `127.0.0.1:${typeof bound === "object" ? bound?.port : 0}`,
     ]);
@@ -131,11 +131,11 @@ describe("a call", () => {
   });
 
   test("returns the server's error unchanged", async () => {
-    const refused = nlError("job_conflict", "job a exists", "take another id", 0);
-    const node = await servers.start({ unary: () => refused });
+    const rejection = nlError("job_conflict", "job a exists", "take another id", 0);
+    const node = await servers.start({ unary: () => rejection });
     const client = await servers.client([node.address]);
 
-    expect(await client.submitJob({ jobId, spec })).toEqual({ ok: false, error: refused });
+    expect(await client.submitJob({ jobId, spec })).toEqual({ ok: false, error: rejection });
   });
 
   test("is retried with the same id when the outcome is unknown", async () => {
@@ -215,11 +215,11 @@ describe("a call", () => {
     });
     const full = await servers.start({ unary: () => nlError("overloaded", "full", "", 50) });
     const patient = await servers.client([leaderless.address]);
-    const refused = await servers.client([full.address], LONG_MILLIS);
+    const rejection = await servers.client([full.address], LONG_MILLIS);
     const startedAt = performance.now();
 
     expect((await patient.submitJob({ jobId, spec })).ok).toBe(true);
-    expect(await refused.submitJob({ jobId, spec })).toMatchObject({
+    expect(await rejection.submitJob({ jobId, spec })).toMatchObject({
       ok: false,
       error: { code: "overloaded" },
     });
@@ -255,11 +255,11 @@ describe("a call", () => {
     const found = { value: GetJobResponse.fromPartial({}) };
     const newcomer = await servers.start({ unary: () => found });
     const status = ClusterStatus.fromPartial({ peers: [{ address: newcomer.address }] });
-    let looks = 0;
+    let checks = 0;
     const first = await servers.start({
       unary: (request) => {
         if ("jobId" in Object(request)) return found;
-        looks += 1;
+        checks += 1;
         return { value: status };
       },
     });
@@ -268,7 +268,7 @@ describe("a call", () => {
 
     passedMillis = 60_000;
     await client.getJob(jobId);
-    await until(() => looks === 1);
+    await until(() => checks === 1);
     await client.getJob(jobId);
     await first.kill();
     const answer = await client.getJob(jobId);
@@ -405,16 +405,16 @@ describe("a watch", () => {
   });
 
   test("resumes at its revision on a discovered node", async () => {
-    const asked: WatchRequest[] = [];
+    const requests: WatchRequest[] = [];
     const other = await servers.start({
       watch: (call) => {
-        asked.push(call.request);
+        requests.push(call.request);
         call.write(hello("n2"));
       },
     });
     const first = await servers.start({
       watch: (call) => {
-        asked.push(call.request);
+        requests.push(call.request);
         call.write(hello("n1", [other.address]));
         call.write(snapshot("12.3"), () => setTimeout(() => void first.kill(), 50));
       },
@@ -426,7 +426,7 @@ describe("a watch", () => {
     await until(() => events.some((event) => event.kind === "attached" && event.nodeId === "n2"));
     watching.stop();
 
-    expect(asked.map(({ sinceRevision }) => sinceRevision)).toEqual(["", "12.3"]);
+    expect(requests.map(({ sinceRevision }) => sinceRevision)).toEqual(["", "12.3"]);
     expect(events.map((event) => event.kind)).toEqual([
       "connecting",
       "attached",
@@ -473,14 +473,14 @@ describe("a watch", () => {
   });
 
   test("stops retrying when access is denied", async () => {
-    const refused = nlError("forbidden", "not for you");
-    const node = await servers.start({ watch: (call) => call.emit("error", statusOf(refused)) });
+    const rejection = nlError("forbidden", "not for you");
+    const node = await servers.start({ watch: (call) => call.emit("error", statusOf(rejection)) });
     const client = await servers.client([node.address]);
     const events: WatchEvent[] = [];
 
     client.watch(options, (event) => events.push(event));
     await until(() => events.some((event) => event.kind === "refused"));
 
-    expect(events.at(-1)).toEqual({ kind: "refused", error: refused });
+    expect(events.at(-1)).toEqual({ kind: "refused", error: rejection });
   });
 });

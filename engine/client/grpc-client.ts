@@ -17,7 +17,7 @@ import { secretCalls } from "./calls/secrets.ts";
 import { templateCalls } from "./calls/templates.ts";
 import { waitJob } from "./calls/wait-job.ts";
 import { waitJobs } from "./calls/wait-jobs.ts";
-import type { Answer, Client, WatchOptions } from "./client.ts";
+import type { CallResult, Client, WatchOptions } from "./client.ts";
 import type { Credentials } from "./diagnose-dial.ts";
 import { NodePool, type PoolEvents } from "./node-pool.ts";
 import { oneStream } from "./one-stream.ts";
@@ -45,8 +45,8 @@ export interface GrpcClient extends Client {
 /** Connects lazily, on the first call. */
 export function connect(options: ConnectOptions): GrpcClient {
   const pool = new NodePool(options.addresses, options.credentials, options);
-  const patienceMillis = options.requestTimeoutMillis;
-  const calls = new UnaryCalls(pool, patienceMillis);
+  const timeoutMillis = options.requestTimeoutMillis;
+  const calls = new UnaryCalls(pool, timeoutMillis);
   return {
     ...jobCalls(calls),
     ...clusterCalls(calls),
@@ -63,10 +63,10 @@ export function connect(options: ConnectOptions): GrpcClient {
     ...defaultsCalls(calls),
     ...maintenanceCalls(calls),
     call: (rpc, request) => calls.call(rpc, request),
-    waitJob: (idOrPrefix, signal): Answer<Job> => waitJob(calls, idOrPrefix, signal),
+    waitJob: (idOrPrefix, signal): CallResult<Job> => waitJob(calls, idOrPrefix, signal),
     waitJobs: (ids, signal) => waitJobs(calls, ids, signal),
     readOutput: (request, signal) =>
-      readOutput(pool, { ...WHOLE_OUTPUT, ...request }, { signal, patienceMillis }),
+      readOutput(pool, { ...WHOLE_OUTPUT, ...request }, { signal, patienceMillis: timeoutMillis }),
     watch: (request: WatchOptions, onEvent) => {
       const watching = new RunningWatch(pool, request, onEvent);
       void watching.run();

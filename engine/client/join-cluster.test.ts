@@ -8,7 +8,7 @@ import { createAuthority, issueNodeCertificate } from "../security/certificates/
 import { joinCluster } from "./join-cluster.ts";
 
 const DAY_MILLIS = 24 * 3_600_000;
-const WISH = {
+const OPTIONS = {
   tokenId: "t1",
   secret: "s",
   requestPem: "",
@@ -34,7 +34,7 @@ describe("joining on a machine whose clock is wrong", () => {
     const now = (Date.now() + daysLater * DAY_MILLIS) as UnixMillis;
     const { address, fingerprint } = await member(now);
 
-    const joined = await joinCluster(address, fingerprint, WISH);
+    const joined = await joinCluster(address, fingerprint, OPTIONS);
 
     expect(joined).toMatchObject({
       ok: false,
@@ -52,7 +52,7 @@ test("fails without waiting if the member dies in the middle of its response", a
     response.write("{", () => response.socket?.destroy());
   });
 
-  const joined = await joinCluster(address, fingerprint, WISH);
+  const joined = await joinCluster(address, fingerprint, OPTIONS);
 
   expect(joined).toMatchObject({
     ok: false,
@@ -65,7 +65,7 @@ test.each([
   ["it beside an own one", (theirs: string, own: string) => theirs + own],
 ])(
   "never sends the secret to a server that presents %s, regardless of the environment",
-  async (_, shown) => {
+  async (_, presented) => {
     const own = await member(Date.now() as UnixMillis);
     let heard = "";
     const impostor = await member(
@@ -76,11 +76,11 @@ test.each([
         });
         response.req.on("end", () => response.end("{}"));
       },
-      (caPem) => shown(own.caPem, caPem),
+      (caPem) => presented(own.caPem, caPem),
     );
     process.env[ANY_CERTIFICATE] = "0";
 
-    const joined = await joinCluster(impostor.address, own.fingerprint, WISH);
+    const joined = await joinCluster(impostor.address, own.fingerprint, OPTIONS);
     delete process.env[ANY_CERTIFICATE];
 
     expect(joined.ok).toBe(false);
@@ -92,7 +92,7 @@ test.each([
 async function member(
   now: UnixMillis,
   join?: (response: ServerResponse) => void,
-  shown: (caPem: string) => string = (caPem) => caPem,
+  presented: (caPem: string) => string = (caPem) => caPem,
 ) {
   const authority = value(await createAuthority({ clusterId: "blue", now }));
   const node = { nodeId: "n1" as NodeId, addresses: [], now };
@@ -100,7 +100,7 @@ async function member(
   const server = createServer({ cert: certificatePem, key: keyPem }, ({ url }, response) =>
     url === "/v1/join" && join !== undefined
       ? join(response)
-      : response.end(shown(authority.certificatePem)),
+      : response.end(presented(authority.certificatePem)),
   );
   cleanups.push(() => server.close());
   await new Promise<void>((done) => server.listen(0, "127.0.0.1", done));

@@ -2,12 +2,12 @@ import { createHash, X509Certificate } from "node:crypto";
 import { err, ok, type Result } from "../lib/result.ts";
 import { tryParseJson } from "../lib/try-parse-json.ts";
 import { fromFailure, type NlError, nlError } from "../model/error-code.ts";
-import { type Answered, callHttps } from "./call-https.ts";
+import { callHttps, type HttpsResponse } from "./call-https.ts";
 import { CLUSTER_SERVER_NAME } from "./cluster-server-name.ts";
 import { outOfTime } from "./out-of-time.ts";
 
 /** A node's request to join. The private key never leaves the node. */
-export type JoinWish = {
+export type JoinOptions = {
   readonly tokenId: string;
   readonly secret: string;
   readonly requestPem: string;
@@ -41,7 +41,7 @@ export type Joined = {
 export async function joinCluster(
   address: string,
   caFingerprint: string,
-  wish: JoinWish,
+  options: JoinOptions,
 ): Promise<Result<Joined, NlError>> {
   const ca = await call(address, { path: "/v1/ca", body: null, caPem: null });
   if (!ca.ok) return ca;
@@ -55,17 +55,17 @@ export async function joinCluster(
       ),
     );
   }
-  const joined = await call(address, { path: "/v1/join", body: JSON.stringify(wish), caPem });
+  const joined = await call(address, { path: "/v1/join", body: JSON.stringify(options), caPem });
   if (!joined.ok) return joined;
   const answer = parseAnswer(joined.value.text);
-  if (joined.value.status !== 200) return err(refusalOf(answer));
-  return isJoined(answer) ? ok(answer) : err(strange(address));
+  if (joined.value.status !== 200) return err(parseRejection(answer));
+  return isJoined(answer) ? ok(answer) : err(unexpectedResponse(address));
 }
 
 type Call = { readonly path: string; readonly body: string | null; readonly caPem: string | null };
 
-async function call(address: string, asked: Call): Promise<Result<Answered, NlError>> {
-  const { path, body, caPem } = asked;
+async function call(address: string, request: Call): Promise<Result<HttpsResponse, NlError>> {
+  const { path, body, caPem } = request;
   const isTrusted = caPem !== null;
   const trust = {
     servername: CLUSTER_SERVER_NAME,
@@ -105,7 +105,7 @@ function isJoined(answer: Readonly<Record<string, unknown>>): answer is Joined {
   return hasKey && isNumbered && texts.every((name) => typeof answer[name] === "string");
 }
 
-export function refusalOf(answer: Readonly<Record<string, unknown>>): NlError {
+export function parseRejection(answer: Readonly<Record<string, unknown>>): NlError {
   const { code, message, hint } = answer;
   if (typeof code !== "string" || typeof message !== "string") {
     return nlError(
@@ -117,7 +117,7 @@ export function refusalOf(answer: Readonly<Record<string, unknown>>): NlError {
   return fromFailure({ code, message, hint: String(hint ?? ""), retryAfterMillis: 0 });
 }
 
-const strange = (address: string): NlError =>
+const unexpectedResponse = (address: string): NlError =>
   nlError(
     "refused",
     `${address} sent an unexpected response`,
@@ -134,3 +134,7 @@ function notReached(address: string, cause: NodeJS.ErrnoException): NlError {
     "set --addr to the HTTPS address of a running member (by default its gRPC port plus 10)",
   );
 }
+
+// Released names.
+export type { JoinOptions as JoinWish };
+export { parseRejection as refusalOf };

@@ -1,12 +1,12 @@
 import { isMapping } from "../lib/is-mapping.ts";
 import { err, ok, type Result } from "../lib/result.ts";
 import { type NlError, nlError } from "../model/error-code.ts";
-import { type Answered, callHttps, type Trust } from "./call-https.ts";
+import { callHttps, type HttpsResponse, type Trust } from "./call-https.ts";
 import { CLUSTER_SERVER_NAME } from "./cluster-server-name.ts";
-import { certificateWith, fingerprintOf, parseAnswer, refusalOf } from "./join-cluster.ts";
+import { certificateWith, fingerprintOf, parseAnswer, parseRejection } from "./join-cluster.ts";
 
 /** The identity provider that authenticates a cluster's users. */
-export type LoginPlace = {
+export type IdentityProvider = {
   readonly issuer: string;
   readonly audience: string;
   /** The prefix of its users' names, and the claims that the cluster reads. Older servers omit both. */
@@ -55,15 +55,15 @@ export async function trustNode(
 }
 
 /** The provider with this URL or prefix, or the cluster's default. */
-export async function loginPlace(
+export async function fetchIdentityProvider(
   address: string,
   trust: Trust,
   wanted: string | null = null,
-): Promise<Result<LoginPlace, NlError>> {
+): Promise<Result<IdentityProvider, NlError>> {
   const answer = await callHttps(address, { path: "/v1/issuer", body: null, trust });
   if (!answer.ok) return err(notReached(address, answer.error));
   const { issuers, ...first } = parseAnswer(answer.value.text);
-  const known = [first, issuers].flat().filter(isLoginPlace);
+  const known = [first, issuers].flat().filter(isIdentityProvider);
   const found = known.find((one) => wanted === null || [one.issuer, one.prefix].includes(wanted));
   if (found !== undefined) return ok(found);
   if (known.length > 0) {
@@ -77,24 +77,24 @@ export async function loginPlace(
   );
 }
 
-const isLoginPlace = (value: unknown): value is LoginPlace =>
+const isIdentityProvider = (value: unknown): value is IdentityProvider =>
   isMapping(value) && typeof value["issuer"] === "string" && typeof value["audience"] === "string";
 
 /** Exchanges an identity provider's token for a certificate that the cluster issues for the key. */
 export async function logIn(
   address: string,
-  wish: { readonly trust: Trust; readonly token: string; readonly requestPem: string },
+  options: { readonly trust: Trust; readonly token: string; readonly requestPem: string },
 ): Promise<Result<LoggedIn, NlError>> {
-  const { trust, token, requestPem } = wish;
+  const { trust, token, requestPem } = options;
   const body = JSON.stringify({ requestPem });
   const answer = await callHttps(address, { path: "/v1/login", body, trust, token });
   if (!answer.ok) return err(notReached(address, answer.error));
   return loggedIn(answer.value, address);
 }
 
-function loggedIn({ status, text }: Answered, address: string): Result<LoggedIn, NlError> {
+function loggedIn({ status, text }: HttpsResponse, address: string): Result<LoggedIn, NlError> {
   const answer = parseAnswer(text);
-  if (status !== 200) return err(refusalOf({ ...answer, message: answer["detail"] }));
+  if (status !== 200) return err(parseRejection({ ...answer, message: answer["detail"] }));
   const { certificatePem, caPem, user, role, expiresAt, addresses } = answer;
   const texts = [certificatePem, caPem, user, role].filter((one) => typeof one === "string");
   const isWhole = texts.length === 4 && typeof expiresAt === "number" && Array.isArray(addresses);
@@ -108,3 +108,7 @@ const notReached = (address: string, cause: Error): NlError =>
     `cannot log in at ${address}: ${cause.message}`,
     "specify the HTTPS address of a running node (by default its gRPC port plus 10)",
   );
+
+// Released names.
+export type { IdentityProvider as LoginPlace };
+export { fetchIdentityProvider as loginPlace };

@@ -47,11 +47,11 @@ describe("a newly discovered leader", () => {
     await pool.connected(relay.address);
 
     pool.prefer(leader.address);
-    const asked = [pool.nearest(), pool.nearest()];
+    const requests = [pool.nearest(), pool.nearest()];
     pool.close();
     leader.stop();
 
-    expect(asked).toEqual([relay.address, relay.address]);
+    expect(requests).toEqual([relay.address, relay.address]);
   });
 
   test("is not dialled by all clients at once", async () => {
@@ -61,12 +61,12 @@ describe("a newly discovered leader", () => {
     const clients = await Promise.all(
       Array.from({ length: 16 }, () => servers.client([relay.address])),
     );
-    const askAll = () => Promise.all(clients.map((client) => client.listMembers()));
+    const callAll = () => Promise.all(clients.map((client) => client.listMembers()));
 
-    await askAll();
+    await callAll();
     hint = { leader: leader.address };
-    await askAll();
-    await askAll();
+    await callAll();
+    await callAll();
     const dialled = leader.sockets.length;
     leader.stop();
 

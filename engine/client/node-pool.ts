@@ -25,7 +25,7 @@ const DIAL_MILLIS_MIN = 250;
  */
 const MOVE_MILLIS = 1_000;
 /** How long a failed address is not preferred, even if it is the leader. */
-const SHUN_MILLIS = 10_000;
+const AVOID_MILLIS = 10_000;
 /** A leader that is silent for this long during a call is about to be replaced. */
 const KEEPALIVE_MILLIS = 500;
 const KEEPALIVE_TIMEOUT_MILLIS = 1_000;
@@ -58,7 +58,7 @@ export class NodePool {
   readonly #clients = new Map<string, Client>();
   readonly #failedAt = new Map<string, number>();
   readonly #events: PoolEvents;
-  #isDelayTold = false;
+  #isDelayReported = false;
   #current = 0;
   /** The node that responded last. Used until the leader, `current`, is connected. */
   #known: string | null = null;
@@ -94,10 +94,10 @@ export class NodePool {
   nearest(): string {
     const known = this.#known;
     if (known === null || this.#isClosed) return this.current;
-    const isKnownThere = stateOf(this.#clientOf(known)) === connectivityState.READY;
+    const isKnownThere = channelState(this.#clientOf(known)) === connectivityState.READY;
     if (isKnownThere && performance.now() < this.#dialAt) return known;
     const leader = this.#clientOf(this.current);
-    const state = stateOf(leader);
+    const state = channelState(leader);
     if (state === connectivityState.READY || !isKnownThere) this.#known = null;
     else if (state === connectivityState.TRANSIENT_FAILURE) this.#giveUp(leader, known);
     return this.#known ?? this.current;
@@ -129,27 +129,27 @@ export class NodePool {
   prefer(address: string): void {
     if (address === this.current) return;
     const failedAt = this.#failedAt.get(address);
-    if (failedAt !== undefined && performance.now() - failedAt < SHUN_MILLIS) return;
+    if (failedAt !== undefined && performance.now() - failedAt < AVOID_MILLIS) return;
     this.learn([address]);
     const at = this.#addresses.indexOf(address);
     if (at === -1) return;
     this.#known = this.nearest();
     this.#current = at;
     const before = this.#clients.get(address);
-    const isThere = before !== undefined && stateOf(before) === connectivityState.READY;
+    const isThere = before !== undefined && channelState(before) === connectivityState.READY;
     this.#dialAt = isThere ? 0 : performance.now() + Math.random() * MOVE_MILLIS;
     this.#events.onLeader?.(address);
   }
 
   /** Records that a call that started at `startedAt` is being retried. */
   repeats(why: NlError, startedAt: number): void {
-    if (this.#isDelayTold || performance.now() - startedAt < DELAY_MILLIS) return;
-    this.#isDelayTold = true;
+    if (this.#isDelayReported || performance.now() - startedAt < DELAY_MILLIS) return;
+    this.#isDelayReported = true;
     this.#events.onDelay?.(why);
   }
 
   answered(): void {
-    this.#isDelayTold = false;
+    this.#isDelayReported = false;
   }
 
   /** Adds the addresses of discovered members. */
@@ -169,7 +169,7 @@ export class NodePool {
     // A call that was backing off during `close` would otherwise leak a connection.
     if (this.#isClosed) return Promise.resolve(undefined);
     const client = this.#clientOf(address);
-    if (stateOf(client) === connectivityState.READY) return client;
+    if (channelState(client) === connectivityState.READY) return client;
     const share = Math.max(leftMillis / this.#addresses.length, DIAL_MILLIS_MIN);
     return this.#dial(address, client, Math.min(share, DIAL_MILLIS));
   }
@@ -225,21 +225,23 @@ export class NodePool {
 }
 
 /** Returns the state of the channel, and starts connecting if it is idle. */
-const stateOf = (client: Client): connectivityState =>
+const channelState = (client: Client): connectivityState =>
   client.getChannel().getConnectivityState(true);
 
 function becomesReady(client: Client, millis: number): Promise<boolean> {
   const deadline = Date.now() + millis;
   const channel = client.getChannel();
   return new Promise((resolve) => {
-    const look = (): void => {
+    const check = (): void => {
       const state = channel.getConnectivityState(true);
       if (state === connectivityState.READY) resolve(true);
       else if (state === connectivityState.TRANSIENT_FAILURE) resolve(false);
       else if (state === connectivityState.SHUTDOWN) resolve(false);
       else
-        channel.watchConnectivityState(state, deadline, (late) => (late ? resolve(false) : look()));
+        channel.watchConnectivityState(state, deadline, (late) =>
+          late ? resolve(false) : check(),
+        );
     };
-    look();
+    check();
   });
 }

@@ -7,11 +7,11 @@ const servers = new FakeServers();
 afterEach(() => servers.stop());
 
 test("tries each node until one has enough disk space", async () => {
-  const asked: string[] = [];
+  const requests: string[] = [];
   const full = (name: string) =>
     servers.start({
       readArtifacts: (call) => {
-        asked.push(name);
+        requests.push(name);
         call.emit("error", statusOf(nlError("low_disk", `${name} is full`)));
       },
     });
@@ -25,5 +25,5 @@ test("tries each node until one has enough disk space", async () => {
 
   expect(await read(one.address, two.address, good.address)).toEqual([]);
   expect(await read(one.address, two.address)).toMatchObject([{ error: { code: "low_disk" } }]);
-  expect(asked).toEqual(["one", "two", "one", "two"]);
+  expect(requests).toEqual(["one", "two", "one", "two"]);
 });

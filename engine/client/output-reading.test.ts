@@ -25,17 +25,17 @@ describe("output", () => {
   });
 
   test("resumes at the same offset on another node, without gaps or duplicates", async () => {
-    const asked: ReadOutputRequest[] = [];
+    const requests: ReadOutputRequest[] = [];
     const breaking = await servers.start({
       readOutput: (call) => {
-        asked.push(call.request);
+        requests.push(call.request);
         call.write(chunk(0, "one "));
         call.write(chunk(4, "two "), () => setTimeout(() => void breaking.kill(), 50));
       },
     });
     const other = await servers.start({
       readOutput: (call) => {
-        asked.push(call.request);
+        requests.push(call.request);
         call.write(chunk(4, "two "));
         call.write(chunk(8, "three"));
         call.write(chunk(13, "", true));
@@ -49,7 +49,7 @@ describe("output", () => {
 
     const text = chunks.map((one) => (one.ok ? one.value.data.toString() : one.error.message));
     expect(text.join("")).toBe("one two three");
-    expect(asked[1]).toMatchObject({ attempt: 1, offset: 8, tailBytes: 0 });
+    expect(requests[1]).toMatchObject({ attempt: 1, offset: 8, tailBytes: 0 });
   });
 
   test("is read through a running node when the first addresses are unreachable", async () => {
@@ -127,14 +127,14 @@ describe("output", () => {
   });
 
   test("ends with the server's error when the read is rejected", async () => {
-    const refused = nlError("not_found", "no such job");
+    const rejection = nlError("not_found", "no such job");
     const node = await servers.start({
-      readOutput: (call) => call.emit("error", statusOf(refused)),
+      readOutput: (call) => call.emit("error", statusOf(rejection)),
     });
     const client = await servers.client([node.address]);
 
     const chunks = await Array.fromAsync(client.readOutput({ jobId }, soon()));
 
-    expect(chunks).toEqual([{ ok: false, error: refused }]);
+    expect(chunks).toEqual([{ ok: false, error: rejection }]);
   });
 });

@@ -35,7 +35,7 @@ type Cursor = { readonly next: ReadOutputRequest; progressAt: number; failures: 
 export async function* readOutput(
   pool: NodePool,
   request: Omit<ReadOutputRequest, "holds"> & { readonly holds?: boolean },
-  { signal, patienceMillis }: Reading,
+  { signal, patienceMillis: timeoutMillis }: Reading,
 ): AsyncGenerator<Result<OutputChunk, NlError>> {
   const next = { holds: false, ...request };
   const cursor: Cursor = { next, progressAt: performance.now(), failures: 0 };
@@ -43,13 +43,13 @@ export async function* readOutput(
     const address = pool.current;
     const failure = yield* readOnce(pool, address, cursor, signal);
     if (failure === null || signal.aborted) return;
-    const limit = patienceWith(failure, request.follow, patienceMillis);
+    const limit = retryWindowMillis(failure, request.follow, timeoutMillis);
     cursor.failures += 1;
-    const goesOn = performance.now() - cursor.progressAt < limit;
-    if (!goesOn) return yield err(failure.error);
+    const mayRetry = performance.now() - cursor.progressAt < limit;
+    if (!mayRetry) return yield err(failure.error);
     if (neverConnected(pool, cursor)) return yield err(unreachable(pool.addresses, ""));
     pool.repeats(failure.error, cursor.progressAt);
-    if (!isSourceAway(failure)) pool.moveOn(address);
+    if (!isSourceUnreachable(failure)) pool.moveOn(address);
     await pause(RETRY_MILLIS, signal);
   }
 }
@@ -59,13 +59,18 @@ const neverConnected = (pool: NodePool, { failures }: Cursor): boolean =>
   !pool.hasConnected && failures >= pool.addresses.length;
 
 /** How many milliseconds without progress make this failure final. */
-function patienceWith({ error, told }: CallError, follows: boolean, millis: number): number {
-  if (!isSourceAway({ error, told })) return mayPass(error) ? millis : 0;
+function retryWindowMillis(
+  { error, told: isFromServer }: CallError,
+  follows: boolean,
+  millis: number,
+): number {
+  if (!isSourceUnreachable({ error, told: isFromServer })) return mayPass(error) ? millis : 0;
   return follows ? SOURCE_TIMEOUT_MILLIS : 0;
 }
 
 /** The called node is healthy but cannot reach the output, so another node would fail too. */
-const isSourceAway = ({ error, told }: CallError): boolean => told && error.code === "unreachable";
+const isSourceUnreachable = ({ error, told: isFromServer }: CallError): boolean =>
+  isFromServer && error.code === "unreachable";
 
 /**
  * Reads one stream and advances the cursor. Returns null after the last chunk, otherwise the error.
@@ -107,9 +112,10 @@ async function* readOnce(
 }
 
 /** The stream ended because of the node, not because of the requested output. */
-const hasNodeLeft = ({ error, told }: CallError): boolean => !told || error.code === "draining";
+const hasNodeLeft = ({ error, told: isFromServer }: CallError): boolean =>
+  !isFromServer || error.code === "draining";
 
-const saysMore = ({ complete, skippedBytes, skippedCause }: OutputChunk): boolean =>
+const hasMetadata = ({ complete, skippedBytes, skippedCause }: OutputChunk): boolean =>
   complete || skippedBytes > 0 || skippedCause !== "";
 
 /** Trims the bytes that an earlier stream has already delivered. */
@@ -125,7 +131,7 @@ async function* fresh(
     if (chunk.attempt !== 0) cursor.attempt = chunk.attempt;
     cursor.offset = Math.max(isSame ? cursor.offset : 0, offset + data.length);
     cursor.tailBytes = 0;
-    if (data.length > 0 || saysMore(chunk)) yield { ...chunk, data, offset };
+    if (data.length > 0 || hasMetadata(chunk)) yield { ...chunk, data, offset };
     if (chunk.complete) return;
   }
 }

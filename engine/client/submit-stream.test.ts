@@ -103,12 +103,12 @@ describe("a submit stream", () => {
   });
 
   test("honours the retry delay of an overloaded cluster", async () => {
-    let asked = 0;
+    let requestCount = 0;
     const arrived = Promise.withResolvers<void>();
     const node = await servers.start({
       submitStream: (call) => {
         call.on("data", ({ sequence, jobs }: SubmitStreamRequest) => {
-          asked += 1;
+          requestCount += 1;
           arrived.resolve();
           const failure = nlError("overloaded", "the queue is full", "", 60_000);
           const outcomes = jobs.map((job) => ({ ...job, index: 0, existed: false, failure }));
@@ -124,7 +124,7 @@ describe("a submit stream", () => {
     await Bun.sleep(200);
     stream.close();
 
-    expect(asked).toBe(1);
+    expect(requestCount).toBe(1);
   });
 
   test("resolves pending submissions when it is closed", async () => {

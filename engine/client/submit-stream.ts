@@ -19,7 +19,7 @@ const IN_FLIGHT_MAX = 8_192;
 /** Timeout for one submission, across all nodes. */
 const GIVE_UP_MILLIS = 60_000;
 /** Minimum delay before a rejected submission is retried. */
-const REFUSED_MILLIS_MIN = 50;
+const REJECTED_MILLIS_MIN = 50;
 
 type Held = {
   readonly bytes: Uint8Array;
@@ -193,7 +193,7 @@ export class SubmitStream {
     if (error.code === "indefinite") return;
     // Ignore the delay of a low-disk error: a new leader is elected before space is freed.
     const advisedMillis = error.code === "low_disk" ? 0 : error.retryAfterMillis;
-    const advised = Math.max(advisedMillis, REFUSED_MILLIS_MIN);
+    const advised = Math.max(advisedMillis, REJECTED_MILLIS_MIN);
     this.#rest(advised * (0.5 + Math.random()));
   }
 

@@ -11,7 +11,7 @@ import {
   unreachable,
   withDoubt,
 } from "./call-error.ts";
-import { type Answer, CallsTogether, type Rpc } from "./calls-together.ts";
+import { type BatchedResult, CallsTogether, type Rpc } from "./calls-together.ts";
 import { cancelWith } from "./cancel-with.ts";
 import type { NodePool } from "./node-pool.ts";
 import { pause, roundPause } from "./pause.ts";
@@ -32,8 +32,8 @@ const FULL: ReadonlySet<ErrorCode> = new Set<ErrorCode>(["overloaded", "low_disk
  */
 const POLL_MILLIS = 30_000;
 /** Long enough for many clients that start together to finish connecting. */
-const CROWD_MILLIS_MAX = 10_000;
-const CROWD_PAUSE_MILLIS = 500;
+const OVERLOAD_MILLIS_MAX = 10_000;
+const OVERLOAD_PAUSE_MILLIS = 500;
 /** Without a leader, a plain read fails sooner than a write or a wait for a job. */
 const READ_LEADERLESS_MILLIS_MAX = 10_000;
 /** Longer than the commit timeout (5 s), but short enough to move on from a frozen node. */
@@ -78,7 +78,7 @@ type CallState = {
   /** How long the last try took. */
   lastedMillis: number;
   /** The nodes are running but are not accepting new connections. */
-  isCrowded: boolean;
+  isOverloaded: boolean;
 };
 
 /** Makes unary calls, and retries them on other nodes while that is safe and may succeed. */
@@ -109,7 +109,7 @@ export class UnaryCalls {
       tries: 0,
       doubt: null,
       lastedMillis: 0,
-      isCrowded: false,
+      isOverloaded: false,
     };
     for (;;) {
       const address = this.#pool.nearest();
@@ -159,13 +159,13 @@ export class UnaryCalls {
    * Backs off and returns null if connecting failed only because too many clients are connecting.
    */
   async #waitToConnect(failure: CallError, state: CallState): Promise<NlError | null> {
-    const hasTime = performance.now() - state.startedAt < CROWD_MILLIS_MAX;
-    if (!state.isCrowded || !hasTime) {
+    const hasTime = performance.now() - state.startedAt < OVERLOAD_MILLIS_MAX;
+    if (!state.isOverloaded || !hasTime) {
       const why = await this.#diagnose(failure);
-      state.isCrowded = why.code === "overloaded";
-      if (!state.isCrowded || !hasTime) return why;
+      state.isOverloaded = why.code === "overloaded";
+      if (!state.isOverloaded || !hasTime) return why;
     }
-    await pause(CROWD_PAUSE_MILLIS * state.tries * Math.random(), state.traits.signal);
+    await pause(OVERLOAD_PAUSE_MILLIS * state.tries * Math.random(), state.traits.signal);
     return null;
   }
 
@@ -173,7 +173,7 @@ export class UnaryCalls {
     rpc: Rpc<never, Res>,
     request: Buffer,
     how: { readonly traits: Traits; readonly address: string; readonly left: number },
-  ): Promise<Answer<Res>> {
+  ): Promise<BatchedResult<Res>> {
     const connected = this.#pool.connected(how.address, how.left);
     const channel = connected instanceof Promise ? await connected : connected;
     if (channel === undefined) {
@@ -197,7 +197,7 @@ export class UnaryCalls {
       readonly address: string;
       readonly millis: number;
     },
-  ): Promise<Answer<Res>> {
+  ): Promise<BatchedResult<Res>> {
     return new Promise((resolve) => {
       const call = channel.makeUnaryRequest(
         rpc.path,
@@ -244,8 +244,8 @@ export class UnaryCalls {
     return !this.#pool.hasConnected && tries >= this.#pool.addresses.length;
   }
 
-  async #diagnose({ error, told }: CallError): Promise<NlError> {
-    if (told || error.code !== "unreachable" || this.#pool.isClosed) return error;
+  async #diagnose({ error, told: isFromServer }: CallError): Promise<NlError> {
+    if (isFromServer || error.code !== "unreachable" || this.#pool.isClosed) return error;
     return this.#pool.diagnose();
   }
 

@@ -126,11 +126,11 @@ export class RunningWatch implements Watching {
   }
 
   #endOf(failure: ServiceError): Ended {
-    const { error, told } = callError(failure, this.#address);
-    if (told && FINAL.has(error.code)) {
+    const { error, told: isFromServer } = callError(failure, this.#address);
+    if (isFromServer && FINAL.has(error.code)) {
       return { kind: "refused", event: { kind: "refused", error } };
     }
-    return lost(told ? error.message : `the connection to ${this.#address} was lost`);
+    return lost(isFromServer ? error.message : `the connection to ${this.#address} was lost`);
   }
 
   #onFrame({ kind, revision }: WatchFrame, channel: Channel): void {

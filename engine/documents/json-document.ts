@@ -19,7 +19,7 @@ export function readJson(text: string): Result<SpecDocument, DocumentError> | nu
   // The text is parsed a second time only if the spelling of a value matters.
   let sources: unknown;
   const written = (path: readonly string[]): string | null => {
-    sources ??= JSON.parse(parsed.text, sourceOf);
+    sources ??= JSON.parse(parsed.text, keepSourceText);
     return sourceAt(sources, path);
   };
   return ok({ value: parsed.value, written, lineOf: () => 0 });
@@ -73,5 +73,8 @@ function sourceAt(sources: unknown, path: readonly string[]): string | null {
   return typeof found === "string" ? found : null;
 }
 
-const sourceOf = (_key: string, value: unknown, context?: { readonly source?: string }): unknown =>
-  typeof value === "object" && value !== null ? value : context?.source;
+const keepSourceText = (
+  _key: string,
+  value: unknown,
+  context?: { readonly source?: string },
+): unknown => (typeof value === "object" && value !== null ? value : context?.source);

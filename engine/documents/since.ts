@@ -24,8 +24,8 @@ export function parseSince(text: string, now: number): Result<number, string> {
  */
 export function parseDate(text: string, zone: "Z" | ""): number | null {
   const [, day = "", time = "00:00", own = zone] = DATE.exec(text) ?? [];
-  const [at, asked] = [Date.parse(`${day}T${time}${own}`), Date.parse(day)];
+  const [at, dayStart] = [Date.parse(`${day}T${time}${own}`), Date.parse(day)];
   // February 31 would roll over into March.
-  if (Number.isNaN(at) || !new Date(asked).toISOString().startsWith(day)) return null;
+  if (Number.isNaN(at) || !new Date(dayStart).toISOString().startsWith(day)) return null;
   return Math.max(at, 0);
 }

@@ -34,8 +34,8 @@ export function parseSize(value: unknown): Result<number, string> {
   const [, amount, unit] = SIZE.exec(text) ?? [];
   if (amount === undefined || unit === undefined) {
     const [, number, letter = ""] = OTHER_SPELLING.exec(text) ?? [];
-    const meant = number === undefined ? "" : `: ${number}${letter.toUpperCase()}i?`;
-    return err(`must be a size such as 256Mi or 1Gi${meant}`);
+    const suggestion = number === undefined ? "" : `: ${number}${letter.toUpperCase()}i?`;
+    return err(`must be a size such as 256Mi or 1Gi${suggestion}`);
   }
   return wholeBytes(Number(amount) * (UNIT_BYTES[unit] ?? 0));
 }

@@ -1,9 +1,9 @@
 import { z } from "zod";
-import { PLACE } from "./templates/placeholder.ts";
+import { PLACEHOLDER } from "./templates/placeholder.ts";
 
 const placeholder = z
   .string()
-  .regex(new RegExp(PLACE.source))
+  .regex(new RegExp(PLACEHOLDER.source))
   .meta({ id: "Placeholder", description: "Text that contains the placeholder of a parameter" });
 
 /** The same schema, in which a placeholder may stand for any number, boolean, choice or unit. */

@@ -1,9 +1,9 @@
 import { beforeEach, describe, expect, test } from "bun:test";
+import { FEATURE_LEVEL } from "../model/feature-level.ts";
 import { type AttemptId, type JobId, type NodeId, parseAttemptId } from "../model/ids.ts";
 import { SPEC_DEFAULTS } from "../model/job-fields/spec-defaults.ts";
 import type { JobSpec } from "../model/job-spec.ts";
 import type { Attempt, ClusterView } from "../state/cluster-state.ts";
-import { FEATURE_LEVEL } from "../state/feature-level.ts";
 import { isJobFinished } from "../state/jobs/attempts/attempt-lifecycle.ts";
 import type { FakeTaskHost } from "./testing/fake-task-host.ts";
 import { WorkCluster } from "./testing/work-cluster.ts";

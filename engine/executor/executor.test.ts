@@ -61,7 +61,7 @@ describe("the lease of the task host", () => {
 });
 
 describe("a job on a single node", () => {
-  test("goes from pending to completed", () => {
+  test("moves from pending to completed", () => {
     const cluster = new WorkCluster(1);
     cluster.settle();
     const states: string[] = [];
@@ -242,7 +242,7 @@ describe("a job on three nodes", () => {
     expect(killedAt + 2_000).toBeLessThan(now);
     expect(now - silentSince).toBeGreaterThan(27_000);
     expect(now - silentSince).toBeLessThan(33_000);
-    expect(leader.duties.hearings().get(first.nodeId)?.suspect).toBe(true);
+    expect(leader.duties.contacts().get(first.nodeId)?.suspect).toBe(true);
   });
 
   test("a node that was lost is alive again after its next heartbeat", () => {
@@ -311,7 +311,7 @@ describe("a job on three nodes", () => {
 
   test("a node that catches up by snapshot acts on it immediately", () => {
     const snapshots = { entries: 1, logBytes: 1e9, keepEntries: 0, recordsPerSlice: 100 };
-    const cluster = new WorkCluster(3, { lookMillis: 600_000 }, { snapshots });
+    const cluster = new WorkCluster(3, { pollMillis: 600_000 }, { snapshots });
     cluster.settle();
     setRunMillis(cluster, 300_000);
     for (let at = 0; at < 3; at++) cluster.submit(`${at}123456789ab`);
@@ -390,18 +390,18 @@ test("a removal that failed on a full disk is retried", () => {
   const cluster = new WorkCluster(1, { finishedKept: 0 });
   cluster.settle();
   const { host } = runsOnFirst(cluster);
-  let asked = 0;
+  let requestCount = 0;
   const removeTask = host.removeTask.bind(host);
   host.removeTask = (attemptId, done) => {
-    asked += 1;
-    if (asked > 2) removeTask(attemptId, done);
+    requestCount += 1;
+    if (requestCount > 2) removeTask(attemptId, done);
     else cluster.world.timers.soon(() => done(err({ kind: "refused", detail: "disk full" })));
   };
 
   cluster.submit(JOB);
   cluster.world.advance(10_000);
 
-  expect([asked, host.tasks.size]).toEqual([3, 0]);
+  expect([requestCount, host.tasks.size]).toEqual([3, 0]);
   // The log line links to the job's trace.
   const trace = traceIdOf(JOB, {});
   expect(cluster.logged).toMatchObject(new Array(2).fill({ attempt: FIRST, trace }));

@@ -110,7 +110,7 @@ class RunningExecutor implements Executor {
     });
     this.#options.taskHost.start((event) => this.#onTaskHost(event));
     this.#heartbeats.beatNow();
-    this.#lookAgain();
+    this.#scheduleReconcile();
   }
 
   stop(): void {
@@ -130,15 +130,15 @@ class RunningExecutor implements Executor {
   /** After a snapshot is installed, this node's attempts may be entirely different. */
   #onRestored(): void {
     this.#tasks.releaseUnknown((id) => this.#options.feed.view.attempt(id) !== undefined);
-    this.#heartbeats.nudge();
-    this.#registration.nudge();
+    this.#heartbeats.trigger();
+    this.#registration.trigger();
     this.#registration.consider();
     this.#wake();
   }
 
   #onFacts(facts: readonly Fact[]): void {
-    this.#heartbeats.nudge();
-    this.#registration.nudge();
+    this.#heartbeats.trigger();
+    this.#registration.trigger();
     if (this.#lease.hasCaughtUp && facts.length > 0) {
       const { feed, clock } = this.#options;
       this.#time = new SteadyTime(feed.view.appliedAt, clock.monotonicMillis());
@@ -192,12 +192,12 @@ class RunningExecutor implements Executor {
     this.#options.timers.soon(() => this.#turn());
   }
 
-  #lookAgain(): void {
+  #scheduleReconcile(): void {
     this.#registration.consider();
     this.#wake();
     const { clock, timers, settings } = this.#options;
-    const millis = pollDelayMillis(clock.monotonicMillis(), settings.lookMillis);
-    this.#cancelPoll = timers.after(millis, () => this.#lookAgain());
+    const millis = pollDelayMillis(clock.monotonicMillis(), settings.pollMillis);
+    this.#cancelPoll = timers.after(millis, () => this.#scheduleReconcile());
   }
 
   #turn(): void {
@@ -232,7 +232,7 @@ class RunningExecutor implements Executor {
     this.#hostPace.retain(isKnown);
     this.#reportPace.retain(isKnown);
     this.#removalPace.retain((id) => this.#tasks.has(id));
-    const isWanted = (id: AttemptId): boolean => mayAct && attempts.get(id)?.standing === "live";
+    const isWanted = (id: AttemptId): boolean => mayAct && attempts.get(id)?.phase === "live";
     this.#pendingStarts.withdraw((id) => !(isWanted(id) || this.#tasks.has(id)));
     const isDeferred = this.#reportDelay.defers(turns);
     this.#perform(isDeferred ? actions.filter(({ kind }) => kind !== "report") : actions);
@@ -297,7 +297,7 @@ class RunningExecutor implements Executor {
     if (!this.#hostPace.takeDue(attemptId, "decline", clock.monotonicMillis())) return;
     // Giving up counts as a loss, so an attempt that could still move for free waits for the host.
     const mayMove = attempt.state === "assigned" && job.run?.cancelRequestedAt === null;
-    const patienceMillis = mayMove ? specOf(job.spec).startTimeoutMillis : 0;
+    const timeoutMillis = mayMove ? specOf(job.spec).startTimeoutMillis : 0;
     taskHost.decline(declineOf(attempt), (declined) => {
       if (declined.ok) return;
       const { kind, detail } = declined.error;
@@ -306,7 +306,7 @@ class RunningExecutor implements Executor {
       // An early start may still reach the host.
       if (kind === "unavailable" || this.#pendingStarts.has(attemptId)) return;
       const nowMillis = clock.monotonicMillis();
-      this.#tasks.refuse({ attemptId, call: null, detail, nowMillis, patienceMillis });
+      this.#tasks.reject({ attemptId, call: null, detail, nowMillis, timeoutMillis });
       this.#wake();
     });
   }

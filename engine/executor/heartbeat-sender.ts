@@ -52,8 +52,8 @@ export class HeartbeatSender {
   }
 
   /** Called when entries were applied, which means that there may be a leader again. */
-  nudge(): void {
-    this.#call.nudge();
+  trigger(): void {
+    this.#call.trigger();
   }
 
   /** Forwards the latest lease before the task host gets work. */

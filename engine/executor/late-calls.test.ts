@@ -1,9 +1,9 @@
 import { beforeEach, expect, test } from "bun:test";
 import { err } from "../lib/result.ts";
+import { FEATURE_LEVEL } from "../model/feature-level.ts";
 import type { JobId } from "../model/ids.ts";
 import { SPEC_DEFAULTS } from "../model/job-fields/spec-defaults.ts";
 import type { AttemptReport } from "../state/command.ts";
-import { FEATURE_LEVEL } from "../state/feature-level.ts";
 import { WorkCluster, type WorkNode } from "./testing/work-cluster.ts";
 
 const JOB = "0123456789ab";

@@ -24,9 +24,9 @@ export class Pace {
   /**
    * Whether `what` is due for this attempt, after an optional initial delay. Records it as done.
    */
-  takeDue(attemptId: AttemptId, what: string, nowMillis: number, patienceMillis = 0): boolean {
+  takeDue(attemptId: AttemptId, what: string, nowMillis: number, timeoutMillis = 0): boolean {
     const known = this.#issued.get(attemptId);
-    const dueAtMillis = nowMillis + patienceMillis;
+    const dueAtMillis = nowMillis + timeoutMillis;
     const issued = known?.what === what ? known : { what, tries: 0, failures: 0, dueAtMillis };
     this.#issued.set(attemptId, issued);
     if (issued.dueAtMillis > nowMillis) return false;

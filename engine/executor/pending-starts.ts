@@ -36,8 +36,8 @@ export class PendingStarts {
       // If the host is unavailable, only its next task list shows whether it has the task.
       if (kind === "unavailable") return;
       const nowMillis = clock.monotonicMillis();
-      const patienceMillis = spec.startTimeoutMillis;
-      this.#tasks.refuse({ attemptId, call, detail, nowMillis, patienceMillis });
+      const timeoutMillis = spec.startTimeoutMillis;
+      this.#tasks.reject({ attemptId, call, detail, nowMillis, timeoutMillis });
     };
     taskHost.startTask(request, done, secrets);
   }

@@ -172,21 +172,21 @@ const CASES: readonly Case[] = [
   {
     name: "settles a finished task whose result is committed",
     attempt: "exited",
-    wanted: { standing: "over" },
+    wanted: { phase: "over" },
     task: "exited",
     expected: ["settle"],
   },
   {
     name: "kills a task whose attempt is over",
     attempt: "lost",
-    wanted: { standing: "over", graceMillis: 2_000 },
+    wanted: { phase: "over", graceMillis: 2_000 },
     task: "running",
     expected: ["stop unknown 2000"],
   },
   {
     name: "kills nothing without a lease",
     attempt: "lost",
-    wanted: { standing: "over" },
+    wanted: { phase: "over" },
     task: "running",
     input: { mayAct: false },
     expected: [],
@@ -208,14 +208,14 @@ const CASES: readonly Case[] = [
   {
     name: "reports a finished result of an attempt that was called lost",
     attempt: "lost",
-    wanted: { standing: "awaited" },
+    wanted: { phase: "awaited" },
     task: "exited",
     expected: ["report exited exited"],
   },
   {
     name: "does not offer a task ended by its lease as a late result",
     attempt: "lost",
-    wanted: { standing: "awaited" },
+    wanted: { phase: "awaited" },
     task: "exited",
     status: { end: "lease-lost" },
     expected: ["settle"],
@@ -270,7 +270,7 @@ function statusOf(phase: TaskPhase, status: Partial<TaskStatus> = {}): TaskStatu
 function wantedAttempt(one: Case): WantedAttempt {
   return {
     attempt: attemptIn(one.attempt ?? "assigned"),
-    standing: "live",
+    phase: "live",
     isCancelling: false,
     graceMillis: 10_000,
     ...one.wanted,

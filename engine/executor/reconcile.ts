@@ -12,7 +12,7 @@ export type WantedAttempt = {
    * `live`: not finished. `awaited`: marked as lost, but a result would still be accepted, because
    * the job has no newer attempt. `over`: no longer needed.
    */
-  readonly standing: "live" | "awaited" | "over";
+  readonly phase: "live" | "awaited" | "over";
   readonly isCancelling: boolean;
   readonly graceMillis: number;
 };
@@ -68,14 +68,14 @@ export function reconcile(input: ReconcileInput): readonly Action[] {
   if (!input.isListed) return [];
   const actions: Action[] = [];
   for (const wanted of input.attempts.values()) {
-    if (wanted.standing !== "live") continue;
+    if (wanted.phase !== "live") continue;
     const task = input.tasks.get(wanted.attempt.id);
     if (task === undefined) actions.push(...withoutTask(input, wanted));
     else actions.push(...withTask(input, wanted, task));
   }
   for (const task of input.tasks.values()) {
     const wanted = input.attempts.get(task.attemptId);
-    if (wanted?.standing !== "live") actions.push(...notLive(input, wanted, task));
+    if (wanted?.phase !== "live") actions.push(...notLive(input, wanted, task));
   }
   return actions;
 }
@@ -154,8 +154,8 @@ function withTask(
 function reportablePhase(attempt: Attempt, task: TaskStatus): "starting" | "running" | null {
   if (task.phase === "running") return attempt.state === "running" ? null : "running";
   if (task.phase === "stopping") return null;
-  const isNews = attempt.state === "assigned" || reportedDetail(task) !== attempt.detail;
-  return isNews ? "starting" : null;
+  const hasChanged = attempt.state === "assigned" || reportedDetail(task) !== attempt.detail;
+  return hasChanged ? "starting" : null;
 }
 
 function stopReason(input: ReconcileInput, wanted: WantedAttempt): StopReason | null {
@@ -174,7 +174,7 @@ function notLive(
   // The host declined it while this state lagged. If it were forgotten, it could still start.
   if (wanted === undefined && task.fence > input.appliedIndex) return [];
   const isExited = task.phase === "exited";
-  if (wanted?.standing === "awaited" && task.end !== null && !ABANDONED_ENDS.has(task.end)) {
+  if (wanted?.phase === "awaited" && task.end !== null && !ABANDONED_ENDS.has(task.end)) {
     return [report(taskReport(input.nodeId, wanted.attempt, task))];
   }
   if (isExited && wanted !== undefined) return [{ kind: "settle", attemptId }];

@@ -36,14 +36,14 @@ export class Registration {
 
   /** Registers if the table's record of this node is out of date. Called on every pass. */
   consider(): void {
-    if (this.#isUnderWay || this.#isShown()) return;
+    if (this.#isUnderWay || this.#isRegistered()) return;
     this.#isUnderWay = true;
     this.#call.now();
   }
 
   /** Called when entries were applied, which means that there may be a leader again. */
-  nudge(): void {
-    if (this.#isUnderWay) this.#call.nudge();
+  trigger(): void {
+    if (this.#isUnderWay) this.#call.trigger();
   }
 
   stop(): void {
@@ -51,7 +51,7 @@ export class Registration {
   }
 
   #register(): void {
-    if (this.#isShown()) {
+    if (this.#isRegistered()) {
       this.#isUnderWay = false;
       this.#call.pause();
       return;
@@ -75,10 +75,10 @@ export class Registration {
     this.#call.failed();
   }
 
-  #isShown(): boolean {
+  #isRegistered(): boolean {
     const wanted = this.#wanted();
-    const shown = this.#options.feed.view.nodes.get(this.#options.nodeId);
-    return wanted === null || (shown !== undefined && isSame(shown, wanted));
+    const record = this.#options.feed.view.nodes.get(this.#options.nodeId);
+    return wanted === null || (record !== undefined && isSame(record, wanted));
   }
 
   #wanted(): RegisterNode | null {
@@ -91,8 +91,8 @@ export class Registration {
   }
 }
 
-function isSame(shown: NodeRecord, wanted: RegisterNode): boolean {
-  return shown.registered && describe(shown) === describe(wanted);
+function isSame(record: NodeRecord, wanted: RegisterNode): boolean {
+  return record.registered && describe(record) === describe(wanted);
 }
 
 function describe(node: Omit<RegisterNode, "nodeId" | "peerId">): string {

@@ -54,8 +54,8 @@ function agent(): RemoteExecutor {
         if (starts.length > 0 && delayed?.length === 0) delayed.push(deliver);
         else timers.after(HOP_MILLIS, deliver);
       };
-      const ask = () => (isCutOff ? done(err(AWAY)) : duties.holdTasks(beat, answer));
-      timers.after(HOP_MILLIS, ask);
+      const send = () => (isCutOff ? done(err(AWAY)) : duties.holdTasks(beat, answer));
+      timers.after(HOP_MILLIS, send);
     },
   };
   return new RemoteExecutor({
@@ -83,7 +83,7 @@ function agent(): RemoteExecutor {
     logger: { log: () => {} },
     stats: () => ({ memoryUsedBytes: 0, cpuUsedMillis: 0, lowDisk }),
     onServers: () => {},
-    onRefused: ({ code }) => rejections.push(code),
+    onRejected: ({ code }) => rejections.push(code),
     settings: EXECUTOR_DEFAULTS,
   });
 }

@@ -32,7 +32,7 @@ export type RemoteExecutorOptions = {
   /** Receives the current list of servers. */
   readonly onServers: (servers: readonly LinkedNode[]) => void;
   /** Called if the cluster permanently rejects this node, because it was removed or is too old. */
-  readonly onRefused: (rejection: NlError) => void;
+  readonly onRejected: (rejection: NlError) => void;
   readonly settings: ExecutorSettings;
 };
 
@@ -56,14 +56,14 @@ export class RemoteExecutor {
   #isRegistered = false;
   #isRegistering = false;
   #isListening = false;
-  #isTelling = false;
-  #hasNews = false;
+  #isReporting = false;
+  #hasChanges = false;
   #removing = 0;
   /** The reloadable settings, as last reported to the leader. */
-  #told = "";
+  #reportedSettings = "";
   #ledAtMillis = Number.NEGATIVE_INFINITY;
   /** Attempts that the host rejects, to be reported in the next heartbeat. */
-  #refused: readonly TaskStatus[] = [];
+  #rejected: readonly TaskStatus[] = [];
   /** When each such attempt was last reported. An earlier heartbeat may still return its start. */
   #gaveUpAtMillis = Number.NEGATIVE_INFINITY;
 
@@ -72,7 +72,7 @@ export class RemoteExecutor {
     this.#pendingStarts = new PendingStarts(options, this.#tasks);
     this.#earlyStarts = new EarlyStarts(this.#tasks, this.#pendingStarts);
     this.#reportDelay = new ReportDelay(options, "worker", () => {
-      if (this.#hasNews) this.#tell();
+      if (this.#hasChanges) this.#report();
     });
   }
 
@@ -109,7 +109,7 @@ export class RemoteExecutor {
     if (event.kind === "stored") this.#removeReleased();
     if (event.kind !== "task") return;
     if (event.task.phase === "exited") this.#startQueued();
-    this.#tell();
+    this.#report();
   }
 
   #startQueued(): void {
@@ -121,10 +121,10 @@ export class RemoteExecutor {
   #register(): void {
     const { drivers } = this.#tasks;
     if (drivers === null || this.#isRegistering || !this.#isRunning) return;
-    const { registration, nodeId, controlLink, logger, onRefused } = this.#options;
+    const { registration, nodeId, controlLink, logger, onRejected } = this.#options;
     const usable = drivers.filter((driver) => driver.usable).map((driver) => driver.name);
     this.#isRegistering = true;
-    this.#told = changeableOf(registration);
+    this.#reportedSettings = changeableOf(registration);
     controlLink.register({ ...registration, nodeId, drivers: usable }, (registered) => {
       this.#isRegistering = false;
       this.#isRegistered = registered.ok;
@@ -134,7 +134,7 @@ export class RemoteExecutor {
       }
       const { code, message, hint } = registered.error;
       if (code === "refused") {
-        onRefused(registered.error);
+        onRejected(registered.error);
         return;
       }
       logger.log("warn", `not registered: ${message}`, { hint });
@@ -145,7 +145,7 @@ export class RemoteExecutor {
   /** Only one call at a time long-polls for work. */
   #listen(): void {
     if (this.#isListening || !this.#isReady()) return;
-    if (changeableOf(this.#options.registration) !== this.#told) this.#register();
+    if (changeableOf(this.#options.registration) !== this.#reportedSettings) this.#register();
     this.#isListening = true;
     this.#beat(this.#options.settings.heartbeatMillis, (isNew) => {
       this.#isListening = false;
@@ -156,19 +156,19 @@ export class RemoteExecutor {
   }
 
   /** Reports changes. Those during the call are reported after it. */
-  #tell(): void {
-    this.#hasNews = true;
-    if (this.#isTelling || !this.#isReady()) return;
+  #report(): void {
+    this.#hasChanges = true;
+    if (this.#isReporting || !this.#isReady()) return;
     if (this.#reportDelay.defers(this.#queued.turns())) return;
     this.#reportDelay.onSent();
-    this.#isTelling = true;
+    this.#isReporting = true;
     this.#options.timers.soon(() => {
-      this.#hasNews = false;
+      this.#hasChanges = false;
       this.#beat(0, () => {
-        this.#isTelling = false;
+        this.#isReporting = false;
         // The reports may free slots, and only a poll learns of new work at once.
         this.#listen();
-        if (this.#hasNews) this.#tell();
+        if (this.#hasChanges) this.#report();
       });
     });
   }
@@ -181,10 +181,10 @@ export class RemoteExecutor {
   #beat(waitMillis: number, done: (isNew: boolean) => void): void {
     const { clock, link, nodeId, registration, stats } = this.#options;
     const sentAtMillis = clock.monotonicMillis();
-    const refused = this.#refused;
-    this.#refused = [];
-    if (refused.length > 0) this.#gaveUpAtMillis = sentAtMillis;
-    const tasks = [...refused, ...this.#tasks.open.values()].slice(0, TASKS_REPORTED_MAX);
+    const rejected = this.#rejected;
+    this.#rejected = [];
+    if (rejected.length > 0) this.#gaveUpAtMillis = sentAtMillis;
+    const tasks = [...rejected, ...this.#tasks.open.values()].slice(0, TASKS_REPORTED_MAX);
     const agent = {
       ...stats(),
       version: registration.version,
@@ -197,9 +197,9 @@ export class RemoteExecutor {
       const isGranted = answer.ok && answer.value.granted;
       if (isGranted) this.#ledAtMillis = sentAtMillis;
       const hasWaited = clock.monotonicMillis() - sentAtMillis >= waitMillis;
-      const isNew = isGranted && this.#obey(answer.value, sentAtMillis);
-      if (isGranted) this.#forgetRejections(answer.value, refused);
-      this.#whenRefused(answer);
+      const isNew = isGranted && this.#applyOrders(answer.value, sentAtMillis);
+      if (isGranted) this.#forgetRejections(answer.value, rejected);
+      this.#onRejection(answer);
       done(isGranted && (isNew || hasWaited));
     });
   }
@@ -211,12 +211,12 @@ export class RemoteExecutor {
   }
 
   /** The leader does not know this node, or considers it lost, so the node registers again. */
-  #whenRefused(answer: Result<HostOrders, NlError>): void {
+  #onRejection(answer: Result<HostOrders, NlError>): void {
     if (answer.ok ? !answer.value.granted : answer.error.code === "refused") this.#register();
   }
 
   /** Returns true if any order was not already in progress. */
-  #obey(orders: HostOrders, sentAtMillis: number): boolean {
+  #applyOrders(orders: HostOrders, sentAtMillis: number): boolean {
     const { taskHost, settings, onServers, clock } = this.#options;
     const { termAfterMillis, killAfterMillis } = settings;
     const { servers, stops, declines, settled, starts } = orders;
@@ -228,7 +228,7 @@ export class RemoteExecutor {
       servers,
     });
     for (const stop of stops) taskHost.stopTask(stop, () => {});
-    this.#refused = reportRejected(orders, this.#tasks.givenUp);
+    this.#rejected = reportRejected(orders, this.#tasks.givenUp);
     for (const declined of declines) {
       this.#queued.drop(declined.attemptId);
       taskHost.decline(declined, () => {});
@@ -240,7 +240,7 @@ export class RemoteExecutor {
     const due = current.filter(({ request: { attemptId } }) => this.#tasks.mayBegin(attemptId));
     const fresh = due.filter(
       ({ request: { attemptId } }) =>
-        !(this.#tasks.wasRefused(attemptId) || this.#queued.has(attemptId)),
+        !(this.#tasks.wasRejected(attemptId) || this.#queued.has(attemptId)),
     );
     for (const start of this.#queued.take(due, orders.queues)) this.#startTask(start);
     this.#startQueued();
@@ -250,8 +250,8 @@ export class RemoteExecutor {
   }
 
   /** The leader keeps listing each unreported attempt for as long as it is assigned here. */
-  #forgetRejections({ starts, declines }: HostOrders, told: readonly TaskStatus[]): void {
-    const named = [...starts.map(({ request }) => request), ...declines, ...told];
+  #forgetRejections({ starts, declines }: HostOrders, reported: readonly TaskStatus[]): void {
+    const named = [...starts.map(({ request }) => request), ...declines, ...reported];
     const wanted = new Set(named.map(({ attemptId }) => attemptId));
     this.#tasks.retainRejections((attemptId) => wanted.has(attemptId));
   }

@@ -27,7 +27,7 @@ export class RepeatedCall {
   }
 
   /** Called after a change that may have fixed the cause of the last failure. */
-  nudge(): void {
+  trigger(): void {
     if (this.#failures === 0) return;
     const agoMillis = this.#options.clock.monotonicMillis() - this.#calledAtMillis;
     if (agoMillis >= this.#options.failedMillis) this.now();

@@ -13,16 +13,16 @@ export function reportRejected(
   { starts, declines }: Pick<HostOrders, "starts" | "declines">,
   givenUp: ReadonlyMap<AttemptId, string>,
 ): readonly TaskStatus[] {
-  const told: TaskStatus[] = [];
+  const reported: TaskStatus[] = [];
   for (const { attemptId, fence } of starts.map(({ request }) => request)) {
     const detail = givenUp.get(attemptId);
     if (detail === undefined) continue;
-    told.push({ ...NOTHING_RAN, attemptId, fence, phase: "starting", detail });
+    reported.push({ ...NOTHING_RAN, attemptId, fence, phase: "starting", detail });
   }
   for (const { attemptId, fence, end } of declines) {
     const detail = givenUp.get(attemptId);
     if (detail === undefined || end !== "agent-fault") continue;
-    told.push({ ...NOTHING_RAN, attemptId, fence, phase: "exited", end, detail });
+    reported.push({ ...NOTHING_RAN, attemptId, fence, phase: "exited", end, detail });
   }
-  return told;
+  return reported;
 }

@@ -9,8 +9,8 @@ const ID = "0123456789ab.1" as AttemptId;
 
 test("S12: a report stays small, however long the driver's message is", () => {
   const attempt = { id: ID, fence: 7 as Index } as Attempt;
-  const said = "the daemon says no; ".repeat(100_000);
-  const task = { ...taskStatus(ID, "exited"), end: "not-started", detail: said } as const;
+  const message = "the daemon says no; ".repeat(100_000);
+  const task = { ...taskStatus(ID, "exited"), end: "not-started", detail: message } as const;
 
   const { detail } = taskReport(NODE, attempt, task);
 

@@ -14,7 +14,7 @@ export type ExecutorSettings = {
   /** Delay after a failed call to the leader. Doubles, with jitter, up to `repeatMillis`. */
   readonly failedCallMillis: number;
   /** Interval between passes when idle. */
-  readonly lookMillis: number;
+  readonly pollMillis: number;
   /** How many finished tasks keep their output on this machine, and for how long. */
   readonly finishedKept: number;
   readonly finishedKeptMillis: number;
@@ -29,7 +29,7 @@ export const EXECUTOR_DEFAULTS: ExecutorSettings = {
   slowStartMillis: 500,
   reportDelayMillis: 100,
   failedCallMillis: 100,
-  lookMillis: 1_000,
+  pollMillis: 1_000,
   finishedKept: 500_000,
   finishedKeptMillis: 7 * 24 * 3_600_000,
 };

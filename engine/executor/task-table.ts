@@ -11,7 +11,7 @@ type Rejection = {
   readonly detail: string;
   readonly nowMillis: number;
   /** The start timeout. */
-  readonly patienceMillis: number;
+  readonly timeoutMillis: number;
 };
 
 /** The task statuses that the task host has reported since it last connected. */
@@ -30,7 +30,7 @@ export class TaskTable {
   readonly #released = new Set<AttemptId>();
   /** Tasks whose data is in the store, but that are not settled yet. */
   readonly #stored = new Set<AttemptId>();
-  readonly #refusedSince = new Map<AttemptId, number>();
+  readonly #rejectedSince = new Map<AttemptId, number>();
   #drivers: readonly DriverStatus[] | null = null;
   #isListed = false;
   #calls = 0;
@@ -102,8 +102,8 @@ export class TaskTable {
     return !(this.has(attemptId) || this.starting.has(attemptId) || this.givenUp.has(attemptId));
   }
 
-  wasRefused(attemptId: AttemptId): boolean {
-    return this.#refusedSince.has(attemptId);
+  wasRejected(attemptId: AttemptId): boolean {
+    return this.#rejectedSince.has(attemptId);
   }
 
   /** Returns the number of this call. */
@@ -116,19 +116,19 @@ export class TaskTable {
   /**
    * Records that the host rejected the start, unless a later call, which may succeed, is pending.
    */
-  refuse({ attemptId, call, detail, nowMillis, patienceMillis }: Rejection): void {
+  reject({ attemptId, call, detail, nowMillis, timeoutMillis }: Rejection): void {
     if ((this.starting.get(attemptId) ?? null) !== call) return;
     this.starting.delete(attemptId);
-    const sinceMillis = this.#refusedSince.get(attemptId) ?? nowMillis;
-    this.#refusedSince.set(attemptId, sinceMillis);
-    if (nowMillis - sinceMillis < patienceMillis) return;
-    const waited = patienceMillis > 0 ? ` within ${patienceMillis / 1000} s` : "";
+    const sinceMillis = this.#rejectedSince.get(attemptId) ?? nowMillis;
+    this.#rejectedSince.set(attemptId, sinceMillis);
+    if (nowMillis - sinceMillis < timeoutMillis) return;
+    const waited = timeoutMillis > 0 ? ` within ${timeoutMillis / 1000} s` : "";
     this.givenUp.set(attemptId, `not started${waited}: ${detail}`);
   }
 
   /** Forgets rejections that are no longer relevant. */
   retainRejections(isWanted: (attemptId: AttemptId) => boolean): void {
-    for (const attemptId of this.#refusedSince.keys()) {
+    for (const attemptId of this.#rejectedSince.keys()) {
       if (!isWanted(attemptId)) this.#forgetRejection(attemptId);
     }
   }
@@ -185,11 +185,11 @@ export class TaskTable {
     this.#stored.clear();
     this.starting.clear();
     this.givenUp.clear();
-    this.#refusedSince.clear();
+    this.#rejectedSince.clear();
   }
 
   #forgetRejection(attemptId: AttemptId): void {
     this.givenUp.delete(attemptId);
-    this.#refusedSince.delete(attemptId);
+    this.#rejectedSince.delete(attemptId);
   }
 }

@@ -38,7 +38,7 @@ function wantedAttempt(
   if (job === undefined) return undefined;
   return {
     attempt,
-    standing: local.isLive ? "live" : isAwaited(attempt, job) ? "awaited" : "over",
+    phase: local.isLive ? "live" : isAwaited(attempt, job) ? "awaited" : "over",
     isCancelling: job.run?.attempt === attempt.number && job.run.cancelRequestedAt !== null,
     graceMillis: local.specOf(job.spec).killGraceMillis,
   };

@@ -1,8 +1,8 @@
 import { describe, expect, test } from "bun:test";
 import { err } from "../lib/result.ts";
+import { FEATURE_LEVEL } from "../model/feature-level.ts";
 import type { JobId } from "../model/ids.ts";
 import type { CommandBody } from "../state/command.ts";
-import { FEATURE_LEVEL } from "../state/feature-level.ts";
 import { encodeSpec } from "../state/jobs/spec-codec.ts";
 import { specWith } from "../state/testing/test-cluster.ts";
 import { LEADER_DEFAULTS } from "./settings.ts";
@@ -96,8 +96,8 @@ describe("new jobs after a node's process exited", () => {
     const cluster = new LedCluster(3);
     for (const nodeId of ["n1", "n2", "n3"]) cluster.register(nodeId);
     const { node } = cluster.leading();
-    const gone = cluster.nodes.find(({ nodeId }) => nodeId !== node.nodeId) ?? node;
-    cluster.network.cut(gone.peerId);
+    const lost = cluster.nodes.find(({ nodeId }) => nodeId !== node.nodeId) ?? node;
+    cluster.network.cut(lost.peerId);
     cluster.world.advance(4_000);
 
     const jobs = Array.from({ length: 2 }, (_, i) => `00000000000${i}` as JobId);
@@ -108,7 +108,7 @@ describe("new jobs after a node's process exited", () => {
 
     const placedOn = jobs.map((id) => node.replica.view.jobs.get(id)?.run?.nodeId);
     expect(placedOn).not.toContain(undefined);
-    expect(placedOn).not.toContain(gone.nodeId);
+    expect(placedOn).not.toContain(lost.nodeId);
   });
 });
 

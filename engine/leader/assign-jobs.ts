@@ -1,9 +1,9 @@
+import { STORE_LEVEL } from "../model/feature-level.ts";
 import type { UnixMillis } from "../model/ids.ts";
 import { PLAN_LIMITS, type PlanInput, plan } from "../scheduler/plan.ts";
 import { STORE_SHORTAGE } from "../state/blobs/store-shortage.ts";
 import type { Assignment, CommandBody } from "../state/command.ts";
 import type { Fact } from "../state/fact.ts";
-import { STORE_LEVEL } from "../state/feature-level.ts";
 import { QUOTA } from "../state/quotas/quota.ts";
 import { RESOURCE } from "../state/resources/resource.ts";
 import type { Leadership } from "./leadership.ts";
@@ -88,7 +88,7 @@ export class AssignJobs {
     this.#isInFlight = true;
     this.#leadership.propose(body, (proposed) => {
       this.#isInFlight = false;
-      if (this.#leadership.isOver) return;
+      if (this.#leadership.hasEnded) return;
       if (!proposed.ok && proposed.error.kind === "indefinite") {
         this.#uncertainIndex = this.#leadership.options.replica.status().raft.lastIndex;
       }

@@ -1,6 +1,6 @@
+import { RETENTION_LEVEL } from "../model/feature-level.ts";
 import type { Index, JobId, UnixMillis } from "../model/ids.ts";
 import type { ClusterView, Job } from "../state/cluster-state.ts";
-import { RETENTION_LEVEL } from "../state/feature-level.ts";
 import type { ExpiryRule } from "../state/store/expired-jobs.ts";
 import type { Leadership } from "./leadership.ts";
 import type { LeaderSettings } from "./settings.ts";
@@ -47,10 +47,10 @@ export class CollectJobs {
   }
 
   #scheduleIn(millis: number): void {
-    this.#leadership.after(millis, () => this.#look());
+    this.#leadership.after(millis, () => this.#check());
   }
 
-  #look(): void {
+  #check(): void {
     const { replica, settings } = this.#leadership.options;
     const { collectMillis, collectAgainMillis } = settings;
     const body = this.#due(replica.view);
@@ -65,7 +65,7 @@ export class CollectJobs {
       });
     }
     this.#leadership.propose(body, (proposed) => {
-      if (this.#leadership.isOver) return;
+      if (this.#leadership.hasEnded) return;
       const isMore = proposed.ok && body.jobIds.length === JOBS_PER_ENTRY_MAX;
       this.#scheduleIn(isMore ? collectAgainMillis : collectMillis);
     });
@@ -76,7 +76,7 @@ export class CollectJobs {
     if (view.featureLevel < RETENTION_LEVEL || this.#endedBy === 0) return null;
     if (replica.status().strayClocks.length > 0) return null;
     const before = (replica.time() - settings.jobsKeptMillis) as UnixMillis;
-    const isOld = (job: Job): boolean => endOf(job) < before;
+    const isOld = (job: Job): boolean => finishTime(job) < before;
     const mayGo = (job: Job): boolean => isOld(job) && view.neededBy(job) === null;
     const old = this.#choose(finishedAfter(view, this.#passed), JOBS_PER_ENTRY_MAX, mayGo);
     if (old.length > 0) return collect(old, "age");
@@ -110,7 +110,7 @@ const collect = (jobIds: readonly JobId[], rule: ExpiryRule) =>
   ({ kind: "collect-jobs", jobIds, rule }) as const;
 
 /** A node whose clock is far behind must not make its jobs look old. */
-const endOf = ({ run, submittedAt }: Job): UnixMillis =>
+const finishTime = ({ run, submittedAt }: Job): UnixMillis =>
   Math.max(run?.finishedAt ?? 0, submittedAt) as UnixMillis;
 
 function excessOf(

@@ -5,8 +5,8 @@ import { CompareStates } from "./compare-states.ts";
 import type { Leadership } from "./leadership.ts";
 
 /** A leader n1 whose state hash at index 256 is "right", and the hashes that others reported. */
-function compare(said: Readonly<Record<string, string>>, versions: Record<string, string> = {}) {
-  const ids = Object.keys(said) as NodeId[];
+function compare(hashes: Readonly<Record<string, string>>, versions: Record<string, string> = {}) {
+  const ids = Object.keys(hashes) as NodeId[];
   const nodes = new Map(ids.map((id) => [id, { id, seat: "voter" } as NodeRecord]));
   const hashAt = (index: Index) => (index === 256 ? "right" : undefined);
   const view = { nodes, hashAt } as Partial<ClusterView> as ClusterView;
@@ -14,7 +14,7 @@ function compare(said: Readonly<Record<string, string>>, versions: Record<string
     options: { version: "1", replica: { view } },
   } as unknown as Leadership);
   for (const nodeId of ids) {
-    const hash = said[nodeId] ?? "";
+    const hash = hashes[nodeId] ?? "";
     const index = (hash === "" ? 0 : 256) as Index;
     const rest = { attemptIds: [], running: 0 };
     const used = { memoryUsedBytes: 0, cpuUsedMillis: 0 };

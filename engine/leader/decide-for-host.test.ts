@@ -1,9 +1,9 @@
 import { expect, test } from "bun:test";
 import { assert } from "../lib/assert.ts";
+import { V1_LEVEL } from "../model/feature-level.ts";
 import type { UnixMillis } from "../model/ids.ts";
 import { NOTHING_RAN } from "../model/run-facts.ts";
 import type { TaskRequest, TaskStatus } from "../platform/task-host.ts";
-import { V1_LEVEL } from "../state/feature-level.ts";
 import { node, TestCluster } from "../state/testing/test-cluster.ts";
 import { decideForHost } from "./decide-for-host.ts";
 
@@ -35,7 +35,7 @@ const decideFor = (cluster: TestCluster, tasks: readonly TaskStatus[], now: Unix
   );
   return { orders, reports };
 };
-const standIn = (cluster: TestCluster, tasks: readonly TaskStatus[]) =>
+const viaLeaseProxy = (cluster: TestCluster, tasks: readonly TaskStatus[]) =>
   decideFor(cluster, tasks, cluster.now);
 
 test("a wanted task keeps running, and a cancelled one is stopped", () => {
@@ -43,7 +43,7 @@ test("a wanted task keeps running, and a cancelled one is stopped", () => {
   for (const number of [1, 2]) cluster.start(number, { killGraceMillis: 70 });
   cluster.cancel(2);
 
-  const { orders, reports } = standIn(cluster, [held(cluster, 1), held(cluster, 2)]);
+  const { orders, reports } = viaLeaseProxy(cluster, [held(cluster, 1), held(cluster, 2)]);
 
   const attemptId = cluster.newest(2).id;
   expect(orders.stops).toMatchObject([{ attemptId, reason: "cancelled", graceMillis: 70 }]);
@@ -55,9 +55,9 @@ test("a finished task is reported until the log has it", () => {
   cluster.start(1);
   const ended = held(cluster, 1, { phase: "exited", end: "exited", exitCode: 0 });
 
-  const first = standIn(cluster, [ended]);
+  const first = viaLeaseProxy(cluster, [ended]);
   cluster.change({ kind: "report-attempts", reports: first.reports });
-  const second = standIn(cluster, [ended]);
+  const second = viaLeaseProxy(cluster, [ended]);
 
   expect(cluster.job(1).state).toBe("completed");
   expect([first.orders.settled, second.orders.settled]).toEqual([[], [ended.attemptId]]);
@@ -70,7 +70,7 @@ test("without an agent nothing starts, and the host must record unlisted attempt
   cluster.assign(1);
   cluster.start(2);
 
-  const { orders, reports } = standIn(cluster, []);
+  const { orders, reports } = viaLeaseProxy(cluster, []);
 
   const [first, second] = [cluster.newest(1), cluster.newest(2)];
   expect(orders.starts).toEqual([]);

@@ -39,11 +39,11 @@ const NOTHING: Pick<ReconcileInput, "starting" | "givenUp" | "waiting"> = {
  * not have the task.
  */
 export function decideForHost(
-  { nodeId, tasks: told, agent }: HostBeat,
+  { nodeId, tasks: reported, agent }: HostBeat,
   view: ClusterView,
   now: UnixMillis,
 ): Decided {
-  const tasks = new Map(told.map((task) => [task.attemptId, task]));
+  const tasks = new Map(reported.map((task) => [task.attemptId, task]));
   const wanted = wantedAttempts(view, { nodeId, tasks, specOf });
   const attempts = new Map([...wanted].filter(([attemptId]) => tasks.has(attemptId)));
   const drain = view.nodes.get(nodeId)?.drain ?? null;

@@ -43,9 +43,9 @@ export class HandOver {
   #handOverTo({ id: nodeId, peerId, rpcAddress: address }: NodeRecord, reason: Reason): void {
     const { replica, logger, leaderLink } = this.#leadership.options;
     leaderLink.greet({ nodeId, address }, () => {
-      if (this.#leadership.isOver) return;
+      if (this.#leadership.hasEnded) return;
       replica.transferLeader(peerId, (transferred) => {
-        if (transferred.ok || this.#leadership.isOver) return;
+        if (transferred.ok || this.#leadership.hasEnded) return;
         const outcome = transferred.error;
         logger.log("warn", "cannot transfer leadership yet", { reason, outcome });
         this.#tryLater();
@@ -76,6 +76,6 @@ export class HandOver {
   #isFit(node: NodeRecord, reason: Reason): boolean {
     if (node.id === this.#leadership.options.nodeId || node.liveness !== "alive") return false;
     if (node.drain !== null || this.#nodes.suspects.has(node.id)) return false;
-    return reason === "draining" || this.#disks.hasRoom(node.id);
+    return reason === "draining" || this.#disks.hasFreeSpace(node.id);
   }
 }

@@ -33,7 +33,7 @@ export class Heartbeats {
   /** Nodes with a lease from this term. Their next heartbeat can wait for a regular round. */
   readonly #granted = new Set<NodeId>();
   #waiting: Waiting[] = [];
-  #isAsking = false;
+  #isConfirming = false;
 
   constructor(leadership: Leadership, nodes: WatchNodes) {
     this.#leadership = leadership;
@@ -83,7 +83,8 @@ export class Heartbeats {
       return;
     }
     this.#waiting.push(waiting);
-    if (this.#waiting.length === 1 && !this.#isAsking) this.#leadership.soon(() => this.#ask());
+    if (this.#waiting.length === 1 && !this.#isConfirming)
+      this.#leadership.soon(() => this.#confirmLeadership());
   }
 
   /** A lost node that sends a heartbeat is alive, but gets a lease only once that is committed. */
@@ -106,23 +107,23 @@ export class Heartbeats {
   }
 
   /** One read barrier covers all heartbeats that arrived before it. */
-  #ask(): void {
-    if (this.#isAsking || this.#waiting.length === 0) return;
+  #confirmLeadership(): void {
+    if (this.#isConfirming || this.#waiting.length === 0) return;
     const batch = this.#waiting;
     this.#waiting = [];
-    this.#isAsking = true;
-    const isPatient = batch.every(({ nodeId, isUrgent }) => !isUrgent && this.#granted.has(nodeId));
+    this.#isConfirming = true;
+    const canWait = batch.every(({ nodeId, isUrgent }) => !isUrgent && this.#granted.has(nodeId));
     this.#leadership.options.replica.readBarrier(
       (confirmed) => {
-        this.#isAsking = false;
-        const isConfirmed = confirmed.ok && !this.#leadership.isOver;
+        this.#isConfirming = false;
+        const isConfirmed = confirmed.ok && !this.#leadership.hasEnded;
         for (const waiting of batch) {
           if (isConfirmed) this.#answer(waiting, confirmed.value);
           else waiting.done(err(noLeader()));
         }
-        this.#ask();
+        this.#confirmLeadership();
       },
-      { isPatient },
+      { canWait },
     );
   }
 

@@ -1,11 +1,11 @@
 import { describe, expect, test } from "bun:test";
 import type { Result } from "../lib/result.ts";
 import type { NlError } from "../model/error-code.ts";
+import { FEATURE_LEVEL } from "../model/feature-level.ts";
 import type { AttemptId, Index, NodeId } from "../model/ids.ts";
 import { NOTHING_RAN } from "../model/run-facts.ts";
 import type { Heartbeat, HeartbeatAnswer } from "../platform/control-link.ts";
 import type { AttemptReport } from "../state/command.ts";
-import { FEATURE_LEVEL } from "../state/feature-level.ts";
 import type { LeaderDuties } from "./leader-duties.ts";
 import { type Led, LedCluster, registration } from "./testing/led-cluster.ts";
 
@@ -96,9 +96,9 @@ describe("silent nodes", () => {
     const { duties } = cluster.leading();
 
     cluster.world.advance(9_000);
-    expect(duties.hearings().get("n2" as NodeId)?.suspect).toBe(false);
+    expect(duties.contacts().get("n2" as NodeId)?.suspect).toBe(false);
     cluster.world.advance(2_000);
-    expect(duties.hearings().get("n2" as NodeId)?.suspect).toBe(true);
+    expect(duties.contacts().get("n2" as NodeId)?.suspect).toBe(true);
     cluster.world.advance(18_000);
     expect(cluster.liveness("n2")).toBe("alive");
     cluster.world.advance(2_000);
@@ -113,7 +113,7 @@ describe("silent nodes", () => {
 
     beat(duties, "n2");
 
-    expect(duties.hearings().get("n2" as NodeId)).toMatchObject({
+    expect(duties.contacts().get("n2" as NodeId)).toMatchObject({
       suspect: false,
       lastHeardMillis: 0,
     });

@@ -8,6 +8,8 @@ import type { HostBeat } from "../platform/host-link.ts";
 import type { LeaderCalls, NodeContact, Orders } from "../platform/leader-calls.ts";
 import type { AttemptReport, RegisterNode } from "../state/command.ts";
 import type { Fact } from "../state/fact.ts";
+import { FanOutArrays } from "./arrays/fan-out-arrays.ts";
+import { FeedArrays } from "./arrays/feed-arrays.ts";
 import { AssignJobs } from "./assign-jobs.ts";
 import { AwaitInputs } from "./blobs/await-inputs.ts";
 import { ManageBlobs } from "./blobs/manage-blobs.ts";
@@ -25,8 +27,6 @@ import { FireSchedules } from "./schedules/fire-schedules.ts";
 import { RunBackfills } from "./schedules/run-backfills.ts";
 import { startFlowTimeouts } from "./time-out-flows.ts";
 import { unreachablePeers } from "./unreachable-peers.ts";
-import { FanOutArrays } from "./waits/fan-out-arrays.ts";
-import { FeedArrays } from "./waits/feed-arrays.ts";
 import { TimeOutPendingJobs } from "./waits/time-out-pending-jobs.ts";
 import { WatchNodes } from "./watch-nodes.ts";
 import { watchSchedules } from "./watch-schedules.ts";
@@ -43,7 +43,7 @@ type HeardNode = NodeContact & {
  * every call fails with `no_leader` and queries return nothing.
  */
 export interface LeaderDuties extends LeaderCalls {
-  hearings(): ReadonlyMap<NodeId, HeardNode>;
+  contacts(): ReadonlyMap<NodeId, HeardNode>;
   /** Call it when this node's own disk status changes. */
   considerHandOver(): void;
   stop(): void;
@@ -71,7 +71,7 @@ type Duties = {
   readonly handOver: HandOver;
   readonly members: ReconcileMembers;
   readonly level: RaiseLevel;
-  readonly telling: NotifyDuty;
+  readonly notifying: NotifyDuty;
   readonly schedules: FireSchedules;
   readonly backfills: RunBackfills;
 };
@@ -143,16 +143,16 @@ class RunningDuties implements LeaderDuties {
     else this.#duties.blobs.sync(report, done);
   }
 
-  hearings(): ReadonlyMap<NodeId, HeardNode> {
-    const hearings = new Map<NodeId, HeardNode>();
+  contacts(): ReadonlyMap<NodeId, HeardNode> {
+    const contacts = new Map<NodeId, HeardNode>();
     const duties = this.#duties;
-    if (duties === null) return hearings;
+    if (duties === null) return contacts;
     for (const { nodeId, agoMillis, beat } of duties.nodes.heard()) {
       const suspect = duties.nodes.suspects.has(nodeId);
       const lowOnDisk = duties.lowOnDisk().has(nodeId);
-      hearings.set(nodeId, { lastHeardMillis: agoMillis, suspect, lowOnDisk, beat });
+      contacts.set(nodeId, { lastHeardMillis: agoMillis, suspect, lowOnDisk, beat });
     }
-    return hearings;
+    return contacts;
   }
 
   hearDisk(nodeId: NodeId, isLow: boolean): void {
@@ -197,10 +197,10 @@ class RunningDuties implements LeaderDuties {
     startFlowTimeouts(leadership);
     inputs.start();
     blobs.start();
-    const telling = new NotifyDuty(leadership);
+    const notifying = new NotifyDuty(leadership);
     const workerSessions = new WorkerSessions(leadership, heartbeats, reports);
     const watching = { nodes, disks, lowOnDisk, heartbeats, reports, workerSessions };
-    const others = { handOver, members, level, telling, backfills, schedules };
+    const others = { handOver, members, level, notifying, backfills, schedules };
     this.#duties = { leadership, ...watching, placing, fanOut, feed, inputs, blobs, ...others };
     schedules.start();
     backfills.start();
@@ -228,7 +228,7 @@ class RunningDuties implements LeaderDuties {
     duties.workerSessions.onFacts(facts);
     duties.members.onFacts(facts);
     duties.level.onFacts(facts);
-    duties.telling.onFacts(facts);
+    duties.notifying.onFacts(facts);
     duties.schedules.onFacts(facts);
     duties.backfills.onFacts(facts);
     for (const fact of facts) {

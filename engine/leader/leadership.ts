@@ -43,19 +43,19 @@ export class Leadership {
   readonly term: Term;
   readonly options: LeaderDutiesOptions;
   readonly #cancellations = new Set<() => void>();
-  #isOver = false;
+  #hasEnded = false;
 
   constructor(term: Term, options: LeaderDutiesOptions) {
     this.term = term;
     this.options = options;
   }
 
-  get isOver(): boolean {
-    return this.#isOver;
+  get hasEnded(): boolean {
+    return this.#hasEnded;
   }
 
   end(): void {
-    this.#isOver = true;
+    this.#hasEnded = true;
     for (const cancel of this.#cancellations) cancel();
     this.#cancellations.clear();
   }
@@ -63,7 +63,7 @@ export class Leadership {
   after(millis: number, callback: () => void): () => void {
     const cancelTimer = this.options.timers.after(millis, () => {
       this.#cancellations.delete(cancel);
-      if (!this.#isOver) callback();
+      if (!this.#hasEnded) callback();
     });
     const cancel = (): void => {
       this.#cancellations.delete(cancel);
@@ -75,7 +75,7 @@ export class Leadership {
 
   soon(callback: () => void): void {
     this.options.timers.soon(() => {
-      if (!this.#isOver) callback();
+      if (!this.#hasEnded) callback();
     });
   }
 

@@ -16,7 +16,7 @@ export class NodeDisks {
   }
 
   /** A node that has not reported yet is not assumed to have free space. */
-  hasRoom(nodeId: NodeId): boolean {
+  hasFreeSpace(nodeId: NodeId): boolean {
     return this.#isLow.get(nodeId) === false;
   }
 

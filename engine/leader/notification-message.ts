@@ -5,8 +5,8 @@ import { TO_COMMAND } from "../model/notifications/notification-settings.ts";
 import type { EndedJob } from "../model/notifications/notification-subject.ts";
 import type { FailedElement, Message, ReportedJob } from "../platform/notifier.ts";
 import { mayStillUse } from "../state/access/owner-rights.ts";
+import { itemOf } from "../state/arrays/element-id.ts";
 import type { ClusterView, Job } from "../state/cluster-state.ts";
-import { itemOf } from "../state/flows/element-id.ts";
 import { flowById } from "../state/flows/flow.ts";
 import { flowState } from "../state/flows/flow-state.ts";
 import { specOf } from "../state/jobs/spec-of.ts";
@@ -21,7 +21,7 @@ const ITEM_LENGTH_MAX = 200;
 type Contents = readonly [NotificationContent, ...NotificationContent[]];
 
 /** One message for notifications with the same owner, target and kind of subject. */
-export function messageOf(view: ClusterView, contents: Contents): Result<Message, string> {
+export function buildMessage(view: ClusterView, contents: Contents): Result<Message, string> {
   const [{ target, subject }] = contents;
   const secret = secretOf(view, contents[0]);
   if (!secret.ok) return secret;

@@ -1,9 +1,9 @@
 import { expect, test } from "bun:test";
+import { FEATURE_LEVEL } from "../model/feature-level.ts";
 import type { JobSpec } from "../model/job-spec.ts";
 import { type DeliveryError, type Message, temporaryError } from "../platform/notifier.ts";
 import { FakeCluster } from "../replica/testing/fake-cluster.ts";
 import type { SpecRecord } from "../state/cluster-state.ts";
-import { FEATURE_LEVEL } from "../state/feature-level.ts";
 import { encodeSpec } from "../state/jobs/spec-codec.ts";
 import { specOf } from "../state/jobs/spec-of.ts";
 import { FAILING_RECEIVER } from "../state/notifications/failing-receiver.ts";

@@ -15,7 +15,7 @@ import {
 } from "../state/notifications/notification.ts";
 import { RECORD_DELIVERY, successfulDelivery } from "../state/notifications/record-delivery.ts";
 import type { Leadership } from "./leadership.ts";
-import { messageOf, secretOf } from "./notification-message.ts";
+import { buildMessage, secretOf } from "./notification-message.ts";
 
 /** Jobs that finish within this time share one message. */
 const GATHER_MILLIS = 2_000;
@@ -124,13 +124,13 @@ export class NotifyDuty {
   #send(batch: Batch): void {
     const [first, ...others] = batch;
     this.#busy.add(first.receiver);
-    const message = messageOf(this.#view, [first.content, ...others.map((one) => one.content)]);
+    const message = buildMessage(this.#view, [first.content, ...others.map((one) => one.content)]);
     if (!message.ok) {
       this.#onFailed(batch, temporaryError(message.error));
       return;
     }
     this.#leadership.options.notifier.send(message.value, (error) => {
-      if (this.#leadership.isOver) return;
+      if (this.#leadership.hasEnded) return;
       if (error === null) this.#onDelivered(batch);
       else this.#onFailed(batch, error);
     });
@@ -183,7 +183,7 @@ export class NotifyDuty {
   /** If the proposal fails, the notifications are sent again: delivery is at least once. */
   #drop(ids: readonly string[], done: () => void): void {
     this.#leadership.propose({ kind: "drop-notices", ids }, () => {
-      if (this.#leadership.isOver) return;
+      if (this.#leadership.hasEnded) return;
       done();
       this.#gather();
     });

@@ -1,5 +1,5 @@
+import { FEATURE_LEVEL } from "../model/feature-level.ts";
 import type { Fact } from "../state/fact.ts";
-import { FEATURE_LEVEL } from "../state/feature-level.ts";
 import type { Leadership } from "./leadership.ts";
 
 /**
@@ -36,7 +36,7 @@ export class RaiseLevel {
   }
 
   #pollLater(): void {
-    if (this.#leadership.isOver) return;
+    if (this.#leadership.hasEnded) return;
     const { membersRetryMillis } = this.#leadership.options.settings;
     this.#leadership.after(membersRetryMillis, () => this.#consider());
   }

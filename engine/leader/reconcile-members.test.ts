@@ -138,11 +138,11 @@ describe("the leader reconciles the membership", () => {
 
   test.each(["leader", "follower"])(
     "no other member is removed after a %s has just died",
-    (who) => {
+    (subject) => {
       const cluster = new MembersCluster(3, 3);
       const first = cluster.leader();
       cluster.world.advance(2_000);
-      const dead = who === "leader" ? first : cluster.nodes.find((node) => node !== first);
+      const dead = subject === "leader" ? first : cluster.nodes.find((node) => node !== first);
       dead?.replica.stop({ handOver: false }, () => {});
       const living = cluster.nodes.filter((node) => node !== dead);
       const leads = ({ replica }: FakeNode): boolean => replica.status().role === "leader";

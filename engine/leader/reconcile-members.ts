@@ -30,7 +30,7 @@ export class ReconcileMembers {
 
   /** Call it when the node table or the configuration changes. */
   consider(): void {
-    if (this.#isUnderWay || this.#leadership.isOver) return;
+    if (this.#isUnderWay || this.#leadership.hasEnded) return;
     const step = this.#plan();
     if (step.kind !== "change") this.#probe = null;
     switch (step.kind) {
@@ -122,7 +122,7 @@ export class ReconcileMembers {
   }
 
   #pollLater(): void {
-    if (this.#cancelPoll !== null || this.#leadership.isOver) return;
+    if (this.#cancelPoll !== null || this.#leadership.hasEnded) return;
     const { membersRetryMillis } = this.#leadership.options.settings;
     this.#cancelPoll = this.#leadership.after(membersRetryMillis, () => {
       this.#cancelPoll = null;

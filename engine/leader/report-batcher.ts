@@ -76,9 +76,9 @@ export class ReportBatcher {
     for (let next = this.#waiting[0]; next !== undefined; next = this.#waiting[0]) {
       const isFull =
         reports.length + next.reports.length > REPORTS_PER_ENTRY_MAX ||
-        bytes + bytesOf(next.reports) > ENTRY_BYTES_MAX;
+        bytes + reportBytes(next.reports) > ENTRY_BYTES_MAX;
       if (isFull && batch.length > 0) break;
-      bytes += bytesOf(next.reports);
+      bytes += reportBytes(next.reports);
       this.#waiting.shift();
       batch.push(next);
       for (const report of next.reports) reports.push(withAvailableMemory(view, report));
@@ -92,7 +92,7 @@ export class ReportBatcher {
 }
 
 /** An upper bound, so that an oversized call fails alone instead of failing its whole batch. */
-function bytesOf(reports: readonly AttemptReport[]): number {
+function reportBytes(reports: readonly AttemptReport[]): number {
   let bytes = 0;
   for (const { detail } of reports) {
     bytes += REPORT_BYTES + BYTES_PER_CHARACTER_MAX * detail.length;

@@ -1,5 +1,5 @@
 import { RUNNING_FLOW } from "../state/flows/flow.ts";
-import { pendingDeadline } from "../state/flows/time-out-flow.ts";
+import { flowDeadline } from "../state/flows/time-out-flow.ts";
 import type { Leadership } from "./leadership.ts";
 
 const POLL_MILLIS = 500;
@@ -17,7 +17,7 @@ export function startFlowTimeouts(leadership: Leadership): void {
     const now = replica.time();
     for (const [flowId, flow] of flows) {
       if (proposed.size >= PROPOSED_MAX) return;
-      const deadline = pendingDeadline(flow);
+      const deadline = flowDeadline(flow);
       if (deadline === null || deadline > now || proposed.has(flowId)) continue;
       proposed.add(flowId);
       leadership.propose({ kind: "time-out-flow", flowId }, () => proposed.delete(flowId));

@@ -9,7 +9,7 @@ type Heard = {
   /**
    * The last contact came from the task host: its tasks keep running, but no new ones can start.
    */
-  readonly isAgentAway: boolean;
+  readonly isAgentDown: boolean;
 };
 
 /**
@@ -23,14 +23,14 @@ export class WatchNodes {
   /** The index up to which a proposed `lost` may still be applied; null if not known yet. */
   readonly #lostProposed = new Map<NodeId, Index | null>();
   #suspects: ReadonlySet<NodeId> = new Set();
-  #lookedAtMillis: number;
+  #checkedAtMillis: number;
 
   /** `onChange` is called when the set of suspects changes. */
   constructor(leadership: Leadership, onChange: () => void) {
     this.#leadership = leadership;
     this.#onChange = onChange;
-    this.#lookedAtMillis = this.#now();
-    this.#look();
+    this.#checkedAtMillis = this.#now();
+    this.#check();
   }
 
   get suspects(): ReadonlySet<NodeId> {
@@ -38,21 +38,21 @@ export class WatchNodes {
   }
 
   hear(beat: Heartbeat): void {
-    this.#heard.set(beat.nodeId, { atMillis: this.#now(), beat, isAgentAway: false });
+    this.#heard.set(beat.nodeId, { atMillis: this.#now(), beat, isAgentDown: false });
     if (this.#suspects.has(beat.nodeId)) this.#refreshSuspects();
   }
 
   /** A node whose task host makes contact is not lost, but gets no new jobs. */
   hearHost(nodeId: NodeId): void {
     const beat = this.#heard.get(nodeId)?.beat ?? null;
-    this.#heard.set(nodeId, { atMillis: this.#now(), beat, isAgentAway: true });
+    this.#heard.set(nodeId, { atMillis: this.#now(), beat, isAgentDown: true });
     if (!this.#suspects.has(nodeId)) this.#refreshSuspects();
   }
 
   /** A registration also counts as contact. */
   hearRegistration(nodeId: NodeId): void {
     const beat = this.#heard.get(nodeId)?.beat ?? null;
-    this.#heard.set(nodeId, { atMillis: this.#now(), beat, isAgentAway: false });
+    this.#heard.set(nodeId, { atMillis: this.#now(), beat, isAgentDown: false });
     if (this.#suspects.has(nodeId)) this.#refreshSuspects();
   }
 
@@ -87,9 +87,9 @@ export class WatchNodes {
     this.#refreshSuspects();
   }
 
-  #look(): void {
+  #check(): void {
     const { watchMillis, lostMillis } = this.#leadership.options.settings;
-    this.#leadership.after(pollDelayMillis(this.#now(), watchMillis), () => this.#look());
+    this.#leadership.after(pollDelayMillis(this.#now(), watchMillis), () => this.#check());
     this.#discountOwnStall();
     for (const node of this.#leadership.options.replica.view.nodes.values()) {
       if (!node.registered || node.liveness !== "alive") continue;
@@ -102,8 +102,8 @@ export class WatchNodes {
   #discountOwnStall(): void {
     const { watchMillis, ownStallMillis } = this.#leadership.options.settings;
     const now = this.#now();
-    const lateMillis = now - this.#lookedAtMillis - watchMillis;
-    this.#lookedAtMillis = now;
+    const lateMillis = now - this.#checkedAtMillis - watchMillis;
+    this.#checkedAtMillis = now;
     if (lateMillis < ownStallMillis) return;
     for (const heard of this.#heard.values()) heard.atMillis = now;
   }
@@ -112,7 +112,7 @@ export class WatchNodes {
   #silentMillis(nodeId: NodeId): number {
     const heard = this.#heard.get(nodeId);
     if (heard !== undefined) return this.#now() - heard.atMillis;
-    this.#heard.set(nodeId, { atMillis: this.#now(), beat: null, isAgentAway: false });
+    this.#heard.set(nodeId, { atMillis: this.#now(), beat: null, isAgentDown: false });
     return 0;
   }
 
@@ -135,7 +135,7 @@ export class WatchNodes {
     for (const node of replica.view.nodes.values()) {
       if (!node.registered) continue;
       const isSilent = this.#silentMillis(node.id) >= settings.suspectMillis;
-      if (isSilent || this.#heard.get(node.id)?.isAgentAway) suspects.add(node.id);
+      if (isSilent || this.#heard.get(node.id)?.isAgentDown) suspects.add(node.id);
     }
     const isSame =
       suspects.size === this.#suspects.size && [...suspects].every((id) => this.#suspects.has(id));

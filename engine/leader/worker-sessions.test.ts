@@ -18,5 +18,5 @@ test("a node whose task host proxies the lease is not lost, but gets no new jobs
 
   expect(granted).toEqual(Array(20).fill(true));
   expect(replica.view.nodes.get(away.nodeId)?.liveness).toBe("alive");
-  expect(duties.hearings().get(away.nodeId)?.suspect).toBe(true);
+  expect(duties.contacts().get(away.nodeId)?.suspect).toBe(true);
 });

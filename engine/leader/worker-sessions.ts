@@ -43,7 +43,7 @@ export class WorkerSessions {
 
   receive(beat: HostBeat, done: Done<Orders, NlError>): void {
     const waitMillis = beat.agent?.waitMillis ?? 0;
-    this.#ask(beat, { isUrgent: beat.agent !== null && waitMillis === 0 }, (answer) => {
+    this.#request(beat, { isUrgent: beat.agent !== null && waitMillis === 0 }, (answer) => {
       if (answer.ok && waitMillis > 0 && isNothing(answer.value))
         this.#wait(beat, waitMillis, done);
       else done(answer);
@@ -63,7 +63,7 @@ export class WorkerSessions {
     for (const { finish } of [...this.#waiting]) finish();
   }
 
-  #ask(
+  #request(
     beat: HostBeat,
     { isUrgent }: { readonly isUrgent: boolean },
     done: Done<Orders, NlError>,
@@ -87,8 +87,8 @@ export class WorkerSessions {
     const finish = (): void => {
       if (!this.#waiting.delete(waiting)) return;
       cancel();
-      if (this.#leadership.isOver) done(err(noLeader()));
-      else this.#ask(beat, { isUrgent: true }, done);
+      if (this.#leadership.hasEnded) done(err(noLeader()));
+      else this.#request(beat, { isUrgent: true }, done);
     };
     const waiting = { beat, finish };
     this.#waiting.add(waiting);

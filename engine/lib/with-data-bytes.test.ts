@@ -4,18 +4,18 @@ import { WriteTaskInputRequest } from "../../proto/gen/nl/v1/task_host.ts";
 import { withDataBytes } from "./with-data-bytes.ts";
 
 test("what is written decodes to the same message, with data and without", () => {
-  const place = { offset: 2 ** 40, stream: 2, at: 1_700_000_000_000, attempt: 3, nodeId: "n1" };
+  const position = { offset: 2 ** 40, stream: 2, at: 1_700_000_000_000, attempt: 3, nodeId: "n1" };
   const written = [{ offset: 2 ** 40, at: 1_700_000_000_000 }];
   for (const data of [Buffer.alloc(0), Buffer.from("x"), Buffer.alloc(300_000, "ab")]) {
     const gap = { skippedBytes: 7, skippedCause: "limit" };
-    const chunk = { ...place, ...gap, data, written, complete: true };
+    const chunk = { ...position, ...gap, data, written, complete: true };
     expect(OutputChunk.decode(withDataBytes(OutputChunk)(chunk))).toEqual(
       OutputChunk.fromPartial(chunk),
     );
-    const piece = { offset: 2 ** 40, data, end: true };
-    const input = WriteInputRequest.fromPartial({ ...piece, jobId: "j" });
+    const inputChunk = { offset: 2 ** 40, data, end: true };
+    const input = WriteInputRequest.fromPartial({ ...inputChunk, jobId: "j" });
     expect(WriteInputRequest.decode(withDataBytes(WriteInputRequest)(input))).toEqual(input);
-    const toTask = WriteTaskInputRequest.fromPartial({ ...piece, attemptId: "j.1" });
+    const toTask = WriteTaskInputRequest.fromPartial({ ...inputChunk, attemptId: "j.1" });
     expect(WriteTaskInputRequest.decode(withDataBytes(WriteTaskInputRequest)(toTask))).toEqual(
       toTask,
     );

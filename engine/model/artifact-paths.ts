@@ -24,7 +24,7 @@ export const artifactPattern = (glob: string, workdir: string): string =>
 
 /** Returns null if a job cannot leave artifacts at that path. */
 export const artifactPath = (pattern: string): ArtifactPath | null =>
-  ARTIFACT_ROOTS.find((place) => pattern.startsWith(`${place}/`)) ?? null;
+  ARTIFACT_ROOTS.find((root) => pattern.startsWith(`${root}/`)) ?? null;
 
 /** The name under which a file is stored: relative if it is below the working directory. */
 export function artifactName(path: string, workdir: string): string {

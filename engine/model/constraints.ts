@@ -81,7 +81,7 @@ export const isOwnedBy = (labels: NodeLabels, principal: string): boolean =>
 export function needsOf(spec: JobSpec): readonly Need[] {
   const needs = spec.volumes.map(needOfVolume);
   if (spec.network === "host") needs.push(HOST_NETWORK_NEED);
-  if (asksForRoot(spec.user)) needs.push(ROOT_NEED);
+  if (requestsRoot(spec.user)) needs.push(ROOT_NEED);
   if (spec.gpus !== "") needs.push(GPUS_NEED);
   for (const path of spec.devices) {
     const what = `the device ${path}`;
@@ -92,7 +92,7 @@ export function needsOf(spec: JobSpec): readonly Need[] {
 }
 
 /** Whether the user or group is root, by number or by name. */
-const asksForRoot = (user: string): boolean =>
+const requestsRoot = (user: string): boolean =>
   user.split(":").some((part) => /^0+$/.test(part) || part === "root");
 
 const NEED = { writes: false, isFreeToOwner: false };

@@ -108,12 +108,12 @@ export const PLACEMENTS = [
 export type Placement = (typeof PLACEMENTS)[number];
 
 export const WHENS = ["success", "failure", "any"] as const;
-export type When = (typeof WHENS)[number];
+export type NotifyWhen = (typeof WHENS)[number];
 
 /** `to` is a webhook URL, or `command` for the node's notification command. */
 export type Notify = {
   readonly to: string;
-  readonly when: When;
+  readonly when: NotifyWhen;
   /** The name of the secret that signs the notification; empty = unsigned. */
   readonly secret: string;
   /** One of `NOTIFICATION_FORMATS`; absent = chosen by the URL. */
@@ -123,7 +123,7 @@ export type Notify = {
 };
 
 /** `job` is an id; in a flow that has not been submitted, the name of another job there. */
-export type Dependency = { readonly job: string; readonly when: When };
+export type Dependency = { readonly job: string; readonly when: NotifyWhen };
 
 /** Each element is an ordinary job, with its index in `NL_ARRAY_INDEX`. */
 export type ArraySpec = {
@@ -148,9 +148,9 @@ export type ArraySpec = {
 
 /** What a job does if its key is held: wait, replace the holder, or be rejected. */
 export const OVERLAPS = ["queue", "replace", "refuse"] as const;
-export type Overlap = (typeof OVERLAPS)[number];
+export type ConcurrencyOverlap = (typeof OVERLAPS)[number];
 
-export type Concurrency = { readonly key: string; readonly overlap: Overlap };
+export type Concurrency = { readonly key: string; readonly overlap: ConcurrencyOverlap };
 
 /** `bridge`: outbound access, except to the node's loopback; `host`: the node's own network. */
 export const NETWORKS = ["none", "bridge", "host"] as const;

@@ -14,13 +14,13 @@ type Carried = {
 };
 
 /** The destination is a path or `stdin`. Returns null if an upload cannot deliver it there. */
-export function carryLargePayload(spec: JobSpec, place: string): Carried | null {
+export function carryLargePayload(spec: JobSpec, target: string): Carried | null {
   const { command, image, entrypoint } = spec;
-  if (place.startsWith(`${WORK_DIRECTORY}/`)) {
-    return { name: place.slice(WORK_DIRECTORY.length + 1), spec };
+  if (target.startsWith(`${WORK_DIRECTORY}/`)) {
+    return { name: target.slice(WORK_DIRECTORY.length + 1), spec };
   }
   // An image may have no shell, or its entrypoint may not run one.
-  if (place !== "stdin" || image !== "" || entrypoint.length > 0) return null;
+  if (target !== "stdin" || image !== "" || entrypoint.length > 0) return null;
   const line = `exec "$@" <${READ_AS_INPUT}`;
   return { name: "payload", spec: { ...spec, command: ["sh", "-c", line, "sh", ...command] } };
 }

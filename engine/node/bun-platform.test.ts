@@ -5,29 +5,29 @@ const HOUR = 3_600_000;
 
 /** A machine's three clocks, and the clock that nl derives from them. */
 function start() {
-  const shown = { wall: 1_700_000_000_000, process: 40, boot: 90_000 };
+  const readings = { wall: 1_700_000_000_000, process: 40, boot: 90_000 };
   const clock = bunClock({
-    wallMillis: () => shown.wall,
-    processMillis: () => shown.process,
-    bootMillis: () => shown.boot,
+    wallMillis: () => readings.wall,
+    processMillis: () => readings.process,
+    bootMillis: () => readings.boot,
   });
-  return { shown, clock, before: clock.monotonicMillis() };
+  return { readings, clock, before: clock.monotonicMillis() };
 }
 
 test("time spent in suspend is counted as soon as the machine resumes", () => {
-  const { shown, clock, before } = start();
+  const { readings, clock, before } = start();
 
-  shown.wall += 8 * HOUR;
-  shown.boot += 8 * HOUR;
+  readings.wall += 8 * HOUR;
+  readings.boot += 8 * HOUR;
 
   expect(clock.monotonicMillis() - before).toBe(8 * HOUR);
 });
 
 test("setting the wall clock changes no other clock", () => {
-  const { shown, clock, before } = start();
+  const { readings, clock, before } = start();
 
   for (const jump of [HOUR, -2 * HOUR]) {
-    shown.wall += jump;
+    readings.wall += jump;
     expect(clock.monotonicMillis()).toBe(before);
   }
 });

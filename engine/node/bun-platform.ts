@@ -109,7 +109,7 @@ export function bunLogger(options: {
       const at = new Date();
       const all = { ...options.fields, ...fields };
       const line = options.isTerminal
-        ? `${at.toTimeString().slice(0, 8)} ${level.toUpperCase().padEnd(5)} ${textOf(message, all)}`
+        ? `${at.toTimeString().slice(0, 8)} ${level.toUpperCase().padEnd(5)} ${formatLogLine(message, all)}`
         : JSON.stringify({ at, level, message, ...all });
       // Fields contain users' text, and logs are read in terminals.
       options.write(`${escapeControls(line)}\n`);
@@ -117,7 +117,7 @@ export function bunLogger(options: {
   };
 }
 
-function textOf(message: string, fields: Readonly<Record<string, LogValue>>): string {
+function formatLogLine(message: string, fields: Readonly<Record<string, LogValue>>): string {
   const pairs = Object.entries(fields).map(
     ([name, value]) =>
       `${name}=${/^[\w.:/@,+-]+$/.test(`${value}`) ? value : JSON.stringify(value)}`,

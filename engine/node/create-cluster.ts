@@ -4,6 +4,7 @@ import { dirname, join } from "node:path";
 import { assert } from "../lib/assert.ts";
 import { err, ok, type Result } from "../lib/result.ts";
 import { type NlError, nlError } from "../model/error-code.ts";
+import { FEATURE_LEVEL } from "../model/feature-level.ts";
 import { following, type NodeId, type PeerId, type Term, type UnixMillis } from "../model/ids.ts";
 import type { Clock } from "../platform/clock.ts";
 import type { Random } from "../platform/random.ts";
@@ -27,7 +28,6 @@ import { deriveSealingKey, type SealingKey } from "../security/secrets/sealing.t
 import { randomText } from "../security/tokens/random-text.ts";
 import type { Bootstrap } from "../state/command.ts";
 import { type ClusterState, createState } from "../state/create-state.ts";
-import { FEATURE_LEVEL } from "../state/feature-level.ts";
 import { encodeState } from "../state/snapshot/state-walk.ts";
 import { createClusterDirectories, type NewNode } from "../storage/data-directory.ts";
 import { nodeAddressesPath, nodeAddressesText, splitAddress } from "./node-addresses.ts";

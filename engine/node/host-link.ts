@@ -19,10 +19,10 @@ const CALL_MILLIS = 2_000;
  * The link that the task host in `directory` uses while its agent is down. It authenticates with
  * the node's certificate, which is read on first use and again after a failed call.
  */
-export function linkOfHost(folder: string, servers: () => readonly LinkedNode[]): HostLink {
+export function linkOfHost(hostDirectory: string, servers: () => readonly LinkedNode[]): HostLink {
   let known: AnyServer | null = null;
   const connect = async (): Promise<AnyServer | null> => {
-    const directory = certificateDirectory(dirname(folder));
+    const directory = certificateDirectory(dirname(hostDirectory));
     const tls = await loadNodeIdentity(directory, bunClock().now());
     if (!tls.ok) return null;
     const { caPem, keyPem, certificatePem } = tls.value;

@@ -22,7 +22,7 @@ const planFor = (directory: string): JoinPlan => ({
   addresses: { rpcAddress: "127.0.0.1:2", httpAddress: "127.0.0.1:3" },
   name: "",
   learner: false,
-  onlyWorks: false,
+  isWorker: false,
   version: "test",
   random: bunRandom(),
 });
@@ -112,8 +112,8 @@ test("after a lost response, a new token resumes the request of the old one", as
     { error: { code: "forbidden" } },
   ]);
   expect(joined).toMatchObject({ ok: true, value: { nodeId: "n4" } });
-  expect(member.asked.map(({ tokenId }) => tokenId[0])).toEqual(["1", "1", "2"]);
-  expect(new Set(member.asked.map(({ storeId }) => storeId)).size).toBe(1);
+  expect(member.requests.map(({ tokenId }) => tokenId[0])).toEqual(["1", "1", "2"]);
+  expect(new Set(member.requests.map(({ storeId }) => storeId)).size).toBe(1);
   expect(readdirSync(parent)).toEqual(["n4"]);
   member.stop();
   rmSync(parent, { recursive: true });
@@ -126,7 +126,7 @@ test("a rejected token does not discard the request of another one", async () =>
 
   for (const token of ["1", "2", "3"]) await joinNode(member.planWith(token, directory));
 
-  expect(new Set(member.asked.map(({ storeId }) => storeId)).size).toBe(1);
+  expect(new Set(member.requests.map(({ storeId }) => storeId)).size).toBe(1);
   expect(readdirSync(parent)).toEqual(["n4"]);
   member.stop();
   rmSync(parent, { recursive: true });
@@ -136,12 +136,12 @@ test("after a worker token, a server token starts a new request", async () => {
   const parent = mkdtempSync(join(tmpdir(), "nl-joined-"));
   const member = await startMember(["worker", "server"]);
 
-  const refused = await joinNode(member.planWith("1", join(parent, "n4")));
+  const rejection = await joinNode(member.planWith("1", join(parent, "n4")));
   const joined = await joinNode(member.planWith("2", join(parent, "n4")));
 
-  expect(refused).toMatchObject({ error: { code: "refused" } });
+  expect(rejection).toMatchObject({ error: { code: "refused" } });
   expect(joined).toMatchObject({ ok: true });
-  expect(new Set(member.asked.map(({ storeId }) => storeId)).size).toBe(2);
+  expect(new Set(member.requests.map(({ storeId }) => storeId)).size).toBe(2);
   member.stop();
   rmSync(parent, { recursive: true });
 });
@@ -150,9 +150,9 @@ test("after a worker token, a server token starts a new request", async () => {
 async function startMember(answers: ("server" | "worker" | ErrorCode)[]) {
   const lab = new LoopbackLab();
   const authority = await lab.authority("blue");
-  const asked: JoinRequest[] = [];
+  const requests: JoinRequest[] = [];
   const call = async (_path: string, _caller: unknown, request: Buffer) => {
-    asked.push(JoinRequest.decode(request));
+    requests.push(JoinRequest.decode(request));
     const role = answers.shift() ?? "internal";
     if (role !== "server" && role !== "worker") return err(nlError(role, "not now"));
     const names = { nodeId: "n4", clusterId: "blue", clusterName: "blue" };
@@ -179,5 +179,5 @@ async function startMember(answers: ("server" | "worker" | ErrorCode)[]) {
     members: ["127.0.0.1:1", `127.0.0.1:${listener.port}`],
     token: `${tokenId.repeat(8)}.${"0".repeat(40)}.${caFingerprint(authority.certificatePem)}`,
   });
-  return { stop: () => listener.stop(), asked, planWith };
+  return { stop: () => listener.stop(), requests, planWith };
 }

@@ -3,6 +3,7 @@ import { basename, dirname, join, resolve } from "node:path";
 import { type Joined, joinCluster } from "../client/join-cluster.ts";
 import { err, ok, type Result } from "../lib/result.ts";
 import { type NlError, nlError } from "../model/error-code.ts";
+import { FEATURE_LEVEL } from "../model/feature-level.ts";
 import type { NodeId, PeerId } from "../model/ids.ts";
 import type { Random } from "../platform/random.ts";
 import {
@@ -13,7 +14,6 @@ import {
 import { createKeyRequest } from "../security/certificates/certificates.ts";
 import { type JoinTokenParts, parseJoinToken } from "../security/tokens/join-token.ts";
 import { randomText } from "../security/tokens/random-text.ts";
-import { FEATURE_LEVEL } from "../state/feature-level.ts";
 import {
   checkNewDirectory,
   initJoinedDirectory,
@@ -40,7 +40,7 @@ export type JoinPlan = {
   readonly name: string;
   readonly learner: boolean;
   /** Join as a worker node, without a vote or a copy of the replicated state. */
-  readonly onlyWorks: boolean;
+  readonly isWorker: boolean;
   readonly version: string;
   readonly random: Random;
 };
@@ -57,11 +57,11 @@ type PendingJoin = {
 export async function joinNode(plan: JoinPlan): Promise<Result<Joined, NlError>> {
   const token = parseJoinToken(plan.token);
   if (token === null) return err(NO_TOKEN);
-  const place = checkNewDirectory(plan.directory);
-  if (!place.ok) return err(joinRejection(place.error.detail));
+  const checked = checkNewDirectory(plan.directory);
+  if (!checked.ok) return err(joinRejection(checked.error.detail));
   const known = readPendingJoin(plan, token);
-  const wish = known ?? (await newPendingJoin(plan, token));
-  const joined = await ask(plan, token, wish);
+  const pending = known ?? (await newPendingJoin(plan, token));
+  const joined = await requestJoin(plan, token, pending);
   if (!joined.ok) {
     // If the response to an earlier try was lost, only this request can still be granted, whatever
     // is wrong with the current token. So keep it until a node has been created from it.
@@ -71,14 +71,14 @@ export async function joinNode(plan: JoinPlan): Promise<Result<Joined, NlError>>
     return joined;
   }
   const other = otherRole(plan, joined.value);
-  const made = other === null ? await makeDirectory(plan, joined.value, wish) : err(other);
+  const made = other === null ? await makeDirectory(plan, joined.value, pending) : err(other);
   // A grant from a token for the other role is useless with any other token.
   if (made.ok || other !== null) rmSync(pendingJoinFile(plan.directory), { force: true });
   return made.ok ? joined : made;
 }
 
 /** Returns null if the token matches the requested role. */
-function otherRole({ onlyWorks: isWorker }: JoinPlan, { role }: Joined): NlError | null {
+function otherRole({ isWorker }: JoinPlan, { role }: Joined): NlError | null {
   if ((role === "worker") === isWorker) return null;
   return isWorker ? SERVER_TOKEN : WORKER_TOKEN;
 }
@@ -106,8 +106,8 @@ export async function moveNode(
     const { requestPem } = await createKeyRequest();
     // Join by name, so that a node that was removed meanwhile does not join as a new one.
     const same = { ...plan, name: nodeId };
-    const told = await ask(same, token, { storeId, requestPem });
-    if (!told.ok) return told;
+    const response = await requestJoin(same, token, { storeId, requestPem });
+    if (!response.ok) return response;
   }
   writeNodeAddresses(directory, addresses);
   return ok(undefined);
@@ -127,12 +127,12 @@ const addressNotAnnounced = (nodeId: NodeId): NlError =>
   );
 
 /** A lost response is harmless: the same request is sent to the next member. */
-async function ask(
+async function requestJoin(
   plan: JoinPlan,
   token: JoinTokenParts,
   { storeId, requestPem }: Pick<PendingJoin, "storeId" | "requestPem">,
 ): Promise<Result<Joined, NlError>> {
-  const wish = {
+  const pending = {
     storeId,
     requestPem,
     ...plan.addresses,
@@ -145,7 +145,7 @@ async function ask(
   };
   let joined: Result<Joined, NlError> = err(NO_MEMBER);
   for (const member of plan.members) {
-    joined = await joinCluster(member, token.caFingerprint, wish);
+    joined = await joinCluster(member, token.caFingerprint, pending);
     if (joined.ok || joined.error.code !== "unreachable") return joined;
   }
   return joined;
@@ -195,19 +195,19 @@ async function newPendingJoin(plan: JoinPlan, token: JoinTokenParts): Promise<Pe
   const path = pendingJoinFile(plan.directory);
   const request = await createKeyRequest();
   const { caFingerprint } = token;
-  const wish = { caFingerprint, storeId: randomText(plan.random, 24), ...request };
+  const pending = { caFingerprint, storeId: randomText(plan.random, 24), ...request };
   mkdirSync(dirname(path), { recursive: true });
-  writeFileSync(`${path}.new`, JSON.stringify(wish), { mode: 0o600 });
+  writeFileSync(`${path}.new`, JSON.stringify(pending), { mode: 0o600 });
   syncPath(`${path}.new`);
   renameSync(`${path}.new`, path);
   syncPath(dirname(path));
-  return wish;
+  return pending;
 }
 
 async function makeDirectory(
   plan: JoinPlan,
   joined: Joined,
-  wish: PendingJoin,
+  pending: PendingJoin,
 ): Promise<Result<void, NlError>> {
   const directory = resolve(plan.directory);
   const staging = stagingOf(directory);
@@ -217,13 +217,13 @@ async function makeDirectory(
     const made = initJoinedDirectory({
       directory: staging,
       clusterId,
-      storeId: wish.storeId,
+      storeId: pending.storeId,
       nodeId: joined.nodeId as NodeId,
       peerId: joined.peerId as PeerId,
     });
     if (!made.ok) return err(joinRejection(made.error.detail));
     const certificates = certificateDirectory(staging);
-    const identity = { certificatePem, keyPem: wish.keyPem, caPem };
+    const identity = { certificatePem, keyPem: pending.keyPem, caPem };
     const saved = await saveIdentity(certificates, "node", identity);
     if (!saved.ok) return err(joinRejection(`cannot write ${saved.error.path}`));
     if (caKeyPem !== undefined) {
@@ -232,7 +232,7 @@ async function makeDirectory(
       if (!kept.ok) return err(joinRejection(`cannot write ${kept.error.path}`));
     }
     writeNodeAddresses(staging, plan.addresses);
-    if (plan.onlyWorks) {
+    if (plan.isWorker) {
       const servers = joined.servers ?? [];
       rememberServers(
         staging,

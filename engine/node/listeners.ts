@@ -106,7 +106,7 @@ export class Listeners {
   async #openPlainly({ platform, ...deps }: WebDeps): Promise<void> {
     const { compat } = this.#options.config;
     if (compat === null || compat.plainPort === null) return;
-    const options = { ...deps, ...platform, everybody: plainCaller(compat) };
+    const options = { ...deps, ...platform, defaultPrincipal: plainCaller(compat) };
     this.#plain = await listenPlainly(compat.plainPort, compat, options);
     if (this.#plain !== null) return;
     const port = compat.plainPort;

@@ -2,7 +2,7 @@ import { afterAll, expect, test } from "bun:test";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { flipped } from "../../tests/support/harm.ts";
+import { flipped } from "../../tests/support/corruption.ts";
 import { isMissing } from "../../tests/support/requirements.ts";
 import { seeded } from "../../tests/support/seeded.ts";
 import {

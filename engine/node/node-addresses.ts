@@ -54,12 +54,12 @@ export function readNodeAddresses(nodeDirectory: string): Result<NodeAddresses, 
   if (!parsed.ok) return parsed;
   const { rpcAddress, httpAddress, check } = parsed.value;
   if (typeof rpcAddress !== "string" || typeof httpAddress !== "string") {
-    return err(refused(`${path} does not contain the node's addresses`));
+    return err(rejection(`${path} does not contain the node's addresses`));
   }
   const addresses = { rpcAddress, httpAddress };
   if (check === undefined || check === checkOf(addresses)) return ok(addresses);
   return err(
-    refused(`${path} is damaged or was edited; if you edited it, also remove its "check" field`),
+    rejection(`${path} is damaged or was edited; if you edited it, also remove its "check" field`),
   );
 }
 
@@ -69,13 +69,13 @@ function parse(path: string): Result<Readonly<Record<string, unknown>>, NlError>
     if (typeof parsed === "object" && parsed !== null) {
       return ok(parsed as Readonly<Record<string, unknown>>);
     }
-    return err(refused(`${path} does not contain the node's addresses`));
+    return err(rejection(`${path} does not contain the node's addresses`));
   } catch (cause) {
-    return err(refused(`cannot read ${path}: ${String(cause)}`));
+    return err(rejection(`cannot read ${path}: ${String(cause)}`));
   }
 }
 
-const refused = (message: string): NlError => nlError("refused", message, "nothing was changed");
+const rejection = (message: string): NlError => nlError("refused", message, "nothing was changed");
 
 const checkOf = ({ rpcAddress, httpAddress }: NodeAddresses): string =>
   Bun.hash.crc32(`${rpcAddress} ${httpAddress}`).toString(16).padStart(8, "0");

@@ -44,7 +44,7 @@ async function live(...entries: readonly Applied[]): Promise<void> {
 }
 
 test("audits each entry once across restarts, and records snapshot gaps", async () => {
-  const refused: Outcome = {
+  const rejection: Outcome = {
     kind: "refused",
     rejection: { kind: "unknown-job", jobId: "b" as JobId },
   };
@@ -54,7 +54,7 @@ test("audits each entry once across restarts, and records snapshot gaps", async 
     entry(3, cancel("a")),
     entry(4, ASSIGN),
     entry(5, ASSIGN),
-    entry(6, cancel("b"), refused),
+    entry(6, cancel("b"), rejection),
   );
   await live(entry(7, ASSIGN), entry(20, cancel("c")));
 

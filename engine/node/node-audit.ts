@@ -11,9 +11,9 @@ import { describeCommand } from "../state/describe-command.ts";
 import { tryReadFile } from "../storage/small-files/try-read-file.ts";
 
 export type NodeAudit = {
-  readonly onRefused: (refused: Denial) => void;
+  readonly onDenied: (denial: Denial) => void;
   /** Records exec sessions, which do not appear in the log. */
-  readonly onProgram: (begun: { readonly by: string; readonly what: string }) => void;
+  readonly onAudit: (begun: { readonly by: string; readonly what: string }) => void;
   /** Flushes pending records. */
   stop(): Promise<void>;
 };
@@ -46,8 +46,8 @@ export function startAudit({ directory, replica, clock, timers, logger }: Option
   const onFailed = (reason: string): void => logger.log("warn", reason);
   const open = (name: string): AuditFile =>
     new AuditFile({ path: join(directory, DIRECTORY, `${name}.jsonl`), timers, onFailed });
-  const [applied, refused] = [open("applied"), open("refused")];
-  const add = (record: Parameters<AuditFile["add"]>[0]): void => refused.add(record);
+  const [applied, denial] = [open("applied"), open("refused")];
+  const add = (record: Parameters<AuditFile["add"]>[0]): void => denial.add(record);
   const rejections = new DenialCounts({ timers, now: () => clock.now(), add });
   const seenFile = join(directory, DIRECTORY, "seen");
   const seen = new SeenIndex(seenFile, Number(applied.newest?.["index"] ?? 0), timers);
@@ -57,11 +57,11 @@ export function startAudit({ directory, replica, clock, timers, logger }: Option
     },
   });
   return {
-    onRefused: (one) => rejections.note(one),
-    onProgram: (begun) => add({ at: new Date(clock.now()).toISOString(), ...begun, outcome: "ok" }),
+    onDenied: (one) => rejections.note(one),
+    onAudit: (begun) => add({ at: new Date(clock.now()).toISOString(), ...begun, outcome: "ok" }),
     stop: async () => {
-      rejections.tell();
-      await Promise.all([applied.flush(), refused.flush()]);
+      rejections.flush();
+      await Promise.all([applied.flush(), denial.flush()]);
       await seen.save();
     },
   };
@@ -83,10 +83,10 @@ const recordOf = (index: number, command: Command, outcomes: readonly Outcome[])
   at: new Date(command.at).toISOString(),
   by: command.principal,
   what: describeCommand(command).line,
-  outcome: outcomeOf(outcomes),
+  outcome: outcomeText(outcomes),
 });
 
-function outcomeOf(outcomes: readonly Outcome[]): string {
+function outcomeText(outcomes: readonly Outcome[]): string {
   if (outcomes.every(({ kind }) => kind === "ok")) return "ok";
   const rejections = outcomes.flatMap((one) =>
     one.kind === "refused" ? [one.rejection.kind] : [],

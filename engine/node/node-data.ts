@@ -4,11 +4,11 @@ import type { CallServer } from "../api/nodes/control-link.ts";
 import { BlobKeeper } from "../blobs/blob-keeper.ts";
 import { HostWithJobData } from "../blobs/host-with-job-data.ts";
 import { InputStager } from "../blobs/input-stager.ts";
-import { LegacyCopies } from "../blobs/legacy-copies.ts";
+import { LegacyCopies } from "../blobs/legacy/legacy-copies.ts";
 import type { LocalData } from "../blobs/local-data.ts";
 import { NodeBlobStore } from "../blobs/node-blob-store.ts";
 import { BLOB_DEFAULTS } from "../blobs/settings.ts";
-import { type BlobId, type Holder, hashOf, uploadBlob } from "../model/blobs/blob-id.ts";
+import { type BlobId, blobHash, type Holder, uploadBlob } from "../model/blobs/blob-id.ts";
 import type { BlobSource } from "../model/blobs/manifest.ts";
 import type { AttemptId } from "../model/ids.ts";
 import { COPIES_DIRECTORY, UPLOADS_DIRECTORY } from "../model/node/host-directories.ts";
@@ -58,7 +58,7 @@ export function createNodeData(options: Options): NodeData {
   const bytes: BlobFiles = new BlobFiles({
     directory,
     limitBytes: () => config.storeLimitBytes,
-    releaseUpload: (id) => uploads.release(hashOf(id)),
+    releaseUpload: (id) => uploads.release(blobHash(id)),
   });
   const onBadCopy = (id: BlobId, holder: Holder): void => keeper.checker.suspect(id, holder);
   const access = { nodeId, bytes, link, onBadCopy };

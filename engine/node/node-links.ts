@@ -53,7 +53,7 @@ export function serverFor(
   server.serve(RAFT_PROTOCOL, (socket) => transport.accept(socket));
   server.serve(SNAPSHOT_PROTOCOL, (socket) => snapshotLink.accept(socket));
   tls.listen(() => {
-    for (const shower of [transport, snapshotLink, server]) shower.renew();
+    for (const endpoint of [transport, snapshotLink, server]) endpoint.renew();
   });
   return server;
 }

@@ -1,7 +1,7 @@
 import { err } from "../lib/result.ts";
 import type { TaskAccess } from "../platform/task-access.ts";
 
-const REFUSED = err({ kind: "refused", detail: "this node does not run jobs" } as const);
+const REJECTED = err({ kind: "refused", detail: "this node does not run jobs" } as const);
 
 /** For a server-only node, which has at most copies of output. */
 export const NULL_TASK_HOST: TaskAccess = {
@@ -11,9 +11,9 @@ export const NULL_TASK_HOST: TaskAccess = {
   packArtifacts: () => Promise.reject(new Error("this node does not run jobs")),
   countArtifacts: async () => null,
   writeInput: async () => err("this node does not run jobs"),
-  signalTask: async () => REFUSED,
+  signalTask: async () => REJECTED,
   readUsage: async () => [],
-  exchange: async () => REFUSED,
+  exchange: async () => REJECTED,
 };
 
 function nothingRanHere(): never {

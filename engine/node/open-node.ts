@@ -124,7 +124,7 @@ const foreignData = (directory: string, owner: { clusterId: string; nodeId: Node
   );
 
 /** Reads which node a directory belongs to, without changing anything. */
-export function ownerOf(
+export function directoryOwner(
   directory: string,
 ): Result<{ readonly clusterId: string; readonly nodeId: NodeId }, NlError> {
   const identity = readIdentity(directory);

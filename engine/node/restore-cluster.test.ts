@@ -1,5 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import { value } from "../../tests/contracts/loopback-lab.ts";
+import { FEATURE_LEVEL } from "../model/feature-level.ts";
 import { type JobId, NOBODY, type PeerId, type UnixMillis } from "../model/ids.ts";
 import type { JobSpec } from "../model/job-spec.ts";
 import type { Backup } from "../offline/backup-file.ts";
@@ -7,7 +8,6 @@ import type { SavedSnapshot } from "../offline/snapshot-file.ts";
 import { createAuthority } from "../security/certificates/certificates.ts";
 import { CREDENTIAL } from "../state/access/credential.ts";
 import { USER, type UserRecord } from "../state/access/user.ts";
-import { FEATURE_LEVEL } from "../state/feature-level.ts";
 import { encodeSpec } from "../state/jobs/spec-codec.ts";
 import { NODE } from "../state/nodes/node.ts";
 import { SCHEDULE } from "../state/schedules/schedule.ts";

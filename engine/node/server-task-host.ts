@@ -1,6 +1,6 @@
 import type { Api } from "../api/pipeline/api.ts";
 import type { DriverChoice } from "../model/job-spec.ts";
-import { TASK_HOST_AWAY } from "../model/node-warnings.ts";
+import { TASK_HOST_DISCONNECTED } from "../model/node/node-warnings.ts";
 import type { TaskHost } from "../platform/task-host.ts";
 import { driverFallback } from "../task-host/drivers/driver-fallback.ts";
 
@@ -14,12 +14,12 @@ export function serverTaskHost(host: TaskHost, { api, choice, warnings }: Option
   const setWarning = (warning: string): void => {
     warnings.splice(0, warnings.length, ...(warning === "" ? [] : [warning]));
   };
-  setWarning(TASK_HOST_AWAY);
+  setWarning(TASK_HOST_DISCONNECTED);
   return {
     start: (onEvent) =>
       host.start((event) => {
         if ("drivers" in event) setWarning(driverFallback(event.drivers, choice));
-        if (event.kind === "disconnected") setWarning(TASK_HOST_AWAY);
+        if (event.kind === "disconnected") setWarning(TASK_HOST_DISCONNECTED);
         onEvent(event);
       }),
     startTask: (request, done) => {

@@ -13,6 +13,7 @@ import { createLeaderDuties } from "../leader/leader-duties.ts";
 import { LEADER_DEFAULTS } from "../leader/settings.ts";
 import { err, ok, type Result } from "../lib/result.ts";
 import { type NlError, nlError } from "../model/error-code.ts";
+import { supportedLevel } from "../model/feature-level.ts";
 import { NOBODY, type NodeId, type PeerId } from "../model/ids.ts";
 import type { NodeConfig } from "../model/node/node-config.ts";
 import { nodeLabels } from "../model/node/node-labels.ts";
@@ -32,7 +33,6 @@ import { createReplica } from "../replica/create-replica.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { TlsIdentity } from "../security/certificates/certificate-files.ts";
 import type { HeldCertificates } from "../security/certificates/held-certificates.ts";
-import { supportedLevel } from "../state/feature-level.ts";
 import { specOf } from "../state/jobs/spec-of.ts";
 import { neededUploads } from "../state/uploads/pinned-uploads.ts";
 import { LastInputs } from "../storage/recording/last-inputs.ts";
@@ -121,11 +121,11 @@ export async function startNode(given: NodeParts): Promise<Result<RunningNode, N
   startTraces({ ...tracing, onDropped: metrics.onSpansDropped });
   const serving = { parts, platform, replica, links, server, listeners, metrics, audit };
   const { api, duties, warnings, store, objects, onDenied } = serve(serving);
-  const place = listeningEndpoint(parts.rpcAddress, parts.config);
-  const listening = await server.listen(place);
+  const endpoint = listeningEndpoint(parts.rpcAddress, parts.config);
+  const listening = await server.listen(endpoint);
   if (!listening.ok) {
     await new Promise<void>((done) => replica.stop({ handOver: false }, done));
-    return err(listenError(place, listening.error.kind));
+    return err(listenError(endpoint, listening.error.kind));
   }
   api.start();
   store.keeper.start();
@@ -207,10 +207,10 @@ function recordKeepers({ directory, config, version, logger }: NodeParts): Recor
   const lastInputs = new LastInputs({
     path: join(directory, LAST_INPUTS_FILE),
     version,
-    onBroken: (said) =>
-      "path" in said
-        ? logger.log("error", `internal error; replay with: bun run replay ${said.path}`)
-        : logger.log("error", said.reason),
+    onBroken: (dump) =>
+      "path" in dump
+        ? logger.log("error", `internal error; replay with: bun run replay ${dump.path}`)
+        : logger.log("error", dump.reason),
   });
   if (config.record === null) return [lastInputs];
   const { path, maxBytes } = config.record;
@@ -240,7 +240,7 @@ const reportDenials =
   (callLog: CallLog, audit: NodeAudit) =>
   (denial: AnonymousDenial): void => {
     callLog.onAnonymousDenial(denial);
-    audit.onRefused({ by: NOBODY_NAME, what: operationName(denial.path), code: denial.code });
+    audit.onDenied({ by: NOBODY_NAME, what: operationName(denial.path), code: denial.code });
   };
 
 const onBugOf = (logger: Logger) => (bug: unknown) =>
@@ -343,11 +343,11 @@ function serve({ parts, platform, replica, links, server, listeners, metrics, au
     reloadSettings: parts.reload,
     givenSettings: () => config.given,
     onRateLimited: metrics.calls.onLimited,
-    onRefused: (refused) => {
-      metrics.calls.onRefused(refused.code);
-      audit.onRefused(refused);
+    onDenied: (denial) => {
+      metrics.calls.onDenied(denial.code);
+      audit.onDenied(denial);
     },
-    onProgram: audit.onProgram,
+    onAudit: audit.onAudit,
     onBug,
   });
   const callLog = new CallLog({ ...platform, logger, replica });
@@ -456,8 +456,8 @@ function startExecutor(executing: Executing): Executor {
   return executor;
 }
 
-export function listenError(place: Endpoint, kind: "port-in-use" | "not-listening"): NlError {
-  const address = addressOfEndpoint(place);
+export function listenError(endpoint: Endpoint, kind: "port-in-use" | "not-listening"): NlError {
+  const address = addressOfEndpoint(endpoint);
   if (kind === "port-in-use") {
     const sentence = `cannot listen on ${address}: it is in use by another process`;
     return nlError("refused", sentence, "stop that process, then start the node again");

@@ -9,9 +9,9 @@ import { createWorkerApi, type WorkerApiOptions } from "../api/pipeline/worker-a
 import { RemoteExecutor } from "../executor/remote-executor.ts";
 import { err, ok, type Result } from "../lib/result.ts";
 import type { NlError } from "../model/error-code.ts";
+import { FEATURE_LEVEL } from "../model/feature-level.ts";
 import { NOBODY } from "../model/ids.ts";
 import { nodeLabels } from "../model/node/node-labels.ts";
-import { FEATURE_LEVEL } from "../state/feature-level.ts";
 import type { TaskHosts } from "../task-host/client/task-hosts.ts";
 import { AnyServer } from "../transport/grpc/any-server.ts";
 import { GrpcBlobLink } from "../transport/grpc/grpc-blob-link.ts";
@@ -62,7 +62,7 @@ export async function startWorker(parts: WorkerParts): Promise<Result<RunningNod
     taskHost: store.withJobData(parts.worker),
     ...platform,
     onServers: (list) => servers.learn(list),
-    onRefused: ({ message, hint }) =>
+    onRejected: ({ message, hint }) =>
       failed.resolve({ reason: `${message} (${hint})`, error: null }),
   });
   const stopping = new AbortController();
@@ -95,9 +95,9 @@ export async function startWorker(parts: WorkerParts): Promise<Result<RunningNod
     onBug,
     onDenied: (denial) => callLog.onAnonymousDenial(denial),
   });
-  const place = listeningEndpoint(parts.rpcAddress, config);
-  const listening = await server.listen(place);
-  if (!listening.ok) return err(listenError(place, listening.error.kind));
+  const endpoint = listeningEndpoint(parts.rpcAddress, config);
+  const listening = await server.listen(endpoint);
+  if (!listening.ok) return err(listenError(endpoint, listening.error.kind));
   const health = openHealth(parts, () => executor.isLed);
   // The disk status is sent with the next heartbeat.
   disk.start(() => {});

@@ -54,7 +54,7 @@ function plainJson(summary: Summary, report: Report): object {
     text: textOnly(summary).text,
     url: summary.url,
     jobs: jobs.map((job) => jobJson(job, report)),
-    alerts: alerts.map((alert) => ({ ...alert, since: timeOf(alert.since) })),
+    alerts: alerts.map((alert) => ({ ...alert, since: isoTime(alert.since) })),
     ...(format === undefined && POWER_AUTOMATE.test(to) && adaptiveCard(summary)),
   };
 }
@@ -63,8 +63,8 @@ function jobJson(job: ReportedJob, { dashboard, stderrByJob }: Report): object {
   const { scheduled, flow, flowState, ...fields } = job;
   return {
     ...fields,
-    submittedAt: timeOf(job.submittedAt),
-    finishedAt: job.finishedAt === null ? null : timeOf(job.finishedAt),
+    submittedAt: isoTime(job.submittedAt),
+    finishedAt: job.finishedAt === null ? null : isoTime(job.finishedAt),
     schedule: scheduled?.schedule ?? null,
     scheduledAt: scheduledAtOf(job),
     flow: flow && { id: flow.id, name: flow.name, state: flowState, timedOut: flow.timedOut },
@@ -74,7 +74,7 @@ function jobJson(job: ReportedJob, { dashboard, stderrByJob }: Report): object {
   };
 }
 
-const timeOf = (millis: number): string => new Date(millis).toISOString();
+const isoTime = (millis: number): string => new Date(millis).toISOString();
 
 /** Unlike a TextBlock, a TextRun is not read as Markdown. */
 function adaptiveCard(summary: Summary): object {

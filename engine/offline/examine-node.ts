@@ -73,7 +73,7 @@ export function examineNode(directory: string): Examination {
     opened.value.log.close();
     const isWhole = !isRebuilt && (damage === null || damage === "no-mark");
     const state = isWhole ? "whole" : "damaged";
-    const found = damage === null && isRebuilt ? ROTTEN_FILE : what(damage);
+    const found = damage === null && isRebuilt ? CORRUPT_FILE : what(damage);
     const detail = `${found}; intact up to entry ${node.lastIndex} of term ${node.lastTerm}`;
     const log: FileFinding = { file: "log.sqlite", state, detail };
     const verdict = damage === null ? "starts-whole" : "starts-damaged";
@@ -174,7 +174,7 @@ function describe({ boot, state, conf, self, snapshot }: StoppedNode): ExaminedN
   };
 }
 
-const ROTTEN_FILE =
+const CORRUPT_FILE =
   "its entries are intact, but the file structure is damaged: the next start rebuilds it";
 
 /** A description of the damage for users. */

@@ -10,7 +10,7 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { flipped } from "../../tests/support/harm.ts";
+import { flipped } from "../../tests/support/corruption.ts";
 import { isMissing } from "../../tests/support/requirements.ts";
 import { seeded } from "../../tests/support/seeded.ts";
 import { mountSmallDisk } from "../../tests/support/small-disk.ts";
@@ -204,9 +204,9 @@ describe("a node that is recovered", () => {
     const read = value(node.log.entries(firstIndex, (firstIndex + 1) as Index, 1e6));
     node.log.close();
 
-    const seats = [...node.state.nodes.values()].map(({ id, seat }) => `${id} ${seat}`);
+    const raftRoles = [...node.state.nodes.values()].map(({ id, seat }) => `${id} ${seat}`);
     const [first] = read === "compacted" ? [] : read;
-    expect(seats).toEqual(["n1 voter", "n2 leaving", "n3 leaving"]);
+    expect(raftRoles).toEqual(["n1 voter", "n2 leaving", "n3 leaving"]);
     expect(new TextDecoder().decode(first?.data)).toContain("nl cluster recover at 2027-01-15");
   });
 
@@ -252,7 +252,7 @@ describe("a node that is recovered", () => {
 });
 
 test.skipIf(isMissing("root"))(
-  "a node on a full disk is examined and opened with the room of its ballast",
+  "a node on a full disk is examined and opened with the space of its ballast",
   async () => {
     const disk = join(root, "disk");
     const tmpdirBefore = tmpdir();

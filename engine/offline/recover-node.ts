@@ -55,7 +55,7 @@ export function recoverNode(
   const snapshot = writeSnapshot(node, storeId);
   if (!snapshot.ok) return snapshot;
   const term = following(boot.hardState?.term ?? node.snapshot.term);
-  const entries = entriesOf(node, term, now);
+  const entries = recoveryEntries(node, term, now);
   const firstIndex = following(snapshot.value.index);
   const lastIndex = (snapshot.value.index + entries.length) as Index;
   const job: PersistJob = {
@@ -92,7 +92,7 @@ function writeSnapshot(
   });
 }
 
-function entriesOf(node: StoppedNode, term: Term, now: UnixMillis): readonly Entry[] {
+function recoveryEntries(node: StoppedNode, term: Term, now: UnixMillis): readonly Entry[] {
   const entries: Entry[] = [];
   const append = (kind: EntryKind, data: Uint8Array): Entry => {
     const index = (node.state.appliedIndex + entries.length + 1) as Index;
@@ -112,7 +112,10 @@ function entriesOf(node: StoppedNode, term: Term, now: UnixMillis): readonly Ent
   }
   for (const { id, peerId, seat } of node.state.nodes.values()) {
     if (peerId === NOBODY || peerId === node.self.peerId || seat === "leaving") continue;
-    append("normal", commandOf(node, now, { kind: "leave-node", nodeId: id, deadlineMillis: 0 }));
+    append(
+      "normal",
+      encodeRecoveryCommand(node, now, { kind: "leave-node", nodeId: id, deadlineMillis: 0 }),
+    );
   }
   // A log that only held what was committed still gets an entry of the new term.
   if (entries.length === 0) append("noop", new Uint8Array(0));
@@ -130,7 +133,7 @@ function onlySelf(conf: ConfState, self: PeerId, now: UnixMillis): ConfChange | 
   };
 }
 
-const commandOf = (node: StoppedNode, now: UnixMillis, body: CommandBody): Uint8Array =>
+const encodeRecoveryCommand = (node: StoppedNode, now: UnixMillis, body: CommandBody): Uint8Array =>
   encodeCommand({
     level: node.state.featureLevel,
     at: Math.max(now, node.state.appliedAt) as UnixMillis,

@@ -49,7 +49,7 @@ export function replay(events: readonly Kept[], options: ReplayOptions = {}): Re
 
 type Difference = { readonly recorded: unknown; readonly replayed: unknown };
 /** Results from the core that must appear next in the recording. */
-type Owed =
+type Expected =
   | { readonly kind: "answer"; readonly result: ProposeResult }
   | { readonly kind: "broken"; readonly invariant: string };
 
@@ -58,7 +58,7 @@ class Replaying {
   readonly #options: ReplayOptions;
   #raft: ImagedRaft | null = null;
   #draws: number[] = [];
-  #owed: Owed | null = null;
+  #expected: Expected | null = null;
 
   constructor(events: readonly Kept[], options: ReplayOptions) {
     this.#events = events;
@@ -71,9 +71,9 @@ class Replaying {
     this.#collectDraws(at);
     if (event.kind === "start") return this.#start(event);
     if (this.#raft === null) return { recorded: event, replayed: "nothing: no start event yet" };
-    const owed = this.#owed;
-    this.#owed = null;
-    if (owed !== null) return compare(event, owed);
+    const expected = this.#expected;
+    this.#expected = null;
+    if (expected !== null) return compare(event, expected);
     return this.#run(this.#raft, event);
   }
 
@@ -95,7 +95,7 @@ class Replaying {
   #run(raft: ImagedRaft, event: Exclude<Kept, { kind: "start" | "draw" }>): Difference | null {
     switch (event.kind) {
       case "input":
-        this.#owed = outcomeOf(() => raft.input(event.input));
+        this.#expected = captureOutcome(() => raft.input(event.input));
         return null;
       case "take":
         return this.#take(raft, event);
@@ -136,14 +136,14 @@ class Replaying {
 
 function takeOf(raft: ImagedRaft) {
   let effects: Effects | null = null;
-  const broken = outcomeOf(() => {
+  const broken = captureOutcome(() => {
     effects = raft.take();
     return null;
   });
   return { effects: effects as Effects | null, broken };
 }
 
-function outcomeOf(action: () => ProposeResult | null): Owed | null {
+function captureOutcome(action: () => ProposeResult | null): Expected | null {
   try {
     const result = action();
     return result === null ? null : { kind: "answer", result };

@@ -86,9 +86,9 @@ describe("a saved snapshot", () => {
       const rotten = Uint8Array.from(bytes);
       rotten[at] = (rotten[at] ?? 0) ^ (1 << (at % 8));
       writeFileSync(path, rotten);
-      expect({ at, said: await rejectionOf() }).toEqual({
+      expect({ at, message: await rejectionOf() }).toEqual({
         at,
-        said: expect.stringMatching(/damaged|differs|not (a|an nl) snapshot|upgrade/),
+        message: expect.stringMatching(/damaged|differs|not (a|an nl) snapshot|upgrade/),
       });
     }
   });
@@ -98,7 +98,7 @@ describe("a saved snapshot", () => {
     const bytes = readFileSync(path);
     for (let length = 0; length < bytes.length; length++) {
       writeFileSync(path, bytes.subarray(0, length));
-      expect({ length, said: await rejectionOf() }).not.toEqual({ length, said: "accepted" });
+      expect({ length, message: await rejectionOf() }).not.toEqual({ length, message: "accepted" });
     }
     writeFileSync(path, Buffer.concat([bytes, Buffer.from("x")]));
     expect(await rejectionOf()).toContain("instead of");

@@ -34,7 +34,7 @@ export interface LeaderCalls {
   /** Records the changes of a holder's store, and returns what it should copy and delete. */
   syncBlobs(report: BlobReport, done: Done<BlobOrders, NlError>): void;
   /** Empty while this node does not lead. */
-  hearings(): ReadonlyMap<NodeId, NodeContact>;
+  contacts(): ReadonlyMap<NodeId, NodeContact>;
   /** Records whether a node is low on disk space. */
   hearDisk(nodeId: NodeId, isLow: boolean): void;
 }

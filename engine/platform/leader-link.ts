@@ -7,7 +7,7 @@ export type ForwardedCall = {
   /** `user/<name>:<role>` or `node/<id>`. */
   readonly principal: string;
   /** The credential that a user presented; null for a node. */
-  readonly shown: {
+  readonly credential: {
     readonly text: string;
     readonly until: UnixMillis;
     readonly endsWith: string;

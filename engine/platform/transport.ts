@@ -16,7 +16,7 @@ export type TransportEvent =
   /** The last stream to or from this peer closed. */
   | { readonly kind: "peer-closed"; readonly peer: PeerId }
   /** A redial was refused: nothing is listening, so the process is gone (contract 17). */
-  | { readonly kind: "peer-refused"; readonly peer: PeerId }
+  | { readonly kind: "peer-down"; readonly peer: PeerId }
   | { readonly kind: "peer-opened"; readonly peer: PeerId }
   /** This member, verified by its store ID, reports that this node was permanently removed. */
   | { readonly kind: "removed-by"; readonly peer: PeerId; readonly detail: string };

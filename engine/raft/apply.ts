@@ -16,8 +16,8 @@ export function nextBatch(core: Core): readonly Entry[] {
   const { apply } = core;
   if (apply.restoring !== ZERO) return NOTHING;
   const lo = following(apply.handedOut);
-  const room = (core.applied + core.options.maxApplyEntries) as Index;
-  const hi = lesser(lesser(core.commit, core.log.durable), room);
+  const limit = (core.applied + core.options.maxApplyEntries) as Index;
+  const hi = lesser(lesser(core.commit, core.log.durable), limit);
   if (lo > hi) return NOTHING;
   const batch = entriesFor(core, lo, hi);
   const last = batch.at(-1);

@@ -21,9 +21,9 @@ export function encodeConfChange(change: ConfChange): Uint8Array {
   const bytes = new Uint8Array(HEADER_BYTES + changes.length * OP_BYTES + context.length);
   const view = new DataView(bytes.buffer);
   bytes.set([VERSION, TRANSITIONS.indexOf(change.transition), changes.length, 0]);
-  changes.forEach(({ op, id }, place) => {
-    view.setUint8(HEADER_BYTES + place * OP_BYTES, OPS.indexOf(op));
-    view.setFloat64(HEADER_BYTES + place * OP_BYTES + 1, id);
+  changes.forEach(({ op, id }, position) => {
+    view.setUint8(HEADER_BYTES + position * OP_BYTES, OPS.indexOf(op));
+    view.setFloat64(HEADER_BYTES + position * OP_BYTES + 1, id);
   });
   bytes.set(context, HEADER_BYTES + changes.length * OP_BYTES);
   return bytes;

@@ -10,11 +10,11 @@ test("every cited contract rule is listed in CONTRACT.md", async () => {
   expect(listed).toEqual(listed.map((_, index) => index + 1));
 
   const citations: { file: string; rule: number }[] = [];
-  for (const folder of ["engine", "tests"]) {
-    for (const file of new Bun.Glob("**/*.{ts,md}").scanSync({ cwd: join(root, folder) })) {
-      const text = await Bun.file(join(root, folder, file)).text();
+  for (const directory of ["engine", "tests"]) {
+    for (const file of new Bun.Glob("**/*.{ts,md}").scanSync({ cwd: join(root, directory) })) {
+      const text = await Bun.file(join(root, directory, file)).text();
       for (const match of text.matchAll(/\bcontract[\s*/]+(\d+)/gi)) {
-        citations.push({ file: join(folder, file), rule: Number(match[1]) });
+        citations.push({ file: join(directory, file), rule: Number(match[1]) });
       }
     }
   }

@@ -59,7 +59,7 @@ describe("election", () => {
     expect(node.raft.status().role).toBe("precandidate");
   });
 
-  test("refuses a second vote in the same term (Raft §5.2)", () => {
+  test("rejects a second vote in the same term (Raft §5.2)", () => {
     const node = follower();
 
     node.raft.step(vote({ from: 2, to: 1, term: 5, last: [1, 1] }));
@@ -82,7 +82,7 @@ describe("election", () => {
     expect(ofKind(node.take(), "vote-reply")).toMatchObject([{ to: 3, granted: false }]);
   });
 
-  test("refuses a candidate whose log is behind: by term first, then by length (Raft §5.4.1)", () => {
+  test("rejects a candidate whose log is behind: by term first, then by length (Raft §5.4.1)", () => {
     const grants = (lastIndex: number, lastTerm: number, transfer = false): boolean => {
       const node = follower();
       const entries = [entry(2, 2), entry(3, 2)];
@@ -295,7 +295,7 @@ describe("election", () => {
     expect(cluster.raft(1).status()).toMatchObject({ role: "leader" });
   });
 
-  test("a non-campaigning leader transfers to another voter if the candidate is gone", () => {
+  test("a non-campaigning leader transfers to another voter if the candidate is unreachable", () => {
     const cluster = standingIn();
 
     cluster.tick(4);

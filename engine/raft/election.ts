@@ -43,8 +43,8 @@ function start(core: Core): void {
 /** The leader has requested this node to take over, so the pre-vote is skipped (thesis §3.10). */
 export function onTimeoutNow(core: Core, message: Message & { kind: "timeout-now" }): void {
   const isFromLeader = core.leader === NOBODY || core.leader === message.from;
-  const isMeant = isFromLeader && isVoter(core.conf, core.id);
-  if (isMeant && isFitToLead(core)) startElection(core, true);
+  const isValid = isFromLeader && isVoter(core.conf, core.id);
+  if (isValid && isFitToLead(core)) startElection(core, true);
 }
 
 function isFitToLead(core: Core): boolean {
@@ -56,18 +56,18 @@ function isFitToLead(core: Core): boolean {
 
 function startPreVote(core: Core): void {
   becomePrecandidate(core);
-  askForVotes(core, { pre: true, transfer: false });
+  requestVotes(core, { pre: true, transfer: false });
   tally(core, core.id, true);
 }
 
 function startElection(core: Core, transfer: boolean): void {
   becomeCandidate(core);
-  askForVotes(core, { pre: false, transfer });
+  requestVotes(core, { pre: false, transfer });
   // The node's own vote counts only once it is on disk, like any other (contract 4).
   sendWhenDurable(core, voteReply(core, { to: core.id, pre: false, granted: true }));
 }
 
-function askForVotes(
+function requestVotes(
   core: Core,
   options: { readonly pre: boolean; readonly transfer: boolean },
 ): void {

@@ -61,8 +61,8 @@ function flushPipeline(core: Core, progress: Progress): void {
     progress.askAgain = false;
   }
   const reachable = lesser(core.commit, probedPosition(progress));
-  const isCommitNews = reachable > progress.sentCommit && !isWindowFull(progress, core.options);
-  if (isCommitNews || progress.askAgain) sendAppend(core, progress, []);
+  const hasNewCommit = reachable > progress.sentCommit && !isWindowFull(progress, core.options);
+  if (hasNewCommit || progress.askAgain) sendAppend(core, progress, []);
   progress.askAgain = false;
 }
 

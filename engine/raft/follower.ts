@@ -115,8 +115,8 @@ function adoptEntries(core: Core, entries: readonly Entry[]): boolean {
   if (conflict === undefined) return true;
   if (conflict.index <= core.commit) return false;
   if (conflict.index <= core.log.lastIndex) truncateFrom(core, conflict.index);
-  for (let place = firstNew; place < entries.length; place++) {
-    const entry = entries[place];
+  for (let position = firstNew; position < entries.length; position++) {
+    const entry = entries[position];
     if (entry === undefined) break;
     core.log.append(entry);
     notePendingConf(core, entry);

@@ -9,7 +9,7 @@ const NO_LIMIT = Number.POSITIVE_INFINITY;
 /** A log after a snapshot at 1 (term 1) with entries of these terms from 2 on, all durable. */
 function logOf(...terms: readonly number[]): RaftLog {
   const log = RaftLog.fromBoot(bootFrom(snapshotAt(1, conf([1]))));
-  for (const [place, term] of terms.entries()) log.append(entry(place + 2, term));
+  for (const [position, term] of terms.entries()) log.append(entry(position + 2, term));
   log.handOut(1);
   log.persisted(1);
   return log;

@@ -232,8 +232,8 @@ export class RaftLog {
     this.#cacheFrom = following(this.#cacheFrom);
   }
 
-  #discount(place: number): void {
-    const entry = this.#cache[place];
+  #discount(position: number): void {
+    const entry = this.#cache[position];
     if (entry !== undefined) this.#cacheBytes -= entryBytes(entry);
   }
 

@@ -17,10 +17,10 @@ function change(
 }
 
 /** The initial members run; the others have empty disks and wait to be added. */
-function clusterOf(founders: readonly number[], others: readonly number[] = []): TestCluster {
-  const cluster = new TestCluster(founders, ANY_LAG);
+function clusterOf(initialVoters: readonly number[], others: readonly number[] = []): TestCluster {
+  const cluster = new TestCluster(initialVoters, ANY_LAG);
   for (const id of others) cluster.add(id, bootFrom(null), ANY_LAG);
-  cluster.elect(founders[0] ?? 1);
+  cluster.elect(initialVoters[0] ?? 1);
   return cluster;
 }
 
@@ -150,7 +150,7 @@ describe("membership", () => {
     expect(change(cluster, 1, []).ok).toBe(true);
   });
 
-  test("refuses to promote a learner that is far behind (P18)", () => {
+  test("rejects the promotion of a learner that is far behind (P18)", () => {
     const cluster = new TestCluster([1, 2, 3], { learnerPromoteLag: 10 });
     cluster.add(4, bootFrom(null));
     cluster.elect(1);

@@ -124,11 +124,11 @@ export function noteAcknowledged(progress: Progress, index: Index): boolean {
     progress.inflightBytes -= progress.inflight[0].bytes;
     progress.inflight.shift();
   }
-  const isNews = index > progress.match;
+  const hasAdvanced = index > progress.match;
   progress.match = greater(progress.match, index);
   progress.next = greater(progress.next, following(progress.match));
   assert(progress.match < progress.next, "match stays below next");
-  return isNews;
+  return hasAdvanced;
 }
 
 /**

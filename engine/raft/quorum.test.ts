@@ -33,8 +33,8 @@ describe("quorum", () => {
   });
 
   test("a vote is won by the same majority, and lost once it cannot be won", () => {
-    const votes = (granted: number, refused: number) =>
-      new Map(range(granted + refused).map((id) => [peer(id), id <= granted]));
+    const votes = (granted: number, rejected: number) =>
+      new Map(range(granted + rejected).map((id) => [peer(id), id <= granted]));
 
     expect(voteResult(conf(range(4)), votes(2, 1))).toBe("pending");
     expect(voteResult(conf(range(4)), votes(2, 2))).toBe("lost");
@@ -60,7 +60,7 @@ describe("quorum", () => {
 
     fc.assert(
       fc.property(ids, ids, values, (voters, outgoing, reached) => {
-        const known = new Map(reached.map((value, place) => [peer(place + 1), value]));
+        const known = new Map(reached.map((value, position) => [peer(position + 1), value]));
         const state = joint(voters, outgoing);
         const expected = Math.min(naive(state.voters, known), naive(state.votersOutgoing, known));
         expect(agreedValue(state, (id) => known.get(id) ?? 0)).toBe(expected);

@@ -42,23 +42,23 @@ function majorityValue(voters: readonly PeerId[], reachedBy: (id: PeerId) => num
 }
 
 function insertSorted(count: number, value: number): void {
-  let place = count;
-  while (place > 0 && (scratch[place - 1] ?? 0) > value) {
-    scratch[place] = scratch[place - 1] ?? 0;
-    place -= 1;
+  let position = count;
+  while (position > 0 && (scratch[position - 1] ?? 0) > value) {
+    scratch[position] = scratch[position - 1] ?? 0;
+    position -= 1;
   }
-  scratch[place] = value;
+  scratch[position] = value;
 }
 
 function majorityVote(voters: readonly PeerId[], votes: ReadonlyMap<PeerId, boolean>): VoteResult {
   let granted = 0;
-  let refused = 0;
+  let rejected = 0;
   for (const voter of voters) {
     const vote = votes.get(voter);
     if (vote === true) granted += 1;
-    if (vote === false) refused += 1;
+    if (vote === false) rejected += 1;
   }
   const needed = quorumSize(voters.length);
   if (granted >= needed) return "won";
-  return voters.length - refused < needed ? "lost" : "pending";
+  return voters.length - rejected < needed ? "lost" : "pending";
 }

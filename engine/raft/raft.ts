@@ -13,7 +13,7 @@ import { onRead } from "./read-index.ts";
 import { onUnreachable } from "./replication.ts";
 import { leaveRole, setLeader } from "./role.ts";
 import { onSnapshotCreated, onSnapshotSent } from "./snapshot.ts";
-import { statusOf } from "./status.ts";
+import { raftStatus } from "./status.ts";
 import { onMessage } from "./step.ts";
 import { releaseDurable, takeEffects } from "./take.ts";
 import { onTick, quietTicks } from "./tick.ts";
@@ -130,7 +130,7 @@ class RaftNode implements ImagedRaft {
   }
 
   status(): Status {
-    return statusOf(this.#core);
+    return raftStatus(this.#core);
   }
 
   image(): CoreImage {

@@ -34,9 +34,9 @@ export function onReadIndexReply(
   message: Message & { kind: "read-index-reply" },
 ): void {
   const { forwarded } = core.reads;
-  const place = forwarded.findIndex(({ ctx }) => ctx === message.ctx);
-  if (place < 0) return;
-  forwarded.splice(place, 1);
+  const position = forwarded.findIndex(({ ctx }) => ctx === message.ctx);
+  if (position < 0) return;
+  forwarded.splice(position, 1);
   core.out.reads.push({ ctx: message.ctx, index: message.index === ZERO ? null : message.index });
 }
 
@@ -80,7 +80,7 @@ export function confirmReads(core: Core): void {
 }
 
 /** Fails pending reads, which cannot be confirmed after a change of leader. */
-export function refuseAllReads(core: Core): void {
+export function rejectAllReads(core: Core): void {
   const { reads } = core;
   for (const { ctx } of reads.forwarded) core.out.reads.push({ ctx, index: null });
   for (const round of reads.rounds) {

@@ -75,11 +75,11 @@ class RecordedRaft implements Raft {
   }
 
   propose(data: readonly Uint8Array[]): ProposeResult {
-    return this.#ask({ kind: "propose", data });
+    return this.#request({ kind: "propose", data });
   }
 
   proposeConf(change: ConfChange): ProposeResult {
-    return this.#ask({ kind: "propose-conf", change });
+    return this.#request({ kind: "propose-conf", change });
   }
 
   read(ctx: number): void {
@@ -105,7 +105,7 @@ class RecordedRaft implements Raft {
   take(): Effects | null {
     const effects = this.#watch(() => this.#raft.take());
     this.#add({ kind: "take", effects });
-    this.#beginAnew();
+    this.#restartRecording();
     return effects;
   }
 
@@ -113,13 +113,13 @@ class RecordedRaft implements Raft {
     return this.#raft.status();
   }
 
-  #ask(input: Input): ProposeResult {
+  #request(input: Input): ProposeResult {
     const result = this.input(input);
     assert(result !== null, "a proposal is answered");
     return result;
   }
 
-  #beginAnew(): void {
+  #restartRecording(): void {
     for (const keeper of this.#keepers) {
       if (!keeper.wantsStart()) continue;
       const from = { kind: "image", image: this.#raft.image() } as const;

@@ -21,7 +21,7 @@ function follower() {
 /** Durably holds entries of these terms from index 2 on. */
 function followerWith(...terms: readonly number[]) {
   const node = follower();
-  const entries = terms.map((term, place) => entry(place + 2, term, `old${place + 2}`));
+  const entries = terms.map((term, position) => entry(position + 2, term, `old${position + 2}`));
   const term = terms.at(-1) ?? 1;
   node.raft.step(append({ from: 2, to: 1, term, prev: [1, 1], entries }));
   node.take();
@@ -61,7 +61,7 @@ describe("a follower", () => {
     expect(contents(node)).toEqual(["old2", "new3"]);
   });
 
-  test("acknowledges what this message has shown, not its own last entry (P8)", () => {
+  test("acknowledges what this message has verified, not its own last entry (P8)", () => {
     const node = followerWith(1, 1, 1);
 
     node.raft.step(append({ from: 3, to: 1, term: 2, prev: [2, 1] }));
@@ -69,7 +69,7 @@ describe("a follower", () => {
     expect(replies(node)).toMatchObject([{ index: 2, reject: false }]);
   });
 
-  test("commits no further than what this message has shown (P7)", () => {
+  test("commits no further than what this message has verified (P7)", () => {
     const node = followerWith(1, 1, 1);
 
     node.raft.step(append({ from: 3, to: 1, term: 2, prev: [2, 1], commit: 4 }));
@@ -269,7 +269,7 @@ describe("a leader", () => {
     expect(progressOf(cluster, 2)).toMatchObject({ state: "probe", match: 5, next: 6 });
   });
 
-  test("sends no more than the window allows, and goes on when a heartbeat is answered (P40, P41)", () => {
+  test("sends no more than the window allows, and continues when a heartbeat is answered (P40, P41)", () => {
     const cluster = new TestCluster([1, 2, 3], { maxInflightMsgs: 2, maxMsgBytes: 1 });
     cluster.elect(1);
     cluster.cut(1, 3);
@@ -323,7 +323,7 @@ describe("a leader", () => {
     const step = (to: TestNode, messages: readonly Message[]): void => {
       for (const message of messages) if (message.to === to.id) to.raft.step(message);
     };
-    const commitsToldToSlow = () =>
+    const commitsSentToSlow = () =>
       ofKind(leader.take(), "append").flatMap(({ to, commit }) => (to === slow.id ? commit : []));
     const sent = leader.take();
     leader.sync();
@@ -334,14 +334,14 @@ describe("a leader", () => {
     fast.sync();
     step(leader, fast.take());
     // This one is lost.
-    expect(commitsToldToSlow()).toEqual([index]);
+    expect(commitsSentToSlow()).toEqual([index]);
 
     leader.raft.tick();
-    expect(commitsToldToSlow()).toEqual([]);
+    expect(commitsSentToSlow()).toEqual([]);
     slow.sync();
     step(leader, slow.take());
 
-    expect(commitsToldToSlow()).toEqual([index]);
+    expect(commitsSentToSlow()).toEqual([index]);
   });
 
   test("sends by heartbeat no commit index above what the member has (P6)", () => {

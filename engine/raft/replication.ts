@@ -61,20 +61,20 @@ const isLate = (core: Core, { readSeq }: HeartbeatReply): boolean =>
 
 function onAcknowledged(core: Core, progress: Progress, reply: AppendReply): void {
   if (reply.index > core.log.lastIndex) return;
-  const isNews = noteAcknowledged(progress, reply.index);
-  const isFound = progress.state === "probe" && (isNews || progress.match === reply.index);
+  const hasAdvanced = noteAcknowledged(progress, reply.index);
+  const isFound = progress.state === "probe" && (hasAdvanced || progress.match === reply.index);
   if (isFound) becomeReplicate(progress);
   // Any snapshot that lets replication resume will do, not only the one that was sent (P34).
   if (progress.state === "snapshot" && progress.match + 1 >= core.log.firstIndex) {
     becomeReplicate(progress);
   }
-  if (isNews) {
+  if (hasAdvanced) {
     progress.active = true;
     if (progress.commitInDoubt) progress.sentCommit = ZERO;
     advanceCommit(core);
   }
   // The commit index sent before contact was lost may be lost too.
-  if (isNews || isFound) sendTimeoutNowWhenCaughtUp(core, progress.id);
+  if (hasAdvanced || isFound) sendTimeoutNowWhenCaughtUp(core, progress.id);
 }
 
 function onRejected(core: Core, progress: Progress, reply: AppendReply): void {

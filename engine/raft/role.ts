@@ -2,7 +2,7 @@ import { assert } from "../lib/assert.ts";
 import { NOBODY, type PeerId, type Term } from "../model/ids.ts";
 import { type Core, trace } from "./core.ts";
 import { greater } from "./positions.ts";
-import { refuseAllReads } from "./read-index.ts";
+import { rejectAllReads } from "./read-index.ts";
 import { endTransferOnStepDown, noteLeader } from "./transfer.ts";
 
 /** The only place that moves the term. A vote belongs to its term and is forgotten with it. */
@@ -44,7 +44,7 @@ export function becomeCandidate(core: Core): void {
 
 /** Forgets what belonged to the role: votes, progress, timers, waiting reads. */
 export function leaveRole(core: Core): void {
-  refuseAllReads(core);
+  rejectAllReads(core);
   endTransferOnStepDown(core);
   core.votes = new Map();
   core.ownVoteDurable = false;
@@ -62,13 +62,13 @@ export function restartElectionTimer(core: Core): void {
 
 export function setLeader(core: Core, leader: PeerId): void {
   if (core.leader === leader) return;
-  refuseForwardedOnChange(core);
+  rejectForwardedOnChange(core);
   core.leader = leader;
   noteLeader(core, leader);
 }
 
-function refuseForwardedOnChange(core: Core): void {
-  if (core.reads.forwarded.length > 0) refuseAllReads(core);
+function rejectForwardedOnChange(core: Core): void {
+  if (core.reads.forwarded.length > 0) rejectAllReads(core);
 }
 
 /** Up to here this node's log is known to equal the log of this term's leader (P6, P7). */

@@ -8,7 +8,7 @@ import type { Progress } from "./progress.ts";
 import type { ProgressView, Status } from "./types.ts";
 
 /** The status for users and metrics. A leader lists every member, including itself. */
-export function statusOf(core: Core): Status {
+export function raftStatus(core: Core): Status {
   return {
     id: core.id,
     role: core.role,

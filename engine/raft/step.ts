@@ -29,7 +29,7 @@ function enterNewerTerm(core: Core, message: Message): boolean {
     if (!message.transfer && hearsAnotherLeader(core, message)) return false;
     if (message.pre) return true;
   }
-  if (isAnswerOfStranger(core, message)) return false;
+  if (isReplyFromNonMember(core, message)) return false;
   // A granted pre-vote carries the proposed term, which no node has entered yet.
   if (message.kind === "vote-reply" && message.pre && message.granted) return true;
   becomeFollower(core, message.term, isFromLeader(message) ? message.from : NOBODY);
@@ -40,7 +40,7 @@ function enterNewerTerm(core: Core, message: Message): boolean {
  * A removed node may reply to earlier messages with a higher term from its own campaigns. That must
  * not depose the leader (P16).
  */
-const isAnswerOfStranger = (core: Core, { kind, from }: Message): boolean =>
+const isReplyFromNonMember = (core: Core, { kind, from }: Message): boolean =>
   (kind === "append-reply" || kind === "heartbeat-reply" || kind === "vote-reply") &&
   !isMember(core.conf, from);
 
@@ -61,7 +61,7 @@ const isFromLeader = (message: Message): message is FromLeader =>
 function onOlderTerm(core: Core, message: Message): void {
   if (isFromLeader(message)) informOldLeader(core, message);
   // A real candidate learns the term by itself; a pre-vote candidate must be sent it.
-  else if (message.kind === "vote" && message.pre) refusePreVote(core, message);
+  else if (message.kind === "vote" && message.pre) rejectPreVote(core, message);
   else if (message.kind === "read-index") onReadIndex(core, message);
 }
 
@@ -74,7 +74,7 @@ function informOldLeader(core: Core, message: FromLeader): void {
   send(core, appendReply(core, message, { index: ZERO, reject: true, lost: false }));
 }
 
-function refusePreVote(core: Core, { from }: Message): void {
+function rejectPreVote(core: Core, { from }: Message): void {
   const answer = { pre: true, granted: false };
   send(core, { kind: "vote-reply", from: core.id, to: from, term: core.term, ...answer });
 }

@@ -90,8 +90,8 @@ function handBack(core: Core): void {
     const { match, lag } = core.progress.get(id) ?? { match: 0, lag: 0 };
     return voters.includes(id) && match - lag > electionIndex;
   };
-  const heir = [standsFor, ...voters].find(canLead);
-  if (heir !== undefined) onTransfer(core, heir);
+  const successor = [standsFor, ...voters].find(canLead);
+  if (successor !== undefined) onTransfer(core, successor);
 }
 
 /** A leader without a responding quorum steps down, so that clients try elsewhere (P5, P49). */

@@ -128,7 +128,7 @@ describe("the trace of a run", () => {
     ["commit", "the commit index moves by commit and restore only"],
     ["become-leader", "nobody leads without becoming leader"],
     ["send", "a append was sent before it arrives"],
-  ] as const)("is told apart from one where %s is missing", (name, sentence) => {
+  ] as const)("differs from one where %s is missing", (name, sentence) => {
     expect(brokenBy(without(traceOf(1), name))).toContain(sentence);
   });
 });

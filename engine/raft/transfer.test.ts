@@ -21,7 +21,7 @@ describe("leadership transfer", () => {
     expect(outcomes(cluster, 1)).toEqual([{ to: peer(3), outcome: "done" }]);
   });
 
-  test("waits for a target that is behind, and refuses proposals meanwhile (P22, P23)", () => {
+  test("waits for a target that is behind, and rejects proposals meanwhile (P22, P23)", () => {
     const cluster = new TestCluster([1, 2, 3]);
     cluster.elect(1);
     cluster.isolate(3);
@@ -84,7 +84,7 @@ describe("leadership transfer", () => {
     expect(cluster.raft(3).status().role).toBe("leader");
   });
 
-  test("ends after one election timeout, and the leader goes on (P22)", () => {
+  test("ends after one election timeout, and the leader continues (P22)", () => {
     const cluster = new TestCluster([1, 2, 3]);
     cluster.elect(1);
     cluster.isolate(3);
@@ -130,7 +130,7 @@ describe("leadership transfer", () => {
     expect(outcomes(cluster, 1).length).toBe(1);
   });
 
-  test("to a learner, a stranger or by a follower is refused at once", () => {
+  test("to a learner, a non-member or by a follower is rejected at once", () => {
     const cluster = new TestCluster([1, 2, 3]);
     cluster.elect(1);
 

@@ -16,7 +16,7 @@ import type {
 } from "./history-schema.ts";
 import { jobRecord } from "./job-record.ts";
 
-const timeOf = (millis: number): string => new Date(millis).toISOString();
+const isoTime = (millis: number): string => new Date(millis).toISOString();
 const orNull = (value: number | undefined): number | null => value ?? null;
 
 export const historyRecord = (history: GetHistoryResponse): HistoryRecord => ({
@@ -49,7 +49,7 @@ function jobHistoryRecord({ principal, ...history }: JobHistory): JobHistoryReco
     suggestedCpuMillis: orNull(history.suggestedCpuMillis),
     recent: history.recent.map((run) => ({
       ...run,
-      submittedAt: timeOf(run.submittedAt),
+      submittedAt: isoTime(run.submittedAt),
       durationMillis: orNull(run.durationMillis),
       waitMillis: orNull(run.waitMillis),
       peakMemoryBytes: orNull(run.peakMemoryBytes),
@@ -59,16 +59,16 @@ function jobHistoryRecord({ principal, ...history }: JobHistory): JobHistoryReco
 
 export const timelineRecord = (timeline: GetTimelineResponse): TimelineRecord => ({
   ...timeline,
-  since: timeOf(timeline.since),
-  until: timeOf(timeline.until),
+  since: isoTime(timeline.since),
+  until: isoTime(timeline.until),
   rows: timeline.rows.map(({ jobId, name, state, spans }) => ({
     id: jobId,
     name,
     state,
     spans: spans.map(({ kind, from, to, nodeId, failed }) => ({
       kind,
-      from: timeOf(from),
-      to: timeOf(to),
+      from: isoTime(from),
+      to: isoTime(to),
       node: nodeId || null,
       failed,
     })),
@@ -79,19 +79,19 @@ export const timelineRecord = (timeline: GetTimelineResponse): TimelineRecord =>
 
 export const overviewRecord = (overview: GetOverviewResponse): OverviewRecord => ({
   ...overview,
-  since: timeOf(overview.since),
-  until: timeOf(overview.until),
+  since: isoTime(overview.since),
+  until: isoTime(overview.until),
   failed: overview.failed.map(jobRecord),
   running: overview.running.map(jobRecord),
   waiting: overview.waiting.map(lateJobRecord),
   overdue: overview.overdue.map(lateJobRecord),
-  lateSchedules: overview.lateSchedules.map((alert) => ({ ...alert, since: timeOf(alert.since) })),
-  buckets: overview.buckets.map((bucket) => ({ ...bucket, from: timeOf(bucket.from) })),
+  lateSchedules: overview.lateSchedules.map((alert) => ({ ...alert, since: isoTime(alert.since) })),
+  buckets: overview.buckets.map((bucket) => ({ ...bucket, from: isoTime(bucket.from) })),
 });
 
 const lateJobRecord = ({ job, since, usualMillis }: LateJob) => ({
   job: job === undefined ? null : jobRecord(job),
-  since: timeOf(since),
+  since: isoTime(since),
   usualMillis: orNull(usualMillis),
 });
 
@@ -99,7 +99,7 @@ export const scheduleRunsRecord = (grid: ListScheduleRunsResponse): ScheduleRuns
   ...grid,
   runs: grid.runs.map(({ flowId, ...run }) => ({
     ...run,
-    scheduledAt: timeOf(run.scheduledAt),
+    scheduledAt: isoTime(run.scheduledAt),
     flow: flowId || null,
     durationMillis: orNull(run.durationMillis),
     steps: run.steps.map(({ jobId, ...step }) => ({

@@ -8,7 +8,7 @@ export function jobRecord(job: Job): JobRecord {
   const spec = job.spec && job.array !== "" ? elementSpec(job.spec) : job.spec;
   return {
     id: job.id,
-    name: nameOf(job),
+    name: jobDisplayName(job),
     state: job.state,
     reason: job.reason,
     exitCode: job.exitCode ?? null,
@@ -51,7 +51,7 @@ export const jobDetail = (job: Job): JobDetail => ({
   data: job.data?.locations ?? [],
 });
 
-const nameOf = ({ spec }: Job): string =>
+const jobDisplayName = ({ spec }: Job): string =>
   spec === undefined || spec.name === "" ? (spec?.command ?? []).join(" ") : spec.name;
 
 const attemptRecord = (attempt: Attempt): AttemptRecord => ({

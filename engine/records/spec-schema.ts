@@ -52,12 +52,12 @@ function shapeOf(fields: Fields): Record<string, z.ZodType> {
   const entries = Object.entries(fields).flatMap(([key, field]) =>
     field.type === "group" && field.isFlatOnWire
       ? Object.entries(shapeOf(field.fields))
-      : [[key, schemaOf(key, field)]],
+      : [[key, fieldSchema(key, field)]],
   );
   return Object.fromEntries(entries);
 }
 
-function schemaOf(key: string, field: Field): z.ZodType {
+function fieldSchema(key: string, field: Field): z.ZodType {
   switch (field.type) {
     case "text":
       return text;

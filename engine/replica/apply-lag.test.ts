@@ -68,13 +68,13 @@ test("a node that installed a snapshot far ahead of its state accepts jobs as le
 test("a leader rejects jobs while apply lags too far, and accepts them after catching up", () => {
   /** Withhold progress from the core, to simulate a slow state machine. */
   let held: Index | null = null;
-  let tell = (_: Index): void => {};
+  let notify = (_: Index): void => {};
   const cluster = new FakeCluster(1, () => ({
     createRaft: (config, boot) => {
       const raft = createRaft({ ...config, maxApplyLag: LAG_MAX }, boot);
-      tell = raft.applied.bind(raft);
+      notify = raft.applied.bind(raft);
       raft.applied = (index) => {
-        if (held === null) tell(index);
+        if (held === null) notify(index);
         else held = index;
       };
       return raft;
@@ -85,11 +85,11 @@ test("a leader rejects jobs while apply lags too far, and accepts them after cat
 
   held = leader.replica.view.appliedIndex;
   grow(cluster, leader, LAG_MAX + 10);
-  const refused = submit(leader, 3);
+  const rejected = submit(leader, 3);
   cluster.world.advance(100);
 
-  expect(refused).toEqual(["overloaded", "overloaded", "overloaded"]);
-  tell(held);
+  expect(rejected).toEqual(["overloaded", "overloaded", "overloaded"]);
+  notify(held);
   held = null;
   grow(cluster, leader, 10);
 });

@@ -68,7 +68,7 @@ describe("a single node", () => {
     const answers = propose(replica, [drain("n1"), drain("n1"), drain("n1")]);
 
     expect(answers).toEqual([]);
-    expect(replica.hasRoom()).toBe(false);
+    expect(replica.hasCapacity()).toBe(false);
     cluster.world.advance(0);
     expect(failures(answers)).toEqual(["overloaded"]);
     cluster.world.advance(50);
@@ -82,7 +82,7 @@ describe("a single node", () => {
     propose(replica, [drain("n1")]);
     let calls = 0;
 
-    replica.whenRoom(() => {
+    replica.whenCapacity(() => {
       calls += 1;
     });
     cluster.world.advance(500);
@@ -272,18 +272,18 @@ describe("three nodes", () => {
 
     const answers = propose(old.replica, large);
     cluster.world.advance(50);
-    const hadRoom = old.replica.hasRoom();
-    let isTold = false;
-    old.replica.whenRoom(() => {
-      isTold = true;
+    const hadCapacity = old.replica.hasCapacity();
+    let isNotified = false;
+    old.replica.whenCapacity(() => {
+      isNotified = true;
     });
     cluster.world.advance(4_000);
 
     expect(failures(answers)).toContain("overloaded");
-    expect(hadRoom).toBe(false);
+    expect(hadCapacity).toBe(false);
     expect(old.replica.status().role).not.toBe("leader");
-    expect(isTold).toBe(true);
-    expect(old.replica.hasRoom()).toBe(true);
+    expect(isNotified).toBe(true);
+    expect(old.replica.hasCapacity()).toBe(true);
   });
 
   test("a proposal that a later leader has overwritten is answered as dropped", () => {
@@ -351,14 +351,14 @@ describe("three nodes", () => {
     };
     const without = messagesOf(3_000);
     let answers = 0;
-    const ask = (): void => {
-      leader.replica.readBarrier((read) => (answers += read.ok ? 1 : 0), { isPatient: true });
+    const request = (): void => {
+      leader.replica.readBarrier((read) => (answers += read.ok ? 1 : 0), { canWait: true });
     };
 
-    ask();
+    request();
     const withOne = messagesOf(3_000);
     cluster.network.cut(leader.peerId);
-    ask();
+    request();
     cluster.world.advance(6_000);
 
     expect(answers).toBe(1);
@@ -370,10 +370,10 @@ describe("three nodes", () => {
     cluster.start();
     const leader = cluster.leader();
     cluster.world.advance(1_000);
-    const turnsOf = (isAsking: boolean): number => {
+    const turnsOf = (isRequesting: boolean): number => {
       const before = leader.replica.latencies().loopLag.count;
       for (let at = 0; at < 10; at++) {
-        if (isAsking) leader.replica.readBarrier(() => {}, { isPatient: true });
+        if (isRequesting) leader.replica.readBarrier(() => {}, { canWait: true });
         cluster.world.advance(300);
       }
       return leader.replica.latencies().loopLag.count - before;
@@ -393,7 +393,7 @@ describe("three nodes", () => {
     const answers: string[] = [];
 
     leader.replica.readBarrier((read) => answers.push(read.ok ? "ok" : read.error), {
-      isPatient: true,
+      canWait: true,
     });
     leader.replica.transferLeader(next, () => {});
     cluster.world.advance(1_000);

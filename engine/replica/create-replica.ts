@@ -99,31 +99,31 @@ class RunningReplica implements Replica {
     return time.at(machine.state.appliedAt);
   }
 
-  hasRoom(): boolean {
-    return this.#loop?.proposals.hasRoom() ?? false;
+  hasCapacity(): boolean {
+    return this.#loop?.proposals.hasCapacity() ?? false;
   }
 
-  whenRoom(callback: () => void): void {
+  whenCapacity(callback: () => void): void {
     const loop = this.#running();
-    loop.proposals.whenRoom(callback);
+    loop.proposals.whenCapacity(callback);
     loop.wake();
   }
 
-  readBarrier(done: Done<Index, ReadFailure>, options = { isPatient: false }): void {
+  readBarrier(done: Done<Index, ReadFailure>, options = { canWait: false }): void {
     const loop = this.#loop;
     if (loop === null || loop.isHalted || loop.stopped !== "") {
       this.#answerSoon(() => done(err("stopped")));
       return;
     }
     const expiresAtMillis = loop.nowMillis() + this.#options.commitWaitMillis;
-    const { isPatient } = options;
+    const { canWait } = options;
     const checked: Done<Index, ReadFailure> = (result) => {
       if (result.ok) assertApplied(loop, result.value);
       done(result);
     };
-    if (!loop.reads.add({ expiresAtMillis, isPatient, done: checked })) {
+    if (!loop.reads.add({ expiresAtMillis, canWait, done: checked })) {
       loop.answerSoon(() => done(err("timed-out")));
-    } else if (!isPatient) loop.wake();
+    } else if (!canWait) loop.wake();
   }
 
   transferLeader(to: PeerId, done: Done<Term, TransferOutcome | "not-leader">): void {
@@ -201,7 +201,7 @@ class RunningReplica implements Replica {
         this.#options.platform.logger.log("error", "the log store did not close", { kind, detail });
       }
       this.#closing = [];
-      for (const tell of waiting) tell();
+      for (const notify of waiting) notify();
     });
   }
 

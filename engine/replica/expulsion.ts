@@ -14,13 +14,13 @@ const GRACE_TIMEOUTS = 4;
  * different store ID, so its claims never arrive.
  */
 export class Expulsion {
-  readonly #patienceTicks: number;
+  readonly #timeoutTicks: number;
   #claim: Claim | null = null;
   /** Leaderless ticks since the claim. Not elapsed time, because a paused node hears no leader. */
   #silentTicks = 0;
 
   constructor(electionTicks: number) {
-    this.#patienceTicks = GRACE_TIMEOUTS * electionTicks;
+    this.#timeoutTicks = GRACE_TIMEOUTS * electionTicks;
   }
 
   onClaim(claim: Claim): void {
@@ -29,13 +29,13 @@ export class Expulsion {
   }
 
   /** Advances by the given ticks and returns the claim to trust. Every redial repeats the claim. */
-  believed(leaderOf: () => PeerId, { quiet, isDue }: PassedTicks): Claim | null {
+  acceptedClaim(leaderOf: () => PeerId, { quiet, isDue }: PassedTicks): Claim | null {
     if (this.#claim === null) return null;
     const leader = leaderOf();
     if (leader === this.#claim.peer) return this.#claim;
     if (leader !== NOBODY) this.#claim = null;
     this.#silentTicks += quiet + (isDue ? 1 : 0);
-    return this.#silentTicks >= this.#patienceTicks ? this.#claim : null;
+    return this.#silentTicks >= this.#timeoutTicks ? this.#claim : null;
   }
 }
 

@@ -28,7 +28,7 @@ export class GroupCommit {
 
   /** Whether the `waiting` proposals should be sent as a batch now. Call it on every turn. */
   isDue(waiting: number, commit: Index, nowMillis: number): boolean {
-    const isNews = commit > this.#commit;
+    const hasAdvanced = commit > this.#commit;
     this.#commit = commit;
     if (waiting === 0) return false;
     const leftMillis = this.#sinceMillis + GATHER_MILLIS_MAX - nowMillis;
@@ -36,7 +36,7 @@ export class GroupCommit {
       this.#wakeAfter(leftMillis);
       return false;
     }
-    this.#hasGivenWay = isNews && !this.#hasGivenWay;
+    this.#hasGivenWay = hasAdvanced && !this.#hasGivenWay;
     if (this.#hasGivenWay) this.#onDue();
     return !this.#hasGivenWay;
   }

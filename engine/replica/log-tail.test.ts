@@ -14,7 +14,7 @@ function tailOf(sizes: readonly number[]) {
 }
 
 test.each([10, 999, 1_000, 1_001, 8_000])(
-  "of entries of %i bytes the last ones are told that are as long as wanted, or a little less",
+  "with entries of %i bytes, returns a tail of at most the requested size",
   (size) => {
     for (const bytes of [3 * MAX_BYTES, 100 * MAX_BYTES]) {
       const tail = tailOf(Array.from({ length: Math.ceil(bytes / size) }, () => size));

@@ -18,7 +18,7 @@ describe("the time of the log (S16)", () => {
   ])("is, for a leader, %s", (_, own, others, expected) => {
     const { time, hear } = start(own);
 
-    for (const [place, aheadMillis] of others.entries()) hear(place + 2, aheadMillis);
+    for (const [position, aheadMillis] of others.entries()) hear(position + 2, aheadMillis);
 
     expect(time.at(0 as UnixMillis)).toBe((NOON + expected) as UnixMillis);
   });

@@ -67,7 +67,7 @@ export class Loop {
   readonly #options: ReplicaOptions;
   readonly #listeners: Listeners;
   readonly #gathering: GroupCommit;
-  readonly #hurry: ElectionTrigger;
+  readonly #electionTrigger: ElectionTrigger;
   readonly #expulsion: Expulsion;
   readonly #peers: PeerTable;
   readonly #olderEntries: OlderEntries;
@@ -114,11 +114,11 @@ export class Loop {
       hooks: {
         enqueue: (work) => this.#enqueue({ kind: "snapshots", work }),
         onLoaded: (state, snapshot) => this.#swapState(state, snapshot),
-        onRefused: (sentence) => this.#stopApplying(sentence),
+        onRejected: (sentence) => this.#stopApplying(sentence),
         onFailed: (error) => this.#onStorageError(error),
       },
     });
-    this.#hurry = new ElectionTrigger(options, this.raft, () => this.wake());
+    this.#electionTrigger = new ElectionTrigger(options, this.raft, () => this.wake());
     this.#expulsion = new Expulsion(options.electionTicks);
     const onDue = (lateMillis: number): void => {
       this.latencies.loopLag.record(lateMillis, this.nowMillis());
@@ -138,7 +138,7 @@ export class Loop {
     transport.start((event) => this.#onTransport(event));
     this.snapshots.start();
     logStore.whenFailed((error) => this.#enqueue({ kind: "write-failed", error }));
-    this.#hurry.atStart(this.role);
+    this.#electionTrigger.atStart(this.role);
     this.wake();
   }
 
@@ -147,14 +147,14 @@ export class Loop {
     if (this.#isHalted) return;
     this.#isHalted = true;
     this.#ticker.stop();
-    this.#hurry.stop();
+    this.#electionTrigger.stop();
     this.#inbox = [];
     this.#options.platform.transport.stop();
     this.snapshots.stop();
     for (const { done } of this.proposals.drain()) done(err({ kind: "stopped" }));
     // Wake callers waiting for capacity; their next proposal returns the error.
     this.proposals.markCoreFull(false);
-    this.proposals.announceRoom();
+    this.proposals.announceCapacity();
     this.waiters.abandon();
     this.reads.abandon();
     this.transfers.abandon();
@@ -208,29 +208,29 @@ export class Loop {
     for (let left = ticks.quiet; left > 0; left--) this.raft.tick();
     this.#takeInbox();
     if (ticks.isDue) this.#tick();
-    const expelled = this.#expulsion.believed(() => this.raft.status().leader, ticks);
+    const expelled = this.#expulsion.acceptedClaim(() => this.raft.status().leader, ticks);
     if (expelled !== null) {
-      this.#leaveForGood(whyRemoved(expelled, this.machine.state), null);
+      this.#haltPermanently(whyRemoved(expelled, this.machine.state), null);
       return;
     }
-    this.#hurry.onTurn();
+    this.#electionTrigger.onTurn();
     this.#drainProposals();
-    if (this.membership.isAsked) this.membership.proposeAll(this.raft);
-    this.#askReads(ticks.isDue);
+    if (this.membership.isRequested) this.membership.proposeAll(this.raft);
+    this.#requestReads(ticks.isDue);
     this.#pump();
     if (this.#isHalted) return;
     this.snapshots.onTurn();
     this.reads.onApplied(this.machine.appliedIndex);
     this.#announceLeading();
-    this.proposals.announceRoom();
+    this.proposals.announceCapacity();
     if (this.machine.waitingCount > 0 && this.stopped === "") this.wake();
     this.#ticker.sleep(this.#isWaitedFor() ? 0 : this.raft.quietTicks());
   }
 
   /** Pending timeouts are counted in ticks. */
   #isWaitedFor(): boolean {
-    const asked = this.waiters.size + this.transfers.size + this.membership.unansweredCount;
-    return asked > 0 || this.reads.needsTicks(this.role.role === "leader");
+    const pendingCount = this.waiters.size + this.transfers.size + this.membership.unansweredCount;
+    return pendingCount > 0 || this.reads.needsTicks(this.role.role === "leader");
   }
 
   #deliverAnswers(): void {
@@ -281,7 +281,7 @@ export class Loop {
       this.#expulsion.onClaim(event);
       return;
     }
-    this.#hurry.onLink(event, this.role);
+    this.#electionTrigger.onLink(event, this.role);
     this.latencies.onLink(event.peer);
     // Messages in flight to the peer were lost, so probe its log before sending more.
     if (event.kind === "peer-closed") this.raft.input({ kind: "unreachable", peer: event.peer });
@@ -322,7 +322,7 @@ export class Loop {
     this.proposals.markCoreFull(!hasCapacity);
   }
 
-  #askReads(isTick: boolean): void {
+  #requestReads(isTick: boolean): void {
     const ctx = this.reads.beginRound(this.nowMillis(), isTick);
     if (ctx !== null) this.raft.read(ctx);
   }
@@ -423,10 +423,10 @@ export class Loop {
   #onStorageError(error: StorageError): void {
     const reason = `the log store failed (${error.kind}): ${error.detail}`;
     this.raft.input({ kind: "storage-failed", reason });
-    this.#leaveForGood(reason, error);
+    this.#haltPermanently(reason, error);
   }
 
-  #leaveForGood(reason: string, error: StorageError | null): void {
+  #haltPermanently(reason: string, error: StorageError | null): void {
     this.role = { ...this.role, role: "halted", leader: NOBODY };
     this.stopped = reason;
     this.halt();
@@ -435,14 +435,14 @@ export class Loop {
   }
 
   #onRole(role: RoleChange): void {
-    const isForsaken = knowsNoSuccessor(role, this.role);
+    const hasNoSuccessor = knowsNoSuccessor(role, this.role);
     this.role = role;
     // The limit applies only to a leader; callers waiting for capacity must learn it stepped down.
     if (role.role !== "leader") this.proposals.markCoreFull(false);
     this.#gathering.stop();
-    this.#hurry.onRole(role);
+    this.#electionTrigger.onRole(role);
     this.#listeners.role(role);
-    if (!isForsaken) return;
+    if (!hasNoSuccessor) return;
     this.waiters.abandon();
     this.membership.leaveOpen();
   }

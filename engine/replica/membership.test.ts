@@ -102,7 +102,7 @@ describe("a membership change", () => {
     expect(outsider?.replica.status().raft.conf.learners).toEqual([4] as PeerId[]);
   });
 
-  test("of a learner that is far behind is refused (P18)", () => {
+  test("of a learner that is far behind is rejected (P18)", () => {
     const { cluster, leader } = started(4, 3);
     cluster.network.cut(4 as PeerId);
     change(leader.replica, op("learner", 4));
@@ -203,16 +203,16 @@ describe("a membership change", () => {
 
   test("a node that learns of its removal halts with a reason and stops campaigning (P16)", () => {
     const { cluster, leader } = started(3);
-    const gone = cluster.nodes.find((node) => node !== leader) ?? leader;
+    const lost = cluster.nodes.find((node) => node !== leader) ?? leader;
     const reasons: string[] = [];
-    gone.replica.listen({ onStopped: (reason) => reasons.push(reason) });
+    lost.replica.listen({ onStopped: (reason) => reasons.push(reason) });
 
-    cluster.network.expel(gone.peerId, leader.peerId);
+    cluster.network.expel(lost.peerId, leader.peerId);
     cluster.world.advance(5_000);
 
     expect(reasons).toHaveLength(1);
     expect(reasons[0]).toContain(`${leader.nodeId} rejects this node`);
-    expect(gone.replica.status().role).toBe("halted");
+    expect(lost.replica.status().role).toBe("halted");
     expect(cluster.leader()).toBe(leader);
   });
 
@@ -247,17 +247,17 @@ describe("a membership change", () => {
 
   test("a node that is leaderless for long trusts any member's removal claim", () => {
     const { cluster, leader } = started(3);
-    const [gone, member] = cluster.nodes.filter((node) => node !== leader);
-    if (gone === undefined || member === undefined) throw new Error("three nodes");
-    cluster.network.cut(gone.peerId);
+    const [lost, member] = cluster.nodes.filter((node) => node !== leader);
+    if (lost === undefined || member === undefined) throw new Error("three nodes");
+    cluster.network.cut(lost.peerId);
     cluster.world.advance(3_000);
 
-    cluster.network.expel(gone.peerId, member.peerId);
+    cluster.network.expel(lost.peerId, member.peerId);
     cluster.world.advance(2_000);
-    const soon = gone.replica.status().role;
+    const soon = lost.replica.status().role;
     cluster.world.advance(5_000);
 
     expect(soon).not.toBe("halted");
-    expect(gone.replica.status().role).toBe("halted");
+    expect(lost.replica.status().role).toBe("halted");
   });
 });

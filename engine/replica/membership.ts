@@ -29,7 +29,7 @@ const WAITING_MAX = 16;
  */
 export class Membership {
   readonly #self: PeerId;
-  #asked: MembershipChange[] = [];
+  #requested: MembershipChange[] = [];
   #underWay: UnderWay[] = [];
   /** Changes whose final configuration is active, and which the next entry confirms. */
   #unconfirmed: UnderWay[] = [];
@@ -40,13 +40,13 @@ export class Membership {
 
   /** Returns false when too many changes are waiting. */
   add(change: MembershipChange): boolean {
-    if (this.#asked.length >= WAITING_MAX) return false;
-    this.#asked.push(change);
+    if (this.#requested.length >= WAITING_MAX) return false;
+    this.#requested.push(change);
     return true;
   }
 
-  get isAsked(): boolean {
-    return this.#asked.length > 0;
+  get isRequested(): boolean {
+    return this.#requested.length > 0;
   }
 
   /** Covers only changes that have been proposed. */
@@ -56,9 +56,9 @@ export class Membership {
 
   /** Proposes the requested changes. Call it in the proposal phase of a turn. */
   proposeAll(raft: Raft): void {
-    const asked = this.#asked;
-    this.#asked = [];
-    for (const change of asked) this.#propose(raft, change);
+    const requested = this.#requested;
+    this.#requested = [];
+    for (const change of requested) this.#propose(raft, change);
   }
 
   /** The configuration `conf` is active, and everything up to `commit` is committed. */
@@ -118,7 +118,7 @@ export class Membership {
 
   abandon(): void {
     this.leaveOpen();
-    for (const { done } of this.#asked.splice(0)) done(err({ kind: "stopped" }));
+    for (const { done } of this.#requested.splice(0)) done(err({ kind: "stopped" }));
   }
 
   #propose(raft: Raft, change: MembershipChange): void {
@@ -130,11 +130,11 @@ export class Membership {
     const context = new Uint8Array(0);
     const result = raft.proposeConf({ changes, transition: "auto", context });
     if (result.ok) this.#underWay.push({ ...change, index: result.first, term: result.term });
-    else done(err(failureOf(result.reason, result.leader)));
+    else done(err(toMembershipFailure(result.reason, result.leader)));
   }
 }
 
-function failureOf(reason: ProposeError, leader: PeerId): MembershipFailure {
+function toMembershipFailure(reason: ProposeError, leader: PeerId): MembershipFailure {
   switch (reason) {
     case "not-leader":
     case "not-member":

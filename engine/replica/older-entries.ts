@@ -10,7 +10,7 @@ type Wanted = Effects["fetch"][number];
 const REST_SHARE = 4;
 const REST_MILLIS_MAX = 10;
 /** How long a member that is falling further behind is served without pauses. */
-const HURRY_MILLIS = 1_000;
+const URGENT_MILLIS = 1_000;
 
 /** The entries that a member lacked, and the commit index, when it was last served. */
 type Served = { readonly lacking: number; readonly commit: Index; readonly atMillis: number };
@@ -52,7 +52,7 @@ export class OlderEntries {
   #mayRest(to: PeerId, now: Served): boolean {
     const last = this.#served.get(to);
     // No member was served recently, so this is a new catch-up.
-    const isFirst = last === undefined || now.atMillis - last.atMillis >= HURRY_MILLIS;
+    const isFirst = last === undefined || now.atMillis - last.atMillis >= URGENT_MILLIS;
     if (!isFirst && last.hasLost) return false;
     const hasLost = !isFirst && now.lacking >= last.lacking;
     this.#served.set(to, { ...now, hasLost });

@@ -12,7 +12,7 @@ export type Proposal = {
 /** Proposals that are not in the log yet, and the callers waiting for queue capacity. */
 export class Proposals {
   readonly #queue: BoundedQueue<Proposal>;
-  #roomCallbacks: (() => void)[] = [];
+  #capacityCallbacks: (() => void)[] = [];
   /**
    * The core hit its own limit (bytes in flight, apply lag); the queue is full until it advances.
    */
@@ -31,12 +31,12 @@ export class Proposals {
     return this.#queue.push(proposal);
   }
 
-  hasRoom(): boolean {
+  hasCapacity(): boolean {
     return !this.#coreIsFull && this.#queue.size < this.#queue.capacity;
   }
 
-  whenRoom(callback: () => void): void {
-    this.#roomCallbacks.push(callback);
+  whenCapacity(callback: () => void): void {
+    this.#capacityCallbacks.push(callback);
   }
 
   /** Removes and returns all queued proposals, in order. */
@@ -53,10 +53,10 @@ export class Proposals {
   }
 
   /** If there is capacity, calls each waiting callback once. */
-  announceRoom(): void {
-    if (this.#roomCallbacks.length === 0 || !this.hasRoom()) return;
-    const callbacks = this.#roomCallbacks;
-    this.#roomCallbacks = [];
+  announceCapacity(): void {
+    if (this.#capacityCallbacks.length === 0 || !this.hasCapacity()) return;
+    const callbacks = this.#capacityCallbacks;
+    this.#capacityCallbacks = [];
     for (const callback of callbacks) callback();
   }
 }

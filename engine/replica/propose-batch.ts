@@ -47,7 +47,7 @@ export function proposeBatch(batch: Batch): boolean {
 function append(batch: Batch, part: readonly Encoded[]): boolean {
   const result = batch.raft.propose(part.map(({ data }) => data));
   if (!result.ok) {
-    const failure = failureOf(result);
+    const failure = toProposeFailure(result);
     for (const { proposal } of part) proposal.done(err(failure));
     return failure.kind !== "overloaded";
   }
@@ -76,7 +76,7 @@ function encodeAll(
   return encoded;
 }
 
-function failureOf(result: ProposeResult & { readonly ok: false }): ProposeFailure {
+function toProposeFailure(result: ProposeResult & { readonly ok: false }): ProposeFailure {
   switch (result.reason) {
     case "not-leader":
     case "not-member":

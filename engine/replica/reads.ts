@@ -8,7 +8,7 @@ export type ReadFailure = "no-leader" | "timed-out" | "stopped";
 type Barrier = {
   readonly expiresAtMillis: number;
   /** Can wait for the heartbeat round of the next tick, even if that tick is late. */
-  readonly isPatient: boolean;
+  readonly canWait: boolean;
   readonly done: Done<Index, ReadFailure>;
 };
 
@@ -17,7 +17,7 @@ const ROUNDS_MAX = 4;
 /** Limit on waiting barriers; beyond it a new one fails as timed out. */
 const BARRIERS_MAX = 16_384;
 
-type Round = { readonly askedAtMillis: number; barriers: Barrier[] };
+type Round = { readonly requestedAtMillis: number; barriers: Barrier[] };
 
 /**
  * Linearizable reads by ReadIndex (thesis §6.4): the barriers of one turn share one round, and are
@@ -25,13 +25,13 @@ type Round = { readonly askedAtMillis: number; barriers: Barrier[] };
  */
 export class Reads {
   #waiting: Barrier[] = [];
-  #patient: Barrier[] = [];
+  #deferred: Barrier[] = [];
   readonly #rounds = new TransientMap<number, Round>();
   /** Confirmed, but not yet applied; in order of confirmation, so nearly in order of index. */
   #confirmed: { readonly index: Index; readonly barriers: readonly Barrier[] }[] = [];
   #nextCtx: number;
   #count = 0;
-  #patientCount = 0;
+  #deferredCount = 0;
 
   /** `firstCtx` is random, so that a reply meant for an earlier process cannot match. */
   constructor(firstCtx: number) {
@@ -43,30 +43,30 @@ export class Reads {
    * heartbeats, so a follower that receives them may sleep through all ticks.
    */
   needsTicks(isLeader: boolean): boolean {
-    return this.#count > (isLeader ? this.#patientCount : 0);
+    return this.#count > (isLeader ? this.#deferredCount : 0);
   }
 
   /** Returns false when too many barriers are waiting. */
   add(barrier: Barrier): boolean {
     if (this.#count >= BARRIERS_MAX) return false;
     this.#count += 1;
-    if (barrier.isPatient) {
-      this.#patientCount += 1;
-      this.#patient.push(barrier);
+    if (barrier.canWait) {
+      this.#deferredCount += 1;
+      this.#deferred.push(barrier);
     } else this.#waiting.push(barrier);
     return true;
   }
 
   /** The context to pass to the core, or null when no read needs a new round. */
   beginRound(nowMillis: number, isTick: boolean): number | null {
-    const isWanted = this.#waiting.length > 0 || (isTick && this.#patient.length > 0);
+    const isWanted = this.#waiting.length > 0 || (isTick && this.#deferred.length > 0);
     if (!isWanted || this.#rounds.size >= ROUNDS_MAX) return null;
     const ctx = this.#nextCtx;
     this.#nextCtx += 1;
-    const barriers = [...this.#waiting, ...this.#patient];
-    this.#rounds.set(ctx, { askedAtMillis: nowMillis, barriers });
+    const barriers = [...this.#waiting, ...this.#deferred];
+    this.#rounds.set(ctx, { requestedAtMillis: nowMillis, barriers });
     this.#waiting = [];
-    this.#patient = [];
+    this.#deferred = [];
     return ctx;
   }
 
@@ -94,12 +94,12 @@ export class Reads {
   onTick(nowMillis: number, retryMillis: number): void {
     if (this.#count === 0) return;
     for (const [ctx, round] of this.#rounds) {
-      if (nowMillis - round.askedAtMillis < retryMillis) continue;
+      if (nowMillis - round.requestedAtMillis < retryMillis) continue;
       this.#rounds.delete(ctx);
       this.#waiting = [...round.barriers, ...this.#waiting];
     }
     this.#waiting = this.#expire(this.#waiting, nowMillis);
-    this.#patient = this.#expire(this.#patient, nowMillis);
+    this.#deferred = this.#expire(this.#deferred, nowMillis);
     for (const [, round] of this.#rounds) {
       round.barriers = this.#expire(round.barriers, nowMillis);
     }
@@ -110,10 +110,10 @@ export class Reads {
 
   abandon(): void {
     const rounds = [...[...this.#rounds].map(([, round]) => round), ...this.#confirmed];
-    const unasked = [...this.#waiting, ...this.#patient];
-    const barriers = [...unasked, ...rounds.flatMap((round) => round.barriers)];
+    const unsent = [...this.#waiting, ...this.#deferred];
+    const barriers = [...unsent, ...rounds.flatMap((round) => round.barriers)];
     this.#waiting = [];
-    this.#patient = [];
+    this.#deferred = [];
     this.#rounds.clear();
     this.#confirmed = [];
     this.#fail(barriers, "stopped");
@@ -133,6 +133,6 @@ export class Reads {
 
   #forget(barriers: readonly Barrier[]): void {
     this.#count -= barriers.length;
-    for (const { isPatient } of barriers) if (isPatient) this.#patientCount -= 1;
+    for (const { canWait } of barriers) if (canWait) this.#deferredCount -= 1;
   }
 }

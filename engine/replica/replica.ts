@@ -165,9 +165,9 @@ export interface Replica {
   /** On the leader: the cluster time, used to stamp new entries. It never decreases. */
   time(): UnixMillis;
   /** False when a proposal would be rejected as overloaded. */
-  hasRoom(): boolean;
+  hasCapacity(): boolean;
   /** Calls back once when there is capacity again, for streams that pause instead of failing. */
-  whenRoom(callback: () => void): void;
+  whenCapacity(callback: () => void): void;
 
   /**
    * Linearizable read: completes once everything acknowledged before the call is applied here.
@@ -175,7 +175,7 @@ export interface Replica {
    */
   readBarrier(
     done: Done<Index, "no-leader" | "timed-out" | "stopped">,
-    options?: { readonly isPatient: boolean },
+    options?: { readonly canWait: boolean },
   ): void;
 
   /** Candidates to succeed this leader, best first; empty on any other node. */

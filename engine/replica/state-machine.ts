@@ -128,8 +128,8 @@ export class ApplyBudget {
 
   takeOne(clock: Clock): boolean {
     if (this.#entriesLeft === 0) return false;
-    const isTimeToLook = this.#entriesLeft % ENTRIES_PER_CLOCK_READ === 0;
-    if (isTimeToLook && clock.monotonicMillis() > this.#deadlineMillis) return false;
+    const isClockCheckDue = this.#entriesLeft % ENTRIES_PER_CLOCK_READ === 0;
+    if (isClockCheckDue && clock.monotonicMillis() > this.#deadlineMillis) return false;
     this.#entriesLeft -= 1;
     return true;
   }

@@ -36,9 +36,9 @@ export class Waiters {
   settle(applied: Applied): Waiter | null {
     const waiter = this.#take(applied.index);
     if (waiter === undefined) return null;
-    const isMeant = waiter.term === applied.term;
-    waiter.done(isMeant ? ok(applied) : err({ kind: "dropped" }));
-    return isMeant ? waiter : null;
+    const isSameTerm = waiter.term === applied.term;
+    waiter.done(isSameTerm ? ok(applied) : err({ kind: "dropped" }));
+    return isSameTerm ? waiter : null;
   }
 
   /** The core knows that this entry can never commit. */

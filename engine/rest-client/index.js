@@ -394,7 +394,7 @@ async function* readLogs(servers, id, { follow = false, stream, attempt = 0, sig
       continue;
     signal?.throwIfAborted();
     query.set("since", position ?? "");
-    yield chunkOf(JSON.parse(data), decoders);
+    yield toLogChunk(JSON.parse(data), decoders);
   }
   for (const { decoder, ...source } of decoders.values()) {
     const text = decoder.end();
@@ -402,7 +402,7 @@ async function* readLogs(servers, id, { follow = false, stream, attempt = 0, sig
       yield { ...source, data: Buffer.alloc(0), text, ...NO_GAP };
   }
 }
-function chunkOf(output, decoders) {
+function toLogChunk(output, decoders) {
   const { attempt, skippedBytes, skippedCause = "" } = output;
   const stream = output.stream === "stderr" ? "stderr" : "stdout";
   const data = Buffer.from(output.data, "base64");
@@ -472,12 +472,12 @@ var INLINE_ITEMS_BYTES_MAX = 32 * 1024;
 var ELEMENT_READERS = 8;
 var ELEMENT_POLL_MILLIS = 200;
 var CANCEL_MILLIS = 5000;
-var STDERR_LINES_SHOWN = 5;
+var STDERR_TAIL_LINES = 5;
 async function runJob(servers, job, options) {
   if (job.array !== undefined) {
     throw new NlError("invalid_argument", "run cannot return the output of an array", "use map");
   }
-  const outcome = await supervised(servers, { job, options }, async (id) => outcomeOf(servers, await waitJob(servers, id, options), options));
+  const outcome = await supervised(servers, { job, options }, async (id) => fetchOutcome(servers, await waitJob(servers, id, options), options));
   if (options.check !== false)
     requireSuccess([outcome]);
   return outcome;
@@ -561,7 +561,7 @@ async function readElement(servers, { array, index }, options) {
       throw error;
     });
     if (job !== null)
-      return outcomeOf(servers, job, options);
+      return fetchOutcome(servers, job, options);
     if (isLastTry)
       return { ...SKIPPED, id };
     if (isFinished(await getJob(servers, array.id, options)))
@@ -578,7 +578,7 @@ var SKIPPED = {
   stderr: "",
   missingBytes: 0
 };
-async function outcomeOf(servers, job, { signal }) {
+async function fetchOutcome(servers, job, { signal }) {
   const output = { stdout: [], stderr: [] };
   let skippedBytes = 0;
   const last = job.attempts.findLast(({ startedAt }) => startedAt !== null);
@@ -612,7 +612,7 @@ function describeFailure({ state, exitCode, reason, stderr, missingBytes }) {
     return `completed, but ${missingBytes} bytes of its output are missing`;
   const cause = exitCode === null ? reason : `${reason}, exit code ${exitCode}`;
   const lines = stderr.trimEnd().split(`
-`).slice(-STDERR_LINES_SHOWN);
+`).slice(-STDERR_TAIL_LINES);
   return [`${state} (${cause})`, ...lines].join(`
 `).trimEnd();
 }

@@ -58,7 +58,7 @@ export async function* readLogs(
     // One read may hold many events.
     signal?.throwIfAborted();
     query.set("since", position ?? "");
-    yield chunkOf(JSON.parse(data) as OutputEvent, decoders);
+    yield toLogChunk(JSON.parse(data) as OutputEvent, decoders);
   }
   for (const { decoder, ...source } of decoders.values()) {
     // The output ended within a character.
@@ -67,7 +67,7 @@ export async function* readLogs(
   }
 }
 
-function chunkOf(output: OutputEvent, decoders: Map<string, Decoding>): LogChunk {
+function toLogChunk(output: OutputEvent, decoders: Map<string, Decoding>): LogChunk {
   const { attempt, skippedBytes, skippedCause = "" } = output;
   const stream = output.stream === "stderr" ? "stderr" : "stdout";
   const data = Buffer.from(output.data, "base64");

@@ -10,14 +10,14 @@ const INLINE_ITEMS_BYTES_MAX = 32 * 1024;
 const ELEMENT_READERS = 8;
 const ELEMENT_POLL_MILLIS = 200;
 const CANCEL_MILLIS = 5_000;
-const STDERR_LINES_SHOWN = 5;
+const STDERR_TAIL_LINES = 5;
 
 export async function runJob(servers: Servers, job: JobDocument, options: RunOptions) {
   if (job.array !== undefined) {
     throw new NlError("invalid_argument", "run cannot return the output of an array", "use map");
   }
   const outcome = await supervised(servers, { job, options }, async (id) =>
-    outcomeOf(servers, await waitJob(servers, id, options), options),
+    fetchOutcome(servers, await waitJob(servers, id, options), options),
   );
   if (options.check !== false) requireSuccess([outcome]);
   return outcome;
@@ -128,7 +128,7 @@ async function readElement(servers: Servers, { array, index }: Element, options:
       if (hasCode(error, "not_found")) return null;
       throw error;
     });
-    if (job !== null) return outcomeOf(servers, job, options);
+    if (job !== null) return fetchOutcome(servers, job, options);
     if (isLastTry) return { ...SKIPPED, id };
     if (isFinished(await getJob(servers, array.id, options))) array.hasFinished = true;
     else await sleep(ELEMENT_POLL_MILLIS, options.signal);
@@ -144,7 +144,7 @@ const SKIPPED: Omit<Outcome, "id"> = {
   missingBytes: 0,
 };
 
-async function outcomeOf(servers: Servers, job: Job, { signal }: CallOptions): Promise<Outcome> {
+async function fetchOutcome(servers: Servers, job: Job, { signal }: CallOptions): Promise<Outcome> {
   const output: Record<"stdout" | "stderr", Uint8Array[]> = { stdout: [], stderr: [] };
   let skippedBytes = 0;
   const last = job.attempts.findLast(({ startedAt }) => startedAt !== null);
@@ -181,6 +181,6 @@ function describeFailure({ state, exitCode, reason, stderr, missingBytes }: Outc
   if (state === "completed")
     return `completed, but ${missingBytes} bytes of its output are missing`;
   const cause = exitCode === null ? reason : `${reason}, exit code ${exitCode}`;
-  const lines = stderr.trimEnd().split("\n").slice(-STDERR_LINES_SHOWN);
+  const lines = stderr.trimEnd().split("\n").slice(-STDERR_TAIL_LINES);
   return [`${state} (${cause})`, ...lines].join("\n").trimEnd();
 }

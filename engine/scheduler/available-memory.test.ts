@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
+import { STORE_LEVEL } from "../model/feature-level.ts";
 import type { JobSpec } from "../model/job-spec.ts";
-import { STORE_LEVEL } from "../state/feature-level.ts";
 import { nodeInfo, reportOf, TestCluster } from "../state/testing/test-cluster.ts";
 import { withAvailableMemory } from "./available-memory.ts";
 

@@ -1,7 +1,7 @@
 import type { JobId } from "../model/ids.ts";
 import type { ClusterView, Job } from "../state/cluster-state.ts";
 import { runningStep } from "../state/flows/advance-flow.ts";
-import { dependenciesOf, isStepFinished, type Step } from "../state/flows/flow-progress.ts";
+import { isStepFinished, type Step, stepDependencies } from "../state/flows/flow-progress.ts";
 import { isJobFinished } from "../state/jobs/attempts/attempt-lifecycle.ts";
 import { specOf } from "../state/jobs/spec-of.ts";
 
@@ -29,7 +29,7 @@ function stepAhead(view: ClusterView, job: Job): Job | undefined {
   const running = runningStep(view, job);
   if (running?.step.status !== "waiting") return undefined;
   const { flow, progress, step } = running;
-  const ahead = new Set(dependenciesOf(step));
+  const ahead = new Set(stepDependencies(step));
   for (const [position, other] of progress.steps.entries()) {
     if (step.isFinally && !other.isFinally) ahead.add(position);
   }
@@ -37,7 +37,7 @@ function stepAhead(view: ClusterView, job: Job): Job | undefined {
   for (const position of ahead) {
     const other = progress.steps[position] as Step;
     if (!isStepFinished(other)) return view.jobs.get(flow.jobs[position]?.jobId as JobId);
-    for (const before of dependenciesOf(other)) ahead.add(before);
+    for (const before of stepDependencies(other)) ahead.add(before);
   }
   return undefined;
 }

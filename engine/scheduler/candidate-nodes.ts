@@ -11,19 +11,19 @@ type Size = { readonly cpuMillis: number; readonly memoryBytes: number };
  */
 export class CandidateNodes {
   /** All nodes not reserved for an earlier job, and possibly some that are. */
-  #rooms: readonly Capacity[];
+  #capacities: readonly Capacity[];
   #mostFree: Size;
   #mostInAll: Size;
   #isExact = true;
   /** The position of each node when the plan began. */
-  readonly #places: ReadonlyMap<Capacity, number>;
+  readonly #positions: ReadonlyMap<Capacity, number>;
   readonly #all: readonly Capacity[];
   readonly #ranked = new Map<Demand, RankedNodes>();
 
   constructor(capacities: readonly Capacity[]) {
-    this.#rooms = capacities;
+    this.#capacities = capacities;
     this.#all = capacities;
-    this.#places = new Map(capacities.map((capacity, at) => [capacity, at]));
+    this.#positions = new Map(capacities.map((capacity, at) => [capacity, at]));
     this.#mostFree = mostFree(capacities);
     this.#mostInAll = mostInAll(capacities);
   }
@@ -39,12 +39,12 @@ export class CandidateNodes {
 
   /** The nodes with enough free capacity now. */
   fitting(demand: Demand): readonly Capacity[] {
-    return this.#look((capacity) => hasCapacity(capacity, demand));
+    return this.#filter((capacity) => hasCapacity(capacity, demand));
   }
 
   /** The nodes that would have enough capacity if they were idle. */
   holding(demand: Demand): readonly Capacity[] {
-    return this.#look(({ node }) => isWithin(demand, node));
+    return this.#filter(({ node }) => isWithin(demand, node));
   }
 
   /**
@@ -69,22 +69,24 @@ export class CandidateNodes {
   /** Reports that a node's free capacity decreased. Ignored if it is not a candidate. */
   onLess(capacity: Capacity): void {
     this.#isExact = false;
-    const at = this.#places.get(capacity);
+    const at = this.#positions.get(capacity);
     if (at === undefined) return;
     for (const ranked of this.#ranked.values()) ranked.onChange(at, capacity);
   }
 
-  #look(isRight: (capacity: Capacity) => boolean): readonly Capacity[] {
-    const capacities = this.#rooms.filter((capacity) => !capacity.isReserved && isRight(capacity));
+  #filter(isRight: (capacity: Capacity) => boolean): readonly Capacity[] {
+    const capacities = this.#capacities.filter(
+      (capacity) => !capacity.isReserved && isRight(capacity),
+    );
     if (capacities.length === 0 && !this.#isExact) this.#measure();
     return capacities;
   }
 
   /** Called after a scan that found nothing, to avoid the next one. */
   #measure(): void {
-    this.#rooms = this.#rooms.filter(({ isReserved }) => !isReserved);
-    this.#mostFree = mostFree(this.#rooms);
-    this.#mostInAll = mostInAll(this.#rooms);
+    this.#capacities = this.#capacities.filter(({ isReserved }) => !isReserved);
+    this.#mostFree = mostFree(this.#capacities);
+    this.#mostInAll = mostInAll(this.#capacities);
     this.#isExact = true;
   }
 }

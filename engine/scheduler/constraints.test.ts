@@ -29,7 +29,7 @@ const inputOf = (cluster: TestCluster): PlanInput => ({
 });
 
 /** The node of each job, in order. */
-const placesOf = (cluster: TestCluster): readonly string[] =>
+const placements = (cluster: TestCluster): readonly string[] =>
   plan(inputOf(cluster)).assignments.map(({ nodeId }) => nodeId);
 
 const mounting = (source: string, readOnly = false): Partial<JobSpec> => ({
@@ -49,14 +49,14 @@ test("jobs are placed on nodes that offer what they require", () => {
   cluster.submit(5, { gpus: "1", user: "0" });
   cluster.submit(6, mounting("/srv/data", true));
 
-  expect(placesOf(cluster)).toEqual(["n1", "n1", "n2", "n3", "n3", "n2"]);
+  expect(placements(cluster)).toEqual(["n1", "n1", "n2", "n3", "n3", "n2"]);
 });
 
 test("a job that no node can run reports what is missing and how to provide it", () => {
   const cluster = clusterOf({}, { gpus: true });
   cluster.submit(1, mounting("cache"));
 
-  expect(placesOf(cluster)).toEqual([]);
+  expect(placements(cluster)).toEqual([]);
   expect(new WhyWaiting(inputOf(cluster)).of(job(1))).toEqual({
     remedy: "nl agent --volume cache=/PATH",
     words: "waits for a node that offers the volume cache: nl agent --volume cache=/PATH",
@@ -86,7 +86,7 @@ test("a job submitted without the admin role is not placed by the owner's rights
   const cluster = clusterOf({ owner: { principal: "user/alice", uid: 1000, gid: 1000 } });
   cluster.submit(1, restricted(specWith(mounting("/home/alice"))));
 
-  expect(placesOf(cluster)).toEqual([]);
+  expect(placements(cluster)).toEqual([]);
 });
 
 test("a job submitted without the admin role avoids nodes that reserve the plain driver", () => {
@@ -99,17 +99,20 @@ test("a job submitted without the admin role avoids nodes that reserve the plain
     cluster.submit(i + 1, restricted(specWith({ driver })));
   }
 
-  expect(placesOf(cluster)).toEqual(["n2", "n2", "n2"]);
+  expect(placements(cluster)).toEqual(["n2", "n2", "n2"]);
 });
 
 test.each([
   ["plain", "unshare", "nl agent --allow plain"],
   ["auto", "plain", "needs the admin role"],
-] as const)("a job for %s on a node with only %s is told what it lacks", (driver, has, words) => {
-  const cluster = clusterOf({});
-  const labels = labelsOfNode(NO_PERMISSIONS, has === "plain" ? "admins" : "nobody");
-  cluster.run({ kind: "register-node", node: nodeInfo(1, { labels, drivers: [has] }) });
-  cluster.submit(1, restricted(specWith({ driver })));
+] as const)(
+  "a job for %s on a node with only %s reports what the node lacks",
+  (driver, has, words) => {
+    const cluster = clusterOf({});
+    const labels = labelsOfNode(NO_PERMISSIONS, has === "plain" ? "admins" : "nobody");
+    cluster.run({ kind: "register-node", node: nodeInfo(1, { labels, drivers: [has] }) });
+    cluster.submit(1, restricted(specWith({ driver })));
 
-  expect(new WhyWaiting(inputOf(cluster)).of(job(1))?.words).toContain(words);
-});
+    expect(new WhyWaiting(inputOf(cluster)).of(job(1))?.words).toContain(words);
+  },
+);

@@ -1,8 +1,8 @@
 import { expect, test } from "bun:test";
 import { labelsOfNode } from "../model/constraints.ts";
+import { STORE_LEVEL } from "../model/feature-level.ts";
 import type { JobSpec } from "../model/job-spec.ts";
 import { NO_PERMISSIONS } from "../model/permissions.ts";
-import { STORE_LEVEL } from "../state/feature-level.ts";
 import { specOf } from "../state/jobs/spec-of.ts";
 import { taskSpec } from "../state/jobs/task-spec.ts";
 import { RESERVATION } from "../state/resources/reservation.ts";
@@ -23,8 +23,8 @@ class Cluster extends TestCluster {
   offer(number: number, ids: string, machine = `machine-${number}`): void {
     const offeredGpus = { ids: ids.split(",").filter(Boolean), machine };
     const labels = labelsOfNode({ ...NO_PERMISSIONS, gpus: true, offeredGpus });
-    const room = { slots: 16, cpuMillis: 16_000, featureLevel: STORE_LEVEL };
-    this.run({ kind: "register-node", node: nodeInfo(number, { labels, ...room }) });
+    const capacity = { slots: 16, cpuMillis: 16_000, featureLevel: STORE_LEVEL };
+    this.run({ kind: "register-node", node: nodeInfo(number, { labels, ...capacity }) });
   }
 
   set(name: string, amount: number, node = ""): void {

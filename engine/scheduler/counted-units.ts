@@ -31,41 +31,42 @@ export class CountedUnits {
   }
 
   /** No node has the units for these requirements, for the rest of the plan. */
-  areExhaustedFor(asks: NodeRequirements): boolean {
-    return this.#exhausted.size > 0 && this.#exhausted.has(asks);
+  areExhaustedFor(requirements: NodeRequirements): boolean {
+    return this.#exhausted.size > 0 && this.#exhausted.has(requirements);
   }
 
   /** The nodes on which all claims fit now. */
-  fitting(capacities: readonly Capacity[], asks: NodeRequirements): readonly Capacity[] {
-    if (!this.areClaimedBy(asks)) return capacities;
-    return capacities.filter(({ node }) => this.#missing(node, asks) === 0);
+  fitting(capacities: readonly Capacity[], requirements: NodeRequirements): readonly Capacity[] {
+    if (!this.areClaimedBy(requirements)) return capacities;
+    return capacities.filter(({ node }) => this.#missing(node, requirements) === 0);
   }
 
   take(job: Job, node: NodeRecord): void {
-    const { asks } = demandOf(job);
-    if (!this.areClaimedBy(asks)) return;
-    this.#ledger.reserve(attemptId(job.id, (job.run?.attempt ?? 0) + 1), node, asks.claims);
+    const { requirements } = demandOf(job);
+    if (!this.areClaimedBy(requirements)) return;
+    this.#ledger.reserve(attemptId(job.id, (job.run?.attempt ?? 0) + 1), node, requirements.claims);
   }
 
   /** True if no node has the job's units now. It then waits for the node that lacks the fewest. */
   awaitUnits(candidates: CandidateNodes, demand: Demand): boolean {
-    const { asks } = demand;
-    if (!this.areClaimedBy(asks)) return false;
+    const { requirements } = demand;
+    if (!this.areClaimedBy(requirements)) return false;
     const holding = candidates.holding(demand);
-    const missing = holding.map(({ node }) => this.#missing(node, asks));
+    const missing = holding.map(({ node }) => this.#missing(node, requirements));
     const least = Math.min(...missing);
     if (least === 0) return false;
     const closest = holding[missing.indexOf(least)];
-    if (closest !== undefined && Number.isFinite(least)) this.setAside(closest.node, asks);
+    if (closest !== undefined && Number.isFinite(least)) this.setAside(closest.node, requirements);
     const smallest = { ...demand, cpuMillis: 0, memoryBytes: 0 };
-    if (this.fitting(candidates.holding(smallest), asks).length === 0) this.#exhausted.add(asks);
+    if (this.fitting(candidates.holding(smallest), requirements).length === 0)
+      this.#exhausted.add(requirements);
     return true;
   }
 
-  setAside(node: NodeRecord, asks: NodeRequirements): void {
-    if (!this.areClaimedBy(asks) || this.#waiting.has(asks)) return;
-    this.#waiting.add(asks);
-    for (const claim of asks.claims) {
+  setAside(node: NodeRecord, requirements: NodeRequirements): void {
+    if (!this.areClaimedBy(requirements) || this.#waiting.has(requirements)) return;
+    this.#waiting.add(requirements);
+    for (const claim of requirements.claims) {
       for (const pool of this.#ledger.poolsOf(node, claim)) {
         this.#setAside.set(pool.key, (this.#setAside.get(pool.key) ?? 0) + amountOf(claim, pool));
       }

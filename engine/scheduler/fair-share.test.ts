@@ -72,7 +72,7 @@ describe("quotas", () => {
   });
 });
 
-test("a project has one quota, whoever submits its jobs", () => {
+test("a project has one quota, regardless of the submitter", () => {
   const cluster = new Shared();
   cluster.quota("project=web", { running: 3 });
   cluster.submitAs("alice", 2, { project: "web" });

@@ -1,6 +1,6 @@
+import { freeParallel } from "../state/arrays/max-parallel.ts";
 import type { ClusterView, Job } from "../state/cluster-state.ts";
 import type { Assignment } from "../state/command.ts";
-import { freeParallel } from "../state/flows/max-parallel.ts";
 import { QUOTA, type Quota, quotaOf, quotaSubjectsOf } from "../state/quotas/quota.ts";
 import type { Capacity } from "./capacity.ts";
 import { closedTo } from "./feasibility.ts";

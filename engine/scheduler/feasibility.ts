@@ -26,8 +26,8 @@ export type Missing =
 
 /** The first obstacle, or null when the job fits on this node now. */
 export function obstacleFor(capacity: Capacity, demand: Demand): Obstacle | null {
-  const lasting = permanentObstacle(capacity, demand);
-  if (lasting !== null) return lasting;
+  const permanent = permanentObstacle(capacity, demand);
+  if (permanent !== null) return permanent;
   const missing = missingNow(capacity, demand);
   if (missing !== null) return { kind: "full", missing };
   return capacity.isReserved ? { kind: "reserved" } : null;
@@ -42,20 +42,21 @@ const missingNow = (capacity: Capacity, demand: Demand): Missing | null =>
 
 /** An obstacle that would remain even if the node were idle. */
 export function permanentObstacle(capacity: Capacity, demand: Demand): Obstacle | null {
-  const unsuited = unsuitedFor(capacity, demand.asks);
+  const unsuited = unsuitedFor(capacity, demand.requirements);
   if (unsuited !== null) return unsuited;
   const missing = missingFrom(demand, capacity.node);
   return missing === null ? null : { kind: "too-small", missing };
 }
 
 /** An obstacle for every job with these requirements, however small. */
-export function unsuitedFor(capacity: Capacity, asks: NodeRequirements): Obstacle | null {
+export function unsuitedFor(capacity: Capacity, requirements: NodeRequirements): Obstacle | null {
   const closed = closedTo(capacity);
   if (closed !== null) return closed;
-  if (!hasDriver(capacity, asks)) return { kind: "no-driver", drivers: asks.drivers };
-  const need = firstLack(asks.needs, capacity.node.labels, asks.principal);
+  if (!hasDriver(capacity, requirements))
+    return { kind: "no-driver", drivers: requirements.drivers };
+  const need = firstLack(requirements.needs, capacity.node.labels, requirements.principal);
   if (need !== null) return { kind: "lacks", need };
-  const label = asks.requires.find((required) => !hasLabel(capacity.node, required));
+  const label = requirements.requires.find((required) => !hasLabel(capacity.node, required));
   return label === undefined ? null : { kind: "unlabelled", label };
 }
 

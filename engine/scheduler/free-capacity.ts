@@ -8,19 +8,20 @@ import { UnsuitedRows } from "./unsuited-rows.ts";
 
 /** The capacity available to one plan, reduced as the plan assigns jobs. */
 export class FreeCapacity {
-  readonly #rooms: readonly Capacity[];
+  readonly #capacities: readonly Capacity[];
   /** Read when the first job needs it. */
   #labels: ReadonlySet<string> | null = null;
   readonly #openings = new Map<NodeRequirements, CandidateNodes>();
   readonly #none = new CandidateNodes([]);
   readonly #unsuited: UnsuitedRows;
-  #last: { readonly asks: NodeRequirements; readonly openings: CandidateNodes } | null = null;
+  #last: { readonly requirements: NodeRequirements; readonly openings: CandidateNodes } | null =
+    null;
   /** Nodes that could take some job, if it were small enough. */
   #openCount: number;
   #turn: number;
 
   constructor(capacities: readonly Capacity[]) {
-    this.#rooms = capacities;
+    this.#capacities = capacities;
     this.#unsuited = new UnsuitedRows(capacities);
     this.#turn = capacities.reduce((newest, { turn }) => Math.max(newest, turn), 0);
     this.#openCount = capacities.filter(
@@ -31,7 +32,7 @@ export class FreeCapacity {
   /** False when no node would accept any of these even if it were idle. */
   suit(row: readonly Least[]): boolean {
     if (this.#unsuited.has(row)) return false;
-    if (row.some(({ asks }) => !this.for(asks).isNone)) return true;
+    if (row.some(({ requirements }) => !this.for(requirements).isNone)) return true;
     this.#unsuited.add(row);
     return false;
   }
@@ -42,12 +43,12 @@ export class FreeCapacity {
   }
 
   /** The candidate nodes for jobs with these requirements. */
-  for(asks: NodeRequirements): CandidateNodes {
+  for(requirements: NodeRequirements): CandidateNodes {
     // Kinds with the same requirements are usually adjacent.
-    if (this.#last?.asks === asks) return this.#last.openings;
-    if (!this.#isOffered(asks)) return this.#none;
-    const openings = this.#openings.get(asks) ?? this.#find(asks);
-    this.#last = { asks, openings };
+    if (this.#last?.requirements === requirements) return this.#last.openings;
+    if (!this.#isOffered(requirements)) return this.#none;
+    const openings = this.#openings.get(requirements) ?? this.#find(requirements);
+    this.#last = { requirements, openings };
     return openings;
   }
 
@@ -73,19 +74,19 @@ export class FreeCapacity {
   /** Rejects, without scanning the nodes, the many jobs that need something that no node has. */
   #isOffered({ needs, principal, requires }: NodeRequirements): boolean {
     if (requires.length === 0 && needs.length === 0) return true;
-    this.#labels ??= new Set(this.#rooms.flatMap(({ node }) => labelsOf(node)));
+    this.#labels ??= new Set(this.#capacities.flatMap(({ node }) => labelsOf(node)));
     const labels = this.#labels;
     if (!requires.every((label) => labels.has(label))) return false;
     return principal !== "" || needs.every(({ label }) => labels.has(label));
   }
 
-  #find(asks: NodeRequirements): CandidateNodes {
-    const attemptable = this.#attemptable(asks);
-    const suited = this.#rooms.filter(
+  #find(requirements: NodeRequirements): CandidateNodes {
+    const attemptable = this.#attemptable(requirements);
+    const suited = this.#capacities.filter(
       (capacity) => capacity.node.slots > 0 && unsuitedFor(capacity, attemptable) === null,
     );
     const openings = new CandidateNodes(suited);
-    this.#openings.set(asks, openings);
+    this.#openings.set(requirements, openings);
     return openings;
   }
 
@@ -93,10 +94,10 @@ export class FreeCapacity {
    * When no node has the requested driver, the job is placed regardless. The node then fails it
    * with a reason (`no-docker`), which is more useful than waiting forever.
    */
-  #attemptable(asks: NodeRequirements): NodeRequirements {
-    return this.#rooms.some((capacity) => hasDriver(capacity, asks))
-      ? asks
-      : { ...asks, drivers: [] };
+  #attemptable(requirements: NodeRequirements): NodeRequirements {
+    return this.#capacities.some((capacity) => hasDriver(capacity, requirements))
+      ? requirements
+      : { ...requirements, drivers: [] };
   }
 }
 

@@ -11,11 +11,11 @@ import { reasonFor } from "./why-waiting.ts";
  */
 export function matchingNodes(view: ClusterView, job: Job): Result<readonly NodeId[], string> {
   const none = new Set<NodeId>();
-  const { asks } = demandOf(job);
+  const { requirements } = demandOf(job);
   const nodes = capacitiesOf({ view, suspects: none, lowOnDisk: none, inFlight: [] }).map(
     (capacity) => {
       const node = { ...capacity.node, liveness: "alive" } as const;
-      return { id: node.id, obstacle: unsuitedFor({ ...capacity, node }, asks) };
+      return { id: node.id, obstacle: unsuitedFor({ ...capacity, node }, requirements) };
     },
   );
   const matching = nodes.filter(({ obstacle }) => obstacle === null).map(({ id }) => id);

@@ -27,7 +27,7 @@ const inputOf = (cluster: TestCluster, policy: Placement = "least-loaded"): Plan
 });
 
 /** Submits jobs, applies the plan, and returns each job's node in order. */
-function placesOf(cluster: TestCluster, policy: Placement, specs: readonly Partial<JobSpec>[]) {
+function placedNodes(cluster: TestCluster, policy: Placement, specs: readonly Partial<JobSpec>[]) {
   const first = cluster.state.jobs.size + 1;
   specs.forEach((spec, i) => {
     cluster.submit(first + i, spec);
@@ -48,26 +48,28 @@ describe("placement", () => {
     ["round-robin", "n1 n2 n3 n1 n2"],
     ["capacity-aware", "n1 n1 n1 n1 n1"],
     ["binpack", "n2 n2 n2 n2 n3"],
-  ])("%s", (policy, places) => {
-    expect(placesOf(clusterOf(...sizes), policy, times(5))).toBe(places);
+  ])("%s", (policy, placements) => {
+    expect(placedNodes(clusterOf(...sizes), policy, times(5))).toBe(placements);
   });
 
   test("round-robin continues where the previous plan ended", () => {
     const cluster = clusterOf({}, {}, {});
 
-    const places = [1, 1, 2, 1].map((count) => placesOf(cluster, "round-robin", times(count)));
+    const placements = [1, 1, 2, 1].map((count) =>
+      placedNodes(cluster, "round-robin", times(count)),
+    );
 
-    expect(places).toEqual(["n1", "n2", "n3 n1", "n2"]);
+    expect(placements).toEqual(["n1", "n2", "n3 n1", "n2"]);
   });
 
   test("spread counts jobs, however large they are", () => {
     const cluster = clusterOf({}, {}, {});
     const large = { resources: { cpuMillis: 3_000, memoryBytes: GIB, pids: 1 } };
 
-    const places = placesOf(cluster, "spread", [large, {}, {}, {}, {}, {}]).split(" ");
+    const placements = placedNodes(cluster, "spread", [large, {}, {}, {}, {}, {}]).split(" ");
 
-    expect(places.slice(0, 3).toSorted()).toEqual(["n1", "n2", "n3"]);
-    expect(places.slice(3).toSorted()).toEqual(["n1", "n2", "n3"]);
+    expect(placements.slice(0, 3).toSorted()).toEqual(["n1", "n2", "n3"]);
+    expect(placements.slice(3).toSorted()).toEqual(["n1", "n2", "n3"]);
   });
 
   test("random uses all nodes about equally and is deterministic", () => {
@@ -78,17 +80,20 @@ describe("placement", () => {
     }));
     const counts = new Map<string, number>();
 
-    const places = placesOf(clusterOf(...nodes), "random", times(200));
-    for (const place of places.split(" ")) counts.set(place, (counts.get(place) ?? 0) + 1);
+    const placements = placedNodes(clusterOf(...nodes), "random", times(200));
+    for (const position of placements.split(" "))
+      counts.set(position, (counts.get(position) ?? 0) + 1);
 
-    expect(placesOf(clusterOf(...nodes), "random", times(200))).toBe(places);
+    expect(placedNodes(clusterOf(...nodes), "random", times(200))).toBe(placements);
     for (const count of counts.values()) expect(Math.abs(count - 50)).toBeLessThan(25);
   });
 
   test("a job's own policy overrides the cluster's", () => {
     const cluster = clusterOf({}, {});
 
-    expect(placesOf(cluster, "least-loaded", times(3, { placement: "binpack" }))).toBe("n1 n1 n1");
+    expect(placedNodes(cluster, "least-loaded", times(3, { placement: "binpack" }))).toBe(
+      "n1 n1 n1",
+    );
   });
 });
 
@@ -103,20 +108,20 @@ describe("node labels", () => {
     [{ require: ["node=n2"] }, "n2 n2"],
     [{ prefer: ["gpu", "disk=ssd"] }, "n2 n2"],
     [{ prefer: ["gpu=h100"] }, "n1 n2"],
-  ])("%j", (spec, places) => {
-    expect(placesOf(labelled(), "least-loaded", times(2, spec))).toBe(places);
+  ])("%j", (spec, placements) => {
+    expect(placedNodes(labelled(), "least-loaded", times(2, spec))).toBe(placements);
   });
 
   test("a job does not wait for a label that it only prefers", () => {
     const cluster = clusterOf({}, { labels: { gpu: "" }, slots: 1 });
 
-    expect(placesOf(cluster, "least-loaded", times(2, { prefer: ["gpu"] }))).toBe("n2 n1");
+    expect(placedNodes(cluster, "least-loaded", times(2, { prefer: ["gpu"] }))).toBe("n2 n1");
   });
 
   test("a job that waits for a label reports it, and delays no other job", () => {
     const cluster = labelled();
 
-    expect(placesOf(cluster, "least-loaded", [{ require: ["gpu=h100"] }, {}])).toBe("n1");
+    expect(placedNodes(cluster, "least-loaded", [{ require: ["gpu=h100"] }, {}])).toBe("n1");
     expect(new WhyWaiting(inputOf(cluster)).of(job(1))?.words).toBe(
       "waits for a node with label gpu=h100",
     );

@@ -120,7 +120,7 @@ describe("plan: node choice", () => {
     [{ driver: "docker" }, ["docker"]],
     [{ image: "alpine" }, ["docker"]],
     [{ driver: "auto" }, ["plain"]],
-  ])("%j goes to the node whose drivers are %j", (spec, drivers) => {
+  ])("%j is assigned to the node whose drivers are %j", (spec, drivers) => {
     const cluster = clusterOf({ drivers: [] }, { drivers });
     cluster.submit(1, spec);
 
@@ -142,7 +142,7 @@ describe("plan: node choice", () => {
     expect(placed(planFor(cluster))).toEqual([]);
   });
 
-  test("the next attempt goes elsewhere when another node fits, and back when none does", () => {
+  test("the next attempt avoids the last node unless no other fits", () => {
     const cluster = clusterOf({}, { cpuMillis: 1_000 });
     cluster.start(1, {}, 1);
     cluster.report(1, { end: "agent-fault" });
@@ -382,17 +382,19 @@ describe("plan: every cluster", () => {
       lowOnDisk: new Set(),
       inFlight: [],
     });
-    const places: string[] = [];
+    const placements: string[] = [];
     let keptCount = 0;
     for (const one of state.ready(now)) {
       const wants = demandOf(one);
-      const isHad = capacities.some((capacity) => hasDriver(capacity, wants.asks));
-      const demand = isHad ? wants : { ...wants, asks: { ...wants.asks, drivers: [] } };
+      const isHad = capacities.some((capacity) => hasDriver(capacity, wants.requirements));
+      const demand = isHad
+        ? wants
+        : { ...wants, requirements: { ...wants.requirements, drivers: [] } };
       const fitting = capacities.filter((capacity) => obstacleFor(capacity, demand) === null);
       const best = bestOf(fitting, { job: one, demand }, "least-loaded");
       if (best !== undefined) {
         take(best, demand);
-        places.push(`${Number(one.id)}.1 ${best.node.id}`);
+        placements.push(`${Number(one.id)}.1 ${best.node.id}`);
         continue;
       }
       const kept = closestTo(
@@ -405,7 +407,7 @@ describe("plan: every cluster", () => {
       kept.isReserved = true;
       keptCount += 1;
     }
-    return places;
+    return placements;
   }
 
   type Held = { readonly slots: number; readonly cpuMillis: number; readonly memoryBytes: number };

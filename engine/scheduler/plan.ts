@@ -55,7 +55,7 @@ export type Plan = {
 
 type Draft = {
   readonly input: PlanInput;
-  readonly rooms: FreeCapacity;
+  readonly freeCapacity: FreeCapacity;
   readonly assignments: Assignment[];
   readonly placed: Map<JobId, QueuedJob>;
   readonly queued: QueuedAttempts;
@@ -77,7 +77,7 @@ export function plan(input: PlanInput): Plan {
   const capacities = capacitiesOf(input);
   const draft: Draft = {
     input,
-    rooms: new FreeCapacity(capacities),
+    freeCapacity: new FreeCapacity(capacities),
     shares: new FairShare(input.view, capacities, input.inFlight),
     units: new CountedUnits(input.view, input.inFlight),
     heldBack: new HeldBackJobs(input.view),
@@ -105,7 +105,7 @@ function fill(draft: Draft): void {
   const kinds = draft.input.view.readyKinds(draft.input.now);
   const jobs = new JobsInOrder(kinds, {
     isOpen: (demand) => isOpen(draft, demand),
-    suit: (row) => draft.rooms.suit(row),
+    suit: (row) => draft.freeCapacity.suit(row),
     mayHaveMore: (job) => draft.shares.mayHaveMore(job),
   });
   for (let head = jobs.next(); head !== undefined; head = jobs.next()) {
@@ -114,13 +114,13 @@ function fill(draft: Draft): void {
   }
 }
 
-const isFull = ({ rooms: capacities, assignments, input }: Draft): boolean =>
+const isFull = ({ freeCapacity: capacities, assignments, input }: Draft): boolean =>
   capacities.isNone || assignments.length >= input.limits.assignmentsMax;
 
 /** False when no job with this demand can be placed or reserve a node. */
 function isOpen(draft: Draft, demand: Least): boolean {
-  if (draft.units.areExhaustedFor(demand.asks)) return false;
-  const openings = draft.rooms.for(demand.asks);
+  if (draft.units.areExhaustedFor(demand.requirements)) return false;
+  const openings = draft.freeCapacity.for(demand.requirements);
   return openings.mayFit(demand) || (mayKeep(draft) && openings.mayHold(demand));
 }
 
@@ -134,7 +134,7 @@ function settle(draft: Draft, { job, demand, others }: Head): boolean {
   if (isHeldBack && draft.unplaceable.has(others)) return true;
   draft.queued.reserveBefore(job, (earlier) => reserve(draft, earlier));
   if (!draft.shares.mayHaveMore(job)) return false;
-  if (place(draft, job, demand) || keep(draft, job, demand)) return true;
+  if (tryAssign(draft, job, demand) || keep(draft, job, demand)) return true;
   if (isHeldBack) draft.unplaceable.add(others);
   // A similar job behind it may be exempt.
   return isHeldBack;
@@ -145,15 +145,15 @@ function reserve(draft: Draft, job: QueuedJob): boolean {
   const demand = demandOf(job);
   const capacity = draft.shares.mayHaveMore(job) ? bestFor(draft, job, demand) : undefined;
   if (capacity === undefined) return false;
-  draft.rooms.take(capacity, demand);
+  draft.freeCapacity.take(capacity, demand);
   draft.shares.take(job);
   return true;
 }
 
-function place(draft: Draft, job: QueuedJob, demand: Demand): boolean {
+function tryAssign(draft: Draft, job: QueuedJob, demand: Demand): boolean {
   const capacity = bestFor(draft, job, demand);
   if (capacity === undefined) return false;
-  draft.rooms.take(capacity, demand);
+  draft.freeCapacity.take(capacity, demand);
   draft.shares.take(job);
   draft.units.take(job, capacity.node);
   draft.placed.set(job.id, job);
@@ -169,17 +169,20 @@ function place(draft: Draft, job: QueuedJob, demand: Demand): boolean {
 
 function bestFor(draft: Draft, job: QueuedJob, demand: Demand): Capacity | undefined {
   const { policy, unanswering: unreachablePeers } = draft.input;
-  const openings = draft.rooms.for(demand.asks);
+  const openings = draft.freeCapacity.for(demand.requirements);
   if (!openings.mayFit(demand)) return undefined;
   const isLikeOthers =
     job.run === null &&
     unreachablePeers.size === 0 &&
     draft.heldBack.closedNodes(job).length === 0 &&
-    !draft.units.areClaimedBy(demand.asks);
+    !draft.units.areClaimedBy(demand.requirements);
   const score = isLikeOthers ? commonScore(demand, policy) : null;
   if (score !== null) return openings.best(demand, score);
-  const fitting = draft.units.fitting(openTo(draft, job, openings.fitting(demand)), demand.asks);
-  const wanted = awayFromLast(answering(draft, fitting), job);
+  const fitting = draft.units.fitting(
+    openTo(draft, job, openings.fitting(demand)),
+    demand.requirements,
+  );
+  const wanted = avoidLastNode(answering(draft, fitting), job);
   return bestOf(wanted, { job, demand }, policy);
 }
 
@@ -202,7 +205,7 @@ function answering({ input }: Draft, fitting: readonly Capacity[]): readonly Cap
 }
 
 /** The node of the last attempt only when no other fits. */
-function awayFromLast(fitting: readonly Capacity[], job: QueuedJob): readonly Capacity[] {
+function avoidLastNode(fitting: readonly Capacity[], job: QueuedJob): readonly Capacity[] {
   if (job.run === null) return fitting;
   const others = fitting.filter((capacity) => capacity.node.id !== job.run?.nodeId);
   return others.length > 0 ? others : fitting;
@@ -210,13 +213,13 @@ function awayFromLast(fitting: readonly Capacity[], job: QueuedJob): readonly Ca
 
 /** Reserves the node that is closest to having enough capacity for the job. */
 function keep(draft: Draft, job: QueuedJob, demand: Demand): boolean {
-  const openings = draft.rooms.for(demand.asks);
+  const openings = draft.freeCapacity.for(demand.requirements);
   if (draft.units.awaitUnits(openings, demand) || !mayKeep(draft)) return false;
   const holding = openTo(draft, job, openings.holding(demand));
-  const capacity = closestTo(draft.units.fitting(holding, demand.asks), demand);
+  const capacity = closestTo(draft.units.fitting(holding, demand.requirements), demand);
   if (capacity === undefined) return false;
-  draft.units.setAside(capacity.node, demand.asks);
-  draft.rooms.keep(capacity);
+  draft.units.setAside(capacity.node, demand.requirements);
+  draft.freeCapacity.keep(capacity);
   draft.keptCount += 1;
   return true;
 }

@@ -5,13 +5,13 @@ import type { Capacity } from "./capacity.ts";
  * change, because finding the minimum of thousands of scores is far cheaper than computing them.
  */
 export class RankedNodes {
-  readonly #rooms: readonly Capacity[];
+  readonly #capacities: readonly Capacity[];
   readonly #score: (capacity: Capacity) => number;
   readonly #scores: Float64Array;
 
   /** Infinity excludes a node. On a tie, the first node wins. */
   constructor(capacities: readonly Capacity[], score: (capacity: Capacity) => number) {
-    this.#rooms = capacities;
+    this.#capacities = capacities;
     this.#score = score;
     this.#scores = Float64Array.from(capacities, score);
   }
@@ -26,7 +26,7 @@ export class RankedNodes {
       best = at;
       bestScore = score;
     }
-    return this.#rooms[best];
+    return this.#capacities[best];
   }
 
   onChange(at: number, capacity: Capacity): void {

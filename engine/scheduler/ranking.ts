@@ -31,7 +31,7 @@ export function commonScore(
   demand: Demand,
   policy: Placement,
 ): ((capacity: Capacity) => number) | null {
-  const { prefers, placement } = demand.asks;
+  const { prefers, placement } = demand.requirements;
   const chosen = placement === "" ? policy : placement;
   if (prefers.length > 0 || chosen === "random" || chosen === "spread") return null;
   return (capacity) => SCORES[chosen](capacity, demand);
@@ -43,7 +43,7 @@ export function bestOf(
   { job, demand }: Candidate,
   policy: Placement,
 ): Capacity | undefined {
-  const { prefers, placement } = demand.asks;
+  const { prefers, placement } = demand.requirements;
   const chosen = placement === "" ? policy : placement;
   const score = (capacity: Capacity): number =>
     chosen === "random" || chosen === "spread"
@@ -106,10 +106,10 @@ function lowest(
   let best: Capacity | undefined;
   let bestScore = Number.POSITIVE_INFINITY;
   for (const capacity of capacities) {
-    const roomScore = score(capacity);
-    if (roomScore < bestScore) {
+    const capacityScore = score(capacity);
+    if (capacityScore < bestScore) {
       best = capacity;
-      bestScore = roomScore;
+      bestScore = capacityScore;
     }
   }
   return best;

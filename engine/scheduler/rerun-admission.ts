@@ -14,11 +14,11 @@ import { removedInput, uncertainDependency } from "./inputs/removed-input.ts";
  */
 export function rerunObstacle(view: ClusterView, job: Job): string | null {
   if (!ownerRights(view, job.principal).maySubmit) {
-    return `${nameOf(job.principal)} may no longer submit jobs`;
+    return `${subjectName(job.principal)} may no longer submit jobs`;
   }
   const excess = rejectExcess({ state: view, principal: job.principal }, job.spec, 0);
   if (excess !== null) {
-    return `${nameOf(excess.principal)} has reached the job quota of ${excess.limit}`;
+    return `${subjectName(excess.principal)} has reached the job quota of ${excess.limit}`;
   }
   const overlap = rejectOverlap(view, job);
   if (overlap !== null) return `schedule ${overlap.name} is still running job ${overlap.jobId}`;
@@ -26,7 +26,7 @@ export function rerunObstacle(view: ClusterView, job: Job): string | null {
     const secret = view.records(SECRET).get(name);
     if (secret === undefined) return `secret ${name} does not exist`;
     if (!mayStillUse(view, secret, job))
-      return `${nameOf(job.principal)} may not use the secret ${name}`;
+      return `${subjectName(job.principal)} may not use the secret ${name}`;
   }
   const removed =
     removedInput(view, job, jobInputs(view, job))?.jobId ??
@@ -34,4 +34,4 @@ export function rerunObstacle(view: ClusterView, job: Job): string | null {
   return removed === null ? null : `its dependency ${removed} has been deleted`;
 }
 
-const nameOf = (subject: string): string => subject.replace(/^user\//, "");
+const subjectName = (subject: string): string => subject.replace(/^user\//, "");

@@ -7,22 +7,22 @@ import type { Capacity } from "./capacity.ts";
  * function, and is valid until the nodes change.
  */
 const unsuited = new WeakMap<readonly Least[], readonly Capacity[]>();
-let lastRooms: readonly Capacity[] = [];
+let lastCapacities: readonly Capacity[] = [];
 
 export class UnsuitedRows {
-  readonly #rooms: readonly Capacity[];
+  readonly #capacities: readonly Capacity[];
 
   constructor(capacities: readonly Capacity[]) {
-    if (!isAsBefore(lastRooms, capacities)) lastRooms = capacities;
-    this.#rooms = lastRooms;
+    if (!isAsBefore(lastCapacities, capacities)) lastCapacities = capacities;
+    this.#capacities = lastCapacities;
   }
 
   has(row: readonly Least[]): boolean {
-    return unsuited.get(row) === this.#rooms;
+    return unsuited.get(row) === this.#capacities;
   }
 
   add(row: readonly Least[]): void {
-    unsuited.set(row, this.#rooms);
+    unsuited.set(row, this.#capacities);
   }
 }
 

@@ -1,8 +1,8 @@
 import { describe, expect, test } from "bun:test";
+import { FEATURE_LEVEL } from "../model/feature-level.ts";
 import type { NodeId } from "../model/ids.ts";
 import type { JobSpec } from "../model/job-spec.ts";
 import type { RegisterNode } from "../state/command.ts";
-import { FEATURE_LEVEL } from "../state/feature-level.ts";
 import { job, node, nodeInfo, TestCluster } from "../state/testing/test-cluster.ts";
 import type { PlanInput } from "./plan.ts";
 import { WhyWaiting } from "./why-waiting.ts";
@@ -26,16 +26,18 @@ describe("why a job waits", () => {
     const input = { view, now, suspects: new Set<NodeId>(), lowOnDisk: new Set<NodeId>() };
     return new WhyWaiting({ ...input, ...change });
   };
-  const ask = (cluster: TestCluster, number: number, change: Partial<PlanInput> = {}) =>
+  const explain = (cluster: TestCluster, number: number, change: Partial<PlanInput> = {}) =>
     waitReason(cluster, change).of(job(number));
 
-  test("an array says that its list of items is on no node, as after a restore", () => {
+  test("an array reports that its list of items is on no node, as after a restore", () => {
     const cluster = new TestCluster({ nodes: 1, featureLevel: FEATURE_LEVEL });
     const array = { count: 2, items: [], only: [], maxParallel: 0, itemsHash: "a".repeat(64) };
 
     cluster.submit(1, { array });
 
-    expect(ask(cluster, 1)?.words).toStartWith("waits for its list of items, which no node has");
+    expect(explain(cluster, 1)?.words).toStartWith(
+      "waits for its list of items, which no node has",
+    );
   });
 
   test("reports the obstacle on every node", () => {
@@ -48,7 +50,7 @@ describe("why a job waits", () => {
     cluster.submit(2, { image: "alpine" });
 
     const suspects = new Set([node(4)]);
-    const waiting = ask(cluster, 2, { suspects, lowOnDisk: new Set([node(7)]) });
+    const waiting = explain(cluster, 2, { suspects, lowOnDisk: new Set([node(7)]) });
 
     expect(waiting).toEqual({
       words: "waits for capacity",
@@ -69,7 +71,7 @@ describe("why a job waits", () => {
     const cluster = clusterOf({});
     cluster.submit(1, needs(64_000));
 
-    expect(ask(cluster, 1)).toMatchObject({ words: "too large for every node", position: 0 });
+    expect(explain(cluster, 1)).toMatchObject({ words: "too large for every node", position: 0 });
   });
 
   test("names the required labels that no node has, or the node that has them", () => {
@@ -80,7 +82,7 @@ describe("why a job waits", () => {
     cluster.submit(2, { require: ["disk=ssd", "gpu"] });
     cluster.submit(3, { require: ["disk=nvme"] });
 
-    expect([1, 2, 3].map((number) => ask(cluster, number)?.words)).toEqual([
+    expect([1, 2, 3].map((number) => explain(cluster, number)?.words)).toEqual([
       "waits for a node with label gpu=h100",
       "waits for a node with label disk=ssd and gpu",
       "waits for n3, which is draining",
@@ -94,8 +96,8 @@ describe("why a job waits", () => {
     cluster.submit(2, { after: [{ job: job(1), when: "success" }] });
     cluster.assign(2, 2);
 
-    expect(ask(cluster, 2)).toBeNull();
-    expect(ask(cluster, 2, { suspects: new Set([node(1)]) })?.words).toBe(
+    expect(explain(cluster, 2)).toBeNull();
+    expect(explain(cluster, 2, { suspects: new Set([node(1)]) })?.words).toBe(
       "waits for node n1, which has the files of build",
     );
   });
@@ -104,10 +106,10 @@ describe("why a job waits", () => {
     const cluster = clusterOf({});
     cluster.submit(1);
     cluster.assign(1);
-    const atFirst = ask(cluster, 1);
+    const atFirst = explain(cluster, 1);
     cluster.report(1, { phase: "starting", detail: "pulling tool:1 40 %" });
 
-    expect([atFirst, ask(cluster, 1)?.words]).toEqual([null, "pulling tool:1 40 %"]);
+    expect([atFirst, explain(cluster, 1)?.words]).toEqual([null, "pulling tool:1 40 %"]);
   });
 
   test("a job with dependencies names the first unfinished one", () => {
@@ -119,7 +121,7 @@ describe("why a job waits", () => {
     cluster.submit(3);
     cluster.submit(4, { after });
 
-    expect(ask(cluster, 4)?.words).toBe(`waits for shards (${job(2)}) and 1 more`);
+    expect(explain(cluster, 4)?.words).toBe(`waits for shards (${job(2)}) and 1 more`);
   });
 
   test("a job that waits for a key names its holder", () => {
@@ -128,7 +130,7 @@ describe("why a job waits", () => {
     cluster.submit(1, { ...keyed, name: "release" });
     cluster.submit(2, keyed);
 
-    expect(ask(cluster, 2)?.words).toBe(
+    expect(explain(cluster, 2)?.words).toBe(
       `waits for release (${job(1)}), which holds the key deploy`,
     );
   });
@@ -143,7 +145,7 @@ describe("why a job waits", () => {
 
     expect(words).toEqual(
       ["first", "2nd", "3rd", "4th", "11th", "21st", "22nd", "23rd"].map(
-        (place) => `${place} in the queue`,
+        (position) => `${position} in the queue`,
       ),
     );
   });
@@ -160,14 +162,14 @@ describe("why a job waits", () => {
     cluster.start(1, { retries });
     cluster.finish(1, 1);
 
-    expect(ask(cluster, 1)?.words).toMatch(/^its last attempt failed: retrying in \d+ s$/);
+    expect(explain(cluster, 1)?.words).toMatch(/^its last attempt failed: retrying in \d+ s$/);
   });
 
   test("running and unknown jobs have no reason", () => {
     const cluster = clusterOf({});
     cluster.start(2);
 
-    expect(ask(cluster, 2)).toBeNull();
-    expect(ask(cluster, 3)).toBeNull();
+    expect(explain(cluster, 2)).toBeNull();
+    expect(explain(cluster, 3)).toBeNull();
   });
 });

@@ -1,7 +1,7 @@
 import { unreachable } from "../lib/assert.ts";
 import type { JobId, NodeId, UnixMillis } from "../model/ids.ts";
+import { freeParallel } from "../state/arrays/max-parallel.ts";
 import type { ClusterView, Job, SpecRecord } from "../state/cluster-state.ts";
-import { freeParallel } from "../state/flows/max-parallel.ts";
 import { isQueued } from "../state/jobs/attempts/assigned-ahead.ts";
 import { specOf } from "../state/jobs/spec-of.ts";
 import { summarize } from "../state/log-command.ts";
@@ -42,7 +42,7 @@ type WhyInput = {
 
 type Cause = Pick<Waiting, "words" | "remedy">;
 
-type Reasons = Omit<Waiting, "position"> & { readonly isForRoom: boolean };
+type Reasons = Omit<Waiting, "position"> & { readonly isForCapacity: boolean };
 
 /** Explains many jobs at one point in time. Jobs with the same demand share their reasons. */
 export class WhyWaiting {
@@ -51,7 +51,7 @@ export class WhyWaiting {
   readonly #heldBack: HeldBackJobs;
   readonly #reasons = new Map<string, Reasons>();
   readonly #inputs = new Map<SpecRecord, Map<string, string | null>>();
-  #rooms: readonly Capacity[] | null = null;
+  #capacities: readonly Capacity[] | null = null;
 
   constructor(input: WhyInput) {
     this.#input = input;
@@ -70,8 +70,8 @@ export class WhyWaiting {
     if (job.state !== "pending") return null;
     const kept = keptBy(view, job, now) ?? keptByQuota(view, job) ?? keptByArray(view, job);
     if (kept !== null) return { words: kept, position: 0, nodes: [] };
-    const { isForRoom, ...reasons } = this.#reasonsForJob(job);
-    return { ...reasons, position: isForRoom ? view.countAhead(jobId, now) + 1 : 0 };
+    const { isForCapacity, ...reasons } = this.#reasonsForJob(job);
+    return { ...reasons, position: isForCapacity ? view.countAhead(jobId, now) + 1 : 0 };
   }
 
   /** The short form of the reason; empty when the job is not waiting. */
@@ -98,7 +98,7 @@ export class WhyWaiting {
     const reasons = this.#reasonsFor(demand);
     const closed = this.#heldBack.closedNodes(job);
     if (closed.length === 0) return reasons;
-    const suitable = (this.#rooms ?? [])
+    const suitable = (this.#capacities ?? [])
       .filter((capacity) => permanentObstacle(capacity, demand) === null)
       .map(({ node }) => node.id);
     const full = suitable.filter((id) => closed.includes(id));
@@ -110,14 +110,14 @@ export class WhyWaiting {
     if (full.length === 0 || full.length < suitable.length) return { ...reasons, nodes };
     const remedy = "let those jobs finish, cancel them, or raise store-limit";
     const words = `${files} fill the store of ${summarize(full, String)}: ${remedy}`;
-    return { isForRoom: false, words, nodes };
+    return { isForCapacity: false, words, nodes };
   }
 
   #reasonsFor(demand: Demand): Reasons {
     const known = this.#reasons.get(demand.key);
     if (known !== undefined) return known;
-    this.#rooms ??= capacitiesOf({ ...this.#input, inFlight: [] });
-    const reasons = reasonsFor(this.#rooms, demand, this.#units);
+    this.#capacities ??= capacitiesOf({ ...this.#input, inFlight: [] });
+    const reasons = reasonsFor(this.#capacities, demand, this.#units);
     this.#reasons.set(demand.key, reasons);
     return reasons;
   }
@@ -166,46 +166,46 @@ function keptByArray(view: ClusterView, job: Job): string | null {
 /** The obstacle to a demand on each node. */
 function reasonsFor(capacities: readonly Capacity[], demand: Demand, units: MissingUnits): Reasons {
   const obstacles = capacities.map((capacity) => ({
-    room: capacity,
+    capacity,
     obstacle:
       permanentObstacle(capacity, demand) ??
-      units.on(capacity.node, demand.asks.claims) ??
+      units.on(capacity.node, demand.requirements.claims) ??
       obstacleFor(capacity, demand),
   }));
-  const nodes = obstacles.map(({ room: capacity, obstacle }) => ({
+  const nodes = obstacles.map(({ capacity, obstacle }) => ({
     nodeId: capacity.node.id,
     reason: obstacle === null ? "has capacity" : reasonFor(obstacle),
   }));
-  const open = obstacles.filter(({ room: capacity }) => closedTo(capacity) === null);
-  const isForRoom = open.some(({ obstacle }) => obstacle === null || obstacle.kind === "full");
-  if (isForRoom) return { isForRoom, words: "waits for capacity", nodes };
+  const open = obstacles.filter(({ capacity }) => closedTo(capacity) === null);
+  const isForCapacity = open.some(({ obstacle }) => obstacle === null || obstacle.kind === "full");
+  if (isForCapacity) return { isForCapacity, words: "waits for capacity", nodes };
   for (const kind of ["units-held", "too-few-units"]) {
     const found = open.find(({ obstacle }) => obstacle?.kind === kind)?.obstacle;
-    if (found && "summary" in found) return { isForRoom, words: found.summary, nodes };
+    if (found && "summary" in found) return { isForCapacity, words: found.summary, nodes };
   }
   const every = open.length === capacities.length ? "every node" : "every node that accepts jobs";
   const missing = open.map(({ obstacle }) => obstacle);
-  const labels = (): Cause => labelsAwaited(capacities, demand.asks.requires);
+  const labels = (): Cause => labelsAwaited(capacities, demand.requirements.requires);
   const awaited = plainAwaited(open, demand) ?? wordsFor(missing, every, labels);
-  return { isForRoom, ...awaited, nodes };
+  return { isForCapacity, ...awaited, nodes };
 }
 
 /** Null unless every node with the required labels lacks only the permission for the plain driver. */
 function plainAwaited(
-  open: readonly { readonly room: Capacity; readonly obstacle: Obstacle | null }[],
-  { asks }: Demand,
+  open: readonly { readonly capacity: Capacity; readonly obstacle: Obstacle | null }[],
+  { requirements }: Demand,
 ): Cause | null {
-  const named = open.filter(({ room: capacity }) =>
-    asks.requires.every((one) => hasLabel(capacity.node, one)),
+  const named = open.filter(({ capacity }) =>
+    requirements.requires.every((one) => hasLabel(capacity.node, one)),
   );
   if (named.length === 0 || named.some(({ obstacle }) => obstacle?.kind !== "no-driver"))
     return null;
-  if (asks.drivers.includes("plain")) {
+  if (requirements.drivers.includes("plain")) {
     const remedy = "nl agent --allow plain";
     return { words: `waits for a node that allows jobs without a sandbox: ${remedy}`, remedy };
   }
   const isReserved =
-    asks.isRestricted && named.some(({ room: capacity }) => capacity.node.drivers.length > 0);
+    requirements.isRestricted && named.some(({ capacity }) => capacity.node.drivers.length > 0);
   return isReserved
     ? { words: "waits for a node with a sandbox: running without one needs the admin role" }
     : null;

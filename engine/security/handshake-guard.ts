@@ -36,8 +36,8 @@ export class HandshakeGuard {
     for (const socket of this.#unfinished.keys()) socket.destroy();
   }
 
-  endAll(isMeant: (socket: TLSSocket) => boolean = () => true): void {
-    for (const socket of this.#sockets) if (isMeant(socket)) socket.destroy();
+  endAll(matches: (socket: TLSSocket) => boolean = () => true): void {
+    for (const socket of this.#sockets) if (matches(socket)) socket.destroy();
   }
 
   #onConnection(socket: TLSSocket): void {

@@ -20,7 +20,7 @@ describe("identify", () => {
   });
 
   test("rejects a certificate with no name, two names, or a malformed name", async () => {
-    const refused: readonly (readonly Name[])[] = [
+    const rejected: readonly (readonly Name[])[] = [
       [],
       [dns("node-n1")],
       [url(node), url(node)],
@@ -34,7 +34,7 @@ describe("identify", () => {
       [url(`${node}?x`)],
     ];
 
-    for (const names of refused) {
+    for (const names of rejected) {
       expect(await identifyNames(names)).toMatchObject({
         ok: false,
         error: { kind: "not-an-identity" },
@@ -95,7 +95,7 @@ describe("identify", () => {
 
 describe("readDer", () => {
   test("rejects invalid DER", () => {
-    const refused = [
+    const rejected = [
       [0x30],
       [0x30, 0x02, 0x00],
       [0x30, 0x80, 0x00, 0x00],
@@ -105,7 +105,7 @@ describe("readDer", () => {
       [0x30, 0x84, 0, 0, 0, 1, 0],
     ];
 
-    for (const bytes of refused) expect(readDer(Uint8Array.from(bytes))).toBeNull();
+    for (const bytes of rejected) expect(readDer(Uint8Array.from(bytes))).toBeNull();
     expect(readDer(Uint8Array.from([0x04, 0x81, 0x80, ...new Array(0x80).fill(7)]))).toHaveLength(
       1,
     );

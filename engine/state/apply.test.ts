@@ -1,10 +1,10 @@
 import { describe, expect, test } from "bun:test";
 import { Command as WireCommand } from "../../proto/gen/nl/v1/command.ts";
+import { FEATURE_LEVEL } from "../model/feature-level.ts";
 import type { Index } from "../model/ids.ts";
 import { apply, type CommittedEntry } from "./apply.ts";
 import { encodeCommand } from "./command-codec.ts";
 import { createState } from "./create-state.ts";
-import { FEATURE_LEVEL } from "./feature-level.ts";
 import { job, node, nodeInfo, START, TestCluster } from "./testing/test-cluster.ts";
 
 const NO_DATA = new Uint8Array();

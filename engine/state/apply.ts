@@ -1,4 +1,5 @@
 import { err, ok, type Result } from "../lib/result.ts";
+import { FEATURE_LEVEL } from "../model/feature-level.ts";
 import type { Index, UnixMillis } from "../model/ids.ts";
 import { Applying } from "./applying.ts";
 import type { Command, CommandBody, Outcome } from "./command.ts";
@@ -6,7 +7,6 @@ import { type CommandDecodeError, decodeCommand } from "./command-codec.ts";
 import { declarationOf } from "./command-table.ts";
 import type { ClusterState } from "./create-state.ts";
 import type { Fact } from "./fact.ts";
-import { FEATURE_LEVEL } from "./feature-level.ts";
 import { followJobs } from "./flows/follow-jobs.ts";
 
 /** A committed log entry. Raft's entry type is assignable to it. */

@@ -1,4 +1,5 @@
 import { assert } from "../lib/assert.ts";
+import { ACCESS_LEVEL } from "../model/feature-level.ts";
 import type { AttemptId, Index, PeerId, UnixMillis } from "../model/ids.ts";
 import { forgetData, hasDataRecord } from "./blobs/attempt-data.ts";
 import { EVACUATION } from "./blobs/evacuation.ts";
@@ -9,7 +10,6 @@ import type { Attempt, JoinToken, NodeRecord } from "./cluster-state.ts";
 import type { Outcome } from "./command.ts";
 import type { ClusterState } from "./create-state.ts";
 import type { Fact } from "./fact.ts";
-import { ACCESS_LEVEL } from "./feature-level.ts";
 import { assertAttemptChange } from "./jobs/attempts/attempt-invariants.ts";
 import { isFinished, isJobFinished } from "./jobs/attempts/attempt-lifecycle.ts";
 import { DEAD_LETTER } from "./jobs/dead-letter.ts";

@@ -7,7 +7,7 @@ import type { When } from "../model/schedule.ts";
 import type { CommandBody } from "./command.ts";
 import { decodeCommand, encodeCommand } from "./command-codec.ts";
 import { describeCommand } from "./describe-command.ts";
-import { decodeSpec, encodeSpec, priorityOf } from "./jobs/spec-codec.ts";
+import { decodeSpec, encodeSpec, specPriority } from "./jobs/spec-codec.ts";
 import { job, node, nodeInfo, START, specWith } from "./testing/test-cluster.ts";
 
 const count = fc.nat({ max: 2 ** 40 });
@@ -96,7 +96,7 @@ describe("spec-codec", () => {
         const bytes = encodeSpec(one);
 
         expect(decodeSpec(bytes)).toEqual({ ok: true, value: one });
-        expect(priorityOf(bytes)).toBe(one.priority);
+        expect(specPriority(bytes)).toBe(one.priority);
       }),
     );
   });
@@ -112,7 +112,7 @@ describe("spec-codec", () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 64 }), (bytes) => {
         expect(typeof decodeSpec(bytes).ok).toBe("boolean");
-        expect(priorityOf(bytes)).toBeGreaterThanOrEqual(0);
+        expect(specPriority(bytes)).toBeGreaterThanOrEqual(0);
       }),
     );
   });

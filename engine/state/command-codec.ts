@@ -1,10 +1,10 @@
 import * as wire from "../../proto/gen/nl/v1/command.ts";
 import { err, ok, type Result } from "../lib/result.ts";
 import { toBytes } from "../lib/to-bytes.ts";
+import { FEATURE_LEVEL } from "../model/feature-level.ts";
 import type { UnixMillis } from "../model/ids.ts";
 import type { Command, CommandBody } from "./command.ts";
 import { COMMANDS, declarationOf } from "./command-table.ts";
-import { FEATURE_LEVEL } from "./feature-level.ts";
 import type { LogCommand, WireCase } from "./log-command.ts";
 
 export type CommandDecodeError =

@@ -1,6 +1,6 @@
+import { FEATURE_LEVEL_FIRST } from "../model/feature-level.ts";
 import { type Index, NOBODY, type PeerId, type UnixMillis } from "../model/ids.ts";
 import type { Bootstrap } from "./command.ts";
-import { FEATURE_LEVEL_FIRST } from "./feature-level.ts";
 import { NODE } from "./nodes/node.ts";
 import { STATE_LIMITS, StateStore } from "./store/state-store.ts";
 

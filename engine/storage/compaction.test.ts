@@ -42,8 +42,8 @@ const snapshotAt = (index: number, term: number): SnapshotMeta => ({
   sha256: digestOf(BYTES).sha256(),
 });
 
-const asked = <T>(ask: (done: Done<T, StorageError>) => void) =>
-  new Promise<Result<T, StorageError>>((resolve) => ask(resolve));
+const awaited = <T>(start: (done: Done<T, StorageError>) => void) =>
+  new Promise<Result<T, StorageError>>((resolve) => start(resolve));
 
 const filesIn = (directory: string) => new SnapshotFiles(join(directory, "snapshots"));
 
@@ -76,7 +76,7 @@ describe("compaction", () => {
     log.truncateBefore(7_900 as Index);
     const firsts: number[] = [];
 
-    for (let next: number | null = 0; next === 0; next = must(log.tend())) {
+    for (let next: number | null = 0; next === 0; next = must(log.maintain())) {
       const crashed = bootAfterCrash();
       expect(crashed).toMatchObject({ snapshot: 8_000, damaged: false });
       expect(crashed.first + crashed.length).toBe(COUNT + 2);
@@ -97,7 +97,7 @@ describe("compaction", () => {
     log.truncateBefore(12 as Index);
     const left: number[] = [];
 
-    while (must(log.tend()) === 0) {
+    while (must(log.maintain()) === 0) {
       const isThere = (index: number) =>
         must(log.entries(index as Index, (index + 1) as Index, 1)) !== "compacted";
       left.push(entries.filter(({ index }) => isThere(index)).length);
@@ -112,7 +112,7 @@ describe("compaction", () => {
     log.truncateBefore(7_900 as Index);
     for (let next: number | null = 0; next === 0; ) {
       const before = scratch.copy();
-      next = must(log.tend());
+      next = must(log.maintain());
       // The mark is written first, so combine the old database with the new mark.
       cpSync(join(scratch.directory, "mark"), join(before, "mark"));
       expect(bootAfterCrash(before)).toMatchObject({ snapshot: 8_000, damaged: false });
@@ -124,7 +124,7 @@ describe("compaction", () => {
     const log = longLog(5_000);
 
     log.truncateBefore(9_001 as Index);
-    while (must(log.tend()) === 0);
+    while (must(log.maintain()) === 0);
 
     expect(must(log.entries(5_000 as Index, 5_001 as Index, 1))).toBe("compacted");
     expect(must(log.entries(5_001 as Index, 5_002 as Index, 1))).toHaveLength(1);
@@ -140,12 +140,12 @@ describe("compaction", () => {
   test("resumes after a restart that lost its progress", () => {
     const log = longLog(8_000);
     log.truncateBefore(7_900 as Index);
-    must(log.tend());
+    must(log.maintain());
     must(log.close());
 
     const next = openLogIn(scratch.directory, clock);
     next.truncateBefore(7_900 as Index);
-    while (must(next.tend()) === 0);
+    while (must(next.maintain()) === 0);
 
     expect(must(next.entries(7_899 as Index, 7_900 as Index, 1))).toBe("compacted");
     expect(must(next.entries(7_900 as Index, 7_901 as Index, 1))).toHaveLength(1);
@@ -155,9 +155,9 @@ describe("compaction", () => {
   test("lets entries be written and replaced between two chunks", () => {
     const log = longLog(5_000);
     log.truncateBefore(5_001 as Index);
-    must(log.tend());
+    must(log.maintain());
     must(log.write([job({ entries: [entry(8_000, 4)], hardState: hardState(4, 0, 5_000) })]));
-    while (must(log.tend()) === 0);
+    while (must(log.maintain()) === 0);
 
     expect(bootAfterCrash()).toMatchObject({ first: 5_001, length: 3_000, damaged: false });
     must(log.close());
@@ -174,17 +174,17 @@ describe("a snapshot from a leader", () => {
     const files = filesIn(scratch.directory);
     const copies = [scratch.copy()];
     const chunk = (from: number, to: number) =>
-      asked<void>((done) => files.receive(sent, from, BYTES.subarray(from, to), done));
+      awaited<void>((done) => files.receive(sent, from, BYTES.subarray(from, to), done));
     must(await chunk(0, 10));
     copies.push(scratch.copy());
     must(await chunk(10, BYTES.length));
     copies.push(scratch.copy());
-    must(await asked<void>((done) => files.verify(sent, done)));
+    must(await awaited<void>((done) => files.verify(sent, done)));
     copies.push(scratch.copy());
     must(log.write([job({ snapshot: sent, hardState: hardState(7, 0, 20_000) })]));
     copies.push(scratch.copy());
     files.keepOnly([sent.id]);
-    must(await asked<number>((done) => files.received(sent, done)));
+    must(await awaited<number>((done) => files.received(sent, done)));
     copies.push(scratch.copy());
     must(log.close());
     return copies;
@@ -200,7 +200,7 @@ describe("a snapshot from a leader", () => {
       expect(damaged).toBe(false);
       if (snapshot === null) throw new Error("a node boots with a snapshot");
       must(
-        await asked<Uint8Array>((done) =>
+        await awaited<Uint8Array>((done) =>
           filesIn(directory).readChunk(snapshot, 0, snapshot.bytes, done),
         ),
       );

@@ -43,7 +43,7 @@ beforeAll(() => {
     // The next frames overwrite this WAL from the start, and stale frames remain after them.
     if (draw(15) === 0) {
       clock.millis += 1_000;
-      while (must(log.tend()) !== null) clock.millis += 1_000;
+      while (must(log.maintain()) !== null) clock.millis += 1_000;
       directory = scratch.copy();
     }
   }
@@ -122,11 +122,11 @@ test("a corrupt byte before the last write is damage, even if the mark is far be
   const draw = seeded(SEED + 3);
   for (let one = 0; one < CASES; one++) {
     const { after, directory, changed } = neighbours(draw);
-    const rotten = after.slice();
+    const corruptEntry = after.slice();
     const at = draw(changed);
-    rotten[at] = (rotten[at] ?? 0) ^ (1 << draw(8));
+    corruptEntry[at] = (corruptEntry[at] ?? 0) ^ (1 << draw(8));
 
-    const found = openWith(directory, rotten);
+    const found = openWith(directory, corruptEntry);
 
     expect({ at, damage: found.damage }).toEqual({ at, damage: "wal-cut-short" });
   }

@@ -57,7 +57,7 @@ function crashedLog(options: Options): string {
   }
   if (options.isMarked) {
     clock.millis += 150;
-    must(log.tend());
+    must(log.maintain());
   }
   if (options.isClosed === true) must(log.close());
   const crashed = scratch.copy();
@@ -132,7 +132,7 @@ describe("a corrupt byte", () => {
     const second = statSync(wal).size;
     must(log.write([job({ entries: [entry(2, 2, "acked")], hardState: hardState(2, 1, 2) })]));
     clock.millis += 1_000;
-    must(log.tend());
+    must(log.maintain());
 
     const crashed = scratch.copy();
     flip(files(crashed).wal, second + 100);
@@ -244,10 +244,10 @@ describe("a corrupt byte", () => {
 test("a misdirected page write is detected, and no wrong data is read", () => {
   const whole = crashedLog({ isMarked: true, isClosed: true });
   const bytes = readFileSync(files(whole).log);
-  const places = Array.from({ length: bytes.length / PAGE_BYTES }, (_, at) => at * PAGE_BYTES);
+  const offsets = Array.from({ length: bytes.length / PAGE_BYTES }, (_, at) => at * PAGE_BYTES);
   const verdicts = new Set<string>();
-  for (const to of places) {
-    for (const from of places.filter((place) => place !== to)) {
+  for (const to of offsets) {
+    for (const from of offsets.filter((position) => position !== to)) {
       const directory = join(scratch.root, `${from}-in-${to}`);
       cpSync(whole, directory, { recursive: true });
       const misdirected = Buffer.from(bytes);
@@ -361,7 +361,7 @@ describe("damage", () => {
   };
 });
 
-test.skipIf(isMissing("root"))("what root looks at or repairs stays its user's", () => {
+test.skipIf(isMissing("root"))("files that root inspects or repairs keep their owner", () => {
   const directory = crashedLog({ isMarked: true, isClosed: true });
   rotEntry(directory, 20);
   rmSync(files(directory).mark);
@@ -398,14 +398,14 @@ describe("a corrupt snapshot file", () => {
   const snapshotOf = (directory: string): string =>
     join(nodeFiles(directory).snapshots, "made-here");
 
-  const lookingAt = (directory: string) => logIn(directory, clock, "must-be-whole");
+  const openChecked = (directory: string) => logIn(directory, clock, "must-be-whole");
 
   test("is damage that keeps only the vote and sets the old log aside", () => {
     const directory = logAfterSnapshot(VOTERS);
     flip(snapshotOf(directory), 3);
 
     for (const damage of ["snapshot-lost", "not-yet-repaired"] as const) {
-      const log = lookingAt(directory);
+      const log = openChecked(directory);
       expect(must(log.boot())).toMatchObject({
         hardState: { term: 3, votedFor: 2, commit: 0 },
         snapshot: null,
@@ -422,7 +422,7 @@ describe("a corrupt snapshot file", () => {
   test("that is missing entirely is the same damage", () => {
     const directory = logAfterSnapshot(VOTERS);
     rmSync(snapshotOf(directory));
-    const log = lookingAt(directory);
+    const log = openChecked(directory);
 
     expect(must(log.boot())).toMatchObject({ lastIndex: 0, damaged: true });
     must(log.close());
@@ -431,14 +431,14 @@ describe("a corrupt snapshot file", () => {
   test("on the only voter changes nothing, since no peer can resend it", () => {
     const directory = logAfterSnapshot([1 as PeerId]);
     flip(snapshotOf(directory), 3);
-    const log = lookingAt(directory);
+    const log = openChecked(directory);
 
     expect(must(log.boot())).toMatchObject({ lastIndex: LAST, damaged: false });
     must(log.close());
   });
 
   test("is not reported for an intact snapshot", () => {
-    const log = lookingAt(logAfterSnapshot(VOTERS));
+    const log = openChecked(logAfterSnapshot(VOTERS));
 
     expect(must(log.boot())).toMatchObject({ lastIndex: LAST, damaged: false });
     must(log.close());

@@ -105,7 +105,7 @@ describe("the directory of a node that has joined", () => {
 test.each([
   ["an empty directory", "."],
   ["nothing", "nowhere"],
-])("a link to %s is known beforehand to be no place for a new directory", (_, target) => {
+])("a link to %s is rejected in advance as the path of a new directory", (_, target) => {
   const link = join(scratch.root, "link");
   mkdirSync(join(scratch.root, "empty"));
   symlinkSync(join("empty", target), link);

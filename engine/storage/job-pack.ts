@@ -17,10 +17,10 @@ const REPAIR = 4;
 
 export function packJobs(jobs: readonly PersistJob[]): Uint8Array {
   const merged = mergeJobs(jobs);
-  const snapshots = merged.map(({ snapshot }) => textOf(snapshot));
+  const snapshots = merged.map(({ snapshot }) => encodeSnapshotMeta(snapshot));
   let headBytes = PREFIX_BYTES;
   for (const { length } of snapshots) headBytes += HEAD_BYTES + length;
-  const entries = merged.length === 1 ? entriesOf(merged[0]) : merged.flatMap(entriesOf);
+  const entries = merged.length === 1 ? jobEntries(merged[0]) : merged.flatMap(jobEntries);
   const packed = packEntries(entries, headBytes);
   const view = new DataView(packed.buffer);
   view.setUint32(0, headBytes);
@@ -84,13 +84,13 @@ function readHead(view: DataView, at: number): Omit<PersistJob, "entries" | "sna
 const NOTHING = new Uint8Array();
 
 /** A received snapshot is rare: its record needs no format of its own. */
-const textOf = (snapshot: SnapshotMeta | null): Uint8Array =>
+const encodeSnapshotMeta = (snapshot: SnapshotMeta | null): Uint8Array =>
   snapshot === null ? NOTHING : new TextEncoder().encode(JSON.stringify(snapshot));
 
 const snapshotOf = (text: Uint8Array): SnapshotMeta | null =>
   text.length === 0 ? null : (JSON.parse(new TextDecoder().decode(text)) as SnapshotMeta);
 
-const entriesOf = (job: PersistJob | undefined): PersistJob["entries"] => job?.entries ?? [];
+const jobEntries = (job: PersistJob | undefined): PersistJob["entries"] => job?.entries ?? [];
 
 type OpenJob = { -readonly [Key in keyof PersistJob]: PersistJob[Key] } & { entries: Entry[] };
 

@@ -229,7 +229,7 @@ export class LogTables {
    * write fails or overwrites a page in use. Reads the whole file, in a quarter of the time of a
    * scan.
    */
-  isSound(): boolean {
+  isIntact(): boolean {
     try {
       // Deletes nothing, but fails if the header names a newer format, which makes the file
       // read-only.

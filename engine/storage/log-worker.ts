@@ -12,14 +12,14 @@ declare const self: {
 };
 
 let log: SqliteLog | null = null;
-let tending: ReturnType<typeof setTimeout> | null = null;
+let maintenanceTimer: ReturnType<typeof setTimeout> | null = null;
 
 self.onmessage = ({ data: request }) => {
   orBreak(() => {
     const reply = handle(request);
     // Reply first, then do background work.
     if (reply !== null) self.postMessage(reply, buffersOf(reply));
-    tend();
+    maintain();
   });
 };
 
@@ -77,13 +77,13 @@ function close(): ReturnType<SqliteLog["close"]> {
  * The log stores an error from here and returns it for every later request. It is also reported
  * unprompted, in case no request follows.
  */
-function tend(): void {
-  if (tending !== null) clearTimeout(tending);
-  tending = null;
-  const next = log?.tend();
+function maintain(): void {
+  if (maintenanceTimer !== null) clearTimeout(maintenanceTimer);
+  maintenanceTimer = null;
+  const next = log?.maintain();
   if (next === undefined) return;
   if (!next.ok) self.postMessage({ kind: "failed-unasked", error: next.error }, []);
-  else if (next.value !== null) tending = setTimeout(() => orBreak(tend), next.value);
+  else if (next.value !== null) maintenanceTimer = setTimeout(() => orBreak(maintain), next.value);
 }
 
 function buffersOf(reply: Reply): readonly ArrayBuffer[] {

@@ -22,7 +22,7 @@ import { countDurableFrames } from "./wal-evidence.ts";
  * Whether to verify the file of the log's snapshot. With `must-be-whole` the log is unusable
  * without it, and a node that is not the only voter restarts with an empty log, marked as damaged.
  */
-export type SnapshotFileRule = "must-be-whole" | "not-looked-at";
+export type SnapshotFileRule = "must-be-whole" | "unchecked";
 
 /** The identity that the caller expects; null accepts any. */
 export type ExpectedOwner = { readonly clusterId: string; readonly nodeId: string };
@@ -76,7 +76,7 @@ export function openLog(
   try {
     const marked = existsSync(files.mark) ? readMark(files.mark) : null;
     const identity = checkIdentity({ directory, tables, mark: marked, expected });
-    takeOver(directory);
+    claimDirectory(directory);
     mark = new MarkFile(files.mark);
     const isWalCut = tables.checkpoint("PASSIVE") < durableFrames;
     const found = surveyLog({ tables, mark, identity, isWalCut });
@@ -112,7 +112,7 @@ function checkPresence(directory: string): void {
 }
 
 /** Claims the directory: makes its files private and records their owner. */
-function takeOver(directory: string): void {
+function claimDirectory(directory: string): void {
   const files = nodeFiles(directory);
   chmodSync(directory, DIRECTORY_MODE);
   // A missing mark is treated like one without a valid slot: the log is damaged, not rejected.
@@ -190,7 +190,7 @@ type Survey = {
   readonly damage: Damage | null;
   readonly damagedTerm: Term | null;
   /** The intact part, possibly everything, moves to a new file. */
-  readonly isRotten: boolean;
+  readonly isCorrupt: boolean;
 };
 
 function surveyLog(options: {
@@ -217,7 +217,7 @@ function surveyLog(options: {
     hardState,
     damage: fresh ?? (damagedBefore === null ? null : "not-yet-repaired"),
     damagedTerm: fresh === null ? damagedBefore : term,
-    isRotten: scan.isBroken || !tables.isSound(),
+    isCorrupt: scan.isBroken || !tables.isIntact(),
   };
 }
 
@@ -247,7 +247,7 @@ const withoutLog = (survey: Survey): Survey => ({
   hardState: clampCommit(survey.hardState, ORIGIN.index),
   damage: "snapshot-lost",
   damagedTerm: survey.hardState?.term ?? (0 as Term),
-  isRotten: true,
+  isCorrupt: true,
 });
 
 function readSnapshot(tables: LogTables): SnapshotMeta | null {
@@ -328,7 +328,7 @@ function settle(options: {
   const term = hardState?.term ?? (0 as Term);
   const votedFor = hardState?.votedFor ?? NOBODY;
   mark.write({ identity, term, votedFor, last, damagedTerm });
-  if (survey.isRotten) {
+  if (survey.isCorrupt) {
     const good = { identity, snapshot, hardState, base, last, isAll: survey.damage === null };
     return rebuildLog(directory, tables, good);
   }
@@ -349,7 +349,7 @@ function toOpened(found: {
   readonly survey: Survey;
 }): OpenedLog {
   const { tables, mark, survey } = found;
-  const { scan, isRotten: isRebuilt, ...known } = survey;
+  const { scan, isCorrupt: isRebuilt, ...known } = survey;
   const { snapshot, hardState, damage } = known;
   const { base, last, termRuns, confEntries } = scan;
   const boot: Boot = {

@@ -61,7 +61,7 @@ test("kill -9 of a process that compacts its log costs nothing but the compactio
   for (let kill = 0; kill < KILLS; kill++) {
     const before = String(covered - 10);
     const writer = startWriter([process.execPath, WRITER, scratch.directory, "100", before]);
-    const lines = await writer.until((said) => said.length > 1 + kill * 2);
+    const lines = await writer.until((lines) => lines.length > 1 + kill * 2);
     await writer.kill();
     const last = lastAcked([...lines, ...(await writer.rest())]);
     const crashed = logIn(scratch.directory);
@@ -82,11 +82,11 @@ test("a second process is rejected with the pid of the holder, until that dies",
   const writer = startWriter([process.execPath, WRITER, scratch.directory]);
   await writer.until((lines) => lines.length > 0);
 
-  const refused = await bootOf(
+  const rejected = await bootOf(
     new WorkerLogStore({ directory: scratch.directory, expected: null }),
   );
 
-  expect(refused).toMatchObject({
+  expect(rejected).toMatchObject({
     kind: "locked",
     detail: expect.stringContaining(`is in use by process ${writer.pid}`),
   });
@@ -188,9 +188,9 @@ describe("the worker", () => {
 });
 
 /** The error message of a failed result. */
-function detailOf<T>(ask: (done: Done<T, StorageError>) => void): Promise<string | null> {
+function detailOf<T>(start: (done: Done<T, StorageError>) => void): Promise<string | null> {
   return new Promise((resolve) => {
-    ask((result) => resolve(result.ok ? null : result.error.detail));
+    start((result) => resolve(result.ok ? null : result.error.detail));
   });
 }
 

@@ -57,9 +57,9 @@ describe("the mark", () => {
 
     must(log.write([job({ entries: [entry(2, 1)] })]));
     expect(markOf(scratch.directory)?.last.index).toBe(1 as Index);
-    expect(must(log.tend())).toBe(100);
+    expect(must(log.maintain())).toBe(100);
     clock.millis = 100;
-    must(log.tend());
+    must(log.maintain());
 
     expect(markOf(scratch.directory)?.last.index).toBe(2 as Index);
     must(log.close());
@@ -92,7 +92,7 @@ describe("the mark", () => {
     const log = openLogIn(scratch.directory, clock);
     must(log.write([job({ entries: [entry(2, 1), entry(3, 1), entry(4, 1)] })]));
     clock.millis = 150;
-    must(log.tend());
+    must(log.maintain());
     const beforeCommit = scratch.copy();
     must(log.write([job({ entries: [entry(3, 2)], hardState: hardState(2, 0, 1) })]));
     const afterCommit = scratch.copy();
@@ -163,7 +163,7 @@ describe("fsync", () => {
     must(log.write([job({ hardState: hardState(1, 1, 2), fsync: false })]));
     clock.millis = 1_000;
 
-    expect(must(log.tend())).toBeNull();
+    expect(must(log.maintain())).toBeNull();
 
     const copy = scratch.copy();
     rmSync(join(copy, "log.sqlite-wal"));
@@ -182,10 +182,10 @@ describe("truncation", () => {
     must(log.recordSnapshot({ ...BOOTSTRAP, index: 4_900 as Index, id: "made-here" }));
     log.truncateBefore(4_800 as Index);
 
-    expect(must(log.tend())).toBe(0);
+    expect(must(log.maintain())).toBe(0);
     expect(must(log.entries(2_002 as Index, 2_003 as Index, 1))).toEqual([entry(2_002, 1)]);
     expect(must(log.entries(2_001 as Index, 2_003 as Index, 1))).toBe("compacted");
-    while (must(log.tend()) === 0);
+    while (must(log.maintain()) === 0);
 
     expect(must(log.entries(4_799 as Index, 4_801 as Index, 1))).toBe("compacted");
     expect(must(log.entries(4_800 as Index, 4_801 as Index, 1))).toEqual([entry(4_800, 1)]);
@@ -206,7 +206,7 @@ test("counts its own writes, so the WAL is checkpointed during a long truncation
   const small = Array.from({ length: 10_000 }, (_, at) => entry(at + 2, 1, "x".repeat(1_000)));
   must(log.write([job({ entries: small })]));
   clock.millis = 1_000;
-  must(log.tend());
+  must(log.maintain());
   must(log.recordSnapshot({ ...BOOTSTRAP, index: 10_001 as Index, id: "made-here" }));
   // Too small by itself to trigger a checkpoint.
   must(log.write([job({ entries: [entry(10_002, 1, "x".repeat(64_000_000))] })]));
@@ -214,7 +214,7 @@ test("counts its own writes, so the WAL is checkpointed during a long truncation
   expect(fileBytes()).toBeLessThan(64_000_000);
 
   log.truncateBefore(10_002 as Index);
-  while (must(log.tend()) === 0);
+  while (must(log.maintain()) === 0);
 
   expect(fileBytes()).toBeGreaterThan(64_000_000);
   must(log.close());

@@ -79,7 +79,7 @@ export class SqliteLog {
   }
 
   boot(): Result<Boot, StorageError> {
-    const { directory, expected, snapshotFile = "not-looked-at" } = this.#options;
+    const { directory, expected, snapshotFile = "unchecked" } = this.#options;
     return this.#guard(`opening the log in ${directory}`, () => {
       assert(this.#opened === null, "a log is opened once");
       const opened = openLog(directory, expected, snapshotFile);
@@ -150,7 +150,7 @@ export class SqliteLog {
     });
   }
 
-  /** Deletion is done by `tend`, in chunks, and never beyond the snapshot. */
+  /** Deletion is done by `maintain`, in chunks, and never beyond the snapshot. */
   truncateBefore(index: Index): void {
     const limit = Math.min(index, this.#snapshotIndex + 1) as Index;
     if (limit > this.#truncateBefore) this.#truncateBefore = limit;
@@ -160,7 +160,7 @@ export class SqliteLog {
    * Does one step of background work if any is due. Returns the milliseconds until the next call (a
    * write may make it due sooner), or null when nothing is left to do.
    */
-  tend(): Result<number | null, StorageError> {
+  maintain(): Result<number | null, StorageError> {
     return this.#guard(`maintaining ${this.#files.log}`, () => {
       const now = this.#options.monotonicMillis();
       if (this.#uncoveredSince !== null && now - this.#uncoveredSince >= MARK_LAZY_MILLIS) {
@@ -172,7 +172,7 @@ export class SqliteLog {
         return 0;
       }
       if (now - this.#lastWriteAt >= IDLE_MILLIS) this.#rest();
-      return this.#nextTendIn(now);
+      return this.#nextMaintenanceIn(now);
     });
   }
 
@@ -197,9 +197,9 @@ export class SqliteLog {
     this.#opened = null;
   }
 
-  #guard<T>(doing: string, work: () => T): Result<T, StorageError> {
+  #guard<T>(operation: string, work: () => T): Result<T, StorageError> {
     if (this.#failure !== null) return err(this.#failure);
-    const result = attempt(doing, work);
+    const result = attempt(operation, work);
     if (!result.ok) this.#failure = result.error;
     return result.ok ? ok(result.value) : result;
   }
@@ -283,7 +283,7 @@ export class SqliteLog {
     if (index === this.#last.index) return this.#last;
     if (index === this.#base.index) return this.#base;
     const row = this.#running().tables.row(index);
-    if (row === null) throw rotten(index);
+    if (row === null) throw corruptEntry(index);
     return { index, term: row.entry.term, chain: row.chain };
   }
 
@@ -293,13 +293,13 @@ export class SqliteLog {
     let previous = this.#positionAt((lo - 1) as Index);
     for (const stored of this.#running().tables.range(lo, end)) {
       const { entry, chain } = stored;
-      if (!continues(previous, stored)) throw rotten(following(previous.index));
+      if (!continues(previous, stored)) throw corruptEntry(following(previous.index));
       bytes += entry.data.length;
       if (entries.length > 0 && bytes > maxBytes) break;
       entries.push(entry);
       previous = { index: entry.index, term: entry.term, chain };
     }
-    if (entries.length === 0) throw rotten(lo);
+    if (entries.length === 0) throw corruptEntry(lo);
     return entries;
   }
 
@@ -336,7 +336,7 @@ export class SqliteLog {
     this.#walBytes = 0;
   }
 
-  #nextTendIn(now: number): number | null {
+  #nextMaintenanceIn(now: number): number | null {
     const waits: number[] = [];
     if (this.#uncoveredSince !== null) waits.push(this.#uncoveredSince + MARK_LAZY_MILLIS - now);
     const hasRest = this.#postponed !== null || this.#walBytes > 0;
@@ -394,7 +394,7 @@ function walBytesOf(jobs: readonly PersistJob[]): number {
   return (WAL_PAGES_MIN + Math.ceil(bytes / PAGE_BYTES)) * FRAME_BYTES;
 }
 
-function rotten(index: Index): StorageException {
+function corruptEntry(index: Index): StorageException {
   return new StorageException(
     "corrupt",
     `entry ${index} of the log is corrupt: the disk or the memory is failing; keep the ` +

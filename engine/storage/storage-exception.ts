@@ -14,45 +14,45 @@ export class StorageException extends Error {
 
 /**
  * Runs `work` and converts I/O and SQLite errors into a value. Any other exception is a bug and is
- * rethrown. `doing` is the start of the error message.
+ * rethrown. `operation` is the start of the error message.
  */
-export function attempt<T>(doing: string, work: () => T): Result<T, StorageError> {
+export function attempt<T>(operation: string, work: () => T): Result<T, StorageError> {
   try {
     return ok(work());
   } catch (thrown) {
-    return err(toStorageError(doing, thrown));
+    return err(toStorageError(operation, thrown));
   }
 }
 
 /** The asynchronous version of `attempt`. */
 export async function attemptAsync<T>(
-  doing: string,
+  operation: string,
   work: () => Promise<T>,
 ): Promise<Result<T, StorageError>> {
   try {
     return ok(await work());
   } catch (thrown) {
-    return err(toStorageError(doing, thrown));
+    return err(toStorageError(operation, thrown));
   }
 }
 
 /** Describes the failure more precisely than the enclosing `attempt`, which passes it on. */
-export function naming<T>(doing: string, work: () => T): T {
-  const result = attempt(doing, work);
+export function naming<T>(operation: string, work: () => T): T {
+  const result = attempt(operation, work);
   if (result.ok) return result.value;
   throw new StorageException(result.error.kind, result.error.detail);
 }
 
-export function toStorageError(doing: string, thrown: unknown): StorageError {
+export function toStorageError(operation: string, thrown: unknown): StorageError {
   if (thrown instanceof StorageException) return thrown.error;
   if (thrown instanceof SQLiteError) {
     const kind = kindOfSqlite(thrown.code ?? "");
-    return { kind, detail: sentence(doing, thrown, ADVICE[kind]) };
+    return { kind, detail: sentence(operation, thrown, ADVICE[kind]) };
   }
   if (isSystemError(thrown)) {
     const { code } = thrown;
     const kind = kindOfSystem(code);
-    return { kind, detail: sentence(doing, thrown, adviceOn(code) ?? ADVICE[kind]) };
+    return { kind, detail: sentence(operation, thrown, adviceOn(code) ?? ADVICE[kind]) };
   }
   throw thrown;
 }
@@ -108,9 +108,9 @@ const isSystemError = (thrown: unknown): thrown is SystemError =>
   thrown instanceof Error && "code" in thrown && "syscall" in thrown;
 
 function sentence(
-  doing: string,
+  operation: string,
   thrown: Error & { readonly code?: string | undefined },
   advice: string,
 ): string {
-  return `${doing} failed: ${thrown.message} (${thrown.code ?? "no code"}); ${advice}`;
+  return `${operation} failed: ${thrown.message} (${thrown.code ?? "no code"}); ${advice}`;
 }

@@ -17,10 +17,10 @@ export type WorkerLogStoreOptions = {
 /** A queued request. Writes that are queued together become one message and one commit. */
 type Task =
   | { readonly kind: "write"; readonly job: PersistJob; readonly done: Done<void, StorageError> }
-  | { readonly kind: "request"; readonly request: Request; readonly answer: Answer | null };
+  | { readonly kind: "request"; readonly request: Request; readonly answer: ReplyHandler | null };
 
 /** Called once with the reply, or with the failure that ended the worker. */
-type Answer = (reply: Reply) => void;
+type ReplyHandler = (reply: Reply) => void;
 
 /** One is being written and one waits in the worker, so it is never idle and batches can grow. */
 const REQUESTS_IN_WORKER_MAX = 1;
@@ -36,12 +36,12 @@ export class WorkerLogStore implements LogStore {
   #worker: Worker | null = null;
   #waiting: Task[] = [];
   #postponed: Task[] = [];
-  readonly #answers: Answer[] = [];
+  readonly #answers: ReplyHandler[] = [];
   /** The worker thread failed and will send no more replies. */
   #failure: StorageError | null = null;
   #onFailed: (error: StorageError) => void = () => {};
   /** The error reported to `whenFailed`. */
-  #trouble: StorageError | null = null;
+  #fatalError: StorageError | null = null;
 
   constructor(options: WorkerLogStoreOptions) {
     this.#options = options;
@@ -56,8 +56,8 @@ export class WorkerLogStore implements LogStore {
         done(ok(unpackBoot(reply)));
         return;
       }
-      this.#end(failureOf(reply));
-      done(err(failureOf(reply)));
+      this.#end(replyError(reply));
+      done(err(replyError(reply)));
     });
   }
 
@@ -75,7 +75,7 @@ export class WorkerLogStore implements LogStore {
     this.#request({ kind: "entries", lo, hi, maxBytes }, (reply) => {
       if (reply.kind === "compacted") done(ok("compacted"));
       else if (reply.kind === "entries") done(ok(unpackEntries(reply.entries)));
-      else done(err(failureOf(reply)));
+      else done(err(replyError(reply)));
     });
   }
 
@@ -89,8 +89,8 @@ export class WorkerLogStore implements LogStore {
 
   whenFailed(callback: (error: StorageError) => void): void {
     this.#onFailed = callback;
-    const trouble = this.#trouble;
-    if (trouble !== null) queueMicrotask(() => callback(trouble));
+    const failure = this.#fatalError;
+    if (failure !== null) queueMicrotask(() => callback(failure));
   }
 
   close(done: Done<void, StorageError>): void {
@@ -113,7 +113,7 @@ export class WorkerLogStore implements LogStore {
     return worker;
   }
 
-  #request(request: Request, answer: Answer | null): void {
+  #request(request: Request, answer: ReplyHandler | null): void {
     this.#enqueue({ kind: "request", request, answer });
   }
 
@@ -166,7 +166,7 @@ export class WorkerLogStore implements LogStore {
       return;
     }
     if (reply.kind === "failed-unasked") {
-      this.#tell(reply.error);
+      this.#reportError(reply.error);
       return;
     }
     const answer = this.#answers.shift();
@@ -182,12 +182,12 @@ export class WorkerLogStore implements LogStore {
     this.#worker?.terminate();
     for (const answer of this.#answers.splice(0)) answer({ kind: "failed", error });
     this.#rejectWaiting(error);
-    this.#tell(error);
+    this.#reportError(error);
   }
 
-  #tell(error: StorageError): void {
-    if (this.#trouble !== null) return;
-    this.#trouble = error;
+  #reportError(error: StorageError): void {
+    if (this.#fatalError !== null) return;
+    this.#fatalError = error;
     this.#onFailed(error);
   }
 
@@ -232,10 +232,10 @@ const failed = (why: string): StorageError => ({
 
 function finish(reply: Reply, done: Done<void, StorageError>): void {
   if (reply.kind === "done") done(ok(undefined));
-  else done(err(failureOf(reply)));
+  else done(err(replyError(reply)));
 }
 
-function failureOf(reply: Reply): StorageError {
+function replyError(reply: Reply): StorageError {
   if (reply.kind === "failed") return reply.error;
   return unreachable(reply as never);
 }

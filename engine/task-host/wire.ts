@@ -155,11 +155,11 @@ export function encodeCall({ attemptId, ...call }: ExecCall): ExchangeRequest {
 }
 
 export const encodeExecUpdate = (
-  { output, ...news }: ExecUpdate,
+  { output, ...update }: ExecUpdate,
   attempt: number,
 ): ExchangeResponse => ({
-  ...news,
+  ...update,
   attempt,
-  exitCode: news.exitCode,
+  exitCode: update.exitCode,
   output: output.map(({ stream, data }) => ({ stream, data: asBuffer(data) })),
 });

@@ -7,7 +7,7 @@ export class CallMeters {
   readonly #requests: Counter<"method" | "code">;
   readonly #seconds: Histogram<"method">;
   readonly #auth: Counter<"result">;
-  readonly #refused: Counter<"code">;
+  readonly #rejected: Counter<"code">;
   readonly #limited: Counter;
 
   constructor(register: Registry) {
@@ -31,7 +31,7 @@ export class CallMeters {
       registers,
       labelNames: ["result"],
     });
-    this.#refused = new Counter({
+    this.#rejected = new Counter({
       name: "nl_access_refusals_total",
       registers,
       help: "Calls rejected as unauthenticated or forbidden",
@@ -53,8 +53,8 @@ export class CallMeters {
 
   readonly onLimited = (): void => this.#limited.inc();
 
-  onRefused(code: string): void {
-    this.#refused.inc({ code });
+  onDenied(code: string): void {
+    this.#rejected.inc({ code });
   }
 
   readonly onIdentified = (isKnown: boolean): void =>

@@ -112,7 +112,7 @@ function processGauges(register: Registry): void {
   });
 }
 
-function stateOf({ liveness, drain }: NodeRecord): "ready" | "draining" | "lost" {
+function nodeState({ liveness, drain }: NodeRecord): "ready" | "draining" | "lost" {
   if (liveness === "lost") return "lost";
   return drain === null ? "ready" : "draining";
 }
@@ -126,7 +126,7 @@ export function workerGauges(register: Registry, view: () => ClusterView): void 
     labelNames: ["state"],
     collect() {
       const counts = { ready: 0, draining: 0, lost: 0 };
-      for (const node of view().nodes.values()) if (node.slots > 0) counts[stateOf(node)] += 1;
+      for (const node of view().nodes.values()) if (node.slots > 0) counts[nodeState(node)] += 1;
       for (const [state, count] of Object.entries(counts)) this.set({ state }, count);
     },
   });

@@ -227,7 +227,7 @@ describe("metrics", () => {
     metrics.calls.onCall("/nl.v1.Jobs/SubmitJob", "ok", 20);
     metrics.calls.onCall("/nl.v1.Jobs/SubmitJob", "overloaded", 1);
     metrics.calls.onIdentified(false);
-    metrics.calls.onRefused("forbidden");
+    metrics.calls.onDenied("forbidden");
     metrics.calls.onLimited();
     for (const placed of [3, 0]) metrics.jobs.onPlanned(placed);
 

@@ -30,8 +30,8 @@ export class RaftMeters {
 
   onApplied({ command, outcomes }: AppliedEntry): void {
     if (command === null) return;
-    const isRefused = outcomes.some(({ kind }) => kind === "refused");
-    this.#applied.inc({ command: command.body.kind, result: isRefused ? "refused" : "ok" });
+    const isRejected = outcomes.some(({ kind }) => kind === "refused");
+    this.#applied.inc({ command: command.body.kind, result: isRejected ? "refused" : "ok" });
   }
 
   /** There is briefly no leader between two leaders, or before the same one is heard again. */

@@ -19,7 +19,7 @@ export class TraceExporter {
   readonly #options: Options;
   readonly #waiting: Span[] = [];
   #isDue = false;
-  #last: Answer = "taken";
+  #last: ExportResult = "taken";
   #lost = 0;
   #isOverflowing = false;
   #failures = 0;
@@ -52,7 +52,7 @@ export class TraceExporter {
     if (answer !== "none") this.#waiting.splice(0, batch.length);
     this.#drop(answer === "refused" ? batch.length : rejected);
     this.#failures = answer === "none" ? this.#failures + 1 : 0;
-    this.#tell(answer, status);
+    this.#logResult(answer, status);
     this.#isDue = false;
     if (this.#waiting.length < batch.length) this.#isOverflowing = false;
     this.#sendAfter(this.#pauseMillis());
@@ -92,7 +92,7 @@ export class TraceExporter {
   }
 
   /** Logs only when the status changes, and omits the full URL, which may contain a password. */
-  #tell(answer: Answer, status: number): void {
+  #logResult(answer: ExportResult, status: number): void {
     if (answer === this.#last) return;
     this.#last = answer;
     const { logger, endpoint } = this.#options;
@@ -114,9 +114,9 @@ export class TraceExporter {
   }
 }
 
-type Answer = "taken" | "refused" | "none";
+type ExportResult = "taken" | "refused" | "none";
 
-function answerOf(status: number): Answer {
+function answerOf(status: number): ExportResult {
   if (status === 0 || status === 429 || status >= 500) return "none";
   // Do not retry a request that was rejected for its content.
   return status < 300 ? "taken" : "refused";

@@ -22,15 +22,15 @@ test("any incoming data, even a partial frame, is answered once a second", async
 
 test("a peer that keeps pinging without reading stops getting pongs", async () => {
   const { socket, timers, taken } = greeted();
-  const ask = async () => {
+  const send = async () => {
     await timers.ring(1_000);
     socket.emit("data", lengthOf(0));
   };
 
-  for (let i = 0; i < 5; i++) await ask();
+  for (let i = 0; i < 5; i++) await send();
   expect(taken).toHaveLength(1);
   taken[0]?.();
-  await ask();
+  await send();
   expect(taken).toHaveLength(2);
 });
 
@@ -46,7 +46,7 @@ function greeted() {
   const timers = new HandTimers(1_000, 5_000);
   new AcceptedStream(socket as unknown as TLSSocket, timers, {
     onMessage: ignore,
-    onRefused: ignore,
+    onRejected: ignore,
     onEnd: ignore,
     onHello: (from) => ok(answerTo(from)),
   });

@@ -24,7 +24,7 @@ export type AcceptedStreamOwner = {
   readonly onHello: (hello: Hello) => Result<Hello, HandshakeError>;
   readonly onMessage: (message: Message, clockAt: UnixMillis) => void;
   /** Reports an invalid frame or message; at most once per stream. */
-  readonly onRefused: (detail: string) => void;
+  readonly onRejected: (detail: string) => void;
   /** Exactly once, also after `close`. */
   readonly onEnd: () => void;
 };
@@ -38,8 +38,8 @@ export class AcceptedStream {
   #cancelTimeout: () => void;
   #silentSeconds = 0;
   #hello: Hello | null = null;
-  #hasRefused = false;
-  #isOver = false;
+  #hasRejected = false;
+  #hasEnded = false;
 
   constructor(socket: TLSSocket, timers: Timers, owner: AcceptedStreamOwner) {
     this.#timers = timers;
@@ -50,7 +50,7 @@ export class AcceptedStream {
     this.#frames = new FrameSocket(socket, {
       onFrame: (frame) => this.#onFrame(frame),
       onTooLong: () => this.#rejectFrame("too-large", "the frame exceeds the size limit"),
-      onRoom: () => {},
+      onDrain: () => {},
       onEnd: () => this.close(),
     });
     socket.on("data", () => this.#onSign());
@@ -76,7 +76,7 @@ export class AcceptedStream {
     }
     const answer = this.#owner.onHello(frame.hello);
     if (!answer.ok) {
-      this.#noteRefused(`${answer.error.kind}: ${answer.error.detail}`);
+      this.#noteRejected(`${answer.error.kind}: ${answer.error.detail}`);
       this.#reject(answer.error);
       return;
     }
@@ -109,34 +109,34 @@ export class AcceptedStream {
       this.#reject({ kind: "malformed", detail: "a second hello" });
       return;
     }
-    if (frame.refused > 0) this.#noteRefused(`${frame.refused} malformed messages`);
+    if (frame.rejectedCount > 0) this.#noteRejected(`${frame.rejectedCount} malformed messages`);
     for (const message of frame.messages) {
       // A delivered message may have made this stream stale.
-      if (this.#isOver) return;
+      if (this.#hasEnded) return;
       const isTheirs = message.from === hello.from && message.to === hello.to;
       if (isTheirs) this.#owner.onMessage(message, frame.clockAt);
-      else this.#noteRefused(`a message from ${message.from} to ${message.to}`);
+      else this.#noteRejected(`a message from ${message.from} to ${message.to}`);
     }
   }
 
-  #noteRefused(detail: string): void {
-    if (this.#hasRefused) return;
-    this.#hasRefused = true;
-    this.#owner.onRefused(detail);
+  #noteRejected(detail: string): void {
+    if (this.#hasRejected) return;
+    this.#hasRejected = true;
+    this.#owner.onRejected(detail);
   }
 
   #rejectFrame(kind: string, detail: string): void {
-    this.#noteRefused(`${kind} frame: ${detail}`);
+    this.#noteRejected(`${kind} frame: ${detail}`);
     this.#reject({ kind, detail: "unreadable frame" });
   }
 
-  #reject(refusal: Rejection): void {
-    if (this.#end()) this.#frames.closeWith(encodeRejection(refusal), this.#timers);
+  #reject(rejection: Rejection): void {
+    if (this.#end()) this.#frames.closeWith(encodeRejection(rejection), this.#timers);
   }
 
   #end(): boolean {
-    if (this.#isOver) return false;
-    this.#isOver = true;
+    if (this.#hasEnded) return false;
+    this.#hasEnded = true;
     this.#cancelTimeout();
     this.#owner.onEnd();
     return true;
@@ -146,6 +146,6 @@ export class AcceptedStream {
 /** Rejects a caller before reading its hello. */
 export function rejectStream(socket: TLSSocket, timers: Timers, frame: Uint8Array): void {
   const ignore = (): void => {};
-  const owner = { onFrame: ignore, onTooLong: ignore, onRoom: ignore, onEnd: ignore };
+  const owner = { onFrame: ignore, onTooLong: ignore, onDrain: ignore, onEnd: ignore };
   new FrameSocket(socket, owner).closeWith(frame, timers);
 }

@@ -23,7 +23,7 @@ import {
 
 afterEach(cleanUp);
 
-describe("a peer that goes silent", () => {
+describe("a peer that stops responding", () => {
   test("is pinged, and disconnected when it does not answer", async () => {
     const timers = new HandTimers(5_000, 2_000);
     let pings = 0;

@@ -22,7 +22,7 @@ export type StreamEnd =
 export type StreamOwner = {
   readonly onHello: (hello: Hello) => void;
   /** The write buffer has space again. */
-  readonly onRoom: () => void;
+  readonly onDrain: () => void;
   readonly onEnd: (end: StreamEnd) => void;
 };
 
@@ -34,7 +34,7 @@ export class DialledStream {
   /** Times the hello, then the next ping, then its reply. */
   #cancelTimeout: () => void;
   #hasHello = false;
-  #isOver = false;
+  #hasEnded = false;
 
   constructor(options: {
     readonly peer: PeerAddress;
@@ -54,8 +54,8 @@ export class DialledStream {
       onFrame: (frame) => this.#onFrame(frame),
       onTooLong: () =>
         this.#end({ kind: "failed", detail: "the peer did not respond with a hello" }),
-      onRoom: owner.onRoom,
-      onEnd: (error) => this.#end(endOf(error)),
+      onDrain: owner.onDrain,
+      onEnd: (error) => this.#end(toStreamEnd(error)),
     });
     socket.once("secureConnect", () => {
       if (socket.alpnProtocol === RAFT_PROTOCOL) this.#frames.write(encodeHello(hello));
@@ -64,9 +64,9 @@ export class DialledStream {
     });
   }
 
-  /** When false, do not call `write` until `onRoom`. */
-  get hasRoom(): boolean {
-    return this.#frames.hasRoom;
+  /** When false, do not call `write` until `onDrain`. */
+  get hasCapacity(): boolean {
+    return this.#frames.hasCapacity;
   }
 
   write(frame: Uint8Array): void {
@@ -75,7 +75,7 @@ export class DialledStream {
 
   /** Closes without calling `onEnd`. */
   close(): void {
-    this.#isOver = true;
+    this.#hasEnded = true;
     this.#cancelTimeout();
     this.#frames.close();
   }
@@ -115,13 +115,13 @@ export class DialledStream {
   }
 
   #end(end: StreamEnd): void {
-    if (this.#isOver) return;
+    if (this.#hasEnded) return;
     this.close();
     this.#owner.onEnd(end);
   }
 }
 
-function endOf(error: NodeJS.ErrnoException | null): StreamEnd {
+function toStreamEnd(error: NodeJS.ErrnoException | null): StreamEnd {
   if (error?.code === "ECONNREFUSED") return { kind: "refused" };
   return { kind: "failed", detail: error?.message ?? "the peer closed the connection" };
 }

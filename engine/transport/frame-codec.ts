@@ -33,12 +33,12 @@ export type Rejection = { readonly kind: string; readonly detail: string };
 export type Frame =
   | { readonly kind: "hello"; readonly hello: Hello }
   | { readonly kind: "refusal"; readonly refusal: Rejection }
-  /** `refused` counts the messages that were dropped as malformed. */
+  /** `rejectedCount` counts the messages that were dropped as malformed. */
   | {
       readonly kind: "batch";
       readonly messages: readonly Message[];
       readonly clockAt: UnixMillis;
-      readonly refused: number;
+      readonly rejectedCount: number;
     };
 
 export type FrameError = {
@@ -56,8 +56,8 @@ export const encodeHello = (hello: Hello): Uint8Array =>
 export const encodeBatch = (messages: readonly Message[], clockAt: UnixMillis): Uint8Array =>
   encode({ kind: { $case: "batch", value: { messages: messages.map(encodeMessage), clockAt } } });
 
-export const encodeRejection = (refusal: Rejection): Uint8Array =>
-  encode({ kind: { $case: "refusal", value: { ...refusal } } });
+export const encodeRejection = (rejection: Rejection): Uint8Array =>
+  encode({ kind: { $case: "refusal", value: { ...rejection } } });
 
 /** Total: every byte string gives a frame or an error. The size is checked before anything else. */
 export function decodeFrame(bytes: Uint8Array): Result<Frame, FrameError> {
@@ -82,8 +82,8 @@ export function decodeFrame(bytes: Uint8Array): Result<Frame, FrameError> {
     return reject("too-many", `${kind.value.messages.length} messages in one frame`);
   }
   const messages = kind.value.messages.map(decodeMessage).filter((message) => message !== null);
-  const refused = kind.value.messages.length - messages.length;
-  return ok({ kind: "batch", messages, clockAt: kind.value.clockAt as UnixMillis, refused });
+  const rejectedCount = kind.value.messages.length - messages.length;
+  return ok({ kind: "batch", messages, clockAt: kind.value.clockAt as UnixMillis, rejectedCount });
 }
 
 /** Shared by every stream whose first frame identifies the sender. */

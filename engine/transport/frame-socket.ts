@@ -24,7 +24,7 @@ export type FrameSocketOwner = {
   readonly onFrame: (frame: Buffer) => void;
   readonly onTooLong: () => void;
   /** The write buffer has space again. */
-  readonly onRoom: () => void;
+  readonly onDrain: () => void;
   readonly onEnd: (error: NodeJS.ErrnoException | null) => void;
 };
 
@@ -34,25 +34,25 @@ export class FrameSocket {
   readonly #owner: FrameSocketOwner;
   #unsentBytes = 0;
   #isFull = false;
-  #isOver = false;
+  #hasEnded = false;
 
   constructor(socket: TLSSocket, owner: FrameSocketOwner) {
     this.#socket = socket;
     this.#owner = owner;
     const splitter = new FrameSplitter((frame) => {
-      if (!this.#isOver) owner.onFrame(frame);
+      if (!this.#hasEnded) owner.onFrame(frame);
     });
     socket.setNoDelay(true);
     socket.on("data", (bytes: Buffer) => {
-      if (!this.#isOver && !splitter.push(bytes)) owner.onTooLong();
+      if (!this.#hasEnded && !splitter.push(bytes)) owner.onTooLong();
     });
     socket.on("error", (error) => this.#end(error));
     socket.on("end", () => this.#end(null));
     socket.on("close", () => this.#end(null));
   }
 
-  /** When false, do not call `write` until `onRoom`. */
-  get hasRoom(): boolean {
+  /** When false, do not call `write` until `onDrain`. */
+  get hasCapacity(): boolean {
     return !this.#isFull;
   }
 
@@ -62,7 +62,7 @@ export class FrameSocket {
   }
 
   write(frame: Uint8Array): void {
-    if (this.#isOver) return;
+    if (this.#hasEnded) return;
     const bytes = frame.length + FRAME_OVERHEAD_BYTES;
     const isCopied = frame.length <= COPIED_BYTES_MAX;
     const head = Buffer.allocUnsafe(LENGTH_BYTES + (isCopied ? frame.length : 0));
@@ -76,7 +76,7 @@ export class FrameSocket {
 
   /** Closes without calling `onEnd`. */
   close(): void {
-    this.#isOver = true;
+    this.#hasEnded = true;
     // A backlog would keep the connection open for as long as the other side does not read.
     if (this.isIdle) this.#socket.destroy();
     else this.#socket.resetAndDestroy();
@@ -88,20 +88,20 @@ export class FrameSocket {
    */
   closeWith(frame: Uint8Array, timers: Timers): void {
     this.write(frame);
-    this.#isOver = true;
+    this.#hasEnded = true;
     const cancel = timers.after(LAST_WORD_MILLIS, () => this.close());
     this.#socket.once("close", cancel);
   }
 
   #onTaken(bytes: number): void {
     this.#unsentBytes -= bytes;
-    if (!this.#isFull || this.#isOver || this.#unsentBytes > UNSENT_BYTES_MAX / 2) return;
+    if (!this.#isFull || this.#hasEnded || this.#unsentBytes > UNSENT_BYTES_MAX / 2) return;
     this.#isFull = false;
-    this.#owner.onRoom();
+    this.#owner.onDrain();
   }
 
   #end(error: NodeJS.ErrnoException | null): void {
-    if (this.#isOver) return;
+    if (this.#hasEnded) return;
     this.close();
     this.#owner.onEnd(error);
   }

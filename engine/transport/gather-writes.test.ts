@@ -30,11 +30,11 @@ describe("a socket wrapper that batches writes", () => {
     const view = gatherWrites(socket, realTimers);
     const chunk = Buffer.alloc(16 * 1024, "x");
 
-    let isRoom = true;
+    let hasCapacity = true;
     let count = 0;
-    for (; isRoom && count < 10_000; count++) isRoom = view.write(chunk);
+    for (; hasCapacity && count < 10_000; count++) hasCapacity = view.write(chunk);
 
-    expect(isRoom).toBe(false);
+    expect(hasCapacity).toBe(false);
     expect(written()[0]).toBe(64 * 1024);
     const drained = new Promise<void>((resolve) => view.once("drain", resolve));
     expect((await received(count * chunk.length)).length).toBe(count * chunk.length);

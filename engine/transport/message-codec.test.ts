@@ -180,7 +180,12 @@ describe("frame codec", () => {
 
     expect(decodeFrame(bytes)).toEqual({
       ok: true,
-      value: { kind: "batch", messages: [{ ...head, kind: "timeout-now" }], clockAt, refused: 2 },
+      value: {
+        kind: "batch",
+        messages: [{ ...head, kind: "timeout-now" }],
+        clockAt,
+        rejectedCount: 2,
+      },
     });
   });
 
@@ -206,7 +211,7 @@ describe("frame codec", () => {
 function onlyMessage(frame: Uint8Array): Message | null {
   const decoded = decodeFrame(frame);
   if (!decoded.ok || decoded.value.kind !== "batch") return null;
-  expect(decoded.value.refused).toBe(0);
+  expect(decoded.value.rejectedCount).toBe(0);
   const [message = null] = decoded.value.messages;
   if (message?.kind !== "append") return message;
   const entries = message.entries.map((e) => ({ ...e, data: new Uint8Array(e.data) }));

@@ -15,7 +15,7 @@ import { SendQueue } from "./send-queue.ts";
 const SETTLED_MILLIS = 1000;
 const RETIRED_LIVES_MAX = 64;
 /** How long a commit notification waits for the next append, which a busy client sends in time. */
-const NEWS_WAIT_MILLIS = 2;
+const COMMIT_UPDATE_WAIT_MILLIS = 2;
 
 /** What every link of one transport shares. */
 export type LinkWorld = {
@@ -55,9 +55,9 @@ export class PeerLink {
   #cancelRedial: (() => void) | null = null;
   #cancelSettled: () => void = () => {};
   #isNextTurnDue = false;
-  #cancelNews: (() => void) | null = null;
+  #cancelCommitUpdate: (() => void) | null = null;
   /** The address of the last dial. */
-  #place = "";
+  #dialAddress = "";
   /** The last warning logged for each address since the peer was reached. */
   readonly #failures = new Map<string, string>();
   #isClosed = false;
@@ -87,7 +87,7 @@ export class PeerLink {
   /** Sends the queue. A commit notification is delayed, because the next append supersedes it. */
   flush(): void {
     if (this.#queue.isEmpty || this.#isNextTurnDue) return;
-    if (this.#queue.isNewsOnly) this.#flushLater();
+    if (this.#queue.hasOnlyCommitUpdates) this.#flushLater();
     else this.#flushFrame();
   }
 
@@ -95,7 +95,7 @@ export class PeerLink {
   accept(stream: AcceptedStream, hello: Hello): boolean {
     const isMet = this.#meet(hello.life);
     // Applies to a rejected `life` too: if no other process is there, a dial proves it is current.
-    if (isMet || !this.isOpen) this.#lookAt(hello.address);
+    if (isMet || !this.isOpen) this.#redialAt(hello.address);
     if (!isMet) return false;
     const previous = this.#accepted;
     this.#change(() => {
@@ -111,7 +111,7 @@ export class PeerLink {
    * Sets the address from the table. A connected peer's own address wins: the table may be stale.
    */
   follow(address: string): void {
-    if (this.#accepted === null) this.#lookAt(address);
+    if (this.#accepted === null) this.#redialAt(address);
   }
 
   /** Whether this `life` was superseded by a newer process of the same peer. */
@@ -135,16 +135,16 @@ export class PeerLink {
     this.#isClosed = true;
     this.#cancelRedial?.();
     this.#cancelRedial = null;
-    this.#cancelNews?.();
+    this.#cancelCommitUpdate?.();
     this.#dropOpenStreams();
     this.#dialled?.close();
     this.#dialled = null;
     this.#queue.clear();
   }
 
-  #lookAt(address: string): void {
+  #redialAt(address: string): void {
     this.#address = address;
-    if (this.#canSend || address === this.#place) return;
+    if (this.#canSend || address === this.#dialAddress) return;
     // Do not wait for a dial to an address that the peer has left.
     this.#dialled?.close();
     this.#dialled = null;
@@ -154,16 +154,16 @@ export class PeerLink {
 
   #dial(): void {
     if (this.#isClosed) return;
-    this.#place = this.#placeToDial();
+    this.#dialAddress = this.#nextAddress();
     this.#lifeAtDial = this.#life;
     const stream = new DialledStream({
-      peer: { ...this.peer, address: this.#place },
+      peer: { ...this.peer, address: this.#dialAddress },
       hello: this.#hello,
       secureContext: this.#world.secureContext,
       timers: this.#world.timers,
       owner: {
         onHello: (hello) => this.#onHello(stream, hello),
-        onRoom: () => this.#flushFrame(),
+        onDrain: () => this.#flushFrame(),
         onEnd: (end) => this.#onDialledEnd(end),
       },
     });
@@ -171,12 +171,12 @@ export class PeerLink {
   }
 
   /** TLS verifies that the listener is the peer. */
-  #placeToDial(): string {
+  #nextAddress(): string {
     if (this.#life !== null) return this.#address;
-    const places = [this.#address, ...this.#world.membersAt];
-    const place = places[this.#searches % places.length] ?? this.#address;
+    const addresses = [this.#address, ...this.#world.membersAt];
+    const address = addresses[this.#searches % addresses.length] ?? this.#address;
     this.#searches += 1;
-    return place;
+    return address;
   }
 
   /**
@@ -223,8 +223,8 @@ export class PeerLink {
     if (end.kind === "removed") {
       this.#world.emit({ kind: "removed-by", peer: this.peer.peerId, detail: end.detail });
     }
-    const isGone = end.kind === "refused" && !this.isOpen;
-    if (isGone) this.#world.emit({ kind: "peer-refused", peer: this.peer.peerId });
+    const isDown = end.kind === "refused" && !this.isOpen;
+    if (isDown) this.#world.emit({ kind: "peer-down", peer: this.peer.peerId });
     this.#redialLater();
   }
 
@@ -288,15 +288,17 @@ export class PeerLink {
   }
 
   #flushLater(): void {
-    if (this.#cancelNews !== null || !this.#canSend) return;
-    this.#cancelNews = this.#world.timers.after(NEWS_WAIT_MILLIS, () => this.#flushFrame());
+    if (this.#cancelCommitUpdate !== null || !this.#canSend) return;
+    this.#cancelCommitUpdate = this.#world.timers.after(COMMIT_UPDATE_WAIT_MILLIS, () =>
+      this.#flushFrame(),
+    );
   }
 
   /** One frame per turn, so that megabytes for a lagging peer do not delay other work. */
   #flushFrame(): void {
-    this.#cancelNews?.();
-    this.#cancelNews = null;
-    if (!this.#canSend || !this.#dialled?.hasRoom || this.#queue.isEmpty) return;
+    this.#cancelCommitUpdate?.();
+    this.#cancelCommitUpdate = null;
+    if (!this.#canSend || !this.#dialled?.hasCapacity || this.#queue.isEmpty) return;
     const frame = encodeBatch(this.#queue.takeBatch(), this.#world.clock.now());
     if (frame.length <= FRAME_BYTES_MAX) this.#dialled.write(frame);
     else {
@@ -319,7 +321,7 @@ export class PeerLink {
 
   /** Logs once per address and reason, not on every redial. */
   #noteFailure(detail: string): void {
-    const address = this.#place;
+    const address = this.#dialAddress;
     if (this.#failures.get(address) === detail) return;
     this.#failures.set(address, detail);
     this.#world.logger.log("warn", "no Raft stream to a peer; retrying", {

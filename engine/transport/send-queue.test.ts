@@ -53,10 +53,10 @@ describe("a commit notification", () => {
     } as const;
 
     queue.push(news(1));
-    expect(queue.isNewsOnly).toBe(true);
+    expect(queue.hasOnlyCommitUpdates).toBe(true);
     for (const message of [news(2), vote, news(3), append(5, 1), news(4)]) queue.push(message);
 
-    expect(queue.isNewsOnly).toBe(false);
+    expect(queue.hasOnlyCommitUpdates).toBe(false);
     expect(queue.takeBatch()).toEqual([news(2), vote, append(5, 1), news(4)]);
     expect(queue.isEmpty).toBe(true);
   });

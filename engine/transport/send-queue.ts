@@ -19,16 +19,22 @@ export class SendQueue {
   }
 
   /** True when the queue holds only an empty append, which can wait for the next message. */
-  get isNewsOnly(): boolean {
+  get hasOnlyCommitUpdates(): boolean {
     const { size, last } = this.#messages;
-    return this.#carried === undefined && size === 1 && last !== undefined && isNews(last.message);
+    return (
+      this.#carried === undefined &&
+      size === 1 &&
+      last !== undefined &&
+      isCommitUpdate(last.message)
+    );
   }
 
   /** Returns false if dropped. An append supersedes an empty append directly before it. */
   push(message: Message): boolean {
     const bytes = messageBytes(message);
     const { last } = this.#messages;
-    const isReplacing = message.kind === "append" && last !== undefined && isNews(last.message);
+    const isReplacing =
+      message.kind === "append" && last !== undefined && isCommitUpdate(last.message);
     const replacedBytes = isReplacing ? last.bytes : 0;
     if (this.#bytes - replacedBytes + bytes > QUEUE_BYTES_MAX) return false;
     if (isReplacing) this.#messages.dropLast();
@@ -68,5 +74,5 @@ export class SendQueue {
 }
 
 /** An append without entries only carries the commit index, or probes where the logs match. */
-const isNews = (message: Message): boolean =>
+const isCommitUpdate = (message: Message): boolean =>
   message.kind === "append" && message.entries.length === 0;

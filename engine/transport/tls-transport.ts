@@ -24,7 +24,7 @@ import { type LinkWorld, PeerLink } from "./peer-link.ts";
 import { secureOptions } from "./secure-options.ts";
 
 /** Limit on admitted peers that are not in the table yet. */
-const STRANGERS_MAX = 16;
+const UNKNOWN_PEERS_MAX = 16;
 /** Limit on remembered rejections (address and reason); beyond it all are logged again. */
 const REJECTIONS_MAX = 64;
 
@@ -50,7 +50,7 @@ export class TlsTransport implements Transport, Handshake {
   readonly #life: number;
   readonly #world: LinkWorld & { secureContext: SecureContext };
   readonly #links = new Map<PeerId, PeerLink>();
-  readonly #unheard = new Set<AcceptedStream>();
+  readonly #awaitingHello = new Set<AcceptedStream>();
   readonly #rejections = new Set<string>();
   #peers: ReadonlyMap<PeerId, PeerAddress> = new Map();
   #nextPeerId: PeerId = NOBODY;
@@ -107,8 +107,8 @@ export class TlsTransport implements Transport, Handshake {
     this.#onEvent = null;
     for (const link of this.#links.values()) link.close();
     this.#links.clear();
-    for (const stream of this.#unheard) stream.close();
-    this.#unheard.clear();
+    for (const stream of this.#awaitingHello) stream.close();
+    this.#awaitingHello.clear();
   }
 
   /** Takes a connection that negotiated `RAFT_PROTOCOL` from the node's server. */
@@ -127,19 +127,19 @@ export class TlsTransport implements Transport, Handshake {
         const admitted = this.#accept(hello, principal, stream);
         if (!admitted.ok) return admitted;
         link = admitted.value;
-        this.#unheard.delete(stream);
+        this.#awaitingHello.delete(stream);
         return ok(this.helloTo({ peerId: hello.from, storeId: hello.storeId }));
       },
       onMessage: (message, clockAt) => {
         if (link?.isCurrent(stream)) this.#onEvent?.({ kind: "message", message, clockAt });
       },
-      onRefused: (detail) => this.#noteRefused(from, detail),
+      onRejected: (detail) => this.#noteRejected(from, detail),
       onEnd: () => {
-        this.#unheard.delete(stream);
+        this.#awaitingHello.delete(stream);
         link?.onAcceptedEnd(stream);
       },
     });
-    this.#unheard.add(stream);
+    this.#awaitingHello.add(stream);
   }
 
   admit(hello: Hello, principal: Principal): Result<PeerAddress, HandshakeError> {
@@ -177,7 +177,7 @@ export class TlsTransport implements Transport, Handshake {
     const existing = this.#links.get(peer.peerId);
     if (existing !== undefined) return existing;
     const isKnown = this.#peers.has(peer.peerId);
-    if (!isKnown && this.#links.size >= this.#peers.size + STRANGERS_MAX) return null;
+    if (!isKnown && this.#links.size >= this.#peers.size + UNKNOWN_PEERS_MAX) return null;
     const link = new PeerLink(peer, this.helloTo(peer), this.#world);
     this.#links.set(peer.peerId, link);
     return link;
@@ -199,11 +199,11 @@ export class TlsTransport implements Transport, Handshake {
   }
 
   /** Logs once per address and reason, because members from before a recovery redial forever. */
-  #noteRefused(from: string, detail: string): void {
-    const refusal = `${from.slice(0, from.lastIndexOf(":"))} ${detail}`;
-    if (this.#rejections.has(refusal)) return;
+  #noteRejected(from: string, detail: string): void {
+    const rejection = `${from.slice(0, from.lastIndexOf(":"))} ${detail}`;
+    if (this.#rejections.has(rejection)) return;
     if (this.#rejections.size >= REJECTIONS_MAX) this.#rejections.clear();
-    this.#rejections.add(refusal);
+    this.#rejections.add(rejection);
     this.#options.logger.log("warn", "rejected on a Raft stream", { from, detail });
   }
 }

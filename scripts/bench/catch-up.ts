@@ -6,11 +6,11 @@ import { ClusterService, type PeerStatus } from "../../proto/gen/nl/v1/cluster.t
 import { JobsService } from "../../proto/gen/nl/v1/jobs.ts";
 import type { Lab, Started } from "./lab/lab.ts";
 import { LoadGenerator } from "./lab/load.ts";
-import { startNl, startNode, statusOf } from "./lab/nl-cluster.ts";
+import { fetchStatus, startNl, startNode } from "./lab/nl-cluster.ts";
 import { moveToOwnDisk, OWN_CORE, onOtherCores } from "./lab/own-machine.ts";
 import { createPayload } from "./lab/payload.ts";
 import { call, openClient } from "./lab/raw-client.ts";
-import { type RunningCluster, until } from "./lab/running-cluster.ts";
+import { pollUntil, type RunningCluster } from "./lab/running-cluster.ts";
 import { median, millis, percentile, ratio } from "./lab/statistics.ts";
 import { Writers } from "./lab/writers.ts";
 import type { BenchOptions } from "./options.ts";
@@ -70,12 +70,12 @@ type Measured = {
 };
 
 async function comeBack(lab: Lab, cluster: RunningCluster, follower: Follower): Promise<Measured> {
-  const writers = new Writers(() => clientOf(cluster), WRITERS);
+  const writers = new Writers(() => connectClient(cluster), WRITERS);
   await Bun.sleep(COMPILE_MILLIS);
-  writers.beginAnew();
+  writers.reset();
   await Bun.sleep(MEASURE_MILLIS);
   const before = writers.latencies();
-  const onFirst = (): void => writers.beginAnew();
+  const onFirst = (): void => writers.reset();
   const back = follower.start();
   const caughtUp = await watch(lab, { cluster, back, at: follower.at, onFirst });
   const meanwhile = writers.latencies();
@@ -108,7 +108,7 @@ async function fill(lab: Lab, cluster: RunningCluster): Promise<void> {
   await generator.close();
 }
 
-const clientOf = ({ target }: RunningCluster): GrpcClient =>
+const connectClient = ({ target }: RunningCluster): GrpcClient =>
   connect({
     addresses: [target.address],
     credentials: { ca: target.caPem, cert: target.certificatePem, key: target.keyPem },
@@ -133,7 +133,7 @@ async function watch(
   const nodeId = `n${follower.at + 1}`;
   const limit = { processes: [follower.back], millis: CATCH_UP_MILLIS_MAX };
   const poll = () => peerOf(client, nodeId);
-  const first = await until(lab, limit, async () => {
+  const first = await pollUntil(lab, limit, async () => {
     const peer = await poll();
     return peer?.active && peer.matchIndex > 0 ? peer : null;
   });
@@ -163,7 +163,7 @@ async function peerOf(client: Client, nodeId: string): Promise<PeerStatus | null
 }
 
 async function lastIndexOf({ target }: RunningCluster): Promise<number> {
-  const status = await statusOf(target);
+  const status = await fetchStatus(target);
   if (status === null) throw new Error("the leader is not responding");
   return status.lastIndex;
 }

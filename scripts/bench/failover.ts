@@ -52,8 +52,8 @@ export async function benchFailover(lab: Lab, options: BenchOptions): Promise<vo
 
 function row({ name, values, wanted, holds }: Figure): readonly string[] {
   const sorted = Float64Array.from(values).sort();
-  const shown = [0.5, 0.9, 1].map((share) => millis(percentile(sorted, share)));
-  return [name, `${values.length}`, ...shown, wanted, holds ? "yes" : "NO"];
+  const formatted = [0.5, 0.9, 1].map((share) => millis(percentile(sorted, share)));
+  return [name, `${values.length}`, ...formatted, wanted, holds ? "yes" : "NO"];
 }
 
 const p50AtMost = (name: string, values: readonly number[], most: number): Figure => ({
@@ -117,10 +117,10 @@ async function transferFigures(
     const writers = new Writers(() => cluster.client(), CLIENTS);
     await Bun.sleep(WARM_UP_MILLIS);
     // The baseline has the same length as the measured window and excludes the first calls.
-    writers.beginAnew();
+    writers.reset();
     await Bun.sleep(SETTLE_MILLIS);
     usual.push(writers.longestSilence());
-    writers.beginAnew();
+    writers.reset();
     calls.push(await transferTo(control, nodeId((leader + 1) % 3)));
     await Bun.sleep(SETTLE_MILLIS);
     const { silence, failures } = await writers.stop();
@@ -157,10 +157,10 @@ async function followerFigures(
     const follower = (leader + 1 + (round % 2)) % 3;
     const writers = new Writers(() => cluster.client(), CLIENTS);
     await Bun.sleep(WARM_UP_MILLIS);
-    writers.beginAnew();
+    writers.reset();
     await Bun.sleep(seconds * 1_000);
     const whole = p99Of(writers.latencies());
-    writers.beginAnew();
+    writers.reset();
     cluster.kill(follower);
     await Bun.sleep(seconds * 1_000);
     const without = p99Of(writers.latencies());

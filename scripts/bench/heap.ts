@@ -5,7 +5,7 @@ import type { Lab, Started } from "./lab/lab.ts";
 import { startNl } from "./lab/nl-cluster.ts";
 import { createPayload } from "./lab/payload.ts";
 import { call, openClient, type Target } from "./lab/raw-client.ts";
-import { until } from "./lab/running-cluster.ts";
+import { pollUntil } from "./lab/running-cluster.ts";
 
 type Heap = { readonly heapBytes: number; readonly rssBytes: number };
 
@@ -59,8 +59,8 @@ async function submitMany(
       left -= count;
       const request = payload.batchOf(count)();
       const answer = await call(client, path, { request, deadlineMillis: CALL_MILLIS });
-      const refused = responseDeserialize(answer).outcomes.find(({ failure }) => failure);
-      if (refused !== undefined) throw new Error(`rejected: ${refused.failure?.message}`);
+      const rejected = responseDeserialize(answer).outcomes.find(({ failure }) => failure);
+      if (rejected !== undefined) throw new Error(`rejected: ${rejected.failure?.message}`);
     }
   };
   await Promise.all(Array.from({ length: BATCHES_IN_FLIGHT }, work));
@@ -75,7 +75,7 @@ async function heapOf(lab: Lab, node: Started): Promise<Heap> {
   await Bun.sleep(1_000);
   process.kill(node.pid, "SIGUSR2");
   await Bun.sleep(500);
-  return until(lab, { processes: [node], millis: PROBE_MILLIS }, async () =>
+  return pollUntil(lab, { processes: [node], millis: PROBE_MILLIS }, async () =>
     existsSync(file) ? (JSON.parse(readFileSync(file, "utf8")) as Heap) : null,
   );
 }

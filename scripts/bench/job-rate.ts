@@ -5,7 +5,7 @@ import type { Lab } from "./lab/lab.ts";
 import { benchSpec, freshId } from "./lab/payload.ts";
 import { need } from "./lab/running-cluster.ts";
 import { ratio } from "./lab/statistics.ts";
-import { clientOf, up } from "./lab/up-cluster.ts";
+import { connectClient, up } from "./lab/up-cluster.ts";
 import type { BenchOptions } from "./options.ts";
 
 type RunCase = { readonly driver: "process" | "docker"; readonly jobs: number };
@@ -62,14 +62,14 @@ async function measureJobRate(
   binary: string | null,
 ): Promise<JobRate> {
   const cluster = await up(lab, { name: `up-${driver}`, binary, driver });
-  const client = clientOf(cluster);
+  const client = connectClient(cluster);
   try {
     await runAll(client, WARM_UP_JOBS);
-    const before = await endedOf(client);
+    const before = await finishedJobs(client);
     const from = performance.now();
     await runAll(client, jobs);
     const seconds = (performance.now() - from) / 1000;
-    const after = await endedOf(client);
+    const after = await finishedJobs(client);
     return { perSecond: jobs / seconds, failed: after.failed - before.failed };
   } finally {
     client.close();
@@ -78,13 +78,13 @@ async function measureJobRate(
 }
 
 async function runAll(client: Client, jobs: number): Promise<void> {
-  const before = await endedOf(client);
+  const before = await finishedJobs(client);
   const spec = benchSpec("true", ["true"]);
   const submissions = Array.from({ length: jobs }, () => ({ jobId: freshId(), spec }));
   need(await client.submitJobs(submissions));
   const deadline = performance.now() + WAIT_MILLIS_MAX;
   for (;;) {
-    const { total } = await endedOf(client);
+    const { total } = await finishedJobs(client);
     if (total >= before.total + jobs) return;
     if (performance.now() > deadline) {
       throw new Error(`only ${total - before.total} of ${jobs} jobs finished in time`);
@@ -93,7 +93,7 @@ async function runAll(client: Client, jobs: number): Promise<void> {
   }
 }
 
-async function endedOf(
+async function finishedJobs(
   client: Client,
 ): Promise<{ readonly total: number; readonly failed: number }> {
   const { counts } = need(await client.getStatus());

@@ -5,7 +5,7 @@ import type { Lab } from "./lab/lab.ts";
 import { GNU_PARALLEL, installedPeers } from "./lab/map-peers.ts";
 import { need } from "./lab/running-cluster.ts";
 import { median, millis, rate, ratio, table } from "./lab/statistics.ts";
-import { clientOf, nlCommand, run, type UpCluster, up } from "./lab/up-cluster.ts";
+import { connectClient, nlCommand, run, type UpCluster, up } from "./lab/up-cluster.ts";
 import type { BenchOptions } from "./options.ts";
 
 const JOBS = Number(process.env["NL_BENCH_JOBS"] ?? 2000);
@@ -96,7 +96,7 @@ async function timeScript(script: string): Promise<number> {
 }
 
 async function allFinished(cluster: UpCluster): Promise<void> {
-  const client = clientOf(cluster);
+  const client = connectClient(cluster);
   try {
     for (;;) {
       const {

@@ -31,7 +31,7 @@ type Row = readonly [string, number];
 async function meterMillis(cgroup: MeteredCgroup | null): Promise<number> {
   const child = Bun.spawn(["/bin/true"]);
   await child.exited;
-  const timeOne = (): number => millisOf(() => meterProcess(child, cgroup, 0).finish());
+  const timeOne = (): number => measureMillis(() => meterProcess(child, cgroup, 0).finish());
   return median(Array.from({ length: ATTEMPTS }, timeOne));
 }
 
@@ -44,14 +44,15 @@ function accountingMillis(directory: string): number {
     rmdirSync(directory);
   };
   try {
-    const difference = (): number => millisOf(joined) - millisOf(() => shell("/dev/null"));
+    const difference = (): number =>
+      measureMillis(joined) - measureMillis(() => shell("/dev/null"));
     return median(Array.from({ length: ATTEMPTS }, difference));
   } finally {
     if (existsSync(directory)) rmdirSync(directory);
   }
 }
 
-function millisOf(work: () => unknown): number {
+function measureMillis(work: () => unknown): number {
   const from = performance.now();
   work();
   return performance.now() - from;

@@ -1,4 +1,4 @@
-import { numberOf, parseWords } from "../command-line.ts";
+import { parseNumber, parseWords } from "../command-line.ts";
 
 export type BenchOptions = {
   readonly rounds: number;
@@ -45,11 +45,11 @@ export function parseOptions(words: readonly string[], rounds = DEFAULT_ROUNDS):
     },
   });
   return {
-    rounds: numberOf("rounds", values.rounds, { least: 1, most: 100 }),
-    seconds: numberOf("seconds", values.seconds, { least: 0.5, most: 60 }),
-    kills: numberOf("kills", values.kills, { least: 1, most: 1_000 }),
-    minutes: numberOf("minutes", values.minutes, { least: 0.1, most: 24 * 60 }),
-    jobs: numberOf("jobs", values.jobs, { least: 1, most: 1_000_000 }),
+    rounds: parseNumber("rounds", values.rounds, { least: 1, most: 100 }),
+    seconds: parseNumber("seconds", values.seconds, { least: 0.5, most: 60 }),
+    kills: parseNumber("kills", values.kills, { least: 1, most: 1_000 }),
+    minutes: parseNumber("minutes", values.minutes, { least: 0.1, most: 24 * 60 }),
+    jobs: parseNumber("jobs", values.jobs, { least: 1, most: 1_000_000 }),
     etcd: !values["no-etcd"],
     only: values.only ?? null,
     distinct: values.distinct,

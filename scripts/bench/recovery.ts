@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import type { Replica } from "../../engine/replica/replica.ts";
 import type { Lab } from "./lab/lab.ts";
-import { found, mintId, open, propose, specOf, start, until } from "./lab/single-replica.ts";
+import { encodedSpec, found, mintId, open, propose, start, until } from "./lab/single-replica.ts";
 import { millis } from "./lab/statistics.ts";
 import type { Figure } from "./raft.ts";
 
@@ -18,9 +18,9 @@ export async function recoveryFigures(lab: Lab): Promise<readonly Figure[]> {
   found(directory);
   const before = open(directory, NEVER);
   await start(before);
-  const empty = await memoryOf();
+  const empty = await measureMemory();
   await fill(before);
-  const filled = await memoryOf();
+  const filled = await measureMemory();
   const hash = before.view.stateHash();
   await new Promise<void>((done) => before.stop({ handOver: false }, done));
 
@@ -47,7 +47,7 @@ export async function recoveryFigures(lab: Lab): Promise<readonly Figure[]> {
 }
 
 async function fill(replica: Replica): Promise<void> {
-  const spec = specOf("one for all");
+  const spec = encodedSpec("one for all");
   let left = ENTRIES;
   const one = async (): Promise<void> => {
     while (left > 0) {
@@ -58,7 +58,7 @@ async function fill(replica: Replica): Promise<void> {
   await Promise.all(Array.from({ length: IN_FLIGHT }, one));
 }
 
-async function memoryOf(): Promise<{ readonly rssBytes: number; readonly heapBytes: number }> {
+async function measureMemory(): Promise<{ readonly rssBytes: number; readonly heapBytes: number }> {
   Bun.gc(true);
   await Bun.sleep(500);
   Bun.gc(true);

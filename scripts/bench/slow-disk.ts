@@ -4,9 +4,9 @@ import { join } from "node:path";
 import { JobsService } from "../../proto/gen/nl/v1/jobs.ts";
 import type { Lab, Started } from "./lab/lab.ts";
 import { type Load, LoadGenerator, type LoadResult } from "./lab/load.ts";
-import { startNl, statusOf } from "./lab/nl-cluster.ts";
+import { fetchStatus, startNl } from "./lab/nl-cluster.ts";
 import { moveToOwnCore, onOtherCores } from "./lab/own-machine.ts";
-import { type RunningCluster, until } from "./lab/running-cluster.ts";
+import { pollUntil, type RunningCluster } from "./lab/running-cluster.ts";
 import { median, millis, percentile, rate, table } from "./lab/statistics.ts";
 import type { LagReport } from "./lag-probe.ts";
 import type { BenchOptions } from "./options.ts";
@@ -82,7 +82,7 @@ async function compare(lab: Lab, options: BenchOptions): Promise<void> {
         rounds[at]?.push(await measure(lab, disk, { load, generator, idle, options }));
       }
     }
-    for (const [at, disk] of disks.entries()) rows.push(rowOf(name, disk, rounds[at] ?? []));
+    for (const [at, disk] of disks.entries()) rows.push(resultRow(name, disk, rounds[at] ?? []));
   }
   console.log(
     `\nslow disk: ${options.rounds} rounds of ${options.seconds} s, medians; late = the ` +
@@ -123,7 +123,7 @@ const HEADINGS = [
   "elections",
 ];
 
-function rowOf(name: string, disk: Disk, rounds: readonly Measured[]): readonly string[] {
+function resultRow(name: string, disk: Disk, rounds: readonly Measured[]): readonly string[] {
   const middle = (pick: (measured: Measured) => number) => median(rounds.map(pick));
   return [
     name,
@@ -172,7 +172,7 @@ async function measure(lab: Lab, { cluster }: Disk, plan: Plan): Promise<Measure
 const p99 = (sorted: readonly number[]): number => percentile(Float64Array.from(sorted), 0.99);
 
 async function termOf({ target }: RunningCluster): Promise<number> {
-  const status = await statusOf(target);
+  const status = await fetchStatus(target);
   if (status === null) throw new Error("the leader is not responding");
   return status.term;
 }
@@ -183,7 +183,7 @@ async function lagSince(lab: Lab, started: Started): Promise<LagReport> {
   rmSync(path, { force: true });
   process.kill(started.pid, "SIGUSR2");
   const limit = { processes: [started], millis: REPORT_MILLIS };
-  const text = await until(lab, limit, () => {
+  const text = await pollUntil(lab, limit, () => {
     const isThere = existsSync(path) && readFileSync(path, "utf8").endsWith("}");
     return Promise.resolve(isThere ? readFileSync(path, "utf8") : null);
   });

@@ -9,15 +9,15 @@ import { CallbackMeter } from "./lab/callback-meter.ts";
 import { FakeLeader } from "./lab/fake-leader.ts";
 import type { Lab } from "./lab/lab.ts";
 import {
+  awaitOutcome,
   boot,
+  encodedSpec,
   found,
   type Logged,
   mintId,
   open,
-  outcomeOf,
   PEER_ID,
   propose,
-  specOf,
   start,
   until,
 } from "./lab/single-replica.ts";
@@ -152,7 +152,7 @@ async function install(
 }
 
 const makeOne = (replica: Replica): Promise<HeldSnapshot> =>
-  outcomeOf(meter.timed((done) => replica.holdSnapshot(replica.view.appliedIndex, done)));
+  awaitOutcome(meter.timed((done) => replica.holdSnapshot(replica.view.appliedIndex, done)));
 
 const stop = (replica: Replica): Promise<void> =>
   new Promise((resolve) => replica.stop({ handOver: false }, resolve));
@@ -223,7 +223,7 @@ const sorted = (millis: readonly number[]): Float64Array => Float64Array.from(mi
 
 function freshJob() {
   const jobId = mintId();
-  return { jobId, spec: specOf(jobId) };
+  return { jobId, spec: encodedSpec(jobId) };
 }
 
 async function fill(replica: Replica): Promise<void> {

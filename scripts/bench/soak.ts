@@ -72,7 +72,7 @@ class Rewriters {
   readonly #ids: readonly JobId[];
   readonly #running: readonly Promise<void>[];
   #next = 0;
-  #isOver = false;
+  #isStopped = false;
 
   constructor(connect: () => GrpcClient, ids: readonly JobId[]) {
     this.#ids = ids;
@@ -80,12 +80,12 @@ class Rewriters {
   }
 
   async stop(): Promise<void> {
-    this.#isOver = true;
+    this.#isStopped = true;
     await Promise.all(this.#running);
   }
 
   async #keepWriting(client: GrpcClient): Promise<void> {
-    while (!this.#isOver) {
+    while (!this.#isStopped) {
       const jobId = this.#ids[this.#next++ % this.#ids.length];
       if (jobId === undefined) break;
       const answer = await client.submitJob({ jobId, spec: SPEC });

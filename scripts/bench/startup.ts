@@ -6,7 +6,7 @@ import type { Lab } from "./lab/lab.ts";
 import { benchSpec, freshId } from "./lab/payload.ts";
 import { need } from "./lab/running-cluster.ts";
 import { median, millis, ratio, table } from "./lab/statistics.ts";
-import { clientOf, nlCommand, run, type UpCluster, up } from "./lab/up-cluster.ts";
+import { connectClient, nlCommand, run, type UpCluster, up } from "./lab/up-cluster.ts";
 import type { BenchOptions } from "./options.ts";
 
 /** A measurement and its target. */
@@ -150,7 +150,7 @@ async function runFigures(lab: Lab, { binary, driver }: RunCase): Promise<readon
 
 /** Median of one client's submissions, one at a time; the jobs are cancelled by `down`. */
 async function commitMillis(cluster: UpCluster): Promise<number> {
-  const client = clientOf(cluster);
+  const client = connectClient(cluster);
   const spec = { ...benchSpec("never", ["true"]), resources: UNPLACEABLE };
   const times: number[] = [];
   for (let i = 0; i < COMMIT_RUNS; i++) {

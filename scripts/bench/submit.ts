@@ -4,7 +4,7 @@ import { reportJobRates } from "./job-rate.ts";
 import { etcdBinary, PUT_PATH, startEtcd } from "./lab/etcd-cluster.ts";
 import type { Lab } from "./lab/lab.ts";
 import { type Load, LoadGenerator, type LoadResult } from "./lab/load.ts";
-import { startNl, statusOf } from "./lab/nl-cluster.ts";
+import { fetchStatus, startNl } from "./lab/nl-cluster.ts";
 import { createPayload } from "./lab/payload.ts";
 import type { RunningCluster } from "./lab/running-cluster.ts";
 import { median, millis, rate, ratio, table } from "./lab/statistics.ts";
@@ -75,7 +75,7 @@ export async function benchSubmit(lab: Lab, options: BenchOptions): Promise<void
     `\nsubmit: ${options.rounds} rounds of ${options.seconds} s a case, medians, ` +
       `${bytes} B a message${options.distinct ? ", every spec distinct" : ""}, 3 nodes, mTLS\n`,
   );
-  console.log(table([HEADINGS, ...cases.map((one) => rowOf(one, cases, rounds))]));
+  console.log(table([HEADINGS, ...cases.map((one) => resultRow(one, cases, rounds))]));
   reportFailures(rounds);
   if (options.only === null) await reportJobRates(lab, options);
 }
@@ -96,7 +96,7 @@ type StagePlan = {
 /** New clusters for the first round, and whenever the jobs of the old one would fill a node. */
 async function freshEnough(lab: Lab, stage: Stage | null, plan: StagePlan): Promise<Stage> {
   if (stage !== null) {
-    const counts = (await statusOf(stage.nl.target))?.counts;
+    const counts = (await fetchStatus(stage.nl.target))?.counts;
     if (counts !== undefined && counts.pending <= PENDING_MAX) return stage;
     await tearDown(lab, stage, plan.options);
   }
@@ -163,7 +163,7 @@ const HEADINGS = [
   ...["rate ratio", "p50 ratio"],
 ];
 
-function rowOf(one: Case, cases: readonly Case[], rounds: readonly Round[]): readonly string[] {
+function resultRow(one: Case, cases: readonly Case[], rounds: readonly Round[]): readonly string[] {
   const measured = rounds.flatMap((round) => round.get(one.name) ?? []);
   const nl = (pick: (result: LoadResult) => number) => median(measured.map((m) => pick(m.nl)));
   const etcd = (pick: (result: LoadResult) => number) =>

@@ -31,20 +31,21 @@ export function clientTypes(): string {
   const { schemas } = openApi().components;
   const names = new Set(EXPORTED);
   const declarations: string[] = [];
-  // The loop also visits the names that `typeOf` adds.
+  // The loop also visits the names that `renderType` adds.
   for (const name of names) {
     const schema = schemas[name];
     assert(schema !== undefined, `OpenAPI has no schema ${name}`);
     // As a plain string it would absorb the choices that it is an alternative to.
-    // biome-ignore lint/suspicious/noTemplateCurlyInString: a template literal type
-    const type = name === "Placeholder" ? "`${string}\\${${string}`" : typeOf(schema, names, "");
-    declarations.push(`${commentOf(schema, "")}export type ${name} = ${type};\n`);
+    const type =
+      // biome-ignore lint/suspicious/noTemplateCurlyInString: a template literal type
+      name === "Placeholder" ? "`${string}\\${${string}`" : renderType(schema, names, "");
+    declarations.push(`${renderComment(schema, "")}export type ${name} = ${type};\n`);
   }
   return [HEADER, ...declarations].join("\n");
 }
 
-function typeOf(schema: Schema, names: Set<string>, indent: string): string {
-  const inner = (one: unknown): string => typeOf(one as Schema, names, indent);
+function renderType(schema: Schema, names: Set<string>, indent: string): string {
+  const inner = (one: unknown): string => renderType(one as Schema, names, indent);
   const name = schema.$ref?.split("/").at(-1);
   if (name !== undefined) {
     names.add(name);
@@ -58,22 +59,22 @@ function typeOf(schema: Schema, names: Set<string>, indent: string): string {
     : (schema.anyOf ?? schema.oneOf);
   if (options !== undefined) return [...new Set(options.map(inner))].join(" | ");
   if (types === "array") return `ReadonlyArray<${inner(schema.items ?? {})}>`;
-  if (types === "object") return objectOf(schema, names, indent);
+  if (types === "object") return renderObject(schema, names, indent);
   return types === "integer" ? "number" : `${types ?? "unknown"}`;
 }
 
-function objectOf(schema: Schema, names: Set<string>, indent: string): string {
+function renderObject(schema: Schema, names: Set<string>, indent: string): string {
   const { properties = {}, additionalProperties = {}, required = [] } = schema;
   if (Object.keys(properties).length === 0) {
-    return `{ readonly [key: string]: ${typeOf(additionalProperties as Schema, names, indent)} }`;
+    return `{ readonly [key: string]: ${renderType(additionalProperties as Schema, names, indent)} }`;
   }
   const deeper = `${indent}  `;
   const members = Object.entries(properties as Record<string, Schema>).map(([name, member]) => {
     const key = `${/^\w+$/.test(name) ? name : `"${name}"`}${required.includes(name) ? "" : "?"}`;
-    return `${commentOf(member, deeper)}${deeper}readonly ${key}: ${typeOf(member, names, deeper)};\n`;
+    return `${renderComment(member, deeper)}${deeper}readonly ${key}: ${renderType(member, names, deeper)};\n`;
   });
   return `{\n${members.join("")}${indent}}`;
 }
 
-const commentOf = ({ description }: Schema, indent: string): string =>
+const renderComment = ({ description }: Schema, indent: string): string =>
   description === undefined ? "" : `${indent}/** ${description.replaceAll("*/", "*\\/")} */\n`;

@@ -25,7 +25,7 @@ export function terminalHtml(screen: string, columns: number): string {
     .map((part, index) => {
       const end = index === 0 ? -1 : part.indexOf("m");
       const codes = end < 0 ? [] : part.slice(0, end).split(";").map(Number);
-      for (const code of codes) Object.assign(style, changeOf(code));
+      for (const code of codes) Object.assign(style, sgrStyleChange(code));
       return `<span style="${cssOf(style)}">${Bun.escapeHTML(part.slice(end + 1))}</span>`;
     });
   const font = "font: 14px/1.3 'DejaVu Sans Mono', monospace";
@@ -34,7 +34,7 @@ export function terminalHtml(screen: string, columns: number): string {
   return `<body style="background: ${BACKGROUND}">${pre}</body>`;
 }
 
-function changeOf(code: number): Partial<Style> {
+function sgrStyleChange(code: number): Partial<Style> {
   const color = PALETTE[code >= 90 ? code - 90 : code - 30];
   return color === undefined ? (CHANGES[code] ?? {}) : { color };
 }

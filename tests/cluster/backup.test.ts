@@ -32,7 +32,7 @@ async function nl(line: string, ...words: readonly string[]) {
   return outcome;
 }
 
-const whoIs = (user: string) =>
+const whoami = (user: string) =>
   cluster.nl(["whoami", "--cert", `${user}/client.pem`, "--key", `${user}/client-key.pem`]);
 
 async function destroy(): Promise<void> {
@@ -44,7 +44,7 @@ const target = () => ["--dir", cluster.root, "--nodes", "1", "--port-base", `${c
 
 describe.skipIf(isMissing("bubblewrap"))("after the loss of every node", () => {
   beforeAll(async () => {
-    cluster = await LocalCluster.place(lab, "dev");
+    cluster = await LocalCluster.allocate(lab, "dev");
     const up = ["up", "--nodes", "1", "--driver", "process", "--port-base", `${cluster.portBase}`];
     expect((await cluster.nl(up, { env: { NL_LABEL: "gpu=yes" } })).code).toBe(0);
     mkdirSync(lab.path("src"));
@@ -98,8 +98,8 @@ describe.skipIf(isMissing("bubblewrap"))("after the loss of every node", () => {
       expect(readFileSync(config, "utf8")).toContain('label: ["gpu=yes"]');
       expect((await nl("ps")).stdout.match(/\(held\)/g)).toHaveLength(5);
       expect((await nl("schedule ls")).stdout).toContain("paused");
-      expect((await whoIs("ann")).code).toBe(0);
-      expect((await whoIs("bob")).stderr).toContain("disabled");
+      expect((await whoami("ann")).code).toBe(0);
+      expect((await whoami("bob")).stderr).toContain("disabled");
       const secret = await nl("run --secret key:KEY -- printenv KEY");
       expect(secret.stdout).toContain(stdin);
 

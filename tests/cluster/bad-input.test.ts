@@ -9,9 +9,9 @@ import type { Outcome } from "./harness/run-nl.ts";
 /** Common mistakes get a message, a hint, a stable code and the documented exit code. */
 
 const lab = new Lab();
-const absent = await LocalCluster.place(lab, "absent");
-const cluster = await LocalCluster.place(lab, "dev");
-const stranger = await LocalCluster.place(lab, "stranger");
+const absent = await LocalCluster.allocate(lab, "absent");
+const cluster = await LocalCluster.allocate(lab, "dev");
+const outsider = await LocalCluster.allocate(lab, "stranger");
 
 beforeAll(async () => {
   // Jobs of this cluster have a sandbox but no Docker.
@@ -19,7 +19,7 @@ beforeAll(async () => {
     cluster.nl(["up", "--port-base", String(cluster.portBase)], {
       env: { DOCKER_HOST: "tcp://127.0.0.1:1" },
     }),
-    stranger.found(),
+    outsider.found(),
   ]);
 });
 afterAll(() => lab.close());
@@ -27,38 +27,46 @@ afterAll(() => lab.close());
 type Row = {
   readonly words: readonly string[];
   readonly code: number;
-  readonly says: readonly string[];
+  readonly expected: readonly string[];
 };
 
 describe("an invalid command line", () => {
   const rows: readonly Row[] = [
-    { words: ["ps", "--al"], code: 2, says: ["unknown flag --al", "did you mean --all?"] },
-    { words: ["stauts"], code: 2, says: ['unknown command "stauts"', 'did you mean "status"?'] },
-    { words: ["node", "lss"], code: 2, says: ['unknown command "node lss"', '"ls"'] },
-    { words: ["ps", "surplus"], code: 3, says: ["no job matches the name or id prefix surplus"] },
-    { words: ["ps", "--limit", "many"], code: 2, says: ["limit"] },
-    { words: ["ps", "-o", "xml"], code: 2, says: ['unknown output format "xml"', "jsonl"] },
-    { words: ["ps", "--state", "done"], code: 2, says: ['unknown state "done"', "completed"] },
-    { words: ["up", "--nodes", "2"], code: 2, says: ["--nodes takes 1, 3 or 5"] },
-    { words: ["drain"], code: 2, says: ["nl drain needs NODE"] },
-    { words: ["run", "--imge", "x", "--", "true"], code: 125, says: ["did you mean --image?"] },
-    { words: ["run"], code: 125, says: ["no command specified", "nl run -- echo hello"] },
-    { words: ["submit"], code: 2, says: ["nothing to submit"] },
-    { words: ["top"], code: 2, says: ["nl top needs a terminal"] },
+    { words: ["ps", "--al"], code: 2, expected: ["unknown flag --al", "did you mean --all?"] },
+    {
+      words: ["stauts"],
+      code: 2,
+      expected: ['unknown command "stauts"', 'did you mean "status"?'],
+    },
+    { words: ["node", "lss"], code: 2, expected: ['unknown command "node lss"', '"ls"'] },
+    {
+      words: ["ps", "surplus"],
+      code: 3,
+      expected: ["no job matches the name or id prefix surplus"],
+    },
+    { words: ["ps", "--limit", "many"], code: 2, expected: ["limit"] },
+    { words: ["ps", "-o", "xml"], code: 2, expected: ['unknown output format "xml"', "jsonl"] },
+    { words: ["ps", "--state", "done"], code: 2, expected: ['unknown state "done"', "completed"] },
+    { words: ["up", "--nodes", "2"], code: 2, expected: ["--nodes takes 1, 3 or 5"] },
+    { words: ["drain"], code: 2, expected: ["nl drain needs NODE"] },
+    { words: ["run", "--imge", "x", "--", "true"], code: 125, expected: ["did you mean --image?"] },
+    { words: ["run"], code: 125, expected: ["no command specified", "nl run -- echo hello"] },
+    { words: ["submit"], code: 2, expected: ["nothing to submit"] },
+    { words: ["top"], code: 2, expected: ["nl top needs a terminal"] },
     {
       words: ["cluster", "init", "--dir", "nowhere", "--listen", "0.0.0.0:7171"],
       code: 2,
-      says: ["--listen 0.0.0.0:7171 is not an address that other nodes", "of this machine"],
+      expected: ["--listen 0.0.0.0:7171 is not an address that other nodes", "of this machine"],
     },
     {
       words: ["cluster", "init", "--dir", "nowhere", "--listen", "localhost:1", "--name", "Prod"],
       code: 2,
-      says: ['invalid cluster name "Prod"', "a-z, 0-9"],
+      expected: ['invalid cluster name "Prod"', "a-z, 0-9"],
     },
     {
       words: ["snapshot", "restore", "file", "--dir", "nowhere", "--node", "n1=0.0.0.0:7171"],
       code: 2,
-      says: ["--node 0.0.0.0:7171 is not an address that other nodes", "of this machine"],
+      expected: ["--node 0.0.0.0:7171 is not an address that other nodes", "of this machine"],
     },
     {
       // The web port of the first is the gRPC port of the second.
@@ -67,40 +75,43 @@ describe("an invalid command line", () => {
         ...["--node", "n1=localhost:7171", "--node", "n2=localhost:7181"],
       ],
       code: 2,
-      says: ["two nodes have the same name or address"],
+      expected: ["two nodes have the same name or address"],
     },
   ];
 
-  test.each(rows)("$words exits $code with a helpful message", async ({ words, code, says }) => {
-    const outcome = await cluster.nl(words);
+  test.each(rows)(
+    "$words exits $code with a helpful message",
+    async ({ words, code, expected }) => {
+      const outcome = await cluster.nl(words);
 
-    expect(outcome.code).toBe(code);
-    for (const part of says) expect(outcome.stderr).toContain(part);
-    expectDecent(outcome);
-  });
+      expect(outcome.code).toBe(code);
+      for (const part of expected) expect(outcome.stderr).toContain(part);
+      expectCleanError(outcome);
+    },
+  );
 });
 
 describe("an invalid spec", () => {
   const documents: readonly (Row & { readonly text: string })[] = [
-    { words: [], code: 2, text: "comand: [echo]", says: ["comand", "did you mean command?"] },
-    { words: [], code: 2, text: "command: echo hello", says: ["command", "must be a list"] },
-    { words: [], code: 2, text: "run: ''", says: ["run", "is empty"] },
-    { words: [], code: 2, text: "run: x\nretries: {cont: 3}", says: ["retries.cont", "count"] },
-    { words: [], code: 2, text: "run: x\ntimeout: soon", says: ["timeout"] },
-    { words: [], code: 2, text: "run: x\nresources: {memory: -1}", says: ["resources.memory"] },
-    { words: [], code: 2, text: "run: [", says: ["job.yaml"] },
-    { words: [], code: 2, text: "- a list", says: ["a job spec must be a mapping"] },
+    { words: [], code: 2, text: "comand: [echo]", expected: ["comand", "did you mean command?"] },
+    { words: [], code: 2, text: "command: echo hello", expected: ["command", "must be a list"] },
+    { words: [], code: 2, text: "run: ''", expected: ["run", "is empty"] },
+    { words: [], code: 2, text: "run: x\nretries: {cont: 3}", expected: ["retries.cont", "count"] },
+    { words: [], code: 2, text: "run: x\ntimeout: soon", expected: ["timeout"] },
+    { words: [], code: 2, text: "run: x\nresources: {memory: -1}", expected: ["resources.memory"] },
+    { words: [], code: 2, text: "run: [", expected: ["job.yaml"] },
+    { words: [], code: 2, text: "- a list", expected: ["a job spec must be a mapping"] },
   ];
 
-  test.each(documents)("$text is rejected with its field", async ({ text, code, says }) => {
+  test.each(documents)("$text is rejected with its field", async ({ text, code, expected }) => {
     writeFileSync(lab.path("job.yaml"), text);
 
     const outcome = await cluster.nl(["submit", "-f", "job.yaml"]);
 
     expect(outcome.code).toBe(code);
-    for (const part of says) expect(outcome.stderr).toContain(part);
+    for (const part of expected) expect(outcome.stderr).toContain(part);
     expect(outcome.stderr).toContain("code: invalid_spec");
-    expectDecent(outcome);
+    expectCleanError(outcome);
   });
 
   test("flags are checked by the same rules, and exit 125 in run", async () => {
@@ -110,7 +121,7 @@ describe("an invalid spec", () => {
     for (const outcome of [empty, image]) {
       expect(outcome.code).toBe(125);
       expect(outcome.stderr).toContain("code: invalid_spec");
-      expectDecent(outcome);
+      expectCleanError(outcome);
     }
     expect(empty.stderr).toContain("command");
     expect(image.stderr).toContain("image");
@@ -121,7 +132,7 @@ describe("an invalid spec", () => {
 
     expect(outcome.code).toBe(2);
     expect(outcome.stderr).toContain("nowhere.yaml");
-    expectDecent(outcome);
+    expectCleanError(outcome);
   });
 
   test("a bad --jsonl line is rejected with its number; the others are submitted", async () => {
@@ -134,7 +145,7 @@ describe("an invalid spec", () => {
     expect(outcome.stderr).toContain("line 2: ");
     expect(outcome.stderr).toContain("line 3: ");
     expect(outcome.stderr).toContain("2 submitted, 2 refused");
-    expectDecent(outcome);
+    expectCleanError(outcome);
   });
 });
 
@@ -145,7 +156,7 @@ describe("an invalid id", () => {
 
       expect(outcome.code).toBe(3);
       expect(outcome.stderr).toContain("code: not_found");
-      expectDecent(outcome);
+      expectCleanError(outcome);
     }
   });
 
@@ -159,7 +170,7 @@ describe("an invalid id", () => {
     expect(outcome.stderr).toContain("aaaa00000001");
     expect(outcome.stderr).toContain("aaaa00000002");
     expect(outcome.stderr).toContain("code: ambiguous_id");
-    expectDecent(outcome);
+    expectCleanError(outcome);
   });
 
   test("reusing an id is a conflict with another spec, and a no-op with the same", async () => {
@@ -169,7 +180,7 @@ describe("an invalid id", () => {
     expect(same.code).toBe(0);
     expect(other.code).toBe(4);
     expect(other.stderr).toContain("code: job_conflict");
-    expectDecent(other);
+    expectCleanError(other);
   });
 
   test("cancelling a finished job reports its state, exit 4", async () => {
@@ -180,7 +191,7 @@ describe("an invalid id", () => {
     expect(outcome.code).toBe(4);
     expect(outcome.stderr).toContain("completed");
     expect(outcome.stderr).toContain("code: already_over");
-    expectDecent(outcome);
+    expectCleanError(outcome);
   });
 
   test("an unknown node is not found, and the known ones are named", async () => {
@@ -189,7 +200,7 @@ describe("an invalid id", () => {
     expect(outcome.code).toBe(3);
     expect(outcome.stderr).toContain("n9");
     expect(outcome.stderr).toContain("code: not_found");
-    expectDecent(outcome);
+    expectCleanError(outcome);
   });
 });
 
@@ -210,7 +221,7 @@ describe("no cluster", () => {
     for (const outcome of [listed, run]) {
       expect(outcome.stderr).toContain("nl up");
       expect(outcome.stderr).toContain("code: no_cluster");
-      expectDecent(outcome);
+      expectCleanError(outcome);
     }
   });
 
@@ -220,15 +231,15 @@ describe("no cluster", () => {
     expect(outcome.code).toBe(5);
     expect(outcome.stderr).toContain("127.0.0.1:1");
     expect(outcome.stderr).toContain("code: unreachable");
-    expectDecent(outcome);
+    expectCleanError(outcome);
   });
 });
 
 describe("identity", () => {
   test("a client certificate of another CA is rejected at the handshake, exit 6", async () => {
     const certificate = [
-      ...["--cert", join(stranger.clientDirectory, "client.pem")],
-      ...["--key", join(stranger.clientDirectory, "client-key.pem")],
+      ...["--cert", join(outsider.clientDirectory, "client.pem")],
+      ...["--key", join(outsider.clientDirectory, "client-key.pem")],
     ];
 
     const outcome = await cluster.nl(["ps", ...certificate]);
@@ -236,15 +247,15 @@ describe("identity", () => {
     expect(outcome.code).toBe(6);
     expect(outcome.stderr).toContain("certificate");
     expect(outcome.stderr).toContain("code: unauthenticated");
-    expectDecent(outcome);
+    expectCleanError(outcome);
   });
 
   test("a client that trusts another CA does not connect, exit 6", async () => {
-    const outcome = await cluster.nl(["ps", "--ca-cert", join(stranger.clientDirectory, "ca.pem")]);
+    const outcome = await cluster.nl(["ps", "--ca-cert", join(outsider.clientDirectory, "ca.pem")]);
 
     expect(outcome.code).toBe(6);
     expect(outcome.stderr).toContain("certificate");
-    expectDecent(outcome);
+    expectCleanError(outcome);
   });
 
   test("a missing certificate file is named", async () => {
@@ -252,7 +263,7 @@ describe("identity", () => {
 
     expect(outcome.code).toBe(6);
     expect(outcome.stderr).toContain("/nowhere/client.pem");
-    expectDecent(outcome);
+    expectCleanError(outcome);
   });
 });
 
@@ -264,7 +275,7 @@ describe("no Docker", () => {
     expect(outcome.stdout).toBe("");
     expect(outcome.stderr).toContain("Docker");
     expect(outcome.stderr).toContain("code: no_docker");
-    expectDecent(outcome);
+    expectCleanError(outcome);
   });
 
   test("a job without an image falls back to the next sandbox, and this is reported", async () => {
@@ -274,7 +285,7 @@ describe("no Docker", () => {
     expect(outcome.code).toBe(0);
     expect(outcome.stdout).toBe("hi\n");
     expect(status.stderr).toContain("docker");
-    expectDecent(outcome);
+    expectCleanError(outcome);
   });
 });
 
@@ -287,7 +298,7 @@ describe("ports in use", () => {
     expect(outcome.stderr).toContain(`(pid ${cluster.agentPid("n1")})`);
     expect(outcome.stderr).toContain("nl up --port-base");
     expect(absent.nodeIds).toEqual([]);
-    expectDecent(outcome);
+    expectCleanError(outcome);
   });
 
   test("default ports are skipped with a warning", async () => {
@@ -316,7 +327,7 @@ function holdDefaultPort(): Promise<Server | null> {
 }
 
 /** Expects only the documented three lines: no stack trace and no internal error. */
-function expectDecent({ stderr, stdout }: Outcome): void {
+function expectCleanError({ stderr, stdout }: Outcome): void {
   expect(stderr + stdout).not.toMatch(/^\s+at .+:\d+/m);
   expect(stderr).not.toContain("internal error");
 }

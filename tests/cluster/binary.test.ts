@@ -7,7 +7,7 @@ import { isMissing } from "../support/requirements.ts";
 import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
 import { isAlive } from "./harness/processes.ts";
-import { placeBinary } from "./harness/program.ts";
+import { installBinary } from "./harness/program.ts";
 import { Terminal } from "./harness/terminal.ts";
 
 /** Tests the binary in an empty directory, without the repository and without Bun on the PATH. */
@@ -17,11 +17,11 @@ const BUILD_MILLIS = 120_000;
 const lab = new Lab();
 const binary = lab.path("bin", "nl");
 const empty = lab.path("empty");
-const cluster = await LocalCluster.place(lab, "dev", [binary]);
+const cluster = await LocalCluster.allocate(lab, "dev", [binary]);
 
 beforeAll(async () => {
   mkdirSync(empty);
-  await placeBinary(binary);
+  await installBinary(binary);
 }, BUILD_MILLIS);
 afterAll(() => lab.close());
 

@@ -19,7 +19,7 @@ let cluster: LocalCluster;
 let client: GrpcClient;
 
 beforeAll(async () => {
-  cluster = await LocalCluster.place(lab, "dev");
+  cluster = await LocalCluster.allocate(lab, "dev");
   await cluster.found();
   for (const id of ["n1", "n2"]) cluster.serve(id);
   await cluster.leader();
@@ -49,14 +49,14 @@ test("the other nodes continue, and replaying the recording reproduces the failu
   const code = await agent.exited;
   isFinished = true;
   await writing;
-  const said = await agent.stderr.text();
+  const output = await agent.stderr.text();
   const file = join(directory, "broken.nlrec");
   const replayed = broken([process.execPath, REPLAY, file]);
 
   expect(code).toBe(EXIT_BUG);
-  expect(said).toContain(`replay with: bun run replay ${file}`);
-  expect(said).toContain("internal error, please report it: broken by the test");
-  expect(said).not.toMatch(/^\s+at .+:\d+/m);
+  expect(output).toContain(`replay with: bun run replay ${file}`);
+  expect(output).toContain("internal error, please report it: broken by the test");
+  expect(output).not.toMatch(/^\s+at .+:\d+/m);
   expect(existsSync(file)).toBe(true);
   expect(await replayed.exited).toBe(0);
   expect(await replayed.stdout.text()).toContain("it broke again: broken by the test");

@@ -3,7 +3,7 @@ import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { isMissing } from "../support/requirements.ts";
 import { Lab } from "./harness/lab.ts";
-import { placeBinary } from "./harness/program.ts";
+import { installBinary } from "./harness/program.ts";
 
 /** Installed as `nl`, the program shadows the one of coreutils for every script on the machine. */
 
@@ -11,7 +11,7 @@ const lab = new Lab();
 const [BINARY, LINK] = [lab.path("binary"), lab.path("link")];
 
 beforeAll(async () => {
-  await placeBinary(join(BINARY, "nl"));
+  await installBinary(join(BINARY, "nl"));
   symlinkSync("nl", join(BINARY, "scheduler"));
   mkdirSync(LINK);
   symlinkSync(join(import.meta.dir, "../../scripts/nl"), join(LINK, "nl"));

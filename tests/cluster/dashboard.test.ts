@@ -14,10 +14,10 @@ const PHONE = 360;
 const AXE = readFileSync(require.resolve("axe-core/axe.min.js"), "utf8");
 
 const lab = new Lab();
-const cluster = await LocalCluster.place(lab, "dev");
+const cluster = await LocalCluster.allocate(lab, "dev");
 let browser: Browser;
 let page: Page;
-const complaints: string[] = [];
+const consoleErrors: string[] = [];
 
 afterAll(async () => {
   await browser?.close();
@@ -32,12 +32,12 @@ async function open(): Promise<void> {
   const args = [...QUIET, "--disable-component-update", "--disable-sync"];
   browser = await chromium.launch({ executablePath: CHROMIUM, args });
   page = await (await browser.newContext({ viewport: SCREEN })).newPage();
-  page.on("console", (said) => {
-    if (said.type() === "error") complaints.push(said.text());
+  page.on("console", (message) => {
+    if (message.type() === "error") consoleErrors.push(message.text());
   });
-  page.on("pageerror", ({ message }) => complaints.push(message));
+  page.on("pageerror", ({ message }) => consoleErrors.push(message));
   page.on("dialog", (dialog) => {
-    complaints.push(`a script ran: ${dialog.message()}`);
+    consoleErrors.push(`a script ran: ${dialog.message()}`);
     void dialog.dismiss();
   });
 }
@@ -52,7 +52,7 @@ describe.skipIf(isMissing("chromium"))("the dashboard", () => {
     const url = (await cluster.nl(["ui"])).stdout.trim();
     await page.goto(new URL("/", url).href);
     await page.getByText("nl ui").waitFor();
-    complaints.length = 0;
+    consoleErrors.length = 0;
 
     await page.goto(url);
     await page.getByRole("table", { name: "Nodes" }).getByText("▲ leader").waitFor();
@@ -80,7 +80,7 @@ describe.skipIf(isMissing("chromium"))("the dashboard", () => {
     await page.locator(".found", { hasText: "done" }).waitFor();
 
     expect(await page.title()).toBe(`✓ ${HOSTILE} · nl dev`);
-    expect(await faultsOf("Job")).toEqual([]);
+    expect(await accessibilityViolations("Job")).toEqual([]);
   });
 
   test("an array is one row, and links to its elements and its flow", async () => {
@@ -105,7 +105,7 @@ describe.skipIf(isMissing("chromium"))("the dashboard", () => {
     const steps = page.getByRole("region", { name: /^Steps/ });
     await steps.getByText("skipped").waitFor();
 
-    expect(await faultsOf("Flow")).toEqual([]);
+    expect(await accessibilityViolations("Flow")).toEqual([]);
     expect(first).toContain(`${HOSTILE}/2`);
     expect(first).toMatch(/\d [KM]iB \/ 256 MiB/);
     expect(await steps.getByRole("link").allTextContents()).toEqual(["parts", "merge"]);
@@ -193,7 +193,7 @@ describe.skipIf(isMissing("chromium"))("the dashboard", () => {
     await page.getByRole("figure").getByText("Duration over time").waitFor();
 
     expect(await grid.getByRole("cell", { name: ": completed, " }).count()).toBe(1);
-    expect(await faultsOf("Schedule")).toEqual([]);
+    expect(await accessibilityViolations("Schedule")).toEqual([]);
   });
 
   test("thousands of jobs can be scrolled and filtered, and the filter is in the URL", async () => {
@@ -239,7 +239,7 @@ describe.skipIf(isMissing("chromium"))("the dashboard", () => {
       await page.getByRole("link", { name, exact: true }).first().click();
       await page.getByRole("heading", { level: 1 }).waitFor();
       await page.getByText("Loading …").waitFor({ state: "detached" });
-      found.push(...(await faultsOf(name)));
+      found.push(...(await accessibilityViolations(name)));
     }
 
     expect(found).toEqual([]);
@@ -266,7 +266,7 @@ describe.skipIf(isMissing("chromium"))("the dashboard", () => {
     await page.getByRole("link", { name: "Overview", exact: true }).click();
     const serving =
       /via (n\d)/.exec((await page.locator(".connection").textContent()) ?? "")?.[1] ?? "";
-    expect(complaints).toEqual([]);
+    expect(consoleErrors).toEqual([]);
 
     await cluster.kill(serving);
 
@@ -282,7 +282,7 @@ describe.skipIf(isMissing("chromium"))("the dashboard", () => {
 });
 
 /** A page's accessibility violations in both colour schemes, and overflow at phone width. */
-async function faultsOf(name: string): Promise<readonly string[]> {
+async function accessibilityViolations(name: string): Promise<readonly string[]> {
   // The page's CSP blocks injected scripts, so axe is loaded through the debugger.
   if (await page.evaluate("window.axe === undefined")) await page.evaluate(AXE);
   const found: string[] = [];

@@ -21,16 +21,16 @@ const DATA = ["log.sqlite", "log.sqlite-wal", "log.sqlite-shm", "mark", "snapsho
 
 const lab = new Lab();
 let cluster: LocalCluster;
-let stranger: LocalCluster;
+let outsider: LocalCluster;
 let known: readonly string[] = [];
 /** The node of the current test, and the offset in its log where the test began. */
 let victim = "";
 let from = 0;
 
 beforeAll(async () => {
-  stranger = await LocalCluster.place(lab, "stranger");
+  outsider = await LocalCluster.allocate(lab, "stranger");
   cluster = await LocalCluster.serving(lab, "dev");
-  await stranger.found();
+  await outsider.found();
   const submit = ["submit", "--", "true"];
   await Promise.all([cluster.nl(submit), cluster.nl(submit), cluster.nl(submit)]);
   known = await jobIds();
@@ -40,7 +40,7 @@ beforeAll(async () => {
 afterAll(() => lab.close());
 
 afterEach(async () => {
-  expect(said()).not.toMatch(STACK_TRACE);
+  expect(newLogText()).not.toMatch(STACK_TRACE);
   expect(await jobIds()).toEqual(known);
   await putBack();
 });
@@ -52,27 +52,27 @@ describe("a node whose data", () => {
 
     cluster.serve(victim);
 
-    await untilItSays(/is damaged/);
+    await untilLogged(/is damaged/);
   });
 
-  test("has lost its log refuses to start and explains the safe options", async () => {
+  test("has lost its log does not start and explains the safe options", async () => {
     await stopFollower();
     for (const file of ["log.sqlite", "log.sqlite-wal"]) rmSync(join(directory(), file));
 
     cluster.serve(victim);
 
-    await untilItSays(/log.sqlite is missing.*keep the directory/);
+    await untilLogged(/log.sqlite is missing.*keep the directory/);
     await until(`${victim} has ended`, () => !cluster.isUp(victim));
   });
 
-  test("belongs to another cluster refuses to start and changes nothing", async () => {
+  test("belongs to another cluster does not start and changes nothing", async () => {
     await stopFollower();
-    replaceData(join(stranger.root, victim));
+    replaceData(join(outsider.root, victim));
     const before = readFileSync(join(directory(), "mark"));
 
     cluster.serve(victim);
 
-    await untilItSays(/code: refused/);
+    await untilLogged(/code: refused/);
     await until(`${victim} has ended`, () => !cluster.isUp(victim));
     expect(readFileSync(join(directory(), "mark"))).toEqual(before);
   });
@@ -83,7 +83,7 @@ describe("a node whose data", () => {
 
     cluster.serve(victim);
 
-    await untilItSays(/a different data directory than when it joined/);
+    await untilLogged(/a different data directory than when it joined/);
   });
 });
 
@@ -91,7 +91,7 @@ describe("nl up", () => {
   test("does not start a node from another cluster's directory, and names its owner", async () => {
     await stopFollower();
     rmSync(directory(), { recursive: true });
-    cpSync(join(stranger.root, victim), directory(), { recursive: true });
+    cpSync(join(outsider.root, victim), directory(), { recursive: true });
 
     const up = await cluster.up();
 
@@ -191,12 +191,12 @@ const readLog = (): string => {
   const path = nodeLog(cluster.root, victim);
   return existsSync(path) ? readFileSync(path, "utf8") : "";
 };
-const said = (): string => readLog().slice(from);
+const newLogText = (): string => readLog().slice(from);
 
 /** Waits for a match in the node's log since the test began. */
-async function untilItSays(words: RegExp): Promise<void> {
+async function untilLogged(words: RegExp): Promise<void> {
   await until(`${victim} says ${words}`, () => {
-    if (words.test(said())) return true;
-    throw new Error(`it says only\n${said()}`);
+    if (words.test(newLogText())) return true;
+    throw new Error(`it says only\n${newLogText()}`);
   });
 }

@@ -31,7 +31,7 @@ let writers: readonly Promise<void>[] = [];
 describe.skipIf(isMissing("strace"))("a leader whose disk", () => {
   beforeAll(async () => {
     lab = new Lab();
-    cluster = await LocalCluster.place(lab, "dev");
+    cluster = await LocalCluster.allocate(lab, "dev");
     await cluster.found();
     for (const id of cluster.nodeIds) startAgent(id);
     await cluster.leader();
@@ -51,7 +51,7 @@ describe.skipIf(isMissing("strace"))("a leader whose disk", () => {
     "hangs steps down, reports it and keeps running; the others continue",
     async () => {
       const leader = await cluster.leader();
-      const faults = await Syscalls.inject(cluster.agentPid(leader), {
+      const injection = await Syscalls.inject(cluster.agentPid(leader), {
         calls: SYNCS,
         effect: "delay_enter=2500000",
       });
@@ -63,9 +63,11 @@ describe.skipIf(isMissing("strace"))("a leader whose disk", () => {
       await untilAcked(20);
       const warning = await until(`${leader} says what is the matter`, async () => {
         const status = await cluster.client([cluster.addressOf(leader)]).getStatus();
-        return status.ok && (status.value.warnings.find((said) => /disk/.test(said)) ?? false);
+        return (
+          status.ok && (status.value.warnings.find((message) => /disk/.test(message)) ?? false)
+        );
       });
-      await faults.stop();
+      await injection.stop();
 
       expect(next).not.toBe(leader);
       expect(warning).toMatch(/a disk write is taking longer .*: this node cannot be the leader/);
@@ -85,12 +87,14 @@ describe.skipIf(isMissing("strace"))("a leader whose disk", () => {
 
       await Syscalls.inject(cluster.agentPid(leader), { calls: SYNCS, effect: "error=EIO" });
       const code = await agents.get(leader)?.exited;
-      const said = logSince(cluster.root, leader, from).filter((line) => line.startsWith("error:"));
+      const output = logSince(cluster.root, leader, from).filter((line) =>
+        line.startsWith("error:"),
+      );
       await untilAcked(20);
 
       expect(code).toBe(74);
-      expect(said).toHaveLength(1);
-      expect(said[0]).toMatch(
+      expect(output).toHaveLength(1);
+      expect(output[0]).toMatch(
         /^error: the log store failed .*(log\.sqlite|mark) failed: .*start the node again/,
       );
       expect(isAlive(host)).toBe(true);
@@ -134,8 +138,8 @@ describe.skipIf(isMissing("strace"))("a leader whose disk", () => {
       ]);
 
       expect(await agents.get(id)?.exited).toBe(74);
-      const said = logSince(cluster.root, id, from).filter((line) => /^(error|code):/.test(line));
-      expect(said).toEqual([expect.stringContaining(" failed: "), "code: disk_failed"]);
+      const output = logSince(cluster.root, id, from).filter((line) => /^(error|code):/.test(line));
+      expect(output).toEqual([expect.stringContaining(" failed: "), "code: disk_failed"]);
     },
     LIMIT_MILLIS,
   );

@@ -56,7 +56,7 @@ function startWriters() {
   };
 }
 
-async function termOf(): Promise<number> {
+async function currentTerm(): Promise<number> {
   const status = await control.getStatus();
   return status.ok ? status.value.term : Number.NaN;
 }
@@ -111,7 +111,7 @@ describe("clients that write continuously", () => {
 
   test("lose nothing to a follower that is killed", async () => {
     await allFollow();
-    const term = await termOf();
+    const term = await currentTerm();
     const [victim = ""] = await followers();
     const writers = startWriters();
     await until("they write", () => writers.acked() > 10 * CLIENTS);
@@ -124,14 +124,14 @@ describe("clients that write continuously", () => {
     await isBack(victim);
 
     expect(failures).toEqual([]);
-    expect(await termOf()).toBe(term);
+    expect(await currentTerm()).toBe(term);
   });
 });
 
 describe("a process that is frozen and resumed (P46)", () => {
   test("a follower: no election starts", async () => {
     await allFollow();
-    const term = await termOf();
+    const term = await currentTerm();
     const [victim = ""] = await followers();
 
     cluster.signal(victim, "SIGSTOP");
@@ -140,7 +140,7 @@ describe("a process that is frozen and resumed (P46)", () => {
     await allFollow();
     await Bun.sleep(AWAY_MILLIS);
 
-    expect(await termOf()).toBe(term);
+    expect(await currentTerm()).toBe(term);
   });
 
   test("a leader: another is elected, and keeps its term when the first resumes", async () => {
@@ -153,7 +153,7 @@ describe("a process that is frozen and resumed (P46)", () => {
     const answer = await control.submitJob(newJob({ run: "true" }));
     const waited = performance.now() - from;
     const next = await cluster.leader();
-    const term = await termOf();
+    const term = await currentTerm();
     cluster.signal(frozen, "SIGCONT");
     await allFollow();
     await Bun.sleep(AWAY_MILLIS);
@@ -161,7 +161,7 @@ describe("a process that is frozen and resumed (P46)", () => {
     console.log(`    SIGSTOP of the leader to next acked write: ${Math.round(waited)} ms`);
     expect(answer.ok).toBe(true);
     expect(next).not.toBe(frozen);
-    expect(await termOf()).toBe(term);
+    expect(await currentTerm()).toBe(term);
     expect(await cluster.leader()).toBe(next);
   });
 
@@ -169,7 +169,7 @@ describe("a process that is frozen and resumed (P46)", () => {
     // On a busy machine a pause may last longer than intended.
     const { leader, term } = await until("a pause was short", async () => {
       await allFollow();
-      const before = { leader: await cluster.leader(), term: await termOf() };
+      const before = { leader: await cluster.leader(), term: await currentTerm() };
       const from = performance.now();
       cluster.signal(before.leader, "SIGSTOP");
       await Bun.sleep(500);
@@ -179,7 +179,7 @@ describe("a process that is frozen and resumed (P46)", () => {
     await allFollow();
     await Bun.sleep(AWAY_MILLIS);
 
-    expect(await termOf()).toBe(term);
+    expect(await currentTerm()).toBe(term);
     expect(await cluster.leader()).toBe(leader);
   });
 });
@@ -187,25 +187,25 @@ describe("a process that is frozen and resumed (P46)", () => {
 describe("a node that never campaigns", () => {
   test("follows, leads after a transfer, and does not lead again after it dies", async () => {
     await allFollow();
-    const [shy = "", other = ""] = await followers();
-    await cluster.kill(shy);
-    cluster.serve(shy, "--no-campaign");
-    await isBack(shy);
-    const willing = await cluster.leader();
+    const [nonCandidate = "", other = ""] = await followers();
+    await cluster.kill(nonCandidate);
+    cluster.serve(nonCandidate, "--no-campaign");
+    await isBack(nonCandidate);
+    const candidate = await cluster.leader();
 
-    const moved = await control.transferLeader(shy);
+    const moved = await control.transferLeader(nonCandidate);
     await allFollow();
-    const told = await cluster.leader();
-    await cluster.kill(shy);
+    const reported = await cluster.leader();
+    await cluster.kill(nonCandidate);
     const next = await until("another leads", async () => {
       const leader = await cluster.leader();
-      return leader !== shy && leader;
+      return leader !== nonCandidate && leader;
     });
-    cluster.serve(shy, "--no-campaign");
-    await isBack(shy);
+    cluster.serve(nonCandidate, "--no-campaign");
+    await isBack(nonCandidate);
 
     expect(moved.ok).toBe(true);
-    expect(told).toBe(shy);
-    expect([willing, other]).toContain(next);
+    expect(reported).toBe(nonCandidate);
+    expect([candidate, other]).toContain(next);
   });
 });

@@ -5,7 +5,7 @@ import { parse } from "yaml";
 import { isMissing } from "../support/requirements.ts";
 import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
-import { placeBinary } from "./harness/program.ts";
+import { installBinary } from "./harness/program.ts";
 import { until } from "./harness/until.ts";
 
 /** Tests the release artifacts outside the repository, with an empty home directory. */
@@ -15,12 +15,12 @@ const lab = new Lab();
 const release = lab.path("release");
 const binary = join(release, "nl-linux-x64");
 const installed = lab.path("bin", "nl");
-const cluster = await LocalCluster.place(lab, "dev", [installed]);
+const cluster = await LocalCluster.allocate(lab, "dev", [installed]);
 const IMAGE = `nl-test-${process.pid}`;
 const BASE = `${IMAGE}-base`;
 
 beforeAll(async () => {
-  await placeBinary(binary);
+  await installBinary(binary);
   const [sum] = (await run("sha256sum", binary)).split(" ");
   await Bun.write(join(release, "SHA256SUMS"), `${sum}  nl-linux-x64\n`);
 }, 120_000);
@@ -70,7 +70,7 @@ test("the npm package has everything needed to run a job", async () => {
   await run("tar", "-xzf", lab.path(packed), "-C", join(modules, "nl"), "--strip-components=1");
   symlinkSync(join(root, "node_modules"), join(modules, "nl", "node_modules"));
   const program = [join(modules, "nl", "scripts", "nl")];
-  const other = await LocalCluster.place(lab, "from-npm", program);
+  const other = await LocalCluster.allocate(lab, "from-npm", program);
   const PATH = `${join(process.execPath, "..")}:${process.env["PATH"]}`;
 
   const up = ["up", "--nodes", "1", "--driver", "process", "--port-base", String(other.portBase)];
@@ -88,9 +88,9 @@ test.skipIf(isMissing("root") || Bun.which("dpkg-deb") === null)(
 
     await run(join(root, "scripts/debian/build"), binary, "amd64", file);
     const script = join(root, "scripts/debian/try-package.sh");
-    const said = await run("unshare", "--mount", "sh", script, lab.path("machine"), file);
+    const output = await run("unshare", "--mount", "sh", script, lab.path("machine"), file);
 
-    expect(said).toEndWith("clean\n");
+    expect(output).toEndWith("clean\n");
   },
 );
 

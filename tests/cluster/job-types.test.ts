@@ -15,7 +15,7 @@ import { LocalCluster } from "./harness/local-cluster.ts";
 const LIMIT_MILLIS = 120_000;
 
 const lab = new Lab();
-const cluster = await LocalCluster.place(lab, "dev");
+const cluster = await LocalCluster.allocate(lab, "dev");
 const PAGE =
   '<h1>News</h1><ul><li class="a">One &amp; <b>two</b></li><li>three</li></ul> price: 42';
 const server = Bun.serve({

@@ -19,7 +19,7 @@ let client: GrpcClient;
 const agents = new Map<string, JoiningAgent>();
 
 beforeAll(async () => {
-  cluster = await LocalCluster.place(lab, "made");
+  cluster = await LocalCluster.allocate(lab, "made");
   const init = ["cluster", "init", "--dir", cluster.root, "--listen", addressAt(0)];
   expect(await cluster.nl(init)).toMatchObject({ code: 0 });
   start(`${cluster.root}/n1`, []);
@@ -31,30 +31,30 @@ afterAll(() => lab.close());
 
 describe("a rejected token gives a message and an exit code, and leaves no files", () => {
   test("no token at all", async () => {
-    expect(await refusedWith("nonsense")).toEqual([2, "invalid join token"]);
+    expect(await joinRejection("nonsense")).toEqual([2, "invalid join token"]);
   });
 
   test("one that was revoked", async () => {
     const token = await tokenFor({ uses: 1 });
     expect((await cli("cluster", "join", "--revoke", token)).code).toBe(0);
-    expect(await refusedWith(token)).toEqual([6, "this join token was revoked"]);
+    expect(await joinRejection(token)).toEqual([6, "this join token was revoked"]);
   });
 
   test("one that has expired", async () => {
     const token = await tokenFor({ lifetimeMillis: 1 });
-    expect(await refusedWith(token)).toEqual([6, "this join token has expired"]);
+    expect(await joinRejection(token)).toEqual([6, "this join token has expired"]);
   });
 
   test("one with a wrong secret", async () => {
     const [id = "", secret = "", print = ""] = (await tokenFor({})).split(".");
     const wrong = [id, secret.replace(/^./, (first) => (first === "0" ? "1" : "0")), print];
-    expect(await refusedWith(wrong.join("."))).toEqual([6, "unknown join token"]);
+    expect(await joinRejection(wrong.join("."))).toEqual([6, "unknown join token"]);
   });
 
   test("one of another cluster", async () => {
     const [id = "", secret = "", print = ""] = (await tokenFor({})).split(".");
     const foreign = [id, secret, print.replace(/^./, (first) => (first === "A" ? "B" : "A"))];
-    const [code, sentence] = await refusedWith(foreign.join("."));
+    const [code, sentence] = await joinRejection(foreign.join("."));
     expect(code).toBe(6);
     expect(sentence).toContain("belongs to a different cluster than the token");
   });
@@ -82,7 +82,7 @@ describe("two more servers", () => {
     start(lab.path("n2"), joinFlags(token, 1));
     await until("n2 votes", async () => (await rolesOf())["n2"] === "voter");
 
-    expect(await refusedWith(token)).toEqual([6, "this join token has already been used"]);
+    expect(await joinRejection(token)).toEqual([6, "this join token has already been used"]);
   });
 
   test("the secret of its token is no longer in the process list", () => {
@@ -109,7 +109,7 @@ describe("two more servers", () => {
   });
 
   test("a learner stays one until it is promoted", async () => {
-    await lookAgain();
+    await triggerLeaderWork();
     expect(await rolesOf()).toMatchObject({ n2: "voter", n3: "learner" });
 
     expect((await cli("cluster", "promote", "n3", "--timeout", "20s")).code).toBe(0);
@@ -122,16 +122,16 @@ describe("three servers that all restart at new addresses", () => {
     for (const { pid } of agents.values()) send(pid, "SIGTERM");
     await Promise.all([...agents.values()].map(({ exited }) => exited));
 
-    const places = [3, 4, 5].map(addressAt);
+    const addresses = [3, 4, 5].map(addressAt);
     for (const [at, directory] of [...agents.keys()].entries()) {
-      start(directory, ["--listen", addressAt(3 + at), "--addr", places.join()]);
+      start(directory, ["--listen", addressAt(3 + at), "--addr", addresses.join()]);
     }
-    client = cluster.client(places);
+    client = cluster.client(addresses);
 
     await until("the table says where they are now", async () => {
       const listed = await client.listMembers();
       const members = listed.ok ? listed.value.members : [];
-      return String(members.map(({ rpcAddress }) => rpcAddress)) === String(places);
+      return String(members.map(({ rpcAddress }) => rpcAddress)) === String(addresses);
     });
     expect(await client.submitJob(newJob({ run: "true" }))).toMatchObject({ ok: true });
   });
@@ -142,7 +142,7 @@ function start(directory: string, flags: readonly string[]): void {
 }
 
 /** Changes a node record so that the leader runs pending work, and waits for that to commit. */
-async function lookAgain(): Promise<void> {
+async function triggerLeaderWork(): Promise<void> {
   const drain = await client.drainNode({ nodeId: "n2", deadlineMillis: 60_000, message: "" });
   const undrain = await client.undrainNode("n2");
   expect([drain.ok, undrain.ok]).toEqual([true, true]);
@@ -160,14 +160,14 @@ const joinFlags = (token: string, at: number): readonly string[] => [
   ...["--join", token, "--addr", addressAt(HTTP_OFFSET), "--listen", addressAt(at)],
 ];
 
-async function tokenFor(wish: { uses?: number; lifetimeMillis?: number }): Promise<string> {
-  const made = await client.createJoinToken({ lifetimeMillis: 0, uses: 1, ...wish });
+async function tokenFor(options: { uses?: number; lifetimeMillis?: number }): Promise<string> {
+  const made = await client.createJoinToken({ lifetimeMillis: 0, uses: 1, ...options });
   if (!made.ok) throw new Error(made.error.message);
   return made.value.token;
 }
 
 /** The exit code and message of a join that must leave no files behind. */
-async function refusedWith(token: string): Promise<readonly [number, string]> {
+async function joinRejection(token: string): Promise<readonly [number, string]> {
   const before = readdirSync(lab.directory);
   const words = ["agent", "--dir", lab.path("refused"), ...joinFlags(token, 4)];
   const { code, stderr } = await cluster.nl(words);

@@ -7,7 +7,7 @@ import { newJob } from "./harness/jobs.ts";
 import { Lab } from "./harness/lab.ts";
 import { listAll } from "./harness/list-all.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
-import { readAll } from "./harness/read-all.ts";
+import { readAllOutput } from "./harness/read-all-output.ts";
 import { until } from "./harness/until.ts";
 import { Witness } from "./harness/witness.ts";
 
@@ -28,7 +28,7 @@ const LIMIT_MILLIS = 200_000 + KILLS * 20_000;
 const lab = new Lab();
 const witness = new Witness(lab.path("witness"));
 const stopFile = lab.path("stop");
-const cluster = await LocalCluster.place(lab, "dev");
+const cluster = await LocalCluster.allocate(lab, "dev");
 
 const short = { driver: "plain", resources: { cpu: 0.1 }, run: witness.script("sleep 0.05") };
 const long = {
@@ -42,7 +42,7 @@ const long = {
 };
 
 const acked: string[] = [];
-const refused: string[] = [];
+const rejected: string[] = [];
 const killToAckMillis: number[] = [];
 let longIds: readonly string[] = [];
 let jobs = new Map<string, Job>();
@@ -67,7 +67,7 @@ afterAll(() => lab.close());
 
 describe(`kill -9 of the leader, ${KILLS} times, with ${CLIENTS} clients and running jobs`, () => {
   test("clients fail over by themselves: every submission succeeds", () => {
-    expect(refused).toEqual([]);
+    expect(rejected).toEqual([]);
     expect(acked.length).toBeGreaterThan(KILLS + CLIENTS);
   });
 
@@ -97,7 +97,7 @@ describe(`kill -9 of the leader, ${KILLS} times, with ${CLIENTS} clients and run
     const client = cluster.client();
     for (const id of longIds) {
       const attempts = await attemptsOf(client, id);
-      const { stdout, skippedBytes } = await readAll(client, id);
+      const { stdout, skippedBytes } = await readAllOutput(client, id);
       const lines = stdout.trimEnd().split("\n");
       const ticks = lines.length - 1;
 
@@ -121,9 +121,9 @@ describe(`kill -9 of the leader, ${KILLS} times, with ${CLIENTS} clients and run
   });
 
   test("all three nodes end in the same state", async () => {
-    const asked = cluster.addresses.map((address) => cluster.client([address]));
+    const clients = cluster.addresses.map((address) => cluster.client([address]));
     const hashes = await until("the nodes have applied the same entries", async () => {
-      const all = await Promise.all(asked.map((client) => client.getStatus()));
+      const all = await Promise.all(clients.map((client) => client.getStatus()));
       const states = all.map((one) => (one.ok ? one.value : null));
       const indexes = new Set(states.map((state) => state?.appliedIndex));
       return indexes.size === 1 && states.map((state) => state?.stateHash);
@@ -159,7 +159,7 @@ async function submit(client: GrpcClient): Promise<string> {
   const job = newJob(short);
   const answer = await client.submitJob(job);
   if (answer.ok) acked.push(job.jobId);
-  else refused.push(`${job.jobId} ${answer.error.code}: ${answer.error.message}`);
+  else rejected.push(`${job.jobId} ${answer.error.code}: ${answer.error.message}`);
   return job.jobId;
 }
 
@@ -169,11 +169,11 @@ async function killLeader(control: GrpcClient): Promise<void> {
   // Like a real client, the probe knows the previous leader.
   const probe = cluster.client();
   await submit(probe);
-  const gone = cluster.kill(leader);
+  const stopped = cluster.kill(leader);
   const killedAt = performance.now();
   await submit(probe);
   killToAckMillis.push(performance.now() - killedAt);
-  await gone;
+  await stopped;
   probe.close();
   await Bun.sleep(AWAY_MILLIS - (performance.now() - killedAt));
   cluster.start(leader);

@@ -25,7 +25,7 @@ const MEMORY_POLL_MILLIS = 50;
 const TICK_MILLIS = 10;
 
 const lab = new Lab();
-const cluster = await LocalCluster.place(lab, "limits");
+const cluster = await LocalCluster.allocate(lab, "limits");
 const agent = { pid: 0, address: "", token: "", busyMillis: 0 };
 /** The longest time for which the current document kept the agent busy, and the call that ended it. */
 let longest = { millis: 0, call: "" };

@@ -12,7 +12,7 @@ let cluster: LocalCluster;
 let issuer: LoopbackIssuer;
 beforeAll(async () => {
   issuer = await startIssuer();
-  cluster = await LocalCluster.place(lab, "cluster");
+  cluster = await LocalCluster.allocate(lab, "cluster");
   const env = { NL_OIDC_ISSUER: issuer.url, NL_OIDC_AUDIENCE: "nl", NL_OIDC_REQUIRE: "aud=nl" };
   const up = await cluster.nl(["up", "--driver", "process", "--port-base", `${cluster.portBase}`], {
     env,
@@ -28,13 +28,13 @@ test("single sign-on admits a user with the role that the cluster assigns", asyn
   const laptop = lab.path("laptop");
   const nl = (...words: string[]) => cluster.nl(words, { env: { NL_DATA_DIR: laptop } });
   const address = `127.0.0.1:${cluster.portBase + 10}`;
-  const shown = await cluster.nl(["certs", "show", "-o", "json"]);
-  const { fingerprint } = JSON.parse(shown.stdout);
+  const printed = await cluster.nl(["certs", "show", "-o", "json"]);
+  const { fingerprint } = JSON.parse(printed.stdout);
 
-  const stranger = await nl("login", address);
+  const outsider = await nl("login", address);
   const login = await nl("login", address, "--fingerprint", fingerprint);
 
-  expect([stranger.code, stranger.stderr.includes(fingerprint)]).toEqual([6, true]);
+  expect([outsider.code, outsider.stderr.includes(fingerprint)]).toEqual([6, true]);
   expect(login.stderr).toContain("enter WDJB-MJHT");
   expect(login.stderr).toContain("alice (viewer)");
   expect((await nl("run", "--", "echo", "hello")).stderr).toContain("alice (viewer) may not");

@@ -26,7 +26,7 @@ let small = "";
 describe.skipIf(isMissing("root"))("a leader whose disk", () => {
   beforeAll(async () => {
     lab = new Lab();
-    cluster = await LocalCluster.place(lab, "dev");
+    cluster = await LocalCluster.allocate(lab, "dev");
     await cluster.found();
     for (const id of cluster.nodeIds) serve(id);
     small = await cluster.leader();
@@ -109,7 +109,7 @@ describe("a cluster in which every node is low on disk", () => {
     "rejects jobs with a message and code 7, serves reads, and keeps its leader",
     async () => {
       const own = new Lab();
-      const dry = await LocalCluster.place(own, "dry");
+      const dry = await LocalCluster.allocate(own, "dry");
       await dry.found();
       for (const id of dry.nodeIds) {
         dry.serve(id, "--min-free", "1000Ti");

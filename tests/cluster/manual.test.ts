@@ -11,7 +11,7 @@ import { LocalCluster } from "./harness/local-cluster.ts";
 /** Runs the examples of each manual page in a shell, against a real cluster. See cmd/help/README.md. */
 
 const lab = new Lab();
-const cluster = await LocalCluster.place(lab, "dev");
+const cluster = await LocalCluster.allocate(lab, "dev");
 afterAll(() => lab.close());
 
 const MANUAL = join(import.meta.dir, "../../cmd/help");

@@ -23,7 +23,7 @@ const lab = new Lab();
 let cluster: LocalCluster;
 let client: GrpcClient;
 const acked: string[] = [];
-const refused: string[] = [];
+const rejected: string[] = [];
 const agents = new Map<string, JoiningAgent>();
 
 beforeAll(async () => {
@@ -52,7 +52,7 @@ describe("three servers, then five, then three", () => {
     isFinished = true;
     await writing;
 
-    expect(refused).toEqual([]);
+    expect(rejected).toEqual([]);
     expect(acked.length).toBeGreaterThan(10);
     const known = new Set((await listAll(client)).map(({ id }) => id));
     expect(acked.filter((id) => !known.has(id))).toEqual([]);
@@ -60,16 +60,16 @@ describe("three servers, then five, then three", () => {
   });
 
   test("a removed node that restarts exits with a message and disturbs no other node", async () => {
-    const gone = await until(
+    const stopped = await until(
       "one of the founders has stopped by itself",
       () => cluster.nodeIds.find((id) => !cluster.isUp(id)) ?? null,
     );
     const before = await term();
 
-    const again = startJoining(lab, `${cluster.root}/${gone}`);
+    const again = startJoining(lab, `${cluster.root}/${stopped}`);
 
-    expect(await exitOf(again)).not.toBe(0);
-    expect(again.said()).toMatch(/removed from (the|this) cluster/);
+    expect(await awaitExitCode(again)).not.toBe(0);
+    expect(again.output()).toMatch(/removed from (the|this) cluster/);
     expect(await term()).toBe(before);
   });
 });
@@ -80,8 +80,8 @@ describe("a node whose directory was deleted", () => {
     rmSync(lab.path("n5"), { recursive: true });
 
     const same = startJoining(lab, lab.path("n5"), await joinFlags("n5", 4));
-    expect(await exitOf(same)).not.toBe(0);
-    expect(same.said()).toMatch(/error: .*n5/);
+    expect(await awaitExitCode(same)).not.toBe(0);
+    expect(same.output()).toMatch(/error: .*n5/);
     expect(existsSync(lab.path("n5"))).toBe(false);
 
     await joinAt("n6", 5);
@@ -154,7 +154,7 @@ async function joinAt(name: string, at: number): Promise<void> {
   await until(
     `${name} votes`,
     async () => {
-      if (!isAlive(agent.pid)) throw new Error(agent.said());
+      if (!isAlive(agent.pid)) throw new Error(agent.output());
       return (await voterIds()).includes(name);
     },
     CHANGE_MILLIS,
@@ -182,12 +182,12 @@ async function kill(id: string): Promise<void> {
   await agent.exited;
 }
 
-function exitOf(agent: JoiningAgent): Promise<number> {
+function awaitExitCode(agent: JoiningAgent): Promise<number> {
   return until(
     "the agent has ended",
     async () => {
       if (!isAlive(agent.pid)) return { code: await agent.exited };
-      throw new Error(agent.said());
+      throw new Error(agent.output());
     },
     CHANGE_MILLIS,
   ).then(({ code }) => code);
@@ -226,7 +226,7 @@ async function keepSubmitting(isFinished: () => boolean): Promise<void> {
     const job = newJob({ run: "true" });
     const answer = await writer.submitJob(job);
     if (answer.ok) acked.push(job.jobId);
-    else refused.push(`${answer.error.code}: ${answer.error.message}`);
+    else rejected.push(`${answer.error.code}: ${answer.error.message}`);
   }
 }
 
@@ -238,9 +238,9 @@ async function write(): Promise<string> {
 /** The state hashes of all voters, once they have applied the same entries. */
 async function stateHashes(): Promise<readonly string[]> {
   const voters = (await listMembers()).filter(({ role }) => role === "voter" || role === "leader");
-  const asked = voters.map(({ rpcAddress }) => cluster.client([rpcAddress]));
+  const clients = voters.map(({ rpcAddress }) => cluster.client([rpcAddress]));
   return until("the voters have applied the same entries", async () => {
-    const all = await Promise.all(asked.map((one) => one.getStatus()));
+    const all = await Promise.all(clients.map((one) => one.getStatus()));
     const states = all.flatMap((one) => (one.ok ? [one.value] : []));
     const indexes = new Set(states.map(({ appliedIndex }) => appliedIndex));
     if (states.length !== voters.length || indexes.size !== 1) return null;

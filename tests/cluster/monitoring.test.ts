@@ -10,7 +10,7 @@ import { until } from "./harness/until.ts";
 /** Prometheus scrapes a real cluster and evaluates the dashboard's and the alerts' queries. */
 
 const lab = new Lab();
-const cluster = await LocalCluster.place(lab, "dev");
+const cluster = await LocalCluster.allocate(lab, "dev");
 let prometheus: Bun.Subprocess | null = null;
 
 afterAll(async () => {
@@ -30,22 +30,22 @@ type Rules = {
 describe.skipIf(isMissing("prometheus"))("monitoring", () => {
   test("every dashboard query returns data, and no alert fires on a healthy cluster", async () => {
     await cluster.up("--driver", "plain");
-    const ask = await startPrometheus();
+    const query = await startPrometheus();
     await cluster.nl(["run", "--", "true"]);
     await cluster.nl(["run", "--", "false"]);
     await until("two scrapes have seen the jobs", async () => {
-      const ended = await ask("sum(nl_jobs_total offset 2s)");
+      const ended = await query("sum(nl_jobs_total offset 2s)");
       return ended[0]?.value[1] === "2";
     });
 
-    const shown = grafana.panels.flatMap(({ targets }) => targets.map(({ expr }) => expr));
+    const panelQueries = grafana.panels.flatMap(({ targets }) => targets.map(({ expr }) => expr));
     const { groups } = Bun.YAML.parse(await Bun.file(RULES).text()) as Rules;
     const rules = groups.flatMap((group) => group.rules);
     const alerts = rules.map(({ expr }) => expr);
     // An alert fires only after its condition has held for a while, so one late scrape is ignored.
     await until("every panel shows something, and no alert holds", async () => {
-      const found = await finding(ask, [...shown, ...alerts]);
-      const empty = shown.filter((expr) => !found.has(expr));
+      const found = await finding(query, [...panelQueries, ...alerts]);
+      const empty = panelQueries.filter((expr) => !found.has(expr));
       const holding = rules.filter(({ expr }) => found.has(expr)).map(({ alert }) => alert);
       // The disk of a busy test machine may well be slow.
       const alarming = holding.filter((alert) => alert !== "NlSlowDisk");
@@ -53,23 +53,23 @@ describe.skipIf(isMissing("prometheus"))("monitoring", () => {
       throw new Error(JSON.stringify({ empty, alarming }));
     });
     await until("one node leads", async () => {
-      return (await ask("sum(nl_raft_is_leader)"))[0]?.value[1] === "1";
+      return (await query("sum(nl_raft_is_leader)"))[0]?.value[1] === "1";
     });
 
     for (const id of cluster.nodeIds.slice(0, 2)) await cluster.kill(id);
     const leaderless = rules.find(({ alert }) => alert === "NlNoLeader");
     await until("the alert sees that nobody leads", async () => {
-      return (await ask(leaderless?.expr ?? "")).length > 0;
+      return (await query(leaderless?.expr ?? "")).length > 0;
     });
   });
 });
 
 /** The queries that return a result. */
 async function finding(
-  ask: (expr: string) => Promise<readonly Sample[]>,
+  query: (expr: string) => Promise<readonly Sample[]>,
   expressions: readonly string[],
 ): Promise<ReadonlySet<string>> {
-  const answers = await Promise.all(expressions.map(ask));
+  const answers = await Promise.all(expressions.map(query));
   return new Set(expressions.filter((_, at) => (answers[at]?.length ?? 0) > 0));
 }
 
@@ -99,7 +99,7 @@ async function startPrometheus(): Promise<(expr: string) => Promise<readonly Sam
     ],
     { stdout: "ignore", stderr: Bun.file(join(directory, "log")) },
   );
-  const ask = async (expr: string): Promise<readonly Sample[]> => {
+  const query = async (expr: string): Promise<readonly Sample[]> => {
     const query = new URLSearchParams({ query: expr });
     const response = await fetch(`http://${address}/api/v1/query?${query}`);
     const answer = (await response.json()) as {
@@ -111,8 +111,8 @@ async function startPrometheus(): Promise<(expr: string) => Promise<readonly Sam
     return answer.data.result;
   };
   await until("prometheus has scraped every node", async () => {
-    const found = await ask("sum(up)").catch(() => []);
+    const found = await query("sum(up)").catch(() => []);
     return found[0]?.value[1] === String(targets.length);
   });
-  return ask;
+  return query;
 }

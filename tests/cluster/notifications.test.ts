@@ -31,7 +31,7 @@ const PIPELINE = `schedules:
 `;
 
 beforeAll(async () => {
-  cluster = await LocalCluster.place(lab, "dev");
+  cluster = await LocalCluster.allocate(lab, "dev");
   writeFileSync(lab.path("node.yaml"), "notify-host: [hooks.example.com]\n");
   const up = ["up", "--nodes", "1", "--driver", "plain", "--port-base", `${cluster.portBase}`];
   // A receiver on loopback must be reached directly; nothing listens on the proxy's port.

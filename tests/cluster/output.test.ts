@@ -13,7 +13,7 @@ const DUMP_MIB = 100;
 const HOST_BYTES_MAX = 250 * MIB;
 
 const lab = new Lab();
-const cluster = await LocalCluster.place(lab, "dev");
+const cluster = await LocalCluster.allocate(lab, "dev");
 
 beforeAll(() => cluster.up("--driver", "plain"));
 afterAll(() => lab.close());
@@ -53,7 +53,7 @@ test("a new attempt replaces the earlier output in a file; with a pipe the run f
   const intoFile = shell(`RUN '${script}' >>${file}`);
   const intoPipe = shell(`{ RUN '${script}'; echo "exit $?"; } | tee ${piped}`);
   await until("both have passed something on", () =>
-    [file, piped].every((path) => textOf(path).includes("attempt 1")),
+    [file, piped].every((path) => readText(path).includes("attempt 1")),
   );
 
   // Their output may arrive before the cluster knows that they are running.
@@ -65,12 +65,12 @@ test("a new attempt replaces the earlier output in a file; with a pipe the run f
   await Promise.all([...nodes].map((id) => cluster.nl(["drain", id, "--deadline", "1s"])));
 
   expect(await intoFile.exited).toBe(0);
-  expect(textOf(file)).toBe("before\nattempt 2\n");
+  expect(readText(file)).toBe("before\nattempt 2\n");
   expect(await intoPipe.stdout.text()).toBe("attempt 1\nexit 125\n");
   expect(await intoPipe.stderr.text()).toContain("code: output_incomplete");
 }, 120_000);
 
-function textOf(path: string): string {
+function readText(path: string): string {
   try {
     return readFileSync(path, "utf8");
   } catch {

@@ -40,7 +40,7 @@ beforeAll(async () => {
   const burst = Array.from({ length: BURST }, () => newJob({ run: "true" }));
   // Freeze the leader too until the burst has arrived, since sending speed depends on the machine.
   for (const id of cluster.nodeIds) cluster.signal(id, "SIGSTOP");
-  const impatient = ["--addr", cluster.addressOf(leader), "--request-timeout", "6s"];
+  const shortTimeoutFlags = ["--addr", cluster.addressOf(leader), "--request-timeout", "6s"];
   const all = burst.map(async (job, at) => {
     const channel = channels[at % CONNECTIONS] as Channel;
     answers.set(job, await submitOnce(channel, job, TIMEOUT_MILLIS));
@@ -48,10 +48,10 @@ beforeAll(async () => {
   const port = Number(cluster.addressOf(leader).split(":")[1]);
   await until("the burst waits at the leader", () => unreadBytes(port) > BURST_BYTES);
   // Not earlier: the client gives up on a node that does not complete the handshake.
-  const said = cluster.nl(["submit", ...impatient, "--", "true"]);
+  const output = cluster.nl(["submit", ...shortTimeoutFlags, "--", "true"]);
   cluster.signal(leader, "SIGCONT");
   await Promise.all(all);
-  cli = await said;
+  cli = await output;
   for (const id of followers) cluster.signal(id, "SIGCONT");
 });
 
@@ -71,12 +71,12 @@ describe("a leader that cannot commit", () => {
   });
 
   test("rejects what does not fit in the queue at once, with RESOURCE_EXHAUSTED", () => {
-    const refused = withCode("overloaded");
+    const rejected = withCode("overloaded");
 
-    expect(refused.length).toBeGreaterThan(0);
-    expect(refused.every(({ grpcStatus }) => grpcStatus === 8)).toBe(true);
+    expect(rejected.length).toBeGreaterThan(0);
+    expect(rejected.every(({ grpcStatus }) => grpcStatus === 8)).toBe(true);
     // Both waited for the burst to be sent; the queued ones also waited for a commit.
-    expect(median(refused)).toBeLessThan(median(withCode("indefinite")));
+    expect(median(rejected)).toBeLessThan(median(withCode("indefinite")));
   });
 
   test("fails the rest with DEADLINE_EXCEEDED and an unknown outcome on stepping down", () => {

@@ -22,7 +22,7 @@ const SCRIPTS = {
 };
 
 const lab = new Lab();
-const cluster = await LocalCluster.place(lab, "dev");
+const cluster = await LocalCluster.allocate(lab, "dev");
 const directory = lab.path("pipeline");
 const notifications: string[] = [];
 const webhook = Bun.serve({

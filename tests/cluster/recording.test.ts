@@ -18,7 +18,7 @@ let cluster: LocalCluster;
 let lives = 0;
 
 beforeAll(async () => {
-  cluster = await LocalCluster.place(lab, "dev");
+  cluster = await LocalCluster.allocate(lab, "dev");
   await cluster.found();
   for (const id of cluster.nodeIds) record(id);
   await cluster.leader();

@@ -42,13 +42,13 @@ describe("while a healthy majority runs", () => {
     await end(victim);
     rmSync(join(nodeDirectory(cluster.root, victim), "mark"));
 
-    const looked = await tool("repair", "--dry-run");
+    const dryRun = await tool("repair", "--dry-run");
     const repaired = await tool("repair");
     const recovered = await tool("recover", "-y");
 
-    expect(looked.code).toBe(0);
-    expect(looked.stdout).toMatch(/^mark +missing +this node's term and vote/m);
-    expect(looked.stderr).toMatch(/will not vote until a leader/);
+    expect(dryRun.code).toBe(0);
+    expect(dryRun.stdout).toMatch(/^mark +missing +this node's term and vote/m);
+    expect(dryRun.stderr).toMatch(/will not vote until a leader/);
     expectRejection(
       repaired,
       /a healthy majority is responding: n\d \(.*\), n\d \(.*\); nothing was changed/,
@@ -71,15 +71,15 @@ describe("when the other nodes are permanently lost", () => {
     await end(first ?? "");
 
     // At first it still believes that it has a majority behind it.
-    const refused = await until(`${second} knows that it is alone`, async () => {
+    const rejected = await until(`${second} knows that it is alone`, async () => {
       const outcome = await tool("recover", "-y");
       return !/healthy majority/.test(outcome.stderr) && outcome;
     });
     await end(second ?? "");
 
-    expectRejection(refused, new RegExp(`still running: ${second} .*; nothing was changed`));
+    expectRejection(rejected, new RegExp(`still running: ${second} .*; nothing was changed`));
     // A longer log of an older term is a deposed leader's, and may lack later commits.
-    expect(refused.stderr).toContain("the node whose log ends in the highest term");
+    expect(rejected.stderr).toContain("the node whose log ends in the highest term");
   });
 
   test("a node with data on this machine is not lost, because nl up would restart it", async () => {
@@ -102,13 +102,13 @@ describe("when the other nodes are permanently lost", () => {
   });
 
   test("the data that would be lost is reported before any change", async () => {
-    const asked = await tool("recover");
+    const recovery = await tool("recover");
 
-    expect(asked.code).toBe(1);
-    expect(asked.stderr).toMatch(
+    expect(recovery.code).toBe(1);
+    expect(recovery.stderr).toMatch(
       /would continue alone .* 3 jobs\nits log is damaged: .* lost permanently/,
     );
-    expect(asked.stderr).toMatch(
+    expect(recovery.stderr).toMatch(
       /a second cluster with the same name .*\n.*\nnothing was changed\n$/,
     );
   });
@@ -116,7 +116,7 @@ describe("when the other nodes are permanently lost", () => {
   test("a node continues alone with everything in its log", async () => {
     const recovered = await tool("recover", "-y");
     cluster.serve(victim);
-    await until(`${victim} leads`, async () => (await statusOf(victim))?.leaderId === victim);
+    await until(`${victim} leads`, async () => (await fetchStatus(victim))?.leaderId === victim);
     const submitted = await cluster.nl(["submit", "-q", "--", "true"]);
     await until("nobody else is on record", async () => {
       const members = await memberIds(victim);
@@ -129,19 +129,22 @@ describe("when the other nodes are permanently lost", () => {
     expect(submitted.code).toBe(0);
     known = [...known, submitted.stdout.trim()].sort();
     expect(await jobIds()).toEqual(known);
-    expect((await statusOf(victim))?.warnings).toEqual([]);
+    expect((await fetchStatus(victim))?.warnings).toEqual([]);
   });
 
   test("a single node with a damaged log waits and reports it", async () => {
     await end(victim);
     rmSync(join(nodeDirectory(cluster.root, victim), "mark"));
     cluster.serve(victim);
-    const waiting = await until("it answers", () => statusOf(victim));
+    const waiting = await until("it answers", () => fetchStatus(victim));
     await end(victim);
     const repaired = await tool("repair");
     const recovered = await tool("recover", "-y");
     cluster.serve(victim);
-    await until(`${victim} leads again`, async () => (await statusOf(victim))?.leaderId === victim);
+    await until(
+      `${victim} leads again`,
+      async () => (await fetchStatus(victim))?.leaderId === victim,
+    );
 
     expect(waiting.leaderId).toBe("");
     expect(waiting.warnings.join()).toMatch(/is damaged: waiting .* nl cluster recover --dir/);
@@ -167,7 +170,7 @@ async function end(id: string): Promise<void> {
   await until(`${id} has stopped`, () => !isAlive(pid));
 }
 
-async function statusOf(id: string) {
+async function fetchStatus(id: string) {
   const client = cluster.client([cluster.addressOf(id)]);
   const status = await client.getStatus();
   client.close();

@@ -26,7 +26,7 @@ let cluster: LocalCluster;
 let client: GrpcClient;
 
 beforeAll(async () => {
-  cluster = await LocalCluster.place(lab, "dev");
+  cluster = await LocalCluster.allocate(lab, "dev");
   await cluster.found();
   for (const id of cluster.nodeIds) start(id);
   await cluster.leader();

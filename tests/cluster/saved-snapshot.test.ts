@@ -23,8 +23,8 @@ const acked: string[] = [];
 let runningId: string;
 
 beforeAll(async () => {
-  old = await LocalCluster.place(lab, "old");
-  other = await LocalCluster.place(lab, "other");
+  old = await LocalCluster.allocate(lab, "old");
+  other = await LocalCluster.allocate(lab, "other");
   file = join(lab.directory, "saved.snap");
   const up = await old.up("--driver", "plain");
   expect(up.code).toBe(0);
@@ -42,7 +42,7 @@ beforeAll(async () => {
   const running = await old.nl(["run", "-d", "--", "sleep", "600"]);
   runningId = running.stdout.trim();
   acked.push(runningId);
-  await until("the job runs", async () => (await stateOf(old, runningId)) === "running");
+  await until("the job runs", async () => (await fetchState(old, runningId)) === "running");
 }, LIMIT_MILLIS);
 
 describe("nl snapshot save", () => {
@@ -70,15 +70,15 @@ describe("nl snapshot save", () => {
   );
 
   test(
-    "does not overwrite a file unless asked to",
+    "does not overwrite a file without --force",
     async () => {
       const path = join(lab.directory, "mine");
       writeFileSync(path, "mine");
 
-      const refused = await old.nl(["snapshot", "save", path]);
+      const rejected = await old.nl(["snapshot", "save", path]);
       const forced = await old.nl(["snapshot", "save", path, "--force"]);
 
-      expect(refused).toMatchObject({
+      expect(rejected).toMatchObject({
         code: 1,
         stderr: expect.stringContaining("already exists"),
       });
@@ -102,20 +102,24 @@ describe("nl snapshot restore", () => {
       writeFileSync(damaged, bytes);
       const to = join(lab.directory, "nothing");
       const cases = [
-        { words: ["restore", file], code: 2, says: "--dir is missing" },
-        { words: ["restore", file, "--dir", full], code: 1, says: "is not empty" },
-        { words: ["restore", damaged, "--dir", to], code: 1, says: "damaged" },
-        { words: ["restore", "nowhere", "--dir", to], code: 1, says: "does not exist" },
-        { words: ["restore", file, "--dir", to, "--node", "n1"], code: 2, says: "ID=HOST:PORT" },
-        { words: ["inspect", damaged], code: 1, says: "damaged" },
+        { words: ["restore", file], code: 2, expected: "--dir is missing" },
+        { words: ["restore", file, "--dir", full], code: 1, expected: "is not empty" },
+        { words: ["restore", damaged, "--dir", to], code: 1, expected: "damaged" },
+        { words: ["restore", "nowhere", "--dir", to], code: 1, expected: "does not exist" },
+        {
+          words: ["restore", file, "--dir", to, "--node", "n1"],
+          code: 2,
+          expected: "ID=HOST:PORT",
+        },
+        { words: ["inspect", damaged], code: 1, expected: "damaged" },
       ];
 
-      for (const { words, code, says } of cases) {
+      for (const { words, code, expected } of cases) {
         const ended = await old.nl(["snapshot", ...words]);
         expect({ words, code: ended.code, stderr: ended.stderr }).toEqual({
           words,
           code,
-          stderr: expect.stringContaining(says),
+          stderr: expect.stringContaining(expected),
         });
       }
       expect(await Bun.file(join(to, "cluster.json")).exists()).toBe(false);
@@ -139,7 +143,7 @@ describe("nl snapshot restore", () => {
       expect(acked.filter((id) => !ids.has(id))).toEqual([]);
       expect(clusterIdOf(other)).not.toBe(clusterIdOf(old));
       expect((await other.nl(["wait", acked[0] ?? ""])).code).toBe(7);
-      await until("it runs again", async () => (await stateOf(other, runningId)) === "running");
+      await until("it runs again", async () => (await fetchState(other, runningId)) === "running");
       const again = await other.client().getJob(runningId);
       const attempts = again.ok ? (again.value.job?.attempts ?? []) : [];
       expect(attempts.map(({ number, state }) => [number, state])).toEqual([
@@ -173,7 +177,7 @@ function submitting(client: ReturnType<LocalCluster["client"]>) {
   };
 }
 
-async function stateOf(cluster: LocalCluster, id: string): Promise<string> {
+async function fetchState(cluster: LocalCluster, id: string): Promise<string> {
   const client = cluster.client();
   const found = await client.getJob(id);
   client.close();

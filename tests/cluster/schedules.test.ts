@@ -24,7 +24,7 @@ schedules:
 `;
 
 const lab = new Lab();
-const cluster = await LocalCluster.place(lab, "dev");
+const cluster = await LocalCluster.allocate(lab, "dev");
 afterAll(() => lab.close());
 
 /** Every fire time that was seen, with all jobs ever reported for it. */
@@ -58,10 +58,10 @@ describe(`a schedule whose leader is killed ${KILLS} times when it is due`, () =
   });
 
   test("has started no other job", () => {
-    const told = [...started.values()].flatMap((ids) => [...ids]);
+    const reported = [...started.values()].flatMap((ids) => [...ids]);
 
-    expect(jobs.map(({ id }) => id).sort()).toEqual(told.sort());
-    expect(told).toHaveLength(started.size);
+    expect(jobs.map(({ id }) => id).sort()).toEqual(reported.sort());
+    expect(reported).toHaveLength(started.size);
   });
 
   test("is unchanged by the same file and updated by a changed one", async () => {
@@ -69,17 +69,17 @@ describe(`a schedule whose leader is killed ${KILLS} times when it is due`, () =
     const changed = FILE.replace("overlap: allow", "overlap: queue");
     const dry = await cluster.nl(["apply", "-f", "-", "--dry-run"], { stdin: changed });
     const wrong = FILE.replace("every: 5000ms", 'cron: "0 25 * * *"');
-    const refused = await cluster.nl(["apply", "-f", "-"], { stdin: wrong });
+    const rejected = await cluster.nl(["apply", "-f", "-"], { stdin: wrong });
     const pruned = await cluster.nl(["apply", "-f", "-", "--prune"], { stdin: "schedules: {}" });
     const left = await cluster.nl(["schedule", "ls", "-q"]);
 
     expect(same.stderr).toContain("nothing to change");
     expect(dry.stdout).toMatch(/changed +schedule +tick +overlap/);
-    expect(refused.code).toBe(2);
-    expect(refused.stderr).toContain(
+    expect(rejected.code).toBe(2);
+    expect(rejected.stderr).toContain(
       'line 4: schedules.tick.cron: "25" is not a valid hour (0 to 23)',
     );
-    expect(refused.stderr).toContain('did you mean "0 23 * * *"?');
+    expect(rejected.stderr).toContain('did you mean "0 23 * * *"?');
     expect(pruned.stdout).toMatch(/removed +schedule +tick/);
     expect(left.stdout).toBe("");
   });

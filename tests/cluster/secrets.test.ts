@@ -13,7 +13,7 @@ const MEMORY_DIRECTORY = "/dev/shm";
 const VALUE = randomBytes(24).toString("hex");
 
 const lab = new Lab();
-const cluster = await LocalCluster.place(lab, "dev");
+const cluster = await LocalCluster.allocate(lab, "dev");
 afterAll(() => lab.close());
 
 describe.skipIf(isMissing("bubblewrap"))("a secret", () => {
@@ -58,10 +58,10 @@ describe.skipIf(isMissing("bubblewrap"))("a secret", () => {
       await cluster.nl(["undrain", "n1"]);
 
       const waited = await cluster.nl(["wait", run.stdout.trim()]);
-      const refused = await cluster.nl(["run", "--secret", "db", "--", "true"]);
+      const rejected = await cluster.nl(["run", "--secret", "db", "--", "true"]);
 
       expect(waited.stderr).toContain("secrets: secret db was removed");
-      expect(refused.stderr).toContain("secret db not found");
+      expect(rejected.stderr).toContain("secret db not found");
     },
     LIMIT_MILLIS,
   );

@@ -21,7 +21,7 @@ const CLIENTS = 32;
 const LIMIT_MILLIS = 120_000;
 
 const lab = new Lab();
-const cluster = await LocalCluster.place(lab, "dev");
+const cluster = await LocalCluster.allocate(lab, "dev");
 const job = { driver: "plain", run: "true" };
 const acked: string[] = [];
 
@@ -57,7 +57,7 @@ describe("a follower that was frozen while the log was compacted past it", () =>
     await submit(control, MISSED);
 
     await until("nl top shows every job", () => model.jobs.size === acked.length);
-    await alike();
+    await untilConverged();
     expect(new Set(model.jobs.keys())).toEqual(new Set(acked));
     expect(logTail(cluster.root, frozen, 1_000).join("\n")).toContain("installed a snapshot");
     watching.stop();
@@ -82,7 +82,7 @@ describe("a node that is killed", () => {
 
     cluster.serve(victim, ...FLAGS);
 
-    await alike();
+    await untilConverged();
   }, 120_000);
 
   test("together with all others restarts with every acked job", async () => {
@@ -90,7 +90,7 @@ describe("a node that is killed", () => {
     for (const id of cluster.nodeIds) cluster.serve(id, ...FLAGS);
 
     await cluster.leader();
-    await alike();
+    await untilConverged();
     const status = await cluster.client().getStatus();
     expect(status.ok && status.value.counts?.pending).toBe(acked.length);
   }, 120_000);
@@ -112,14 +112,14 @@ async function submit(client: GrpcClient, count: number): Promise<void> {
 }
 
 /** All nodes have applied the same entries, and their states are equal. */
-async function alike(): Promise<void> {
-  const asked = cluster.addresses.map((address) => cluster.client([address]));
+async function untilConverged(): Promise<void> {
+  const clients = cluster.addresses.map((address) => cluster.client([address]));
   const hashes = await until("the nodes have applied the same entries", async () => {
-    const all = await Promise.all(asked.map((client) => client.getStatus()));
+    const all = await Promise.all(clients.map((client) => client.getStatus()));
     const states = all.map((one) => (one.ok ? one.value : null));
     const indexes = new Set(states.map((state) => state?.appliedIndex ?? Math.random()));
     return indexes.size === 1 && states.map((state) => state?.stateHash);
   });
   expect(new Set(hashes).size).toBe(1);
-  for (const client of asked) client.close();
+  for (const client of clients) client.close();
 }

@@ -8,7 +8,7 @@ import { until } from "./harness/until.ts";
 /** End-to-end tests of `nl top` in an 80×24 terminal, on a real cluster. */
 
 const lab = new Lab();
-const cluster = await LocalCluster.place(lab, "dev");
+const cluster = await LocalCluster.allocate(lab, "dev");
 let terminal: Terminal;
 let running = "";
 let done = "";

@@ -14,7 +14,7 @@ const lab = new Lab();
 let other: LocalCluster;
 afterAll(() => lab.close());
 
-const cluster = await LocalCluster.place(lab, "dev");
+const cluster = await LocalCluster.allocate(lab, "dev");
 
 describe("nl up and nl down", () => {
   test("up with a command starts the cluster and prints only the job's output", async () => {
@@ -125,12 +125,12 @@ describe("nl up and nl down", () => {
     const script = `echo try $NL_ATTEMPT; while [ ! -e ${gate} ]; do sleep 0.05; done; exit 1`;
     const submit = await cluster.nl(["submit", "--retries", "1", "--", "sh", "-c", script]);
     const id = submit.stdout.trim();
-    const { child, said } = await printing("logs", ["logs", "-f", id]);
+    const { child, output } = await printing("logs", ["logs", "-f", id]);
 
     writeFileSync(gate, "");
 
     expect(await child.exited).toBe(0);
-    expect(said()).toBe(`try 1\nnl: ${id} was restarted: this is attempt 2\ntry 2\n`);
+    expect(output()).toBe(`try 1\nnl: ${id} was restarted: this is attempt 2\ntry 2\n`);
   });
 
   test("run passes bytes through unchanged and adds none", async () => {
@@ -175,7 +175,7 @@ describe("nl up and nl down", () => {
     const down = await cluster.nl(["down", "--now"]);
 
     expect(await followed.child.exited).toBe(125);
-    expect(followed.said()).toMatch(/^hint: .* nl wait \w{12}$/m);
+    expect(followed.output()).toMatch(/^hint: .* nl wait \w{12}$/m);
     expect(down.code).toBe(0);
     expect(down.stderr).toContain("stopped n1 n2 n3");
     expect(living.filter(isAlive)).toEqual([]);
@@ -229,7 +229,7 @@ describe("nl up and nl down", () => {
   });
 
   test("nodes and clients ignore the proxy in the environment", async () => {
-    other = await LocalCluster.place(lab, "other");
+    other = await LocalCluster.allocate(lab, "other");
     const env = { https_proxy: "http://127.0.0.1:1" };
     const words = ["up", "--port-base", `${other.portBase}`, "--driver", "plain"];
 
@@ -240,7 +240,7 @@ describe("nl up and nl down", () => {
   });
 
   test("a stopped cluster moves to other ports, and its nodes find each other there", async () => {
-    const there = await LocalCluster.place(lab, "there");
+    const there = await LocalCluster.allocate(lab, "there");
     const words = ["up", "--port-base", `${there.portBase}`, "--", "echo", "moved"];
 
     const running = await other.nl(words);
@@ -255,7 +255,10 @@ describe("nl up and nl down", () => {
   }, 120_000);
 
   test("two clusters that start at the same time do not take each other's ports", async () => {
-    const both = [await LocalCluster.place(lab, "left"), await LocalCluster.place(lab, "right")];
+    const both = [
+      await LocalCluster.allocate(lab, "left"),
+      await LocalCluster.allocate(lab, "right"),
+    ];
     const words = ["up", "--nodes", "1", "--driver", "plain", "--", "echo", "hello"];
 
     const ups = await Promise.all(both.map((each) => each.nl(words)));
@@ -264,7 +267,7 @@ describe("nl up and nl down", () => {
   });
 
   test("node settings persist across down and up from another shell", async () => {
-    const kept = await LocalCluster.place(lab, "kept");
+    const kept = await LocalCluster.allocate(lab, "kept");
     await kept.nl(["up", "--nodes", "1"], { env: { NL_SLOTS: "3", NL_DRIVER: "plain" } });
     await kept.nl(["down"]);
 
@@ -279,7 +282,7 @@ describe("nl up and nl down", () => {
   });
 
   test("a cluster starts even if all but one of its nodes have left it", async () => {
-    const shrunk = await LocalCluster.place(lab, "shrunk");
+    const shrunk = await LocalCluster.allocate(lab, "shrunk");
     await shrunk.up("--driver", "plain");
 
     await shrunk.nl(["cluster", "leave", "n3"]);
@@ -306,13 +309,13 @@ describe("nl up and nl down", () => {
 
 describe("nl agent --ephemeral", () => {
   test("leaves no tasks, task host or files behind", async () => {
-    const { child, said } = await printing("ephemeral", [
+    const { child, output } = await printing("ephemeral", [
       "agent",
       "--ephemeral",
       "--driver",
       "plain",
     ]);
-    const root = await until("it says where", () => /--data (\S+)\n/.exec(said())?.[1] ?? null);
+    const root = await until("it says where", () => /--data (\S+)\n/.exec(output())?.[1] ?? null);
     const file = lab.path("task.pid");
     const script = `echo $$ > ${file}; exec sleep 600`;
     await until("it takes a job", async () => {
@@ -331,9 +334,9 @@ describe("nl agent --ephemeral", () => {
 
   test("has the runtime settings of a node, however it was started", async () => {
     const words = ["agent", "--ephemeral", "--driver", "plain"];
-    const { child, said } = await printing("by-hand", words, { MIMALLOC_ALLOW_THP: undefined });
+    const { child, output } = await printing("by-hand", words, { MIMALLOC_ALLOW_THP: undefined });
     // A signal before this point would hit a process that has no node yet.
-    await until("it serves", () => said().includes("serving"));
+    await until("it serves", () => output().includes("serving"));
 
     const settings = readFileSync(`/proc/${child.pid}/environ`, "utf8").split("\0");
 
@@ -350,8 +353,8 @@ describe("nl agent --ephemeral", () => {
       stderr: "pipe",
     });
     const log = child.stderr.getReader();
-    let said = "";
-    while (!said.includes("serving")) said += Buffer.from((await log.read()).value ?? []);
+    let output = "";
+    while (!output.includes("serving")) output += Buffer.from((await log.read()).value ?? []);
     await log.cancel();
 
     child.kill("SIGINT");
@@ -372,7 +375,7 @@ async function printing(name: string, words: readonly string[], env = {}) {
     stderr: output,
   });
   closeSync(output);
-  const said = () => readFileSync(file, "utf8");
-  await until(`${words.join(" ")} prints`, () => said() !== "");
-  return { child, said };
+  const printed = () => readFileSync(file, "utf8");
+  await until(`${words.join(" ")} prints`, () => printed() !== "");
+  return { child, output: printed };
 }

@@ -1,14 +1,14 @@
 import { afterAll, beforeAll, describe, expect, setDefaultTimeout, test } from "bun:test";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { FEATURE_LEVEL } from "../../engine/model/feature-level.ts";
 import { hostDirectory } from "../../engine/model/node/host-directories.ts";
-import { FEATURE_LEVEL } from "../../engine/state/feature-level.ts";
 import { isMissing } from "../support/requirements.ts";
 import { TEST_MILLIS } from "./harness/lab.ts";
 import { RELEASES } from "./harness/old-build.ts";
 import { ARTIFACT, OldCluster, WITH_ARTIFACT } from "./harness/old-cluster.ts";
 import { isAlive } from "./harness/processes.ts";
-import { readAll } from "./harness/read-all.ts";
+import { readAllOutput } from "./harness/read-all-output.ts";
 import { Terminal } from "./harness/terminal.ts";
 import { until } from "./harness/until.ts";
 
@@ -108,7 +108,8 @@ describe.each([...RELEASES])("a cluster at feature level $featureLevel", (releas
     }
     expect(loadIds.length).toBeGreaterThan(10);
     await until("the old hosts have ended", () => !long.hosts.some(isAlive));
-    for (const id of long.ids) expect((await readAll(client, id)).stdout).toBe("begun\ndone\n");
+    for (const id of long.ids)
+      expect((await readAllOutput(client, id)).stdout).toBe("begun\ndone\n");
     for (const id of long.readers) expect(await cluster.readArtifact(id)).toBe("input");
     expect(mixed).toEqual(before.stored);
     expect(await readStored(cluster, stored)).toEqual(expected);
@@ -207,7 +208,7 @@ const readStored = (cluster: OldCluster, ids: readonly string[]) =>
       const job = { ...found.value.job, used: undefined, data: undefined };
       const hasArtifact = (job.spec?.artifacts.length ?? 0) > 0;
       const artifact = hasArtifact ? await cluster.readArtifact(id) : null;
-      return { job, artifact, ...(await readAll(cluster.client, id)) };
+      return { job, artifact, ...(await readAllOutput(cluster.client, id)) };
     }),
   );
 

@@ -27,8 +27,8 @@ beforeAll(async () => {
     const made = await client.createJoinToken(request);
     return made.ok && made.value.token;
   });
-  const place = ["--addr", `127.0.0.1:${ports.web}`, "--listen", `127.0.0.1:${ports.own}`];
-  joining = ["--roles", "worker", "--join", token, ...place];
+  const addressFlags = ["--addr", `127.0.0.1:${ports.web}`, "--listen", `127.0.0.1:${ports.own}`];
+  joining = ["--roles", "worker", "--join", token, ...addressFlags];
   worker = startWorker();
   await until("the worker has registered", async () => {
     const listed = await client.listNodes();
@@ -46,8 +46,8 @@ test("its jobs read, write and finish like those of other nodes", async () => {
   const secret = await cluster.nl(["secret", "set", "key"], { stdin: "secret " });
   expect(secret.code).toBe(0);
 
-  const asked = ["--secret", "key", "--artifact", "left", "--require", "disk=ssd"];
-  const run = ["run", "-i", "--upload", directory, ...asked];
+  const jobFlags = ["--secret", "key", "--artifact", "left", "--require", "disk=ssd"];
+  const run = ["run", "-i", "--upload", directory, ...jobFlags];
   const script = "cat file /run/secrets/key -; echo left >left; exit 7";
   const ran = await cluster.nl([...run, "--", "sh", "-c", script], { stdin: "stdin" });
   const [job] = await jobs();
@@ -146,13 +146,13 @@ test("exec and signals reach its tasks, and losing a server does not affect them
   const stateIs = (state: string) => async () =>
     (await jobs()).find((job) => job.id === id)?.state === state;
   await until("it runs", stateIs("running"));
-  const beside = await cluster.nl(["exec", id, "--", "sh", "-c", "echo $NL_JOB_ID; exit 7"]);
-  expect([beside.code, beside.stdout]).toEqual([7, `${id}\n`]);
+  const execResult = await cluster.nl(["exec", id, "--", "sh", "-c", "echo $NL_JOB_ID; exit 7"]);
+  expect([execResult.code, execResult.stdout]).toEqual([7, `${id}\n`]);
 
   await cluster.kill(await cluster.leader());
   await cluster.leader();
-  const told = await cluster.nl(["signal", "-s", "CONT", id]);
-  expect([told.code, (await cluster.nl(["cancel", id])).code]).toEqual([0, 0]);
+  const signalled = await cluster.nl(["signal", "-s", "CONT", id]);
+  expect([signalled.code, (await cluster.nl(["cancel", id])).code]).toEqual([0, 0]);
 
   await until("it is cancelled", stateIs("cancelled"));
   const found = await client.getJob(id);
@@ -162,7 +162,7 @@ test("exec and signals reach its tasks, and losing a server does not affect them
 test("on SIGTERM it finishes its jobs and accepts no more until it restarts", async () => {
   const waiting = ["--", "sh", "-c", "until test -e /tmp/go; do sleep 0.1; done"];
   const last = (await cluster.nl(["submit", ...waiting])).stdout.trim();
-  await until("it runs", async () => (await jobOf(last))?.state === "running");
+  await until("it runs", async () => (await fetchJob(last))?.state === "running");
 
   worker.kill("SIGTERM");
   await until("the node drains", async () => {
@@ -174,11 +174,11 @@ test("on SIGTERM it finishes its jobs and accepts no more until it restarts", as
   await cluster.nl(["exec", last, "--", "touch", "/tmp/go"]);
 
   expect(await worker.exited).toBe(0);
-  expect(await jobOf(last)).toMatchObject({ state: "completed", attempts: [{ nodeId: "w1" }] });
-  expect(await jobOf(next)).toMatchObject({ state: "pending", attempts: [] });
+  expect(await fetchJob(last)).toMatchObject({ state: "completed", attempts: [{ nodeId: "w1" }] });
+  expect(await fetchJob(next)).toMatchObject({ state: "pending", attempts: [] });
 
   worker = startWorker();
-  await until("the next job has run", async () => (await jobOf(next))?.state === "completed");
+  await until("the next job has run", async () => (await fetchJob(next))?.state === "completed");
 });
 
 test("a drain empties it, and it may leave", async () => {
@@ -200,7 +200,7 @@ function startWorker(): Bun.Subprocess {
   });
 }
 
-async function jobOf(id: string) {
+async function fetchJob(id: string) {
   const found = await client.getJob(id);
   return found.ok ? found.value.job : undefined;
 }

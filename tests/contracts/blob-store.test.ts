@@ -60,7 +60,7 @@ describeBlobStore("simulated, without faults", () => {
   return {
     store: new SimBlobStore({
       disk: own,
-      process: new SimProcess({ time, afterTurn: ignore, onSuicide: ignore }),
+      process: new SimProcess({ time, afterTurn: ignore, onSelfKill: ignore }),
       random: Object.assign(new SimRandom(1, "store"), { chance: () => false }),
       taskOf: () => undefined,
       visit: (source, read) => source === PEER && time.soon(() => read(peer)()),

@@ -71,13 +71,15 @@ async function runJob(name: string, ownPort: number): Promise<void> {
   ].join("\n");
   const { exit, stdout, stderr } = await lab.run(["bash", "-c", script], { network: "bridge" });
   const started = await lab.start(["sleep", "1000"], { network: "bridge" });
-  const beside = await lab.open(started, ["bash", "-c", reach("by-address", OUTSIDE, 80, 20)]);
+  const execResult = await lab.open(started, ["bash", "-c", reach("by-address", OUTSIDE, 80, 20)]);
   await started.task.kill();
   await lab.end(started);
   const helpers = () => commandLines().filter((command) => command.startsWith("pasta ")).length;
   // They are killed with the job, which takes the kernel a moment.
   for (let round = 0; round < 500 && helpers() > 0; round++) await Bun.sleep(20);
-  console.log(JSON.stringify({ exitCode: exit.exitCode, stdout, stderr, beside, left: helpers() }));
+  console.log(
+    JSON.stringify({ exitCode: exit.exitCode, stdout, stderr, execResult, left: helpers() }),
+  );
   lab.remove();
 }
 

@@ -15,7 +15,7 @@ if (!isMissing("root") && !isMissing("pasta")) {
     ["user", "unshare", UNREACHABLE],
   ])(
     "for %s a bridge of %s reaches other hosts by address and name, but not the host or link-local",
-    async (who, sandbox, linkLocal) => {
+    async (user, sandbox, linkLocal) => {
       const own = [
         "unshare",
         "--net",
@@ -25,7 +25,7 @@ if (!isMissing("root") && !isMissing("pasta")) {
         "--kill-child",
         "--mount-proc",
       ];
-      const lab = [process.execPath, join(import.meta.dir, "bridge-lab.ts"), who, sandbox];
+      const lab = [process.execPath, join(import.meta.dir, "bridge-lab.ts"), user, sandbox];
 
       const child = Bun.spawn([...own, ...lab], { stderr: "inherit" });
 
@@ -34,7 +34,7 @@ if (!isMissing("root") && !isMissing("pasta")) {
         stdout: `by-address\nby-name\n${linkLocal}`,
         stderr: "",
         left: 0,
-        beside: { code: 0, stdout: "by-address\n", stderr: "" },
+        execResult: { code: 0, stdout: "by-address\n", stderr: "" },
       });
     },
   );

@@ -77,7 +77,7 @@ if (!isMissing("docker", "registry"))
     const known = login(join(registry.directory, "known"), {
       auths: { [registry.address]: { auth } },
     });
-    const stranger = login(join(registry.directory, "stranger"), {});
+    const outsider = login(join(registry.directory, "stranger"), {});
 
     beforeAll(async () => {
       await registry.ready();
@@ -95,29 +95,29 @@ if (!isMissing("docker", "registry"))
     });
 
     test("need credentials, and a job that may not pull fails immediately", async () => {
-      process.env["DOCKER_CONFIG"] = stranger;
+      process.env["DOCKER_CONFIG"] = outsider;
 
-      const refused = await lab.run(["true"], { image }).then(String, String);
+      const rejected = await lab.run(["true"], { image }).then(String, String);
       const never = await lab.run(["true"], { image, pull: "never" }).then(String, String);
 
-      expect(refused).toContain(`no-image: cannot pull image ${image} (Head "http:`);
-      expect(refused).toContain(`docker login ${registry.address}`);
+      expect(rejected).toContain(`no-image: cannot pull image ${image} (Head "http:`);
+      expect(rejected).toContain(`docker login ${registry.address}`);
       expect(never).toContain(`no-image: image ${image} not found`);
     });
 
     test("are pulled with the credentials of `docker login`, with progress", async () => {
       process.env["DOCKER_CONFIG"] = known;
-      const told: string[] = [];
+      const reported: string[] = [];
       const launch = lab.launch(["echo", "hi"], { image });
 
       const started = await lab.driver.start(launch, {
         mayStart: () => true,
         signal: new AbortController().signal,
-        onProgress: (detail) => void told.push(detail),
+        onProgress: (detail) => void reported.push(detail),
       });
 
       expect(started.ok).toBe(true);
-      expect(told).toEqual([`pulling ${image}`]);
+      expect(reported).toEqual([`pulling ${image}`]);
       if (started.ok) await started.value.exited;
       await lab.driver.remove(launch.attemptId);
     });
@@ -136,7 +136,7 @@ if (!isMissing("docker", "registry"))
 
       writeFileSync(helper, "#!/bin/sh\necho the session has expired; exit 1\n");
       const expired = await lab.run(["true"], { image, pull: "always" }).then(String, String);
-      process.env["DOCKER_CONFIG"] = stranger;
+      process.env["DOCKER_CONFIG"] = outsider;
       const always = await lab.run(["true"], { image, pull: "always" }).then(String, String);
       const missing = await lab.run(["echo", "there"], { image });
       expect(stdout).toBe("hi\n");

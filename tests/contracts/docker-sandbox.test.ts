@@ -49,9 +49,9 @@ if (!isMissing("docker"))
     });
 
     /** Runs in a sandbox that the task host has prepared. */
-    async function runIn(place: Partial<TaskLaunch>, command: readonly string[]): Promise<Ran> {
+    async function runIn(overrides: Partial<TaskLaunch>, command: readonly string[]): Promise<Ran> {
       const output = { stdout: [], stderr: [] };
-      const launch = { ...lab.launch(command, place.spec, output), ...place };
+      const launch = { ...lab.launch(command, overrides.spec, output), ...overrides };
       const spec = { ...launch.spec, command };
       const gate = { mayStart: () => true, signal: new AbortController().signal };
       const started = await lab.driver.start({ ...launch, spec }, gate);
@@ -106,7 +106,7 @@ if (!isMissing("docker"))
         .run(["id", "-u"], { image: lying, user: "toor" }, { mounts })
         .catch(String);
       const plain = await lab.run(["id", "-u"], { image: asRoot });
-      const refused = [
+      const rejected = [
         { image: asRoot, user: "root" },
         { image: asRoot, user: "00:1" },
         { image: lying, user: "toor" },
@@ -115,7 +115,7 @@ if (!isMissing("docker"))
 
       expect(masked).toContain("is root, which");
       expect(plain.stdout).toBe("65534\n");
-      for (const answer of await Promise.all(refused)) expect(answer).toContain("is root, which");
+      for (const answer of await Promise.all(rejected)) expect(answer).toContain("is root, which");
     });
 
     test("has localhost, an executable /tmp, /dev/shm and the mounted directories", async () => {
@@ -179,8 +179,8 @@ if (!isMissing("docker"))
         open: (socket: { end: (text: string) => void }) => socket.end("hello"),
         data: () => {},
       };
-      const shown = Bun.spawnSync(["ip", "-4", "-o", "address", "show", "docker0"]).stdout;
-      const gateway = /inet ([\d.]+)/.exec(shown.toString())?.[1] ?? "";
+      const addressOutput = Bun.spawnSync(["ip", "-4", "-o", "address", "show", "docker0"]).stdout;
+      const gateway = /inet ([\d.]+)/.exec(addressOutput.toString())?.[1] ?? "";
       const onBridge = Bun.listen({ hostname: gateway, port: 0, socket: answer });
       const onLoopback = Bun.listen({ hostname: "127.0.0.1", port: 0, socket: answer });
       const call = (host: string, port: number) =>

@@ -31,8 +31,8 @@ export function runsPrograms(lab: DriverLab, { isSandbox }: { readonly isSandbox
     expect(ran.stdout).toContain("CapEff");
     if (isSandbox) expect(ran.stdout).toContain("NoNewPrivs:\t1");
     // The bounding set is irrelevant for a process that cannot gain privileges.
-    const said = Buffer.concat(started.output.stdout).toString();
-    expect(withoutBounds(ran.stdout)).toBe(withoutBounds(said));
+    const output = Buffer.concat(started.output.stdout).toString();
+    expect(withoutBounds(ran.stdout)).toBe(withoutBounds(output));
   });
 
   test("an exec command gets a terminal of the client's size", async () => {
@@ -61,7 +61,7 @@ export function runsPrograms(lab: DriverLab, { isSandbox }: { readonly isSandbox
     await stop(lab, started);
   });
 
-  test("kills only the exec command that it is asked to", async () => {
+  test("kills only the specified exec command", async () => {
     const started = await lab.start(runsOn);
     const { task } = started;
     await firstOutput(started);

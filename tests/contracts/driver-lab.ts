@@ -22,7 +22,7 @@ export type StartedTask = {
   readonly output: Record<OutputStream, Buffer[]>;
 };
 
-type Beside = { readonly input?: string; readonly terminal?: ExecLaunch["terminal"] };
+type ExecOptions = { readonly input?: string; readonly terminal?: ExecLaunch["terminal"] };
 
 /** A start returns just before the command runs. The first output proves that it is running. */
 export async function firstOutput({ output }: StartedTask): Promise<void> {
@@ -61,10 +61,10 @@ export class DriverLab {
   async start(
     command: readonly string[],
     spec: Partial<JobSpec> = {},
-    place: Partial<TaskLaunch> = {},
+    overrides: Partial<TaskLaunch> = {},
   ): Promise<StartedTask> {
     const output = { stdout: [], stderr: [] } as Record<OutputStream, Buffer[]>;
-    const launch = { ...this.launch(command, spec, output), ...place };
+    const launch = { ...this.launch(command, spec, output), ...overrides };
     const gate = { mayStart: () => true, signal: new AbortController().signal };
     const started = await this.driver.start(launch, gate);
     if (!started.ok) throw new Error(`${started.error.kind}: ${started.error.detail}`);
@@ -74,16 +74,16 @@ export class DriverLab {
   async run(
     command: readonly string[],
     spec: Partial<JobSpec> = {},
-    place: Partial<TaskLaunch> = {},
+    launch: Partial<TaskLaunch> = {},
   ): Promise<Ran> {
-    return this.end(await this.start(command, spec, place));
+    return this.end(await this.start(command, spec, launch));
   }
 
   /** Runs an exec command to completion. */
   async open(
     { task }: StartedTask,
     command: readonly string[],
-    { input = "", terminal = null }: Beside = {},
+    { input = "", terminal = null }: ExecOptions = {},
   ) {
     const output: Record<OutputStream, Buffer[]> = { stdout: [], stderr: [] };
     const opened = await task.open({

@@ -10,7 +10,7 @@ import type { DriverLab } from "./driver-lab.ts";
 const sh = (script: string): readonly string[] => ["sh", "-c", script];
 
 /** The command options of a job mean the same in every driver. */
-export function obeysTheCommand(lab: DriverLab): void {
+export function honorsTheCommand(lab: DriverLab): void {
   test("puts the entrypoint before the command, and ignores an empty one", async () => {
     const named = await lab.run(["b"], { entrypoint: ["echo", "a"] });
     const none = await lab.run(["echo", "b"], { entrypoint: [""] });
@@ -148,10 +148,10 @@ export function givesArtifacts(lab: DriverLab): void {
     mkdirSync(target);
 
     const { stderr } = await lab.run(sh(LEAVE), { artifacts, workdir: "/work" }, { mounts });
-    const said = await collectArtifacts(spec, { directory, target });
+    const output = await collectArtifacts(spec, { directory, target });
 
     const found = await Array.fromAsync(readArtifacts(target, { path: "", list: false }));
-    expect({ stderr, said }).toEqual({ stderr: "", said: "" });
+    expect({ stderr, output }).toEqual({ stderr: "", output: "" });
     expect(found.map(({ path, data }) => [path, Buffer.from(data).toString()])).toEqual([
       ["/tmp/report", "r\n"],
       ["out/a", "a\n"],

@@ -127,7 +127,7 @@ class FakeTransport implements Transport {
   #dial(peer: PeerAddress): void {
     const listener = this.#listeners.get(peer.address);
     if (!listener?.isStarted) {
-      this.#onEvent?.({ kind: "peer-refused", peer: peer.peerId });
+      this.#onEvent?.({ kind: "peer-down", peer: peer.peerId });
       return;
     }
     const theirs = listener.#identity;

@@ -43,7 +43,7 @@ async function run(spec: JobSpec, principal = "user/alice"): Promise<string> {
     hostDirectory: directory,
     sealed: [],
     secrets: new SecretFiles(directory),
-    hasRoom: () => true,
+    hasFreeSpace: () => true,
     signal,
   });
   if (!prepared.ok) return prepared.error.detail;

@@ -82,7 +82,7 @@ function inline(log: SqliteLog): LogStore {
     },
     truncateBefore(index) {
       log.truncateBefore(index);
-      for (let next = log.tend(); next.ok && next.value === 0; next = log.tend());
+      for (let next = log.maintain(); next.ok && next.value === 0; next = log.maintain());
     },
     whenFailed() {},
     close(done) {

@@ -171,7 +171,7 @@ export function describeLogStore(
       expect(await log.entries(5, 6)).toEqual([entry(5, 1, "e")]);
     });
 
-    test("a truncation keeps the tail that it was not asked for", async () => {
+    test("a truncation keeps the tail outside its range", async () => {
       await log.write({ entries: [2, 3, 4, 5].map((index) => entry(index, 1, "e")) });
       await log.record({ ...LATER, index: 5 as Index, term: 1 as Term });
       log.store.truncateBefore(4 as Index);
@@ -352,9 +352,9 @@ class Driven {
   }
 }
 
-function answered<T>(ask: (done: Done<T, StorageError>) => void): Promise<T> {
+function answered<T>(start: (done: Done<T, StorageError>) => void): Promise<T> {
   return new Promise((resolve, reject) => {
-    ask((result: Result<T, StorageError>) => {
+    start((result: Result<T, StorageError>) => {
       if (result.ok) resolve(result.value);
       else reject(new Error(`${result.error.kind}: ${result.error.detail}`));
     });

@@ -11,13 +11,13 @@ const LIFETIME_SECONDS = 300;
 export async function startIssuer() {
   const pair = await generateKeyPair("RS256", { extractable: true });
   const publicKey = { ...(await exportJWK(pair.publicKey)), kid: "one", use: "sig" };
-  const state = { isAway: false, asked: 0 };
+  const state = { isDown: false, requestCount: 0 };
   const server = Bun.serve({ port: 0, hostname: "127.0.0.1", fetch: ({ url }) => answer(url) });
   const url = `http://127.0.0.1:${server.port}/ops`;
 
-  async function answer(asked: string): Promise<Response> {
-    if (state.isAway) return new Response("down for a moment", { status: 502 });
-    switch (new URL(asked).pathname) {
+  async function answer(path: string): Promise<Response> {
+    if (state.isDown) return new Response("down for a moment", { status: 502 });
+    switch (new URL(path).pathname) {
       case "/ops/keys":
         return Response.json({ keys: [publicKey] });
       case "/ops/.well-known/openid-configuration":
@@ -35,8 +35,8 @@ export async function startIssuer() {
           verification_uri: `${url}/activate`,
         });
       case "/ops/token":
-        state.asked++;
-        return state.asked === 1
+        state.requestCount++;
+        return state.requestCount === 1
           ? Response.json({ error: "authorization_pending" }, { status: 400 })
           : Response.json({ id_token: await tokenOf() });
       default:

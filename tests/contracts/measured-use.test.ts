@@ -47,8 +47,8 @@ afterAll(async () => {
 
 test.concurrent.each(CASES)(
   "%s reports 200 MiB and one second of CPU within 20 percent",
-  async (_name, lab, spec, place) => {
-    expectKnownLoad(await lab.run(["sh", "-c", KNOWN_LOAD], { resources, ...spec }, place));
+  async (_name, lab, spec, launch) => {
+    expectKnownLoad(await lab.run(["sh", "-c", KNOWN_LOAD], { resources, ...spec }, launch));
   },
 );
 

@@ -101,7 +101,7 @@ const job = fc.record({
 });
 type Job = typeof job extends fc.Arbitrary<infer T> ? T : never;
 
-function blocksOf({ name, type, link, mode }: Member): Uint8Array[] {
+function tarBlocks({ name, type, link, mode }: Member): Uint8Array[] {
   const size = type === "0" ? 4 : 0;
   const entry = { name, link, size, isExecutable: false, modifiedMillis: 0 };
   const blocks = [...tarHeader(entry)].map((block) => Buffer.from(block));
@@ -117,7 +117,7 @@ function launchOf(lab: DriverLab, wanted: Job) {
   const { members, isCompressed, artifacts, user, leaves } = wanted;
   const parent = wanted.isBelowMember ? `${members?.[0]?.name ?? "."}/` : "";
   const files = wanted.files.map((path) => `${parent}${path}`);
-  const tar = Buffer.concat([...(members ?? []).flatMap(blocksOf), Buffer.alloc(TAR_END_BYTES)]);
+  const tar = Buffer.concat([...(members ?? []).flatMap(tarBlocks), Buffer.alloc(TAR_END_BYTES)]);
   mkdirSync(join(lab.directory, "uploads"), { recursive: true });
   writeFileSync(join(lab.directory, `uploads/${HASH}.tar`), isCompressed ? Bun.gzipSync(tar) : tar);
   // Only a sandbox has mounts, and only there may the job read through its links.
@@ -141,21 +141,23 @@ async function run(lab: DriverLab, wanted: Job, starts: boolean) {
   const hostDirectory = join(lab.directory, "host");
   try {
     // Not validated first: the host must be safe against specs that an earlier version admitted.
-    const place = await prepareSandbox({
+    const sandbox = await prepareSandbox({
       request: { attemptId, fence: 1, clusterId: "c", principal: "user/bob", spec },
       directory,
       hostDirectory,
       permissions: NO_PERMISSIONS,
       sealed: [],
       secrets: new SecretFiles(hostDirectory),
-      hasRoom: () => true,
+      hasFreeSpace: () => true,
       signal,
     });
-    if (!place.ok) return null;
+    if (!sandbox.ok) return null;
     if (starts) {
       const gate = { mayStart: () => true, signal };
       const isValid = validateSpec(spec).ok;
-      const started = isValid ? await lab.driver.start({ ...launch, ...place.value }, gate) : null;
+      const started = isValid
+        ? await lab.driver.start({ ...launch, ...sandbox.value }, gate)
+        : null;
       if (started?.ok !== true) return null;
       await started.value.exited;
     }

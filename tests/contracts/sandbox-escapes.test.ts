@@ -20,7 +20,7 @@ if (!isMissing("bubblewrap") && process.arch === "x64") {
 
   const run = {
     "a task": (script: string) => lab.run(["perl", "-e", script]),
-    "a program beside one": async (script: string) => {
+    "an exec session": async (script: string) => {
       const started = await lab.start(["sleep", "1000"]);
       const ran = await lab.open(started, ["perl", "-e", script]);
       await started.task.kill();
@@ -29,10 +29,10 @@ if (!isMissing("bubblewrap") && process.arch === "x64") {
     },
   } as const;
 
-  test.each(["a task", "a program beside one"] as const)(
+  test.each(["a task", "an exec session"] as const)(
     "%s is denied every forbidden system call",
-    async (who) => {
-      const { stdout } = await run[who](FORBIDDEN_CALLS_PROGRAM);
+    async (user) => {
+      const { stdout } = await run[user](FORBIDDEN_CALLS_PROGRAM);
 
       expect(stdout).toBe("tried\n");
     },

@@ -20,7 +20,7 @@ import { LoopbackLab, realRandom, realTimers, silentLogger, value } from "./loop
 import {
   type LinkNode,
   type LinkNodeOptions,
-  nodeIdOf,
+  nodeIdForPeer,
   type SnapshotLinkLab,
   snapshotLinkContract,
 } from "./snapshot-link.ts";
@@ -70,7 +70,7 @@ class FakeLab implements SnapshotLinkLab {
     this.#nodes.set(peerId, known);
     return {
       link,
-      address: addressOf(options, options.at?.address ?? "memory"),
+      address: peerAddress(options, options.at?.address ?? "memory"),
       setPeers(peers) {
         known.knows = peers;
         link.setPeers(peers);
@@ -79,11 +79,11 @@ class FakeLab implements SnapshotLinkLab {
     };
   }
 
-  #knows(who: PeerId, whom: PeerId): boolean {
-    const shown = this.#nodes.get(whom)?.options;
-    const known = this.#nodes.get(who)?.knows.find(({ peerId }) => peerId === whom);
-    if (shown === undefined || shown.isUser === true) return false;
-    return known?.storeId === addressOf(shown, "").storeId;
+  #knows(observer: PeerId, peer: PeerId): boolean {
+    const peerOptions = this.#nodes.get(peer)?.options;
+    const known = this.#nodes.get(observer)?.knows.find(({ peerId }) => peerId === peer);
+    if (peerOptions === undefined || peerOptions.isUser === true) return false;
+    return known?.storeId === peerAddress(peerOptions, "").storeId;
   }
 }
 
@@ -98,14 +98,14 @@ class TlsLinkLab implements SnapshotLinkLab {
   changes: Partial<TlsSnapshotLinkOptions> = {};
 
   async create(options: LinkNodeOptions): Promise<LinkNode> {
-    const nodeId = nodeIdOf(options.peerId);
+    const nodeId = nodeIdForPeer(options.peerId);
     const certificates = this.#certificates;
     const { isUser = false, store } = options;
     const tls = await (isUser ? certificates.user("blue") : certificates.node("blue", nodeId));
     const server = new GrpcServer({ tls, timers: realTimers });
     const port = Number(options.at?.address.split(":")[1] ?? 0);
     const bound = value(await server.listen({ host: "127.0.0.1", port }));
-    const address = addressOf(options, `127.0.0.1:${bound}`);
+    const address = peerAddress(options, `127.0.0.1:${bound}`);
     const ports = { tls, clock: bunClock(), timers: realTimers, logger: silentLogger };
     const handshake = new TlsTransport({
       clusterId: "blue",
@@ -140,9 +140,9 @@ class TlsLinkLab implements SnapshotLinkLab {
   }
 }
 
-const addressOf = (options: LinkNodeOptions, address: string): PeerAddress => ({
+const peerAddress = (options: LinkNodeOptions, address: string): PeerAddress => ({
   peerId: options.peerId as PeerId,
-  nodeId: nodeIdOf(options.peerId),
+  nodeId: nodeIdForPeer(options.peerId),
   storeId: options.storeId ?? `store-${options.peerId}`,
   address,
 });
@@ -150,7 +150,7 @@ const addressOf = (options: LinkNodeOptions, address: string): PeerAddress => ({
 snapshotLinkContract("in memory", () => new FakeLab());
 snapshotLinkContract("mTLS on loopback", () => new TlsLinkLab());
 
-test("a snapshot goes to the peer's connected address, not the table's", async () => {
+test("a snapshot is sent to the peer's connected address, not the table's", async () => {
   const lab = new TlsLinkLab();
   const there = await lab.create({ peerId: 2, store: emptyStore() });
   lab.metAt = there.address.address;

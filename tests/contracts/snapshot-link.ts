@@ -115,13 +115,13 @@ export function snapshotLinkContract(name: string, createLab: () => SnapshotLink
     });
 
     test("rejects bytes other than those announced, and starts over", async () => {
-      const rotten = bytes.slice();
-      rotten[777] = (rotten[777] ?? 0) ^ 1;
+      const corrupted = bytes.slice();
+      corrupted[777] = (corrupted[777] ?? 0) ^ 1;
       // The sender's stored snapshot was verified, and is then corrupted in transit.
       const memory = snapshotMemory([[snapshot.id, bytes]]);
       const [a, b] = [await start(1, { memory }), await start(2)];
       introduce([a, b]);
-      a.store.tamper = (offset, chunk) => rotten.slice(offset, offset + chunk.length);
+      a.store.tamper = (offset, chunk) => corrupted.slice(offset, offset + chunk.length);
 
       expect(await a.sends(offer(snapshot))).toBe(false);
       expect(b.arrived).toEqual([]);
@@ -190,11 +190,11 @@ export function snapshotLinkContract(name: string, createLab: () => SnapshotLink
 
     test("does not deliver to an unknown or absent peer", async () => {
       const a = await holder();
-      const gone = await start(2);
-      await gone.node.kill();
+      const stopped = await start(2);
+      await stopped.node.kill();
 
       expect(await a.sends(offer(snapshot))).toBe(false);
-      introduce([a, gone]);
+      introduce([a, stopped]);
       expect(await a.sends(offer(snapshot))).toBe(false);
     });
 
@@ -211,20 +211,20 @@ export function snapshotLinkContract(name: string, createLab: () => SnapshotLink
       expect(b.arrived).toEqual([]);
     });
 
-    test("a stopped link reports nothing more, and the other side notices", async () => {
+    test("a stopped link reports nothing more, and the other side detects it", async () => {
       const [a, b] = [await holder(), await start(2)];
       introduce([a, b]);
-      let told = 0;
+      let reportCount = 0;
       b.store.hold();
       a.node.link.send(offer(snapshot), () => {
-        told += 1;
+        reportCount += 1;
       });
       await b.store.when(1);
 
       a.node.link.stop();
       await b.store.release();
 
-      expect(told).toBe(0);
+      expect(reportCount).toBe(0);
       expect(b.arrived).toEqual([]);
     });
 
@@ -344,7 +344,7 @@ class WatchedStore implements SnapshotStore {
     return () => {
       const held = this.#held ?? [];
       this.#held = null;
-      for (const tell of held) tell();
+      for (const notify of held) notify();
     };
   }
 
@@ -352,7 +352,7 @@ class WatchedStore implements SnapshotStore {
   async release(): Promise<void> {
     const held = this.#held ?? [];
     this.#held = null;
-    for (const tell of held) tell();
+    for (const notify of held) notify();
     await quietTurns();
   }
 
@@ -410,4 +410,4 @@ class Member {
   }
 }
 
-export const nodeIdOf = (peerId: number): NodeId => `n${peerId}` as NodeId;
+export const nodeIdForPeer = (peerId: number): NodeId => `n${peerId}` as NodeId;

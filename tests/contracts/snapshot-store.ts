@@ -36,8 +36,8 @@ export function describeSnapshotStore(name: string, create: () => SnapshotStoreC
         const expected = joined([0, 100, 100, 1_000].map((at) => BYTES.subarray(at, at + 100)));
         const snapshot = metaOf("made", expected);
         expect(finished).toEqual({ bytes: snapshot.bytes, sha256: snapshot.sha256 });
-        expect(await readAll(store, snapshot)).toEqual(expected);
-        expect(await readAll(open.reopen(), snapshot)).toEqual(expected);
+        expect(await readSnapshotBytes(store, snapshot)).toEqual(expected);
+        expect(await readSnapshotBytes(open.reopen(), snapshot)).toEqual(expected);
       });
 
       test("keeps what was appended when the buffer is reused for the next chunk", async () => {
@@ -51,7 +51,7 @@ export function describeSnapshotStore(name: string, create: () => SnapshotStoreC
         await answered(writer.finish.bind(writer));
 
         const expected = BYTES.slice(0, 300);
-        expect(await readAll(store, metaOf("made", expected))).toEqual(expected);
+        expect(await readSnapshotBytes(store, metaOf("made", expected))).toEqual(expected);
       });
 
       test("does not exist before it is finished", async () => {
@@ -80,13 +80,13 @@ export function describeSnapshotStore(name: string, create: () => SnapshotStoreC
         expect(await answer(first.finish.bind(first))).toMatchObject({ ok: false });
         await append(second, BYTES);
         await answered(second.finish.bind(second));
-        expect(await readAll(store, metaOf("made", BYTES))).toEqual(BYTES);
+        expect(await readSnapshotBytes(store, metaOf("made", BYTES))).toEqual(BYTES);
       });
 
       test("never calls back synchronously", async () => {
         const order: string[] = [];
         const writer = store.create("made");
-        const told = (what: string) =>
+        const recorder = (what: string) =>
           new Promise<void>((resolve) => {
             const done = (): void => {
               order.push(what);
@@ -97,7 +97,7 @@ export function describeSnapshotStore(name: string, create: () => SnapshotStoreC
             order.push(`${what} called`);
           });
 
-        await Promise.all([told("append"), told("finish")]);
+        await Promise.all([recorder("append"), recorder("finish")]);
 
         expect(order).toEqual(["append called", "finish called", "append", "finish"]);
       });
@@ -112,8 +112,8 @@ export function describeSnapshotStore(name: string, create: () => SnapshotStoreC
 
         expect(await answer(readFirst(snapshot))).toMatchObject(CORRUPT);
         await answered<void>((done) => store.verify(snapshot, done));
-        expect(await readAll(store, snapshot)).toEqual(BYTES);
-        expect(await readAll(open.reopen(), snapshot)).toEqual(BYTES);
+        expect(await readSnapshotBytes(store, snapshot)).toEqual(BYTES);
+        expect(await readSnapshotBytes(open.reopen(), snapshot)).toEqual(BYTES);
         expect(await received(store, snapshot)).toBe(BYTES.length);
       });
 
@@ -122,7 +122,7 @@ export function describeSnapshotStore(name: string, create: () => SnapshotStoreC
         await answered<void>((done) => store.verify(snapshot, done));
         await answered<void>((done) => store.verify(snapshot, done));
 
-        expect(await readAll(store, snapshot)).toEqual(BYTES);
+        expect(await readSnapshotBytes(store, snapshot)).toEqual(BYTES);
       });
 
       test("resumes after an interruption, even in the next process", async () => {
@@ -134,18 +134,18 @@ export function describeSnapshotStore(name: string, create: () => SnapshotStoreC
         expect(await received(next, snapshot)).toBe(700);
         await receive(next, snapshot, 700, BYTES.length);
         await answered<void>((done) => next.verify(snapshot, done));
-        expect(await readAll(next, snapshot)).toEqual(BYTES);
+        expect(await readSnapshotBytes(next, snapshot)).toEqual(BYTES);
       });
 
       test("accepts only contiguous bytes, and no more than were announced", async () => {
         await receive(store, snapshot, 0, 700);
-        const refused = [
+        const rejected = [
           { offset: 699, bytes: BYTES.subarray(699, 800) },
           { offset: 701, bytes: BYTES.subarray(701, 800) },
           { offset: 700, bytes: joined([BYTES.subarray(700), new Uint8Array(1)]) },
         ];
 
-        for (const { offset, bytes } of refused) {
+        for (const { offset, bytes } of rejected) {
           const result = await answer<void>((done) => store.receive(snapshot, offset, bytes, done));
           expect(result).toMatchObject(CORRUPT);
         }
@@ -199,8 +199,8 @@ export function describeSnapshotStore(name: string, create: () => SnapshotStoreC
         await answered<void>((done) => store.verify(other, done));
         await answered<void>((done) => store.verify(snapshot, done));
 
-        expect(await readAll(store, snapshot)).toEqual(BYTES);
-        expect(await readAll(store, other)).toEqual(bytes);
+        expect(await readSnapshotBytes(store, snapshot)).toEqual(BYTES);
+        expect(await readSnapshotBytes(store, other)).toEqual(bytes);
       });
     });
 
@@ -224,7 +224,7 @@ export function describeSnapshotStore(name: string, create: () => SnapshotStoreC
       expect((await read(BYTES.length, 20)).length).toBe(0);
     });
 
-    test("keeps the snapshots that it is asked to, complete or in progress", async () => {
+    test("keeps the specified snapshots, complete or in progress", async () => {
       const sent = metaOf("sent", BYTES);
       const kept = metaOf("kept", BYTES);
       for (const id of ["a", "b"]) await make(store, id, BYTES);
@@ -233,7 +233,7 @@ export function describeSnapshotStore(name: string, create: () => SnapshotStoreC
       store.keepOnly(["b", "kept"]);
 
       expect(await answer(readFirst(metaOf("a", BYTES)))).toMatchObject(CORRUPT);
-      expect(await readAll(store, metaOf("b", BYTES))).toEqual(BYTES);
+      expect(await readSnapshotBytes(store, metaOf("b", BYTES))).toEqual(BYTES);
       await receive(store, kept, 700, 800);
       await receive(store, sent, 0, 700);
     });
@@ -246,7 +246,7 @@ export function describeSnapshotStore(name: string, create: () => SnapshotStoreC
       await receive(store, sent, 700, BYTES.length);
       await answered<void>((done) => store.verify(sent, done));
 
-      expect(await readAll(store, sent)).toEqual(BYTES);
+      expect(await readSnapshotBytes(store, sent)).toEqual(BYTES);
     });
 
     const readFirst = (snapshot: SnapshotMeta) => (done: Done<Uint8Array, StorageError>) =>
@@ -282,7 +282,10 @@ export async function make(store: SnapshotStore, id: string, bytes: Uint8Array):
   await answered(writer.finish.bind(writer));
 }
 
-export async function readAll(store: SnapshotStore, snapshot: SnapshotMeta): Promise<Uint8Array> {
+export async function readSnapshotBytes(
+  store: SnapshotStore,
+  snapshot: SnapshotMeta,
+): Promise<Uint8Array> {
   const chunks: Uint8Array[] = [];
   for (let offset = 0; ; ) {
     const chunk = await answered<Uint8Array>((done) =>
@@ -307,11 +310,11 @@ export function receive(
 }
 
 export const answer = <T>(
-  ask: (done: Done<T, StorageError>) => void,
-): Promise<Result<T, StorageError>> => new Promise((resolve) => ask(resolve));
+  start: (done: Done<T, StorageError>) => void,
+): Promise<Result<T, StorageError>> => new Promise((resolve) => start(resolve));
 
-async function answered<T>(ask: (done: Done<T, StorageError>) => void): Promise<T> {
-  const result = await answer(ask);
+async function answered<T>(start: (done: Done<T, StorageError>) => void): Promise<T> {
+  const result = await answer(start);
   if (!result.ok) throw new Error(`${result.error.kind}: ${result.error.detail}`);
   return result.value;
 }

@@ -21,7 +21,7 @@ const names = isMissing("bubblewrap") ? ["unshare"] : ["bubblewrap", "warm", "un
 if (!isMissing("root")) {
   describe.each([...names, "plain"])("the %s driver for an ordinary user", (name) => {
     test("runs commands, keeps streams apart and reports exit codes", async () => {
-      const { status, results, beside } = await asUser(name, [
+      const { status, results, execResult } = await asUser(name, [
         "echo out; echo err >&2; exit 7",
         "exec no-such-command",
         "kill -9 $$",
@@ -32,7 +32,7 @@ if (!isMissing("root")) {
       expect(results[1]?.exit.exitCode).toBe(127);
       expect(results[2]?.exit.signal).toBe("SIGKILL");
       const user = name === "plain" ? USER : "65534";
-      expect(beside).toEqual({ code: 7, stdout: `mine\n${user}\n`, stderr: "" });
+      expect(execResult).toEqual({ code: 7, stdout: `mine\n${user}\n`, stderr: "" });
     });
 
     test("leaves nothing behind", async () => {
@@ -121,10 +121,10 @@ test.skipIf(isMissing("root"))(
   },
 );
 
-type Answer = {
+type UserRunReport = {
   readonly status: DriverStatus;
   readonly results: readonly Ran[];
-  readonly beside: Awaited<ReturnType<DriverLab["open"]>>;
+  readonly execResult: Awaited<ReturnType<DriverLab["open"]>>;
 };
 
 let directory = "";
@@ -148,7 +148,7 @@ async function asUser(
   sandbox: string,
   scripts: readonly string[],
   wrapper: readonly string[] = [],
-): Promise<Answer> {
+): Promise<UserRunReport> {
   const become = ["setpriv", `--reuid=${USER}`, `--regid=${USER}`, "--clear-groups"];
   const program = [join(directory, "bun"), "--no-env-file", join(directory, "program.js")];
   const child = Bun.spawn([...wrapper, ...become, ...program, sandbox, "20", ...scripts], {
@@ -156,5 +156,5 @@ async function asUser(
     env: { PATH: "/usr/bin:/bin", HOME: directory, TMPDIR: join(directory, "tmp") },
     stderr: "inherit",
   });
-  return JSON.parse(await child.stdout.text()) as Answer;
+  return JSON.parse(await child.stdout.text()) as UserRunReport;
 }

@@ -9,8 +9,8 @@ import { runsPrograms } from "./driver-exec.ts";
 import { DriverLab, firstOutput } from "./driver-lab.ts";
 import {
   givesArtifacts,
+  honorsTheCommand,
   namesEverything,
-  obeysTheCommand,
   providesEnvironment,
   reportsFullTmp,
 } from "./driver-sandbox.ts";
@@ -59,13 +59,13 @@ export function taskDriverContract(
     });
 
     runsCommands(lab);
-    waitsForRoom(lab, traits);
+    waitsForCapacity(lab, traits);
     endsTasks(lab);
     if (traits.limitsMemory) limitsMemory(lab);
     runsPrograms(lab, traits);
     findsNoServer(lab, traits.isSandbox);
     if (traits.isSandbox) isolates(lab);
-    if (traits.obeys !== "nothing") obeysTheCommand(lab);
+    if (traits.obeys !== "nothing") honorsTheCommand(lab);
     if (traits.obeys === "all") {
       providesEnvironment(lab);
       givesArtifacts(lab);
@@ -179,18 +179,18 @@ const NOTHING_BEFORE = {
   isOfAnotherBoot: false,
 };
 
-function waitsForRoom(lab: DriverLab, { isAdoptable }: DriverTraits): void {
+function waitsForCapacity(lab: DriverLab, { isAdoptable }: DriverTraits): void {
   test("a task blocks under output backpressure, and loses no output", async () => {
     // Docker drops a container's unread output two seconds after it exits.
     const [written, heldMillis] = isAdoptable ? [1_300_000, 3_000] : [300_000, 200];
-    let room: Promise<void> | undefined;
+    let drained: Promise<void> | undefined;
     let bytes = 0;
     const launch: TaskLaunch = {
       ...lab.launch(sh(`head -c ${written} /dev/zero`)),
       onOutput: (_stream, chunk) => {
         bytes += chunk.length;
-        room ??= Bun.sleep(heldMillis);
-        return room;
+        drained ??= Bun.sleep(heldMillis);
+        return drained;
       },
     };
 
@@ -235,16 +235,16 @@ function endsTasks(lab: DriverLab): void {
     const { task, output } = started;
     await firstOutput(started);
 
-    const told = [await task.signal("STOP"), await task.signal("STOP")];
+    const delivered = [await task.signal("STOP"), await task.signal("STOP")];
     // Earlier output may still be in transit. A running task is never silent for this long.
     let count = -1;
     for (; count !== output.stdout.length; await Bun.sleep(200)) count = output.stdout.length;
-    told.push(await task.signal("CONT"), await task.signal("CONT"));
+    delivered.push(await task.signal("CONT"), await task.signal("CONT"));
     while (output.stdout.length === count) await Bun.sleep(5);
-    told.push(await task.signal("STOP"), await task.terminate());
+    delivered.push(await task.signal("STOP"), await task.terminate());
 
     const { exit } = await lab.end(started);
-    expect(told).toEqual(told.map(() => true));
+    expect(delivered).toEqual(delivered.map(() => true));
     expect(exit).toMatchObject({ signal: "SIGTERM" });
   });
 

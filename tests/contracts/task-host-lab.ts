@@ -71,7 +71,7 @@ export class HostLab implements TaskHostWorld {
   /** Null: no host serves the directory. */
   hostPid(): number | null {
     const [pid] = /(?<="pid":)\d+/.exec(this.#pidFile()) ?? [];
-    return pid !== undefined && isAlive(Number(pid)) ? Number(pid) : null;
+    return pid !== undefined && isProcessRunning(Number(pid)) ? Number(pid) : null;
   }
 
   /** An exiting host may remove the file at any time. */
@@ -88,7 +88,7 @@ export class HostLab implements TaskHostWorld {
     const pid = this.hostPid();
     if (pid === null) return;
     process.kill(pid, "SIGKILL");
-    await this.until(() => !isAlive(pid));
+    await this.until(() => !isProcessRunning(pid));
   }
 
   async tearDown(): Promise<void> {
@@ -96,13 +96,13 @@ export class HostLab implements TaskHostWorld {
     const pid = this.hostPid();
     if (pid !== null) {
       process.kill(pid, "SIGTERM");
-      await this.until(() => !isAlive(pid));
+      await this.until(() => !isProcessRunning(pid));
     }
     rmSync(join(this.directory, ".."), { recursive: true, force: true });
   }
 }
 
-export function isAlive(pid: number): boolean {
+export function isProcessRunning(pid: number): boolean {
   try {
     return !/^State:\s+Z/m.test(readFileSync(`/proc/${pid}/status`, "latin1"));
   } catch {

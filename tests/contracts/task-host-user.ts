@@ -26,9 +26,9 @@ for (const script of scripts) results.push(await lab.run(["sh", "-c", script], {
 const runsOn = ["sh", "-c", "echo mine >place; echo up; sleep 1000"];
 const started = await lab.start(runsOn, { resources });
 await firstOutput(started);
-const beside = await lab.open(started, ["sh", "-c", "cat place; id -u; exit 7"]);
+const execResult = await lab.open(started, ["sh", "-c", "cat place; id -u; exit 7"]);
 await started.task.kill();
 await lab.end(started);
 await lab.driver.close?.();
 lab.remove();
-console.log(JSON.stringify({ status, results, beside }));
+console.log(JSON.stringify({ status, results, execResult }));

@@ -36,7 +36,7 @@ function simulatedWorld(): TaskHostWorld {
   const steps = setInterval(() => time.runUntil(time.now + STEP_MILLIS), 0);
   const ignore = () => undefined;
   return {
-    connect: () => host.connect(new SimProcess({ time, afterTurn: ignore, onSuicide: ignore })),
+    connect: () => host.connect(new SimProcess({ time, afterTurn: ignore, onSelfKill: ignore })),
     bootMillis: () => clock.monotonicMillis(),
     until: async (holds) => {
       const deadline = time.now + UNTIL_MILLIS;
@@ -46,8 +46,8 @@ function simulatedWorld(): TaskHostWorld {
         await Promise.resolve();
       }
     },
-    exits: (exitCode) => scriptCommand({ runMillis: 50, exitCode, obeysTerm: true }),
-    runsOn: scriptCommand({ runMillis: 600_000, exitCode: 0, obeysTerm: true }),
+    exits: (exitCode) => scriptCommand({ runMillis: 50, exitCode, exitsOnTerm: true }),
+    runsOn: scriptCommand({ runMillis: 600_000, exitCode: 0, exitsOnTerm: true }),
     tearDown: async () => clearInterval(steps),
   };
 }

@@ -131,7 +131,7 @@ export function taskHostContract(name: string, create: () => Promise<TaskHostWor
     startsInTurn(inWorld);
     stopsTasks(inWorld);
     fences(inWorld);
-    tellsAgents(inWorld);
+    notifiesAgents(inWorld);
   });
 }
 
@@ -296,9 +296,9 @@ function fences(inWorld: InWorld): void {
     const { world, agent } = inWorld();
     const request = taskRequest(world.exits(0));
 
-    const refused = await agent.start(request);
+    const rejected = await agent.start(request);
 
-    expect(refused).toMatchObject({ ok: false, error: { kind: "refused" } });
+    expect(rejected).toMatchObject({ ok: false, error: { kind: "refused" } });
     agent.renew();
     expect((await agent.start(request)).ok).toBe(true);
   });
@@ -307,9 +307,9 @@ function fences(inWorld: InWorld): void {
     const { world, agent } = inWorld();
     agent.renew({ ...SHORT, sentAtBootMillis: world.bootMillis() - 2000 });
 
-    const refused = await agent.start(taskRequest(world.exits(0)));
+    const rejected = await agent.start(taskRequest(world.exits(0)));
 
-    expect(refused).toMatchObject({ ok: false, error: { kind: "refused" } });
+    expect(rejected).toMatchObject({ ok: false, error: { kind: "refused" } });
   });
 
   test("on lease expiry, ends only the tasks that the cluster may run again", async () => {
@@ -354,7 +354,7 @@ async function runUnderLease(
   for (const { attemptId } of requests) await agent.phase(attemptId, "running");
 }
 
-function tellsAgents(inWorld: InWorld): void {
+function notifiesAgents(inWorld: InWorld): void {
   test("tasks outlive their agent, and each is reported to the next one", async () => {
     const { world, agent } = inWorld();
     const [running, finished] = [taskRequest(world.runsOn), taskRequest(world.exits(5))];

@@ -38,7 +38,7 @@ test("a task of an older host runs to completion and never starts twice", async 
   expect((await agent.phase(old.attemptId, "exited")).end).toBe("cancelled");
   // The older host exits after its last task, whose output can still be read and removed.
   await node.until(() => node.older.hostPid() === null);
-  expect(await textOf(node.hosts, old.attemptId)).toBe("begun\n");
+  expect(await readOutputText(node.hosts, old.attemptId)).toBe("begun\n");
   expect((await agent.remove(old.attemptId)).ok).toBe(true);
   await node.until(() => node.older.hostPid() === null);
   const next = new Agent(node);
@@ -47,7 +47,7 @@ test("a task of an older host runs to completion and never starts twice", async 
   await node.tearDown();
 });
 
-async function textOf(hosts: TaskHosts, attemptId: AttemptId): Promise<string> {
+async function readOutputText(hosts: TaskHosts, attemptId: AttemptId): Promise<string> {
   const request = { attemptId, offset: 0, tailBytes: 0, follow: false, holds: false };
   const signal = AbortSignal.timeout(10_000);
   let text = "";

@@ -144,7 +144,7 @@ export function transportContract(name: string, createLab: () => TransportLab): 
       a.during(() => a.setPeers([], 3));
       await Promise.all([a.closed(2), b.closed(1)]);
 
-      expect(a.surprises).toBe(0);
+      expect(a.unexpectedEvents).toBe(0);
     });
 
     test("drops messages to an unknown peer or to itself", async () => {
@@ -159,18 +159,18 @@ export function transportContract(name: string, createLab: () => TransportLab): 
       expect(a.messages).toEqual([]);
     });
 
-    test("reports a killed peer and refused redials before the silence timeout", async () => {
+    test("reports a killed peer and failed redials before the silence timeout", async () => {
       const { a, b } = await pair();
       const from = performance.now();
 
       await b.node.kill();
-      await a.refused(2);
+      await a.unreachable(2);
       const millis = performance.now() - from;
-      await a.refused(2);
+      await a.unreachable(2);
 
       expect(millis).toBeLessThan(SILENCE_MILLIS);
-      const refusedAt = a.kinds().indexOf("peer-refused");
-      expect(a.kinds()[refusedAt - 1]).toBe("peer-closed");
+      const unreachableAt = a.kinds().indexOf("peer-down");
+      expect(a.kinds()[unreachableAt - 1]).toBe("peer-closed");
       expect(a.count("peer-closed", 2)).toBe(a.count("peer-opened", 2));
     });
 
@@ -197,7 +197,7 @@ export function transportContract(name: string, createLab: () => TransportLab): 
       const { lab, a, b } = await pair();
 
       a.setPeers([], 3);
-      await Promise.all([a.closed(2), b.closed(1), b.toldRemoved(1)]);
+      await Promise.all([a.closed(2), b.closed(1), b.removedBy(1)]);
       const good = await start(lab, { peerId: 3 });
       await meet(good, a);
       b.send(heartbeat(2, 1, 1));
@@ -221,7 +221,7 @@ export function transportContract(name: string, createLab: () => TransportLab): 
       later.setPeers([a.node.address]);
       later.start();
       // Both get redials at the same rate.
-      for (let times = 0; times < 2; times++) await later.toldRemoved(1);
+      for (let times = 0; times < 2; times++) await later.removedBy(1);
 
       expect(b.kinds()).toEqual([]);
       expect(a.kinds()).toEqual([]);
@@ -313,7 +313,7 @@ export function transportContract(name: string, createLab: () => TransportLab): 
   });
 }
 
-type Awaited = "peer-opened" | "peer-closed" | "peer-refused" | "removed-by";
+type Awaited = "peer-opened" | "peer-closed" | "peer-down" | "removed-by";
 
 /** A transport under test, its table of peers and what it has reported. */
 class Member {
@@ -321,7 +321,7 @@ class Member {
   readonly events: TransportEvent[] = [];
   readonly messages: Message[] = [];
   /** Events that came while the owner was inside a call. */
-  surprises = 0;
+  unexpectedEvents = 0;
   #isInside = false;
   #waiting: { readonly isMet: () => boolean; readonly resolve: () => void }[] = [];
   #awaited = new Map<string, number>();
@@ -332,7 +332,7 @@ class Member {
 
   start(): void {
     this.node.transport.start((event) => {
-      if (this.#isInside) this.surprises += 1;
+      if (this.#isInside) this.unexpectedEvents += 1;
       this.events.push(event);
       if (event.kind === "message") this.messages.push(event.message);
       const waiting = this.#waiting;
@@ -372,8 +372,8 @@ class Member {
   receivedAtLeast = (count: number) => this.until(() => this.messages.length >= count);
   opened = (peer: number) => this.#next("peer-opened", peer);
   closed = (peer: number) => this.#next("peer-closed", peer);
-  refused = (peer: number) => this.#next("peer-refused", peer);
-  toldRemoved = (peer: number) => this.#next("removed-by", peer);
+  unreachable = (peer: number) => this.#next("peer-down", peer);
+  removedBy = (peer: number) => this.#next("removed-by", peer);
 
   /** The first such event that has not been awaited before, whether it came already or not. */
   #next(kind: Awaited, peer: number): Promise<void> {

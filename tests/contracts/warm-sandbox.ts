@@ -91,9 +91,9 @@ export function warmSandboxContract(run: RunElements): void {
 
     const results = await run(parts.flatMap(([, [show, change]]) => [`${show}; ${change}`, show]));
 
-    const shown = (offset: number) =>
+    const outputFrom = (offset: number) =>
       parts.map(([name], at) => `${name}: ${results[2 * at + offset]?.stdout}`);
-    expect(shown(1)).toEqual(shown(0));
+    expect(outputFrom(1)).toEqual(outputFrom(0));
   });
 
   test("an element finds no message queue of the previous element", async () => {

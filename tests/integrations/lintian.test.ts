@@ -2,7 +2,7 @@ import { afterAll, expect, test } from "bun:test";
 import { join } from "node:path";
 import { $ } from "bun";
 import { Lab } from "../cluster/harness/lab.ts";
-import { placeBinary } from "../cluster/harness/program.ts";
+import { installBinary } from "../cluster/harness/program.ts";
 import { isLongRun } from "../support/long-run.ts";
 import { isMissing, toolPath } from "../support/requirements.ts";
 
@@ -14,7 +14,7 @@ test.skipIf(isMissing("lintian"))(
   async () => {
     const [binary, file] = [lab.path("nl"), lab.path("nl.deb")];
     // lintian needs much longer for the real program than for a small one.
-    if (isLongRun) await placeBinary(binary);
+    if (isLongRun) await installBinary(binary);
     else await Bun.write(binary, Bun.file("/bin/true"));
     await $`${join(import.meta.dir, "../../scripts/debian/build")} ${binary} amd64 ${file}`.quiet();
 

@@ -37,7 +37,7 @@ jobs:
 
 const storageAt = (endpoint: string, limits = {}, keys = S3_KEYS) =>
   new S3Storage({ endpoint, region: null, credentialsFile: null }, keys, limits);
-const textOf = (text: string) => new Blob([text]).stream();
+const textStream = (text: string) => new Blob([text]).stream();
 
 describe.skipIf(isMissing("seaweedfs"))("with SeaweedFS", () => {
   let endpoint: string;
@@ -57,23 +57,24 @@ describe.skipIf(isMissing("seaweedfs"))("with SeaweedFS", () => {
   describe("the client", () => {
     test("lists a directory over several pages", async () => {
       const urls = ["a", "b", "c", "d", "e"].map((name) => `s3://jobs/pages/${name}`);
-      for (const url of [...urls, "s3://jobs/pages-2/f"]) await storage.write(url, textOf("x"), 1);
+      for (const url of [...urls, "s3://jobs/pages-2/f"])
+        await storage.write(url, textStream("x"), 1);
 
       expect(await urlsIn("s3://jobs/pages")).toEqual(urls);
     });
 
     test("waits for a slow response, but not beyond its deadline", async () => {
       const url = "s3://jobs/slow";
-      await storage.write(url, textOf("hello"), 5);
+      await storage.write(url, textStream("hello"), 5);
       const range = { offset: 1, length: 3 };
-      const impatient = storageAt(network.endpoint, { requestMillis: 50, retryMillis: 0 });
+      const withShortTimeout = storageAt(network.endpoint, { requestMillis: 50, retryMillis: 0 });
       network.delayMillis = 300;
 
       const slice = await storageAt(network.endpoint).read(url, range);
       const outcomes = await Promise.allSettled([
-        impatient.read(url, range),
-        impatient.write(url, textOf("hello"), 5),
-        impatient.list("s3://jobs/pages").next(),
+        withShortTimeout.read(url, range),
+        withShortTimeout.write(url, textStream("hello"), 5),
+        withShortTimeout.list("s3://jobs/pages").next(),
       ]);
       network.delayMillis = 0;
 
@@ -129,9 +130,9 @@ describe.skipIf(isMissing("seaweedfs"))("with SeaweedFS", () => {
       const texts = ["good", "damaged", "missing"];
       const ids = texts.map((text) => packBlob(Bun.CryptoHasher.hash("sha256", text, "hex")));
       const [good = "", damaged = "", missing = ""] = ids.map((id) => `${location}/data/${id}`);
-      await storage.write(good, textOf("good"), 4);
-      await storage.write(damaged, textOf("DAMAGED"), 7);
-      await storage.write(missing, textOf("missing"), 7);
+      await storage.write(good, textStream("good"), 4);
+      await storage.write(damaged, textStream("DAMAGED"), 7);
+      await storage.write(missing, textStream("missing"), 7);
       const store = new ObjectBlobStore({
         storage: storageAt(network.endpoint, { retryMillis: 0 }),
         location,
@@ -213,7 +214,7 @@ describe.skipIf(isMissing("seaweedfs"))("with SeaweedFS", () => {
       const identity = await generateIdentity();
       writeFileSync(lab.path("key.txt"), identity);
       writeFileSync(lab.path("f.yaml"), FLOW);
-      cluster = await LocalCluster.place(lab, "dev");
+      cluster = await LocalCluster.allocate(lab, "dev");
       const env = {
         ...S3_KEYS,
         NL_STORE: STORE,
@@ -251,7 +252,7 @@ describe.skipIf(isMissing("seaweedfs"))("with SeaweedFS", () => {
       expect((await nl("logs build")).stdout).toBe("building\n");
     });
 
-    test("drains to a server during an outage, and copies when it is over", async () => {
+    test("drains to a server during an outage, and copies afterwards", async () => {
       const remove = await joinWorker("w2", "a");
       await nl("run --name early --require pool=a -- seq 999");
       await objectCount(3);

@@ -7,7 +7,7 @@ import { ENVIRONMENTS, isMissing, toolPath } from "../support/requirements.ts";
 import { runProgram } from "./run-program.ts";
 
 const lab = new Lab();
-const cluster = await LocalCluster.place(lab, "dev");
+const cluster = await LocalCluster.allocate(lab, "dev");
 afterAll(() => lab.close());
 
 test.skipIf(isMissing("openapi-python-client", "bubblewrap"))(

@@ -5,7 +5,7 @@ import { parse } from "yaml";
 import type { JobDetail } from "../../engine/records/job-schema.ts";
 import { Lab } from "../cluster/harness/lab.ts";
 import { LocalCluster } from "../cluster/harness/local-cluster.ts";
-import { placeBinary } from "../cluster/harness/program.ts";
+import { installBinary } from "../cluster/harness/program.ts";
 import { until } from "../cluster/harness/until.ts";
 import { ENVIRONMENTS, isMissing } from "../support/requirements.ts";
 
@@ -13,7 +13,7 @@ import { ENVIRONMENTS, isMissing } from "../support/requirements.ts";
 
 const page = readFileSync(join(import.meta.dir, "../../cmd/help/integrations.md"), "utf8");
 const lab = new Lab();
-const cluster = await LocalCluster.place(lab, "dev");
+const cluster = await LocalCluster.allocate(lab, "dev");
 afterAll(() => lab.close());
 
 type Texts = Readonly<Record<string, string>>;
@@ -56,7 +56,7 @@ const read = (directory: string, file: string): string =>
   readFileSync(join(directory, file), "utf8");
 
 beforeAll(async () => {
-  await placeBinary(lab.path("bin", "nl"));
+  await installBinary(lab.path("bin", "nl"));
   expect(await cluster.up("--driver", "process")).toMatchObject({ code: 0 });
 });
 

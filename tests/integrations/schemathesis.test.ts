@@ -13,7 +13,7 @@ import { runProgram } from "./run-program.ts";
  */
 
 const lab = new Lab();
-const cluster = await LocalCluster.place(lab, "dev");
+const cluster = await LocalCluster.allocate(lab, "dev");
 afterAll(() => lab.close());
 
 const LONG_RUN = process.env["NL_FUZZ"];

@@ -12,16 +12,16 @@ const PROMPT = /^open (\S+)(?: and enter (\S+))?\n/m;
 
 const lab = new Lab();
 let cluster: LocalCluster;
-let company: OpenIdProvider;
+let provider: OpenIdProvider;
 let partner: OpenIdProvider;
 let fingerprint = "";
 
 beforeAll(async () => {
   const ann = { email: ANN, email_verified: true, groups: ["dev"] };
-  company = await startProvider({ ann, eve: { ...ann, email_verified: false } }, SECRET);
+  provider = await startProvider({ ann, eve: { ...ann, email_verified: false } }, SECRET);
   partner = await startProvider({ ann: { ...ann, preferred_username: ANN } }, null);
   const issuers = [
-    { issuer: company.url, audience: "nl", user: "email", role: "dev=submitter" },
+    { issuer: provider.url, audience: "nl", user: "email", role: "dev=submitter" },
     {
       issuer: partner.url,
       audience: "nl",
@@ -30,7 +30,7 @@ beforeAll(async () => {
       "max-role": "operator",
     },
   ];
-  cluster = await LocalCluster.place(lab, "cluster");
+  cluster = await LocalCluster.allocate(lab, "cluster");
   const env = { NL_OIDC_ISSUERS: JSON.stringify(issuers) };
   const up = await cluster.nl(["up", "--driver", "process", "--port-base", `${cluster.portBase}`], {
     env,
@@ -40,7 +40,7 @@ beforeAll(async () => {
 }, 120_000);
 afterAll(async () => {
   await lab.close();
-  company.stop();
+  provider.stop();
   partner.stop();
 });
 

@@ -8,7 +8,7 @@ import { runProgram } from "./run-program.ts";
 
 const root = join(import.meta.dir, "../..");
 const lab = new Lab();
-const cluster = await LocalCluster.place(lab, "dev");
+const cluster = await LocalCluster.allocate(lab, "dev");
 afterAll(() => lab.close());
 
 const project = lab.path("project");

@@ -11,13 +11,13 @@ const NODE_TESTS = "engine/executor/assigned-ahead.test.ts";
 const node = (id: string, what: string, ...edits: Edit[]): Mutant => ({
   id,
   what,
-  noticedBy: "node",
+  detectedBy: "node",
   edits,
 });
 
 const tested = (tests: string, ...mutant: Parameters<typeof node>): Mutant => ({
   ...node(...mutant),
-  noticedBy: { tests },
+  detectedBy: { tests },
 });
 
 /** Bugs of the rules for attempts that are assigned ahead of free slots. */
@@ -70,14 +70,14 @@ export const AHEAD_MUTANTS: readonly Mutant[] = [
     replace: '""',
   }),
   node("A7", "spare elements get slots beyond max_parallel", {
-    file: "engine/state/flows/max-parallel.ts",
+    file: "engine/state/arrays/max-parallel.ts",
     find: "limit - view.owners.runningElements(links.array)",
     replace: "limit",
   }),
   node("A8", "a queue is filled although an earlier job waits for its slots", {
     file: PLAN,
     find: "if (!isInTheWay) continue;",
-    replace: "if (!isInTheWay || priorityOf(job) >= 0) continue;",
+    replace: "if (!isInTheWay || queuePriority(job) >= 0) continue;",
   }),
   node("A9", "a once job is assigned ahead", { file: RULES, find: "!spec.once &&", replace: "" }),
   node("A10", "queued attempts stay in the way of a higher priority", {

@@ -5,7 +5,7 @@ const DIRECTORY = "engine/node/object-store";
 const mutant = (id: string, what: string, ...edits: Edit[]): Mutant => ({
   id,
   what,
-  noticedBy: "bucket",
+  detectedBy: "bucket",
   edits,
 });
 

@@ -1,18 +1,18 @@
 import type { Edit, Mutant } from "./mutant.ts";
 
-const noticedIn =
+const detectedIn =
   (tests: string) =>
   (id: string, what: string, edit: Edit): Mutant => ({
     id,
     what,
-    noticedBy: { tests },
+    detectedBy: { tests },
     edits: [edit],
   });
 
-const inStore = noticedIn("engine/blobs/node-blob-store.test.ts");
-const inKeeper = noticedIn("engine/blobs/blob-keeper.test.ts");
-const inScrub = noticedIn("engine/blobs/scrub.test.ts");
-const inLeader = noticedIn("engine/leader/blobs/copy-health.test.ts");
+const inStore = detectedIn("engine/blobs/node-blob-store.test.ts");
+const inKeeper = detectedIn("engine/blobs/blob-keeper.test.ts");
+const inScrub = detectedIn("engine/blobs/scrub.test.ts");
+const inLeader = detectedIn("engine/leader/blobs/copy-health.test.ts");
 
 /** Bugs that let a bad copy count, or give up a good one. */
 export const COPY_MUTANTS: readonly Mutant[] = [

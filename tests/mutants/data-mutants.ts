@@ -6,7 +6,7 @@ const LEADER = "engine/leader/blobs";
 const mutant = (id: string, what: string, ...edits: Edit[]): Mutant => ({
   id,
   what,
-  noticedBy: "store",
+  detectedBy: "store",
   edits,
 });
 

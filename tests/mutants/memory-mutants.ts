@@ -5,7 +5,7 @@ const GROWTH = "engine/state/jobs/attempts/grow-memory.ts";
 const mutant = (id: string, what: string, edit: Edit): Mutant => ({
   id,
   what,
-  noticedBy: "node",
+  detectedBy: "node",
   edits: [edit],
 });
 

@@ -8,7 +8,7 @@ export type Edit = { readonly file: string; readonly find: string; readonly repl
 export type Mutant = {
   readonly id: string;
   readonly what: string;
-  readonly noticedBy: "core" | "node" | "store" | "bucket" | { readonly tests: string };
+  readonly detectedBy: "core" | "node" | "store" | "bucket" | { readonly tests: string };
   readonly edits: readonly Edit[];
 };
 
@@ -19,19 +19,19 @@ export const raft = (name: string): string => `engine/raft/${name}.ts`;
 export const one = (id: string, what: string, edit: Edit): Mutant => ({
   id,
   what,
-  noticedBy: "core",
+  detectedBy: "core",
   edits: [edit],
 });
 
 /** As `one`, for the unit tests of `tests`. */
 export const inUnits = (tests: string, ...mutant: Parameters<typeof one>): Mutant => ({
   ...one(...mutant),
-  noticedBy: { tests: raft(`${tests}.test`) },
+  detectedBy: { tests: raft(`${tests}.test`) },
 });
 
 /** Applies the edit to a file's text. Throws unless it matches exactly once. */
 export function applyEdit(source: string, { file, find, replace }: Edit): string {
-  const places = source.split(find).length - 1;
-  if (places !== 1) throw new Error(`${places} places in ${file} match: ${find}`);
+  const matchCount = source.split(find).length - 1;
+  if (matchCount !== 1) throw new Error(`${matchCount} places in ${file} match: ${find}`);
   return source.replace(find, () => replace);
 }

@@ -18,9 +18,9 @@ describe("the mutants", () => {
 
   test.each(MUTANTS.map((mutant) => [mutant.id, mutant] as const))(
     "%s matches the source, and its test file exists",
-    async (_, { edits, noticedBy }) => {
-      if (typeof noticedBy !== "string") {
-        expect(await Bun.file(join(root, noticedBy.tests)).exists()).toBe(true);
+    async (_, { edits, detectedBy }) => {
+      if (typeof detectedBy !== "string") {
+        expect(await Bun.file(join(root, detectedBy.tests)).exists()).toBe(true);
       }
       for (const edit of edits) {
         const source = await Bun.file(join(root, edit.file)).text();

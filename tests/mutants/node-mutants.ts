@@ -3,14 +3,14 @@ import type { Edit, Mutant } from "./mutant.ts";
 const node = (id: string, what: string, edit: Edit): Mutant => ({
   id,
   what,
-  noticedBy: "node",
+  detectedBy: "node",
   edits: [edit],
 });
 
 /** For the executor's unit tests: the simulator rarely reaches these cases. */
 const tested = (id: string, what: string, tests: string, edit: Edit): Mutant => ({
   ...node(id, what, edit),
-  noticedBy: { tests: `engine/executor/${tests}.test.ts` },
+  detectedBy: { tests: `engine/executor/${tests}.test.ts` },
 });
 
 /** Bugs in the layers above Raft: leases, reports, reads, acknowledgements and membership. */
@@ -80,7 +80,7 @@ export const NODE_MUTANTS: readonly Mutant[] = [
   {
     id: "N14",
     what: "an instant of a schedule is proposed until it is decided, and each proposal starts it",
-    noticedBy: "node",
+    detectedBy: "node",
     edits: [
       {
         file: "engine/leader/schedules/fire-schedules.ts",
@@ -97,7 +97,7 @@ export const NODE_MUTANTS: readonly Mutant[] = [
   {
     id: "B1",
     what: "a time of a backfill is proposed until it is decided, and each proposal starts it",
-    noticedBy: "node",
+    detectedBy: "node",
     edits: [
       {
         file: "engine/leader/schedules/run-backfills.ts",

@@ -3,7 +3,7 @@ import type { Edit, Mutant } from "./mutant.ts";
 const mutant = (id: string, what: string, edit: Edit): Mutant => ({
   id,
   what,
-  noticedBy: { tests: "engine/leader/notify.test.ts" },
+  detectedBy: { tests: "engine/leader/notify.test.ts" },
   edits: [edit],
 });
 

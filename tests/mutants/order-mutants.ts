@@ -3,7 +3,7 @@ import type { Edit, Mutant } from "./mutant.ts";
 const order = (id: string, what: string, edit: Edit): Mutant => ({
   id,
   what,
-  noticedBy: "node",
+  detectedBy: "node",
   edits: [edit],
 });
 
@@ -12,7 +12,7 @@ const order = (id: string, what: string, edit: Edit): Mutant => ({
  */
 const inUnits = (...mutant: Parameters<typeof order>): Mutant => ({
   ...order(...mutant),
-  noticedBy: { tests: "engine/state/flows/related-jobs.test.ts" },
+  detectedBy: { tests: "engine/state/flows/related-jobs.test.ts" },
 });
 
 /** Bugs of the rules by which jobs wait for others: flows, arrays, keys and holds. */
@@ -28,37 +28,37 @@ export const ORDER_MUTANTS: readonly Mutant[] = [
     replace: " addNotifications(applying, job);\n",
   }),
   order("F3", "an array makes as many elements as there are", {
-    file: "engine/state/flows/arrays.ts",
+    file: "engine/state/arrays/arrays.ts",
     find: "liveOf(elements) < (array.maxParallel || Number.POSITIVE_INFINITY) &&",
     replace: "",
   }),
   order("F4", "an array is over before its last element", {
-    file: "engine/state/flows/arrays.ts",
-    find: "liveOf(elementsOf(next)) === 0",
-    replace: "liveOf(elementsOf(next)) <= 1",
+    file: "engine/state/arrays/arrays.ts",
+    find: "liveOf(elementCounts(next)) === 0",
+    replace: "liveOf(elementCounts(next)) <= 1",
   }),
   order("FO1", "a fan-out creates an element twice", {
-    file: "engine/state/flows/fan-out.ts",
+    file: "engine/state/arrays/fan-out.ts",
     find: "spec: withItems }, array);",
     replace: "spec: withItems }, { ...array, only: [0, 0] });",
   }),
   order("FM1", "an array creates elements after max_failures", {
-    file: "engine/state/flows/arrays.ts",
-    find: "elementsOf(job).failed >= maxFailures",
-    replace: "elementsOf(job).failed > maxFailures",
+    file: "engine/state/arrays/arrays.ts",
+    find: "elementCounts(job).failed >= maxFailures",
+    replace: "elementCounts(job).failed > maxFailures",
   }),
   order("FM2", "waiting elements start after max_failures", {
-    file: "engine/state/flows/arrays.ts",
+    file: "engine/state/arrays/arrays.ts",
     find: 'element.state === "failed" && hasFailedTooOften(next, array)',
     replace: "false",
   }),
   order("FM3", "a refill keeps the items that were used", {
-    file: "engine/state/flows/feed-items.ts",
+    file: "engine/state/arrays/feed-items.ts",
     find: "buffer.items.slice(first - buffer.first)",
     replace: "buffer.items",
   }),
   order("FM4", "an element of all_nodes runs on any node", {
-    file: "engine/state/flows/arrays.ts",
+    file: "engine/state/arrays/arrays.ts",
     find: "require: [...spec.require, label]",
     replace: "require: spec.require",
   }),

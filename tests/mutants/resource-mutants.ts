@@ -6,14 +6,14 @@ const RELEASE = "if (isFinished(attempt)) this.remove(RESERVATION, attempt.id);"
 const mutant = (id: string, what: string, edit: Edit): Mutant => ({
   id,
   what,
-  noticedBy: "node",
+  detectedBy: "node",
   edits: [edit],
 });
 
 /** The simulator has neither stale plans with claims nor an upgrade to this feature level. */
 const inUnits = (...parts: Parameters<typeof mutant>): Mutant => ({
   ...mutant(...parts),
-  noticedBy: { tests: "engine/scheduler/counted-units.test.ts" },
+  detectedBy: { tests: "engine/scheduler/counted-units.test.ts" },
 });
 
 /** Bugs in counting GPUs and named resources. */

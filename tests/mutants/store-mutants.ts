@@ -3,7 +3,7 @@ import type { Edit, Mutant } from "./mutant.ts";
 const mutant = (id: string, what: string, ...edits: Edit[]): Mutant => ({
   id,
   what,
-  noticedBy: "node",
+  detectedBy: "node",
   edits,
 });
 
@@ -21,7 +21,7 @@ export const STORE_MUTANTS: readonly Mutant[] = [
       find: "checker.verify(ids,",
       replace: "checker.verify([],",
     }),
-    noticedBy: "store",
+    detectedBy: "store",
   },
   mutant("S3", "files that are not stored yet count as none", {
     file: "engine/scheduler/inputs/availability.ts",
@@ -37,7 +37,7 @@ export const STORE_MUTANTS: readonly Mutant[] = [
   ),
   mutant("S5", "a node that has left counts as a copy", {
     file: "engine/leader/blobs/copy-need.ts",
-    find: "lasting.length >= 2",
+    find: "staying.length >= 2",
     replace: "blob.holders.length >= 2",
   }),
   // Nothing referenced is removed.
@@ -75,7 +75,7 @@ export const STORE_MUTANTS: readonly Mutant[] = [
       replace: "waits.filter(() => false)",
     }),
     // Few seeds lose the only copy of files that cannot be recomputed.
-    noticedBy: { tests: "engine/leader/blobs/await-inputs.test.ts" },
+    detectedBy: { tests: "engine/leader/blobs/await-inputs.test.ts" },
   },
   mutant("S12", "sealing is not retried after a write error", {
     file: "engine/blobs/task-sealer.ts",

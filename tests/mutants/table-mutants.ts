@@ -45,7 +45,7 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
   {
     id: "M6",
     what: "a heartbeat carries the commit index unbounded, and the follower believes it",
-    noticedBy: "core",
+    detectedBy: "core",
     edits: [
       {
         file: raft("flush"),
@@ -106,8 +106,8 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
   }),
   one("M29", "apply runs ahead of the own disk", {
     file: raft("apply"),
-    find: "lesser(lesser(core.commit, core.log.durable), room)",
-    replace: "lesser(core.commit, room)",
+    find: "lesser(lesser(core.commit, core.log.durable), limit)",
+    replace: "lesser(core.commit, limit)",
   }),
   one("M34", "a restart forgets the vote", {
     file: raft("core"),
@@ -117,7 +117,7 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
   {
     id: "M7",
     what: "a follower commits as far as the leader has, in its own log, not in what was verified",
-    noticedBy: "core",
+    detectedBy: "core",
     // Undetectable on its own: hints never take this leader's probes below the index where the logs
     // diverge, so an append replaces a divergent tail at once. A leader that probes one index
     // lower, one entry at a time, is equally correct.
@@ -147,7 +147,7 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
   {
     id: "M30",
     what: "a transfer outlives the leadership, and its deadline with it",
-    noticedBy: "core",
+    detectedBy: "core",
     // With its deadline alone the flag would be cleared within an election timeout: no harm.
     edits: [
       {
@@ -165,7 +165,7 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
   {
     id: "M32",
     what: "a rejection, be it stale, moves next below match",
-    noticedBy: "core",
+    detectedBy: "core",
     edits: [
       {
         file: raft("progress"),

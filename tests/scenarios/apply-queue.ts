@@ -2,7 +2,7 @@ import type { Index } from "../../engine/model/ids.ts";
 import type { Entry } from "../../engine/raft/types.ts";
 import { wireBytes } from "./etcd-text.ts";
 
-const bytesOf = (entries: readonly Entry[]): number =>
+const entryBytes = (entries: readonly Entry[]): number =>
   entries.reduce((sum, entry) => sum + wireBytes(entry), 0);
 
 /**
@@ -36,18 +36,18 @@ export class ApplyQueue {
   /** The next batch: at least one entry, if there is any up to `upTo`. */
   next(upTo: Index): readonly Entry[] {
     if (!this.hasNext(upTo)) return [];
-    const ripe = this.#waiting.filter(({ index }) => index <= upTo);
+    const ready = this.#waiting.filter(({ index }) => index <= upTo);
     let count = 1;
-    while (count < ripe.length && this.#fits(ripe.slice(0, count + 1))) count += 1;
-    const batch = ripe.slice(0, count);
+    while (count < ready.length && this.#fits(ready.slice(0, count + 1))) count += 1;
+    const batch = ready.slice(0, count);
     this.#waiting = this.#waiting.slice(count);
-    this.#bytesUnderWay += bytesOf(batch);
-    this.#isPaused = count < ripe.length || this.#isFull;
+    this.#bytesUnderWay += entryBytes(batch);
+    this.#isPaused = count < ready.length || this.#isFull;
     return batch;
   }
 
   applied(batch: readonly Entry[]): void {
-    this.#bytesUnderWay -= bytesOf(batch);
+    this.#bytesUnderWay -= entryBytes(batch);
     this.#isPaused = this.#isFull;
   }
 
@@ -56,6 +56,6 @@ export class ApplyQueue {
   }
 
   #fits(batch: readonly Entry[]): boolean {
-    return this.#bytesUnderWay + bytesOf(batch) <= this.#maxBytes;
+    return this.#bytesUnderWay + entryBytes(batch) <= this.#maxBytes;
   }
 }

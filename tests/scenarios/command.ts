@@ -1,5 +1,5 @@
 /** A command taken apart: `propose 1 foo` or `deliver-msgs 1 2 drop=(3)\nbody`. */
-export type Command = {
+export type ScenarioCommand = {
   readonly name: string;
   readonly args: readonly string[];
   readonly options: ReadonlyMap<string, readonly string[]>;
@@ -89,7 +89,7 @@ export const COMMANDS: readonly string[] = Object.keys(LANGUAGE);
  * Throws for an unknown command or value. Unknown options are ignored, as in etcd; the expected
  * output shows whether that was right.
  */
-export function parseCommand(cmd: string): Command {
+export function parseCommand(cmd: string): ScenarioCommand {
   const lines = cmd.replaceAll("\\\n", " ").split("\n");
   const [line = "", ...rest] = lines.filter((each) => !/^\s*(#|$)/.test(each));
   const [name = "", ...words] = line.match(/[^\s=]+=\([^)]*\)|\([^)]*\)|\S+/g) ?? [];
@@ -97,12 +97,12 @@ export function parseCommand(cmd: string): Command {
   if (shape === undefined) throw new Error(`unknown command: ${name}`);
   // A proposal is always text, whatever it looks like.
   const textFrom = shape.args === "id-and-text" ? 1 : words.length;
-  const isOption = (word: string, place: number): boolean =>
-    place < textFrom && (word.includes("=") || shape.options?.[word] === "flag");
+  const isOption = (word: string, position: number): boolean =>
+    position < textFrom && (word.includes("=") || shape.options?.[word] === "flag");
   const options = new Map(words.filter(isOption).map(parseOption));
-  const args = words.flatMap((word, place) => {
-    if (isOption(word, place)) return [];
-    return place < textFrom ? listOf(word) : [word];
+  const args = words.flatMap((word, position) => {
+    if (isOption(word, position)) return [];
+    return position < textFrom ? parseList(word) : [word];
   });
   const command = { name, args, options, body: rest.join("\n") };
   checkArguments(command, shape);
@@ -114,10 +114,10 @@ export function parseCommand(cmd: string): Command {
 function parseOption(word: string): readonly [string, readonly string[]] {
   const equals = word.indexOf("=");
   if (equals < 0) return [word, ["false"]];
-  return [word.slice(0, equals), listOf(word.slice(equals + 1))];
+  return [word.slice(0, equals), parseList(word.slice(equals + 1))];
 }
 
-function checkArguments({ name, args }: Command, shape: Shape): void {
+function checkArguments({ name, args }: ScenarioCommand, shape: Shape): void {
   if (args.length < shape.least) throw new Error(`${name}: too few arguments`);
   const ids = shape.args === "ids" ? args : shape.args === "words" ? [] : args.slice(0, 1);
   for (const id of ids) if (!isNumber(id)) throw new Error(`${name}: not a number: ${id}`);
@@ -140,7 +140,7 @@ function isAllowed(kind: OptionKind, value: string): boolean {
 
 const isNumber = (word: string): boolean => /^\d+$/.test(word);
 
-const listOf = (word: string): readonly string[] =>
+const parseList = (word: string): readonly string[] =>
   word
     .replace(/^\(|\)$/g, "")
     .split(",")
@@ -149,9 +149,9 @@ const listOf = (word: string): readonly string[] =>
 
 export const numbers = (words: readonly string[] = []): readonly number[] => words.map(Number);
 
-export const flag = (command: Command, name: string): boolean =>
+export const flag = (command: ScenarioCommand, name: string): boolean =>
   YES.has(command.options.get(name)?.[0] ?? "");
 
 /** The value of a numeric option; `otherwise` when it is not given. */
-export const numberOption = (command: Command, name: string, otherwise: number): number =>
+export const numberOption = (command: ScenarioCommand, name: string, otherwise: number): number =>
   Number(command.options.get(name)?.[0] ?? otherwise);

@@ -4,14 +4,14 @@ import type { Block, Mismatch } from "./scenario.ts";
 import type { ScenarioNode } from "./scenario-node.ts";
 
 export type Difference = Omit<Mismatch, "block" | "cmd">;
-type NodeOf = (id: string) => ScenarioNode;
+type NodeLookup = (id: string) => ScenarioNode;
 
 const DROPPED = "raft proposal dropped";
 
 /** Only what etcd printed is compared: with its log silenced it prints nothing. */
-export function differences(
+export function blockDifferences(
   block: Block,
-  nodeOf: NodeOf,
+  nodeOf: NodeLookup,
   isDropped: boolean,
 ): readonly Difference[] {
   const found = [
@@ -27,19 +27,19 @@ export function differences(
   return found.filter(({ expected, actual }) => !Bun.deepEquals(expected, actual));
 }
 
-const observedBy = (block: Block, nodeOf: NodeOf): readonly Difference[] =>
+const observedBy = (block: Block, nodeOf: NodeLookup): readonly Difference[] =>
   (["soft", "hs", "entries", "committed"] as const).flatMap((what) =>
     each<unknown>(block[what], `${what} of`, (id) => nodeOf(id).observed[what]),
   );
 
-function progressSeenBy({ status = {} }: Block, nodeOf: NodeOf): readonly Difference[] {
+function progressSeenBy({ status = {} }: Block, nodeOf: NodeLookup): readonly Difference[] {
   return Object.entries(status).map(([id, members]) => {
-    const shown = Object.entries(members).map(([member, { state, match }]) => [
+    const displayed = Object.entries(members).map(([member, { state, match }]) => [
       member,
       { state, match },
     ]);
     const what = `progress seen by ${id}`;
-    return { what, expected: Object.fromEntries(shown), actual: progress(nodeOf(id)) };
+    return { what, expected: Object.fromEntries(displayed), actual: progress(nodeOf(id)) };
   });
 }
 

@@ -19,7 +19,7 @@ const elected = (options = ""): readonly Block[] => [
 ];
 
 describe("the adapter for etcd's scenarios", () => {
-  test("takes commands apart, in every spelling", () => {
+  test("parses commands in every spelling", () => {
     const command = parseCommand("deliver-msgs 1 (2,5) type=MsgApp drop=(3, 4)");
     const added = parseCommand("add-nodes 3 voters=1,2 \\\n prevote checkquorum=false index=10");
     const never = parseCommand("deliver-msgs 1 type=MsgCheckQuorum");
@@ -52,19 +52,19 @@ describe("the adapter for etcd's scenarios", () => {
     "propose-conf-change 1\nx2",
     "status 7",
     "process-ready 7",
-  ])("refuses what is not in the language: %s", (cmd) => {
+  ])("rejects invalid syntax: %s", (cmd) => {
     const added = { cmd: "add-nodes 1 voters=(1) index=10" };
 
     expect(() => runScenario([added, { cmd }])).toThrow();
   });
 
-  test("passes over an option that the command does not know, as etcd does", () => {
+  test("ignores an unknown option, as etcd does", () => {
     const named = elected().map((block) => ({ ...block, cmd: `${block.cmd} log-level=none` }));
 
     expect(runScenario(named)).toEqual([]);
   });
 
-  test("says where this core differs from what was printed", () => {
+  test("reports where this core differs from the expected output", () => {
     const wrong = { cmd: "raft-state", raftstate: { "2": { ...following, term: 7 } } };
 
     const mismatches = runScenario([...elected(), wrong]);
@@ -74,7 +74,7 @@ describe("the adapter for etcd's scenarios", () => {
     ]);
   });
 
-  test("runs the threads of asynchronous storage one piece of work at a time", () => {
+  test("runs the threads of asynchronous storage one work item at a time", () => {
     const foo = [1, 12, "EntryNormal", '"foo"'] as const;
     const blocks: readonly Block[] = [
       ...elected("async-storage-writes=true"),
@@ -118,7 +118,7 @@ describe("the adapter for etcd's scenarios", () => {
     expect(runScenario(blocks)).toEqual([]);
   });
 
-  test("proposes an empty entry where etcd refuses a configuration change", () => {
+  test("proposes an empty entry where etcd rejects a configuration change", () => {
     const blocks: readonly Block[] = [
       ...elected(),
       { cmd: "propose-conf-change 1 v1=true\nl4" },

@@ -1,8 +1,8 @@
 import type { Index, PeerId } from "../../engine/model/ids.ts";
 import { EMPTY_CONF } from "../../engine/raft/conf.ts";
 import type { ConfChange } from "../../engine/raft/types.ts";
-import { type Command, flag, numberOption, numbers, parseCommand } from "./command.ts";
-import { type Difference, differences } from "./compare.ts";
+import { flag, numberOption, numbers, parseCommand, type ScenarioCommand } from "./command.ts";
+import { blockDifferences, type Difference } from "./compare.ts";
 import { parseConfChange } from "./etcd-text.ts";
 import { letter, type Mail, Mailbox, type Meant, type Proposal } from "./mail.ts";
 import type { Block, Mismatch } from "./scenario.ts";
@@ -16,10 +16,10 @@ const ROUNDS_MAX = 10_000;
 /** Runs one of etcd's interaction scenarios against this core and compares, command by command. */
 export function runScenario(blocks: readonly Block[]): Mismatch[] {
   const scenario = new Scenario();
-  return blocks.flatMap((block, place) => {
+  return blocks.flatMap((block, position) => {
     scenario.perform(block.cmd);
     const found = scenario.compare(block);
-    return found.map((mismatch) => ({ block: place, cmd: block.cmd, ...mismatch }));
+    return found.map((mismatch) => ({ block: position, cmd: block.cmd, ...mismatch }));
   });
 }
 
@@ -28,7 +28,7 @@ export class Scenario {
   readonly #nodes = new Map<number, ScenarioNode>();
   readonly #mail = new Mailbox();
   #isDropped = false;
-  readonly #actions: Readonly<Record<string, (command: Command) => void>> = {
+  readonly #actions: Readonly<Record<string, (command: ScenarioCommand) => void>> = {
     "add-nodes": (command) => this.#addNodes(command),
     campaign: ({ args: [id] }) => this.#node(id).core.campaign(),
     compact: ({ args: [id, index] }) => this.#node(id).compact(Number(index) as Index),
@@ -39,7 +39,8 @@ export class Scenario {
     "process-apply-thread": (command) =>
       this.#each(command, (node) => this.#finish(node, node.processApplyThread())),
     "process-ready": (command) => this.#each(command, (node) => this.#send(node.processReady())),
-    propose: ({ args: [id, ...words] }) => this.#propose(this.#node(id), dataOf(words.join(" "))),
+    propose: ({ args: [id, ...words] }) =>
+      this.#propose(this.#node(id), dataProposal(words.join(" "))),
     "propose-conf-change": (command) => this.#proposeConf(command),
     "report-unreachable": ({ args: [id, peer] }) =>
       this.#node(id).core.reportUnreachable(Number(peer) as PeerId),
@@ -74,7 +75,7 @@ export class Scenario {
 
   /** Compares the effects of the last command with what `block` expects. */
   compare(block: Block): readonly Difference[] {
-    return differences(block, (id) => this.#node(id), this.#isDropped);
+    return blockDifferences(block, (id) => this.#node(id), this.#isDropped);
   }
 
   #node(id: string | number | undefined): ScenarioNode {
@@ -84,11 +85,11 @@ export class Scenario {
   }
 
   /** Only these commands take several nodes: of any other, etcd reads the first. */
-  #each({ args }: Command, action: (node: ScenarioNode) => void): void {
+  #each({ args }: ScenarioCommand, action: (node: ScenarioNode) => void): void {
     for (const id of args) action(this.#node(id));
   }
 
-  #addNodes(command: Command): void {
+  #addNodes(command: ScenarioCommand): void {
     const { args, options } = command;
     const index = numberOption(command, "index", 0) as Index;
     const voters = numbers(options.get("voters")) as readonly PeerId[];
@@ -109,7 +110,10 @@ export class Scenario {
     }
   }
 
-  #config(id: number, command: Command): ConstructorParameters<typeof ScenarioNode>[0]["config"] {
+  #config(
+    id: number,
+    command: ScenarioCommand,
+  ): ConstructorParameters<typeof ScenarioNode>[0]["config"] {
     return {
       id: id as PeerId,
       electionTicks: ELECTION_TICKS,
@@ -127,11 +131,11 @@ export class Scenario {
     };
   }
 
-  #tick({ args: [id] }: Command, times: number): void {
+  #tick({ args: [id] }: ScenarioCommand, times: number): void {
     for (let i = 0; i < times; i++) this.#node(id).core.tick();
   }
 
-  #proposeConf(command: Command): void {
+  #proposeConf(command: ScenarioCommand): void {
     const transition = command.options.get("transition")?.[0] ?? "auto";
     const change = parseConfChange(command.body, {
       isV1: flag(command, "v1"),
@@ -165,11 +169,11 @@ export class Scenario {
     if (done === null) return;
     this.#send(done.replies.map(letter));
     for (const notification of done.notifications) {
-      this.#mail.post({ kind: "notice", to: node.core.id, ...notification });
+      this.#mail.post({ kind: "notification", to: node.core.id, ...notification });
     }
   }
 
-  #deliver({ args, options }: Command): void {
+  #deliver({ args, options }: ScenarioCommand): void {
     const type = options.get("type")?.[0] ?? null;
     for (const id of numbers(args)) this.#deliverTo({ id, type, drop: false });
     for (const id of numbers(options.get("drop"))) this.#deliverTo({ id, type, drop: true });
@@ -185,13 +189,13 @@ export class Scenario {
   #hand(mail: Mail): void {
     const node = this.#node(mail.to);
     if (mail.kind === "message") node.core.step(mail.message);
-    else if (mail.kind === "notice") mail.tell();
+    else if (mail.kind === "notification") mail.notify();
     else if (mail.proposal.kind !== "transfer" || mail.term >= node.core.status.term) {
       this.#propose(node, mail.proposal);
     }
   }
 
-  #stabilize({ args }: Command): void {
+  #stabilize({ args }: ScenarioCommand): void {
     const ids = args.length > 0 ? numbers(args) : [...this.#nodes.keys()];
     for (let round = 0; round < ROUNDS_MAX; round++) {
       if (!this.#stabilizeOnce(ids)) return;
@@ -225,9 +229,12 @@ export class Scenario {
   }
 }
 
-const dataOf = (text: string): Proposal => ({ kind: "data", data: new TextEncoder().encode(text) });
+const dataProposal = (text: string): Proposal => ({
+  kind: "data",
+  data: new TextEncoder().encode(text),
+});
 
-function required(command: Command, name: string): number {
+function required(command: ScenarioCommand, name: string): number {
   const value = command.options.get(name)?.[0];
   if (value === undefined) throw new Error(`${command.name}: ${name} is missing`);
   return Number(value);

@@ -26,10 +26,22 @@ import type {
 import { ApplyQueue } from "./apply-queue.ts";
 import { elapsedBeforeTick, onlyCounts } from "./election-timer.ts";
 import { NOBODY_AT_ALL } from "./etcd-text.ts";
-import { hearFirst, isNewMatch, isRejectionOfOldAppend, isVoteForLeader } from "./hearing.ts";
 import { KnownLog, type Proof } from "./known-log.ts";
-import { byHaste, isAnswer, type Proposal } from "./mail.ts";
-import { ask, askWhoLags, hearOnce, operate, trustSnapshot, withLastAsConf } from "./operate.ts";
+import { byUrgency, isAnswer, type Proposal } from "./mail.ts";
+import {
+  hearFirst,
+  isNewMatch,
+  isRejectionOfOldAppend,
+  isVoteForLeader,
+} from "./message-semantics.ts";
+import {
+  hearOnce,
+  operate,
+  probe,
+  probeLagging,
+  trustSnapshot,
+  withLastAsConf,
+} from "./operate.ts";
 import { IDLE, isIdle, mergeReady, type Ready } from "./ready.ts";
 
 export type CoreOptions = {
@@ -164,8 +176,8 @@ export class EtcdCore {
     this.#imagineOthers();
     this.#input((raft) => raft.input({ kind: "campaign" }));
     // A pre-vote does not start the timer anew.
-    const isAsking = this.#raft.status().role === "precandidate";
-    if (isAsking) this.#mend((image) => ({ ...image, electionElapsed }));
+    const isPreCandidate = this.#raft.status().role === "precandidate";
+    if (isPreCandidate) this.#patchCore((image) => ({ ...image, electionElapsed }));
   }
 
   /** With reads by lease etcd ignores this; nl has no such reads. */
@@ -177,7 +189,7 @@ export class EtcdCore {
   /** Until the timer is drawn anew: with the next role or term. */
   setElectionTimeout(ticks: number): void {
     this.#timeout = ticks;
-    this.#mend((image) => ({ ...image, electionJitter: null }));
+    this.#patchCore((image) => ({ ...image, electionJitter: null }));
   }
 
   /** etcd does not watch its disk: ours forgets before each tick how long it has waited. */
@@ -187,13 +199,13 @@ export class EtcdCore {
     const hasConfToApply = this.#hasConfToApply();
     const before = this.#raft.image();
     if (onlyCounts(before, this.conf)) {
-      this.#mend((image) => ({ ...image, electionElapsed: image.electionElapsed + 1 }));
+      this.#patchCore((image) => ({ ...image, electionElapsed: image.electionElapsed + 1 }));
       return;
     }
     const { electionTicks, checkQuorum = false } = this.#config;
     const timer = { electionTicks, checkQuorum, timeout: this.#timeout, hasConfToApply };
     const electionElapsed = elapsedBeforeTick(before, timer);
-    this.#mend((image) => ({
+    this.#patchCore((image) => ({
       ...image,
       electionElapsed,
       persist: { ...image.persist, underWay: [] },
@@ -207,9 +219,9 @@ export class EtcdCore {
    * unless it believes that there are other voters.
    */
   #imagineOthers(): void {
-    const isAsking = this.#config.preVote && this.#isAlone && this.status.role !== "leader";
-    if (!isAsking) return;
-    this.#mend((image) => {
+    const isPreCandidate = this.#config.preVote && this.#isAlone && this.status.role !== "leader";
+    if (!isPreCandidate) return;
+    this.#patchCore((image) => {
       const { conf } = image;
       return { ...image, conf: { ...conf, voters: [...conf.voters, NOBODY_AT_ALL] } };
     });
@@ -242,7 +254,7 @@ export class EtcdCore {
     this.#input((raft) => raft.input(transfer));
     const { target } = this.#raft.image().transfer;
     const isNew = target !== before && target !== NOBODY;
-    if (isNew) this.#mend((image) => ({ ...image, electionElapsed: 0 }));
+    if (isNew) this.#patchCore((image) => ({ ...image, electionElapsed: 0 }));
     return null;
   }
 
@@ -252,7 +264,7 @@ export class EtcdCore {
     const isLeading = ["append", "heartbeat", "snapshot"].includes(message.kind);
     if (isLeading && message.term >= this.status.term) this.#ticksSinceLeader = 0;
     if (isNewMatch(this.status, message)) this.#heard.add(message.from);
-    const heard = this.#withoutStranger(message);
+    const heard = this.#withoutNonMember(message);
     this.#input((raft) => {
       const isFirst = heard.kind === "snapshot" && heard.term < heard.snapshot.term;
       if (isFirst) this.#operate((core) => hearFirst(core, heard));
@@ -273,7 +285,7 @@ export class EtcdCore {
   #countOwn({ index, term }: Entry): void {
     const { role, term: now } = this.status;
     if (role !== "leader" || term !== now) return;
-    this.#mend((image) => ({ ...image, log: { ...image.log, durable: index } }));
+    this.#patchCore((image) => ({ ...image, log: { ...image.log, durable: index } }));
     this.#input(() => this.#operate(advanceCommit));
   }
 
@@ -300,11 +312,11 @@ export class EtcdCore {
     dismiss(core);
     if (isVoter(conf, core.id)) {
       advanceCommit(core);
-      askWhoLags(core, this.#unreachable);
-    } else for (const id of core.progress.keys()) if (!known.has(id)) this.#leaveUnasked(core, id);
+      probeLagging(core, this.#unreachable);
+    } else for (const id of core.progress.keys()) if (!known.has(id)) this.#pauseProbing(core, id);
   }
 
-  #leaveUnasked(core: Core, id: PeerId): void {
+  #pauseProbing(core: Core, id: PeerId): void {
     const progress = core.progress.get(id);
     if (progress !== undefined) progress.paused = true;
     this.#unreachable.add(id);
@@ -348,7 +360,7 @@ export class EtcdCore {
     this.#noteChange(before);
     const waitsForItself = role !== "follower" && (this.#options.async || this.#isAlone);
     if (role === "leader" || waitsForItself) this.#poll();
-    else this.#tellAhead();
+    else this.#reportPersistedEarly();
     this.#holdMembership(this.#raft.status().applied);
     return result;
   }
@@ -361,10 +373,11 @@ export class EtcdCore {
     const { conf } = this;
     const snapshot = this.#applied;
     // A non-member proposes nothing, not even leaving a joint configuration.
-    const isStranger = !isMember(conf, this.id);
-    const isHeld = isStranger || applied < this.#ledFrom || this.#log.hasConfWithin(applied, NEVER);
+    const isNonMember = !isMember(conf, this.id);
+    const isHeld =
+      isNonMember || applied < this.#ledFrom || this.#log.hasConfWithin(applied, NEVER);
     const pendingConfs = isHeld ? [{ index: NEVER, change: LEAVE }] : [];
-    this.#mend((image) => ({ ...image, conf, snapshot, pendingConfs, ownVoteDurable: true }));
+    this.#patchCore((image) => ({ ...image, conf, snapshot, pendingConfs, ownVoteDurable: true }));
   }
 
   #noteChange(before: Status): void {
@@ -379,7 +392,7 @@ export class EtcdCore {
    * A follower's replies leave with their write in any case, so the core may learn early that the
    * write is done. Its replies then outlive a change of term, as in etcd.
    */
-  #tellAhead(): void {
+  #reportPersistedEarly(): void {
     this.#poll();
     const seq = this.#ready.job?.seq ?? 0;
     if (seq <= this.#persisted) return;
@@ -389,21 +402,21 @@ export class EtcdCore {
   }
 
   #admitUnreachable(peers: Iterable<PeerId> = this.#unreachable): void {
-    const asked = [...peers].filter((peer) => this.#unreachable.delete(peer));
-    if (asked.length === 0) return;
+    const probed = [...peers].filter((peer) => this.#unreachable.delete(peer));
+    if (probed.length === 0) return;
     this.#operate((core) => {
-      for (const peer of asked) ask(core, peer);
+      for (const peer of probed) probe(core, peer);
     });
   }
 
   /** Replaces the core with a modified copy, for differences that it has no option for. */
-  #mend(change: (image: CoreImage) => CoreImage): void {
+  #patchCore(change: (image: CoreImage) => CoreImage): void {
     this.#raft = restoreRaft(this.#config, change(this.#raft.image()));
   }
 
   /** Triggers one of the core's own actions at another moment. */
   #operate(action: (core: Core) => void): void {
-    this.#mend((image) => operate(this.#config, image, action));
+    this.#patchCore((image) => operate(this.#config, image, action));
   }
 
   /**
@@ -417,7 +430,7 @@ export class EtcdCore {
     if (result.ok || !["conf-pending", "conf-invalid"].includes(result.reason)) return result;
     if (this.#options.validatesConf) return this.#raft.propose([new Uint8Array(0)]);
     const appended = this.#raft.propose([encodeConfChange(change)]);
-    if (appended.ok) this.#mend(withLastAsConf);
+    if (appended.ok) this.#patchCore(withLastAsConf);
     return appended;
   }
 
@@ -434,7 +447,7 @@ export class EtcdCore {
   }
 
   /** etcd ignores the snapshot of a configuration that the receiver is not in. */
-  #withoutStranger(message: Message): Message {
+  #withoutNonMember(message: Message): Message {
     if (message.kind !== "snapshot" || isMember(message.snapshot.conf, this.id)) return message;
     return { ...message, snapshot: { ...message.snapshot, index: 0 as Index } };
   }
@@ -453,8 +466,8 @@ export class EtcdCore {
 
   #accept(effects: Effects): void {
     const { persist, apply, restore, fetch, role, messages, sendSnapshots } = effects;
-    const asksItself = messages.some((message) => message.kind === "vote" && message.pre);
-    if (asksItself) this.#mend((image) => ({ ...image, votes: new Map() }));
+    const hasOwnPreVote = messages.some((message) => message.kind === "vote" && message.pre);
+    if (hasOwnPreVote) this.#patchCore((image) => ({ ...image, votes: new Map() }));
     for (const { to } of sendSnapshots) this.#operate((core) => trustSnapshot(core, to));
     if (persist !== null) this.#log.write(persist);
     this.committed.add(apply);
@@ -464,7 +477,7 @@ export class EtcdCore {
       const result = kept[0]?.index === lo ? kept : "compacted";
       this.#raft.input({ kind: "fetched", id, result });
     }
-    const taken = { role, job: persist, messages: this.#outgoing(effects), asksItself };
+    const taken = { role, job: persist, messages: this.#outgoing(effects), hasOwnPreVote };
     this.#ready = mergeReady(this.#ready, taken);
   }
 
@@ -477,7 +490,7 @@ export class EtcdCore {
     const snapshots = sendSnapshots.map(({ to, session }) => this.snapshotFor(to, session));
     const meant = messages.filter(({ to }) => to !== NOBODY_AT_ALL);
     for (const message of meant) if (message.kind === "append") this.#noteAppend(message);
-    return [...meant.map((message) => this.#boasting(message)), ...snapshots].sort(byHaste);
+    return [...meant.map((message) => this.#boasting(message)), ...snapshots].sort(byUrgency);
   }
 
   /** A probe that carries nothing does not keep etcd's leader from sending the next entries. */

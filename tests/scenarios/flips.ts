@@ -14,15 +14,15 @@ export const expectationCount = (blocks: readonly Block[]): number =>
  * Changes each expected value in turn, and returns those whose change the adapter missed. Empty
  * unless the adapter compares less than it claims.
  */
-export function unnoticed(blocks: readonly Block[]): readonly string[] {
+export function undetectedFlips(blocks: readonly Block[]): readonly string[] {
   const scenario = new Scenario();
-  return blocks.flatMap((block, place) => {
+  return blocks.flatMap((block, position) => {
     scenario.perform(block.cmd);
     const missed = leavesOf(block).filter((path) => {
       const found = scenario.compare(flip(block, path) as Block);
       return found.length === 0;
     });
-    return missed.map((path) => `#${place} ${block.cmd}: ${path.join(".")}`);
+    return missed.map((path) => `#${position} ${block.cmd}: ${path.join(".")}`);
   });
 }
 

@@ -21,10 +21,10 @@ export type Mail =
       readonly proposal: Proposal;
     }
   /** A notification from one of the node's own threads. It is never lost. */
-  | ({ readonly kind: "notice"; readonly to: PeerId } & Notification);
+  | ({ readonly kind: "notification"; readonly to: PeerId } & Notification);
 
 /** Carries the name of the corresponding etcd message. */
-export type Notification = { readonly type: string; readonly tell: () => void };
+export type Notification = { readonly type: string; readonly notify: () => void };
 
 export type Meant = { readonly id: number; readonly type: string | null; readonly drop: boolean };
 
@@ -34,7 +34,7 @@ export const isAnswer = ({ kind }: Message): boolean =>
   kind === "append-reply" || kind === "heartbeat-reply";
 
 /** The transfer target learns the commit index first. */
-export const byHaste = (left: Message, right: Message): number =>
+export const byUrgency = (left: Message, right: Message): number =>
   Number(left.kind === "timeout-now") - Number(right.kind === "timeout-now");
 
 export class Mailbox {
@@ -64,17 +64,17 @@ export class Mailbox {
 
 function isMeant(mail: Mail, { id, type, drop }: Meant): boolean {
   if (mail.to !== id || (drop && isToItself(mail))) return false;
-  return type === null || typeOf(mail) === type;
+  return type === null || mailType(mail) === type;
 }
 
 /** A transfer request is sent in the name of its target. */
 function isToItself(mail: Mail): boolean {
-  if (mail.kind !== "proposal") return mail.kind === "notice";
+  if (mail.kind !== "proposal") return mail.kind === "notification";
   return mail.proposal.kind === "transfer" && mail.proposal.to === mail.to;
 }
 
-function typeOf(mail: Mail): string {
+function mailType(mail: Mail): string {
   if (mail.kind === "message") return messageType(mail.message);
-  if (mail.kind === "notice") return mail.type;
+  if (mail.kind === "notification") return mail.type;
   return mail.proposal.kind === "transfer" ? "MsgTransferLeader" : "MsgProp";
 }

@@ -22,7 +22,7 @@ export function operate(
 }
 
 /** Probes for the end of an unreachable member's log. */
-export function ask(core: Core, peer: PeerId): void {
+export function probe(core: Core, peer: PeerId): void {
   const progress = core.progress.get(peer);
   if (progress === undefined) return;
   const { sentCommit } = progress;
@@ -32,10 +32,10 @@ export function ask(core: Core, peer: PeerId): void {
 }
 
 /** Probes those of `peers` that lack entries, and removes them from the set. */
-export function askWhoLags(core: Core, peers: Set<PeerId>): void {
+export function probeLagging(core: Core, peers: Set<PeerId>): void {
   for (const peer of peers) {
     const match = core.progress.get(peer)?.match ?? core.log.lastIndex;
-    if (match < core.log.lastIndex && peers.delete(peer)) ask(core, peer);
+    if (match < core.log.lastIndex && peers.delete(peer)) probe(core, peer);
   }
 }
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import { COMMANDS, parseCommand } from "./command.ts";
 import { runScenario } from "./etcd-adapter.ts";
-import { unnoticed } from "./flips.ts";
+import { undetectedFlips } from "./flips.ts";
 import { ELECTIONS } from "./own/election.ts";
 import { MEMBERSHIP } from "./own/membership.ts";
 import { MOMENTS } from "./own/moments.ts";
@@ -34,7 +34,7 @@ for (const [family, scenarios] of Object.entries(FAMILIES)) {
     for (const [name, blocks] of Object.entries(scenarios)) {
       test(name, () => {
         expect(runScenario(blocks)).toEqual([]);
-        expect(unnoticed(blocks)).toEqual([]);
+        expect(undetectedFlips(blocks)).toEqual([]);
       });
     }
   });

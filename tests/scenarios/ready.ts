@@ -7,19 +7,19 @@ export type Ready = {
   readonly job: PersistJob | null;
   readonly messages: readonly Message[];
   /** A pre-vote of its own, which counts after a write like any other vote. */
-  readonly asksItself: boolean;
+  readonly hasOwnPreVote: boolean;
 };
 
-export const IDLE: Ready = { role: null, job: null, messages: [], asksItself: false };
+export const IDLE: Ready = { role: null, job: null, messages: [], hasOwnPreVote: false };
 
-export const isIdle = ({ role, job, messages, asksItself }: Ready): boolean =>
-  role === null && job === null && messages.length === 0 && !asksItself;
+export const isIdle = ({ role, job, messages, hasOwnPreVote }: Ready): boolean =>
+  role === null && job === null && messages.length === 0 && !hasOwnPreVote;
 
 export function mergeReady(first: Ready, second: Ready): Ready {
   return {
     role: second.role ?? first.role,
     job: second.job === null ? first.job : mergeJobs(first.job, second.job),
     messages: [...first.messages, ...second.messages],
-    asksItself: first.asksItself || second.asksItself,
+    hasOwnPreVote: first.hasOwnPreVote || second.hasOwnPreVote,
   };
 }

@@ -40,7 +40,7 @@ export class ScenarioNode {
   #appendWork: AppendWork[] = [];
   #applyWork: (readonly Entry[])[] = [];
   /** Proposals for the leader: they leave with the next `process-ready`, in turn. */
-  #forwarded: { readonly mail: Mail; readonly place: number }[] = [];
+  #forwarded: { readonly mail: Mail; readonly position: number }[] = [];
   #soft: SoftState = { lead: 0, role: "StateFollower" };
   observed: Observed = nothing();
 
@@ -68,7 +68,7 @@ export class ScenarioNode {
   }
 
   forward(mail: Mail): void {
-    this.#forwarded.push({ mail, place: this.core.messageCount });
+    this.#forwarded.push({ mail, position: this.core.messageCount });
   }
 
   hasReady(): boolean {
@@ -78,13 +78,13 @@ export class ScenarioNode {
   /** What leaves the node. */
   processReady(): readonly Mail[] {
     const isLeader = this.core.status.role === "leader";
-    const { role, job, messages, asksItself } = this.core.takeReady();
-    const own = asksItself ? "MsgPreVoteResp" : isLeader ? "MsgAppResp" : "MsgVoteResp";
+    const { role, job, messages, hasOwnPreVote } = this.core.takeReady();
+    const own = hasOwnPreVote ? "MsgPreVoteResp" : isLeader ? "MsgAppResp" : "MsgVoteResp";
     if (role !== null) this.#noteRole(role);
     if (job !== null) this.#noteJob(job);
     const replies = messages.filter(isReply);
     const leaving = this.#inTurn(messages);
-    const isIdle = job === null && replies.length === 0 && !asksItself;
+    const isIdle = job === null && replies.length === 0 && !hasOwnPreVote;
     if (!isIdle) this.#appendWork.push({ job, replies, proof: this.core.proof, own });
     this.#handOut();
     return this.#async ? leaving : [...leaving, ...this.#finish().map(letter)];
@@ -102,9 +102,9 @@ export class ScenarioNode {
       if (job !== null) this.core.persisted(job);
       if (own === "MsgPreVoteResp") this.core.countOwnPreVote();
     };
-    const notifications = [{ type: own, tell: answer }];
+    const notifications = [{ type: own, notify: answer }];
     if (proof === null) return { replies, notifications };
-    const prove = { type: "MsgStorageAppendResp", tell: () => this.core.noteStable(proof) };
+    const prove = { type: "MsgStorageAppendResp", notify: () => this.core.noteStable(proof) };
     return { replies, notifications: [...notifications, prove] };
   }
 
@@ -112,8 +112,8 @@ export class ScenarioNode {
     const batch = this.#applyWork.shift();
     if (batch === undefined) return null;
     for (const entry of batch) this.core.noteApplied(entry);
-    const tell = (): void => this.core.reportApplied(batch);
-    return { replies: [], notifications: [{ type: "MsgStorageApplyResp", tell }] };
+    const notify = (): void => this.core.reportApplied(batch);
+    return { replies: [], notifications: [{ type: "MsgStorageApplyResp", notify }] };
   }
 
   /** Drops the log up to and including `index`. */
@@ -126,8 +126,8 @@ export class ScenarioNode {
   #finish(): readonly Message[] {
     const written = this.processAppendThread();
     const applied = this.processApplyThread();
-    for (const { tell } of [...(written?.notifications ?? []), ...(applied?.notifications ?? [])])
-      tell();
+    for (const { notify } of [...(written?.notifications ?? []), ...(applied?.notifications ?? [])])
+      notify();
     return written?.replies ?? [];
   }
 
@@ -136,9 +136,9 @@ export class ScenarioNode {
     const forwarded = this.#forwarded;
     this.#forwarded = [];
     const before = (end: number): readonly Mail[] =>
-      forwarded.filter(({ place }) => place === end).map(({ mail }) => mail);
-    const sent = messages.flatMap((message, place) =>
-      isReply(message) ? before(place) : [...before(place), letter(message)],
+      forwarded.filter(({ position }) => position === end).map(({ mail }) => mail);
+    const sent = messages.flatMap((message, position) =>
+      isReply(message) ? before(position) : [...before(position), letter(message)],
     );
     return [...sent, ...before(messages.length)];
   }

@@ -19,7 +19,7 @@ export async function runInParallel(
   all: Chunk,
   onProgress: (done: number, failed: number) => void = () => {},
 ): Promise<Batch> {
-  const chunks = chunksOf(all);
+  const chunks = splitIntoChunks(all);
   const todo = [...chunks, { ...all, count: Math.min(REPEATED_SEEDS, Math.ceil(all.count / 6)) }];
   const batches: Batch[] = [];
   const processes = Math.min(navigator.hardwareConcurrency, PROCESSES_MAX, chunks.length);
@@ -30,10 +30,10 @@ export async function runInParallel(
     const worker = new BatchWorker(all.count);
     for (let chunk = todo[next]; chunk !== undefined; chunk = todo[next]) {
       if (failed >= FAILURES_MAX) break;
-      const place = next;
+      const position = next;
       next += 1;
       const batch = await worker.run(chunk);
-      batches[place] = batch;
+      batches[position] = batch;
       done = Math.min(all.count, done + chunk.count);
       failed += batch.failures.length;
       onProgress(done, failed);
@@ -48,11 +48,17 @@ function joined(batches: readonly Batch[], repeated: Batch | undefined): Batch {
   const whole = batches.filter((batch) => batch !== undefined);
   const reports = whole.flatMap((batch) => batch.reports);
   const failures = whole.flatMap((batch) => batch.failures);
-  return { reports, failures: [...failures, ...differences(reports, repeated?.reports ?? [])] };
+  return {
+    reports,
+    failures: [...failures, ...reportDifferences(reports, repeated?.reports ?? [])],
+  };
 }
 
 /** Which seeds were another run the second time. */
-export function differences(first: Batch["reports"], second: Batch["reports"]): Batch["failures"] {
+export function reportDifferences(
+  first: Batch["reports"],
+  second: Batch["reports"],
+): Batch["failures"] {
   return second.flatMap(({ seed, hash }) => {
     const before = first.find((report) => report.seed === seed);
     if (before === undefined || before.hash === hash) return [];
@@ -61,7 +67,7 @@ export function differences(first: Batch["reports"], second: Batch["reports"]): 
   });
 }
 
-function chunksOf(all: Chunk): readonly Chunk[] {
+function splitIntoChunks(all: Chunk): readonly Chunk[] {
   const chunks: Chunk[] = [];
   for (let from = 0; from < all.count; from += CHUNK_SEEDS) {
     const count = Math.min(CHUNK_SEEDS, all.count - from);
@@ -73,7 +79,7 @@ function chunksOf(all: Chunk): readonly Chunk[] {
 /** A separate process, so that its heap and JIT state are discarded with it. */
 class BatchWorker {
   readonly #process: Bun.Subprocess;
-  #asked: PromiseWithResolvers<Batch> = Promise.withResolvers();
+  #pending: PromiseWithResolvers<Batch> = Promise.withResolvers();
 
   constructor(seedCount: number) {
     const env = {
@@ -85,15 +91,15 @@ class BatchWorker {
       env: { ...process.env, ...env },
       stdio: ["ignore", "inherit", "inherit"],
       serialization: "advanced",
-      ipc: (batch) => this.#asked.resolve(batch),
-      onExit: (_, code) => this.#asked.reject(new Error(`a worker exits with ${code}`)),
+      ipc: (batch) => this.#pending.resolve(batch),
+      onExit: (_, code) => this.#pending.reject(new Error(`a worker exits with ${code}`)),
     });
   }
 
   run(chunk: Chunk): Promise<Batch> {
-    this.#asked = Promise.withResolvers();
+    this.#pending = Promise.withResolvers();
     this.#process.send(chunk);
-    return this.#asked.promise;
+    return this.#pending.promise;
   }
 
   stop(): void {

@@ -12,7 +12,7 @@ import { featureLevels } from "./checkers/jobs/feature-levels.ts";
 import { finallyRunsLast } from "./checkers/jobs/finally-runs-last.ts";
 import { heldJobsWait } from "./checkers/jobs/held-jobs-wait.ts";
 import { jobsWaitForOthers } from "./checkers/jobs/jobs-wait-for-others.ts";
-import { keysAreForOne } from "./checkers/jobs/keys-are-for-one.ts";
+import { keysAreExclusive } from "./checkers/jobs/keys-are-exclusive.ts";
 import { memoryGrowsAfterKills } from "./checkers/jobs/memory-grows-after-kills.ts";
 import { prioritiesComeFirst } from "./checkers/jobs/priorities-come-first.ts";
 import { queuesKeepOrder } from "./checkers/jobs/queues-keep-order.ts";
@@ -86,7 +86,7 @@ export const jobCheckers = (now: () => UnixMillis, coverage: Coverage): readonly
   fanOutHappensOnce(),
   arraysStopAtFailures(),
   elementsGetTheirItem(),
-  keysAreForOne(),
+  keysAreExclusive(),
   unitsAreHeldOnce(),
   tasksKeepLimits(),
   tasksFitTheirNode(),

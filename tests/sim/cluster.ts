@@ -9,7 +9,7 @@ import type { VirtualTime } from "./world/virtual-time.ts";
 /** The code that runs in one life of a node's process. */
 export type Driver = {
   /** Raft's status; null before boot, and when Raft has had no turn since the last call. */
-  news(): Status | null;
+  changedStatus(): Status | null;
 };
 
 type Slot<D> = {
@@ -27,7 +27,7 @@ export class SimCluster<D extends Driver> {
   readonly #boot: (member: Member, process: SimProcess) => D;
   readonly #slots: Slot<D>[] = [];
   /** Called when a process died in the middle of its own turn. */
-  onSuicide: (peer: PeerId) => void = () => {};
+  onSelfKill: (peer: PeerId) => void = () => {};
 
   constructor(options: {
     readonly time: VirtualTime;
@@ -39,7 +39,7 @@ export class SimCluster<D extends Driver> {
     this.observer = options.observer;
     this.network = options.network;
     this.#boot = options.boot;
-    for (const member of options.observer.members) this.enlist(member);
+    for (const member of options.observer.members) this.addMember(member);
   }
 
   /** The nodes in service, without retired ones. */
@@ -47,7 +47,7 @@ export class SimCluster<D extends Driver> {
     return this.#slots.filter(({ retired }) => !retired).map(({ member }) => member.peerId);
   }
 
-  enlist(member: Member): void {
+  addMember(member: Member): void {
     this.#slots.push({ member, retired: false, process: null, driver: null });
   }
 
@@ -87,12 +87,12 @@ export class SimCluster<D extends Driver> {
       time: this.time,
       afterTurn: () => {
         if (slot.process !== process) return;
-        const status = slot.driver?.news() ?? null;
+        const status = slot.driver?.changedStatus() ?? null;
         if (status !== null) this.observer.turned(peer, status);
       },
-      onSuicide: () => {
+      onSelfKill: () => {
         this.crash(peer, "process");
-        this.onSuicide(peer);
+        this.onSelfKill(peer);
       },
     });
     slot.process = process;

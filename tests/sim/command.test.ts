@@ -8,7 +8,7 @@ test.each([
   [["--seeds", "0"], '--seeds must be an integer of at least 1, not "0"'],
   [["7", "--without", "rain"], "--without: unknown fault rain"],
   [["--sedes", "5"], "Unknown option '--sedes'"],
-])("the simulator told %j runs nothing and does not call it success", (words, sentence) => {
+])("with the arguments %j the simulator runs nothing and fails", (words, sentence) => {
   const { exitCode, stderr } = Bun.spawnSync([process.execPath, script, ...words]);
 
   expect(stderr.toString()).toStartWith(`error: ${sentence}`);

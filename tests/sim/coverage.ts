@@ -48,20 +48,20 @@ export type Coverage = Record<Fault | StoreCounter | BucketCounter, number> & {
   promotions: number;
   removals: number;
   removedLeaders: number;
-  refusedStores: number;
+  rejectedStores: number;
   readmissions: number;
-  refusedConfs: number;
+  rejectedConfs: number;
   transfersWon: number;
   transfersLost: number;
   diskFailures: number;
-  refusedReads: number;
+  rejectedReads: number;
   dropped: number;
   repaired: number;
   abas: number;
   reopenedSessions: number;
   disturbances: number;
   stranded: number;
-  refusedRaises: number;
+  rejectedRaises: number;
   stallStepDowns: number;
   quorumStepDowns: number;
   duplicateCommands: number;
@@ -128,20 +128,20 @@ export const noCoverage = (): Coverage => ({
   promotions: 0,
   removals: 0,
   removedLeaders: 0,
-  refusedStores: 0,
+  rejectedStores: 0,
   readmissions: 0,
-  refusedConfs: 0,
+  rejectedConfs: 0,
   transfersWon: 0,
   transfersLost: 0,
   diskFailures: 0,
-  refusedReads: 0,
+  rejectedReads: 0,
   dropped: 0,
   repaired: 0,
   abas: 0,
   reopenedSessions: 0,
   disturbances: 0,
   stranded: 0,
-  refusedRaises: 0,
+  rejectedRaises: 0,
   stallStepDowns: 0,
   quorumStepDowns: 0,
   duplicateCommands: 0,

@@ -48,7 +48,7 @@ export class Nemesis {
   readonly #process: ProcessFaults;
   readonly #network: NetworkFaults;
   readonly #disk: DiskFaults;
-  #isOver = false;
+  #isStopped = false;
   #strikes = 0;
 
   constructor(options: NemesisOptions) {
@@ -67,7 +67,7 @@ export class Nemesis {
     this.#network = new NetworkFaults(nature);
     this.#process = new ProcessFaults(nature, this.#network);
     this.#disk = new DiskFaults(nature, this.#process);
-    options.cluster.onSuicide = (peer) => this.#process.restartLater(peer);
+    options.cluster.onSelfKill = (peer) => this.#process.restartLater(peer);
   }
 
   start(): void {
@@ -79,15 +79,15 @@ export class Nemesis {
    * because a restart would hide corrupted in-memory state.
    */
   stop(): void {
-    this.#isOver = true;
+    this.#isStopped = true;
     const { cluster } = this.#options;
-    cluster.observer.say(() => "nemesis: calm");
+    cluster.observer.traceLine(() => "nemesis: calm");
     const victim = this.#random.chance(0.5) ? this.#victim() : null;
     for (const peer of victim === null ? [] : cluster.peers) {
       if (peer === victim || this.#random.chance(0.5)) cluster.crash(peer, "process");
     }
-    cluster.network.calm();
-    for (const { disk } of cluster.observer.members) disk.calm();
+    cluster.network.stopFaults();
+    for (const { disk } of cluster.observer.members) disk.stopFaults();
     for (const peer of cluster.peers) {
       cluster.process(peer)?.dieInPortCall(0);
       cluster.process(peer)?.thaw();
@@ -97,7 +97,7 @@ export class Nemesis {
 
   #strikeAfter(millis: number): void {
     this.#cluster.time.after(millis, () => {
-      if (this.#isOver) return;
+      if (this.#isStopped) return;
       this.#strikes += 1;
       // Skipping one fault must not change the others, or failures could not be shrunk.
       this.#random.goTo(this.#strikes);
@@ -112,7 +112,7 @@ export class Nemesis {
     const { observer } = this.#cluster;
     const { without, skip } = this.#options.limits;
     if (without.includes(fault) || skip.includes(this.#strikes)) return;
-    observer.say(() => `nemesis ${this.#strikes}: ${fault} n${victim}`);
+    observer.traceLine(() => `nemesis ${this.#strikes}: ${fault} n${victim}`);
     observer.struck(this.#strikes, fault);
     this.#perform(fault, victim);
   }
@@ -180,7 +180,7 @@ export class Nemesis {
 
   #later(millis: number, act: () => void): () => void {
     return this.#cluster.time.after(millis, () => {
-      if (!this.#isOver) act();
+      if (!this.#isStopped) act();
     });
   }
 }

@@ -72,11 +72,11 @@ export class Observer {
     this.#backingOf = options.backingOf ?? (() => null);
     this.#chains = new Map([[options.bootstrap.id, BOOTSTRAP_CHAIN]]);
     this.members = this.#watched;
-    for (let i = 0; i < options.nodeCount; i++) this.enlist(options.bootstrap);
+    for (let i = 0; i < options.nodeCount; i++) this.addMember(options.bootstrap);
   }
 
   /** One more node: a founder, or with null one that has an empty disk. */
-  enlist(bootstrap: SnapshotMeta | null): Member {
+  addMember(bootstrap: SnapshotMeta | null): Member {
     const peerId = (this.#watched.length + 1) as PeerId;
     const member: Watched = {
       peerId,
@@ -98,7 +98,7 @@ export class Observer {
     member.disk = this.#newDisk(peer, member.store, null);
     member.isLost ||= isLost;
     this.coverage.wiped += 1;
-    this.say(() => `${member.nodeId} loses its whole disk`);
+    this.traceLine(() => `${member.nodeId} loses its whole disk`);
   }
 
   get hash(): number {
@@ -118,7 +118,7 @@ export class Observer {
     const member = this.#of(peer);
     member.life += 1;
     member.status = null;
-    this.say(() => `${member.nodeId} starts, life ${member.life}`);
+    this.traceLine(() => `${member.nodeId} starts, life ${member.life}`);
     this.#call.onBoot(member);
   }
 
@@ -129,7 +129,9 @@ export class Observer {
     const torn = member.disk.tornCount;
     member.disk.crash();
     if (member.disk.tornCount > torn) this.coverage.torn += 1;
-    this.say(() => `${member.nodeId} ${how}; its disk keeps ${member.disk.durable.lastIndex}`);
+    this.traceLine(
+      () => `${member.nodeId} ${how}; its disk keeps ${member.disk.durable.lastIndex}`,
+    );
   }
 
   /** After every event inside a process that runs Raft. */
@@ -150,7 +152,7 @@ export class Observer {
     if (message.kind === "append-reply" && message.lost) this.coverage.reopenedSessions += 1;
     this.#fold(message.from, message.to, message.term, message.kind.length, 0);
     if (this.#trace !== null && message.kind !== "heartbeat" && message.kind !== "heartbeat-reply")
-      this.say(() => describeMessage(message));
+      this.traceLine(() => describeMessage(message));
     this.#call.onSend(this.#of(message.from), message);
   }
 
@@ -169,7 +171,7 @@ export class Observer {
 
   restored(peer: PeerId, snapshot: SnapshotMeta): void {
     this.coverage.restores += 1;
-    this.say(() => `n${peer} restores snapshot ${snapshot.id}`);
+    this.traceLine(() => `n${peer} restores snapshot ${snapshot.id}`);
     this.#call.onRestored(this.#of(peer), snapshot);
   }
 
@@ -205,14 +207,14 @@ export class Observer {
   }
 
   taskStarted(task: TaskEvent): void {
-    this.say(() => `${task.nodeId} runs ${task.attemptId}, fence ${task.fence}`);
+    this.traceLine(() => `${task.nodeId} runs ${task.attemptId}, fence ${task.fence}`);
     this.#fold(task.fence, 1, 0, 0, 0);
     this.#running.set(task.attemptId, task);
     this.#call.onTaskStarted(task);
   }
 
   taskEnded(task: TaskEvent): void {
-    this.say(() => `${task.nodeId} has ended ${task.attemptId}`);
+    this.traceLine(() => `${task.nodeId} has ended ${task.attemptId}`);
     this.#fold(task.fence, 2, 0, 0, 0);
     if (this.#running.delete(task.attemptId)) this.#call.onTaskEnded(task);
   }
@@ -238,7 +240,7 @@ export class Observer {
   }
 
   /** One line of the readable trace, built only if tracing is on. */
-  say(line: () => string): void {
+  traceLine(line: () => string): void {
     this.#trace?.(`${this.#time.now.toFixed(1).padStart(9)} ${line()}`);
   }
 
@@ -252,24 +254,24 @@ export class Observer {
         this.#jobChanged(fact.jobId, fact.state, view.jobs.get(fact.jobId));
         return;
       case "job-removed":
-        this.say(() => `job ${fact.jobId} removed`);
+        this.traceLine(() => `job ${fact.jobId} removed`);
         this.coverage.collected += 1;
         return;
       case "attempt-changed":
-        this.say(() => `attempt ${fact.attemptId} on ${fact.nodeId} ${fact.state}`);
+        this.traceLine(() => `attempt ${fact.attemptId} on ${fact.nodeId} ${fact.state}`);
         this.#count(view.attempt(fact.attemptId), fact.state, view);
         if (fact.state === "lost" && !view.nodes.has(fact.nodeId)) this.#abandon(fact.attemptId);
         this.#call.onAttemptState(fact.attemptId, fact.state, view);
         return;
       case "attempt-recalled":
-        this.say(() => `attempt ${fact.attemptId} is recalled`);
+        this.traceLine(() => `attempt ${fact.attemptId} is recalled`);
         this.coverage.recalled += 1;
         return;
       case "node-changed":
         this.#nodeChanged(view.nodes.get(fact.nodeId));
         return;
       case "node-removed":
-        this.say(() => `node ${fact.nodeId} removed`);
+        this.traceLine(() => `node ${fact.nodeId} removed`);
         return;
       case "feature-level-raised":
         this.#call.onLevelRaised(
@@ -288,7 +290,7 @@ export class Observer {
   }
 
   #jobChanged(jobId: JobId, state: JobState, job: Job | undefined): void {
-    this.say(() => `job ${jobId} ${state} ${job?.reason ?? ""}`);
+    this.traceLine(() => `job ${jobId} ${state} ${job?.reason ?? ""}`);
     if (state === "completed" || state === "failed") this.coverage.finished += 1;
     if (state === "cancelled") this.coverage.cancelled += 1;
     const isGivenUp = job?.reason === "dependency" || job?.reason === "skipped";
@@ -304,7 +306,9 @@ export class Observer {
     const schedule = view.records(SCHEDULE).get(name);
     const last = schedule?.history.at(-1);
     if (schedule === undefined || last === undefined) return;
-    this.say(() => `schedule ${name} ${last.outcome} ${last.instant} ${last.jobIds.join(" ")}`);
+    this.traceLine(
+      () => `schedule ${name} ${last.outcome} ${last.instant} ${last.jobIds.join(" ")}`,
+    );
     if (last.outcome === "started") this.coverage.fired += 1;
     this.#call.onSchedule(schedule);
   }
@@ -325,7 +329,7 @@ export class Observer {
   #nodeChanged(node: NodeRecord | undefined): void {
     if (node === undefined) return;
     const isDraining = node.drain === null ? "" : "draining";
-    this.say(() => `node ${node.id} is ${node.liveness} ${isDraining}`);
+    this.traceLine(() => `node ${node.id} is ${node.liveness} ${isDraining}`);
     if (node.liveness === "lost") this.coverage.lostNodes += 1;
     if (node.drain !== null) this.coverage.drains += 1;
     this.#call.onNodeChanged(node);
@@ -364,13 +368,13 @@ export class Observer {
 
   #traceChange(member: Member, status: Status, before: Status | null): void {
     if (before?.role !== status.role || before.term !== status.term) {
-      this.say(() => `${member.nodeId} is ${status.role} of term ${status.term}`);
+      this.traceLine(() => `${member.nodeId} is ${status.role} of term ${status.term}`);
     }
     if (before?.commit !== status.commit) {
-      this.say(() => `${member.nodeId} commit ${status.commit} last ${status.lastIndex}`);
+      this.traceLine(() => `${member.nodeId} commit ${status.commit} last ${status.lastIndex}`);
     }
     if (before !== null && before.conf !== status.conf) {
-      this.say(() => `${member.nodeId} has the members ${describeConf(status.conf)}`);
+      this.traceLine(() => `${member.nodeId} has the members ${describeConf(status.conf)}`);
     }
   }
 }

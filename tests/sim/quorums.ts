@@ -34,9 +34,9 @@ export class Quorums {
     const { members } = this.#cluster.observer;
     return this.configurations().every((conf) => {
       return [conf.voters, conf.votersOutgoing].every((half) => {
-        const isGone = (id: PeerId): boolean => victims.includes(id) || leaving.has(id);
-        const gone = half.filter((id) => isGone(id) || isUnwell(members, id));
-        return !half.some((id) => victims.includes(id)) || gone.length * 2 < half.length;
+        const isUnavailable = (id: PeerId): boolean => victims.includes(id) || leaving.has(id);
+        const unavailable = half.filter((id) => isUnavailable(id) || isUnhealthy(members, id));
+        return !half.some((id) => victims.includes(id)) || unavailable.length * 2 < half.length;
       });
     });
   }
@@ -51,11 +51,11 @@ export class Quorums {
 /** Whether every half of it has more than half of its voters well. */
 export const keepsQuorum = (conf: ConfState, members: Membership): boolean =>
   [conf.voters, conf.votersOutgoing].every((half) => {
-    const unwell = half.filter((id) => isUnwell(members, id));
-    return half.length === 0 || unwell.length * 2 < half.length;
+    const unhealthy = half.filter((id) => isUnhealthy(members, id));
+    return half.length === 0 || unhealthy.length * 2 < half.length;
   });
 
-const isUnwell = (members: Membership, id: PeerId): boolean => {
+const isUnhealthy = (members: Membership, id: PeerId): boolean => {
   const member = members[id - 1];
   return member === undefined || member.isLost || member.disk.isDamaged;
 };

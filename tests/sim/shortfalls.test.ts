@@ -20,13 +20,13 @@ const batchOf = (coverage: Partial<typeof eventful>) =>
     coverage: { ...eventful, ...coverage },
   }));
 
-test("a batch that never met what it should have met is told so", () => {
+test("reports a batch that misses its coverage minima", () => {
   expect(shortfalls("core", batchOf({}))).toEqual([]);
   for (const what of [
     ...(["restores", "truncations", "joints", "removedLeaders", "promotions"] as const),
     ...(["freeze", "one-way", "bridge", "slow-link", "storm", "disk-full"] as const),
     ...(["doubled", "overtaken"] as const),
-    ...(["transfersWon", "transfersLost", "torn", "repaired", "wiped", "refusedReads"] as const),
+    ...(["transfersWon", "transfersLost", "torn", "repaired", "wiped", "rejectedReads"] as const),
   ]) {
     expect(shortfalls("core", batchOf({ [what]: 0 }))).toEqual([
       expect.stringContaining(`the batch saw 0 ${what}, not `),
@@ -34,7 +34,7 @@ test("a batch that never met what it should have met is told so", () => {
   }
 });
 
-test("so is one of whole nodes, or on the real store", () => {
+test("reports missed minima for whole nodes and for the real store", () => {
   for (const layer of ["node", "sqlite"]) expect(shortfalls(layer, batchOf({}))).toEqual([]);
   for (const what of ["freeze", "one-way", "jump-clock", "lose-leader", "joins"] as const) {
     expect(shortfalls("node", batchOf({ [what]: 0 }))).toHaveLength(1);
@@ -44,7 +44,7 @@ test("so is one of whole nodes, or on the real store", () => {
   }
 });
 
-test("a batch whose checkers looked away too often is told so", () => {
+test("reports a batch whose checkers skipped too many checks", () => {
   for (const what of ["undecided", "stranded"] as const) {
     expect(shortfalls("core", batchOf({ [what]: 1 }))).toEqual([
       expect.stringContaining(`the batch saw 200 ${what}, more than `),

@@ -11,7 +11,7 @@ export const FULL_BATCH_SEEDS = 200;
 const SQLITE_SEEDS = 40;
 
 /** Whether so many seeds have met enough chance for their totals to mean something. */
-export const isTelling = (layer: string, seeds: number): boolean =>
+export const isSignificant = (layer: string, seeds: number): boolean =>
   seeds >= (layer === "sqlite" ? SQLITE_SEEDS : FULL_BATCH_SEEDS);
 
 type Minima = {
@@ -25,7 +25,7 @@ type Minima = {
 };
 
 /** Those that a world without jobs cannot suffer. */
-const OF_NODES: readonly Fault[] = [
+const NODE_ONLY_FAULTS: readonly Fault[] = [
   "lose-node",
   "lose-leader",
   "kill-host",
@@ -34,7 +34,7 @@ const OF_NODES: readonly Fault[] = [
   "delay-reports",
 ];
 /** Those that only the driver of a lone core can do to it. */
-const OF_CORES: readonly Fault[] = [
+const CORE_ONLY_FAULTS: readonly Fault[] = [
   ...(["cut-snapshots", "die-in-restore", "rolling"] as const),
   ...(["transfer-and-crash", "campaign-all", "orphan-tail"] as const),
 ];
@@ -51,7 +51,7 @@ const MINIMA: Readonly<Record<string, Minima>> = {
     excuses: { undecided: 60, stranded: 8 },
     medians: { elections: 3, crashes: 3, acked: 30, reads: 5 },
     totals: {
-      ...everyFaultBut(OF_NODES),
+      ...everyFaultBut(NODE_ONLY_FAULTS),
       doubled: 500,
       overtaken: 500,
       torn: 100,
@@ -68,21 +68,21 @@ const MINIMA: Readonly<Record<string, Minima>> = {
       truncations: 500,
       crashesInRestore: 5,
       wiped: 15,
-      refusedStores: 100,
+      rejectedStores: 100,
       confChanges: 200,
       joints: 80,
       explicitJoints: 30,
       promotions: 20,
       removals: 80,
       removedLeaders: 30,
-      refusedConfs: 150,
+      rejectedConfs: 150,
       transfersWon: 15,
       transfersLost: 6,
       stallStepDowns: 5,
       quorumStepDowns: 20,
       diskFailures: 80,
       dropped: 40,
-      refusedReads: 500,
+      rejectedReads: 500,
       duplicateCommands: 500,
       disturbances: 15,
     },
@@ -91,7 +91,7 @@ const MINIMA: Readonly<Record<string, Minima>> = {
     seedMillis: 10_000,
     medians: { elections: 3, crashes: 2, finished: 20 },
     totals: {
-      ...everyFaultBut(OF_CORES),
+      ...everyFaultBut(CORE_ONLY_FAULTS),
       lostNodes: 20,
       reruns: 20,
       damaged: 10,
@@ -114,7 +114,7 @@ const MINIMA: Readonly<Record<string, Minima>> = {
       snapshots: 200,
       restores: 20,
       diskFailures: 10,
-      refusedRaises: 30,
+      rejectedRaises: 30,
       joins: 60,
       wiped: 3,
       expulsions: 30,
@@ -135,14 +135,14 @@ const MINIMA: Readonly<Record<string, Minima>> = {
     seedMillis: 7_000,
     medians: { elections: 2, crashes: 2, acked: 30, reads: 5 },
     totals: {
-      ...everyFaultBut([...OF_NODES, ...MODEL_FAULTS]),
+      ...everyFaultBut([...NODE_ONLY_FAULTS, ...MODEL_FAULTS]),
       torn: 100,
       truncations: 500,
       snapshots: 800,
       snapshotsSent: 30,
       restores: 30,
       diskFailures: 40,
-      refusedReads: 500,
+      rejectedReads: 500,
       duplicateCommands: 500,
     },
   },
@@ -156,16 +156,16 @@ export function shortfalls(layer: string, reports: readonly RunReport[]): readon
   const share = reports.length / FULL_BATCH_SEEDS;
   return [
     ...(shortest < minima.seedMillis ? [`a seed lasted only ${shortest} ms of virtual time`] : []),
-    ...entriesOf(minima.medians).flatMap(([what, wanted]) => {
+    ...coverageEntries(minima.medians).flatMap(([what, wanted]) => {
       const seen = median(reports, what);
       return seen < wanted ? [`the median seed saw ${seen} ${what}, not ${wanted}`] : [];
     }),
-    ...entriesOf(minima.totals).flatMap(([what, wanted]) => {
+    ...coverageEntries(minima.totals).flatMap(([what, wanted]) => {
       const seen = total(reports, what);
       const least = Math.floor(wanted * share);
       return seen < least ? [`the batch saw ${seen} ${what}, not ${least}`] : [];
     }),
-    ...entriesOf(minima.excuses ?? {}).flatMap(([what, allowed]) => {
+    ...coverageEntries(minima.excuses ?? {}).flatMap(([what, allowed]) => {
       const seen = total(reports, what);
       const most = Math.ceil(allowed * share);
       return seen > most ? [`the batch saw ${seen} ${what}, more than ${most}`] : [];
@@ -173,5 +173,7 @@ export function shortfalls(layer: string, reports: readonly RunReport[]): readon
   ];
 }
 
-const entriesOf = (table: Partial<Coverage>): readonly (readonly [keyof Coverage, number])[] =>
+const coverageEntries = (
+  table: Partial<Coverage>,
+): readonly (readonly [keyof Coverage, number])[] =>
   Object.entries(table) as [keyof Coverage, number][];

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import { createWorld } from "./layers.ts";
 import { type Limits, NO_LIMITS } from "./run.ts";
-import { commandOf, type Failure, failureOf, shrink } from "./shrink.ts";
+import { type Failure, findFailure, replayCommand, shrink } from "./shrink.ts";
 
 /** A world in which a kill (2) and a freeze (4) together break something at 700 ms. */
 function run(limits: Limits): Failure | null {
@@ -28,12 +28,12 @@ describe("shrinking", () => {
 
     expect(failure.strikes.map(({ n }) => n)).toEqual([2, 4]);
     expect(limits).toEqual({ without: ["drain"], skip: [3], untilMillis: 700 });
-    expect(commandOf("core", 5, limits)).toBe(
+    expect(replayCommand("core", 5, limits)).toBe(
       "bun run sim 5 --layer core --without drain --skip 3 --until 700",
     );
   });
 
-  test("does not take another failure for the same", () => {
+  test("does not mistake a different failure for the original", () => {
     const whole = run({ without: [], skip: [], untilMillis: null });
     if (whole === null) throw new Error("the whole run fails");
 
@@ -42,7 +42,7 @@ describe("shrinking", () => {
     expect(limits).toEqual({ without: [], skip: [], untilMillis: null });
   });
 
-  test("a strike that is left out leaves the others what they were", () => {
+  test("omitting one fault leaves the others unchanged", () => {
     const strikes = (layer: string, skip: readonly number[]) => {
       const world = createWorld(layer, 3, { limits: { ...NO_LIMITS, skip } });
       world.run();
@@ -56,9 +56,9 @@ describe("shrinking", () => {
     }
   });
 
-  test("a run with less is a run all the same", () => {
+  test("a reduced run is still a valid run", () => {
     const limits = { without: ["kill", "power"], skip: [1, 2], untilMillis: 3_000 } as const;
 
-    expect(failureOf("core", 3, limits)).toBeNull();
+    expect(findFailure("core", 3, limits)).toBeNull();
   });
 });

@@ -16,7 +16,11 @@ type Shrunk = { readonly limits: Limits; readonly failure: Failure; readonly run
 const RUNS_MAX = 80;
 
 /** How a seed fails; null = it does not. */
-export function failureOf(layer: string, seed: number, limits: Limits = NO_LIMITS): Failure | null {
+export function findFailure(
+  layer: string,
+  seed: number,
+  limits: Limits = NO_LIMITS,
+): Failure | null {
   const world = createWorld(layer, seed, { limits });
   try {
     world.run();
@@ -53,7 +57,7 @@ export function shrink(failure: Failure, run: (limits: Limits) => Failure | null
 }
 
 /** The command that runs it again. */
-export function commandOf(layer: string, seed: number, limits: Limits): string {
+export function replayCommand(layer: string, seed: number, limits: Limits): string {
   return [
     `bun run sim ${seed} --layer ${layer}`,
     ...(limits.without.length > 0 ? [`--without ${limits.without.join(",")}`] : []),

@@ -1,6 +1,6 @@
 import { describe, expect, setDefaultTimeout, test } from "bun:test";
 import { CPU_BOUND_MILLIS } from "../support/cpu-bound.ts";
-import { differences, runInParallel } from "./batch.ts";
+import { reportDifferences, runInParallel } from "./batch.ts";
 import { noCoverage } from "./coverage.ts";
 import { shortfalls } from "./shortfalls.ts";
 
@@ -36,10 +36,10 @@ describe("whole nodes", () => {
     expect(shortfalls("bucket", reports)).toEqual([]);
   });
 
-  test("a seed that is another run the second time is a failure of its batch", () => {
+  test("a nondeterministic seed fails its batch", () => {
     const report = { seed: 1, hash: 1, millis: 10_000, coverage: noCoverage() };
 
-    expect(differences([report], [report])).toEqual([]);
-    expect(differences([report], [{ ...report, hash: 2 }])).toHaveLength(1);
+    expect(reportDifferences([report], [report])).toEqual([]);
+    expect(reportDifferences([report], [{ ...report, hash: 2 }])).toHaveLength(1);
   });
 });

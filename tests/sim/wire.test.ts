@@ -22,7 +22,7 @@ const FRAME = { 2: { 1: { ...KINDS, 6: { 4: {} } } } };
 /** Virtual time is quick; a machine with other things to do is not. */
 setDefaultTimeout(CPU_BOUND_MILLIS);
 
-test("whatever nodes say in bad worlds arrives as it was said, also from a newer version", () => {
+test("every message of a run with faults survives encoding, also from a newer version", () => {
   const seen = new Set<Message["kind"]>();
   const survivesTheWire: Checker = {
     name: NAME,

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { isLeaf } from "../../cmd/cli/command.ts";
 import { dispatch } from "../../cmd/cli/dispatch.ts";
-import { formatOf } from "../../cmd/print/print.ts";
+import { outputFormat } from "../../cmd/print/print.ts";
 import { tree } from "../../cmd/tree.ts";
 import { listCommands } from "./command-tree.ts";
 
@@ -25,7 +25,7 @@ async function errorIn(words: readonly string[]): Promise<string> {
   try {
     const found = await dispatch(tree, words);
     if (found.kind !== "run") return "it is not a command";
-    formatOf(found.invocation);
+    outputFormat(found.invocation);
     return "";
   } catch (error) {
     return String(error);

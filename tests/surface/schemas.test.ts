@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { Ajv, type ValidateFunction } from "ajv";
 import { parse } from "yaml";
-import { KINDS, kindOf } from "../../cmd/validate/file-kind.ts";
+import { detectFileKind, KINDS } from "../../cmd/validate/file-kind.ts";
 import { SCHEMA_KINDS, type SchemaKind } from "../../engine/documents/schema-files.ts";
 import { fileSchema } from "../../scripts/interfaces/file-schemas.ts";
 import { expectGolden } from "../support/golden-file.ts";
@@ -37,7 +37,7 @@ describe("the JSON Schemas", () => {
       const files = text.matchAll(/as\s`([^`]+)`:\n\n```yaml\n(.*?)```/gs);
       return [...files].map(([, file, body = ""]) => {
         const document: unknown = parse(body);
-        return { where: `${page}: ${file}`, document, kind: kindOf(document) };
+        return { where: `${page}: ${file}`, document, kind: detectFileKind(document) };
       });
     });
 

@@ -13,7 +13,7 @@ const root = join(import.meta.dir, "../..");
 const expectLines = (name: string, lines: readonly string[]): Promise<void> =>
   expectGolden(join(import.meta.dir, name), `${lines.toSorted().join("\n")}\n`);
 
-describe("the public surface is what the golden files say", () => {
+describe("the public surface matches the golden files", () => {
   test("commands and flags", async () => {
     const commands = (await listCommands()).flatMap(describeCommand);
     const globals = Object.entries(GLOBAL_ARGS).map(([name, flag]) => describeFlag(name, flag));

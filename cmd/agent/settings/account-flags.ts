@@ -1,6 +1,6 @@
 import { homedir, hostname } from "node:os";
 import type { Account, Permissions } from "../../../engine/model/permissions.ts";
-import { isUserId } from "../../../engine/model/user-ids.ts";
+import { isUserId } from "../../../engine/model/users/user-ids.ts";
 import { isUserName } from "../../../engine/security/user-name.ts";
 import type { Invocation } from "../../cli/invocation.ts";
 import { UsageError } from "../../cli/usage-error.ts";

@@ -69,9 +69,9 @@ function readOwnCertificate(given: Invocation): NodeConfig["ownCertificate"] {
 
 function readImage(given: Invocation): string | null {
   const image = given.text("image");
-  const fault = image === null ? null : imageError(image);
-  if (fault === null) return image;
-  throw new UsageError(`--image "${image}" ${fault}`, "for example alpine:3.20");
+  const error = image === null ? null : imageError(image);
+  if (error === null) return image;
+  throw new UsageError(`--image "${image}" ${error}`, "for example alpine:3.20");
 }
 
 function readMinFree(given: Invocation): number | null {

@@ -35,9 +35,9 @@ export function issuerFlags(given: Invocation): readonly IssuerSettings[] {
 }
 
 function listedIssuers(given: Invocation): readonly IssuerSettings[] {
-  return entriesOf(given.text(ISSUER_LIST) ?? "[]").map((entry, at) => {
+  return parseIssuerEntries(given.text(ISSUER_LIST) ?? "[]").map((entry, at) => {
     try {
-      const flags = new Map(Object.entries(entry).map(([key, value]) => flagOf(key, value)));
+      const flags = new Map(Object.entries(entry).map(([key, value]) => issuerFlag(key, value)));
       const issuer = singleIssuer(new Invocation({ flags, positionals: [], command: [] }));
       if (issuer === null) throw new UsageError("issuer is missing");
       return issuer;
@@ -49,7 +49,7 @@ function listedIssuers(given: Invocation): readonly IssuerSettings[] {
   });
 }
 
-function entriesOf(text: string): readonly object[] {
+function parseIssuerEntries(text: string): readonly object[] {
   const list = tryParseJson(text);
   if (Array.isArray(list) && list.every(isMapping)) return list;
   throw new UsageError(
@@ -58,7 +58,7 @@ function entriesOf(text: string): readonly object[] {
   );
 }
 
-function flagOf(key: string, value: unknown): readonly [string, FlagValue] {
+function issuerFlag(key: string, value: unknown): readonly [string, FlagValue] {
   const name = `oidc-${key}`;
   if (!ISSUER_FLAGS.includes(name)) {
     const known = ISSUER_FLAGS.join(", ").replaceAll("oidc-", "");
@@ -73,7 +73,7 @@ function flagOf(key: string, value: unknown): readonly [string, FlagValue] {
 function singleIssuer(given: Invocation): IssuerSettings | null {
   const url = given.text("oidc-issuer");
   const audience = given.text("oidc-audience");
-  const rules = rulesOf(given);
+  const rules = readIssuerRules(given);
   if (url === null) {
     const stray = ISSUER_FLAGS.find((name) => given.isGiven(name));
     if (stray === undefined) return null;
@@ -91,7 +91,7 @@ function singleIssuer(given: Invocation): IssuerSettings | null {
   return { url, audience, ...rules };
 }
 
-function rulesOf(given: Invocation): typeof ISSUER_DEFAULTS {
+function readIssuerRules(given: Invocation): typeof ISSUER_DEFAULTS {
   const prefix = given.text("oidc-prefix") ?? ISSUER_DEFAULTS.prefix;
   if (prefix !== "" && !isUserPrefix(prefix)) {
     throw new UsageError(

@@ -5,8 +5,8 @@ import { type FlagValue, Invocation } from "../../cli/invocation.ts";
 import { UsageError } from "../../cli/usage-error.ts";
 import type { World } from "../../cli/world.ts";
 import { readDocumentFile } from "../../jobs/submit/spec-file.ts";
-import { readSetting } from "./node-config-of.ts";
-import { SETTINGS, SETTINGS_REPEAT, variableOf } from "./settings.ts";
+import { readSetting } from "./read-node-config.ts";
+import { envVariableName, SETTINGS, SETTINGS_REPEAT } from "./settings.ts";
 
 /** A setting's value and its source. */
 export type GivenSetting = {
@@ -23,8 +23,8 @@ export type MergedSettings = {
    * All flags, including those that are not settings, plus values from the environment and file.
    */
   readonly invocation: Invocation;
-  readonly givens: ReadonlyMap<string, GivenSetting>;
-  readonly faults: readonly SettingError[];
+  readonly givenSettings: ReadonlyMap<string, GivenSetting>;
+  readonly errors: readonly SettingError[];
 };
 
 /** A validation error; `sentence` includes its location. */
@@ -32,16 +32,18 @@ export type SettingError = { readonly sentence: string; readonly hint: string };
 
 /** Flags take precedence over the environment, and the environment over the file. */
 export async function mergeSettings(invocation: Invocation, world: World): Promise<MergedSettings> {
-  const flags = flagsOf(invocation);
-  const variables = variablesOf(world.env);
+  const flags = settingsFromFlags(invocation);
+  const variables = settingsFromEnv(world.env);
   const file = invocation.text("config") ?? world.env["NL_CONFIG"] ?? "";
-  const { fields, faults } = file === "" ? NO_FILE : await fieldsOf(file, world);
+  const { fields, errors } = file === "" ? NO_FILE : await readSettingsFile(file, world);
   const all = [...flags, ...variables, ...fields];
-  const givens = new Map(all.toReversed().map((given) => [given.name, given]));
+  const givenSettings = new Map(all.toReversed().map((given) => [given.name, given]));
   return {
-    invocation: invocation.with(new Map([...givens].map(([name, { value }]) => [name, value]))),
-    givens,
-    faults: [...all.flatMap(faultsOf), ...faults].toSorted((a, b) => lineIn(a) - lineIn(b)),
+    invocation: invocation.with(
+      new Map([...givenSettings].map(([name, { value }]) => [name, value])),
+    ),
+    givenSettings,
+    errors: [...all.flatMap(settingErrors), ...errors].toSorted((a, b) => lineIn(a) - lineIn(b)),
   };
 }
 
@@ -50,17 +52,17 @@ const lineIn = ({ sentence }: SettingError): number =>
   Number(/, line (\d+): /.exec(sentence)?.[1] ?? 0);
 
 /** Prints all errors, then fails the command. */
-export function failOnErrors(faults: readonly SettingError[], world: World): void {
-  const [first, ...others] = faults;
+export function failOnErrors(errors: readonly SettingError[], world: World): void {
+  const [first, ...others] = errors;
   if (first === undefined) return;
   if (others.length === 0) throw new UsageError(first.sentence, first.hint);
-  for (const { sentence } of faults) world.err(`${cleanLine(sentence)}\n`);
-  throw new UsageError(`${faults.length} settings are invalid`, HINT);
+  for (const { sentence } of errors) world.err(`${cleanLine(sentence)}\n`);
+  throw new UsageError(`${errors.length} settings are invalid`, HINT);
 }
 
 const HINT = "for all settings, see: nl help config";
 
-const flagsOf = (invocation: Invocation): readonly GivenSetting[] =>
+const settingsFromFlags = (invocation: Invocation): readonly GivenSetting[] =>
   Object.entries(SETTINGS).flatMap(([name, { repeats }]) => {
     if (!invocation.isGiven(name)) return [];
     const value = repeats
@@ -69,9 +71,9 @@ const flagsOf = (invocation: Invocation): readonly GivenSetting[] =>
     return [{ name, value, origin: `--${name}`, called: `--${name}` }];
   });
 
-const variablesOf = (env: World["env"]): readonly GivenSetting[] =>
+const settingsFromEnv = (env: World["env"]): readonly GivenSetting[] =>
   Object.entries(SETTINGS).flatMap(([name, { repeats, valueHint }]) => {
-    const called = variableOf(name);
+    const called = envVariableName(name);
     const text = env[called] ?? "";
     if (text === "") return [];
     const single = valueHint === undefined ? (SWITCHES[text.toLowerCase()] ?? text) : text;
@@ -91,20 +93,20 @@ const SWITCHES: Readonly<Record<string, boolean>> = {
 
 type FileFields = {
   readonly fields: readonly GivenSetting[];
-  readonly faults: readonly SettingError[];
+  readonly errors: readonly SettingError[];
 };
-const NO_FILE: FileFields = { fields: [], faults: [] };
+const NO_FILE: FileFields = { fields: [], errors: [] };
 
-async function fieldsOf(file: string, world: World): Promise<FileFields> {
+async function readSettingsFile(file: string, world: World): Promise<FileFields> {
   const { value, written, lineOf } = await readDocumentFile(file, world, "{}");
   // Every line of the file may be commented out.
   if (value === null) return NO_FILE;
   if (typeof value !== "object" || Array.isArray(value)) {
     const sentence = `${file}: expected one setting per line, such as "slots: 4"`;
-    return { fields: [], faults: [{ sentence, hint: HINT }] };
+    return { fields: [], errors: [{ sentence, hint: HINT }] };
   }
   const fields: GivenSetting[] = [];
-  const faults: SettingError[] = [];
+  const errors: SettingError[] = [];
   for (const [name, content] of Object.entries(value)) {
     const line = lineOf([name]);
     const origin = line === 0 ? file : `${file}, line ${line}`;
@@ -113,14 +115,14 @@ async function fieldsOf(file: string, world: World): Promise<FileFields> {
       read(name, content, (path) => written([name, ...path])),
       world.env,
     );
-    if ("fault" in found) faults.push({ sentence: `${origin}: ${found.fault}`, hint: HINT });
+    if ("error" in found) errors.push({ sentence: `${origin}: ${found.error}`, hint: HINT });
     else fields.push({ name, value: found.value, origin, called: name });
   }
-  return { fields, faults };
+  return { fields, errors };
 }
 
 type Written = (path: readonly string[]) => string | null;
-type Read = { readonly value: FlagValue } | { readonly fault: string };
+type Read = { readonly value: FlagValue } | { readonly error: string };
 
 const VARIABLE = /\$\{([A-Za-z_]\w*)(?::-([^}]*))?\}/g;
 /** This setting is a shell command, so its variables are left for the shell to expand. */
@@ -128,7 +130,7 @@ const SHELL_LINE = "notify-command";
 
 /** Expands `${NAME}` and `${NAME:-default}`. */
 function filled(name: string, found: Read, env: World["env"]): Read {
-  if ("fault" in found || typeof found.value === "boolean" || name === SHELL_LINE) return found;
+  if ("error" in found || typeof found.value === "boolean" || name === SHELL_LINE) return found;
   const unset: string[] = [];
   const fill = (text: string): string =>
     text.replaceAll(VARIABLE, (_, variable: string, otherwise?: string) => {
@@ -137,7 +139,7 @@ function filled(name: string, found: Read, env: World["env"]): Read {
       return value ?? "";
     });
   const value = typeof found.value === "string" ? fill(found.value) : found.value.map(fill);
-  return unset.length === 0 ? { value } : { fault: `${name}: ${unset[0]} is not set` };
+  return unset.length === 0 ? { value } : { error: `${name}: ${unset[0]} is not set` };
 }
 
 /** Converts a file value to its command-line form; `08` and `1.10` keep their spelling. */
@@ -145,12 +147,12 @@ function read(name: string, content: unknown, written: Written): Read {
   const setting = Object.hasOwn(SETTINGS, name) ? SETTINGS[name] : undefined;
   if (setting === undefined) {
     const meant = nearest(name, Object.keys(SETTINGS));
-    return { fault: `unknown setting ${name}${meant === null ? "" : `: did you mean ${meant}?`}` };
+    return { error: `unknown setting ${name}${meant === null ? "" : `: did you mean ${meant}?`}` };
   }
   if (setting.valueHint === undefined) {
     return typeof content === "boolean"
       ? { value: content }
-      : { fault: `${name} must be true or false` };
+      : { error: `${name} must be true or false` };
   }
   const isJson = setting.valueHint === "JSON" && typeof content === "object";
   return isJson ? { value: JSON.stringify(content) } : readTexts(name, content, written);
@@ -160,15 +162,15 @@ function readTexts(name: string, content: unknown, written: Written): Read {
   const repeats = SETTINGS_REPEAT.includes(name);
   // A LIST setting is comma-separated on the command line.
   const isList = repeats || SETTINGS[name]?.valueHint === "LIST";
-  if (Array.isArray(content) && !isList) return { fault: `${name} takes one value` };
-  const texts = textsOf(content, written);
-  if (texts.includes(null)) return { fault: `${name} needs a value` };
+  if (Array.isArray(content) && !isList) return { error: `${name} takes one value` };
+  const texts = valueTexts(content, written);
+  if (texts.includes(null)) return { error: `${name} needs a value` };
   const values = texts.filter((text) => text !== null);
   return { value: repeats ? values : values.join() };
 }
 
 /** An item is null if it is not a scalar. */
-function textsOf(content: unknown, written: Written): readonly (string | null)[] {
+function valueTexts(content: unknown, written: Written): readonly (string | null)[] {
   const isList = Array.isArray(content);
   const items: readonly unknown[] = isList ? content : [content];
   return items.map((item, at) => {
@@ -179,7 +181,7 @@ function textsOf(content: unknown, written: Written): readonly (string | null)[]
 }
 
 /** Validates each value with the setting's reader, and words the errors for the value's source. */
-function faultsOf({ name, value, origin, called }: GivenSetting): readonly SettingError[] {
+function settingErrors({ name, value, origin, called }: GivenSetting): readonly SettingError[] {
   const setting = SETTINGS[name];
   assert(setting !== undefined, "only known settings are merged");
   if (setting.valueHint === undefined && typeof value !== "boolean") {

@@ -21,22 +21,22 @@ type Flags = Readonly<Record<string, string | boolean | readonly string[]>>;
 
 /** A node's settings, or all of its error messages. */
 async function settled(given: { flags?: Flags; env?: World["env"]; file?: string }) {
-  const said: string[] = [];
+  const printed: string[] = [];
   const config = join(directory, "node.yaml");
   if (given.file !== undefined) await writeFile(config, given.file);
   const file = given.file === undefined ? {} : { config };
   const flags = new Map(Object.entries({ ...given.flags, ...file }));
   const typed = new Invocation({ flags, positionals: [], command: [] });
-  const world = { env: given.env ?? {}, err: (text: string) => said.push(text) };
+  const world = { env: given.env ?? {}, err: (text: string) => printed.push(text) };
   try {
-    return { ...(await nodeSettings(typed, world as unknown as World)), said: "" };
+    return { ...(await nodeSettings(typed, world as unknown as World)), printed: "" };
   } catch (error) {
-    said.push(String(error));
+    printed.push(String(error));
     return {
       config: null,
-      givens: null,
+      givenSettings: null,
       warnings: [],
-      said: said.join("").replaceAll(config, "F"),
+      printed: printed.join("").replaceAll(config, "F"),
     };
   }
 }
@@ -45,7 +45,7 @@ test("precedence is flag, environment, file, profile", async () => {
   const file = "slots: 1\nmin-free: 1Gi\nkeep-jobs: 2h\nprofile: staging\nvolume:\n  - c=/srv/c\n";
   const env = { NL_SLOTS: "2", NL_MIN_FREE: "3Gi", NL_NO_CAMPAIGN: "1" };
 
-  const { config, givens } = await settled({ file, env, flags: { slots: "3" } });
+  const { config, givenSettings } = await settled({ file, env, flags: { slots: "3" } });
 
   expect(config).toMatchObject({
     profile: "staging",
@@ -56,15 +56,15 @@ test("precedence is flag, environment, file, profile", async () => {
     drivers: { plainFor: "nobody" },
     permissions: { volumes: { c: "/srv/c" } },
   });
-  expect(["slots", "min-free", "keep-jobs"].map((name) => givens?.get(name)?.origin)).toEqual([
-    ...["--slots", "NL_MIN_FREE", `${join(directory, "node.yaml")}, line 3`],
-  ]);
+  expect(
+    ["slots", "min-free", "keep-jobs"].map((name) => givenSettings?.get(name)?.origin),
+  ).toEqual([...["--slots", "NL_MIN_FREE", `${join(directory, "node.yaml")}, line 3`]]);
 });
 
 test("a boolean variable accepts only the usual shell words", async () => {
   const campaigns = async (NL_NO_CAMPAIGN: string) => {
-    const { config, said } = await settled({ env: { NL_NO_CAMPAIGN } });
-    return config?.campaigns ?? said;
+    const { config, printed } = await settled({ env: { NL_NO_CAMPAIGN } });
+    return config?.campaigns ?? printed;
   };
 
   expect(await Promise.all(["yes", "True", "no", "OFF", ""].map(campaigns))).toEqual([
@@ -78,26 +78,26 @@ test("a file expands environment variables and reports a missing one", async () 
     "slots: ${CORES}\nlabel: ['zone=${ZONE:-a}', disk=ssd]\nnotify-command: 'echo ${ID}'\n";
 
   const { config } = await settled({ file, env: { CORES: "6" } });
-  const { said } = await settled({ file });
+  const { printed } = await settled({ file });
 
   expect(config).toMatchObject({ slots: 6, labels: { zone: "a", disk: "ssd" } });
   expect(config?.notifications.command).toBe("echo ${ID}");
-  expect(said).toBe("Error: F, line 1: slots: CORES is not set");
+  expect(printed).toBe("Error: F, line 1: slots: CORES is not set");
 });
 
 test("a list setting accepts a YAML list, whatever its command-line form", async () => {
-  const { config, givens } = await settled({
+  const { config, givenSettings } = await settled({
     file: "roles: [server]\ncompat: [nomad-lite, conductor]",
   });
 
-  expect(givens?.get("roles")?.value).toBe("server");
+  expect(givenSettings?.get("roles")?.value).toBe("server");
   expect(config?.compat?.clients).toEqual(["nomad-lite", "conductor"]);
 });
 
 test("drain on exit is off by default and with 0, and lasts at most a week", async () => {
   const drains = async (text: string) => {
-    const { config, said } = await settled({ env: { NL_DRAIN_ON_EXIT: text } });
-    return config?.drainOnExitMillis ?? said;
+    const { config, printed } = await settled({ env: { NL_DRAIN_ON_EXIT: text } });
+    return config?.drainOnExitMillis ?? printed;
   };
   const off = await settled({ file: "drain-on-exit: 10m", flags: { "drain-on-exit": "0" } });
 
@@ -110,13 +110,16 @@ test("a missing dependent setting is reported in the terms of its source", async
   const file = await settled({ file: "slots: 2\noidc-issuer: https://id.example.com" });
   const variable = await settled({ env: { NL_OIDC_ISSUER: "https://id.example.com" } });
 
-  expect(file.said).toBe("Error: F, line 2: oidc-issuer requires oidc-audience TEXT");
-  expect(variable.said).toBe("Error: NL_OIDC_ISSUER requires NL_OIDC_AUDIENCE TEXT");
+  expect(file.printed).toBe("Error: F, line 2: oidc-issuer requires oidc-audience TEXT");
+  expect(variable.printed).toBe("Error: NL_OIDC_ISSUER requires NL_OIDC_AUDIENCE TEXT");
 });
 
 test("an empty or fully commented file sets nothing", async () => {
   for (const file of ["", "# slots: 4\n", "{}"]) {
-    expect(await settled({ file })).toMatchObject({ said: "", config: { profile: "development" } });
+    expect(await settled({ file })).toMatchObject({
+      printed: "",
+      config: { profile: "development" },
+    });
   }
 });
 
@@ -124,9 +127,13 @@ test("all errors are reported at once, each with its source", async () => {
   const file =
     "slots: many\nslot: 4\ndriver: dcoker\nallow: [gpus, moon]\nno-campaign: 7\nroles:\n";
 
-  const { said } = await settled({ file, env: { NL_SNAPSHOT_BYTES: "1Ki" }, flags: { web: "x" } });
+  const { printed } = await settled({
+    file,
+    env: { NL_SNAPSHOT_BYTES: "1Ki" },
+    flags: { web: "x" },
+  });
 
-  expect(said.split("\n")).toEqual([
+  expect(printed.split("\n")).toEqual([
     '--web must be an integer from 1 to 65535, not "x"',
     'NL_SNAPSHOT_BYTES must be a size of at least 64Ki, not "1Ki"',
     'F, line 1: slots must be an integer from 1 to 10000, not "many"',
@@ -142,9 +149,9 @@ test("all errors are reported at once, each with its source", async () => {
 test.each(["uid=0", "gid=staff", "uid=", "gid=4294967295"])(
   "--allow %s is rejected",
   async (allow) => {
-    const { said } = await settled({ env: { NL_ALLOW: allow } });
+    const { printed } = await settled({ env: { NL_ALLOW: allow } });
 
-    expect(said).toContain(`"${allow}" needs a number from 1 to 2147483647`);
+    expect(printed).toContain(`"${allow}" needs a number from 1 to 2147483647`);
   },
 );
 
@@ -154,15 +161,16 @@ test("unsafe settings: production rejects, staging warns, development accepts", 
       ...[`profile: ${profile}`, "driver: plain", "allow: plain-as-root", "owner: alice"],
       ...["compat: nomad-lite", "compat-port: 50051", ""],
     ].join("\n");
-  const places = (text: string) => [...text.matchAll(/line (\d)/g)].map(([, line]) => Number(line));
+  const lineNumbers = (text: string) =>
+    [...text.matchAll(/line (\d)/g)].map(([, line]) => Number(line));
 
-  const refused = await settled({ file: file("production") });
+  const rejected = await settled({ file: file("production") });
   const warned = await settled({ file: file("staging") });
   const taken = await settled({ file: file("development") });
 
-  expect(places(refused.said)).toEqual([2, 3, 4, 6]);
-  expect(places(warned.warnings.join("\n"))).toEqual([2, 3, 4, 6]);
-  expect([taken.said, taken.warnings]).toEqual(["", []]);
+  expect(lineNumbers(rejected.printed)).toEqual([2, 3, 4, 6]);
+  expect(lineNumbers(warned.warnings.join("\n"))).toEqual([2, 3, 4, 6]);
+  expect([taken.printed, taken.warnings]).toEqual(["", []]);
 });
 
 test("without a file or variables a node gets the defaults", async () => {
@@ -198,18 +206,18 @@ test.each([
 
 test("the defaults in the manual are the real defaults", async () => {
   const base = defaultNodeConfig({ cores: 1, profile: "development" });
-  const said = Object.entries(SETTINGS).flatMap(([name, setting]) => {
+  const printed = Object.entries(SETTINGS).flatMap(([name, setting]) => {
     const [, value] = /\(default ([\w.:]+)\)/.exec(setting.description) ?? [];
     return value === undefined || formatDefault(setting, base) === ""
       ? []
       : [[name, value] as const];
   });
 
-  const unsaid = await settled({});
-  const named = await settled({ flags: Object.fromEntries(said) });
+  const unset = await settled({});
+  const named = await settled({ flags: Object.fromEntries(printed) });
 
-  expect(said.map(([name]) => name)).toContain("keep-jobs");
-  expect(named.config).toEqual(unsaid.config);
+  expect(printed.map(([name]) => name)).toContain("keep-jobs");
+  expect(named.config).toEqual(unset.config);
 });
 
 test("an unusable HTTPS certificate is rejected with its cause before startup", async () => {
@@ -230,7 +238,7 @@ test("an unusable HTTPS certificate is rejected with its cause before startup", 
   await writeFile(key, one.keyPem);
   const good = await settled({ flags });
 
-  expect([missing, mismatched, swapped, alone].map(({ said }) => said)).toEqual([
+  expect([missing, mismatched, swapped, alone].map(({ printed }) => printed)).toEqual([
     `Error: ${certificate} cannot be read`,
     `Error: ${key} does not match the certificate`,
     `Error: ${key} is not an unencrypted PEM private key`,
@@ -244,8 +252,8 @@ test("a required claim needs a value and an issuer", async () => {
   const noValue = await settled({ env: { ...issuer, NL_OIDC_REQUIRE: "groups=" } });
   const noIssuer = await settled({ env: { NL_OIDC_REQUIRE: "groups=ops" } });
 
-  expect(noValue.said).toContain('must be CLAIM=VALUE, not "groups="');
-  expect(noIssuer.said).toBe("Error: NL_OIDC_REQUIRE requires NL_OIDC_ISSUER URL");
+  expect(noValue.printed).toContain('must be CLAIM=VALUE, not "groups="');
+  expect(noIssuer.printed).toBe("Error: NL_OIDC_REQUIRE requires NL_OIDC_ISSUER URL");
 });
 
 const CI = "{ issuer: 'https://ci.example', audience: nl";
@@ -261,15 +269,15 @@ test.each([
 ])("rejects the further issuers %s", async (list, sentence) => {
   const file = `oidc-issuer: https://id.example\noidc-audience: nl\noidc-issuers: ${list}`;
 
-  expect((await settled({ file })).said).toContain(sentence);
+  expect((await settled({ file })).printed).toContain(sentence);
 });
 
 test("accepts every recipe for single sign-on in the manual", async () => {
   const page = await Bun.file(`${import.meta.dir}/../../help/single-sign-on.md`).text();
   const files = [...page.matchAll(/```yaml\n([^`]*)/g)].map(([, file = ""]) => file);
 
-  const said = [];
-  for (const file of files) said.push((await settled({ file })).said);
+  const printed = [];
+  for (const file of files) printed.push((await settled({ file })).printed);
 
-  expect(said).toEqual(["", "", "", "", ""]);
+  expect(printed).toEqual(["", "", "", "", ""]);
 });

@@ -14,10 +14,10 @@ import {
   mergeSettings,
   type SettingError,
 } from "./merge-settings.ts";
-import { nodeConfigOf } from "./node-config-of.ts";
-import { variableOf } from "./settings.ts";
+import { readNodeConfig } from "./read-node-config.ts";
+import { envVariableName } from "./settings.ts";
 
-export type NodeSettings = Pick<MergedSettings, "invocation" | "givens"> & {
+export type NodeSettings = Pick<MergedSettings, "invocation" | "givenSettings"> & {
   readonly config: NodeConfig;
   /** Settings that the production profile would reject and staging only warns about. */
   readonly warnings: readonly string[];
@@ -25,42 +25,42 @@ export type NodeSettings = Pick<MergedSettings, "invocation" | "givens"> & {
 
 /** Reads a node's settings from flags, environment and file, or reports all errors. */
 export async function nodeSettings(typed: Invocation, world: World): Promise<NodeSettings> {
-  const { invocation, givens, faults } = await mergeSettings(typed, world);
-  failOnErrors(faults, world);
-  const config = together(() => nodeConfigOf(invocation), givens);
-  const sentenceOf = ({ setting, message }: NodeConfigError): string => {
-    const origin = givens.get(setting)?.origin;
+  const { invocation, givenSettings, errors: settingErrors } = await mergeSettings(typed, world);
+  failOnErrors(settingErrors, world);
+  const config = together(() => readNodeConfig(invocation), givenSettings);
+  const formatConfigError = ({ setting, message }: NodeConfigError): string => {
+    const origin = givenSettings.get(setting)?.origin;
     return origin === undefined ? message : `${origin}: ${message}`;
   };
   const valid = validateNodeConfig(config);
   const errors = valid.ok ? [] : valid.error;
   const hint = "to see where each setting comes from: nl config show --origin";
   failOnErrors(
-    errors.map((error) => ({ sentence: sentenceOf(error), hint })),
+    errors.map((error) => ({ sentence: formatConfigError(error), hint })),
     world,
   );
   failOnErrors(await certificateErrors(config), world);
   const isStaging = config.profile === "staging";
   return {
     invocation,
-    givens,
+    givenSettings,
     config,
-    warnings: isStaging ? unsafeSettings(config).map(sentenceOf) : [],
+    warnings: isStaging ? unsafeSettings(config).map(formatConfigError) : [],
   };
 }
 
 /** Rewords an error about dependent settings for the source of the first setting that it names. */
-function together<T>(read: () => T, givens: MergedSettings["givens"]): T {
+function together<T>(read: () => T, givenSettings: MergedSettings["givenSettings"]): T {
   try {
     return read();
   } catch (error) {
     if (!(error instanceof UsageError)) throw error;
     const flags = [...error.message.matchAll(/--([a-z-]+)/g)].map(([, name = ""]) => name);
-    const first = flags.map((name) => givens.get(name)).find((given) => given !== undefined);
+    const first = flags.map((name) => givenSettings.get(name)).find((given) => given !== undefined);
     if (first === undefined || first.called.startsWith("--")) throw error;
-    const isVariable = first.called === variableOf(first.name);
+    const isVariable = first.called === envVariableName(first.name);
     const words = error.message.replace(/--([a-z-]+)/g, (_, name: string) =>
-      isVariable ? variableOf(name) : name,
+      isVariable ? envVariableName(name) : name,
     );
     throw new UsageError(isVariable ? words : `${first.origin}: ${words}`, error.hint);
   }

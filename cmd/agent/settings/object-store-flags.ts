@@ -26,15 +26,15 @@ const KEEP_MAX = 10_000;
 /** No error repeats a URL or a key, because it may contain a secret. */
 export function objectStoreFlags(given: Invocation): NodeConfig["objectStore"] {
   const text = given.text("store");
-  const settings = { ...storeAccessOf(given), backups: backupsOf(given) };
+  const settings = { ...readStoreAccess(given), backups: readBackupSettings(given) };
   if (text === "off") return text;
-  if (text !== null) return { ...settings, url: objectUrlOf("--store", text) };
+  if (text !== null) return { ...settings, url: readObjectUrl("--store", text) };
   const dependent = Object.keys(SETTING_ROWS.objectStore.flags).find((name) => given.isGiven(name));
   if (dependent === undefined) return null;
   throw new UsageError(`--${dependent} requires --store`, "for example s3://bucket/prefix");
 }
 
-export function objectUrlOf(what: string, text: string): string {
+export function readObjectUrl(what: string, text: string): string {
   const url = parseObjectUrl(text);
   if (url !== null) return url;
   throw new UsageError(
@@ -43,7 +43,7 @@ export function objectUrlOf(what: string, text: string): string {
   );
 }
 
-export function storeAccessOf(given: Invocation): ObjectStoreAccess {
+export function readStoreAccess(given: Invocation): ObjectStoreAccess {
   const endpoint = given.text("store-endpoint");
   if (
     endpoint !== null &&
@@ -60,7 +60,7 @@ export function storeAccessOf(given: Invocation): ObjectStoreAccess {
   return { endpoint, region, credentialsFile: file === null ? null : resolve(file) };
 }
 
-function backupsOf(given: Invocation): BackupSettings {
+function readBackupSettings(given: Invocation): BackupSettings {
   const recipients = given.list("backup-recipient");
   if (!recipients.every((key) => /^age1[0-9a-z]{58,}$/.test(key))) {
     const hint = "it starts with age1; keep the private key off the nodes";

@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { dirname } from "node:path";
 import { unreachable } from "../../../engine/lib/assert.ts";
 import { NO_PERMISSIONS, type Owner, type Permissions } from "../../../engine/model/permissions.ts";
-import { isUserId, USER_ID_MAX } from "../../../engine/model/user-ids.ts";
+import { isUserId, USER_ID_MAX } from "../../../engine/model/users/user-ids.ts";
 import { isUserName } from "../../../engine/security/user-name.ts";
 import type { Invocation } from "../../cli/invocation.ts";
 import { UsageError } from "../../cli/usage-error.ts";
@@ -23,12 +23,12 @@ export function permissionFlags(invocation: Invocation): Permissions {
   const declared = { ...NO_PERMISSIONS, gpus: gpuFlag(invocation).length > 0 };
   return {
     ...allowFlag(invocation).reduce(allow, declared),
-    volumes: Object.fromEntries(invocation.list("volume").map(volumeOf)),
+    volumes: Object.fromEntries(invocation.list("volume").map(parseVolume)),
     folders: invocation.list("folder").map((text) => {
       const readOnly = text.endsWith(":ro");
       return { path: absolute("folder", readOnly ? text.slice(0, -3) : text), readOnly };
     }),
-    owner: ownerOf(invocation),
+    owner: readOwner(invocation),
   };
 }
 
@@ -73,7 +73,7 @@ function parseId(text: string): number {
   throw new UsageError(`--allow: "${text}" needs a number from 1 to ${USER_ID_MAX}`, hint);
 }
 
-function volumeOf(text: string): readonly [string, string] {
+function parseVolume(text: string): readonly [string, string] {
   const [name = "", ...rest] = text.split("=");
   if (!/^[A-Za-z0-9][A-Za-z0-9_.-]{0,62}$/.test(name) || rest.length === 0) {
     throw new UsageError(`"${text}" is not NAME=DIR`, "--volume cache=/srv/cache");
@@ -86,7 +86,7 @@ function absolute(flag: string, path: string): string {
   throw new UsageError(`--${flag}: ${path} is not an absolute path`, "for example /srv/data");
 }
 
-function ownerOf(invocation: Invocation): Owner | null {
+function readOwner(invocation: Invocation): Owner | null {
   const name = invocation.text("owner");
   if (name === null) return null;
   if (!isUserName(name)) throw new UsageError(`--owner: "${name}" is not a valid user name`);

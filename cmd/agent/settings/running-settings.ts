@@ -38,7 +38,7 @@ export function runningSettings(
       Object.assign(config, { given: givenOf(next) });
       // Changes that need a restart are reported at every reload until then.
       const waiting = names.filter((name) => !changed.includes(name));
-      known = { ...next, givens: withOld(next, known, waiting) };
+      known = { ...next, givenSettings: withOld(next, known, waiting) };
       return ok({ changed, waiting });
     } catch (error) {
       if (!(error instanceof UsageError || error instanceof NlFailure)) throw error;
@@ -52,22 +52,22 @@ export function runningSettings(
 }
 
 /** Without the data directory, which a restore replaces. */
-const givenOf = ({ givens }: NodeSettings): NodeConfig["given"] =>
+const givenOf = ({ givenSettings }: NodeSettings): NodeConfig["given"] =>
   Object.fromEntries(
-    [...givens.values()]
+    [...givenSettings.values()]
       .filter(({ name }) => name !== "dir")
       .map(({ name, value }) => [name, value]),
   );
 
-const givenAs = ({ givens }: NodeSettings, name: string): string =>
-  JSON.stringify(givens.get(name)?.value ?? null);
+const givenAs = ({ givenSettings }: NodeSettings, name: string): string =>
+  JSON.stringify(givenSettings.get(name)?.value ?? null);
 
 function withOld(next: NodeSettings, old: NodeSettings, names: readonly string[]) {
-  const givens = new Map(next.givens);
+  const givenSettings = new Map(next.givenSettings);
   for (const name of names) {
-    const before = old.givens.get(name);
-    if (before === undefined) givens.delete(name);
-    else givens.set(name, before);
+    const before = old.givenSettings.get(name);
+    if (before === undefined) givenSettings.delete(name);
+    else givenSettings.set(name, before);
   }
-  return givens;
+  return givenSettings;
 }

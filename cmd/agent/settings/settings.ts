@@ -38,4 +38,5 @@ export function settingArgs(names: readonly string[]): ArgsDef {
 }
 
 /** `min-free` → `NL_MIN_FREE`. */
-export const variableOf = (name: string): string => `NL_${name.toUpperCase().replaceAll("-", "_")}`;
+export const envVariableName = (name: string): string =>
+  `NL_${name.toUpperCase().replaceAll("-", "_")}`;

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { readBatchScript } from "../../jobs/submit/batch/batch-script.ts";
-import { textOf } from "./decode-text.ts";
+import { decodeLossless } from "./decode-text.ts";
 
 const NL = fileURLToPath(import.meta.resolve("../../nl.ts"));
 const directory = mkdtempSync(join(tmpdir(), "nl-utf8-"));
@@ -27,8 +27,8 @@ test.each([
   ['printf "#!/bin/sh\\n#SBATCH -J $bad\\ntrue" >s; nl submit -f s', "name"],
   ['echo "@daily true%$bad" | nl schedule import -', "line 1"],
   [`printf %s '{"run": "cat", "stdin": "\\udce9"}' | nl submit -f -`, "stdin"],
-])("rejects input that is not UTF-8: %s", async (script, place) => {
-  expect(await stderrOf(script)).toMatch(new RegExp(`${place}.*(?:UTF-8|Unicode)`));
+])("rejects input that is not UTF-8: %s", async (script, location) => {
+  expect(await stderrOf(script)).toMatch(new RegExp(`${location}.*(?:UTF-8|Unicode)`));
 });
 
 test("accepts a real replacement character, and any bytes in a comment", async () => {
@@ -42,5 +42,5 @@ test("the body of a batch script arrives byte for byte", () => {
   const head = Buffer.from("#!/bin/sh\n#SBATCH -J a\necho é 🙂 \uFFFD ");
   const bytes = Buffer.concat([head, Buffer.from([0xe9, 0x20, 0xed, 0xa0, 0x80, 0xf0, 0x9f])]);
 
-  expect(JSON.stringify(readBatchScript(textOf(bytes), "s"))).toContain(bytes.toBase64());
+  expect(JSON.stringify(readBatchScript(decodeLossless(bytes), "s"))).toContain(bytes.toBase64());
 });

@@ -1,13 +1,13 @@
 import { expect, test } from "bun:test";
-import { textOf } from "./decode-text.ts";
-import { linesOf } from "./read-lines.ts";
+import { decodeLossless } from "./decode-text.ts";
+import { splitLines } from "./read-lines.ts";
 
 async function linesIn(text: string, chunkBytes: number): Promise<readonly string[]> {
   const bytes = Buffer.from(text);
   const chunks = async function* () {
     for (let at = 0; at < bytes.length; at += chunkBytes) yield bytes.subarray(at, at + chunkBytes);
   };
-  return Array.fromAsync(linesOf(chunks()));
+  return Array.fromAsync(splitLines(chunks()));
 }
 
 test.each([1, 3, 1_000])("only a line feed ends a line, in chunks of %d", async (size) => {
@@ -32,7 +32,7 @@ test("reads lines that a Windows shell saved as UTF-16", async () => {
     const chunks = async function* () {
       for (let at = 0; at < bytes.length; at += 7) yield bytes.subarray(at, at + 7);
     };
-    expect(await Array.fromAsync(linesOf(chunks()))).toEqual(['{"run":"é"}', "last"]);
-    expect(textOf(bytes)).toBe(text.slice(1));
+    expect(await Array.fromAsync(splitLines(chunks()))).toEqual(['{"run":"é"}', "last"]);
+    expect(decodeLossless(bytes)).toBe(text.slice(1));
   }
 });

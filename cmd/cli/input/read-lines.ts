@@ -1,14 +1,14 @@
-import { decoderOf } from "./decode-text.ts";
+import { decoderForBom } from "./decode-text.ts";
 
 /**
  * Splits a chunked stream into lines. Only a line feed ends a line, because other Unicode line
  * separators may occur inside a JSON string.
  */
-export async function* linesOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<string> {
+export async function* splitLines(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<string> {
   let decoder: TextDecoder | null = null;
   let begun = "";
   for await (const chunk of chunks) {
-    decoder ??= decoderOf(chunk);
+    decoder ??= decoderForBom(chunk);
     const [end = "", ...others] = decoder.decode(chunk, { stream: true }).split("\n");
     begun += end;
     for (const line of others) {

@@ -37,13 +37,13 @@ test("an invalid --timeout is rejected before any change is requested", async ()
 
 test("an unanswered write ends on --timeout and on an interrupt", async () => {
   const { world, interruption } = createWorld();
-  const ask = (flags: Readonly<Record<string, string>>) =>
+  const callWithFlags = (flags: Readonly<Record<string, string>>) =>
     answered(silence(), { limit: waitLimit(given(flags), world), world }).catch((error) => error);
 
-  expect(await ask({ timeout: "10ms" })).toBeInstanceOf(NlFailure);
-  const asking = ask({});
+  expect(await callWithFlags({ timeout: "10ms" })).toBeInstanceOf(NlFailure);
+  const pending = callWithFlags({});
   interruption.abort();
-  expect(await asking).toBeInstanceOf(Interrupted);
+  expect(await pending).toBeInstanceOf(Interrupted);
 });
 
 test("watching a drain ends on time even if the cluster does not respond", async () => {

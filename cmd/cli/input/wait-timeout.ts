@@ -22,21 +22,21 @@ export type WaitLimit = {
 export function waitLimit(invocation: Invocation, world: World): WaitLimit {
   const text = invocation.text("timeout");
   const limits = text === null ? [] : [AbortSignal.timeout(durationFlag("timeout", text))];
-  return limitOf(AbortSignal.any([world.interrupted, ...limits]));
+  return createWaitLimit(AbortSignal.any([world.interrupted, ...limits]));
 }
 
-export function limitOf(signal: AbortSignal): WaitLimit {
-  const ended = endOf(signal);
-  return { signal, within: (work) => Promise.race([work, ended]) };
+export function createWaitLimit(signal: AbortSignal): WaitLimit {
+  const aborted = whenAborted(signal);
+  return { signal, within: (work) => Promise.race([work, aborted]) };
 }
 
 /** The exit code of work that is abandoned on an interrupt or a closed output pipe. */
 export async function interruptible(work: Promise<number>, { interrupted }: World) {
-  return (await Promise.race([work, endOf(interrupted)])) ?? EXIT_INTERRUPTED;
+  return (await Promise.race([work, whenAborted(interrupted)])) ?? EXIT_INTERRUPTED;
 }
 
 /** Resolves when the signal aborts, or immediately if it already has. */
-export const endOf = (signal: AbortSignal): Promise<null> =>
+export const whenAborted = (signal: AbortSignal): Promise<null> =>
   new Promise((resolve) => {
     signal.addEventListener("abort", () => resolve(null), { once: true });
     if (signal.aborted) resolve(null);

@@ -13,10 +13,10 @@ test("results form one YAML list, in which a numeric id stays a string", () => {
 });
 
 test("repeated errors are counted, and a job that changed state is not a failure", async () => {
-  const said = { out: [] as string[], err: [] as string[] };
+  const printed = { out: [] as string[], err: [] as string[] };
   const world = {
-    out: (text: string) => said.out.push(text),
-    err: (text: string) => said.err.push(text),
+    out: (text: string) => printed.out.push(text),
+    err: (text: string) => printed.err.push(text),
     env: {},
   } as unknown as World;
   const reject = (id: string) =>
@@ -24,7 +24,7 @@ test("repeated errors are counted, and a job that changed state is not a failure
 
   const code = await callEach({
     ids: ["a", "b", "c1", "c2", "c3", "c4", "d"],
-    ask: async (id) => (id === "d" ? ok(id) : reject(id)),
+    call: async (id) => (id === "d" ? ok(id) : reject(id)),
     line: (id) => `${id}\n`,
     movedOn: "already_over",
     format: "table",
@@ -32,12 +32,12 @@ test("repeated errors are counted, and a job that changed state is not a failure
   });
 
   expect(code).toBe(8);
-  expect(said.out.join("")).toBe("d\n");
-  const told = said.err
+  expect(printed.out.join("")).toBe("d\n");
+  const reported = printed.err
     .join("")
     .split("\n")
     .filter((line) => !line.startsWith("code: "));
-  expect(told).toEqual([
+  expect(reported).toEqual([
     ...["error: no c1", "error: no c2", "error: no c3"],
     ...["2 jobs skipped: state changed after selection", "4 jobs in total: unreachable", ""],
   ]);

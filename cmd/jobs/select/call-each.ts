@@ -18,7 +18,7 @@ const REPORTED_MAX = 3;
 
 type Calls<T> = {
   readonly ids: readonly string[];
-  readonly ask: (id: string) => Promise<Result<T, NlError>>;
+  readonly call: (id: string) => Promise<Result<T, NlError>>;
   readonly line: (answer: T) => string;
   /** The error code for a job that changed state after selection and needs no action. */
   readonly movedOn?: ErrorCode | null;
@@ -94,16 +94,16 @@ export function listLine<R extends { readonly id: string }>(
 }
 
 /** Runs thousands of calls concurrently and yields the available results in id order. */
-async function* answers<T>({ ids, ask }: Calls<T>): AsyncGenerator<Result<T, NlError>[]> {
+async function* answers<T>({ ids, call }: Calls<T>): AsyncGenerator<Result<T, NlError>[]> {
   const results = new Map<number, Result<T, NlError>>();
-  const asked: Promise<void>[] = [];
+  const pending: Promise<void>[] = [];
   let at = 0;
   while (at < ids.length) {
-    while (asked.length < Math.min(ids.length, at + IN_FLIGHT_MAX)) {
-      const index = asked.length;
-      asked.push(ask(ids[index] ?? "").then((answer) => void results.set(index, answer)));
+    while (pending.length < Math.min(ids.length, at + IN_FLIGHT_MAX)) {
+      const index = pending.length;
+      pending.push(call(ids[index] ?? "").then((answer) => void results.set(index, answer)));
     }
-    await asked[at];
+    await pending[at];
     const some: Result<T, NlError>[] = [];
     for (let next = results.get(at); next !== undefined; next = results.get(at)) {
       some.push(next);

@@ -12,7 +12,7 @@ import { EXIT_FAILED, EXIT_PARTLY_FAILED } from "../../cli/report-error.ts";
 import { UsageError } from "../../cli/usage-error.ts";
 import type { World } from "../../cli/world.ts";
 import { withClient } from "../../connection/with-client.ts";
-import { formatOf } from "../../print/print.ts";
+import { outputFormat } from "../../print/print.ts";
 import { callEach, listLine } from "./call-each.ts";
 import {
   isSelection,
@@ -23,7 +23,7 @@ import {
   selectedJobs,
 } from "./selection.ts";
 
-type Asked = { readonly invocation: Invocation; readonly world: World };
+type CommandContext = { readonly invocation: Invocation; readonly world: World };
 
 type ChangeOptions<T> = {
   /** Also the verb of the prompt: "cancel 312 jobs?" */
@@ -47,7 +47,11 @@ type ChangeOptions<T> = {
   readonly isFinal?: boolean;
   /** Process dependencies before the jobs that depend on them. */
   readonly inOrder?: boolean;
-  readonly ask: (client: Client, id: string, asked: Asked) => Promise<Result<T, NlError>>;
+  readonly call: (
+    client: Client,
+    id: string,
+    context: CommandContext,
+  ) => Promise<Result<T, NlError>>;
   /** The machine-readable result; tables show the id and `word`. */
   readonly record: (answer: T) => { readonly id: string };
   readonly word: (answer: T) => string;
@@ -76,19 +80,19 @@ export function changeCommand<T>(options: ChangeOptions<T>): NlCommand {
 
 export async function changeJobs<T>(
   client: Client,
-  asked: Asked,
+  context: CommandContext,
   options: Change<T>,
 ): Promise<number> {
-  const { invocation, world } = asked;
-  const format = formatOf(invocation);
-  const selected = await jobsToChange(client, asked, options);
+  const { invocation, world } = context;
+  const format = outputFormat(invocation);
+  const selected = await jobsToChange(client, context, options);
   if (isSelection(invocation)) {
     if (selected.length === 0) world.err("no jobs match the selection\n");
-    else if (options.isFinal === true && !(await confirm(options.name, selected.length, asked))) {
+    else if (options.isFinal === true && !(await confirm(options.name, selected.length, context))) {
       return EXIT_FAILED;
     }
   }
-  const ask = (id: string) => options.ask(client, id, asked);
+  const call = (id: string) => options.call(client, id, context);
   const line = (answer: T): string => {
     const record = options.record(answer);
     return listLine(record, `${record.id} ${options.word(answer)}`, format);
@@ -98,7 +102,7 @@ export async function changeJobs<T>(
   const waves = options.inOrder === true ? await inWaves(client, selected) : [selected];
   for (const wave of waves) {
     const ids = wave.map(({ id }) => id);
-    codes.add(await callEach({ ids, ask, line, movedOn, format, world }));
+    codes.add(await callEach({ ids, call, line, movedOn, format, world }));
   }
   const [only = 0] = codes;
   return codes.size <= 1 ? only : EXIT_PARTLY_FAILED;
@@ -106,20 +110,20 @@ export async function changeJobs<T>(
 
 async function jobsToChange<T>(
   client: Client,
-  asked: Asked,
+  context: CommandContext,
   { states, selects, takes = () => true }: Change<T>,
 ): Promise<readonly Selected[]> {
   const found: Selected[] = [];
-  const selection = { states, selects: selects?.(asked.invocation) ?? {} };
-  for await (const page of selectedJobs(client, asked, selection)) {
+  const selection = { states, selects: selects?.(context.invocation) ?? {} };
+  for await (const page of selectedJobs(client, context, selection)) {
     found.push(...page.filter(({ job }) => job === null || takes(job)));
   }
   return found;
 }
 
 /** Asks for confirmation with the job count, which the user of a selection does not know. */
-async function confirm(verb: string, count: number, asked: Asked): Promise<boolean> {
-  const { invocation, world } = asked;
+async function confirm(verb: string, count: number, context: CommandContext): Promise<boolean> {
+  const { invocation, world } = context;
   if (invocation.isSet("yes")) return true;
   const jobs = counted(count, "job");
   if (!world.inIsTerminal) {

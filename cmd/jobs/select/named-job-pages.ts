@@ -1,24 +1,24 @@
 import type { Client } from "../../../engine/client/client.ts";
 import { ERROR_CODES, type NlError } from "../../../engine/model/error-code.ts";
 import { EXIT_PARTLY_FAILED, reportError } from "../../cli/report-error.ts";
-import { formatOf } from "../../print/print.ts";
+import { outputFormat } from "../../print/print.ts";
 import type { JobPage } from "./job-pages.ts";
-import { type Asked, selectedJobs } from "./selection.ts";
+import { type CommandContext, selectedJobs } from "./selection.ts";
 
 const AT_ONCE = 128;
 
 /** Reports the given ids that match no job. */
 export class Missing {
   readonly #codes = new Set<number>();
-  readonly #asked: Asked;
+  readonly #context: CommandContext;
 
-  constructor(asked: Asked) {
-    this.#asked = asked;
+  constructor(context: CommandContext) {
+    this.#context = context;
   }
 
   readonly add = (error: NlError): void => {
     this.#codes.add(ERROR_CODES[error.code].exit);
-    reportError(error, this.#asked.world, formatOf(this.#asked.invocation));
+    reportError(error, this.#context.world, outputFormat(this.#context.invocation));
   };
 
   /** `count` is the number of jobs that were found. */
@@ -35,11 +35,11 @@ export class Missing {
  */
 export async function* namedJobPages(
   client: Pick<Client, "getJob" | "listJobs" | "getFlow">,
-  asked: Asked,
+  context: CommandContext,
   onMissing: (error: NlError) => void,
 ): AsyncGenerator<JobPage> {
-  const stale = asked.invocation.isSet("stale");
-  for await (const given of selectedJobs(client, asked, { states: [] })) {
+  const stale = context.invocation.isSet("stale");
+  for await (const given of selectedJobs(client, context, { states: [] })) {
     for (let at = 0; at < given.length; at += AT_ONCE) {
       const some = given.slice(at, at + AT_ONCE);
       const answers = await Promise.all(some.map(({ id }) => client.getJob(id, { stale })));

@@ -21,7 +21,7 @@ const JOBS = [
 
 /** A fake cluster that filters by id, state and name, and records the other filters. */
 function cluster() {
-  const asked: JobSelection[] = [];
+  const requests: JobSelection[] = [];
   const client: Pick<Client, "getJob" | "listJobs" | "getFlow"> = {
     getJob: async (id) => {
       const found = JOBS.filter((job) => job.id.startsWith(id));
@@ -33,7 +33,7 @@ function cluster() {
         ? ok({ flow: { id: "ffffffffffff" } as FlowInfo, steps: [], index: 1 })
         : err(nlError("not_found", "no flow")),
     listJobs: async (request) => {
-      asked.push(request);
+      requests.push(request);
       const { states = [], name = "" } = request;
       const jobs = JOBS.filter(
         (job) =>
@@ -42,13 +42,13 @@ function cluster() {
       return ok({ jobs, nextCursor: "", total: 0, index: 1, ageMillis: 0, filtered: true });
     },
   };
-  return { client, asked };
+  return { client, requests };
 }
 
 type Flags = Readonly<Record<string, string | boolean | readonly string[]>>;
 
 async function select(positionals: readonly string[], flags: Flags = {}, input: string[] = []) {
-  const { client, asked } = cluster();
+  const { client, requests } = cluster();
   const world = {
     now: () => NOW,
     async *inputLines() {
@@ -68,7 +68,7 @@ async function select(positionals: readonly string[], flags: Flags = {}, input: 
   )) {
     ids.push(...page.map(({ id }) => id));
   }
-  return { ids, asked };
+  return { ids, requests };
 }
 
 test("arguments are ids, id prefixes, or names of one job or one unfinished job", async () => {
@@ -78,7 +78,7 @@ test("arguments are ids, id prefixes, or names of one job or one unfinished job"
 });
 
 test("an empty word is not the name of any job", async () => {
-  expect(await select([""])).toEqual({ ids: [""], asked: [] });
+  expect(await select([""])).toEqual({ ids: [""], requests: [] });
 });
 
 test("a job that is specified twice is selected once", async () => {
@@ -100,7 +100,7 @@ test("a name that is also another job's id prefix is ambiguous", async () => {
 });
 
 test("filter flags are sent to the cluster, with the command's default states", async () => {
-  const { ids, asked } = await select([], {
+  const { ids, requests } = await select([], {
     label: ["a=1", "b"],
     node: "n1",
     since: "2s",
@@ -109,7 +109,7 @@ test("filter flags are sent to the cluster, with the command's default states", 
   });
 
   expect(ids).toEqual(["aaaaaaaaaaa2", "testaaaaaaaa", "aaaaaaaaaaa6"]);
-  expect(asked).toMatchObject([
+  expect(requests).toMatchObject([
     {
       states: ["pending", "running"],
       nodeId: "n1",
@@ -126,7 +126,7 @@ test("a flow is specified by id or name", async () => {
   const byName = await select([], { flow: "nightly" });
   const byId = await select([], { flow: "aaaaaaaaaaaa" });
 
-  expect([...byName.asked, ...byId.asked].map(({ flow }) => flow)).toEqual([
+  expect([...byName.requests, ...byId.requests].map(({ flow }) => flow)).toEqual([
     "ffffffffffff",
     "aaaaaaaaaaaa",
   ]);
@@ -134,7 +134,7 @@ test("a flow is specified by id or name", async () => {
 });
 
 test("empty input selects nothing, and filters combined with ids are rejected", async () => {
-  expect(await select(["-"])).toEqual({ ids: [], asked: [] });
+  expect(await select(["-"])).toEqual({ ids: [], requests: [] });
   for (const flags of [{ all: true }, { state: ["failed"] }]) {
     await expect(select(["-"], flags)).rejects.toBeInstanceOf(UsageError);
   }

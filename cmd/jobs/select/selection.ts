@@ -6,7 +6,7 @@ import { periodFlags, timeArg } from "../../cli/input/time-flags.ts";
 import type { Invocation } from "../../cli/invocation.ts";
 import { UsageError } from "../../cli/usage-error.ts";
 import type { World } from "../../cli/world.ts";
-import { idOf } from "../submit/id-of.ts";
+import { resolveJobId } from "../submit/resolve-job-id.ts";
 import { jobPages } from "./job-pages.ts";
 
 /** The flags that select jobs, shared by every command that takes a set of jobs. */
@@ -57,7 +57,7 @@ export type Selected = {
   readonly job: Job | null;
 };
 
-export type Asked = { readonly invocation: Invocation; readonly world: World };
+export type CommandContext = { readonly invocation: Invocation; readonly world: World };
 type Finder = Pick<Client, "listJobs" | "getFlow" | "getJob">;
 
 /**
@@ -66,10 +66,10 @@ type Finder = Pick<Client, "listJobs" | "getFlow" | "getJob">;
  */
 export async function* selectedJobs(
   client: Finder,
-  asked: Asked,
+  context: CommandContext,
   { states, selects = {} }: { readonly states: readonly string[]; readonly selects?: JobSelection },
 ): AsyncGenerator<readonly Selected[]> {
-  const { invocation, world } = asked;
+  const { invocation, world } = context;
   if (isSelection(invocation)) {
     const pages = jobPages(client, { ...selectionOf(invocation, world, states), ...selects });
     for await (const { jobs } of pages) yield jobs.map((job) => ({ id: job.id, job }));
@@ -77,7 +77,7 @@ export async function* selectedJobs(
   }
   const ids = await idArguments(invocation, world);
   const isTyped = new Set(invocation.positionals);
-  const found = ids.map((id) => (isTyped.has(id) ? idOf(client, id) : id));
+  const found = ids.map((id) => (isTyped.has(id) ? resolveJobId(client, id) : id));
   // Two words may mean the same job.
   yield [...new Set(await Promise.all(found))].map((id) => ({ id, job: null }));
 }

@@ -1,5 +1,5 @@
 import type { Job } from "../../../engine/client/client.ts";
-import { nameOf } from "../../../engine/ui/view/job-rows.ts";
+import { jobDisplayName } from "../../../engine/ui/view/job-rows.ts";
 import type { Invocation } from "../../cli/invocation.ts";
 import { UsageError } from "../../cli/usage-error.ts";
 
@@ -10,20 +10,20 @@ const by =
   (one, other) =>
     value(one).localeCompare(value(other));
 
-const tookOf = (job: Job, now: number): number =>
+const runMillis = (job: Job, now: number): number =>
   job.startedAt === 0 ? 0 : (job.finishedAt || now) - job.startedAt;
 
 const ORDERS: Readonly<Record<string, (now: number) => Order>> = {
   id: () => by(({ id }) => id),
-  name: () => by(nameOf),
+  name: () => by(jobDisplayName),
   state: () => by(({ state }) => state),
   node: () => by(({ nodeId }) => nodeId),
   age: () => (one, other) => other.submittedAt - one.submittedAt,
-  took: (now) => (one, other) => tookOf(one, now) - tookOf(other, now),
+  took: (now) => (one, other) => runMillis(one, now) - runMillis(other, now),
 };
 
 /** The order that `--sort` specifies; null keeps the cluster's order, newest first. */
-export function orderOf(invocation: Invocation, now: number): Order | null {
+export function readSortOrder(invocation: Invocation, now: number): Order | null {
   const text = invocation.text("sort");
   if (text === null) return null;
   const isTurned = text.startsWith("-");

@@ -15,7 +15,7 @@ import {
   WHENS,
 } from "../../../engine/model/job-spec.ts";
 import { describeSystemError } from "../../cli/fs-failure.ts";
-import { textOf } from "../../cli/input/decode-text.ts";
+import { decodeLossless } from "../../cli/input/decode-text.ts";
 import { inheritedValue } from "../../cli/input/invalid-utf8.ts";
 import type { Invocation } from "../../cli/invocation.ts";
 import { NlFailure } from "../../cli/nl-failure.ts";
@@ -63,7 +63,7 @@ function sandboxFlags(invocation: Invocation): SpecChange {
 }
 
 function relationFlags(invocation: Invocation): SpecChange {
-  const after = invocation.list("after").map(dependencyOf);
+  const after = invocation.list("after").map(parseDependency);
   const withArray = arrayFlag(invocation);
   const maxParallel = invocation.integer("max-parallel", 0, ARRAY_COUNT_MAX);
   const maxFailures = invocation.integer("max-failures", 1, ARRAY_COUNT_MAX);
@@ -119,7 +119,7 @@ function arrayFlag(invocation: Invocation): (array: JobSpec["array"]) => JobSpec
   };
 }
 
-function dependencyOf(text: string): Dependency {
+function parseDependency(text: string): Dependency {
   const colon = text.lastIndexOf(":");
   if (colon < 0) return { job: text, when: "success" };
   return { job: text.slice(0, colon), when: oneOf("after", text.slice(colon + 1), WHENS) };
@@ -156,7 +156,7 @@ function readCopied(pair: string): SpecFile {
 
 function readEnvFile(file: string, world: Caller): Readonly<Record<string, string>> {
   const parsedFile = parseEnvFile(
-    textOf(readSmall(file)),
+    decodeLossless(readSmall(file)),
     (name) => inheritedValue(name, world.env),
     (warning) => world.err(`${cleanLine(`${file}: ${warning}`)}\n`),
   );

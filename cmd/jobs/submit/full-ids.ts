@@ -1,7 +1,7 @@
 import type { Client } from "../../../engine/client/client.ts";
 import { renameItemsSource } from "../../../engine/model/job-fields/items-from.ts";
 import type { JobSpec } from "../../../engine/model/job-spec.ts";
-import { idOf } from "./id-of.ts";
+import { resolveJobId } from "./resolve-job-id.ts";
 
 /** Resolves the names and id prefixes in `after`: the cluster accepts only full ids. */
 export async function withFullIds(
@@ -9,7 +9,7 @@ export async function withFullIds(
   client: Pick<Client, "listJobs" | "getFlow" | "getJob">,
 ): Promise<JobSpec> {
   if (spec.after.length === 0) return spec;
-  const pairs = spec.after.map(async ({ job }) => [job, await idOf(client, job)] as const);
+  const pairs = spec.after.map(async ({ job }) => [job, await resolveJobId(client, job)] as const);
   const ids = new Map(await Promise.all(pairs));
   const fullId = (job: string): string => ids.get(job) ?? job;
   const after = spec.after.map(({ job, when }) => ({ job: fullId(job), when }));

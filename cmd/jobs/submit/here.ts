@@ -12,7 +12,7 @@ import { rejection, type SpecChange } from "./spec-values.ts";
 /** What the client adds to a job with `here`: its directory, machine, umask and some variables. */
 
 type Fields = Readonly<Record<string, unknown>>;
-type Asked = { readonly invocation: Invocation; readonly world: Pick<World, "env"> };
+type CommandContext = { readonly invocation: Invocation; readonly world: Pick<World, "env"> };
 
 /** Other variables may hold credentials, and a job's variables are stored in the cluster. */
 const INHERITED =
@@ -55,8 +55,12 @@ export function hereFlag(invocation: Invocation, own: World["env"]): SpecChange 
  * Resolves each `here:` relative to `file`, and applies `--here` to the jobs without one. A job that
  * names its `machine` is complete, so a printed definition is submitted unchanged.
  */
-export function withHere(document: unknown, file: string, asked: Asked): Promise<unknown> {
-  const isFlagged = asked.invocation.isSet("here");
+export function withHere(
+  document: unknown,
+  file: string,
+  context: CommandContext,
+): Promise<unknown> {
+  const isFlagged = context.invocation.isSet("here");
   return eachJob(document, (job, path) => {
     const defaults = mappingAt(document, [...path.slice(0, -2), "defaults"]);
     const isJob = ["run", "command", "type"].some((field) => field in job);
@@ -67,7 +71,7 @@ export function withHere(document: unknown, file: string, asked: Asked): Promise
     // A placeholder is filled in later, and must then be an absolute path.
     const here = written.startsWith("$") ? written : resolve(dirname(file), written);
     if ("machine" in job || "machine" in defaults) return { ...job, here };
-    const own = fromCaller(defaults, asked.world.env);
+    const own = fromCaller(defaults, context.world.env);
     return { ...own, ...job, here, env: { ...own.env, ...env } };
   });
 }

@@ -9,7 +9,7 @@ import { isJobId, mintJobId } from "../../../engine/model/ids.ts";
 import type { JobSpec } from "../../../engine/model/job-spec.ts";
 import { bunRandom } from "../../../engine/node/bun-platform.ts";
 import { describeSystemError } from "../../cli/fs-failure.ts";
-import { linesOf } from "../../cli/input/read-lines.ts";
+import { splitLines } from "../../cli/input/read-lines.ts";
 import { NlFailure } from "../../cli/nl-failure.ts";
 import type { World } from "../../cli/world.ts";
 import { parseSpec } from "./spec-file.ts";
@@ -26,7 +26,7 @@ export type Source = {
 
 /** A file, or standard input with `-`. */
 export function openSource(file: string, world: World): Source {
-  const size = file === "-" ? 0 : sizeOf(file);
+  const size = file === "-" ? 0 : fileSize(file);
   let read = 0;
   return {
     fraction: () => (size === 0 ? null : read / size),
@@ -34,7 +34,7 @@ export function openSource(file: string, world: World): Source {
       let number = 0;
       for await (const text of file === "-"
         ? world.inputLines()
-        : linesOf(createReadStream(file))) {
+        : splitLines(createReadStream(file))) {
         number += 1;
         read += Buffer.byteLength(text) + 1;
         yield { number, text };
@@ -44,7 +44,7 @@ export function openSource(file: string, world: World): Source {
 }
 
 /** Checks the file before anything is sent. Returns 0 for a pipe or device. */
-function sizeOf(file: string): number {
+function fileSize(file: string): number {
   try {
     const found = statSync(file);
     if (!found.isDirectory()) return found.isFile() ? found.size : 0;
@@ -73,8 +73,8 @@ export async function parseLine(
   flags: SpecChange,
   complete?: Completion,
 ): Promise<Result<Submission, string>> {
-  const fault = errorOfLine(text);
-  if (fault !== null) return err(fault);
+  const error = errorOfLine(text);
+  if (error !== null) return err(error);
   const { parseSpecDocument } = await import("../../../engine/documents/jobs/spec-document.ts");
   const document = await parseSpecDocument(withoutComma(text));
   if (!document.ok) return err(withHint(document.error.sentence, document.error.suggestion));

@@ -3,21 +3,24 @@ import type { SpecError } from "../../../engine/documents/jobs/spec-error.ts";
 import { nlError } from "../../../engine/model/error-code.ts";
 import { NlFailure } from "../../cli/nl-failure.ts";
 
-/** Adds the line number to a document error. `place` is the path of the validated part. */
+/** Adds the line number to a document error. `keyPath` is the path of the validated part. */
 export function locateError(
   document: Pick<SpecDocument, "lineOf">,
-  place: readonly string[],
-  { where, fault }: { readonly where: string; readonly fault: SpecError },
+  keyPath: readonly string[],
+  { where, error }: { readonly where: string; readonly error: SpecError },
 ): NlFailure {
-  const { field, message, suggestion } = fault;
-  const path = field === "" ? place : [...place, ...field.split(".")];
+  const { field, message, suggestion } = error;
+  const path = field === "" ? keyPath : [...keyPath, ...field.split(".")];
   const words = path.length === 0 ? message : `${path.join(".")}: ${message}`;
-  const sentence = `${where}${lineOf(document, path)}: ${words}`;
+  const sentence = `${where}${lineSuffix(document, path)}: ${words}`;
   return new NlFailure(nlError("invalid_spec", sentence, suggestion));
 }
 
 /** A missing field has no line, so the line of its nearest parent is used. */
-function lineOf({ lineOf: find }: Pick<SpecDocument, "lineOf">, path: readonly string[]): string {
+function lineSuffix(
+  { lineOf: find }: Pick<SpecDocument, "lineOf">,
+  path: readonly string[],
+): string {
   for (let length = path.length; length > 0; length--) {
     const line = find(path.slice(0, length));
     if (line > 0) return `, line ${line}`;

@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import { endMessage } from "../../../engine/api/jobs/get-job.ts";
 import { expiredJob } from "../../../engine/api/pipeline/errors.ts";
 import { err, ok } from "../../../engine/lib/result.ts";
-import { STORE_LEVEL, V1_LEVEL } from "../../../engine/state/feature-level.ts";
+import { STORE_LEVEL, V1_LEVEL } from "../../../engine/model/feature-level.ts";
 import { job, TestCluster } from "../../../engine/state/testing/test-cluster.ts";
 import { externalDependencies, noteDeletedDependencies } from "./note-deleted-dependencies.ts";
 

@@ -3,9 +3,9 @@ import type { World } from "../../cli/world.ts";
 import { RejectedLines } from "./rejected-lines.ts";
 
 test("one mistake in many lines is one message with a count", () => {
-  const said: string[] = [];
+  const printed: string[] = [];
   const rejections = new RejectedLines({
-    err: (text: string) => said.push(text),
+    err: (text: string) => printed.push(text),
   } as unknown as World);
 
   for (let line = 1; line <= 500; line++)
@@ -13,7 +13,7 @@ test("one mistake in many lines is one message with a count", () => {
   rejections.add(501, "run: is empty");
   rejections.print();
 
-  expect(said).toEqual([
+  expect(printed).toEqual([
     "lines 1, 2, 3 and 497 more: resources.cpu: must be at most 8 (cpu: 9)\n",
     "line 501: run: is empty\n",
   ]);

@@ -1,4 +1,4 @@
-import { variableOf } from "../../agent/settings/settings.ts";
+import { envVariableName } from "../../agent/settings/settings.ts";
 import type { Invocation } from "../../cli/invocation.ts";
 import type { World } from "../../cli/world.ts";
 import { addressesNamed } from "../../connection/connect.ts";
@@ -29,7 +29,7 @@ export function remedyHint(
     const all = [local.allow ?? [], values].flat().map((value) => `--allow ${quoted(value)}`);
     return `to grant it: nl down && nl up ${all.join(" ")}`;
   }
-  const variable = variableOf(name);
+  const variable = envVariableName(name);
   const all = [local.settings?.[variable] ?? [], values].flat().join(",");
   return `to grant it: nl down && ${variable}=${quoted(all)} nl up`;
 }

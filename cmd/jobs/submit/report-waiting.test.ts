@@ -9,7 +9,7 @@ const job = (state: string, waitingFor: string) =>
   ({ id: ID, state, waitingFor }) as unknown as Job;
 
 /** The messages for a job that passes through these states and then runs. */
-async function said(errIsTerminal: boolean, jobs: readonly Job[]): Promise<string[]> {
+async function reportedLines(errIsTerminal: boolean, jobs: readonly Job[]): Promise<string[]> {
   const lines: string[] = [];
   const err = (text: string | Buffer) => lines.push(`${text}`);
   const world = { err, errIsTerminal, errColumns: 80 } as unknown as World;
@@ -20,10 +20,7 @@ async function said(errIsTerminal: boolean, jobs: readonly Job[]): Promise<strin
     if (next === undefined) runs.resolve();
     return ok({ job: next ?? job("running", ""), index: 1, ageMillis: 0 });
   };
-  const hasStarted = reportWaiting(
-    { getJob },
-    { jobId: ID, world, patienceMillis: 0, pollMillis: 0 },
-  );
+  const hasStarted = reportWaiting({ getJob }, { jobId: ID, world, quietMillis: 0, pollMillis: 0 });
   await runs.promise;
   hasStarted();
   return lines;
@@ -37,14 +34,14 @@ const WAITS = [
 ];
 
 test("without a terminal the wait reason is printed once per state", async () => {
-  expect(await said(false, WAITS)).toEqual([
+  expect(await reportedLines(false, WAITS)).toEqual([
     `nl: ${ID} waits: 2nd in the queue\n`,
     `nl: ${ID}: pulling tool:1\n`,
   ]);
 });
 
 test("a terminal shows one line, which is cleared when the job starts", async () => {
-  const [first, last] = await said(true, WAITS.slice(3));
+  const [first, last] = await reportedLines(true, WAITS.slice(3));
 
   expect(first).toContain(`nl: ${ID}: pulling tool:1 40 %`);
   expect(last).toBe("\r\u001b[K");
@@ -53,7 +50,7 @@ test("a terminal shows one line, which is cleared when the job starts", async ()
 test("a wait for a dependency does not repeat the verb", async () => {
   const waits = [job("pending", "waits for build (01j9xk5a)")];
 
-  expect(await said(false, waits)).toEqual([`nl: ${ID} waits for build (01j9xk5a)\n`]);
+  expect(await reportedLines(false, waits)).toEqual([`nl: ${ID} waits for build (01j9xk5a)\n`]);
 });
 
 test("a terminal gets the command for a missing permission at once and uncut", async () => {
@@ -63,7 +60,7 @@ test("a terminal gets the command for a missing permission at once and uncut", a
   const world = { err: printed.resolve, errIsTerminal: true, errColumns: 40, env: {} };
   const getJob: Client["getJob"] = async () => ok({ job: waits, index: 1, ageMillis: 0, remedy });
 
-  const options = { jobId: ID, world: world as unknown as World, patienceMillis: 600_000 };
+  const options = { jobId: ID, world: world as unknown as World, quietMillis: 600_000 };
   const stop = reportWaiting({ getJob }, options);
 
   expect(await printed.promise.finally(stop)).toBe(

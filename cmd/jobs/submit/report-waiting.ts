@@ -12,20 +12,20 @@ type ReportOptions = {
   /** Selects the cluster, for a hint that fits how its nodes are started. */
   readonly invocation?: Invocation;
   /** Nothing is printed if the job starts within this time. */
-  readonly patienceMillis?: number;
+  readonly quietMillis?: number;
   readonly pollMillis?: number;
 };
 
 /** Most jobs start sooner, and so cost no extra call. */
 const FIRST_CHECK_MILLIS = 150;
 
-type Asked = Pick<Client, "getJob">;
+type JobReader = Pick<Client, "getJob">;
 
 /**
  * Reports why a job has not started: on a terminal in a transient status line, otherwise once per
  * state. Returns a function that stops the reporting.
  */
-export function reportWaiting(client: Asked, options: ReportOptions): () => void {
+export function reportWaiting(client: JobReader, options: ReportOptions): () => void {
   const started = new AbortController();
   const line = new ProgressLine(options.world);
   void pollAndReport(client, options, { line, signal: started.signal });
@@ -36,15 +36,15 @@ export function reportWaiting(client: Asked, options: ReportOptions): () => void
 }
 
 async function pollAndReport(
-  client: Asked,
+  client: JobReader,
   options: ReportOptions,
   { line, signal }: { readonly line: ProgressLine; readonly signal: AbortSignal },
 ): Promise<void> {
   const reported = new Set<string>();
-  const { jobId, world, patienceMillis = 1_500, pollMillis = 1_000 } = options;
+  const { jobId, world, quietMillis = 1_500, pollMillis = 1_000 } = options;
   // A terminal learns at once of a wait that only a change to a node can end.
-  let delayMillis = world.errIsTerminal ? Math.max(0, patienceMillis - FIRST_CHECK_MILLIS) : 0;
-  await pause(patienceMillis - delayMillis, signal);
+  let delayMillis = world.errIsTerminal ? Math.max(0, quietMillis - FIRST_CHECK_MILLIS) : 0;
+  await pause(quietMillis - delayMillis, signal);
   while (!signal.aborted) {
     const waiting = await waitStatus(client, jobId);
     if (signal.aborted || waiting === null) break;
@@ -87,7 +87,7 @@ type Waiting = { readonly state: string; readonly words: string; readonly remedy
 const NOT_KNOWN: Waiting = { state: "", words: "", remedy: "" };
 
 /** Returns null once the job is no longer waiting. */
-async function waitStatus(client: Asked, jobId: string): Promise<Waiting | null> {
+async function waitStatus(client: JobReader, jobId: string): Promise<Waiting | null> {
   const answer = await client.getJob(jobId, { stale: true });
   if (!answer.ok || answer.value.job === undefined) return NOT_KNOWN;
   const { id, state, waitingFor } = answer.value.job;

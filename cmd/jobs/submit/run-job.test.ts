@@ -9,7 +9,7 @@ import { printId, submitted } from "./run-job.ts";
 
 test("after an interrupt it gives up only on a cluster that does not respond", async () => {
   const world = { interrupted: AbortSignal.abort() } as unknown as World;
-  const options = { jobId: "aaaaaaaaaaaa" as JobId, world, patienceMillis: 10 };
+  const options = { jobId: "aaaaaaaaaaaa" as JobId, world, graceMillis: 10 };
   const answer = ok({ jobId: options.jobId, index: 7, existed: false });
 
   await submitted(
@@ -25,7 +25,7 @@ test("a submission with an unknown outcome is reported with its id", async () =>
   const jobId = "aaaaaaaaaaaa" as JobId;
   const lost = Promise.resolve(err(nlError("indefinite", "no answer", "ask by id")));
 
-  const failure = await submitted(lost, { jobId, world, patienceMillis: 10 }).catch((e) => e);
+  const failure = await submitted(lost, { jobId, world, graceMillis: 10 }).catch((e) => e);
 
   expect(failure).toBeInstanceOf(NlFailure);
   expect(failure.error.hint).toContain(`nl inspect ${jobId}`);

@@ -5,7 +5,7 @@ import { isJobId, type JobId, mintJobId } from "../../../engine/model/ids.ts";
 import type { JobSpec } from "../../../engine/model/job-spec.ts";
 import { bunRandom } from "../../../engine/node/bun-platform.ts";
 import { versioned } from "../../../engine/records/versioned.ts";
-import { endOf } from "../../cli/input/wait-timeout.ts";
+import { whenAborted } from "../../cli/input/wait-timeout.ts";
 import { Interrupted, UNREAD } from "../../cli/interrupted.ts";
 import type { Invocation } from "../../cli/invocation.ts";
 import { NlFailure, orFail } from "../../cli/nl-failure.ts";
@@ -14,7 +14,7 @@ import { EXIT_INTERRUPTED } from "../../cli/report-error.ts";
 import { UsageError } from "../../cli/usage-error.ts";
 import type { World } from "../../cli/world.ts";
 import { openClient } from "../../connection/connect.ts";
-import { type Format, formatOf, isJsonFormat } from "../../print/print.ts";
+import { type Format, isJsonFormat, outputFormat } from "../../print/print.ts";
 import { yamlText } from "../../print/yaml-text.ts";
 import { wantedSpec } from "../../templates/type-flags.ts";
 import { typedSpec } from "../../templates/typed-spec.ts";
@@ -24,7 +24,7 @@ import { endSentence, failureCode, jobExitCode } from "../job-exit-code.ts";
 import { withFullIds } from "./full-ids.ts";
 import { notFoundHint } from "./not-found-hint.ts";
 import { noteDeletedDependencies } from "./note-deleted-dependencies.ts";
-import { isRefusedWrite, READ_ONLY_HINT } from "./read-only-root.ts";
+import { hasReadOnlyError, READ_ONLY_HINT } from "./read-only-root.ts";
 import { reportWaiting } from "./report-waiting.ts";
 import { RunOutput } from "./run-output.ts";
 import { sendInput } from "./send-input.ts";
@@ -40,7 +40,7 @@ export type RunJob = {
 export async function runJob({ invocation, world, detach }: RunJob): Promise<number> {
   // Catch interrupts from here on: the job may exist before the response arrives.
   const { interrupted } = world;
-  const format = formatOf(invocation);
+  const format = outputFormat(invocation);
   const interactive = invocation.isSet("interactive");
   if (interactive && detach) {
     throw new UsageError(
@@ -61,7 +61,7 @@ export async function runJob({ invocation, world, detach }: RunJob): Promise<num
       jobId,
       spec: detach || whole.array !== null ? whole : { ...whole, held: true },
     };
-    await submitted(submitHeld(client, submission), { jobId, world, patienceMillis: 5_000 });
+    await submitted(submitHeld(client, submission), { jobId, world, graceMillis: 5_000 });
     if (detach) {
       printId(jobId, format, world);
       return interrupted.aborted ? EXIT_INTERRUPTED : 0;
@@ -73,7 +73,7 @@ export async function runJob({ invocation, world, detach }: RunJob): Promise<num
     const mayRepeat = invocation.isGiven("retries") || invocation.isGiven("on-lost");
     const output = new RunOutput({ jobId, world, mayRepeat });
     const job = await follow({ client, jobId, world, output, interactive, invocation });
-    const code = exitOf(job, world);
+    const code = reportExit(job, world);
     if (!interrupted.aborted) output.end();
     return code;
   } finally {
@@ -81,7 +81,7 @@ export async function runJob({ invocation, world, detach }: RunJob): Promise<num
   }
 }
 
-function exitOf(job: Job, world: World): number {
+function reportExit(job: Job, world: World): number {
   const { aborted, reason } = world.interrupted;
   const isGivenUp = aborted && job.state === "cancelled";
   if (isGivenUp && reason === UNREAD) return EXIT_INTERRUPTED;
@@ -126,10 +126,10 @@ async function submitHeld(
  */
 export async function submitted(
   answer: ReturnType<Client["submitJob"]>,
-  options: { readonly jobId: JobId; readonly world: World; readonly patienceMillis: number },
+  options: { readonly jobId: JobId; readonly world: World; readonly graceMillis: number },
 ): Promise<void> {
-  const { jobId, world, patienceMillis } = options;
-  const tooLate = endOf(world.interrupted).then(() => Bun.sleep(patienceMillis));
+  const { jobId, world, graceMillis } = options;
+  const tooLate = whenAborted(world.interrupted).then(() => Bun.sleep(graceMillis));
   const result = await Promise.race([answer, tooLate]);
   if (result?.ok === false && result.error.code === "indefinite") {
     const hint = `check with nl inspect ${jobId}, or retry safely with --id ${jobId}`;
@@ -195,9 +195,9 @@ async function follow(following: Following): Promise<Job> {
         ...ended.error,
         hint: `to keep waiting for the job: nl wait ${jobId}`,
       });
-    const wasRefusedWrite = await copying;
+    const sawReadOnlyError = await copying;
     output.beginAttempt(lastStarted(ended.value));
-    if (wasRefusedWrite && ended.value.state === "failed") world.err(READ_ONLY_HINT);
+    if (sawReadOnlyError && ended.value.state === "failed") world.err(READ_ONLY_HINT);
     return ended.value;
   } finally {
     hasStarted();
@@ -213,16 +213,16 @@ async function copyOutput(
   { client, jobId, output, hasStarted }: Copying,
   signal: AbortSignal,
 ): Promise<boolean> {
-  let wasRefusedWrite = false;
+  let sawReadOnlyError = false;
   const request = { jobId, follow: true, untilJobOver: true, holds: true };
   for await (const chunk of client.readOutput(request, signal)) {
     hasStarted();
     if (chunk.ok) {
-      wasRefusedWrite ||= isRefusedWrite(chunk.value);
+      sawReadOnlyError ||= hasReadOnlyError(chunk.value);
       await output.pass(chunk.value);
     } else if (!signal.aborted) output.fail(chunk.error);
   }
-  return wasRefusedWrite;
+  return sawReadOnlyError;
 }
 
 /** The last started attempt. Even if it wrote nothing, earlier output is not the job's output. */

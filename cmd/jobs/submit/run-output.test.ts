@@ -56,9 +56,9 @@ describe("output of a restarted job", () => {
   });
 
   test("is not appended to partial output in a pipe, unless retries were requested", async () => {
-    const asked = runInto("pipe", true);
-    await asked.output.pass(chunk(1, "one "));
-    await asked.output.pass(chunk(2, "two"));
+    const explicit = runInto("pipe", true);
+    await explicit.output.pass(chunk(1, "one "));
+    await explicit.output.pass(chunk(2, "two"));
     const { seen, output } = runInto("pipe");
     await output.pass(chunk(1, "half of the du"));
 
@@ -66,7 +66,7 @@ describe("output of a restarted job", () => {
 
     expect(failure.error).toMatchObject({ code: "output_incomplete" });
     expect(seen.stdout).toBe("half of the du");
-    expect(asked.seen.stdout).toBe("one two");
+    expect(explicit.seen.stdout).toBe("one two");
   });
 });
 

@@ -85,15 +85,15 @@ test("the rest is not sent to a job that stops reading", async () => {
 
 test("a read error is not mistaken for end of input", async () => {
   const job = jobThatTakes(100);
-  const said: string[] = [];
+  const printed: string[] = [];
   const failure = Object.assign(new Error("read"), { code: "EIO" });
-  const world = { input: () => lines(2, failure), err: (text: unknown) => said.push(`${text}`) };
+  const world = { input: () => lines(2, failure), err: (text: unknown) => printed.push(`${text}`) };
 
   await sendInput({ client: job.client, jobId, world, signal: new AbortController().signal });
 
   expect(job.isWhole()).toBe(false);
   expect(job.cancelled).toEqual([jobId]);
-  expect(said.join("")).toContain("failed to send its input: input/output error");
+  expect(printed.join("")).toContain("failed to send its input: input/output error");
 });
 
 test("a job that starts late still gets end of input, even if the input is empty", async () => {

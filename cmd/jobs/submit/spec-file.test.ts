@@ -6,17 +6,17 @@ import { Uploads } from "../../uploads/uploads.ts";
 import { parseSpec, readSpecFile } from "./spec-file.ts";
 
 const invocation = new Invocation({ flags: new Map(), positionals: ["-"], command: [] });
-const asked = (text: string) => ({
+const contextWithInput = (text: string) => ({
   invocation,
   uploads: new Uploads({ invocation } as never),
   world: { readInput: async () => text } as unknown as World,
 });
 
 const job = async (text: string) => {
-  const { fields, written, faultOf } = await readSpecFile("-", asked(text));
-  return parseSpec(fields, written, faultOf);
+  const { fields, written, toFailure } = await readSpecFile("-", contextWithInput(text));
+  return parseSpec(fields, written, toFailure);
 };
-const flow = (text: string) => readFlowFile(asked(text));
+const flow = (text: string) => readFlowFile(contextWithInput(text));
 
 test.each([
   [job, "run: echo\ntimeout: 2:15\n", "standard input, line 2: timeout: must be a duration"],

@@ -12,7 +12,7 @@ import { nlError } from "../../../engine/model/error-code.ts";
 import { JOB_FIELDS } from "../../../engine/model/job-fields/job-fields.ts";
 import type { JobSpec } from "../../../engine/model/job-spec.ts";
 import { describeSystemError } from "../../cli/fs-failure.ts";
-import { textOf } from "../../cli/input/decode-text.ts";
+import { decodeLossless } from "../../cli/input/decode-text.ts";
 import type { Invocation } from "../../cli/invocation.ts";
 import { NlFailure } from "../../cli/nl-failure.ts";
 import type { World } from "../../cli/world.ts";
@@ -32,25 +32,25 @@ export type SpecFields = {
   /** Whether the words after `--` are already in the fields, as the arguments of a script. */
   readonly isScript?: true;
   /** Converts a spec error to a failure with the line number. */
-  readonly faultOf: (fault: SpecError) => NlFailure;
+  readonly toFailure: (error: SpecError) => NlFailure;
 };
 
 /** A spec document from a file, or from standard input with `-`. */
 export async function readSpecFile(
   file: string,
-  asked: { readonly invocation: Invocation; readonly world: World; readonly uploads: Uploads },
+  context: { readonly invocation: Invocation; readonly world: World; readonly uploads: Uploads },
 ): Promise<SpecFields> {
-  const name = nameOf(file);
-  const text = await readText(file, asked.world);
-  if (await isBatchScript(text)) return batchFields(text, file, asked);
+  const name = inputName(file);
+  const text = await readText(file, context.world);
+  if (await isBatchScript(text)) return batchFields(text, file, context);
   const read = await readDocument(text, name);
   rejectOtherKind(read.value, file, ["schedules", "templates", "jobs"]);
-  const typed = await withTypes(read, { ...asked, where: name });
-  const document = await asked.uploads.packDocument(typed, file);
+  const typed = await withTypes(read, { ...context, where: name });
+  const document = await context.uploads.packDocument(typed, file);
   const { value, written } = document;
   if (isMapping(value)) {
-    const faultOf = (fault: SpecError) => locateError(document, [], { where: name, fault });
-    return { fields: value as Record<string, unknown>, written, faultOf };
+    const toFailure = (error: SpecError) => locateError(document, [], { where: name, error });
+    return { fields: value as Record<string, unknown>, written, toFailure };
   }
   throw new NlFailure(nlError("invalid_spec", `${name}: a job spec must be a mapping of fields`));
 }
@@ -70,11 +70,11 @@ export function batchFields(
   file: string,
   { invocation, world }: { readonly invocation: Invocation; readonly world: World },
 ): SpecFields {
-  const where = nameOf(file);
-  const faultOf = (fault: SpecError) => locateError({ lineOf: () => 0 }, [], { where, fault });
+  const where = inputName(file);
+  const toFailure = (error: SpecError) => locateError({ lineOf: () => 0 }, [], { where, error });
   const isHere = invocation.isSet("here");
   const script = readBatchScript(text, nameOfProgram(file), { args: invocation.command, isHere });
-  if (!script.ok) throw faultOf(script.error);
+  if (!script.ok) throw toFailure(script.error);
   for (const sentence of script.value.left) world.err(`${cleanLine(`${where}: ${sentence}`)}\n`);
   const count = Number(invocation.text("array") ?? Number.NaN);
   if (count > 0 && script.value.fields["array"] === undefined) {
@@ -84,14 +84,14 @@ export function batchFields(
   }
   if (isHere) {
     const fields = batchScriptHere(script.value.fields, world.env, script.value.directory);
-    return { fields, written: () => null, faultOf, isScript: true };
+    return { fields, written: () => null, toFailure, isScript: true };
   }
   // A batch script expects the programs of the host.
   const driver = invocation.isGiven("image") ? "docker" : "process";
   return {
     fields: { ...script.value.fields, driver },
     written: () => null,
-    faultOf,
+    toFailure,
     isScript: true,
   };
 }
@@ -109,11 +109,11 @@ export function rejectOtherKind(value: unknown, file: string, fields: readonly s
   if (typeof value !== "object" || value === null) return;
   const field = fields.find((name) => Object.hasOwn(value, name));
   if (field === undefined) return;
-  const sentence = `${nameOf(file)}: a file with the field ${field} needs another command`;
+  const sentence = `${inputName(file)}: a file with the field ${field} needs another command`;
   throw new NlFailure(nlError("invalid_spec", sentence, `${TAKEN_BY[field]} ${file}`));
 }
 
-export const nameOf = (file: string): string => (file === "-" ? "standard input" : file);
+export const inputName = (file: string): string => (file === "-" ? "standard input" : file);
 
 /** Reads any YAML or JSON document. A blank file is parsed as `empty`, or rejected without it. */
 export async function readDocumentFile(
@@ -122,7 +122,7 @@ export async function readDocumentFile(
   empty = "",
 ): Promise<SpecDocument> {
   const text = await readText(file, world);
-  return readDocument(text.trim() === "" ? empty : text, nameOf(file));
+  return readDocument(text.trim() === "" ? empty : text, inputName(file));
 }
 
 export async function readDocument(text: string, name: string): Promise<SpecDocument> {
@@ -137,12 +137,12 @@ export async function readDocument(text: string, name: string): Promise<SpecDocu
 export async function parseSpec(
   fields: unknown,
   written: Written,
-  faultOf: SpecFields["faultOf"] = rejection,
+  toFailure: SpecFields["toFailure"] = rejection,
 ): Promise<JobSpec> {
   const { parseJobSpec } = await import("../../../engine/documents/jobs/parse-job-spec.ts");
   const spec = parseJobSpec(fields, written);
   if (spec.ok) return spec.value;
-  throw faultOf(spec.error);
+  throw toFailure(spec.error);
 }
 
 /** The text of a file, or of standard input with `-`. */
@@ -159,7 +159,7 @@ async function readBounded(file: string): Promise<string> {
       for (;;) {
         const { bytesRead } = await handle.read(buffer, size, buffer.length - size);
         size += bytesRead;
-        if (bytesRead === 0) return textOf(buffer.subarray(0, size));
+        if (bytesRead === 0) return decodeLossless(buffer.subarray(0, size));
         if (size > FILE_BYTES_MAX) break;
       }
     } finally {

@@ -35,7 +35,7 @@ for (const { field } of ALL_FIELDS) {
   for (const flag of field.flag === undefined ? (field.customFlags ?? []) : [field.flag]) {
     const repeats =
       flag.repeats ?? (field.type === "mapping" || (field.type === "list" && flag === field.flag));
-    FIELD_ARGS[flag.name] = argOf(field, flag, repeats);
+    FIELD_ARGS[flag.name] = flagDefinition(field, flag, repeats);
     if (repeats) REPEATABLE.push(flag.name);
   }
 }
@@ -62,7 +62,7 @@ export function specFlags(invocation: Invocation, world: Caller): SpecChange {
   const given = ALL_FIELDS.filter(({ field: { flag } }) => flag && invocation.isGiven(flag.name));
   const changes = [
     ...customFlags(invocation, world),
-    ...given.map((entry) => changeOf(entry, invocation)),
+    ...given.map((entry) => flagChange(entry, invocation)),
   ];
   return (before) => {
     const spec = changes.reduce((changed, change) => change(changed), before);
@@ -74,7 +74,7 @@ export function specFlags(invocation: Invocation, world: Caller): SpecChange {
 }
 
 /** Flags add to lists and mappings, and replace other values. */
-function changeOf(entry: FieldEntry, invocation: Invocation): SpecChange {
+function flagChange(entry: FieldEntry, invocation: Invocation): SpecChange {
   const { field } = entry;
   const name = field.flag?.name ?? "";
   if (field.type === "list") {
@@ -101,8 +101,8 @@ function parseValue({ field, path }: FieldEntry, name: string, invocation: Invoc
   throw rejection(specError(path, number.error));
 }
 
-function argOf(field: Field, flag: Flag, repeats: boolean): ArgsDef[string] {
-  const description = helpOf(field, flag) + (repeats ? "; may be repeated" : "");
+function flagDefinition(field: Field, flag: Flag, repeats: boolean): ArgsDef[string] {
+  const description = flagHelp(field, flag) + (repeats ? "; may be repeated" : "");
   const alias = flag.alias === undefined ? [] : [flag.alias];
   if (field.type === "boolean" || flag.isSwitch) return { type: "boolean", description, alias };
   return {
@@ -113,7 +113,7 @@ function argOf(field: Field, flag: Flag, repeats: boolean): ArgsDef[string] {
   };
 }
 
-function helpOf(field: Field, flag: Flag): string {
+function flagHelp(field: Field, flag: Flag): string {
   const text = describeField(field, flag.description ?? field.description.replaceAll("`", ""));
   if (field.type !== "choice") return text;
   const choices = field.choices

@@ -50,9 +50,9 @@ test("exits with the cluster's error code if no job was submitted", async () => 
 });
 
 test("lines may use a template, which is fetched once", async () => {
-  const [told, sent, asked]: [string[], (readonly string[])[], string[]] = [[], [], []];
+  const [reported, sent, requested]: [string[], (readonly string[])[], string[]] = [[], [], []];
   const world = {
-    err: (text: string) => void told.push(text),
+    err: (text: string) => void reported.push(text),
     out: () => {},
     interrupted: new AbortController().signal,
   } as unknown as World;
@@ -62,7 +62,7 @@ test("lines may use a template, which is fetched once", async () => {
       return ok(jobs.map(({ jobId }) => ({ jobId, failure: undefined })));
     },
     getTemplate: async (name: string) => {
-      asked.push(name);
+      requested.push(name);
       if (name !== "greet") return err(nlError("unreachable", "no node answers"));
       const job = { parameters: [{ name: "who" }], command: ["echo", "${who}"] };
       return ok({ definition: JSON.stringify(job), version: 1 });
@@ -82,13 +82,13 @@ test("lines may use a template, which is fetched once", async () => {
   const options = { source, flags: (spec: JobSpec) => spec, complete, world, format: null };
   const code = await submitLines(client, options);
 
-  expect([sent, asked]).toEqual([
+  expect([sent, requested]).toEqual([
     [
       ["echo", "a"],
       ["echo", "b"],
     ],
     ["greet", "other"],
   ]);
-  expect(told.join("")).toContain("line 3 and later: no node answers");
+  expect(reported.join("")).toContain("line 3 and later: no node answers");
   expect(code).toBe(EXIT_PARTLY_FAILED);
 });

@@ -3,12 +3,12 @@ import { formatDuration } from "../../../engine/lib/format-duration.ts";
 import type { Printing } from "../../print/print.ts";
 import { bytesText, coresText, UNKNOWN } from "../../print/usage-text.ts";
 
-export type LiveOf = (job: Job) => JobUsage | undefined;
+export type UsageLookup = (job: Job) => JobUsage | undefined;
 
 type Used = Omit<JobUsage, `${string}Id` | `${string}Reserved${string}`>;
 
 /** Used next to reserved: current values for a running job, averages and peaks for a finished one. */
-export function usageColumns(liveOf: LiveOf): Printing<Job>["columns"] {
+export function usageColumns(liveOf: UsageLookup): Printing<Job>["columns"] {
   const column = (
     title: string,
     text: (used: Used) => string,

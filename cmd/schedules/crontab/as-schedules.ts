@@ -9,7 +9,7 @@ export type Imported = {
   /** The same schedules as YAML, with the surrounding lines as comments. */
   readonly yaml: string;
   /** One message for each line that could not be converted. */
-  readonly refused: readonly string[];
+  readonly rejected: readonly string[];
   /** Guesses, skipped files, and lines that need attention. */
   readonly warnings: readonly string[];
 };
@@ -23,34 +23,34 @@ export function asSchedules(
   complete: (fields: Fields) => Fields,
 ): Imported {
   const schedules: Record<string, Fields> = {};
-  const refused: string[] = [];
+  const rejected: string[] = [];
   const warnings: string[] = [];
   const warn = (where: string, message: string): string => {
     warnings.push(`${where}: ${message}`);
-    return remark(`${where}: ${message}`);
+    return trailingComment(`${where}: ${message}`);
   };
   const leaveOut = ({ where, written }: SourceLine, message: string): string => {
-    refused.push(`${where}: ${message}`);
-    return `${remark(`left out: ${written}`)}\n${remark(`  ${message}`)}`;
+    rejected.push(`${where}: ${message}`);
+    return `${trailingComment(`left out: ${written}`)}\n${trailingComment(`  ${message}`)}`;
   };
   const yaml = items.map((item) => {
-    if (item.kind === "comment") return remark(item.text);
+    if (item.kind === "comment") return trailingComment(item.text);
     if (item.kind === "warning") return warn(item.where, item.message);
-    if (item.kind === "fault") return leaveOut(item, item.message);
+    if (item.kind === "error") return leaveOut(item, item.message);
     const name = scheduleName(item.command, schedules);
     const fields = complete(item.fields);
-    const fault = faultOf(name, fields);
-    if (fault !== null) return leaveOut(item, fault);
+    const error = validationError(name, fields);
+    if (error !== null) return leaveOut(item, error);
     schedules[name] = fields;
     const note = lacksHome(item.command, fields) ? `${warn(item.where, NO_HOME)}\n` : "";
-    return `${note}${yamlOf(name, fields)}`;
+    return `${note}${scheduleYaml(name, fields)}`;
   });
   const body = yaml
     .join("\n")
     .replace(/\n{3,}/g, "\n\n")
     .replace(/^\n+|\n+$/g, "");
   const isEmpty = Object.keys(schedules).length === 0;
-  return { schedules, refused, warnings, yaml: `schedules:${isEmpty ? " {}" : ""}\n${body}\n` };
+  return { schedules, rejected, warnings, yaml: `schedules:${isEmpty ? " {}" : ""}\n${body}\n` };
 }
 
 const NO_HOME =
@@ -64,28 +64,28 @@ function lacksHome(command: string, { env, workdir }: Fields): boolean {
 }
 
 /** Formats one field per line, as a person would write it. */
-const yamlOf = (name: string, fields: Fields): string =>
+const scheduleYaml = (name: string, fields: Fields): string =>
   [
     `  ${Bun.YAML.stringify(name)}:`,
-    ...Object.entries(fields).map(([field, value]) => `    ${field}: ${textOf(value)}`),
+    ...Object.entries(fields).map(([field, value]) => `    ${field}: ${yamlValue(value)}`),
   ].join("\n");
 
-const textOf = (value: unknown): string =>
+const yamlValue = (value: unknown): string =>
   typeof value === "string" && escapeControls(value) === value
     ? Bun.YAML.stringify(value)
     : JSON.stringify(value, null, 1)
         .replace(/^(.)\n\s*|\n(.)$/g, "$1$2")
         .replace(/\n\s*/g, " ");
 
-const remark = (text: string): string => (text === "" ? "" : `  # ${cleanLine(text)}`);
+const trailingComment = (text: string): string => (text === "" ? "" : `  # ${cleanLine(text)}`);
 
 /** Returns the error that `nl apply` would report, or null. */
-function faultOf(name: string, fields: Fields): string | null {
+function validationError(name: string, fields: Fields): string | null {
   if (fields["cron"] === "@reboot") {
     return "@reboot applies to a single machine: keep this line in its crontab";
   }
   const error = errorIn(name, fields);
-  return error === null ? null : sentenceOf(error);
+  return error === null ? null : formatSpecError(error);
 }
 
 /** Skips `upload`: `nl apply` sends the directory, and a schedule stores only its hash. */
@@ -94,5 +94,5 @@ export function errorIn(name: string, { upload: _, ...fields }: Fields): SpecErr
   return parsed.ok ? null : parsed.error;
 }
 
-const sentenceOf = ({ field, message, suggestion }: SpecError): string =>
+const formatSpecError = ({ field, message, suggestion }: SpecError): string =>
   `${field}: ${message}${suggestion === "" ? "" : `; ${suggestion}`}`;

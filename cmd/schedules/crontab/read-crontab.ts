@@ -2,7 +2,7 @@ import { resolve } from "node:path";
 import { type CrontabEntry, readLine } from "./read-line.ts";
 import { isWrapperOrBuiltin } from "./schedule-name.ts";
 import { userColumnOf } from "./user-column.ts";
-import { insteadOf, type Settings, withVariable } from "./variables.ts";
+import { type Settings, suggestAlternative, withVariable } from "./variables.ts";
 
 export type Crontab = {
   /** The file name to use in errors. */
@@ -31,7 +31,7 @@ export type Item =
       readonly command: string;
       readonly fields: Fields;
     })
-  | (SourceLine & { readonly kind: "fault"; readonly message: string });
+  | (SourceLine & { readonly kind: "error"; readonly message: string });
 
 export function readCrontab(crontab: Crontab): readonly Item[] {
   const { file, hasUsers } = crontab;
@@ -43,7 +43,7 @@ export function readCrontab(crontab: Crontab): readonly Item[] {
   const { isPresent, warning } =
     hasUsers === null ? userColumnOf(file, text) : { isPresent: hasUsers, warning: "" };
   const items = readLines({ ...crontab, text }, isPresent);
-  const isEmpty = !items.some(({ kind }) => kind === "entry" || kind === "fault");
+  const isEmpty = !items.some(({ kind }) => kind === "entry" || kind === "error");
   return [...warnings(file, [warning, isEmpty ? "has no cron entries" : ""]), ...items];
 }
 
@@ -58,28 +58,28 @@ function readLines({ file, text, timezone }: Crontab, isOfSystem: boolean): read
   return withoutManual(text)
     .split("\n")
     .flatMap((line, at): readonly Item[] => {
-      const place = { where: `${file}, line ${at + 1}`, written: line.trim() };
+      const source = { where: `${file}, line ${at + 1}`, written: line.trim() };
       const read = readLine(line, isOfSystem);
       switch (read.kind) {
         case "comment":
           return [read];
-        case "fault":
-          return [{ ...place, ...read }];
+        case "error":
+          return [{ ...source, ...read }];
         case "variable": {
-          const instead = insteadOf(read);
+          const instead = suggestAlternative(read);
           settings = withVariable(settings, read);
           if (read.name === "TZ" && read.value !== settings.timezone) {
-            return warnings(place.where, [TZ_WARNING]);
+            return warnings(source.where, [TZ_WARNING]);
           }
-          const message = `${place.written} is ignored: ${instead}`;
-          return instead === "" ? [] : warnings(place.where, [message]);
+          const message = `${source.written} is ignored: ${instead}`;
+          return instead === "" ? [] : warnings(source.where, [message]);
         }
         case "entry": {
           const { kind, user, command } = read;
-          const fields = fieldsOf(read, settings);
-          const entry = { ...place, kind, user, command, fields, variables: settings.written };
+          const fields = scheduleFields(read, settings);
+          const entry = { ...source, kind, user, command, fields, variables: settings.written };
           const notes = user === "" ? [] : [comment(`ran as ${user}`)];
-          return [...notes, ...warnings(place.where, doubtsAbout(read)), entry];
+          return [...notes, ...warnings(source.where, entryWarnings(read)), entry];
         }
         default:
           return read satisfies never;
@@ -92,7 +92,7 @@ const TZ_WARNING = "TZ applies to the commands, not to their start times; for th
 /** Programs that are given text after `%` on purpose. Elsewhere it is usually a mistake. */
 const READS_INPUT = /^(?:\S*\/)?(?:mailx?|sendmail|wall|write|cat)(?:\s[^+|;&]*)?$/;
 
-const doubtsAbout = ({ user, command, input }: CrontabEntry): readonly string[] => [
+const entryWarnings = ({ user, command, input }: CrontabEntry): readonly string[] => [
   user !== "" && isWrapperOrBuiltin(user) ? `"${user}" is read as a user, not as a program` : "",
   input !== null && !READS_INPUT.test(command)
     ? "as in cron, the command ends at the first %; write \\% for a percent sign"
@@ -109,7 +109,7 @@ const withoutManual = (text: string): string =>
 const MANUAL =
   /^# (?:Edit this file to introduce|Example of job definition|m h )(?:.*\n#)*?.*(?:dow|\*)\s+(?:user\S*\s+)?command.*$/gm;
 
-function fieldsOf(entry: CrontabEntry, settings: Settings): Fields {
+function scheduleFields(entry: CrontabEntry, settings: Settings): Fields {
   const { env, timezone } = settings;
   const command = inForeground(entry.command);
   return {

@@ -5,7 +5,7 @@ export type CrontabLine =
   | { readonly kind: "variable"; readonly name: string; readonly value: string }
   | CrontabEntry
   /** A line that cron rejects too. */
-  | { readonly kind: "fault"; readonly message: string };
+  | { readonly kind: "error"; readonly message: string };
 
 export type CrontabEntry = {
   readonly kind: "entry";
@@ -31,8 +31,8 @@ const CRON_OPTIONS = /^(?:-[nqs]+\s+)+/;
 /** `hasUser`: a user name precedes each command, as in /etc/crontab. */
 export function readLine(written: string, hasUser: boolean): CrontabLine {
   const line = written.trim();
-  const remark = COMMENT.exec(line);
-  if (remark !== null) return { kind: "comment", text: remark[1] ?? "" };
+  const comment = COMMENT.exec(line);
+  if (comment !== null) return { kind: "comment", text: comment[1] ?? "" };
   const [, , name, value = ""] = VARIABLE.exec(line) ?? [];
   if (name !== undefined) {
     return { kind: "variable", name, value: value.replace(/^(["'])(.*)\1$/, "$2") };
@@ -42,17 +42,17 @@ export function readLine(written: string, hasUser: boolean): CrontabLine {
 
 function readEntry(line: string, hasUser: boolean): CrontabLine {
   const [, when, rest = ""] = ENTRY.exec(line) ?? [];
-  if (when === undefined) return fault("is neither a cron entry nor a variable");
-  if (TIME_FIELD.test(rest)) return fault("has more than five fields before its command");
+  if (when === undefined) return errorLine("is neither a cron entry nor a variable");
+  if (TIME_FIELD.test(rest)) return errorLine("has more than five fields before its command");
   const [, user = "", task = ""] = hasUser ? (/^(\S+)\s+(.*)$/.exec(rest) ?? []) : ["", "", rest];
-  if (task === "") return fault("has a user, but no command after it");
-  if (hasUser && !USER.test(user)) return fault("has no user before its command");
+  if (task === "") return errorLine("has a user, but no command after it");
+  if (hasUser && !USER.test(user)) return errorLine("has no user before its command");
   const command = task.replace(CRON_OPTIONS, "");
-  if (command.startsWith("-")) return fault("has an unknown option before its command");
-  return { kind: "entry", when: withBothDays(when), user, ...taskOf(command) };
+  if (command.startsWith("-")) return errorLine("has an unknown option before its command");
+  return { kind: "entry", when: withBothDays(when), user, ...parseCommandAndInput(command) };
 }
 
-const fault = (message: string): CrontabLine => ({ kind: "fault", message });
+const errorLine = (message: string): CrontabLine => ({ kind: "error", message });
 
 /**
  * Cron matches either day field, unless one starts with a star: then both must match, as in
@@ -67,7 +67,7 @@ function withBothDays(when: string): string {
 }
 
 /** The first `%` ends the command. The rest is its input, in which each `%` is a newline. */
-function taskOf(text: string): Pick<CrontabEntry, "command" | "input"> {
+function parseCommandAndInput(text: string): Pick<CrontabEntry, "command" | "input"> {
   const [command = "", ...lines] = text
     .split(/(?<!\\)%/)
     .map((part) => part.replaceAll("\\%", "%"));

@@ -1,5 +1,5 @@
 import type { Fields, Item } from "./read-crontab.ts";
-import { insteadOf } from "./variables.ts";
+import { suggestAlternative } from "./variables.ts";
 
 /** The user who imports a crontab, and their machine. */
 export type Importer = { readonly name: string; readonly home: string; readonly machine: string };
@@ -26,7 +26,7 @@ export function runHere(
   });
 }
 
-const SANDBOX_ADVICE = insteadOf({ name: "HOME", value: "/" });
+const SANDBOX_ADVICE = suggestAlternative({ name: "HOME", value: "/" });
 
 function asInCron(entry: Extract<Item, { kind: "entry" }>, { home, machine }: Importer): Fields {
   const { driver: _, ...fields } = entry.fields;

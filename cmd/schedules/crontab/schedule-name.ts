@@ -1,15 +1,15 @@
 const LENGTH_MAX = 60;
 
-const setOf = (text: string): ReadonlySet<string> => new Set(text.split(" "));
+const wordSet = (text: string): ReadonlySet<string> => new Set(text.split(" "));
 
 /** Programs that only run another program, named after their options. */
-const WRAPPERS = setOf(
+const WRAPPERS = wordSet(
   "bash chronic cronic dash env exec flock ionice java nice node nohup perl php python python3 ruby " +
     "run-one run-parts setsid sh sudo time timeout zsh",
 );
 
 /** Commands that precede the main one: a no-op, a check, a pause or a directory change. */
-const PREPARES = setOf(
+const PREPARES = wordSet(
   " [ [[ . cd command export false fi mkdir set sleep source test true type umask which",
 );
 
@@ -21,14 +21,14 @@ export const isWrapperOrBuiltin = (word: string): boolean =>
  * plus as many following words as are needed to differ from `taken`.
  */
 export function scheduleName(command: string, taken: object): string {
-  const [program = "", ...words] = wordsOf(command);
+  const [program = "", ...words] = commandWords(command);
   const plain = words.findIndex((word) => !/^[a-z][a-z:_-]*$/i.test(word));
   const first = Math.min(plain < 0 ? words.length : plain, 2);
   for (let count = first; count <= words.length; count++) {
-    const name = nameOf([program, ...words.slice(0, count)]);
+    const name = joinName([program, ...words.slice(0, count)]);
     if (!Object.hasOwn(taken, name)) return name;
   }
-  const name = nameOf([program, ...words.slice(0, first)]);
+  const name = joinName([program, ...words.slice(0, first)]);
   let number = 2;
   while (Object.hasOwn(taken, `${name}-${number}`)) number += 1;
   return `${name}-${number}`;
@@ -37,7 +37,7 @@ export function scheduleName(command: string, taken: object): string {
 /**
  * The words of the line's main command, starting with the program without directory or extension.
  */
-function wordsOf(command: string): readonly string[] {
+function commandWords(command: string): readonly string[] {
   const parts = command
     // Remove quotes, the user option, redirections and comments.
     .replaceAll(/["'\\]|\s-u\s+\S+|\d?[<>]+&?\s*\S+|\s#.*$/g, (found) =>
@@ -60,17 +60,17 @@ function wordsOf(command: string): readonly string[] {
 function withoutWrappers(words: readonly string[]): readonly string[] {
   const at = words.findIndex((word) => !/^(?:\w+=.*|then|else|do|if|!)$/.test(word));
   const [program = "", ...rest] = words.slice(Math.max(at, 0));
-  if (!WRAPPERS.has(baseOf(program))) return [baseOf(program), ...rest];
+  if (!WRAPPERS.has(baseName(program))) return [baseName(program), ...rest];
   // Numbers are option values or timeouts.
   const begin = rest.findIndex((word) => !/^(?:-.*|\d+[a-z]?|\w+=.*)$/.test(word));
-  if (begin < 0) return [baseOf(program)];
-  const isLock = baseOf(program) === "flock";
+  if (begin < 0) return [baseName(program)];
+  const isLock = baseName(program) === "flock";
   return withoutWrappers(rest.slice(isLock ? begin + 1 : begin));
 }
 
-const baseOf = (path: string): string => path.replace(/\/+$/, "").split("/").at(-1) ?? "";
+const baseName = (path: string): string => path.replace(/\/+$/, "").split("/").at(-1) ?? "";
 
-const nameOf = (words: readonly string[]): string =>
+const joinName = (words: readonly string[]): string =>
   words
     .filter((word) => !/^-\w*$/.test(word))
     .map((word) => word.replace(/^https?:\/\//, "").replaceAll(/[^A-Za-z0-9_.]+/g, "-"))

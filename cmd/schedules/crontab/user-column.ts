@@ -29,28 +29,29 @@ function guessFrom(text: string): UserColumn {
   const likely = account ?? names.find(mayStartWithUser);
   const hasLegend = LEGEND.test(text);
   const isPossible = names.length === commands.length;
-  const doubtful = account ?? (hasLegend || isPossible ? likely : undefined);
-  const example = doubtful ?? (hasLegend ? names[0] : undefined);
+  const suspected = account ?? (hasLegend || isPossible ? likely : undefined);
+  const example = suspected ?? (hasLegend ? names[0] : undefined);
   if (example === undefined) return { isPresent: false, warning: "" };
   const isPresent =
     isPossible &&
-    !names.some((command) => isWrapperOrBuiltin(wordsOf(command)[0])) &&
-    (account !== undefined || (hasLegend && names.every((one) => wordsOf(one)[1].includes("/"))));
+    !names.some((command) => isWrapperOrBuiltin(firstTwoWords(command)[0])) &&
+    (account !== undefined ||
+      (hasLegend && names.every((one) => firstTwoWords(one)[1].includes("/"))));
   const guess = isPresent
     ? "a user, not a program; confirm with --system, or pass --no-system"
     : "a program, not a user; confirm with --no-system, or pass --system";
-  return { isPresent, warning: `assuming that "${wordsOf(example)[0]}" is ${guess}` };
+  return { isPresent, warning: `assuming that "${firstTwoWords(example)[0]}" is ${guess}` };
 }
 
 /** Accounts are often named after programs, as `git` and `mysql` are. */
 function mayStartWithUser(command: string): boolean {
-  const [first, second] = wordsOf(command);
+  const [first, second] = firstTwoWords(command);
   return !isProgram(first) || (!isWrapperOrBuiltin(first) && /\/s?bin\/|\.sh$/.test(second));
 }
 
 const isProgram = (word: string): boolean => isWrapperOrBuiltin(word) || Bun.which(word) !== null;
 
-function wordsOf(command: string): readonly [string, string] {
+function firstTwoWords(command: string): readonly [string, string] {
   const [first = "", second = ""] = command.split(/\s+/);
   return [first, second];
 }

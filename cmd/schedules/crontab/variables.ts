@@ -20,7 +20,7 @@ const INSTEAD: Readonly<Record<string, string>> = {
 const SYSTEM_PATH = /^(?:\/(?:usr\/(?:local\/)?)?s?bin(?::|$))+$/;
 
 /** Returns an empty string if the variable is supported or has no effect. */
-export const insteadOf = ({ name, value }: Variable): string =>
+export const suggestAlternative = ({ name, value }: Variable): string =>
   value !== "" && Object.hasOwn(INSTEAD, name) ? (INSTEAD[name] ?? "") : "";
 
 export function withVariable(before: Settings, { name, value }: Variable): Settings {

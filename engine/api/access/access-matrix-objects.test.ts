@@ -3,13 +3,13 @@ import { Client, credentials, type ServiceError } from "@grpc/grpc-js";
 import { Failure, JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
 import { TemplatesService } from "../../../proto/gen/nl/v1/templates.ts";
 import type { GrpcClient } from "../../client/grpc-client.ts";
+import { ACCESS_LEVEL, FEATURE_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import { NO_NOTIFICATIONS } from "../../model/notifications/notification-settings.ts";
 import { POLICIES } from "../../model/operations.ts";
 import { issueClientCertificate } from "../../security/certificates/certificates.ts";
 import { ROLES, type Role } from "../../security/identity.ts";
 import { mayCall } from "../../security/roles.ts";
-import { ACCESS_LEVEL, FEATURE_LEVEL } from "../../state/feature-level.ts";
 import { LiveCluster, value } from "../testing/live-cluster.ts";
 import { ROWS, type Row, type Rpc } from "../testing/object-rows.ts";
 import { requestFields } from "../testing/request-fields.ts";
@@ -94,7 +94,7 @@ describe.each([ACCESS_LEVEL - 1, FEATURE_LEVEL])("at feature level %d", (holdLev
     const change = standing === "disabled" ? { role: "", disabled: true } : { role: standing };
     value(await root.setUser({ name: user, ...change }));
     const answers = await Promise.all(
-      rows.map(async (row, i) => ({ row, ...(await ask(channel, row.rpc, requests[i] ?? {})) })),
+      rows.map(async (row, i) => ({ row, ...(await call(channel, row.rpc, requests[i] ?? {})) })),
     );
     channel.close();
     return answers;
@@ -105,11 +105,11 @@ describe.each([ACCESS_LEVEL - 1, FEATURE_LEVEL])("at feature level %d", (holdLev
 
     const may = ({ others }: Row) => others !== "nobody" && !isWeaker(role, others);
     const maySee = ({ rpc }: Row) => !isWeaker(role, isTemplate(rpc) ? "submitter" : "operator");
-    const leaks = answers.filter(({ row, shown }) => !maySee(row) && shown.includes(PASSWORD));
+    const leaks = answers.filter(({ row, body }) => !maySee(row) && body.includes(PASSWORD));
     expect(wrongIn(answers, may)).toEqual([]);
     expect(leaks.map(({ row }) => row.rpc.path)).toEqual([]);
     const probe = answers.find(({ row }) => row.rpc === JobsService.putUpload);
-    expect(probe?.shown).not.toContain('"complete":true');
+    expect(probe?.body).not.toContain('"complete":true');
   });
 
   test.each([...ROLES])("a user who is now %s names their own objects", async (role) => {
@@ -129,17 +129,17 @@ const isWeaker = (role: Role, than: Role): boolean => ROLES.indexOf(role) > ROLE
 
 const isTemplate = (rpc: Rpc): boolean => Object.values<Rpc>(TemplatesService).includes(rpc);
 
-/** `code` is empty on success; `shown` is the whole answer as text. */
-type Answer = { readonly code: string; readonly shown: string };
+/** `code` is empty on success; `body` is the whole answer as text. */
+type Reply = { readonly code: string; readonly body: string };
 
 const DENIED = ["forbidden", "job_conflict"];
 /** The object was reached, and has finished. Any other error means that the row tests nothing. */
 const ALLOWED = ["", "wrong_state", "already_over"];
 
-const wrongIn = (answers: readonly (Answer & { row: Row })[], may: (row: Row) => boolean) =>
+const wrongIn = (answers: readonly (Reply & { row: Row })[], may: (row: Row) => boolean) =>
   answers
     .filter(({ row, code }) => !(may(row) ? ALLOWED : DENIED).includes(code))
-    .map(({ row, code, shown }) => `${row.rpc.path} ${row.field}: ${code ? shown : "allowed"}`);
+    .map(({ row, code, body }) => `${row.rpc.path} ${row.field}: ${code ? body : "allowed"}`);
 
 async function openChannel(cluster: LiveCluster, user: string): Promise<Client> {
   const now = Date.now() as UnixMillis;
@@ -153,7 +153,7 @@ async function openChannel(cluster: LiveCluster, user: string): Promise<Client> 
 }
 
 /** The first answer, of a stream too. Batches report a failure inside their answer. */
-function ask(channel: Client, rpc: Rpc, fields: object): Promise<Answer> {
+function call(channel: Client, rpc: Rpc, fields: object): Promise<Reply> {
   const request = { ...rpc.requestDeserialize(Buffer.alloc(0)), ...fields } as never;
   const { path, requestSerialize, responseDeserialize } = rpc;
   const stream = channel.makeBidiStreamRequest(path, requestSerialize, responseDeserialize);
@@ -162,13 +162,13 @@ function ask(channel: Client, rpc: Rpc, fields: object): Promise<Answer> {
     stream.on("error", (error: ServiceError) => {
       const [trailer] = error.metadata.get("nl-failure-bin");
       const code = Buffer.isBuffer(trailer) ? Failure.decode(trailer).code : "transport";
-      resolve({ code, shown: error.message });
+      resolve({ code, body: error.message });
     });
     stream.on("data", (response: unknown) => {
-      const shown = JSON.stringify(response);
-      resolve({ code: /"failure":\{"code":"(\w+)"/.exec(shown)?.[1] ?? "", shown });
+      const body = JSON.stringify(response);
+      resolve({ code: /"failure":\{"code":"(\w+)"/.exec(body)?.[1] ?? "", body });
       stream.cancel();
     });
-    stream.on("status", ({ code }) => code === 0 && setImmediate(resolve, { code: "", shown: "" }));
+    stream.on("status", ({ code }) => code === 0 && setImmediate(resolve, { code: "", body: "" }));
   });
 }

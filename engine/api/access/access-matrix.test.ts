@@ -72,7 +72,7 @@ let stranger: Authority;
 let address: string;
 const jobs: Record<Target, string> = { own: "", other: "" };
 /** Operators remove the other objects, but have limited access to these when others own them. */
-const lasting: Record<Target, string> = { own: "", other: "" };
+const longLived: Record<Target, string> = { own: "", other: "" };
 const tokens: Record<Target, string> = { own: "", other: "" };
 const channels: Client[] = [];
 
@@ -94,7 +94,7 @@ async function keepThings(): Promise<void> {
   const root = await cluster.client({ user: "root" });
   for (const [target, user] of [["own", ME] as const, ["other", OTHER] as const]) {
     const client = await cluster.client({ user });
-    for (const kind of [jobs, lasting]) {
+    for (const kind of [jobs, longLived]) {
       const jobId = newJobId();
       value(await client.submitJob({ jobId, spec: specOf("exit", "0") }));
       value(await client.waitJob(jobId, AbortSignal.timeout(50_000)));
@@ -141,17 +141,17 @@ function mayDo(caller: Caller, method: string, target: Target): boolean {
 
 /** Descriptions of the results that differ from the table; empty if all match. */
 const wrong: string[] = [];
-const asked = { grpc: 0, rest: 0, session: 0 };
+const callCounts = { grpc: 0, rest: 0, session: 0 };
 
 function compare(
-  way: keyof typeof asked,
+  way: keyof typeof callCounts,
   question: { readonly caller: Caller; readonly what: string; readonly target: Target },
-  answer: { readonly may: boolean; readonly refused: boolean; readonly told: string },
+  answer: { readonly may: boolean; readonly isRejected: boolean; readonly code: string },
 ): void {
-  asked[way] += 1;
-  if (answer.may !== answer.refused) return;
+  callCounts[way] += 1;
+  if (answer.may !== answer.isRejected) return;
   const { caller, what, target } = question;
-  wrong.push(`${way}: ${caller} ${what} (${target}): ${answer.told || "allowed"}`);
+  wrong.push(`${way}: ${caller} ${what} (${target}): ${answer.code || "allowed"}`);
 }
 
 describe("access matches the role table", () => {
@@ -171,11 +171,15 @@ describe("access matches the role table", () => {
         const channel = openChannel(await certificateOf(caller));
         for (const target of TARGETS) {
           const answers = methods.map(async (rpc) => {
-            const told = await callBy(channel, rpc, requestFor(rpc.path, target));
+            const reported = await callBy(channel, rpc, requestFor(rpc.path, target));
             const question = { caller, what: rpc.path, target };
-            const refused =
-              told === "forbidden" || told === "unauthenticated" || told === "bare 14";
-            compare("grpc", question, { may: mayDo(caller, rpc.path, target), refused, told });
+            const rejected =
+              reported === "forbidden" || reported === "unauthenticated" || reported === "bare 14";
+            compare("grpc", question, {
+              may: mayDo(caller, rpc.path, target),
+              isRejected: rejected,
+              code: reported,
+            });
           });
           await Promise.all(answers);
         }
@@ -204,8 +208,8 @@ describe("access matches the role table", () => {
             // A `no_leader` error says nothing about permissions, so retry.
             while (!may && status === 503) status = await statusOf(path, { ...init, headers });
             const question = { caller, what: `${route.verb} ${route.path}`, target };
-            const refused = status === 401 || status === 403;
-            compare(way, question, { may, refused, told: String(status) });
+            const rejected = status === 401 || status === 403;
+            compare(way, question, { may, isRejected: rejected, code: String(status) });
           });
           await Promise.all(answers);
         }
@@ -216,11 +220,11 @@ describe("access matches the role table", () => {
   );
 
   test("for every operation", () => {
-    const total = Object.values(asked).reduce((sum, count) => sum + count, 0);
-    console.log(`    ${total} questions: ${JSON.stringify(asked)}`);
+    const total = Object.values(callCounts).reduce((sum, count) => sum + count, 0);
+    console.log(`    ${total} questions: ${JSON.stringify(callCounts)}`);
 
-    expect(asked.rest).toBe(ROUTES.length * CALLERS.length * TARGETS.length);
-    expect(asked.session).toBe(asked.rest);
+    expect(callCounts.rest).toBe(ROUTES.length * CALLERS.length * TARGETS.length);
+    expect(callCounts.session).toBe(callCounts.rest);
   });
 });
 
@@ -276,7 +280,7 @@ function requestFor(method: string, target: Target): Uint8Array {
         parameters: {},
       }).finish();
     case ProgramsService.exchange.path:
-      return GetJobRequest.encode({ jobId: lasting[target], stale: false }).finish();
+      return GetJobRequest.encode({ jobId: longLived[target], stale: false }).finish();
     default:
       // The job is the first field of every message that names one.
       return method.startsWith("/nl.v1.Jobs/")
@@ -301,7 +305,10 @@ function questionFor({ verb, path }: Route, target: Target): readonly [string, R
   const where = path.replace("{id}", id);
   if (verb !== "post") return [where, { method }];
   const body = JSON.stringify(bodyFor(path, target));
-  return [path.endsWith("/exec") ? path.replace("{id}", lasting[target]) : where, { method, body }];
+  return [
+    path.endsWith("/exec") ? path.replace("{id}", longLived[target]) : where,
+    { method, body },
+  ];
 }
 
 function bodyFor(path: string, target: Target): object {

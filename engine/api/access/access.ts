@@ -80,7 +80,12 @@ export function createLogin(
     return Promise.resolve(err(nlError("refused", sentence, "use another node: --addr HOST:PORT")));
   }
   const { user, maxRole, expiresAt: until } = grant.value;
-  const made = context.access.createCode({ user, maxRole, serial: caller.shown?.id ?? "", until });
+  const made = context.access.createCode({
+    user,
+    maxRole,
+    serial: caller.credential?.id ?? "",
+    until,
+  });
   if (!made.ok) return Promise.resolve(made);
   const { code, expiresAt } = made.value;
   const node = context.proxyUrl === null ? "" : `&node=${context.nodeId}`;
@@ -88,23 +93,23 @@ export function createLogin(
 }
 
 /** Returns the caller's identity after a linearizable read, so every node gives the same answer. */
-export async function whoAmI(
+export async function describeCaller(
   context: ApiContext,
   caller: Caller,
   _request: WhoAmIRequest,
 ): Promise<Result<WhoAmIResponse, NlError>> {
   const reading = await readView(context, caller, false);
   if (!reading.ok) return reading;
-  const judged = authorizeCaller(caller, reading.value.view, context.platform.clock.now());
-  if (!judged.ok) return judged;
-  const { principal, shown } = judged.value;
-  if (principal.kind !== "user" || shown === null) return err(ONLY_USERS);
+  const authorized = authorizeCaller(caller, reading.value.view, context.platform.clock.now());
+  if (!authorized.ok) return authorized;
+  const { principal, credential } = authorized.value;
+  if (principal.kind !== "user" || credential === null) return err(ONLY_USERS);
   return ok({
     user: principal.name,
     role: principal.role,
-    expiresAt: shown.expiresAt,
-    shown: shown.kind,
-    shownId: shown.id,
-    shownRole: shown.role,
+    expiresAt: credential.expiresAt,
+    shown: credential.kind,
+    shownId: credential.id,
+    shownRole: credential.role,
   });
 }

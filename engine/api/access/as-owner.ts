@@ -31,7 +31,7 @@ export function asOwner(
   const { subject, principal, jobs } = original;
   const { maySubmit, mayBeAdmin } = ownerRights(view, principal);
   if (!maySubmit) {
-    const message = `${subject} belongs to ${nameOf(original)}, who may no longer submit jobs`;
+    const message = `${subject} belongs to ${ownerName(original)}, who may no longer submit jobs`;
     return err(nlError("refused", message, "submit a copy under your own name"));
   }
   const specs = jobs.map(({ spec }) => spec.bytes);
@@ -45,8 +45,8 @@ export function asOwner(
 /** For proposing only: the real caller must have been authorized. */
 export const inNameOf = (caller: Caller, owner: Owned, asAdmin: boolean): Caller => ({
   ...caller,
-  principal: { kind: "user", name: nameOf(owner), role: asAdmin ? "admin" : "submitter" },
-  shown: null,
+  principal: { kind: "user", name: ownerName(owner), role: asAdmin ? "admin" : "submitter" },
+  credential: null,
 });
 
 /** Whether the jobs have secrets that only an administrator could give them, and may keep all. */
@@ -67,7 +67,7 @@ export function auditOnBehalf(
   { owner, what }: { readonly owner: Owned; readonly what: string },
 ): void {
   if (isOwner(caller, owner)) return;
-  context.onProgram({ by: authorOf(caller.principal), what: `${what} for ${owner.principal}` });
+  context.onAudit({ by: authorOf(caller.principal), what: `${what} for ${owner.principal}` });
 }
 
-export const nameOf = ({ principal }: Owned): string => principal.replace(/^user\//, "");
+export const ownerName = ({ principal }: Owned): string => principal.replace(/^user\//, "");

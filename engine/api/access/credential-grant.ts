@@ -50,32 +50,33 @@ const DEFAULT_MILLIS: Readonly<Record<Kind, number>> = {
  */
 export function grantCredential(
   context: ApiContext,
-  { principal, shown }: Caller,
+  { principal, credential }: Caller,
   request: CredentialRequest,
 ): Result<Grant, NlError> {
   if (principal.kind !== "user") return err(ONLY_USERS);
-  const user = "user" in request ? request.user : sameUser(principal, shown);
-  const rejection = rejectParent(request.kind, shown) ?? rejectUser(principal, user);
+  const user = "user" in request ? request.user : sameUser(principal, credential);
+  const rejection = rejectParent(request.kind, credential) ?? rejectUser(principal, user);
   if (rejection !== null) return err(rejection);
   const defaultMillis = DEFAULT_MILLIS[request.kind];
   const lifetimeMillis = ("lifetimeMillis" in request && request.lifetimeMillis) || defaultMillis;
   const now = context.platform.clock.now();
   const wanted = (now + lifetimeMillis) as UnixMillis;
-  const maxRole = shown?.maxRole;
+  const maxRole = credential?.maxRole;
   // An identity provider's token lasts minutes. It proves the login, and does not limit it.
-  if (shown === null || request.kind === "login" || isRenewable(context, shown)) {
+  if (credential === null || request.kind === "login" || isRenewable(context, credential)) {
     return ok({ user, maxRole, expiresAt: wanted, lifetimeMillis, parent: null });
   }
   if (request.kind === "renewal") return err(NOT_RENEWABLE);
   // Clients send the default explicitly, so only another value is known to be the user's own.
-  if (wanted > shown.expiresAt && lifetimeMillis !== defaultMillis) return err(tooLong(shown));
-  const expiresAt = Math.min(wanted, shown.expiresAt) as UnixMillis;
+  if (wanted > credential.expiresAt && lifetimeMillis !== defaultMillis)
+    return err(tooLong(credential));
+  const expiresAt = Math.min(wanted, credential.expiresAt) as UnixMillis;
   return ok({
     user,
     maxRole,
     expiresAt,
     lifetimeMillis: expiresAt - now,
-    parent: credentialOf(shown),
+    parent: credentialOf(credential),
   });
 }
 
@@ -86,25 +87,25 @@ export const isLongLivedCertificate = ({ id, createdAt, expiresAt }: CredentialR
 /** Without a record, the time left decides: earlier versions dropped the records of valid logins. */
 export function isRenewable(
   { replica, platform }: ApiContext,
-  shown: PresentedCredential,
+  credential: PresentedCredential,
 ): boolean {
-  if (shown.kind !== "certificate") return false;
-  const record = replica.view.records(CREDENTIAL).get(credentialOf(shown));
+  if (credential.kind !== "certificate") return false;
+  const record = replica.view.records(CREDENTIAL).get(credentialOf(credential));
   if (record !== undefined) return isLongLivedCertificate(record);
-  return shown.expiresAt - platform.clock.now() > LOGIN_MILLIS_MAX;
+  return credential.expiresAt - platform.clock.now() > LOGIN_MILLIS_MAX;
 }
 
 /** With the lower role: neither a promotion nor a role lost by demotion is written into the copy. */
-const sameUser = (principal: User, shown: PresentedCredential | null): User =>
-  shown !== null && outranks(principal.role, shown.role)
-    ? { ...principal, role: shown.role }
+const sameUser = (principal: User, credential: PresentedCredential | null): User =>
+  credential !== null && outranks(principal.role, credential.role)
+    ? { ...principal, role: credential.role }
     : principal;
 
 /** Certificates and sessions get the role in the user's record, which may exceed a token's role. */
-function rejectParent(kind: Kind, shown: PresentedCredential | null): NlError | null {
+function rejectParent(kind: Kind, credential: PresentedCredential | null): NlError | null {
   if (kind === "token" || kind === "join-token") return null;
-  if (kind === "login") return shown?.kind === "login" ? null : NO_LOGIN;
-  return shown?.kind === "certificate" ? null : NO_CERTIFICATE;
+  if (kind === "login") return credential?.kind === "login" ? null : NO_LOGIN;
+  return credential?.kind === "certificate" ? null : NO_CERTIFICATE;
 }
 
 function rejectUser(caller: User, user: User): NlError | null {

@@ -1,8 +1,8 @@
 import { describe, expect, test } from "bun:test";
+import { ACCESS_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
-import { USER_LIMITS } from "../../model/user-limits.ts";
+import { USER_LIMITS } from "../../model/users/user-limits.ts";
 import { credentialsMax } from "../../state/access/add-credential.ts";
-import { ACCESS_LEVEL } from "../../state/feature-level.ts";
 import { type NewRecord, rejectRecord } from "./credential-limits.ts";
 
 const NOW = 1_000 as UnixMillis;

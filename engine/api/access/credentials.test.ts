@@ -249,11 +249,11 @@ test("a user at the limit loses no listed credential, and blocks nobody", async 
   }
 
   value(await vera.client.revokeCredential(made.at(-1) ?? ""));
-  const refused = await tokenOf(vera.client);
+  const rejected = await tokenOf(vera.client);
   made.push(`certificate/${value(await renew(vera.client)).serial}`);
   made.push((await issued("vera", "viewer")).id);
 
-  expect(refused).toMatchObject({ error: { message: expect.stringContaining("vera") } });
+  expect(rejected).toMatchObject({ error: { message: expect.stringContaining("vera") } });
   const { credentials } = value(await vera.client.listCredentials());
   expect(credentials.map(({ id }) => id).sort()).toEqual(made.sort());
   expect(await tokenOf(admin)).toMatchObject({ ok: true });
@@ -264,8 +264,8 @@ test("a name that older servers cannot parse is rejected until they are upgraded
   const token = bearer(await issuer.tokenOf({ preferred_username: name }));
 
   const set = await admin.setUser({ name, role: "viewer", disabled: false });
-  const asked = await rest("/v1/whoami", token);
+  const response = await rest("/v1/whoami", token);
 
   const sentence = expect.stringContaining("requires feature level 6");
-  expect([set, asked]).toMatchObject([{ error: { message: sentence } }, { detail: sentence }]);
+  expect([set, response]).toMatchObject([{ error: { message: sentence } }, { detail: sentence }]);
 });

@@ -59,7 +59,7 @@ export function renewCertificate(
   caller: Caller,
   { requestPem }: RenewCertificateRequest,
 ): Promise<Result<IssueCertificateResponse, NlError>> {
-  const id = caller.shown === null ? "" : credentialOf(caller.shown);
+  const id = caller.credential === null ? "" : credentialOf(caller.credential);
   const note = context.replica.view.records(CREDENTIAL).get(id)?.note ?? "";
   return certify(context, caller, { wanted: { kind: "renewal" }, requestPem, note });
 }
@@ -144,11 +144,11 @@ export async function revokeCredential(
   const rejection =
     needsLevel(view, "revoking a credential", CREDENTIAL) ?? rejectRevoking(context, caller, id);
   if (rejection !== null) return err(rejection);
-  const { shown } = caller;
-  const isSelf = shown !== null && ownId(shown) === id;
+  const { credential } = caller;
+  const isSelf = credential !== null && ownId(credential) === id;
   const longest = id.startsWith("certificate/") ? LEAF_MILLIS : TOKEN_MILLIS_MAX;
   const expiresAt = isSelf
-    ? shown.expiresAt
+    ? credential.expiresAt
     : ((context.platform.clock.now() + longest) as UnixMillis);
   const body = { kind: "revoke-credential", credentialId: id, expiresAt } as const;
   // A session is not recorded until it ends, so any user adds a record by logging out.
@@ -164,36 +164,37 @@ function rejectRevoking(context: ApiContext, caller: Caller, id: string): NlErro
     const sentence = "invalid token id or certificate serial number";
     return nlError("invalid_argument", sentence, "list them with nl token ls or nl certs ls");
   }
-  const { shown } = caller;
+  const { credential } = caller;
   if (!managedBy(context, caller, AccessService.revokeCredential.path)(id)) {
     const hint =
-      shown?.kind === "certificate"
+      credential?.kind === "certificate"
         ? "nl token ls and nl certs ls list those that you can revoke"
         : "without the admin role, a token can revoke only itself";
     return nlError("forbidden", `you cannot revoke ${id.replace("/", " ")}`, hint);
   }
-  if (shown === null || shown.kind === "token" || credentialOf(shown) !== id) return null;
+  if (credential === null || credential.kind === "token" || credentialOf(credential) !== id)
+    return null;
   // Otherwise the last administrator could lock everybody out.
   const sentence = "cannot revoke the certificate that you are using";
   return nlError("wrong_state", sentence, "use another certificate to revoke it: nl certs issue");
 }
 
-const ownId = (shown: PresentedCredential): string =>
-  (shown.kind === "session" && shown.endsWith) || credentialOf(shown);
+const ownId = (credential: PresentedCredential): string =>
+  (credential.kind === "session" && credential.endsWith) || credentialOf(credential);
 
 /**
  * Which credentials the caller may list and revoke. The admin role reaches all. Otherwise a token or
  * session reaches only itself, and a certificate those of its user that are no stronger than it is.
  */
 function managedBy(context: ApiContext, caller: Caller, method: string): (id: string) => boolean {
-  const { principal, shown } = caller;
+  const { principal, credential } = caller;
   if (accessOf(principal, method) === "all") return () => true;
-  if (principal.kind !== "user" || shown === null) return () => false;
-  if (shown.kind !== "certificate") return (id) => id === ownId(shown);
+  if (principal.kind !== "user" || credential === null) return () => false;
+  if (credential.kind !== "certificate") return (id) => id === ownId(credential);
   const { view } = context.replica;
   // A role in the user's record limits all their credentials alike.
   const hasOneRole = (view.records(USER).get(principal.name)?.role ?? "") !== "";
-  const isLogin = !isRenewable(context, shown);
+  const isLogin = !isRenewable(context, credential);
   const isStronger = (record: CredentialRecord): boolean =>
     (!hasOneRole && outranks(record.role || "admin", principal.role)) ||
     (isLogin && isLongLivedCertificate(record));

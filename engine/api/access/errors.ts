@@ -1,6 +1,6 @@
 import { type NlError, nlError } from "../../model/error-code.ts";
+import { FLOWS_LEVEL } from "../../model/feature-level.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
-import { FLOWS_LEVEL } from "../../state/feature-level.ts";
 
 /** Null if the cluster has reached the feature level that `what` requires. */
 export function needsLevel(

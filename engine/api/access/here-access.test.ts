@@ -54,11 +54,11 @@ test.each<[string, Partial<JobSpec>, boolean]>([
   ["alice", { machine: "laptop", here: "/data/x" }, true],
   ["alice", { machine: "", here: "/database" }, false],
 ])("placement needs an account and the directory (%#)", (user, change, fits) => {
-  const { asks } = readDemand(encodeSpec({ ...HERE, ...change }), `user/${user}`);
+  const { requirements } = readDemand(encodeSpec({ ...HERE, ...change }), `user/${user}`);
 
-  expect(firstLack(asks.needs, LABELS, asks.principal) === null).toBe(fits);
+  expect(firstLack(requirements.needs, LABELS, requirements.principal) === null).toBe(fits);
   // Otherwise users with the same spec would share one demand.
-  expect(asks.principal).toBe(`user/${user}`);
+  expect(requirements.principal).toBe(`user/${user}`);
 });
 
 test("here is rejected below its feature level", async () => {

@@ -67,7 +67,7 @@ function machine() {
   };
 }
 
-test("only a job submitted with the admin role has the owner's rights, and the mark is not shown", async () => {
+test("only a job submitted with the admin role has the owner's rights, and the mark is hidden", async () => {
   const { submit, runsRestricted, jobOf, view } = machine();
 
   await submit("admin", id(1));

@@ -5,7 +5,7 @@ import { done } from "../../records/cluster-schema.ts";
 import { ROLES } from "../../security/identity.ts";
 import { idempotentWrite, type Operation, read, write } from "../operations/declare.ts";
 import { ADMINS, OPERATORS, OWN_USER, USERS } from "../operations/grants.ts";
-import { createLogin, createToken, whoAmI } from "./access.ts";
+import { createLogin, createToken, describeCaller } from "./access.ts";
 import {
   issueCertificate,
   listCredentials,
@@ -25,7 +25,7 @@ export const ACCESS_OPERATIONS: readonly Operation[] = [
   idempotentWrite(AccessService.createToken, createToken, { roles: USERS }),
   // No REST route: an HTTP caller is already logged in.
   idempotentWrite(AccessService.createLogin, createLogin, { roles: USERS, runsOn: "any" }),
-  read(AccessService.whoAmI, whoAmI, { roles: USERS, routes: [whoamiRoute] }),
+  read(AccessService.whoAmI, describeCaller, { roles: USERS, routes: [whoamiRoute] }),
   // No REST routes: a token must not be exchanged for a certificate.
   idempotentWrite(AccessService.issueCertificate, issueCertificate, { roles: ADMINS }),
   idempotentWrite(AccessService.renewCertificate, renewCertificate, { roles: USERS }),

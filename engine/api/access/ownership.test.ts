@@ -1,10 +1,10 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import type { GrpcClient } from "../../client/grpc-client.ts";
+import { ACCESS_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { SCHEDULE_DEFAULTS, type ScheduleDefinition } from "../../model/schedule.ts";
-import { ACCESS_LEVEL } from "../../state/feature-level.ts";
-import { elementId } from "../../state/flows/element-id.ts";
+import { elementId } from "../../state/arrays/element-id.ts";
 import { LiveCluster, newJobId, specOf, value } from "../testing/live-cluster.ts";
 
 const FAILS = specOf("exit", "1");
@@ -149,7 +149,7 @@ describe.each([ACCESS_LEVEL - 1, ACCESS_LEVEL])("at feature level %d", (level) =
   });
 
   describe("a schedule", () => {
-    const shown = async (name: string) => value(await root.getSchedule(name)).schedule;
+    const fetchSchedule = async (name: string) => value(await root.getSchedule(name)).schedule;
 
     test("keeps its owner when an administrator changes its times and runs it", async () => {
       const bob = await newUser();
@@ -159,7 +159,7 @@ describe.each([ACCESS_LEVEL - 1, ACCESS_LEVEL])("at feature level %d", (level) =
       value(await root.putSchedule({ ...scheduleOf(bob.name), when }, false));
       const { jobIds } = value(await root.runSchedule(bob.name, newJobId()));
 
-      expect((await shown(bob.name))?.definition?.cron).toBe(when.cron);
+      expect((await fetchSchedule(bob.name))?.definition?.cron).toBe(when.cron);
       expect(await ownerOf(jobIds[0] ?? "")).toBe(bob.principal);
     });
 
@@ -182,7 +182,7 @@ describe.each([ACCESS_LEVEL - 1, ACCESS_LEVEL])("at feature level %d", (level) =
 
       value(await root.removeUser(bob.name));
 
-      expect((await shown(bob.name))?.definition?.paused).toBe(true);
+      expect((await fetchSchedule(bob.name))?.definition?.paused).toBe(true);
     });
 
     test("is not paused by a removal that is rejected for the last administrator", async () => {
@@ -192,7 +192,7 @@ describe.each([ACCESS_LEVEL - 1, ACCESS_LEVEL])("at feature level %d", (level) =
 
       expect(await ada.client.removeUser(ada.name)).toMatchObject({ ok: false });
 
-      expect((await shown(ada.name))?.definition?.paused).toBe(false);
+      expect((await fetchSchedule(ada.name))?.definition?.paused).toBe(false);
     });
 
     test("loses the admin rights that came from a removed user record", async () => {
@@ -204,7 +204,8 @@ describe.each([ACCESS_LEVEL - 1, ACCESS_LEVEL])("at feature level %d", (level) =
 
       value(await root.removeUser(bob.name));
 
-      if (level < ACCESS_LEVEL) expect((await shown(bob.name))?.definition?.paused).toBe(true);
+      if (level < ACCESS_LEVEL)
+        expect((await fetchSchedule(bob.name))?.definition?.paused).toBe(true);
       else expect((await bob.client.runSchedule(bob.name, newJobId())).ok).toBe(false);
     });
 

@@ -1,22 +1,22 @@
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
+import { STORE_LEVEL } from "../../model/feature-level.ts";
 import { isName, ROLES } from "../../security/identity.ts";
 import type { PresentedCredential } from "../../security/presented-credential.ts";
 import type { User } from "../../security/tokens/tokens.ts";
 import { isUserName, USER_NAME_LENGTH_MAX } from "../../security/user-name.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
-import { STORE_LEVEL } from "../../state/feature-level.ts";
 import { needsLevel } from "./errors.ts";
 
 /** Validates a user name and a role from a request. */
 export function readUser(
   view: ClusterView,
-  asked: { readonly user: string; readonly role: string },
+  request: { readonly user: string; readonly role: string },
 ): Result<User, NlError> {
-  const { user: name } = asked;
+  const { user: name } = request;
   const rejection = rejectUserName(view, name);
   if (rejection !== null) return err(rejection);
-  const role = ROLES.find((known) => known === asked.role);
+  const role = ROLES.find((known) => known === request.role);
   if (role === undefined) return err(NO_ROLE);
   return ok({ kind: "user", name, role });
 }

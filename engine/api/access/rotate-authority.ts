@@ -108,8 +108,8 @@ async function dropOld(
   }
   if (endsWithOld(context, caller, signing)) return err(WOULD_LOCK_OUT);
   const trusted = await distribute(context, caller, [signing, old]);
-  const shown = trusted.ok ? await renewAll(context, caller) : trusted;
-  const resealed = shown.ok ? await resealSecrets(context, caller) : shown;
+  const renewed = trusted.ok ? await renewAll(context, caller) : trusted;
+  const resealed = renewed.ok ? await resealSecrets(context, caller) : renewed;
   const dropped = resealed.ok ? await distribute(context, caller, [signing]) : resealed;
   if (!dropped.ok) return dropped;
   finished.add(context);
@@ -138,8 +138,13 @@ const WOULD_LOCK_OUT = nlError(
 );
 
 /** An unrecorded credential predates the credentials table. */
-function endsWithOld({ replica }: ApiContext, { shown }: Caller, signing: Authority): boolean {
-  const given = shown === null ? null : replica.view.records(CREDENTIAL).get(credentialOf(shown));
+function endsWithOld(
+  { replica }: ApiContext,
+  { credential: renewed }: Caller,
+  signing: Authority,
+): boolean {
+  const given =
+    renewed === null ? null : replica.view.records(CREDENTIAL).get(credentialOf(renewed));
   return (given?.createdAt ?? 0) < madeAt(signing);
 }
 
@@ -162,17 +167,17 @@ const CONCURRENT_CALLS = 16;
 /** This server is updated last, so its files show what remains to do if another server fails. */
 async function callAll(
   context: ApiContext,
-  ask: (node: NodeRecord) => Promise<Done>,
+  callOne: (node: NodeRecord) => Promise<Done>,
 ): Promise<Result<void, NlError>> {
   const { nodeId, replica } = context;
   const nodes = [...replica.view.nodes.values()].filter(({ roles }) => roles.length > 0);
   const others = nodes.filter(({ id }) => id !== nodeId);
   for (let at = 0; at < others.length; at += CONCURRENT_CALLS) {
-    const answers = await Promise.all(others.slice(at, at + CONCURRENT_CALLS).map(ask));
+    const answers = await Promise.all(others.slice(at, at + CONCURRENT_CALLS).map(callOne));
     for (const one of answers) if (!one.ok) return one;
   }
   for (const self of nodes.filter(({ id }) => id === nodeId)) {
-    const own = await ask(self);
+    const own = await callOne(self);
     if (!own.ok) return own;
   }
   return ok(undefined);

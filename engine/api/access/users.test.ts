@@ -58,10 +58,10 @@ describe("a user's record", () => {
 
   test("can lower a token's role, but never raise it", async () => {
     const client = await cluster.client({ user: "tom", role: "operator" });
-    const wish = { user: "", role: "viewer", lifetimeMillis: 0 };
+    const options = { user: "", role: "viewer", lifetimeMillis: 0 };
     const [weak, strong] = [
-      value(await client.createToken(wish)).token,
-      value(await client.createToken({ ...wish, role: "" })).token,
+      value(await client.createToken(options)).token,
+      value(await client.createToken({ ...options, role: "" })).token,
     ];
     const address = value(await admin.getStatus()).webAddress;
     const roleOf = async (token: string): Promise<string> => {
@@ -90,35 +90,35 @@ describe("a user's record", () => {
     const ida = await cluster.client({ user: "ida", role: "submitter" });
     const jobId = newJobId();
     value(await ida.submitJob({ jobId, spec: specOf("hold") }));
-    const refused = Promise.withResolvers<WatchEvent>();
+    const rejected = Promise.withResolvers<WatchEvent>();
     const attached = Promise.withResolvers<void>();
-    const wish = { jobs: true, nodes: false, status: false, jobId: "", finishedLimit: 0 };
-    const watching = ida.watch(wish, (event) => {
+    const options = { jobs: true, nodes: false, status: false, jobId: "", finishedLimit: 0 };
+    const watching = ida.watch(options, (event) => {
       if (event.kind === "attached") attached.resolve();
-      if (event.kind === "refused") refused.resolve(event);
+      if (event.kind === "refused") rejected.resolve(event);
     });
     const following = lastOf(ida.readOutput({ jobId, follow: true }, AbortSignal.timeout(50_000)));
     await attached.promise;
 
     value(await admin.setUser({ name: "ida", role: "", disabled: true }));
 
-    expect(await refused.promise).toMatchObject({ error: { code: "forbidden" } });
+    expect(await rejected.promise).toMatchObject({ error: { code: "forbidden" } });
     expect(await following).toMatchObject(code("forbidden"));
     watching.stop();
   });
 
   test("never leaves a cluster without an administrator", async () => {
-    const refused = await admin.setUser({ name: "root", role: "", disabled: true });
+    const rejected = await admin.setUser({ name: "root", role: "", disabled: true });
 
-    expect(refused).toMatchObject({ error: { hint: expect.stringContaining("--role admin") } });
+    expect(rejected).toMatchObject({ error: { hint: expect.stringContaining("--role admin") } });
   });
 });
 
 describe("a certificate", () => {
   test("is issued for a client-generated key, is listed, and can be revoked", async () => {
     const { requestPem, keyPem } = await createKeyRequest();
-    const wish = { user: "ann", role: "submitter", requestPem, note: "laptop" };
-    const { certificatePem, caPem, serial } = value(await admin.issueCertificate(wish));
+    const options = { user: "ann", role: "submitter", requestPem, note: "laptop" };
+    const { certificatePem, caPem, serial } = value(await admin.issueCertificate(options));
     const ann = connect({
       addresses,
       credentials: { ca: caPem, cert: certificatePem, key: keyPem },
@@ -142,15 +142,15 @@ describe("a certificate", () => {
     const { url } = value(await zoe.createLogin());
     const login = await fetch(url, { redirect: "manual" });
     const cookie = login.headers.get("set-cookie")?.split(";")[0] ?? "";
-    const ask = () => fetch(new URL("/v1/whoami", url), { headers: { cookie } });
-    const shown = value(await zoe.whoAmI());
+    const fetchIdentity = () => fetch(new URL("/v1/whoami", url), { headers: { cookie } });
+    const identity = value(await zoe.whoAmI());
 
-    expect(await (await ask()).json()).toMatchObject({ user, shown: "session" });
-    value(await admin.revokeCredential(`certificate/${shown.shownId}`));
+    expect(await (await fetchIdentity()).json()).toMatchObject({ user, shown: "session" });
+    value(await admin.revokeCredential(`certificate/${identity.shownId}`));
     for (const address of addresses) {
       value(await (await cluster.client({ addresses: [address] })).listNodes());
     }
 
-    expect((await ask()).status).toBe(401);
+    expect((await fetchIdentity()).status).toBe(401);
   });
 });

@@ -8,12 +8,12 @@ import type {
 } from "../../../proto/gen/nl/v1/access.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
+import { ACCESS_LEVEL } from "../../model/feature-level.ts";
 import { ROLES } from "../../security/identity.ts";
 import { mayAccess } from "../../security/ownership.ts";
 import { credentialRights } from "../../state/access/owner-rights.ts";
 import { USER } from "../../state/access/user.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
-import { ACCESS_LEVEL } from "../../state/feature-level.ts";
 import { rejectionError } from "../../state/rejection-table.ts";
 import { SCHEDULE, type Schedule } from "../../state/schedules/schedule.ts";
 import type { Caller } from "../pipeline/caller.ts";

@@ -24,9 +24,9 @@ export const whoamiRoute: RouteDeclaration = {
     }),
   },
   handle: async (call) => {
-    const who = await callApi(call, AccessService.whoAmI, {});
-    if (!who.ok) return problemResponse(who.error);
+    const identity = await callApi(call, AccessService.whoAmI, {});
+    if (!identity.ok) return problemResponse(identity.error);
     const { nodeId: node, clusterId: cluster } = call.deps;
-    return json({ ...who.value, node, cluster });
+    return json({ ...identity.value, node, cluster });
   },
 };

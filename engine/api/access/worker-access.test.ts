@@ -9,9 +9,9 @@ import { DrainNodeRequest, NodesService } from "../../../proto/gen/nl/v1/nodes.t
 import { UpkeepService } from "../../../proto/gen/nl/v1/upkeep.ts";
 import { WorkerService } from "../../../proto/gen/nl/v1/worker.ts";
 import type { GrpcClient } from "../../client/grpc-client.ts";
+import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import type { NodeId, UnixMillis } from "../../model/ids.ts";
 import { issueNodeCertificate } from "../../security/certificates/certificates.ts";
-import { FEATURE_LEVEL } from "../../state/feature-level.ts";
 import { LiveCluster, newJobId, specOf, value } from "../testing/live-cluster.ts";
 
 const WORKER = "w1" as NodeId;
@@ -24,7 +24,7 @@ beforeAll(async () => {
   cluster = await LiveCluster.start(1);
   await cluster.leader();
   alice = await cluster.client();
-  const names = { nodeId: WORKER, onlyWorks: true, addresses: [], now: Date.now() as UnixMillis };
+  const names = { nodeId: WORKER, isWorker: true, addresses: [], now: Date.now() as UnixMillis };
   const leaf = value(await issueNodeCertificate(cluster.authority, names));
   const ca = Buffer.from(cluster.authority.certificatePem);
   worker = new Client(

@@ -1,12 +1,12 @@
 import { expect, test } from "bun:test";
 import { OBJECT_STORE, packBlob } from "../../model/blobs/blob-id.ts";
+import { STORE_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import { blobAvailability } from "../../scheduler/inputs/availability.ts";
 import { NO_SUSPECTS } from "../../scheduler/inputs/blob-holders.ts";
 import type { BlobRecord } from "../../state/blobs/blob.ts";
 import { UNUSED_OBJECT_STORE } from "../../state/blobs/object-store.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
-import { STORE_LEVEL, V1_LEVEL } from "../../state/feature-level.ts";
 import { START, TestCluster } from "../../state/testing/test-cluster.ts";
 import { objectStoreWarnings } from "./object-store-status.ts";
 

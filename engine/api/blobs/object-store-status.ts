@@ -1,8 +1,8 @@
 import type { ObjectStoreStatus } from "../../../proto/gen/nl/v1/cluster.ts";
+import { V1_LEVEL } from "../../model/feature-level.ts";
 import { isObjectStoreWritable, objectStoreOf } from "../../state/blobs/object-store.ts";
 import { publishedSettings } from "../../state/blobs/store-settings.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
-import { V1_LEVEL } from "../../state/feature-level.ts";
 
 export function objectStoreMessage(view: ClusterView): ObjectStoreStatus | undefined {
   const store = objectStoreOf(view);

@@ -22,7 +22,7 @@ const DIGEST_AGE_MILLIS_MAX = 10_000;
 type Received = {
   readonly digest: Digest;
   /** When the request was sent: the leader's response is at least this recent. */
-  readonly askedAtMillis: number;
+  readonly requestedAtMillis: number;
   readonly leader: NodeId;
 };
 
@@ -42,7 +42,7 @@ export class DigestCache {
   /** Null if this node's state has not been confirmed since it started. */
   #freshAtMillis: number | null = null;
   #usedAtMillis: number;
-  #askedAtMillis = Number.NEGATIVE_INFINITY;
+  #requestedAtMillis = Number.NEGATIVE_INFINITY;
   #cancelPoll: (() => void) | null = null;
 
   constructor(deps: ApiDeps, leadership: Leadership) {
@@ -81,19 +81,19 @@ export class DigestCache {
   }
 
   /** The leader's contact state for each node; empty if unknown. */
-  hearings(): ReadonlyMap<NodeId, NodeContact> {
-    if (this.#leadership.leads) return this.#deps.duties.hearings();
+  contacts(): ReadonlyMap<NodeId, NodeContact> {
+    if (this.#leadership.leads) return this.#deps.duties.contacts();
     const known = this.#current();
-    const hearings = new Map<NodeId, NodeContact>();
-    if (known === null) return hearings;
+    const contacts = new Map<NodeId, NodeContact>();
+    if (known === null) return contacts;
     for (const node of known.digest.nodes) {
-      hearings.set(node.nodeId as NodeId, {
+      contacts.set(node.nodeId as NodeId, {
         lastHeardMillis: node.lastHeardMillis + known.ageMillis,
         suspect: node.suspect,
         lowOnDisk: node.lowDisk,
       });
     }
-    return hearings;
+    return contacts;
   }
 
   /** Records the log write latency that another server reports with its digest request. */
@@ -122,7 +122,7 @@ export class DigestCache {
     const now = this.#noteUse();
     const received = this.#received;
     if (received === null || this.#leadership.leaderNode()?.id !== received.leader) return null;
-    const ageMillis = Math.max(0, Math.round(now - received.askedAtMillis));
+    const ageMillis = Math.max(0, Math.round(now - received.requestedAtMillis));
     return ageMillis > DIGEST_AGE_MILLIS_MAX ? null : { digest: received.digest, ageMillis };
   }
 
@@ -134,14 +134,14 @@ export class DigestCache {
   #noteFreshness(): void {
     const committed = this.#received?.digest.status?.commitIndex ?? Number.POSITIVE_INFINITY;
     if (this.#received !== null && this.#deps.replica.view.appliedIndex >= (committed as Index)) {
-      this.confirm(this.#received.askedAtMillis);
+      this.confirm(this.#received.requestedAtMillis);
     }
   }
 
   #isDue(now: number, leader: NodeId): boolean {
     if (this.#received?.leader !== leader) return true;
     const isUnused = now - this.#usedAtMillis >= UNUSED_MILLIS;
-    return !isUnused || now - this.#askedAtMillis >= UNUSED_POLL_MILLIS;
+    return !isUnused || now - this.#requestedAtMillis >= UNUSED_POLL_MILLIS;
   }
 
   #poll(): void {
@@ -149,12 +149,12 @@ export class DigestCache {
     this.#noteFreshness();
     const route = this.#leadership.route();
     if (route.kind !== "other" || !this.#isDue(now, route.nodeId)) return;
-    this.#askedAtMillis = now;
+    this.#requestedAtMillis = now;
     this.#deps.leaderLink.call(
       route,
       {
         principal: formatPrincipal({ kind: "node", nodeId: this.#deps.nodeId }),
-        shown: null,
+        credential: null,
         method: ClusterService.getDigest.path,
         request: ClusterService.getDigest.requestSerialize({
           lowDisk: this.#deps.diskShortage() !== null,
@@ -166,7 +166,7 @@ export class DigestCache {
         if (!answer.ok) return;
         const digest = decodeDigest(answer.value);
         if (digest === null) return;
-        this.#received = { digest, askedAtMillis: now, leader: route.nodeId };
+        this.#received = { digest, requestedAtMillis: now, leader: route.nodeId };
         this.#noteFreshness();
       },
     );

@@ -8,6 +8,7 @@ import type {
 } from "../../../proto/gen/nl/v1/cluster.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
+import { WORKERS_LEVEL } from "../../model/feature-level.ts";
 import type { NodeId } from "../../model/ids.ts";
 import { isName } from "../../security/identity.ts";
 import {
@@ -25,8 +26,6 @@ import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { proposeOne } from "../pipeline/propose.ts";
 
-/** The feature level from which every server supports worker nodes. */
-const WORKERS_LEVEL = 3;
 const LIFETIME_MILLIS_MAX = 30 * 24 * 3_600_000;
 export const USES_MAX = 1_000;
 /** The lifetime counts from the time of the log entry, which is taken a moment later. */
@@ -57,7 +56,7 @@ export async function createJoinToken(
   const wanted = { kind: "join-token", lifetimeMillis: request.lifetimeMillis } as const;
   const grant = grantCredential(context, caller, wanted);
   if (!grant.ok) return grant;
-  const isCapped = grant.value.expiresAt === caller.shown?.expiresAt;
+  const isCapped = grant.value.expiresAt === caller.credential?.expiresAt;
   const lifetimeMillis = Math.max(0, grant.value.lifetimeMillis - (isCapped ? PROPOSAL_MILLIS : 0));
   const token = mintJoinToken(context.platform.random, context.certificates.caPem);
   const created = await proposeOne(context, caller, {

@@ -6,6 +6,6 @@ export function membersAfter(view: ClusterView, nodeId: NodeId): readonly NodeRe
   const nodes = [...view.nodes.values()].filter(
     ({ id, liveness, roles }) => id !== nodeId && liveness === "alive" && roles.includes("server"),
   );
-  const place = (id: NodeId): string => `${id < nodeId ? 1 : 0}${id}`;
-  return nodes.sort((left, right) => (place(left.id) < place(right.id) ? -1 : 1));
+  const sortKey = (id: NodeId): string => `${id < nodeId ? 1 : 0}${id}`;
+  return nodes.sort((left, right) => (sortKey(left.id) < sortKey(right.id) ? -1 : 1));
 }

@@ -27,8 +27,8 @@ const NODE = {
 };
 
 async function tokenOf(fake: FakeNode) {
-  const wish = { role: "", lifetimeMillis: 0, uses: 0 };
-  const made = await fake.settle(createJoinToken(fake.context, fake.caller, wish));
+  const options = { role: "", lifetimeMillis: 0, uses: 0 };
+  const made = await fake.settle(createJoinToken(fake.context, fake.caller, options));
   const token = made.ok ? parseJoinToken(made.value.token) : null;
   if (token === null) throw new Error("no token");
   return token;
@@ -39,8 +39,8 @@ describe("joining", () => {
     const fake = await start();
     const context = { ...fake.context, diskShortage: () => "only 3 MiB are free" };
 
-    const wish = { role: "", lifetimeMillis: 0, uses: 0 };
-    const made = await fake.settle(createJoinToken(context, fake.caller, wish));
+    const options = { role: "", lifetimeMillis: 0, uses: 0 };
+    const made = await fake.settle(createJoinToken(context, fake.caller, options));
 
     expect(made).toMatchObject({ error: { code: "low_disk", message: "only 3 MiB are free" } });
   });
@@ -49,15 +49,15 @@ describe("joining", () => {
     const fake = await start();
     const { id: tokenId, secret } = await tokenOf(fake);
     const before = fake.context.replica.view.appliedIndex;
-    const ask = (text: string) => {
+    const call = (text: string) => {
       const request = { ...NODE, tokenId, secretHash: hashJoinSecret(text) };
       return fake.settle(join(fake.context, fake.caller, request));
     };
 
-    const guessed = await ask("guess");
+    const guessed = await call("guess");
     const after = fake.context.replica.view.appliedIndex;
-    const joined = await ask(secret);
-    const again = await ask(secret);
+    const joined = await call(secret);
+    const again = await call(secret);
 
     expect(guessed).toMatchObject({ ok: false, error: { code: "forbidden" } });
     expect(after).toBe(before);
@@ -96,9 +96,9 @@ describe("joining", () => {
 
   test("is not offered to a worker while a server may be too old to support workers", async () => {
     const fake = await start();
-    const wish = { role: "worker", lifetimeMillis: 0, uses: 0 };
+    const options = { role: "worker", lifetimeMillis: 0, uses: 0 };
 
-    const made = await fake.settle(createJoinToken(fake.context, fake.caller, wish));
+    const made = await fake.settle(createJoinToken(fake.context, fake.caller, options));
 
     expect(made).toMatchObject({ ok: false, error: { code: "refused" } });
   });
@@ -107,8 +107,8 @@ describe("joining", () => {
     const fake = await start(3);
     fake.apply({ kind: "mark-node", nodeId: "n1" as NodeId, liveness: "lost" });
 
-    const wish = { role: "", lifetimeMillis: 0, uses: 0 };
-    const made = await fake.settle(createJoinToken(fake.context, fake.caller, wish));
+    const options = { role: "", lifetimeMillis: 0, uses: 0 };
+    const made = await fake.settle(createJoinToken(fake.context, fake.caller, options));
 
     const { nodes } = fake.context.replica.view;
     const living = ["n2", "n3"].map((name) => nodes.get(name as NodeId)?.httpAddress);
@@ -206,20 +206,20 @@ describe("leaving", () => {
       .filter((nodeId) => nodeId !== fake.context.nodeId);
     if (former === undefined || member === undefined) throw new Error("three nodes");
     const api = createApi(fake.context);
-    const ask = (nodeId: NodeId) => {
+    const call = (nodeId: NodeId) => {
       const caller = { ...fake.caller, principal: { kind: "node", nodeId } as const };
       const request = Buffer.from(GetStatusRequest.encode({}).finish());
       return fake.settle(api.call(ClusterService.getStatus.path, caller, request));
     };
-    expect(await ask(former)).toMatchObject({ ok: true });
+    expect(await call(former)).toMatchObject({ ok: true });
 
     fake.apply({ kind: "leave-node", nodeId: former, deadlineMillis: 0 });
     fake.apply({ kind: "forget-node", nodeId: former });
 
-    expect(await ask(former)).toMatchObject({
+    expect(await call(former)).toMatchObject({
       error: { message: expect.stringContaining(`${former} was removed from this cluster`) },
     });
-    expect(await ask(member)).toMatchObject({ ok: true });
+    expect(await call(member)).toMatchObject({ ok: true });
   });
 
   test("redirects that node's clients to another node instead of denying their calls", async () => {

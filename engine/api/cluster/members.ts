@@ -25,7 +25,7 @@ import { statusMessage } from "./status.ts";
 /** As for a drain: the time allowed for running jobs to finish. */
 const LEAVE_DEADLINE_MILLIS = 3_600_000;
 const LEAVE_DEADLINE_MILLIS_MAX = 30 * 24 * 3_600_000;
-const FORMER_SHOWN_MAX = 100;
+const FORMER_LISTED_MAX = 100;
 /** A new leader has had no contact with its peers yet: they have this long to respond. */
 const CONTACT_MILLIS = 1_000;
 
@@ -188,5 +188,5 @@ function roleOf(context: ApiContext, node: NodeRecord, conf: ConfState): string 
 const formerMembers = (view: ClusterView): FormerMember[] =>
   [...view.formerNodes.values()]
     .toReversed()
-    .slice(0, FORMER_SHOWN_MAX)
+    .slice(0, FORMER_LISTED_MAX)
     .map(({ id, peerId, removedAt, principal }) => ({ nodeId: id, peerId, removedAt, principal }));

@@ -60,17 +60,17 @@ describe("on a node whose state a snapshot has replaced", () => {
     node.submit(id(200));
     node.cluster.world.advance(300);
 
-    const news = frames.slice(before).filter(({ message }) => message.kind?.$case !== "ping");
-    const resync = kindsOf(news).indexOf("resync");
-    expect(kindsOf(news).slice(resync, resync + 2)).toEqual(["resync", "snapshot"]);
-    const snapshot = news[resync + 1]?.message.kind;
+    const update = frames.slice(before).filter(({ message }) => message.kind?.$case !== "ping");
+    const resync = kindsOf(update).indexOf("resync");
+    expect(kindsOf(update).slice(resync, resync + 2)).toEqual(["resync", "snapshot"]);
+    const snapshot = update[resync + 1]?.message.kind;
     expect(snapshot?.$case === "snapshot" && snapshot.value.jobs.length).toBeGreaterThan(20);
-    const told = news.slice(resync + 1).flatMap(({ message: { kind } }) => {
+    const reported = update.slice(resync + 1).flatMap(({ message: { kind } }) => {
       const hasJobs = kind?.$case === "snapshot" || kind?.$case === "delta";
       return hasJobs ? kind.value.jobs.map((job) => job.id) : [];
     });
-    expect(new Set(told).size).toBe(33);
-    expect(told.at(-1)).toBe(id(200));
+    expect(new Set(reported).size).toBe(33);
+    expect(reported.at(-1)).toBe(id(200));
   });
 
   test("a wait returns for a job that finished meanwhile", async () => {

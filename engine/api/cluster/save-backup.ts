@@ -43,7 +43,7 @@ export async function* saveBackup(
   caller: Caller & { readonly signal: AbortSignal },
 ): AsyncGenerator<Result<BackupChunk, NlError>> {
   // The CA key creates any credential, so it goes only to a caller who can already do that.
-  if (caller.shown === null || !isRenewable(context, caller.shown)) {
+  if (caller.credential === null || !isRenewable(context, caller.credential)) {
     noteRejection(context, caller, { path: ClusterService.saveBackup.path, rejection: TOO_WEAK });
     return yield err(TOO_WEAK);
   }
@@ -54,7 +54,7 @@ export async function* saveBackup(
 export function saveTimedBackup(context: ApiContext, signal: AbortSignal) {
   const principal = { kind: "node", nodeId: context.nodeId } as const;
   const deadlineMillis = context.platform.clock.monotonicMillis() + TIMED_BACKUP_MILLIS;
-  const caller = { principal, shown: null, deadlineMillis, signal, forwarded: false };
+  const caller = { principal, credential: null, deadlineMillis, signal, forwarded: false };
   return archiveOf(context, caller, "save an encrypted backup to object storage");
 }
 
@@ -69,9 +69,9 @@ async function* archiveOf(
   if (!held.ok) return yield held;
   try {
     const hashes = new Set([...neededBefore, ...uploadsToBackUp(context.replica.view)]);
-    const entries = await entriesOf(context, caller, { held: held.value, hashes });
+    const entries = await backupEntries(context, caller, { held: held.value, hashes });
     if (!entries.ok) return yield entries;
-    context.onProgram({ by: authorOf(caller.principal), what });
+    context.onAudit({ by: authorOf(caller.principal), what });
     for await (const chunk of tarOf(entries.value, context.platform.clock.now())) {
       if (caller.signal.aborted) return;
       if (!chunk.ok) return yield chunk;
@@ -88,7 +88,7 @@ const TOO_WEAK = nlError(
   "use an administrator's certificate from nl certs issue, or save a plain snapshot",
 );
 
-async function entriesOf(
+async function backupEntries(
   context: ApiContext,
   caller: Caller,
   { held, hashes }: { readonly held: HeldSnapshot; readonly hashes: ReadonlySet<string> },

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
+import { FEATURE_LEVEL, FEATURE_LEVEL_FIRST } from "../../model/feature-level.ts";
 import type { NodeId, PeerId } from "../../model/ids.ts";
 import type { Replica } from "../../replica/replica.ts";
-import { FEATURE_LEVEL, FEATURE_LEVEL_FIRST } from "../../state/feature-level.ts";
 import { Leadership } from "../pipeline/leadership.ts";
 import { FakeNode } from "../testing/fake-node.ts";
 import { getDigest, statusMessage } from "./status.ts";
@@ -202,10 +202,10 @@ test("a follower learns its own heartbeat latency from the leader", () => {
 test.each([
   ["its own", 0],
   ["another's", 1],
-])("a follower knows from the leader that %s clock is wrong", (_, place) => {
+])("a follower knows from the leader that %s clock is wrong", (_, position) => {
   const node = leader();
   const [other] = followersOf(node);
-  const wrong = followersOf(node)[place] ?? other;
+  const wrong = followersOf(node)[position] ?? other;
   node.cluster.network.aheadMillis.set(wrong.peerId, 3 * 3_600_000 + 5_000);
   node.cluster.world.advance(500);
   const { peers } = statusMessage(node.context);

@@ -8,10 +8,10 @@ import type {
 import { formatDuration } from "../../lib/format-duration.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
+import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import { NOBODY, type PeerId } from "../../model/ids.ts";
 import type { ReplicaStatus } from "../../replica/replica.ts";
 import type { ClusterView, NodeRecord } from "../../state/cluster-state.ts";
-import { FEATURE_LEVEL } from "../../state/feature-level.ts";
 import { objectStoreMessage, objectStoreWarnings } from "../blobs/object-store-status.ts";
 import { shortageWarnings } from "../blobs/shortage-warnings.ts";
 import { deliveryWarnings } from "../notifications/delivery-warnings.ts";
@@ -49,11 +49,11 @@ export async function getDigest(
     context.digests.hear(principal.nodeId, request.logWrite);
   }
   if (!(await isStillLeader(context))) return err(noLeader());
-  const nodes = [...context.duties.hearings()].map(([nodeId, hearing]) => ({
+  const nodes = [...context.duties.contacts()].map(([nodeId, contact]) => ({
     nodeId,
-    lastHeardMillis: Math.max(0, Math.round(hearing.lastHeardMillis)),
-    suspect: hearing.suspect,
-    lowDisk: hearing.lowOnDisk,
+    lastHeardMillis: Math.max(0, Math.round(contact.lastHeardMillis)),
+    suspect: contact.suspect,
+    lowDisk: contact.lowOnDisk,
   }));
   return ok({ status: statusMessage(context), nodes });
 }
@@ -61,7 +61,7 @@ export async function getDigest(
 /** Waits for the heartbeat round of the next tick: a once-a-second poll needs no extra round. */
 async function isStillLeader({ replica, leadership }: ApiContext): Promise<boolean> {
   const isConfirmed = await new Promise<boolean>((resolve) => {
-    replica.readBarrier((done) => resolve(done.ok), { isPatient: true });
+    replica.readBarrier((done) => resolve(done.ok), { canWait: true });
   });
   return isConfirmed && leadership.leads;
 }
@@ -145,9 +145,9 @@ function warnings(
   found.push(...deliveryWarnings(context.replica.view, context.platform.clock.now()));
   for (const { nodeId, clockAheadMillis: ahead } of peers) {
     if (ahead === 0) continue;
-    const far = `${formatDuration(Math.abs(ahead))} ${ahead > 0 ? "ahead of" : "behind"}`;
+    const offsetText = `${formatDuration(Math.abs(ahead))} ${ahead > 0 ? "ahead of" : "behind"}`;
     found.push(
-      `clock skew: ${nodeId} is ${far} the other nodes; schedules are suspended until the ` +
+      `clock skew: ${nodeId} is ${offsetText} the other nodes; schedules are suspended until the ` +
         "clock is corrected",
     );
   }
@@ -171,7 +171,7 @@ function heldBackBy({ featureLevel, nodes }: ClusterView): string {
 function peerMessages(
   context: ApiContext,
   status: ReplicaStatus,
-  told: readonly PeerStatus[],
+  reportedPeers: readonly PeerStatus[],
 ): PeerStatus[] {
   const { conf } = status.raft;
   const { heartbeats, logWrite } = context.replica.latencies();
@@ -184,7 +184,7 @@ function peerMessages(
     const node = nodes.get(id);
     const names = { nodeId: node?.id ?? "", peerId: id, address: node?.rpcAddress ?? "" };
     const isLearner = !voters.has(id);
-    const other = told.find((peer) => peer.peerId === id);
+    const other = reportedPeers.find((peer) => peer.peerId === id);
     if (id === status.raft.id) {
       const own = { ...names, logWrite: latencyMessage(logWrite) };
       const clockAheadMillis = strays.get(id) ?? 0;
@@ -234,9 +234,9 @@ function self(status: ReplicaStatus, isLearner: boolean): Progress {
 }
 
 /** The leader's view of this node. */
-function sentTo(told: PeerStatus | undefined): Partial<Progress> {
-  if (told === undefined) return {};
-  const { progress, inflight, inflightBytes, session, heartbeat, clockAheadMillis } = told;
+function sentTo(reportedPeers: PeerStatus | undefined): Partial<Progress> {
+  if (reportedPeers === undefined) return {};
+  const { progress, inflight, inflightBytes, session, heartbeat, clockAheadMillis } = reportedPeers;
   return { progress, inflight, inflightBytes, session, heartbeat, clockAheadMillis };
 }
 

@@ -28,7 +28,7 @@ export const withTimeout = (compatCall: CompatCall, millis: number): CompatCall 
 });
 
 /** Calls through the normal pipeline, which authorizes the caller and limits the request size. */
-export async function callApi<Req, Res>(
+export async function callNativeApi<Req, Res>(
   { api, caller }: CompatCall,
   rpc: Rpc<Req, Res>,
   request: Req,
@@ -45,7 +45,7 @@ export type Numbers = {
 };
 
 export async function callForNumbers(compatCall: CompatCall): Promise<Result<Numbers, NlError>> {
-  const listed = await callApi(compatCall, NodesService.listNodes, { stale: true });
+  const listed = await callNativeApi(compatCall, NodesService.listNodes, { stale: true });
   if (!listed.ok) return listed;
   const { nodes } = listed.value;
   return ok({

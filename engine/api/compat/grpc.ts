@@ -9,33 +9,33 @@ import { inBytes } from "../grpc/register-api.ts";
 import { serve } from "../grpc/streams.ts";
 import { registerConductor } from "./conductor/grpc.ts";
 import {
-  drainNode,
+  drainNomadNode,
   getClusterStatus,
   getRaftLogEntries,
   transferLeadership,
 } from "./nomad-lite/cluster.ts";
-import { cancelJob, getJobStatus, submitJob } from "./nomad-lite/jobs.ts";
-import { listJobs, streamJobs } from "./nomad-lite/list-jobs.ts";
-import { type CompatOptions, compatCall, translated } from "./translated.ts";
+import { cancelNomadJob, getNomadJobStatus, submitNomadJob } from "./nomad-lite/jobs.ts";
+import { listNomadJobs, streamJobs } from "./nomad-lite/list-jobs.ts";
+import { type CompatOptions, compatCall, compatHandler } from "./translated.ts";
 
 /** Serves nomad-lite clients by translating each call into one or more nl calls. */
 function registerNomadLite(server: Server, options: CompatOptions): void {
   const rpc = SchedulerServiceService;
   server.addService(inBytes(rpc), {
-    submitJob: translated(options, rpc.submitJob, submitJob),
-    cancelJob: translated(options, rpc.cancelJob, cancelJob),
-    getJobStatus: translated(options, rpc.getJobStatus, getJobStatus),
-    listJobs: translated(options, rpc.listJobs, listJobs),
+    submitJob: compatHandler(options, rpc.submitJob, submitNomadJob),
+    cancelJob: compatHandler(options, rpc.cancelJob, cancelNomadJob),
+    getJobStatus: compatHandler(options, rpc.getJobStatus, getNomadJobStatus),
+    listJobs: compatHandler(options, rpc.listJobs, listNomadJobs),
     streamJobs: (call: ServerWritableStream<Buffer, Uint8Array>) =>
       serve(options, call, {
         codec: StreamJobsRequest,
         open: (caller, request) => streamJobs(compatCall(options, caller), request),
         serialize: rpc.streamJobs.responseSerialize,
       }),
-    getClusterStatus: translated(options, rpc.getClusterStatus, getClusterStatus),
-    getRaftLogEntries: translated(options, rpc.getRaftLogEntries, getRaftLogEntries),
-    transferLeadership: translated(options, rpc.transferLeadership, transferLeadership),
-    drainNode: translated(options, rpc.drainNode, drainNode),
+    getClusterStatus: compatHandler(options, rpc.getClusterStatus, getClusterStatus),
+    getRaftLogEntries: compatHandler(options, rpc.getRaftLogEntries, getRaftLogEntries),
+    transferLeadership: compatHandler(options, rpc.transferLeadership, transferLeadership),
+    drainNode: compatHandler(options, rpc.drainNode, drainNomadNode),
   });
 }
 

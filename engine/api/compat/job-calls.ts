@@ -2,13 +2,16 @@ import { type Job, JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
 import { unknownJob } from "../../state/jobs/rejection.ts";
-import { type CompatCall, callApi, withTimeout } from "./call-api.ts";
+import { type CompatCall, callNativeApi, withTimeout } from "./call-api.ts";
 
 /** Well below the 10 s deadline of Conductor's client. */
 const STOP_MILLIS_MAX = 3_000;
 
-export async function getJob(compatCall: CompatCall, jobId: string): Promise<Result<Job, NlError>> {
-  const found = await callApi(compatCall, JobsService.getJob, { jobId, stale: false });
+export async function fetchJob(
+  compatCall: CompatCall,
+  jobId: string,
+): Promise<Result<Job, NlError>> {
+  const found = await callNativeApi(compatCall, JobsService.getJob, { jobId, stale: false });
   if (!found.ok) return found;
   return found.value.job === undefined ? err(unknownJob(jobId)) : ok(found.value.job);
 }
@@ -21,11 +24,11 @@ export async function cancelAndWait(
   compatCall: CompatCall,
   jobId: string,
 ): Promise<Result<boolean, NlError>> {
-  const cancelled = await callApi(compatCall, JobsService.cancelJob, { jobId });
+  const cancelled = await callNativeApi(compatCall, JobsService.cancelJob, { jobId });
   if (!cancelled.ok) return cancelled;
   if (cancelled.value.state === "cancelled") return ok(true);
   const briefly = withTimeout(compatCall, STOP_MILLIS_MAX);
-  const waited = await callApi(briefly, JobsService.waitJob, { jobId, stale: true });
+  const waited = await callNativeApi(briefly, JobsService.waitJob, { jobId, stale: true });
   return ok(waited.ok && (waited.value.job?.finishedAt ?? 0) > 0);
 }
 

@@ -22,12 +22,12 @@ export async function readBoth(
   job: Job,
   tailBytes = OUTPUT_BYTES_MAX,
 ): Promise<Both> {
-  const { output, error } = await readBytes(compatCall, job, tailBytes);
+  const { output, error } = await readOutputBytes(compatCall, job, tailBytes);
   return { output: output.toString("utf8"), error };
 }
 
 /** The raw standard output. */
-export async function readBytes(
+export async function readOutputBytes(
   { api, caller }: CompatCall,
   job: Job,
   tailBytes = OUTPUT_BYTES_MAX,

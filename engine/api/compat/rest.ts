@@ -11,18 +11,18 @@ import { problemResponse } from "../http/problem.ts";
 import type { Arrival } from "../http/web-app.ts";
 import type { WebDeps } from "../http/web-deps.ts";
 import type { Caller } from "../pipeline/caller.ts";
-import { type CompatCall, callApi, callForNumbers } from "./call-api.ts";
+import { type CompatCall, callForNumbers, callNativeApi } from "./call-api.ts";
 import { serveConductor } from "./conductor/rest.ts";
 import { plainCaller } from "./grpc.ts";
 import { getClusterStatus } from "./nomad-lite/cluster.ts";
 import { jobInfo } from "./nomad-lite/job-info.ts";
-import { cancelJob, submitJob } from "./nomad-lite/jobs.ts";
+import { cancelNomadJob, submitNomadJob } from "./nomad-lite/jobs.ts";
 import { readBoth } from "./output.ts";
 
 export type Bound = { Bindings: Arrival };
-type Answer = (compatCall: CompatCall, context: Context<Bound>) => Promise<Response>;
+type CompatHandler = (compatCall: CompatCall, context: Context<Bound>) => Promise<Response>;
 /** A handler that receives the caller's identity. */
-export type Answering = (answer: Answer) => (context: Context<Bound>) => Promise<Response>;
+export type Answering = (answer: CompatHandler) => (context: Context<Bound>) => Promise<Response>;
 
 /** Serves the REST APIs of other schedulers alongside nl's own. */
 export function serveCompat(app: Hono<Bound>, deps: WebDeps, compat: CompatSettings): void {
@@ -52,16 +52,16 @@ async function callerOf(
   { req, env }: Context<Bound>,
 ): Promise<Result<Caller, NlError>> {
   const known = await identify(deps, req.raw);
-  const isNobody = !known.ok && req.header("authorization") === undefined;
-  if (!isNobody || !env.onLoopback || compat.plainPort === null) return known;
+  const isAnonymous = !known.ok && req.header("authorization") === undefined;
+  if (!isAnonymous || !env.onLoopback || compat.plainPort === null) return known;
   const deadlineMillis = deps.platform.clock.monotonicMillis() + DEADLINE_MILLIS;
   const principal = plainCaller(compat);
   const call = { deadlineMillis, signal: req.raw.signal, traceId: requestTraceId(req.raw) };
-  return ok({ principal, shown: null, forwarded: false, ...call });
+  return ok({ principal, credential: null, forwarded: false, ...call });
 }
 
 async function showCluster(compatCall: CompatCall): Promise<Response> {
-  const status = await callApi(compatCall, ClusterService.getStatus, {});
+  const status = await callNativeApi(compatCall, ClusterService.getStatus, {});
   if (!status.ok) return problemResponse(status.error);
   const cluster = await getClusterStatus(compatCall);
   if (!cluster.ok) return problemResponse(cluster.error);
@@ -86,18 +86,18 @@ async function showCluster(compatCall: CompatCall): Promise<Response> {
 }
 
 /** Their dashboard polls every two seconds for all jobs with all output. */
-const JOBS_SHOWN = 100;
-const OUTPUT_SHOWN_BYTES = 4 * 1024;
+const JOBS_LISTED_MAX = 100;
+const OUTPUT_TAIL_BYTES = 4 * 1024;
 
 async function showJobs(compatCall: CompatCall): Promise<Response> {
-  const all = ListJobsRequest.fromPartial({ limit: JOBS_SHOWN });
-  const listed = await callApi(compatCall, JobsService.listJobs, all);
+  const all = ListJobsRequest.fromPartial({ limit: JOBS_LISTED_MAX });
+  const listed = await callNativeApi(compatCall, JobsService.listJobs, all);
   if (!listed.ok) return problemResponse(listed.error);
   const numbers = await callForNumbers(compatCall);
   if (!numbers.ok) return problemResponse(numbers.error);
   const jobs = listed.value.jobs.map(async (job) => {
     const info = jobInfo(job, numbers.value);
-    const { output, error } = await readBoth(compatCall, job, OUTPUT_SHOWN_BYTES);
+    const { output, error } = await readBoth(compatCall, job, OUTPUT_TAIL_BYTES);
     return {
       id: info.jobId,
       command: info.command,
@@ -117,20 +117,20 @@ const SUBMISSION = z.looseObject({ command: z.string(), image: z.string().nullis
 
 async function submit(compatCall: CompatCall, { req }: Context<Bound>): Promise<Response> {
   const document = await readDocument(req.raw, BODY_BYTES_MAX);
-  const asked = document.ok ? validate(SUBMISSION, document.value) : document;
-  if (!asked.ok) return refused(asked.error);
-  const { command, image } = asked.value;
-  const submitted = await submitJob(compatCall, { command, image: image ?? undefined });
-  if (!submitted.ok) return refused(submitted.error);
+  const submission = document.ok ? validate(SUBMISSION, document.value) : document;
+  if (!submission.ok) return errorResponse(submission.error);
+  const { command, image } = submission.value;
+  const submitted = await submitNomadJob(compatCall, { command, image: image ?? undefined });
+  if (!submitted.ok) return errorResponse(submitted.error);
   const { jobId } = submitted.value;
   return Response.json({ success: true, job_id: jobId, status: "pending", error: null });
 }
 
 async function cancel(compatCall: CompatCall, { req }: Context<Bound>): Promise<Response> {
-  const cancelled = await cancelJob(compatCall, { jobId: req.param("id") ?? "" });
+  const cancelled = await cancelNomadJob(compatCall, { jobId: req.param("id") ?? "" });
   if (cancelled.ok) return Response.json({ success: true, error: null });
-  return refused(cancelled.error, cancelled.error.code === "already_over" ? 400 : undefined);
+  return errorResponse(cancelled.error, cancelled.error.code === "already_over" ? 400 : undefined);
 }
 
-const refused = (error: NlError, status: number = ERROR_CODES[error.code].http): Response =>
+const errorResponse = (error: NlError, status: number = ERROR_CODES[error.code].http): Response =>
   Response.json({ success: false, job_id: null, error: error.message }, { status });

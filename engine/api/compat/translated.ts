@@ -29,7 +29,7 @@ export const compatCall = (
 });
 
 /** Handles a call of another scheduler's protocol by translating it to nl calls. */
-export const translated = <Req, Res>(
+export const compatHandler = <Req, Res>(
   options: CompatOptions,
   rpc: ServedRpc<Req, Res>,
   operation: (compatCall: CompatCall, request: Req) => Promise<Result<Res, NlError>>,
@@ -41,7 +41,7 @@ export const translated = <Req, Res>(
     if (!request.ok) return request;
     const answer = await operation(compatCall(options, named.value), request.value);
     if (answer.ok) return ok(rpc.responseSerialize(answer.value));
-    return err(withHint(answer.error, named.value.principal === options.everybody));
+    return err(withHint(answer.error, named.value.principal === options.defaultPrincipal));
   });
 
 /** These clients print only the message. The port without TLS gets its role from a setting. */
@@ -62,8 +62,8 @@ async function byToken(
   const token = /^bearer +(\S+) *$/i.exec(String(authorization))?.[1] ?? "";
   const verified = await access.verify(token, "api");
   if (!verified.ok) return verified;
-  const { user: principal, shown } = verified.value;
-  return ok({ ...caller, principal, shown });
+  const { user: principal, credential } = verified.value;
+  return ok({ ...caller, principal, credential });
 }
 
 function decode<Req>(rpc: Pick<ServedRpc<Req, never>, "requestDeserialize">, bytes: Buffer) {

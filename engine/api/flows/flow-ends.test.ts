@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import type { Client } from "../../client/client.ts";
 import { parseSchedule } from "../../documents/schedules/schedule-document.ts";
 import { assert } from "../../lib/assert.ts";
-import type { JobSpec, When } from "../../model/job-spec.ts";
+import type { JobSpec, NotifyWhen } from "../../model/job-spec.ts";
 import { LiveCluster, newJobId, specOf, value } from "../testing/live-cluster.ts";
 
 let cluster: LiveCluster;
@@ -18,7 +18,7 @@ const FAILS = specOf("exit", "3");
 const NEVER_STARTS = { ...SUCCEEDS, require: ["node=absent"] };
 const CLEANUP = { ...SUCCEEDS, isFinally: true };
 
-const after = (conditions: Readonly<Record<string, When>>): JobSpec => ({
+const after = (conditions: Readonly<Record<string, NotifyWhen>>): JobSpec => ({
   ...SUCCEEDS,
   after: Object.entries(conditions).map(([job, when]) => ({ job, when })),
 });
@@ -60,9 +60,9 @@ describe("a rerun of the failed steps", () => {
     const second = await rerun(first, true);
     const third = await rerun(second.id, true);
 
-    const { flow, steps: shown } = await finished(third.id);
+    const { flow, steps: listed } = await finished(third.id);
     expect(third.names).toEqual(["work", "report", "mixed", "cleanup"]);
-    expect(shown.map(({ name, after: names }) => `${name}: ${names}`)).toEqual([
+    expect(listed.map(({ name, after: names }) => `${name}: ${names}`)).toEqual([
       "build: ",
       "work: build",
       "report: work",

@@ -120,9 +120,9 @@ describe("flows", () => {
     const id = await run("long", { one: specOf("hold"), two: specWith(["echo"], after("one")) });
 
     const newFlowId = newJobId();
-    const refused = await client.rerunFlow({ flow: id, newFlowId, onlyFailed: true });
+    const rejected = await client.rerunFlow({ flow: id, newFlowId, onlyFailed: true });
 
-    expect(refused).toMatchObject({ error: { code: "wrong_state" } });
+    expect(rejected).toMatchObject({ error: { code: "wrong_state" } });
     for (const { job } of value(await client.getFlow(id)).steps) {
       await client.cancelJob(job?.id ?? "");
     }
@@ -130,16 +130,16 @@ describe("flows", () => {
   });
 
   test("with a cycle or an unknown dependency are rejected with the cause", async () => {
-    const refused = async (jobs: Readonly<Record<string, JobSpec>>) => {
+    const rejected = async (jobs: Readonly<Record<string, JobSpec>>) => {
       const named = Object.entries(jobs).map(([name, spec]) => ({ name, spec }));
       const answer = await client.submitFlow({ flowId: newJobId(), name: "x", jobs: named });
       return answer.ok ? "" : answer.error.message;
     };
 
     expect(
-      await refused({ a: specWith(["echo"], after("b")), b: specWith(["echo"], after("a")) }),
+      await rejected({ a: specWith(["echo"], after("b")), b: specWith(["echo"], after("a")) }),
     ).toBe("dependency cycle: a → b → a");
-    expect(await refused({ a: specWith(["echo"], after("bild")) })).toBe(
+    expect(await rejected({ a: specWith(["echo"], after("bild")) })).toBe(
       "a: after refers to bild, which is not in this flow",
     );
   });
@@ -176,8 +176,8 @@ describe("a rerun job waits for", () => {
   };
   const again = async (jobId: string, change: { spec?: JobSpec; onlyFailed?: boolean } = {}) => {
     const newId = newJobId();
-    const asked = { jobId, newJobId: newId, spec: null, onlyFailed: false, ...change };
-    value(await client.rerunJob(asked));
+    const request = { jobId, newJobId: newId, spec: null, onlyFailed: false, ...change };
+    value(await client.rerunJob(request));
     return newId;
   };
   const afterOf = async (id: string) => value(await client.getJob(id)).job?.spec?.after;
@@ -224,13 +224,13 @@ test("only failed elements are rerun on request, also with changed fields", asyn
   value(await client.submitJob({ jobId: live, spec: specWith(["hold"], { array }) }));
   const again = { newJobId: newJobId(), onlyFailed: true };
 
-  const refused = await client.rerunJob({ ...again, jobId: done, spec: null });
+  const rejected = await client.rerunJob({ ...again, jobId: done, spec: null });
   const early = await client.rerunJob({ ...again, jobId: live, spec: null });
   value(await client.cancelJob(live));
   const changed = specWith(["echo"], { array });
   value(await client.rerunJob({ ...again, jobId: part, spec: changed }));
 
-  expect(refused).toMatchObject({ error: { code: "wrong_state" } });
+  expect(rejected).toMatchObject({ error: { code: "wrong_state" } });
   expect(early).toMatchObject({ error: { message: `job ${live} has not finished` } });
   const job = await over(again.newJobId);
   expect([job.state, job.spec?.array?.only]).toEqual(["completed", [1]]);

@@ -23,7 +23,7 @@ import type { SubmittedFlow } from "../../state/command.ts";
 import type { DefaultValues } from "../../state/defaults/job-defaults.ts";
 import { bindFlow, type NamedSpec } from "../../state/flows/bind-flow.ts";
 import { allFlows, type Flow, type FlowMember, flowById } from "../../state/flows/flow.ts";
-import { dependenciesOf, type Step } from "../../state/flows/flow-progress.ts";
+import { type Step, stepDependencies } from "../../state/flows/flow-progress.ts";
 import { failedStep, flowState, positionsOf, stepsOf } from "../../state/flows/flow-state.ts";
 import { decodeSpec } from "../../state/jobs/spec-codec.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
@@ -220,12 +220,15 @@ function stepMessages(context: ApiContext, caller: Caller, flow: Flow): FlowStep
     const { name, jobId } = flow.jobs[position] as FlowMember;
     const { isFinally, allowFailure } = step;
     const job = view.jobs.get(jobId);
-    const inside = dependenciesOf(step)
+    const inside = stepDependencies(step)
       .toSorted((a, b) => a - b)
       .map((before) => flow.jobs[before]?.name ?? "");
     if (job === undefined) {
-      const gone = JobMessage.fromPartial({ id: jobId, ...outcomeOf(view, jobId, step) });
-      return { name, job: gone, after: inside, isFinally, allowFailure };
+      const deleted = JobMessage.fromPartial({
+        id: jobId,
+        ...deletedStepOutcome(view, jobId, step),
+      });
+      return { name, job: deleted, after: inside, isFinally, allowFailure };
     }
     // The spec of a rerun step also names earlier runs, which only provide its inputs.
     const after = isPartial
@@ -239,7 +242,7 @@ function stepMessages(context: ApiContext, caller: Caller, flow: Flow): FlowStep
 export function infoOf(view: ClusterView, flow: Flow): FlowInfo {
   const counts: Record<string, number> = {};
   for (const [position, step] of stepsOf(view, flow).entries()) {
-    const { state, reason } = outcomeOf(view, flow.jobs[position]?.jobId as JobId, step);
+    const { state, reason } = deletedStepOutcome(view, flow.jobs[position]?.jobId as JobId, step);
     const word = reason === "skipped" ? reason : state;
     counts[word] = (counts[word] ?? 0) + 1;
   }
@@ -259,7 +262,7 @@ export function infoOf(view: ClusterView, flow: Flow): FlowInfo {
 }
 
 /** The flow remembers how a step finished for longer than its job is kept. */
-export function outcomeOf(
+export function deletedStepOutcome(
   view: ClusterView,
   jobId: JobId,
   { status }: Step,

@@ -1,15 +1,15 @@
 import type { RerunFlowRequest } from "../../../proto/gen/nl/v1/flows.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
+import { PIPELINES_LEVEL } from "../../model/feature-level.ts";
 import { isJobId, type JobId } from "../../model/ids.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { mayAccess } from "../../security/ownership.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import type { SubmittedFlow } from "../../state/command.ts";
-import { PIPELINES_LEVEL } from "../../state/feature-level.ts";
 import { bindFlow, type NamedSpec } from "../../state/flows/bind-flow.ts";
 import { type Flow, type FlowMember, flowById } from "../../state/flows/flow.ts";
-import { dependenciesOf, isUnsuccessful } from "../../state/flows/flow-progress.ts";
+import { isUnsuccessful, stepDependencies } from "../../state/flows/flow-progress.ts";
 import { flowState, stepsOf } from "../../state/flows/flow-state.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { rejectionError } from "../../state/rejection-table.ts";
@@ -47,7 +47,7 @@ function rerunSteps(
   const jobs: NamedSpec[] = [];
   for (const { name, jobId, isPartial } of again) {
     const job = view.jobs.get(jobId);
-    if (job === undefined) return err(stepHasGone(flow, name));
+    if (job === undefined) return err(stepDeleted(flow, name));
     // A flow from below `ACCESS_LEVEL` may list another user's job that took the id of a step.
     if (!mayAccess(flow, job)) return err(rejectionError({ kind: "id-taken", id: jobId }));
     // Dependencies on rerun jobs are kept; the other jobs keep their earlier outcome.
@@ -70,7 +70,7 @@ function rerunSteps(
 }
 
 function allSteps(flow: Flow): Result<readonly Rerun[], NlError> {
-  if (flow.progress?.rerunOf) return err(stepHasGone(flow, "the first run"));
+  if (flow.progress?.rerunOf) return err(stepDeleted(flow, "the first run"));
   return ok(flow.jobs.map((member) => ({ ...member, isPartial: false })));
 }
 
@@ -81,7 +81,7 @@ function failedPart(view: ClusterView, flow: Flow): Result<readonly Rerun[], NlE
   if (!steps.some(isUnsuccessful)) return err(nothingFailed(flow));
   const reruns = new Map<number, Rerun>();
   for (const [position, step] of steps.entries()) {
-    const follows = step.isFinally || dependenciesOf(step).some((before) => reruns.has(before));
+    const follows = step.isFinally || stepDependencies(step).some((before) => reruns.has(before));
     if (!follows && !isUnsuccessful(step)) continue;
     reruns.set(position, { ...(flow.jobs[position] as FlowMember), isPartial: !follows });
   }
@@ -108,7 +108,7 @@ function isArray(view: ClusterView, id: string): boolean {
   return job !== undefined && specOf(job.spec).array !== null;
 }
 
-const stepHasGone = (flow: Flow, step: string): NlError =>
+const stepDeleted = (flow: Flow, step: string): NlError =>
   nlError("expired", `${step} of flow ${flow.name} has expired`, "submit the flow again");
 
 /** Jobs that have not finished yet would run twice. */

@@ -1,9 +1,9 @@
 import { expect, spyOn, test } from "bun:test";
+import { STORE_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
 import { SPEC_DEFAULTS } from "../../model/job-fields/spec-defaults.ts";
-import { STORE_LEVEL, V1_LEVEL } from "../../state/feature-level.ts";
+import { elementId } from "../../state/arrays/element-id.ts";
 import { bindFlow } from "../../state/flows/bind-flow.ts";
-import { elementId } from "../../state/flows/element-id.ts";
 import { flowById } from "../../state/flows/flow.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";
 import { job, specWith, TestCluster } from "../../state/testing/test-cluster.ts";
@@ -31,7 +31,7 @@ test("a rerun element is found without scanning a large array", () => {
   // The original element has been removed.
   again(job(3), elementId(job(1), 70_000), 70_000);
   again(job(4), job(99), 5);
-  const looks = spyOn(cluster.state, "rerunsOf");
+  const lookups = spyOn(cluster.state, "rerunsOf");
 
   const after = rerunDependencies(
     cluster.state,
@@ -40,7 +40,7 @@ test("a rerun element is found without scanning a large array", () => {
   );
 
   expect(after.map((one) => one.job)).toEqual([job(1), job(2), job(3)]);
-  expect(looks.mock.calls.length).toBeLessThan(100);
+  expect(lookups.mock.calls.length).toBeLessThan(100);
 });
 
 test.each([

@@ -3,8 +3,8 @@ import type { JobId } from "../../model/ids.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { uncertainDependency } from "../../scheduler/inputs/removed-input.ts";
 import { mayAccess, type Owned } from "../../security/ownership.ts";
+import { elementId } from "../../state/arrays/element-id.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
-import { elementId } from "../../state/flows/element-id.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 
@@ -45,8 +45,8 @@ export function rejectUncertainInputs(
 /** The last full run and the partial runs since. Only an alarm prefers an unsuccessful rerun. */
 function currentRuns(view: ClusterView, all: readonly JobId[], when: string): readonly JobId[] {
   const usable = when === "failure" ? -1 : all.findLastIndex((run) => mayComplete(view, run));
-  const spoiled = usable < 0 ? -1 : all.findIndex((run, i) => i > usable && isWhole(view, run));
-  const runs = spoiled < 0 ? all : all.slice(0, spoiled);
+  const superseding = usable < 0 ? -1 : all.findIndex((run, i) => i > usable && isWhole(view, run));
+  const runs = superseding < 0 ? all : all.slice(0, superseding);
   return runs.slice(
     Math.max(
       0,

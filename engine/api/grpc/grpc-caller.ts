@@ -20,7 +20,7 @@ export type IdentifyingNode = {
   readonly clusterId: string;
   readonly clock: Clock;
   /** The identity of every caller on a port without client certificates. */
-  readonly everybody?: Principal;
+  readonly defaultPrincipal?: Principal;
   readonly onDenied: (denial: AnonymousDenial) => void;
 };
 
@@ -48,16 +48,16 @@ const sentTraceId = ({ metadata }: AnyCall): string | undefined =>
 
 function identityOf(
   call: AnyCall,
-  { everybody, clusterId }: IdentifyingNode,
-): Result<Pick<Caller, "principal" | "shown">, NlError> {
-  if (everybody !== undefined) return ok({ principal: everybody, shown: null });
+  { defaultPrincipal, clusterId }: IdentifyingNode,
+): Result<Pick<Caller, "principal" | "credential">, NlError> {
+  if (defaultPrincipal !== undefined) return ok({ principal: defaultPrincipal, credential: null });
   const auth = call.getAuthContext();
   const identified = identifyCaller(auth, clusterId);
   if (!identified.ok) return err(notIdentified(identified.error));
   const principal = identified.value;
   const raw = auth.sslPeerCertificate?.raw;
   const isUser = principal.kind === "user" && raw !== undefined;
-  return ok({ principal, shown: isUser ? presentedCertificate(raw, principal.role) : null });
+  return ok({ principal, credential: isUser ? presentedCertificate(raw, principal.role) : null });
 }
 
 function timeoutOf(call: AnyCall, clock: Clock): number {

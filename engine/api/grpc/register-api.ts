@@ -21,7 +21,7 @@ import { type OperationPolicy, POLICIES_BY_PATH } from "../../model/operations.t
 import type { Api } from "../pipeline/api.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import { callerOf, type IdentifyingNode } from "./grpc-caller.ts";
-import { internalError, statusOf } from "./status.ts";
+import { internalError, toGrpcStatus } from "./status.ts";
 import { handleStream, handleSubmitStream, handleWatch } from "./streams.ts";
 
 export type GrpcApiOptions = IdentifyingNode & {
@@ -78,9 +78,9 @@ function handleMethod(
   const { api } = options;
   if (path === JobsService.waitJob.path || path === CallsService.waitAny.path) {
     return handleUnary(options, (call, caller) => {
-      const gone = new AbortController();
-      call.on("cancelled", () => gone.abort());
-      return api.call(path, { ...caller, signal: gone.signal }, call.request);
+      const disconnected = new AbortController();
+      call.on("cancelled", () => disconnected.abort());
+      return api.call(path, { ...caller, signal: disconnected.signal }, call.request);
     });
   }
   const hint = runsOn === "leader" ? () => leaderHint(api) : undefined;
@@ -102,16 +102,16 @@ export const handleUnary =
   (call, callback) => {
     const caller = callerOf(call, options);
     if (!caller.ok) {
-      callback(statusOf(caller.error));
+      callback(toGrpcStatus(caller.error));
       return;
     }
     answer(call, caller.value).then(
       (done) => {
         if (done.ok) callback(null, done.value, trailer?.());
-        else callback(statusOf(done.error));
+        else callback(toGrpcStatus(done.error));
       },
       (bug: unknown) => {
-        callback(statusOf(internalError()));
+        callback(toGrpcStatus(internalError()));
         options.onBug(bug);
       },
     );

@@ -11,7 +11,7 @@ const FAILURE_TRAILER = "nl-failure-bin";
  */
 const SENTENCE_LENGTH_MAX = 1_000;
 
-export function statusOf(error: NlError): StatusObject {
+export function toGrpcStatus(error: NlError): StatusObject {
   const message = short(error.message);
   const failure = { ...error, message, hint: short(error.hint) };
   const metadata = new Metadata();

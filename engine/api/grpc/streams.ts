@@ -11,7 +11,7 @@ import type { Caller } from "../pipeline/caller.ts";
 import type { WatchSession } from "../watch/watch-hub.ts";
 import { callerOf } from "./grpc-caller.ts";
 import type { GrpcApiOptions } from "./register-api.ts";
-import { internalError, statusOf } from "./status.ts";
+import { internalError, toGrpcStatus } from "./status.ts";
 
 /** A request that opens a stream contains only a few ids and numbers. */
 const OPENING_BYTES_MAX = 4 * 1024;
@@ -168,9 +168,9 @@ function open<T>(
   if (!caller.ok) return caller;
   const request = decode(codec, call.request, OPENING_BYTES_MAX);
   if (!request.ok) return request;
-  const gone = new AbortController();
-  call.on("cancelled", () => gone.abort());
-  return ok({ caller: { ...caller.value, signal: gone.signal }, request: request.value });
+  const disconnected = new AbortController();
+  call.on("cancelled", () => disconnected.abort());
+  return ok({ caller: { ...caller.value, signal: disconnected.signal }, request: request.value });
 }
 
 type Codec<T> = { readonly decode: (bytes: Buffer) => T };
@@ -188,7 +188,7 @@ function decode<T>(codec: Codec<T>, bytes: Buffer, limitBytes: number): Result<T
 
 /** grpc-js ends a stream with the status of an emitted error. */
 function fail(call: Outgoing | Both, error: NlError): void {
-  if (!call.cancelled) call.emit("error", statusOf(error));
+  if (!call.cancelled) call.emit("error", toGrpcStatus(error));
 }
 
 /** A client's reset is reported by `cancelled`, so the error event can be ignored. */

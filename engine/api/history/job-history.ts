@@ -12,7 +12,7 @@ import { isArray, wasLeftOut } from "./job-times.ts";
 import type { Period } from "./period.ts";
 import { jobHistory, RunGroup } from "./run-group.ts";
 import { mapInSlices, type Sliced, scanJobs } from "./slices.ts";
-import { nameOf } from "./spec-texts.ts";
+import { jobName } from "./spec-texts.ts";
 import { TopList } from "./top-list.ts";
 
 export const HISTORY_LIMIT_MAX = 50;
@@ -54,7 +54,7 @@ export function* history(view: ClusterView, request: Request): Sliced<GetHistory
   yield* scanJobs(view, (job) => {
     if (job.submittedAt < since) return false;
     if (job.submittedAt >= until || isArray(job) || wasLeftOut(job)) return true;
-    const own = nameOf(job);
+    const own = jobName(job);
     if (name === "" || fits(own) || isOfNamedRun(job)) {
       groups.of(own, job.principal)?.addJob(view, job);
     }

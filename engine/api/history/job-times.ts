@@ -21,7 +21,7 @@ export const isArray = ({ run }: Job): boolean =>
 /** A job that was left out because of its dependencies. */
 export const wasLeftOut = (job: Job): boolean => isSkipped(job) || job.reason === "dependency";
 
-export const stateOf = (job: Job): string => (isSkipped(job) ? "skipped" : job.state);
+export const displayState = (job: Job): string => (isSkipped(job) ? "skipped" : job.state);
 
 /** The run time of the last attempt, up to `now` if it is still running. */
 export function durationOf({ run }: Job, now: number): number | undefined {
@@ -41,7 +41,7 @@ export function retriesOf(view: ClusterView, { id, state, run }: Job): number {
 export function readyAt(view: ClusterView, job: Job, now: number): number {
   let at: number = job.submittedAt;
   if (!job.spec.relates || isElement(job)) return at;
-  for (const id of dependenciesOf(view, job)) {
+  for (const id of directDependencies(view, job)) {
     const before = view.jobs.get(id);
     if (before !== undefined) at = Math.max(at, before.run?.finishedAt ?? now);
   }
@@ -49,7 +49,7 @@ export function readyAt(view: ClusterView, job: Job, now: number): number {
 }
 
 /** Includes the steps that a `finally` step waits for without naming them. */
-function dependenciesOf(view: ClusterView, job: Job): readonly JobId[] {
+function directDependencies(view: ClusterView, job: Job): readonly JobId[] {
   const { spec, links } = job;
   const named = dependencyIds(job);
   if (links === null || numberIn(spec.bytes, SPEC_FIELD.isFinally) === 0) return named;

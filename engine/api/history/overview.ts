@@ -15,7 +15,7 @@ import { durationOf, isArray, spansOf, wasLeftOut } from "./job-times.ts";
 import { median } from "./median.ts";
 import { Buckets, type Period } from "./period.ts";
 import { mapInSlices, type Sliced, scanJobs } from "./slices.ts";
-import { nameOf } from "./spec-texts.ts";
+import { jobName } from "./spec-texts.ts";
 import { TopList } from "./top-list.ts";
 
 export const OVERVIEW_LIMIT_MAX = 100;
@@ -178,13 +178,13 @@ class LongRuns {
 
   add(job: Job, since: number): void {
     const byName = this.#durations.get(job.principal) ?? new Map<string, number[]>();
-    const durations = byName.get(nameOf(job)) ?? [];
-    this.#durations.set(job.principal, byName.set(nameOf(job), durations));
+    const durations = byName.get(jobName(job)) ?? [];
+    this.#durations.set(job.principal, byName.set(jobName(job), durations));
     this.#runs.push({ job, since, durations });
   }
 
   noteCompleted(job: Job): void {
-    const durations = this.#durations.get(job.principal)?.get(nameOf(job));
+    const durations = this.#durations.get(job.principal)?.get(jobName(job));
     if (durations === undefined || durations.length === USUAL_RUNS.max || isArray(job)) return;
     durations.push(durationOf(job, 0) ?? 0);
   }

@@ -1,8 +1,8 @@
 import { describe, expect, test } from "bun:test";
 import { ListJobsRequest } from "../../../proto/gen/nl/v1/jobs.ts";
+import { STORE_LEVEL } from "../../model/feature-level.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import type { AttemptReport } from "../../state/command.ts";
-import { STORE_LEVEL } from "../../state/feature-level.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";
 import { job, reportOf, START, specWith, TestCluster } from "../../state/testing/test-cluster.ts";
 import { submitSteps, type TestFlow } from "../../state/testing/test-flow.ts";

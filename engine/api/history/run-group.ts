@@ -4,7 +4,7 @@ import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
 import { durationOf, readyAt, retriesOf, spansOf } from "./job-times.ts";
 import { median } from "./median.ts";
 import { peakMemoryOf, resourceFit } from "./resource-fit.ts";
-import { mapInSlices, recordsOf, type Sliced } from "./slices.ts";
+import { mapInSlices, recordCount, type Sliced } from "./slices.ts";
 
 /** Medians and resource use come from this many of the newest runs. */
 const SAMPLE_RUNS = 500;
@@ -82,7 +82,7 @@ export class RunGroup {
 
 /** The summary of a group of jobs, with their waits and their resource use. */
 export function* jobHistory(view: ClusterView, group: RunGroup): Sliced<JobHistory> {
-  const details = yield* mapInSlices(group.sample, recordsOf, (job) => ({
+  const details = yield* mapInSlices(group.sample, recordCount, (job) => ({
     job,
     attempts: view.attemptsOf(job.id),
     waitMillis: waitOf(view, job),

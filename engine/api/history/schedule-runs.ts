@@ -10,9 +10,9 @@ import { flowById } from "../../state/flows/flow.ts";
 import { runsAt } from "../../state/schedules/runs.ts";
 import type { Schedule } from "../../state/schedules/schedule.ts";
 import { scheduleHistory } from "../schedules/schedule-history.ts";
-import { durationOf, retriesOf, stateOf } from "./job-times.ts";
+import { displayState, durationOf, retriesOf } from "./job-times.ts";
 import { mapInSlices, type Sliced } from "./slices.ts";
-import { nameOf } from "./spec-texts.ts";
+import { jobName } from "./spec-texts.ts";
 
 export const SCHEDULE_RUNS_MAX = 100;
 const RUNS_DEFAULT = 30;
@@ -60,7 +60,7 @@ function runMessage(
     steps: jobs.map((job) => ({
       name: stepName(view, schedule, job),
       jobId: job.id,
-      state: stateOf(job),
+      state: displayState(job),
       durationMillis: durationOf(job, now),
       retries: retriesOf(view, job),
     })),
@@ -73,5 +73,5 @@ function stepName(view: ClusterView, schedule: Schedule, job: Job): string {
   const flow = flowById(view, original.links?.flow ?? "");
   const member = flow?.jobs.find(({ jobId }) => jobId === original.id);
   const only = schedule.jobs.length === 1 && job.scheduled?.jobCount === 1;
-  return member?.name ?? (only ? schedule.jobs[0]?.name : undefined) ?? nameOf(job);
+  return member?.name ?? (only ? schedule.jobs[0]?.name : undefined) ?? jobName(job);
 }

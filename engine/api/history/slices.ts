@@ -27,14 +27,14 @@ function scanSlice(jobs: Iterable<Job>, visit: (job: Job) => boolean): Job | nul
   let records = 0;
   for (const job of jobs) {
     if (!visit(job)) return null;
-    records += recordsOf(job);
+    records += recordCount(job);
     if (records >= SLICE_RECORDS) return job;
   }
   return null;
 }
 
 /** The job itself describes its only attempt. */
-export const recordsOf = ({ run }: Job): number => Math.max(1, run?.attempt ?? 0);
+export const recordCount = ({ run }: Job): number => Math.max(1, run?.attempt ?? 0);
 
 /** `items.map(convert)`, with a pause after each `SLICE_RECORDS` of their `cost`. */
 export function* mapInSlices<T, R>(

@@ -15,7 +15,7 @@ const names = new Array<Cached | undefined>(CACHE_SLOTS);
 const decoder = new TextDecoder();
 
 /** The name is the first field of a spec. */
-export function nameOf({ spec: { bytes } }: Job): string {
+export function jobName({ spec: { bytes } }: Job): string {
   if (bytes[0] !== NAME_TAG) return "";
   const { value: length, end: start } = varintAt(bytes, 1);
   let hash = 0;

@@ -7,14 +7,14 @@ import {
 import { patternTest } from "../../lib/text-pattern.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import type { Flow } from "../../state/flows/flow.ts";
-import { dependenciesOf, type Step } from "../../state/flows/flow-progress.ts";
+import { type Step, stepDependencies } from "../../state/flows/flow-progress.ts";
 import { stepsOf } from "../../state/flows/flow-state.ts";
 import { isElement } from "../../state/flows/job-relations.ts";
-import { infoOf, outcomeOf } from "../flows/flows.ts";
-import { isArray, spansOf, stateOf } from "./job-times.ts";
+import { deletedStepOutcome, infoOf } from "../flows/flows.ts";
+import { displayState, isArray, spansOf } from "./job-times.ts";
 import { Buckets, type Period } from "./period.ts";
-import { mapInSlices, recordsOf, type Sliced, scanJobs } from "./slices.ts";
-import { nameOf } from "./spec-texts.ts";
+import { mapInSlices, recordCount, type Sliced, scanJobs } from "./slices.ts";
+import { jobName } from "./spec-texts.ts";
 import { TopList } from "./top-list.ts";
 
 export const TIMELINE_ROWS_MAX = 1_000;
@@ -37,25 +37,26 @@ export function* periodTimeline(view: ClusterView, request: Request): Sliced<Get
     nodes.set(span.nodeId, load);
     return load;
   };
-  const isShown = (span: TimeSpan): boolean =>
+  const isVisible = (span: TimeSpan): boolean =>
     span.from < until && span.to >= since && (nodeId === "" || span.nodeId === nodeId);
   // A job of any age may have run in the period, so the scan cannot stop early.
   yield* scanJobs(view, (job) => {
-    if (!overlaps(job, request) || isArray(job) || (name !== "" && !fits(nameOf(job)))) return true;
+    if (!overlaps(job, request) || isArray(job) || (name !== "" && !fits(jobName(job))))
+      return true;
     let millis: number | null = null;
     for (const span of spansOf(view, job, now)) {
-      if (!isShown(span)) continue;
+      if (!isVisible(span)) continue;
       loadOf(span).cover(span.from, span.to);
       millis = (millis ?? 0) + Math.min(span.to, until) - Math.max(span.from, since);
     }
     if (millis !== null) longest.add(job, millis);
     return true;
   });
-  const rows = yield* mapInSlices(longest.items(), recordsOf, (job) => ({
+  const rows = yield* mapInSlices(longest.items(), recordCount, (job) => ({
     jobId: job.id,
-    name: isElement(job) ? `${nameOf(job)}/${job.links?.index}` : nameOf(job),
-    state: stateOf(job),
-    spans: spansOf(view, job, now).filter(isShown).slice(-SPANS_MAX),
+    name: isElement(job) ? `${jobName(job)}/${job.links?.index}` : jobName(job),
+    state: displayState(job),
+    spans: spansOf(view, job, now).filter(isVisible).slice(-SPANS_MAX),
   }));
   const loads = yield* mapInSlices(
     [...nodes].sort(([a], [b]) => a.localeCompare(b, "en", { numeric: true })),
@@ -92,9 +93,9 @@ export function* flowTimeline(
   }));
   const rows = yield* mapInSlices(
     members,
-    ({ job, step }) => (job === undefined ? 1 : recordsOf(job)) + dependenciesOf(step).length,
+    ({ job, step }) => (job === undefined ? 1 : recordCount(job)) + stepDependencies(step).length,
     ({ name, jobId, job, step }) => {
-      const { state, reason } = outcomeOf(view, jobId, step);
+      const { state, reason } = deletedStepOutcome(view, jobId, step);
       // A partial rerun keeps steps that ran in an earlier flow.
       const spans = job?.links?.flow === flow.id ? spansOf(view, job, now).slice(-SPANS_MAX) : [];
       return { jobId, name, state: reason || state, spans };
@@ -124,7 +125,7 @@ function criticalPath(steps: readonly Step[], rows: readonly TimelineRow[]): str
     positions.reduce((last, at) => ((ends[at] ?? 0) >= (ends[last] ?? 0) ? at : last), -1);
   const ordinary = steps.flatMap(({ isFinally }, at) => (isFinally ? [] : at));
   const before = steps.map((step, at) => {
-    const last = lastOf([...(step.isFinally ? ordinary : []), ...dependenciesOf(step)]);
+    const last = lastOf([...(step.isFinally ? ordinary : []), ...stepDependencies(step)]);
     ends.push(Math.max(rows[at]?.spans.at(-1)?.to ?? 0, ends[last] ?? 0));
     return last;
   });

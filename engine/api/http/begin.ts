@@ -3,7 +3,7 @@ import type { NlError } from "../../model/error-code.ts";
 import type { Call } from "./route.ts";
 
 /** Longer than it takes to look up a job and reject an unauthorized reader. */
-const REFUSED_WITHIN_MILLIS = 500;
+const REJECTED_WITHIN_MILLIS = 500;
 
 /**
  * Starts a streamed response. It briefly waits for an early error, which must be sent as an HTTP
@@ -21,7 +21,7 @@ export async function begin<T>(
   };
   caller.signal.addEventListener("abort", end, { once: true });
   const { promise: silence, resolve } = Promise.withResolvers<null>();
-  const cancel = deps.platform.timers.after(REFUSED_WITHIN_MILLIS, () => resolve(null));
+  const cancel = deps.platform.timers.after(REJECTED_WITHIN_MILLIS, () => resolve(null));
   const early = await Promise.race([first, silence]);
   cancel();
   if (caller.signal.aborted) end();

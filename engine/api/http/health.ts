@@ -9,7 +9,7 @@ import type { WebDeps } from "./web-deps.ts";
 export async function health(deps: WebDeps): Promise<Response> {
   const caller = {
     principal: { kind: "node", nodeId: deps.nodeId } as const,
-    shown: null,
+    credential: null,
     deadlineMillis: deps.platform.clock.monotonicMillis() + 1_000,
     signal: new AbortController().signal,
     forwarded: false,

@@ -20,13 +20,13 @@ export async function identify(
   const bearer = /^bearer +(\S+) *$/i.exec(request.headers.get("authorization") ?? "")?.[1];
   const session = readCookie(request, sessionCookie(clusterId));
   const token = bearer ?? session;
-  if (token === undefined) return err(nobody());
+  if (token === undefined) return err(unauthenticated());
   const verified = await access.verify(token, bearer === undefined ? "session" : "api");
   if (!verified.ok) return verified;
-  const { user, shown } = verified.value;
+  const { user, credential } = verified.value;
   return ok({
     principal: user,
-    shown,
+    credential,
     deadlineMillis: platform.clock.monotonicMillis() + DEADLINE_MILLIS,
     signal: request.signal,
     forwarded: false,
@@ -45,7 +45,7 @@ function readCookie(request: Request, name: string): string | undefined {
   return cookies.find((cookie) => cookie.startsWith(`${name}=`))?.slice(name.length + 1);
 }
 
-const nobody = (): NlError =>
+const unauthenticated = (): NlError =>
   nlError(
     "unauthenticated",
     "authentication required",

@@ -25,8 +25,8 @@ export const flag = z
   .string()
   .or(z.boolean())
   .transform((value, context) => {
-    const meant = FLAGS.get(String(value));
-    if (meant !== undefined) return meant;
+    const flagValue = FLAGS.get(String(value));
+    if (flagValue !== undefined) return flagValue;
     context.addIssue({ code: "custom", message: "must be true or false" });
     return z.NEVER;
   })
@@ -79,7 +79,7 @@ export function validate<Schema extends z.ZodType>(
   const [issue] = parsed.error.issues;
   const unknown = issue?.code === "unrecognized_keys" ? issue.keys[0] : undefined;
   if (unknown !== undefined) {
-    const close = nearest(unknown, fieldsOf(schema));
+    const close = nearest(unknown, schemaFields(schema));
     const hint = close === null ? knownFields(schema) : `did you mean ${close}?`;
     return err(invalid(`${unknown}: unknown field`, hint));
   }
@@ -87,11 +87,11 @@ export function validate<Schema extends z.ZodType>(
   return err(invalid(`${field === "" ? "the request" : field}: ${message}`, suggestion));
 }
 
-const fieldsOf = (schema: z.ZodType): readonly string[] =>
+const schemaFields = (schema: z.ZodType): readonly string[] =>
   schema instanceof z.ZodObject ? Object.keys(schema.shape) : [];
 
 export function knownFields(schema: z.ZodType): string {
-  const fields = fieldsOf(schema).join(", ");
+  const fields = schemaFields(schema).join(", ");
   return fields === "" ? "remove it: this request takes no fields" : `known fields: ${fields}`;
 }
 
@@ -137,8 +137,8 @@ export async function readSpecDocument(
   return parsed.ok ? parsed : err(badDocument(parsed.error));
 }
 
-export const badDocument = (fault: DocumentError): NlError =>
-  nlError("invalid_spec", describeDocumentError(fault), fault.suggestion);
+export const badDocument = (error: DocumentError): NlError =>
+  nlError("invalid_spec", describeDocumentError(error), error.suggestion);
 
 export const badSpec = ({ field, message, suggestion }: SpecError): NlError =>
   nlError("invalid_spec", `${field === "" ? "" : `${field}: `}${message}`, suggestion);

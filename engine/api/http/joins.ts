@@ -36,9 +36,9 @@ const AT_A_TIME_MAX = 8;
 const PER_SECOND_MAX = 20;
 export const ANSWER_MILLIS = 10_000;
 /** Limits how much of an unauthenticated token id is logged. */
-const TOKEN_ID_SHOWN_MAX = 16;
+const TOKEN_ID_LOGGED_MAX = 16;
 
-export type Answer = { readonly status: number; readonly type: string; readonly text: string };
+export type JoinReply = { readonly status: number; readonly type: string; readonly text: string };
 
 /** Issues a node certificate to a caller that presents a valid join token. */
 export class Joins {
@@ -54,7 +54,7 @@ export class Joins {
     this.#options = options;
   }
 
-  async answer(request: IncomingMessage): Promise<Answer> {
+  async answer(request: IncomingMessage): Promise<JoinReply> {
     try {
       return await this.#answer(request);
     } catch {
@@ -62,15 +62,15 @@ export class Joins {
     }
   }
 
-  async #answer(request: IncomingMessage): Promise<Answer> {
+  async #answer(request: IncomingMessage): Promise<JoinReply> {
     // Read the body before taking a slot, so that a slow client cannot block others.
-    const asked = readJoinFields(await readJson(request));
-    if (asked === null) return failed(MALFORMED);
+    const fields = readJoinFields(await readJson(request));
+    if (fields === null) return failed(MALFORMED);
     const isTooFast = this.#isTooFast(request.socket.remoteAddress ?? "");
     const leave = isTooFast ? null : this.#gate.enter();
     if (leave === null) return failed(nlError("overloaded", "too many join requests", "", 1_000));
     try {
-      const joined = await this.#join(asked);
+      const joined = await this.#join(fields);
       return joined.ok ? json(200, joined.value) : failed(joined.error);
     } finally {
       leave();
@@ -86,24 +86,24 @@ export class Joins {
     return count > PER_SECOND_MAX;
   }
 
-  async #join(asked: JoinFields) {
+  async #join(fields: JoinFields) {
     const { api, nodeId, clock, logger, tls } = this.#options;
     const authorities = await this.#options.authorities();
     // Use the CA that issued the other nodes' certificates: all clients trust it.
-    const [shown] = certificatesIn(tls.caPem);
+    const [firstCa] = certificatesIn(tls.caPem);
     const authority = authorities.ok
-      ? authorities.value.find(({ certificatePem }) => certificatePem === shown)
+      ? authorities.value.find(({ certificatePem }) => certificatePem === firstCa)
       : undefined;
     if (!authorities.ok || authority === undefined) {
       const why = authorities.ok ? "the CA's private key is missing" : authorities.error.kind;
       const sentence = `node ${nodeId} cannot issue certificates: ${why}`;
       return err(nlError("refused", sentence, "join through another server"));
     }
-    const { secret, requestPem, ...node } = asked;
+    const { secret, requestPem, ...node } = fields;
     const call = JoinRequest.encode({ ...node, secretHash: hashJoinSecret(secret) }).finish();
     const caller = {
       principal: { kind: "node", nodeId } as const,
-      shown: null,
+      credential: null,
       deadlineMillis: clock.monotonicMillis() + ANSWER_MILLIS,
       signal: null,
       forwarded: false,
@@ -111,7 +111,7 @@ export class Joins {
     const answer = await api.call(ClusterService.join.path, caller, Buffer.from(call));
     if (!answer.ok) {
       logger.log("warn", "join request rejected", {
-        token: asked.tokenId.slice(0, TOKEN_ID_SHOWN_MAX),
+        token: fields.tokenId.slice(0, TOKEN_ID_LOGGED_MAX),
         why: answer.error.message,
       });
       return answer;
@@ -119,13 +119,16 @@ export class Joins {
     const joined = JoinResponse.decode(answer.value);
     const certificate = await certifyNode(authority, {
       nodeId: joined.nodeId as NodeId,
-      onlyWorks: joined.role === "worker",
-      addresses: [hostOf(asked.rpcAddress)],
+      isWorker: joined.role === "worker",
+      addresses: [hostOf(fields.rpcAddress)],
       now: clock.now(),
       requestPem,
     });
     if (!certificate.ok) return err(MALFORMED);
-    logger.log("info", "join request accepted", { node: joined.nodeId, address: asked.rpcAddress });
+    logger.log("info", "join request accepted", {
+      node: joined.nodeId,
+      address: fields.rpcAddress,
+    });
     const caPem = authorities.value.map((one) => one.certificatePem).join("");
     const caKeyPem = authorities.value.map((one) => one.keyPem).join("");
     // The CA's private key can issue certificates for any node or user, so workers never get it.
@@ -140,13 +143,13 @@ const MALFORMED = nlError(
   "install the version that the cluster runs",
 );
 
-const json = (status: number, value: unknown): Answer => ({
+const json = (status: number, value: unknown): JoinReply => ({
   status,
   type: "application/json",
   text: JSON.stringify(value),
 });
 
-const failed = ({ code, message, hint, retryAfterMillis }: NlError): Answer =>
+const failed = ({ code, message, hint, retryAfterMillis }: NlError): JoinReply =>
   json(ERROR_CODES[code].http, { code, message, hint, retryAfterMillis });
 
 async function readJson(request: IncomingMessage): Promise<unknown> {

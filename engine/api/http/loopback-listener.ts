@@ -13,7 +13,7 @@ export type LoopbackListener = {
 const HOST = "127.0.0.1";
 const PORT_STEP = 100;
 /** The start of the ephemeral port range, where an outgoing connection could take any port. */
-const LENT_PORTS_FROM = 32_768;
+const EPHEMERAL_PORTS_FROM = 32_768;
 const ANY_PORT = 0;
 
 const REQUESTS_MAX = 4_000;
@@ -37,7 +37,8 @@ export function listenOnLoopback(
 }
 
 function* candidates(first: number): Generator<number> {
-  for (let port = first; port < LENT_PORTS_FROM && port > ANY_PORT; port += PORT_STEP) yield port;
+  for (let port = first; port < EPHEMERAL_PORTS_FROM && port > ANY_PORT; port += PORT_STEP)
+    yield port;
   yield ANY_PORT;
 }
 

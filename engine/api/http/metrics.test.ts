@@ -39,10 +39,10 @@ test("metrics require an unrevoked token from another machine", async () => {
     const { status } = await fetch(`https://${node?.httpAddress}/metrics`, { headers, tls });
     return status;
   };
-  const shown = { authorization: `Bearer ${token}` };
+  const authHeaders = { authorization: `Bearer ${token}` };
 
-  const before = [await scrape({}), await scrape(shown)];
+  const before = [await scrape({}), await scrape(authHeaders)];
   value(await client.revokeCredential(`token/${tokenId}`));
 
-  expect([...before, await scrape(shown)]).toEqual([401, 200, 401]);
+  expect([...before, await scrape(authHeaders)]).toEqual([401, 200, 401]);
 });

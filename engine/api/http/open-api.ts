@@ -15,7 +15,7 @@ type Direction = "input" | "output";
 export function openApi() {
   const paths: Record<string, Record<string, object>> = {};
   const named: Schemas = {};
-  named["Problem"] = schemaOf(problem, "output", named);
+  named["Problem"] = toJsonSchema(problem, "output", named);
   for (const route of ROUTES) {
     paths[route.path] = { ...paths[route.path], [route.verb]: operationOf(route, named) };
   }
@@ -55,7 +55,7 @@ function operationOf(route: Route, named: Schemas): object {
     // Generators group the operations into modules or classes by tag.
     tags: [path.split("/")[2]],
     summary,
-    parameters: parametersOf(route, named),
+    parameters: routeParameters(route, named),
     ...(Object.keys(body).length === 0 ? {} : { requestBody }),
     responses: {
       "2XX": {
@@ -75,7 +75,7 @@ function isRequired({ "application/json": json }: Contents): boolean {
   return json !== undefined && (json.meta()?.id !== undefined || !json.safeParse({}).success);
 }
 
-function parametersOf({ path, query, header }: Route, named: Schemas): readonly object[] {
+function routeParameters({ path, query, header }: Route, named: Schemas): readonly object[] {
   const text = { type: "string" };
   const inPath = [...path.matchAll(/\{(\w+)\}/g)].map(([, name]) => ({
     name,
@@ -84,7 +84,7 @@ function parametersOf({ path, query, header }: Route, named: Schemas): readonly 
     schema: text,
   }));
   const inQuery = Object.entries(query.shape).map(([name, field]) => {
-    const { description, ...schema } = schemaOf(field as z.ZodType, "input", named);
+    const { description, ...schema } = toJsonSchema(field as z.ZodType, "input", named);
     const required = !(field as z.ZodType).safeParse(undefined).success;
     return { name, in: "query", required, ...(description && { description }), schema };
   });
@@ -120,14 +120,14 @@ function contentOf(
   return Object.fromEntries(
     Object.entries(contents).map(([type, schema]) => [
       type,
-      { schema: publish(type, schemaOf(schema, io, named)) },
+      { schema: publish(type, toJsonSchema(schema, io, named)) },
     ]),
   );
 }
 
 const referenceTo = (name: string): JsonSchema => ({ $ref: `#/components/schemas/${name}` });
 
-function schemaOf(schema: z.ZodType, io: Direction, named: Schemas): JsonSchema {
+function toJsonSchema(schema: z.ZodType, io: Direction, named: Schemas): JsonSchema {
   // zod inlines a named schema at the root, and refers to one that is nested.
   const converted = z.toJSONSchema(z.array(schema), {
     io,

@@ -1,7 +1,7 @@
 import { ERROR_CODES, type NlError } from "../../model/error-code.ts";
 
 /** An error as RFC 9457 problem details, with nl's code and hint as extensions. */
-export const problemOf = ({ code, message, hint, retryAfterMillis }: NlError) => ({
+export const toProblem = ({ code, message, hint, retryAfterMillis }: NlError) => ({
   type: `urn:nl:error:${code}`,
   title: code.replaceAll("_", " "),
   status: ERROR_CODES[code].http,
@@ -12,7 +12,7 @@ export const problemOf = ({ code, message, hint, retryAfterMillis }: NlError) =>
 });
 
 export function problemResponse(error: NlError): Response {
-  const body = problemOf(error);
+  const body = toProblem(error);
   const headers = new Headers({ "content-type": "application/problem+json" });
   if (error.retryAfterMillis > 0) {
     headers.set("retry-after", String(Math.ceil(error.retryAfterMillis / 1_000)));

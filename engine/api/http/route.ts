@@ -93,8 +93,8 @@ export async function callApi<Req, Res>(
 ): Promise<Result<Res, NlError>> {
   // Each call gets its own deadline, because a long request makes many calls.
   const deadlineMillis = deps.platform.clock.monotonicMillis() + DEADLINE_MILLIS;
-  const asking = { ...caller, deadlineMillis };
-  const answer = await deps.api.call(rpc.path, asking, rpc.requestSerialize(request));
+  const timedCaller = { ...caller, deadlineMillis };
+  const answer = await deps.api.call(rpc.path, timedCaller, rpc.requestSerialize(request));
   return answer.ok ? ok(rpc.responseDeserialize(asBuffer(answer.value))) : answer;
 }
 
@@ -129,14 +129,14 @@ export function translated<
   const query = row.query ?? NOTHING;
   const handle = async (call: Call): Promise<Response> => {
     const { id, request } = call;
-    const asked = validate(query, queryOf(request.url));
-    if (!asked.ok) return problemResponse(asked.error);
+    const parts = validate(query, queryOf(request.url));
+    if (!parts.ok) return problemResponse(parts.error);
     const body = await readBody(request, row.body);
     if (!body.ok) return problemResponse(body.error);
     const newId = chosenId(call, `${path}/${id}`);
     if (!newId.ok) return problemResponse(newId.error);
     // Both type parameters default to `NOTHING`, the schema used when the row has none.
-    const input = { query: asked.value as z.output<Query>, body: body.value as z.output<Body> };
+    const input = { query: parts.value as z.output<Query>, body: body.value as z.output<Body> };
     const message = row.request?.({ id, newId: newId.value, ...input }) ?? ({} as Req);
     const response = await callApi(call, rpc, message);
     return response.ok ? json(toJson(response.value)) : problemResponse(response.error);

@@ -14,7 +14,7 @@ export function rejectOtherSites(
   const host = request.headers.get("host") ?? "";
   const isRenamed = onLoopback && !LOOPBACK.test(host);
   if (isRenamed && !namesProxy(host, proxyUrl)) {
-    return refused(
+    return forbidden(
       "this listener accepts only local requests addressed to localhost or 127.0.0.1",
       "behind a reverse proxy, set its address: nl agent --proxy-url URL",
     );
@@ -37,9 +37,9 @@ const originHost = (origin: string): string =>
   /^https?:\/\/([^/]+)$/.exec(origin.toLowerCase())?.[1] ?? "";
 
 const foreign = (): NlError =>
-  refused(
+  forbidden(
     "cross-origin request rejected",
     "open the dashboard at this node's address, or set that of its proxy: nl agent --proxy-url URL",
   );
 
-const refused = (sentence: string, hint: string): NlError => nlError("forbidden", sentence, hint);
+const forbidden = (sentence: string, hint: string): NlError => nlError("forbidden", sentence, hint);

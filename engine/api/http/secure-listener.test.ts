@@ -52,29 +52,29 @@ describe("the join listener", () => {
 
     for (const role of ["server", "worker"]) {
       const port = await start(lettingIn(role));
-      const { status, text } = await callApi(port, "/v1/join", wishWith("token", requestPem));
+      const { status, text } = await callApi(port, "/v1/join", joinBody("token", requestPem));
       expect([status, "caKeyPem" in JSON.parse(text)]).toEqual([200, role === "server"]);
     }
   });
 
   test("accepts 100 pending handshakes from one address, and recovers when they end", async () => {
     const port = await start({ handshakeMillis: 60_000 });
-    const refused = Promise.withResolvers<void>();
-    let refusedCount = 0;
+    const rejected = Promise.withResolvers<void>();
+    let rejectedCount = 0;
     const onClosed = () => {
-      refusedCount += 1;
-      if (refusedCount === 30) refused.resolve();
+      rejectedCount += 1;
+      if (rejectedCount === 30) rejected.resolve();
     };
     const sockets = await Promise.all(
       Array.from({ length: 130 }, () => silentSocket(port, onClosed)),
     );
 
-    await refused.promise;
+    await rejected.promise;
     const other = await callApi(port, "/v1/ca", undefined, "127.0.0.2");
-    const refusedMeanwhile = refusedCount;
+    const rejectedMeanwhile = rejectedCount;
     for (const socket of sockets) socket.destroy();
 
-    expect([refusedMeanwhile, other.status]).toEqual([30, 200]);
+    expect([rejectedMeanwhile, other.status]).toEqual([30, 200]);
     await untilServed(port);
   });
 
@@ -85,14 +85,17 @@ describe("the join listener", () => {
   });
 
   test("does not let unauthenticated clients flood the log", async () => {
-    const said: unknown[] = [];
-    const port = await start({ ...KNOWS_NO_TOKEN, logger: { log: (...line) => said.push(line) } });
+    const writtenBytes: unknown[] = [];
+    const port = await start({
+      ...KNOWS_NO_TOKEN,
+      logger: { log: (...line) => writtenBytes.push(line) },
+    });
 
-    const answer = await callApi(port, "/v1/join", wishWith("x".repeat(9_000)));
+    const answer = await callApi(port, "/v1/join", joinBody("x".repeat(9_000)));
 
     expect(answer).toMatchObject({ status: 403 });
-    expect(said).toHaveLength(1);
-    expect(JSON.stringify(said).length).toBeLessThan(200);
+    expect(writtenBytes).toHaveLength(1);
+    expect(JSON.stringify(writtenBytes).length).toBeLessThan(200);
   });
 
   test("does not let a flood of requests block other machines", async () => {
@@ -102,10 +105,10 @@ describe("the join listener", () => {
     });
     const statuses: number[] = [];
     for (let i = 0; i < 21; i++) {
-      statuses.push((await callApi(port, "/v1/join", wishWith("guess"))).status);
+      statuses.push((await callApi(port, "/v1/join", joinBody("guess"))).status);
     }
 
-    const other = await callApi(port, "/v1/join", wishWith("token"), "127.0.0.2");
+    const other = await callApi(port, "/v1/join", joinBody("token"), "127.0.0.2");
 
     expect(statuses).toEqual([...new Array(20).fill(403), 429]);
     expect(other.status).toBe(403);
@@ -120,10 +123,10 @@ describe("the join listener", () => {
     };
 
     for (let i = 0; i < 4; i++) await Promise.all(Array.from({ length: 25 }, holdOne));
-    const refused = await callApi(port, "/v1/ca").catch(() => "refused");
+    const rejected = await callApi(port, "/v1/ca").catch(() => "refused");
     const other = await callApi(port, "/v1/ca", undefined, "127.0.0.2");
 
-    expect(refused).toBe("refused");
+    expect(rejected).toBe("refused");
     expect(other.status).toBe(200);
   });
 
@@ -175,8 +178,8 @@ describe("the join listener", () => {
       await writeFile(paths.key, keyPem);
     };
     await renew("green");
-    const said: unknown[] = [];
-    const logger = { log: (...line: unknown[]) => said.push(line) };
+    const writtenBytes: unknown[] = [];
+    const logger = { log: (...line: unknown[]) => writtenBytes.push(line) };
     const ownCertificate = new OwnCertificate({
       paths: () => paths,
       clock: bunClock(),
@@ -185,7 +188,9 @@ describe("the join listener", () => {
     });
     const port = await start({ ownCertificate });
     const seen = () =>
-      Promise.all(["nl.example", "nl-cluster", "node-n1"].map((name) => ownerShown(port, name)));
+      Promise.all(
+        ["nl.example", "nl-cluster", "node-n1"].map((name) => presentedOwner(port, name)),
+      );
 
     expect(await seen()).toEqual(["green", "blue", "blue"]);
 
@@ -194,7 +199,7 @@ describe("the join listener", () => {
 
     await writeFile(paths.key, "half a ke");
     expect(await seen()).toEqual(["red", "blue", "blue"]);
-    expect(JSON.stringify(said.at(-1))).toContain("cannot renew");
+    expect(JSON.stringify(writtenBytes.at(-1))).toContain("cannot renew");
   });
 
   test("reports a port that is in use, and stops serving when stopped", async () => {
@@ -244,7 +249,7 @@ function lettingIn(role: string): Partial<Options> {
   };
 }
 
-const wishWith = (tokenId: string, requestPem = ""): string =>
+const joinBody = (tokenId: string, requestPem = ""): string =>
   JSON.stringify({
     tokenId,
     secret: "",
@@ -287,7 +292,7 @@ function callApi(
 }
 
 /** The cluster whose CA issued the certificate that the port presents for this name. */
-function ownerShown(port: number, servername: string): Promise<string> {
+function presentedOwner(port: number, servername: string): Promise<string> {
   return new Promise((resolve, reject) => {
     const target = { port, host: "127.0.0.1", servername, rejectUnauthorized: false };
     const socket = connectTls(target, () => {

@@ -13,7 +13,7 @@ import { isServerNameOfCluster } from "../../security/certificates/server-name.t
 import { HANDSHAKE_MILLIS, HandshakeGuard } from "../../security/handshake-guard.ts";
 import { HandshakeLimits } from "../../security/handshake-limits.ts";
 import { neededClaims } from "../../security/tokens/issuer-claims.ts";
-import { ANSWER_MILLIS, type Answer, Joins, type JoinsOptions } from "./joins.ts";
+import { ANSWER_MILLIS, type JoinReply, Joins, type JoinsOptions } from "./joins.ts";
 import { serveIncoming } from "./serve-incoming.ts";
 import type { WebApp } from "./web-app.ts";
 
@@ -48,14 +48,14 @@ export function listenSecurely(
   address: { readonly host: string; readonly port: number },
   options: SecureListenerOptions,
 ): Promise<Result<SecureListener, NlError>> {
-  const shown = () => {
+  const tlsOptions = () => {
     const { certificatePem: cert, keyPem: key } = options.tls;
     return { cert, key, minVersion: "TLSv1.2" as const };
   };
   const connections = new Connections(options.connectionMillis ?? CONNECTION_MILLIS);
   const http = createHttpServer(answering(options, connections));
   const listener = createServer({
-    ...shown(),
+    ...tlsOptions(),
     ...(options.ownCertificate === null ? {} : { SNICallback: choosing(options.ownCertificate) }),
     handshakeTimeout: options.handshakeMillis ?? HANDSHAKE_MILLIS,
   });
@@ -74,7 +74,7 @@ export function listenSecurely(
   listener.listen(address.port, address.host, () => {
     const bound = listener.address();
     const port = typeof bound === "object" && bound !== null ? bound.port : address.port;
-    resolve(ok({ port, renew: () => listener.setSecureContext(shown()), stop }));
+    resolve(ok({ port, renew: () => listener.setSecureContext(tlsOptions()), stop }));
   });
   return promise;
 }
@@ -179,7 +179,7 @@ function describeIssuers(settings: readonly IssuerSettings[]): object {
   return { ...(issuers.find(({ prefix }) => prefix === "") ?? issuers[0]), issuers };
 }
 
-function end(response: ServerResponse, { status, type, text }: Answer): void {
+function end(response: ServerResponse, { status, type, text }: JoinReply): void {
   response.writeHead(status, { "content-type": type, connection: "close" });
   response.end(text);
 }

@@ -10,22 +10,22 @@ export async function serveIncoming(
   outgoing: ServerResponse,
   { loadApp, ...arrival }: Arrival & { readonly loadApp: () => Promise<WebApp> },
 ): Promise<void> {
-  const gone = new AbortController();
-  outgoing.once("close", () => gone.abort());
-  const request = requestOf(incoming, gone.signal);
+  const disconnected = new AbortController();
+  outgoing.once("close", () => disconnected.abort());
+  const request = requestOf(incoming, disconnected.signal);
   const app = await loadApp();
-  const response = request === null ? problemResponse(STRANGE) : await app(request, arrival);
+  const response = request === null ? problemResponse(INVALID_URL) : await app(request, arrival);
   outgoing.writeHead(response.status, Object.fromEntries(response.headers));
   const reader = response.body?.getReader();
   for (let next = await reader?.read(); next?.done === false; next = await reader?.read()) {
     const hasCapacity = outgoing.write(next.value);
-    if (!hasCapacity) await drainedOrClosed(outgoing, gone.signal);
-    if (gone.signal.aborted) return reader?.cancel();
+    if (!hasCapacity) await drainedOrClosed(outgoing, disconnected.signal);
+    if (disconnected.signal.aborted) return reader?.cancel();
   }
   outgoing.end();
 }
 
-const STRANGE = nlError("invalid_argument", "invalid request URL");
+const INVALID_URL = nlError("invalid_argument", "invalid request URL");
 
 function requestOf(incoming: IncomingMessage, signal: AbortSignal): Request | null {
   const { method = "GET", headers, url = "/" } = incoming;
@@ -40,14 +40,14 @@ function requestOf(incoming: IncomingMessage, signal: AbortSignal): Request | nu
   });
 }
 
-const drainedOrClosed = (outgoing: ServerResponse, gone: AbortSignal): Promise<void> =>
+const drainedOrClosed = (outgoing: ServerResponse, disconnected: AbortSignal): Promise<void> =>
   new Promise((resolve) => {
     const finish = (): void => {
       outgoing.off("drain", finish);
-      gone.removeEventListener("abort", finish);
+      disconnected.removeEventListener("abort", finish);
       resolve();
     };
-    if (gone.aborted) return resolve();
+    if (disconnected.aborted) return resolve();
     outgoing.once("drain", finish);
-    gone.addEventListener("abort", finish);
+    disconnected.addEventListener("abort", finish);
   });

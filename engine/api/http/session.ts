@@ -13,7 +13,7 @@ export async function login(deps: WebDeps, request: Request): Promise<Response> 
   const guest = deps.access.redeemCode(url.searchParams.get("code") ?? "");
   if (guest === null) {
     // A browser with a session is already logged in; any other gets a page with instructions.
-    if (isForPeople(request) || (await identify(deps, request)).ok) return turnTo(deps);
+    if (wantsHtml(request) || (await identify(deps, request)).ok) return turnTo(deps);
     const sentence = "this login link has expired or has already been used";
     return problemResponse(nlError("unauthenticated", sentence, "create a new link: nl ui"));
   }
@@ -32,7 +32,7 @@ const otherNode = ({ nodeId }: WebDeps): NlError =>
     "let the proxy try every server for this path: nl help dashboard",
   );
 
-const isForPeople = ({ headers }: Request): boolean =>
+const wantsHtml = ({ headers }: Request): boolean =>
   headers.get("accept")?.includes("text/html") ?? false;
 
 /** Revokes the session for all servers. The browser drops its cookie even if that fails. */
@@ -49,7 +49,7 @@ async function revokeSession(deps: WebDeps, request: Request): Promise<NlError |
   const caller = await identify(deps, new Request(request.url, { headers }));
   const revoked = caller.ok
     ? await callApi({ deps, caller: caller.value }, AccessService.revokeCredential, {
-        id: caller.value.shown?.endsWith ?? "",
+        id: caller.value.credential?.endsWith ?? "",
       })
     : caller;
   if (revoked.ok || revoked.error.code === "unauthenticated") return null;

@@ -108,7 +108,7 @@ async function metrics(deps: WebDeps, request: Request, env: Arrival): Promise<R
     const caller = await identify(deps, request);
     if (!caller.ok) return problemResponse(caller.error);
     env.identified();
-    const rejection = await deps.api.refuse(caller.value, ClusterService.getStatus.path);
+    const rejection = await deps.api.reject(caller.value, ClusterService.getStatus.path);
     if (rejection !== null) return problemResponse(rejection);
   }
   const headers = { "content-type": "text/plain; version=0.0.4; charset=utf-8" };
@@ -126,7 +126,7 @@ async function answer(
   env.identified();
   // Authorize before reading the request body; the operations check again.
   for (const method of route.serves) {
-    const rejection = await deps.api.refuse(caller.value, method);
+    const rejection = await deps.api.reject(caller.value, method);
     if (rejection !== null) return problemResponse(rejection);
   }
   const { id = "", path = "" } = req.param() as Readonly<Record<string, string>>;

@@ -14,14 +14,17 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.stop());
 
-type Asked = RequestInit & { readonly role?: Role; readonly user?: string };
+type RequestOptions = RequestInit & { readonly role?: Role; readonly user?: string };
 
 async function tokenOf(role: Role = "admin", user = "alice"): Promise<string> {
   const client = await cluster.client({ role, user });
   return value(await client.createToken({ user: "", role: "", lifetimeMillis: 0 })).token;
 }
 
-async function callApi(path: string, { role, user, ...init }: Asked = {}): Promise<Response> {
+async function callApi(
+  path: string,
+  { role, user, ...init }: RequestOptions = {},
+): Promise<Response> {
   const headers = { authorization: `Bearer ${await tokenOf(role, user)}`, ...init.headers };
   return fetch(`${address}${path}`, { ...init, headers });
 }
@@ -38,7 +41,7 @@ const read = async (response: Response): Promise<Answer> => (await response.json
 
 const post = (body: unknown): RequestInit => ({ method: "POST", body: JSON.stringify(body) });
 
-async function submitted(command: readonly string[], more: Asked = {}): Promise<string> {
+async function submitted(command: readonly string[], more: RequestOptions = {}): Promise<string> {
   const response = await callApi("/v1/jobs", { ...post({ command }), ...more });
   expect(response.status).toBe(201);
   return (await read(response)).id;
@@ -80,11 +83,11 @@ describe("REST", () => {
     await callApi(`/v1/jobs/${id}/wait`);
 
     const removed = await callApi(`/v1/jobs/${id}`, { method: "DELETE" });
-    const gone = await callApi(`/v1/jobs/${id}`);
+    const deleted = await callApi(`/v1/jobs/${id}`);
     const { job } = await read(await callApi(`/v1/jobs/${id}/wait`));
 
-    expect([removed.status, gone.status]).toEqual([200, 410]);
-    expect(await gone.json()).toMatchObject({ code: "expired" });
+    expect([removed.status, deleted.status]).toEqual([200, 410]);
+    expect(await deleted.json()).toMatchObject({ code: "expired" });
     expect(job).toMatchObject({ id, state: "failed", exitCode: 3 });
   });
 
@@ -244,11 +247,11 @@ describe("authorization", () => {
 
   test("no user can create a token with a higher role than their own", async () => {
     const bob = await cluster.client({ role: "submitter", user: "bob" });
-    const wish = { user: "", role: "", lifetimeMillis: 0 };
+    const options = { user: "", role: "", lifetimeMillis: 0 };
 
-    const more = await bob.createToken({ ...wish, role: "operator" });
-    const others = await bob.createToken({ ...wish, user: "alice", role: "viewer" });
-    const less = await bob.createToken({ ...wish, role: "viewer" });
+    const more = await bob.createToken({ ...options, role: "operator" });
+    const others = await bob.createToken({ ...options, user: "alice", role: "viewer" });
+    const less = await bob.createToken({ ...options, role: "viewer" });
 
     expect([more, others]).toMatchObject([
       { error: { code: "forbidden" } },

@@ -51,7 +51,7 @@ async function run(call: Call): Promise<Response> {
   const { attempt } = begun.value;
   // The program may exit without reading its input.
   void exec({ attempt, input: Buffer.from(input), inputEnd: true });
-  const ended = await readToEnd(exec, { attempt, gone: call.request.signal });
+  const ended = await readToEnd(exec, { attempt, disconnected: call.request.signal });
   return ended.ok ? json(ended.value) : problemResponse(ended.error);
 }
 
@@ -59,16 +59,16 @@ type Exchanging = (request: Partial<ExchangeRequest>) => Promise<Result<Exchange
 
 async function readToEnd(
   exec: Exchanging,
-  { attempt, gone }: { readonly attempt: number; readonly gone: AbortSignal },
+  { attempt, disconnected }: { readonly attempt: number; readonly disconnected: AbortSignal },
 ): Promise<Result<object, NlError>> {
   const output: Readonly<Record<number, Buffer[]>> = { 1: [], 2: [] };
   const text = (stream: number) => Buffer.concat(output[stream] ?? []).toString();
   for (let outputOffset = 0, cut = false; ; ) {
-    const stop = cut || gone.aborted;
-    const news = await exec({ attempt, outputOffset, waitMillis: WAIT_MILLIS, stop });
-    if (!news.ok) return news;
-    const { exitCode } = news.value;
-    for (const { stream, data } of news.value.output) {
+    const stop = cut || disconnected.aborted;
+    const update = await exec({ attempt, outputOffset, waitMillis: WAIT_MILLIS, stop });
+    if (!update.ok) return update;
+    const { exitCode } = update.value;
+    for (const { stream, data } of update.value.output) {
       if (!cut) output[stream]?.push(asBuffer(data));
       outputOffset += data.length;
     }

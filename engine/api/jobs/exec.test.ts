@@ -19,7 +19,7 @@ async function runs(user: string): Promise<string> {
   return jobId;
 }
 
-function beside(jobId: string, input = "") {
+function execIn(jobId: string, input = "") {
   const output = { stdout: "", stderr: "" };
   const program = {
     jobId,
@@ -39,7 +39,7 @@ test("exec runs a program in a job through any node", async () => {
   const long = "typed\n".repeat(100_000);
 
   for (const address of cluster.addresses) {
-    const { output, program } = beside(jobId, long);
+    const { output, program } = execIn(jobId, long);
     const client = await as("bob", "submitter", [address]);
 
     expect(value(await client.runProgram(program))).toBe(7);
@@ -54,7 +54,7 @@ test("an input read error stops the program and is reported to the caller", asyn
     start: (controller) => controller.error(new Error("the disk failed")),
   });
 
-  const running = (await as("bob")).runProgram({ ...beside(jobId).program, input });
+  const running = (await as("bob")).runProgram({ ...execIn(jobId).program, input });
 
   await expect(running).rejects.toThrow("the disk failed");
 });
@@ -62,9 +62,9 @@ test("an input read error stops the program and is reported to the caller", asyn
 test("only a job's owner or an administrator may exec in it", async () => {
   const jobId = await runs("bob");
 
-  const eve = await (await as("eve")).runProgram(beside(jobId).program);
-  const operator = await (await as("olga", "operator")).runProgram(beside(jobId).program);
-  const root = await (await cluster.client({ user: "root" })).runProgram(beside(jobId).program);
+  const eve = await (await as("eve")).runProgram(execIn(jobId).program);
+  const operator = await (await as("olga", "operator")).runProgram(execIn(jobId).program);
+  const root = await (await cluster.client({ user: "root" })).runProgram(execIn(jobId).program);
 
   expect(eve).toMatchObject({ ok: false, error: { code: "forbidden" } });
   expect(operator).toMatchObject({ ok: false, error: { code: "forbidden" } });
@@ -77,7 +77,7 @@ test("exec is rejected for a job that is not running", async () => {
   value(await client.submitJob({ jobId, spec: specOf("exit", "0") }));
   value(await client.waitJob(jobId, AbortSignal.timeout(50_000)));
 
-  const late = await client.runProgram(beside(jobId).program);
+  const late = await client.runProgram(execIn(jobId).program);
 
   expect(late).toMatchObject({ ok: false, error: { code: "wrong_state" } });
 });

@@ -33,7 +33,7 @@ export async function exec(
   if (!found.ok) return found;
   const { jobId, number: attempt, id, nodeId } = found.value;
   if (request.command.length > 0 && !caller.forwarded) {
-    context.onProgram({ by: authorOf(caller.principal), what: `exec in ${id}` });
+    context.onAudit({ by: authorOf(caller.principal), what: `exec in ${id}` });
   }
   const exact = { ...request, jobId, attempt };
   if (nodeId === context.nodeId) return answerExec(context.tasks, exact);
@@ -46,9 +46,9 @@ export async function answerExec(
   { jobId, attempt, ...call }: ExchangeRequest,
 ): Promise<Result<ExchangeResponse, NlError>> {
   const id = attemptId(jobId as JobId, attempt);
-  const news = await programs.exchange({ ...call, attemptId: id });
-  if (!news.ok) return err(taskError(jobId, news.error));
-  const { output, exitCode, ...rest } = news.value;
+  const update = await programs.exchange({ ...call, attemptId: id });
+  if (!update.ok) return err(taskError(jobId, update.error));
+  const { output, exitCode, ...rest } = update.value;
   const chunks = output.map((chunk) => ({ ...chunk, data: asBuffer(chunk.data) }));
   return ok({ ...rest, exitCode, output: chunks, attempt });
 }

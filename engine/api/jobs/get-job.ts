@@ -86,7 +86,7 @@ async function answerNow(
   jobId: JobId,
 ): Promise<Result<GetJobResponse, NlError>> {
   const job = context.replica.view.jobs.get(jobId);
-  if (job !== undefined && isOver(job)) {
+  if (job !== undefined && hasFinished(job)) {
     return ok(answer({ context, caller }, job, { view: context.replica.view, ageMillis: 0 }));
   }
   return getJob(context, caller, { jobId, stale: false });
@@ -98,7 +98,7 @@ function waitUntilFinished(context: ApiContext, caller: Caller, jobId: JobId): P
   return new Promise((resolve) => {
     const check = (): void => {
       const job = context.replica.view.jobs.get(jobId);
-      if (job === undefined || isOver(job)) finish();
+      if (job === undefined || hasFinished(job)) finish();
     };
     const finish = (): void => {
       cancelTimer();
@@ -115,7 +115,7 @@ function waitUntilFinished(context: ApiContext, caller: Caller, jobId: JobId): P
   });
 }
 
-export const isOver = (job: Job): boolean =>
+export const hasFinished = (job: Job): boolean =>
   job.state === "completed" || job.state === "failed" || job.state === "cancelled";
 
 type CallContext = { readonly context: ApiContext; readonly caller: Caller };

@@ -27,19 +27,19 @@ export const releaseJob = (context: ApiContext, caller: Caller, request: HoldJob
 async function change(
   context: ApiContext,
   caller: Caller,
-  asked: HoldJobRequest & { readonly kind: "hold-job" | "release-job"; readonly path: string },
+  request: HoldJobRequest & { readonly kind: "hold-job" | "release-job"; readonly path: string },
 ): Holding {
   const reading = await readView(context, caller, false);
   if (!reading.ok) return reading;
   const { view } = reading.value;
-  const found = resolveJob(view, asked.jobId);
+  const found = resolveJob(view, request.jobId);
   if (!found.ok) return found;
   const { id } = found.value;
   const rejection =
-    needsLevel(view, "holding jobs") ?? rejectUnlessOwner(caller, asked.path, found.value);
+    needsLevel(view, "holding jobs") ?? rejectUnlessOwner(caller, request.path, found.value);
   if (rejection !== null) return err(rejection);
   const changed = await proposeOne(context, caller, {
-    body: { kind: asked.kind, jobId: id },
+    body: { kind: request.kind, jobId: id },
     subject: `updating job ${id}`,
   });
   if (!changed.ok) return changed;

@@ -56,7 +56,7 @@ export class JobChanges {
     if (this.#waiting.size === 0) return;
     const due = new Set<() => void>();
     for (const fact of facts) {
-      const jobId = jobOf(fact);
+      const jobId = changedJobId(fact);
       const callbacks = jobId && this.#waiting.get(jobId);
       if (callbacks) for (const callback of callbacks) due.add(callback);
     }
@@ -81,7 +81,7 @@ export class JobChanges {
 }
 
 /** The job a fact is about; undefined for facts about nodes and the cluster. */
-export function jobOf(fact: Fact): JobId | undefined {
+export function changedJobId(fact: Fact): JobId | undefined {
   if (fact.kind === "job-changed" || fact.kind === "job-removed") return fact.jobId;
   if (fact.kind === "attempt-changed") return parseAttemptId(fact.attemptId).jobId;
   return undefined;

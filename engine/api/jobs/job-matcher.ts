@@ -4,9 +4,9 @@ import { patternTest } from "../../lib/text-pattern.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { flowById } from "../../state/flows/flow.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
-import { fieldsOf, SPEC_FIELD } from "../../state/jobs/spec-wire-fields.ts";
+import { SPEC_FIELD, wireFields } from "../../state/jobs/spec-wire-fields.ts";
 import { stateAt } from "../history/job-times.ts";
-import { nameOf } from "../history/spec-texts.ts";
+import { jobName } from "../history/spec-texts.ts";
 
 type Test = (job: Job) => boolean;
 
@@ -47,22 +47,22 @@ function flowTest(view: ClusterView, flow: string): Test {
 
 function nameTest(name: string): Test {
   const fits = patternTest(name);
-  return (job) => fits(nameOf(job));
+  return (job) => fits(jobName(job));
 }
 
 const commandLine = (bytes: Uint8Array): string =>
-  fieldsOf(bytes, SPEC_FIELD.command).map(textOf).join(" ");
+  wireFields(bytes, SPEC_FIELD.command).map(decodeText).join(" ");
 
 function labelTest(label: string): Test {
   const equals = label.indexOf("=");
   const key = equals < 0 ? label : label.slice(0, equals);
   const wanted = equals < 0 ? null : label.slice(equals + 1);
   return ({ spec }) =>
-    fieldsOf(spec.bytes, SPEC_FIELD.labels).some((bytes) => {
+    wireFields(spec.bytes, SPEC_FIELD.labels).some((bytes) => {
       const entry = LabelMessage.decode(bytes);
       return entry.key === key && (wanted === null || entry.value === wanted);
     });
 }
 
 const decoder = new TextDecoder();
-const textOf = (bytes: Uint8Array): string => decoder.decode(bytes);
+const decodeText = (bytes: Uint8Array): string => decoder.decode(bytes);

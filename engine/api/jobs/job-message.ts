@@ -8,9 +8,9 @@ import { REDACTED, redactDetail } from "../../model/redacted.ts";
 import { withoutRestriction } from "../../model/restricted.ts";
 import { elementSpec } from "../../records/element-spec.ts";
 import { startProgress } from "../../scheduler/why-waiting.ts";
+import { arraySize } from "../../state/arrays/arrays.ts";
+import { itemOf } from "../../state/arrays/element-id.ts";
 import type { Attempt, ClusterView, Job, JobRun, SpecRecord } from "../../state/cluster-state.ts";
-import { sizeOf } from "../../state/flows/arrays.ts";
-import { itemOf } from "../../state/flows/element-id.ts";
 import { isElement } from "../../state/flows/job-relations.ts";
 import { SpecCache } from "../../state/jobs/spec-cache.ts";
 import { dataLocations } from "../blobs/data-locations.ts";
@@ -128,7 +128,7 @@ function row(job: Job, spec: SpecMessage): JobMessage {
 
 function progressOf({ links }: Job, { array }: SpecMessage): ArrayProgress | undefined {
   if (links === null || links.elements === null || array === undefined) return undefined;
-  return { total: sizeOf(array), ...links.elements };
+  return { total: arraySize(array), ...links.elements };
 }
 
 function summary(spec: SpecRecord): SpecMessage {
@@ -137,7 +137,12 @@ function summary(spec: SpecRecord): SpecMessage {
   const whole = withoutRestriction(SpecMessage.decode(spec.bytes));
   const nothing = { env: {}, files: [], stdin: "", notify: [], upload: hiddenUpload(whole) };
   const labels = firstOf(whole.labels);
-  const array = whole.array && { ...whole.array, count: sizeOf(whole.array), items: [], only: [] };
+  const array = whole.array && {
+    ...whole.array,
+    count: arraySize(whole.array),
+    items: [],
+    only: [],
+  };
   const message = { ...whole, ...nothing, labels, command: cut(whole.command), array };
   summaries.add(spec, message);
   return message;
@@ -145,25 +150,25 @@ function summary(spec: SpecRecord): SpecMessage {
 
 /** Keeps as many labels as a table could show. */
 function firstOf(labels: SpecMessage["labels"]): SpecMessage["labels"] {
-  let room = SUMMARY_LABELS_LENGTH;
-  const shown = Object.entries(labels).filter(([name, value]) => {
-    room -= name.length + value.length;
-    return room >= 0;
+  let remaining = SUMMARY_LABELS_LENGTH;
+  const fitting = Object.entries(labels).filter(([name, value]) => {
+    remaining -= name.length + value.length;
+    return remaining >= 0;
   });
-  return Object.fromEntries(shown);
+  return Object.fromEntries(fitting);
 }
 
 function cut(command: readonly string[]): string[] {
   const words: string[] = [];
-  let room = SUMMARY_COMMAND_LENGTH;
+  let remaining = SUMMARY_COMMAND_LENGTH;
   for (const word of command) {
-    if (word.length > room) {
-      words.push(`${word.slice(0, room)}…`);
+    if (word.length > remaining) {
+      words.push(`${word.slice(0, remaining)}…`);
       break;
     }
     words.push(word);
-    room -= word.length + 1;
-    if (room <= 0) break;
+    remaining -= word.length + 1;
+    if (remaining <= 0) break;
   }
   return words;
 }

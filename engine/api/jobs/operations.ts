@@ -31,7 +31,7 @@ import { explainJob, listQueue } from "./queue.ts";
 import { removeJob } from "./remove-job.ts";
 import { rerunJob } from "./rerun-job.ts";
 import { signalJob } from "./signal-job.ts";
-import { readNewer, readSubmission, readSubmissions } from "./submit/submission.ts";
+import { decodeSubmission, readNewer, readSubmissions } from "./submit/submission.ts";
 import { submitJob, submitJobs, submitNewer } from "./submit/submit-job.ts";
 import { submitRoute } from "./submit/submit-route.ts";
 import { waitAny } from "./wait-any.ts";
@@ -66,7 +66,7 @@ const queued = z.looseObject({
 });
 
 // These decoders leave each spec encoded, because it is validated and stored as bytes.
-const submitJobRpc = { ...JobsService.submitJob, requestDeserialize: readSubmission };
+const submitJobRpc = { ...JobsService.submitJob, requestDeserialize: decodeSubmission };
 const submitJobsRpc = { ...JobsService.submitJobs, requestDeserialize: readSubmissions };
 const submitNewerRpc = { ...JobsService.submitNewer, requestDeserialize: readNewer };
 

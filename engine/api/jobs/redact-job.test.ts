@@ -54,7 +54,7 @@ test.each<[string, Role, boolean]>([
 
 test.each([true, false])("a watch, which users share, has no paths (%#)", async (isDetailed) => {
   const { view } = (await failedWithHint()).context.replica;
-  const source = { view, hearings: new Map(), shows: () => true, waitingFor: () => "", isDetailed };
+  const source = { view, contacts: new Map(), shows: () => true, waitingFor: () => "", isDetailed };
 
   const rows = JSON.stringify([...view.jobs.values()].map((job) => jobRow(source, job)));
 

@@ -5,10 +5,10 @@ import {
 } from "../../../proto/gen/nl/v1/jobs.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
+import { RETENTION_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
+import { indexesOf } from "../../state/arrays/element-id.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
-import { RETENTION_LEVEL } from "../../state/feature-level.ts";
-import { indexesOf } from "../../state/flows/element-id.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { type Caller, rejectUnlessOwner } from "../pipeline/caller.ts";
@@ -39,7 +39,7 @@ export async function removeJob(
   if (rejection !== null) return err(rejection);
   const subject = `removing job ${id}`;
   // Remove the elements first: while the array exists, a retry can find the remaining ones.
-  const elements = elementsOf(view, found.value);
+  const elements = elementIds(view, found.value);
   for (let at = 0; at < elements.length; at += ELEMENTS_PER_ENTRY) {
     const jobIds = elements.slice(at, at + ELEMENTS_PER_ENTRY);
     const body = { kind: "collect-jobs", jobIds, rule: "request" } as const;
@@ -54,7 +54,7 @@ export async function removeJob(
 }
 
 /** The elements of a finished, removable array, which could not be found once it is removed. */
-function elementsOf(view: ClusterView, job: Job): readonly JobId[] {
+function elementIds(view: ClusterView, job: Job): readonly JobId[] {
   const { array } = specOf(job.spec);
   if (array === null || !isJobFinished(job) || view.neededBy(job) !== null) return [];
   return indexesOf(array).flatMap((index) => view.element(job.id, index)?.id ?? []);

@@ -13,15 +13,15 @@ import {
   withoutItems,
 } from "../../model/job-fields/items-from.ts";
 import type { ArraySpec, JobSpec } from "../../model/job-spec.ts";
+import { expiredElement } from "../../state/arrays/displaced-elements.ts";
+import { indexesOf } from "../../state/arrays/element-id.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { NO_DEFAULTS } from "../../state/defaults/job-defaults.ts";
-import { expiredElement } from "../../state/flows/displaced-elements.ts";
-import { indexesOf } from "../../state/flows/element-id.ts";
 import { isElement } from "../../state/flows/job-relations.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
-import { asOwner, auditOnBehalf, isOwner, nameOf } from "../access/as-owner.ts";
+import { asOwner, auditOnBehalf, isOwner, ownerName } from "../access/as-owner.ts";
 import { needsLevel } from "../access/errors.ts";
 import { rejectUncertainInputs, rerunDependencies } from "../flows/rerun-dependencies.ts";
 import { type Caller, rejectUnlessOwner } from "../pipeline/caller.ts";
@@ -29,7 +29,7 @@ import type { ApiContext } from "../pipeline/context.ts";
 import { proposeOne } from "../pipeline/propose.ts";
 import { readView } from "../pipeline/read.ts";
 import { mayUseAll } from "../secrets/secrets.ts";
-import { isOver } from "./get-job.ts";
+import { hasFinished } from "./get-job.ts";
 import { resolveJob } from "./resolve-job.ts";
 import { admitJob, submission } from "./submit/submit-job.ts";
 
@@ -78,7 +78,7 @@ function rejectChanged(caller: Caller, job: Job, { spec }: RerunJobRequest): NlE
   if (spec === undefined || isOwner(caller, job)) return null;
   return nlError(
     "forbidden",
-    `job ${job.id} belongs to ${nameOf(job)}: only its owner can rerun it with changes`,
+    `job ${job.id} belongs to ${ownerName(job)}: only its owner can rerun it with changes`,
     "rerun it unchanged, or submit a copy under your own name",
   );
 }
@@ -199,7 +199,7 @@ function rejectStreamed(job: Job, request: RerunJobRequest): NlError | null {
 
 /** An unfinished job has not failed, and would run twice. */
 const rejectLive = (job: Job, { onlyFailed }: RerunJobRequest): NlError | null =>
-  onlyFailed && !isOver(job)
+  onlyFailed && !hasFinished(job)
     ? nlError(
         "wrong_state",
         `job ${job.id} has not finished`,

@@ -1,9 +1,9 @@
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import { isJobId } from "../../model/ids.ts";
+import { expiredElement } from "../../state/arrays/displaced-elements.ts";
+import { indexesOf } from "../../state/arrays/element-id.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
-import { expiredElement } from "../../state/flows/displaced-elements.ts";
-import { indexesOf } from "../../state/flows/element-id.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
 import { unknownJob } from "../../state/jobs/rejection.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";

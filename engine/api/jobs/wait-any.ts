@@ -9,7 +9,7 @@ import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { draining, overloaded } from "../pipeline/errors.ts";
 import { readView } from "../pipeline/read.ts";
-import { endMessage, gaveUp, isOver, WAIT_MILLIS_MAX, WAITERS_MAX } from "./get-job.ts";
+import { endMessage, gaveUp, hasFinished, WAIT_MILLIS_MAX, WAITERS_MAX } from "./get-job.ts";
 import { briefJob } from "./redact-job.ts";
 
 const JOBS_MAX = 5_000;
@@ -46,7 +46,7 @@ function ended(
     const expired = job === undefined ? view.expired(id as JobId) : undefined;
     if (expired !== undefined) jobs.push(endMessage(expired));
     else if (job === undefined) return err(unknownJob(id));
-    else if (isOver(job)) jobs.push(briefJob(caller, job, view));
+    else if (hasFinished(job)) jobs.push(briefJob(caller, job, view));
   }
   return ok({ jobs });
 }

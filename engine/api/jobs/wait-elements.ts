@@ -6,15 +6,15 @@ import type {
 import { Job as JobMessage } from "../../../proto/gen/nl/v1/jobs.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
+import { expiredElement } from "../../state/arrays/displaced-elements.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
-import { expiredElement } from "../../state/flows/displaced-elements.ts";
 import { isElement } from "../../state/flows/job-relations.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { draining, overloaded } from "../pipeline/errors.ts";
 import { readView } from "../pipeline/read.ts";
-import { endMessage, isOver, WAITERS_MAX } from "./get-job.ts";
+import { endMessage, hasFinished, WAITERS_MAX } from "./get-job.ts";
 import { briefJob } from "./redact-job.ts";
 import { resolveJob } from "./resolve-job.ts";
 import { whyWaiting } from "./why-waiting.ts";
@@ -70,7 +70,7 @@ function finishedElements(
     elements,
     next,
     open,
-    done: isOver(job) && next >= created && open.length === 0,
+    done: hasFinished(job) && next >= created && open.length === 0,
     waitingFor: why?.inWords(id) ?? "",
     remedy: why?.of(id)?.remedy ?? "",
   });
@@ -88,7 +88,7 @@ function collect({ view, caller }: Reading, array: Job, request: WaitElementsReq
     if (!hasSpace()) return false;
     const index = only[position] ?? position;
     const job = view.element(array.id, index);
-    if (job !== undefined && !isOver(job)) {
+    if (job !== undefined && !hasFinished(job)) {
       waiter ??= job;
       return false;
     }

@@ -3,11 +3,11 @@ import type { ApiContext } from "../pipeline/context.ts";
 
 /** Runs on any node. Leader-only information about nodes is as old as the last digest. */
 export function whyWaiting({ replica, digests }: ApiContext): WhyWaiting {
-  const hearings = [...digests.hearings()];
+  const contacts = [...digests.contacts()];
   return new WhyWaiting({
     view: replica.view,
     now: replica.time(),
-    suspects: new Set(hearings.filter(([, { suspect }]) => suspect).map(([id]) => id)),
-    lowOnDisk: new Set(hearings.filter(([, { lowOnDisk }]) => lowOnDisk).map(([id]) => id)),
+    suspects: new Set(contacts.filter(([, { suspect }]) => suspect).map(([id]) => id)),
+    lowOnDisk: new Set(contacts.filter(([, { lowOnDisk }]) => lowOnDisk).map(([id]) => id)),
   });
 }

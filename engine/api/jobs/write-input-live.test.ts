@@ -20,24 +20,24 @@ test("a job's input reaches it through every node, from its own user only", asyn
   const [bob, eve] = [await as("bob"), await as("eve")];
   const jobId = newJobId();
   value(await bob.submitJob({ jobId, spec: { ...specOf("cat"), interactive: true } }));
-  const piece = (text: string, offset: number, end = false): Chunk => ({
+  const chunk = (text: string, offset: number, end = false): Chunk => ({
     jobId,
     offset,
     data: Buffer.from(text),
     end,
   });
 
-  const stolen = await eve.writeInput(piece("mine", 0), soon());
+  const stolen = await eve.writeInput(chunk("mine", 0), soon());
   let offset = 0;
   for (const address of addresses) {
     const near = await as("bob", address);
-    const taken = value(await near.writeInput(piece(`by ${address} `, offset), soon()));
+    const taken = value(await near.writeInput(chunk(`by ${address} `, offset), soon()));
     expect(taken).toEqual({ offset: offset + address.length + 4, closed: false });
     offset = taken.offset;
   }
-  await bob.writeInput(piece("", offset, true), soon());
+  await bob.writeInput(chunk("", offset, true), soon());
   const job = value(await bob.waitJob(jobId, soon()));
-  const late = value(await bob.writeInput(piece("late", offset), soon()));
+  const late = value(await bob.writeInput(chunk("late", offset), soon()));
 
   expect(stolen).toMatchObject({ ok: false, error: { code: "forbidden" } });
   expect(job).toMatchObject({ state: "completed", spec: { interactive: true, once: true } });

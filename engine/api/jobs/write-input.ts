@@ -12,7 +12,7 @@ import { callRunningNode } from "../pipeline/call-node.ts";
 import { type Caller, rejectUnlessOwner } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { readView } from "../pipeline/read.ts";
-import { isOver } from "./get-job.ts";
+import { hasFinished } from "./get-job.ts";
 import { resolveJob } from "./resolve-job.ts";
 
 /** How long to wait for a job to start before the client must call again. */
@@ -75,7 +75,7 @@ async function startedAttempt(
   try {
     for (;;) {
       const job = replica.view.jobs.get(jobId);
-      if (job === undefined || isOver(job)) return "over";
+      if (job === undefined || hasFinished(job)) return "over";
       const running = replica.view.attemptsOf(jobId).find(({ state }) => state === "running");
       if (running !== undefined) return running;
       if (timeout.signal.aborted || context.stopping.aborted) return "waits";

@@ -28,7 +28,7 @@ export const callOwnApi =
       path,
       {
         principal: { kind: "node", nodeId },
-        shown: null,
+        credential: null,
         deadlineMillis: clock.monotonicMillis() + CALL_MILLIS,
         signal: null,
         forwarded: false,

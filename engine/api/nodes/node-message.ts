@@ -3,11 +3,11 @@ import type { NodeContact } from "../../platform/leader-calls.ts";
 import { evacuationOf, isEvacuated } from "../../state/blobs/evacuation.ts";
 import type { ClusterView, NodeRecord } from "../../state/cluster-state.ts";
 
-/** A node as clients see it. `hearing` is the leader's contact state; undefined if unknown. */
+/** A node as clients see it. `contact` is the leader's contact state; undefined if unknown. */
 export function nodeMessage(
   node: NodeRecord,
   view: ClusterView,
-  hearing: NodeContact | undefined,
+  contact: NodeContact | undefined,
 ): NodeMessage {
   const live = view.liveAttempts(node.id);
   const running = live.filter((attempt) => attempt.state === "running").length;
@@ -17,7 +17,7 @@ export function nodeMessage(
     roles: [...node.roles],
     rpcAddress: node.rpcAddress,
     httpAddress: node.httpAddress,
-    liveness: node.liveness === "alive" && hearing?.suspect === true ? "suspect" : node.liveness,
+    liveness: node.liveness === "alive" && contact?.suspect === true ? "suspect" : node.liveness,
     eligibility: eligibility(view, node, live.length),
     drainDeadlineAt: node.drain?.deadlineAt ?? 0,
     cpuMillis: node.cpuMillis,
@@ -30,10 +30,10 @@ export function nodeMessage(
     labels: { ...node.labels },
     version: node.version,
     resources: [],
-    lowDisk: hearing?.lowOnDisk ?? false,
+    lowDisk: contact?.lowOnDisk ?? false,
     drain: node.drain ?? undefined,
     uncopiedData: evacuationOf(view, node)?.remaining || undefined,
-    lastHeardMillis: Math.max(0, Math.round(hearing?.lastHeardMillis ?? 0)),
+    lastHeardMillis: Math.max(0, Math.round(contact?.lastHeardMillis ?? 0)),
   };
 }
 

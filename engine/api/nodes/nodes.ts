@@ -32,12 +32,12 @@ export async function listNodes(
   const reading = await readView(context, caller, request.stale);
   if (!reading.ok) return reading;
   const { view } = reading.value;
-  const hearings = context.digests.hearings();
+  const contacts = context.digests.contacts();
   const ledger = new Ledger(view);
   const nodes = [...view.nodes.values()]
     .sort((a, b) => (a.id < b.id ? -1 : 1))
     .map((node) => ({
-      ...nodeMessage(node, view, hearings.get(node.id)),
+      ...nodeMessage(node, view, contacts.get(node.id)),
       resources: nodePools(view, ledger, node),
     }));
   return ok({ nodes, index: view.appliedIndex });

@@ -35,23 +35,23 @@ export async function renewWorker(
 ): Promise<Result<RenewNodeResponse, NlError>> {
   const self = asThisNode(context, caller);
   const { id: nodeId, rpcAddress } = node;
-  const ask = (request: RenewNodeRequest) =>
+  const callWorker = (request: RenewNodeRequest) =>
     callOneNode(context, self, { node, rpc: UpkeepService.renewNode, request });
-  const asked = await ask({ nodeId });
-  if (!asked.ok) return asked;
+  const response = await callWorker({ nodeId });
+  if (!response.ok) return response;
   const authorities = await context.certificates.authorities();
   const [signing] = authorities.ok ? authorities.value : [];
   if (signing === undefined) return err(NO_KEY);
   const certified = await certifyNode(signing, {
     nodeId,
-    onlyWorks: true,
+    isWorker: true,
     addresses: [hostOf(rpcAddress)],
     now: context.platform.clock.now(),
-    requestPem: asked.value.requestPem ?? "",
+    requestPem: response.value.requestPem ?? "",
   });
   if (!certified.ok)
     return err(nlError("refused", `node ${nodeId} sent no certificate signing request`, UPGRADE));
-  return ask({ nodeId, certificatePem: certified.value });
+  return callWorker({ nodeId, certificatePem: certified.value });
 }
 
 const UPGRADE = "run the same version of nl on that node as on the servers";

@@ -3,11 +3,11 @@ import type { HoldTasksRequest, HoldTasksResponse } from "../../../proto/gen/nl/
 import type { StartTaskRequest } from "../../../proto/gen/nl/v1/task_host.ts";
 import { ok, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
+import { STORE_LEVEL } from "../../model/feature-level.ts";
 import type { AttemptId, NodeId } from "../../model/ids.ts";
 import type { LinkedNode } from "../../platform/leader-link.ts";
 import type { TaskRequest, TaskStatus } from "../../platform/task-host.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
-import { STORE_LEVEL } from "../../state/feature-level.ts";
 import { reportFromWire } from "../../state/jobs/attempts/report-attempts.ts";
 import { encodeRequest } from "../../task-host/wire.ts";
 import type { Caller } from "../pipeline/caller.ts";

@@ -3,7 +3,7 @@ import { JobsService, type OutputChunk } from "../../../proto/gen/nl/v1/jobs.ts"
 import { asBuffer } from "../../lib/as-buffer.ts";
 import { begin } from "../http/begin.ts";
 import { count, flag, invalid, queryOf, validate } from "../http/input.ts";
-import { problemOf, problemResponse } from "../http/problem.ts";
+import { problemResponse, toProblem } from "../http/problem.ts";
 import { type Call, callApi, LAST_EVENT_ID, type RouteDeclaration } from "../http/route.ts";
 import { EVENT_HEADERS, EVENTS_TYPE, resumePoint, sentEvent } from "../http/sent-event.ts";
 import { streamOf } from "../http/stream-of.ts";
@@ -51,9 +51,9 @@ export const outputRoute: RouteDeclaration = {
 function read(call: Call, query: Query, at: Position) {
   const { follow } = query;
   const tailBytes = at === START ? query.tail : 0;
-  const place = { attempt: at.attempt || query.attempt, offset: at.offset, tailBytes };
+  const position = { attempt: at.attempt || query.attempt, offset: at.offset, tailBytes };
   const untilJobOver = query.attempt === 0;
-  const request = { jobId: call.id, ...place, follow, untilJobOver, holds: false };
+  const request = { jobId: call.id, ...position, follow, untilJobOver, holds: false };
   return begin(call, call.deps.api.readOutput(call.caller, request));
 }
 
@@ -71,7 +71,7 @@ async function bytes(call: Call, query: Query): Promise<Response> {
     for await (const chunk of chunks.value) {
       // Abort the connection, so that the client cannot mistake partial output for all of it.
       if (!chunk.ok) throw new Error(chunk.error.message);
-      yield* bytesOf(chunk.value, query, sent);
+      yield* encodeChunk(chunk.value, query, sent);
     }
     if (sent.hasGap && !(await isStreamComplete(call, query, sent))) yield gapMark("parts");
   };
@@ -82,7 +82,7 @@ async function bytes(call: Call, query: Query): Promise<Response> {
 type Sent = { attempt: number; bytes: number; hasGap: boolean };
 
 /** The headers are gone by the time a gap is found, so it is marked in the body. */
-function* bytesOf(chunk: OutputChunk, query: Query, sent: Sent): Generator<Uint8Array> {
+function* encodeChunk(chunk: OutputChunk, query: Query, sent: Sent): Generator<Uint8Array> {
   const { attempt, stream, data, skippedBytes, skippedCause } = chunk;
   if (attempt !== sent.attempt && data.length > 0) Object.assign(sent, { attempt, bytes: 0 });
   // With one stream, the gap may belong to the other.
@@ -115,14 +115,14 @@ async function events(call: Call, query: Query): Promise<Response> {
   if (position === null) return problemResponse(invalid("since: invalid event id"));
   const chunks = await read(call, query, position);
   if (!chunks.ok) return problemResponse(chunks.error);
-  const told = async function* (): AsyncGenerator<string> {
+  const eventStream = async function* (): AsyncGenerator<string> {
     for await (const chunk of chunks.value) {
-      if (!chunk.ok) return yield sentEvent("broken", problemOf(chunk.error));
+      if (!chunk.ok) return yield sentEvent("broken", toProblem(chunk.error));
       yield* eventsOf(chunk.value, query);
     }
     yield sentEvent("end", {}, ENDED);
   };
-  const body = streamOf(withBeats(told(), call.deps.platform.timers));
+  const body = streamOf(withBeats(eventStream(), call.deps.platform.timers));
   return new Response(body, { headers: EVENT_HEADERS });
 }
 

@@ -1,6 +1,6 @@
 import {
+  type ArtifactPiece as ChunkMessage,
   JobsService,
-  type ArtifactPiece as PieceMessage,
   type ReadArtifactsRequest,
 } from "../../../proto/gen/nl/v1/jobs.ts";
 import { unpackFiles } from "../../blobs/formats/files-pack.ts";
@@ -20,7 +20,7 @@ import { fromStore, fromTaskHost, isHeld } from "./output-holders.ts";
 import type { HeldHere } from "./output-source.ts";
 
 type Reader = Caller & { readonly signal: AbortSignal };
-type Chunks = AsyncGenerator<Result<PieceMessage, NlError>>;
+type Chunks = AsyncGenerator<Result<ChunkMessage, NlError>>;
 
 /** The artifacts of a job wherever it ran, through any node. */
 export async function* readArtifacts(
@@ -106,11 +106,11 @@ async function* here(
 }
 
 /** A copy has the same chunks in the same order, so reading resumes where the first node failed. */
-async function* from<T>(place: number, chunks: AsyncIterable<Result<T, NlError>>) {
+async function* from<T>(position: number, chunks: AsyncIterable<Result<T, NlError>>) {
   let count = 0;
   for await (const chunk of chunks) {
     count += 1;
-    if (count > place || !chunk.ok) yield chunk;
+    if (count > position || !chunk.ok) yield chunk;
   }
 }
 
@@ -135,7 +135,7 @@ export function endedAttempt(
 export const storedPath = (path: string): string =>
   path.replace(/^(\.\/)+/, "").replace(/\/+$/, "");
 
-const message = (chunk: ArtifactChunk): PieceMessage => ({ ...chunk, data: asBuffer(chunk.data) });
+const message = (chunk: ArtifactChunk): ChunkMessage => ({ ...chunk, data: asBuffer(chunk.data) });
 
 const noArtifact = (job: Job, path: string): NlError =>
   nlError("not_found", `job ${job.id} has no artifact ${path}`, `nl cp --ls ${job.id}:`);

@@ -112,9 +112,9 @@ const textOf = (chunks: Chunks): string =>
 
 describe("following output", () => {
   test("waits for an attempt to start, then reads it from the node that runs it", async () => {
-    const asked: string[] = [];
+    const requests: string[] = [];
     const { node, other } = nodeWith((request) => {
-      asked.push(`${request.source.nodeId} ${request.attemptId}`);
+      requests.push(`${request.source.nodeId} ${request.attemptId}`);
       return texts("hel", "lo");
     });
     node.submit(JOB);
@@ -123,21 +123,24 @@ describe("following output", () => {
     await turn();
     assign(node, other);
     await turn();
-    const early = asked.length;
+    const early = requests.length;
     report(node, other, {});
     const chunks = await node.settle(reading);
 
     expect(early).toBe(0);
-    expect(asked).toEqual([`${other} ${JOB}.1`]);
+    expect(requests).toEqual([`${other} ${JOB}.1`]);
     expect(textOf(chunks)).toBe("hello");
     expect(chunks.at(-1)).toMatchObject({ ok: true, value: { complete: true, attempt: 1 } });
   });
 
-  test("ends with a clear error when the node with the output is gone", async () => {
-    const gone = nlError("unreachable", "node n2, which holds this output, cannot be reached");
+  test("ends with a clear error when the node with the output is unreachable", async () => {
+    const unreachable = nlError(
+      "unreachable",
+      "node n2, which holds this output, cannot be reached",
+    );
     const { node, other } = nodeWith(async function* () {
       yield part("so far");
-      yield err(gone);
+      yield err(unreachable);
     });
     node.submit(JOB);
     assign(node, other);
@@ -198,7 +201,7 @@ describe("following output", () => {
     expect(tries).toHaveLength(LONG_AWAY + 1);
   });
 
-  test("of the whole job moves to the next attempt if a failed one's node is gone", async () => {
+  test("of the whole job moves to the next attempt if a failed one's node is unreachable", async () => {
     const { node, other } = nodeWith(async function* ({ attemptId }) {
       if (attemptId.endsWith(".2")) yield* texts("again");
       else yield err(nlError("unreachable", "gone"));
@@ -265,13 +268,13 @@ describe("following output", () => {
   test("stops when its reader disconnects, and when this node stops", async () => {
     const { node } = nodeWith(() => texts("never"));
     node.submit(JOB);
-    const gone = new AbortController();
-    const caller = { ...node.caller, signal: gone.signal };
+    const unreachable = new AbortController();
+    const caller = { ...node.caller, signal: unreachable.signal };
 
     const left = Array.fromAsync(readOutput(node.context, caller, REQUEST));
     const stopped = collect(node);
     await turn();
-    gone.abort();
+    unreachable.abort();
     node.stopping.abort();
 
     expect(await node.settle(left)).toMatchObject([{ ok: false, error: { code: "draining" } }]);
@@ -309,10 +312,10 @@ describe("the output of an attempt whose node is unreachable", () => {
     }
   };
 
-  /** The node that ran the job fails after `said`; the third node has a copy. */
-  function nodeWithCopy(said: string, hasCopy = true): FakeNode {
+  /** The node that ran the job fails after `output`; the third node has a copy. */
+  function nodeWithCopy(output: string, hasCopy = true): FakeNode {
     const broken = async function* () {
-      if (said !== "") yield part(said);
+      if (output !== "") yield part(output);
       yield away;
     };
     const { node, other } = nodeWith((request) => {

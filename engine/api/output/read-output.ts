@@ -7,7 +7,7 @@ import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { Attempt, ClusterView, Job } from "../../state/cluster-state.ts";
-import { isOver } from "../jobs/get-job.ts";
+import { hasFinished } from "../jobs/get-job.ts";
 import { resolveJob } from "../jobs/resolve-job.ts";
 import { type Caller, rejectUnlessOwner } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
@@ -95,7 +95,7 @@ function nextStep(
   const job = view.jobs.get(jobId);
   const attempt = chooseAttempt(view, jobId, cursor);
   if (attempt !== undefined && hasStarted(attempt)) return { kind: "read", attempt };
-  const mayCome = job !== undefined && !isOver(job) && request.follow;
+  const mayCome = job !== undefined && !hasFinished(job) && request.follow;
   const isPast = attempt !== undefined && isFinished(attempt) && !cursor.orLater;
   if (mayCome && !(isPast && cursor.attempt !== 0)) return { kind: "wait" };
   return { kind: "end", last: nothingThere(job, cursor) };
@@ -151,28 +151,31 @@ async function* readAttempt(
 ): AsyncGenerator<Result<ChunkMessage, NlError>, "ended" | "again"> {
   for await (const chunk of attemptOutput(reading.context, readFrom(reading, attempt, cursor))) {
     if (!chunk.ok) return yield* onFailure(reading, cursor, chunk.error);
-    yield* shown(reading, chunk.value);
+    yield* emitChunk(reading, chunk.value);
     advance(cursor, chunk.value);
     if (chunk.value.complete) return afterEnd(reading, cursor);
   }
   if (reading.signal.aborted) return "ended";
   // The source ended without a final chunk: everything available has been sent.
-  yield* shown(reading, emptyChunk(cursor));
+  yield* emitChunk(reading, emptyChunk(cursor));
   return afterEnd(reading, cursor);
 }
 
 /** True if the read continues after an attempt ends. */
-const goesOn = ({ request }: Reading): boolean => request.follow && request.untilJobOver;
+const followsRetries = ({ request }: Reading): boolean => request.follow && request.untilJobOver;
 
-function* shown(reading: Reading, chunk: ChunkMessage): Generator<Result<ChunkMessage, NlError>> {
-  if (!(goesOn(reading) && chunk.complete)) yield ok(chunk);
+function* emitChunk(
+  reading: Reading,
+  chunk: ChunkMessage,
+): Generator<Result<ChunkMessage, NlError>> {
+  if (!(followsRetries(reading) && chunk.complete)) yield ok(chunk);
   // The final chunk of an attempt reports missing output.
   else if (chunk.data.length > 0 || chunk.skippedCause !== "")
     yield ok({ ...chunk, complete: false });
 }
 
 function afterEnd(reading: Reading, cursor: Cursor): "ended" | "again" {
-  return goesOn(reading) ? goOnAfter(cursor) : "ended";
+  return followsRetries(reading) ? goOnAfter(cursor) : "ended";
 }
 
 function readFrom(reading: Reading, attempt: Attempt, cursor: Cursor) {
@@ -209,17 +212,17 @@ async function* onFailure(
   const { context, jobId, signal } = reading;
   const attempts = context.replica.view.attemptsOf(jobId);
   const attempt = attempts.find((one) => one.number === cursor.attempt);
-  if (goesOn(reading) && attempt?.state === "lost") {
+  if (followsRetries(reading) && attempt?.state === "lost") {
     const { nodeId } = attempt;
     yield ok({ ...emptyChunk(cursor), complete: false, skippedCause: "cut-off", nodeId });
     return goOnAfter(cursor);
   }
   if (attempt === undefined || isFinished(attempt)) cursor.failures += 1;
-  if (goesOn(reading) && cursor.failures <= RETRIES_MAX) {
+  if (followsRetries(reading) && cursor.failures <= RETRIES_MAX) {
     await pause(context, signal);
     return "again";
   }
-  if (goesOn(reading) && hasNext(context.replica.view, jobId, cursor.attempt)) {
+  if (followsRetries(reading) && hasNext(context.replica.view, jobId, cursor.attempt)) {
     return goOnAfter(cursor);
   }
   yield err(error);
@@ -229,7 +232,7 @@ async function* onFailure(
 /** Whether a later attempt exists or may still be created. */
 function hasNext(view: ClusterView, jobId: JobId, attempt: number): boolean {
   const job = view.jobs.get(jobId);
-  return job !== undefined && (!isOver(job) || (job.run?.attempt ?? 0) > attempt);
+  return job !== undefined && (!hasFinished(job) || (job.run?.attempt ?? 0) > attempt);
 }
 
 function pause(context: ApiContext, signal: AbortSignal): Promise<void> {

@@ -46,10 +46,11 @@ export function reauthorize<C extends Caller>(
   caller: C,
   path: string,
 ): Result<C, NlError> {
-  const judged = authorizeCaller(caller, replica.view, platform.clock.now());
-  if (!judged.ok) return judged;
-  const rejection = rejectFormer(caller, path, replica.view) ?? rejectMethod(judged.value, path);
-  return rejection === null ? judged : err(rejection);
+  const authorized = authorizeCaller(caller, replica.view, platform.clock.now());
+  if (!authorized.ok) return authorized;
+  const rejection =
+    rejectFormer(caller, path, replica.view) ?? rejectMethod(authorized.value, path);
+  return rejection === null ? authorized : err(rejection);
 }
 
 type Rejected = { readonly path: string; readonly rejection: NlError };
@@ -62,12 +63,12 @@ export function noteRejection(context: ApiContext, caller: Caller, rejected: Rej
 
 /** For a stream or a batch that was admitted, and so is not charged. Ignores other errors. */
 export function auditDenial(
-  { onRefused }: ApiContext,
+  { onDenied }: ApiContext,
   caller: Caller,
   { path, rejection }: Rejected,
 ): void {
   if (!isDenial(rejection)) return;
-  onRefused({ by: authorOf(caller.principal), what: operationName(path), code: rejection.code });
+  onDenied({ by: authorOf(caller.principal), what: operationName(path), code: rejection.code });
 }
 
 export const isDenial = ({ code }: NlError): boolean =>

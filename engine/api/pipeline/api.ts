@@ -18,7 +18,7 @@ import { assert } from "../../lib/assert.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import { POLICIES } from "../../model/operations.ts";
-import { USER_LIMITS } from "../../model/user-limits.ts";
+import { USER_LIMITS } from "../../model/users/user-limits.ts";
 import type {
   BlobPart,
   BlobRequest,
@@ -27,13 +27,13 @@ import type {
 } from "../../platform/result-reader.ts";
 import type { TaskRequest, TaskSecret } from "../../platform/task-host.ts";
 import { FollowBlobs } from "../blobs/follow-blobs.ts";
-import { LegacyImports } from "../blobs/legacy-imports.ts";
-import { OlderWorkers } from "../blobs/older-workers.ts";
 import { DigestCache } from "../cluster/digest-cache.ts";
 import { saveBackup, saveTimedBackup } from "../cluster/save-backup.ts";
 import { saveSnapshot } from "../cluster/save-snapshot.ts";
 import { JobChanges } from "../jobs/job-changes.ts";
 import { type SubmitChannel, SubmitPipe } from "../jobs/submit/submit-stream.ts";
+import { LegacyImports } from "../legacy/legacy-imports.ts";
+import { OlderWorkers } from "../legacy/older-workers.ts";
 import { readStderr, type StderrRequest } from "../notifications/read-stderr.ts";
 import { DECLARED_POLICIES, declaredMethod, METHODS } from "../operations/registry.ts";
 import { readLocalOutput } from "../output/output-source.ts";
@@ -84,7 +84,7 @@ export interface Api {
   /** The leader's address if it is another node, otherwise empty. */
   leaderAddress(): string;
   /** Null if the caller may currently call `path`. The call itself is authorized again. */
-  refuse(caller: Caller, path: string): Promise<NlError | null>;
+  reject(caller: Caller, path: string): Promise<NlError | null>;
   /** A call that another server forwarded, with the identity that it verified. */
   forwarded(caller: Caller, request: Buffer): Promise<Result<Uint8Array, NlError>>;
   readOutput(caller: Reader, request: ReadOutputRequest): Chunks;
@@ -136,19 +136,19 @@ export function createApi(deps: ApiDeps): Api {
     stopping: stopping.signal,
   };
   const hub = new WatchHub(context);
-  const lasting = new LongLivedCalls(context);
+  const longLived = new LongLivedCalls(context);
   const blobs = new FollowBlobs(context);
   deps.replica.listen({
     onFacts: (facts, view) => {
       context.jobChanges.onFacts(facts);
       blobs.onFacts(facts);
       hub.onFacts(facts, view);
-      lasting.onFacts(facts);
+      longLived.onFacts(facts);
     },
     onRestored: (view) => {
       context.jobChanges.onRestored();
       hub.onRestored(view);
-      lasting.judgeAll();
+      longLived.reauthorizeAll();
     },
   });
   return {
@@ -162,39 +162,39 @@ export function createApi(deps: ApiDeps): Api {
       blobs.stop();
       hub.stop();
     },
-    ...operations({ ...context, hub }, lasting),
+    ...operations({ ...context, hub }, longLived),
   };
 }
 
 function operations(
   context: ApiContext & { readonly hub: WatchHub },
-  lasting: LongLivedCalls,
+  longLived: LongLivedCalls,
 ): Omit<Api, "start" | "stop"> {
   const admit = <C extends Caller>(caller: C, path: string) => admitCaller(context, caller, path);
   const waits = new UserGate(USER_LIMITS.waits, "calls that wait for jobs");
   const userStreams = new UserGate(USER_LIMITS.streams, "open streams");
   const methods = new Map([...METHODS].map(([path, one]) => [path, noted(counted(one, waits))]));
-  const call: Api["call"] = async (path, asking, request) => {
+  const call: Api["call"] = async (path, original, request) => {
     const method = methods.get(path);
-    const tooOften = context.rates.refuse(asking);
+    const tooOften = context.rates.reject(original);
     if (tooOften !== null) {
       context.onRateLimited();
       return err(tooOften);
     }
-    const early = authorize(context, asking, path);
-    const admitted = early.ok ? early : await admitAfterAll(context, asking, path);
+    const early = authorize(context, original, path);
+    const admitted = early.ok ? early : await admitAfterAll(context, original, path);
     if (!admitted.ok) return admitted;
     const rejection = rejectCall(path, method, request.length);
     if (method === undefined || rejection !== null) return err(rejection ?? unknownMethod(path));
     const caller = admitted.value;
-    return answered({ context, lasting, asking }, method, { caller, request });
+    return answered({ context, longLived, original }, method, { caller, request });
   };
   const submitJobs = declaredMethod(JobsService.submitJobs);
   const streams = new Gate(SUBMIT_STREAMS_MAX);
   return {
     call,
     leaderAddress: () => leaderAddress(context),
-    refuse: async (caller, path) => {
+    reject: async (caller, path) => {
       if (authorize(context, caller, path).ok) return null;
       const admitted = await admitAfterAll(context, caller, path);
       return admitted.ok ? null : admitted.error;
@@ -204,20 +204,20 @@ function operations(
       if (!caller.ok) return Promise.resolve(caller);
       return answerForwarded(call, hop, request);
     },
-    ...longLivedOperations(context, lasting, userStreams),
+    ...longLivedOperations(context, longLived, userStreams),
     saveTimedBackup: (signal) => saveTimedBackup(context, signal),
     readResult: (request) => readResult(context, request),
     readBlob: (request) => readBlob(context, request),
     openSecrets: (request) => openSecrets(context, request),
     readStderr: (request) => readStderr(context, request),
-    submitStream: (asking, channel) => {
-      const admitted = admit(asking, JobsService.submitStream.path);
+    submitStream: (original, channel) => {
+      const admitted = admit(original, JobsService.submitStream.path);
       if (!admitted.ok) return admitted;
       const left = enterBoth(admitted.value, userStreams, streams);
       if (!left.ok) return left;
-      const onOver = left.value;
+      const onEnd = left.value;
       // The caller as authenticated: each batch is authorized against the state at that time.
-      const pipe = { context, caller: asking, submitJobs, channel, onOver };
+      const pipe = { context, caller: original, submitJobs, channel, onEnd };
       return ok(new SubmitPipe(pipe));
     },
   };
@@ -247,19 +247,21 @@ function counted(method: Method, waits: UserGate): Method {
 
 type Answering = {
   readonly context: ApiContext;
-  readonly lasting: LongLivedCalls;
+  readonly longLived: LongLivedCalls;
   /** The caller as authenticated, who is authorized again while a call waits. */
-  readonly asking: Caller;
+  readonly original: Caller;
 };
 
 function answered(
-  { context, lasting, asking }: Answering,
+  { context, longLived, original }: Answering,
   method: Method,
   { caller, request }: { readonly caller: Caller; readonly request: Buffer },
 ): Promise<Result<Uint8Array, NlError>> {
   if (method.runsOn === "leader") return callAtLeader(context, method, { caller, request });
   if (!method.waits) return method.run(context, caller, request);
-  return lasting.answer(asking, method.path, (current) => method.run(context, current, request));
+  return longLived.answer(original, method.path, (current) =>
+    method.run(context, current, request),
+  );
 }
 
 type LongLived = Pick<
@@ -276,7 +278,7 @@ type LongLived = Pick<
 /** The server-streaming operations. */
 function longLivedOperations(
   context: ApiContext & { readonly hub: WatchHub },
-  lasting: LongLivedCalls,
+  longLived: LongLivedCalls,
   streams: UserGate,
 ): LongLived {
   const relays = new Gate(RELAYS_MAX);
@@ -287,26 +289,33 @@ function longLivedOperations(
     open: (caller: Reader) => AsyncIterable<Result<T, NlError>>,
     gate = caller.principal.kind === "node" ? relays : readers,
   ): AsyncIterable<Result<T, NlError>> =>
-    lasting.read(caller, { path, gate }, (admitted) =>
+    longLived.read(caller, { path, gate }, (admitted) =>
       streams.read(admitted, () => open(admitted)),
     );
   return {
-    readOutput: (asking, request) =>
-      read(asking, JobsService.readOutput, (caller) => readOutput(context, caller, request)),
-    readLocalOutput: (asking, request) =>
-      read(asking, WorkerService.readLocalOutput, (caller) =>
+    readOutput: (original, request) =>
+      read(original, JobsService.readOutput, (caller) => readOutput(context, caller, request)),
+    readLocalOutput: (original, request) =>
+      read(original, WorkerService.readLocalOutput, (caller) =>
         readLocalOutput(context, caller, request),
       ),
-    readArtifacts: (asking, request) =>
-      read(asking, JobsService.readArtifacts, (caller) => readArtifacts(context, caller, request)),
-    readLocalArtifacts: (asking, request) =>
-      read(asking, WorkerService.readLocalArtifacts, () => readLocalArtifacts(context, request)),
-    saveBackup: (asking) =>
-      read(asking, ClusterService.saveBackup, (caller) => saveBackup(context, caller), savers),
-    saveSnapshot: (asking) =>
-      read(asking, ClusterService.saveSnapshot, (caller) => saveSnapshot(context, caller), savers),
-    watch: (asking, request, sink) =>
-      lasting.watch(asking, { path: WatchService.watch.path, sink }, (caller, inner) =>
+    readArtifacts: (original, request) =>
+      read(original, JobsService.readArtifacts, (caller) =>
+        readArtifacts(context, caller, request),
+      ),
+    readLocalArtifacts: (original, request) =>
+      read(original, WorkerService.readLocalArtifacts, () => readLocalArtifacts(context, request)),
+    saveBackup: (original) =>
+      read(original, ClusterService.saveBackup, (caller) => saveBackup(context, caller), savers),
+    saveSnapshot: (original) =>
+      read(
+        original,
+        ClusterService.saveSnapshot,
+        (caller) => saveSnapshot(context, caller),
+        savers,
+      ),
+    watch: (original, request, sink) =>
+      longLived.watch(original, { path: WatchService.watch.path, sink }, (caller, inner) =>
         streams.watch(caller, inner, (counting) =>
           watch(context, caller, { request, sink: counting }),
         ),

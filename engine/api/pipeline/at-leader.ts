@@ -32,7 +32,7 @@ export async function callAtLeader(
   for (;;) {
     const { version } = context.leadership;
     const answer = await callOnce(context, method, call);
-    if (answer.ok || !isLeaderGone(answer.error) || call.caller.forwarded) return answer;
+    if (answer.ok || !isLeaderUnavailable(answer.error) || call.caller.forwarded) return answer;
     const left = Math.min(giveUpAt, call.caller.deadlineMillis) - clock.monotonicMillis();
     if (left <= 0 || context.stopping.aborted) return answer;
     await context.leadership.changed(version, Math.min(left, LEADER_POLL_MILLIS));
@@ -40,7 +40,8 @@ export async function callAtLeader(
 }
 
 /** The call was rejected without effect, because there is no leader or leadership is changing. */
-const isLeaderGone = ({ code }: NlError): boolean => code === "no_leader" || code === "draining";
+const isLeaderUnavailable = ({ code }: NlError): boolean =>
+  code === "no_leader" || code === "draining";
 
 function callOnce(
   context: ApiContext,

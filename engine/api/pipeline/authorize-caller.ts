@@ -19,44 +19,46 @@ export function authorizeCaller<C extends Caller>(
   view: ClusterView,
   now: UnixMillis,
 ): Result<C, NlError> {
-  const { principal, shown } = caller;
+  const { principal, credential } = caller;
   if (principal.kind === "node") {
     // A node that the table does not know gets the weaker rights.
     const isServer = view.nodes.get(principal.nodeId)?.roles.includes("server") ?? false;
     return ok({ ...caller, principal: { ...principal, isWorker: !isServer } });
   }
   const rejection =
-    shown === null
+    credential === null
       ? null
-      : (rejectPresented(shown, view, now) ?? rejectNewerUser(view, principal.name, shown));
+      : (rejectPresented(credential, view, now) ??
+        rejectNewerUser(view, principal.name, credential));
   if (rejection !== null) return err(rejection);
   const record = view.records(USER).get(principal.name);
-  if (record === undefined) return shown?.needsRecord ? err(unknown(principal.name)) : ok(caller);
+  if (record === undefined)
+    return credential?.needsRecord ? err(unknown(principal.name)) : ok(caller);
   if (record.disabled) return err(disabled(principal.name));
-  const role = atMost(roleOf(record, shown) ?? principal.role, shown?.maxRole);
+  const role = atMost(roleOf(record, credential) ?? principal.role, credential?.maxRole);
   return ok({ ...caller, principal: { ...principal, role } });
 }
 
 function rejectPresented(
-  shown: PresentedCredential,
+  credential: PresentedCredential,
   view: ClusterView,
   now: UnixMillis,
 ): NlError | null {
-  const { kind, expiresAt } = shown;
+  const { kind, expiresAt } = credential;
   // A connection may outlive the certificate that opened it.
   if (expiresAt <= now) {
     return nlError("unauthenticated", `the ${kind} has expired`, ANOTHER[kind]);
   }
   const isRevoked = (id = ""): boolean => view.records(CREDENTIAL).get(id)?.revoked === true;
-  if (!isRevoked(credentialOf(shown)) && !isRevoked(shown.endsWith)) return null;
+  if (!isRevoked(credentialOf(credential)) && !isRevoked(credential.endsWith)) return null;
   return nlError("unauthenticated", `the ${kind} was revoked`, ANOTHER[kind]);
 }
 
 /** Null if the role in the presented credential applies. */
-function roleOf(record: UserRecord, shown: PresentedCredential | null): Role | null {
+function roleOf(record: UserRecord, credential: PresentedCredential | null): Role | null {
   if (record.role === "") return null;
   // A token may have a lower role than its user, and never gains a higher one.
-  const isLess = shown?.kind === "token" && outranks(record.role, shown.role);
+  const isLess = credential?.kind === "token" && outranks(record.role, credential.role);
   return isLess ? null : record.role;
 }
 

@@ -64,9 +64,9 @@ export class CallLog {
         this.#unary(this.#begin(path, caller, request), api.call(path, caller, request)),
       forwarded: (caller, request) =>
         this.#unary(this.#begin(ForwardService.call.path, caller), api.forwarded(caller, request)),
-      refuse: async (caller, path) => {
+      reject: async (caller, path) => {
         const finish = this.#begin(path, caller);
-        const rejection = await api.refuse(caller, path);
+        const rejection = await api.reject(caller, path);
         if (rejection !== null) finish?.(rejection);
         return rejection;
       },

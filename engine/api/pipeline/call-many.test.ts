@@ -43,11 +43,11 @@ test("a batch requires permission for its method, and batches cannot be nested",
   };
   const requests = [JobsService.cancelJob.requestSerialize({ jobId: id(1) })];
 
-  const refused = await many(node, JobsService.cancelJob.path, requests, viewer);
+  const rejected = await many(node, JobsService.cancelJob.path, requests, viewer);
   const nested = await many(node, CallsService.many.path, requests);
-  const lasting = await many(node, JobsService.waitJob.path, requests);
+  const longLived = await many(node, JobsService.waitJob.path, requests);
 
-  expect(refused).toMatchObject({ ok: false, error: { code: "forbidden" } });
+  expect(rejected).toMatchObject({ ok: false, error: { code: "forbidden" } });
   expect(nested).toMatchObject({ ok: false, error: { code: "invalid_argument" } });
-  expect(lasting).toMatchObject({ ok: false, error: { code: "invalid_argument" } });
+  expect(longLived).toMatchObject({ ok: false, error: { code: "invalid_argument" } });
 });

@@ -24,12 +24,14 @@ export const callMany =
     const answers: ManyAnswer[] = [];
     for (let at = 0; at < requests.length; at += AT_ONCE) {
       const some = requests.slice(at, at + AT_ONCE);
-      answers.push(...(await Promise.all(some.map((bytes) => ask(context, caller, one, bytes)))));
+      answers.push(
+        ...(await Promise.all(some.map((bytes) => callOne(context, caller, one, bytes)))),
+      );
     }
     return ok({ answers });
   };
 
-async function ask(
+async function callOne(
   context: ApiContext,
   caller: Caller,
   one: Method,

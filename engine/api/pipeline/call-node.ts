@@ -19,7 +19,7 @@ const RUNNER_MILLIS = 5_000;
 export const asThisNode = ({ nodeId }: ApiContext, caller: Caller): Caller => ({
   ...caller,
   principal: { kind: "node", nodeId },
-  shown: null,
+  credential: null,
   forwarded: false,
 });
 
@@ -27,49 +27,55 @@ export const asThisNode = ({ nodeId }: ApiContext, caller: Caller): Caller => ({
 export function callNamedNode<Req extends { readonly nodeId: string }, Res>(
   context: ApiContext,
   caller: Caller,
-  asked: NodeCall<Req, Res>,
+  nodeCall: NodeCall<Req, Res>,
 ): Promise<Result<Res, NlError>> {
-  const { nodeId } = asked.request;
+  const { nodeId } = nodeCall.request;
   const node = context.replica.view.nodes.get(nodeId as NodeId);
-  if (node !== undefined) return callOneNode(context, caller, { node, ...asked });
-  const shown = nodeId.replaceAll(/[^\w.-]/g, "?").slice(0, 64);
-  return Promise.resolve(err(unknownNode(shown)));
+  if (node !== undefined) return callOneNode(context, caller, { node, ...nodeCall });
+  const printableId = nodeId.replaceAll(/[^\w.-]/g, "?").slice(0, 64);
+  return Promise.resolve(err(unknownNode(printableId)));
 }
 
 /** Calls one node for something that only it can do. That node authorizes the caller itself. */
 export async function callOneNode<Req, Res>(
   context: ApiContext,
   caller: Caller,
-  asked: NodeCall<Req, Res> & { readonly node: NodeRecord },
+  nodeCall: NodeCall<Req, Res> & { readonly node: NodeRecord },
 ): Promise<Result<Res, NlError>> {
-  const answer = await callNode(context, caller, { ...asked, timeoutMillis: ANSWER_MILLIS });
+  const answer = await callNode(context, caller, { ...nodeCall, timeoutMillis: ANSWER_MILLIS });
   if (answer.ok) return answer;
   const { code } = answer.error;
-  return err(code === "no_leader" || code === "indefinite" ? silent(asked.node.id) : answer.error);
+  return err(
+    code === "no_leader" || code === "indefinite" ? silent(nodeCall.node.id) : answer.error,
+  );
 }
 
 /** Calls the node that runs a job, which authorizes the caller again. */
 export async function callRunningNode<Req, Res>(
   context: ApiContext,
   caller: Caller,
-  { nodeId, ...asked }: NodeCall<Req, Res> & { readonly nodeId: NodeId },
+  { nodeId, ...nodeCall }: NodeCall<Req, Res> & { readonly nodeId: NodeId },
 ): Promise<Result<Res, NlError>> {
   const node = context.replica.view.nodes.get(nodeId);
   const sentence = `node ${nodeId}, which runs the job, is unreachable`;
-  const away = err(nlError("unreachable", sentence, "check the nodes with nl status"));
-  if (node === undefined || caller.forwarded) return away;
-  const answer = await callNode(context, caller, { ...asked, node, timeoutMillis: RUNNER_MILLIS });
-  return !answer.ok && answer.error.code === "no_leader" ? away : answer;
+  const unreachable = err(nlError("unreachable", sentence, "check the nodes with nl status"));
+  if (node === undefined || caller.forwarded) return unreachable;
+  const answer = await callNode(context, caller, {
+    ...nodeCall,
+    node,
+    timeoutMillis: RUNNER_MILLIS,
+  });
+  return !answer.ok && answer.error.code === "no_leader" ? unreachable : answer;
 }
 
 /** `no_leader` here means no response: the link is mostly used to reach the leader. */
 function callNode<Req, Res>(
   context: ApiContext,
   caller: Caller,
-  asked: NodeCall<Req, Res> & { readonly node: NodeRecord; readonly timeoutMillis: number },
+  nodeCall: NodeCall<Req, Res> & { readonly node: NodeRecord; readonly timeoutMillis: number },
 ): Promise<Result<Res, NlError>> {
-  const { node, rpc, timeoutMillis } = asked;
-  const request = rpc.requestSerialize(asked.request);
+  const { node, rpc, timeoutMillis } = nodeCall;
+  const request = rpc.requestSerialize(nodeCall.request);
   const call = { ...forwardedAs(caller), method: rpc.path, request, timeoutMillis };
   return new Promise((resolve) => {
     context.leaderLink.call({ nodeId: node.id, address: node.rpcAddress }, call, (answer) =>

@@ -14,7 +14,7 @@ import { permissionDenied } from "./permission-denied.ts";
 export type Caller = {
   readonly principal: Principal;
   /** Null for a node, for a user forwarded by an older server, and on an unauthenticated port. */
-  readonly shown: PresentedCredential | null;
+  readonly credential: PresentedCredential | null;
   /** The deadline on this node's monotonic clock. */
   readonly deadlineMillis: number;
   /** Aborted when the caller disconnects. Only long-lived calls have one. */

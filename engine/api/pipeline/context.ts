@@ -21,10 +21,10 @@ import type { Denial } from "../../security/audit/denial-counts.ts";
 import type { HeldCertificates } from "../../security/certificates/held-certificates.ts";
 import type { Vault } from "../../security/secrets/vault.ts";
 import type { Access } from "../../security/tokens/access.ts";
-import type { LegacyImports } from "../blobs/legacy-imports.ts";
-import type { OlderWorkers } from "../blobs/older-workers.ts";
 import type { DigestCache } from "../cluster/digest-cache.ts";
 import type { JobChanges } from "../jobs/job-changes.ts";
+import type { LegacyImports } from "../legacy/legacy-imports.ts";
+import type { OlderWorkers } from "../legacy/older-workers.ts";
 import type { LiveUsage } from "../usage/live-usage.ts";
 import type { Gate } from "./gate.ts";
 import type { KeyedQueue } from "./keyed-queue.ts";
@@ -78,9 +78,9 @@ export type ApiDeps = {
   /** Called for every rate-limited call. */
   readonly onRateLimited: () => void;
   /** Called for every call that fails authentication or authorization. */
-  readonly onRefused: (refused: Denial) => void;
+  readonly onDenied: (denial: Denial) => void;
   /** For the audit log: `nl exec`, a backup, and who triggered an entry that is in another user's name. */
-  readonly onProgram: (begun: { readonly by: string; readonly what: string }) => void;
+  readonly onAudit: (begun: { readonly by: string; readonly what: string }) => void;
   /** Called with every unexpected exception; the node then stops. */
   readonly onBug: (bug: unknown) => void;
 };

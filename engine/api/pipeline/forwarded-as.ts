@@ -6,18 +6,18 @@ import type { Caller } from "./caller.ts";
 /** The caller as presented to this node. The target node authorizes them from its own state. */
 export function forwardedAs({
   principal,
-  shown,
-}: Caller): Pick<ForwardedCall, "principal" | "shown"> {
-  if (principal.kind === "node" || shown === null) {
-    return { principal: formatPrincipal(principal), shown: null };
+  credential,
+}: Caller): Pick<ForwardedCall, "principal" | "credential"> {
+  if (principal.kind === "node" || credential === null) {
+    return { principal: formatPrincipal(principal), credential: null };
   }
   return {
-    principal: formatPrincipal({ ...principal, role: shown.role }),
-    shown: {
-      text: formatPresented(shown),
-      until: shown.expiresAt,
-      endsWith: shown.endsWith ?? "",
-      maxRole: shown.maxRole,
+    principal: formatPrincipal({ ...principal, role: credential.role }),
+    credential: {
+      text: formatPresented(credential),
+      until: credential.expiresAt,
+      endsWith: credential.endsWith ?? "",
+      maxRole: credential.maxRole,
     },
   };
 }

@@ -14,28 +14,28 @@ export async function answerForwarded(
   bytes: Buffer,
 ): Promise<Result<Uint8Array, NlError>> {
   const request = decode(bytes);
-  const asking = request && callerIn(request);
-  if (request === null || asking === null) {
+  const original = request && callerIn(request);
+  if (request === null || original === null) {
     return err(
       nlError("invalid_argument", "a forwarded call must specify the caller and the method"),
     );
   }
-  const caller = { ...hop, ...asking, forwarded: true };
+  const caller = { ...hop, ...original, forwarded: true };
   const answer = await call(request.method, caller, asBuffer(request.request));
   if (!answer.ok) return answer;
   return ok(ForwardResponse.encode({ response: answer.value }).finish());
 }
 
 /** Older servers do not send the credential. One that is sent must be parsed: it may be revoked. */
-function callerIn(request: ForwardRequest): Pick<Caller, "principal" | "shown"> | null {
+function callerIn(request: ForwardRequest): Pick<Caller, "principal" | "credential"> | null {
   const principal = parsePrincipal(request.principal);
   if (principal === null) return null;
-  if (principal.kind === "node" || request.shown === "") return { principal, shown: null };
+  if (principal.kind === "node" || request.shown === "") return { principal, credential: null };
   const parsed = parsePresented(request.shown, principal.role, request.shownUntil as UnixMillis);
   if (parsed === null) return null;
-  const shown = { ...parsed, maxRole: parseMaxRole(request.shownMaxRole) };
+  const credential = { ...parsed, maxRole: parseMaxRole(request.shownMaxRole) };
   const { shownEndsWith: endsWith } = request;
-  return { principal, shown: endsWith === "" ? shown : { ...shown, endsWith } };
+  return { principal, credential: endsWith === "" ? credential : { ...credential, endsWith } };
 }
 
 function decode(bytes: Buffer): ForwardRequest | null {

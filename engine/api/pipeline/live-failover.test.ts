@@ -52,10 +52,10 @@ describe("three nodes", () => {
 
     const jobId = newJobId();
     value(await bob.submitJob({ jobId, spec: specOf("exit", "0") }));
-    const refused = await vera.submitJob({ jobId: newJobId(), spec: specOf("exit", "0") });
+    const rejected = await vera.submitJob({ jobId: newJobId(), spec: specOf("exit", "0") });
 
     expect(value(await vera.getJob(jobId)).job?.principal).toBe("user/bob");
-    expect(refused).toMatchObject({ ok: false, error: { code: "forbidden" } });
+    expect(rejected).toMatchObject({ ok: false, error: { code: "forbidden" } });
   });
 
   test("a stream through a follower is answered in full", async () => {

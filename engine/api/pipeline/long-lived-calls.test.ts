@@ -15,7 +15,7 @@ const LIFE_MILLIS = 10_000;
 function start() {
   const node = new FakeNode();
   const { clock } = node.cluster.world;
-  const shown: PresentedCredential = {
+  const credential: PresentedCredential = {
     kind: "token",
     id: "t1",
     role: "admin",
@@ -24,7 +24,7 @@ function start() {
   return {
     world: node.cluster.world,
     calls: new LongLivedCalls(node.context),
-    caller: { ...node.caller, shown },
+    caller: { ...node.caller, credential },
   };
 }
 

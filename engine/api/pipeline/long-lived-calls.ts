@@ -37,11 +37,11 @@ export class LongLivedCalls {
   }
 
   onFacts(facts: readonly Fact[]): void {
-    if (facts.some(isAboutAccess)) this.judgeAll();
+    if (facts.some(isAboutAccess)) this.reauthorizeAll();
   }
 
   /** Also called after a snapshot is installed, because no facts describe what it changed. */
-  judgeAll(): void {
+  reauthorizeAll(): void {
     for (const one of [...this.#open.keys()]) this.#reauthorize(one);
   }
 
@@ -64,18 +64,18 @@ export class LongLivedCalls {
 
   #keep(one: LongLived): void {
     const { clock, timers } = this.#context.platform;
-    const { shown } = one.caller;
-    if (shown === null) {
+    const { credential } = one.caller;
+    if (credential === null) {
       this.#open.set(one, () => {});
       return;
     }
     // A credential expires without a log entry.
-    const leftMillis = Math.max(0, shown.expiresAt - clock.now());
-    const look = (): void => {
+    const leftMillis = Math.max(0, credential.expiresAt - clock.now());
+    const check = (): void => {
       this.#keep(one);
       this.#reauthorize(one);
     };
-    this.#open.set(one, timers.after(Math.min(leftMillis, POLL_MILLIS), look));
+    this.#open.set(one, timers.after(Math.min(leftMillis, POLL_MILLIS), check));
   }
 
   #forget(one: LongLived): boolean {
@@ -84,7 +84,7 @@ export class LongLivedCalls {
   }
 
   async #admit<C extends Caller>(caller: C, path: string): Promise<Result<C, NlError>> {
-    const tooOften = this.#context.rates.refuse(caller);
+    const tooOften = this.#context.rates.reject(caller);
     if (tooOften !== null) return err(tooOften);
     const early = authorize(this.#context, caller, path);
     return early.ok ? early : admitAfterAll(this.#context, caller, path);
@@ -100,18 +100,18 @@ export class LongLivedCalls {
     if (!caller.ok) return yield caller;
     const leave = gate.enter();
     if (leave === null) return yield err(overloaded());
-    const refused = new AbortController();
-    const one = { caller: reader, path, uses: [], end: (why: NlError) => refused.abort(why) };
+    const rejected = new AbortController();
+    const one = { caller: reader, path, uses: [], end: (why: NlError) => rejected.abort(why) };
     this.#keep(one);
     try {
-      const signal = AbortSignal.any([reader.signal, refused.signal]);
+      const signal = AbortSignal.any([reader.signal, rejected.signal]);
       for await (const item of open(this.#tracked(one, caller.value, signal))) {
         // Not every source stops at the signal: files are read to their end.
-        if (refused.signal.aborted) break;
+        if (rejected.signal.aborted) break;
         if (!item.ok) auditDenial(this.#context, reader, { path, rejection: item.error });
         yield item;
       }
-      if (refused.signal.aborted) yield err(refused.signal.reason as NlError);
+      if (rejected.signal.aborted) yield err(rejected.signal.reason as NlError);
     } finally {
       this.#forget(one);
       leave();
@@ -123,21 +123,24 @@ export class LongLivedCalls {
    * changed meanwhile, because the role decides what the response contains.
    */
   async answer<T>(
-    asking: Caller,
+    original: Caller,
     path: string,
     run: (caller: Reader) => Promise<Result<T, NlError>>,
   ): Promise<Result<T, NlError>> {
-    const refused = new AbortController();
-    const one = { caller: asking, path, uses: [], end: (why: NlError) => refused.abort(why) };
-    const signal = AbortSignal.any([refused.signal, ...(asking.signal ? [asking.signal] : [])]);
+    const rejected = new AbortController();
+    const one = { caller: original, path, uses: [], end: (why: NlError) => rejected.abort(why) };
+    const signal = AbortSignal.any([
+      rejected.signal,
+      ...(original.signal ? [original.signal] : []),
+    ]);
     this.#keep(one);
     try {
-      let caller = reauthorize(this.#context, asking, path);
+      let caller = reauthorize(this.#context, original, path);
       while (caller.ok) {
         const before = formatPrincipal(caller.value.principal);
         const answer = await run(this.#tracked(one, caller.value, signal));
-        if (refused.signal.aborted) return err(refused.signal.reason as NlError);
-        caller = reauthorize(this.#context, asking, path);
+        if (rejected.signal.aborted) return err(rejected.signal.reason as NlError);
+        caller = reauthorize(this.#context, original, path);
         if (caller.ok && formatPrincipal(caller.value.principal) === before) return answer;
       }
       return caller;
@@ -147,11 +150,11 @@ export class LongLivedCalls {
   }
 
   async watch(
-    asking: Caller,
+    original: Caller,
     { path, sink }: { readonly path: string; readonly sink: WatchSink },
     begin: (caller: Caller, sink: WatchSink) => Promise<Result<WatchSession, NlError>>,
   ): Promise<Result<WatchSession, NlError>> {
-    const caller = await this.#admit(asking, path);
+    const caller = await this.#admit(original, path);
     if (!caller.ok) return caller;
     let forget = (): void => {};
     const begun = await begin(caller.value, {
@@ -162,7 +165,7 @@ export class LongLivedCalls {
       },
     });
     if (!begun.ok) {
-      auditDenial(this.#context, asking, { path, rejection: begun.error });
+      auditDenial(this.#context, original, { path, rejection: begun.error });
       return begun;
     }
     const { drained, close } = begun.value;
@@ -170,7 +173,7 @@ export class LongLivedCalls {
       close();
       sink.end(why);
     };
-    const one = { caller: asking, path, uses: [], end };
+    const one = { caller: original, path, uses: [], end };
     this.#keep(one);
     forget = () => void this.#forget(one);
     return ok({

@@ -1,6 +1,7 @@
 import { describe, expect, spyOn, test } from "bun:test";
 import { ListJobsRequest } from "../../../proto/gen/nl/v1/jobs.ts";
 import { JobSpec as SpecMessage } from "../../../proto/gen/nl/v1/spec.ts";
+import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
 import {
   ARRAY_COUNT_MAX,
@@ -9,7 +10,6 @@ import {
   SPEC_BYTES_MAX,
 } from "../../model/job-spec.ts";
 import { UNKNOWN_AGE_MILLIS } from "../../model/unknown-age.ts";
-import { FEATURE_LEVEL } from "../../state/feature-level.ts";
 import { decodeSpec, encodeSpec } from "../../state/jobs/spec-codec.ts";
 import { nodeInfo } from "../../state/testing/test-cluster.ts";
 import { getDigest } from "../cluster/status.ts";
@@ -87,21 +87,21 @@ describe("admission of a spec", () => {
 
 test("a stale read reports its true age, or unknown, even on a partitioned leader", async () => {
   const AWAY_MILLIS = 20_000;
-  const ask = async (node: FakeNode): Promise<number> => {
+  const call = async (node: FakeNode): Promise<number> => {
     const listing = listJobs(node.context, node.caller, { ...list, stale: true });
     return value(await node.settle(listing)).ageMillis;
   };
   const [node, unheard] = [new FakeNode({ size: 3 }), new FakeNode({ size: 3 })];
 
-  const confirmed = await ask(node);
+  const confirmed = await call(node);
   for (const { cluster, peerId } of [node, unheard]) {
     cluster.network.cut(peerId);
     cluster.world.advance(AWAY_MILLIS);
   }
 
   expect(confirmed).toBeLessThan(1_000);
-  expect(await ask(node)).toBeGreaterThanOrEqual(AWAY_MILLIS);
-  expect(await ask(unheard)).toBe(UNKNOWN_AGE_MILLIS);
+  expect(await call(node)).toBeGreaterThanOrEqual(AWAY_MILLIS);
+  expect(await call(unheard)).toBe(UNKNOWN_AGE_MILLIS);
 });
 
 describe("a submission", () => {
@@ -176,10 +176,10 @@ describe("a list", () => {
   test("counts the matches of a filter when they fit on one page", async () => {
     const node = new FakeNode();
     node.submit(...[1, 2, 3].map(id));
-    const ask = (limit: number) =>
+    const call = (limit: number) =>
       node.settle(listJobs(node.context, node.caller, { ...list, name: "te*", limit }));
 
-    const [whole, cut] = [value(await ask(10)), value(await ask(2))];
+    const [whole, cut] = [value(await call(10)), value(await call(2))];
 
     expect([whole.total, cut.total]).toEqual([3, 0]);
   });
@@ -279,9 +279,9 @@ describe("a leader that is low on disk (S17)", () => {
     const spec = SpecMessage.decode(encodeSpec(specOf("true")));
     const flow = { flowId: id(9), name: "nightly", jobs: [{ name: "build", spec }] };
 
-    const refused = await node.settle(submitFlow(context, node.caller, flow));
+    const rejected = await node.settle(submitFlow(context, node.caller, flow));
 
-    expect(refused).toMatchObject({ ok: false, error: { code: "low_disk", message: shortage } });
+    expect(rejected).toMatchObject({ ok: false, error: { code: "low_disk", message: shortage } });
   });
 
   test("still accepts a cancel, so that work can finish", async () => {
@@ -349,8 +349,8 @@ describe("a job whose record was removed", () => {
     const second = await page(first.nextCursor);
     const third = await page(second.nextCursor);
 
-    const shown = [first, second, third].map(({ jobs }) => jobs.map((job) => job.id));
-    expect(shown).toEqual([
+    const pages = [first, second, third].map(({ jobs }) => jobs.map((job) => job.id));
+    expect(pages).toEqual([
       [id(7), id(6)],
       [id(5), id(4)],
       [id(2), id(1)],
@@ -362,13 +362,13 @@ describe("a job whose record was removed", () => {
     const { context, caller } = node;
     node.submit(id(2));
     const eve = { kind: "user", name: "eve", role: "submitter" } as const;
-    const remove = (who: typeof caller, which: string) =>
-      node.settle(removeJob(context, who, { jobId: which }));
+    const remove = (subject: typeof caller, which: string) =>
+      node.settle(removeJob(context, subject, { jobId: which }));
 
-    const refused = await remove({ ...caller, principal: eve }, jobId);
+    const rejected = await remove({ ...caller, principal: eve }, jobId);
     const unfinished = await remove(caller, id(2));
 
-    expect(refused).toMatchObject({ error: { code: "forbidden" } });
+    expect(rejected).toMatchObject({ error: { code: "forbidden" } });
     expect(unfinished).toMatchObject({
       error: { code: "wrong_state", hint: `nl cancel ${id(2)}` },
     });
@@ -411,7 +411,7 @@ describe("a job whose record was removed", () => {
   });
 });
 
-test("a job's environment is shown only to callers that may read its output", async () => {
+test("a job's environment is visible only to callers that may read its output", async () => {
   const node = new FakeNode();
   const spec = encodeSpec({ ...specOf("true"), env: { TOKEN: "s3cret" } });
   await node.settle(submitJob(node.context, node.caller, { jobId: id(1), spec }));
@@ -462,8 +462,10 @@ test("a list is filtered by name, label, command and time, and is marked as filt
   const submittedSince = node.context.platform.clock.now();
   await submit(3, { name: "build", labels: { team: "red" } });
   const ids = async (request: Partial<ListJobsRequest>) => {
-    const asked = ListJobsRequest.fromPartial(request);
-    const { jobs, filtered } = value(await node.settle(listJobs(node.context, node.caller, asked)));
+    const requested = ListJobsRequest.fromPartial(request);
+    const { jobs, filtered } = value(
+      await node.settle(listJobs(node.context, node.caller, requested)),
+    );
     expect(filtered).toBe(true);
     return jobs.map((job) => Number(job.id));
   };

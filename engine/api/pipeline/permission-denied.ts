@@ -23,12 +23,12 @@ const ACTIONS: Readonly<Record<string, string>> = {
 /** Names the denied action and the roles that allow it, in terms that need no knowledge of RPCs. */
 export function permissionDenied(principal: Principal, method: string): NlError {
   const name = method.slice(method.lastIndexOf("/") + 1);
-  const who =
+  const subject =
     principal.kind === "node"
       ? `node/${principal.nodeId}`
       : `${principal.name} (${principal.role})`;
   const denied = (action: string, hint: string): NlError =>
-    nlError("forbidden", `permission denied: ${who} may not ${action}`, hint);
+    nlError("forbidden", `permission denied: ${subject} may not ${action}`, hint);
   const roles = ROLES.filter(
     (role) => accessOf({ kind: "user", name: "", role }, method) === "all",
   );

@@ -9,14 +9,14 @@ const clock = { now: () => now as UnixMillis, monotonicMillis: () => now };
 const callerOf = (principal: Caller["principal"], forwarded = false): Caller => ({
   principal,
   forwarded,
-  shown: null,
+  credential: null,
   deadlineMillis: 0,
   signal: null,
 });
 const user = (name: string): Caller => callerOf({ kind: "user", name, role: "viewer" });
 
 function allowed(rates: CallRates, caller: Caller, calls: number): number {
-  return Array.from({ length: calls }, () => rates.refuse(caller)).filter((one) => one === null)
+  return Array.from({ length: calls }, () => rates.reject(caller)).filter((one) => one === null)
     .length;
 }
 
@@ -24,7 +24,7 @@ test("a user who calls too often is briefly limited, without affecting others", 
   const rates = new CallRates(() => 10, clock);
 
   expect(allowed(rates, user("eve"), 50)).toBe(20);
-  expect(rates.refuse(user("eve"))).toMatchObject({ code: "overloaded", retryAfterMillis: 100 });
+  expect(rates.reject(user("eve"))).toMatchObject({ code: "overloaded", retryAfterMillis: 100 });
   expect(allowed(rates, user("bob"), 5)).toBe(5);
   expect(allowed(rates, callerOf({ kind: "node", nodeId: "n1" as NodeId }), 500)).toBe(500);
   expect(allowed(rates, { ...user("eve"), forwarded: true }, 500)).toBe(500);
@@ -36,9 +36,9 @@ test("denied calls reach the rate limit much sooner, but the wait stays short", 
   const rates = new CallRates(() => 1_000, clock);
 
   for (let i = 0; i < 1_000; i++) rates.chargeRejection(user("eve"));
-  const refused = rates.refuse(user("eve"));
+  const rejected = rates.reject(user("eve"));
   now += 2_100;
 
-  expect(refused?.retryAfterMillis).toBeLessThanOrEqual(2_101);
-  expect(rates.refuse(user("eve"))).toBeNull();
+  expect(rejected?.retryAfterMillis).toBeLessThanOrEqual(2_101);
+  expect(rates.reject(user("eve"))).toBeNull();
 });

@@ -26,7 +26,7 @@ export class CallRates {
   }
 
   /** Null if the call is allowed. A forwarded call was counted by the node that forwarded it. */
-  refuse({ principal, forwarded }: Caller): NlError | null {
+  reject({ principal, forwarded }: Caller): NlError | null {
     if (principal.kind === "node" || forwarded) return null;
     const bucket = this.#bucketOf(principal.name);
     if (bucket.calls >= 1) {

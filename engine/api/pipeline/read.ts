@@ -64,10 +64,10 @@ async function ageOfState(context: ApiContext): Promise<number> {
 }
 
 function barrier(context: ApiContext): Promise<"no-leader" | "timed-out" | "stopped" | null> {
-  const askedAtMillis = context.platform.clock.monotonicMillis();
+  const requestedAtMillis = context.platform.clock.monotonicMillis();
   return new Promise((resolve) => {
     context.replica.readBarrier((done) => {
-      if (done.ok) context.digests.confirm(askedAtMillis);
+      if (done.ok) context.digests.confirm(requestedAtMillis);
       resolve(done.ok ? null : done.error);
     });
   });

@@ -64,7 +64,7 @@ export function createWorkerApi(options: WorkerApiOptions): Api {
         ? readWorkerBlobs(options, caller, request)
         : err(elsewhere),
     leaderAddress: () => "",
-    refuse: async () => elsewhere,
+    reject: async () => elsewhere,
     forwarded: async (hop, request) => {
       const rejection = reject(hop);
       return rejection === null ? answerForwarded(answer, hop, request) : err(rejection);
@@ -104,8 +104,8 @@ function answersOf(options: WorkerApiOptions): ReadonlyMap<string, Answering> {
     answering(NodesService.readLocalUsage, () => readLocalUsage(options)),
     answering(UpkeepService.readSettings, () => readSettings(options)),
     answering(UpkeepService.reloadSettings, () => reloadHere(options)),
-    answering(UpkeepService.renewNode, (asked) => renewHere(nodeId, certificates, asked)),
-    answering(UpkeepService.holdAuthorities, (asked) => trustHere(nodeId, certificates, asked)),
+    answering(UpkeepService.renewNode, (request) => renewHere(nodeId, certificates, request)),
+    answering(UpkeepService.holdAuthorities, (request) => trustHere(nodeId, certificates, request)),
     answering(ProgramsService.exchange, (request) => answerExec(tasks, request)),
   ]);
 }

@@ -18,14 +18,14 @@ test("a user with jobs is listed with the quota that applies to them", async () 
   value(await bob.submitJob(job));
 
   const { quotas } = value(await bob.listQuotas());
-  const refused = await bob.submitJob({ ...job, jobId: newJobId() });
+  const rejected = await bob.submitJob({ ...job, jobId: newJobId() });
 
   expect(quotas.map(({ user, jobs, jobsNow, isOwn }) => [user, jobs, jobsNow, isOwn])).toEqual([
     ["*", 1, 0, true],
     ["alice", 0, 0, true],
     ["bob", 1, 1, false],
   ]);
-  expect(refused).toMatchObject({
+  expect(rejected).toMatchObject({
     ok: false,
     error: { message: "bob has reached the quota of 1 unfinished job" },
   });

@@ -1,5 +1,5 @@
 import { type NlError, nlError } from "../../model/error-code.ts";
-import { USER_LIMITS } from "../../model/user-limits.ts";
+import { USER_LIMITS } from "../../model/users/user-limits.ts";
 import { mayAccess, type Owned } from "../../security/ownership.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import type { CommandBody } from "../../state/command.ts";

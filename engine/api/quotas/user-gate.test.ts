@@ -5,7 +5,7 @@ import { UserGate } from "./user-gate.ts";
 
 const submitter = (name: string): Caller => ({
   principal: { kind: "user", name, role: "submitter" },
-  shown: null,
+  credential: null,
   deadlineMillis: 0,
   signal: null,
   forwarded: false,

@@ -7,9 +7,9 @@ import type {
 import { RESOURCE_AMOUNT_MAX, resourceNameError } from "../../documents/jobs/resource-rules.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
+import { STORE_LEVEL } from "../../model/feature-level.ts";
 import type { NodeId } from "../../model/ids.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
-import { STORE_LEVEL } from "../../state/feature-level.ts";
 import { Ledger } from "../../state/resources/ledger.ts";
 import { EACH_NODE, RESOURCE, WHOLE_CLUSTER } from "../../state/resources/resource.ts";
 import { needsLevel } from "../access/errors.ts";

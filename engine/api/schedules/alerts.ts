@@ -25,10 +25,10 @@ export function alertRulesOf(
   const rules = { noSuccessForMillis, runningForMillis };
   const tooOld = hasAlertRules(rules) ? needsLevel(view, "alert", SCHEDULE_HEALTH) : null;
   if (tooOld !== null) return err(tooOld);
-  const fault = rejectAlertRules(rules);
-  return fault === null
+  const error = rejectAlertRules(rules);
+  return error === null
     ? ok(rules)
-    : err(nlError("invalid_spec", `${fault.field}: ${fault.message}`));
+    : err(nlError("invalid_spec", `${error.field}: ${error.message}`));
 }
 
 export function healthMessage(

@@ -8,11 +8,11 @@ import {
 import { assert } from "../../lib/assert.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
+import { PIPELINES_LEVEL } from "../../model/feature-level.ts";
 import { isJobId } from "../../model/ids.ts";
 import { BACKFILL_PARALLEL_MAX } from "../../model/schedule.ts";
 import { mayAccess } from "../../security/ownership.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
-import { PIPELINES_LEVEL } from "../../state/feature-level.ts";
 import { rejectionError } from "../../state/rejection-table.ts";
 import { hasSucceeded } from "../../state/schedules/advance-backfill.ts";
 import { BACKFILL } from "../../state/schedules/backfill.ts";

@@ -58,7 +58,7 @@ function boundsOf(
   timezone: string,
 ): Result<{ readonly from: number; readonly to: number }, NlError> {
   const from = startOf(range.from, timezone);
-  const to = endOf(range.to, timezone);
+  const to = parseRangeEnd(range.to, timezone);
   const example = 'use a date such as 2026-12-01, or a time such as "2026-12-01 18:00"';
   if (from === null) return invalid(`from: "${range.from}" is not a date since 1972`, example);
   if (to === null) return invalid(`to: "${range.to}" is not a date since 1972`, example);
@@ -72,7 +72,7 @@ function startOf(text: string, timezone: string): number | null {
 }
 
 /** A date includes the whole day, however many hours it has, and a time its whole second. */
-function endOf(text: string, timezone: string): number | null {
+function parseRangeEnd(text: string, timezone: string): number | null {
   const start = startOf(text, timezone);
   if (start === null) return null;
   if (!DATE.test(text)) return start + 999;

@@ -8,7 +8,7 @@ import { rejectSecrets } from "../../state/jobs/submit-jobs.ts";
 import { rejectionError } from "../../state/rejection-table.ts";
 import type { Schedule, ScheduledJob } from "../../state/schedules/schedule.ts";
 import { blobsOf } from "../../state/uploads/pinned-uploads.ts";
-import { nameOf } from "../access/as-owner.ts";
+import { ownerName } from "../access/as-owner.ts";
 import { isAdmin } from "../access/node-account.ts";
 import { ENTRY_SPEC_BYTES_MAX } from "../jobs/submit/submit-job.ts";
 import { actorOf, type Caller } from "../pipeline/caller.ts";
@@ -31,7 +31,7 @@ export async function jobsWithValues(
   if (Object.keys(given).length === 0) return ok(undefined);
   const { id: name, source, principal } = schedule;
   if (!mayAccess(actorOf(caller, SchedulesService.putSchedule.path), schedule)) {
-    const message = `schedule ${name} belongs to ${nameOf(schedule)}: only its owner or an administrator can set parameters`;
+    const message = `schedule ${name} belongs to ${ownerName(schedule)}: only its owner or an administrator can set parameters`;
     return err(nlError("forbidden", message, "omit -p to use the defaults"));
   }
   if (source === "") {

@@ -10,6 +10,7 @@ import { notOneOf, type SpecError, specError } from "../../documents/jobs/spec-e
 import { rejectSchedule } from "../../documents/schedules/schedule-rules.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
+import { PIPELINES_LEVEL } from "../../model/feature-level.ts";
 import { withoutRestriction } from "../../model/restricted.ts";
 import { NO_ALERT_RULES, OVERLAPS } from "../../model/schedule.ts";
 import { whenFromWire } from "../../model/wire/schedule-message.ts";
@@ -18,14 +19,13 @@ import { mayAccess } from "../../security/ownership.ts";
 import { ownerRights } from "../../state/access/owner-rights.ts";
 import { isRestrictedSpec } from "../../state/access/restricted-spec.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
-import { PIPELINES_LEVEL } from "../../state/feature-level.ts";
 import { bindFlow, type NamedSpec } from "../../state/flows/bind-flow.ts";
 import { decodeSpec } from "../../state/jobs/spec-codec.ts";
 import { rejectSecrets } from "../../state/jobs/submit-jobs.ts";
 import { rejectionError } from "../../state/rejection-table.ts";
 import type { PutSchedule } from "../../state/schedules/put-schedule.ts";
 import { SCHEDULE, type Schedule, type ScheduledJob } from "../../state/schedules/schedule.ts";
-import { auditOnBehalf, inNameOf, isOwner, nameOf } from "../access/as-owner.ts";
+import { auditOnBehalf, inNameOf, isOwner, ownerName } from "../access/as-owner.ts";
 import { needsLevel } from "../access/errors.ts";
 import { isSameWork, rejectStart, restrictFor } from "../access/node-account.ts";
 import { defaultsFor } from "../defaults/fill-defaults.ts";
@@ -211,7 +211,7 @@ function ownedAfter(
   }
   // A change by one administrator to another administrator's schedule grants no new rights.
   if (known.mayUseAll && ownerRights(view, known.principal).mayBeAdmin) return own;
-  const message = `schedule ${known.id} belongs to ${nameOf(known)}: only its owner can change its jobs`;
+  const message = `schedule ${known.id} belongs to ${ownerName(known)}: only its owner can change its jobs`;
   return err(nlError("forbidden", message, TAKE_OVER_HINT));
 }
 
@@ -249,8 +249,8 @@ function orderOf(
   const jobs = admitJobs(context, message);
   if (!jobs.ok) return jobs;
   const rules = { name, when, timezone, overlap, catchUpMax, jitterMillis, paused };
-  const fault = rejectSchedule({ ...rules, jobs: jobs.value });
-  if (fault !== null) return err(invalid(fault));
+  const error = rejectSchedule({ ...rules, jobs: jobs.value });
+  if (error !== null) return err(invalid(error));
   const now = context.replica.time();
   const isSame = known !== undefined && isSameTime(known, { when, timezone });
   const startsAt = isSame ? known.startsAt : now;
@@ -288,9 +288,9 @@ const invalid = ({ field, message, suggestion }: SpecError): NlError =>
 type Times = Pick<Schedule, "when" | "timezone">;
 
 const isSameTime = (one: Times, other: Times): boolean =>
-  one.timezone === other.timezone && textOf(one.when) === textOf(other.when);
+  one.timezone === other.timezone && timingText(one.when) === timingText(other.when);
 
-const textOf = (when: Schedule["when"]): string => Object.values(when).join(" ");
+const timingText = (when: Schedule["when"]): string => Object.values(when).join(" ");
 
 /** The names of the fields that differ, as they are written in a schedule file. */
 function differences(
@@ -298,7 +298,7 @@ function differences(
   { order, paused, alert = NO_ALERT_RULES }: Omit<PutSchedule, "mayUseAll">,
 ): readonly string[] {
   const isOther: Readonly<Record<string, boolean>> = {
-    [order.when.kind]: textOf(known.when) !== textOf(order.when),
+    [order.when.kind]: timingText(known.when) !== timingText(order.when),
     timezone: known.timezone !== order.timezone,
     overlap: known.overlap !== order.overlap,
     catch_up: known.catchUpMax !== order.catchUpMax,

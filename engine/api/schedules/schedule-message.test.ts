@@ -42,7 +42,7 @@ test("a schedule's runs are listed by due time, including queued runs that start
 
   const { state } = new TestCluster({ nodes: 1 });
   for (const detail of ["names", "all"] as const) {
-    const told = scheduleMessage(schedule, state, detail).history;
-    expect(told.map(({ instant }) => instant)).toEqual([1, 2, 3]);
+    const reported = scheduleMessage(schedule, state, detail).history;
+    expect(reported.map(({ instant }) => instant)).toEqual([1, 2, 3]);
   }
 });

@@ -138,14 +138,14 @@ export function openSecrets(
   const names = new Set(spec.secrets.map(({ name }) => name));
   const open = async (name: string): Promise<TaskSecret> => {
     const secret = view.records(SECRET).get(name);
-    if (secret === undefined) return refused(name, `secret ${name} was removed`);
+    if (secret === undefined) return withheld(name, `secret ${name} was removed`);
     if (job === undefined || !mayStillUse(view, secret, job)) {
-      return refused(name, `access to secret ${name} was revoked`);
+      return withheld(name, `access to secret ${name} was revoked`);
     }
     const opened = await vault.open(name, secret);
-    return opened.ok ? { kind: "open", name, value: opened.value } : refused(name, opened.error);
+    return opened.ok ? { kind: "open", name, value: opened.value } : withheld(name, opened.error);
   };
   return Promise.all([...names].map(open));
 }
 
-const refused = (name: string, why: string): TaskSecret => ({ kind: "refused", name, why });
+const withheld = (name: string, why: string): TaskSecret => ({ kind: "refused", name, why });

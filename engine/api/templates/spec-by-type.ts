@@ -22,10 +22,13 @@ type TypedJob = {
 };
 
 /** Renders a template to a job spec, for protocols that have job types. */
-export async function specByType(ask: CallApi, typed: TypedJob): Promise<Result<JobSpec, NlError>> {
+export async function specByType(
+  call: CallApi,
+  typed: TypedJob,
+): Promise<Result<JobSpec, NlError>> {
   const { name, parameters, payload } = typed;
   const isLarge = payload.length > SPEC_FILES_BYTES_MAX;
-  const rendered = await ask(TemplatesService.renderTemplate, {
+  const rendered = await call(TemplatesService.renderTemplate, {
     name,
     parameters: { ...parameters },
     payload: payload.length === 0 || isLarge ? undefined : payload,
@@ -36,17 +39,17 @@ export async function specByType(ask: CallApi, typed: TypedJob): Promise<Result<
     return err(nlError("internal", `template ${name} did not produce a job`));
   const spec = specFromMessage(message);
   if (!spec.ok) return err(nlError("invalid_spec", spec.error));
-  return isLarge ? withUpload(ask, spec.value, { payload, place: payloadPlace }) : spec;
+  return isLarge ? withUpload(call, spec.value, { payload, target: payloadPlace }) : spec;
 }
 
 async function withUpload(
-  ask: CallApi,
+  call: CallApi,
   spec: JobSpec,
-  { payload, place }: { readonly payload: Uint8Array; readonly place: string },
+  { payload, target }: { readonly payload: Uint8Array; readonly target: string },
 ): Promise<Result<JobSpec, NlError>> {
-  const carried = carryLargePayload(spec, place);
+  const carried = carryLargePayload(spec, target);
   if (carried === null) {
-    const sentence = `the payload exceeds the 64 KiB that this template accepts at ${place}`;
+    const sentence = `the payload exceeds the 64 KiB that this template accepts at ${target}`;
     return err(nlError("too_large", sentence, "set payload: /work/input in the template"));
   }
   const tar = payloadTar(carried, payload);
@@ -54,7 +57,7 @@ async function withUpload(
   for (let offset = 0; offset < tar.length; offset += CHUNK_BYTES) {
     const data = Buffer.from(tar.subarray(offset, offset + CHUNK_BYTES));
     const request = { hash, totalBytes: tar.length, offset, data };
-    const put = await ask(JobsService.putUpload, request);
+    const put = await call(JobsService.putUpload, request);
     if (!put.ok) return put;
     if (put.value.complete) break;
   }

@@ -20,9 +20,9 @@ const put = (client: GrpcClient, job: object) =>
   client.putTemplate({ name: "greet", definition: JSON.stringify(job) });
 
 test("a template has versions, and its jobs are labelled with theirs", async () => {
-  const parameters = [{ name: "who" }];
-  value(await put(operator, { parameters, command: ["echo", "hi", "${who}"] }));
-  const second = { parameters, command: ["echo", "hello", "${who}"], labels: { team: "a" } };
+  const parameters = [{ name: "guest" }];
+  value(await put(operator, { parameters, command: ["echo", "hi", "${guest}"] }));
+  const second = { parameters, command: ["echo", "hello", "${guest}"], labels: { team: "a" } };
 
   const checked = { name: "greet", definition: JSON.stringify(second), onlyCheck: true };
   expect(value(await operator.putTemplate(checked))).toMatchObject({
@@ -31,7 +31,7 @@ test("a template has versions, and its jobs are labelled with theirs", async () 
   });
   const changes = [value(await put(operator, second)), value(await put(operator, second))];
   const render = async (name: string) =>
-    value(await submitter.renderTemplate({ name, parameters: { who: "bob" } })).spec;
+    value(await submitter.renderTemplate({ name, parameters: { guest: "bob" } })).spec;
 
   expect(changes).toMatchObject([
     { version: 2, unchanged: false },
@@ -65,25 +65,25 @@ test("an invalid template, or one from an unauthorized user, is rejected", async
 });
 
 test("one REST request creates a job from parameters and a payload", async () => {
-  value(await put(operator, { parameters: [{ name: "who" }], run: "cat" }));
+  value(await put(operator, { parameters: [{ name: "guest" }], run: "cat" }));
   const { token } = value(await submitter.createToken({ user: "", role: "", lifetimeMillis: 0 }));
   const address = value(await operator.getStatus()).webAddress;
   const payload = Uint8Array.of(0, 255, 10);
   const headers = { authorization: `Bearer ${token}`, "idempotency-key": newJobId() };
-  const ask = (body = payload) =>
-    fetch(`${address}/v1/templates/greet/jobs?who=bob`, { method: "POST", headers, body });
+  const call = (body = payload) =>
+    fetch(`${address}/v1/templates/greet/jobs?guest=bob`, { method: "POST", headers, body });
 
-  const first = await ask();
+  const first = await call();
   const { id } = (await first.json()) as { id: string };
-  const again = await ask();
+  const again = await call();
   const { job } = value(await submitter.getJob(id));
 
   headers["idempotency-key"] = newJobId();
-  const large = (await (await ask(new Uint8Array(100_000))).json()) as { id: string };
+  const large = (await (await call(new Uint8Array(100_000))).json()) as { id: string };
   const { job: carried } = value(await submitter.getJob(large.id));
 
   expect(carried?.spec?.upload).toMatch(/^[0-9a-f]{64}$/);
   expect(carried?.spec?.command.slice(0, 3)).toEqual(["sh", "-c", 'exec "$@" </work/payload']);
   expect([first.status, again.status]).toEqual([201, 200]);
-  expect(job?.spec).toMatchObject({ stdin: payload.toBase64(), env: { NL_PARAM_who: "bob" } });
+  expect(job?.spec).toMatchObject({ stdin: payload.toBase64(), env: { NL_PARAM_guest: "bob" } });
 });

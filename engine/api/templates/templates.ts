@@ -109,7 +109,9 @@ export async function getTemplate(
   const reading = await readView(context, caller, false);
   if (!reading.ok) return reading;
   const record = find(reading.value.view, name);
-  return record === undefined ? err(unknownTemplate(name)) : ok(await shownTo(caller, record));
+  return record === undefined
+    ? err(unknownTemplate(name))
+    : ok(await templateForCaller(caller, record));
 }
 
 export async function listTemplates(
@@ -123,7 +125,7 @@ export async function listTemplates(
   const own = view.records(TEMPLATE);
   const newest = [...own.values()].filter(({ id }) => !id.includes("@"));
   const records = [...BUILT_IN.values()].filter(({ id }) => !own.has(id)).concat(newest);
-  const messages = await Promise.all(records.map((record) => shownTo(caller, record)));
+  const messages = await Promise.all(records.map((record) => templateForCaller(caller, record)));
   const templates = messages
     .map((message) => ({ ...message, definition: "" }))
     .sort((a, b) => (a.name < b.name ? -1 : 1));
@@ -205,14 +207,14 @@ async function read(definition: string): Promise<Result<Template, SpecError>> {
 }
 
 /** A template's values are visible only to callers that may submit jobs from it. */
-async function shownTo(caller: Caller, record: TemplateRecord): Promise<TemplateMessage> {
-  const message = await messageOf(record);
+async function templateForCaller(caller: Caller, record: TemplateRecord): Promise<TemplateMessage> {
+  const message = await templateMessage(record);
   const isBuiltIn = record.version === 0;
   const maySeeValues = mayCall(caller.principal, TemplatesService.renderTemplate.path);
   return isBuiltIn || maySeeValues ? message : templateWithoutValues(message);
 }
 
-async function messageOf(record: TemplateRecord): Promise<TemplateMessage> {
+async function templateMessage(record: TemplateRecord): Promise<TemplateMessage> {
   const { id, version, definition, updatedAt, principal } = record;
   const template = await read(definition);
   const { description, parameters } = template.ok ? template.value : UNREADABLE;

@@ -10,10 +10,10 @@ import { Vault } from "../../security/secrets/vault.ts";
 import { Access } from "../../security/tokens/access.ts";
 import type { CommandBody } from "../../state/command.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";
-import { LegacyImports } from "../blobs/legacy-imports.ts";
-import { OlderWorkers } from "../blobs/older-workers.ts";
 import { DigestCache } from "../cluster/digest-cache.ts";
 import { JobChanges } from "../jobs/job-changes.ts";
+import { LegacyImports } from "../legacy/legacy-imports.ts";
+import { OlderWorkers } from "../legacy/older-workers.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext, ApiDeps } from "../pipeline/context.ts";
 import { Gate } from "../pipeline/gate.ts";
@@ -39,7 +39,7 @@ const NO_DUTIES: ApiContext["duties"] = {
   syncBlobs: (_report, done) => done(err(nlError("no_leader", "no duties here"))),
   report: (_reports, done) => done(err(nlError("no_leader", "no duties here"))),
   register: (_node, done) => done(err(nlError("no_leader", "no duties here"))),
-  hearings: () => new Map(),
+  contacts: () => new Map(),
   hearDisk: () => {},
 };
 
@@ -111,8 +111,8 @@ export class FakeNode {
       callsPerSecond: () => 100_000,
       givenSettings: () => ({}),
       reloadSettings: async () => ok({ changed: [], waiting: [] }),
-      onRefused: () => {},
-      onProgram: () => {},
+      onDenied: () => {},
+      onAudit: () => {},
       onRateLimited: () => {},
       onBug: (bug) => {
         throw bug;
@@ -141,7 +141,7 @@ export class FakeNode {
   get caller(): Caller & { readonly signal: AbortSignal } {
     return {
       principal: { kind: "user", name: "alice", role: "admin" },
-      shown: null,
+      credential: null,
       deadlineMillis: this.cluster.world.clock.monotonicMillis() + 30_000,
       signal: new AbortController().signal,
       forwarded: false,

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { connect, type GrpcClient } from "../../client/grpc-client.ts";
 import { FakeTaskHost } from "../../executor/testing/fake-task-host.ts";
 import { ok, type Result } from "../../lib/result.ts";
+import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import {
   type JobId,
   mintJobId,
@@ -31,7 +32,6 @@ import {
   issueNodeCertificate,
 } from "../../security/certificates/certificates.ts";
 import type { Role } from "../../security/identity.ts";
-import { FEATURE_LEVEL } from "../../state/feature-level.ts";
 import { AMPLE_DISK } from "../../storage/disk/disk-watch.ts";
 import { MemoryLogStore } from "../../storage/memory-log-store.ts";
 import { MemorySnapshots, snapshotMemory } from "../../storage/snapshots/memory-snapshots.ts";
@@ -160,8 +160,8 @@ export class LiveCluster {
   }
 
   /** The node that leads, once every node has registered itself. */
-  async leader(asking?: GrpcClient): Promise<LiveNode> {
-    const client = asking ?? (await this.client());
+  async leader(via?: GrpcClient): Promise<LiveNode> {
+    const client = via ?? (await this.client());
     for (;;) {
       const status = value(await client.getStatus());
       const listed = status.leaderId === "" ? null : await client.listNodes();
@@ -173,8 +173,8 @@ export class LiveCluster {
     }
   }
 
-  async follower(asking?: GrpcClient): Promise<LiveNode> {
-    const { id } = await this.leader(asking);
+  async follower(via?: GrpcClient): Promise<LiveNode> {
+    const { id } = await this.leader(via);
     const other = this.nodes.find((node) => node.id !== id);
     if (other === undefined) throw new Error("one node has no follower");
     return other;

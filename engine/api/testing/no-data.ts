@@ -1,6 +1,6 @@
 import { BlobFetcher } from "../../blobs/blob-fetcher.ts";
 import { BlobInventory } from "../../blobs/blob-inventory.ts";
-import { LegacyCopies } from "../../blobs/legacy-copies.ts";
+import { LegacyCopies } from "../../blobs/legacy/legacy-copies.ts";
 import type { LocalData } from "../../blobs/local-data.ts";
 import { NodeBlobStore } from "../../blobs/node-blob-store.ts";
 import { ok } from "../../lib/result.ts";

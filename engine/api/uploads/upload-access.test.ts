@@ -5,11 +5,11 @@ import { JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
 import type { GrpcClient } from "../../client/grpc-client.ts";
 import { err, ok } from "../../lib/result.ts";
 import { nlError } from "../../model/error-code.ts";
+import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { UPLOADS_DIRECTORY } from "../../model/node/host-directories.ts";
 import { REDACTED } from "../../model/redacted.ts";
 import { SCHEDULE_DEFAULTS, type ScheduleDefinition } from "../../model/schedule.ts";
-import { FEATURE_LEVEL } from "../../state/feature-level.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";
 import { FakeNode } from "../testing/fake-node.ts";
 import { LiveCluster, newJobId, specOf, value } from "../testing/live-cluster.ts";
@@ -160,7 +160,7 @@ describe("when another server may have the upload", () => {
   const HASH = "a".repeat(64);
 
   /** Alice has a job with the upload when `isUsed`. Returns the hashes that bob may not name. */
-  function askAsBob(answer: FakeNode["answerHop"], isUsed: boolean) {
+  function requestAsBob(answer: FakeNode["answerHop"], isUsed: boolean) {
     const node = new FakeNode({ size: 2 });
     for (const member of node.cluster.nodes) node.register(member, FEATURE_LEVEL);
     const jobs = [{ jobId: newJobId(), spec: encodeSpec(specWith(HASH)) }];
@@ -176,13 +176,13 @@ describe("when another server may have the upload", () => {
     ok(JobsService.putUpload.responseSerialize({ offset: 1, complete: true, perUser }));
 
   test("an older one is believed, except about an upload that another user's job names", async () => {
-    expect(await askAsBob(yes(), false)).toEqual(ok(new Set()));
-    expect(await askAsBob(yes(), true)).toEqual(ok(new Set([HASH])));
-    expect(await askAsBob(yes(true), true)).toEqual(ok(new Set()));
+    expect(await requestAsBob(yes(), false)).toEqual(ok(new Set()));
+    expect(await requestAsBob(yes(), true)).toEqual(ok(new Set([HASH])));
+    expect(await requestAsBob(yes(true), true)).toEqual(ok(new Set()));
   });
 
   test("and does not respond, the client gets a retryable error", async () => {
-    const answer = await askAsBob(() => err(nlError("no_leader", "no answer")), false);
+    const answer = await requestAsBob(() => err(nlError("no_leader", "no answer")), false);
 
     expect(answer).toMatchObject({ error: { code: "unreachable" } });
   });

@@ -54,11 +54,11 @@ export async function foreignUploads(
   for (const hash of hashes) if (!(await context.uploads.has(hash, principal.name))) open.add(hash);
   if (open.size === 0) return ok(open);
   const { view } = context.replica;
-  const ofOthers = removeOwn(view, { principal: authorOf(principal) }, open);
+  const foreign = removeOwn(view, { principal: authorOf(principal) }, open);
   for (const hash of open) {
     // During an upgrade the upload may be only on an older server. That server's answer never
     // grants access to another user's upload.
-    const trustsOlder = !ofOthers.has(hash);
+    const trustsOlder = !foreign.has(hash);
     const isOwn = await anyYes(
       membersAfter(view, context.nodeId).map((node) =>
         hasUploadAt(context, caller, { node, hash, trustsOlder }),
@@ -75,11 +75,11 @@ export async function foreignUploads(
  * Returns those that the jobs and schedules of other users name.
  */
 function removeOwn(view: ClusterView, actor: Actor, hashes: Set<string>): ReadonlySet<string> {
-  const ofOthers = new Set<string>();
+  const foreign = new Set<string>();
   const note = (object: Owned, named: readonly string[]): void => {
     for (const hash of named) {
       if (mayAccess(actor, object)) hashes.delete(hash);
-      else if (hashes.has(hash)) ofOthers.add(hash);
+      else if (hashes.has(hash)) foreign.add(hash);
     }
   };
   for (const hash of templateUploads(view)) hashes.delete(hash);
@@ -90,14 +90,14 @@ function removeOwn(view: ClusterView, actor: Actor, hashes: Set<string>): Readon
     if (hashes.size === 0) break;
     note(job, blobsOfRecord(job.spec));
   }
-  return ofOthers;
+  return foreign;
 }
 
-type Answer = Result<boolean, NlError>;
+type AccessResult = Result<boolean, NlError>;
 
 /** The first yes, without waiting for a server that hangs; else the first error; else no. */
-function anyYes(answers: readonly Promise<Answer>[]): Promise<Answer> {
-  const yes = Promise.withResolvers<Answer>();
+function anyYes(answers: readonly Promise<AccessResult>[]): Promise<AccessResult> {
+  const yes = Promise.withResolvers<AccessResult>();
   const all = Promise.all(
     answers.map(async (pending) => {
       const answer = await pending;

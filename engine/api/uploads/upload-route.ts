@@ -32,7 +32,7 @@ async function take(call: Call): Promise<Response> {
   const put = (offset: number, data: Buffer) =>
     callApi(call, JobsService.putUpload, { hash, totalBytes, offset, data });
   let answer = await put(0, Buffer.alloc(0));
-  for await (const { offset, data } of chunksOf(call.request)) {
+  for await (const { offset, data } of bodyChunks(call.request)) {
     if (!answer.ok) break;
     const { offset: known, complete } = answer.value;
     const isNew = !complete && offset + data.length > known;
@@ -42,7 +42,7 @@ async function take(call: Call): Promise<Response> {
   return answer.value.complete ? json(answer.value) : problemResponse(CUT_OFF);
 }
 
-async function* chunksOf(request: Request) {
+async function* bodyChunks(request: Request) {
   let offset = 0;
   for await (const chunk of request.body ?? []) {
     for (let rest: Uint8Array = chunk; rest.length > 0; rest = rest.subarray(CHUNK_BYTES_MAX)) {

@@ -69,7 +69,7 @@ export class LiveUsage {
     const { path, requestSerialize } = NodesService.readLocalUsage;
     const call = {
       principal: formatPrincipal({ kind: "node", nodeId }),
-      shown: null,
+      credential: null,
       method: path,
       request: requestSerialize({}),
       timeoutMillis: ANSWER_MILLIS,

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import type { Index, NodeId, UnixMillis } from "../../model/ids.ts";
 import { type Change, ChangeRing } from "./change-ring.ts";
-import { endOf, formatRevision, isAfter, parseRevision } from "./revision.ts";
+import { formatRevision, isAfter, lastRevisionAt, parseRevision } from "./revision.ts";
 
 const change = (index: number, ordinal = 0): Change => ({
   at: 1 as UnixMillis,
@@ -9,7 +9,7 @@ const change = (index: number, ordinal = 0): Change => ({
 });
 
 const filled = (capacity: number, ...indexes: readonly number[]): ChangeRing => {
-  const ring = new ChangeRing(capacity, endOf(10));
+  const ring = new ChangeRing(capacity, lastRevisionAt(10));
   for (const index of indexes) ring.push(change(index));
   return ring;
 };
@@ -21,12 +21,12 @@ describe("the ring of changes", () => {
     const ring = filled(10, 11, 12, 14);
 
     expect(indexes(ring.since({ index: 11, ordinal: 0 }))).toEqual([12, 14] as Index[]);
-    expect(indexes(ring.since(endOf(10)))).toEqual([11, 12, 14] as Index[]);
+    expect(indexes(ring.since(lastRevisionAt(10)))).toEqual([11, 12, 14] as Index[]);
     expect(ring.since({ index: 14, ordinal: 0 })).toEqual([]);
   });
 
   test("distinguishes the changes of one entry", () => {
-    const ring = new ChangeRing(10, endOf(10));
+    const ring = new ChangeRing(10, lastRevisionAt(10));
     for (const ordinal of [0, 1, 2]) ring.push(change(11, ordinal));
 
     expect(ring.since({ index: 11, ordinal: 1 })).toHaveLength(1);
@@ -36,7 +36,7 @@ describe("the ring of changes", () => {
     const ring = filled(2, 11, 12, 13);
 
     expect(ring.since({ index: 11, ordinal: 0 })).toHaveLength(2);
-    expect(ring.since(endOf(10))).toBeNull();
+    expect(ring.since(lastRevisionAt(10))).toBeNull();
     expect(ring.since({ index: 5, ordinal: 0 })).toBeNull();
   });
 
@@ -50,23 +50,23 @@ describe("the ring of changes", () => {
   test("has no changes from before a snapshot replaced the state", () => {
     const ring = filled(10, 11, 12);
 
-    ring.reset(endOf(50));
+    ring.reset(lastRevisionAt(50));
 
     expect(ring.since({ index: 12, ordinal: 0 })).toBeNull();
-    expect(ring.since(endOf(50))).toEqual([]);
+    expect(ring.since(lastRevisionAt(50))).toEqual([]);
   });
 });
 
 describe("a revision", () => {
   test("round-trips through its text form, and invalid text is rejected", () => {
-    expect(parseRevision(formatRevision(endOf(57)))).toEqual(endOf(57));
+    expect(parseRevision(formatRevision(lastRevisionAt(57)))).toEqual(lastRevisionAt(57));
     for (const text of ["", "7", "7.", "a.b", "-1.2", "1.2.3", "1e3.1"]) {
       expect(parseRevision(text)).toBeNull();
     }
   });
 
   test("of an entry's end is after each of its changes and before the next entry", () => {
-    expect(isAfter(endOf(7), { index: 7, ordinal: 12 })).toBe(true);
-    expect(isAfter({ index: 8, ordinal: 0 }, endOf(7))).toBe(true);
+    expect(isAfter(lastRevisionAt(7), { index: 7, ordinal: 12 })).toBe(true);
+    expect(isAfter({ index: 8, ordinal: 0 }, lastRevisionAt(7))).toBe(true);
   });
 });

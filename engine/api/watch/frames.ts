@@ -36,7 +36,7 @@ export class SharedFrame {
 /** Where rows come from. */
 export type RowSource = {
   readonly view: ClusterView;
-  readonly hearings: ReadonlyMap<NodeId, NodeContact>;
+  readonly contacts: ReadonlyMap<NodeId, NodeContact>;
   /** Jobs that have no row are left out. */
   readonly shows: (job: Job) => boolean;
   /** True if rows include attempts and the full spec, except values restricted to some readers. */
@@ -61,7 +61,7 @@ export function nodeRow(
   nodeId: NodeId,
 ): WatchDelta["nodes"][number] | undefined {
   const node = source.view.nodes.get(nodeId);
-  return node && nodeMessage(node, source.view, source.hearings.get(nodeId));
+  return node && nodeMessage(node, source.view, source.contacts.get(nodeId));
 }
 
 /**
@@ -72,27 +72,27 @@ export function nodeRow(
 export function deltaFrames(source: RowSource, pending: PendingChanges): readonly SharedFrame[] {
   const deltas: WatchDelta[] = [];
   let delta = emptyDelta();
-  let room = 0;
-  const withRoom = (): WatchDelta => {
-    if (room === 0) {
+  let remaining = 0;
+  const deltaWithCapacity = (): WatchDelta => {
+    if (remaining === 0) {
       delta = emptyDelta();
       deltas.push(delta);
-      room = FRAME_ROWS_MAX;
+      remaining = FRAME_ROWS_MAX;
     }
-    room -= 1;
+    remaining -= 1;
     return delta;
   };
   for (const nodeId of pending.nodes) {
     const row = nodeRow(source, nodeId);
-    if (row !== undefined) withRoom().nodes.push(row);
-    else withRoom().removedNodes.push(nodeId);
+    if (row !== undefined) deltaWithCapacity().nodes.push(row);
+    else deltaWithCapacity().removedNodes.push(nodeId);
   }
   for (const jobId of pending.jobs) {
     const job = source.view.jobs.get(jobId);
-    if (job === undefined) withRoom().removedJobs.push(jobId);
-    else if (source.shows(job)) withRoom().jobs.push(jobRow(source, job));
+    if (job === undefined) deltaWithCapacity().removedJobs.push(jobId);
+    else if (source.shows(job)) deltaWithCapacity().jobs.push(jobRow(source, job));
   }
-  for (const change of pending.events) withRoom().events.push(eventMessage(change));
+  for (const change of pending.events) deltaWithCapacity().events.push(eventMessage(change));
   return deltas.map((value, i) => {
     const isLast = i === deltas.length - 1;
     const seen = isLast ? pending.revision : parseRevision(value.events.at(-1)?.revision ?? "");

@@ -1,7 +1,7 @@
 import type { JobId, NodeId } from "../../model/ids.ts";
 import type { Job } from "../../state/cluster-state.ts";
 import type { Fact } from "../../state/fact.ts";
-import { jobOf } from "../jobs/job-changes.ts";
+import { changedJobId } from "../jobs/job-changes.ts";
 import type { Change } from "./change-ring.ts";
 import type { Revision } from "./revision.ts";
 
@@ -18,7 +18,7 @@ export type WatchFilter = {
 };
 
 /** Whether a watch over many jobs has a row for this one. */
-export function isShown({ wholeArrays, array }: WatchFilter, { links }: Job): boolean {
+export function isVisible({ wholeArrays, array }: WatchFilter, { links }: Job): boolean {
   const owner = links?.array ?? "";
   return array === null ? owner === "" || !wholeArrays : owner === array;
 }
@@ -38,7 +38,7 @@ export class PendingChanges {
   add(change: Change, filter: WatchFilter): void {
     const { fact } = change;
     this.revision = fact;
-    const jobId = jobOf(fact);
+    const jobId = changedJobId(fact);
     if (filter.jobId !== null && filter.jobId !== jobId) return;
     if (filter.events) this.events.push(change);
     if (jobId !== undefined && filter.jobs) this.jobs.add(jobId);

@@ -4,7 +4,7 @@ export type Revision = { readonly index: number; readonly ordinal: number };
 /** After every change of its entry. */
 const ORDINAL_END = 999_999_999;
 
-export const endOf = (index: number): Revision => ({ index, ordinal: ORDINAL_END });
+export const lastRevisionAt = (index: number): Revision => ({ index, ordinal: ORDINAL_END });
 
 export const isAfter = (a: Revision, b: Revision): boolean =>
   a.index > b.index || (a.index === b.index && a.ordinal > b.ordinal);

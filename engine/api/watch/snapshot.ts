@@ -2,9 +2,9 @@ import type { WatchSnapshot } from "../../../proto/gen/nl/v1/watch.ts";
 import type { JobId, NodeId } from "../../model/ids.ts";
 import type { ClusterView, Job, JobCounts } from "../../state/cluster-state.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
-import { isOver } from "../jobs/get-job.ts";
+import { hasFinished } from "../jobs/get-job.ts";
 import { FRAME_ROWS_MAX, jobRow, nodeRow, type RowSource, SharedFrame } from "./frames.ts";
-import { isShown, type WatchFilter } from "./pending-changes.ts";
+import { isVisible, type WatchFilter } from "./pending-changes.ts";
 import type { Revision } from "./revision.ts";
 
 /** Maximum unfinished jobs in a snapshot; a client gets more through ListJobs. */
@@ -51,13 +51,17 @@ export class SnapshotWalk {
       done: false,
       totalJobs: this.#total,
     };
-    for (let room = FRAME_ROWS_MAX; room > 0 && this.#sentNodes < this.#nodes.length; room--) {
+    for (
+      let remaining = FRAME_ROWS_MAX;
+      remaining > 0 && this.#sentNodes < this.#nodes.length;
+      remaining--
+    ) {
       const row = nodeRow(source, this.#nodes[this.#sentNodes] as NodeId);
       if (row !== undefined) value.nodes.push(row);
       this.#sentNodes += 1;
     }
-    const room = FRAME_ROWS_MAX - value.nodes.length;
-    for (const jobId of this.#jobs.slice(this.#sentJobs, this.#sentJobs + room)) {
+    const remaining = FRAME_ROWS_MAX - value.nodes.length;
+    for (const jobId of this.#jobs.slice(this.#sentJobs, this.#sentJobs + remaining)) {
       const job = source.view.jobs.get(jobId);
       if (job !== undefined) value.jobs.push(jobRow(source, job));
       this.#sentJobs += 1;
@@ -85,11 +89,11 @@ function chooseJobs(
   const { jobId, array } = filter;
   if (jobId !== null) return [jobId];
   const limit = Math.min(finishedLimit || FINISHED_DEFAULT, FINISHED_MAX);
-  if (array !== null) return elementsOf(view, array, limit);
+  if (array !== null) return firstElementIds(view, array, limit);
   const chosen = new Set<JobId>();
   const choose = (job: Job | undefined): void => {
     if (job === undefined) return;
-    if (isShown(filter, job)) chosen.add(job.id);
+    if (isVisible(filter, job)) chosen.add(job.id);
     // No node runs an array itself: it is found by its elements.
     if (job.links !== null && job.links.array !== "") chosen.add(job.links.array);
   };
@@ -117,12 +121,12 @@ function* newestFinished(view: ClusterView): Iterable<Job> {
   for (const job of view.newestFirst()) {
     if (scanned === SCAN_MAX) return;
     scanned += 1;
-    if (isOver(job)) yield job;
+    if (hasFinished(job)) yield job;
   }
 }
 
 /** If there are too many elements, failed and unfinished ones take priority. */
-function elementsOf(view: ClusterView, array: JobId, limit: number): readonly JobId[] {
+function firstElementIds(view: ClusterView, array: JobId, limit: number): readonly JobId[] {
   const job = view.jobs.get(array);
   const elements = job?.links?.elements ?? null;
   if (job === undefined || elements === null) return [];
@@ -131,7 +135,7 @@ function elementsOf(view: ClusterView, array: JobId, limit: number): readonly Jo
   for (let position = 0; position < elements.created; position++) {
     const element = view.element(array, only[position] ?? position);
     if (element === undefined) continue;
-    const isFirst = element.state === "failed" || !isOver(element);
+    const isFirst = element.state === "failed" || !hasFinished(element);
     (isFirst ? first : others).push(element.id);
   }
   return [...first, ...others].slice(0, limit);

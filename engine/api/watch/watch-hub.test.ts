@@ -2,7 +2,7 @@ import { describe, expect, test } from "bun:test";
 import type { WatchFrame, WatchSnapshot } from "../../../proto/gen/nl/v1/watch.ts";
 import type { NlError } from "../../model/error-code.ts";
 import type { JobId } from "../../model/ids.ts";
-import { elementId } from "../../state/flows/element-id.ts";
+import { elementId } from "../../state/arrays/element-id.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";
 import { FakeNode } from "../testing/fake-node.ts";
 import { specOf } from "../testing/live-cluster.ts";
@@ -264,11 +264,11 @@ describe("a watch", () => {
     const readers = Array.from({ length: 1_000 }, () => watch(hub));
     const request = { filter: ALL, wantsStatus: false, finishedLimit: 0, since: null };
 
-    const refused = hub.subscribe(request, new Reader());
+    const rejected = hub.subscribe(request, new Reader());
     readers[0]?.session?.close();
     const taken = hub.subscribe(request, new Reader());
 
-    expect(refused).toMatchObject({ ok: false, error: { code: "overloaded" } });
+    expect(rejected).toMatchObject({ ok: false, error: { code: "overloaded" } });
     expect(taken.ok).toBe(true);
   });
 

@@ -4,14 +4,14 @@ import type { JobId, UnixMillis } from "../../model/ids.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import type { Fact } from "../../state/fact.ts";
 import { statusMessage } from "../cluster/status.ts";
-import { jobOf } from "../jobs/job-changes.ts";
+import { changedJobId } from "../jobs/job-changes.ts";
 import { whyWaiting } from "../jobs/why-waiting.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { draining } from "../pipeline/errors.ts";
 import { type Change, ChangeRing } from "./change-ring.ts";
 import { deltaFrames, type RowSource, SharedFrame } from "./frames.ts";
-import { isShown, PendingChanges, type WatchFilter } from "./pending-changes.ts";
-import { endOf, isAfter, type Revision } from "./revision.ts";
+import { isVisible, PendingChanges, type WatchFilter } from "./pending-changes.ts";
+import { isAfter, lastRevisionAt, type Revision } from "./revision.ts";
 import { Subscriber, type WatchSink } from "./subscriber.ts";
 
 /** The number of changes kept for readers that reconnect. */
@@ -50,7 +50,7 @@ export class WatchHub {
 
   constructor(context: ApiContext) {
     this.#context = context;
-    this.#ring = new ChangeRing(RING_CAPACITY, endOf(context.replica.view.appliedIndex));
+    this.#ring = new ChangeRing(RING_CAPACITY, lastRevisionAt(context.replica.view.appliedIndex));
   }
 
   /** The revision that has seen everything applied here. */
@@ -114,7 +114,7 @@ export class WatchHub {
   }
 
   #note(change: Change, urgent: Set<Group>): void {
-    const jobId = jobOf(change.fact);
+    const jobId = changedJobId(change.fact);
     const byJob = jobId && this.#byJob.get(jobId);
     if (byJob) {
       for (const group of byJob) {
@@ -246,7 +246,7 @@ export class WatchHub {
 
   /** A snapshot replaced the state: which rows changed is not known. */
   onRestored(view: ClusterView): void {
-    this.#ring.reset(endOf(view.appliedIndex));
+    this.#ring.reset(lastRevisionAt(view.appliedIndex));
     for (const group of this.#groups.values()) {
       group.window.clear();
       for (const subscriber of group.subscribers) {
@@ -275,8 +275,8 @@ export class WatchHub {
     const why = whyWaiting(this.#context);
     return {
       view: replica.view,
-      hearings: digests.hearings(),
-      shows: (job) => filter.jobId !== null || isShown(filter, job),
+      contacts: digests.contacts(),
+      shows: (job) => filter.jobId !== null || isVisible(filter, job),
       isDetailed: filter.jobId !== null,
       // Omits the queue position, which changes even when the job does not.
       waitingFor: (jobId) => why.of(jobId)?.words ?? "",

@@ -3,7 +3,7 @@ import type { Job } from "../../../proto/gen/nl/v1/jobs.ts";
 import type { NlError } from "../../model/error-code.ts";
 import { jobDetail, jobRecord } from "../../records/job-record.ts";
 import { count, flag, queryOf, validate } from "../http/input.ts";
-import { problemOf, problemResponse } from "../http/problem.ts";
+import { problemResponse, toProblem } from "../http/problem.ts";
 import { type Call, LAST_EVENT_ID, type RouteDeclaration } from "../http/route.ts";
 import { EVENT_HEADERS, EVENTS_TYPE, resumePoint, sentEvent } from "../http/sent-event.ts";
 import type { SharedFrame } from "./frames.ts";
@@ -95,13 +95,13 @@ class Reader implements WatchSink {
   send(frame: SharedFrame): boolean {
     const controller = this.#controller;
     if (controller === null) return false;
-    controller.enqueue(this.#encoder.encode(textOf(frame, this.#isDetailed)));
+    controller.enqueue(this.#encoder.encode(frameText(frame, this.#isDetailed)));
     this.#isBehind = (controller.desiredSize ?? 0) <= 0;
     return !this.#isBehind;
   }
 
   end(error: NlError): void {
-    this.#controller?.enqueue(this.#encoder.encode(sentEvent("end", problemOf(error))));
+    this.#controller?.enqueue(this.#encoder.encode(sentEvent("end", toProblem(error))));
     this.#controller?.close();
     this.#controller = null;
   }
@@ -116,7 +116,7 @@ class Reader implements WatchSink {
 /** Each frame is serialized once for all its readers. */
 const written = new WeakMap<SharedFrame, string>();
 
-function textOf(frame: SharedFrame, isDetailed: boolean): string {
+function frameText(frame: SharedFrame, isDetailed: boolean): string {
   const known = written.get(frame);
   if (known !== undefined) return known;
   const { kind, revision } = frame.message;
@@ -131,6 +131,6 @@ const jobRow = (job: Job) => ({ ...jobRecord(job), submittedOrder: job.submitted
 function dataOf(kind: NonNullable<SharedFrame["message"]["kind"]>, isDetailed: boolean): object {
   if (kind.$case !== "snapshot" && kind.$case !== "delta") return kind.value;
   const { jobs, ...others } = kind.value;
-  const shown: (job: Job) => object = isDetailed ? jobDetail : jobRow;
-  return { ...others, jobs: jobs.map(shown) };
+  const credential: (job: Job) => object = isDetailed ? jobDetail : jobRow;
+  return { ...others, jobs: jobs.map(credential) };
 }

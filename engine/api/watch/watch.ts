@@ -22,13 +22,13 @@ export async function watch(
   const reading = needsBarrier(context, request, since.value)
     ? await readView(context, caller, false)
     : null;
-  const jobId = jobOf(context, request.jobId);
+  const jobId = resolveWatchedJob(context, request.jobId);
   // Without a leader the watch still starts from local state, but a job that is unknown here may
   // exist.
   if (!jobId.ok) {
     return reading?.ok === false && jobId.error.code === "not_found" ? reading : jobId;
   }
-  const array = jobOf(context, request.array);
+  const array = resolveWatchedJob(context, request.array);
   if (!array.ok) return array;
   const { jobs, nodes, events, status, finishedLimit, wholeArrays } = request;
   const filter = {
@@ -51,7 +51,7 @@ function needsBarrier(context: ApiContext, request: WatchRequest, since: Revisio
   return (since?.index ?? 0) > context.replica.view.appliedIndex;
 }
 
-function jobOf(context: ApiContext, id: string): Result<JobId | null, NlError> {
+function resolveWatchedJob(context: ApiContext, id: string): Result<JobId | null, NlError> {
   if (id === "") return ok(null);
   const job = resolveJob(context.replica.view, id);
   return job.ok ? ok(job.value.id) : job;

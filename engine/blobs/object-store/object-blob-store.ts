@@ -1,6 +1,6 @@
 import { err, ok } from "../../lib/result.ts";
 import { BadCopyError } from "../../model/blobs/bad-copy-error.ts";
-import { type BlobId, hashOf, isBlobId } from "../../model/blobs/blob-id.ts";
+import { type BlobId, blobHash, isBlobId } from "../../model/blobs/blob-id.ts";
 import type { StoredBlob } from "../../model/blobs/blob-sync.ts";
 import { dataDirectory, objectName } from "../../model/node/object-store-settings.ts";
 import type {
@@ -194,7 +194,7 @@ export class ObjectBlobStore implements KeptBlobs {
         sizeBytes += chunk.length;
         yield chunk;
       }
-      if (hasher.digest("hex") !== hashOf(id)) throw new BadCopyError(`${id} is damaged`);
+      if (hasher.digest("hex") !== blobHash(id)) throw new BadCopyError(`${id} is damaged`);
     };
     await this.#removals.get(id);
     await storage.write(this.#urlOf(id), verified(), size);

@@ -7,7 +7,7 @@ import { asBuffer } from "../../lib/as-buffer.ts";
 import { ok } from "../../lib/result.ts";
 import { EMPTY_EXEC_REQUEST } from "../../model/wire/empty-exec-request.ts";
 import { cancelWith } from "../cancel-with.ts";
-import type { Answer, ProgramBeside } from "../client.ts";
+import type { CallResult, ExecProgram } from "../client.ts";
 import type { UnaryCalls } from "../unary-calls.ts";
 
 /** Length of one poll. The node stops the command after 30 s without a poll. */
@@ -19,7 +19,7 @@ const PROGRAM_ID_BYTES = 8;
  * Runs a command in a job's sandbox and returns its exit code. Input and output pass through any
  * available node. Throws if reading `input` throws.
  */
-export async function runExec(calls: UnaryCalls, program: ProgramBeside): Answer<number> {
+export async function runExec(calls: UnaryCalls, program: ExecProgram): CallResult<number> {
   const programId = crypto.getRandomValues(new Uint8Array(PROGRAM_ID_BYTES)).toHex();
   const { jobId, terminal } = program;
   const exchange = (request: Partial<ExchangeRequest>) => {
@@ -41,14 +41,14 @@ export async function runExec(calls: UnaryCalls, program: ProgramBeside): Answer
   });
   try {
     for (let outputOffset = 0; ; ) {
-      const news = await exchange({ attempt, outputOffset, waitMillis: WAIT_MILLIS });
+      const update = await exchange({ attempt, outputOffset, waitMillis: WAIT_MILLIS });
       unreadable.signal.throwIfAborted();
-      if (!news.ok) return news;
-      for (const { stream, data } of news.value.output) {
+      if (!update.ok) return update;
+      for (const { stream, data } of update.value.output) {
         await program.onOutput(stream === 2 ? "stderr" : "stdout", data);
         outputOffset += data.length;
       }
-      if (news.value.exitCode !== undefined) return ok(news.value.exitCode);
+      if (update.value.exitCode !== undefined) return ok(update.value.exitCode);
     }
   } finally {
     ended.abort();
@@ -60,9 +60,9 @@ type Typing = Pick<ExchangeRequest, "inputOffset" | "input" | "inputEnd">;
 
 /** Resends each chunk until it is accepted, because the command may read slowly. */
 async function type(
-  { input }: ProgramBeside,
+  { input }: ExecProgram,
   ended: AbortSignal,
-  send: (chunk: Typing) => Answer<ExchangeResponse>,
+  send: (chunk: Typing) => CallResult<ExchangeResponse>,
 ): Promise<void> {
   let inputOffset = 0;
   const sendAll = async (bytes: Uint8Array, inputEnd: boolean): Promise<boolean> => {

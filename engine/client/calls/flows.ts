@@ -28,7 +28,7 @@ export const flowCalls = (calls: UnaryCalls) => ({
   }) =>
     calls.call(
       JobsService.rerunJob,
-      { ...request, spec: spec === null ? undefined : messageOf(spec) },
+      { ...request, spec: spec === null ? undefined : defaultedSpecMessage(spec) },
       { isOneOfMany: true },
     ),
   dropDeadLetters: (jobIds: readonly string[]) =>
@@ -48,7 +48,7 @@ export const flowCalls = (calls: UnaryCalls) => ({
     return calls.call(FlowsService.submitFlow, {
       flowId,
       name,
-      jobs: jobs.map((job) => ({ ...job, spec: messageOf(job.spec) })),
+      jobs: jobs.map((job) => ({ ...job, spec: defaultedSpecMessage(job.spec) })),
     });
   },
   listFlows: (name: string) => calls.call(FlowsService.listFlows, { name, stale: false }),
@@ -57,4 +57,4 @@ export const flowCalls = (calls: UnaryCalls) => ({
   rerunFlow: (request: RerunFlowRequest) => calls.call(FlowsService.rerunFlow, request),
 });
 
-const messageOf = (spec: SubmittedSpec) => specToMessage(withDefaults(spec));
+const defaultedSpecMessage = (spec: SubmittedSpec) => specToMessage(withDefaults(spec));

@@ -9,7 +9,7 @@ import {
 import { err, ok } from "../../lib/result.ts";
 import { withDataBytes } from "../../lib/with-data-bytes.ts";
 import { outcomeError } from "../call-error.ts";
-import type { Answer, JobSelection, ProgramBeside, Submission } from "../client.ts";
+import type { CallResult, ExecProgram, JobSelection, Submission } from "../client.ts";
 import { levelOf, SUBMIT_JOB, submissionBytes } from "../submission-bytes.ts";
 import { submitBatches } from "../submit-batches.ts";
 import type { UnaryCalls } from "../unary-calls.ts";
@@ -47,7 +47,7 @@ export function jobCalls(calls: UnaryCalls) {
     signalJob: (jobId: string, signal: string) =>
       calls.call(JobsService.signalJob, { jobId, signal }),
     /** Runs a command in a running job's sandbox and returns its exit code. */
-    runProgram: (program: ProgramBeside) => runExec(calls, program),
+    runProgram: (program: ExecProgram) => runExec(calls, program),
     /** Sends one chunk of an upload. The response has the offset of the next chunk. */
     putUpload: (chunk: PutUploadRequest) => calls.call(JobsService.putUpload, chunk),
     /** Removes a finished job and its output. */
@@ -63,7 +63,7 @@ export function jobCalls(calls: UnaryCalls) {
 }
 
 /** Submits a job whose spec uses newer fields. */
-async function submitOne(calls: UnaryCalls, submission: Submission): Answer<SubmitJobResponse> {
+async function submitOne(calls: UnaryCalls, submission: Submission): CallResult<SubmitJobResponse> {
   const answer = await submitBatches(calls, [submission]);
   if (!answer.ok) return answer;
   const [outcome] = answer.value;
@@ -72,7 +72,7 @@ async function submitOne(calls: UnaryCalls, submission: Submission): Answer<Subm
 }
 
 /** A retry may find that the first call succeeded and only its response was lost. */
-async function cancelJob(calls: UnaryCalls, jobId: string): Answer<CancelJobResponse> {
+async function cancelJob(calls: UnaryCalls, jobId: string): CallResult<CancelJobResponse> {
   const cancelled = await calls.call(JobsService.cancelJob, { jobId }, { isOneOfMany: true });
   if (cancelled.ok || cancelled.error.code !== "indefinite") return cancelled;
   const again = await calls.call(

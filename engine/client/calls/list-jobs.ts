@@ -5,7 +5,7 @@ import {
 } from "../../../proto/gen/nl/v1/jobs.ts";
 import { err } from "../../lib/result.ts";
 import { nlError } from "../../model/error-code.ts";
-import type { Answer } from "../client.ts";
+import type { CallResult } from "../client.ts";
 import type { UnaryCalls } from "../unary-calls.ts";
 
 /**
@@ -14,7 +14,7 @@ import type { UnaryCalls } from "../unary-calls.ts";
 export async function listJobs(
   calls: UnaryCalls,
   some: Partial<ListJobsRequest>,
-): Answer<ListJobsResponse> {
+): CallResult<ListJobsResponse> {
   const request = ListJobsRequest.fromPartial(some);
   const answer = await calls.call(JobsService.listJobs, request);
   if (!answer.ok) return answer;

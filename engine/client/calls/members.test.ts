@@ -25,8 +25,8 @@ test("confirms the removal of the only configured node through the other members
 });
 
 test("reports success if a retried removal finds the node already removed", async () => {
-  const gone = nlError("not_found", "it has left this cluster already");
-  const answers = [nlError("indefinite", "not confirmed in time"), gone, gone];
+  const alreadyLeft = nlError("not_found", "it has left this cluster already");
+  const answers = [nlError("indefinite", "not confirmed in time"), alreadyLeft, alreadyLeft];
   const members = [{ nodeId: "n3", rpcAddress: "127.0.0.1:1" }];
   const server = await servers.start({
     unary: (request) =>

@@ -1,6 +1,6 @@
 import { ClusterService, type RemoveMemberRequest } from "../../../proto/gen/nl/v1/cluster.ts";
 import { ok } from "../../lib/result.ts";
-import type { Answer } from "../client.ts";
+import type { CallResult } from "../client.ts";
 import type { NodePool } from "../node-pool.ts";
 import type { UnaryCalls } from "../unary-calls.ts";
 
@@ -18,7 +18,7 @@ export function memberCalls(calls: UnaryCalls, pool: NodePool) {
   };
   return {
     listMembers,
-    removeMember: async (request: RemoveMemberRequest): Answer<{ readonly index: number }> => {
+    removeMember: async (request: RemoveMemberRequest): CallResult<{ readonly index: number }> => {
       const listed = await listMembers();
       if (!listed.ok) return listed;
       let isInDoubt = false;

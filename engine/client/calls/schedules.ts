@@ -3,18 +3,13 @@ import {
   SchedulesService,
 } from "../../../proto/gen/nl/v1/schedules.ts";
 import { err } from "../../lib/result.ts";
+import { PIPELINES_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
 import { type SubmittedSpec, withDefaults } from "../../model/job-fields/spec-defaults.ts";
 import type { ScheduleDefinition } from "../../model/schedule.ts";
 import { scheduleToMessage } from "../../model/wire/schedule-message.ts";
 import type { UnaryCalls } from "../unary-calls.ts";
 import { levelOfJobs, requireLevel } from "./require-level.ts";
-
-/** The feature level that introduced backfills. */
-const BACKFILL_LEVEL = 5;
-
-/** The feature level of alert rules, parameters and `takeOver`. */
-const PIPELINES_LEVEL = 5;
 
 /** What a client program passes: it may have been written before the newer job fields existed. */
 type SubmittedSchedule = Omit<ScheduleDefinition, "jobs"> & {
@@ -63,7 +58,7 @@ export const scheduleCalls = (calls: UnaryCalls) => ({
   },
   /** Runs a range of past times. `backfillId` makes it idempotent; `getSchedule` has the progress. */
   backfillSchedule: async (request: BackfillScheduleRequest) => {
-    const tooOld = await requireLevel(calls, BACKFILL_LEVEL);
+    const tooOld = await requireLevel(calls, PIPELINES_LEVEL);
     return tooOld === null ? calls.call(SchedulesService.backfillSchedule, request) : err(tooOld);
   },
   /** Stops a backfill and cancels its unfinished runs. */

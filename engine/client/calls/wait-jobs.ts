@@ -10,7 +10,7 @@ const IDS_MAX = 5_000;
 /** Maximum concurrent single-job waits, the fallback for an older node. */
 const SINGLE_MAX = 256;
 
-type Answer = Result<readonly Job[], NlError>;
+type WaitResult = Result<readonly Job[], NlError>;
 /** The unfinished jobs that one call waits for. */
 type Open = Set<string>;
 
@@ -19,28 +19,32 @@ export async function* waitJobs(
   calls: UnaryCalls,
   ids: readonly string[],
   signal: AbortSignal,
-): AsyncGenerator<Answer> {
-  const asked = new Map<Open, Promise<{ readonly open: Open; readonly answer: Answer }>>();
-  const ask = (open: Open): void => {
-    const next = askSome(calls, [...open], signal);
-    asked.set(
+): AsyncGenerator<WaitResult> {
+  const inFlight = new Map<Open, Promise<{ readonly open: Open; readonly answer: WaitResult }>>();
+  const startWait = (open: Open): void => {
+    const next = waitForSome(calls, [...open], signal);
+    inFlight.set(
       open,
       next.then((answer) => ({ open, answer })),
     );
   };
-  for (let at = 0; at < ids.length; at += IDS_MAX) ask(new Set(ids.slice(at, at + IDS_MAX)));
-  while (asked.size > 0) {
-    const { open, answer } = await Promise.race(asked.values());
+  for (let at = 0; at < ids.length; at += IDS_MAX) startWait(new Set(ids.slice(at, at + IDS_MAX)));
+  while (inFlight.size > 0) {
+    const { open, answer } = await Promise.race(inFlight.values());
     if (signal.aborted) return;
     if (!answer.ok) return yield answer;
     for (const { id } of answer.value) open.delete(id);
-    if (open.size === 0) asked.delete(open);
-    else ask(open);
+    if (open.size === 0) inFlight.delete(open);
+    else startWait(open);
     if (answer.value.length > 0) yield answer;
   }
 }
 
-async function askSome(calls: UnaryCalls, jobIds: string[], signal: AbortSignal): Promise<Answer> {
+async function waitForSome(
+  calls: UnaryCalls,
+  jobIds: string[],
+  signal: AbortSignal,
+): Promise<WaitResult> {
   const answer = await calls.call(
     CallsService.waitAny,
     { jobIds },

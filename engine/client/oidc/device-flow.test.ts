@@ -23,26 +23,26 @@ async function logIn(polls: readonly (() => Response)[]) {
       return Response.json({ device_code: "d", user_code: "AB-CD", interval: 0, verification_url });
     },
   });
-  let shown = "";
+  let prompt = "";
   const show = (text: string): void => {
-    shown += text;
+    prompt += text;
   };
-  const place = { issuer: server.url.origin, audience: "nl" };
-  const token = await deviceToken(place, { show, signal: new AbortController().signal });
-  return { token, shown, forms };
+  const provider = { issuer: server.url.origin, audience: "nl" };
+  const token = await deviceToken(provider, { show, signal: new AbortController().signal });
+  return { token, prompt, forms };
 }
 
 const badGateway = () => new Response("<h1>Bad Gateway</h1>", { status: 502 });
 
 test("reads Google's field names, sends PKCE, and keeps polling after a 502", async () => {
-  const { token, shown, forms } = await logIn([
+  const { token, prompt, forms } = await logIn([
     () => Response.json({ error: "authorization_pending" }, { status: 428 }),
     badGateway,
     () => Response.json({ id_token: "t" }),
   ]);
 
   expect(token).toEqual({ ok: true, value: "t" });
-  expect(shown).toBe("open https://id.example/device and enter AB-CD\n");
+  expect(prompt).toBe("open https://id.example/device and enter AB-CD\n");
   const verifier = forms.at(-1)?.get("code_verifier") ?? "";
   const challenge = createHash("sha256").update(verifier).digest("base64url");
   expect(forms[0]?.get("code_challenge")).toBe(challenge);

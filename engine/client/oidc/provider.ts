@@ -3,7 +3,7 @@ import { cleanLine } from "../../lib/clean-text.ts";
 import { isMapping } from "../../lib/is-mapping.ts";
 import { err, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
-import type { LoginPlace } from "../log-in.ts";
+import type { IdentityProvider } from "../log-in.ts";
 
 export type Fields = Readonly<Record<string, unknown>>;
 type Form = Readonly<Record<string, string>>;
@@ -21,27 +21,29 @@ const SCOPES = ["openid", "profile", "email"];
 /** One login at an OpenID provider, with the parts that all flows share. */
 export class Provider {
   readonly options: LoginOptions;
-  readonly #place: LoginPlace;
+  readonly #identityProvider: IdentityProvider;
   readonly #metadata: Fields;
   /** PKCE, RFC 7636. Keycloak can require it in the device flow too; others ignore it there. */
   readonly #verifier = randomBytes(32).toString("base64url");
 
-  private constructor(place: LoginPlace, options: LoginOptions, metadata: Fields) {
-    this.#place = place;
+  private constructor(identityProvider: IdentityProvider, options: LoginOptions, metadata: Fields) {
+    this.#identityProvider = identityProvider;
     this.options = options;
     this.#metadata = metadata;
   }
 
   /** Discovers the provider's endpoints, and runs a flow that returns an ID token. */
   static async logIn(
-    place: LoginPlace,
+    identityProvider: IdentityProvider,
     options: LoginOptions,
     flow: (provider: Provider) => Promise<Result<string, NlError>>,
   ): Promise<Result<string, NlError>> {
-    const { issuer } = place;
+    const { issuer } = identityProvider;
     try {
       const url = `${issuer.replace(/\/$/, "")}/.well-known/openid-configuration`;
-      return await flow(new Provider(place, options, await request(url, options.signal, {})));
+      return await flow(
+        new Provider(identityProvider, options, await request(url, options.signal, {})),
+      );
     } catch (cause) {
       const why = cause instanceof Error ? cause.message : String(cause);
       return err(nlError("unreachable", `cannot reach ${issuer}: ${why}`, "try again"));
@@ -56,7 +58,7 @@ export class Provider {
 
   /** The parameters that start a flow. Dex and Okta send groups only for a scope of that name. */
   get authorization(): Form {
-    const { audience, claims = [] } = this.#place;
+    const { audience, claims = [] } = this.#identityProvider;
     const scopes = [...SCOPES, ...claims.filter((claim) => this.#lists("scopes_supported", claim))];
     const idToken = Object.fromEntries(claims.map((claim) => [claim, null]));
     const takesClaims = this.#metadata["claims_parameter_supported"] === true;
@@ -76,7 +78,7 @@ export class Provider {
   /** Authenticates as the client (RFC 6749 §2.3.1). Throws if the provider is unavailable. */
   post(url: string, form: Form): Promise<Fields> {
     const { clientSecret: secret, signal } = this.options;
-    const { audience } = this.#place;
+    const { audience } = this.#identityProvider;
     const body = new URLSearchParams({ ...form, client_id: audience });
     const headers = new Headers();
     if (secret !== undefined) {
@@ -93,15 +95,19 @@ export class Provider {
     // Google reports a missing secret as an invalid request.
     const isClient = /_client$/.test(`${error}`) || why.includes("client_secret");
     const hint = isClient
-      ? `if the client ${this.#place.audience} has a secret, set NL_CLIENT_SECRET or --client-secret`
+      ? `if the client ${this.#identityProvider.audience} has a secret, set NL_CLIENT_SECRET or --client-secret`
       : "log in again";
-    return nlError("unauthenticated", `${this.#place.issuer} rejected the login: ${why}`, hint);
+    return nlError(
+      "unauthenticated",
+      `${this.#identityProvider.issuer} rejected the login: ${why}`,
+      hint,
+    );
   }
 
   unsupported(flow: string): NlError {
     return nlError(
       "refused",
-      `${this.#place.issuer} does not support the ${flow} flow`,
+      `${this.#identityProvider.issuer} does not support the ${flow} flow`,
       "get a token from the issuer another way, then run: nl login ADDRESS TOKEN-FILE",
     );
   }

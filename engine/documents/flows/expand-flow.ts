@@ -39,8 +39,8 @@ type Scope = { readonly parameters: readonly Parameter[]; readonly values: Value
 
 type Expansion<T> = Result<T, TemplateTypeError>;
 
-export const invalid = (fault: SpecError, path: readonly string[] = []): Expansion<never> =>
-  err({ kind: "written", path, fault });
+export const invalid = (cause: SpecError, path: readonly string[] = []): Expansion<never> =>
+  err({ kind: "written", path, cause });
 
 /** Fills the placeholders of each step, expands its template and adds the defaults, in that order. */
 export async function expandFlow(
@@ -117,10 +117,10 @@ async function expandSteps(steps: Fields, context: StepContext): Promise<Expansi
 }
 
 /** About the number of bytes that a value takes in a spec. */
-function sizeOf(value: unknown): number {
+function expandedSize(value: unknown): number {
   if (typeof value !== "object" || value === null) return String(value).length + 4;
   const parts: readonly unknown[] = Array.isArray(value) ? value : Object.entries(value);
-  return parts.reduce<number>((size, part) => size + sizeOf(part), 0);
+  return parts.reduce<number>((size, part) => size + expandedSize(part), 0);
 }
 
 const TEMPLATE_FIELDS = ["type", "parameters", "payload"];
@@ -154,8 +154,8 @@ async function expandStep(step: Fields, context: StepContext): Promise<Expansion
   );
   context.spent.size += Math.max(
     STEP_SIZE_MIN,
-    sizeOf(job),
-    sizeOf([whole, found.value?.template.job]),
+    expandedSize(job),
+    expandedSize([whole, found.value?.template.job]),
   );
   return ok(job);
 }

@@ -99,7 +99,8 @@ function parseSection(
     }
     const whole = isMapping(document) ? { name, ...shared, ...document } : document;
     const spec = parseJobSpec(whole, (path) => written([section, name, ...path]));
-    if (!spec.ok) return err({ ...spec.error, field: placeOf(spec.error.field, field, document) });
+    if (!spec.ok)
+      return err({ ...spec.error, field: errorPath(spec.error.field, field, document) });
     jobs.push({ name, spec: { ...spec.value, isFinally: section === "finally" } });
   }
   return ok(jobs);
@@ -130,7 +131,7 @@ function sharedResult(jobs: FlowDocument["jobs"]): SpecError | null {
 }
 
 /** An error in a field that all jobs share is reported at that field, not at the job. */
-function placeOf(wrong: string, job: string, document: unknown): string {
+function errorPath(wrong: string, job: string, document: unknown): string {
   if (wrong === "") return job;
   return /^notify\b/.test(wrong) && !hasOwnNotify(document) ? wrong : `${job}.${wrong}`;
 }

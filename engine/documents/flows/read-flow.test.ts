@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import { err, ok } from "../../lib/result.ts";
 import { nlError } from "../../model/error-code.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
-import { parametersOf } from "../../model/run-parameters.ts";
+import { runParameters } from "../../model/run-parameters.ts";
 import { parseSpecDocument } from "../jobs/spec-document.ts";
 import { readSchedule, renderSource } from "../schedules/read-schedule.ts";
 import { placedError, type TemplateTypeError, templatesBy } from "../templates/typed-jobs.ts";
@@ -11,9 +11,9 @@ import { readFlow, readSampleFlow } from "./read-flow.ts";
 const TEMPLATES: Readonly<Record<string, object>> = {
   long: { run: "v".repeat(20_000) },
   greet: {
-    parameters: [{ name: "who" }, { name: "times", type: "integer", default: 1 }],
+    parameters: [{ name: "guest" }, { name: "times", type: "integer", default: 1 }],
     image: "greeter",
-    run: "greet ${who} ${times}",
+    run: "greet ${guest} ${times}",
   },
   shell: { entrypoint: ["sh", "-c"], command: ["true"] },
   release: {
@@ -74,7 +74,7 @@ finally: {clean: {command: [rm, "\${region}"]}}`;
 
   expect(load?.command.at(-1)).toBe('load "${NL_PARAM_region}" ${HOME}');
   expect(clean).toMatchObject({ command: ["rm", region], image: "etl:2", retries: { count: 2 } });
-  expect([load, clean].map((spec) => spec && parametersOf(spec))).toEqual([
+  expect([load, clean].map((spec) => spec && runParameters(spec))).toEqual([
     { region, tries: "2" },
     { region, tries: "2" },
   ]);
@@ -97,7 +97,7 @@ defaults:
   retries: {count: 1, backoff: 7s}
 jobs:
   own: {command: [x], env: {B: c}, resources: {memory: 1Gi}, retries: 3}
-  typed: {type: greet, parameters: {who: you}}`);
+  typed: {type: greet, parameters: {guest: you}}`);
 
   expect(own).toMatchObject({
     image: "base",
@@ -111,12 +111,12 @@ jobs:
 
 test("a step passes a parameter on to its template", async () => {
   const text = `
-parameters: [{name: who}, {name: n, type: integer}]
-jobs: {a: {type: greet, parameters: {who: "dear \${who}", times: "\${n}"}}}`;
+parameters: [{name: guest}, {name: n, type: integer}]
+jobs: {a: {type: greet, parameters: {guest: "dear \${guest}", times: "\${n}"}}}`;
 
-  const { a } = await steps(text, { who: "${n}", n: "4" });
+  const { a } = await steps(text, { guest: "${n}", n: "4" });
 
-  expect(a?.env).toMatchObject({ NL_PARAM_who: "dear ${n}", NL_PARAM_times: "4" });
+  expect(a?.env).toMatchObject({ NL_PARAM_guest: "dear ${n}", NL_PARAM_times: "4" });
 });
 
 test("a flow names a template with jobs, whose values can still be overridden", async () => {
@@ -170,28 +170,28 @@ test("a schedule's source renders the same jobs, and others with other values", 
   const { source = "", jobs } = await schedule(`
 every: 1h
 timeout: 3h
-parameters: [{name: who, default: me}]
+parameters: [{name: guest, default: me}]
 jobs:
-  a: {type: greet, parameters: {who: 3.10}}
-  b: {command: [echo, "\${who}"]}
+  a: {type: greet, parameters: {guest: 3.10}}
+  b: {command: [echo, "\${guest}"]}
 finally: {c: {run: "true"}}`);
 
   const same = await renderSource({ name: "s", source }, {});
-  const other = await renderSource({ name: "s", source }, { who: "you" });
+  const other = await renderSource({ name: "s", source }, { guest: "you" });
 
   expect(same.ok && same.value.schedule.jobs).toEqual(jobs);
   expect(other.ok && byName(other.value.schedule.jobs)).toMatchObject({
-    a: { env: { NL_PARAM_who: "3.10" } },
+    a: { env: { NL_PARAM_guest: "3.10" } },
     b: { command: ["echo", "you"] },
   });
 });
 
 test("without jobs, parameters and timeout belong to the schedule's only job", async () => {
-  const read = await schedule("{every: 1h, type: greet, parameters: {who: you}, timeout: 1m}");
+  const read = await schedule("{every: 1h, type: greet, parameters: {guest: you}, timeout: 1m}");
 
   expect(read.source).toBeUndefined();
   expect(read.jobs).toMatchObject([
-    { spec: { timeoutMillis: 60_000, flowTimeoutMillis: 0, env: { NL_PARAM_who: "you" } } },
+    { spec: { timeoutMillis: 60_000, flowTimeoutMillis: 0, env: { NL_PARAM_guest: "you" } } },
   ]);
 });
 

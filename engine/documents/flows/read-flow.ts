@@ -89,7 +89,7 @@ function fieldWithSample(
   samples: readonly string[],
 ): readonly string[] | null {
   // An error that quotes a placeholder is about its position, not about its value.
-  if (error.kind !== "written" || error.fault.message.includes("${")) return null;
+  if (error.kind !== "written" || error.cause.message.includes("${")) return null;
   const parts = placedError(error).field.split(".");
   const [first = ""] = parts;
   const length = STEP_PARTS.includes(first) ? 3 : first === "defaults" ? 2 : 1;

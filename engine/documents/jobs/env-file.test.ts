@@ -26,10 +26,10 @@ test("treats a lone CR as a line ending", () => {
 });
 
 test("rejects an invalid line with its line number", () => {
-  const refused = parseEnvFile('A="1\n2"\nB = 2\n', own);
+  const rejected = parseEnvFile('A="1\n2"\nB = 2\n', own);
 
   const error = 'line 3: "B " is not a variable name: remove the spaces around =';
-  expect(refused).toEqual({ ok: false, error });
+  expect(rejected).toEqual({ ok: false, error });
 });
 
 test.each([

@@ -8,7 +8,7 @@ type Value = {
   /** How many further lines the value spans. */
   readonly extraLines: number;
   /** What a shell or Compose would read differently; empty if nothing. */
-  readonly doubt: string;
+  readonly warning: string;
 };
 
 const QUOTED = /^(?:"((?:[^"\\]|\\[\s\S])*)"|"([^"\n]*)"|'([^']*)')(?:[ \t]+#.*|[ \t]*)(?=\n|$)/;
@@ -35,7 +35,7 @@ export function parseEnvFile(
     if (!read.ok) return err(`line ${at + 1}: ${read.error}`);
     const [name, value] = read.value;
     variables.push([name, value === null ? own(name) : value.text]);
-    if (value?.doubt) warn(`line ${at + 1}: ${name} ${value.doubt}`);
+    if (value?.warning) warn(`line ${at + 1}: ${name} ${value.warning}`);
     at += value?.extraLines ?? 0;
   }
   return ok(Object.fromEntries(variables.filter(isSet)));
@@ -59,15 +59,15 @@ function readVariable(
 
 function readValue(written: string, following: readonly string[]): Value {
   const match = /^["']/.test(written) ? QUOTED.exec([written, ...following].join("\n")) : null;
-  if (match === null) return { text: written, extraLines: 0, doubt: doubtAbout(written) };
+  if (match === null) return { text: written, extraLines: 0, warning: warningForValue(written) };
   const [whole, escaped, path, single] = match;
   const extraLines = whole.split("\n").length - 1;
-  const doubts = [
+  const warnings = [
     /\n(?:export )?[A-Z_]+=[^=\n]/.test(whole) ? "spans later variables: check its quotes" : "",
     REFERENCE.test(escaped ?? "") ? NOT_EXPANDED : "",
   ];
   const text = single ?? path ?? withoutEscapes(escaped ?? "");
-  return { text, extraLines, doubt: doubts.find(Boolean) ?? "" };
+  return { text, extraLines, warning: warnings.find(Boolean) ?? "" };
 }
 
 /** A Windows path, or text with other escapes such as a regular expression, stays as written. */
@@ -77,7 +77,7 @@ function withoutEscapes(text: string): string {
   return text.replace(/\\(.)/g, (_, character: string) => ESCAPES[character] ?? character);
 }
 
-function doubtAbout(unquoted: string): string {
+function warningForValue(unquoted: string): string {
   if (/^\s*["'\u2018\u201c]/.test(unquoted)) {
     return "keeps its quotes: only straight quotes around the whole value are removed";
   }

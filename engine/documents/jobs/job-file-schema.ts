@@ -31,7 +31,7 @@ function shapeOf(fields: Fields, purpose: Purpose): Record<string, z.ZodType> {
   const shape: Record<string, z.ZodType> = {};
   for (const [key, field] of Object.entries(fields)) {
     if (field.name === undefined) continue;
-    const schema = schemaOf(key, field, purpose).optional();
+    const schema = fieldSchema(key, field, purpose).optional();
     shape[field.name] = purpose === "parse" ? schema : schema.describe(describeField(field));
   }
   return shape;
@@ -53,7 +53,7 @@ function listSchema({ acceptsMapping, hasAmounts }: ListField): z.ZodType {
   return acceptsMapping ? z.union([texts, hasAmounts ? amounts : mapping]) : texts;
 }
 
-function schemaOf(key: string, field: Field, purpose: Purpose): z.ZodType {
+function fieldSchema(key: string, field: Field, purpose: Purpose): z.ZodType {
   switch (field.type) {
     case "text":
       return text;

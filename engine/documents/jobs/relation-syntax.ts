@@ -42,7 +42,7 @@ export function parseNotify(input: unknown): Result<readonly Notify[], SpecError
 
 function parseTarget(item: unknown): Result<Notify, SpecError> {
   const given = typeof item === "string" ? { to: item } : item;
-  const read = fieldsOf("notify", given, ["to", "when", "format", "stderr", "secret"]);
+  const read = readFields("notify", given, ["to", "when", "format", "stderr", "secret"]);
   if (!read.ok) return read;
   const { to, when = "failure", secret = "", format, stderr = false } = read.value;
   if (typeof to !== "string" || typeof secret !== "string") {
@@ -80,7 +80,7 @@ export function parseAfter(input: unknown): Result<readonly Dependency[], SpecEr
 
 function parseDependency(field: string, item: unknown): Result<Dependency, SpecError> {
   const given = typeof item === "string" ? { job: item } : item;
-  const read = fieldsOf(field, given, ["job", "when"]);
+  const read = readFields(field, given, ["job", "when"]);
   if (!read.ok) return read;
   const { job, when = "success" } = read.value;
   if (typeof job !== "string" || job === "") {
@@ -96,7 +96,7 @@ function parseDependency(field: string, item: unknown): Result<Dependency, SpecE
 export function parseArray(input: unknown, written: Written): Result<ArraySpec | null, SpecError> {
   if (input === undefined) return ok(null);
   const given = typeof input === "number" ? { count: input } : input;
-  const read = fieldsOf("array", given, ARRAY_FIELDS);
+  const read = readFields("array", given, ARRAY_FIELDS);
   if (!read.ok) return read;
   const { count, items = [], max_parallel: maxParallel = 0, only = [] } = read.value;
   const texts = parseItems(items, written);
@@ -169,7 +169,7 @@ function parseItems(items: unknown, written: Written): Result<readonly string[],
 export function parseConcurrency(input: unknown): Result<Concurrency | null, SpecError> {
   if (input === undefined) return ok(null);
   const given = typeof input === "string" ? { key: input } : input;
-  const read = fieldsOf("concurrency", given, ["key", "overlap"]);
+  const read = readFields("concurrency", given, ["key", "overlap"]);
   if (!read.ok) return read;
   const { key, overlap = "queue" } = read.value;
   if (typeof key !== "string") {
@@ -183,7 +183,7 @@ export function parseConcurrency(input: unknown): Result<Concurrency | null, Spe
 
 type Fields = Readonly<Record<string, unknown>>;
 
-function fieldsOf(
+function readFields(
   field: string,
   input: unknown,
   known: readonly string[],

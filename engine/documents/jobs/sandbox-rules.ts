@@ -1,6 +1,6 @@
 import { artifactPath, artifactPattern } from "../../model/artifact-paths.ts";
 import { type JobSpec, SPEC_FILES_BYTES_MAX, type Volume } from "../../model/job-spec.ts";
-import { hasIdOutOfRange, USER_ID_MAX } from "../../model/user-ids.ts";
+import { hasIdOutOfRange, USER_ID_MAX } from "../../model/users/user-ids.ts";
 import { tooMany } from "./field-rules.ts";
 import { type SpecError, specError } from "./spec-error.ts";
 

@@ -138,7 +138,7 @@ function parsed(
   written: Written,
 ): Result<ScheduleDefinition, TemplateTypeError> {
   const schedule = parseSchedule(name, document, written);
-  return schedule.ok ? schedule : err({ kind: "written", path: [], fault: schedule.error });
+  return schedule.ok ? schedule : err({ kind: "written", path: [], cause: schedule.error });
 }
 
 function missingDefault(fields: Fields, written: Written): Result<never, TemplateTypeError> | null {

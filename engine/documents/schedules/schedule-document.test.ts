@@ -10,7 +10,7 @@ const parsed = (input: unknown): ScheduleDefinition => {
 };
 
 /** `field: message; suggestion` */
-function faultOf(input: unknown): string {
+function errorText(input: unknown): string {
   const result = parseSchedule("nightly", input);
   if (result.ok) return "";
   const { field, message, suggestion } = result.error;
@@ -31,7 +31,7 @@ describe("a schedule in a file", () => {
     });
   });
 
-  test("has alert rules, also beside jobs", () => {
+  test("has alert rules, also together with jobs", () => {
     const alert = { no_success_for: "26h", running_for: "2m" };
 
     const schedule = parsed({ every: "1d", alert, jobs: { build: { run: "make" } } });
@@ -45,7 +45,7 @@ describe("a schedule in a file", () => {
     [{ running_for: "0s" }, "alert.running_for: must be from 1s to 400d"],
     [{ no_success_for: "soon" }, "alert.no_success_for: "],
   ])("rejects alert: %j", (alert, message) => {
-    expect(faultOf({ every: "1d", run: "make", alert })).toStartWith(message);
+    expect(errorText({ every: "1d", run: "make", alert })).toStartWith(message);
   });
 
   test("may have several jobs, and three kinds of timing", () => {
@@ -96,18 +96,18 @@ describe("a schedule in a file", () => {
     [{ cron: "@daily", timeout: "2" }, "timeout: needs a unit"],
     [{ cron: "@daily", jobs: { a: { run: "true" } } }, "run: cannot be combined with jobs"],
   ])("%j is rejected with a hint", (fields, sentence) => {
-    expect(faultOf({ run: "true", ...fields })).toContain(sentence);
+    expect(errorText({ run: "true", ...fields })).toContain(sentence);
   });
 
   test("names the invalid field of the job", () => {
     const wrong = { cron: "@daily", jobs: { build: { run: "make", timeout: 5 } } };
 
-    expect(faultOf(wrong)).toStartWith("jobs.build.timeout: ");
+    expect(errorText(wrong)).toStartWith("jobs.build.timeout: ");
   });
 });
 
 describe("a schedule-level notify", () => {
-  const told = [{ to: "command", when: "failure", secret: "" }];
+  const targets = [{ to: "command", when: "failure", secret: "" }];
 
   test("applies to each job that has none of its own", () => {
     const jobs = { build: { run: "make" }, check: { run: "true", notify: [] } };
@@ -115,15 +115,15 @@ describe("a schedule-level notify", () => {
     const both = parsed({ cron: "@daily", notify: "command", jobs }).jobs;
     const flow = parseFlow({ notify: "command", jobs });
 
-    expect(both.map(({ spec }) => spec.notify)).toEqual([told, []] as never);
+    expect(both.map(({ spec }) => spec.notify)).toEqual([targets, []] as never);
     expect(flow).toMatchObject({ ok: true, value: { jobs: both } });
   });
 
   test("is reported at its own path when it is invalid", () => {
     const jobs = { build: { run: "make" } };
 
-    expect(faultOf({ cron: "@daily", notify: "nobody", jobs })).toStartWith("notify: ");
-    expect(faultOf({ cron: "@daily", image: "a", jobs })).toContain(
+    expect(errorText({ cron: "@daily", notify: "nobody", jobs })).toStartWith("notify: ");
+    expect(errorText({ cron: "@daily", image: "a", jobs })).toContain(
       "set it in defaults, or in each job",
     );
   });

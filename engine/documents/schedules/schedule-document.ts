@@ -51,35 +51,35 @@ export function parseSchedule(
     paused: reader.paused(),
     ...(hasAlertRules(alert.value) && { alert: alert.value }),
   };
-  if (reader.fault !== null) return err(reader.fault);
-  const jobs = jobsOf(name, input, written);
+  if (reader.cause !== null) return err(reader.cause);
+  const jobs = readJobs(name, input, written);
   if (!jobs.ok) return jobs;
   const whole = { ...schedule, jobs: jobs.value };
-  const fault = rejectSchedule(whole);
-  return fault === null ? ok(whole) : err(fault);
+  const error = rejectSchedule(whole);
+  return error === null ? ok(whole) : err(error);
 }
 
 type Jobs = ScheduleDefinition["jobs"];
 
-function jobsOf(name: string, input: Fields, written: Written): Result<Jobs, SpecError> {
+function readJobs(name: string, input: Fields, written: Written): Result<Jobs, SpecError> {
   const own = Object.entries(input).filter(([field]) => !FIELDS.includes(field));
-  const fault = own.map(([field]) => misspelt(field)).find((one) => one !== null);
-  if (fault != null) return err(fault);
+  const error = own.map(([field]) => misspelt(field)).find((one) => one !== null);
+  if (error != null) return err(error);
   if (input["jobs"] === undefined && input["finally"] !== undefined) {
     return err(specError("finally", "requires jobs", "move the job's fields to jobs: {NAME: {…}}"));
   }
-  if (input["jobs"] === undefined) return jobOf(name, Object.fromEntries(own), written);
-  const beside = own.find(([field]) => field !== "notify" && field !== "timeout");
-  if (beside !== undefined) {
+  if (input["jobs"] === undefined) return readSingleJob(name, Object.fromEntries(own), written);
+  const misplaced = own.find(([field]) => field !== "notify" && field !== "timeout");
+  if (misplaced !== undefined) {
     return err(
-      specError(beside[0], "cannot be combined with jobs", "set it in defaults, or in each job"),
+      specError(misplaced[0], "cannot be combined with jobs", "set it in defaults, or in each job"),
     );
   }
   return parseSteps(input, written);
 }
 
 /** A schedule is named by its key; a `name` field would show a different name in job lists. */
-function jobOf(name: string, fields: unknown, written: Written): Result<Jobs, SpecError> {
+function readSingleJob(name: string, fields: unknown, written: Written): Result<Jobs, SpecError> {
   const spec = parseJobSpec(isMapping(fields) ? { name, ...fields } : fields, written);
   return spec.ok ? ok([{ name, spec: spec.value }]) : spec;
 }
@@ -87,16 +87,16 @@ function jobOf(name: string, fields: unknown, written: Written): Result<Jobs, Sp
 /** Job fields are validated by the job schema. */
 function misspelt(field: string): SpecError | null {
   if (Object.hasOwn(FIELD_DESCRIPTIONS, field)) return null;
-  const meant = nearest(field, Object.keys(SCHEDULE_DESCRIPTIONS));
-  return meant === null
+  const suggestion = nearest(field, Object.keys(SCHEDULE_DESCRIPTIONS));
+  return suggestion === null
     ? null
-    : specError(field, "is not a field of a schedule", `did you mean ${meant}?`);
+    : specError(field, "is not a field of a schedule", `did you mean ${suggestion}?`);
 }
 
 /** Reads fields one at a time, and keeps the first error. */
 class FieldReader {
   readonly #fields: Fields;
-  fault: SpecError | null = null;
+  cause: SpecError | null = null;
 
   constructor(fields: Fields) {
     this.#fields = fields;
@@ -158,7 +158,7 @@ class FieldReader {
     const text = this.text("at") ?? "";
     const zone = timezoneError(timezone);
     if (zone !== null) this.#reject(specError("timezone", zone.message, zone.suggestion));
-    const at = this.fault === null ? instantOf(text, timezone) : null;
+    const at = this.cause === null ? instantOf(text, timezone) : null;
     if (at === null) {
       const daily = dailyAt(text);
       const hint = daily === null ? "at: 2026-12-24 18:00" : `to run daily, use cron: "${daily}"`;
@@ -167,8 +167,8 @@ class FieldReader {
     return { kind: "at", at: at ?? (0 as NonNullable<typeof at>) };
   }
 
-  #reject(fault: SpecError): void {
-    this.fault ??= fault;
+  #reject(error: SpecError): void {
+    this.cause ??= error;
   }
 }
 

@@ -20,8 +20,8 @@ type Rule = (schedule: Ruled) => SpecError | null;
 /** Validates a schedule from any source. Returns null if it is valid. */
 export function rejectSchedule(schedule: Ruled): SpecError | null {
   for (const rule of RULES) {
-    const fault = rule(schedule);
-    if (fault !== null) return fault;
+    const error = rule(schedule);
+    if (error !== null) return error;
   }
   return null;
 }
@@ -41,8 +41,8 @@ function checkNames({ name, jobs }: Ruled): SpecError | null {
 }
 
 function checkZone({ timezone }: Ruled): SpecError | null {
-  const fault = timezoneError(timezone);
-  return fault === null ? null : specError("timezone", fault.message, fault.suggestion);
+  const error = timezoneError(timezone);
+  return error === null ? null : specError("timezone", error.message, error.suggestion);
 }
 
 function checkWhen({ when, timezone }: Ruled): SpecError | null {
@@ -53,8 +53,8 @@ function checkWhen({ when, timezone }: Ruled): SpecError | null {
       Number.isSafeInteger(everyMillis) && everyMillis >= SECOND && everyMillis <= YEAR;
     return isFine ? null : specError("every", "must be from 1s to 366d", "every: 10m");
   }
-  const fault = cronError(when.cron);
-  if (fault !== null) return specError("cron", fault.message, fault.suggestion);
+  const error = cronError(when.cron);
+  if (error !== null) return specError("cron", error.message, error.suggestion);
   const timing = { when, timezone, startsAt: 0 as UnixMillis };
   if (nextInstants(timing, 0 as UnixMillis, 1).length > 0) return null;
   return specError("cron", `"${when.cron}" never matches a date`, "no month has that day");

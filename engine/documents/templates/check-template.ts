@@ -18,6 +18,6 @@ export async function checkTemplate(
     const flow = { ...template.job, parameters: template.parameters.map(declarationOf) };
     return await readSampleFlow(flow, { find, written: () => null });
   }
-  const fault = templateError(template);
-  return fault === null ? ok(null) : invalid(fault);
+  const error = templateError(template);
+  return error === null ? ok(null) : invalid(error);
 }

@@ -3,7 +3,7 @@ import { codeArguments } from "../../model/job-fields/code-readers.ts";
 import { SPEC_BYTES_MAX } from "../../model/job-spec.ts";
 import { type SpecError, specError } from "../jobs/spec-error.ts";
 import type { Values } from "./parameter-values.ts";
-import { PLACE } from "./placeholder.ts";
+import { PLACEHOLDER } from "./placeholder.ts";
 import { evaluatedBy, wayOut, withVariables } from "./script-placeholders.ts";
 import type { Hazard } from "./shell-scanner.ts";
 
@@ -21,11 +21,11 @@ export type Filling = {
 
 /** An exception, because placeholders are deeply nested. It never leaves this directory. */
 export class BadPlaceholder extends Error {
-  readonly fault: SpecError;
+  readonly specError: SpecError;
 
-  constructor(fault: SpecError) {
-    super(fault.message);
-    this.fault = fault;
+  constructor(error: SpecError) {
+    super(error.message);
+    this.specError = error;
   }
 }
 
@@ -84,7 +84,9 @@ function fillText(text: string, here: Here): unknown {
     const parameter = namesIn(text).find((name) => freeTexts.has(name));
     if (parameter !== undefined)
       throw rejected(field, { parameter, where: evaluatedBy(code.program) });
-    return text.replace(PLACE, (place, name: string) => counted(values.get(name) ?? place, here));
+    return text.replace(PLACEHOLDER, (placeholder, name: string) =>
+      counted(values.get(name) ?? placeholder, here),
+    );
   }
   const only = WHOLE.exec(text)?.[1];
   if (hasOwnPlaceholders(path) && only === undefined) {
@@ -93,7 +95,9 @@ function fillText(text: string, here: Here): unknown {
   }
   const value = only === undefined ? undefined : values.get(only);
   if (value !== undefined && numbers.has(field)) return plainValue(value);
-  return text.replace(PLACE, (place, name: string) => counted(valueAt(place, name, here), here));
+  return text.replace(PLACEHOLDER, (placeholder, name: string) =>
+    counted(valueAt(placeholder, name, here), here),
+  );
 }
 
 function fillScript(text: string, field: string, { values, freeTexts, scripts }: Here): string {
@@ -109,7 +113,7 @@ function fillScript(text: string, field: string, { values, freeTexts, scripts }:
 }
 
 const namesIn = (text: string): readonly string[] =>
-  [...text.matchAll(PLACE)].map(([, name = ""]) => name);
+  [...text.matchAll(PLACEHOLDER)].map(([, name = ""]) => name);
 
 const rejected = (field: string, { parameter, where }: Hazard): BadPlaceholder =>
   new BadPlaceholder(specError(field, `has \${${parameter}} ${where}`, wayOut(parameter)));
@@ -117,11 +121,11 @@ const rejected = (field: string, { parameter, where }: Hazard): BadPlaceholder =
 const hasOwnPlaceholders = ([first]: readonly string[]): boolean =>
   first === "files" || first === "stdin" || first === "payload";
 
-function valueAt(place: string, name: string, { path, values }: Here): string {
+function valueAt(placeholder: string, name: string, { path, values }: Here): string {
   const field = path.join(".");
   const value = values.get(name);
   if (value === undefined) {
-    if (hasOwnPlaceholders(path)) return place;
+    if (hasOwnPlaceholders(path)) return placeholder;
     throw new BadPlaceholder(unknownPlaceholder(field, name, values));
   }
   if (SHORT_FORMS.has(path[0] ?? "") && value.includes(":")) {
@@ -137,17 +141,17 @@ const SHORT_FORMS: ReadonlySet<string> = new Set(["volumes", "secrets"]);
 
 /** Files and programs may use `${…}` themselves; those are left unchanged. */
 function rejectInside(text: string, field: string, { values }: Here): void {
-  const found = text.matchAll(PLACE).find(([, name = ""]) => values.has(name));
+  const found = text.matchAll(PLACEHOLDER).find(([, name = ""]) => values.has(name));
   if (found === undefined) return;
-  const [place, name] = found;
-  const message = `has ${place} inside a string that a program interprets`;
+  const [placeholder, name] = found;
+  const message = `has ${placeholder} inside a string that a program interprets`;
   throw new BadPlaceholder(
     specError(field, message, `read it from the environment variable NL_PARAM_${name}`),
   );
 }
 
 function rejectPlaceholder(key: string, path: readonly string[], values: Values): void {
-  const found = key.matchAll(PLACE).find(([, name = ""]) => values.has(name));
+  const found = key.matchAll(PLACEHOLDER).find(([, name = ""]) => values.has(name));
   if (found === undefined) return;
   const field = [...path, key].join(".");
   const message = `has ${found[0]} in a key, but parameters can be used only in values`;

@@ -15,20 +15,20 @@ export function valuesOf(
   noun = "template",
 ): Result<Values, SpecError> {
   const names = parameters.map(({ name }) => name);
-  const strange = Object.keys(given).find((name) => !names.includes(name));
-  if (strange !== undefined) return err(unknownParameter(strange, names, noun));
+  const unknown = Object.keys(given).find((name) => !names.includes(name));
+  if (unknown !== undefined) return err(unknownParameter(unknown, names, noun));
   const values = new Map<string, string>();
   for (const parameter of parameters) {
     const { name, required } = parameter;
     const value = Object.hasOwn(given, name) ? given[name] : parameter.default;
     if (value === null || value === undefined) {
       if (required)
-        return err(specError(name, `is required: ${kindOf(parameter)}`, `-p ${name}=…`));
+        return err(specError(name, `is required: ${describeType(parameter)}`, `-p ${name}=…`));
       values.set(name, "");
       continue;
     }
-    const fault = valueError(parameter, value);
-    if (fault !== null) return err(specError(name, fault, `-p ${name}=…`));
+    const error = valueError(parameter, value);
+    if (error !== null) return err(specError(name, error, `-p ${name}=…`));
     values.set(name, value);
   }
   return ok(values);
@@ -46,14 +46,14 @@ function unknownParameter(name: string, names: readonly string[], noun: string):
 }
 
 /** Converts a value to a string, the only form that a command line can supply. */
-export const textOf = (value: unknown): string =>
+export const valueText = (value: unknown): string =>
   typeof value === "string" ? value : JSON.stringify(value);
 
 /** Null if the value is valid for the parameter. */
 export function valueError(parameter: Parameter, value: string): string | null {
   return isFine(parameter, value)
     ? null
-    : `must be ${kindOf(parameter)}, not ${JSON.stringify(shortened(value))}`;
+    : `must be ${describeType(parameter)}, not ${JSON.stringify(shortened(value))}`;
 }
 
 function isFine({ type, choices }: Parameter, value: string): boolean {
@@ -73,7 +73,7 @@ function isFine({ type, choices }: Parameter, value: string): boolean {
   }
 }
 
-function kindOf({ type, choices }: Parameter): string {
+function describeType({ type, choices }: Parameter): string {
   switch (type) {
     case "integer":
       return "an integer";
@@ -90,7 +90,7 @@ function kindOf({ type, choices }: Parameter): string {
   }
 }
 
-const SHOWN_MAX = 60;
+const QUOTED_LENGTH_MAX = 60;
 
 const shortened = (value: string): string =>
-  value.length > SHOWN_MAX ? `${value.slice(0, SHOWN_MAX)}…` : value;
+  value.length > QUOTED_LENGTH_MAX ? `${value.slice(0, QUOTED_LENGTH_MAX)}…` : value;

@@ -1,7 +1,7 @@
 import { PARAMETER_PREFIX } from "../../model/run-parameters.ts";
 
 /** `${name}` in a template. */
-export const PLACE = /\$\{([A-Za-z][A-Za-z0-9_]*)\}/g;
+export const PLACEHOLDER = /\$\{([A-Za-z][A-Za-z0-9_]*)\}/g;
 
 /** The environment variable in which a job finds the value of a parameter. */
 export const variableOf = (name: string): string => `${PARAMETER_PREFIX}${name}`;

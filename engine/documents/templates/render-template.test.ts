@@ -22,21 +22,21 @@ const sentence = (result: ReturnType<typeof render>): string =>
 describe("a template", () => {
   test("renders a job with its parameters as strings and as numbers", () => {
     const job = {
-      parameters: [{ name: "n", type: "integer", default: 3 }, { name: "who" }],
-      command: ["greet", "--to=${who}", "${n}"],
+      parameters: [{ name: "n", type: "integer", default: 3 }, { name: "guest" }],
+      command: ["greet", "--to=${guest}", "${n}"],
       priority: "${n}",
       retries: "${n}",
       env: { COUNT: "${n}" },
       resources: { memory: "${n}0Mi" },
     };
 
-    expect(render(job, { who: "bob" })).toMatchObject({
+    expect(render(job, { guest: "bob" })).toMatchObject({
       ok: true,
       value: {
         command: ["greet", "--to=bob", "3"],
         priority: 3,
         retries: { count: 3 },
-        env: { COUNT: "3", NL_PARAM_n: "3", NL_PARAM_who: "bob" },
+        env: { COUNT: "3", NL_PARAM_n: "3", NL_PARAM_guest: "bob" },
         resources: { memoryBytes: 30 * 1024 * 1024 },
       },
     });
@@ -90,9 +90,9 @@ describe("a template", () => {
     ];
     const given = [{ n: "1.5" }, { kind: "gif" }, { on: "yes" }, { data: "{" }, {}, { ur: "" }];
 
-    const said = given.map((one) => sentence(render({ parameters, run: "true" }, one)));
+    const messages = given.map((one) => sentence(render({ parameters, run: "true" }, one)));
 
-    expect(said).toEqual([
+    expect(messages).toEqual([
       'n must be an integer, not "1.5"',
       'kind must be one of png, webp, not "gif"',
       'on must be a boolean, true or false, not "yes"',
@@ -104,13 +104,13 @@ describe("a template", () => {
 
   test("is rejected for errors that no parameter value can fix", () => {
     const parameters = [{ name: "a" }];
-    const faults = [
+    const errors = [
       { parameters, run: "true", timeout: "${a}" },
       { parameters, run: "true", tmeout: "5m" },
       { parameters, run: "true", workdir: "${b}" },
     ].map((one) => templateError(template(one))?.message);
 
-    expect(faults).toEqual([
+    expect(errors).toEqual([
       undefined,
       "is not a field of a job spec",
       "uses the undefined parameter ${b}",

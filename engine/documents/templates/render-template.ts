@@ -43,8 +43,8 @@ export function templateError(template: Template): SpecError | null {
   const spec = jobWith(template, values);
   if (spec.ok) return null;
   const field = spec.error.field.split(".")[0] ?? "";
-  const hasPlace = JSON.stringify(template.job[field] ?? "").includes("${");
-  return hasPlace && !spec.error.message.includes("${") ? null : spec.error;
+  const hasPlaceholder = JSON.stringify(template.job[field] ?? "").includes("${");
+  return hasPlaceholder && !spec.error.message.includes("${") ? null : spec.error;
 }
 
 export function sampleOf({ type, choices, default: value }: Parameter): string {
@@ -92,7 +92,7 @@ export function fillJob(
     const numbers = pathsOfNumbers(texts);
     return ok(numbers.size === 0 ? texts : fillPlaceholders(fields, { ...filling, numbers }));
   } catch (error) {
-    if (error instanceof BadPlaceholder) return err(error.fault);
+    if (error instanceof BadPlaceholder) return err(error.specError);
     throw error;
   }
 }
@@ -130,13 +130,13 @@ function objectIn(payload: Uint8Array): object | null {
 
 function withPayload(
   spec: JobSpec,
-  place: string,
+  target: string,
   payload: Uint8Array | null,
 ): Result<JobSpec, SpecError> {
   if (payload === null) return ok(spec);
   const content = payload.toBase64();
-  if (place !== "stdin") {
-    const file = { path: place, content, executable: true };
+  if (target !== "stdin") {
+    const file = { path: target, content, executable: true };
     return ok({ ...spec, files: [...spec.files, file] });
   }
   if (spec.stdin === "") return ok({ ...spec, stdin: content });

@@ -40,7 +40,7 @@ test("other variables are the script's own", () => {
 });
 
 test("a placeholder is rejected where quotes would be literal", () => {
-  const refused = withVariables("cat <<END\n${x}\nEND", X);
+  const rejected = withVariables("cat <<END\n${x}\nEND", X);
 
-  expect(refused).toMatchObject({ ok: false, error: { parameter: "x" } });
+  expect(rejected).toMatchObject({ ok: false, error: { parameter: "x" } });
 });

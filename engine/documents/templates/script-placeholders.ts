@@ -1,6 +1,6 @@
 import { err, ok, type Result } from "../../lib/result.ts";
 import { codeArguments, programOf } from "../../model/job-fields/code-readers.ts";
-import { PLACE, variableOf } from "./placeholder.ts";
+import { PLACEHOLDER, variableOf } from "./placeholder.ts";
 import {
   type Hazard,
   type Placeholders,
@@ -16,7 +16,7 @@ import {
  */
 export function withVariables(script: string, placeholders: Placeholders): Result<string, Hazard> {
   const { isParameter, isFreeText } = placeholders;
-  const [, first] = script.matchAll(PLACE).find(([, name = ""]) => isParameter(name)) ?? [];
+  const [, first] = script.matchAll(PLACEHOLDER).find(([, name = ""]) => isParameter(name)) ?? [];
   if (first === undefined) return ok(script);
   if (/<<|\$\(\(/.test(script)) {
     return err({

@@ -1,4 +1,4 @@
-import { PLACE, variableOf } from "./placeholder.ts";
+import { PLACEHOLDER, variableOf } from "./placeholder.ts";
 
 export type Placeholders = {
   readonly isParameter: (name: string) => boolean;
@@ -10,20 +10,20 @@ export type Placeholders = {
  * A free-text parameter whose value can reach some part of a script, or null. One is enough to
  * reject the script, and following all of them would multiply the work by their number.
  */
-export type Reaching = string | null;
+export type TaintingParameter = string | null;
 
 export type Word = {
   /** Without quotes; expansions stay as written. */
   text: string;
   /** What can end up in it: directly, by a substitution or by a variable. */
-  parameter: Reaching;
+  parameter: TaintingParameter;
 };
 
 export type ShellCommand = {
   /** Without leading keywords, assignments and redirections. */
   readonly words: readonly Word[];
   /** What can reach its standard input. */
-  readonly input: Reaching;
+  readonly input: TaintingParameter;
   /** Files that it is redirected to. */
   readonly outputs: readonly string[];
 };
@@ -31,7 +31,7 @@ export type ShellCommand = {
 /** A placeholder in a construct where quoting does not keep its value as data. */
 export type Hazard = { readonly parameter: string; readonly where: string };
 
-type Summary = { readonly first: string | null; readonly parameter: Reaching };
+type Summary = { readonly first: string | null; readonly parameter: TaintingParameter };
 
 const DEPTH_MAX = 64;
 
@@ -57,8 +57,8 @@ export class ShellScanner {
   readonly #script: string;
   readonly #placeholders: Placeholders;
   /** Shell variables that were assigned the value of a parameter. */
-  readonly #variables = new Map<string, Reaching>();
-  #seen: Reaching = null;
+  readonly #variables = new Map<string, TaintingParameter>();
+  #seen: TaintingParameter = null;
   #at = 0;
   #depth = 0;
   #isInBackticks = false;
@@ -70,12 +70,12 @@ export class ShellScanner {
   }
 
   /** Reads commands up to and including `end`, and returns a parameter in them. */
-  #list(end: ")" | "`" | null): Reaching {
+  #list(end: ")" | "`" | null): TaintingParameter {
     if (++this.#depth > DEPTH_MAX) {
       this.#hazard(this.#rest(), "in substitutions that are nested too deeply");
     }
-    let found: Reaching = null;
-    let piped: Reaching = null;
+    let found: TaintingParameter = null;
+    let piped: TaintingParameter = null;
     let openCases = 0;
     while (this.#at < this.#script.length) {
       const { first, parameter } = this.#command(piped);
@@ -96,7 +96,7 @@ export class ShellScanner {
     return /^\|&?$/.test(separator) || (separator === "\n" && isEmpty);
   }
 
-  #command(piped: Reaching): Summary {
+  #command(piped: TaintingParameter): Summary {
     const words: Word[] = [];
     let input = piped;
     const outputs: string[] = [];
@@ -117,7 +117,7 @@ export class ShellScanner {
     if (operator.includes(">")) outputs.push(text);
   }
 
-  #record(words: readonly Word[], piped: Reaching, outputs: readonly string[]): Summary {
+  #record(words: readonly Word[], piped: TaintingParameter, outputs: readonly string[]): Summary {
     const first = words[0]?.text ?? null;
     const input = piped ?? (BLOCK_END.test(first ?? "") ? this.#seen : null);
     if (first === "for") this.#variables.set(words[1]?.text ?? "", parameterIn(words));
@@ -162,8 +162,8 @@ export class ShellScanner {
     const quoted = this.#match(/'[^']*'?/y) ?? "";
     this.#at += quoted.length;
     word.text += quoted.replaceAll("'", "");
-    this.output += quoted.replace(PLACE, (place, name: string) => {
-      if (!this.#placeholders.isParameter(name)) return place;
+    this.output += quoted.replace(PLACEHOLDER, (placeholder, name: string) => {
+      if (!this.#placeholders.isParameter(name)) return placeholder;
       this.#note(word, name);
       return `'"${expansionOf(name)}"'`;
     });
@@ -220,7 +220,7 @@ export class ShellScanner {
 
   #hazard(text: string, where: string): void {
     if (!text.includes("${")) return;
-    for (const [, parameter = ""] of text.matchAll(PLACE)) {
+    for (const [, parameter = ""] of text.matchAll(PLACEHOLDER)) {
       if (this.#placeholders.isParameter(parameter)) this.hazards.push({ parameter, where });
     }
   }
@@ -256,5 +256,5 @@ export class ShellScanner {
 
 const expansionOf = (name: string): string => `\${${variableOf(name)}}`;
 
-export const parameterIn = (words: readonly Word[]): Reaching =>
+export const parameterIn = (words: readonly Word[]): TaintingParameter =>
   words.find(({ parameter }) => parameter !== null)?.parameter ?? null;

@@ -4,7 +4,7 @@ import { err, ok, type Result } from "../../lib/result.ts";
 import type { Written } from "../document-error.ts";
 import { firstIssue } from "../jobs/parse-job-spec.ts";
 import { type SpecError, specError } from "../jobs/spec-error.ts";
-import { textOf, valueError } from "./parameter-values.ts";
+import { valueError, valueText } from "./parameter-values.ts";
 
 /** Imports zod, as `parse-job-spec.ts` does: load it lazily. */
 
@@ -69,7 +69,7 @@ export function parseTemplate(
   }
   const changed = changedDefault(result.data.parameters, written);
   if (changed !== null) return err(changed);
-  const parameters = parametersOf(result.data.parameters);
+  const parameters = readParameters(result.data.parameters);
   if (!parameters.ok) return parameters;
   const { description: _, parameters: __, payload: ___, ...job } = input;
   const template = { description, payload, parameters: parameters.value, job };
@@ -117,7 +117,7 @@ function changedDefault(
   return null;
 }
 
-function parametersOf(
+function readParameters(
   given: readonly z.infer<typeof parameterSchema>[],
 ): Result<readonly Parameter[], SpecError> {
   if (given.length > PARAMETERS_MAX) {
@@ -132,18 +132,18 @@ function parametersOf(
   const parameters: Parameter[] = [];
   for (const [at, one] of given.entries()) {
     const { default: value, required, ...rest } = one;
-    const text = value === undefined ? null : textOf(value);
+    const text = value === undefined ? null : valueText(value);
     const whole = { ...rest, default: text, required: required ?? text === null };
-    const fault = faultOf(whole, parameters);
-    if (fault !== null) {
-      return err(specError(`parameters.${at}.${fault.field}`, fault.message, fault.suggestion));
+    const error = parameterError(whole, parameters);
+    if (error !== null) {
+      return err(specError(`parameters.${at}.${error.field}`, error.message, error.suggestion));
     }
     parameters.push(whole);
   }
   return ok(parameters);
 }
 
-function faultOf(one: Parameter, before: readonly Parameter[]): SpecError | null {
+function parameterError(one: Parameter, before: readonly Parameter[]): SpecError | null {
   const { name, type, choices } = one;
   if (!NAME.test(name)) {
     return specError(
@@ -162,8 +162,8 @@ function faultOf(one: Parameter, before: readonly Parameter[]): SpecError | null
     );
   }
   if (one.default === null) return null;
-  const fault = valueError(one, one.default);
-  return fault === null ? null : specError("default", fault);
+  const error = valueError(one, one.default);
+  return error === null ? null : specError("default", error);
 }
 
 /** Parses the stored JSON of a template. */

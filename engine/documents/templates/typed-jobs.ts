@@ -7,7 +7,7 @@ import { definitionOf } from "../../records/definition.ts";
 import type { SpecDocument, Written } from "../document-error.ts";
 import { mapping } from "../flows/each-job.ts";
 import { type SpecError, specError } from "../jobs/spec-error.ts";
-import { textOf } from "./parameter-values.ts";
+import { valueText } from "./parameter-values.ts";
 import type { Template } from "./template.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -23,26 +23,26 @@ type FetchTemplate = (
 export type FindTemplate = (name: string) => Promise<Result<Found, TemplateTypeError>>;
 
 export type TemplateTypeError =
-  | { readonly kind: "written"; readonly path: readonly string[]; readonly fault: SpecError }
+  | { readonly kind: "written"; readonly path: readonly string[]; readonly cause: SpecError }
   /** An error returned by the cluster. */
   | { readonly kind: "refused"; readonly error: NlError };
 
 /** The error with its whole path as its field. */
 export const placedError = ({
   path,
-  fault,
+  cause,
 }: TemplateTypeError & { kind: "written" }): SpecError => ({
-  ...fault,
-  field: [...path, fault.field].filter(Boolean).join("."),
+  ...cause,
+  field: [...path, cause.field].filter(Boolean).join("."),
 });
 
 /** Fetches each template once: thousands of jobs may have the same type. */
-export function templatesBy(ask: FetchTemplate): FindTemplate {
+export function templatesBy(fetchTemplate: FetchTemplate): FindTemplate {
   const known = new Map<string, Found>();
   return async (name) => {
     const before = known.get(name);
     if (before !== undefined) return ok(before);
-    const answer = await ask(name);
+    const answer = await fetchTemplate(name);
     if (!answer.ok) return err({ kind: "refused", error: answer.error });
     const { definition, version } = answer.value;
     const { readTemplate } = await import("./template.ts");
@@ -85,8 +85,8 @@ export async function typedJob(
   { type, parameters = {}, payload, ...own }: Fields,
   { written, path, find, hasName }: TypedJobContext,
 ): Promise<Result<Fields, TemplateTypeError>> {
-  const wrong = (fault: SpecError): Result<never, TemplateTypeError> =>
-    err({ kind: "written", path, fault });
+  const wrong = (cause: SpecError): Result<never, TemplateTypeError> =>
+    err({ kind: "written", path, cause });
   if (typeof type !== "string") return wrong(specError("type", "must be the name of a template"));
   if (!isMapping(parameters)) {
     return wrong(specError("parameters", "must be a mapping", "parameters: {width: 200}"));
@@ -109,7 +109,7 @@ export async function typedJob(
   }
   const spec = renderTemplate(template, {
     parameters: givenTexts(parameters, (inner) => written([...path, ...inner])),
-    payload: payload === undefined ? null : Buffer.from(textOf(payload)),
+    payload: payload === undefined ? null : Buffer.from(valueText(payload)),
   });
   if (!spec.ok) return wrong(inDocument(spec.error, template, parameters));
   const fields = definitionOf(specToMessage(spec.value));
@@ -124,7 +124,7 @@ export const givenTexts = (parameters: Fields, written: Written): Record<string,
   Object.fromEntries(
     Object.entries(parameters).map(([name, value]) => {
       const text = typeof value === "number" ? written(["parameters", name]) : null;
-      return [name, text ?? textOf(value)];
+      return [name, text ?? valueText(value)];
     }),
   );
 
@@ -146,15 +146,15 @@ function overlaid({ name: _, run, command, ...given }: Fields, own: Fields): Fie
 }
 
 /** Rewords an error for a document, where a parameter is a field rather than a flag. */
-function inDocument(fault: SpecError, { parameters }: Template, given: Fields): SpecError {
-  const [name = ""] = fault.field.split(".");
+function inDocument(cause: SpecError, { parameters }: Template, given: Fields): SpecError {
+  const [name = ""] = cause.field.split(".");
   if (parameters.some((one) => one.name === name)) {
-    return specError(`parameters.${name}`, fault.message, `parameters: {${name}: …}`);
+    return specError(`parameters.${name}`, cause.message, `parameters: {${name}: …}`);
   }
-  if (Object.hasOwn(given, name)) return { ...fault, field: `parameters.${name}` };
+  if (Object.hasOwn(given, name)) return { ...cause, field: `parameters.${name}` };
   return {
-    ...fault,
+    ...cause,
     field: "type",
-    message: `does not produce a valid job: ${fault.field}: ${fault.message}`,
+    message: `does not produce a valid job: ${cause.field}: ${cause.message}`,
   };
 }

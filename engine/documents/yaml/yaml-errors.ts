@@ -9,11 +9,11 @@ export function explainYaml(text: string, error: YAMLError): Result<never, Docum
   const [offset] = error.pos;
   const at = { text, offset };
   const line = lineOf(text, offset);
-  const typed = typedOddly(line);
+  const typed = findOddCharacter(line);
   if (typed !== null) return errorAt(at, typed);
-  const cause = CAUSES.find(({ code, says, line: looks }) => {
+  const cause = CAUSES.find(({ code, messagePattern, line: linePattern }) => {
     if (code !== undefined && code !== error.code) return false;
-    return (says?.test(error.message) ?? true) && (looks?.test(line) ?? true);
+    return (messagePattern?.test(error.message) ?? true) && (linePattern?.test(line) ?? true);
   });
   if (cause === undefined) return errorAt(at, `cannot be parsed: ${error.message}`);
   return errorAt(at, cause.sentence, cause.isQuotable === true ? quotedLine(at) : "");
@@ -21,7 +21,7 @@ export function explainYaml(text: string, error: YAMLError): Result<never, Docum
 
 /** The document parsed as a single string, because no keys and values were recognized. */
 export function noFields(text: string, offset: number): Result<never, DocumentError> {
-  const typed = typedOddly(lineOf(text, offset));
+  const typed = findOddCharacter(lineOf(text, offset));
   if (typed !== null) return errorAt({ text, offset }, typed);
   return errorAt({ text, offset }, NO_FIELD, "run: echo hello");
 }
@@ -30,7 +30,7 @@ const lineOf = (text: string, offset: number): string =>
   text.split("\n")[lineAt(text, offset) - 1] ?? "";
 
 /** Detects look-alike characters and leftovers from copying the text. */
-function typedOddly(line: string): string | null {
+function findOddCharacter(line: string): string | null {
   if (/^\s*(?:```|~~~)/.test(line)) return "is a Markdown code fence: remove it";
   if (/^\s*\/[/*]/.test(line)) return "has a comment that does not start with #";
   const quote = line.split(/[\s:[{,]+/).find((word) => oddQuote(word) !== null);
@@ -41,7 +41,7 @@ const NO_FIELD = 'is not a field: write "name: value", with a space after the co
 
 type Cause = {
   readonly code?: YAMLError["code"];
-  readonly says?: RegExp;
+  readonly messagePattern?: RegExp;
   /** What the line looks like. */
   readonly line?: RegExp;
   readonly sentence: string;
@@ -58,7 +58,7 @@ const CAUSES: readonly Cause[] = [
     isQuotable: true,
   },
   {
-    says: /at node end$/,
+    messagePattern: /at node end$/,
     line: /["'\]}]\s*[^\s,]/,
     sentence: "has extra text after the value: quote the whole value",
     isQuotable: true,
@@ -73,12 +73,15 @@ const CAUSES: readonly Cause[] = [
     sentence: "has an invalid \\ escape in double quotes: use single quotes, or write \\\\",
   },
   { code: "TAB_AS_INDENT", sentence: "is indented with a tab: use spaces" },
-  { says: /^Missing closing/, sentence: "has an unterminated quote" },
-  { says: /^Missing , between/, sentence: "needs a comma before it" },
+  { messagePattern: /^Missing closing/, sentence: "has an unterminated quote" },
+  { messagePattern: /^Missing , between/, sentence: "needs a comma before it" },
   { code: "BLOCK_IN_FLOW", sentence: "is missing a comma between two values" },
-  { says: /^Unexpected flow-\w+-end/, sentence: "has an unmatched closing bracket" },
-  { says: /^Comments must/, sentence: "needs a space before #, or quotes around the value" },
-  { says: /^Implicit map keys need/, sentence: NO_FIELD },
+  { messagePattern: /^Unexpected flow-\w+-end/, sentence: "has an unmatched closing bracket" },
+  {
+    messagePattern: /^Comments must/,
+    sentence: "needs a space before #, or quotes around the value",
+  },
+  { messagePattern: /^Implicit map keys need/, sentence: NO_FIELD },
   { code: "BAD_INDENT", sentence: "is not aligned with the other lines of its block" },
   {
     code: "BLOCK_AS_IMPLICIT_KEY",

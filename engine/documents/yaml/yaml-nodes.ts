@@ -42,7 +42,7 @@ function checkKeys({ text }: Source, map: YAMLMap.Parsed): Checked {
   for (const { key } of map.items) {
     const at = { text, offset: key.range[0] };
     if (!isScalar(key)) return errorAt(at, "uses a list or a mapping as a key");
-    const name = nameOf(key);
+    const name = keyName(key);
     const odd = key.type === Scalar.PLAIN ? (oddSpace(name) ?? oddQuote(name)) : null;
     if (odd !== null) return errorAt(at, odd);
     if (names.has(name)) return errorAt(at, `has the duplicate key ${JSON.stringify(name)}`);
@@ -51,7 +51,7 @@ function checkKeys({ text }: Source, map: YAMLMap.Parsed): Checked {
   return ok(null);
 }
 
-function nameOf(key: Scalar.Parsed): string {
+function keyName(key: Scalar.Parsed): string {
   if (typeof key.value !== "string") key.value = key.source ?? "";
   return String(key.value);
 }

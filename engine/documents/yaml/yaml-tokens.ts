@@ -16,7 +16,7 @@ export function checkTokens(text: string): Result<null, DocumentError> {
     if (count > TOKENS_MAX)
       return errorAt(at, "exceeds the size limit for YAML: use JSON for large documents");
     if (isUnclosed(type, token)) return errorAt(at, "has an unterminated quote");
-    const rejection = check.refuse(type, offset);
+    const rejection = check.reject(type, offset);
     if (rejection === null) continue;
     const where = { text, offset: rejection.offset ?? offset };
     return errorAt(where, rejection.sentence, rejection.isQuotable ? quotedLine(at) : "");
@@ -82,7 +82,7 @@ class TokenCheck {
   /** The offset at which the first document ended. */
   #endedAt: number | null = null;
 
-  refuse(type: TokenType, offset: number): Rejection | null {
+  reject(type: TokenType, offset: number): Rejection | null {
     if (type === "newline") this.#levels = 0;
     if (type === "doc-start" || type === "doc-end") {
       if (this.#hasContent) this.#endedAt ??= offset;

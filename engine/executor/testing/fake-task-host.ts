@@ -95,14 +95,14 @@ export class FakeTaskHost implements TaskHost, TaskAccess {
   connect(): void {
     const { limits } = this;
     const drivers = [{ name: "plain", usable: true, detail: "", limits }] as const;
-    this.#tell({ kind: "connected", drivers });
-    for (const task of this.tasks.values()) this.#tell({ kind: "task", task });
-    this.#tell({ kind: "listed" });
+    this.#emit({ kind: "connected", drivers });
+    for (const task of this.tasks.values()) this.#emit({ kind: "task", task });
+    this.#emit({ kind: "listed" });
   }
 
   disconnect(): void {
     this.#waiting.dropAll();
-    this.#tell({ kind: "disconnected", detail: "broken pipe" });
+    this.#emit({ kind: "disconnected", detail: "broken pipe" });
   }
 
   startTask(...[request, done, secrets = []]: Parameters<TaskHost["startTask"]>): void {
@@ -267,10 +267,10 @@ export class FakeTaskHost implements TaskHost, TaskAccess {
 
   #show(task: TaskStatus): void {
     this.tasks.set(task.attemptId, task);
-    this.#tell({ kind: "task", task });
+    this.#emit({ kind: "task", task });
   }
 
-  #tell(event: TaskHostEvent): void {
+  #emit(event: TaskHostEvent): void {
     this.#timers.soon(() => this.#onEvent(event));
   }
 

@@ -176,11 +176,11 @@ export class WorkCluster extends FakeCluster {
    * Calls whichever node claims to lead, with one hop of delay. Unlinked nodes lose their calls.
    */
   #linkOf(nodeId: NodeId): ControlLink {
-    const call = (say: (duties: LeaderDuties) => void, fail: () => void): void => {
+    const call = (invoke: (duties: LeaderDuties) => void, fail: () => void): void => {
       const self = this.work.find((node) => node.nodeId === nodeId);
       if (self?.isLinked !== true) return;
       const leader = this.work.find(({ replica }) => replica.status().role === "leader");
-      const speak = leader === undefined ? fail : () => say(leader.duties);
+      const speak = leader === undefined ? fail : () => invoke(leader.duties);
       this.world.timers.after(HOP_MILLIS, speak);
     };
     const lost = err(nlError("no_leader", "nobody leads"));

@@ -1,8 +1,8 @@
 import { err, ok } from "../../lib/result.ts";
 import { nlError } from "../../model/error-code.ts";
+import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import { NOBODY, type NodeId } from "../../model/ids.ts";
 import type { HostLink } from "../../platform/host-link.ts";
-import { FEATURE_LEVEL } from "../../state/feature-level.ts";
 import { RemoteExecutor } from "../remote-executor.ts";
 import { EXECUTOR_DEFAULTS } from "../settings.ts";
 import { FakeTaskHost } from "./fake-task-host.ts";
@@ -57,7 +57,7 @@ export class WorkWorker {
       logger: { log: () => {} },
       stats: () => ({ memoryUsedBytes: 0, cpuUsedMillis: 0, lowDisk: false }),
       onServers: () => {},
-      onRefused: () => {},
+      onRejected: () => {},
       settings: EXECUTOR_DEFAULTS,
     });
     executor.start();

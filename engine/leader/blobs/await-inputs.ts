@@ -1,3 +1,4 @@
+import { FLOWS_LEVEL, STORE_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import type { JobId, NodeId, UnixMillis } from "../../model/ids.ts";
 import { secretsOf } from "../../model/job-spec.ts";
 import type { Situation } from "../../scheduler/inputs/availability.ts";
@@ -7,7 +8,6 @@ import { WhyWaiting } from "../../scheduler/why-waiting.ts";
 import { BLOB, UNSEALED } from "../../state/blobs/blob.ts";
 import type { Attempt, Job, SpecRecord } from "../../state/cluster-state.ts";
 import type { Fact } from "../../state/fact.ts";
-import { FLOWS_LEVEL, STORE_LEVEL, V1_LEVEL } from "../../state/feature-level.ts";
 import { isArray } from "../../state/flows/job-relations.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";

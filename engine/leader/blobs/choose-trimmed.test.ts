@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import { hashOf, OBJECT_STORE } from "../../model/blobs/blob-id.ts";
+import { blobHash, OBJECT_STORE } from "../../model/blobs/blob-id.ts";
 import { noChanges } from "../../model/blobs/blob-sync.ts";
 import type { BlobRecord } from "../../state/blobs/blob.ts";
 import { blobId, MIB, StoredData } from "../../state/testing/stored-data.ts";
@@ -25,7 +25,7 @@ function choose({ state: view, now }: StoredData, input: Partial<TrimInput>) {
     mayMove: () => true,
     ...input,
   });
-  const number = ({ id }: BlobRecord): number => Number(hashOf(id));
+  const number = ({ id }: BlobRecord): number => Number(blobHash(id));
   return {
     redundant: redundant.map(number),
     trimmed: trimmed.map(number),

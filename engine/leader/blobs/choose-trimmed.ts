@@ -1,12 +1,12 @@
 import { Heap } from "../../lib/heap.ts";
 import type { BlobId } from "../../model/blobs/blob-id.ts";
 import { bytesOnDisk } from "../../model/blobs/store-limits.ts";
+import { V1_LEVEL } from "../../model/feature-level.ts";
 import type { NodeId, UnixMillis } from "../../model/ids.ts";
 import type { BlobRecord } from "../../state/blobs/blob.ts";
 import { BlobLifetime } from "../../state/blobs/blob-lifetime.ts";
 import { type OtherCopies, otherCopies } from "../../state/blobs/other-copies.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
-import { V1_LEVEL } from "../../state/feature-level.ts";
 import { type Holdings, isLargeOutput, type UserHoldings } from "./holdings.ts";
 
 export type TrimInput = {
@@ -81,7 +81,7 @@ class Draft {
   /** Negative when more than enough is chosen. */
   #lackingBytes: number;
   /** Needed data that counts as freed, so that nothing is deleted in its place. */
-  #excusedBytes = 0;
+  #exemptBytes = 0;
 
   constructor(input: TrimInput, lackingBytes: number) {
     this.#input = input;
@@ -96,7 +96,7 @@ class Draft {
   }
 
   get endsShortage(): boolean {
-    return this.#isFull || this.#lackingBytes + this.#excusedBytes <= 0;
+    return this.#isFull || this.#lackingBytes + this.#exemptBytes <= 0;
   }
 
   trimming(): Trimming {
@@ -140,7 +140,7 @@ class Draft {
     for (let share = shares.pop(); share !== undefined && this.#wantsMore; share = shares.pop()) {
       const { done, value: blob } = share.candidates.next();
       if (done === true) {
-        this.#excuse(share);
+        this.#exempt(share);
         continue;
       }
       this.#taken.add(blob);
@@ -172,11 +172,11 @@ class Draft {
   }
 
   /** The largest user has only spared data left, for which no other user pays. */
-  #excuse({ principal, spared }: Share): void {
+  #exempt({ principal, spared }: Share): void {
     this.#lackingBytes -= spared.copyingBytes;
     if (this.#lackingBytes <= 0) return;
     this.#lackingBytes -= spared.neededBytes;
-    this.#excusedBytes += spared.neededBytes;
+    this.#exemptBytes += spared.neededBytes;
     // Uploads have a limit of their own.
     if (spared.isInput) this.#heldBack.push(principal);
   }

@@ -1,13 +1,13 @@
 import { describe, expect, test } from "bun:test";
 import { type Holder, OBJECT_STORE, uploadBlob } from "../../model/blobs/blob-id.ts";
 import { type BlobOrders, type BlobReport, noChanges } from "../../model/blobs/blob-sync.ts";
+import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import type { Index, NodeId, Term } from "../../model/ids.ts";
 import { FakeCluster } from "../../replica/testing/fake-cluster.ts";
 import { BLOB } from "../../state/blobs/blob.ts";
 import { EVACUATION } from "../../state/blobs/evacuation.ts";
 import { UNUSED_OBJECT_STORE } from "../../state/blobs/object-store.ts";
 import type { CommandBody } from "../../state/command.ts";
-import { FEATURE_LEVEL } from "../../state/feature-level.ts";
 import { blobId, MIB, StoredData } from "../../state/testing/stored-data.ts";
 import { node, nodeInfo } from "../../state/testing/test-cluster.ts";
 import { Leadership } from "../leadership.ts";

@@ -25,8 +25,8 @@ export function copyNeed(view: ClusterView, blob: BlobRecord, policy: CopyPolicy
   if (reachable.some(isDraining) && !blob.holders.some(isStaying)) return "evacuate";
   if (reachable.length === 0 || blob.holders.includes(OBJECT_STORE)) return null;
   if (isObjectStoreWritable(view)) return "second";
-  const lasting = reachable.filter((holder) => nodeOf(view, holder)?.seat !== "leaving");
-  if (lasting.length >= 2 || blob.isTrimmed || blob.content === "excerpt") return null;
+  const staying = reachable.filter((holder) => nodeOf(view, holder)?.seat !== "leaving");
+  if (staying.length >= 2 || blob.isTrimmed || blob.content === "excerpt") return null;
   return blob.content === "upload" || blob.sizeBytes <= policy.copyLimitBytes ? "second" : null;
 }
 

@@ -92,8 +92,8 @@ function describe(blobs: readonly BlobRecord[], unsealed: readonly Unsealed[]): 
   const attempts = [...blobs.flatMap(({ attemptId }) => attemptId || []), ...unsealed.map(idOf)];
   const jobs = [...new Set(attempts.map((id) => parseAttemptId(id).jobId))].reverse();
   const uploads = blobs.filter(({ content }) => content === "upload").length;
-  const ofJobs = `the output and files of ${counted(jobs.length, "job")} (${summarize(jobs, String)})`;
-  return [jobs.length > 0 ? ofJobs : [], uploads > 0 ? counted(uploads, "upload") : []]
+  const jobDataText = `the output and files of ${counted(jobs.length, "job")} (${summarize(jobs, String)})`;
+  return [jobs.length > 0 ? jobDataText : [], uploads > 0 ? counted(uploads, "upload") : []]
     .flat()
     .join(", and ");
 }

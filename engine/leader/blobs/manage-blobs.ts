@@ -9,12 +9,12 @@ import {
   REPORTED_MAX,
 } from "../../model/blobs/blob-sync.ts";
 import type { NlError } from "../../model/error-code.ts";
+import { STORE_LEVEL } from "../../model/feature-level.ts";
 import type { Done } from "../../platform/completion.ts";
 import { isReachable } from "../../scheduler/inputs/blob-holders.ts";
 import { BLOB, type BlobRecord } from "../../state/blobs/blob.ts";
 import { BlobLifetime } from "../../state/blobs/blob-lifetime.ts";
 import type { Fact } from "../../state/fact.ts";
-import { STORE_LEVEL } from "../../state/feature-level.ts";
 import { noLeader } from "../heartbeats.ts";
 import type { Leadership } from "../leadership.ts";
 import { proposeError } from "../propose-error.ts";
@@ -77,10 +77,10 @@ export class ManageBlobs {
     const isIdle = !hasChanges(report.changes) && report.checks.length === 0;
     replica.readBarrier(
       (read) => {
-        if (!read.ok || this.#leadership.isOver) done(err(noLeader()));
+        if (!read.ok || this.#leadership.hasEnded) done(err(noLeader()));
         else this.#record(report, done);
       },
-      { isPatient: isIdle && !report.wantsCopies },
+      { canWait: isIdle && !report.wantsCopies },
     );
   }
 
@@ -98,14 +98,14 @@ export class ManageBlobs {
     this.#leadership.propose({ kind: "record-blobs", ...changes }, (proposed) => {
       if (proposed.ok && this.#recording.get(holder) === report) this.#recording.delete(holder);
       if (!proposed.ok) done(err(proposeError(proposed.error)));
-      else if (this.#leadership.isOver) done(err(noLeader()));
+      else if (this.#leadership.hasEnded) done(err(noLeader()));
       else this.#trim(report, done);
     });
   }
 
   #trim(report: BlobReport, done: Done<BlobOrders, NlError>): void {
     this.#trimming.trim(report, (givenUp) => {
-      done(this.#leadership.isOver ? err(noLeader()) : ok(this.#orders(report, givenUp)));
+      done(this.#leadership.hasEnded ? err(noLeader()) : ok(this.#orders(report, givenUp)));
     });
   }
 

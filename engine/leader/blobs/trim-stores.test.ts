@@ -1,12 +1,12 @@
 import { expect, test } from "bun:test";
 import { shortageWarnings } from "../../api/blobs/shortage-warnings.ts";
 import { type BlobOrders, type BlobReport, noChanges } from "../../model/blobs/blob-sync.ts";
+import { FEATURE_LEVEL, STORE_LEVEL } from "../../model/feature-level.ts";
 import { attemptId, type Index, type UnixMillis } from "../../model/ids.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { BLOB } from "../../state/blobs/blob.ts";
 import { storeShortage } from "../../state/blobs/store-shortage.ts";
 import type { CommandBody } from "../../state/command.ts";
-import { FEATURE_LEVEL, STORE_LEVEL } from "../../state/feature-level.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";
 import { blobId, MIB } from "../../state/testing/stored-data.ts";
 import { job, node, reportOf, specWith } from "../../state/testing/test-cluster.ts";
@@ -124,7 +124,7 @@ test("deletes nothing for cached inputs, or for a disk that has only just become
   expect([cached.remove, early.remove, sync(1, low).remove]).toEqual([[], [], [blobId(1)]]);
 });
 
-test("holds back a user for as long as needed data is over the limit", () => {
+test("holds back a user for as long as needed data exceeds the limit", () => {
   const { view, sync, submit, produce } = startCluster();
   sync(1, { changes: produce(1, LARGE) });
   submit(2, { after: [{ job: job(1), when: "success" }], require: ["gpu"] });

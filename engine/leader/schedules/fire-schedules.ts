@@ -27,7 +27,7 @@ export class FireSchedules {
   }
 
   start(): void {
-    this.#look();
+    this.#check();
   }
 
   onFacts(facts: readonly Fact[]): void {
@@ -41,10 +41,10 @@ export class FireSchedules {
 
   #scheduleIn(millis: number): void {
     this.#cancelPoll?.();
-    this.#cancelPoll = this.#leadership.after(millis, () => this.#look());
+    this.#cancelPoll = this.#leadership.after(millis, () => this.#check());
   }
 
-  #look(): void {
+  #check(): void {
     const { replica } = this.#leadership.options;
     const schedules = replica.view.records(SCHEDULE);
     // The next fact about a schedule restarts the timer.
@@ -77,7 +77,7 @@ export class FireSchedules {
     const chosen = { ...instant, jobIds, flowId, mayChangeAny: false };
     this.#leadership.propose({ kind: "fire-schedule", name, revision, ...chosen }, (proposed) => {
       this.#proposed.delete(name);
-      if (!this.#leadership.isOver) this.#scheduleIn(proposed.ok ? 0 : RETRY_MILLIS);
+      if (!this.#leadership.hasEnded) this.#scheduleIn(proposed.ok ? 0 : RETRY_MILLIS);
     });
   }
 }

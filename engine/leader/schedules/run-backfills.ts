@@ -61,7 +61,7 @@ export class RunBackfills {
     const body = { kind: "advance-backfill", name, backfillId, instant, nextAt, runId } as const;
     this.#busy.add(name);
     this.#leadership.propose(body, (proposed) => {
-      if (this.#leadership.isOver) return;
+      if (this.#leadership.hasEnded) return;
       const now = replica.view.records(BACKFILL).get(name);
       // With runs in progress, the end of one may be what the rejected run is waiting for.
       const rejectedMillis = now?.running.length === 0 ? REJECTED_MILLIS : RETRY_MILLIS;

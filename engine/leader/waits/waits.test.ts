@@ -1,9 +1,9 @@
 import { expect, test } from "bun:test";
 import { err, ok } from "../../lib/result.ts";
+import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import type { ResultReader } from "../../platform/result-reader.ts";
 import type { CommandBody } from "../../state/command.ts";
-import { FEATURE_LEVEL } from "../../state/feature-level.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";
 import { job, node, reportOf, specWith } from "../../state/testing/test-cluster.ts";
 import { LedCluster } from "../testing/led-cluster.ts";

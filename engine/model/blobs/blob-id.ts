@@ -21,7 +21,7 @@ const HASH_LENGTH = 64;
 export const uploadBlob = (hash: string): BlobId => `${hash}.tar` as BlobId;
 export const packBlob = (hash: string): BlobId => `${hash}.pack` as BlobId;
 export const isUpload = (id: BlobId): boolean => id.endsWith(".tar");
-export const hashOf = (id: BlobId): string => id.slice(0, HASH_LENGTH);
+export const blobHash = (id: BlobId): string => id.slice(0, HASH_LENGTH);
 
 /** Ids become file names, so every id from another process must pass this check. */
 export const isBlobId = (text: string): text is BlobId => /^[0-9a-f]{64}\.(tar|pack)$/.test(text);

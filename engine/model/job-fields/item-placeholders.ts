@@ -39,14 +39,14 @@ function perForm<T>(compute: (form: string) => T): (form: string) => T {
 
 function partOf(item: string, index: number, form: string): string {
   if (form === "#") return `${index + 1}`;
-  if (form === "//") return directoryOf(item);
+  if (form === "//") return parentDirectory(item);
   const name = form.includes("/") ? item.slice(item.lastIndexOf("/") + 1) : item;
   const dot = name.lastIndexOf(".");
   return form.includes(".") && dot > name.lastIndexOf("/") ? name.slice(0, dot) : name;
 }
 
 /** As dirname(1). */
-function directoryOf(path: string): string {
+function parentDirectory(path: string): string {
   let end = path.length;
   while (end > 0 && path[end - 1] === "/") end--;
   while (end > 0 && path[end - 1] !== "/") end--;

@@ -1,3 +1,4 @@
+import { GPUS_HERE_LEVEL, PIPELINES_LEVEL, STORE_LEVEL } from "../feature-level.ts";
 import type { JobSpec } from "../job-spec.ts";
 import { defaultAmong, type Field, type Fields, type Values } from "./field.ts";
 import { type KeysWith, NEWER_FIELDS, valueIn, withValue } from "./field-list.ts";
@@ -35,26 +36,17 @@ export function withDefaults(spec: SubmittedSpec): JobSpec {
   ) as JobSpec;
 }
 
-/** The level of `items_from`, `format` and `stderr`, which are newer than the fields they are in. */
-const NEWER_OPTIONS_LEVEL = 5;
-
-/** Earlier versions would run a job with `here` without keeping it to its GPUs. */
-const GPUS_HERE_LEVEL = 6;
-
 const hasNewerOptions = ({ array, notify }: Pick<JobSpec, "array" | "notify">): boolean =>
   array?.itemsFrom !== undefined ||
   notify.some(({ format, stderr }) => (format ?? stderr) !== undefined);
-
-/** The level of `max_failures`, `items_hash`, `placeholders` and `all_nodes`. */
-const MAP_OPTIONS_LEVEL = 6;
 
 const hasMapOptions = ({ array }: Pick<JobSpec, "array">): boolean =>
   (array?.maxFailures ?? array?.itemsHash ?? array?.placeholders ?? array?.allNodes) !== undefined;
 
 /** The lowest feature level that supports every field that the spec sets. */
 export function levelOfSpec(spec: Pick<JobSpec, NewerKey | "resources">): number {
-  let highest = hasNewerOptions(spec) ? NEWER_OPTIONS_LEVEL : 1;
-  if (hasMapOptions(spec)) highest = MAP_OPTIONS_LEVEL;
+  let highest = hasNewerOptions(spec) ? PIPELINES_LEVEL : 1;
+  if (hasMapOptions(spec)) highest = STORE_LEVEL;
   if (spec.here !== "" && spec.gpus !== "") highest = GPUS_HERE_LEVEL;
   for (const entry of NEWER_FIELDS) {
     const { field } = entry;

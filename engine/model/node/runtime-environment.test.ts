@@ -19,7 +19,7 @@ test("a node trades memory for speed, but its task host does not", () => {
   expect(heapOf(ofNode)).toBeGreaterThan(heapOf(ofTaskHost));
 });
 
-test("a node can tell whether its runtime was started as a node's", () => {
+test("a node detects whether its runtime was started as a node's", () => {
   expect(isNodeEnvironment({ HOME: "/h", BUN_GC_TIMER_DISABLE: "1" })).toBe(false);
   expect(isNodeEnvironment(nodeEnvironment({ MIMALLOC_PURGE_DELAY: "10" }))).toBe(true);
 });

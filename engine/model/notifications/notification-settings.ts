@@ -27,9 +27,9 @@ export function mayNotify(to: string, settings: NotificationSettings): Result<UR
   const url = URL.canParse(to) ? new URL(to) : null;
   if (url === null || !/^https?:$/.test(url.protocol)) return err("is not an http or https URL");
   const { hostname } = url;
-  const place = `${hostname}:${url.port || (url.protocol === "http:" ? 80 : 443)}`;
+  const address = `${hostname}:${url.port || (url.protocol === "http:" ? 80 : 443)}`;
   const isAllowed = settings.hosts.some((host) =>
-    host.startsWith("*.") ? hostname.endsWith(host.slice(1)) : [hostname, place].includes(host),
+    host.startsWith("*.") ? hostname.endsWith(host.slice(1)) : [hostname, address].includes(host),
   );
   return isAllowed
     ? ok(url)

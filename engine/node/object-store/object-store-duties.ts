@@ -1,9 +1,9 @@
 import type { NodeLabels } from "../../model/constraints.ts";
+import { STORE_LEVEL } from "../../model/feature-level.ts";
 import { BLOB } from "../../state/blobs/blob.ts";
 import { objectStoreOf } from "../../state/blobs/object-store.ts";
 import { type StoreAbility, storeLabels } from "../../state/blobs/store-settings.ts";
 import type { Fact } from "../../state/fact.ts";
-import { STORE_LEVEL } from "../../state/feature-level.ts";
 import { ObjectStoreTerm, type TermPorts } from "./object-store-term.ts";
 import { type ConfiguredStore, otherServers, type StoreContext, sleep } from "./store-context.ts";
 import { candidateLocations, chooseLocation, succeeds } from "./store-locations.ts";

@@ -55,9 +55,9 @@ export class Chaos {
   constructor(seed: number, create?: Create) {
     this.rng = new SeededRng(seed);
     this.#damages = seed % 2 === 0;
-    const founders = conf(IDS.slice(0, 3));
+    const initialVoters = conf(IDS.slice(0, 3));
     for (const id of IDS) {
-      const boot = bootFrom(id <= 3 ? snapshotAt(1, founders) : null);
+      const boot = bootFrom(id <= 3 ? snapshotAt(1, initialVoters) : null);
       const options = { electionTicks: 10, heartbeatTicks: 1, rng: this.rng };
       this.nodes.set(peer(id), new TestNode({ id: peer(id), ...options, ...LIMITS }, boot, create));
     }
@@ -133,8 +133,8 @@ export class Chaos {
 
   #deliverOne(): void {
     if (this.#inFlight.length === 0) return;
-    const place = this.rng.chance(80) ? 0 : this.rng.below(this.#inFlight.length);
-    const [message] = this.#inFlight.splice(place, 1);
+    const position = this.rng.chance(80) ? 0 : this.rng.below(this.#inFlight.length);
+    const [message] = this.#inFlight.splice(position, 1);
     if (message === undefined) return;
     const isCut = message.from === this.#isolated || message.to === this.#isolated;
     if (isCut || this.rng.chance(3)) this.#lose(message);
@@ -151,7 +151,7 @@ export class Chaos {
     this.#reportSnapshot(message, false);
   }
 
-  #loseWhere(isLost: (message: Message, place: number) => boolean): void {
+  #loseWhere(isLost: (message: Message, position: number) => boolean): void {
     const lost = this.#inFlight.filter(isLost);
     this.#inFlight = this.#inFlight.filter((message) => !lost.includes(message));
     for (const message of lost) this.#lose(message);
@@ -168,7 +168,7 @@ export class Chaos {
     const seen = node.seen.length;
     const applied = node.applied.length;
     this.#inFlight.push(...node.take());
-    if (this.#inFlight.length > IN_FLIGHT_MAX) this.#loseWhere((_, place) => place < 50);
+    if (this.#inFlight.length > IN_FLIGHT_MAX) this.#loseWhere((_, position) => position < 50);
     for (const effects of node.seen.splice(seen)) {
       if (effects.restore !== null) this.counts.restores += 1;
       if (effects.conf !== null) this.counts.confChanges += 1;

@@ -141,7 +141,7 @@ export class TestNode {
     this.state = this.boot.snapshot ?? snapshotAt(0, conf([]));
     const kept = this.disk.filter(({ index }) => index > snapshotIndex);
     const termRuns = kept
-      .filter((entry, place) => entry.term !== kept[place - 1]?.term)
+      .filter((entry, position) => entry.term !== kept[position - 1]?.term)
       .map(({ index, term }) => ({ from: index, term }));
     this.boot = {
       ...this.boot,

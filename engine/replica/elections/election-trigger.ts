@@ -12,7 +12,7 @@ export class ElectionTrigger {
   readonly #self: PeerId;
   readonly #campaigns: boolean;
   readonly #failover: FastFailover;
-  #mayHurryAtStart = true;
+  #mayElectFastAtStart = true;
 
   /** `onDue` wakes the loop, which then calls `onTurn`. */
   constructor(options: ReplicaOptions, raft: Raft, onDue: () => void) {
@@ -27,7 +27,7 @@ export class ElectionTrigger {
   onLink(event: LinkEvent, role: RoleChange): void {
     this.#failover.onLink(event);
     const { leader, term } = this.#raft.status();
-    if (leader !== NOBODY && leader !== this.#self && this.#failover.isGone(leader)) {
+    if (leader !== NOBODY && leader !== this.#self && this.#failover.isLost(leader)) {
       this.#raft.input({ kind: "forget-leader" });
       this.#failover.electionTrigger(leader, term);
     }
@@ -36,13 +36,13 @@ export class ElectionTrigger {
 
   /** A newly started node starts a pre-vote as soon as it reaches a quorum. */
   atStart(role: RoleChange): void {
-    if (!this.#mayHurryAtStart || role.leader !== NOBODY) return;
+    if (!this.#mayElectFastAtStart || role.leader !== NOBODY) return;
     const { conf, term } = this.#raft.status();
     const { voters } = conf;
     if (!voters.includes(this.#self)) return;
     const isReached = (voter: PeerId) => voter === this.#self || this.#failover.isOpen(voter);
     if (voters.filter(isReached).length * 2 <= voters.length) return;
-    this.#mayHurryAtStart = false;
+    this.#mayElectFastAtStart = false;
     this.#failover.electionTrigger(NOBODY, term);
   }
 
@@ -53,7 +53,7 @@ export class ElectionTrigger {
 
   onRole(role: RoleChange): void {
     if (role.leader === NOBODY) return;
-    this.#mayHurryAtStart = false;
+    this.#mayElectFastAtStart = false;
     this.#failover.stop();
   }
 

@@ -43,13 +43,13 @@ describe("a node that does not campaign", () => {
       outcomes.push(done.ok ? "done" : done.error),
     );
     cluster.world.advance(500);
-    const told = other?.replica.status().role;
+    const reported = other?.replica.status().role;
     other?.replica.stop({ handOver: false }, () => {});
     cluster.world.advance(3_000);
 
     expect(willing.nodeId).toBe("n2" as NodeId);
     expect(outcomes).toEqual(["done"]);
-    expect(told).toBe("leader");
+    expect(reported).toBe("leader");
     expect(cluster.leader().nodeId).toBe("n2" as NodeId);
   });
 

@@ -32,7 +32,7 @@ function campaignsWithin(
 const loseLeader = (failover: FastFailover): void => {
   failover.onLink({ kind: "peer-opened", peer: LEADER });
   failover.onLink({ kind: "peer-closed", peer: LEADER });
-  failover.onLink({ kind: "peer-refused", peer: LEADER });
+  failover.onLink({ kind: "peer-down", peer: LEADER });
 };
 
 describe("fast failover (contract 17)", () => {
@@ -43,11 +43,11 @@ describe("fast failover (contract 17)", () => {
 
     failover.onLink({ kind: "peer-opened", peer: LEADER });
     failover.onLink({ kind: "peer-closed", peer: LEADER });
-    expect(failover.isGone(LEADER)).toBe(false);
-    failover.onLink({ kind: "peer-refused", peer: LEADER });
-    expect(failover.isGone(LEADER)).toBe(true);
+    expect(failover.isLost(LEADER)).toBe(false);
+    failover.onLink({ kind: "peer-down", peer: LEADER });
+    expect(failover.isLost(LEADER)).toBe(true);
     failover.onLink({ kind: "peer-opened", peer: LEADER });
-    expect(failover.isGone(LEADER)).toBe(false);
+    expect(failover.isLost(LEADER)).toBe(false);
   });
 
   test("ignores a refused redial while a stream is open", () => {
@@ -56,9 +56,9 @@ describe("fast failover (contract 17)", () => {
     const failover = new FastFailover({ timers, random, onDue: () => {} });
 
     failover.onLink({ kind: "peer-opened", peer: LEADER });
-    failover.onLink({ kind: "peer-refused", peer: LEADER });
+    failover.onLink({ kind: "peer-down", peer: LEADER });
 
-    expect(failover.isGone(LEADER)).toBe(false);
+    expect(failover.isLost(LEADER)).toBe(false);
   });
 
   test("campaigns within 50 ms, then every 50 to 100 ms, for at most a second", () => {

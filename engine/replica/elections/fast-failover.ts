@@ -5,21 +5,21 @@ import type { TransportEvent } from "../../platform/transport.ts";
 import type { Status } from "../../raft/types.ts";
 
 type LinkEvent = Exclude<TransportEvent, { kind: "message" | "removed-by" }>;
-type Link = { isOpen: boolean; isRefused: boolean };
+type Link = { isOpen: boolean; isDown: boolean };
 type Candidacy = Pick<Status, "term" | "votedFor" | "leader">;
 type Series = {
-  readonly gone: PeerId;
+  readonly lost: PeerId;
   /** A vote in this term went to the dead leader, or was cast before this node started. */
   readonly sinceTerm: Term;
   leftMillis: number;
-  candidacyDues: number;
+  candidacyTimeouts: number;
 };
 
 const FIRST_CAMPAIGN_MILLIS_MAX = 50;
 const NEXT_CAMPAIGN_MILLIS_MIN = 50;
 const SERIES_MILLIS_MAX = 1_000;
 /** How many campaign intervals a candidacy may last: this node's, or one that it voted for. */
-const CANDIDACY_DUES = 2;
+const CANDIDACY_TIMEOUTS = 2;
 
 /**
  * Starts elections without waiting for the election timeout (contract 17). When the leader's
@@ -49,36 +49,36 @@ export class FastFailover {
   }
 
   onLink(event: LinkEvent): void {
-    const link = this.#links.get(event.peer) ?? { isOpen: false, isRefused: false };
+    const link = this.#links.get(event.peer) ?? { isOpen: false, isDown: false };
     this.#links.set(event.peer, link);
     switch (event.kind) {
       case "peer-opened":
         link.isOpen = true;
-        link.isRefused = false;
+        link.isDown = false;
         break;
       case "peer-closed":
         link.isOpen = false;
         break;
-      case "peer-refused":
-        link.isRefused = true;
+      case "peer-down":
+        link.isDown = true;
         break;
     }
   }
 
   /** True when the process of `leader` is known to be gone. */
-  isGone(leader: PeerId): boolean {
+  isLost(leader: PeerId): boolean {
     const link = this.#links.get(leader);
-    return link !== undefined && !link.isOpen && link.isRefused;
+    return link !== undefined && !link.isOpen && link.isDown;
   }
 
   isOpen(peer: PeerId): boolean {
     return this.#links.get(peer)?.isOpen ?? false;
   }
 
-  /** Starts a series of pre-votes. `gone` is the dead leader, or NOBODY at startup. */
-  electionTrigger(gone: PeerId, term: Term): void {
+  /** Starts a series of pre-votes. `lost` is the dead leader, or NOBODY at startup. */
+  electionTrigger(lost: PeerId, term: Term): void {
     this.stop();
-    this.#series = { gone, sinceTerm: term, leftMillis: SERIES_MILLIS_MAX, candidacyDues: 0 };
+    this.#series = { lost, sinceTerm: term, leftMillis: SERIES_MILLIS_MAX, candidacyTimeouts: 0 };
     this.#arm(this.#random.below(FIRST_CAMPAIGN_MILLIS_MAX + 1));
   }
 
@@ -96,16 +96,16 @@ export class FastFailover {
       series === null ||
       leader !== NOBODY ||
       series.leftMillis <= 0 ||
-      (series.gone !== NOBODY && !this.isGone(series.gone));
+      (series.lost !== NOBODY && !this.isLost(series.lost));
     if (isPointless) {
       this.stop();
       return false;
     }
     this.#arm(NEXT_CAMPAIGN_MILLIS_MIN + this.#random.below(NEXT_CAMPAIGN_MILLIS_MIN + 1));
     if (votedFor === NOBODY || term === series.sinceTerm) return true;
-    series.candidacyDues += 1;
-    if (series.candidacyDues < CANDIDACY_DUES) return false;
-    series.candidacyDues = 0;
+    series.candidacyTimeouts += 1;
+    if (series.candidacyTimeouts < CANDIDACY_TIMEOUTS) return false;
+    series.candidacyTimeouts = 0;
     return true;
   }
 

@@ -37,7 +37,7 @@ export class SnapshotHolds {
     return [...this.#held].map(({ snapshot }) => snapshot.id);
   }
 
-  ask(atLeast: Index, done: Waiting["done"]): void {
+  request(atLeast: Index, done: Waiting["done"]): void {
     this.#waiting.push({ atLeast, done });
   }
 
@@ -50,7 +50,7 @@ export class SnapshotHolds {
   }
 
   /** Reports that no snapshot will be created. */
-  refuse(failure: HoldFailure): void {
+  reject(failure: HoldFailure): void {
     const waiting = this.#waiting;
     this.#waiting = [];
     for (const { done } of waiting) done(err(failure));

@@ -37,7 +37,7 @@ type AppliedLog = { readonly entries: number; readonly bytes: number };
 export function isSnapshotDue(
   applied: AppliedLog,
   lastBytes: number,
-  said: Pick<SnapshotPolicy, "entries" | "logBytes">,
+  configured: Pick<SnapshotPolicy, "entries" | "logBytes">,
   factor = 1,
 ): boolean {
   if (applied.entries === 0) return false;
@@ -46,8 +46,8 @@ export function isSnapshotDue(
       ? count >= usual * factor && applied.bytes >= lastBytes * factor
       : count >= limit;
   return (
-    isReached(applied.entries, said.entries, USUAL.entries) ||
-    isReached(applied.bytes, said.logBytes, USUAL.logBytes)
+    isReached(applied.entries, configured.entries, USUAL.entries) ||
+    isReached(applied.bytes, configured.logBytes, USUAL.logBytes)
   );
 }
 
@@ -114,12 +114,12 @@ export class SnapshotMaker {
    * Starts a snapshot if one is due or requested; `lastBytes` is the size of the previous one. Call
    * it only between entries.
    */
-  consider(isAsked: boolean, lastBytes: number): void {
+  consider(isRequested: boolean, lastBytes: number): void {
     if (this.#making !== null) return;
     const applied = { entries: this.#entryCount, bytes: this.#byteCount };
     const { snapshots, peerId } = this.#options;
     const isDue = isSnapshotDue(applied, lastBytes, snapshots, thresholdFactorOf(peerId));
-    if (isAsked || isDue) this.#begin();
+    if (isRequested || isDue) this.#begin();
   }
 
   /**
@@ -227,7 +227,7 @@ export class SnapshotMaker {
           this.#hooks.onLogFailed(recorded.error);
           return;
         }
-        this.#say(making, snapshot);
+        this.#logSaved(making, snapshot);
         this.#hooks.onMade({ snapshot, ...making.cut });
       });
     });
@@ -251,7 +251,7 @@ export class SnapshotMaker {
     });
   }
 
-  #say(making: Making, { id, index, bytes }: SnapshotMeta): void {
+  #logSaved(making: Making, { id, index, bytes }: SnapshotMeta): void {
     const { clock } = this.#options.platform;
     const tookMillis = Math.round(clock.monotonicMillis() - making.begunAtMillis);
     const longestSliceMillis = Math.round(making.longestMillis * 10) / 10;

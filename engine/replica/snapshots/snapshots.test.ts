@@ -267,17 +267,17 @@ describe("a pinned snapshot", () => {
     const lab = new Lab(1, RARELY);
     const leader = lab.grow(10);
     const failures: string[] = [];
-    const ask = (): void =>
+    const request = (): void =>
       leader.replica.holdSnapshot(leader.replica.view.appliedIndex, (answer) => {
         failures.push(answer.ok ? "held" : answer.error.kind);
       });
     leader.store.isFull = true;
 
-    ask();
+    request();
     lab.cluster.world.advanceUntil(() => failures.length === 1);
-    ask();
+    request();
     leader.replica.stop({ handOver: false }, () => {});
-    ask();
+    request();
     lab.cluster.world.advance(100);
 
     expect(failures).toEqual(["full", "stopped", "stopped"]);
@@ -348,7 +348,7 @@ describe("a member that missed the log", () => {
   });
 
   test.each([...Array(30).keys()].map((step) => 4 * step))(
-    "gives up a snapshot of its own, asked for %i ms after a leader, when its log is replaced",
+    "gives up a snapshot of its own, requested %i ms after a leader, when its log is replaced",
     (offsetMillis) => {
       const lab = new Lab(3);
       lab.grow(10);

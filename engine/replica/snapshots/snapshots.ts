@@ -26,7 +26,7 @@ export type SnapshotHooks = {
   /** Delivers the state of an installed snapshot, to be swapped in atomically. */
   readonly onLoaded: (state: ClusterState, snapshot: SnapshotMeta) => void;
   /** This version cannot use the received snapshot; the argument explains why. */
-  readonly onRefused: (sentence: string) => void;
+  readonly onRejected: (sentence: string) => void;
   readonly onFailed: (error: StorageError) => void;
 };
 
@@ -53,7 +53,7 @@ export class Snapshots {
   #stepped: string[] = [];
   readonly #shipping = new Map<PeerId, Shipment>();
   #load: StateLoad | null = null;
-  #isTidyDue = false;
+  #isCleanupDue = false;
 
   constructor(parts: {
     readonly options: ReplicaOptions;
@@ -68,14 +68,14 @@ export class Snapshots {
     this.#hooks = hooks;
     this.#current = parts.current;
     this.#holds = new SnapshotHolds(options.platform.snapshots, () => {
-      this.#isTidyDue = true;
+      this.#isCleanupDue = true;
     });
     this.#maker = new SnapshotMaker(options, machine, {
       enqueue: hooks.enqueue,
       onMade: (made) => this.#onMade(made),
       onFailed: (error) => this.#onNotMade(error),
       onLogFailed: (error) => {
-        this.#holds.refuse(error);
+        this.#holds.reject(error);
         hooks.onFailed(error);
       },
     });
@@ -92,12 +92,12 @@ export class Snapshots {
     this.#options.platform.snapshotLink.stop();
     this.#maker.abandon();
     this.#load?.cancel();
-    this.#holds.refuse({ kind: "stopped" });
+    this.#holds.reject({ kind: "stopped" });
   }
 
   /** Pins a snapshot that covers at least the given index, creating one if no intact one exists. */
   hold(atLeast: Index, done: Done<HeldSnapshot, HoldFailure>): void {
-    this.#holds.ask(atLeast, done);
+    this.#holds.request(atLeast, done);
     this.#hooks.enqueue(() => {
       const current = this.#current;
       if (current === null || current.index < atLeast || this.#isVerifying) return;
@@ -120,9 +120,9 @@ export class Snapshots {
     for (const id of this.#stepped) this.#arriving.delete(id);
     this.#stepped = [];
     const isReplaced = this.#installing.length > 0 || this.#load !== null;
-    const isAsked = this.#holds.isWaiting && !this.#isVerifying;
-    if (!isReplaced) this.#maker.consider(isAsked, this.#current?.bytes ?? 0);
-    if (this.#isTidyDue) this.#tidy();
+    const isRequested = this.#holds.isWaiting && !this.#isVerifying;
+    if (!isReplaced) this.#maker.consider(isRequested, this.#current?.bytes ?? 0);
+    if (this.#isCleanupDue) this.#cleanUp();
   }
 
   /**
@@ -154,8 +154,8 @@ export class Snapshots {
   /** The snapshot is in the log: load it, and abandon creating or loading older ones. */
   restore(snapshot: SnapshotMeta): void {
     const { platform } = this.#options;
-    const place = this.#installing.indexOf(snapshot.id);
-    this.#installing = this.#installing.slice(place + 1);
+    const position = this.#installing.indexOf(snapshot.id);
+    this.#installing = this.#installing.slice(position + 1);
     this.#current = snapshot;
     this.#holds.offer(snapshot);
     this.#maker.abandon();
@@ -171,9 +171,9 @@ export class Snapshots {
           const { id, index, bytes } = snapshot;
           platform.logger.log("info", "installed a snapshot", { id, index, bytes, tookMillis });
           this.#hooks.onLoaded(loaded.value, snapshot);
-          this.#isTidyDue = true;
+          this.#isCleanupDue = true;
         } else if (loaded.error.kind === "refused") {
-          this.#hooks.onRefused(loaded.error.detail);
+          this.#hooks.onRejected(loaded.error.detail);
         } else {
           this.#hooks.onFailed(loaded.error);
         }
@@ -200,7 +200,7 @@ export class Snapshots {
           return;
         }
         logger.log("warn", "a snapshot file is damaged: creating a new snapshot", { id });
-        this.#holds.ask(index, (held) => {
+        this.#holds.request(index, (held) => {
           if (held.ok) held.value.release();
           retry();
         });
@@ -210,7 +210,7 @@ export class Snapshots {
 
   #endShipment(shipment: Shipment, ok: boolean): void {
     const { to, session } = shipment;
-    this.#isTidyDue = true;
+    this.#isCleanupDue = true;
     if (this.#shipping.get(to) !== shipment) return;
     this.#shipping.delete(to);
     this.#raft.input({ kind: "snapshot-sent", to, session, ok });
@@ -221,14 +221,14 @@ export class Snapshots {
     this.#current = snapshot;
     this.#holds.offer(snapshot);
     this.#raft.input({ kind: "snapshot-created", ...made });
-    this.#isTidyDue = true;
+    this.#isCleanupDue = true;
   }
 
   /**
    * Running out of space for a snapshot is harmless: the log is intact, and the next one may fit.
    */
   #onNotMade(error: StorageError): void {
-    this.#holds.refuse(error);
+    this.#holds.reject(error);
     if (error.kind !== "full") this.#hooks.onFailed(error);
   }
 
@@ -248,8 +248,8 @@ export class Snapshots {
     });
   }
 
-  #tidy(): void {
-    this.#isTidyDue = false;
+  #cleanUp(): void {
+    this.#isCleanupDue = false;
     const shipping = [...this.#shipping.values()].map(({ snapshot }) => snapshot.id);
     const making = this.#maker.id === null ? [] : [this.#maker.id];
     this.#options.platform.snapshots.keepOnly([

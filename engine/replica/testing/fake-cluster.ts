@@ -93,7 +93,7 @@ export class FakeCluster {
     const transport = this.network.transportOf(peerId);
     const snapshots = new MemorySnapshots(timers, store.snapshots);
     const create = snapshots.create.bind(snapshots);
-    snapshots.create = (id) => (store.isFull ? withoutRoom(timers, create(id)) : create(id));
+    snapshots.create = (id) => (store.isFull ? withFullDisk(timers, create(id)) : create(id));
     const replica = createReplica({
       nodeId,
       peerId,
@@ -141,7 +141,7 @@ function isReadyLeader(replica: Replica): boolean {
   }
 }
 
-function withoutRoom(timers: Timers, writer: SnapshotWriter): SnapshotWriter {
+function withFullDisk(timers: Timers, writer: SnapshotWriter): SnapshotWriter {
   const full = err({ kind: "full", detail: "no space left" } as const);
   return {
     append: (bytes, done) => writer.append(bytes, done),

@@ -41,7 +41,7 @@ export class FakeNetwork {
 
   /** Delivers a claim from `by` that `peer` was removed. */
   expel(peer: PeerId, by: PeerId): void {
-    this.#tell(peer, { kind: "removed-by", peer: by, detail: `peer ${peer} was removed` });
+    this.#emit(peer, { kind: "removed-by", peer: by, detail: `peer ${peer} was removed` });
   }
 
   heal(): void {
@@ -63,12 +63,12 @@ export class FakeNetwork {
     if (!this.isReachable(message.from, message.to)) return;
     if (!this.#listening.has(message.from)) return;
     const clockAt = this.clockOf(message.from).now();
-    this.#tell(message.to, { kind: "message", message, clockAt });
+    this.#emit(message.to, { kind: "message", message, clockAt });
   }
 
   #join(self: PeerId, onEvent: Listener): void {
     for (const peer of this.#listening.keys()) {
-      this.#tell(peer, { kind: "peer-opened", peer: self });
+      this.#emit(peer, { kind: "peer-opened", peer: self });
       this.#world.timers.after(HOP_MILLIS, () => onEvent({ kind: "peer-opened", peer }));
     }
     this.#listening.set(self, onEvent);
@@ -77,12 +77,12 @@ export class FakeNetwork {
   #leave(self: PeerId): void {
     this.#listening.delete(self);
     for (const peer of this.#listening.keys()) {
-      this.#tell(peer, { kind: "peer-closed", peer: self });
-      this.#tell(peer, { kind: "peer-refused", peer: self });
+      this.#emit(peer, { kind: "peer-closed", peer: self });
+      this.#emit(peer, { kind: "peer-down", peer: self });
     }
   }
 
-  #tell(peer: PeerId, event: TransportEvent): void {
+  #emit(peer: PeerId, event: TransportEvent): void {
     this.#world.timers.after(HOP_MILLIS, () => this.#listening.get(peer)?.(event));
   }
 }

@@ -1,7 +1,7 @@
 import { beforeEach, expect, test } from "bun:test";
+import { STORE_LEVEL } from "../../model/feature-level.ts";
 import { attemptId } from "../../model/ids.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
-import { STORE_LEVEL } from "../../state/feature-level.ts";
 import { QUEUED_PER_SLOT_MAX, slotKeyOf } from "../../state/jobs/attempts/assigned-ahead.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";
 import { job, node, nodeInfo, specWith, TestCluster } from "../../state/testing/test-cluster.ts";

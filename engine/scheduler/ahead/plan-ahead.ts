@@ -7,7 +7,7 @@ import {
   slotKeyOf,
 } from "../../state/jobs/attempts/assigned-ahead.ts";
 import type { Demand } from "../../state/store/demand.ts";
-import { isBefore, priorityOf } from "../../state/store/pending-queue.ts";
+import { isBefore, queuePriority } from "../../state/store/pending-queue.ts";
 import type { QueueMember } from "../../state/store/slot-queues.ts";
 import { type Capacity, demandOf } from "../capacity.ts";
 import type { CountedUnits } from "../counted-units.ts";
@@ -89,7 +89,7 @@ class AheadDraft {
     this.#input = input;
     this.#filled = filled;
     this.#queues = queuesOf(input, filled);
-    this.#lowestPriority = Math.min(...this.#queues.map(({ job }) => priorityOf(job)));
+    this.#lowestPriority = Math.min(...this.#queues.map(({ job }) => queuePriority(job)));
   }
 
   plan(): AheadPlan {
@@ -171,29 +171,29 @@ class AheadDraft {
 
   /** A job that waits in a queue still comes before the lower priorities in other queues. */
   #outrank(job: QueuedJob): void {
-    const priority = priorityOf(job);
+    const priority = queuePriority(job);
     if (priority <= this.#lowestPriority) return;
     const key = slotKeyOf(job, 1);
     if (this.#outranking.has(key)) return;
     this.#outranking.add(key);
-    const lower = this.#queues.filter((queue) => priorityOf(queue.job) < priority);
+    const lower = this.#queues.filter((queue) => queuePriority(queue.job) < priority);
     this.#yieldTo(job, demandOf(job), lower);
   }
 
   /** No later job may be queued for a slot that this job waits for. */
   #yieldTo(job: QueuedJob, demand: Demand, queues = this.#queues): void {
     const { shares, units } = this.#filled;
-    if (units.areExhaustedFor(demand.asks)) return;
+    if (units.areExhaustedFor(demand.requirements)) return;
     const reached = shares.limitsReached(job);
     for (const queue of this.#openTo(job, queues)) {
       const isInTheWay =
         reached.length > 0
           ? reached.every((limit) => shares.countsAgainst(queue.job, limit))
           : permanentObstacle(queue.capacity, demand) === null &&
-            units.fitting([queue.capacity], demand.asks).length > 0;
+            units.fitting([queue.capacity], demand.requirements).length > 0;
       if (!isInTheWay) continue;
       queue.isOpen = false;
-      if (priorityOf(job) <= priorityOf(queue.job)) continue;
+      if (queuePriority(job) <= queuePriority(queue.job)) continue;
       this.#recall(
         queue,
         queue.queued.filter((member) => isBefore(job, member.job)),

@@ -1,8 +1,8 @@
 import { uploadBlob } from "../../model/blobs/blob-id.ts";
+import { hasElementsLeft } from "../../state/arrays/arrays.ts";
+import { ITEM_BUFFER } from "../../state/arrays/item-buffer.ts";
 import { BLOB } from "../../state/blobs/blob.ts";
 import type { Job } from "../../state/cluster-state.ts";
-import { hasElementsLeft } from "../../state/flows/arrays.ts";
-import { ITEM_BUFFER } from "../../state/flows/item-buffer.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { blobAvailability, type Situation } from "./availability.ts";
 

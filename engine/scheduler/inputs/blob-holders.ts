@@ -25,11 +25,11 @@ export function locationOf(
   const rank = (holder: Holder): number =>
     holder === OBJECT_STORE ? 1 : isReachable(view, holder, suspects) ? 0 : 2;
   const holders = holdersOf(view, blob).toSorted((a, b) => rank(a) - rank(b));
-  const sources = holders.map((holder) => sourceOf(view, holder));
+  const sources = holders.map((holder) => blobSource(view, holder));
   return { id: blob.id, sizeBytes: blob.sizeBytes, sources };
 }
 
-export const sourceOf = (view: ClusterView, nodeId: Holder): BlobSource => ({
+export const blobSource = (view: ClusterView, nodeId: Holder): BlobSource => ({
   nodeId,
   address: nodeId === OBJECT_STORE ? "" : (view.nodes.get(nodeId)?.rpcAddress ?? ""),
 });
@@ -38,4 +38,4 @@ export const sourceOf = (view: ClusterView, nodeId: Holder): BlobSource => ({
 export const liveServers = (view: ClusterView): readonly BlobSource[] =>
   [...view.nodes.values()]
     .filter(({ roles, liveness }) => roles.includes("server") && liveness === "alive")
-    .map(({ id }) => sourceOf(view, id));
+    .map(({ id }) => blobSource(view, id));

@@ -57,9 +57,9 @@ export function inputObstacle(situation: Situation, job: Job): InputObstacle | n
   if (worst === undefined) return null;
   const recomputable = problems.flatMap(({ kind, availability, attempt }) => {
     // Recreating what was deleted on purpose, or would be omitted again, is the user's decision.
-    const isAccident =
+    const isUnexpected =
       kind !== "sealing" && availability.kind !== "trimmed" && availability.kind !== "incomplete";
-    return isAccident && attempt && view.jobs.get(attempt.jobId)?.state === "completed"
+    return isUnexpected && attempt && view.jobs.get(attempt.jobId)?.state === "completed"
       ? attempt
       : [];
   });
@@ -69,7 +69,7 @@ export function inputObstacle(situation: Situation, job: Job): InputObstacle | n
   const rejection = producer === undefined ? null : rerunObstacle(view, producer);
   const words = wordsFor(view, worst, rejection);
   const isNotFound = worst.kind === "lost" || problems.every(isObjectNotFound);
-  const failure = failureOf(worst, rejection);
+  const failure = failureText(worst, rejection);
   return { kind: worst.kind, isNotFound, words, failure, recomputable, reruns };
 }
 
@@ -88,7 +88,7 @@ function problemsOf(
   const { view } = situation;
   const problems: Problem[] = [];
   const note = (availability: Availability, name: string, attempt: Attempt | null): void => {
-    const kind = kindOf(availability);
+    const kind = problemKind(availability);
     if (kind !== null) problems.push({ kind, availability, name, attempt });
   };
   const upload = view.records(BLOB).get(uploadBlob(specOf(job.spec).upload));
@@ -117,11 +117,11 @@ export function partAvailability(
   const note = isOptional ? null : omissionNote(attempt.detail);
   if (note !== null) return { kind: "incomplete", note };
   const availability = filesAvailability(situation, attempt);
-  const isUsable = (kindOf(availability) ?? "sealing") === "sealing";
+  const isUsable = (problemKind(availability) ?? "sealing") === "sealing";
   return isOptional && !isUsable ? { kind: "none" } : availability;
 }
 
-function kindOf(availability: Availability): Problem["kind"] | null {
+function problemKind(availability: Availability): Problem["kind"] | null {
   switch (availability.kind) {
     case "none":
     case "stored":
@@ -159,7 +159,7 @@ function wordsFor(view: ClusterView, problem: Problem, rejection: string | null)
   return rejection === null ? waits : `${waits}: it cannot be rerun because ${rejection}`;
 }
 
-function failureOf(problem: Problem, rejection: string | null): string {
+function failureText(problem: Problem, rejection: string | null): string {
   const { name, attempt, availability } = problem;
   if (availability.kind === "incomplete") {
     const remedy = "change that job's artifacts or use a volume, and submit both jobs again";

@@ -3,9 +3,9 @@ import type { Input } from "../../model/blobs/manifest.ts";
 import type { JobId } from "../../model/ids.ts";
 import { isListedAtStart, lacksItems } from "../../model/job-fields/items-from.ts";
 import { mayAccess, type Owned } from "../../security/ownership.ts";
+import { expiredElement } from "../../state/arrays/displaced-elements.ts";
+import { elementId, indexesOf } from "../../state/arrays/element-id.ts";
 import type { Attempt, ClusterView, Job } from "../../state/cluster-state.ts";
-import { expiredElement } from "../../state/flows/displaced-elements.ts";
-import { elementId, indexesOf } from "../../state/flows/element-id.ts";
 import { isArray } from "../../state/flows/job-relations.ts";
 import { isSkipped } from "../../state/flows/skip-step.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
@@ -42,7 +42,7 @@ export function jobInputs(view: ClusterView, job: Job): readonly JobInput[] {
   );
   const required = requiredDirectories(view, job);
   const awaited = new Set(after.flatMap(({ job: id, when }) => (when === "success" ? id : [])));
-  return [...Map.groupBy(withFiles, directoryOf)].flatMap(([directory, sources]) => {
+  return [...Map.groupBy(withFiles, inputDirectoryName)].flatMap(([directory, sources]) => {
     const inputs: Source[] = sources
       .filter((source) => !isArray(source))
       .map((source) => ({
@@ -54,7 +54,7 @@ export function jobInputs(view: ClusterView, job: Job): readonly JobInput[] {
           isJobFinished(source) && source.state !== "completed" && !awaited.has(source.id),
       }));
     const arrays = groupReruns(view, sources.filter(isArray));
-    inputs.push(...arrays.map((runs) => elementsOf(view, runs)));
+    inputs.push(...arrays.map((runs) => elementSource(view, runs)));
     const isAwaited = required.has(directory);
     return inputs.map((one) => ({ ...one, directory, isRequired: isAwaited && !one.isOptional }));
   });
@@ -80,7 +80,7 @@ function requiredDirectories(view: ClusterView, job: Job): ReadonlySet<string> {
   for (const { spec, links } of seen) {
     for (const { job: id, when } of specOf(spec).after) {
       const runs = when === "success" ? dependencyRuns(view, job, id as JobId) : [];
-      for (const run of runs) directories.add(directoryOf(run));
+      for (const run of runs) directories.add(inputDirectoryName(run));
     }
     const earlier = view.jobs.get((links?.array || links?.rerunOf || "") as JobId);
     if (earlier !== undefined) seen.add(earlier);
@@ -92,7 +92,7 @@ function requiredDirectories(view: ClusterView, job: Job): ReadonlySet<string> {
  * An element of a later run replaces the one with the same index. An array that failed counts as
  * completed when reruns have completed its other elements.
  */
-function elementsOf(view: ClusterView, runs: readonly Job[]): Source {
+function elementSource(view: ClusterView, runs: readonly Job[]): Source {
   const byIndex = new Map<number, Producer>();
   let isList = false;
   for (const run of runs) {
@@ -122,7 +122,7 @@ function elementPart(
   array: Job,
   { position, index }: { readonly position: number; readonly index: number },
 ): Producer {
-  const directory = `${directoryOf(array)}/${index}`;
+  const directory = `${inputDirectoryName(array)}/${index}`;
   const element = view.element(array.id, index);
   if (element !== undefined) return partOf(view, element, directory);
   const expired = expiredElement(view, array, index);
@@ -152,4 +152,5 @@ function partOf(view: ClusterView, job: Job, directory: string): Producer {
 
 const isCompleted = ({ state }: Job): boolean => state === "completed";
 
-const directoryOf = ({ id, spec }: Job): string => specOf(spec).name.replaceAll("/", "-") || id;
+const inputDirectoryName = ({ id, spec }: Job): string =>
+  specOf(spec).name.replaceAll("/", "-") || id;

@@ -1,7 +1,7 @@
 import { expect, spyOn, test } from "bun:test";
 import type { NodeId, UnixMillis } from "../../model/ids.ts";
-import type { JobSpec, Overlap } from "../../model/job-spec.ts";
-import { elementId } from "../../state/flows/element-id.ts";
+import type { ConcurrencyOverlap, JobSpec } from "../../model/job-spec.ts";
+import { elementId } from "../../state/arrays/element-id.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";
 import { job, node, specWith, TestCluster } from "../../state/testing/test-cluster.ts";
 import { inputObstacle } from "./input-obstacle.ts";
@@ -62,8 +62,8 @@ test("nothing runs again in the name of a disabled user", () => {
   expect(lostIn(cluster)).toEqual([]);
 });
 
-test.each<Overlap>(["queue", "replace", "refuse"])(
-  "%s: it runs again beside the job that waits for it and has its key",
+test.each<ConcurrencyOverlap>(["queue", "replace", "refuse"])(
+  "%s: it runs again alongside the job that waits for it and has its key",
   (overlap) => {
     const concurrency = { key: "deploy", overlap };
     const cluster = new TestCluster({ nodes: 2, featureLevel: 3 });
@@ -155,13 +155,13 @@ test("only the array elements that ran there are rerun, with one scan for all de
   }
   const lost = new Set(obstacleIn(cluster, [node(1)])?.recomputable);
   const waiting = [2, 3, 4].map((number) => cluster.job(number));
-  const looks = spyOn(cluster.state.jobs, "get");
+  const lookups = spyOn(cluster.state.jobs, "get");
 
   const reruns = lostWork(cluster.state, { waiting, lost });
 
   expect(reruns.map(({ spec }) => spec.array?.only)).toEqual([[1]]);
-  expect(looks.mock.calls.filter(([id]) => id === elementId(job(1), 1))).toHaveLength(1);
-  looks.mockRestore();
+  expect(lookups.mock.calls.filter(([id]) => id === elementId(job(1), 1))).toHaveLength(1);
+  lookups.mockRestore();
   expect(obstacleIn(cluster, [node(1)])?.words).toBe(
     "waits for node n1, which has the files of shards/1",
   );

@@ -2,8 +2,8 @@ import type { JobId, NodeId } from "../../model/ids.ts";
 import type { Concurrency, JobSpec } from "../../model/job-spec.ts";
 import { mayAccess } from "../../security/ownership.ts";
 import { rejectJobIds } from "../../state/access/id-owners.ts";
+import { elementId, indexesOf } from "../../state/arrays/element-id.ts";
 import type { Attempt, ClusterView, Job } from "../../state/cluster-state.ts";
-import { elementId, indexesOf } from "../../state/flows/element-id.ts";
 import { isElement } from "../../state/flows/job-relations.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { rerunObstacle } from "../rerun-admission.ts";
@@ -31,14 +31,14 @@ export function lostWork(view: ClusterView, { waiting, lost }: Losses): readonly
   if (lost.size === 0) return [];
   const lostJobs = new Map([...lost].map(({ jobId, nodeId }) => [jobId, nodeId]));
   // Check each job once, however many wait for it: scanning a large array takes the leader 0.1 s.
-  const awaited = new Set(waiting.flatMap((job) => dependenciesOf(view, job)));
+  const awaited = new Set(waiting.flatMap((job) => dependencyJobs(view, job)));
   return [...awaited].flatMap((job) => lostOf(view, job, lostJobs));
 }
 
 export const mayRecompute = ({ once, interactive, onLost }: JobSpec): boolean =>
   !once && !interactive && onLost === "rerun";
 
-function dependenciesOf(view: ClusterView, job: Job): readonly Job[] {
+function dependencyJobs(view: ClusterView, job: Job): readonly Job[] {
   return specOf(job.spec).after.flatMap(({ job: id }) => {
     const before = view.jobs.get(id as JobId);
     if (before === undefined)

@@ -1,13 +1,13 @@
 import { describe, expect, test } from "bun:test";
 import { OBJECT_STORE, packBlob } from "../../model/blobs/blob-id.ts";
 import { blobsOf } from "../../model/blobs/manifest.ts";
+import { FEATURE_LEVEL, STORE_LEVEL } from "../../model/feature-level.ts";
 import type { JobId, NodeId } from "../../model/ids.ts";
 import type { Dependency, JobSpec } from "../../model/job-spec.ts";
+import { elementId } from "../../state/arrays/element-id.ts";
 import { BLOB } from "../../state/blobs/blob.ts";
 import { UNUSED_OBJECT_STORE } from "../../state/blobs/object-store.ts";
 import type { ClusterState } from "../../state/create-state.ts";
-import { FEATURE_LEVEL, STORE_LEVEL } from "../../state/feature-level.ts";
-import { elementId } from "../../state/flows/element-id.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";
 import { NODE } from "../../state/nodes/node.ts";
 import { restoreState } from "../../state/snapshot/restore-state.ts";

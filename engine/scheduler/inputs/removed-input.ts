@@ -1,8 +1,8 @@
 import type { JobId } from "../../model/ids.ts";
 import type { Dependency } from "../../model/job-spec.ts";
 import type { Owned } from "../../security/ownership.ts";
+import { elementId } from "../../state/arrays/element-id.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
-import { elementId } from "../../state/flows/element-id.ts";
 import { isArray } from "../../state/flows/job-relations.ts";
 import { removedOutputs } from "../../state/jobs/removed-outputs.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";

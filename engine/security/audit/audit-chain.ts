@@ -14,11 +14,11 @@ export function chainedLine(
   record: AuditRecord,
 ): { readonly hash: string; readonly line: string } {
   const text = JSON.stringify(record);
-  const hash = hashOf(before, text);
+  const hash = chainHash(before, text);
   return { hash, line: `${text.slice(0, -1)},"hash":"${hash}"}` };
 }
 
-const hashOf = (before: string, text: string): string =>
+const chainHash = (before: string, text: string): string =>
   createHash("sha256").update(`${before}\n${text}`).digest("hex");
 
 const LINE = /^(.*),"hash":"([0-9a-f]{64})"}$/;
@@ -36,12 +36,12 @@ export function readLine(line: string) {
   }
 }
 
-export type Verified =
+export type ChainVerdict =
   | { readonly kind: "whole"; readonly lines: number; readonly last: string }
   | { readonly kind: "broken"; readonly line: number };
 
 /** `before` is the last hash of the previous file, or null if that file is unavailable. */
-export async function verifyAuditFile(path: string, before: string | null): Promise<Verified> {
+export async function verifyAuditFile(path: string, before: string | null): Promise<ChainVerdict> {
   let last = before;
   let lines = 0;
   for await (const line of createInterface({ input: createReadStream(path) })) {
@@ -50,7 +50,7 @@ export async function verifyAuditFile(path: string, before: string | null): Prom
     if (found === null) return { kind: "broken", line: lines };
     const { record, text, hash } = found;
     last ??= String(record["after"] ?? "");
-    if (hash !== hashOf(last, text)) return { kind: "broken", line: lines };
+    if (hash !== chainHash(last, text)) return { kind: "broken", line: lines };
     last = hash;
   }
   return { kind: "whole", lines, last: last ?? "" };

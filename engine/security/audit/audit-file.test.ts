@@ -145,7 +145,7 @@ test("denials produce two lines a minute per caller, and one more for all excess
   reject("user/eve", "Access/SetUser");
   for (let i = 0; i < 1_000; i++) reject(`user/eve-${i}`);
   const soon = lines.length;
-  counts.tell();
+  counts.flush();
 
   expect(soon).toBe(101);
   expect(lines.slice(soon)).toMatchObject([

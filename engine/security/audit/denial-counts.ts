@@ -39,23 +39,23 @@ export class DenialCounts {
     this.#add = options.add;
   }
 
-  note(refused: Denial): void {
-    const isNew = !this.#counts.has(refused.by);
-    const by = isNew && this.#counts.size >= CALLERS_MAX ? "others" : refused.by;
+  note(denial: Denial): void {
+    const isNew = !this.#counts.has(denial.by);
+    const by = isNew && this.#counts.size >= CALLERS_MAX ? "others" : denial.by;
     const known = this.#counts.get(by);
     if (known !== undefined) {
       known.more += 1;
-      if (known.others.size < NAMED_MAX) known.others.add(refused.what);
+      if (known.others.size < NAMED_MAX) known.others.add(denial.what);
       return;
     }
-    if (this.#counts.size === 0) this.#timers.after(MINUTE_MILLIS, () => this.tell());
-    const first = { ...refused, by };
+    if (this.#counts.size === 0) this.#timers.after(MINUTE_MILLIS, () => this.flush());
+    const first = { ...denial, by };
     this.#counts.set(by, { first, others: new Set(), more: 0 });
     this.#write(first, 1);
   }
 
   /** Writes the counts and starts a new minute. */
-  tell(): void {
+  flush(): void {
     for (const { first, others, more } of this.#counts.values()) {
       if (more > 0) this.#write({ ...first, what: [...others].join(", ") }, more);
     }

@@ -3,7 +3,7 @@ import { createPrivateKey, X509Certificate } from "node:crypto";
 import { mkdtemp, readFile, rm, stat, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { flipped } from "../../../tests/support/harm.ts";
+import { flipped } from "../../../tests/support/corruption.ts";
 import { seeded } from "../../../tests/support/seeded.ts";
 import type { Result } from "../../lib/result.ts";
 import type { NodeId, UnixMillis } from "../../model/ids.ts";
@@ -157,16 +157,16 @@ describe("a flipped bit of a certificate file", () => {
         const original = new Uint8Array(await readFile(path));
         const draw = seeded(20_261_128);
 
-        let refused = 0;
+        let rejected = 0;
         for (let at = 0; at < FLIPS; at++) {
           const { bytes } = flipped(original, draw);
           await writeFile(path, bytes ?? "");
           const loaded = await loadNodeIdentity(directory, now);
-          if (!loaded.ok) refused += 1;
+          if (!loaded.ok) rejected += 1;
           else expect(bytesOf(loaded.value)).toEqual(bytesOf(identity));
         }
 
-        expect(refused).toBeGreaterThan(FLIPS * 0.9);
+        expect(rejected).toBeGreaterThan(FLIPS * 0.9);
       });
     });
   }

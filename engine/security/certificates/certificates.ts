@@ -123,7 +123,7 @@ type ClientNames = {
 type NodeNames = {
   readonly nodeId: NodeId;
   /** Marks a worker node, which may not use Raft. */
-  readonly onlyWorks?: boolean;
+  readonly isWorker?: boolean;
   readonly addresses: readonly string[];
   readonly now: UnixMillis;
 };
@@ -150,7 +150,7 @@ async function nodeLeaf(authority: Authority, node: NodeNames): Promise<Leaf> {
       ? ({ type: "dns", value: host } as const)
       : ({ type: "ip", value: host } as const),
   );
-  const kind = node.onlyWorks === true ? "worker" : "node";
+  const kind = node.isWorker === true ? "worker" : "node";
   const uri = `spiffe://${authority.clusterId}/${kind}/${node.nodeId}`;
   const { serverAuth, clientAuth } = x509.ExtendedKeyUsage;
   return {

@@ -50,7 +50,7 @@ test("a node without a CA key accepts only the certificate for its own request",
       value(await createAuthority({ clusterId: "blue", now })),
       value(await createAuthority({ clusterId: "blue", now })),
     ];
-    const node = { nodeId, onlyWorks: true, addresses: [], now };
+    const node = { nodeId, isWorker: true, addresses: [], now };
     const pair = value(await issueNodeCertificate(old, node));
     const identity = { ...pair, caPem: old.certificatePem };
     value(await saveIdentity(directory, "node", identity));

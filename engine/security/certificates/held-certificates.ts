@@ -50,7 +50,7 @@ export class HeldCertificates implements TlsIdentity {
   readonly #options: Options;
   readonly #listeners: (() => void)[] = [];
   #identity: TlsIdentity;
-  #shownFirst: string | null = null;
+  #presentedChain: string | null = null;
   /** The key of a pending certificate request. */
   #requestedKeyPem = "";
   #authorities: readonly Authority[] | null = null;
@@ -72,8 +72,8 @@ export class HeldCertificates implements TlsIdentity {
    * The CA of the node certificates comes first, because users and joining nodes expect that one.
    */
   get caPem(): string {
-    this.#shownFirst ??= shownFirst(this.#identity);
-    return this.#shownFirst;
+    this.#presentedChain ??= presentedChain(this.#identity);
+    return this.#presentedChain;
   }
 
   /** Credentials issued before this time are invalid, because their CA is no longer trusted. */
@@ -177,8 +177,8 @@ export class HeldCertificates implements TlsIdentity {
   /** On a node without a CA key: replaces the trusted CAs. */
   async trust(caPem: string): Promise<Result<void, CertificateFileError>> {
     const path = pathsIn(this.#options.directory, "ca").certificate;
-    const isShownTrusted = isTrusted(new X509Certificate(this.certificatePem), caPem);
-    if (!isShownTrusted) return err({ kind: "other-authority", path });
+    const isPresentedTrusted = isTrusted(new X509Certificate(this.certificatePem), caPem);
+    if (!isPresentedTrusted) return err({ kind: "other-authority", path });
     const saved = await saveFile(path, caPem);
     if (saved.ok) this.#show({ ...this.#identity, caPem });
     return saved;
@@ -186,14 +186,14 @@ export class HeldCertificates implements TlsIdentity {
 
   #show(identity: TlsIdentity): void {
     this.#identity = identity;
-    this.#shownFirst = null;
+    this.#presentedChain = null;
     for (const listener of this.#listeners) listener();
   }
 }
 
-function shownFirst({ certificatePem, caPem }: TlsIdentity): string {
-  const shown = new X509Certificate(certificatePem);
-  const all = certificatesIn(caPem).map((pem) => ({ pem, isFirst: isTrusted(shown, pem) }));
+function presentedChain({ certificatePem, caPem }: TlsIdentity): string {
+  const presented = new X509Certificate(certificatePem);
+  const all = certificatesIn(caPem).map((pem) => ({ pem, isFirst: isTrusted(presented, pem) }));
   return [...all.filter(({ isFirst }) => isFirst), ...all.filter(({ isFirst }) => !isFirst)]
     .map(({ pem }) => pem)
     .join("");

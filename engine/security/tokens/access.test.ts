@@ -54,7 +54,9 @@ describe("a token", () => {
     now = (now + HOUR_MILLIS + 1_000) as UnixMillis;
     const late = await other.verify(token, "api");
 
-    expect(early).toMatchObject(ok({ user: ALICE, shown: { kind: "token", role: "operator" } }));
+    expect(early).toMatchObject(
+      ok({ user: ALICE, credential: { kind: "token", role: "operator" } }),
+    );
     expect(late).toMatchObject({ ok: false, error: { message: "the token has expired" } });
   });
 
@@ -79,9 +81,9 @@ describe("a token", () => {
     ];
 
     for (const token of tokens) {
-      const refused = await server.verify(token, "api");
-      expect(refused).toMatchObject({ ok: false, error: { code: "unauthenticated" } });
-      if (token !== "") expect(JSON.stringify(refused)).not.toContain(token);
+      const rejected = await server.verify(token, "api");
+      expect(rejected).toMatchObject({ ok: false, error: { code: "unauthenticated" } });
+      if (token !== "") expect(JSON.stringify(rejected)).not.toContain(token);
     }
   });
 });
@@ -119,7 +121,7 @@ test("a session keeps its id however its signature is spelled", async () => {
     token.slice(0, -1) + String.fromCharCode(token.charCodeAt(token.length - 1) + 1);
   const idOf = async (text: string) => {
     const verified = await server.verify(text, "session");
-    return verified.ok ? verified.value.shown.endsWith : "rejected";
+    return verified.ok ? verified.value.credential.endsWith : "rejected";
   };
 
   const id = await idOf(token);

@@ -13,7 +13,7 @@ import {
   type TokenKeys,
   type TokenUse,
   type User,
-  type Verified,
+  type VerifiedToken,
   verifyToken,
 } from "./tokens.ts";
 
@@ -49,7 +49,10 @@ export class Access {
     { readonly guest: SessionUser; readonly expiresAt: UnixMillis }
   >();
   /** Caches verified tokens, so that a signature is not checked on every request. */
-  readonly #verified = { api: new Map<string, Verified>(), session: new Map<string, Verified>() };
+  readonly #verified = {
+    api: new Map<string, VerifiedToken>(),
+    session: new Map<string, VerifiedToken>(),
+  };
   readonly #issuers: () => readonly Issuer[];
   /** Cached for as long as the CAs that they are derived from are unchanged. */
   #keys: { readonly of: readonly Authority[]; readonly all: readonly TokenKeys[] } | null = null;
@@ -106,11 +109,11 @@ export class Access {
     return ok({ id: token.id, expiresAt: token.until, token: await signToken(signing, claims) });
   }
 
-  async verify(token: string, use: TokenUse): Promise<Result<Verified, NlError>> {
+  async verify(token: string, use: TokenUse): Promise<Result<VerifiedToken, NlError>> {
     const now = this.#clock.now();
-    await this.#forgetGone();
+    await this.#forgetExpired();
     const known = this.#verified[use].get(token);
-    if (known !== undefined && known.shown.expiresAt > now) return ok(known);
+    if (known !== undefined && known.credential.expiresAt > now) return ok(known);
     const verified = await this.#verify(token, use, now);
     if (!verified.ok) return verified;
     if (this.#verified[use].size >= VERIFIED_MAX) this.#verified[use].clear();
@@ -118,7 +121,11 @@ export class Access {
     return verified;
   }
 
-  async #verify(token: string, use: TokenUse, now: UnixMillis): Promise<Result<Verified, NlError>> {
+  async #verify(
+    token: string,
+    use: TokenUse,
+    now: UnixMillis,
+  ): Promise<Result<VerifiedToken, NlError>> {
     const issuer = use === "api" ? await issuerOf(token, this.#issuers()) : undefined;
     if (issuer !== undefined) return issuer.verify(token);
     const keys = await this.#loadKeys();
@@ -182,7 +189,7 @@ export class Access {
   }
 
   /** Drops cached tokens when their CA or issuer is no longer trusted. */
-  async #forgetGone(): Promise<void> {
+  async #forgetExpired(): Promise<void> {
     const before = this.#keys;
     await this.#loadKeys();
     const issuers = this.#issuers();

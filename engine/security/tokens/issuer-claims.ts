@@ -20,7 +20,7 @@ export function admitClaims(settings: IssuerSettings, signed: Claims): Result<Ad
   const claims = isEmailVerified(signed) ? signed : { ...signed, email: undefined };
   const unmet = Object.entries(required).find(([claim, any]) => !has(claims, claim, any));
   if (unmet !== undefined) return err(notAdmitted(unmet[0]));
-  const name = nameOf(settings, signed);
+  const name = userNameFromClaims(settings, signed);
   if (!name.ok) return name;
   const granted = ROLES.find((role) => has(claims, groupsClaim, roles[role] ?? []));
   return ok({
@@ -36,7 +36,10 @@ export function neededClaims(settings: IssuerSettings): readonly string[] {
   return [...new Set([userClaim, ...Object.keys(required), ...groups, "email", "email_verified"])];
 }
 
-function nameOf({ userClaim, prefix }: IssuerSettings, claims: Claims): Result<string, NlError> {
+function userNameFromClaims(
+  { userClaim, prefix }: IssuerSettings,
+  claims: Claims,
+): Result<string, NlError> {
   const value = claimAt(claims, userClaim);
   if (typeof value !== "string" || value === "") {
     return err(noName(`the token has no "${userClaim}" claim with a user name`));

@@ -36,7 +36,7 @@ test.each([
 
   const verified = await strict.verify(await tokenOf(claims), "api");
 
-  const isAdmitted = verified.ok && verified.value.shown.needsRecord === false;
+  const isAdmitted = verified.ok && verified.value.credential.needsRecord === false;
   expect(verified.ok ? isAdmitted && "admitted" : verified.error.code).toBe(expected);
 });
 
@@ -49,7 +49,7 @@ test("an issuer's token identifies a user, who is a viewer by default", async ()
     ok: true,
     value: {
       user: { kind: "user", name: "alice", role: "viewer" },
-      shown: { kind: "login", role: "viewer", expiresAt: (exp + 60) * 1_000 },
+      credential: { kind: "login", role: "viewer", expiresAt: (exp + 60) * 1_000 },
     },
   });
 });
@@ -86,10 +86,10 @@ test("a token that the issuer did not sign for this cluster is rejected", async 
 
 test("an unavailable issuer is reported and retried", async () => {
   const token = await tokenOf();
-  issuer.state.isAway = true;
+  issuer.state.isDown = true;
 
   const early = await access.verify(token, "api");
-  issuer.state.isAway = false;
+  issuer.state.isDown = false;
   const late = await access.verify(token, "api");
 
   expect(early).toMatchObject({ ok: false, error: { code: "unreachable" } });

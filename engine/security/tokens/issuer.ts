@@ -7,7 +7,7 @@ import type { UnixMillis } from "../../model/ids.ts";
 import type { IssuerSettings } from "../../model/node/issuer-settings.ts";
 import type { Clock } from "../../platform/clock.ts";
 import { admitClaims } from "./issuer-claims.ts";
-import type { Verified } from "./tokens.ts";
+import type { VerifiedToken } from "./tokens.ts";
 
 /** No shared-secret algorithm: the issuer's public key could be used as the secret. */
 const ALGORITHMS = [
@@ -62,7 +62,7 @@ export class Issuer {
     return url === GOOGLE ? [url, new URL(url).host] : [url];
   }
 
-  async verify(token: string): Promise<Result<Verified, NlError>> {
+  async verify(token: string): Promise<Result<VerifiedToken, NlError>> {
     const { errors, jwtVerify } = await import("jose");
     const { audience, maxRole } = this.#settings;
     const keys = await this.#loadKeys();
@@ -81,8 +81,11 @@ export class Issuer {
       const { user, needsRecord } = admitted.value;
       const expiresAt = (((payload.exp ?? 0) + CLOCK_TOLERANCE_SECONDS) * 1_000) as UnixMillis;
       const id = createHash("sha256").update(token).digest("hex");
-      const shown = { kind: "login", id, role: user.role, expiresAt, needsRecord } as const;
-      return ok({ user, shown: maxRole === "admin" ? shown : { ...shown, maxRole } });
+      const credential = { kind: "login", id, role: user.role, expiresAt, needsRecord } as const;
+      return ok({
+        user,
+        credential: maxRole === "admin" ? credential : { ...credential, maxRole },
+      });
     } catch (error) {
       return err(this.#rejectionOf(error, errors));
     }
@@ -117,18 +120,18 @@ export class Issuer {
     error: unknown,
     { JWTExpired, JWTClaimValidationFailed, ...of }: JoseErrors,
   ): NlError {
-    if (error instanceof JWTExpired) return refused("the token has expired");
+    if (error instanceof JWTExpired) return rejected("the token has expired");
     if (error instanceof JWTClaimValidationFailed) {
       if (error.claim === "nbf") {
         const hint = "check the clocks of this node and of the issuer";
         return nlError("unauthenticated", "the token is not valid yet", hint);
       }
-      return refused(
+      return rejected(
         `the token's "${error.claim}" claim does not have the value that this cluster expects`,
       );
     }
     const isToken = error instanceof of.JOSEError && !KEY_FETCH_ERRORS.includes(error.code);
-    if (isToken) return refused("the token is not signed by its issuer");
+    if (isToken) return rejected("the token is not signed by its issuer");
     return this.#silent(error instanceof Error ? error.message : String(error));
   }
 
@@ -139,5 +142,5 @@ export class Issuer {
   }
 }
 
-const refused = (why: string): NlError =>
+const rejected = (why: string): NlError =>
   nlError("unauthenticated", why, "get a new token from the issuer");

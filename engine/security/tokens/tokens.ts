@@ -76,14 +76,14 @@ export async function signToken(
     .sign(keys.privateKey);
 }
 
-export type Verified = { readonly user: User; readonly shown: PresentedCredential };
+export type VerifiedToken = { readonly user: User; readonly credential: PresentedCredential };
 
 /** An error is one sentence and never contains the token. */
 export async function verifyToken(
   keys: TokenKeys,
   token: string,
   { use, now }: { readonly use: TokenUse; readonly now: UnixMillis },
-): Promise<Verified | { readonly why: string }> {
+): Promise<VerifiedToken | { readonly why: string }> {
   const { errors, jwtVerify } = await import("jose");
   try {
     const { payload } = await jwtVerify(token, keys.publicKey, {
@@ -98,9 +98,18 @@ export async function verifyToken(
     const expiresAt = ((payload.exp ?? 0) * 1_000) as UnixMillis;
     const kind = use === "api" ? "token" : "session";
     const maxRole = parseMaxRole(payload["maxRole"]);
-    const shown = { kind, id: payload.jti ?? "", role: user.role, maxRole, expiresAt } as const;
+    const credential = {
+      kind,
+      id: payload.jti ?? "",
+      role: user.role,
+      maxRole,
+      expiresAt,
+    } as const;
     const endsWith = use === "api" ? payload["parent"] : sessionId(token);
-    return { user, shown: typeof endsWith === "string" ? { ...shown, endsWith } : shown };
+    return {
+      user,
+      credential: typeof endsWith === "string" ? { ...credential, endsWith } : credential,
+    };
   } catch (error) {
     if (error instanceof errors.JWTExpired) return { why: "the token has expired" };
     if (!(error instanceof errors.JOSEError)) throw error;

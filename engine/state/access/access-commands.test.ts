@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
+import { ACCESS_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import type { CommandBody, Outcome } from "../command.ts";
-import { ACCESS_LEVEL } from "../feature-level.ts";
 import { START, TestCluster } from "../testing/test-cluster.ts";
 import { CREDENTIAL } from "./credential.ts";
 import { USER, type UserRecord } from "./user.ts";
@@ -54,7 +54,7 @@ class AccessCluster extends TestCluster {
   }
 }
 
-const refused = (kind: string) => ({ kind: "refused", rejection: { kind } });
+const rejected = (kind: string) => ({ kind: "refused", rejection: { kind } });
 
 describe("users", () => {
   test("keep unspecified fields on update, and leave no record when removed", () => {
@@ -73,7 +73,7 @@ describe("users", () => {
     expect(cluster.user("bob")).toBeUndefined();
     expect(cluster.state.stateHash()).not.toBe(hash);
     expect(cluster.as("alice", { kind: "remove-user", name: "bob" })).toMatchObject(
-      refused("unknown-user"),
+      rejected("unknown-user"),
     );
   });
 
@@ -81,14 +81,14 @@ describe("users", () => {
     const cluster = new AccessCluster();
     const demote = () => cluster.set("alice", "alice", { role: "viewer" });
 
-    expect(demote()).toMatchObject(refused("last-admin"));
-    expect(cluster.set("alice", "alice", { disabled: true })).toMatchObject(refused("last-admin"));
+    expect(demote()).toMatchObject(rejected("last-admin"));
+    expect(cluster.set("alice", "alice", { disabled: true })).toMatchObject(rejected("last-admin"));
     cluster.set("alice", "alice", { role: "admin" });
     expect(cluster.as("alice", { kind: "remove-user", name: "alice" })).toMatchObject(
-      refused("last-admin"),
+      rejected("last-admin"),
     );
     cluster.set("alice", "bob", { role: "admin", disabled: true });
-    expect(demote()).toMatchObject(refused("last-admin"));
+    expect(demote()).toMatchObject(rejected("last-admin"));
     cluster.set("alice", "bob", { disabled: false });
 
     expect(demote()).toMatchObject({ kind: "ok" });
@@ -101,7 +101,7 @@ describe("users", () => {
     const second = cluster.set("bob", "alice", { role: "viewer" });
 
     expect(first).toMatchObject({ kind: "ok" });
-    expect(second).toMatchObject(refused("not-an-admin"));
+    expect(second).toMatchObject(rejected("not-an-admin"));
   });
 });
 
@@ -147,7 +147,7 @@ describe("tokens and certificates", () => {
     const cluster = new AccessCluster();
     for (let i = 0; i < 4_000; i++) cluster.give(`${i}`, `user-${i % 100}`);
 
-    expect(cluster.give("more", "eve")).toMatchObject(refused("too-many-credentials"));
+    expect(cluster.give("more", "eve")).toMatchObject(rejected("too-many-credentials"));
     expect(cluster.revoke("lost")).toMatchObject({ kind: "ok" });
   });
 });

@@ -1,7 +1,7 @@
+import { ACCESS_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
-import { ACCESS_LEVEL } from "../feature-level.ts";
 import type { LogCommand } from "../log-command.ts";
 import { parseEnum } from "../parse-enum.ts";
 import { CREDENTIAL, type CredentialRecord } from "./credential.ts";

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
+import { ACCESS_LEVEL } from "../../model/feature-level.ts";
+import { elementId } from "../arrays/element-id.ts";
 import type { CommandBody } from "../command.ts";
-import { ACCESS_LEVEL } from "../feature-level.ts";
-import { elementId } from "../flows/element-id.ts";
 import { encodeSpec } from "../jobs/spec-codec.ts";
 import { decodeState } from "../snapshot/state-loader.ts";
 import { encodeState } from "../snapshot/state-walk.ts";

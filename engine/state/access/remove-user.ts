@@ -1,7 +1,7 @@
+import { ACCESS_LEVEL } from "../../model/feature-level.ts";
 import { mayAccess } from "../../security/ownership.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
-import { ACCESS_LEVEL } from "../feature-level.ts";
 import type { LogCommand } from "../log-command.ts";
 import { SCHEDULE } from "../schedules/schedule.ts";
 import { credentialRights } from "./owner-rights.ts";

@@ -56,7 +56,9 @@ function resolution(watched: Watched, { kind, since }: Alert): string | null {
     if (noSuccess(watched) !== null) return null;
     return (health.lastSuccessAt ?? 0) >= since ? "a run succeeded" : "the schedule was changed";
   }
-  const hasStarted = jobsOf(view, schedule).some((job) => (lastStartOf(view, job) ?? 0) >= since);
+  const hasStarted = scheduleJobs(view, schedule).some(
+    (job) => (lastStartOf(view, job) ?? 0) >= since,
+  );
   return hasStarted ? "a run started" : null;
 }
 
@@ -77,7 +79,7 @@ function noSuccess({ schedule, health, now }: Watched): string | null {
 function runningLong({ view, schedule, now }: Watched): string | null {
   const limit = schedule.runningForMillis;
   if (limit === 0) return null;
-  const live = jobsOf(view, schedule).filter((job) => !isJobFinished(job));
+  const live = scheduleJobs(view, schedule).filter((job) => !isJobFinished(job));
   for (const [id, [job]] of Map.groupBy(live, ({ id, links }) => links?.flow || id)) {
     if (job === undefined) continue;
     const isLate = (one: Job): boolean => now - (firstStartOf(view, one) ?? now) >= limit;
@@ -89,7 +91,7 @@ function runningLong({ view, schedule, now }: Watched): string | null {
 }
 
 /** The jobs since the last firing, and unfinished reruns and backfills, which can hold up a run. */
-export function jobsOf(view: ClusterView, schedule: Schedule): readonly Job[] {
+export function scheduleJobs(view: ClusterView, schedule: Schedule): readonly Job[] {
   const others = [...view.scheduledJobs(schedule).unfinished].filter(
     (jobId) => view.jobs.get(jobId)?.principal === schedule.principal,
   );

@@ -3,7 +3,7 @@ import { parseJobSpec } from "../../documents/jobs/parse-job-spec.ts";
 import type { JobId, UnixMillis } from "../../model/ids.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { type AlertRules, NO_ALERT_RULES, OVERLAPS } from "../../model/schedule.ts";
-import { elementId } from "../flows/element-id.ts";
+import { elementId } from "../arrays/element-id.ts";
 import { NOTIFICATION, storedContent } from "../notifications/notification.ts";
 import type { ScheduleSpec } from "../schedules/schedule.ts";
 import { restoreState } from "../snapshot/restore-state.ts";
@@ -322,7 +322,7 @@ describe("without any rule", () => {
     expect(cluster.messages).toEqual([]);
   });
 
-  test("refused runs raise one alert", () => {
+  test("rejected runs raise one alert", () => {
     const cluster = new Watched();
     cluster.submit(99);
     cluster.run({ kind: "set-quota", user: "alice", running: 0, jobs: 1, share: 0 });

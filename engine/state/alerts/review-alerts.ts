@@ -1,7 +1,7 @@
+import { PIPELINES_LEVEL } from "../../model/feature-level.ts";
 import type { AlertEvent } from "../../model/schedule.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
-import { PIPELINES_LEVEL } from "../feature-level.ts";
 import { type LogCommand, summarize } from "../log-command.ts";
 import { addAlertNotifications } from "../notifications/add-notifications.ts";
 import { SCHEDULE, type Schedule } from "../schedules/schedule.ts";

@@ -1,15 +1,15 @@
 import { utcTime } from "../../lib/local-time.ts";
+import { PIPELINES_LEVEL } from "../../model/feature-level.ts";
 import type { MissKind } from "../../model/schedule.ts";
 import type { Applying } from "../applying.ts";
 import type { Job } from "../cluster-state.ts";
-import { PIPELINES_LEVEL } from "../feature-level.ts";
 import { flowById } from "../flows/flow.ts";
 import { flowState } from "../flows/flow-state.ts";
 import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
 import type { FireSchedule } from "../schedules/fire-schedule.ts";
 import { runsAt } from "../schedules/runs.ts";
 import { type Firing, SCHEDULE, type Schedule } from "../schedules/schedule.ts";
-import { jobsOf, lastStartOf } from "./alert-changes.ts";
+import { lastStartOf, scheduleJobs } from "./alert-changes.ts";
 import { changeAlert, reviewAlerts } from "./review-alerts.ts";
 import { healthOf, SCHEDULE_HEALTH } from "./schedule-health.ts";
 
@@ -64,7 +64,7 @@ export function noteFiring(applying: Applying, before: Schedule, command: FireSc
   const firing = schedule.history.findLast(({ instant }) => instant === command.instant);
   const misses = [
     missedTimes(applying, before, command),
-    firing?.outcome === "refused" ? refusedRun(firing) : null,
+    firing?.outcome === "refused" ? rejectedRun(firing) : null,
     firing !== undefined && command.cause === "due" ? stuckRun(applying, before, firing) : null,
   ];
   for (const { kind, count, detail } of misses.filter((miss) => miss !== null)) {
@@ -90,7 +90,7 @@ function missedTimes(
   return { kind: "missed", count: missedCount, detail };
 }
 
-const refusedRun = ({ instant, detail }: Firing): Miss => ({
+const rejectedRun = ({ instant, detail }: Firing): Miss => ({
   kind: "refused",
   count: 1,
   detail: `the run of ${utcTime(instant)} was refused: ${detail}`,
@@ -100,7 +100,7 @@ const refusedRun = ({ instant, detail }: Firing): Miss => ({
 function stuckRun(applying: Applying, before: Schedule, firing: Firing): Miss | null {
   const { state, index } = applying;
   const { instant, outcome } = firing;
-  const jobs = jobsOf(state, before).filter(({ submittedIndex }) => submittedIndex < index);
+  const jobs = scheduleJobs(state, before).filter(({ submittedIndex }) => submittedIndex < index);
   // `overlap: replace` has cancelled the previous run in this entry.
   const live = jobs.filter((job) => !isJobFinished(job) || job.updatedIndex === index);
   const job = live.find(({ reason }) => reason !== "blocked") ?? live[0];

@@ -1,9 +1,9 @@
 import { leavesFiles } from "../../model/artifact-paths.ts";
 import { SEALED_CONTENTS } from "../../model/blobs/blob-id.ts";
+import { STORE_LEVEL } from "../../model/feature-level.ts";
 import { attemptId } from "../../model/ids.ts";
 import type { Applying } from "../applying.ts";
 import type { Attempt, ClusterView, Job } from "../cluster-state.ts";
-import { STORE_LEVEL } from "../feature-level.ts";
 import { specOf } from "../jobs/spec-of.ts";
 import { BLOB, UNSEALED } from "./blob.ts";
 

@@ -1,4 +1,4 @@
-import { type BlobId, hashOf } from "../../model/blobs/blob-id.ts";
+import { type BlobId, blobHash } from "../../model/blobs/blob-id.ts";
 import { NEW_UPLOAD_MILLIS } from "../../model/blobs/store-limits.ts";
 import { parseAttemptId, type UnixMillis } from "../../model/ids.ts";
 import type { ClusterView } from "../cluster-state.ts";
@@ -45,6 +45,6 @@ export class BlobLifetime {
 
   #isPinned(upload: BlobId): boolean {
     this.#pinned ??= pinnedUploads(this.#view);
-    return this.#pinned.has(hashOf(upload));
+    return this.#pinned.has(blobHash(upload));
   }
 }

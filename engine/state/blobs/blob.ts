@@ -1,14 +1,14 @@
 import {
   type BlobId,
+  blobHash,
   type Holder,
-  hashOf,
   isUpload,
   packBlob,
   type SealedContent,
   uploadBlob,
 } from "../../model/blobs/blob-id.ts";
+import { STORE_LEVEL } from "../../model/feature-level.ts";
 import type { AttemptId, NodeId, UnixMillis } from "../../model/ids.ts";
-import { STORE_LEVEL } from "../feature-level.ts";
 import { choice, type Field, flag, list, number, text, word } from "../store/record-fields.ts";
 import { recordKind } from "../store/record-kind.ts";
 
@@ -33,7 +33,7 @@ const blobId: Field<BlobId> = {
   ...text<BlobId>(),
   write(writer, id) {
     writer.flag(isUpload(id));
-    writer.bytes(Buffer.from(hashOf(id), "hex"));
+    writer.bytes(Buffer.from(blobHash(id), "hex"));
   },
   read: (reader) =>
     (reader.flag() ? uploadBlob : packBlob)(Buffer.from(reader.bytes()).toString("hex")),

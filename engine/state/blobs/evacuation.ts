@@ -1,8 +1,8 @@
+import { STORE_LEVEL } from "../../model/feature-level.ts";
 import type { NodeId, UnixMillis } from "../../model/ids.ts";
 import type { Applying } from "../applying.ts";
 import type { ClusterView, NodeRecord } from "../cluster-state.ts";
 import type { Outcome } from "../command.ts";
-import { STORE_LEVEL } from "../feature-level.ts";
 import type { LogCommand } from "../log-command.ts";
 import { number, text, word } from "../store/record-fields.ts";
 import { recordKind } from "../store/record-kind.ts";

@@ -1,9 +1,9 @@
+import { STORE_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
 import { lacksItems } from "../../model/job-fields/items-from.ts";
 import type { Applying } from "../applying.ts";
+import { continueArray, hasElementsLeft } from "../arrays/arrays.ts";
 import type { Outcome } from "../command.ts";
-import { STORE_LEVEL, V1_LEVEL } from "../feature-level.ts";
-import { continueArray, hasElementsLeft } from "../flows/arrays.ts";
 import { isArray } from "../flows/job-relations.ts";
 import { NEVER_RUN } from "../jobs/attempts/never-run.ts";
 import { specOf } from "../jobs/spec-of.ts";

@@ -1,7 +1,7 @@
 import type { BlobId } from "../../model/blobs/blob-id.ts";
+import { STORE_LEVEL } from "../../model/feature-level.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
-import { STORE_LEVEL } from "../feature-level.ts";
 import type { LogCommand } from "../log-command.ts";
 import { BLOB } from "./blob.ts";
 import { BlobLifetime } from "./blob-lifetime.ts";

@@ -1,9 +1,9 @@
 import { type BlobId, OBJECT_STORE } from "../../model/blobs/blob-id.ts";
+import { STORE_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import type { Applying } from "../applying.ts";
 import type { ClusterView } from "../cluster-state.ts";
 import type { Outcome } from "../command.ts";
-import { STORE_LEVEL, V1_LEVEL } from "../feature-level.ts";
 import type { LogCommand } from "../log-command.ts";
 import { flag, later, list, number, text } from "../store/record-fields.ts";
 import { recordKind } from "../store/record-kind.ts";

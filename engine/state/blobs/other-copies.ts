@@ -19,7 +19,7 @@ export function otherCopies(
     (one) => one !== holder && (one === OBJECT_STORE || view.nodes.has(one)),
   );
   const reliable = others.filter((one) =>
-    one === OBJECT_STORE ? isObjectStoreSound(view) : isStaying(view, one) && !suspects?.has(one),
+    one === OBJECT_STORE ? isObjectStoreHealthy(view) : isStaying(view, one) && !suspects?.has(one),
   );
   if (reliable.length >= 2 || reliable.includes(OBJECT_STORE)) return "enough";
   if (reliable.length === 1) return "one";
@@ -27,7 +27,7 @@ export function otherCopies(
 }
 
 /** An object may still be in a former location, which may not be readable, or be missing. */
-function isObjectStoreSound(view: ClusterView): boolean {
+function isObjectStoreHealthy(view: ClusterView): boolean {
   const store = objectStoreOf(view);
   if (store === undefined || store.formerLocations.length > 0) return false;
   return store.isReadable && store.error === "" && store.missingCount === 0;

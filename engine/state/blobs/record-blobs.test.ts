@@ -1,8 +1,8 @@
 import { expect, test } from "bun:test";
 import { packBlob } from "../../model/blobs/blob-id.ts";
 import { noChanges } from "../../model/blobs/blob-sync.ts";
+import { STORE_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import type { PeerId } from "../../model/ids.ts";
-import { STORE_LEVEL, V1_LEVEL } from "../feature-level.ts";
 import { node, nodeInfo, TestCluster } from "../testing/test-cluster.ts";
 import { BLOB } from "./blob.ts";
 

@@ -7,10 +7,10 @@ import {
   SEALED_CONTENTS,
 } from "../../model/blobs/blob-id.ts";
 import type { BlobChanges, SealedAttempt, StoredBlob } from "../../model/blobs/blob-sync.ts";
+import { STORE_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import type { AttemptId, UnixMillis } from "../../model/ids.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
-import { STORE_LEVEL, V1_LEVEL } from "../feature-level.ts";
 import type { LogCommand, WireMessage } from "../log-command.ts";
 import { parseEnum } from "../parse-enum.ts";
 import { BLOB, type BlobRecord, UNSEALED } from "./blob.ts";

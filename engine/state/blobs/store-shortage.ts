@@ -1,6 +1,6 @@
+import { V1_LEVEL } from "../../model/feature-level.ts";
 import type { NodeId, UnixMillis } from "../../model/ids.ts";
 import type { ClusterView } from "../cluster-state.ts";
-import { V1_LEVEL } from "../feature-level.ts";
 import { list, number, word } from "../store/record-fields.ts";
 import { recordKind } from "../store/record-kind.ts";
 

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { noChanges } from "../../model/blobs/blob-sync.ts";
-import { STORE_LEVEL } from "../feature-level.ts";
+import { STORE_LEVEL } from "../../model/feature-level.ts";
 import { blobId, MIB, StoredData } from "../testing/stored-data.ts";
 import { node } from "../testing/test-cluster.ts";
 import { STORE_SHORTAGE, storeShortage } from "./store-shortage.ts";

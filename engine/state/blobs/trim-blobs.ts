@@ -1,8 +1,8 @@
 import { type BlobId, type Holder, OBJECT_STORE } from "../../model/blobs/blob-id.ts";
+import { V1_LEVEL } from "../../model/feature-level.ts";
 import type { NodeId } from "../../model/ids.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
-import { V1_LEVEL } from "../feature-level.ts";
 import type { LogCommand } from "../log-command.ts";
 import { BLOB, type BlobRecord } from "./blob.ts";
 import { BlobLifetime } from "./blob-lifetime.ts";

@@ -1,8 +1,8 @@
+import { V1_LEVEL } from "../../model/feature-level.ts";
 import type { NodeId, UnixMillis } from "../../model/ids.ts";
 import type { Applying } from "../applying.ts";
 import { EVACUATION } from "../blobs/evacuation.ts";
 import type { Outcome } from "../command.ts";
-import { V1_LEVEL } from "../feature-level.ts";
 import type { LogCommand } from "../log-command.ts";
 
 type LeaveNode = {

@@ -39,7 +39,7 @@ const leave = (number: number): CommandBody => ({
 });
 const forget = (number: number): CommandBody => ({ kind: "forget-node", nodeId: node(number) });
 
-const refused = (why: string) => ({ kind: "refused", rejection: { kind: "bad-token", why } });
+const rejected = (why: string) => ({ kind: "refused", rejection: { kind: "bad-token", why } });
 
 describe("join tokens", () => {
   test("a redeemed token gives a node a unique name and peer id", () => {
@@ -84,7 +84,7 @@ describe("join tokens", () => {
     cluster.run(redeem({ storeId: "a" }));
     cluster.run(redeem({ storeId: "b" }));
 
-    expect(cluster.run(redeem({ storeId: "c" }))).toEqual(refused("used-up") as never);
+    expect(cluster.run(redeem({ storeId: "c" }))).toEqual(rejected("used-up") as never);
     expect([...cluster.state.nodes.keys()]).toEqual([node(1), node(2), node(3)]);
   });
 
@@ -95,17 +95,17 @@ describe("join tokens", () => {
     cluster.run(redeem({ storeId: "x", featureLevel: 0 }));
     cluster.wait(1);
 
-    expect(cluster.run(redeem())).toEqual(refused("expired") as never);
+    expect(cluster.run(redeem())).toEqual(rejected("expired") as never);
   });
 
   test("a revoked or unknown token, or a wrong secret, is rejected", () => {
     const cluster = new TestCluster({ nodes: 1 });
-    expect(cluster.run(redeem())).toEqual(refused("unknown") as never);
+    expect(cluster.run(redeem())).toEqual(rejected("unknown") as never);
     cluster.run(newToken());
-    expect(cluster.run(redeem({}, "wrong"))).toEqual(refused("wrong-secret") as never);
+    expect(cluster.run(redeem({}, "wrong"))).toEqual(rejected("wrong-secret") as never);
     cluster.run({ kind: "revoke-join-token", tokenId: "t1" });
 
-    expect(cluster.run(redeem())).toEqual(refused("revoked") as never);
+    expect(cluster.run(redeem())).toEqual(rejected("revoked") as never);
     expect(cluster.state.nodes.size).toBe(1);
   });
 

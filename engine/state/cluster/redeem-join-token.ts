@@ -42,9 +42,9 @@ function applyRedeemJoinToken(applying: Applying, command: RedeemJoinToken): Out
   const { state } = applying;
   const { node, tokenId, secretHash } = command;
   const token = state.joinTokens.get(tokenId);
-  const refused = rejectionFor(token, secretHash, applying);
-  if (token === undefined || refused !== null) {
-    return { kind: "refused", rejection: refused ?? { kind: "bad-token", why: "unknown" } };
+  const rejected = rejectionFor(token, secretHash, applying);
+  if (token === undefined || rejected !== null) {
+    return { kind: "refused", rejection: rejected ?? { kind: "bad-token", why: "unknown" } };
   }
   const known = nodeOfStore(state, node.storeId);
   if (known !== undefined) {

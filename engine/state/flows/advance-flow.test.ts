@@ -1,8 +1,9 @@
 import { describe, expect, test } from "bun:test";
 import { assert } from "../../lib/assert.ts";
+import { ACCESS_LEVEL, PIPELINES_LEVEL } from "../../model/feature-level.ts";
 import type { Index, UnixMillis } from "../../model/ids.ts";
-import type { When } from "../../model/job-spec.ts";
-import { ACCESS_LEVEL, PIPELINES_LEVEL } from "../feature-level.ts";
+import type { NotifyWhen } from "../../model/job-spec.ts";
+import { elementId } from "../arrays/element-id.ts";
 import { DEAD_LETTER } from "../jobs/dead-letter.ts";
 import { encodeSpec } from "../jobs/spec-codec.ts";
 import { NOTIFICATION } from "../notifications/notification.ts";
@@ -12,11 +13,10 @@ import { restoreState } from "../snapshot/restore-state.ts";
 import { job, node, nodeInfo, START, specWith, TestCluster } from "../testing/test-cluster.ts";
 import { submitSteps, TestFlow, type TestSteps } from "../testing/test-flow.ts";
 import { bindFlow } from "./bind-flow.ts";
-import { elementId } from "./element-id.ts";
 import { FLOW, RUNNING_FLOW } from "./flow.ts";
 import { failedStep } from "./flow-state.ts";
 
-const after = (when: When, ...jobs: readonly string[]) => ({
+const after = (when: NotifyWhen, ...jobs: readonly string[]) => ({
   after: jobs.map((name) => ({ job: name, when })),
 });
 const FINALLY = { isFinally: true };

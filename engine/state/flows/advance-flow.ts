@@ -5,12 +5,12 @@ import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
 import type { StoredJob } from "../store/state-store.ts";
 import { FLOW, type Flow, RUNNING_FLOW } from "./flow.ts";
 import {
-  dependenciesOf,
   type FlowProgress,
   isStepFinished,
   isUnsuccessful,
   type Step,
   type StepStatus,
+  stepDependencies,
 } from "./flow-progress.ts";
 import { endOfStep } from "./flow-state.ts";
 import { isElement } from "./job-relations.ts";
@@ -93,7 +93,7 @@ function decide(step: Step, earlier: Earlier): Decision {
     positions.find((position) => test(steps[position] as Step));
   const failed = find(step.after.success, isUnsuccessful);
   if (failed !== undefined) return { status: "upstream-failed", detail: describe(earlier, failed) };
-  if (find(dependenciesOf(step), (one) => !isStepFinished(one)) !== undefined) {
+  if (find(stepDependencies(step), (one) => !isStepFinished(one)) !== undefined) {
     return { status: "waiting" };
   }
   const unmet =
@@ -105,7 +105,7 @@ function decide(step: Step, earlier: Earlier): Decision {
 }
 
 const isUpstreamStopped = (step: Step, { stopped }: Earlier): boolean =>
-  dependenciesOf(step).every((position) => stopped[position]);
+  stepDependencies(step).every((position) => stopped[position]);
 
 function describe({ flow, steps }: Earlier, position: number): string {
   const name = flow.jobs[position]?.name;

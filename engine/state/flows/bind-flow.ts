@@ -2,9 +2,9 @@ import { err, ok, type Result } from "../../lib/result.ts";
 import { isJobId, type JobId } from "../../model/ids.ts";
 import { renameItemsSource } from "../../model/job-fields/items-from.ts";
 import { type JobSpec, secretsOf } from "../../model/job-spec.ts";
+import { elementId } from "../arrays/element-id.ts";
 import type { SubmittedFlow } from "../command.ts";
 import { encodeSpec } from "../jobs/spec-codec.ts";
-import { elementId } from "./element-id.ts";
 
 export type NamedSpec = {
   readonly name: string;
@@ -78,8 +78,8 @@ function inOrder(jobs: readonly NamedSpec[]): Result<readonly NamedSpec[], FlowE
     path.push(job.name);
     for (const dependency of job.spec.after) {
       const before = byName.get(dependency.job);
-      const fault = before === undefined ? null : visit(before);
-      if (fault !== null) return fault;
+      const error = before === undefined ? null : visit(before);
+      if (error !== null) return error;
     }
     path.pop();
     done.add(job.name);
@@ -87,8 +87,8 @@ function inOrder(jobs: readonly NamedSpec[]): Result<readonly NamedSpec[], FlowE
     return null;
   };
   for (const job of jobs.toSorted((a, b) => Number(a.spec.isFinally) - Number(b.spec.isFinally))) {
-    const fault = visit(job);
-    if (fault !== null) return err(fault);
+    const error = visit(job);
+    if (error !== null) return err(error);
   }
   return ok(ordered);
 }

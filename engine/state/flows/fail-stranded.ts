@@ -11,7 +11,7 @@ export function failStranded(applying: Applying): void {
   const { state, index, at } = applying;
   const stranded: (readonly [StoredJob, string])[] = [];
   for (const [nodeId, jobIds] of state.waits.forNodes) {
-    const problem = problemOf(state.nodes.get(nodeId));
+    const problem = describeNodeProblem(state.nodes.get(nodeId));
     if (problem === "") continue;
     for (const job of [...jobIds].flatMap((id) => state.jobs.get(id) ?? [])) {
       stranded.push([job, `node ${nodeId} ${problem}`]);
@@ -24,7 +24,7 @@ export function failStranded(applying: Applying): void {
   }
 }
 
-function problemOf(node: NodeRecord | undefined): string {
+function describeNodeProblem(node: NodeRecord | undefined): string {
   if (node === undefined) return "is not in the cluster";
   if (node.liveness === "lost") return "is lost";
   return node.drain === null ? "" : "is draining";

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import fc from "fast-check";
-import { WHENS, type When } from "../../model/job-spec.ts";
-import { PIPELINES_LEVEL } from "../feature-level.ts";
+import { PIPELINES_LEVEL } from "../../model/feature-level.ts";
+import { type NotifyWhen, WHENS } from "../../model/job-spec.ts";
 import { decodeState } from "../snapshot/state-loader.ts";
 import { encodeState } from "../snapshot/state-walk.ts";
 import { job, TestCluster } from "../testing/test-cluster.ts";
@@ -12,7 +12,7 @@ type End = "completed" | "failed" | "cancelled" | "not-needed" | "upstream-faile
 
 type ModelStep = {
   readonly name: string;
-  readonly after: readonly { readonly step: ModelStep; readonly when: When }[];
+  readonly after: readonly { readonly step: ModelStep; readonly when: NotifyWhen }[];
   readonly allowFailure: boolean;
   readonly isFinally: boolean;
   end: End | null;

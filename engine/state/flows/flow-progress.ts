@@ -1,6 +1,6 @@
+import { PIPELINES_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
-import type { When } from "../../model/job-spec.ts";
-import { PIPELINES_LEVEL } from "../feature-level.ts";
+import type { NotifyWhen } from "../../model/job-spec.ts";
 import {
   choice,
   type Field,
@@ -32,7 +32,7 @@ export type Step = {
   readonly allowFailure: boolean;
   readonly isFinally: boolean;
   /** The positions of the steps that it depends on, by condition. */
-  readonly after: Readonly<Record<When, readonly number[]>>;
+  readonly after: Readonly<Record<NotifyWhen, readonly number[]>>;
 };
 
 export type StepStatus =
@@ -88,7 +88,7 @@ export const isStepFinished = ({ status }: Step): boolean =>
 export const isUnsuccessful = ({ status }: Step): boolean =>
   status === "failed" || status === "cancelled" || status === "upstream-failed";
 
-export const dependenciesOf = ({ after }: Step): readonly number[] => [
+export const stepDependencies = ({ after }: Step): readonly number[] => [
   ...after.success,
   ...after.failure,
   ...after.any,

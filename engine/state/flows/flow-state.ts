@@ -1,5 +1,5 @@
 import type { JobId } from "../../model/ids.ts";
-import type { JobSpec, When } from "../../model/job-spec.ts";
+import type { JobSpec, NotifyWhen } from "../../model/job-spec.ts";
 import type { ClusterView } from "../cluster-state.ts";
 import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
 import { specOf } from "../jobs/spec-of.ts";
@@ -12,13 +12,13 @@ export type FlowState = "running" | "completed" | "failed" | "cancelled";
 /** A flow runs until its last step has finished, including the `finally` steps. */
 export function flowState(view: ClusterView, flow: Flow): FlowState {
   const steps = stepsOf(view, flow);
-  return steps.every(isStepFinished) ? outcomeOf(flow, steps) : "running";
+  return steps.every(isStepFinished) ? flowOutcome(flow, steps) : "running";
 }
 
 /** `NL_FLOW_STATE`: the outcome of the flow without its `finally` steps. */
 export function stateBeforeFinally(view: ClusterView, flow: Flow): FlowState {
   const steps = stepsOf(view, flow).filter(({ isFinally }) => !isFinally);
-  return outcomeOf(flow, steps);
+  return flowOutcome(flow, steps);
 }
 
 /** The first step that fails the flow, also while other steps still run. A timeout has none. */
@@ -26,7 +26,7 @@ export function failedStep(view: ClusterView, flow: Flow): FlowMember | null {
   return flow.jobs[stepsOf(view, flow).findIndex(failsFlow)] ?? null;
 }
 
-function outcomeOf({ progress }: Flow, steps: readonly Step[]): FlowState {
+function flowOutcome({ progress }: Flow, steps: readonly Step[]): FlowState {
   if (progress?.timedOut || steps.some(failsFlow)) return "failed";
   return steps.some(({ status }) => status === "cancelled") ? "cancelled" : "completed";
 }
@@ -53,7 +53,7 @@ export const positionsOf = (jobs: readonly FlowMember[]): ReadonlyMap<string, nu
 
 /** Dependencies on jobs outside the flow stay in the spec. */
 export function newStep(spec: StepSpec, positions: ReadonlyMap<string, number>): Step {
-  const after: Record<When, number[]> = { success: [], failure: [], any: [] };
+  const after: Record<NotifyWhen, number[]> = { success: [], failure: [], any: [] };
   for (const { job, when } of spec.after) {
     const position = positions.get(job);
     if (position !== undefined) after[when].push(position);

@@ -1,6 +1,6 @@
+import { PIPELINES_LEVEL } from "../../model/feature-level.ts";
 import type { JobId, UnixMillis } from "../../model/ids.ts";
 import type { ClusterView } from "../cluster-state.ts";
-import { PIPELINES_LEVEL } from "../feature-level.ts";
 import type { FieldsOf } from "../store/later-fields.ts";
 import { type Field, list, number, text, word } from "../store/record-fields.ts";
 import { recordKind } from "../store/record-kind.ts";

@@ -1,6 +1,7 @@
 import { describe, expect, spyOn, test } from "bun:test";
 import type { JobId } from "../../model/ids.ts";
-import type { ArraySpec, JobSpec, Overlap, When } from "../../model/job-spec.ts";
+import type { ArraySpec, ConcurrencyOverlap, JobSpec, NotifyWhen } from "../../model/job-spec.ts";
+import { elementId } from "../arrays/element-id.ts";
 import type { SubmittedFlow } from "../command.ts";
 import { DEAD_LETTER } from "../jobs/dead-letter.ts";
 import { DEAD_LETTERS_MAX } from "../jobs/dead-letters.ts";
@@ -8,17 +9,16 @@ import { encodeSpec } from "../jobs/spec-codec.ts";
 import { decodeState } from "../snapshot/state-loader.ts";
 import { encodeState } from "../snapshot/state-walk.ts";
 import { job, node, specWith, TestCluster } from "../testing/test-cluster.ts";
-import { elementId } from "./element-id.ts";
 import { FLOW } from "./flow.ts";
 
 const cluster = (): TestCluster => new TestCluster({ nodes: 2, featureLevel: 3 });
 
-const after = (number: number, when: When = "success") => ({ job: job(number), when });
+const after = (number: number, when: NotifyWhen = "success") => ({ job: job(number), when });
 
 const wait = ({ state, reason }: { state: string; reason: string }) => `${state}/${reason}`;
 
 describe("job dependencies", () => {
-  test.each<[When, number, string]>([
+  test.each<[NotifyWhen, number, string]>([
     ["success", 0, "pending/queued"],
     ["success", 1, "failed/dependency"],
     ["failure", 1, "pending/queued"],
@@ -31,7 +31,7 @@ describe("job dependencies", () => {
     expect(wait(state)).toBe(expected);
   });
 
-  function finishedWith(when: When, exitCode: number) {
+  function finishedWith(when: NotifyWhen, exitCode: number) {
     const one = cluster();
     one.start(1);
     one.submit(2, { after: [after(1, when)] });
@@ -161,7 +161,7 @@ describe("hold and release", () => {
 });
 
 describe("concurrency keys", () => {
-  const keyed = (overlap: Overlap): Partial<JobSpec> => ({
+  const keyed = (overlap: ConcurrencyOverlap): Partial<JobSpec> => ({
     concurrency: { key: "deploy", overlap },
   });
 
@@ -194,12 +194,12 @@ describe("concurrency keys", () => {
     const one = cluster();
     one.start(1);
     for (const number of [2, 3]) one.submit(number, { ...keyed("queue"), after: [after(1)] });
-    const looks = spyOn(one.state.relations, "blockedWith");
+    const lookups = spyOn(one.state.relations, "blockedWith");
 
     one.cancel(2);
     one.finish(1, 0);
 
-    expect(looks).not.toHaveBeenCalled();
+    expect(lookups).not.toHaveBeenCalled();
     expect(one.job(3).reason).toBe("queued");
   });
 

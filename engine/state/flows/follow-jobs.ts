@@ -2,6 +2,7 @@ import type { JobId, UnixMillis } from "../../model/ids.ts";
 import type { Dependency } from "../../model/job-spec.ts";
 import { noteJobEnd } from "../alerts/watch-schedule.ts";
 import type { Applying } from "../applying.ts";
+import { beginArray, noteElementBegin, noteElementEnd } from "../arrays/arrays.ts";
 import type { JobState } from "../cluster-state.ts";
 import type { ClusterState } from "../create-state.ts";
 import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
@@ -11,7 +12,6 @@ import { specOf } from "../jobs/spec-of.ts";
 import { addNotifications } from "../notifications/add-notifications.ts";
 import type { StoredJob } from "../store/state-store.ts";
 import { advanceFlow, runningStep } from "./advance-flow.ts";
-import { beginArray, noteElementBegin, noteElementEnd } from "./arrays.ts";
 import { failStranded } from "./fail-stranded.ts";
 import type { Flow } from "./flow.ts";
 import { type FlowProgress, isStepFinished } from "./flow-progress.ts";
@@ -130,7 +130,7 @@ function obstacleIn(
 ): "passing" | "lasting" | null {
   let isPassing = false;
   for (const dependency of after) {
-    const end = endOf(state, dependency.job as JobId);
+    const end = finalState(state, dependency.job as JobId);
     if (end === null) isPassing = true;
     else if (!suits(dependency, end)) return "lasting";
   }
@@ -138,7 +138,7 @@ function obstacleIn(
 }
 
 /** Null if the job is unfinished. A job without a tombstone finished long ago, result unknown. */
-function endOf(state: ClusterState, id: JobId): JobState | null {
+function finalState(state: ClusterState, id: JobId): JobState | null {
   const job = state.jobs.get(id);
   if (job !== undefined) return isJobFinished(job) ? job.state : null;
   return state.expired(id)?.state ?? "cancelled";
@@ -150,7 +150,7 @@ const suits = ({ when }: Dependency, end: JobState): boolean =>
 function whyNever(state: ClusterState, after: readonly Dependency[]): string {
   for (const dependency of after) {
     const id = dependency.job as JobId;
-    const end = endOf(state, id);
+    const end = finalState(state, id);
     if (end === null || suits(dependency, end)) continue;
     const job = state.jobs.get(id);
     const name = job === undefined ? id : `${id} (${specOf(job.spec).name})`;

@@ -1,4 +1,5 @@
 import type { JobId } from "../../model/ids.ts";
+import { DisplacedElements } from "../arrays/displaced-elements.ts";
 import type { Job } from "../cluster-state.ts";
 import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
 import { specOf } from "../jobs/spec-of.ts";
@@ -6,7 +7,6 @@ import { ScheduledJobs } from "../schedules/scheduled-jobs.ts";
 import { byQueuePosition, ordinalOf } from "../store/pending-queue.ts";
 import { SortedChunks } from "../store/sorted-chunks.ts";
 import type { StoredJob } from "../store/state-store.ts";
-import { DisplacedElements } from "./displaced-elements.ts";
 
 type QueuePosition = Parameters<typeof byQueuePosition>[0];
 

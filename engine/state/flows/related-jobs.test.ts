@@ -1,16 +1,18 @@
 import { describe, expect, test } from "bun:test";
 import type { JobId } from "../../model/ids.ts";
-import type { ArraySpec, JobSpec, Overlap } from "../../model/job-spec.ts";
+import type { ArraySpec, ConcurrencyOverlap, JobSpec } from "../../model/job-spec.ts";
+import { elementId } from "../arrays/element-id.ts";
 import { encodeSpec } from "../jobs/spec-codec.ts";
 import { restoreState } from "../snapshot/restore-state.ts";
 import { decodeState } from "../snapshot/state-loader.ts";
 import { encodeState } from "../snapshot/state-walk.ts";
 import { job, node, nodeInfo, specWith, TestCluster } from "../testing/test-cluster.ts";
-import { elementId } from "./element-id.ts";
 
 const cluster = (): TestCluster => new TestCluster({ nodes: 2, featureLevel: 3 });
 
-const keyed = (overlap: Overlap): Partial<JobSpec> => ({ concurrency: { key: "deploy", overlap } });
+const keyed = (overlap: ConcurrencyOverlap): Partial<JobSpec> => ({
+  concurrency: { key: "deploy", overlap },
+});
 const arrayOf = (change: Partial<ArraySpec>): Partial<JobSpec> => ({
   array: { count: 4, maxParallel: 0, items: [], only: [], ...change },
 });

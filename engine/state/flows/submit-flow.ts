@@ -1,8 +1,8 @@
+import { ACCESS_LEVEL, PIPELINES_LEVEL } from "../../model/feature-level.ts";
 import type { JobId, UnixMillis } from "../../model/ids.ts";
 import { idsOf, rejectFlowIds } from "../access/id-owners.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome, Rejection, SubmittedFlow } from "../command.ts";
-import { ACCESS_LEVEL, PIPELINES_LEVEL } from "../feature-level.ts";
 import { specOf } from "../jobs/spec-of.ts";
 import {
   admitJob,

@@ -1,7 +1,7 @@
+import { PIPELINES_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
-import { PIPELINES_LEVEL } from "../feature-level.ts";
 import { applyCancelJob } from "../jobs/cancel-job.ts";
 import type { LogCommand } from "../log-command.ts";
 import { type Flow, RUNNING_FLOW } from "./flow.ts";
@@ -21,7 +21,7 @@ export const TIME_OUT_FLOW: LogCommand<TimeOutFlow, "timeOutFlow"> = {
 };
 
 /** Null if the flow can no longer time out. `finally` steps have only their own timeouts. */
-export function pendingDeadline({ progress }: Flow): UnixMillis | null {
+export function flowDeadline({ progress }: Flow): UnixMillis | null {
   if (progress === null || progress.deadline === null || progress.timedOut) return null;
   const isDone = progress.steps.every((step) => step.isFinally || isStepFinished(step));
   return isDone ? null : progress.deadline;
@@ -31,7 +31,7 @@ export function pendingDeadline({ progress }: Flow): UnixMillis | null {
 function applyTimeOutFlow(applying: Applying, { flowId }: TimeOutFlow): Outcome {
   const flow = applying.state.records(RUNNING_FLOW).get(flowId);
   if (flow === undefined || flow.progress === null) return applying.done(true);
-  const deadline = pendingDeadline(flow);
+  const deadline = flowDeadline(flow);
   if (deadline === null || deadline > applying.at) return applying.done(true);
   for (const [position, { jobId }] of flow.jobs.entries()) {
     if (flow.progress.steps[position]?.status !== "released") continue;

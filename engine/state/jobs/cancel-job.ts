@@ -1,9 +1,9 @@
 import { unreachable } from "../../lib/assert.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { Applying } from "../applying.ts";
+import { cancelArray } from "../arrays/arrays.ts";
 import type { Outcome } from "../command.ts";
 import { runningStep } from "../flows/advance-flow.ts";
-import { cancelArray } from "../flows/arrays.ts";
 import type { Step } from "../flows/flow-progress.ts";
 import type { LogCommand } from "../log-command.ts";
 import type { StoredJob } from "../store/state-store.ts";

@@ -1,6 +1,6 @@
+import { STORE_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { Attempt } from "../cluster-state.ts";
-import { STORE_LEVEL } from "../feature-level.ts";
 import { SCHEDULE_LINK, type ScheduleLink } from "../schedules/schedule-link.ts";
 import { LaterFields } from "../store/later-fields.ts";
 import { choice, type Field, flag, later, optional } from "../store/record-fields.ts";

@@ -1,6 +1,6 @@
 import type { JobId, NodeId, UnixMillis } from "../../model/ids.ts";
 import { lacksItems } from "../../model/job-fields/items-from.ts";
-import { itemOf } from "../flows/element-id.ts";
+import { itemOf } from "../arrays/element-id.ts";
 import { SortedChunks } from "../store/sorted-chunks.ts";
 import type { StoredJob } from "../store/state-store.ts";
 import { pendingDeadline } from "./pending-deadline.ts";

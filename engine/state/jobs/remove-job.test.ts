@@ -151,14 +151,14 @@ describe("a job that is removed", () => {
     for (let number = 1; number <= 6; number++) cluster.submit(number);
     const { state } = cluster;
     for (const number of [2, 5]) {
-      const gone = cluster.job(number);
+      const deleted = cluster.job(number);
       cluster.cancel(number);
-      state.removeJob(gone.id);
+      state.removeJob(deleted.id);
 
       const older = [1, 2, 3, 4, 5, 6].filter(
         (other) => other < number && state.jobs.has(job(other)),
       );
-      expect(ids(state.newestFirst(gone))).toEqual(older.reverse().map(job));
+      expect(ids(state.newestFirst(deleted))).toEqual(older.reverse().map(job));
     }
   });
 

@@ -1,8 +1,8 @@
 import { leavesFiles } from "../../model/artifact-paths.ts";
+import { V1_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
 import { mayAccess, type Owned } from "../../security/ownership.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
-import { V1_LEVEL } from "../feature-level.ts";
 import type { Outputs } from "../store/expired-jobs.ts";
 import { specOf } from "./spec-of.ts";
 

@@ -36,7 +36,7 @@ export function numberIn(bytes: Uint8Array, field: number): number {
   return 0;
 }
 
-export const priorityOf = (bytes: Uint8Array): number => numberIn(bytes, SPEC_FIELD.priority);
+export const specPriority = (bytes: Uint8Array): number => numberIn(bytes, SPEC_FIELD.priority);
 
 /**
  * Whether a spec has `after`, `array` or `concurrency`, which have the highest field numbers. Scans the

@@ -54,9 +54,9 @@ describe("reading spec bytes without decoding them", () => {
     ]);
   });
 
-  test("a job that only asks to run as root prefers a node that allows it, but never waits", () => {
-    const { asks } = readDemand(encodeSpec(specWith({ user: "0" })), "user/alice");
+  test("a job that only requests to run as root prefers a node that allows it, but never waits", () => {
+    const { requirements } = readDemand(encodeSpec(specWith({ user: "0" })), "user/alice");
 
-    expect(asks).toMatchObject({ needs: [], prefers: ["nl.user/root"] });
+    expect(requirements).toMatchObject({ needs: [], prefers: ["nl.user/root"] });
   });
 });

@@ -37,7 +37,7 @@ export const SPEC_FIELD = {
  * Returns copies of the strings or messages in one field of canonical spec bytes, whose fields are sorted
  * by number. For callers that read one field of thousands of specs.
  */
-export function fieldsOf(bytes: Uint8Array, number: number): readonly Uint8Array[] {
+export function wireFields(bytes: Uint8Array, number: number): readonly Uint8Array[] {
   const found: Uint8Array[] = [];
   let position = 0;
   while (position < bytes.length) {

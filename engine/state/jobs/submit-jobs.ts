@@ -1,12 +1,12 @@
+import { ACCESS_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { Concurrency, JobSpec } from "../../model/job-spec.ts";
 import { mayAccess } from "../../security/ownership.ts";
 import { rejectJobIds } from "../access/id-owners.ts";
 import type { Applying } from "../applying.ts";
+import { NO_LINKS } from "../arrays/arrays.ts";
 import type { ClusterView, SpecRecord } from "../cluster-state.ts";
 import type { Outcome, Rejection, SubmittedJob } from "../command.ts";
-import { ACCESS_LEVEL } from "../feature-level.ts";
-import { NO_LINKS } from "../flows/arrays.ts";
 import { reconsider } from "../flows/follow-jobs.ts";
 import { type LogCommand, summarize, type WireMessage } from "../log-command.ts";
 import { QUOTA, quotaOf, quotaSubjectsOf } from "../quotas/quota.ts";

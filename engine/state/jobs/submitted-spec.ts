@@ -3,14 +3,14 @@ import type { JobSpec } from "../../model/job-spec.ts";
 import type { SpecRecord } from "../cluster-state.ts";
 import { encodeSpec } from "./spec-codec.ts";
 import { specOf } from "./spec-of.ts";
-import { fieldsOf, SPEC_FIELD } from "./spec-wire-fields.ts";
+import { SPEC_FIELD, wireFields } from "./spec-wire-fields.ts";
 
 /**
  * The bytes that were submitted, by which a repeated submission is recognized. They differ from the
  * stored spec once `fan-out` has added items or the memory has grown.
  */
 export function submittedSpec(record: SpecRecord): Uint8Array {
-  const isArray = fieldsOf(record.bytes, SPEC_FIELD.array).length > 0;
+  const isArray = wireFields(record.bytes, SPEC_FIELD.array).length > 0;
   if (!isArray && !record.hasMemoryMax) return record.bytes;
   const stored = specOf(record);
   const submitted = beforeFanOut(beforeGrowth(stored));

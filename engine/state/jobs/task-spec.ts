@@ -4,8 +4,8 @@ import { itemCodeError, itemSizeError } from "../../model/job-fields/item-rules.
 import type { JobSpec } from "../../model/job-spec.ts";
 import { isRestricted, restricted } from "../../model/restricted.ts";
 import { ownerRights } from "../access/owner-rights.ts";
+import { itemOf } from "../arrays/element-id.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
-import { itemOf } from "../flows/element-id.ts";
 import { flowById } from "../flows/flow.ts";
 import { stateBeforeFinally } from "../flows/flow-state.ts";
 import { withUnitVariables } from "../resources/unit-variables.ts";

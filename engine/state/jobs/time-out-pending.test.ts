@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { FEATURE_LEVEL } from "../feature-level.ts";
+import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import { job, TestCluster } from "../testing/test-cluster.ts";
 
 const LIMIT = { pendingTimeoutMillis: 10_000 };

@@ -1,7 +1,7 @@
+import { PIPELINES_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
-import { PIPELINES_LEVEL } from "../feature-level.ts";
 import { type LogCommand, summarize } from "../log-command.ts";
 import { NEVER_RUN } from "./attempts/never-run.ts";
 import { pendingDeadline } from "./pending-deadline.ts";

@@ -1,9 +1,9 @@
+import { PIPELINES_LEVEL } from "../../model/feature-level.ts";
 import type { Index, JobId } from "../../model/ids.ts";
 import type { Notify } from "../../model/job-spec.ts";
 import type { ScheduleAlert } from "../../model/notifications/notification-subject.ts";
 import type { Applying } from "../applying.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
-import { PIPELINES_LEVEL } from "../feature-level.ts";
 import { flowById } from "../flows/flow.ts";
 import { decodeSpec } from "../jobs/spec-codec.ts";
 import { specOf } from "../jobs/spec-of.ts";
@@ -93,10 +93,10 @@ function alertTargets({ jobs }: Schedule): readonly Notify[] {
 function add(applying: Applying, notification: Notification): void {
   const { state } = applying;
   if (state.records(NOTIFICATION).size >= NOTIFICATIONS_MAX) {
-    evictOldest(applying, NOTIFICATION, (one) => ownerOf(state, one));
+    evictOldest(applying, NOTIFICATION, (one) => notificationOwner(state, one));
   }
   applying.put(NOTIFICATION, notification);
 }
 
-const ownerOf = (view: ClusterView, notification: Notification): string | undefined =>
+const notificationOwner = (view: ClusterView, notification: Notification): string | undefined =>
   (storedContent(notification) ?? view.jobs.get(notification.jobId))?.principal;

@@ -1,6 +1,6 @@
 import { clip } from "../../lib/clean-text.ts";
 import type { EndedJob } from "../../model/notifications/notification-subject.ts";
-import { parametersOf } from "../../model/run-parameters.ts";
+import { runParameters } from "../../model/run-parameters.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
 import { flowById } from "../flows/flow.ts";
 import { specOf } from "../jobs/spec-of.ts";
@@ -13,7 +13,7 @@ const VALUE_LENGTH_MAX = 200;
 export function endedJob(view: ClusterView, job: Job): EndedJob {
   const { id, state, reason, principal, submittedAt, run, scheduled } = job;
   const spec = specOf(job.spec);
-  const parameters = Object.entries(parametersOf(spec))
+  const parameters = Object.entries(runParameters(spec))
     .sort(([a], [b]) => (a < b ? -1 : 1))
     .slice(0, PARAMETERS_MAX)
     .map(([name, value]) => [clip(name, VALUE_LENGTH_MAX), clip(value, VALUE_LENGTH_MAX)]);

@@ -1,7 +1,7 @@
+import { PIPELINES_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import type { Notify } from "../../model/job-spec.ts";
 import type { ClusterView } from "../cluster-state.ts";
-import { PIPELINES_LEVEL } from "../feature-level.ts";
 import { hashBytes } from "../snapshot/record-hash.ts";
 import { number, text } from "../store/record-fields.ts";
 import { recordKind } from "../store/record-kind.ts";

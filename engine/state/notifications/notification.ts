@@ -1,7 +1,7 @@
+import { PIPELINES_LEVEL } from "../../model/feature-level.ts";
 import type { Index, JobId, UnixMillis } from "../../model/ids.ts";
 import type { Notify } from "../../model/job-spec.ts";
 import type { Subject } from "../../model/notifications/notification-subject.ts";
-import { PIPELINES_LEVEL } from "../feature-level.ts";
 import { later, number, text } from "../store/record-fields.ts";
 import { recordKind } from "../store/record-kind.ts";
 

@@ -1,7 +1,7 @@
+import { PIPELINES_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
-import { PIPELINES_LEVEL } from "../feature-level.ts";
 import type { LogCommand } from "../log-command.ts";
 import { evictOldest } from "../quotas/evict-oldest.ts";
 import { FAILING_RECEIVER } from "./failing-receiver.ts";

@@ -1,7 +1,7 @@
+import { STORE_LEVEL } from "../../model/feature-level.ts";
 import { NOT_MEASURED, peakMemoryOf } from "../../model/usage/measured-use.ts";
 import type { Applying } from "../applying.ts";
 import type { Attempt } from "../cluster-state.ts";
-import { STORE_LEVEL } from "../feature-level.ts";
 import { specOf } from "../jobs/spec-of.ts";
 import type { RecordKind } from "../store/record-kind.ts";
 import type { StoredJob } from "../store/state-store.ts";

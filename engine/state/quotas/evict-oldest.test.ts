@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { ACCESS_LEVEL } from "../feature-level.ts";
+import { ACCESS_LEVEL } from "../../model/feature-level.ts";
 import { DEAD_LETTER } from "../jobs/dead-letter.ts";
 import { DEAD_LETTERS_MAX } from "../jobs/dead-letters.ts";
 import { encodeSpec } from "../jobs/spec-codec.ts";

@@ -1,5 +1,5 @@
+import { ACCESS_LEVEL } from "../../model/feature-level.ts";
 import type { Applying } from "../applying.ts";
-import { ACCESS_LEVEL } from "../feature-level.ts";
 import type { RecordKind, SmallRecord } from "../store/record-kind.ts";
 
 /** Finding the largest user reads the whole table, so it is done once for this many records. */

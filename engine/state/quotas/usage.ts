@@ -1,4 +1,4 @@
-import { STORE_LEVEL } from "../feature-level.ts";
+import { STORE_LEVEL } from "../../model/feature-level.ts";
 import { later, number, text } from "../store/record-fields.ts";
 import { type RecordKind, recordKind } from "../store/record-kind.ts";
 
@@ -22,7 +22,7 @@ export type Usage = {
   readonly memoryMeasuredAttempts: number;
 };
 
-const kindOf = (name: string, kindNumber: number): RecordKind<Usage> =>
+const usageKind = (name: string, kindNumber: number): RecordKind<Usage> =>
   recordKind<Usage>({
     name,
     number: kindNumber,
@@ -44,5 +44,5 @@ const kindOf = (name: string, kindNumber: number): RecordKind<Usage> =>
   });
 
 /** Separate kinds, so that high-cardinality labels cannot evict per-user usage. */
-export const USAGE = kindOf("usage", 33);
-export const LABEL_USAGE = kindOf("label-usage", 35);
+export const USAGE = usageKind("usage", 33);
+export const LABEL_USAGE = usageKind("label-usage", 35);

@@ -44,16 +44,16 @@ export class Ledger {
     if (name === GPU) return [this.#gpuPool(node, amount)];
     const amounts = this.#view.records(RESOURCE).get(name)?.amounts ?? [];
     const amountFor = (scope: string) => amounts.find((one) => one.node === scope)?.amount;
-    const ofCluster = amountFor(WHOLE_CLUSTER);
-    const ofNode = amountFor(node.id) ?? amountFor(EACH_NODE);
+    const clusterAmount = amountFor(WHOLE_CLUSTER);
+    const nodeAmount = amountFor(node.id) ?? amountFor(EACH_NODE);
     return [
-      ...(ofCluster === undefined ? [] : [this.namedPool(name, WHOLE_CLUSTER, ofCluster)]),
-      ...(ofNode === undefined ? [] : [this.namedPool(name, node.id, ofNode)]),
+      ...(clusterAmount === undefined ? [] : [this.namedPool(name, WHOLE_CLUSTER, clusterAmount)]),
+      ...(nodeAmount === undefined ? [] : [this.namedPool(name, node.id, nodeAmount)]),
     ];
   }
 
   namedPool(name: string, scope: string, amount: number): Pool {
-    const key = keyOf(name, scope);
+    const key = ledgerKey(name, scope);
     const { holders, count } = this.#held.get(key) ?? NOTHING;
     return { key, isOfCluster: scope === WHOLE_CLUSTER, amount, free: amount - count, holders };
   }
@@ -79,8 +79,8 @@ export class Ledger {
   /** A node that allows GPUs but lists none accepts any request, from one attempt at a time. */
   #gpuPool(node: NodeRecord, requested: Claim["amount"]): Pool {
     const { ids, machine } = gpusOfNode(node);
-    const all = this.#held.get(keyOf(GPU, machine))?.holders ?? [];
-    const pool = { key: `${keyOf(GPU, machine)} ${ids}`, isOfCluster: false };
+    const all = this.#held.get(ledgerKey(GPU, machine))?.holders ?? [];
+    const pool = { key: `${ledgerKey(GPU, machine)} ${ids}`, isOfCluster: false };
     if (ids.length === 0) {
       const amount = requested === "all" ? 1 : requested;
       return { ...pool, amount, free: all.length === 0 ? amount : 0, holders: all };
@@ -91,7 +91,7 @@ export class Ledger {
 
   #freeGpus(node: NodeRecord): readonly string[] {
     const { ids, machine } = gpusOfNode(node);
-    const { holders } = this.#held.get(keyOf(GPU, machine)) ?? NOTHING;
+    const { holders } = this.#held.get(ledgerKey(GPU, machine)) ?? NOTHING;
     return ids.filter((id) => !holders.some((holder) => mayUse(holder, id)));
   }
 
@@ -109,7 +109,7 @@ export class Ledger {
     for (const { name, ids } of units) {
       // Both scopes are counted, because either amount can be set while the attempt runs.
       const scopes = name === GPU ? [gpusOfNode(node).machine] : [WHOLE_CLUSTER, nodeId];
-      for (const key of scopes.map((scope) => keyOf(name, scope))) {
+      for (const key of scopes.map((scope) => ledgerKey(name, scope))) {
         const held = this.#held.get(key) ?? { holders: [], ids: new Set(), count: 0 };
         held.holders.push({ attemptId, ids });
         for (const id of ids) held.ids.add(id);
@@ -120,7 +120,7 @@ export class Ledger {
   }
 }
 
-const keyOf = (name: string, scope: string): string => `${name}@${scope}`;
+const ledgerKey = (name: string, scope: string): string => `${name}@${scope}`;
 
 /** An index and a UUID may name the same GPU, so a holder of one form excludes the other form. */
 const mayUse = ({ ids }: Holder, gpu: string): boolean =>

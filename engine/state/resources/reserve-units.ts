@@ -1,8 +1,8 @@
+import { STORE_LEVEL } from "../../model/feature-level.ts";
 import type { AttemptId } from "../../model/ids.ts";
 import { gpusOfNode } from "../../model/node/gpus.ts";
 import type { Applying } from "../applying.ts";
 import type { ClusterView, Job, NodeRecord } from "../cluster-state.ts";
-import { STORE_LEVEL } from "../feature-level.ts";
 import { type Claim, GPU } from "./claims.ts";
 import { Ledger } from "./ledger.ts";
 import { RESERVATION } from "./reservation.ts";
@@ -11,7 +11,7 @@ export const countsResources = ({ featureLevel }: ClusterView): boolean =>
   featureLevel >= STORE_LEVEL;
 
 const claimsOfJob = ({ spec, principal }: Job): readonly Claim[] =>
-  spec.demandOf(principal).asks.claims;
+  spec.demandOf(principal).requirements.claims;
 
 /** Reserves units for the assignments of one log entry. */
 export class UnitReserver {

@@ -1,5 +1,5 @@
+import { STORE_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
-import { STORE_LEVEL } from "../feature-level.ts";
 import { group, list, number, word } from "../store/record-fields.ts";
 import { recordKind } from "../store/record-kind.ts";
 

@@ -1,6 +1,6 @@
+import { STORE_LEVEL } from "../../model/feature-level.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
-import { STORE_LEVEL } from "../feature-level.ts";
 import type { LogCommand } from "../log-command.ts";
 import { RESOURCE, type ResourceAmount } from "./resource.ts";
 

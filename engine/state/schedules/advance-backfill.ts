@@ -1,9 +1,9 @@
+import { PIPELINES_LEVEL } from "../../model/feature-level.ts";
 import type { JobId, UnixMillis } from "../../model/ids.ts";
 import { mayAccess } from "../../security/ownership.ts";
 import type { Applying } from "../applying.ts";
 import type { ClusterView } from "../cluster-state.ts";
 import type { Outcome } from "../command.ts";
-import { PIPELINES_LEVEL } from "../feature-level.ts";
 import type { LogCommand } from "../log-command.ts";
 import { BACKFILL, type Backfill } from "./backfill.ts";
 import { firingIds, submitRun } from "./fire-schedule.ts";

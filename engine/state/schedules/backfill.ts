@@ -1,6 +1,6 @@
+import { PIPELINES_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import type { Timing } from "../../model/schedule.ts";
-import { PIPELINES_LEVEL } from "../feature-level.ts";
 import { choice, flag, group, list, number, optional, text, word } from "../store/record-fields.ts";
 import { recordKind } from "../store/record-kind.ts";
 import { WHEN_FIELD } from "./schedule.ts";

@@ -1,9 +1,9 @@
+import { PIPELINES_LEVEL } from "../../model/feature-level.ts";
 import type { Index, UnixMillis } from "../../model/ids.ts";
 import { whenFromWire, whenToWire } from "../../model/wire/schedule-message.ts";
 import { mayAccess } from "../../security/ownership.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome, Rejection } from "../command.ts";
-import { PIPELINES_LEVEL } from "../feature-level.ts";
 import { applyCancelJob } from "../jobs/cancel-job.ts";
 import type { LogCommand } from "../log-command.ts";
 import { countFinishedRuns } from "./advance-backfill.ts";

@@ -1,4 +1,5 @@
 import { assert } from "../../lib/assert.ts";
+import { ACCESS_LEVEL, PIPELINES_LEVEL } from "../../model/feature-level.ts";
 import type { Index, JobId, UnixMillis } from "../../model/ids.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import type { Overlap } from "../../model/schedule.ts";
@@ -7,10 +8,9 @@ import { rejectFlowIds } from "../access/id-owners.ts";
 import { ownerRights } from "../access/owner-rights.ts";
 import { noteFiring } from "../alerts/watch-schedule.ts";
 import type { Applying } from "../applying.ts";
+import { elementId } from "../arrays/element-id.ts";
 import type { Outcome, Rejection } from "../command.ts";
-import { ACCESS_LEVEL, PIPELINES_LEVEL } from "../feature-level.ts";
 import { bindFlow } from "../flows/bind-flow.ts";
-import { elementId } from "../flows/element-id.ts";
 import { submitFlow } from "../flows/submit-flow.ts";
 import { applyCancelJob } from "../jobs/cancel-job.ts";
 import { decodeSpec } from "../jobs/spec-codec.ts";

@@ -1,3 +1,4 @@
+import { PIPELINES_LEVEL } from "../../model/feature-level.ts";
 import type { Index, UnixMillis } from "../../model/ids.ts";
 import { type AlertRules, hasAlertRules, NO_ALERT_RULES, OVERLAPS } from "../../model/schedule.ts";
 import { whenFromWire, whenToWire } from "../../model/wire/schedule-message.ts";
@@ -5,7 +6,6 @@ import { mayAccess } from "../../security/ownership.ts";
 import { noteScheduleChange } from "../alerts/watch-schedule.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
-import { PIPELINES_LEVEL } from "../feature-level.ts";
 import { rejectSecrets } from "../jobs/submit-jobs.ts";
 import type { LogCommand, WireMessage } from "../log-command.ts";
 import { parseEnum } from "../parse-enum.ts";

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
+import { ACCESS_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
-import { ACCESS_LEVEL } from "../feature-level.ts";
-import { elementId } from "../flows/element-id.ts";
+import { elementId } from "../arrays/element-id.ts";
 import { specOf } from "../jobs/spec-of.ts";
 import { taskSpec } from "../jobs/task-spec.ts";
 import { job } from "../testing/test-cluster.ts";

@@ -68,7 +68,7 @@ class Schedules {
     this.inner.finish(number, 0);
   }
 
-  get told(): readonly (readonly [number, Firing["outcome"]])[] {
+  get history(): readonly (readonly [number, Firing["outcome"]])[] {
     return this.nightly.history.map(({ instant, outcome }) => [
       (instant - START) / MINUTE,
       outcome,
@@ -76,7 +76,7 @@ class Schedules {
   }
 }
 
-const refused = (kind: string) => ({ kind: "refused", rejection: { kind } });
+const rejected = (kind: string) => ({ kind: "refused", rejection: { kind } });
 
 describe("a scheduled time", () => {
   test("S16: starts its jobs once, as the owner, however often it is proposed", () => {
@@ -84,8 +84,8 @@ describe("a scheduled time", () => {
     schedules.as("alice", newSchedule());
 
     expect(schedules.fire(1)).toMatchObject({ kind: "ok" });
-    expect(schedules.fire(1, { jobIds: [job(9)] })).toMatchObject(refused("firing-outdated"));
-    expect(schedules.fire(0)).toMatchObject(refused("firing-outdated"));
+    expect(schedules.fire(1, { jobIds: [job(9)] })).toMatchObject(rejected("firing-outdated"));
+    expect(schedules.fire(0)).toMatchObject(rejected("firing-outdated"));
 
     expect([...schedules.inner.state.jobs.keys()]).toEqual([job(1)]);
     expect(schedules.inner.job(1).principal).toBe("user/alice");
@@ -99,7 +99,7 @@ describe("a scheduled time", () => {
     schedules.fire(1);
     schedules.fire(2, { missedAt: minute(1) });
 
-    expect(schedules.told).toEqual([
+    expect(schedules.history).toEqual([
       [1, "started"],
       [2, "started"],
     ]);
@@ -112,9 +112,9 @@ describe("a scheduled time", () => {
     const pause = { kind: "pause-schedule", name: "nightly", mayChangeAny: false } as const;
 
     schedules.as("alice", newSchedule("allow"));
-    expect(schedules.fire(1, { revision })).toMatchObject(refused("firing-outdated"));
+    expect(schedules.fire(1, { revision })).toMatchObject(rejected("firing-outdated"));
     schedules.as("alice", { ...pause, paused: true });
-    expect(schedules.fire(1)).toMatchObject(refused("firing-outdated"));
+    expect(schedules.fire(1)).toMatchObject(rejected("firing-outdated"));
     schedules.as("alice", { ...pause, paused: false });
     expect(schedules.fire(1)).toMatchObject({ kind: "ok" });
     schedules.as("alice", { kind: "remove-schedule", name: "nightly", mayChangeAny: false });
@@ -130,12 +130,12 @@ describe("a scheduled time", () => {
     schedules.fire(3, { missedAt: minute(1) });
     schedules.fire(5, { missedAt: minute(4), jobIds: [] });
 
-    expect(schedules.told).toEqual([
+    expect(schedules.history).toEqual([
       [1, "missed"],
       [3, "started"],
       [4, "missed"],
     ]);
-    expect(schedules.fire(5)).toMatchObject(refused("firing-outdated"));
+    expect(schedules.fire(5)).toMatchObject(rejected("firing-outdated"));
   });
 });
 
@@ -149,7 +149,7 @@ describe("while jobs of the previous firing are unfinished", () => {
     schedules.fire(31);
 
     expect([...schedules.inner.state.jobs.keys()]).toEqual([job(1), job(31)]);
-    expect(schedules.told.slice(-2)).toEqual([
+    expect(schedules.history.slice(-2)).toEqual([
       [30, "skipped"],
       [31, "started"],
     ]);
@@ -161,12 +161,12 @@ describe("while jobs of the previous firing are unfinished", () => {
     for (const number of [1, 2, 3]) schedules.fire(number);
     const next = { cause: "waiting", instant: minute(2), jobIds: [job(12)] } as const;
 
-    expect(schedules.fire(2, next)).toMatchObject(refused("firing-outdated"));
+    expect(schedules.fire(2, next)).toMatchObject(rejected("firing-outdated"));
     schedules.finish(1);
     // The next scheduled time does not overtake the queued ones.
     schedules.fire(4);
     expect(schedules.fire(2, next)).toMatchObject({ kind: "ok" });
-    expect(schedules.fire(2, next)).toMatchObject(refused("firing-outdated"));
+    expect(schedules.fire(2, next)).toMatchObject(rejected("firing-outdated"));
 
     expect([...schedules.inner.state.jobs.keys()]).toEqual([job(1), job(12)]);
     expect(schedules.nightly.waiting).toEqual([minute(3), minute(4)]);
@@ -184,8 +184,8 @@ describe("while jobs of the previous firing are unfinished", () => {
       mayChangeAny: false,
     });
 
-    const asked = { cause: "asked", mayChangeAny: true, jobIds: [job(2)] } as const;
-    expect(schedules.fire(2, asked)).toMatchObject(refused("schedule-still-runs"));
+    const manual = { cause: "asked", mayChangeAny: true, jobIds: [job(2)] } as const;
+    expect(schedules.fire(2, manual)).toMatchObject(rejected("schedule-still-runs"));
     expect(schedules.inner.job(1)).toMatchObject({ state: "assigned", reason: "" });
   });
 
@@ -204,7 +204,7 @@ describe("while jobs of the previous firing are unfinished", () => {
     expect(schedules.nightly.waiting).toEqual([minute(3)]);
     schedules.inner.report(2, { end: "cancelled" });
     schedules.fire(3, { cause: "waiting" });
-    expect(schedules.told).toEqual([
+    expect(schedules.history).toEqual([
       [1, "started"],
       [2, "started"],
       [3, "started"],
@@ -222,13 +222,13 @@ describe("while jobs of the previous firing are unfinished", () => {
 });
 
 describe("a manual run of a schedule", () => {
-  const asked = { cause: "asked", nextAt: null, jobIds: [job(7)] } as const;
+  const manual = { cause: "asked", nextAt: null, jobIds: [job(7)] } as const;
 
   test("starts now, once per id, and keeps the next scheduled time", () => {
     const schedules = new Schedules();
     schedules.as("alice", newSchedule());
     const run = {
-      ...asked,
+      ...manual,
       flowId: "",
       kind: "fire-schedule",
       name: "nightly",
@@ -237,11 +237,11 @@ describe("a manual run of a schedule", () => {
     const { revision } = schedules.nightly;
     const command = { ...run, revision, instant: minute(0), mayChangeAny: false };
 
-    expect(schedules.as("bob", command)).toMatchObject(refused("not-your-schedule"));
+    expect(schedules.as("bob", command)).toMatchObject(rejected("not-your-schedule"));
     expect(schedules.as("alice", command)).toMatchObject({ kind: "ok", existed: false });
     expect(schedules.as("alice", command)).toMatchObject({ kind: "ok", existed: true });
     const other = { ...command, jobIds: [job(8)] };
-    expect(schedules.as("alice", other)).toMatchObject(refused("schedule-still-runs"));
+    expect(schedules.as("alice", other)).toMatchObject(rejected("schedule-still-runs"));
 
     expect([...schedules.inner.state.jobs.keys()]).toEqual([job(7)]);
     expect(schedules.nightly.nextAt).toBe(minute(1));
@@ -272,14 +272,14 @@ describe("the rights of a schedule", () => {
     const schedules = new Schedules();
     schedules.as("root", { kind: "set-secret", name: "db", ...secret });
 
-    expect(schedules.as("alice", withSecret(false))).toMatchObject(refused("secret-of-others"));
+    expect(schedules.as("alice", withSecret(false))).toMatchObject(rejected("secret-of-others"));
     expect(schedules.as("root", withSecret(true))).toMatchObject({ kind: "ok" });
-    expect(schedules.as("bob", withSecret(false))).toMatchObject(refused("not-your-schedule"));
+    expect(schedules.as("bob", withSecret(false))).toMatchObject(rejected("not-your-schedule"));
     schedules.fire(1);
     schedules.as("boss", { kind: "set-user", name: "root", role: "operator", disabled: false });
     schedules.fire(2);
 
-    expect(schedules.told).toEqual([
+    expect(schedules.history).toEqual([
       [1, "started"],
       [2, "refused"],
     ]);

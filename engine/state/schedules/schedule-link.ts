@@ -1,5 +1,5 @@
+import { PIPELINES_LEVEL } from "../../model/feature-level.ts";
 import type { Index, JobId, UnixMillis } from "../../model/ids.ts";
-import { PIPELINES_LEVEL } from "../feature-level.ts";
 import { type Field, group, number, text, word } from "../store/record-fields.ts";
 
 /** One run of a schedule. */

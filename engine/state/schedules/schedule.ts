@@ -1,6 +1,6 @@
+import { PIPELINES_LEVEL } from "../../model/feature-level.ts";
 import type { Index, JobId, UnixMillis } from "../../model/ids.ts";
 import type { AlertRules, Overlap, Timing, When } from "../../model/schedule.ts";
-import { PIPELINES_LEVEL } from "../feature-level.ts";
 import {
   bytes,
   choice,

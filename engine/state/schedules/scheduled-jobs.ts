@@ -21,14 +21,14 @@ export class ScheduledJobs {
   readonly #entries = new Map<string, Entry>();
 
   of({ id, createdIndex }: Pick<Schedule, "id" | "createdIndex">): JobsOfSchedule {
-    return this.#entries.get(keyOf({ schedule: id, createdIndex })) ?? NONE;
+    return this.#entries.get(scheduleKey({ schedule: id, createdIndex })) ?? NONE;
   }
 
   /** Adds a new job, or updates a changed one. */
   note(job: Job): void {
     const { id, scheduled, links } = job;
     if (scheduled === null || links?.array) return;
-    const key = keyOf(scheduled);
+    const key = scheduleKey(scheduled);
     const entry: Entry = this.#entries.get(key) ?? { byTime: new Map(), unfinished: new Set() };
     this.#entries.set(key, entry);
     entry.byTime.set(scheduled.at, (entry.byTime.get(scheduled.at) ?? new Set<JobId>()).add(id));
@@ -38,7 +38,7 @@ export class ScheduledJobs {
 
   remove({ id, scheduled }: Job): void {
     if (scheduled === null) return;
-    const key = keyOf(scheduled);
+    const key = scheduleKey(scheduled);
     const byTime = this.#entries.get(key)?.byTime;
     const ids = byTime?.get(scheduled.at);
     if (ids?.delete(id) && ids.size === 0) byTime?.delete(scheduled.at);
@@ -46,5 +46,5 @@ export class ScheduledJobs {
   }
 }
 
-const keyOf = (link: { readonly schedule: string; readonly createdIndex: number }): string =>
+const scheduleKey = (link: { readonly schedule: string; readonly createdIndex: number }): string =>
   `${link.createdIndex} ${link.schedule}`;

@@ -1,6 +1,6 @@
+import { PIPELINES_LEVEL } from "../../model/feature-level.ts";
 import type { Index } from "../../model/ids.ts";
 import type { Applying } from "../applying.ts";
-import { PIPELINES_LEVEL } from "../feature-level.ts";
 import { number, text, word } from "../store/record-fields.ts";
 import { recordKind } from "../store/record-kind.ts";
 import { FIRING_FIELD, type Firing, type Schedule } from "./schedule.ts";

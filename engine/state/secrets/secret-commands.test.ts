@@ -34,7 +34,7 @@ function cluster() {
   };
 }
 
-const refused = (kind: string) => ({ kind: "refused", rejection: { kind } });
+const rejected = (kind: string) => ({ kind: "refused", rejection: { kind } });
 
 describe("secrets", () => {
   test("are usable by their owner or the listed users, and a new value keeps the list", () => {
@@ -54,12 +54,12 @@ describe("secrets", () => {
     as("alice", newSecret());
     const remove = { kind: "remove-secret", name: "db", mayChangeAny: false } as const;
 
-    expect(as("bob", newSecret({ sealed: "his" }))).toMatchObject(refused("not-your-secret"));
-    expect(as("bob", remove)).toMatchObject(refused("not-your-secret"));
+    expect(as("bob", newSecret({ sealed: "his" }))).toMatchObject(rejected("not-your-secret"));
+    expect(as("bob", remove)).toMatchObject(rejected("not-your-secret"));
     expect(secret().sealed).toBe("one");
     expect(as("root", newSecret({ mayChangeAny: true }))).toMatchObject({ existed: true });
     expect(as("root", remove)).toMatchObject({ kind: "ok" });
-    expect(as("root", remove)).toMatchObject(refused("unknown-secret"));
+    expect(as("root", remove)).toMatchObject(rejected("unknown-secret"));
     expect(state.records(SECRET).size).toBe(0);
   });
 
@@ -81,7 +81,7 @@ describe("secrets", () => {
     const { as } = cluster();
     for (let i = 0; i < 1_000; i++) as("alice", newSecret({ name: `s${i}` }));
 
-    expect(as("alice", newSecret())).toMatchObject(refused("too-many-secrets"));
+    expect(as("alice", newSecret())).toMatchObject(rejected("too-many-secrets"));
     expect(as("alice", newSecret({ name: "s0" }))).toMatchObject({ kind: "ok" });
   });
 
@@ -94,8 +94,8 @@ describe("secrets", () => {
     });
 
     expect(as("alice", submit(1, "db"))).toMatchObject({ kind: "ok", existed: false });
-    expect(as("alice", submit(2, "none"))).toMatchObject(refused("unknown-secret"));
-    expect(as("bob", submit(2, "db"))).toMatchObject(refused("secret-of-others"));
+    expect(as("alice", submit(2, "none"))).toMatchObject(rejected("unknown-secret"));
+    expect(as("bob", submit(2, "db"))).toMatchObject(rejected("secret-of-others"));
     expect(as("bob", { ...submit(2, "db"), mayUseAll: true })).toMatchObject({ kind: "ok" });
     as("alice", { kind: "remove-secret", name: "db", mayChangeAny: false });
     expect(as("alice", submit(1, "db"))).toMatchObject({ kind: "ok", existed: true });

@@ -1,8 +1,8 @@
 import type { JobId } from "../../model/ids.ts";
 import { secretsOf } from "../../model/job-spec.ts";
 import { mayAccess } from "../../security/ownership.ts";
-import { indexesOf } from "../../state/flows/element-id.ts";
 import { ownerRights } from "../access/owner-rights.ts";
+import { indexesOf } from "../arrays/element-id.ts";
 import type { Attempt, ClusterView, Job } from "../cluster-state.ts";
 import { isElement } from "../flows/job-relations.ts";
 import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";

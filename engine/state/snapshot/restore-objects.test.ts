@@ -1,9 +1,9 @@
 import { expect, test } from "bun:test";
 import { OBJECT_STORE, packBlob } from "../../model/blobs/blob-id.ts";
 import { noChanges } from "../../model/blobs/blob-sync.ts";
+import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import { BLOB } from "../blobs/blob.ts";
 import { objectStoreOf, UNUSED_OBJECT_STORE } from "../blobs/object-store.ts";
-import { FEATURE_LEVEL } from "../feature-level.ts";
 import { job, node, START, TestCluster } from "../testing/test-cluster.ts";
 import { readNextToBackup } from "./restore-objects.ts";
 import { restoreState } from "./restore-state.ts";

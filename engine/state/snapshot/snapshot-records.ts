@@ -1,3 +1,4 @@
+import { ACCESS_LEVEL, EXTENSIBLE_RECORDS_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import {
   type AttemptId,
   attemptId,
@@ -16,7 +17,6 @@ import type {
   JobRun,
   JobState,
 } from "../cluster-state.ts";
-import { ACCESS_LEVEL, V1_LEVEL } from "../feature-level.ts";
 import type { AttemptFields } from "../jobs/job-fields.ts";
 import type { ExpiredJob, ExpiryRule } from "../store/expired-jobs.ts";
 import type { NewJob, StoredJob } from "../store/state-store.ts";
@@ -59,8 +59,6 @@ export type SnapshotEnd = {
 };
 
 const FIRST_KINDS = 3;
-/** The first level at which there may be other kinds. */
-const OTHERS_LEVEL = 2;
 
 /**
  * Record tags in the `jobs` section. A spec precedes its jobs, and an attempt follows its job. An
@@ -91,7 +89,7 @@ export function writeEnd(writer: ByteWriter, end: SnapshotEnd, level: number): v
   writer.number(end.jobs);
   writer.number(end.attempts);
   writer.text(end.stateHash);
-  if (level >= OTHERS_LEVEL) writer.number(end.others);
+  if (level >= EXTENSIBLE_RECORDS_LEVEL) writer.number(end.others);
 }
 
 export const readEnd = (reader: ByteReader, level: number): SnapshotEnd => ({
@@ -99,7 +97,7 @@ export const readEnd = (reader: ByteReader, level: number): SnapshotEnd => ({
   jobs: reader.number(),
   attempts: reader.number(),
   stateHash: reader.text(),
-  others: level >= OTHERS_LEVEL ? reader.number() : 0,
+  others: level >= EXTENSIBLE_RECORDS_LEVEL ? reader.number() : 0,
 });
 
 export function writeJob(writer: ByteWriter, job: StoredJob, spec: number): void {

@@ -1,11 +1,11 @@
 import { describe, expect, test } from "bun:test";
 import fc from "fast-check";
 import { CPU_BOUND_MILLIS } from "../../../tests/support/cpu-bound.ts";
+import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import type { PeerId, UnixMillis } from "../../model/ids.ts";
 import { apply } from "../apply.ts";
 import type { ClusterView } from "../cluster-state.ts";
 import { type ClusterState, createState } from "../create-state.ts";
-import { FEATURE_LEVEL } from "../feature-level.ts";
 import { encodeSpec } from "../jobs/spec-codec.ts";
 import { clusterWith, NODES, steps, take, wantedJobs } from "../testing/random-steps.ts";
 import { job, node, nodeInfo, START, specWith, TestCluster } from "../testing/test-cluster.ts";

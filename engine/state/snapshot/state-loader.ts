@@ -1,8 +1,8 @@
 import { assert } from "../../lib/assert.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
+import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import { isJobId } from "../../model/ids.ts";
 import type { ClusterState } from "../create-state.ts";
-import { FEATURE_LEVEL } from "../feature-level.ts";
 import { ATTEMPT_FIELDS, JOB_FIELDS } from "../jobs/job-fields.ts";
 import { NODE } from "../nodes/node.ts";
 import type { RecordKind } from "../store/record-kind.ts";

@@ -1,7 +1,7 @@
 import { assert } from "../../lib/assert.ts";
+import { RETENTION_LEVEL } from "../../model/feature-level.ts";
 import type { Attempt } from "../cluster-state.ts";
 import type { ClusterState } from "../create-state.ts";
-import { RETENTION_LEVEL } from "../feature-level.ts";
 import { ATTEMPT_FIELDS, JOB_FIELDS } from "../jobs/job-fields.ts";
 import { firstOrdinalOf, ordinalOf } from "../store/pending-queue.ts";
 import { KindWriter } from "./kind-writer.ts";

@@ -14,7 +14,7 @@ export type Demand = {
   readonly key: string;
   readonly cpuMillis: number;
   readonly memoryBytes: number;
-  readonly asks: NodeRequirements;
+  readonly requirements: NodeRequirements;
 };
 
 /** Requirements other than capacity. */
@@ -49,7 +49,7 @@ const NOTHING: NodeRequirements = {
   placement: "",
 };
 
-const ASKS_FOR_DRIVER: Readonly<Record<DriverChoice, NodeRequirements>> = {
+const DRIVER_REQUIREMENTS: Readonly<Record<DriverChoice, NodeRequirements>> = {
   auto: NOTHING,
   docker: { ...NOTHING, drivers: ["docker"] },
   process: { ...NOTHING, drivers: SANDBOXES },
@@ -57,15 +57,15 @@ const ASKS_FOR_DRIVER: Readonly<Record<DriverChoice, NodeRequirements>> = {
 };
 
 /** A job that requests the plain driver goes to a node that allows it, or its node rejects it. */
-const ASKS_IF_RESTRICTED: Readonly<Record<DriverChoice, NodeRequirements>> = {
-  ...ASKS_FOR_DRIVER,
+const RESTRICTED_REQUIREMENTS: Readonly<Record<DriverChoice, NodeRequirements>> = {
+  ...DRIVER_REQUIREMENTS,
   auto: { ...NOTHING, isRestricted: true },
-  plain: { ...ASKS_FOR_DRIVER.plain, prefers: [PLAIN_FOR_EVERYONE] },
+  plain: { ...DRIVER_REQUIREMENTS.plain, prefers: [PLAIN_FOR_EVERYONE] },
 };
 
 /** A cache, so that equal demands usually share one record. Correctness does not depend on it. */
 const recent = new RecentMap<string, Demand>(4_096);
-const recentAsks = new RecentMap<string, NodeRequirements>(1_024);
+const recentRequirements = new RecentMap<string, NodeRequirements>(1_024);
 
 /** Runs for every submitted job, so it avoids decoding the spec where possible. */
 export function readDemand(spec: Uint8Array, principal: string): Demand {
@@ -73,42 +73,42 @@ export function readDemand(spec: Uint8Array, principal: string): Demand {
   const resources = `${cpuMillis} ${memoryBytes}`;
   if (isPlain) {
     const isRestricted = isRestrictedSpec(spec);
-    const asks = (isRestricted ? ASKS_IF_RESTRICTED : ASKS_FOR_DRIVER)[driver];
+    const requirements = (isRestricted ? RESTRICTED_REQUIREMENTS : DRIVER_REQUIREMENTS)[driver];
     const key = `${driver}${isRestricted ? " restricted" : ""} ${resources}`;
-    return remembered(key, cpuMillis, memoryBytes, asks);
+    return remembered(key, cpuMillis, memoryBytes, requirements);
   }
-  const { asks, key } = readAsks(spec, driver, principal);
-  return remembered(`${key} ${resources}`, cpuMillis, memoryBytes, asks);
+  const { requirements, key } = readRequirements(spec, driver, principal);
+  return remembered(`${key} ${resources}`, cpuMillis, memoryBytes, requirements);
 }
 
 function remembered(
   key: string,
   cpuMillis: number,
   memoryBytes: number,
-  asks: NodeRequirements,
+  requirements: NodeRequirements,
 ): Demand {
   const known = recent.get(key);
   if (known !== undefined) return known;
-  const demand = { key, cpuMillis, memoryBytes, asks };
+  const demand = { key, cpuMillis, memoryBytes, requirements };
   recent.set(key, demand);
   return demand;
 }
 
-function readAsks(
+function readRequirements(
   bytes: Uint8Array,
   driver: DriverChoice,
   submitter: string,
-): { readonly asks: NodeRequirements; readonly key: string } {
+): { readonly requirements: NodeRequirements; readonly key: string } {
   // Copied, because decoding attaches an ArrayBuffer to the bytes that would outlive the result.
   const decoded = decodeSpec(new Uint8Array(bytes));
-  if (!decoded.ok) return { asks: ASKS_FOR_DRIVER[driver], key: driver };
+  if (!decoded.ok) return { requirements: DRIVER_REQUIREMENTS[driver], key: driver };
   const { require: requires, prefer, placement } = decoded.value;
   const isRestricted = isRestrictedSpec(bytes);
   const isHere = decoded.value.here !== "";
   // The account decides whether a job with `here` may run, not the permission for the plain driver.
-  const base = (isRestricted && !isHere ? ASKS_IF_RESTRICTED : ASKS_FOR_DRIVER)[driver];
+  const base = (isRestricted && !isHere ? RESTRICTED_REQUIREMENTS : DRIVER_REQUIREMENTS)[driver];
   const wanted = isHere ? hereNeeds(decoded.value, submitter) : needsOf(decoded.value);
-  const onlyRoot = asksOnlyForRoot(decoded.value, wanted);
+  const onlyRoot = requestsOnlyRoot(decoded.value, wanted);
   const needs = onlyRoot ? [] : wanted;
   const prefers = [
     ...base.prefers,
@@ -129,16 +129,16 @@ function readAsks(
     prefers,
     placement,
   ]);
-  const known = recentAsks.get(key);
-  if (known !== undefined) return { asks: known, key };
-  const asks = { ...base, needs, claims, principal, requires, prefers, placement };
-  recentAsks.set(key, asks);
-  return { asks, key };
+  const known = recentRequirements.get(key);
+  if (known !== undefined) return { requirements: known, key };
+  const requirements = { ...base, needs, claims, principal, requires, prefers, placement };
+  recentRequirements.set(key, requirements);
+  return { requirements, key };
 }
 
 /**
  * Such a job prefers a node that allows root, and any other node rejects it. It must not wait like
  * a job with other requirements, because released scripts rely on `nl run --user 0` failing at once.
  */
-const asksOnlyForRoot = (spec: JobSpec, needs: readonly Need[]): boolean =>
+const requestsOnlyRoot = (spec: JobSpec, needs: readonly Need[]): boolean =>
   needs.every(({ field }) => field === "user") && spec.require.length === 0 && spec.workdir === "";

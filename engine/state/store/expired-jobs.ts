@@ -100,7 +100,7 @@ export class ExpiredJobs {
 
   /** All current tombstones, oldest first, unaffected by later changes. */
   frozen(): Generator<ExpiredJob> {
-    return recordsOf([...this.#chunks], this.#first, this.#next);
+    return expiredJobsBetween([...this.#chunks], this.#first, this.#next);
   }
 
   #shared({ state, reason, exitCode, signal, rule, principal, outputs }: End): End {
@@ -141,18 +141,18 @@ const newChunk = (): Chunk => ({
 
 type Chunks = readonly (Chunk | undefined)[];
 
-function* recordsOf(chunks: Chunks, first: number, next: number): Generator<ExpiredJob> {
+function* expiredJobsBetween(chunks: Chunks, first: number, next: number): Generator<ExpiredJob> {
   for (let number = first; number < next; number++) yield recordAt(chunks, number % SLOTS);
 }
 
-function chunkOf(chunks: Chunks, slot: number): Chunk {
+function chunkForSlot(chunks: Chunks, slot: number): Chunk {
   const chunk = chunks[slot >>> CHUNK_BITS];
   assert(chunk !== undefined, "a slot in use has its chunk");
   return chunk;
 }
 
 function recordAt(chunks: Chunks, slot: number): ExpiredJob {
-  const chunk = chunkOf(chunks, slot);
+  const chunk = chunkForSlot(chunks, slot);
   const at = slot & CHUNK_MASK;
   const end = chunk.ends[at];
   assert(end !== undefined, "a slot in use has its record");
@@ -173,9 +173,9 @@ for (let i = 0; i < BASE32.length; i++) LETTERS[BASE32.charCodeAt(i)] = i;
 const LETTER_MASK = 2 ** LETTER_BITS - 1;
 
 function idAt(chunks: Chunks, slot: number): JobId {
-  const { ids } = chunkOf(chunks, slot);
+  const { ids } = chunkForSlot(chunks, slot);
   const at = 2 * (slot & CHUNK_MASK);
-  return `${textOf(ids[at] ?? 0)}${textOf(ids[at + 1] ?? 0)}` as JobId;
+  return `${decodeIdHalf(ids[at] ?? 0)}${decodeIdHalf(ids[at + 1] ?? 0)}` as JobId;
 }
 
 function halfOf(id: JobId, from: number): number {
@@ -186,7 +186,7 @@ function halfOf(id: JobId, from: number): number {
   return half;
 }
 
-function textOf(half: number): string {
+function decodeIdHalf(half: number): string {
   let text = "";
   for (let i = HALF_LENGTH - 1; i >= 0; i--) {
     text += BASE32.charAt((half >>> (i * LETTER_BITS)) & LETTER_MASK);

@@ -1,9 +1,8 @@
+import { EXTENSIBLE_RECORDS_LEVEL } from "../../model/feature-level.ts";
 import type { RecordHasher } from "../snapshot/record-hasher.ts";
 import type { ByteReader, ByteWriter } from "../snapshot/snapshot-bytes.ts";
 import type { Field } from "./record-fields.ts";
 
-/** From this level on, a record can have fields after the original fields of its kind. */
-const LEVEL = 2;
 /** Terminates the later fields of a record, which are numbered from 1. */
 const END = 0;
 
@@ -27,7 +26,7 @@ export class LaterFields<R extends object> {
   }
 
   write(writer: ByteWriter, record: R, level: number): void {
-    if (level < LEVEL) return;
+    if (level < EXTENSIBLE_RECORDS_LEVEL) return;
     for (const [i, name] of this.#names.entries()) {
       if (!this.#isSet(record, name)) continue;
       writer.number(i + 1);
@@ -59,7 +58,7 @@ export class LaterFields<R extends object> {
   }
 
   #read(reader: ByteReader, level: number): R {
-    if (level < LEVEL) return this.#absent;
+    if (level < EXTENSIBLE_RECORDS_LEVEL) return this.#absent;
     let record = this.#absent;
     for (let number = reader.number(); number !== END; number = reader.number()) {
       const name = this.#names[number - 1];

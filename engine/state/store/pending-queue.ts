@@ -23,7 +23,7 @@ export const firstOrdinalOf = (submittedIndex: Index): number =>
 
 export const ordinalOf = (key: number): number => key % ORDINALS;
 
-export const priorityOf = (job: QueuePosition): number =>
+export const queuePriority = (job: QueuePosition): number =>
   PRIORITY_MAX - Math.floor(job.queueKey / ORDINALS);
 
 /** The job fields that the queue reads. */

@@ -1,6 +1,7 @@
 import { CREDENTIAL } from "../access/credential.ts";
 import { USER } from "../access/user.ts";
 import { SCHEDULE_HEALTH } from "../alerts/schedule-health.ts";
+import { ITEM_BUFFER } from "../arrays/item-buffer.ts";
 import { BLOB, UNSEALED } from "../blobs/blob.ts";
 import { EVACUATION } from "../blobs/evacuation.ts";
 import { OBJECT_STORE_STATE } from "../blobs/object-store.ts";
@@ -9,7 +10,6 @@ import { FORMER_NODE } from "../cluster/former-node.ts";
 import { JOIN_TOKEN } from "../cluster/join-token.ts";
 import { JOB_DEFAULTS } from "../defaults/job-defaults.ts";
 import { FLOW, RUNNING_FLOW } from "../flows/flow.ts";
-import { ITEM_BUFFER } from "../flows/item-buffer.ts";
 import { DEAD_LETTER } from "../jobs/dead-letter.ts";
 import { NODE } from "../nodes/node.ts";
 import { FAILING_RECEIVER } from "../notifications/failing-receiver.ts";

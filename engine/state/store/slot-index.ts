@@ -26,7 +26,7 @@ export class SlotIndex {
   }
 
   find(id: string): number | null {
-    const hash = hashOf(id, this.#words);
+    const hash = hashId(id, this.#words);
     const { buckets } = this.#shardOf(hash);
     const last = buckets.length - BUCKET_WORDS;
     if (last < 0) return null;
@@ -39,7 +39,7 @@ export class SlotIndex {
 
   /** The id must not be present. */
   add(id: string, slot: number): void {
-    const hash = hashOf(id, this.#words);
+    const hash = hashId(id, this.#words);
     const shard = this.#shardToFill(hash);
     if (shard.count * 2 * BUCKET_WORDS >= shard.buckets.length) grow(shard);
     put(shard.buckets, hash, slot + 1);
@@ -48,7 +48,7 @@ export class SlotIndex {
 
   /** The id must be present, and its record must still be in the table. Returns its slot. */
   remove(id: string): number {
-    const hash = hashOf(id, this.#words);
+    const hash = hashId(id, this.#words);
     const shard = this.#shardOf(hash);
     const { buckets } = shard;
     const last = buckets.length - BUCKET_WORDS;
@@ -130,7 +130,7 @@ const POSITIONS = 16;
  * Tabulation hashing: a random word for each character at each position. Two ids collide by chance
  * only, whatever they have in common.
  */
-function hashOf(id: string, words: Int32Array): number {
+function hashId(id: string, words: Int32Array): number {
   let hash = id.length;
   for (let i = 0; i < id.length; i++) {
     const position = i & (POSITIONS - 1);

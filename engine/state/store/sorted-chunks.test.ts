@@ -109,7 +109,7 @@ const DEMAND: Demand = {
   key: "",
   cpuMillis: 1,
   memoryBytes: 1,
-  asks: {
+  requirements: {
     drivers: [],
     needs: [],
     claims: [],

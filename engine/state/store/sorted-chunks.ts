@@ -1,5 +1,5 @@
 const CHUNK_MAX = 512;
-const NOBODY_ASKS: (chunk: readonly unknown[]) => void = () => {};
+const NO_LISTENER: (chunk: readonly unknown[]) => void = () => {};
 
 /**
  * An ordered set in chunks of at most 512 items: O(log n) comparisons and one short move per
@@ -14,7 +14,7 @@ export class SortedChunks<T extends Key, Key = T> {
 
   constructor(
     compare: (a: Key, b: Key) => number,
-    onChange: (chunk: readonly T[]) => void = NOBODY_ASKS,
+    onChange: (chunk: readonly T[]) => void = NO_LISTENER,
   ) {
     this.#compare = compare;
     this.#onChange = onChange;

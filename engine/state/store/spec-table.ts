@@ -1,6 +1,6 @@
 import type { SpecRecord } from "../cluster-state.ts";
-import { numberIn, priorityOf, relatesToOthers } from "../jobs/spec-codec.ts";
-import { fieldsOf, SPEC_FIELD } from "../jobs/spec-wire-fields.ts";
+import { numberIn, relatesToOthers, specPriority } from "../jobs/spec-codec.ts";
+import { SPEC_FIELD, wireFields } from "../jobs/spec-wire-fields.ts";
 import { projectOf } from "../quotas/project-of.ts";
 import { hashBytes, hexOf } from "../snapshot/record-hash.ts";
 import type { HashLanes } from "../snapshot/record-hasher.ts";
@@ -35,10 +35,10 @@ export class InternedSpec implements SpecRecord {
     this.bytes = bytes;
     this.low = low;
     this.high = high;
-    this.priority = priorityOf(bytes);
+    this.priority = specPriority(bytes);
     this.#traits =
       (relatesToOthers(bytes) ? TRAITS.relates : 0) +
-      (fieldsOf(bytes, SPEC_FIELD.notify).length > 0 ? TRAITS.notifies : 0) +
+      (wireFields(bytes, SPEC_FIELD.notify).length > 0 ? TRAITS.notifies : 0) +
       (numberIn(bytes, SPEC_FIELD.pendingTimeoutMillis) > 0 ? TRAITS.hasPendingTimeout : 0) +
       (numberIn(bytes, SPEC_FIELD.memoryMaxBytes) > 0 ? TRAITS.hasMemoryMax : 0) +
       (blobsOf(bytes).length > 0 ? TRAITS.hasUploads : 0) +
@@ -80,7 +80,10 @@ export class InternedSpec implements SpecRecord {
 
   demandOf(principal: string): Demand {
     const known = this.#demand;
-    if (known !== null && (known.asks.principal === "" || known.asks.principal === principal)) {
+    if (
+      known !== null &&
+      (known.requirements.principal === "" || known.requirements.principal === principal)
+    ) {
       return known;
     }
     this.#demand = readDemand(this.bytes, principal);

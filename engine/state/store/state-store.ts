@@ -1,4 +1,5 @@
 import { assert } from "../../lib/assert.ts";
+import { FEATURE_LEVEL_FIRST } from "../../model/feature-level.ts";
 import type { AttemptId, Index, JobId, NodeId, PeerId, UnixMillis } from "../../model/ids.ts";
 import { attemptId, following } from "../../model/ids.ts";
 import { BLOB } from "../blobs/blob.ts";
@@ -62,8 +63,6 @@ export type StateLimits = {
 export const STATE_LIMITS: StateLimits = { jobsMax: 1_000_000 };
 
 const NO_ATTEMPTS: readonly Attempt[] = [];
-/** The level whose kinds each have their own count in the snapshot trailer. */
-const FIRST_KINDS_LEVEL = 1;
 
 /**
  * The replicated state, writable. Only `apply` and `createState` hold it as such. Jobs and attempts
@@ -340,7 +339,8 @@ export class StateStore implements ClusterView {
   /** The values that a snapshot's trailer must match. */
   contents(): SnapshotEnd {
     const tables = [...this.#tables.values()];
-    const isFirst = ({ kind }: KindTable<SmallRecord>): boolean => kind.level === FIRST_KINDS_LEVEL;
+    const isFirst = ({ kind }: KindTable<SmallRecord>): boolean =>
+      kind.level === FEATURE_LEVEL_FIRST;
     const others = tables.filter((table) => !isFirst(table));
     return {
       firstKinds: tables.filter(isFirst).map(({ size }) => size),

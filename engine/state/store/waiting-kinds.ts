@@ -22,7 +22,7 @@ export type KindRow<J> = {
 
 /** The minimum among groups that differ only in the resources that they request. */
 export type Least = {
-  readonly asks: NodeRequirements;
+  readonly requirements: NodeRequirements;
   readonly cpuMillis: number;
   readonly memoryBytes: number;
 };
@@ -72,7 +72,7 @@ export class WaitingKinds<J extends Position & Owned, Position> {
 
   insert(job: J): void {
     const demand = this.#demandOf(job);
-    const key = keyOf(demand, job);
+    const key = waitingKindKey(demand, job);
     const kind = this.#kinds.get(key);
     if (kind === undefined) {
       const created = new Kind<J, Position>(demand, job);
@@ -87,7 +87,7 @@ export class WaitingKinds<J extends Position & Owned, Position> {
   }
 
   remove(job: J): void {
-    const key = keyOf(this.#demandOf(job), job);
+    const key = waitingKindKey(this.#demandOf(job), job);
     const kind = this.#kinds.get(key);
     assert(kind !== undefined, "a ready job is in its group");
     if (this.#compare(kind.first, job) !== 0) {
@@ -120,16 +120,16 @@ export class WaitingKinds<J extends Position & Owned, Position> {
 }
 
 /** The key includes the owner and the array, so that their limits do not block other jobs. */
-const keyOf = ({ key }: Demand, { principal, spec, links }: Owned): string =>
+const waitingKindKey = ({ key }: Demand, { principal, spec, links }: Owned): string =>
   `${principal} ${spec.project} ${links?.array ?? ""} ${key}`;
 
 function leastOf(kinds: readonly { readonly demand: Demand }[]): readonly Least[] {
   const least = new Map<NodeRequirements, Least>();
   for (const { demand } of kinds) {
-    const { asks, cpuMillis, memoryBytes } = demand;
-    const known = least.get(asks) ?? demand;
-    least.set(asks, {
-      asks,
+    const { requirements, cpuMillis, memoryBytes } = demand;
+    const known = least.get(requirements) ?? demand;
+    least.set(requirements, {
+      requirements,
       cpuMillis: Math.min(known.cpuMillis, cpuMillis),
       memoryBytes: Math.min(known.memoryBytes, memoryBytes),
     });

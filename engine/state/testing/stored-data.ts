@@ -1,10 +1,10 @@
 import { assert } from "../../lib/assert.ts";
 import { type BlobId, type Holder, packBlob } from "../../model/blobs/blob-id.ts";
 import { noChanges, type SealedBlob } from "../../model/blobs/blob-sync.ts";
+import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { BLOB, type BlobRecord } from "../blobs/blob.ts";
 import { UNUSED_OBJECT_STORE } from "../blobs/object-store.ts";
-import { FEATURE_LEVEL } from "../feature-level.ts";
 import { encodeSpec } from "../jobs/spec-codec.ts";
 import { job, node, specWith, TestCluster } from "./test-cluster.ts";
 

@@ -1,4 +1,5 @@
 import { assert } from "../../lib/assert.ts";
+import { FEATURE_LEVEL_FIRST } from "../../model/feature-level.ts";
 import {
   type AttemptId,
   attemptId,
@@ -17,7 +18,6 @@ import type { Attempt, NodeRecord } from "../cluster-state.ts";
 import type { AttemptReport, CommandBody, Outcome, RegisterNode } from "../command.ts";
 import { encodeCommand } from "../command-codec.ts";
 import { type ClusterState, createState } from "../create-state.ts";
-import { FEATURE_LEVEL_FIRST } from "../feature-level.ts";
 import { grownMemoryOf } from "../jobs/attempts/grow-memory.ts";
 import { encodeSpec } from "../jobs/spec-codec.ts";
 import { STATE_LIMITS, type StateLimits, type StoredJob } from "../store/state-store.ts";

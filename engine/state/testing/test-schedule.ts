@@ -1,8 +1,8 @@
 import { assert } from "../../lib/assert.ts";
+import { PIPELINES_LEVEL } from "../../model/feature-level.ts";
 import type { JobId, UnixMillis } from "../../model/ids.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import type { Outcome } from "../command.ts";
-import { PIPELINES_LEVEL } from "../feature-level.ts";
 import { encodeSpec } from "../jobs/spec-codec.ts";
 import { firingIds } from "../schedules/fire-schedule.ts";
 import type { PutSchedule } from "../schedules/put-schedule.ts";

@@ -2,7 +2,7 @@ import { specBlobs } from "../../model/job-fields/spec-blobs.ts";
 import type { ClusterView, SpecRecord } from "../cluster-state.ts";
 import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
 import { decodeSpec } from "../jobs/spec-codec.ts";
-import { fieldsOf, SPEC_FIELD } from "../jobs/spec-wire-fields.ts";
+import { SPEC_FIELD, wireFields } from "../jobs/spec-wire-fields.ts";
 import { SCHEDULE } from "../schedules/schedule.ts";
 import { TEMPLATE } from "../templates/template.ts";
 
@@ -12,7 +12,7 @@ const NONE: readonly string[] = [];
 
 /** `specBlobs` of canonical spec bytes. Most specs have no blob, and are not decoded. */
 export function blobsOf(spec: Uint8Array): readonly string[] {
-  const has = (field: number): boolean => fieldsOf(spec, field).length > 0;
+  const has = (field: number): boolean => wireFields(spec, field).length > 0;
   if (!has(SPEC_FIELD.upload) && !has(SPEC_FIELD.array)) return NONE;
   // Copied, because decoding attaches an ArrayBuffer to the bytes that would outlive the result.
   const decoded = decodeSpec(new Uint8Array(spec));

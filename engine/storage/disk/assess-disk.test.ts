@@ -4,31 +4,31 @@ import { assessDisk, BALLAST_BYTES, type DiskState } from "./assess-disk.ts";
 const MIB = 1024 * 1024;
 const MIN_FREE = 512 * MIB;
 
-const judge = (state: Partial<DiskState>) =>
+const assess = (state: Partial<DiskState>) =>
   assessDisk({ freeBytes: 10_000 * MIB, hasBallast: true, wasLow: false, ...state }, MIN_FREE);
 
 describe("a disk", () => {
   test("is low below its limit, and stays so until a tenth above it", () => {
     const isLow = (freeMib: number, wasLow: boolean) =>
-      judge({ freeBytes: freeMib * MIB, wasLow }).isLow;
+      assess({ freeBytes: freeMib * MIB, wasLow }).isLow;
 
     expect([isLow(512, false), isLow(511, false)]).toEqual([false, true]);
     expect([isLow(563, true), isLow(564, true)]).toEqual([true, false]);
   });
 
   test("releases its ballast when full, and no sooner", () => {
-    expect(judge({ freeBytes: 17 * MIB }).ballast).toBe("leave");
-    expect(judge({ freeBytes: 15 * MIB })).toEqual({ isLow: true, ballast: "release" });
-    expect(judge({ freeBytes: 0, hasBallast: false }).ballast).toBe("leave");
+    expect(assess({ freeBytes: 17 * MIB }).ballast).toBe("leave");
+    expect(assess({ freeBytes: 15 * MIB })).toEqual({ isLow: true, ballast: "release" });
+    expect(assess({ freeBytes: 0, hasBallast: false }).ballast).toBe("leave");
   });
 
   test("gets a ballast only if enough space remains", () => {
-    const withRoomFor = (bytes: number) =>
-      judge({ freeBytes: MIN_FREE * 1.1 + bytes, hasBallast: false }).ballast;
+    const withFreeBytes = (bytes: number) =>
+      assess({ freeBytes: MIN_FREE * 1.1 + bytes, hasBallast: false }).ballast;
 
-    expect(withRoomFor(BALLAST_BYTES)).toBe("make");
-    expect(withRoomFor(BALLAST_BYTES - 1)).toBe("leave");
-    expect(judge({ hasBallast: true }).ballast).toBe("leave");
+    expect(withFreeBytes(BALLAST_BYTES)).toBe("make");
+    expect(withFreeBytes(BALLAST_BYTES - 1)).toBe("leave");
+    expect(assess({ hasBallast: true }).ballast).toBe("leave");
   });
 
   test("never alternates between creating and releasing its ballast", () => {

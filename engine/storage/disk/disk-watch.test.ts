@@ -16,8 +16,8 @@ test("ballast creation that fails is not retried on every poll", async () => {
   const warnings: string[] = [];
   const warned = Promise.withResolvers<void>();
   let due = Promise.withResolvers<() => void>();
-  const after = (_millis: number, look: () => void) => {
-    due.resolve(look);
+  const after = (_millis: number, check: () => void) => {
+    due.resolve(check);
     return () => {};
   };
   const watch = new DiskWatch({
@@ -35,9 +35,9 @@ test("ballast creation that fails is not retried on every poll", async () => {
 
   watch.start(() => {});
   for (let count = 0; count < 3; count++) {
-    const look = await due.promise;
+    const check = await due.promise;
     due = Promise.withResolvers();
-    look();
+    check();
     await warned.promise;
   }
   await due.promise;
@@ -72,39 +72,45 @@ test("polling continues, without a second ballast, while ballast creation hangs"
   expect(watched.stdout.toString()).toBe("1\n");
 });
 
-test.skipIf(isMissing("strace"))("the ballast is written and synced beside the loop", () => {
-  const trace = join(directory, "trace");
-  const script = `
+test.skipIf(isMissing("strace"))(
+  "the ballast is written and synced without blocking the loop",
+  () => {
+    const trace = join(directory, "trace");
+    const script = `
     const { makeBallast } = await import("${import.meta.dir}/ballast.ts");
     await makeBallast("${directory}");
     console.log(process.pid);`;
-  const withoutFallocate = ["-e", "inject=fallocate:error=EOPNOTSUPP"];
-  const calls = ["-e", "trace=fallocate,pwrite64,fsync", ...withoutFallocate];
-  const strace = ["strace", "-f", "-q", "-o", trace, ...calls];
+    const withoutFallocate = ["-e", "inject=fallocate:error=EOPNOTSUPP"];
+    const calls = ["-e", "trace=fallocate,pwrite64,fsync", ...withoutFallocate];
+    const strace = ["strace", "-f", "-q", "-o", trace, ...calls];
 
-  const made = Bun.spawnSync([...strace, process.execPath, "-e", script]);
+    const made = Bun.spawnSync([...strace, process.execPath, "-e", script]);
 
-  const loop = made.stdout.toString().trim();
-  const threadsOf = (call: string) =>
-    [...readFileSync(trace, "utf8").matchAll(new RegExp(`^(\\d+) +${call}\\(`, "gm"))].map(
-      ([, thread]) => thread,
-    );
-  expect(threadsOf("fallocate")).toEqual([loop]);
-  expect(threadsOf("pwrite64").length).toBeGreaterThanOrEqual(64);
-  expect(threadsOf("fsync")).toHaveLength(1);
-  expect([...threadsOf("pwrite64"), ...threadsOf("fsync")]).not.toContain(loop);
-  expect(statSync(join(directory, "ballast")).blocks * 512).toBe(BALLAST_BYTES);
-});
+    const loop = made.stdout.toString().trim();
+    const threadsOf = (call: string) =>
+      [...readFileSync(trace, "utf8").matchAll(new RegExp(`^(\\d+) +${call}\\(`, "gm"))].map(
+        ([, thread]) => thread,
+      );
+    expect(threadsOf("fallocate")).toEqual([loop]);
+    expect(threadsOf("pwrite64").length).toBeGreaterThanOrEqual(64);
+    expect(threadsOf("fsync")).toHaveLength(1);
+    expect([...threadsOf("pwrite64"), ...threadsOf("fsync")]).not.toContain(loop);
+    expect(statSync(join(directory, "ballast")).blocks * 512).toBe(BALLAST_BYTES);
+  },
+);
 
-test.skipIf(isMissing("strace"))("what a quota refuses is not taken byte by byte", () => {
-  const script = `
+test.skipIf(isMissing("strace"))(
+  "an allocation that exceeds a quota is not retried byte by byte",
+  () => {
+    const script = `
     const { makeBallast } = await import("${import.meta.dir}/ballast.ts");
     await makeBallast("${directory}");`;
-  const refusing = ["-e", "trace=fallocate", "-e", "inject=fallocate:error=EDQUOT"];
-  const strace = ["strace", "-f", "-q", "-o", "/dev/null", ...refusing];
+    const failing = ["-e", "trace=fallocate", "-e", "inject=fallocate:error=EDQUOT"];
+    const strace = ["strace", "-f", "-q", "-o", "/dev/null", ...failing];
 
-  const made = Bun.spawnSync([...strace, process.execPath, "-e", script]);
+    const made = Bun.spawnSync([...strace, process.execPath, "-e", script]);
 
-  expect(made.stderr.toString()).toContain("not enough disk space for the ballast");
-  expect(readdirSync(directory)).toEqual([]);
-});
+    expect(made.stderr.toString()).toContain("not enough disk space for the ballast");
+    expect(readdirSync(directory)).toEqual([]);
+  },
+);

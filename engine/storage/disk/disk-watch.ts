@@ -52,7 +52,7 @@ export class DiskWatch implements DiskSpace {
 
   /** Checks immediately, so that a node does not advertise free space before it has measured it. */
   start(onChange: () => void): void {
-    this.#lookAfter(0, onChange);
+    this.#checkAfter(0, onChange);
   }
 
   /** A ballast that is still being created is no longer reported. */
@@ -61,19 +61,19 @@ export class DiskWatch implements DiskSpace {
     this.#cancel();
   }
 
-  async #look(onChange: () => void): Promise<void> {
+  async #check(onChange: () => void): Promise<void> {
     const freeBytes = await freeBytesOf(this.#directory);
     if (this.#isStopped) return;
     // If the disk cannot be queried, the next write will detect the failure.
-    if (freeBytes !== null) this.#judge(freeBytes, onChange);
-    this.#lookAfter(POLL_MILLIS, onChange);
+    if (freeBytes !== null) this.#assess(freeBytes, onChange);
+    this.#checkAfter(POLL_MILLIS, onChange);
   }
 
-  #lookAfter(millis: number, onChange: () => void): void {
-    this.#cancel = this.#timers.after(millis, () => void this.#look(onChange));
+  #checkAfter(millis: number, onChange: () => void): void {
+    this.#cancel = this.#timers.after(millis, () => void this.#check(onChange));
   }
 
-  #judge(freeBytes: number, onChange: () => void): void {
+  #assess(freeBytes: number, onChange: () => void): void {
     const directory = this.#directory;
     const wasLow = this.#shortage !== null;
     const state = { freeBytes, hasBallast: hasBallast(directory), wasLow };
@@ -100,23 +100,23 @@ export class DiskWatch implements DiskSpace {
   /** Polling continues meanwhile, because a slow disk may run low before this finishes. */
   async #makeBallast(): Promise<void> {
     this.#mayMakeBallast = false;
-    const doing = "allocating the ballast file";
-    const made = await attemptAsync(doing, () => makeBallast(this.#directory));
+    const operation = "allocating the ballast file";
+    const made = await attemptAsync(operation, () => makeBallast(this.#directory));
     if (this.#isStopped) return;
     this.#mayMakeBallast = made.ok;
-    this.#say(doing, made);
+    this.#logFailure(operation, made);
   }
 
   #releaseBallast(): void {
-    const doing = "releasing the ballast file";
-    this.#say(
-      doing,
-      attempt(doing, () => releaseBallast(this.#directory)),
+    const operation = "releasing the ballast file";
+    this.#logFailure(
+      operation,
+      attempt(operation, () => releaseBallast(this.#directory)),
     );
   }
 
-  #say(doing: string, done: Result<void, StorageError>): void {
-    if (done.ok) this.#logger.log("info", `${doing}: done`);
+  #logFailure(operation: string, done: Result<void, StorageError>): void {
+    if (done.ok) this.#logger.log("info", `${operation}: done`);
     else this.#logger.log("warn", done.error.detail);
   }
 }

@@ -105,7 +105,7 @@ test("needed uploads beyond the limit are rejected, even when they are sent at o
   expect(await send(uploads, "alice", "e")).toMatchObject({ value: { complete: true } });
 });
 
-test("an upload is not released within an hour after its user sent it, or asked for it", async () => {
+test("an upload is not released within an hour after its user sent it, or requested it", async () => {
   const uploads = new UploadFiles(directory);
   const [data, hash] = [Buffer.from("sent"), hashOf("sent")];
   const alice = { user: "alice", limitBytes: 2 ** 30 };

@@ -45,7 +45,7 @@ type Taking = Promise<Result<UploadTaken, NlError>>;
 
 /** Receives uploads. Each user sends all the bytes, also of an archive that is here already. */
 export class UploadFiles implements UploadStore {
-  readonly #folder: string;
+  readonly #path: string;
   readonly #directory: UploadDirectory;
   readonly #listener: Listener;
   readonly #unfinished = new Map<string, Unfinished>();
@@ -59,7 +59,7 @@ export class UploadFiles implements UploadStore {
     listener = NO_LISTENER,
   ) {
     this.#listener = listener;
-    this.#folder = directory;
+    this.#path = directory;
     this.#directory = new UploadDirectory(directory, needed, listener.onEvicted);
     this.#sweepLater();
   }
@@ -152,12 +152,12 @@ export class UploadFiles implements UploadStore {
       (sum, one) => sum + chargedBytes(one.totalBytes),
       chargedBytes(totalBytes),
     );
-    await mkdir(this.#folder, { recursive: true, mode: 0o700 });
+    await mkdir(this.#path, { recursive: true, mode: 0o700 });
     const parts = this.#partPaths();
     if (!(await this.#directory.evict({ user, keepBytes: limitBytes - reserved, parts }))) {
       return false;
     }
-    const path = join(this.#folder, `${crypto.randomUUID()}.part`);
+    const path = join(this.#path, `${crypto.randomUUID()}.part`);
     await writeFile(path, "", { mode: 0o600 });
     this.#sweepLater();
     this.#unfinished.set(key, {

@@ -16,7 +16,7 @@ type Options = {
   readonly path: string;
   readonly version: string;
   /** The file that replays the crash, or the reason it could not be written. */
-  readonly onBroken: (said: { readonly path: string } | { readonly reason: string }) => void;
+  readonly onBroken: (dump: { readonly path: string } | { readonly reason: string }) => void;
 };
 
 /**
@@ -29,14 +29,14 @@ export class LastInputs implements RecordKeeper {
   #previous: readonly Recorded[] = [];
   #current: Recorded[] = [];
   #dataBytes = 0;
-  #isOver = false;
+  #hasEnded = false;
 
   constructor(options: Options) {
     this.#options = options;
   }
 
   add(event: Recorded): void {
-    if (this.#isOver) return;
+    if (this.#hasEnded) return;
     if (event.kind === "start") {
       this.#previous = this.#current;
       this.#current = [];
@@ -52,7 +52,7 @@ export class LastInputs implements RecordKeeper {
   }
 
   #write(): void {
-    this.#isOver = true;
+    this.#hasEnded = true;
     const { path, version, onBroken } = this.#options;
     const writer = new RecordingWriter();
     const events = [...this.#previous, ...this.#current];

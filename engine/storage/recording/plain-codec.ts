@@ -50,10 +50,10 @@ export class PlainWriter {
   }
 
   #text(text: string): void {
-    const place = this.#known.get(text);
-    if (place !== undefined) {
+    const position = this.#known.get(text);
+    if (position !== undefined) {
       this.#tag("known");
-      this.#varint(place);
+      this.#varint(position);
       return;
     }
     if (isKept(text, this.#known.size)) this.#known.set(text, this.#known.size);
@@ -96,18 +96,18 @@ export class PlainWriter {
   }
 
   #byte(byte: number): void {
-    this.#makeRoom(1);
+    this.#reserve(1);
     this.#bytes[this.#length] = byte;
     this.#length += 1;
   }
 
   #raw(bytes: Uint8Array): void {
-    this.#makeRoom(bytes.length);
+    this.#reserve(bytes.length);
     this.#bytes.set(bytes, this.#length);
     this.#length += bytes.length;
   }
 
-  #makeRoom(count: number): void {
+  #reserve(count: number): void {
     const needed = this.#length + count;
     if (needed <= this.#bytes.length) return;
     const larger = new Uint8Array(Math.max(needed, 2 * this.#bytes.length));

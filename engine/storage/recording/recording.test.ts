@@ -101,12 +101,12 @@ describe("the recording of a node that halts", () => {
   /** A follower of three, and what its core was given since it began. */
   function recordedFollower() {
     const given: Recorded[] = [];
-    const beside = { add: (event: Recorded) => given.push(event), wantsStart: () => false };
+    const observer = { add: (event: Recorded) => given.push(event), wantsStart: () => false };
     const cluster = new FakeCluster(3, (nodeId) => {
       if (nodeId !== "n1") return {};
       return {
         campaigns: false,
-        createRaft: (config, boot) => recordedRaft(config, boot, [fileAt(), beside]),
+        createRaft: (config, boot) => recordedRaft(config, boot, [fileAt(), observer]),
       };
     });
     cluster.start();
@@ -152,9 +152,9 @@ const endOfTurn = (): Promise<void> => Promise.resolve();
 
 describe("the last inputs", () => {
   test("are written when an invariant breaks, and only then", () => {
-    const said: object[] = [];
+    const lines: object[] = [];
     const raft = leaderKeptBy(
-      new LastInputs({ path, version: VERSION, onBroken: (one) => said.push(one) }),
+      new LastInputs({ path, version: VERSION, onBroken: (one) => lines.push(one) }),
     );
     propose(raft, 2_000);
     expect(existsSync(path)).toBe(false);
@@ -162,7 +162,7 @@ describe("the last inputs", () => {
     expect(() => raft.persisted(1e9)).toThrow();
 
     const { events } = recordingIn(path);
-    expect(said).toEqual([{ path }]);
+    expect(lines).toEqual([{ path }]);
     expect(events[0]).toMatchObject({ kind: "start", from: { kind: "image" } });
     expect(events.at(-2)).toEqual({ kind: "input", input: { kind: "persisted", seq: 1e9 } });
     expect(events.at(-1)).toMatchObject({ kind: "broken" });

@@ -49,19 +49,19 @@ const SNAPSHOT: SnapshotMeta = {
 };
 const CORRUPT = { ok: false, error: { kind: "corrupt" } };
 
-const asked = <T>(ask: (done: Done<T, StorageError>) => void) =>
-  new Promise<Result<T, StorageError>>((resolve) => ask(resolve));
+const awaited = <T>(start: (done: Done<T, StorageError>) => void) =>
+  new Promise<Result<T, StorageError>>((resolve) => start(resolve));
 
 const readIn = (store: SnapshotFiles, snapshot = SNAPSHOT) =>
-  asked<Uint8Array>((done) => store.readChunk(snapshot, 0, 1_000, done));
+  awaited<Uint8Array>((done) => store.readChunk(snapshot, 0, 1_000, done));
 
 describe("a snapshot's file", () => {
   test("is rejected by the next process when any byte has changed", async () => {
     const path = join(directory, SNAPSHOT.id);
     for (let at = 0; at < BYTES.length; at++) {
-      const rotten = readFileSync(path);
-      rotten[at] = (rotten[at] ?? 0) ^ (1 << (at % 8));
-      writeFileSync(path, rotten);
+      const corruptEntry = readFileSync(path);
+      corruptEntry[at] = (corruptEntry[at] ?? 0) ^ (1 << (at % 8));
+      writeFileSync(path, corruptEntry);
       expect(await readIn(new SnapshotFiles(directory))).toMatchObject(CORRUPT);
       writeFileSync(path, BYTES);
     }
@@ -71,17 +71,17 @@ describe("a snapshot's file", () => {
 
   test("is rejected with a specific message when it is shorter, longer or missing", async () => {
     const path = join(directory, SNAPSHOT.id);
-    const saying = (text: string) => ({
+    const containing = (text: string) => ({
       ok: false,
       error: { kind: "corrupt", detail: expect.stringContaining(text) },
     });
 
     truncateSync(path, 199);
-    expect(await readIn(new SnapshotFiles(directory))).toMatchObject(saying("has 199 bytes"));
+    expect(await readIn(new SnapshotFiles(directory))).toMatchObject(containing("has 199 bytes"));
     appendFileSync(path, "xx");
-    expect(await readIn(new SnapshotFiles(directory))).toMatchObject(saying("has 201 bytes"));
+    expect(await readIn(new SnapshotFiles(directory))).toMatchObject(containing("has 201 bytes"));
     rmSync(path);
-    expect(await readIn(new SnapshotFiles(directory))).toMatchObject(saying("is missing"));
+    expect(await readIn(new SnapshotFiles(directory))).toMatchObject(containing("is missing"));
   });
 
   test("that becomes shorter while it is read is an error, never a shorter answer", async () => {
@@ -97,17 +97,17 @@ describe("a snapshot's file", () => {
     await readIn(store);
     writeFileSync(join(directory, SNAPSHOT.id), BYTES.slice().reverse());
 
-    expect(await asked<void>((done) => store.verify(SNAPSHOT, done))).toMatchObject(CORRUPT);
+    expect(await awaited<void>((done) => store.verify(SNAPSHOT, done))).toMatchObject(CORRUPT);
     expect(await readIn(store)).toMatchObject(CORRUPT);
   });
 
   test("is private, and leaves nothing else behind", async () => {
     const store = new SnapshotFiles(directory);
     const writer = store.create("two");
-    await asked<void>((done) => writer.append(BYTES, done));
-    await asked(writer.finish.bind(writer));
-    await asked<void>((done) => store.receive({ ...SNAPSHOT, id: "three" }, 0, BYTES, done));
-    await asked<void>((done) => store.verify({ ...SNAPSHOT, id: "three" }, done));
+    await awaited<void>((done) => writer.append(BYTES, done));
+    await awaited(writer.finish.bind(writer));
+    await awaited<void>((done) => store.receive({ ...SNAPSHOT, id: "three" }, 0, BYTES, done));
+    await awaited<void>((done) => store.verify({ ...SNAPSHOT, id: "three" }, done));
 
     expect(readdirSync(directory).sort()).toEqual(["one", "three", "two"]);
     for (const name of ["two", "three"]) {
@@ -118,12 +118,12 @@ describe("a snapshot's file", () => {
   test("replaces a damaged file of the same name once it is complete", async () => {
     writeFileSync(join(directory, SNAPSHOT.id), "rotten");
     const store = new SnapshotFiles(directory);
-    const received = () => asked<number>((done) => store.received(SNAPSHOT, done));
+    const received = () => awaited<number>((done) => store.received(SNAPSHOT, done));
 
     expect(await received()).toEqual({ ok: true, value: 0 });
-    await asked<void>((done) => store.receive(SNAPSHOT, 0, BYTES, done));
+    await awaited<void>((done) => store.receive(SNAPSHOT, 0, BYTES, done));
     expect(readFileSync(join(directory, SNAPSHOT.id), "utf8")).toBe("rotten");
-    await asked<void>((done) => store.verify(SNAPSHOT, done));
+    await awaited<void>((done) => store.verify(SNAPSHOT, done));
 
     expect(await readIn(store)).toEqual({ ok: true, value: BYTES });
   });
@@ -132,18 +132,18 @@ describe("a snapshot's file", () => {
 describe("a transfer", () => {
   test("that is corrupted between two processes fails verification at its end", async () => {
     const sent = { ...SNAPSHOT, id: "sent" };
-    await asked<void>((done) =>
+    await awaited<void>((done) =>
       new SnapshotFiles(directory).receive(sent, 0, BYTES.subarray(0, 100), done),
     );
     const part = join(directory, "sent.part");
-    const rotten = readFileSync(part);
-    rotten[7] = (rotten[7] ?? 0) ^ 4;
-    writeFileSync(part, rotten);
+    const corruptEntry = readFileSync(part);
+    corruptEntry[7] = (corruptEntry[7] ?? 0) ^ 4;
+    writeFileSync(part, corruptEntry);
 
     const next = new SnapshotFiles(directory);
-    await asked<void>((done) => next.receive(sent, 100, BYTES.subarray(100), done));
+    await awaited<void>((done) => next.receive(sent, 100, BYTES.subarray(100), done));
 
-    expect(await asked<void>((done) => next.verify(sent, done))).toMatchObject(CORRUPT);
+    expect(await awaited<void>((done) => next.verify(sent, done))).toMatchObject(CORRUPT);
     expect(readdirSync(directory)).toEqual(["one"]);
   });
 
@@ -152,19 +152,19 @@ describe("a transfer", () => {
     const sha256 = digestOf(bytes).sha256();
     const sent = { ...SNAPSHOT, id: "sent", bytes: bytes.length, sha256 };
     const store = new SnapshotFiles(directory);
-    const receive = () => asked<void>((done) => store.receive(sent, 0, bytes, done));
+    const receive = () => awaited<void>((done) => store.receive(sent, 0, bytes, done));
     // Accepts every write, but cannot be synced.
     symlinkSync("/dev/null", join(directory, "sent.part"));
 
     expect(await receive()).toMatchObject({ ok: false, error: { kind: "io" } });
     expect(await receive()).toMatchObject({ ok: true });
-    expect(await asked<void>((done) => store.verify(sent, done))).toMatchObject({ ok: true });
+    expect(await awaited<void>((done) => store.verify(sent, done))).toMatchObject({ ok: true });
   });
 
   test("restarts after unreadable bytes, which would otherwise block it permanently", async () => {
     const sent = { ...SNAPSHOT, id: "sent" };
     symlinkSync("/proc/self/mem", join(directory, "sent.part"));
-    const begin = (store: SnapshotFiles) => asked<number>((done) => store.received(sent, done));
+    const begin = (store: SnapshotFiles) => awaited<number>((done) => store.received(sent, done));
 
     expect(await begin(new SnapshotFiles(directory))).toMatchObject({ error: { kind: "io" } });
     expect(await begin(new SnapshotFiles(directory))).toEqual({ ok: true, value: 0 });
@@ -176,9 +176,9 @@ describe("a transfer", () => {
     for (const id of [...names, "x".repeat(200)]) {
       const meta = { ...SNAPSHOT, id };
       const answers = await Promise.all([
-        asked<void>((done) => store.receive(meta, 0, BYTES, done)),
-        asked<number>((done) => store.received(meta, done)),
-        asked<void>((done) => store.verify(meta, done)),
+        awaited<void>((done) => store.receive(meta, 0, BYTES, done)),
+        awaited<number>((done) => store.received(meta, done)),
+        awaited<void>((done) => store.verify(meta, done)),
         readIn(store, meta),
       ]);
       for (const answer of answers) {
@@ -196,25 +196,25 @@ test("a snapshot with a chunk that did not fit is never finished and leaves no f
   const writer = store.create("new");
   const inTheWay = join(directory, "new.tmp");
   mkdirSync(inTheWay);
-  const first = await asked<void>((done) => writer.append(BYTES, done));
+  const first = await awaited<void>((done) => writer.append(BYTES, done));
   rmdirSync(inTheWay);
 
-  const second = await asked<void>((done) => writer.append(BYTES, done));
-  const finished = await asked(writer.finish.bind(writer));
+  const second = await awaited<void>((done) => writer.append(BYTES, done));
+  const finished = await awaited(writer.finish.bind(writer));
   writer.abandon();
-  await asked<number>((done) => store.received(SNAPSHOT, done));
+  await awaited<number>((done) => store.received(SNAPSHOT, done));
 
   expect([first.ok, second.ok, finished.ok]).toEqual([false, false, false]);
   expect(readdirSync(directory)).toEqual(["one"]);
 });
 
-test.skipIf(isMissing("root"))("a snapshot that is made leaves the log its room", async () => {
+test.skipIf(isMissing("root"))("writing a snapshot leaves free space for the log", async () => {
   const [size, chunk] = [32 * 1024 * 1024, new Uint8Array(1024 * 1024)];
   mountSmallDisk(directory, `size=${size}`);
   try {
     const writer = new SnapshotFiles(directory).create("new");
     let written: Result<void, StorageError> = { ok: true, value: undefined };
-    while (written.ok) written = await asked<void>((done) => writer.append(chunk, done));
+    while (written.ok) written = await awaited<void>((done) => writer.append(chunk, done));
     const { bavail, bsize } = statfsSync(directory);
 
     expect(written).toMatchObject({ error: { kind: "full" } });
@@ -229,7 +229,7 @@ test("a snapshot that does not fit on the disk is rejected before the transfer",
   const store = new SnapshotFiles(directory);
   const huge = { ...SNAPSHOT, id: "huge", bytes: 2 ** 52 };
 
-  const answer = await asked<number>((done) => store.received(huge, done));
+  const answer = await awaited<number>((done) => store.received(huge, done));
 
   expect(answer).toMatchObject({ ok: false, error: { kind: "full" } });
 });
@@ -240,20 +240,20 @@ describe("an unreferenced snapshot", () => {
       writeFileSync(join(directory, name), "x");
     const store = new SnapshotFiles(directory);
     const writer = store.create("new");
-    await asked<void>((done) => writer.append(BYTES, done));
+    await awaited<void>((done) => writer.append(BYTES, done));
 
     store.keepOnly(["one"]);
-    await asked<number>((done) => store.received(SNAPSHOT, done));
+    await awaited<number>((done) => store.received(SNAPSHOT, done));
 
     expect(readdirSync(directory).sort()).toEqual(["new.tmp", "one"]);
-    expect(await asked(writer.finish.bind(writer))).toMatchObject({ ok: true });
+    expect(await awaited(writer.finish.bind(writer))).toMatchObject({ ok: true });
   });
 });
 
 test("I/O errors are returned as values", async () => {
   const store = new SnapshotFiles(join(root, "nowhere"));
 
-  const answer = await asked<void>((done) => store.receive(SNAPSHOT, 0, BYTES, done));
+  const answer = await awaited<void>((done) => store.receive(SNAPSHOT, 0, BYTES, done));
 
   expect(answer).toMatchObject({ ok: false, error: { kind: "io" } });
 });

@@ -49,7 +49,7 @@ export class SnapshotFiles implements SnapshotStore {
     this.#writer?.abandon();
     const { whole, unfinished } = snapshotPaths(this.#directory, id);
     this.#writer = new FileWriter(unfinished, {
-      checkRoom: () => checkFreeSpace(this.#directory, id, SYNC_BYTES),
+      checkSpace: () => checkFreeSpace(this.#directory, id, SYNC_BYTES),
       inOrder: (work, done) => this.#inOrder(`writing snapshot ${id}`, work, done),
       publish: async (written) => {
         await rename(unfinished, whole);
@@ -201,9 +201,9 @@ export class SnapshotFiles implements SnapshotStore {
   /**
    * Answers on a separate turn. Any error other than an I/O error is a bug and stops the process.
    */
-  #inOrder<T>(doing: string, work: () => Promise<T>, done: Done<T, StorageError>): void {
+  #inOrder<T>(operation: string, work: () => Promise<T>, done: Done<T, StorageError>): void {
     this.#queue = this.#queue.then(async () => {
-      const result = await attemptAsync(doing, work);
+      const result = await attemptAsync(operation, work);
       setImmediate(() => done(result));
     });
   }
@@ -213,7 +213,7 @@ type Written = { readonly bytes: number; readonly sha256: string };
 
 type WriterOwner = {
   /** Checks for space for the next `SYNC_BYTES`, and throws a fault if there is none. */
-  readonly checkRoom: () => Promise<void>;
+  readonly checkSpace: () => Promise<void>;
   readonly inOrder: <T>(work: () => Promise<T>, done: Done<T, StorageError>) => void;
   /** Renames the file, which is written and synced, to its final name. */
   readonly publish: (written: Written) => Promise<void>;
@@ -241,7 +241,7 @@ class FileWriter implements SnapshotWriter {
       await writeAll(file, bytes, offset);
       if (crosses(SYNC_BYTES, offset, bytes.length)) {
         await file.datasync();
-        await this.#owner.checkRoom();
+        await this.#owner.checkSpace();
       }
       this.#digest.update(bytes);
     }, done);

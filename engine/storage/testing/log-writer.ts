@@ -21,7 +21,7 @@ let seq = 0;
 
 store.boot((booted) => {
   if (!booted.ok) {
-    say(`failed ${booted.error.kind}`);
+    print(`failed ${booted.error.kind}`);
     process.exit(1);
   }
   start(booted.value);
@@ -29,7 +29,7 @@ store.boot((booted) => {
 
 function start(boot: Boot): void {
   nextIndex = boot.lastIndex + 1;
-  say(`booted ${boot.lastIndex} ${boot.damaged ? "damaged" : "whole"}`);
+  print(`booted ${boot.lastIndex} ${boot.damaged ? "damaged" : "whole"}`);
   if (truncateBefore !== "0") store.truncateBefore(Number(truncateBefore) as Index);
   for (let at = 0; at < IN_FLIGHT; at++) writeNext();
 }
@@ -41,10 +41,10 @@ function writeNext(): void {
   const term = Math.ceil(index / ENTRIES_PER_TERM) as Term;
   store.write(jobOf(index, term), (result) => {
     if (!result.ok) {
-      say(`failed ${result.error.kind}`);
+      print(`failed ${result.error.kind}`);
       process.exit(1);
     }
-    say(`acked ${index} ${term}`);
+    print(`acked ${index} ${term}`);
     writeNext();
   });
 }
@@ -61,6 +61,6 @@ function jobOf(index: Index, term: Term): PersistJob {
 }
 
 /** Unbuffered, so that whatever was printed was acked, whenever the process is killed. */
-function say(line: string): void {
+function print(line: string): void {
   writeSync(1, `${line}\n`);
 }

@@ -70,7 +70,7 @@ export type HandClock = { millis: number };
 export function logIn(
   directory: string,
   clock: HandClock = { millis: 0 },
-  snapshotFile: SnapshotFileRule = "not-looked-at",
+  snapshotFile: SnapshotFileRule = "unchecked",
 ): SqliteLog {
   const monotonicMillis = (): number => clock.millis;
   return new SqliteLog({ directory, expected: null, snapshotFile, monotonicMillis });

@@ -12,8 +12,8 @@ import { UPLOAD_DIRECTORY } from "../files/unpack-upload.ts";
  */
 export function artifactDirectories(spec: JobSpec, directory: string): readonly Mount[] {
   const taken = new Set(spec.volumes.map(({ target }) => plainPath(target)));
-  const places = spec.artifacts.map((glob) => artifactPath(artifactPattern(glob, spec.workdir)));
-  return [...new Set(places)].flatMap((target) => {
+  const mounts = spec.artifacts.map((glob) => artifactPath(artifactPattern(glob, spec.workdir)));
+  return [...new Set(mounts)].flatMap((target) => {
     if (target === null || taken.has(target)) return [];
     const isUpload = target === WORK_DIRECTORY && spec.upload !== "";
     const name = isUpload ? UPLOAD_DIRECTORY : `artifacts${target.replace("/", "-")}`;

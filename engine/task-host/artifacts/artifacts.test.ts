@@ -38,11 +38,11 @@ const specOf = (spec: Partial<JobSpec>): JobSpec => ({
 
 /** Writes files as the task would, by the paths that it sees. */
 function leave(spec: JobSpec, paths: readonly string[]): void {
-  const places = makeArtifactDirectories(spec, directory);
+  const mounts = makeArtifactDirectories(spec, directory);
   for (const path of paths) {
-    const place = places.find(({ target }) => path.startsWith(`${target}/`));
-    if (place === undefined) throw new Error(`${path} is on no disk`);
-    const file = join(place.source, path.slice(place.target.length));
+    const position = mounts.find(({ target }) => path.startsWith(`${target}/`));
+    if (position === undefined) throw new Error(`${path} is on no disk`);
+    const file = join(position.source, path.slice(position.target.length));
     mkdirSync(dirname(file), { recursive: true });
     writeFileSync(file, path);
   }
@@ -64,9 +64,9 @@ test("collects matching files and whole directories, and reports unmatched patte
   const wanted = ["/work/a b.csv", "/work/out/deep/é", "/tmp/r-1/x"];
   leave(spec, [...wanted, "/work/deep/b.csv", "/tmp/other"]);
 
-  const said = await collect(spec);
+  const output = await collect(spec);
 
-  expect(said).toBe("artifacts: no files match none/*");
+  expect(output).toBe("artifacts: no files match none/*");
   expect(await kept()).toEqual({
     out: "",
     "out/deep": "",
@@ -94,11 +94,11 @@ test("follows no link, to a file or to a directory", async () => {
   writeFileSync(join(secrets, "key"), "secret");
   const work = makeArtifactDirectories(spec, directory)[0]?.source ?? "";
   symlinkSync(join(secrets, "key"), join(work, "file"));
-  symlinkSync(secrets, join(work, "folder"));
+  symlinkSync(secrets, join(work, "directory"));
 
   await collect(spec);
 
-  expect(await kept()).toEqual({ real: "/work/real", file: "", folder: "" });
+  expect(await kept()).toEqual({ real: "/work/real", file: "", directory: "" });
 });
 
 test("skips and reports files over the limit", async () => {
@@ -109,9 +109,9 @@ test("skips and reports files over the limit", async () => {
   Bun.spawnSync(["truncate", "-s", "1025M", join(work, "large")]);
   linkSync(join(work, "small"), join(work, "same"));
 
-  const said = await collect(spec);
+  const output = await collect(spec);
 
-  expect(said).toContain("1 skipped");
+  expect(output).toContain("1 skipped");
   expect(Object.keys(await kept())).toEqual(["same", "small"]);
 });
 
@@ -145,10 +145,10 @@ test("keeps a matching link, and reports a result that is too large for a variab
   symlinkSync("out", join(work, "unwanted"));
   writeFileSync(join(work, "r.json"), "1".repeat(64 * 1024 + 1));
 
-  const said = await collect(spec);
+  const output = await collect(spec);
 
   expect(Object.keys(await kept())).toEqual(["out", "out/lib.so", "out/lib.so.1", "r.json"]);
-  expect(said).toContain("result: over 64 KiB");
+  expect(output).toContain("result: over 64 KiB");
 });
 
 test.each([

@@ -145,8 +145,8 @@ function leadingSegments(pattern: string): readonly Bun.Glob[] {
 type Found = { readonly entry: FoundEntry; readonly path: string };
 
 /** `path` is as the task sees it. */
-async function* entriesIn(spec: JobSpec, folder: string): AsyncGenerator<Found> {
-  for (const { source, target } of artifactDirectories(spec, folder)) {
+async function* entriesIn(spec: JobSpec, directory: string): AsyncGenerator<Found> {
+  for (const { source, target } of artifactDirectories(spec, directory)) {
     using directory = JobDirectory.open(source);
     for await (const entry of directory.files(SCANNED_MAX)) {
       yield { entry, path: `${target}/${entry.path}` };

@@ -14,7 +14,7 @@ import { type FileHandle, open } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { packFiles } from "../../blobs/formats/files-pack.ts";
-import { hashOf } from "../../model/blobs/blob-id.ts";
+import { blobHash } from "../../model/blobs/blob-id.ts";
 import { ARTIFACTS_INDEX } from "./artifact-index.ts";
 import { packArtifacts, STEP_BYTES } from "./pack-artifacts.ts";
 import { readArtifacts } from "./read-artifacts.ts";
@@ -74,7 +74,7 @@ test.each([[MIXED], [[0]], [[1]], [[STEP_BYTES]], [[STEP_BYTES - 1, 2]]])(
     const second = await packArtifacts(directory, "a.1");
 
     expect(second).toEqual(first);
-    expect(hashOf(first.id)).toBe(expected.pack);
+    expect(blobHash(first.id)).toBe(expected.pack);
     expect(hash([readFileSync(first.path)])).toBe(expected.pack);
     expect(statSync(first.path).size).toBe(first.sizeBytes);
     expect(await read()).toBe(expected.contents);
@@ -108,7 +108,7 @@ test.each([0, 1, 2, 3])("nothing is lost if step %d does not reach the disk", as
   await expect(packArtifacts(directory, "a.1")).rejects.toThrow("no space");
 
   expect(await read()).toBe(expected.contents);
-  expect(hashOf((await packArtifacts(directory, "a.1")).id)).toBe(expected.pack);
+  expect(blobHash((await packArtifacts(directory, "a.1")).id)).toBe(expected.pack);
 });
 
 test("a file that a crash has brought back changes nothing", async () => {
@@ -118,7 +118,7 @@ test("a file that a crash has brought back changes nothing", async () => {
 
   writeFileSync(join(directory, "artifact-2"), large);
 
-  expect(hashOf((await packArtifacts(directory, "a.1")).id)).toBe(expected.pack);
+  expect(blobHash((await packArtifacts(directory, "a.1")).id)).toBe(expected.pack);
   expect(await read()).toBe(expected.contents);
 });
 

@@ -12,7 +12,7 @@ type Watched = {
   readonly spec: JobSpec;
   /** The task's directory. */
   readonly directory: string;
-  readonly hasRoom: () => boolean;
+  readonly hasFreeSpace: () => boolean;
   /** Called once, when this task has to release its disk space. */
   readonly onFull: () => void;
 };
@@ -22,12 +22,17 @@ type Watched = {
  * log. When it is low on space, the tasks that fill it are terminated. Returns a function that
  * stops watching.
  */
-export function watchDisk({ spec, directory, hasRoom: hasCapacity, onFull }: Watched): () => void {
+export function watchDisk({
+  spec,
+  directory,
+  hasFreeSpace: hasCapacity,
+  onFull,
+}: Watched): () => void {
   const own = new Set(artifactDirectories(spec, directory).map(({ source }) => source));
   if (spec.upload !== "") own.add(join(directory, UPLOAD_DIRECTORY));
   if (own.size === 0) return () => undefined;
   let isPolling = false;
-  const look = async (): Promise<void> => {
+  const check = async (): Promise<void> => {
     if (isPolling || hasCapacity()) return;
     isPolling = true;
     if (await holdsMuch([...own]).catch(() => false)) {
@@ -36,14 +41,14 @@ export function watchDisk({ spec, directory, hasRoom: hasCapacity, onFull }: Wat
     }
     isPolling = false;
   };
-  const timer = setInterval(() => void look(), POLL_MILLIS);
+  const timer = setInterval(() => void check(), POLL_MILLIS);
   return () => clearInterval(timer);
 }
 
 async function holdsMuch(directories: readonly string[]): Promise<boolean> {
   let bytes = 0;
-  for (const folder of directories) {
-    using directory = JobDirectory.open(folder);
+  for (const parent of directories) {
+    using directory = JobDirectory.open(parent);
     for await (const entry of directory.files()) {
       if (entry.kind === "file") bytes += entry.stats.blocks * 512;
       // Nesting must not be a way to hide data.

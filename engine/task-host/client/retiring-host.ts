@@ -80,10 +80,8 @@ export class RetiringHost {
     return Promise.resolve(ok({ offset: chunk.offset, closed: true }));
   }
 
-  signalTask(
-    ...asked: Parameters<TaskControl["signalTask"]>
-  ): Promise<Result<void, TaskHostError>> {
-    return this.#wake().client.signalTask(...asked);
+  signalTask(...args: Parameters<TaskControl["signalTask"]>): Promise<Result<void, TaskHostError>> {
+    return this.#wake().client.signalTask(...args);
   }
 
   exchange(call: ExecCall): Promise<Result<ExecUpdate, TaskHostError>> {

@@ -76,14 +76,14 @@ afterEach(() => {
 test("a Docker daemon that starts after the agent is reported once", async () => {
   drivers = [docker(false)];
   const events: TaskHostEvent[] = [];
-  const told = Promise.withResolvers<void>();
+  const reported = Promise.withResolvers<void>();
   client.start((event) => {
     events.push(event);
     if (event.kind === "listed") drivers = [docker(true)];
-    if (event.kind === "drivers") told.resolve();
+    if (event.kind === "drivers") reported.resolve();
   });
 
-  await told.promise;
+  await reported.promise;
   await Bun.sleep(30);
 
   expect(events).toEqual([
@@ -93,18 +93,18 @@ test("a Docker daemon that starts after the agent is reported once", async () =>
   ]);
 });
 
-test("a Docker daemon that only restarts is not reported as gone", async () => {
+test("a Docker daemon that only restarts is not reported as unavailable", async () => {
   const events: TaskHostEvent[] = [];
-  const looked = Promise.withResolvers<void>();
-  let looks = 0;
+  const checked = Promise.withResolvers<void>();
+  let checks = 0;
   onPoll = () => {
-    looks += 1;
-    drivers = [docker(looks !== 3)];
-    if (looks === 6) looked.resolve();
+    checks += 1;
+    drivers = [docker(checks !== 3)];
+    if (checks === 6) checked.resolve();
   };
   client.start((event) => events.push(event));
 
-  await looked.promise;
+  await checked.promise;
 
   expect(events.map(({ kind }) => kind)).toEqual(["connected", "listed"]);
 });
@@ -163,9 +163,9 @@ test("the error names an older host that does not support signals", async () => 
   client.start(({ kind }) => kind === "connected" && connected.resolve());
   await connected.promise;
 
-  const told = await client.signalTask("testtesttest.1" as AttemptId, "HUP");
+  const reported = await client.signalTask("testtesttest.1" as AttemptId, "HUP");
 
   older.forceShutdown();
   const detail = "it was started by an older version of nl that does not support this";
-  expect(told).toEqual({ ok: false, error: { kind: "refused", detail } });
+  expect(reported).toEqual({ ok: false, error: { kind: "refused", detail } });
 });

@@ -236,10 +236,10 @@ export class TaskHostClient implements TaskHost, OutputReader, TaskControl {
     const wire = await this.#connected(this.#stopped.signal);
     if (wire === null) return err({ kind: "unavailable", detail: NOT_CONNECTED });
     return new Promise((resolve) =>
-      wire.exchange(encodeCall(call), NO_METADATA, deadline(CALL_MILLIS), (error, news) => {
-        if (error === null) return resolve(ok(news));
+      wire.exchange(encodeCall(call), NO_METADATA, deadline(CALL_MILLIS), (error, update) => {
+        if (error === null) return resolve(ok(update));
         const { code, details } = error.code === Code.UNIMPLEMENTED ? olderHost(error) : error;
-        resolve(err({ kind: kindOf(code), detail: details }));
+        resolve(err({ kind: errorKind(code), detail: details }));
       }),
     );
   }
@@ -449,7 +449,7 @@ export class TaskHostClient implements TaskHost, OutputReader, TaskControl {
     }
     send(wire, (error) => {
       if (error === null) done(ok(undefined));
-      else done(err({ kind: kindOf(error.code), detail: error.details }));
+      else done(err({ kind: errorKind(error.code), detail: error.details }));
     });
   }
 }
@@ -468,5 +468,5 @@ const olderHost = (error: ServiceError): ServiceError =>
     details: "it was started by an older version of nl that does not support this",
   });
 
-const kindOf = (code: Code): TaskHostError["kind"] =>
+const errorKind = (code: Code): TaskHostError["kind"] =>
   code === Code.FAILED_PRECONDITION ? "refused" : "unavailable";

@@ -196,7 +196,7 @@ export class TaskHosts implements TaskHost, TaskAccess {
     const directories = await directoriesInUse(this.#options.directory);
     if (this.#isStopped) return;
     const { restMillis = REST_MILLIS } = this.#options;
-    const onTask = (task: TaskStatus): void => this.#tell(task);
+    const onTask = (task: TaskStatus): void => this.#emit(task);
     this.#ending = directories.map(
       (directory) =>
         new RetiringHost({ connect: () => this.#connect(directory), onTask, restMillis }),
@@ -218,11 +218,11 @@ export class TaskHosts implements TaskHost, TaskAccess {
     this.#isConnected = event.kind !== "disconnected";
     this.#onEvent(event);
     if (event.kind !== "connected") return;
-    for (const { tasks } of this.#ending) for (const task of tasks.values()) this.#tell(task);
+    for (const { tasks } of this.#ending) for (const task of tasks.values()) this.#emit(task);
   }
 
   /** Statuses reported before the first connection are reported again when it is made. */
-  #tell(task: TaskStatus): void {
+  #emit(task: TaskStatus): void {
     if (this.#isConnected) this.#onEvent({ kind: "task", task });
   }
 }
@@ -235,7 +235,7 @@ async function directoriesInUse(directory: string): Promise<readonly string[]> {
   );
   const directories = names.map((name) => join(directory, name));
   const inUse = await Promise.all(directories.map(isInUse));
-  return directories.filter((_, place) => inUse[place]);
+  return directories.filter((_, position) => inUse[position]);
 }
 
 async function isInUse(directory: string): Promise<boolean> {

@@ -3,7 +3,7 @@ import { err, ok, type Result } from "../../lib/result.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import type { Account, Permissions } from "../../model/permissions.ts";
 import { isRestricted, privilegedPrincipal } from "../../model/restricted.ts";
-import { isUserId } from "../../model/user-ids.ts";
+import { isUserId } from "../../model/users/user-ids.ts";
 import { type ArgumentRule, SET_UID_RULES } from "./seccomp/seccomp-rules.ts";
 import { type AllowedIds, NOBODY_ID, type StartFailure, type TaskLaunch } from "./task-driver.ts";
 
@@ -12,7 +12,7 @@ import { type AllowedIds, NOBODY_ID, type StartFailure, type TaskLaunch } from "
  * must therefore not run with the ID of another account or group of this node.
  */
 
-export type Ids = Pick<AllowedIds, "uids" | "gids">;
+export type IdRanges = Pick<AllowedIds, "uids" | "gids">;
 
 /** The fields of an entry; null if there is none. An error means that it is unknown. */
 export type IdLookup = (
@@ -58,7 +58,7 @@ export function sharedMountRules(
 
 /** Null if the job may run with all of these IDs. */
 export async function rejectIds(
-  wanted: Ids,
+  wanted: IdRanges,
   allowed: AllowedIds | undefined,
   lookup: IdLookup = lookUpId,
 ): Promise<StartFailure | null> {
@@ -77,7 +77,7 @@ export async function rejectIds(
   return rejection(why, allowed, foreign);
 }
 
-function* unlisted(wanted: Ids, { uids, gids }: Ids) {
+function* unlisted(wanted: IdRanges, { uids, gids }: IdRanges) {
   for (const id of new Set(wanted.uids))
     if (!uids.includes(id)) yield ["uid", "passwd", id] as const;
   for (const id of new Set(wanted.gids))

@@ -17,15 +17,15 @@ export function driverFallback(
   choice: DriverChoice,
   isRoot = process.getuid?.() === 0,
 ): string {
-  const asked = drivers.filter(({ name }) => allowedBy(choice).includes(name));
-  if (asked.length === 0) return "";
-  const first = asked.findIndex(runsUnnamed);
-  const chosen = asked[first]?.name;
+  const allowed = drivers.filter(({ name }) => allowedBy(choice).includes(name));
+  if (allowed.length === 0) return "";
+  const first = allowed.findIndex(runsUnnamed);
+  const chosen = allowed[first]?.name;
   const why = [
-    ...asked
-      .slice(0, first < 0 ? asked.length : first)
+    ...allowed
+      .slice(0, first < 0 ? allowed.length : first)
       .map(({ name, detail }) => `${name}: ${detail}`),
-    ...(asked[first]?.limits.includes("memory") === false
+    ...(allowed[first]?.limits.includes("memory") === false
       ? [`${chosen}: ${unlimited(isRoot)}`]
       : []),
   ].join("; ");

@@ -112,11 +112,11 @@ test("if no driver works, the error gives the reason for each", async () => {
 });
 
 describe("a Docker daemon that is restarting", () => {
-  /** Successive probes return the values in `looks`, then keep returning the last one. */
-  function restarting(looks: readonly boolean[], policy = ALLOWED): DriverLadder {
-    const left = [...looks];
+  /** Successive probes return the values in `checks`, then keep returning the last one. */
+  function restarting(checks: readonly boolean[], policy = ALLOWED): DriverLadder {
+    const left = [...checks];
     const probe = () =>
-      driver("docker", left.length > 1 ? left.shift() === true : looks.at(-1) === true).probe();
+      driver("docker", left.length > 1 ? left.shift() === true : checks.at(-1) === true).probe();
     return new DriverLadder(
       [{ ...driver("docker", true), probe }, driver("bubblewrap", true)],
       policy,
@@ -168,9 +168,9 @@ test("a job falls back if the default image was removed since the last report", 
 });
 
 test("a hung Docker daemon is not probed for each job that can run without it", async () => {
-  let looks = 0;
+  let checks = 0;
   const probe = () => {
-    looks += 1;
+    checks += 1;
     return driver("docker", false).probe();
   };
   const docker = { ...driver("docker", false), probe };
@@ -178,7 +178,7 @@ test("a hung Docker daemon is not probed for each job that can run without it", 
 
   for (let i = 0; i < 3; i++) await steps.choose(byAlice(job()), signal);
 
-  expect(looks).toBe(1);
+  expect(checks).toBe(1);
 });
 
 test.each<[DriverPolicy["plainFor"], boolean, boolean]>([

@@ -175,8 +175,8 @@ export class DriverLadder {
   #plainRejection({ spec, principal }: Chooser): string | null {
     const { plainFor } = this.#policy;
     if (mayRunPlain(plainFor, privilegedPrincipal(spec, principal))) return null;
-    const who = plainFor === "admins" ? "users" : `its owner, ${plainFor},`;
-    return `this node runs jobs without a sandbox only for ${who} with the admin role: use --driver process or docker`;
+    const subject = plainFor === "admins" ? "users" : `its owner, ${plainFor},`;
+    return `this node runs jobs without a sandbox only for ${subject} with the admin role: use --driver process or docker`;
   }
 
   /** Whether Docker is allowed and used to work, but was unavailable for the last job. */

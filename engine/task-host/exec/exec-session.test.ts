@@ -71,7 +71,7 @@ test("a waiting call returns with the next byte", async () => {
 test("a command blocks on a slow client", async () => {
   const { program, write } = start();
   let hasCapacity = false;
-  const room = Promise.resolve(write("x".repeat(MIB))).then(() => {
+  const drained = Promise.resolve(write("x".repeat(MIB))).then(() => {
     hasCapacity = true;
   });
 
@@ -79,7 +79,7 @@ test("a command blocks on a slow client", async () => {
   expect(hasCapacity).toBe(false);
   await program.exchange(call({ outputOffset: 10 }));
 
-  await room;
+  await drained;
   expect(hasCapacity).toBe(true);
 });
 

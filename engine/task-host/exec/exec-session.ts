@@ -12,7 +12,7 @@ import { TaskInput } from "../tasks/task-input.ts";
 /** Output buffered for a slow client. Beyond this the command blocks. */
 const HELD_BYTES_MAX = 1024 * 1024;
 /** A terminal has no backpressure, so output beyond this is dropped. */
-const SHOWN_BYTES_MAX = 8 * HELD_BYTES_MAX;
+const OUTPUT_BYTES_MAX = 8 * HELD_BYTES_MAX;
 const ANSWER_BYTES_MAX = 256 * 1024;
 /** A client that gets no response for too long considers the node dead. */
 const WAIT_MILLIS_MAX = 2_000;
@@ -37,10 +37,10 @@ export class ExecSession {
   #size: TerminalSize | null;
   #running: RunningExec | null = null;
   #exitCode: number | null = null;
-  #isTold = false;
+  #isReported = false;
   #isClosed = false;
   /** Shared by all waiters: a terminal keeps writing, and each chunk would add a promise. */
-  #room: Promise<void> | null = null;
+  #drained: Promise<void> | null = null;
   #cancelSilence: () => void = () => undefined;
 
   constructor(
@@ -54,8 +54,8 @@ export class ExecSession {
   }
 
   /** Whether the command has exited and the client has received its exit code. */
-  get isOver(): boolean {
-    return this.#isTold;
+  get hasEnded(): boolean {
+    return this.#isReported;
   }
 
   launch(command: readonly string[]): ExecLaunch {
@@ -72,7 +72,7 @@ export class ExecSession {
     void running.exited.then((exitCode) => {
       this.#exitCode = exitCode;
       this.#input.close();
-      this.#changes.tell();
+      this.#changes.notify();
     });
   }
 
@@ -94,7 +94,7 @@ export class ExecSession {
     }
     const output = this.#next();
     const isFinished = this.#exitCode !== null && output.length === 0;
-    this.#isTold ||= isFinished;
+    this.#isReported ||= isFinished;
     return {
       inputOffset: offset,
       inputClosed: false,
@@ -112,31 +112,31 @@ export class ExecSession {
     void this.#running?.kill().catch(() => undefined);
     this.#chunks = [];
     this.#heldBytes = 0;
-    this.#changes.tell();
+    this.#changes.notify();
   }
 
   #take(stream: number, bytes: Uint8Array): Promise<void> | undefined {
     // Drop output after the close, because no client would ever consume it.
     if (this.#isClosed) return;
-    if (this.#size !== null && this.#heldBytes >= SHOWN_BYTES_MAX) {
+    if (this.#size !== null && this.#heldBytes >= OUTPUT_BYTES_MAX) {
       this.#leftOut += bytes.length;
       return;
     }
     this.#hold({ stream, data: Uint8Array.from(bytes) });
     if (this.#heldBytes < HELD_BYTES_MAX) return;
-    this.#room ??= this.#untilSpace();
-    return this.#room;
+    this.#drained ??= this.#untilSpace();
+    return this.#drained;
   }
 
   #hold(chunk: Chunk): void {
     this.#chunks.push(chunk);
     this.#heldBytes += chunk.data.length;
-    this.#changes.tell();
+    this.#changes.notify();
   }
 
   async #untilSpace(): Promise<void> {
     while (this.#heldBytes >= HELD_BYTES_MAX) await this.#changes.next();
-    this.#room = null;
+    this.#drained = null;
   }
 
   #forgetBefore(offset: number): void {
@@ -153,7 +153,7 @@ export class ExecSession {
       arrived -= Math.min(arrived, chunk.data.length);
     }
     this.#reportDropped();
-    this.#changes.tell();
+    this.#changes.notify();
   }
 
   /** Marks where output was dropped, once the buffer has space again. */
@@ -166,11 +166,11 @@ export class ExecSession {
 
   #next(): readonly Chunk[] {
     const next: Chunk[] = [];
-    let room = ANSWER_BYTES_MAX;
+    let remaining = ANSWER_BYTES_MAX;
     for (const chunk of this.#chunks) {
-      if (room === 0) break;
-      const data = chunk.data.subarray(0, room);
-      room -= data.length;
+      if (remaining === 0) break;
+      const data = chunk.data.subarray(0, remaining);
+      remaining -= data.length;
       next.push({ ...chunk, data });
     }
     return next;

@@ -18,11 +18,11 @@ export class ExecSessions {
     const key = `${call.attemptId} ${call.programId}`;
     const known = this.#programs.get(key);
     if (known !== undefined) return ok(await known.exchange(call));
-    if (call.command.length === 0) return refused("the exec session has ended: start a new one");
-    if (open === null) return refused("its process is not running");
-    if (this.#programs.size >= PROGRAMS_MAX) this.#forgetOver();
+    if (call.command.length === 0) return rejected("the exec session has ended: start a new one");
+    if (open === null) return rejected("its process is not running");
+    if (this.#programs.size >= PROGRAMS_MAX) this.#forgetEnded();
     if (this.#programs.size >= PROGRAMS_MAX) {
-      return refused(`this node already has ${PROGRAMS_MAX} exec sessions`);
+      return rejected(`this node already has ${PROGRAMS_MAX} exec sessions`);
     }
     const program = new ExecSession(call, { onForgotten: () => this.#programs.delete(key) });
     this.#programs.set(key, program);
@@ -30,20 +30,20 @@ export class ExecSessions {
     if (!running.ok) {
       program.close();
       this.#programs.delete(key);
-      return refused(running.error);
+      return rejected(running.error);
     }
     program.run(running.value);
     return ok(await program.exchange(call));
   }
 
   /** A finished session is kept for a while, because its last call may be retried. */
-  #forgetOver(): void {
+  #forgetEnded(): void {
     for (const [key, program] of this.#programs) {
-      if (!program.isOver) continue;
+      if (!program.hasEnded) continue;
       program.close();
       this.#programs.delete(key);
     }
   }
 }
 
-const refused = (detail: string) => err<TaskHostError>({ kind: "refused", detail });
+const rejected = (detail: string) => err<TaskHostError>({ kind: "refused", detail });

@@ -15,32 +15,32 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { JobDirectory } from "./job-directory.ts";
 
-const place = mkdtempSync(join(tmpdir(), "nl-remove-"));
-afterAll(() => rmSync(place, { recursive: true, force: true }));
+const scratch = mkdtempSync(join(tmpdir(), "nl-remove-"));
+afterAll(() => rmSync(scratch, { recursive: true, force: true }));
 
 /** Root can remove anything. Without its capabilities it is an ordinary owner. */
 const asOwner =
   process.getuid?.() === 0 ? ["setpriv", "--bounding-set=-all", "--inh-caps=-all"] : [];
 
 test("removes a directory that a build made read-only, even without root", async () => {
-  const directory = join(place, "work");
+  const directory = join(scratch, "work");
   mkdirSync(join(directory, "module/deep"), { recursive: true });
   writeFileSync(join(directory, "module/deep/file"), "x");
   for (const path of ["module/deep", "module"]) chmodSync(join(directory, path), 0o500);
   const [plain, ours] = [`rm -r ${directory}`, join(import.meta.dir, "job-directory.ts")];
   const script = `await (await import("${ours}")).JobDirectory.remove("${directory}")`;
 
-  const refused = Bun.spawnSync([...asOwner, "sh", "-c", plain]);
+  const rejected = Bun.spawnSync([...asOwner, "sh", "-c", plain]);
   const removed = Bun.spawnSync([...asOwner, process.execPath, "-e", script]);
 
-  expect(refused.exitCode).not.toBe(0);
+  expect(rejected.exitCode).not.toBe(0);
   expect([removed.exitCode, `${removed.stderr}`]).toEqual([0, ""]);
   expect(existsSync(directory)).toBe(false);
 });
 
 /** A job's directory with `a/one` and `a/two`, and one outside with the same names. */
 function twins() {
-  const root = mkdtempSync(join(place, "twins-"));
+  const root = mkdtempSync(join(scratch, "twins-"));
   const [job, outside] = [join(root, "job"), join(root, "outside")];
   for (const [directory, text] of [
     [join(job, "a"), "own"],

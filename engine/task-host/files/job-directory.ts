@@ -154,7 +154,7 @@ export class JobDirectory {
     const found = lstatSync(this.#entry(name), { throwIfNoEntry: false });
     if (found?.isDirectory() !== true) return found?.isSymbolicLink() ?? false;
     using child = new JobDirectory(this.#entry(name));
-    return child.hasLinkOn(bytesOf(rest.join("/")));
+    return child.hasLinkOn(pathBytes(rest.join("/")));
   }
 
   /**
@@ -167,7 +167,7 @@ export class JobDirectory {
 
   async *#walk(above: readonly string[], budget: Budget): AsyncGenerator<FoundEntry> {
     const names = await this.#list().catch(() => null);
-    const unreadable = { kind: "unreadable", path: bytesOf(above.join("/")) } as const;
+    const unreadable = { kind: "unreadable", path: pathBytes(above.join("/")) } as const;
     if (names === null) yield unreadable;
     for (const name of names ?? []) {
       budget.seen += 1;
@@ -184,7 +184,7 @@ export class JobDirectory {
     budget: Budget,
   ): AsyncGenerator<FoundEntry> {
     const entry = this.#entry(name);
-    const path = bytesOf([...above, name].join("/"));
+    const path = pathBytes([...above, name].join("/"));
     const stats = orNull(() => lstatSync(entry));
     if (stats?.isFile()) yield { kind: "file", path, stats, moveTo: (to) => moveFile(entry, to) };
     const target = stats?.isSymbolicLink() && orNull(() => readlinkSync(entry, "buffer"));
@@ -257,7 +257,7 @@ export class JobDirectory {
     // This check only improves the message. `O_NOFOLLOW` is what protects against a running job.
     if (found !== undefined && !found.isDirectory()) {
       const kind = found.isSymbolicLink() ? "a symbolic link" : "not a directory";
-      throw new JobPathError(`${bytesOf(name)} is ${kind}`);
+      throw new JobPathError(`${pathBytes(name)} is ${kind}`);
     }
     if (found !== undefined || creation === null) return new JobDirectory(entry);
     mkdirSync(entry, 0o700);
@@ -277,7 +277,7 @@ export class JobDirectory {
   }
 
   #entry(name: string): Buffer {
-    return bytesOf(`${this.#self()}/${name}`);
+    return pathBytes(`${this.#self()}/${name}`);
   }
 }
 
@@ -291,10 +291,10 @@ export function hasLinkBelow(root: string, path: string): boolean {
 /** The message if the path or archive is invalid; null for a node failure, such as a full disk. */
 export function pathError(error: unknown): string | null {
   if (error instanceof JobPathError) return error.message;
-  return PATH_FAULTS[codeOf(error)] ?? null;
+  return PATH_ERRORS[errorCode(error)] ?? null;
 }
 
-const PATH_FAULTS: Readonly<Record<string, string>> = {
+const PATH_ERRORS: Readonly<Record<string, string>> = {
   ENAMETOOLONG: "its name is too long",
   ENOTEMPTY: "a directory has the same name",
   ENOTDIR: "a part of its path is not a directory",
@@ -312,7 +312,7 @@ function namesOf(path: Path): readonly string[] {
   return names;
 }
 
-const bytesOf = (names: string): Buffer => Buffer.from(names, "latin1");
+const pathBytes = (names: string): Buffer => Buffer.from(names, "latin1");
 
 /** `target` is in a directory of the host, so the job cannot swap the file after the move. */
 async function moveFile(entry: Buffer, target: string): Promise<boolean> {
@@ -345,10 +345,10 @@ async function unlinkUnlessDirectory(entry: Path): Promise<boolean> {
 }
 
 function ignoreMissing(error: unknown): void {
-  if (codeOf(error) !== "ENOENT") throw error;
+  if (errorCode(error) !== "ENOENT") throw error;
 }
 
-const codeOf = (error: unknown): string =>
+const errorCode = (error: unknown): string =>
   error instanceof Error && "code" in error ? String(error.code) : "";
 
 function orNull<T>(attempt: () => T): T | null {

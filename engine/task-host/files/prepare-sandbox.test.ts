@@ -49,7 +49,7 @@ async function prepare(
     directory: at("task"),
     hostDirectory: at("nl/n1"),
     signal: new AbortController().signal,
-    hasRoom: () => true,
+    hasFreeSpace: () => true,
     secrets: new SecretFiles(at("nl/n1")),
     permissions: { ...NO_PERMISSIONS, ...permissions },
     sealed: sealedPaths([at("nl")], { DOCKER_HOST: `unix://${at("run/docker.sock")}` }),
@@ -57,17 +57,17 @@ async function prepare(
 }
 
 async function prepared(wanted: Partial<JobSpec>, permissions?: Partial<Permissions>) {
-  const place = await prepare(wanted, permissions);
-  if (!place.ok) throw new Error(place.error.detail);
-  return place.value;
+  const sandbox = await prepare(wanted, permissions);
+  if (!sandbox.ok) throw new Error(sandbox.error.detail);
+  return sandbox.value;
 }
 
 async function rejection(
   wanted: Partial<JobSpec>,
   permissions?: Partial<Permissions>,
 ): Promise<string> {
-  const place = await prepare(wanted, permissions);
-  return place.ok ? "" : `${place.error.kind} ${place.error.detail}`;
+  const sandbox = await prepare(wanted, permissions);
+  return sandbox.ok ? "" : `${sandbox.error.kind} ${sandbox.error.detail}`;
 }
 
 const volume = (source: string, target = "/x", readOnly = false) => ({ source, target, readOnly });
@@ -101,9 +101,9 @@ describe("the sandbox of a task", () => {
   });
 
   test("is not created if a requirement is not met", async () => {
-    const place = await prepare({}, ALICE, "after: what build left is gone");
+    const sandbox = await prepare({}, ALICE, "after: what build left is gone");
 
-    expect(place).toEqual({
+    expect(sandbox).toEqual({
       ok: false,
       error: { kind: "not-started", detail: "after: what build left is gone" },
     });

@@ -9,7 +9,7 @@ import { RUNTIME_PATH } from "../../model/node/runtime-path.ts";
 import type { Owner, Permissions } from "../../model/permissions.ts";
 import { plainPath } from "../../model/plain-path.ts";
 import { privilegedPrincipal } from "../../model/restricted.ts";
-import { hasIdOutOfRange, USER_ID_MAX } from "../../model/user-ids.ts";
+import { hasIdOutOfRange, USER_ID_MAX } from "../../model/users/user-ids.ts";
 import type { TaskRequest } from "../../platform/task-host.ts";
 import { makeArtifactDirectories } from "../artifacts/artifact-directories.ts";
 import { allowedIds } from "../drivers/allowed-ids.ts";
@@ -45,7 +45,7 @@ type Preparing = {
   readonly sealed: readonly string[];
   readonly secrets: SecretFiles;
   /** Returns false if the disk is low on space. */
-  readonly hasRoom: () => boolean;
+  readonly hasFreeSpace: () => boolean;
   /** Aborts slow steps. */
   readonly signal: AbortSignal;
 };
@@ -61,7 +61,7 @@ export async function prepareSandbox(
 ): Promise<Result<PreparedSandbox, StartFailure>> {
   const { request, permissions } = preparing;
   const spec = withOwnGpus(request.spec, permissions.offeredGpus);
-  if (!spec.ok) return refused("gpus", spec.error, "nl agent --gpu ID");
+  if (!spec.ok) return rejected("gpus", spec.error, "nl agent --gpu ID");
   return prepare({ ...preparing, request: { ...request, spec: spec.value } });
 }
 
@@ -74,11 +74,11 @@ async function prepare(preparing: Preparing): Promise<Result<PreparedSandbox, St
   const privileged = privilegedPrincipal(spec, principal);
   const lack = firstLack(needsOf(spec), labelsOfNode(permissions), privileged);
   if (lack !== null) {
-    return refused(lack.field, `this node does not offer ${lack.what}`, lack.remedy);
+    return rejected(lack.field, `this node does not offer ${lack.what}`, lack.remedy);
   }
   const mounts = mountsOf(preparing);
   if (!mounts.ok) return mounts;
-  const user = userOf(spec, ownerOf(preparing));
+  const user = userOf(spec, sandboxOwner(preparing));
   if (!user.ok) return user;
   const { name, ids } = user.value;
   const upload = await uploadOf(preparing, ids);
@@ -86,8 +86,8 @@ async function prepare(preparing: Preparing): Promise<Result<PreparedSandbox, St
   const secrets = preparing.secrets.give(request.attemptId, spec);
   if (!secrets.ok) return secrets;
   const artifacts = makeArtifactDirectories(spec, preparing.directory);
-  const places = { upload: upload.value, artifacts, volumes: mounts.value };
-  const written = writeFiles(spec.files, { ...places, directory: preparing.directory, user: ids });
+  const sources = { upload: upload.value, artifacts, volumes: mounts.value };
+  const written = writeFiles(spec.files, { ...sources, directory: preparing.directory, user: ids });
   if (!written.ok) return err({ kind: "not-started", detail: `files: ${written.error}` });
   const files = [...written.value, ...secrets.value.mounts];
   return ok({
@@ -113,7 +113,7 @@ function prepareHere({
   const labels = { ...labelsOfNode(permissions), ...hereLabels(permissions) };
   const lack = firstLack(hereNeeds(spec, principal), labels, "");
   if (lack !== null)
-    return refused(lack.field, `this node does not offer ${lack.what}`, lack.remedy);
+    return rejected(lack.field, `this node does not offer ${lack.what}`, lack.remedy);
   const account = permissions.accounts.find((one) => one.principal === principal);
   assert(account !== undefined, "an account label comes from an account");
   const given = secrets.give(attemptId, spec);
@@ -148,7 +148,7 @@ async function* once(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
 }
 
 /** Null unless the job mounts a directory that only the owner of this machine may mount. */
-function ownerOf({ request, permissions }: Preparing): Owner | null {
+function sandboxOwner({ request, permissions }: Preparing): Owner | null {
   const areShared = request.spec.volumes.every((volume) => isShared(volume, permissions));
   return areShared ? null : permissions.owner;
 }
@@ -166,13 +166,13 @@ function userOf(
   const { user } = spec;
   // Admission checks this, too, but an earlier version may have stored the job.
   if (hasIdOutOfRange(user)) {
-    return refused("user", `${user} is out of range`, `use IDs from 0 to ${USER_ID_MAX}`);
+    return rejected("user", `${user} is out of range`, `use IDs from 0 to ${USER_ID_MAX}`);
   }
   if (owner === null) return ok({ name: user, ids: ownUser(spec) ?? idsOf(user) });
   const { uid, gid } = owner;
   if (user !== "" && user !== `${uid}` && user !== `${uid}:${gid}`) {
     const why = `a job that mounts your directories must run as you (${uid}:${gid} on this node)`;
-    return refused("user", why, "remove --user");
+    return rejected("user", why, "remove --user");
   }
   return ok({ name: `${uid}:${gid}`, ids: { uid, gid } });
 }
@@ -200,7 +200,7 @@ function idsOf(user: string): User {
 function mountsOf(preparing: Preparing): Result<readonly Mount[], StartFailure> {
   const mounts: Mount[] = [];
   for (const volume of preparing.request.spec.volumes) {
-    const source = sourceOf(volume, preparing);
+    const source = volumeSource(volume, preparing);
     if (!source.ok) return source;
     const { target, readOnly } = volume;
     const mount = { source: source.value, target: plainPath(target), readOnly };
@@ -210,14 +210,14 @@ function mountsOf(preparing: Preparing): Result<readonly Mount[], StartFailure> 
 }
 
 /** The real path of a volume. */
-function sourceOf(
+function volumeSource(
   volume: Volume,
   { permissions, sealed }: Preparing,
 ): Result<string, StartFailure> {
   const path = isDirectory(volume) ? volume.source : (permissions.volumes[volume.source] ?? "");
   const real = realPath(path);
   if (real === null) {
-    return refused(
+    return rejected(
       "volumes",
       `${path} does not exist on this node`,
       "create the directory on the node first",
@@ -225,12 +225,12 @@ function sourceOf(
   }
   if (isRedirected(plainPath(path), permissions)) {
     const why = `${path} passes through a symbolic link in a directory that jobs can write to`;
-    return refused("volumes", why, "remove the link");
+    return rejected("volumes", why, "remove the link");
   }
   const secret = sealedWithin(real, sealed);
   if (secret === null) return ok(real);
   const why = `${path} would expose ${secret} and let the job take over this machine or nl`;
-  return refused("volumes", why, "mount a directory that does not contain it");
+  return rejected("volumes", why, "mount a directory that does not contain it");
 }
 
 /** A job with write access to one allowed directory could replace a nested one with a link. */
@@ -267,5 +267,5 @@ async function uploadOf(
 }
 
 /** The error names the spec field, like a schema validation error. */
-const refused = (field: string, why: string, remedy: string): Result<never, StartFailure> =>
+const rejected = (field: string, why: string, remedy: string): Result<never, StartFailure> =>
   err({ kind: "not-started", detail: `${field}: ${why}: ${remedy}` });

@@ -91,7 +91,7 @@ function readPaxRecords(text: string, overrides: Overrides): void {
 }
 
 function memberOf(header: Buffer, overrides: Overrides): Omit<TarMember, "content"> {
-  const name = overrides.get("path") ?? nameOf(header);
+  const name = overrides.get("path") ?? entryName(header);
   const declared = KINDS[header.toString("latin1", 156, 157)] ?? "special";
   const kind = declared === "file" && name.endsWith("/") ? "directory" : declared;
   const size = Number(overrides.get("size") ?? numberAt(header, 124, 12));
@@ -106,7 +106,7 @@ function memberOf(header: Buffer, overrides: Overrides): Omit<TarMember, "conten
   };
 }
 
-function nameOf(header: Buffer): string {
+function entryName(header: Buffer): string {
   const isUstar = header.toString("latin1", 257, 263) === "ustar\0";
   const prefix = isUstar ? textAt(header, 345, 155) : "";
   return prefix === "" ? textAt(header, 0, 100) : `${prefix}/${textAt(header, 0, 100)}`;

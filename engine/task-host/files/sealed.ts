@@ -26,10 +26,10 @@ export function sealedPaths(
 export function sealedWithin(source: string, sealed: readonly string[]): string | null {
   const above = new Set(chainOf(source));
   const [self = ""] = above;
-  return sealed.find((path) => isShown(path, self, above)) ?? null;
+  return sealed.find((path) => isVisible(path, self, above)) ?? null;
 }
 
-function isShown(path: string, self: string, above: ReadonlySet<string>): boolean {
+function isVisible(path: string, self: string, above: ReadonlySet<string>): boolean {
   const chain = chainOf(path);
   const [target] = chain;
   return target !== undefined && (chain.includes(self) || above.has(target));

@@ -45,7 +45,7 @@ export class SecretFiles {
   give(attemptId: AttemptId, { secrets }: JobSpec): Result<GivenSecrets, StartFailure> {
     if (secrets.length === 0) return ok(NONE);
     if (!hasMemoryDirectory()) {
-      return refused(`this node has no in-memory directory: mount a tmpfs at ${MEMORY_DIRECTORY}`);
+      return rejected(`this node has no in-memory directory: mount a tmpfs at ${MEMORY_DIRECTORY}`);
     }
     const given = this.#waiting.get(attemptId) ?? [];
     this.#waiting.delete(attemptId);
@@ -53,13 +53,14 @@ export class SecretFiles {
     const variables: Record<string, string> = {};
     for (const { name, variable } of secrets) {
       const secret = given.find((one) => one.name === name);
-      if (secret?.kind !== "open") return refused(secret?.why ?? `secret ${name} was not received`);
+      if (secret?.kind !== "open")
+        return rejected(secret?.why ?? `secret ${name} was not received`);
       if (variable === "") {
         mounts.set(name, this.#write(attemptId, secret));
         continue;
       }
-      const text = textOf(secret.value);
-      if (text === null) return refused(`secret ${name} is not text: mount it as a file`);
+      const text = secretText(secret.value);
+      if (text === null) return rejected(`secret ${name} is not text: mount it as a file`);
       variables[variable] = text;
     }
     return ok({ mounts: [...mounts.values()], variables });
@@ -103,7 +104,7 @@ export class SecretFiles {
 }
 
 /** The value as `$(cat FILE)` returns it, or null if a variable cannot hold it. */
-function textOf(value: Uint8Array): string | null {
+function secretText(value: Uint8Array): string | null {
   if (value.includes(0)) return null;
   try {
     return new TextDecoder("utf-8", { fatal: true, ignoreBOM: true })
@@ -115,5 +116,5 @@ function textOf(value: Uint8Array): string | null {
 }
 
 /** The error names the spec field, like a schema validation error. */
-const refused = (why: string): Result<never, StartFailure> =>
+const rejected = (why: string): Result<never, StartFailure> =>
   err({ kind: "not-started", detail: `secrets: ${why}` });

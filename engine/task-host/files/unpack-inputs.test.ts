@@ -36,7 +36,7 @@ async function unpack(...inputs: Input[]) {
     directory: join(root, "task"),
     hash: "",
     user: { uid: 1234, gid: 1234 },
-    hasRoom: () => true,
+    hasFreeSpace: () => true,
     signal: new AbortController().signal,
   };
   return unpackInputs(unpacking, assembled.inputs);

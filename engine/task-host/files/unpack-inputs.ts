@@ -4,7 +4,7 @@ import { setImmediate } from "node:timers/promises";
 import { type PackedFile, packedFiles } from "../../blobs/formats/files-pack.ts";
 import { PackReader } from "../../blobs/formats/pack.ts";
 import { err, type Result } from "../../lib/result.ts";
-import { type BlobId, hashOf } from "../../model/blobs/blob-id.ts";
+import { type BlobId, blobHash } from "../../model/blobs/blob-id.ts";
 import type { StagedInputs, StagedPart } from "../../model/blobs/manifest.ts";
 import { blobPath } from "../../model/node/host-directories.ts";
 import { type Creation, JobDirectory, JobPathError, pathError } from "./job-directory.ts";
@@ -25,12 +25,12 @@ export async function unpackInputs(
   const target =
     upload === null
       ? createWorkDirectory(unpacking)
-      : await unpackUpload({ ...unpacking, hash: hashOf(upload) });
+      : await unpackUpload({ ...unpacking, hash: blobHash(upload) });
   if (!target.ok) return err(`upload: ${target.error}`);
   using directory = JobDirectory.open(target.value);
   for (const part of parts) {
-    const fault = await unpackPart({ ...unpacking, directory, pack: open(part.files) }, part);
-    if (fault !== null) return err(`inputs: ${fault}: rename the file or the job`);
+    const error = await unpackPart({ ...unpacking, directory, pack: open(part.files) }, part);
+    if (error !== null) return err(`inputs: ${error}: rename the file or the job`);
   }
   return target;
 }
@@ -67,7 +67,7 @@ async function unpackPart(
   return null;
 }
 
-async function unpack({ directory, pack, user, hasRoom, signal }: Part, file: PackedFile) {
+async function unpack({ directory, pack, user, hasFreeSpace, signal }: Part, file: PackedFile) {
   const creation: Creation = { owner: user, directoryMode: 0o755 };
   const { path, kind, target = "", executable, mode = executable ? 0o755 : 0o644 } = file;
   if (kind === "directory") return directory.makeDirectory(path, creation);
@@ -80,7 +80,7 @@ async function unpack({ directory, pack, user, hasRoom, signal }: Part, file: Pa
     for await (const chunk of pack.chunks(file.position, file.sizeBytes, CHUNK_BYTES)) {
       signal.throwIfAborted();
       const isLarge = file.sizeBytes > CHUNK_BYTES;
-      if (isLarge && !hasRoom())
+      if (isLarge && !hasFreeSpace())
         throw new Error("the disk of this node is too full for the inputs");
       writeFileSync(fd, chunk);
       // The lease and other tasks must not wait for all files.

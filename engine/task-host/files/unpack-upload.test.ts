@@ -26,7 +26,7 @@ async function unpack(archive: Uint8Array, hasCapacity = true): Promise<string> 
     directory: join(root, "task"),
     hash: "hash",
     user: { uid: 1234, gid: 1234 },
-    hasRoom: () => hasCapacity,
+    hasFreeSpace: () => hasCapacity,
     signal: new AbortController().signal,
   });
   return unpacked.ok ? "" : unpacked.error;

@@ -28,7 +28,7 @@ const MEMBERS_MAX = 1_000_000;
 /** The node's disk is checked whenever this much more has been unpacked. */
 const DISK_CHECK_BYTES = 64 * 1024 ** 2;
 const CHUNK_BYTES = 128 * 1024;
-const NAME_SHOWN_MAX = 200;
+const NAME_QUOTED_MAX = 200;
 
 export type Unpacking = {
   /** The task host's directory. */
@@ -38,7 +38,7 @@ export type Unpacking = {
   readonly hash: string;
   readonly user: Ids;
   /** Returns false if the disk is low on space. */
-  readonly hasRoom: () => boolean;
+  readonly hasFreeSpace: () => boolean;
   readonly signal: AbortSignal;
 };
 
@@ -55,10 +55,10 @@ export async function unpackUpload(unpacking: Unpacking): Promise<Result<string,
   }
   const { value: target } = createWorkDirectory(unpacking);
   using directory = JobDirectory.open(target);
-  const chunks = chunksOf(archive, unpacking);
+  const chunks = archiveChunks(archive, unpacking);
   try {
-    const fault = await extractAll(chunks, directory, { owner: user, directoryMode: 0o755 });
-    return fault === null ? ok(target) : err(`${fault}: correct the archive and upload it again`);
+    const error = await extractAll(chunks, directory, { owner: user, directoryMode: 0o755 });
+    return error === null ? ok(target) : err(`${error}: correct the archive and upload it again`);
   } finally {
     await chunks.return(undefined);
   }
@@ -73,9 +73,9 @@ export function createWorkDirectory({ directory, user }: Unpacking) {
   return { ok: true, value: target } as const;
 }
 
-async function* chunksOf(
+async function* archiveChunks(
   archive: string,
-  { hasRoom: hasCapacity, signal }: Unpacking,
+  { hasFreeSpace: hasCapacity, signal }: Unpacking,
 ): AsyncGenerator<Buffer> {
   const isCompressed = isGzip(await Bun.file(archive).slice(0, 3).bytes());
   const file = createReadStream(archive, { highWaterMark: CHUNK_BYTES });
@@ -108,7 +108,7 @@ async function extractAll(
     for await (const member of readTar(chunks)) {
       count += 1;
       if (count > MEMBERS_MAX) throw new JobPathError(`it has more than ${MEMBERS_MAX} entries`);
-      subject = JSON.stringify(member.name.toString().slice(0, NAME_SHOWN_MAX));
+      subject = JSON.stringify(member.name.toString().slice(0, NAME_QUOTED_MAX));
       await extract(member, directory, creation);
       subject = "the archive";
     }

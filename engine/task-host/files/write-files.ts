@@ -28,7 +28,7 @@ export function writeFiles(
   const mounts: Mount[] = [];
   for (const [number, file] of files.entries()) {
     try {
-      mounts.push(...placeFile(file, number, writing));
+      mounts.push(...writeSpecFile(file, number, writing));
     } catch (error) {
       const why = pathError(error);
       if (why === null) throw error;
@@ -38,7 +38,7 @@ export function writeFiles(
   return ok(mounts);
 }
 
-function placeFile(file: SpecFile, number: number, writing: Writing): readonly Mount[] {
+function writeSpecFile(file: SpecFile, number: number, writing: Writing): readonly Mount[] {
   const { directory, user: owner, upload, artifacts, volumes } = writing;
   const target = plainPath(file.path);
   const around =

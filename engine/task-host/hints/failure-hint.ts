@@ -24,7 +24,8 @@ const NO_DESCRIPTOR = /Too many open files(?! in system)|EMFILE/i;
 const NO_SPACE = /No space left on device|ENOSPC/i;
 const NO_NETWORK =
   /Temporary failure in name resolution|Network is unreachable|Could not resolve host|bad address|Temporary failure resolving|EAI_AGAIN|ENETUNREACH|could not translate host name/i;
-const REFUSED = /Connection refused|ECONNREFUSED|Failed to connect to (?:localhost|127\.)/i;
+const CONNECTION_FAILED =
+  /Connection refused|ECONNREFUSED|Failed to connect to (?:localhost|127\.)/i;
 const NOT_FOUND = /not found|No such file|ENOENT|can't open/i;
 
 const LAST_BYTES = 4096;
@@ -92,7 +93,7 @@ const limited = (path: string, bytes: number, flag: string): string =>
 function networkHint({ network }: JobSpec, matching: (sign: RegExp) => string[]): string {
   if (network !== "none") return "";
   if (matching(NO_NETWORK).length > 0) return "the job had no network: use --network bridge";
-  return matching(REFUSED).length > 0
+  return matching(CONNECTION_FAILED).length > 0
     ? "the job had no network, and its localhost is not the node's: use --network host"
     : "";
 }

@@ -17,7 +17,7 @@ const PATHS_MAX = 64;
 const LINKS_MAX = 40;
 /** Linux reads as much of a script. */
 const FIRST_LINE_BYTES = 256;
-const PATH_SHOWN_MAX = 200;
+const PATH_QUOTED_MAX = 200;
 
 /** How shells and init processes name a script whose interpreter is missing. */
 const NOT_EXECUTED =
@@ -35,31 +35,32 @@ export async function linkHint(sandbox: SandboxView, errors: readonly string[]):
     pathsOf(sandbox, word).map((path) => ({ word, path })),
   );
   for (const { word, path } of paths.slice(0, PATHS_MAX)) {
-    const problem = await problemOf(sandbox, path, notExecuted.has(word));
-    if (problem !== "") return `${shown(word)} ${problem}`;
+    const problem = await linkProblem(sandbox, path, notExecuted.has(word));
+    if (problem !== "") return `${printable(word)} ${problem}`;
   }
   return "";
 }
 
 /** An interpreter that is no link may be part of the sandbox, unless the script could not run. */
-async function problemOf(
+async function linkProblem(
   sandbox: SandboxView,
   path: string,
   isNotExecuted: boolean,
 ): Promise<string> {
   const found = await resolveAsTask(sandbox, path);
   if (found === null) return "";
-  if (found.kind === "outside") return `links to ${shown(found.path)}, which is ${OUTSIDE_SANDBOX}`;
+  if (found.kind === "outside")
+    return `links to ${printable(found.path)}, which is ${OUTSIDE_SANDBOX}`;
   const interpreter = await interpreterOf(found, sandbox.uid).catch(() => null);
   if (interpreter === null) return "";
   const target = await resolveAsTask(sandbox, resolve("/", sandbox.spec.workdir, interpreter));
   if (target?.kind !== "outside") return "";
-  const needs = `needs ${shown(interpreter)}, which`;
-  if (target.isLinked) return `${needs} links to ${shown(target.path)}, ${OUTSIDE_SANDBOX}`;
+  const needs = `needs ${printable(interpreter)}, which`;
+  if (target.isLinked) return `${needs} links to ${printable(target.path)}, ${OUTSIDE_SANDBOX}`;
   return isNotExecuted ? `${needs} is ${OUTSIDE_SANDBOX}` : "";
 }
 
-const shown = (path: string): string => cleanLine(path).slice(0, PATH_SHOWN_MAX);
+const printable = (path: string): string => cleanLine(path).slice(0, PATH_QUOTED_MAX);
 
 /** A word without a slash may be a command, as in `#!/usr/bin/env python`. */
 function pathsOf(sandbox: SandboxView, word: string): readonly string[] {

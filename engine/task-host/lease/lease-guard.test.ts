@@ -35,7 +35,7 @@ test("a lease that expired during suspend is enforced even if a new one arrives 
 
 test("a lease from before a machine pause allows no starts", () => {
   let isPaused = false;
-  const pauses = { look: () => isPaused };
+  const pauses = { check: () => isPaused };
   const file = new LeaseFile(join(directory, "lease.json"));
   const guard = new LeaseGuard({ file, fenced: () => [], pauses });
   const old = {

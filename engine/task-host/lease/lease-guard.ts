@@ -13,7 +13,7 @@ type Options = {
   readonly file: LeaseFile;
   /** The live tasks that must end with the lease. */
   readonly fenced: () => readonly Task[];
-  readonly pauses?: Pick<PauseWatch, "look">;
+  readonly pauses?: Pick<PauseWatch, "check">;
 };
 
 /**
@@ -23,7 +23,7 @@ type Options = {
 export class LeaseGuard {
   readonly #options: Options;
   readonly #watch: LeaseWatch;
-  readonly #pauses: Pick<PauseWatch, "look">;
+  readonly #pauses: Pick<PauseWatch, "check">;
   #cancelPoll: () => void = () => undefined;
 
   constructor(options: Options) {
@@ -33,7 +33,7 @@ export class LeaseGuard {
   }
 
   holds(): boolean {
-    return this.#watch.holdsAt(this.#look());
+    return this.#watch.holdsAt(this.#check());
   }
 
   renew(lease: Lease): void {
@@ -49,7 +49,7 @@ export class LeaseGuard {
   /** Takes the actions that are due and schedules the next check. */
   enforce(): void {
     this.#cancelPoll();
-    const now = this.#look();
+    const now = this.#check();
     const fenced = this.#options.fenced();
     if (fenced.length === 0) return;
     const state = this.#watch.stateAt(now);
@@ -66,9 +66,9 @@ export class LeaseGuard {
     this.#cancelPoll = afterMillis(Math.min(left, POLL_MILLIS_MAX), () => this.enforce());
   }
 
-  #look(): number {
+  #check(): number {
     const now = bootMillis();
-    if (this.#pauses.look(now)) this.#watch.doubt(now);
+    if (this.#pauses.check(now)) this.#watch.doubt(now);
     return now;
   }
 }

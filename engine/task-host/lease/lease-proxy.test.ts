@@ -27,7 +27,7 @@ const NO_ORDERS: HostOrders = {
 class World {
   now = 0;
   hasAgent = false;
-  mayStandIn = true;
+  mayProxy = true;
   answerMillis = 0;
   answer: HostOrders | null = NO_ORDERS;
   tasks: TaskStatus[] = [];
@@ -67,11 +67,11 @@ class World {
 }
 
 let world: World;
-let standIn: LeaseProxy;
+let leaseProxy: LeaseProxy;
 
 beforeEach(() => {
   world = new World();
-  standIn = new LeaseProxy({
+  leaseProxy = new LeaseProxy({
     nodeId: "n1" as NodeId,
     link: world.link,
     tasks: {
@@ -82,7 +82,7 @@ beforeEach(() => {
     },
     lease: null,
     hasAgent: () => world.hasAgent,
-    mayStandIn: () => world.mayStandIn,
+    mayProxy: () => world.mayProxy,
     bootMillis: () => world.now,
     after: world.after,
   });
@@ -92,7 +92,7 @@ test("is silent while the agent renews the lease", () => {
   world.hasAgent = true;
 
   for (let beat = 0; beat < 10; beat++) {
-    standIn.onLease(LEASE);
+    leaseProxy.onLease(LEASE);
     world.pass(2_000);
   }
 
@@ -100,7 +100,7 @@ test("is silent while the agent renews the lease", () => {
 });
 
 test("without an agent the lease is renewed from the send time of the call", () => {
-  standIn.onLease(LEASE);
+  leaseProxy.onLease(LEASE);
   world.answerMillis = 300;
 
   world.pass(1_300);
@@ -110,7 +110,7 @@ test("without an agent the lease is renewed from the send time of the call", () 
 
 test("takes over from a connected but silent agent before its lease expires", () => {
   world.hasAgent = true;
-  standIn.onLease(LEASE);
+  leaseProxy.onLease(LEASE);
 
   world.pass(3_900);
   expect(world.beats).toEqual([]);
@@ -120,7 +120,7 @@ test("takes over from a connected but silent agent before its lease expires", ()
 });
 
 test("a lease that is not granted expires, and the renewal is retried soon", () => {
-  standIn.onLease(LEASE);
+  leaseProxy.onLease(LEASE);
   world.answer = null;
 
   world.pass(2_000);
@@ -139,7 +139,7 @@ test("carries out the leader's orders, and reports a finished task until it is r
   const declined = { attemptId: "cccccccccccc.1" as AttemptId, fence: 7, end: "drained" } as const;
   world.tasks = [ended, running];
   world.answer = { ...NO_ORDERS, stops: [stop], declines: [declined], settled: [attemptId] };
-  standIn.onLease(LEASE);
+  leaseProxy.onLease(LEASE);
 
   world.pass(2_000);
 
@@ -148,8 +148,8 @@ test("carries out the leader's orders, and reports a finished task until it is r
 });
 
 test("does nothing next to a host that cannot proxy its own lease", () => {
-  world.mayStandIn = false;
-  standIn.onLease(LEASE);
+  world.mayProxy = false;
+  leaseProxy.onLease(LEASE);
 
   world.pass(10_000);
 

@@ -28,7 +28,7 @@ export type LeaseProxyOptions = {
   /**
    * False if another host of this node cannot proxy its lease, so its tasks must be rescheduled.
    */
-  readonly mayStandIn: () => boolean;
+  readonly mayProxy: () => boolean;
   readonly bootMillis: () => number;
   readonly after: (millis: number, callback: () => void) => () => void;
 };
@@ -73,17 +73,17 @@ export class LeaseProxy {
 
   #scheduleIn(beats: number): void {
     if (this.#isStopped) return;
-    this.#cancel = this.#options.after(this.#beatMillis() * beats, () => this.#look());
+    this.#cancel = this.#options.after(this.#beatMillis() * beats, () => this.#check());
   }
 
-  #look(): void {
+  #check(): void {
     const lease = this.#lease;
-    const isWanted = lease !== null && lease.servers.length > 0 && this.#isAgentAway(lease);
-    if (isWanted && this.#options.mayStandIn()) this.#beat(lease);
+    const isWanted = lease !== null && lease.servers.length > 0 && this.#isAgentDown(lease);
+    if (isWanted && this.#options.mayProxy()) this.#beat(lease);
     else this.#scheduleIn(1);
   }
 
-  #isAgentAway({ termAfterMillis }: Lease): boolean {
+  #isAgentDown({ termAfterMillis }: Lease): boolean {
     const silentMillis = this.#options.bootMillis() - this.#renewedAtMillis;
     if (!this.#options.hasAgent()) return silentMillis >= this.#beatMillis();
     return silentMillis >= termAfterMillis * TIMEOUT;
@@ -93,15 +93,15 @@ export class LeaseProxy {
     const { nodeId, link, bootMillis } = this.#options;
     // The lease counts from the send time, however long the call takes.
     const sentAtBootMillis = Math.floor(bootMillis());
-    link.holdTasks({ nodeId, tasks: this.#told(), agent: null }, (answer) => {
+    link.holdTasks({ nodeId, tasks: this.#reportedTasks(), agent: null }, (answer) => {
       if (this.#isStopped) return;
       const isGranted = answer.ok && answer.value.granted;
-      if (isGranted) this.#obey(answer.value, { ...lease, sentAtBootMillis });
+      if (isGranted) this.#applyOrders(answer.value, { ...lease, sentAtBootMillis });
       this.#scheduleIn(isGranted ? 1 : FAILED);
     });
   }
 
-  #obey({ stops, declines, settled }: HostOrders, lease: Lease): void {
+  #applyOrders({ stops, declines, settled }: HostOrders, lease: Lease): void {
     const { tasks } = this.#options;
     tasks.renew(lease);
     for (const stop of stops) tasks.stop(stop);
@@ -109,7 +109,7 @@ export class LeaseProxy {
     for (const attemptId of settled) this.#settled.add(attemptId);
   }
 
-  #told(): readonly TaskStatus[] {
+  #reportedTasks(): readonly TaskStatus[] {
     const all = this.#options.tasks.list();
     const unsettled = all
       .filter(({ phase, attemptId }) => phase === "exited" && !this.#settled.has(attemptId))

@@ -44,10 +44,10 @@ export class LeaseWatch {
   stateAt(bootMillis: number): LeaseState {
     if (this.#lease === null) return { kind: "kill" };
     const { sentAtBootMillis, termAfterMillis, killAfterMillis } = this.#lease;
-    const askedUntil = this.#isDoubted(this.#lease)
+    const requestedUntil = this.#isDoubted(this.#lease)
       ? this.#doubtedAt + termAfterMillis / RECHECK_SHARE
       : Number.POSITIVE_INFINITY;
-    const termAt = Math.min(sentAtBootMillis + termAfterMillis, askedUntil);
+    const termAt = Math.min(sentAtBootMillis + termAfterMillis, requestedUntil);
     if (bootMillis < termAt) return { kind: "holds", untilBootMillis: termAt };
     const killAt = termAt + killAfterMillis - termAfterMillis;
     if (bootMillis < killAt) return { kind: "term", untilBootMillis: killAt };

@@ -2,12 +2,12 @@ import { expect, test } from "bun:test";
 import { PauseWatch } from "./pause-watch.ts";
 
 test("detects a possible pause when another clock advanced without the boot clock", () => {
-  const shown = { hardware: 1_700_000_000_000, boot: 90_000 };
-  const pauses = new PauseWatch([() => shown.hardware, () => null]);
+  const readings = { hardware: 1_700_000_000_000, boot: 90_000 };
+  const pauses = new PauseWatch([() => readings.hardware, () => null]);
   const after = (boot: number, hardware: number): boolean => {
-    shown.boot += boot;
-    shown.hardware += hardware;
-    return pauses.look(shown.boot);
+    readings.boot += boot;
+    readings.hardware += hardware;
+    return pauses.check(readings.boot);
   };
 
   expect(after(0, 0)).toBe(false);

@@ -24,7 +24,7 @@ export class PauseWatch {
   /**
    * Whether the machine may have been paused since the last check. Setting a clock looks the same.
    */
-  look(bootMillis: number): boolean {
+  check(bootMillis: number): boolean {
     const before = this.#ahead;
     this.#ahead = this.#clocks.map((read) => {
       const millis = read();

@@ -106,10 +106,10 @@ export class FrameFile {
     if (position + HEADER_BYTES > this.size) return null;
     const header = this.#read(position, HEADER_BYTES);
     if (header === null) return null;
-    const { length, check, ...place } = decodeHeader(header);
+    const { length, check, ...fields } = decodeHeader(header);
     const data = this.#read(position + HEADER_BYTES, length);
     if (data === null || check !== checkOf(header, data)) return null;
-    const frame = { ...place, data, writtenAt };
+    const frame = { ...fields, data, writtenAt };
     return { frame, next: position + HEADER_BYTES + length };
   }
 
@@ -155,8 +155,8 @@ export class FrameFile {
   /** A mark is written only if the time differs from that of the previous frame. */
   #markOf(frame: Frame): readonly Uint8Array[] {
     if (frame.writtenAt === this.#markedAt) return [];
-    const place = { streamOffset: frame.writtenAt, followsLoss: false };
-    encodeHeader({ ...frame, ...place, data: NO_DATA }, this.#mark);
+    const fields = { streamOffset: frame.writtenAt, followsLoss: false };
+    encodeHeader({ ...frame, ...fields, data: NO_DATA }, this.#mark);
     return [this.#mark];
   }
 

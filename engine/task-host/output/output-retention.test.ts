@@ -43,15 +43,15 @@ test("new output is stored only while the disk has the configured free space (S1
     settings: { minFreeBytes: Number.MAX_SAFE_INTEGER },
   });
 
-  expect([ample.hasRoom(), low.hasRoom()]).toEqual([true, false]);
+  expect([ample.hasFreeSpace(), low.hasFreeSpace()]).toEqual([true, false]);
 });
 
 test("the oldest outputs are trimmed to their head and tail first", async () => {
   const settings = { minFreeBytes: 0 };
-  const room = new OutputRetention({ directory, settings, quotaBytes: 2.5 * KIB * KIB });
+  const retention = new OutputRetention({ directory, settings, quotaBytes: 2.5 * KIB * KIB });
   const outputs = ["a", "b", "c"].map((name) => outputOf(name));
 
-  for (const output of outputs) room.add(output);
+  for (const output of outputs) retention.add(output);
 
   const [oldest, ...others] = await Promise.all(outputs.map(read));
   expect(oldest).toMatchObject({ causes: ["quota"], ends: [0, 0] });
@@ -72,14 +72,14 @@ test("on a low disk, an output that fits into the store stays whole", async () =
 });
 
 test("on a full disk, finished outputs are deleted and report the cause", async () => {
-  const room = new OutputRetention({
+  const retention = new OutputRetention({
     directory,
     settings: { minFreeBytes: Number.MAX_SAFE_INTEGER },
     freeBytes: () => 0,
   });
   const output = outputOf("a");
 
-  room.add(output);
+  retention.add(output);
 
   expect(await read(output)).toEqual({ kept: 0, causes: ["quota"], ends: [KIB * KIB, KIB * KIB] });
 });
@@ -106,8 +106,12 @@ test("small outputs survive a full disk, but not the quota", () => {
 });
 
 test("a failed removal does not crash the host", () => {
-  const room = new OutputRetention({ directory, settings: { minFreeBytes: 0 }, quotaBytes: -1 });
+  const retention = new OutputRetention({
+    directory,
+    settings: { minFreeBytes: 0 },
+    quotaBytes: -1,
+  });
 
   // No file system accepts this name.
-  expect(() => room.add("no\0folder")).not.toThrow();
+  expect(() => retention.add("no\0folder")).not.toThrow();
 });

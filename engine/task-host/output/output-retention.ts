@@ -36,8 +36,8 @@ export class OutputRetention {
   readonly #ends = new Map<string, number>();
   readonly #little = new Map<string, number>();
   #bytes = 0;
-  #lookedAt = Number.NEGATIVE_INFINITY;
-  #hasRoom = true;
+  #checkedAt = Number.NEGATIVE_INFINITY;
+  #hasFreeSpace = true;
 
   constructor(options: Options) {
     this.#options = options;
@@ -45,13 +45,13 @@ export class OutputRetention {
   }
 
   /** Whether new output is stored. */
-  readonly hasRoom = (): boolean => {
+  readonly hasFreeSpace = (): boolean => {
     const now = performance.now();
-    if (now - this.#lookedAt < POLL_MILLIS) return this.#hasRoom;
-    this.#lookedAt = now;
-    this.#makeRoom();
-    this.#hasRoom = this.#freeBytes() >= this.#options.settings.minFreeBytes;
-    return this.#hasRoom;
+    if (now - this.#checkedAt < POLL_MILLIS) return this.#hasFreeSpace;
+    this.#checkedAt = now;
+    this.#freeSpace();
+    this.#hasFreeSpace = this.#freeBytes() >= this.#options.settings.minFreeBytes;
+    return this.#hasFreeSpace;
   };
 
   /** Takes over the outputs of a previous host, oldest first. There may be very many. */
@@ -60,7 +60,7 @@ export class OutputRetention {
     for (const [i, directory] of directories.entries()) {
       if (i % MEASURED_AT_ONCE === 0) await Bun.sleep(0);
       if (this.#whole.get(directory) !== 0) continue;
-      const bytes = sizeOf(directory);
+      const bytes = directoryBytes(directory);
       const mayTrim = existsSync(directory) && !hasArtifacts(directory);
       if (mayTrim) this.#whole.set(directory, bytes);
       else this.#whole.delete(directory);
@@ -72,10 +72,10 @@ export class OutputRetention {
   add(directory: string): void {
     // A job may need the artifacts. Only the store, which knows that, deletes them.
     if (!existsSync(directory) || hasArtifacts(directory)) return;
-    const bytes = sizeOf(directory);
+    const bytes = directoryBytes(directory);
     this.#whole.set(directory, bytes);
     this.#bytes += bytes;
-    this.#makeRoom();
+    this.#freeSpace();
   }
 
   /** Called when the output is removed with its task. */
@@ -86,15 +86,15 @@ export class OutputRetention {
     }
   }
 
-  #makeRoom(): void {
+  #freeSpace(): void {
     for (let done = 0; done < TRIMMED_MAX; done++) {
-      const isOverQuota = this.#bytes > this.#quotaBytes;
+      const exceedsQuota = this.#bytes > this.#quotaBytes;
       const freeBytes = this.#freeBytes();
-      if (!isOverQuota && freeBytes >= this.#options.settings.minFreeBytes) return;
+      if (!exceedsQuota && freeBytes >= this.#options.settings.minFreeBytes) return;
       const oldest = (sizes: ReadonlyMap<string, number>): string | undefined =>
-        sizes.entries().find(([, bytes]) => isOverQuota || bytes > freeBytes)?.[0];
+        sizes.entries().find(([, bytes]) => exceedsQuota || bytes > freeBytes)?.[0];
       const [whole, ends] = [oldest(this.#whole), oldest(this.#ends)];
-      const [little] = isOverQuota ? this.#little.keys() : [];
+      const [little] = exceedsQuota ? this.#little.keys() : [];
       const last = ends ?? little;
       if (whole !== undefined) this.#trim(whole, ENDS_BYTES);
       else if (last !== undefined) this.#trim(last, 0);
@@ -108,7 +108,7 @@ export class OutputRetention {
     this.forget(directory);
     if (keepBytes === 0 || !isSmall) leaveEnds(directory, keepBytes);
     if (keepBytes === 0) return;
-    const bytes = sizeOf(directory);
+    const bytes = directoryBytes(directory);
     (bytes <= LITTLE_BYTES ? this.#little : this.#ends).set(directory, bytes);
     this.#bytes += bytes;
   }
@@ -145,7 +145,7 @@ function remove(directory: string): void {
   }
 }
 
-function sizeOf(directory: string): number {
+function directoryBytes(directory: string): number {
   try {
     const names = readdirSync(directory);
     return names.reduce((sum, name) => sum + statSync(join(directory, name)).size, 0);

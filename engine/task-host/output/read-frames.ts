@@ -1,6 +1,6 @@
 import type { OutputChunk, SkipCause, WrittenAt } from "../../platform/output-reader.ts";
 import type { Frame } from "./frame-file.ts";
-import { endOf, type StreamFiles } from "./stream-files.ts";
+import { frameEnd, type StreamFiles } from "./stream-files.ts";
 
 /** Larger chunks have less overhead, but block other work for longer. */
 const CHUNK_BYTES_MAX = 256 * 1024;
@@ -40,11 +40,11 @@ export class FrameReader {
       written: frame.writtenAt === 0 ? [] : [{ offset, at: frame.writtenAt }],
     };
     cursor.skip();
-    this.#position = gather(cursor, chunk, endOf(frame));
+    this.#position = gather(cursor, chunk, frameEnd(frame));
     const skippedBytes = offset - from;
     const cause = this.causeOfGap(frame.followsLoss);
     const skippedCause = skippedBytes === 0 ? "" : cause;
-    return chunkOf({ offset, stream: frame.stream, skippedBytes, skippedCause }, chunk);
+    return toChunk({ offset, stream: frame.stream, skippedBytes, skippedCause }, chunk);
   }
 }
 
@@ -62,18 +62,18 @@ function gather(cursor: StreamCursor, { parts, written }: Chunk, from: number): 
     const { offset, writtenAt: at } = frame;
     if (at !== (written.at(-1)?.at ?? 0)) written.push({ offset, at });
     bytes += frame.data.length;
-    position = endOf(frame);
+    position = frameEnd(frame);
     cursor.skip();
   }
 }
 
-function chunkOf(
-  place: Omit<OutputChunk, "data" | "complete" | "written">,
+function toChunk(
+  position: Omit<OutputChunk, "data" | "complete" | "written">,
   { parts, written }: Chunk,
 ): OutputChunk {
   const [only] = parts;
   const data = parts.length === 1 && only !== undefined ? only : Buffer.concat(parts);
-  return { ...place, data, complete: false, written };
+  return { ...position, data, complete: false, written };
 }
 
 function earliest(cursors: readonly StreamCursor[], from: number): StreamCursor | null {
@@ -110,7 +110,7 @@ class StreamCursor {
     for (;;) {
       this.#peeked ??= this.#find();
       if (this.#peeked === null) return null;
-      if (endOf(this.#peeked.frame) > from) return this.#peeked.frame;
+      if (frameEnd(this.#peeked.frame) > from) return this.#peeked.frame;
       this.skip();
     }
   }

@@ -12,7 +12,7 @@ const TIMEOUT_MILLIS = 30_000;
 const LIMITS = {
   unreadBytes: UNREAD_BYTES_MAX,
   onTheWayBytes: IN_FLIGHT_BYTES,
-  patienceMillis: TIMEOUT_MILLIS,
+  timeoutMillis: TIMEOUT_MILLIS,
 };
 
 /** A reader's position in the output that is retained for it. */
@@ -28,7 +28,7 @@ export type HeldPosition = {
 export class ReaderHold {
   readonly #limits: typeof LIMITS;
   #readTo = 0;
-  #place: HeldPosition | null = null;
+  #position: HeldPosition | null = null;
   #isReleased = false;
   #cancelRelease: (() => void) | null = null;
   #waiting: (() => void)[] = [];
@@ -43,31 +43,31 @@ export class ReaderHold {
     this.#isReleased ? Number.POSITIVE_INFINITY : this.#readTo - this.#limits.onTheWayBytes;
 
   /** Called after a write. Returns a promise if the task has to wait. */
-  room(totalBytes: number): void | Promise<void> {
+  untilDrained(totalBytes: number): void | Promise<void> {
     this.#writtenTo = totalBytes;
     if (this.#isReleased) return;
-    if (this.#place === null && this.#cancelRelease === null) this.#releaseSoon();
+    if (this.#position === null && this.#cancelRelease === null) this.#releaseSoon();
     if (totalBytes - this.#readTo < this.#limits.unreadBytes) return;
     return new Promise((resolve) => this.#waiting.push(resolve));
   }
 
   /** The latest reader wins, because a client that lost its connection resumes on a new one. */
   enter(position: number): HeldPosition {
-    const place: HeldPosition = {
+    const held: HeldPosition = {
       moveTo: (next) => {
-        if (this.#place === place) this.#moveTo(next);
+        if (this.#position === held) this.#moveTo(next);
       },
       leave: () => {
-        if (this.#place !== place) return;
-        this.#place = null;
+        if (this.#position !== held) return;
+        this.#position = null;
         this.#releaseSoon();
       },
     };
     this.#cancelRelease?.();
     this.#cancelRelease = null;
-    this.#place = place;
+    this.#position = held;
     this.#moveTo(position);
-    return place;
+    return held;
   }
 
   /** Stops waiting for any reader. */
@@ -79,7 +79,7 @@ export class ReaderHold {
 
   #releaseSoon(): void {
     if (this.#isReleased) return;
-    this.#cancelRelease = afterMillis(this.#limits.patienceMillis, () => this.release());
+    this.#cancelRelease = afterMillis(this.#limits.timeoutMillis, () => this.release());
   }
 
   #moveTo(position: number): void {

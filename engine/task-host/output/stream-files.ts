@@ -9,7 +9,7 @@ const UNREAD_FILE_BYTES = 8 * 1024 * 1024;
 /** What both streams of a task share. */
 export type OutputDisk = {
   readonly keepBytes: number;
-  readonly hasRoom: () => boolean;
+  readonly hasFreeSpace: () => boolean;
   /** Output from this offset on is not discarded, because a reader still needs it. */
   readonly unreadFrom: () => number;
   /** Whether the last write failed. */
@@ -45,7 +45,7 @@ export class StreamFiles {
    */
   write(offset: number, bytes: Uint8Array, writtenAt: number): void {
     const disk = this.#disk;
-    if (disk.hasRoom()) this.#keep(offset, bytes, writtenAt);
+    if (disk.hasFreeSpace()) this.#keep(offset, bytes, writtenAt);
     else disk.lost = true;
     this.totalBytes += bytes.length;
   }
@@ -60,11 +60,11 @@ export class StreamFiles {
   #keep(offset: number, bytes: Uint8Array, writtenAt: number): void {
     const disk = this.#disk;
     for (let done = 0; done < bytes.length && disk.keepBytes > 0; ) {
-      const { file, room } = this.#target();
-      const length = Math.min(room, bytes.length - done, FRAME_BYTES_MAX);
+      const { file, freeBytes } = this.#target();
+      const length = Math.min(freeBytes, bytes.length - done, FRAME_BYTES_MAX);
       const data = bytes.subarray(done, done + length);
-      const place = { offset: offset + done, streamOffset: this.totalBytes + done };
-      const frame = { stream: this.stream, ...place, followsLoss: disk.lost, writtenAt, data };
+      const position = { offset: offset + done, streamOffset: this.totalBytes + done };
+      const frame = { stream: this.stream, ...position, followsLoss: disk.lost, writtenAt, data };
       disk.lost = !file.append(frame);
       done += length;
     }
@@ -97,30 +97,30 @@ export class StreamFiles {
     let last: Frame | null = null;
     for (const file of this.files()) last = file.recover() ?? last;
     this.totalBytes = last === null ? 0 : last.streamOffset + last.data.length;
-    return last === null ? 0 : endOf(last);
+    return last === null ? 0 : frameEnd(last);
   }
 
   close(): void {
     for (const file of this.files()) file.close();
   }
 
-  #target(): { readonly file: FrameFile; readonly room: number } {
+  #target(): { readonly file: FrameFile; readonly freeBytes: number } {
     const { keepBytes } = this.#disk;
     const newest = this.#tails.at(-1);
     if (newest === undefined && this.#head.dataBytes < keepBytes) {
-      return { file: this.#head, room: keepBytes - this.#head.dataBytes };
+      return { file: this.#head, freeBytes: keepBytes - this.#head.dataBytes };
     }
     if (newest !== undefined && newest.dataBytes < keepBytes) {
-      return { file: newest, room: keepBytes - newest.dataBytes };
+      return { file: newest, freeBytes: keepBytes - newest.dataBytes };
     }
     const free = this.#letGo();
     const isUnread = free === null && this.#tails.length > 1;
     if (isUnread && newest !== undefined && newest.dataBytes < UNREAD_FILE_BYTES) {
-      return { file: newest, room: UNREAD_FILE_BYTES - newest.dataBytes };
+      return { file: newest, freeBytes: UNREAD_FILE_BYTES - newest.dataBytes };
     }
     const file = free ?? this.#create();
     this.#tails.push(file);
-    return { file, room: keepBytes };
+    return { file, freeBytes: keepBytes };
   }
 
   /** Drops the files that neither the limit nor a reader needs, and returns one for reuse. */
@@ -145,4 +145,4 @@ export class StreamFiles {
   }
 }
 
-export const endOf = (frame: Frame): number => frame.offset + frame.data.length;
+export const frameEnd = (frame: Frame): number => frame.offset + frame.data.length;

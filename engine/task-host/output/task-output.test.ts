@@ -10,7 +10,7 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { flipped } from "../../../tests/support/harm.ts";
+import { flipped } from "../../../tests/support/corruption.ts";
 import { seeded } from "../../../tests/support/seeded.ts";
 import type { OutputChunk } from "../../platform/output-reader.ts";
 import { ReaderHold } from "./reader-hold.ts";
@@ -177,7 +177,7 @@ test("a follower that falls behind continues with the oldest remaining output", 
 
 test("counts and reports output that a full disk could not store", async () => {
   let hasCapacity = true;
-  const output = new TaskOutput(directory, { keepBytes: 100, hasRoom: () => hasCapacity });
+  const output = new TaskOutput(directory, { keepBytes: 100, hasFreeSpace: () => hasCapacity });
   void output.write("stdout", bytes("kept "));
   hasCapacity = false;
   void output.write("stdout", bytes("lost "));
@@ -195,7 +195,7 @@ test("counts and reports output that a full disk could not store", async () => {
 
 test("a disk that stayed full is reported as the cause of a missing tail", async () => {
   let hasCapacity = true;
-  const output = new TaskOutput(directory, { keepBytes: 100, hasRoom: () => hasCapacity });
+  const output = new TaskOutput(directory, { keepBytes: 100, hasFreeSpace: () => hasCapacity });
   void output.write("stdout", bytes("kept "));
   hasCapacity = false;
   void output.write("stdout", bytes("lost"));
@@ -208,13 +208,13 @@ test("a disk that stayed full is reported as the cause of a missing tail", async
 
 describe("a task that is held for its reader", () => {
   const chunk = bytes("0123456789");
-  const held = (limits: { readonly unreadBytes?: number; readonly patienceMillis?: number }) =>
+  const held = (limits: { readonly unreadBytes?: number; readonly timeoutMillis?: number }) =>
     new TaskOutput(directory, {
       keepBytes: 20,
       hold: new ReaderHold({
         unreadBytes: 200,
         onTheWayBytes: 50,
-        patienceMillis: 10_000,
+        timeoutMillis: 10_000,
         ...limits,
       }),
     });
@@ -242,22 +242,22 @@ describe("a task that is held for its reader", () => {
   });
 
   test("is not held by other readers", async () => {
-    const output = held({ patienceMillis: 1 });
+    const output = held({ timeoutMillis: 1 });
     const other = output.read({ ...wholeReader, holds: false });
     const written = writeUntilHeld(output, 100);
     await other.next();
 
-    const room = output.write("stdout", chunk);
+    const drained = output.write("stdout", chunk);
 
     expect(written).toBe(20);
-    expect(room).toBeInstanceOf(Promise);
-    await room;
+    expect(drained).toBeInstanceOf(Promise);
+    await drained;
     expect(writeUntilHeld(output, 100)).toBe(100);
     await other.return(undefined);
   });
 
   test("resumes if its reader disconnects and does not return", async () => {
-    const output = held({ patienceMillis: 1 });
+    const output = held({ timeoutMillis: 1 });
     const reader = output.read(wholeReader);
     void output.write("stdout", chunk);
     await reader.next();

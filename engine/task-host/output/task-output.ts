@@ -18,7 +18,7 @@ export type OutputOptions = {
   /** Bytes kept at the head and at the tail of each stream. */
   readonly keepBytes: number;
   /** While this returns false, output is counted but not stored. */
-  readonly hasRoom?: () => boolean;
+  readonly hasFreeSpace?: () => boolean;
   /** Block the task for one reader, so that the reader loses no output. */
   readonly hold?: ReaderHold | null;
   /** Unix milliseconds. */
@@ -39,12 +39,17 @@ export class TaskOutput {
   #waiting: (() => void)[] = [];
 
   constructor(directory: string, options: OutputOptions) {
-    const { keepBytes, hasRoom: hasCapacity = () => true, hold = null, now = Date.now } = options;
+    const {
+      keepBytes,
+      hasFreeSpace: hasCapacity = () => true,
+      hold = null,
+      now = Date.now,
+    } = options;
     this.directory = directory;
     this.#hold = hold;
     this.#now = now;
     const unreadFrom = hold?.unreadFrom ?? (() => Number.POSITIVE_INFINITY);
-    const disk: OutputDisk = { keepBytes, hasRoom: hasCapacity, unreadFrom, lost: false };
+    const disk: OutputDisk = { keepBytes, hasFreeSpace: hasCapacity, unreadFrom, lost: false };
     this.#streams = {
       stdout: new StreamFiles(directory, "stdout", disk),
       stderr: new StreamFiles(directory, "stderr", disk),
@@ -81,7 +86,7 @@ export class TaskOutput {
     this.#streams[stream].write(this.#totalBytes, bytes, this.#now());
     this.#totalBytes += bytes.length;
     this.#wake();
-    return this.#hold?.room(this.#totalBytes);
+    return this.#hold?.untilDrained(this.#totalBytes);
   }
 
   /** Ends the output and notifies its followers. */
@@ -98,21 +103,21 @@ export class TaskOutput {
    */
   async *read(request: ReadRequest): AsyncGenerator<OutputChunk> {
     this.#readers += 1;
-    let place: HeldPosition | null = null;
+    let gap: HeldPosition | null = null;
     try {
       const { stdout, stderr } = this.#streams;
       const from = Math.max(request.offset, this.#firstOfTail(request.tailBytes));
       const frames = new FrameReader([stdout, stderr], from, this.#usualCause);
-      if (request.holds) place = this.#hold?.enter(from) ?? null;
+      if (request.holds) gap = this.#hold?.enter(from) ?? null;
       while (!request.signal.aborted) {
         const chunk = frames.next();
         if (chunk !== null) yield chunk;
         else if (request.follow && !this.#isComplete) await this.#change(request.signal);
         else return yield finalChunk(frames, this.#totalBytes);
-        place?.moveTo(frames.position);
+        gap?.moveTo(frames.position);
       }
     } finally {
-      place?.leave();
+      gap?.leave();
       this.#readers -= 1;
       this.#closeWhenUnused();
     }
@@ -152,6 +157,6 @@ function finalChunk(frames: FrameReader, totalBytes: number): OutputChunk {
   const offset = Math.max(position, totalBytes);
   // The last bytes are always kept, unless writing them fails.
   const skippedCause = skippedBytes === 0 ? "" : frames.causeOfGap(true);
-  const place = { offset, skippedBytes, skippedCause } as const;
-  return { ...place, stream: "none", data: new Uint8Array(0), complete: true };
+  const gap = { offset, skippedBytes, skippedCause } as const;
+  return { ...gap, stream: "none", data: new Uint8Array(0), complete: true };
 }

@@ -15,14 +15,14 @@ export const isTrimmed = (directory: string): boolean => existsSync(join(directo
  * output is replaced as a whole, and current readers continue with the old files.
  */
 export function trimOutput(directory: string, keepBytes: number): void {
-  const [next, gone] = [`${directory}.next`, `${directory}.gone`];
+  const [next, discarded] = [`${directory}.next`, `${directory}.gone`];
   rmSync(next, { recursive: true, force: true });
   mkdirSync(next, { recursive: true, mode: 0o700 });
   writeFileSync(join(next, MARK), "");
   if (keepBytes > 0) for (const stream of STREAMS) copyEnds({ directory, next, stream, keepBytes });
-  renameSync(directory, gone);
+  renameSync(directory, discarded);
   renameSync(next, directory);
-  rmSync(gone, { recursive: true, force: true });
+  rmSync(discarded, { recursive: true, force: true });
 }
 
 const STREAMS: readonly OutputStream[] = ["stdout", "stderr"];
@@ -38,7 +38,7 @@ function copyEnds({ directory, next, stream, keepBytes }: Copy): void {
   const disk: OutputDisk = {
     keepBytes,
     lost: false,
-    hasRoom: () => true,
+    hasFreeSpace: () => true,
     unreadFrom: () => Number.POSITIVE_INFINITY,
   };
   const from = new StreamFiles(directory, stream, disk);

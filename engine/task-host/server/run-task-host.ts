@@ -98,14 +98,14 @@ async function serve({ options, directory, lock, journal }: Serving): Promise<nu
   const { ended, end } = ending();
   const idle = new IdleEnd(options.idleMillis ?? IDLE_MILLIS, () => tasks.liveCount === 0, end);
   const hasAgent = (): boolean => idle.hasAgent;
-  const standIn = leaseProxyOf(options, { directory, tasks, leaseFile, hasAgent });
+  const leaseProxy = leaseProxyOf(options, { directory, tasks, leaseFile, hasAgent });
   const server = new TaskHostServer({
     version: options.version,
     nodeId: options.nodeId,
     tasks,
     drivers: () => ladder.statuses(),
     onAgents: (count) => idle.onAgents(count),
-    onLease: (lease) => standIn.onLease(lease),
+    onLease: (lease) => leaseProxy.onLease(lease),
     onShutdown: end,
   });
   onSignals((graceMillis) => void tasks.stopAll(graceMillis).then(end));
@@ -117,7 +117,7 @@ async function serve({ options, directory, lock, journal }: Serving): Promise<nu
   writeHostFile(directory);
   await ended;
   idle.stop();
-  standIn.stop();
+  leaseProxy.stop();
   server.stop();
   address.close();
   rmSync(socketFile(directory), { force: true });
@@ -175,17 +175,17 @@ function leaseProxyOf(
   { nodeId, link }: TaskHostOptions,
   { directory, tasks, leaseFile, hasAgent }: LeaseProxyOptions,
 ): LeaseProxy {
-  const standIn: LeaseProxy = new LeaseProxy({
+  const leaseProxy: LeaseProxy = new LeaseProxy({
     nodeId: nodeId as NodeId,
-    link: link(() => standIn.servers),
+    link: link(() => leaseProxy.servers),
     tasks,
     lease: leaseFile.read(),
     hasAgent,
-    mayStandIn: () => !olderHostLives(directory),
+    mayProxy: () => !olderHostLives(directory),
     bootMillis,
     after: afterMillis,
   });
-  return standIn;
+  return leaseProxy;
 }
 
 /** Collects garbage after the last task, so that an idle host uses little memory. */

@@ -99,12 +99,12 @@ test("an agent that connects while a start is being journaled still sees the tas
   });
   const starting = tasks.start(request);
 
-  const told: string[] = [];
+  const reported: string[] = [];
   const listed = new Promise<void>((resolve) => {
     const call = client.watchTasks({});
     call.on("error", () => undefined);
     call.on("data", (status) => {
-      told.push(status.snapshotDone ? "listed" : status.attemptId);
+      reported.push(status.snapshotDone ? "listed" : status.attemptId);
       if (status.snapshotDone) resolve();
     });
   });
@@ -112,7 +112,7 @@ test("an agent that connects while a start is being journaled still sees the tas
   disk.resolve();
   await Promise.all([starting, listed]);
 
-  expect(told[0]).toBe(request.attemptId);
+  expect(reported[0]).toBe(request.attemptId);
 });
 
 test("a waiting start is dropped when an agent connects, and when one leaves", async () => {

@@ -93,9 +93,9 @@ export class TaskHostServer {
   #handlers(): TaskHostHandlers {
     const { tasks, version, nodeId, drivers, onLease } = this.#options;
     return {
-      hello: unary(async ({ nodeId: asked }) => {
-        if (asked !== "" && asked !== nodeId)
-          return err(refused(`this is the task host of ${nodeId}`));
+      hello: unary(async ({ nodeId: requested }) => {
+        if (requested !== "" && requested !== nodeId)
+          return err(rejected(`this is the task host of ${nodeId}`));
         const found = await drivers();
         return ok({
           version,
@@ -106,12 +106,12 @@ export class TaskHostServer {
       }),
       start: unary(async (wire) => answer(await this.#start(wire))),
       stop: unary(async ({ attemptId: id, graceMillis, reason }) => {
-        if (!isStopReason(reason)) return err(refused(`unknown stop reason: ${reason}`));
+        if (!isStopReason(reason)) return err(rejected(`unknown stop reason: ${reason}`));
         return answer(tasks.stop({ attemptId: id as AttemptId, graceMillis, reason }));
       }),
       decline: unary(async ({ attemptId, fence, end, detail }) => {
         const isEnd = end === "drained" || end === "agent-fault";
-        if (!isEnd) return err(refused(`unknown end: ${end}`));
+        if (!isEnd) return err(rejected(`unknown end: ${end}`));
         return answer(
           await tasks.decline({ attemptId: attemptId as AttemptId, fence, end, detail }),
         );
@@ -132,13 +132,13 @@ export class TaskHostServer {
       }),
       signal: unary(async ({ attemptId: id, signal }) => {
         const name = parseSignal(signal);
-        if (name === null) return err(refused(`unknown signal: ${signal}`));
+        if (name === null) return err(rejected(`unknown signal: ${signal}`));
         return answer(await tasks.signal(id as AttemptId, name));
       }),
       exchange: unary(async ({ jobId, attempt, ...call }) => {
         const id = attemptId(jobId as JobId, attempt);
-        const news = await tasks.exchange({ ...call, attemptId: id });
-        return news.ok ? ok(encodeExecUpdate(news.value, attempt)) : news;
+        const update = await tasks.exchange({ ...call, attemptId: id });
+        return update.ok ? ok(encodeExecUpdate(update.value, attempt)) : update;
       }),
       readUsage: unary(async () => ok({ tasks: tasks.usage() })),
       watchTasks: (call) => this.#watch(call),
@@ -154,7 +154,7 @@ export class TaskHostServer {
 
   async #start(wire: StartTaskRequest): Promise<Result<void, TaskHostError>> {
     const request = decodeRequest(wire);
-    if (request === null) return err(refused("no command specified"));
+    if (request === null) return err(rejected("no command specified"));
     return this.#options.tasks.start(request, decodeSecrets(wire));
   }
 
@@ -164,7 +164,7 @@ export class TaskHostServer {
   }: ShutdownRequest): Promise<Result<object, TaskHostError>> {
     const { tasks, onShutdown } = this.#options;
     if (!killTasks && tasks.liveCount > 0)
-      return err(refused(`${tasks.liveCount} tasks are running`));
+      return err(rejected(`${tasks.liveCount} tasks are running`));
     await tasks.stopAll(graceMillis);
     setTimeout(onShutdown, EXIT_DELAY_MILLIS);
     return ok({});
@@ -251,11 +251,12 @@ export class TaskHostServer {
       call.emit("error", { code: Code.NOT_FOUND, details });
       return;
     }
-    const gone = new AbortController();
-    for (const event of ["cancelled", "close", "error"]) call.once(event, () => gone.abort());
-    const request = { offset, tailBytes, follow, holds, signal: gone.signal };
+    const disconnected = new AbortController();
+    for (const event of ["cancelled", "close", "error"])
+      call.once(event, () => disconnected.abort());
+    const request = { offset, tailBytes, follow, holds, signal: disconnected.signal };
     for await (const chunk of output.read(request)) {
-      if (!call.write(encodeChunk(chunk, attempt))) await drained(call, gone.signal);
+      if (!call.write(encodeChunk(chunk, attempt))) await drained(call, disconnected.signal);
     }
     call.end();
   }
@@ -269,20 +270,20 @@ function unary<Request, Response>(
     handle(call.request).then(
       (result) => {
         if (result.ok) done(null, result.value);
-        else done({ code: codeOf(result.error), details: result.error.detail });
+        else done({ code: grpcCode(result.error), details: result.error.detail });
       },
       (error: unknown) => done({ code: Code.INTERNAL, details: String(error) }),
     );
   };
 }
 
-const codeOf = (error: TaskHostError): Code =>
+const grpcCode = (error: TaskHostError): Code =>
   error.kind === "refused" ? Code.FAILED_PRECONDITION : Code.UNAVAILABLE;
 
 const answer = (result: Result<void, TaskHostError>): Result<object, TaskHostError> =>
   result.ok ? ok({}) : result;
 
-const refused = (detail: string): TaskHostError => ({ kind: "refused", detail });
+const rejected = (detail: string): TaskHostError => ({ kind: "refused", detail });
 
 function drained(stream: NodeJS.EventEmitter, signal: AbortSignal): Promise<void> {
   return new Promise((resolve) => {

@@ -17,7 +17,7 @@ export class Changes {
     });
   }
 
-  tell(): void {
+  notify(): void {
     for (const finish of [...this.#waiting]) finish();
   }
 }

@@ -27,14 +27,14 @@ export async function findRunning(
       started === null ? !outlivesHost : name === started.driver,
     );
   for (const driver of candidates) {
-    const running = await insist(() => driver.adopt(task.launch(), before));
+    const running = await withRetries(() => driver.adopt(task.launch(), before));
     if (running !== null) return { running, driver: driver.name };
   }
   return { running: null, driver: started?.driver ?? "" };
 }
 
 /** Retries an operation that fails only while a daemon is unavailable. */
-async function insist<T>(action: () => Promise<T>): Promise<T> {
+async function withRetries<T>(action: () => Promise<T>): Promise<T> {
   for (;;) {
     try {
       return await action();

@@ -9,7 +9,7 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { flipped } from "../../../tests/support/harm.ts";
+import { flipped } from "../../../tests/support/corruption.ts";
 import { seeded } from "../../../tests/support/seeded.ts";
 import type { AttemptId, UnixMillis } from "../../model/ids.ts";
 import { SPEC_DEFAULTS } from "../../model/job-fields/spec-defaults.ts";
@@ -252,9 +252,9 @@ test("reports a disk error, and is complete once the disk works again", async ()
   await journal.close();
   rmSync(directory, { recursive: true });
 
-  const refused = await journal.append({ kind: "intent", request: request("a.2"), at });
+  const rejected = await journal.append({ kind: "intent", request: request("a.2"), at });
   directory = mkdtempSync(join(tmpdir(), "nl-journal-"));
-  expect(refused).toBe(false);
+  expect(rejected).toBe(false);
 });
 
 test("a request from an older host gets the defaults of all later fields", async () => {

@@ -182,7 +182,7 @@ export class Journal {
   async #rewrite(): Promise<boolean> {
     await this.#file?.close();
     this.#file = null;
-    const lines = [...this.tasks.values()].map((task) => formatLine(recordsOf(task)));
+    const lines = [...this.tasks.values()].map((task) => formatLine(journalRecords(task)));
     const text = lines.join("");
     const temporary = `${this.#path}.new`;
     const file = await open(temporary, "w", 0o600);
@@ -241,7 +241,7 @@ const completed = (request: TaskRequest): TaskRequest => ({
   spec: { ...SPEC_DEFAULTS, ...request.spec },
 });
 
-function recordsOf(task: JournalledTask): readonly JournalRecord[] {
+function journalRecords(task: JournalledTask): readonly JournalRecord[] {
   if (task.kind === "finished") return [{ kind: "exit", status: task.status }];
   const { request, acceptedAt, started } = task;
   const intent = { kind: "intent", request, at: acceptedAt } as const;

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { SPEC_DEFAULTS } from "../../model/job-fields/spec-defaults.ts";
 import { NOT_MEASURED } from "../../model/usage/measured-use.ts";
-import { endingOf, outcomeOf } from "./task-end.ts";
+import { endingOf, taskOutcome } from "./task-end.ts";
 
 const spec = { ...SPEC_DEFAULTS, name: "", command: ["x"], image: "", env: {}, labels: {} };
 
@@ -14,17 +14,17 @@ test.each([
   ["the kernel's mark", { ...killed, oomKilled: true }, "oom-killed"],
   ["nobody's word", { ...exit, exitCode: null, lostDetail: "gone" }, "agent-fault"],
 ])("a task that ended by %s is reported as such", (_what, how, end) => {
-  expect<string>(outcomeOf(how, null, spec).end).toBe(end);
+  expect<string>(taskOutcome(how, null, spec).end).toBe(end);
 });
 
 test("a task that nl stopped is reported with nl's reason and its exit code", () => {
-  const outcome = outcomeOf({ ...exit, exitCode: 3 }, endingOf("cancelled"), spec);
+  const outcome = taskOutcome({ ...exit, exitCode: 3 }, endingOf("cancelled"), spec);
 
   expect(outcome).toMatchObject({ end: "cancelled", exitCode: 3 });
 });
 
 test("a task that survives the OOM kill of a child succeeds, with a note", () => {
-  const { end, detail } = outcomeOf({ ...exit, oomKilled: true }, null, spec);
+  const { end, detail } = taskOutcome({ ...exit, oomKilled: true }, null, spec);
 
   expect(end).toBe("exited");
   expect(detail).toStartWith("a child process was killed: it exceeded the memory limit of 256 MiB");
@@ -33,7 +33,7 @@ test("a task that survives the OOM kill of a child succeeds, with a note", () =>
 test("an OOM-killed task reports its limit and its peak", () => {
   const peakMemoryBytes = 300 * 1024 * 1024;
 
-  const { detail } = outcomeOf({ ...killed, oomKilled: true, peakMemoryBytes }, null, spec);
+  const { detail } = taskOutcome({ ...killed, oomKilled: true, peakMemoryBytes }, null, spec);
 
   expect(detail).toBe("it exceeded its memory limit of 256 MiB (peak 300 MiB)");
 });

@@ -34,7 +34,7 @@ export function endingOf(reason: StopReason): Ending {
 }
 
 /** The earlier event decides: a task that exited before nl's signal exited by itself. */
-export function outcomeOf(exit: TaskExit, ending: Ending | null, spec: JobSpec): Outcome {
+export function taskOutcome(exit: TaskExit, ending: Ending | null, spec: JobSpec): Outcome {
   const { exitCode, signal, peakMemoryBytes } = exit;
   const facts = { exitCode, signal, ...measuredUseOf(exit) };
   if (ending !== null) return { ...facts, ...ending };

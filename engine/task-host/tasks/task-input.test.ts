@@ -68,20 +68,20 @@ describe("the input of a task", () => {
     expect(await waiting).toEqual({ offset: MIB, closed: true });
   });
 
-  test("notices that its sender disconnected before the end", async () => {
+  test("detects that its sender disconnected before the end", async () => {
     const cut = new TaskInput(20);
     const whole = new TaskInput(20);
-    const gone: string[] = [];
-    whole.watch(() => gone.push("whole"));
+    const disconnects: string[] = [];
+    whole.watch(() => disconnects.push("whole"));
     await whole.write({ offset: 0, data: bytes("x"), end: true });
 
     await new Promise<void>((resolve) => {
       cut.watch(() => {
-        gone.push("cut");
+        disconnects.push("cut");
         resolve();
       });
     });
 
-    expect(gone).toEqual(["cut"]);
+    expect(disconnects).toEqual(["cut"]);
   });
 });

@@ -54,7 +54,7 @@ export class TaskInput implements AsyncIterable<Uint8Array> {
         if (chunk !== undefined) {
           yield chunk;
           this.#heldBytes -= chunk.length;
-          this.#changes.tell();
+          this.#changes.notify();
         } else if (this.#isWhole) return;
         else await this.#changes.next();
       }
@@ -68,7 +68,7 @@ export class TaskInput implements AsyncIterable<Uint8Array> {
     this.#isClosed = true;
     this.#cancelSilence();
     this.#chunks.length = 0;
-    this.#changes.tell();
+    this.#changes.notify();
   }
 
   #take(data: Uint8Array, { end }: { readonly end: boolean }): void {
@@ -77,7 +77,7 @@ export class TaskInput implements AsyncIterable<Uint8Array> {
     this.#takenBytes += data.length;
     this.#isWhole ||= end;
     if (this.#isWhole) this.#cancelSilence();
-    this.#changes.tell();
+    this.#changes.notify();
   }
 
   /**

@@ -74,7 +74,7 @@ class FakeDriver implements TaskDriver {
   readonly name = "plain";
   readonly outlivesHost = false;
   readonly running = new FakeRunning();
-  readonly asked = Promise.withResolvers<void>();
+  readonly requested = Promise.withResolvers<void>();
   readonly #go = Promise.withResolvers<void>();
 
   go(): void {
@@ -90,7 +90,7 @@ class FakeDriver implements TaskDriver {
     _launch: unknown,
     gate: { readonly mayStart: () => boolean; readonly signal: AbortSignal },
   ): Promise<Result<RunningTask, StartFailure>> {
-    this.asked.resolve();
+    this.requested.resolve();
     const aborted = new Promise<void>((resolve) =>
       gate.signal.addEventListener("abort", () => resolve()),
     );
@@ -112,7 +112,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
-type World = { readonly leaseHolds?: () => boolean; readonly hasRoom?: () => boolean };
+type World = { readonly leaseHolds?: () => boolean; readonly hasFreeSpace?: () => boolean };
 
 function prepared(spec: Partial<JobSpec> = {}, world: World = {}) {
   const driver = new FakeDriver();
@@ -130,7 +130,7 @@ function prepared(spec: Partial<JobSpec> = {}, world: World = {}) {
       ladder: new DriverLadder([driver], { choice: "plain", plainFor: "everyone" }),
       now: () => Date.now() as UnixMillis,
       leaseHolds: world.leaseHolds ?? (() => true),
-      hasRoom: world.hasRoom ?? (() => true),
+      hasFreeSpace: world.hasFreeSpace ?? (() => true),
       prepare: async ({ spec: wanted }) => ok({ ...EMPTY_SANDBOX, variables: {}, spec: wanted }),
       onStarted: async () => true,
       onChange: () => undefined,
@@ -229,7 +229,7 @@ test("a stricter stop brings the kill forward and keeps the first reason", async
 
 test("a stop before the start means that nothing starts", async () => {
   const { task, driver, run } = create({ driver: "plain" });
-  await driver.asked.promise;
+  await driver.requested.promise;
 
   task.stop("cancelled", 1000);
 
@@ -333,8 +333,8 @@ test("a signal that cannot be sent does not abandon the task", async () => {
 test("a task that fills its node's disk is terminated, and a small one is not", async () => {
   const hasCapacity = (): boolean => false;
   const [small, large] = [
-    create({ artifacts: ["*"] }, { hasRoom: hasCapacity }),
-    create({ artifacts: ["/tmp/*"] }, { hasRoom: hasCapacity }),
+    create({ artifacts: ["*"] }, { hasFreeSpace: hasCapacity }),
+    create({ artifacts: ["/tmp/*"] }, { hasFreeSpace: hasCapacity }),
   ];
   for (const [name, mebibytes] of [
     ["work", 1],

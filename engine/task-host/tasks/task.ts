@@ -35,8 +35,8 @@ import {
   endingOf,
   HOST_DIED,
   type Outcome,
-  outcomeOf,
   outcomeOfFailure,
+  taskOutcome,
 } from "./task-end.ts";
 import { TaskInput } from "./task-input.ts";
 
@@ -54,7 +54,7 @@ export type TaskWorld = {
   readonly now: () => UnixMillis;
   readonly leaseHolds: () => boolean;
   /** Returns false if the disk is low on space. */
-  readonly hasRoom: () => boolean;
+  readonly hasFreeSpace: () => boolean;
   /** Prepares the task's sandbox in its directory. */
   readonly prepare: (
     request: TaskRequest,
@@ -74,7 +74,7 @@ const JOURNAL_FAILURE: StartFailure = {
   detail: "cannot write the task journal of this node: is its disk full?",
 };
 
-const SENDER_GONE: Ending = {
+const SENDER_DISCONNECTED: Ending = {
   end: "agent-fault",
   detail: "the client disconnected before the end of the input",
 };
@@ -218,9 +218,9 @@ export class Task {
       onProgress: (detail) => this.#change({ detail }),
     };
     return startWith(driver, gate, async () => {
-      const place = await this.#world.prepare(this.request, this.#directory, gate.signal);
-      if (!place.ok) return place;
-      const { variables, ...found } = place.value;
+      const sandbox = await this.#world.prepare(this.request, this.#directory, gate.signal);
+      if (!sandbox.ok) return sandbox;
+      const { variables, ...found } = sandbox.value;
       this.#sandbox = { spec: found.spec, mounts: found.mounts, uid: found.uid };
       const launch = this.launch();
       const env = { ...variables, ...launch.env };
@@ -275,11 +275,11 @@ export class Task {
       this.#stop({ end: "timeout", detail }, killGraceMillis);
     });
     if (this.#ending !== null) this.#signalFirst(running, graceMillis);
-    this.input?.watch(() => this.#stop(SENDER_GONE, killGraceMillis));
+    this.input?.watch(() => this.#stop(SENDER_DISCONNECTED, killGraceMillis));
     const cancelWatch = watchDisk({
       spec: this.request.spec,
       directory: this.#directory,
-      hasRoom: this.#world.hasRoom,
+      hasFreeSpace: this.#world.hasFreeSpace,
       onFull: () => this.#stop(DISK_FULL, 0),
     });
     const exit = await running.exited;
@@ -287,7 +287,7 @@ export class Task {
     cancelTimeout();
     this.#cancelKill();
     const wasStopped = began.ending !== null || ((await this.#firstSignal) ?? false);
-    const outcome = outcomeOf(exit, wasStopped ? this.#ending : null, this.request.spec);
+    const outcome = taskOutcome(exit, wasStopped ? this.#ending : null, this.request.spec);
     const hint = await failureHint({
       spec,
       driver: this.#status.driver,

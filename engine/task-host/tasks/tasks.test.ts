@@ -244,7 +244,7 @@ test("a container that survived a reboot is still stopped if unwanted", async ()
 
 test("the next host knows why a container was being stopped", async () => {
   const never = new Promise<TaskExit>(() => undefined);
-  const told = Promise.withResolvers<void>();
+  const reported = Promise.withResolvers<void>();
   const running: RunningTask = {
     pid: 0,
     exited: never,
@@ -253,7 +253,7 @@ test("the next host knows why a container was being stopped", async () => {
     signal: async () => true,
     open: async () => err("no programs here"),
     terminate: async () => {
-      told.resolve();
+      reported.resolve();
       return true;
     },
     kill: async () => true,
@@ -277,7 +277,7 @@ test("the next host knows why a container was being stopped", async () => {
   await started;
 
   tasks.stop({ attemptId: request.attemptId, graceMillis: 60_000, reason: "drain" });
-  await told.promise;
+  await reported.promise;
   // Written by now, with whatever comes after it.
   await journal.append({ kind: "removed", attemptId: "anotheranoth.1" as AttemptId });
   const next = await opened([docker]);
@@ -309,12 +309,12 @@ test("a failure to journal a container's driver is not charged to the job", asyn
 });
 
 test("after a reboot, a job waits for a Docker daemon that worked before", async () => {
-  let looks = 0;
+  let checks = 0;
   const docker: TaskDriver = {
     ...absentDocker,
     probe: async () => {
-      looks += 1;
-      const status = { name: "docker", usable: looks > 1, detail: "", limits: [] } as const;
+      checks += 1;
+      const status = { name: "docker", usable: checks > 1, detail: "", limits: [] } as const;
       return { status, runsUnnamed: true };
     },
     start: async () => err({ kind: "not-started", detail: "the daemon was asked" }),
@@ -357,8 +357,8 @@ test("a host that is shutting down starts nothing more", async () => {
 
 test("an attempt is not reported before it is journaled, because it may be rejected", async () => {
   const { tasks, journal } = await opened();
-  const told: string[] = [];
-  tasks.listen(({ phase }) => told.push(phase));
+  const reported: string[] = [];
+  tasks.listen(({ phase }) => reported.push(phase));
   mkdirSync(join(directory, "tasks.journal.new"));
 
   const starting = tasks.start(request);
@@ -366,7 +366,7 @@ test("an attempt is not reported before it is journaled, because it may be rejec
   tasks.stop({ attemptId: request.attemptId, graceMillis: 0, reason: "cancelled" });
 
   expect(await starting).toMatchObject({ ok: false, error: { kind: "refused" } });
-  expect([listed, told, journal.tasks.size]).toEqual([[], [], 0]);
+  expect([listed, reported, journal.tasks.size]).toEqual([[], [], 0]);
 });
 
 test("a host still shuts down while its journal rejects a start", async () => {

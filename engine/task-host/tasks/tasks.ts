@@ -161,15 +161,15 @@ export class Tasks {
   ): Promise<Result<void, TaskHostError>> {
     const known = this.#entries.get(request.attemptId);
     if (known !== undefined) return sameFence(known, request);
-    if (this.#isEnding) return err(refused("the task host is shutting down"));
-    if (!this.#lease.holds()) return err(refused("this node has no valid lease"));
+    if (this.#isEnding) return err(rejected("the task host is shutting down"));
+    if (!this.#lease.holds()) return err(rejected("this node has no valid lease"));
     const task = this.#create(request);
     const writing = intent ?? this.#options.journal.append(intentOf(request));
     if (!(await this.#write(request.attemptId, writing))) {
-      return err(refused("cannot write the task journal of this node: is its disk full?"));
+      return err(rejected("cannot write the task journal of this node: is its disk full?"));
     }
     this.#secrets.keep(request.attemptId, secrets);
-    this.#tell(task.status);
+    this.#emit(task.status);
     void task.run();
     this.#lease.enforce();
     return ok(undefined);
@@ -191,7 +191,7 @@ export class Tasks {
     this.#waiting.drop(attemptId);
     if (this.#entries.has(attemptId)) return ok(undefined);
     if (!beginsOnlyHere(directory, attemptId)) {
-      return err(refused("another task host of this node may have started the attempt"));
+      return err(rejected("another task host of this node may have started the attempt"));
     }
     const ended = { end, finishedAt: Date.now() as UnixMillis } as const;
     const detail =
@@ -199,9 +199,9 @@ export class Tasks {
     const status = { attemptId, fence, phase: "exited", ...NOTHING_RAN, ...ended, detail } as const;
     this.#entries.set(attemptId, { kind: "finished", status });
     if (!(await this.#write(attemptId, journal.append({ kind: "exit", status })))) {
-      return err(refused("cannot write the task journal of this node: is its disk full?"));
+      return err(rejected("cannot write the task journal of this node: is its disk full?"));
     }
-    this.#tell(status);
+    this.#emit(status);
     return ok(undefined);
   }
 
@@ -210,7 +210,7 @@ export class Tasks {
     const entry = this.#entries.get(stop.attemptId);
     if (entry?.kind !== "live") return ok(undefined);
     if (stop.reason === "unknown" && !this.#lease.holds()) {
-      return err(refused("this node has no valid lease, so its view of the cluster may be stale"));
+      return err(rejected("this node has no valid lease, so its view of the cluster may be stale"));
     }
     entry.task.stop(stop.reason, stop.graceMillis);
     return ok(undefined);
@@ -219,10 +219,10 @@ export class Tasks {
   async signal(attemptId: AttemptId, signal: TaskSignal): Promise<Result<void, TaskHostError>> {
     const entry = this.#entries.get(attemptId);
     try {
-      const isTold = entry?.kind === "live" && (await entry.task.signal(signal));
-      return isTold ? ok(undefined) : err(refused("its process is not running"));
+      const isSignalled = entry?.kind === "live" && (await entry.task.signal(signal));
+      return isSignalled ? ok(undefined) : err(rejected("its process is not running"));
     } catch (error) {
-      return err(refused(`cannot send ${signal}: ${String(error)}`));
+      return err(rejected(`cannot send ${signal}: ${String(error)}`));
     }
   }
 
@@ -238,9 +238,9 @@ export class Tasks {
   async remove(attemptId: AttemptId): Promise<Result<void, TaskHostError>> {
     const entry = this.#entries.get(attemptId);
     if (entry === undefined) return ok(undefined);
-    if (entry.kind === "live") return err(refused("the task has not finished"));
+    if (entry.kind === "live") return err(rejected("the task has not finished"));
     if (!(await this.#options.journal.appendDeferred({ kind: "removed", attemptId }))) {
-      return err(refused("cannot write the task journal of this node: is its disk full?"));
+      return err(rejected("cannot write the task journal of this node: is its disk full?"));
     }
     this.#entries.delete(attemptId);
     this.#options.outputRetention.forget(this.#outputOf(attemptId));
@@ -323,10 +323,10 @@ export class Tasks {
     const directory = this.#directoryOf(request.attemptId);
     const { outputKeepBytes: keepBytes, held } = request.spec;
     const hold = held ? new ReaderHold() : null;
-    const { hasRoom: hasCapacity } = this.#options.outputRetention;
+    const { hasFreeSpace } = this.#options.outputRetention;
     const output = new TaskOutput(this.#outputOf(request.attemptId), {
       keepBytes,
-      hasRoom: hasCapacity,
+      hasFreeSpace,
       hold,
     });
     const task: Task = new Task({ request, directory, output, world: this.#worldOf(() => task) });
@@ -341,8 +341,8 @@ export class Tasks {
       ladder,
       now: () => Date.now() as UnixMillis,
       leaseHolds: () => this.#lease.holds(),
-      hasRoom: this.#options.outputRetention.hasRoom,
-      prepare: (...asked) => this.#prepare(...asked),
+      hasFreeSpace: this.#options.outputRetention.hasFreeSpace,
+      prepare: (...args) => this.#prepare(...args),
       onStarted: (attemptId, driver, began) => {
         const record = { kind: "started", attemptId, driver, ...began } as const;
         // A task that dies with its host needs the record only for the report of that death.
@@ -351,19 +351,19 @@ export class Tasks {
         const millis = this.isElement(attemptId) ? NEXT_EXIT_MILLIS : undefined;
         return journal.appendDeferred(record, millis);
       },
-      onChange: () => this.#tell(task().status),
+      onChange: () => this.#emit(task().status),
       onEnd: (status) => this.#onEnd(status),
     };
   }
 
-  #prepare(...asked: Parameters<TaskWorld["prepare"]>): ReturnType<TaskWorld["prepare"]> {
-    const [request, directory, signal] = asked;
+  #prepare(...args: Parameters<TaskWorld["prepare"]>): ReturnType<TaskWorld["prepare"]> {
+    const [request, directory, signal] = args;
     const { directory: hostDirectory } = this.#options;
     const permissions = readPermissions(hostDirectory);
     const secrets = this.#secrets;
     const own = [...permissions.sealed, hostDirectory, secrets.directory];
     const sealed = sealedPaths(own, process.env);
-    const { hasRoom: hasCapacity } = this.#options.outputRetention;
+    const { hasFreeSpace } = this.#options.outputRetention;
     return prepareSandbox({
       request,
       directory,
@@ -372,7 +372,7 @@ export class Tasks {
       hostDirectory,
       signal,
       secrets,
-      hasRoom: hasCapacity,
+      hasFreeSpace,
     });
   }
 
@@ -391,7 +391,7 @@ export class Tasks {
     if (driver !== null) this.#leftovers.removeSoon(driver, status.attemptId);
   }
 
-  #tell(status: TaskStatus): void {
+  #emit(status: TaskStatus): void {
     if (this.#unwritten.has(status.attemptId)) return;
     for (const listener of this.#listeners) listener(status);
   }
@@ -456,7 +456,7 @@ const driverOf = (known: JournalledTask): string =>
 function sameFence(known: Entry, request: TaskRequest): Result<void, TaskHostError> {
   const fence = known.kind === "live" ? known.task.request.fence : known.status.fence;
   if (fence === request.fence) return ok(undefined);
-  return err(refused(`this attempt was started with fence ${fence}, not ${request.fence}`));
+  return err(rejected(`this attempt was started with fence ${fence}, not ${request.fence}`));
 }
 
-const refused = (detail: string): TaskHostError => ({ kind: "refused", detail });
+const rejected = (detail: string): TaskHostError => ({ kind: "refused", detail });

@@ -82,14 +82,14 @@ test("a container on another machine is measured by its daemon", async () => {
     cpu_stats: { cpu_usage: { total_usage: 1.5e9 }, throttling_data: { throttled_time: 2.5e8 } },
   };
   const responses = [running];
-  const askedAgain = Promise.withResolvers<void>();
+  const requestedAgain = Promise.withResolvers<void>();
   const stats = async () => {
-    if (responses.length === 0) askedAgain.resolve();
+    if (responses.length === 0) requestedAgain.resolve();
     return responses.pop() ?? { cpu_stats: { cpu_usage: { total_usage: 0 } } };
   };
   const meter = meterContainer(containerWith(stats), root);
 
-  await askedAgain.promise;
+  await requestedAgain.promise;
 
   expect(meter.stop()).toEqual(TOTALS);
 });

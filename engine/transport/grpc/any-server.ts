@@ -46,7 +46,7 @@ export class AnyServer {
     for (const server of inOrder) {
       const client = await this.#connected(server);
       if (client === null) continue;
-      const answer = await this.#ask(client, { path, request, server });
+      const answer = await this.#call(client, { path, request, server });
       if (answer.ok) {
         this.#preferred = server.nodeId;
         return answer;
@@ -71,7 +71,7 @@ export class AnyServer {
     );
   }
 
-  #ask(
+  #call(
     client: Client,
     call: { readonly path: string; readonly request: Buffer; readonly server: LinkedNode },
   ): Promise<Result<Uint8Array, NlError>> {

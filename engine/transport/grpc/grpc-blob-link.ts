@@ -2,7 +2,7 @@ import { type ChannelCredentials, type ServiceError, status } from "@grpc/grpc-j
 import { BlobsService } from "../../../proto/gen/nl/v1/blobs.ts";
 import { WorkerService } from "../../../proto/gen/nl/v1/worker.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
-import { hashOf, isUpload } from "../../model/blobs/blob-id.ts";
+import { blobHash, isUpload } from "../../model/blobs/blob-id.ts";
 import type { BlobSource } from "../../model/blobs/manifest.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import type { NodeId } from "../../model/ids.ts";
@@ -32,7 +32,7 @@ export class GrpcBlobLink implements BlobLink {
     const answer = await this.#call(source, BlobsService.readBlobs, request);
     if (answer.ok) return ok(answer.value.slices.map((one) => (one.sizeBytes > 0 ? one : null)));
     if (answer.error?.code === status.UNIMPLEMENTED) return this.#readUploads(source, ranges);
-    return err(failureOf(source, answer.error));
+    return err(toBlobError(source, answer.error));
   }
 
   renew(credentials: ChannelCredentials): void {
@@ -47,12 +47,12 @@ export class GrpcBlobLink implements BlobLink {
   async #readUploads(source: BlobSource, ranges: BlobRead["ranges"]): Promise<Slices> {
     const slices: (BlobSlice | null)[] = [];
     for (const { id, offset, length } of ranges) {
-      const request = { hash: hashOf(id), offset };
+      const request = { hash: blobHash(id), offset };
       const read = isUpload(id)
         ? await this.#call(source, WorkerService.readUpload, request)
         : null;
       if (read?.ok === false && read.error?.code !== status.NOT_FOUND) {
-        return err(failureOf(source, read.error));
+        return err(toBlobError(source, read.error));
       }
       const { totalBytes: sizeBytes = 0, data = null } = read?.ok ? read.value : {};
       slices.push(data && { sizeBytes, data: data.subarray(0, length) });
@@ -84,7 +84,7 @@ export class GrpcBlobLink implements BlobLink {
   }
 }
 
-function failureOf({ nodeId }: BlobSource, error: ServiceError | null): NlError {
+function toBlobError({ nodeId }: BlobSource, error: ServiceError | null): NlError {
   const known = error && errorOfCall(error, `job data on node ${nodeId}`);
   if (known !== null && known.code !== "indefinite") return known;
   return nlError("unreachable", `node ${nodeId}, which has the data, is unreachable`, "", 1_000);

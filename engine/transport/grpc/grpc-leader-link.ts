@@ -52,7 +52,7 @@ export class GrpcLeaderLink implements LeaderLink {
     const { path, requestSerialize } = ClusterService.getStatus;
     const call = {
       principal: formatPrincipal({ kind: "node", nodeId: this.#nodeId }),
-      shown: null,
+      credential: null,
       method: path,
       request: requestSerialize({}),
       timeoutMillis: GREETING_MILLIS,
@@ -78,7 +78,7 @@ type Hop = {
 
 function send(client: Client, hop: Hop, done: Done<Uint8Array, NlError>): void {
   const { path, requestSerialize, responseDeserialize } = ForwardService.call;
-  const { principal, shown, method, request, timeoutMillis } = hop.call;
+  const { principal, credential, method, request, timeoutMillis } = hop.call;
   client.makeUnaryRequest(
     path,
     requestSerialize,
@@ -88,10 +88,10 @@ function send(client: Client, hop: Hop, done: Done<Uint8Array, NlError>): void {
       method,
       request,
       deadlineMillis: Math.round(timeoutMillis),
-      shown: shown?.text ?? "",
-      shownUntil: shown?.until ?? 0,
-      shownEndsWith: shown?.endsWith ?? "",
-      shownMaxRole: shown?.maxRole ?? "",
+      shown: credential?.text ?? "",
+      shownUntil: credential?.until ?? 0,
+      shownEndsWith: credential?.endsWith ?? "",
+      shownMaxRole: credential?.maxRole ?? "",
     },
     { deadline: hop.deadline },
     (failure, response) => {

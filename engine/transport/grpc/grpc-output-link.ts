@@ -29,9 +29,9 @@ export class GrpcOutputLink implements OutputLink {
   ): AsyncGenerator<Result<OutputChunk, NlError>> {
     const { jobId, number } = parseAttemptId(request.attemptId);
     const { offset, tailBytes, follow, holds } = request;
-    const place = { offset, tailBytes, follow, holds, untilJobOver: false };
+    const position = { offset, tailBytes, follow, holds, untilJobOver: false };
     const rpc = WorkerService.readLocalOutput;
-    const message = { jobId, attempt: number, ...place };
+    const message = { jobId, attempt: number, ...position };
     for await (const chunk of this.#stream(rpc, message, request)) {
       yield chunk.ok ? ok(decode(chunk.value)) : chunk;
     }

@@ -54,15 +54,15 @@ describe("a node's gRPC server", () => {
     expect(await drain(client, "n1")).toBe(status.OK);
 
     const sockets = await Promise.all(Array.from({ length: 130 }, () => silentSocket(port)));
-    const refused = Promise.withResolvers<void>();
+    const rejected = Promise.withResolvers<void>();
     let closedCount = 0;
     for (const { closed } of sockets) {
       closed.then(() => {
         closedCount += 1;
-        if (closedCount === 30) refused.resolve();
+        if (closedCount === 30) rejected.resolve();
       });
     }
-    await refused.promise;
+    await rejected.promise;
 
     expect(await drain(client, "n2")).toBe(status.OK);
     expect(closedCount).toBe(30);

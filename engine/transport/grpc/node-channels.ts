@@ -67,7 +67,7 @@ export class NodeChannels {
   connected(target: LinkedNode, deadline: number, done: (client: Client | null) => void): void {
     const client = this.to(target);
     const channel = client.getChannel();
-    const look = (): void => {
+    const check = (): void => {
       const state = channel.getConnectivityState(true);
       if (state === connectivityState.READY) done(client);
       else if (state === connectivityState.TRANSIENT_FAILURE) this.#drop(client, done);
@@ -75,11 +75,11 @@ export class NodeChannels {
       else {
         channel.watchConnectivityState(state, deadline, (late) => {
           if (late) this.#drop(client, done);
-          else look();
+          else check();
         });
       }
     };
-    look();
+    check();
   }
 
   /** A fresh channel dials at once next time, instead of waiting for its backoff. */

@@ -23,20 +23,20 @@ const nothing = () => {};
 const owner = {
   onStart: () => ok(hello),
   onArrived: nothing,
-  onRefused: nothing,
+  onRejected: nothing,
   onEnd: nothing,
 };
 
 /** The connection of a sender, as the receiver sees it. */
 class FakeSocket extends EventEmitter {
   /** The frames that the receiver sent to the sender. */
-  readonly told: Uint8Array[] = [];
+  readonly written: Uint8Array[] = [];
 
   setNoDelay(): void {}
   destroy(): void {}
 
   write(bytes: Uint8Array, taken: () => void): void {
-    this.told.push(bytes.subarray(LENGTH_BYTES));
+    this.written.push(bytes.subarray(LENGTH_BYTES));
     taken();
   }
 
@@ -48,7 +48,7 @@ class FakeSocket extends EventEmitter {
   }
 
   get rejections(): readonly string[] {
-    return this.told.flatMap((frame) => decodeAck(frame)?.refusal || []);
+    return this.written.flatMap((frame) => decodeAck(frame)?.refusal || []);
   }
 }
 
@@ -79,10 +79,10 @@ test("a node with a full disk delays its rejection, because the sender retries a
 
 test("a node with a full disk stores nothing more during that delay", () => {
   const full: StorageError = { kind: "full", detail: "no room" };
-  let asked = 0;
+  let requestCount = 0;
   const { world, socket } = transferTo({
     receive: (_snapshot, _offset, _bytes, done) => {
-      asked += 1;
+      requestCount += 1;
       done(err(full));
     },
   });
@@ -91,12 +91,15 @@ test("a node with a full disk stores nothing more during that delay", () => {
   for (const offset of [0, 3, 6]) socket.takes(encodeChunk(offset, new Uint8Array(3)));
 
   world.advance(5_000);
-  expect({ asked, rejections: socket.rejections }).toEqual({ asked: 1, rejections: [] });
+  expect({ requestCount, rejections: socket.rejections }).toEqual({
+    requestCount: 1,
+    rejections: [],
+  });
   world.advance(10_000);
   expect(socket.rejections).toEqual(["no room"]);
 });
 
-test("a disk failure is reported even if the sender is gone", () => {
+test("a disk failure is reported even if the sender has disconnected", () => {
   const { world, socket, transfer, failures } = transferTo({
     receive: (_snapshot, _offset, _bytes, done) => {
       world.timers.after(100, () => done(err({ kind: "io", detail: "the disk fails" })));
@@ -115,7 +118,7 @@ test("a silent sender times out, and a sender that pings is answered", () => {
   const { world, socket } = transferTo({});
   world.advance(20_000);
   socket.takes(PING);
-  expect(socket.told.at(-1)).toHaveLength(PING.length);
+  expect(socket.written.at(-1)).toHaveLength(PING.length);
 
   world.advance(20_000);
   expect(socket.rejections).toEqual([]);

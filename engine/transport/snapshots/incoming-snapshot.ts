@@ -18,7 +18,7 @@ const SILENT_MILLIS_MAX = 30_000;
  * Delay before reporting a full disk. The sender retries a second later, and the messages that both
  * nodes log on each attempt would fill the remaining space.
  */
-const FULL_REFUSES_MILLIS = 10_000;
+const FULL_REJECTS_MILLIS = 10_000;
 
 type Chunk = Extract<SnapshotFrame, { kind: "chunk" }>;
 
@@ -27,7 +27,7 @@ export type IncomingOwner = {
   readonly onStart: (hello: Hello) => Result<Hello, HandshakeError>;
   /** The snapshot is in the store, complete and verified. */
   readonly onArrived: (message: SnapshotMessage) => void;
-  readonly onRefused: (detail: string) => void;
+  readonly onRejected: (detail: string) => void;
   /** After a failed sync, the state of everything on the disk is unknown. */
   readonly onDiskFailed: (error: StorageError) => void;
   /** Exactly once, also after `close`. */
@@ -50,7 +50,7 @@ export class IncomingSnapshot {
   /** The offset of the next expected chunk, and the offset up to which the store is complete. */
   #expected = 0;
   #kept = 0;
-  #isOver = false;
+  #hasEnded = false;
 
   constructor(options: {
     readonly socket: TLSSocket;
@@ -67,7 +67,7 @@ export class IncomingSnapshot {
     this.#frames = new FrameSocket(options.socket, {
       onFrame: (frame) => this.#onFrame(frame),
       onTooLong: () => this.#reject("the frame exceeds the size limit"),
-      onRoom: () => {},
+      onDrain: () => {},
       onEnd: () => this.#end(),
     });
   }
@@ -107,7 +107,7 @@ export class IncomingSnapshot {
     this.#awaitSign();
     this.#store.received(message.snapshot, (received) => {
       if (!received.ok) return this.#rejectFor(received.error);
-      if (this.#isOver) return;
+      if (this.#hasEnded) return;
       this.#expected = received.value;
       this.#kept = received.value;
       this.#isStoring = false;
@@ -131,7 +131,7 @@ export class IncomingSnapshot {
 
   #advance(): void {
     const message = this.#message;
-    if (this.#isOver || this.#isStoring || message === null) return;
+    if (this.#hasEnded || this.#isStoring || message === null) return;
     const chunk = this.#waiting.shift();
     if (chunk !== undefined) this.#keep(message, chunk);
     else if (this.#kept === message.snapshot.bytes) this.#verify(message);
@@ -141,7 +141,7 @@ export class IncomingSnapshot {
     this.#isStoring = true;
     this.#store.receive(message.snapshot, offset, data, (kept) => {
       if (!kept.ok) return this.#rejectFor(kept.error);
-      if (this.#isOver) return;
+      if (this.#hasEnded) return;
       this.#isStoring = false;
       this.#kept = offset + data.length;
       this.#frames.write(encodeAck({ offset: this.#kept }));
@@ -166,8 +166,8 @@ export class IncomingSnapshot {
   /** Nothing more is stored meanwhile. A disk failure is reported even if the sender is gone. */
   #rejectFor(error: StorageError): void {
     const { kind, detail } = error;
-    if (kind === "full" && !this.#isOver) {
-      this.#cancelRejection = this.#timers.after(FULL_REFUSES_MILLIS, () => this.#reject(detail));
+    if (kind === "full" && !this.#hasEnded) {
+      this.#cancelRejection = this.#timers.after(FULL_REJECTS_MILLIS, () => this.#reject(detail));
       return;
     }
     this.#reject(detail);
@@ -175,14 +175,14 @@ export class IncomingSnapshot {
   }
 
   #reject(why: string): void {
-    if (this.#isOver) return;
-    this.#owner.onRefused(why);
+    if (this.#hasEnded) return;
+    this.#owner.onRejected(why);
     this.close(why);
   }
 
   #end(): boolean {
-    if (this.#isOver) return false;
-    this.#isOver = true;
+    if (this.#hasEnded) return false;
+    this.#hasEnded = true;
     this.#waiting = [];
     this.#cancelTimeout();
     this.#cancelRejection();

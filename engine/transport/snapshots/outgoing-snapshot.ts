@@ -41,7 +41,7 @@ export class OutgoingSnapshot {
   #next: number | null = null;
   #acked = 0;
   #isReading = false;
-  #isOver = false;
+  #hasEnded = false;
 
   constructor(options: OutgoingOptions) {
     const { peer, hello, message, secureContext } = options;
@@ -50,13 +50,13 @@ export class OutgoingSnapshot {
     this.#frames = new FrameSocket(socket, {
       onFrame: (frame) => this.#onFrame(frame),
       onTooLong: () => this.#end("the receiver's response is malformed"),
-      onRoom: () => {},
+      onDrain: () => {},
       onEnd: (error) => this.#end(error?.message ?? "the receiver closed the connection"),
     });
     socket.once("secureConnect", () => {
       this.#hasStarted = true;
-      const isSpoken = socket.alpnProtocol === SNAPSHOT_PROTOCOL;
-      if (isSpoken) this.#frames.write(encodeStart(hello, message));
+      const isSupported = socket.alpnProtocol === SNAPSHOT_PROTOCOL;
+      if (isSupported) this.#frames.write(encodeStart(hello, message));
       else this.#end(`it does not support ${SNAPSHOT_PROTOCOL}: upgrade it`);
     });
     this.#awaitSign();
@@ -64,14 +64,14 @@ export class OutgoingSnapshot {
 
   /** Closes without calling `onEnd`. */
   close(): void {
-    if (this.#isOver) return;
-    this.#isOver = true;
+    if (this.#hasEnded) return;
+    this.#hasEnded = true;
     this.#cancelTimeout();
     this.#frames.close();
   }
 
   #onFrame(bytes: Buffer): void {
-    if (this.#isOver) return;
+    if (this.#hasEnded) return;
     this.#awaitSign();
     if (bytes.length === 0) return;
     const ack = decodeAck(bytes);
@@ -103,7 +103,7 @@ export class OutgoingSnapshot {
   #pump(): void {
     const { message, chunkBytes, pace, clock, timers } = this.#options;
     const next = this.#next;
-    if (this.#isOver || this.#isReading || next === null) return;
+    if (this.#hasEnded || this.#isReading || next === null) return;
     const bytes = Math.min(chunkBytes, message.snapshot.bytes - next);
     const isWindowFull = next > this.#acked && next + bytes - this.#acked > WINDOW_BYTES;
     if (bytes === 0 || isWindowFull) return;
@@ -115,10 +115,10 @@ export class OutgoingSnapshot {
 
   #read(offset: number): void {
     const { store, message, chunkBytes } = this.#options;
-    if (this.#isOver) return;
+    if (this.#hasEnded) return;
     store.readChunk(message.snapshot, offset, chunkBytes, (read) => {
       this.#isReading = false;
-      if (this.#isOver) return;
+      if (this.#hasEnded) return;
       if (!read.ok) this.#end(read.error.detail);
       else this.#write(offset, read.value);
     });
@@ -143,7 +143,7 @@ export class OutgoingSnapshot {
   }
 
   #end(failure: string | null): void {
-    if (this.#isOver) return;
+    if (this.#hasEnded) return;
     this.close();
     this.#options.onEnd(failure);
   }

@@ -59,9 +59,9 @@ describe("a snapshot's frames", () => {
   });
 
   test("cannot inject arbitrary text into a log", () => {
-    const refusal = `a\n\u001b[31mé${"x".repeat(1000)}`;
+    const rejection = `a\n\u001b[31mé${"x".repeat(1000)}`;
 
-    expect(decodeAck(encodeAck({ refusal }))?.refusal).toMatch(/^a\?\?\[31m\?x{1,500}$/);
+    expect(decodeAck(encodeAck({ refusal: rejection }))?.refusal).toMatch(/^a\?\?\[31m\?x{1,500}$/);
   });
 
   test("are rejected when they claim another peer, are empty or are too large", () => {

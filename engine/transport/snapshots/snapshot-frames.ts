@@ -38,9 +38,9 @@ export function encodeChunk(offset: number, data: Uint8Array): Uint8Array {
 }
 
 export function encodeAck(ack: Partial<SnapshotAck>): Uint8Array {
-  const { hello, offset = 0, verified = false, refusal = "" } = ack;
+  const { hello, offset = 0, verified = false, refusal: rejection = "" } = ack;
   const wireHello = hello ? { ...hello } : undefined;
-  const value = { hello: wireHello, offset, verified, refusal };
+  const value = { hello: wireHello, offset, verified, refusal: rejection };
   return toBytes(wire.SnapshotAck, value);
 }
 
@@ -70,8 +70,13 @@ export function decodeAck(bytes: Uint8Array): SnapshotAck | null {
   if (ack === null) return null;
   const hello = ack.hello && decodeHello(ack.hello);
   if (hello?.ok === false) return null;
-  const refusal = ack.refusal.replace(UNPRINTABLE, "?").slice(0, REJECTION_CHARACTERS_MAX);
-  return { hello: hello?.value ?? null, offset: ack.offset, verified: ack.verified, refusal };
+  const rejection = ack.refusal.replace(UNPRINTABLE, "?").slice(0, REJECTION_CHARACTERS_MAX);
+  return {
+    hello: hello?.value ?? null,
+    offset: ack.offset,
+    verified: ack.verified,
+    refusal: rejection,
+  };
 }
 
 /** The generated decoders throw on truncated bytes and on integers above 2^53-1. */

@@ -55,7 +55,7 @@ export class TlsSnapshotLink implements SnapshotLink {
   readonly #pace: Pace;
   readonly #sending = new Map<PeerId, Sending>();
   readonly #receiving = new Map<PeerId, Receiving>();
-  readonly #unheard = new Set<IncomingSnapshot>();
+  readonly #awaitingHello = new Set<IncomingSnapshot>();
   #peers: ReadonlyMap<PeerId, PeerAddress> = new Map();
   /** Null: not running. */
   #events: SnapshotLinkEvents | null = null;
@@ -121,7 +121,8 @@ export class TlsSnapshotLink implements SnapshotLink {
     for (const { transfer } of this.#sending.values()) transfer.close();
     this.#sending.clear();
     const incoming = [...this.#receiving.values()].map(({ transfer }) => transfer);
-    for (const transfer of [...incoming, ...this.#unheard]) transfer.close("this node is stopping");
+    for (const transfer of [...incoming, ...this.#awaitingHello])
+      transfer.close("this node is stopping");
   }
 
   /** Takes a connection that negotiated `SNAPSHOT_PROTOCOL` from the node's server. */
@@ -129,8 +130,8 @@ export class TlsSnapshotLink implements SnapshotLink {
     const { clusterId, timers } = this.#options;
     const principal = identifyNode(socket, clusterId);
     if (principal === null) {
-      const refusal = "only a node of this cluster may send a snapshot";
-      rejectStream(socket, timers, encodeAck({ refusal }));
+      const rejection = "only a node of this cluster may send a snapshot";
+      rejectStream(socket, timers, encodeAck({ refusal: rejection }));
       return;
     }
     const caller = `${socket.remoteAddress}:${socket.remotePort}`;
@@ -146,16 +147,16 @@ export class TlsSnapshotLink implements SnapshotLink {
         },
         onArrived: (message) => this.#events?.onArrived(message),
         onDiskFailed: (error) => this.#events?.onDiskFailed(error),
-        onRefused: (detail) => this.#note("rejected a snapshot", caller, detail),
+        onRejected: (detail) => this.#note("rejected a snapshot", caller, detail),
         onEnd: () => {
-          this.#unheard.delete(transfer);
+          this.#awaitingHello.delete(transfer);
           if (from !== null && this.#receiving.get(from)?.transfer === transfer) {
             this.#receiving.delete(from);
           }
         },
       },
     });
-    this.#unheard.add(transfer);
+    this.#awaitingHello.add(transfer);
   }
 
   #admit(receiving: Receiving): Result<Hello, HandshakeError> {
@@ -168,7 +169,7 @@ export class TlsSnapshotLink implements SnapshotLink {
       return err({ kind: "not-ready", detail: "too many incoming snapshots" });
     }
     previous?.transfer.close("a newer transfer has replaced it");
-    this.#unheard.delete(transfer);
+    this.#awaitingHello.delete(transfer);
     this.#receiving.set(hello.from, receiving);
     const { from: peerId, storeId } = hello;
     return ok(this.#options.handshake.helloTo({ peerId, storeId }));
@@ -182,9 +183,9 @@ export class TlsSnapshotLink implements SnapshotLink {
     this.#soon(() => sending.done(false));
   }
 
-  #soon(tell: () => void): void {
+  #soon(notify: () => void): void {
     this.#options.timers.soon(() => {
-      if (!this.#isStopped) tell();
+      if (!this.#isStopped) notify();
     });
   }
 

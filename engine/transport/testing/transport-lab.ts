@@ -90,7 +90,7 @@ export async function startNode(
   let waiting: (() => void) | null = null;
   transport.setPeers(peers, NOBODY);
   transport.start((event) => {
-    (event.kind === "peer-refused" ? rejections : events).push(event);
+    (event.kind === "peer-down" ? rejections : events).push(event);
     if (event.kind === "message") messages.push(event.message);
     waiting?.();
   });
@@ -116,7 +116,7 @@ export async function speakFor2(
     const ignore = () => {};
     const frames: FrameSocket = new FrameSocket(socket, {
       onTooLong: ignore,
-      onRoom: ignore,
+      onDrain: ignore,
       onEnd: ignore,
       onFrame: (bytes) => onFrame(socket, frames, bytes),
     });
@@ -167,7 +167,7 @@ export function open(node: LabNode, tls: TlsIdentity): RawStream {
       if (frame.kind === "refusal") ended.resolve(frame.refusal.kind);
     },
     onTooLong: () => {},
-    onRoom: () => {},
+    onDrain: () => {},
     onEnd: () => ended.resolve("closed"),
   });
   cleanups.push(() => frames.close());

@@ -1,6 +1,6 @@
 import type { Job } from "../../client/client.ts";
 import { formatDuration } from "../../lib/format-duration.ts";
-import { nameOf } from "./job-rows.ts";
+import { jobDisplayName } from "./job-rows.ts";
 import type { Model } from "./model.ts";
 import { alertText } from "./schedule-text.ts";
 
@@ -20,7 +20,7 @@ const [FAILED_MAX, LATE_MAX] = [4, 3];
 
 const cache = new WeakMap<Model, { readonly version: number; readonly attention: Attention }>();
 
-export function attentionOf(model: Model): Attention {
+export function cachedAttention(model: Model): Attention {
   const cached = cache.get(model);
   if (cached?.version === model.version) return cached.attention;
   const attention = findAttention(model);
@@ -36,12 +36,12 @@ export function overdueText(job: Job, overview: Model["polled"]["overview"]): st
 }
 
 /** The overview reaches further back than the watch, but the watch is more current. */
-function findAttention({ jobs, polled: { overview }, status, heardAt }: Model): Attention {
-  const since = overview?.until ?? heardAt - DAY_MILLIS;
+function findAttention({ jobs, polled: { overview }, status, updatedAt }: Model): Attention {
+  const since = overview?.until ?? updatedAt - DAY_MILLIS;
   const all = [...jobs.values()];
   const failed = all.filter(({ state }) => state === "failed");
   const older = (overview?.failed ?? []).filter(({ id }) => !jobs.has(id));
-  const recent = [...failed, ...older].filter((job) => job.finishedAt > heardAt - DAY_MILLIS);
+  const recent = [...failed, ...older].filter((job) => job.finishedAt > updatedAt - DAY_MILLIS);
   const reported = [...(overview?.overdue ?? []), ...(overview?.waiting ?? [])];
   const late = reported.flatMap(({ job }) => {
     const current = job && jobs.get(job.id);
@@ -69,7 +69,7 @@ function unresolved(failures: readonly Job[], all: readonly Job[]): readonly Job
   const finished = [...failures, ...all.filter(({ state }) => state === "completed")];
   const latest = new Map<string, Job>();
   for (const job of finished.sort((a, b) => b.finishedAt - a.finishedAt)) {
-    const key = `${job.principal} ${job.schedule ?? ""} ${nameOf(job)}`;
+    const key = `${job.principal} ${job.schedule ?? ""} ${jobDisplayName(job)}`;
     if (!latest.has(key)) latest.set(key, job);
   }
   return [...latest.values()].filter(

@@ -1,11 +1,11 @@
 import type { Job } from "../../client/client.ts";
 import { formatCount } from "./format.ts";
-import { nameOf } from "./job-rows.ts";
+import { jobDisplayName } from "./job-rows.ts";
 import type { Model } from "./model.ts";
 import type { Dialog, Effect } from "./ui-state.ts";
 
 /** Number of job IDs that fit in a dialog's command line. */
-const IDS_SHOWN = 3;
+const LISTED_IDS_MAX = 3;
 
 const isFinished = ({ finishedAt }: Job): boolean => finishedAt > 0;
 
@@ -21,7 +21,7 @@ export function cancelDialog(jobs: readonly Job[]): Dialog | string | null {
       : `all ${formatCount(jobs.length)} jobs have already finished`;
   }
   const facts = live.length === 1 ? ofOne(one) : ofMany(jobs);
-  return askOfJobs("cancel", live, facts);
+  return jobsDialog("cancel", live, facts);
 }
 
 /** The confirmation dialog for rerunning jobs, or a message if none can be rerun. */
@@ -34,8 +34,8 @@ export function rerunDialog(jobs: readonly Job[]): Dialog | string | null {
     return jobs.length === 1 ? `${first.id} has not finished` : "none of these jobs has finished";
   }
   const left = jobs.length - over.length;
-  return askOfJobs("rerun", over, [
-    over.length === 1 ? nameOf(one) : "each job reruns with the same spec and a new ID",
+  return jobsDialog("rerun", over, [
+    over.length === 1 ? jobDisplayName(one) : "each job reruns with the same spec and a new ID",
     ...(left === 0 ? [] : [`${formatCount(left)} unfinished: not affected`]),
   ]);
 }
@@ -44,25 +44,28 @@ export function rerunDialog(jobs: readonly Job[]): Dialog | string | null {
 export const dropDialog = (jobs: readonly Job[]): Dialog | null =>
   jobs.length === 0
     ? null
-    : askOfJobs("drop", jobs, ["removed from the dead-letter queue, not deleted"]);
+    : jobsDialog("drop", jobs, ["removed from the dead-letter queue, not deleted"]);
 
 const VERBS = { cancel: "Cancel", rerun: "Rerun", drop: "Drop" } as const;
 
-function askOfJobs(
+function jobsDialog(
   kind: keyof typeof VERBS,
   jobs: readonly Job[],
   facts: readonly string[],
 ): Dialog {
   const jobIds = jobs.map(({ id }) => id);
-  const shown = jobIds.slice(0, IDS_SHOWN).join(" ");
-  const cli = `nl ${kind === "drop" ? "dlq drop" : kind} ${shown}${jobIds.length > IDS_SHOWN ? " …" : ""}`;
-  const what = jobs.length === 1 ? shown : `${formatCount(jobs.length)} jobs`;
-  return ask(`${VERBS[kind]} ${what}?`, cli, { kind, jobIds }, facts);
+  const listed = jobIds.slice(0, LISTED_IDS_MAX).join(" ");
+  const cli = `nl ${kind === "drop" ? "dlq drop" : kind} ${listed}${jobIds.length > LISTED_IDS_MAX ? " …" : ""}`;
+  const what = jobs.length === 1 ? listed : `${formatCount(jobs.length)} jobs`;
+  return confirmDialog(`${VERBS[kind]} ${what}?`, cli, { kind, jobIds }, facts);
 }
 
 function ofOne(job: Job): readonly string[] {
   const where = job.nodeId === "" ? "" : ` on ${job.nodeId}`;
-  return [nameOf(job), `${job.state}${where}; SIGTERM, then SIGKILL after the grace period`];
+  return [
+    jobDisplayName(job),
+    `${job.state}${where}; SIGTERM, then SIGKILL after the grace period`,
+  ];
 }
 
 function ofMany(jobs: readonly Job[]): readonly string[] {
@@ -80,7 +83,7 @@ export function drainDialog(nodeId: string, model: Model): Dialog {
   const node = model.nodes.get(nodeId);
   const live = node === undefined ? 0 : node.running + node.assigned;
   const leads = model.status?.leaderId === nodeId;
-  return ask(`Drain ${nodeId}?`, `nl drain ${nodeId}`, { kind: "drain", nodeId }, [
+  return confirmDialog(`Drain ${nodeId}?`, `nl drain ${nodeId}`, { kind: "drain", nodeId }, [
     `${live} active ${live === 1 ? "job has" : "jobs have"} 1h to finish before rescheduling`,
     `${nodeId} accepts no new jobs until you run nl undrain`,
     ...(leads ? ["leadership is transferred to another node first"] : []),
@@ -90,7 +93,7 @@ export function drainDialog(nodeId: string, model: Model): Dialog {
 export function transferDialog(nodeId: string, model: Model): Dialog {
   const leader = model.status?.leaderId ?? "";
   const isLeader = leader === nodeId;
-  return ask(
+  return confirmDialog(
     isLeader ? `Transfer leadership from ${leader}?` : `Transfer leadership to ${nodeId}?`,
     isLeader ? "nl transfer-leader" : `nl transfer-leader --to ${nodeId}`,
     { kind: "transfer", nodeId: isLeader ? "" : nodeId },
@@ -101,6 +104,11 @@ export function transferDialog(nodeId: string, model: Model): Dialog {
   );
 }
 
-function ask(title: string, cli: string, effect: Effect, facts: readonly string[]): Dialog {
+function confirmDialog(
+  title: string,
+  cli: string,
+  effect: Effect,
+  facts: readonly string[],
+): Dialog {
   return { title, facts, cli, effect, focus: "no" };
 }

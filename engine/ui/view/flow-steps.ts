@@ -41,7 +41,7 @@ export function stepRows(steps: readonly FlowStep[], now: number): readonly Step
     depth: depths.get(step.name) ?? 0,
     name: cleanLine(step.name),
     ...(step.job === undefined ? { glyph: "·", tone: "muted" } : stateTone(step.job)),
-    ...factsOf(step, now),
+    ...stepFacts(step, now),
     after: step.after.map(cleanLine),
   }));
 }
@@ -77,15 +77,15 @@ const NAME_MAX = 32;
 /** "running 137/200" */
 const STATE_WIDTH = 15;
 
-function factsOf(
+function stepFacts(
   { job, isFinally, allowFailure }: FlowStep,
   now: number,
 ): Pick<StepRow, "facts" | "took" | "notes"> {
   if (job === undefined) return { facts: [""], took: "", notes: [] };
   const { startedAt, finishedAt, nodeId, state, reason, elements } = job;
   // The detail would repeat the row, which shows an array's progress and a step's dependencies.
-  const isTold = (elements !== undefined && reason !== "skipped") || reason === "dependency";
-  const detail = isTold ? "" : cleanLine(job.detail);
+  const isRedundant = (elements !== undefined && reason !== "skipped") || reason === "dependency";
+  const detail = isRedundant ? "" : cleanLine(job.detail);
   const took = startedAt === 0 ? "" : formatDuration((finishedAt || now) - startedAt);
   const words = reason === "blocked" ? state : stateText(job);
   const allowed = allowFailure && state === "failed" ? "allowed to fail" : "";

@@ -63,7 +63,7 @@ test("no screen sends control characters to the terminal", () => {
 test.each(BUSY)("%p matches its golden frames at 80×24 and 200×60", async (name, keys) => {
   const model = busyModel(300);
   const lines = Array.from({ length: 90 }, (_, at) => `step ${at + 1} loss=0.${90 - at}`);
-  const log: LogState = { ...logOf(0), lines };
+  const log: LogState = { ...logWithLines(0), lines };
   const ui = keys.reduce((now, key) => press(now, key, model).ui, withLog(BY_AGE, log));
 
   await expectGolden(name, draw(model, ui));
@@ -219,11 +219,11 @@ test("a persistent warning does not hide the selected job's wait reason", () => 
 test("the warning about unavailable actions clears when they are available again", () => {
   const model = sampleModel();
   reduce(model, { kind: "status", status: sampleStatus({ leaderId: "" }) }, NOW);
-  const refused = pressed(model, "d");
+  const rejected = pressed(model, "d");
 
-  expect(draw(model, refused)).toContain(" no leader: actions are unavailable");
+  expect(draw(model, rejected)).toContain(" no leader: actions are unavailable");
   reduce(model, { kind: "status", status: sampleStatus() }, NOW);
-  expect(draw(model, refused)).not.toContain(" no leader: actions are unavailable");
+  expect(draw(model, rejected)).not.toContain(" no leader: actions are unavailable");
 });
 
 test("a warning names the affected node", () => {
@@ -290,7 +290,7 @@ test("untrusted text cannot move the cursor", () => {
   expect(text).not.toContain("\u001b");
 });
 
-const logOf = (count: number): LogState => ({
+const logWithLines = (count: number): LogState => ({
   jobId: "",
   lines: Array.from({ length: count }, (_, at) => `line ${at + 1}.`),
   partial: "",
@@ -304,7 +304,7 @@ const linesOnScreen = (model: Model, ui: UiState): readonly string[] =>
 
 test("scrolling to the top shows the first output line and the lines after it", () => {
   const model = sampleModel();
-  const ui = withLog(pressed(model, "2", "return"), logOf(100));
+  const ui = withLog(pressed(model, "2", "return"), logWithLines(100));
 
   const [first, second] = linesOnScreen(model, press(ui, "g", model).ui);
 
@@ -313,7 +313,7 @@ test("scrolling to the top shows the first output line and the lines after it", 
 
 test("every key press scrolls away from the first output line", () => {
   const model = sampleModel();
-  const ui = withLog(pressed(model, "2", "return"), logOf(100));
+  const ui = withLog(pressed(model, "2", "return"), logWithLines(100));
   const first = (...keys: readonly string[]) =>
     linesOnScreen(
       model,
@@ -328,29 +328,29 @@ test("every key press scrolls away from the first output line", () => {
 test("output keeps its colours, and tabs and long lines stay within their row", () => {
   const model = sampleModel();
   const lines = ["a\tb\u001b[31mred\u001b[0m", "x".repeat(100)];
-  const ui = withLog(pressed(model, "2", "return"), { ...logOf(0), lines });
-  const shown = frame({ model, ui, size: ui.size, now: NOW });
+  const ui = withLog(pressed(model, "2", "return"), { ...logWithLines(0), lines });
+  const rendered = frame({ model, ui, size: ui.size, now: NOW });
 
-  expect(shown.flat().find(({ text }) => text === "red")?.tone).toBe("error");
-  expect(shown.map(lineText)).toContain(" a       bred");
+  expect(rendered.flat().find(({ text }) => text === "red")?.tone).toBe("error");
+  expect(rendered.map(lineText)).toContain(" a       bred");
   expect(draw(model, press(ui, "w", model).ui)).toContain(` ${"x".repeat(21)}`);
 });
 
 test("scrolled output stays in position when more arrives", () => {
   const model = sampleModel();
-  const ui = withLog(pressed(model, "2", "return"), logOf(100));
+  const ui = withLog(pressed(model, "2", "return"), logWithLines(100));
   const scrolled = press(ui, "pageup", model).ui;
 
   const before = linesOnScreen(model, scrolled);
 
   expect(before.length).toBeGreaterThan(1);
-  expect(linesOnScreen(model, withLog(scrolled, logOf(150)))).toEqual(before);
-  expect(linesOnScreen(model, withLog(ui, logOf(150))).at(-1)).toBe("line 150.");
+  expect(linesOnScreen(model, withLog(scrolled, logWithLines(150)))).toEqual(before);
+  expect(linesOnScreen(model, withLog(ui, logWithLines(150))).at(-1)).toBe("line 150.");
 });
 
 test("paused output shows the reason", () => {
   const model = sampleModel();
-  const ui = withLog(pressed(model, "2", "down", "return"), logOf(100));
+  const ui = withLog(pressed(model, "2", "down", "return"), logWithLines(100));
   const title = (of: UiState) => draw(model, of).find((line) => line.startsWith("── output"));
 
   expect(title(ui)).toContain("100 lines · following");
@@ -365,7 +365,7 @@ test("paused output shows the reason", () => {
 
 test("search finds the newest match, then older ones, and wraps around", () => {
   const model = sampleModel();
-  const ui = withLog(pressed(model, "2", "return"), logOf(100));
+  const ui = withLog(pressed(model, "2", "return"), logWithLines(100));
   const found = (...keys: readonly string[]) => {
     const after = [..."/LINE 1", "return", ...keys].reduce(
       (at, key) => press(at, key, model).ui,
@@ -380,13 +380,13 @@ test("search finds the newest match, then older ones, and wraps around", () => {
   expect(found("N")).toEqual([">line 1.", "1 of 12"]);
   const none = [..."/zzz", "return"].reduce((at, key) => press(at, key, model).ui, ui);
   expect(none.message?.text).toBe('no matches for "zzz"');
-  expect(linesOnScreen(model, withLog(none, logOf(101))).at(-1)).toBe("line 101.");
-  expect(draw(model, withLog(none, logOf(101))).join("\n")).not.toContain(">line");
+  expect(linesOnScreen(model, withLog(none, logWithLines(101))).at(-1)).toBe("line 101.");
+  expect(draw(model, withLog(none, logWithLines(101))).join("\n")).not.toContain(">line");
 });
 
 test("search also matches the incomplete last line", () => {
   const model = sampleModel();
-  const log = { ...logOf(3), partial: "loading 20%" };
+  const log = { ...logWithLines(3), partial: "loading 20%" };
   const ui = withLog(pressed(model, "2", "return"), log);
 
   const found = [..."/load", "return"].reduce((at, key) => press(at, key, model).ui, ui);

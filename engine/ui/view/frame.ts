@@ -32,7 +32,7 @@ import { queueScreen } from "./screens/queue-screen.ts";
 import { scheduleScreen } from "./screens/schedule-screen.ts";
 import { withPane } from "./screens/side-pane.ts";
 import { findJob, selectedJob } from "./selection.ts";
-import { CHROME_ROWS, TABS, type Tab, tabOf, type UiState } from "./ui-state.ts";
+import { activeTab, CHROME_ROWS, TABS, type Tab, type UiState } from "./ui-state.ts";
 import { jobUsageText } from "./usage/usage-lines.ts";
 import { waitReason } from "./wait-reasons.ts";
 
@@ -51,7 +51,7 @@ const ROWS_MIN = 16;
 export function frame(scene: Scene): readonly Line[] {
   const { columns, rows } = scene.size;
   if (columns < COLUMNS_MIN || rows < ROWS_MIN) return tooSmall(scene.size);
-  const body = bodyOf(scene, rows - CHROME_ROWS).slice(0, rows - CHROME_ROWS);
+  const body = screenBody(scene, rows - CHROME_ROWS).slice(0, rows - CHROME_ROWS);
   const blank = Array.from({ length: rows - CHROME_ROWS - body.length }, () => EMPTY_LINE);
   const isStale = scene.model.connection.kind === "reconnecting";
   const lines = [
@@ -72,7 +72,7 @@ const printable = (part: Span): Span => ({
   text: cleanLine(part.text).replaceAll("\t", " "),
 });
 
-function bodyOf(scene: Scene, rows: number): readonly Line[] {
+function screenBody(scene: Scene, rows: number): readonly Line[] {
   if (scene.ui.help) return helpScreen(scene.ui.view);
   if (scene.ui.dialog !== null) return dialogScreen(scene.ui.dialog, scene.size.columns, rows);
   const list = (screen: (scene: Scene, rows: number) => readonly Line[]) =>
@@ -153,7 +153,7 @@ function attachedSpan(
   connection: Extract<Model["connection"], { kind: "attached" }>,
   now: number,
 ) {
-  const silence = now - model.heardAt;
+  const silence = now - model.updatedAt;
   if (silence > SILENT_MILLIS)
     return span(`◍ ${connection.nodeId} no reply ${seconds(silence)}`, "warn");
   const trip = connection.roundTripMillis;
@@ -175,7 +175,7 @@ const TAB_TITLES: Readonly<Record<Tab, string>> = {
 function tabs({ ui, size }: Scene): Line {
   const titles = TABS.map((tab, at) => {
     const title = tab === "dead-letters" && size.columns < 70 ? "DLQ" : TAB_TITLES[tab];
-    return tab === tabOf(ui) ? bold(`[${at + 1} ${title}]`) : span(` ${at + 1} ${title} `);
+    return tab === activeTab(ui) ? bold(`[${at + 1} ${title}]`) : span(` ${at + 1} ${title} `);
   });
   return [span(" "), ...titles];
 }
@@ -252,10 +252,12 @@ function filterHint(ui: UiState): Line {
 /** The view's shortcuts, dropped from the right on narrow screens. Help and quit always remain. */
 function footer({ ui, size }: Scene): Line {
   if (ui.dialog !== null) return plainLine(" ←→ select  ↵ confirm  y yes  n no", "muted");
-  const shown = BINDINGS.filter(({ footer: isShown, views }) => isShown && views.includes(ui.view));
-  const word = ({ keys, label }: (typeof shown)[number]) => `${keyName(keys[0] ?? "")} ${label}`;
-  const last = shown.filter(({ action }) => action === "help" || action === "quit").map(word);
-  const first = shown.filter(({ action }) => action !== "help" && action !== "quit").map(word);
+  const visible = BINDINGS.filter(
+    ({ footer: isInFooter, views }) => isInFooter && views.includes(ui.view),
+  );
+  const word = ({ keys, label }: (typeof visible)[number]) => `${keyName(keys[0] ?? "")} ${label}`;
+  const last = visible.filter(({ action }) => action === "help" || action === "quit").map(word);
+  const first = visible.filter(({ action }) => action !== "help" && action !== "quit").map(word);
   const left: Line = [span(` ${first.join("  ")}`, "muted")];
   return spread(left, [span(`  ${last.join("  ")} `, "muted")], size.columns);
 }

@@ -2,7 +2,7 @@ import type { Job, Node } from "../../client/client.ts";
 import { cleanLine } from "../../lib/clean-text.ts";
 import { cellWidth, fit, fitRight, formatAge, formatBytes, type Tone } from "./format.ts";
 import type { JobSort } from "./job-order.ts";
-import { nameOf, originOf, stateText, stateTone, timeOf } from "./job-rows.ts";
+import { jobDisplayName, jobOrigin, jobTimeText, stateText, stateTone } from "./job-rows.ts";
 import { type Line, span } from "./line.ts";
 import type { Polled } from "./model.ts";
 import { formatCores, jobResources } from "./usage/usage-lines.ts";
@@ -42,16 +42,16 @@ const amountCell =
     return resource === "cpu" ? formatCores(value) : formatBytes(value);
   };
 
-const ownerOf = ({ principal }: Job): string => cleanLine(principal.replace(/^user\//, ""));
+const ownerName = ({ principal }: Job): string => cleanLine(principal.replace(/^user\//, ""));
 
-export const labelsOf = ({ spec }: Job): string =>
+export const formatLabels = ({ spec }: Job): string =>
   cleanLine(
     Object.entries(spec?.labels ?? {})
       .map(([key, value]) => `${key}=${value}`)
       .join(" "),
   );
 
-export const commandOf = ({ spec }: Job): string => cleanLine((spec?.command ?? []).join(" "));
+export const commandText = ({ spec }: Job): string => cleanLine((spec?.command ?? []).join(" "));
 
 /** Row widths from which the table shows reasons, then usage, then everything else. */
 const [WIDE, WIDER, WIDEST] = [97, 127, 177];
@@ -76,7 +76,7 @@ const SORTED_COLUMNS: Readonly<Record<string, string>> = {
 
 export const JOB_COLUMNS: readonly JobColumn[] = [
   column("id", ({ id }) => id, { width: 13 }),
-  column("name", nameOf, { width: 5, grows: 4 }),
+  column("name", jobDisplayName, { width: 5, grows: 4 }),
   // On a narrow screen the state column shrinks, so that names stay distinguishable.
   column("state", (job) => `${stateTone(job).glyph} ${stateText(job)}`, {
     width: (row) => Math.min(21, Math.max(17, row - 40)),
@@ -84,7 +84,7 @@ export const JOB_COLUMNS: readonly JobColumn[] = [
   column("node", ({ nodeId }) => nodeId || "-", {
     width: (row) => (row < WIDE ? 5 : row < WIDEST ? 8 : 12),
   }),
-  column("time", (job, { now }) => timeOf(job, now), { width: 9, isNumber: true }),
+  column("time", (job, { now }) => jobTimeText(job, now), { width: 9, isNumber: true }),
   column("age", ({ submittedAt }, { now }) => formatAge(now - submittedAt), {
     width: 6,
     isNumber: true,
@@ -95,9 +95,9 @@ export const JOB_COLUMNS: readonly JobColumn[] = [
   column("memory-used", amountCell("memory", "used"), { width: 10, isNumber: true, from: WIDER }),
   column("memory", amountCell("memory", "reserved"), { width: 9, isNumber: true, from: WIDER }),
   column("why", waitReason, { width: 12, grows: 3, from: WIDE }),
-  column("by", ownerOf, { width: 11, from: 157 }),
-  column("labels", labelsOf, { width: 12, grows: 1, from: WIDEST }),
-  column("command", commandOf, { width: 8, grows: 3, from: WIDEST }),
+  column("by", ownerName, { width: 11, from: 157 }),
+  column("labels", formatLabels, { width: 12, grows: 1, from: WIDEST }),
+  column("command", commandText, { width: 8, grows: 3, from: WIDEST }),
 ];
 
 /** The right margin. */
@@ -109,14 +109,14 @@ type ColumnLayout = { readonly column: JobColumn; readonly width: number; readon
 
 /** The columns that fit in a row of this width. */
 function layoutIn(row: number): readonly ColumnLayout[] {
-  const shown = JOB_COLUMNS.filter(({ from }) => row >= from);
-  let left = row - MARGIN - shown.reduce((sum, { width }) => sum + width(row), 0);
-  let shares = shown.reduce((sum, { grows }) => sum + grows, 0);
-  return shown.map((column, at) => {
+  const visible = JOB_COLUMNS.filter(({ from }) => row >= from);
+  let left = row - MARGIN - visible.reduce((sum, { width }) => sum + width(row), 0);
+  let shares = visible.reduce((sum, { grows }) => sum + grows, 0);
+  return visible.map((column, at) => {
     const more = column.grows === 0 ? 0 : Math.max(0, Math.floor((left * column.grows) / shares));
     left -= more;
     shares -= column.grows;
-    const gap = shown[at - 1]?.isNumber === true && !column.isNumber ? GAP : "";
+    const gap = visible[at - 1]?.isNumber === true && !column.isNumber ? GAP : "";
     return { column, width: column.width(row) + more, gap };
   });
 }
@@ -126,34 +126,34 @@ const cell = ({ column, width, gap }: ColumnLayout, text: string): string =>
 
 export function jobHeader(row: number, { by, isReversed }: JobSort): Line {
   const sorted = SORTED_COLUMNS[by] ?? by;
-  const titles = layoutIn(row).map((place) => {
-    const { key } = place.column;
-    const title = RESERVED_KEYS.includes(key) ? "RSVD" : place.column.title;
-    return cell(place, key === sorted ? `${title}${isReversed ? "▴" : "▾"}` : title);
+  const titles = layoutIn(row).map((slot) => {
+    const { key } = slot.column;
+    const title = RESERVED_KEYS.includes(key) ? "RSVD" : slot.column.title;
+    return cell(slot, key === sorted ? `${title}${isReversed ? "▴" : "▾"}` : title);
   });
   return [span(`   ${titles.join("")}`, "muted")];
 }
 
 export const jobLine = (job: Job, row: number, facts: RowFacts): Line =>
-  layoutIn(row).flatMap((place) =>
-    place.column.key === "name"
-      ? nameCell(job, place.width - 1, facts.polled)
-      : span(cell(place, place.column.text(job, facts)), toneOf(place.column, job)),
+  layoutIn(row).flatMap((slot) =>
+    slot.column.key === "name"
+      ? nameCell(job, slot.width - 1, facts.polled)
+      : span(cell(slot, slot.column.text(job, facts)), columnTone(slot.column, job)),
   );
 
 const ORIGIN_SEPARATOR = " › ";
 
 /** `nightly › extract`. If both are too long, the flow or schedule gets half of the cells. */
 export function nameCell(job: Job, cells: number, polled: Polled | undefined): Line {
-  const name = nameOf(job);
-  const origin = job.array === "" ? originOf(job, polled?.flowNames) : "";
+  const name = jobDisplayName(job);
+  const origin = job.array === "" ? jobOrigin(job, polled?.flowNames) : "";
   const free = cells - ORIGIN_SEPARATOR.length;
   const kept = Math.min(cellWidth(origin), Math.max(free - cellWidth(name), Math.floor(free / 2)));
   const prefix = kept <= 0 ? "" : fit(origin, kept) + ORIGIN_SEPARATOR;
   return [span(prefix, "muted"), span(`${fit(name, cells - cellWidth(prefix))} `)];
 }
 
-function toneOf({ key }: JobColumn, job: Job): Tone {
+function columnTone({ key }: JobColumn, job: Job): Tone {
   if (key === "state") return stateTone(job).tone;
   return ["time", "age", "why", ...RESERVED_KEYS].includes(key) ? "muted" : "plain";
 }

@@ -16,5 +16,5 @@ export function wholeJobs({ counts, elements }: ClusterStatus): JobCounts | null
   };
 }
 
-export const sumOf = (counts: JobCounts): number =>
+export const totalJobCount = (counts: JobCounts): number =>
   Object.values(counts).reduce((sum, count) => sum + count, 0);

@@ -1,10 +1,10 @@
 import type { Job } from "../../client/client.ts";
-import { attentionOf } from "./attention.ts";
+import { cachedAttention } from "./attention.ts";
 import type { Scene } from "./frame.ts";
 import { jobHeader, jobLine } from "./job-columns.ts";
 import { EMPTY_LINE, inverted, type Line, plainLine, span } from "./line.ts";
 import type { Model } from "./model.ts";
-import { listedJobs, selectedJob, sortOf } from "./selection.ts";
+import { activeSort, listedJobs, selectedJob } from "./selection.ts";
 
 /** Cells before each row, for the selection cursor and the mark. */
 const GUTTER = 3;
@@ -20,23 +20,23 @@ type JobWindow = {
 export function jobWindow(scene: Scene, rows: number): JobWindow {
   const { model, ui } = scene;
   const jobs = listedJobs(ui, model);
-  const header = jobHeader(scene.size.columns - GUTTER, sortOf(ui));
+  const header = jobHeader(scene.size.columns - GUTTER, activeSort(ui));
   if (jobs.length === 0) {
     const none = ui.view === "array" ? EMPTY_LINE : noJobs(model);
     return { lines: [header, EMPTY_LINE, none], from: 0, to: 0 };
   }
   const chosen = ui.view === "cluster" ? null : selectedJob(ui, model);
-  const urgent = attentionOf(model).jobs;
+  const urgent = cachedAttention(model).jobs;
   const at = jobs.findIndex(({ id }) => id === chosen);
-  const room = Math.max(1, rows - 1);
-  const { from, to } = windowAround(at, { length: jobs.length, room });
-  const shown = jobs.slice(from, to);
-  const lines = shown.map((job): Line => {
+  const maxRows = Math.max(1, rows - 1);
+  const { from, to } = windowAround(at, { length: jobs.length, maxRows });
+  const visible = jobs.slice(from, to);
+  const lines = visible.map((job): Line => {
     const gutter = [
       span(urgent.has(job.id) ? "!" : " ", "warn"),
       span(`${job.id === chosen ? ">" : " "}${ui.marked.has(job.id) ? "▌" : " "}`),
     ];
-    const line = [...gutter, ...rowOf(job, scene)];
+    const line = [...gutter, ...jobRow(job, scene)];
     return job.id === chosen ? inverted(line) : line;
   });
   return { lines: [header, ...lines], from, to };
@@ -45,13 +45,13 @@ export function jobWindow(scene: Scene, rows: number): JobWindow {
 /** A window into a list, centred on the given index where possible. */
 export function windowAround(
   at: number,
-  { length, room }: { readonly length: number; readonly room: number },
+  { length, maxRows }: { readonly length: number; readonly maxRows: number },
 ): { readonly from: number; readonly to: number } {
-  const from = Math.max(0, Math.min(length - room, at - Math.floor(room / 2)));
-  return { from, to: Math.min(length, from + Math.max(0, room)) };
+  const from = Math.max(0, Math.min(length - maxRows, at - Math.floor(maxRows / 2)));
+  return { from, to: Math.min(length, from + Math.max(0, maxRows)) };
 }
 
-const rowOf = (job: Job, { model, size, now }: Scene): Line =>
+const jobRow = (job: Job, { model, size, now }: Scene): Line =>
   jobLine(job, size.columns - GUTTER, {
     now,
     nodes: model.nodes,
@@ -62,10 +62,10 @@ const rowOf = (job: Job, { model, size, now }: Scene): Line =>
 /** The rows of a list around the selected one, which gets the cursor. */
 export function selectableLines<T>(
   rows: readonly T[],
-  { at, room }: { readonly at: number; readonly room: number },
+  { at, maxRows }: { readonly at: number; readonly maxRows: number },
   lineOf: (row: T) => Line,
 ): readonly Line[] {
-  const { from, to } = windowAround(at, { length: rows.length, room });
+  const { from, to } = windowAround(at, { length: rows.length, maxRows });
   return rows
     .slice(from, to)
     .map((row, offset) =>

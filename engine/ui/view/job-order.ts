@@ -1,7 +1,7 @@
 import type { Job } from "../../client/client.ts";
-import { attentionOf } from "./attention.ts";
+import { cachedAttention } from "./attention.ts";
 import { EVERYTHING, type JobFilter, matches } from "./filter.ts";
-import { nameOf } from "./job-rows.ts";
+import { jobDisplayName } from "./job-rows.ts";
 import type { Model } from "./model.ts";
 
 /** Sort keys. `attention` has no column. */
@@ -76,7 +76,7 @@ function passes(job: Job, filter: JobFilter): boolean {
   const { id, state, nodeId, spec } = job;
   return matches(filter, {
     id,
-    name: nameOf(job),
+    name: jobDisplayName(job),
     state,
     nodeId,
     labels: spec?.labels ?? NO_LABELS,
@@ -84,11 +84,11 @@ function passes(job: Job, filter: JobFilter): boolean {
 }
 
 function inOrder(model: Model, { by, isReversed }: JobSort): readonly Job[] {
-  const first = by === "attention" ? attentionOf(model).jobs : new Map<string, Job>();
+  const first = by === "attention" ? cachedAttention(model).jobs : new Map<string, Job>();
   const others = [...model.jobs.values()].filter(({ id }) => !first.has(id));
   const rows = [
     ...Array.from(first.values(), (job, at) => ({ job, key: at })),
-    ...others.map((job) => ({ job, key: keyOf(job, by, model) })),
+    ...others.map((job) => ({ job, key: sortValue(job, by, model) })),
   ];
   const sign = isReversed ? -1 : 1;
   rows.sort((a, b) => {
@@ -108,7 +108,7 @@ const bySubmission = (a: Job, b: Job): number =>
 const STATES = ["failed", "running", "assigned", "pending", "cancelled", "completed"];
 
 /** Sort value, in ascending order. */
-function keyOf(job: Job, by: SortKey, { heardAt: now, polled }: Model): string | number {
+function sortValue(job: Job, by: SortKey, { updatedAt: now, polled }: Model): string | number {
   switch (by) {
     case "submitted":
       return 0;
@@ -117,7 +117,7 @@ function keyOf(job: Job, by: SortKey, { heardAt: now, polled }: Model): string |
     case "state":
       return STATES.indexOf(job.state);
     case "name":
-      return nameOf(job);
+      return jobDisplayName(job);
     case "node":
       return job.nodeId;
     case "cpu":

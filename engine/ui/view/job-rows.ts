@@ -18,7 +18,7 @@ const names = new WeakMap<Job, string>();
  * The job's name, or its command if unnamed, plus the index and item of an array element. Cached,
  * because the filter reads it on every key press.
  */
-export function nameOf(job: Job): string {
+export function jobDisplayName(job: Job): string {
   const known = names.get(job);
   if (known !== undefined) return known;
   const named = job.spec?.name ?? "";
@@ -30,7 +30,7 @@ export function nameOf(job: Job): string {
 }
 
 /** The name of the job's schedule or flow; empty if it has neither. The ID stands in until loaded. */
-export const originOf = (
+export const jobOrigin = (
   { schedule, flow }: Job,
   flowNames: ReadonlyMap<string, string> | undefined,
 ): string => cleanLine(schedule || flowNames?.get(flow) || flow);
@@ -57,11 +57,11 @@ export const stateTone = ({
 } => GLYPHS[reason === "skipped" ? reason : state] ?? { glyph: "?", tone: "plain" };
 
 /** Failure reasons for which the exit code is informative. For the others, nl stopped the task. */
-const TOLD_BY_CODE: readonly string[] = ["exit-code", "signal", "killed"];
+const REASONS_WITH_EXIT_CODE: readonly string[] = ["exit-code", "signal", "killed"];
 
 /** The exit code if it explains the failure, otherwise null (as for a timeout). */
 export const failureExitCode = ({ state, reason, exitCode }: Job): number | null =>
-  state === "failed" && TOLD_BY_CODE.includes(reason) ? (exitCode ?? null) : null;
+  state === "failed" && REASONS_WITH_EXIT_CODE.includes(reason) ? (exitCode ?? null) : null;
 
 /** "failed exit 137", "failed timeout", "running cancelling", "pending backoff", "running 37/200". */
 export function stateText(job: Job): string {
@@ -85,7 +85,7 @@ const shortCount = (count: number): string =>
   count < 10_000 ? String(count) : `${Math.floor(count / 1_000)}k`;
 
 /** The job's run time, or its wait time if it has not started. */
-export function timeOf(job: Job, now: number): string {
+export function jobTimeText(job: Job, now: number): string {
   const from = job.startedAt > 0 ? job.startedAt : job.submittedAt;
   const until = job.finishedAt > 0 ? job.finishedAt : now;
   return formatClock(Math.max(0, until - from));

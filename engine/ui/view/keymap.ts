@@ -62,10 +62,10 @@ const JOB_TABLES: readonly View[] = [...SORTABLE, "activity", "dead-letters"];
 /** Lists in which the cursor is on a job. */
 const JOB_LISTS: readonly View[] = [...JOB_TABLES, "flow", "queue"];
 /** Views in which a job is selected or open. */
-const OF_JOBS: readonly View[] = [...JOB_LISTS, "job"];
+const JOB_VIEWS: readonly View[] = [...JOB_LISTS, "job"];
 const except = (views: readonly View[], ...others: readonly View[]): readonly View[] =>
   views.filter((view) => !others.includes(view));
-const OF_ACTIVE_JOBS = except(OF_JOBS, "dead-letters");
+const ACTIVE_JOB_VIEWS = except(JOB_VIEWS, "dead-letters");
 const PAGES: readonly View[] = ["node", "job", "array", "flow"];
 const ALL: readonly View[] = [...TABLES, ...PAGES];
 
@@ -76,8 +76,8 @@ export const BINDINGS: readonly Binding[] = [
   bind("drain", ["d"], ["cluster", "node"], "drain", true),
   bind("undrain", ["u"], ["cluster", "node"], "undrain", true),
   bind("transfer", ["t"], ["cluster", "node"], "transfer leader", true),
-  bind("cancel-job", ["x"], OF_ACTIVE_JOBS, "cancel", true),
-  bind("rerun", ["r"], except(OF_ACTIVE_JOBS, "queue"), "rerun", true),
+  bind("cancel-job", ["x"], ACTIVE_JOB_VIEWS, "cancel", true),
+  bind("rerun", ["r"], except(ACTIVE_JOB_VIEWS, "queue"), "rerun", true),
   bind("rerun", ["r"], ["dead-letters"], "retry", true),
   bind("drop", ["d"], ["dead-letters"], "drop", true),
   bind("shell", ["s"], [...SORTABLE, "activity", "flow"], "open shell", false),
@@ -86,8 +86,8 @@ export const BINDINGS: readonly Binding[] = [
   bind("flow", ["f"], ["job"], "show flow", false),
   bind("log", ["l"], ["job"], "logs", true),
   bind("log", ["l"], JOB_LISTS, "show logs", false),
-  bind("hold", ["h"], except(OF_ACTIVE_JOBS, "queue"), "hold pending job", false),
-  bind("release", ["H"], except(OF_ACTIVE_JOBS, "queue"), "release", false),
+  bind("hold", ["h"], except(ACTIVE_JOB_VIEWS, "queue"), "hold pending job", false),
+  bind("release", ["H"], except(ACTIVE_JOB_VIEWS, "queue"), "release", false),
   bind("hold", ["h"], ["queue"], "hold", true),
   bind("release", ["H"], ["queue"], "release", true),
   bind("mark", [" "], JOB_TABLES, "mark", true),
@@ -113,7 +113,7 @@ export const BINDINGS: readonly Binding[] = [
   bind("page-down", ["pagedown", "ctrl-d"], ALL, "page down", false),
   bind("first", ["g", "home"], ALL, "first", false),
   bind("last", ["G", "end"], ALL, "last", false),
-  bind("copy", ["y"], OF_JOBS, "copy ID", false),
+  bind("copy", ["y"], JOB_VIEWS, "copy ID", false),
   bind("reconnect", ["R"], ALL, "reconnect now", false),
   bind("back", ["escape"], ["cluster", "jobs"], "clear marks/filter", false),
   bind("back", ["escape"], ["dead-letters"], "clear marks", false),
@@ -124,7 +124,7 @@ export const BINDINGS: readonly Binding[] = [
   bind("quit", ["ctrl-c"], PAGES, "quit", true),
 ];
 
-export function actionOf(key: string, view: View): Action | null {
+export function actionForKey(key: string, view: View): Action | null {
   const binding = BINDINGS.find(({ keys, views }) => keys.includes(key) && views.includes(view));
   return binding?.action ?? null;
 }

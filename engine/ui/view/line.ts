@@ -25,23 +25,23 @@ const lineWidth = (line: Line): number =>
 
 /** Aligns `left` and `right` to the ends of a `width`-cell line, truncating `left` if needed. */
 export function spread(left: Line, right: Line, width: number): Line {
-  const room = width - lineWidth(right);
-  const kept = cutLine(left, room);
-  return [...kept, span(" ".repeat(Math.max(0, room - lineWidth(kept)))), ...right];
+  const remaining = width - lineWidth(right);
+  const kept = cutLine(left, remaining);
+  return [...kept, span(" ".repeat(Math.max(0, remaining - lineWidth(kept)))), ...right];
 }
 
 /** Truncates a line to `width` cells. */
 export function cutLine(line: Line, width: number): Line {
   const kept: Span[] = [];
-  let room = width;
+  let remaining = width;
   for (const part of line) {
     const cells = cellWidth(part.text);
-    if (cells <= room) {
+    if (cells <= remaining) {
       kept.push(part);
-      room -= cells;
+      remaining -= cells;
       continue;
     }
-    if (room > 0) kept.push({ ...part, text: fit(part.text, room) });
+    if (remaining > 0) kept.push({ ...part, text: fit(part.text, remaining) });
     break;
   }
   return kept;

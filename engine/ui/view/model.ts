@@ -8,7 +8,7 @@ import type {
   NodeUsage,
   WatchEvent,
 } from "../../client/client.ts";
-import { sumOf, wholeJobs } from "./job-counts.ts";
+import { totalJobCount, wholeJobs } from "./job-counts.ts";
 
 export type Connection =
   | { readonly kind: "connecting"; readonly address: string; readonly tries: number }
@@ -54,7 +54,7 @@ export type Model = {
   readonly events: ClusterEvent[];
   totalJobs: number;
   /** When data last arrived from the cluster, in Unix milliseconds. */
-  heardAt: number;
+  updatedAt: number;
   /** The elements of the open array, which is a single row in `jobs`. */
   elements: Model | null;
   /** Maximum finished jobs to keep. Older ones are dropped from the model, not from the cluster. */
@@ -74,7 +74,7 @@ export const createModel = (now: number, finishedMax = FINISHED_MAX): Model => (
   nodes: new Map(),
   events: [],
   totalJobs: 0,
-  heardAt: now,
+  updatedAt: now,
   elements: null,
   finishedMax,
   polled: { usage: null, overview: null, queueReasons: new Map(), flowNames: new Map() },
@@ -89,7 +89,7 @@ export function whyActionsWait({ connection, status }: Model): string {
 /** Applies a watch event to the model. `now` is in Unix milliseconds. */
 export function reduce(model: Model, event: WatchEvent, now: number): void {
   model.version += 1;
-  if (event.kind !== "connecting" && event.kind !== "lost") model.heardAt = now;
+  if (event.kind !== "connecting" && event.kind !== "lost") model.updatedAt = now;
   switch (event.kind) {
     case "connecting":
       model.connection = connecting(model.connection, event.address);
@@ -108,7 +108,7 @@ export function reduce(model: Model, event: WatchEvent, now: number): void {
       return;
     case "status":
       model.status = event.status;
-      model.totalJobs = totalOf(event.status) ?? model.totalJobs;
+      model.totalJobs = totalJobsInStatus(event.status) ?? model.totalJobs;
       return;
     case "alive":
       if (model.connection.kind === "attached") {
@@ -126,9 +126,9 @@ export function reduce(model: Model, event: WatchEvent, now: number): void {
   }
 }
 
-function totalOf(status: ClusterStatus): number | null {
+function totalJobsInStatus(status: ClusterStatus): number | null {
   const jobs = wholeJobs(status);
-  return jobs && sumOf(jobs);
+  return jobs && totalJobCount(jobs);
 }
 
 function connecting(before: Connection, address: string): Connection {

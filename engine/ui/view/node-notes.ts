@@ -16,8 +16,8 @@ function drainNote(
   { startedAt, principal, message }: NonNullable<Node["drain"]>,
   now: number,
 ): string {
-  const who = principal.replace(/^user\//, "");
+  const user = principal.replace(/^user\//, "");
   const since = formatDuration(Math.max(0, now - startedAt));
   const why = message === "" ? "" : `: ${cleanLine(message)}`;
-  return `${id} is ${eligibility} (requested by ${cleanLine(who)} ${since} ago)${why}`;
+  return `${id} is ${eligibility} (requested by ${cleanLine(user)} ${since} ago)${why}`;
 }

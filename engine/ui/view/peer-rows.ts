@@ -26,18 +26,18 @@ export function peerRows(model: Model): readonly PeerRow[] {
 }
 
 /** Median latency of Raft log writes. */
-export function diskOf(peer: PeerStatus | null): string {
+export function diskText(peer: PeerStatus | null): string {
   const write = peer?.logWrite;
   return write && write.count > 0 ? formatLatency(write.p50Micros) : "-";
 }
 
 /** Typical round-trip time of the leader's heartbeats. */
-export function roundTripOf(peer: PeerStatus | null): string {
+export function roundTripText(peer: PeerStatus | null): string {
   const heartbeat = peer?.role === "down" ? undefined : peer?.heartbeat;
   return heartbeat && heartbeat.count > 0 ? formatLatency(heartbeat.p50Micros) : "-";
 }
 
-export function roleOf({ peer, isLeader, node }: PeerRow): {
+export function peerRole({ peer, isLeader, node }: PeerRow): {
   readonly glyph: string;
   readonly word: string;
   readonly tone: Tone;
@@ -55,7 +55,7 @@ export function roleOf({ peer, isLeader, node }: PeerRow): {
 /** Whether the peer is known to be reachable. */
 export const isUp = ({ role }: PeerStatus): boolean => role !== "down" && role !== "unknown";
 
-export function workOf({ node, peer }: PeerRow): string {
+export function workloadText({ node, peer }: PeerRow): string {
   if (node === null) return "-";
   if (node.liveness !== "alive") return node.liveness;
   if (node.eligibility !== "" && node.eligibility !== "ready") return node.eligibility;

@@ -51,7 +51,7 @@ test.each([
   [["R"], { kind: "reconnect" }],
   [["q"], { kind: "quit" }],
   [["2", "/", "q", "ctrl-c"], { kind: "quit" }],
-] as const)("the keys %p ask for %p", (keys, effect) => {
+] as const)("the keys %p request %p", (keys, effect) => {
   expect(run(sampleModel(), ...keys).effects).toEqual([effect]);
 });
 
@@ -143,11 +143,11 @@ test("an action applies to all marked jobs and shows how many are affected", () 
   const model = busyModel(10);
   const marked = run(model, "2", "/", ..."train", "return", "A");
 
-  const asked = press(marked.ui, "x", model).ui.dialog;
+  const dialog = press(marked.ui, "x", model).ui.dialog;
   const { ui, effects } = run(model, "2", "/", ..."train", "return", "A", "x", "y");
 
-  expect(asked?.title).toBe("Cancel 6 jobs?");
-  expect(asked?.facts).toEqual([
+  expect(dialog?.title).toBe("Cancel 6 jobs?");
+  expect(dialog?.facts).toEqual([
     "4 running: SIGTERM, then SIGKILL after the grace period",
     "2 pending: will not start",
     "4 finished: not affected",
@@ -170,19 +170,19 @@ test("marking moves to the next row, and Escape clears marks before the filter",
   const keys = ["2", "/", ..."train", "return", " ", " "];
   const { ui } = run(model, ...keys);
 
-  expect([...ui.marked].map((id) => nameOf(model, id))).toEqual(["train-010", "train-009"]);
-  expect(nameOf(model, selectedJob(ui, model) ?? "")).toBe("train-008");
+  expect([...ui.marked].map((id) => jobName(model, id))).toEqual(["train-010", "train-009"]);
+  expect(jobName(model, selectedJob(ui, model) ?? "")).toBe("train-008");
   expect(run(model, ...keys, "escape").ui).toMatchObject({ filterText: "train" });
   expect(run(model, ...keys, "escape").ui.marked.size).toBe(0);
 });
 
-const nameOf = (model: Model, id: string): string => model.jobs.get(id)?.spec?.name ?? "";
+const jobName = (model: Model, id: string): string => model.jobs.get(id)?.spec?.name ?? "";
 
 test("every sort can be reversed, and jobs of one batch keep their submission order", () => {
   const model = busyModel(10);
   const first = (...keys: readonly string[]) => {
     const { ui } = run(model, "2", "/", ..."train", "return", ...keys);
-    return [ui.sort.by, nameOf(model, listedJobs(ui, model)[0]?.id ?? "")];
+    return [ui.sort.by, jobName(model, listedJobs(ui, model)[0]?.id ?? "")];
   };
 
   expect(first()).toEqual(["submitted", "train-010"]);
@@ -227,7 +227,7 @@ test("copies the IDs of the marked jobs, or else of the selected job", () => {
   expect(copied(" ", " ")).toEqual([{ kind: "copy", text: "01j9xk5aaaaa 01j9xk58bbbb" }]);
 });
 
-test("pasted text goes into the filter or is ignored", () => {
+test("pasted text is added to the filter or ignored", () => {
   const typing = run(sampleModel(), "/").ui;
 
   expect(paste(typing, "node:n1\nq").draft).toBe("node:n1 q");

@@ -1,6 +1,6 @@
 import { cancelDialog, drainDialog, dropDialog, rerunDialog, transferDialog } from "./dialogs.ts";
 import { type JobSort, SORT_KEYS } from "./job-order.ts";
-import { type Action, actionOf } from "./keymap.ts";
+import { type Action, actionForKey } from "./keymap.ts";
 import { scrollLog } from "./logs/log-scroll.ts";
 import { show } from "./logs/log-search.ts";
 import { type Model, whyActionsWait } from "./model.ts";
@@ -8,17 +8,17 @@ import { scheduleEffects } from "./schedule-selection.ts";
 import { PANE_COLUMNS_MIN } from "./screens/side-pane.ts";
 import {
   actedOn,
+  activeSort,
   back,
   mark,
   markAll,
   move,
   open,
-  openFlowOf,
+  openSelectedFlow,
   selectedNode,
-  sortOf,
 } from "./selection.ts";
 import { pressWhileTyping, typed } from "./typing.ts";
-import { type Dialog, type Effect, TABS, type Tab, tabOf, type UiState } from "./ui-state.ts";
+import { activeTab, type Dialog, type Effect, TABS, type Tab, type UiState } from "./ui-state.ts";
 
 export type Pressed = { readonly ui: UiState; readonly effects: readonly Effect[] };
 
@@ -28,7 +28,7 @@ export function press(ui: UiState, key: string, model: Model): Pressed {
   if (ui.dialog !== null) return pressInDialog(ui, ui.dialog, key);
   if (ui.draft !== null) return only(pressWhileTyping(ui, ui.draft, key));
   if (ui.help) return only({ ...ui, help: false });
-  const action = actionOf(key, ui.view);
+  const action = actionForKey(key, ui.view);
   return action === null ? only(ui) : perform({ ...ui, message: null }, action, model);
 }
 
@@ -58,7 +58,7 @@ function perform(ui: UiState, action: Action, model: Model): Pressed {
     case "pause-schedule":
       return act(ui, action, model);
     default:
-      return only(look(ui, action, model));
+      return only(navigate(ui, action, model));
   }
 }
 
@@ -70,7 +70,7 @@ function copyIds(ui: UiState, model: Model): Pressed {
 }
 
 /** Actions that only change what is displayed. */
-function look(ui: UiState, action: Action, model: Model): UiState {
+function navigate(ui: UiState, action: Action, model: Model): UiState {
   switch (action) {
     case "view-cluster":
       return elsewhere(ui, "cluster");
@@ -85,7 +85,7 @@ function look(ui: UiState, action: Action, model: Model): UiState {
     case "view-dead-letters":
       return elsewhere(ui, "dead-letters");
     case "next-view":
-      return elsewhere(ui, TABS[TABS.indexOf(tabOf(ui)) + 1] ?? "cluster");
+      return elsewhere(ui, TABS[TABS.indexOf(activeTab(ui)) + 1] ?? "cluster");
     case "pane":
       return ui.size.columns < PANE_COLUMNS_MIN
         ? warned(ui, `the side pane needs ${PANE_COLUMNS_MIN} columns`)
@@ -93,7 +93,7 @@ function look(ui: UiState, action: Action, model: Model): UiState {
     case "open":
       return open(ui, model);
     case "flow":
-      return openFlowOf(ui, model);
+      return openSelectedFlow(ui, model);
     case "back":
       return back(ui);
     case "filter":
@@ -113,9 +113,9 @@ function look(ui: UiState, action: Action, model: Model): UiState {
     case "mark-all":
       return markAll(ui, model);
     case "sort":
-      return sorted(ui, nextSort(sortOf(ui)));
+      return sorted(ui, nextSort(activeSort(ui)));
     case "reverse":
-      return sorted(ui, { ...sortOf(ui), isReversed: !sortOf(ui).isReversed });
+      return sorted(ui, { ...activeSort(ui), isReversed: !activeSort(ui).isReversed });
     case "help":
       return { ...ui, help: true };
     default:
@@ -150,9 +150,9 @@ function nextSort({ by }: JobSort): JobSort {
 function act(ui: UiState, action: Action, model: Model): Pressed {
   const text = whyActionsWait(model);
   if (text !== "") return only({ ...ui, message: { text, tone: "warn", isOfWaiting: true } });
-  if (action === "cancel-job") return only(asked(ui, cancelDialog(actedOn(ui, model))));
-  if (action === "rerun") return only(asked(ui, rerunDialog(actedOn(ui, model))));
-  if (action === "drop") return only(asked(ui, dropDialog(actedOn(ui, model))));
+  if (action === "cancel-job") return only(withDialog(ui, cancelDialog(actedOn(ui, model))));
+  if (action === "rerun") return only(withDialog(ui, rerunDialog(actedOn(ui, model))));
+  if (action === "drop") return only(withDialog(ui, dropDialog(actedOn(ui, model))));
   if (action === "hold" || action === "release") return keep(ui, action, model);
   if (action === "shell") return openShell(ui, model);
   if (action === "run-schedule") return { ui, effects: scheduleEffects(ui, "run") };
@@ -183,7 +183,7 @@ function keep(ui: UiState, kind: "hold" | "release", model: Model): Pressed {
 const warned = (ui: UiState, text: string): UiState => ({ ...ui, message: { text, tone: "warn" } });
 
 /** Opens the dialog, or shows the message that explains why there is none. */
-const asked = (ui: UiState, dialog: Dialog | string | null): UiState =>
+const withDialog = (ui: UiState, dialog: Dialog | string | null): UiState =>
   typeof dialog === "string" ? warned(ui, dialog) : { ...ui, dialog };
 
 function pressInDialog(ui: UiState, dialog: Dialog, key: string): Pressed {

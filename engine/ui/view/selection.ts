@@ -1,5 +1,5 @@
 import type { FlowInfo, Job, Schedule } from "../../client/client.ts";
-import { attentionOf } from "./attention.ts";
+import { cachedAttention } from "./attention.ts";
 import { EVERYTHING } from "./filter.ts";
 import { ATTENTION_FIRST, type JobSort, jobRows, NEWEST_FIRST } from "./job-order.ts";
 import type { Action } from "./keymap.ts";
@@ -13,7 +13,7 @@ const AROUND_ROWS = 3;
 
 /** The view's jobs, in display order. */
 export function listedJobs(ui: UiState, model: Model): readonly Job[] {
-  const sort = sortOf(ui);
+  const sort = activeSort(ui);
   switch (ui.view) {
     case "flow":
       return openFlow(ui)?.steps.flatMap(({ job }) => job ?? []) ?? [];
@@ -26,7 +26,7 @@ export function listedJobs(ui: UiState, model: Model): readonly Job[] {
   }
 }
 
-export function sortOf({ view, sort, elementSort }: UiState): JobSort {
+export function activeSort({ view, sort, elementSort }: UiState): JobSort {
   if (view === "cluster" || view === "activity") return ATTENTION_FIRST;
   if (view === "dead-letters") return NEWEST_FIRST;
   return view === "array" ? elementSort : sort;
@@ -54,7 +54,7 @@ export const findJob = (ui: UiState, model: Model, id: string): Job | undefined 
   model.elements?.jobs.get(id) ??
   openFlow(ui)?.steps.find(({ job }) => job?.id === id)?.job ??
   ui.deadLetters?.rows.find((job) => job.id === id) ??
-  attentionOf(model).jobs.get(id) ??
+  cachedAttention(model).jobs.get(id) ??
   (ui.detail?.id === id ? ui.detail : undefined);
 
 export function selectedJob(ui: UiState, model: Model): string | null {
@@ -74,7 +74,7 @@ export function selectedNode(ui: UiState, model: Model): string | null {
 
 /** Moves the selection. On the first page it continues from the nodes to the jobs and back. */
 export function move(ui: UiState, action: Action, model: Model): UiState {
-  const { ids, field } = choiceOf(ui, model);
+  const { ids, field } = currentChoice(ui, model);
   const at = Math.max(0, ids.indexOf(ui[field]));
   if (ui.view === "activity" && action === "up" && at === 0) {
     return { ...ui, view: "cluster", marked: new Set() };
@@ -94,7 +94,7 @@ type Choice = {
   readonly field: "nodeId" | "jobId" | "scheduleName" | "selectedFlowId";
 };
 
-function choiceOf(ui: UiState, model: Model): Choice {
+function currentChoice(ui: UiState, model: Model): Choice {
   switch (ui.view) {
     case "cluster":
       return { ids: peerRows(model).map(({ id }) => id), field: "nodeId" };
@@ -171,7 +171,7 @@ const newestJobOf = (schedule: Schedule | undefined): string | null =>
   schedule?.history.findLast(({ jobs }) => jobs.length > 0)?.jobs[0]?.id ?? null;
 
 /** Opens the flow that the selected job belongs to. */
-export function openFlowOf(ui: UiState, model: Model): UiState {
+export function openSelectedFlow(ui: UiState, model: Model): UiState {
   const jobId = selectedJob(ui, model);
   if (jobId === null) return ui;
   const flowId = findJob(ui, model, jobId)?.flow ?? "";

@@ -156,7 +156,7 @@ export const INITIAL_UI: UiState = {
 };
 
 /** The page from which the current view was opened. */
-export function tabOf({ view, trail }: UiState): Tab {
+export function activeTab({ view, trail }: UiState): Tab {
   const root = trail[0]?.view ?? view;
   if (root === "activity" || root === "node") return "cluster";
   return TABS.find((tab) => tab === root) ?? "jobs";

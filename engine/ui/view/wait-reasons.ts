@@ -1,7 +1,7 @@
 import type { Job, Node } from "../../client/client.ts";
 import { cleanLine } from "../../lib/clean-text.ts";
 import { overdueText } from "./attention.ts";
-import { nameOf } from "./job-rows.ts";
+import { jobDisplayName } from "./job-rows.ts";
 import type { Polled } from "./model.ts";
 
 type Known = {
@@ -39,7 +39,7 @@ export const detailText = ({ detail, reason, exitCode }: Job): string =>
 function blockedBy({ spec }: Job, jobs: ReadonlyMap<string, Job>): string {
   const before = (spec?.after ?? []).flatMap(({ job }) => jobs.get(job) ?? []);
   const open = before.filter(({ finishedAt }) => finishedAt === 0);
-  if (open.length > 0) return `waiting for ${open.map(nameOf).join(", ")}`;
+  if (open.length > 0) return `waiting for ${open.map(jobDisplayName).join(", ")}`;
   const key = spec?.concurrency?.key ?? "";
   return key === "" ? "waiting for other jobs" : `waiting for key ${cleanLine(key)}`;
 }

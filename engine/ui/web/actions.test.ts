@@ -7,22 +7,22 @@ test("cancelling a flow continues past a job that has just finished", async () =
   const cancelled: string[] = [];
   const { fetch } = globalThis;
   // Other tests in this process fetch other URLs concurrently.
-  const answer = async (asked: string | URL | Request, init?: RequestInit): Promise<Response> => {
-    const path = String(asked);
-    if (!path.startsWith("/v1/jobs/")) return fetch(asked, init);
+  const answer = async (input: string | URL | Request, init?: RequestInit): Promise<Response> => {
+    const path = String(input);
+    if (!path.startsWith("/v1/jobs/")) return fetch(input, init);
     cancelled.push(path);
     return path.includes("/b/") ? Response.json(over, { status: 409 }) : Response.json({});
   };
   const fetching = spyOn(globalThis, "fetch").mockImplementation(answer as typeof fetch);
-  const said = spyOn(toasts, "say");
-  const told = new Promise<unknown[]>((resolve) => {
-    said.mockImplementation((...words) => resolve(words));
+  const showToast = spyOn(toasts, "show");
+  const displayed = new Promise<unknown[]>((resolve) => {
+    showToast.mockImplementation((...words) => resolve(words));
   });
 
   cancelFlow({ id: "f", name: "nightly", jobs: ["a", "b", "c"] }).onYes();
-  const words = await told;
+  const words = await displayed;
   fetching.mockRestore();
-  said.mockRestore();
+  showToast.mockRestore();
 
   expect(words).toEqual(["Cancelling nightly", "ok"]);
   expect(cancelled).toEqual(["c", "b", "a"].map((id) => `/v1/jobs/${id}/cancel`));

@@ -1,6 +1,6 @@
 import { mintJobId } from "../../model/ids.ts";
 import type { Question } from "./parts/confirm.tsx";
-import { request, sentenceOf } from "./request.ts";
+import { problemMessage, request } from "./request.ts";
 import { go } from "./route.ts";
 import { toasts } from "./toasts.ts";
 
@@ -8,8 +8,8 @@ import { toasts } from "./toasts.ts";
 
 async function post(path: string, done: string, body?: object): Promise<boolean> {
   const answer = await request("POST", path, { body });
-  if (answer.ok) toasts.say(done, "ok");
-  else toasts.say(sentenceOf(answer.error), "error");
+  if (answer.ok) toasts.show(done, "ok");
+  else toasts.show(problemMessage(answer.error), "error");
   return answer.ok;
 }
 
@@ -83,7 +83,7 @@ async function cancelAll(jobs: readonly string[], done: string): Promise<void> {
     const answer = await request("POST", `/v1/jobs/${id}/cancel`);
     // A job that finished after the dialog opened must not prevent cancelling the rest.
     if (answer.ok || answer.error.code === "already_over") continue;
-    return toasts.say(sentenceOf(answer.error), "error");
+    return toasts.show(problemMessage(answer.error), "error");
   }
-  toasts.say(done, "ok");
+  toasts.show(done, "ok");
 }

@@ -2,12 +2,12 @@ import { useCallback, useEffect, useState, useSyncExternalStore } from "react";
 import type { Job } from "../../client/client.ts";
 import { EVERYTHING, parseFilter } from "../view/filter.ts";
 import { type JobSort, jobRows, NEWEST_FIRST, type SortKey } from "../view/job-order.ts";
-import { nameOf } from "../view/job-rows.ts";
+import { jobDisplayName } from "../view/job-rows.ts";
 import type { Action } from "../view/keymap.ts";
 import type { Model } from "../view/model.ts";
 import type { View } from "../view/ui-state.ts";
 import { cancelJob } from "./actions.ts";
-import { urlOf } from "./base-path.ts";
+import { withBasePath } from "./base-path.ts";
 import type { Live } from "./live.ts";
 import { FlowPage } from "./pages/flow-page.tsx";
 import { FlowsPage } from "./pages/flows-page.tsx";
@@ -27,7 +27,7 @@ import type { Sorting } from "./parts/job-table.tsx";
 import { TopBar } from "./parts/top-bar.tsx";
 import { go, type Route, useRoute } from "./route.ts";
 import type { Samples } from "./samples.ts";
-import { iconOf, titleOf } from "./title.ts";
+import { pageIcon, pageTitle } from "./title.ts";
 import { toasts } from "./toasts.ts";
 import { Usage, useLiveUsage } from "./usage.ts";
 import { useKeys } from "./use-keys.ts";
@@ -40,7 +40,7 @@ const DETAILS: readonly Route["view"][] = ["job", "flow", "node", "schedule"];
 
 export function App({ live, samples }: AppProps) {
   const version = useSyncExternalStore(live.subscribe, live.version);
-  const place = useRoute();
+  const route = useRoute();
   const [question, setQuestion] = useState<Question | null>(null);
   const [selected, setSelected] = useState("");
   const [sort, setSort] = useState(NEWEST_FIRST);
@@ -50,36 +50,38 @@ export function App({ live, samples }: AppProps) {
       if (action === "help") setHelpOpen(true);
       else if (action === "up" || action === "down") {
         setSelected((before) =>
-          nextJob(rowsOf(live, place, sort), before, action === "up" ? -1 : 1),
+          nextJob(visibleJobs(live, route, sort), before, action === "up" ? -1 : 1),
         );
-      } else return actOn(action, { live, place, selected, onAsk: setQuestion });
+      } else return actOn(action, { live, route, selected, onPrompt: setQuestion });
       return true;
     },
-    [live, place, selected, sort],
+    [live, route, selected, sort],
   );
-  useKeys(VIEWS[place.view], act);
-  const title = titleOf(place, live.model);
+  useKeys(VIEWS[route.view], act);
+  const title = pageTitle(route, live.model);
   useEffect(() => {
     document.title = title;
   }, [title]);
-  const icon = iconOf(place, live.model);
+  const icon = pageIcon(route, live.model);
   useEffect(() => {
-    document.querySelector("link[rel=icon]")?.setAttribute("href", urlOf(`/assets/${icon}.svg`));
+    document
+      .querySelector("link[rel=icon]")
+      ?.setAttribute("href", withBasePath(`/assets/${icon}.svg`));
   }, [icon]);
   const now = Date.now();
-  const usage = useLiveUsage(WITH_USAGE.includes(place.view) && !live.isLocked, now);
+  const usage = useLiveUsage(WITH_USAGE.includes(route.view) && !live.isLocked, now);
   if (live.isLocked) return <LockedPage />;
-  const common = { model: live.model, now, onAsk: setQuestion };
+  const common = { model: live.model, now, onPrompt: setQuestion };
   return (
     <Usage value={usage}>
       <a className="skip" href="#main">
         Skip to content
       </a>
-      <TopBar model={live.model} place={place} now={now} onHelp={() => setHelpOpen(true)} />
+      <TopBar model={live.model} route={route} now={now} onHelp={() => setHelpOpen(true)} />
       <main id="main">
         <Page
           common={common}
-          place={place}
+          route={route}
           samples={samples}
           version={version}
           selected={selected}
@@ -97,49 +99,49 @@ type PageProps = {
   readonly common: {
     readonly model: Model;
     readonly now: number;
-    readonly onAsk: (question: Question) => void;
+    readonly onPrompt: (question: Question) => void;
   };
-  readonly place: Route;
+  readonly route: Route;
   readonly samples: Samples;
   readonly version: number;
   readonly selected: string;
   readonly sorting: Sorting;
 };
 
-function Page({ common, place, samples, version, selected, sorting }: PageProps) {
-  switch (place.view) {
+function Page({ common, route, samples, version, selected, sorting }: PageProps) {
+  switch (route.view) {
     case "overview":
       return <OverviewPage {...common} samples={samples} version={version} />;
     case "node":
-      return <NodePage {...common} id={place.id} />;
+      return <NodePage {...common} id={route.id} />;
     case "jobs":
-      return <JobsPage {...common} filter={place.filter} selected={selected} sorting={sorting} />;
+      return <JobsPage {...common} filter={route.filter} selected={selected} sorting={sorting} />;
     case "job":
-      return <JobPage {...common} id={place.id} />;
+      return <JobPage {...common} id={route.id} />;
     case "flows":
-      return <FlowsPage {...common} filter={place.filter} />;
+      return <FlowsPage {...common} filter={route.filter} />;
     case "flow":
-      return <FlowPage {...common} id={place.id} step={place.step ?? ""} />;
+      return <FlowPage {...common} id={route.id} step={route.step ?? ""} />;
     case "schedules":
       return <SchedulesPage {...common} />;
     case "schedule":
-      return <SchedulePage name={place.name} now={common.now} />;
+      return <SchedulePage name={route.name} now={common.now} />;
     case "timeline":
-      return <TimelinePage query={place.query} now={common.now} />;
+      return <TimelinePage query={route.query} now={common.now} />;
     case "submit":
       return <SubmitPage />;
     case "help":
-      return <HelpPage topic={place.topic} />;
+      return <HelpPage topic={route.topic} />;
     default:
-      return place satisfies never;
+      return route satisfies never;
   }
 }
 
 function ToastLine() {
-  const said = useSyncExternalStore(toasts.subscribe, toasts.now);
+  const toast = useSyncExternalStore(toasts.subscribe, toasts.now);
   return (
-    <p className={said === null ? "said" : `said shown tone-${said.tone}`} role="status">
-      {said?.text}
+    <p className={toast === null ? "said" : `said shown tone-${toast.tone}`} role="status">
+      {toast?.text}
     </p>
   );
 }
@@ -165,8 +167,8 @@ function sortedBy(by: SortKey, before: JobSort): JobSort {
   return before.isReversed ? NEWEST_FIRST : { by, isReversed: true };
 }
 
-function rowsOf(live: Live, place: Route, sort: JobSort): readonly Job[] {
-  const parsed = place.view === "jobs" ? parseFilter(place.filter) : null;
+function visibleJobs(live: Live, route: Route, sort: JobSort): readonly Job[] {
+  const parsed = route.view === "jobs" ? parseFilter(route.filter) : null;
   return jobRows(live.model, { filter: parsed?.ok ? parsed.value : EVERYTHING, sort });
 }
 
@@ -178,15 +180,15 @@ function nextJob(rows: readonly Job[], before: string, step: number): string {
 
 type Scene = {
   readonly live: Live;
-  readonly place: Route;
+  readonly route: Route;
   readonly selected: string;
-  readonly onAsk: (question: Question) => void;
+  readonly onPrompt: (question: Question) => void;
 };
 
 /** Returns false if the key has no action here and is left to the browser. */
 function actOn(action: Action, scene: Scene): boolean {
-  const { live, place, selected } = scene;
-  const job = live.model.jobs.get(place.view === "job" ? place.id : selected);
+  const { live, route, selected } = scene;
+  const job = live.model.jobs.get(route.view === "job" ? route.id : selected);
   switch (action) {
     case "view-cluster":
       return visit({ view: "overview" });
@@ -197,10 +199,10 @@ function actOn(action: Action, scene: Scene): boolean {
     case "view-schedules":
       return visit({ view: "schedules" });
     case "back":
-      if (DETAILS.includes(place.view)) history.back();
-      return DETAILS.includes(place.view);
+      if (DETAILS.includes(route.view)) history.back();
+      return DETAILS.includes(route.view);
     case "filter":
-      if (place.view !== "jobs") go({ view: "jobs", filter: "" });
+      if (route.view !== "jobs") go({ view: "jobs", filter: "" });
       requestAnimationFrame(typeToSearch);
       return true;
     case "search":
@@ -211,15 +213,15 @@ function actOn(action: Action, scene: Scene): boolean {
   }
 }
 
-function actOnJob(action: Action, job: Job, { place, onAsk }: Scene): boolean {
+function actOnJob(action: Action, job: Job, { route, onPrompt }: Scene): boolean {
   switch (action) {
     case "open":
-      return place.view !== "jobs" || visit({ view: "job", id: job.id });
+      return route.view !== "jobs" || visit({ view: "job", id: job.id });
     case "flow":
       return job.flow !== "" && visit({ view: "flow", id: job.flow });
     case "cancel-job":
       if (job.finishedAt > 0) return false;
-      onAsk(cancelJob(job.id, nameOf(job)));
+      onPrompt(cancelJob(job.id, jobDisplayName(job)));
       return true;
     default:
       return false;
@@ -229,7 +231,7 @@ function actOnJob(action: Action, job: Job, { place, onAsk }: Scene): boolean {
 /** Focuses the page's only search field: the list filter or the output search. */
 const typeToSearch = (): void => document.querySelector<HTMLElement>("search input")?.focus();
 
-function visit(place: Route): true {
-  go(place);
+function visit(route: Route): true {
+  go(route);
   return true;
 }

@@ -5,7 +5,7 @@
 const BASE_PATH = basePath();
 
 /** The URL of a node's path, such as `/v1/jobs`. Every link, request and event stream needs it. */
-export const urlOf = (path: string): string => BASE_PATH + path;
+export const withBasePath = (path: string): string => BASE_PATH + path;
 
 /** The path and query of the current page, as the node knows them. */
 export const currentPath = (): string =>

@@ -4,8 +4,8 @@ import { toasts } from "./toasts.ts";
 export async function copy(text: string): Promise<void> {
   const isCopied =
     window.isSecureContext && (await navigator.clipboard.writeText(text).then(yes, () => false));
-  if (isCopied || copySelected(text)) toasts.say("Copied", "ok");
-  else toasts.say("Clipboard access is blocked. Select the text to copy it.", "warn");
+  if (isCopied || copySelected(text)) toasts.show("Copied", "ok");
+  else toasts.show("Clipboard access is blocked. Select the text to copy it.", "warn");
 }
 
 const yes = (): boolean => true;

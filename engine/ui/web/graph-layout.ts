@@ -37,7 +37,7 @@ const SIZE_MAX = 1_000;
 /** Arranges steps below their dependencies. Null if the graph is too large to lay out at once. */
 export function layOutGraph(steps: readonly GraphStep[]): GraphLayout | null {
   if (steps.length > SIZE_MAX) return null;
-  const links = linksOf(steps);
+  const links = dependencyLinks(steps);
   const size = links.reduce((sum, { from, to }) => sum + to.depth - from.depth, steps.length);
   if (size > SIZE_MAX) return null;
   // The library keeps nodes in plain objects, where a step named "constructor" would collide.
@@ -77,7 +77,7 @@ const topAndBottom = ({ x, y }: Point): readonly Point[] => [
 type Link = { readonly from: GraphStep; readonly to: GraphStep; readonly isImplied: boolean };
 
 /** The dependencies, and a link from each last step to each first `finally` step. */
-function linksOf(steps: readonly GraphStep[]): readonly Link[] {
+function dependencyLinks(steps: readonly GraphStep[]): readonly Link[] {
   const byName = new Map(steps.map((step) => [step.name, step]));
   const main = steps.filter(({ isFinally }) => !isFinally);
   const awaited = new Set(main.flatMap(({ after }) => after));

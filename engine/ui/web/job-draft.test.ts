@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { commandOf, documentOf, draftError, EMPTY_DRAFT, yamlOf } from "./job-draft.ts";
+import { draftCommandLine, draftDocument, draftError, EMPTY_DRAFT, toYaml } from "./job-draft.ts";
 
 const draft = {
   ...EMPTY_DRAFT,
@@ -11,9 +11,9 @@ const draft = {
 };
 
 test("the YAML preview matches what the form submits", () => {
-  const document = documentOf(draft);
+  const document = draftDocument(draft);
 
-  expect(Bun.YAML.parse(yamlOf(document))).toEqual(document);
+  expect(Bun.YAML.parse(toYaml(document))).toEqual(document);
   expect(document).toEqual({
     name: "0755",
     run: "echo 'it''s' \"$A\" # not: a comment",
@@ -24,7 +24,11 @@ test("the YAML preview matches what the form submits", () => {
 });
 
 test("the command preview is quoted correctly for a shell", () => {
-  const words = Bun.spawnSync(["sh", "-c", `printf '%s\\n' ${commandOf(draft)}`]).stdout.toString();
+  const words = Bun.spawnSync([
+    "sh",
+    "-c",
+    `printf '%s\\n' ${draftCommandLine(draft)}`,
+  ]).stdout.toString();
 
   expect(words.split("\n")).toEqual([
     ...["nl", "run", "--name", "0755", "--env", "A=1=2", "--env", "B=3.10"],
@@ -45,12 +49,12 @@ test("invalid input is reported, never dropped", () => {
 test("a multi-line script is preserved in the YAML", () => {
   const scripts = ["a\n  b\n\nc # d", "a\n", "a\tb\nc", "  a\nb", "a: é\nb"];
 
-  const files = scripts.map((run) => yamlOf({ env: { A: run } }));
+  const files = scripts.map((run) => toYaml({ env: { A: run } }));
 
   expect(files.map((file) => (Bun.YAML.parse(file) as { env: object }).env)).toEqual(
     scripts.map((run) => ({ A: run })),
   );
   const odd = { env: { "*x": "1", "a: b": "2", "-": "3", "#": "4", "nl.template": "5" } };
-  expect(Bun.YAML.parse(yamlOf(odd))).toEqual(odd);
+  expect(Bun.YAML.parse(toYaml(odd))).toEqual(odd);
   expect(files[0]).toBe("env:\n  A: |-\n    a\n      b\n\n    c # d\n");
 });

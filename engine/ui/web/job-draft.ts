@@ -28,20 +28,22 @@ export const EMPTY_DRAFT: JobDraft = {
 export type JobDocument = Readonly<Record<string, unknown>>;
 
 /** The job in job-file form, used for the YAML, the REST request and the command line. */
-export function documentOf(draft: JobDraft): JobDocument {
-  const env = variablesOf(draft.env);
-  const resources = said({ cpu: draft.cpu, memory: draft.memory });
+export function draftDocument(draft: JobDraft): JobDocument {
+  const env = parseVariables(draft.env);
+  const resources = nonEmptyFields({ cpu: draft.cpu, memory: draft.memory });
   return {
-    ...said({ name: draft.name, image: draft.image }),
+    ...nonEmptyFields({ name: draft.name, image: draft.image }),
     run: draft.run.trim(),
     ...(Object.keys(env).length === 0 ? {} : { env }),
     ...(Object.keys(resources).length === 0 ? {} : { resources }),
-    ...said({ timeout: draft.timeout, network: draft.network }),
+    ...nonEmptyFields({ timeout: draft.timeout, network: draft.network }),
     ...(draft.retries.trim() === "" ? {} : { retries: Number(draft.retries) }),
   };
 }
 
-const said = (fields: Readonly<Record<string, string>>): Readonly<Record<string, string>> =>
+const nonEmptyFields = (
+  fields: Readonly<Record<string, string>>,
+): Readonly<Record<string, string>> =>
   Object.fromEntries(
     Object.entries(fields).flatMap(([name, text]) =>
       text.trim() === "" ? [] : [[name, text.trim()]],
@@ -56,7 +58,7 @@ export function draftError({ env, retries }: JobDraft): string {
 }
 
 /** Parses one `NAME=VALUE` per line. */
-function variablesOf(text: string): Readonly<Record<string, string>> {
+function parseVariables(text: string): Readonly<Record<string, string>> {
   const pairs = text.split("\n").flatMap((line): [string, string][] => {
     const equals = line.indexOf("=");
     return equals <= 0 ? [] : [[line.slice(0, equals).trim(), line.slice(equals + 1)]];
@@ -67,12 +69,12 @@ function variablesOf(text: string): Readonly<Record<string, string>> {
 /**
  * Writes strings and lists as JSON, which is valid YAML, so numeric-looking strings stay strings.
  */
-export function yamlOf(document: JobDocument, indent = ""): string {
+export function toYaml(document: JobDocument, indent = ""): string {
   return Object.entries(document)
     .map(([name, value]) =>
       isMapping(value)
-        ? `${indent}${nameIn(name)}:\n${yamlOf(value, `${indent}  `)}`
-        : `${indent}${nameIn(name)}: ${scalarOf(value, indent)}\n`,
+        ? `${indent}${nameIn(name)}:\n${toYaml(value, `${indent}  `)}`
+        : `${indent}${nameIn(name)}: ${yamlScalar(value, indent)}\n`,
     )
     .join("");
 }
@@ -81,17 +83,20 @@ export function yamlOf(document: JobDocument, indent = ""): string {
 const nameIn = (name: string): string => (/^\w[\w./-]*$/.test(name) ? name : JSON.stringify(name));
 
 /** Uses a block scalar for multi-line text when YAML would preserve it exactly. */
-function scalarOf(value: unknown, indent: string): string {
+function yamlScalar(value: unknown, indent: string): string {
   const isPlain = typeof value === "string" && /^[!-~][ -~\n]*[!-~]$/.test(value);
   if (!isPlain || !value.includes("\n")) return JSON.stringify(value);
   return `|-\n${value.replace(/^(?=.)/gm, `${indent}  `)}`;
 }
 
-export function commandOf(draft: JobDraft): string {
+export function draftCommandLine(draft: JobDraft): string {
   const flags = [
     ["name", draft.name],
     ["image", draft.image],
-    ...Object.entries(variablesOf(draft.env)).map(([name, value]) => ["env", `${name}=${value}`]),
+    ...Object.entries(parseVariables(draft.env)).map(([name, value]) => [
+      "env",
+      `${name}=${value}`,
+    ]),
     ["cpu", draft.cpu],
     ["memory", draft.memory],
     ["timeout", draft.timeout],

@@ -1,6 +1,6 @@
 import type { ClusterEvent, ClusterStatus, Node } from "../../client/client.ts";
 import { createModel, type Model, reduce } from "../view/model.ts";
-import { type JobRow, jobOf } from "./records.ts";
+import { type JobRow, jobFromRecord } from "./records.ts";
 import { type Problem, request } from "./request.ts";
 import { readStream } from "./stream.ts";
 
@@ -114,12 +114,17 @@ export class Live {
       this.#apply({ kind: "attached", address, nodeId, clusterName, resumed });
     });
     on("snapshot", ({ jobs, ...rest }) => {
-      this.#apply({ kind: "snapshot", ...rest, jobs: jobs.map(jobOf), first: this.#isFirst });
+      this.#apply({
+        kind: "snapshot",
+        ...rest,
+        jobs: jobs.map(jobFromRecord),
+        first: this.#isFirst,
+      });
       this.#isFirst = false;
       this.#isLoading = !rest.done;
     });
     on("delta", ({ jobs, ...rest }) =>
-      this.#apply({ kind: "delta", ...rest, jobs: jobs.map(jobOf) }),
+      this.#apply({ kind: "delta", ...rest, jobs: jobs.map(jobFromRecord) }),
     );
     on("status", (status) => this.#apply({ kind: "status", status }));
     on("resync", () => this.#startOver());

@@ -10,8 +10,8 @@ import "./reports.css";
 const live = new Live();
 const sampler = new Sampler();
 live.subscribe(() => {
-  const { status, heardAt } = live.model;
-  if (status !== null) sampler.take(status, heardAt);
+  const { status, updatedAt } = live.model;
+  if (status !== null) sampler.take(status, updatedAt);
 });
 live.start();
 

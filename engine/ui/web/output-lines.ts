@@ -108,6 +108,6 @@ export class OutputLines {
 }
 
 function cut(line: string): string {
-  const shown = lastWritten(line);
-  return shown.length > LINE_LENGTH_MAX ? `${shown.slice(0, LINE_LENGTH_MAX)}…` : shown;
+  const visible = lastWritten(line);
+  return visible.length > LINE_LENGTH_MAX ? `${visible.slice(0, LINE_LENGTH_MAX)}…` : visible;
 }

@@ -10,44 +10,44 @@ type Links = Pick<Job, "flow" | "rerunOf" | "array" | "arrayIndex" | "elements">
 const ALONE: Links = { flow: "", rerunOf: "", array: "", arrayIndex: 0, elements: undefined };
 
 /** Converts a job from the REST API or from an event to the type that the screens use. */
-export function jobOf(record: JobRow & Partial<JobDetail>): Job {
-  const submittedAt = millisOf(record.submittedAt);
+export function jobFromRecord(record: JobRow & Partial<JobDetail>): Job {
+  const submittedAt = parseMillis(record.submittedAt);
   return {
     ...ALONE,
     ...record,
     spec: record.spec ?? undefined,
     data: record.data && { locations: record.data },
-    used: record.used && usedOf(record.used),
+    used: record.used && usageFromRecord(record.used),
     submittedOrder: record.submittedOrder ?? 0,
     nodeId: record.node ?? "",
     principal: record.by,
     exitCode: record.exitCode ?? undefined,
     submittedAt,
-    scheduledAt: record.scheduledAt === undefined ? undefined : millisOf(record.scheduledAt),
-    startedAt: millisOf(record.startedAt),
-    finishedAt: millisOf(record.finishedAt),
+    scheduledAt: record.scheduledAt === undefined ? undefined : parseMillis(record.scheduledAt),
+    startedAt: parseMillis(record.startedAt),
+    finishedAt: parseMillis(record.finishedAt),
     // Records have timestamps instead of log indexes, and both sort the same way.
     submittedIndex: submittedAt,
     updatedIndex: 0,
-    attempts: (record.attempts ?? []).map(attemptOf),
+    attempts: (record.attempts ?? []).map(attemptFromRecord),
   };
 }
 
-const attemptOf = (record: AttemptRecord): Attempt => ({
+const attemptFromRecord = (record: AttemptRecord): Attempt => ({
   ...record,
-  ...usedOf(record),
+  ...usageFromRecord(record),
   memoryBytes: record.memoryBytes ?? undefined,
   reserved: { units: Object.entries(record.reserved).map(([name, ids]) => ({ name, ids })) },
   exitCode: record.exitCode ?? undefined,
-  assignedAt: millisOf(record.assignedAt),
-  startedAt: millisOf(record.startedAt),
-  finishedAt: millisOf(record.finishedAt),
+  assignedAt: parseMillis(record.assignedAt),
+  startedAt: parseMillis(record.startedAt),
+  finishedAt: parseMillis(record.finishedAt),
 });
 
-const usedOf = (used: NonNullable<JobRecord["used"]>) => ({
+const usageFromRecord = (used: NonNullable<JobRecord["used"]>) => ({
   peakMemoryBytes: used.peakMemoryBytes ?? 0,
   cpuTimeMillis: used.cpuTimeMillis ?? undefined,
   throttledMillis: used.throttledMillis ?? undefined,
 });
 
-const millisOf = (time: string | null): number => (time === null ? 0 : Date.parse(time));
+const parseMillis = (time: string | null): number => (time === null ? 0 : Date.parse(time));

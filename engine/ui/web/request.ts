@@ -1,4 +1,4 @@
-import { urlOf } from "./base-path.ts";
+import { withBasePath } from "./base-path.ts";
 
 /** An API error, in the format of RFC 9457. */
 export type Problem = {
@@ -8,7 +8,7 @@ export type Problem = {
   readonly hint: string;
 };
 
-export type Answer<T> =
+export type ApiResult<T> =
   | { readonly ok: true; readonly value: T }
   | { readonly ok: false; readonly error: Problem };
 
@@ -30,9 +30,9 @@ export async function request<T>(
   verb: "GET" | "POST",
   path: string,
   { body, key }: Sent = {},
-): Promise<Answer<T>> {
+): Promise<ApiResult<T>> {
   try {
-    const response = await fetch(urlOf(path), {
+    const response = await fetch(withBasePath(path), {
       method: verb,
       credentials: "same-origin",
       headers: {
@@ -50,5 +50,5 @@ export async function request<T>(
   }
 }
 
-export const sentenceOf = ({ detail, hint }: Problem): string =>
+export const problemMessage = ({ detail, hint }: Problem): string =>
   hint === "" ? detail : `${detail}; ${hint}`;

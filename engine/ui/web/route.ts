@@ -1,5 +1,5 @@
 import { useSyncExternalStore } from "react";
-import { currentPath, urlOf } from "./base-path.ts";
+import { currentPath, withBasePath } from "./base-path.ts";
 
 /** The current route. It is stored entirely in the URL, so links and the back button work. */
 export type Route =
@@ -24,7 +24,7 @@ export type TimelineQuery = Readonly<Partial<Record<(typeof TIMELINE_KEYS)[numbe
 
 const FIRST_TOPIC = "getting-started";
 
-export function routeOf(path: string, search: string): Route {
+export function parseRoute(path: string, search: string): Route {
   const [first = "", second = ""] = path.split("/").filter(Boolean);
   const id = decodeURIComponent(second);
   const parameter = (name: string): string => new URLSearchParams(search).get(name) ?? "";
@@ -50,45 +50,45 @@ export function routeOf(path: string, search: string): Route {
 }
 
 /** `?name=value` for the parameters that have a value; empty if none has. */
-export function queryOf(parameters: Readonly<Record<string, string | undefined>>): string {
+export function queryString(parameters: Readonly<Record<string, string | undefined>>): string {
   const given = Object.entries(parameters).flatMap(([key, value]) => (value ? [[key, value]] : []));
   return given.length === 0 ? "" : `?${new URLSearchParams(given)}`;
 }
 
-export function pathOf(place: Route): string {
-  switch (place.view) {
+export function routePath(route: Route): string {
+  switch (route.view) {
     case "overview":
       return "/";
     case "node":
-      return `/nodes/${encodeURIComponent(place.id)}`;
+      return `/nodes/${encodeURIComponent(route.id)}`;
     case "timeline":
-      return `/timeline${queryOf(place.query)}`;
+      return `/timeline${queryString(route.query)}`;
     case "schedules":
       return "/schedules";
     case "schedule":
-      return `/schedules/${encodeURIComponent(place.name)}`;
+      return `/schedules/${encodeURIComponent(route.name)}`;
     case "flows":
-      return `/flows${queryOf({ q: place.filter })}`;
+      return `/flows${queryString({ q: route.filter })}`;
     case "flow":
-      return `/flows/${encodeURIComponent(place.id)}${queryOf({ step: place.step })}`;
+      return `/flows/${encodeURIComponent(route.id)}${queryString({ step: route.step })}`;
     case "submit":
       return "/submit";
     case "help":
-      return `/help/${encodeURIComponent(place.topic)}`;
+      return `/help/${encodeURIComponent(route.topic)}`;
     case "job":
-      return `/jobs/${encodeURIComponent(place.id)}`;
+      return `/jobs/${encodeURIComponent(route.id)}`;
     case "jobs":
-      return `/jobs${queryOf({ q: place.filter })}`;
+      return `/jobs${queryString({ q: route.filter })}`;
     default:
-      return place satisfies never;
+      return route satisfies never;
   }
 }
 
 const MOVED = "nl-moved";
 
 /** `replace` overwrites the current history entry, for example while a filter is typed. */
-export function go(place: Route, replace = false): void {
-  const path = urlOf(pathOf(place));
+export function go(route: Route, replace = false): void {
+  const path = withBasePath(routePath(route));
   if (replace) history.replaceState(null, "", path);
   else {
     const rows = document.querySelector(`.${ROWS}`)?.scrollTop ?? 0;
@@ -115,5 +115,5 @@ const subscribe = (listener: () => void): (() => void) => {
 export function useRoute(): Route {
   const address = useSyncExternalStore(subscribe, currentPath);
   const [path = "", search = ""] = address.split("?", 2);
-  return routeOf(path, search);
+  return parseRoute(path, search);
 }

@@ -38,11 +38,11 @@ export class Sampler {
     const { samples } = this;
     samples.at.push(at);
     samples.commits.push(rate);
-    samples.writeMillis.push(millisOf(logWrite));
-    samples.commitMillis.push(millisOf(commit));
+    samples.writeMillis.push(latencyMillis(logWrite));
+    samples.commitMillis.push(latencyMillis(commit));
     if (samples.at.length > SECONDS_MAX) for (const row of Object.values(samples)) row.shift();
   }
 }
 
-const millisOf = (latency: ClusterStatus["commit"]): number | null =>
+const latencyMillis = (latency: ClusterStatus["commit"]): number | null =>
   latency === undefined || latency.count === 0 ? null : latency.p99Micros / 1000;

@@ -1,4 +1,4 @@
-import { urlOf } from "./base-path.ts";
+import { withBasePath } from "./base-path.ts";
 
 /**
  * Over HTTP/1.1, all tabs of a browser share six connections to a server. Three streams stay open,
@@ -72,7 +72,7 @@ async function connect(
   until: (source: EventSource) => Promise<void>,
 ): Promise<void> {
   if (signal.aborted) return;
-  const source = new EventSource(urlOf(reader.path()));
+  const source = new EventSource(withBasePath(reader.path()));
   reader.onOpen(source);
   await until(source);
   source.close();

@@ -1,4 +1,4 @@
-import { nameOf, stateTone } from "../view/job-rows.ts";
+import { jobDisplayName, stateTone } from "../view/job-rows.ts";
 import type { Model } from "../view/model.ts";
 import type { Route } from "./route.ts";
 
@@ -16,23 +16,24 @@ const NAMES: Readonly<Record<Route["view"], string>> = {
   help: "Manual",
 };
 
-function pageName(place: Route): string {
-  if (place.view === "node") return `${NAMES.node} ${place.id}`;
-  return place.view === "schedule" ? `${NAMES.schedule} ${place.name}` : NAMES[place.view];
+function pageName(route: Route): string {
+  if (route.view === "node") return `${NAMES.node} ${route.id}`;
+  return route.view === "schedule" ? `${NAMES.schedule} ${route.name}` : NAMES[route.view];
 }
 
 /** The favicon: shows the open job's state, or a cluster problem. */
-export function iconOf(place: Route, { jobs, connection, status }: Model): string {
+export function pageIcon(route: Route, { jobs, connection, status }: Model): string {
   if (connection.kind === "reconnecting") return "icon-warn";
   if (status?.leaderId === "") return "icon-error";
-  const job = place.view === "job" ? jobs.get(place.id) : undefined;
+  const job = route.view === "job" ? jobs.get(route.id) : undefined;
   const tone = job === undefined ? "" : stateTone(job).tone;
   return ["live", "ok", "warn", "error"].includes(tone) ? `icon-${tone}` : "icon";
 }
 
 /** The tab title. It includes a job's state, so the user can watch it from another tab. */
-export function titleOf(place: Route, { jobs, clusterName }: Model): string {
-  const job = place.view === "job" ? jobs.get(place.id) : undefined;
-  const what = job === undefined ? pageName(place) : `${stateTone(job).glyph} ${nameOf(job)}`;
+export function pageTitle(route: Route, { jobs, clusterName }: Model): string {
+  const job = route.view === "job" ? jobs.get(route.id) : undefined;
+  const what =
+    job === undefined ? pageName(route) : `${stateTone(job).glyph} ${jobDisplayName(job)}`;
   return clusterName === "" ? `${what} · nl` : `${what} · nl ${clusterName}`;
 }

@@ -2,11 +2,11 @@ import type { Tone } from "../view/format.ts";
 
 export type Toast = { readonly text: string; readonly tone: Tone };
 
-const SHOWN_MILLIS = 8_000;
+const VISIBLE_MILLIS = 8_000;
 
 /** The toast: a one-sentence result of the user's last action, dismissed automatically. */
 export class Toasts {
-  #said: Toast | null = null;
+  #current: Toast | null = null;
   #timer = 0;
   readonly #listeners = new Set<() => void>();
 
@@ -15,16 +15,16 @@ export class Toasts {
     return () => this.#listeners.delete(listener);
   };
 
-  readonly now = (): Toast | null => this.#said;
+  readonly now = (): Toast | null => this.#current;
 
-  say(text: string, tone: Tone = "plain"): void {
-    this.#show({ text, tone });
+  show(text: string, tone: Tone = "plain"): void {
+    this.#set({ text, tone });
     clearTimeout(this.#timer);
-    this.#timer = window.setTimeout(() => this.#show(null), SHOWN_MILLIS);
+    this.#timer = window.setTimeout(() => this.#set(null), VISIBLE_MILLIS);
   }
 
-  #show(said: Toast | null): void {
-    this.#said = said;
+  #set(toast: Toast | null): void {
+    this.#current = toast;
     for (const listener of this.#listeners) listener();
   }
 }

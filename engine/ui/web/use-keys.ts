@@ -1,5 +1,5 @@
 import { useEffect } from "react";
-import { type Action, actionOf } from "../view/keymap.ts";
+import { type Action, actionForKey } from "../view/keymap.ts";
 import type { View } from "../view/ui-state.ts";
 
 const SWITCH = "nl-keys";
@@ -32,7 +32,7 @@ export function useKeys(view: View, act: (action: Action) => boolean): void {
   useEffect(() => {
     const onKey = (event: KeyboardEvent): void => {
       if (isTheBrowsers(event) || !areKeysOn()) return;
-      const action = actionOf(NAMES[event.key] ?? event.key, view);
+      const action = actionForKey(NAMES[event.key] ?? event.key, view);
       if (action !== null && act(action)) event.preventDefault();
     };
     addEventListener("keydown", onKey);

@@ -1,5 +1,5 @@
 import { useEffect, useRef, useState } from "react";
-import { type Problem, request, sentenceOf } from "./request.ts";
+import { type Problem, problemMessage, request } from "./request.ts";
 
 export type Requested<T> = { readonly value: T | null; readonly problem: Problem | null };
 
@@ -12,7 +12,7 @@ export const every = (millis: number, now: number): string =>
 
 /** What to show instead of a value that has not arrived. */
 export const placeholderOf = (problem: Problem | null): string =>
-  problem === null ? "Loading …" : sentenceOf(problem);
+  problem === null ? "Loading …" : problemMessage(problem);
 
 /**
  * Fetches a REST resource whenever `change` changes, and keeps the old value while loading. Changes
@@ -20,7 +20,7 @@ export const placeholderOf = (problem: Problem | null): string =>
  * nothing.
  */
 export function useRequest<T>(path: string | null, change: string): Requested<T> {
-  const [asked, setAsked] = useState<Requested<T> & { readonly path: string }>();
+  const [requested, setRequested] = useState<Requested<T> & { readonly path: string }>();
   const reload = useRef<(() => Promise<void>) | null>(null);
   useEffect(() => {
     if (path === null) return;
@@ -33,7 +33,7 @@ export function useRequest<T>(path: string | null, change: string): Requested<T>
         isOutdated = false;
         const answer = await request<T>("GET", path);
         if (!isWanted) return;
-        setAsked((before) =>
+        setRequested((before) =>
           answer.ok
             ? { path, value: answer.value, problem: null }
             : { path, value: before?.path === path ? before.value : null, problem: answer.error },
@@ -48,5 +48,5 @@ export function useRequest<T>(path: string | null, change: string): Requested<T>
   }, [path]);
   // biome-ignore lint/correctness/useExhaustiveDependencies: these are what triggers a request
   useEffect(() => void reload.current?.(), [path, change]);
-  return asked?.path === path ? asked : { value: null, problem: null };
+  return requested?.path === path ? requested : { value: null, problem: null };
 }

@@ -13,7 +13,7 @@ import {
 } from "../../../engine/security/certificates/certificates.ts";
 import type { Lab, Started } from "./lab.ts";
 import { call, openClient, type Target } from "./raw-client.ts";
-import { need, type RunningCluster, until } from "./running-cluster.ts";
+import { need, pollUntil, type RunningCluster } from "./running-cluster.ts";
 
 /** etcd's API, encoded by hand: package etcdserverpb, `rpc.proto`. */
 export const PUT_PATH = "/etcdserverpb.KV/Put";
@@ -41,17 +41,22 @@ export async function startEtcd(lab: Lab, name: string): Promise<RunningCluster>
   }));
   const initial = members.map(({ id, peer }) => `${id}=https://127.0.0.1:${peer}`).join(",");
   const processes = members.map((member) =>
-    lab.start(`${name}-${member.id}`, [etcdBinary() ?? "etcd", ...flagsOf(root, member, initial)]),
+    lab.start(`${name}-${member.id}`, [
+      etcdBinary() ?? "etcd",
+      ...etcdFlags(root, member, initial),
+    ]),
   );
   const targets = members.map(({ client }) => ({ ...identity, address: `127.0.0.1:${client}` }));
-  const leader = await until(lab, { processes, millis: START_MILLIS_MAX }, () => leaderOf(targets));
+  const leader = await pollUntil(lab, { processes, millis: START_MILLIS_MAX }, () =>
+    findLeader(targets),
+  );
   const leaderProcess = processes[targets.indexOf(leader)] as Started;
   return { target: leader, targets, processes, leader: leaderProcess };
 }
 
 type Member = { readonly id: string; readonly client: number; readonly peer: number };
 
-function flagsOf(root: string, member: Member, initial: string): readonly string[] {
+function etcdFlags(root: string, member: Member, initial: string): readonly string[] {
   const certs = join(root, "certs");
   const files = {
     "cert-file": join(certs, CERTIFICATE_FILES.node.certificate),
@@ -92,9 +97,9 @@ async function makeCertificates(directory: string): Promise<Omit<Target, "addres
   return { ...identity, serverName: "localhost" };
 }
 
-async function leaderOf(targets: readonly Target[]): Promise<Target | null> {
+async function findLeader(targets: readonly Target[]): Promise<Target | null> {
   for (const target of targets) {
-    const status = await statusOf(target);
+    const status = await fetchStatus(target);
     if (status !== null && status.leader !== 0n && status.leader === status.member) return target;
   }
   return null;
@@ -102,7 +107,7 @@ async function leaderOf(targets: readonly Target[]): Promise<Target | null> {
 
 type Status = { readonly member: bigint; readonly leader: bigint };
 
-async function statusOf(target: Target): Promise<Status | null> {
+async function fetchStatus(target: Target): Promise<Status | null> {
   const client = openClient(target);
   try {
     const options = { request: Buffer.alloc(0), deadlineMillis: CALL_MILLIS };
@@ -116,9 +121,9 @@ async function statusOf(target: Target): Promise<Status | null> {
 
 /** `StatusResponse`: header = 1 (member_id = 2), leader = 4. */
 function readStatus(bytes: Uint8Array): Status {
-  const top = fieldsOf(bytes);
+  const top = decodeProtoFields(bytes);
   const header = top.get(1);
-  const member = header instanceof Uint8Array ? fieldsOf(header).get(2) : undefined;
+  const member = header instanceof Uint8Array ? decodeProtoFields(header).get(2) : undefined;
   const leader = top.get(4);
   return {
     member: typeof member === "bigint" ? member : 0n,
@@ -126,7 +131,7 @@ function readStatus(bytes: Uint8Array): Status {
   };
 }
 
-function fieldsOf(bytes: Uint8Array): ReadonlyMap<number, bigint | Uint8Array> {
+function decodeProtoFields(bytes: Uint8Array): ReadonlyMap<number, bigint | Uint8Array> {
   const reader = new BinaryReader(bytes);
   const fields = new Map<number, bigint | Uint8Array>();
   while (reader.pos < reader.len) {

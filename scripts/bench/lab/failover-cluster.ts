@@ -1,7 +1,7 @@
 import { connect, type GrpcClient } from "../../../engine/client/grpc-client.ts";
 import type { ClusterStatus } from "../../../proto/gen/nl/v1/cluster.ts";
 import type { Lab, Started } from "./lab.ts";
-import { type NlOptions, startNl, startNode, statusOf } from "./nl-cluster.ts";
+import { fetchStatus, type NlOptions, startNl, startNode } from "./nl-cluster.ts";
 import { benchSpec, freshId } from "./payload.ts";
 import { need, type RunningCluster } from "./running-cluster.ts";
 
@@ -48,7 +48,7 @@ export class FailoverCluster {
   async settledLeader(): Promise<number> {
     const found = await until("a leader with two followers", async () => {
       for (const [at, target] of this.#cluster.targets.entries()) {
-        const status = await statusOf(target);
+        const status = await fetchStatus(target);
         if (status !== null && isSettled(status, nodeId(at))) return at;
       }
       return null;
@@ -57,7 +57,7 @@ export class FailoverCluster {
   }
 
   async status(at: number): Promise<ClusterStatus> {
-    return until(`a status of ${nodeId(at)}`, () => statusOf(there(this.#cluster.targets[at])));
+    return until(`a status of ${nodeId(at)}`, () => fetchStatus(there(this.#cluster.targets[at])));
   }
 
   signal(at: number, signal: NodeJS.Signals): void {
@@ -103,10 +103,10 @@ const isSettled = (status: ClusterStatus, id: string): boolean =>
   status.nodeId === id &&
   status.peers.every(({ active, lag }) => active && lag <= LAG_MAX);
 
-async function until<T>(what: string, ask: () => Promise<T | null>): Promise<T> {
+async function until<T>(what: string, probe: () => Promise<T | null>): Promise<T> {
   const deadline = performance.now() + WAIT_MILLIS_MAX;
   for (;;) {
-    const answer = await ask();
+    const answer = await probe();
     if (answer !== null) return answer;
     if (performance.now() > deadline) throw new Error(`no ${what} within ${WAIT_MILLIS_MAX} ms`);
     await Bun.sleep(POLL_MILLIS);

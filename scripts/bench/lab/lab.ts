@@ -55,7 +55,7 @@ export class Lab {
   }
 
   isAlive({ pid }: Started): Promise<boolean> {
-    return waitForExit(pid, 0).then((isGone) => !isGone);
+    return waitForExit(pid, 0).then((hasExited) => !hasExited);
   }
 
   /** Uses KILL by default, because benchmark data is discarded. */

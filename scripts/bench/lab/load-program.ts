@@ -45,24 +45,24 @@ async function openOperation(request: LoadRequest): Promise<Opened> {
   const payload = createPayload({ distinct: request.distinct });
   switch (load.kind) {
     case "call":
-      return alone(await grpcClientOf(target), load.path, payload);
+      return alone(await connectGrpcClient(target), load.path, payload);
     case "unary":
-      return unary(await clientOf(target), load.path, payload);
+      return unary(await connectClient(target), load.path, payload);
     case "batch":
-      return batch(await clientOf(target), load.jobs, payload);
+      return batch(await connectClient(target), load.jobs, payload);
     case "stream":
-      return stream(await clientOf(target), payload);
+      return stream(await connectClient(target), payload);
   }
 }
 
 /** One connection per target for the whole process, opened before timing starts. */
-async function clientOf(target: Target): Promise<Http2Client> {
+async function connectClient(target: Target): Promise<Http2Client> {
   const client = clients.get(target.address) ?? (await Http2Client.open(target));
   clients.set(target.address, client);
   return client;
 }
 
-async function grpcClientOf(target: Target): Promise<Client> {
+async function connectGrpcClient(target: Target): Promise<Client> {
   const client = grpcClients.get(target.address) ?? openClient(target);
   grpcClients.set(target.address, client);
   await new Promise<void>((resolve, reject) => {
@@ -97,12 +97,12 @@ function batch(client: Http2Client, jobs: number, payload: Payload): Opened {
   const { path, responseDeserialize } = JobsService.submitJobs;
   const request = payload.batchOf(jobs);
   const operation: Operation = (done) => {
-    let refused: string | null = null;
+    let rejection: string | null = null;
     const onMessage = (answer: Buffer): void => {
       const { outcomes } = responseDeserialize(answer);
-      refused = outcomes.find(({ failure }) => failure !== undefined)?.failure?.message ?? null;
+      rejection = outcomes.find(({ failure }) => failure !== undefined)?.failure?.message ?? null;
     };
-    const call = client.begin(path, { onMessage, onEnd: (failure) => done(failure ?? refused) });
+    const call = client.begin(path, { onMessage, onEnd: (failure) => done(failure ?? rejection) });
     call.send(request());
     call.end();
   };
@@ -151,7 +151,7 @@ function closedLoop(operation: Operation, inFlight: number, meter: Meter): Promi
       const from = performance.now();
       operation((failure) => {
         meter.record(from, failure);
-        if (meter.isOver()) leave();
+        if (meter.isFinished()) leave();
         else if (failure === null) next();
         else setTimeout(next, PAUSE_AFTER_FAILURE_MILLIS);
       });
@@ -183,7 +183,7 @@ class Meter {
     }
   }
 
-  isOver(): boolean {
+  isFinished(): boolean {
     return performance.now() >= this.#until;
   }
 

@@ -40,7 +40,7 @@ export class LoadGenerator {
       stdout: "pipe",
       stderr: "inherit",
     });
-    this.#lines = linesOf(this.#child.stdout);
+    this.#lines = readLines(this.#child.stdout);
   }
 
   get pid(): number {
@@ -64,7 +64,7 @@ export class LoadGenerator {
   }
 }
 
-async function* linesOf(stream: ReadableStream<Uint8Array>): AsyncGenerator<string> {
+async function* readLines(stream: ReadableStream<Uint8Array>): AsyncGenerator<string> {
   const decoder = new TextDecoder();
   let text = "";
   for await (const part of stream) {

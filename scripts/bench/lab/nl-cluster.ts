@@ -11,7 +11,7 @@ import { CLUSTER_SERVER_NAME } from "../../../engine/security/certificates/serve
 import { ClusterService, type ClusterStatus } from "../../../proto/gen/nl/v1/cluster.ts";
 import type { Lab, Started } from "./lab.ts";
 import { call, openClient, type Target } from "./raw-client.ts";
-import { need, type RunningCluster, until } from "./running-cluster.ts";
+import { need, pollUntil, type RunningCluster } from "./running-cluster.ts";
 
 const NODES = ["n1", "n2", "n3"];
 const FIRST_PORT = 21_170;
@@ -35,7 +35,9 @@ export async function startNl(lab: Lab, name: string, options: NlOptions): Promi
   const root = join(lab.directory, name);
   const targets = await createDirectories(root);
   const processes = NODES.map((_, at) => startNode(lab, name, { at, ...options }));
-  const leader = await until(lab, { processes, millis: START_MILLIS_MAX }, () => leaderOf(targets));
+  const leader = await pollUntil(lab, { processes, millis: START_MILLIS_MAX }, () =>
+    findLeader(targets),
+  );
   return {
     target: targets[leader] as Target,
     targets,
@@ -59,7 +61,7 @@ export function startNode(
 }
 
 /** The cluster status from one node; null while it does not respond. */
-export async function statusOf(target: Target): Promise<ClusterStatus | null> {
+export async function fetchStatus(target: Target): Promise<ClusterStatus | null> {
   const client = openClient(target);
   const { path, requestSerialize, responseDeserialize } = ClusterService.getStatus;
   try {
@@ -73,7 +75,7 @@ export async function statusOf(target: Target): Promise<ClusterStatus | null> {
 }
 
 /** The client's view of a cluster directory that `createCluster` made. */
-export function targetOf(root: string, rpcPort: number): Target {
+export function nodeTarget(root: string, rpcPort: number): Target {
   const read = (file: string): string => readFileSync(join(root, "client", file), "utf8");
   return {
     address: `127.0.0.1:${rpcPort}`,
@@ -106,7 +108,7 @@ async function createDirectories(root: string): Promise<readonly Target[]> {
       files: () => ({}),
     }),
   );
-  return nodes.map(({ rpcPort }) => targetOf(root, rpcPort));
+  return nodes.map(({ rpcPort }) => nodeTarget(root, rpcPort));
 }
 
 function agentCommand(directory: string, options: NlOptions): readonly string[] {
@@ -116,13 +118,13 @@ function agentCommand(directory: string, options: NlOptions): readonly string[] 
   const preload = options.preload === undefined ? [] : ["--preload", options.preload];
   const rest = [...preload, ...source];
   if (options.profileDirectory === null) return [bun, ...rest];
-  const folder = `--cpu-prof-dir=${options.profileDirectory}`;
-  return [bun, "--cpu-prof", "--cpu-prof-interval=250", folder, ...rest];
+  const directoryFlag = `--cpu-prof-dir=${options.profileDirectory}`;
+  return [bun, "--cpu-prof", "--cpu-prof-interval=250", directoryFlag, ...rest];
 }
 
-async function leaderOf(targets: readonly Target[]): Promise<number | null> {
+async function findLeader(targets: readonly Target[]): Promise<number | null> {
   for (const [at, target] of targets.entries()) {
-    const status = await statusOf(target);
+    const status = await fetchStatus(target);
     if (status?.ready === true && status.leaderId === NODES[at]) return at;
   }
   return null;

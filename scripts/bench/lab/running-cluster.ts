@@ -16,10 +16,14 @@ type Limit = { readonly processes: readonly Started[]; readonly millis: number }
 const POLL_MILLIS = 25;
 
 /** Polls until there is a result; throws if a process exits or the time limit passes. */
-export async function until<T>(lab: Lab, limit: Limit, ask: () => Promise<T | null>): Promise<T> {
+export async function pollUntil<T>(
+  lab: Lab,
+  limit: Limit,
+  probe: () => Promise<T | null>,
+): Promise<T> {
   const deadline = performance.now() + limit.millis;
   for (;;) {
-    const answer = await ask();
+    const answer = await probe();
     if (answer !== null) return answer;
     await checkAlive(lab, limit.processes);
     if (performance.now() > deadline) throw new Error(tooSlow(lab, limit));

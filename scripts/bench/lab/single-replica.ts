@@ -27,14 +27,14 @@ export function propose(
   jobs: Extract<CommandBody, { kind: "submit-jobs" }>["jobs"],
 ): Promise<unknown> {
   const body: CommandBody = { kind: "submit-jobs", jobs };
-  return outcomeOf((done) => replica.propose({ principal: "user/bench:admin", body }, done));
+  return awaitOutcome((done) => replica.propose({ principal: "user/bench:admin", body }, done));
 }
 
 const random = bunRandom();
 export const mintId = () => mintJobId((n) => Math.floor((random.below(2 ** 30) / 2 ** 30) * n));
 
 /** Returns a different spec for each name. */
-export const specOf = (name: string): Uint8Array =>
+export const encodedSpec = (name: string): Uint8Array =>
   encodeSpec({
     ...SPEC_DEFAULTS,
     name: "bench",
@@ -102,14 +102,15 @@ export async function start(replica: Replica, limitMillis = 60_000): Promise<voi
 }
 
 /** Loads the replica's data, without waiting for a leader. */
-export const boot = (replica: Replica): Promise<void> => outcomeOf((done) => replica.start(done));
+export const boot = (replica: Replica): Promise<void> =>
+  awaitOutcome((done) => replica.start(done));
 
 /** A port's answer as a promise. */
-export function outcomeOf<T>(
-  ask: (done: (answer: Result<T, { readonly kind: string }>) => void) => void,
+export function awaitOutcome<T>(
+  start: (done: (answer: Result<T, { readonly kind: string }>) => void) => void,
 ): Promise<T> {
   return new Promise((resolve, reject) => {
-    ask((answer) => {
+    start((answer) => {
       if (answer.ok) resolve(answer.value);
       else reject(new Error(JSON.stringify(answer.error)));
     });

@@ -79,7 +79,7 @@ export async function up(
 }
 
 /** nl's own client, as the CLI uses it. */
-export function clientOf({ root, addresses }: UpCluster): Client {
+export function connectClient({ root, addresses }: UpCluster): Client {
   const read = (file: string): string => readFileSync(join(clientDirectory(root), file), "utf8");
   const { ca, client } = CERTIFICATE_FILES;
   const credentials = {

@@ -9,7 +9,7 @@ export class Writers {
   #latencies: number[] = [];
   #lastAckAt = performance.now();
   #silence = 0;
-  #isOver = false;
+  #isStopped = false;
 
   constructor(connect: () => GrpcClient, count: number) {
     this.#clients = Array.from({ length: count }, connect);
@@ -17,7 +17,7 @@ export class Writers {
   }
 
   /** Forgets what was measured so far. */
-  beginAnew(): void {
+  reset(): void {
     this.#latencies = [];
     this.#silence = 0;
     this.#lastAckAt = performance.now();
@@ -34,14 +34,14 @@ export class Writers {
 
   async stop(): Promise<{ readonly silence: number; readonly failures: readonly string[] }> {
     const silence = this.longestSilence();
-    this.#isOver = true;
+    this.#isStopped = true;
     await Promise.all(this.#running);
     for (const client of this.#clients) client.close();
     return { silence, failures: this.#failures };
   }
 
   async #keepWriting(client: GrpcClient): Promise<void> {
-    while (!this.#isOver) {
+    while (!this.#isStopped) {
       const from = performance.now();
       try {
         await write(client);

@@ -6,7 +6,7 @@ export type JoiningAgent = {
   readonly pid: number;
   readonly exited: Promise<number>;
   /** Its stderr since it was started. */
-  said(): string;
+  output(): string;
 };
 
 /** Numbers the agents' log files; each start has its own. */
@@ -19,13 +19,13 @@ export function startJoining(
   flags: readonly string[] = [],
 ): JoiningAgent {
   started += 1;
-  const talk = lab.path(`agent-${started}.log`);
+  const logPath = lab.path(`agent-${started}.log`);
   const words = ["agent", "--dir", directory, "--roles", "server", ...flags];
   const child = Bun.spawn([...program(...words)], {
     env: lab.env,
     stdin: "ignore",
     stdout: "ignore",
-    stderr: Bun.file(talk),
+    stderr: Bun.file(logPath),
   });
-  return { pid: child.pid, exited: child.exited, said: () => readFileSync(talk, "utf8") };
+  return { pid: child.pid, exited: child.exited, output: () => readFileSync(logPath, "utf8") };
 }

@@ -45,7 +45,7 @@ export class LocalCluster {
   }
 
   /** Chooses the directory and ports of a cluster that does not exist yet. */
-  static async place(
+  static async allocate(
     lab: Lab,
     name: string,
     program: readonly string[] = currentProgram(),
@@ -55,7 +55,7 @@ export class LocalCluster {
 
   /** Creates and starts three server-only nodes. */
   static async serving(lab: Lab, name: string): Promise<LocalCluster> {
-    const cluster = await LocalCluster.place(lab, name);
+    const cluster = await LocalCluster.allocate(lab, name);
     await cluster.found();
     for (const id of cluster.nodeIds) cluster.serve(id);
     await cluster.leader();

@@ -32,7 +32,9 @@ export async function oldBuild(lab: Lab, { commit }: Release): Promise<readonly 
   mkdirSync(directory);
   const inHistory = await run(["git", "cat-file", "-e", `${commit}^{commit}`], repository);
   if (!inHistory.ok) {
-    throw new Error(`this clone lacks commit ${commit}: git fetch --unshallow (${inHistory.said})`);
+    throw new Error(
+      `this clone lacks commit ${commit}: git fetch --unshallow (${inHistory.output})`,
+    );
   }
   const archive = join(directory, "nl.tar");
   await must(["git", "archive", "--output", archive, commit], repository);
@@ -54,12 +56,12 @@ async function addDependencies(directory: string): Promise<void> {
 }
 
 async function must(argv: readonly string[], cwd: string): Promise<void> {
-  const { ok, said } = await run(argv, cwd);
-  if (!ok) throw new Error(`${argv.join(" ")} failed: ${said}`);
+  const { ok, output } = await run(argv, cwd);
+  if (!ok) throw new Error(`${argv.join(" ")} failed: ${output}`);
 }
 
 async function run(argv: readonly string[], cwd: string) {
   const child = Bun.spawn([...argv], { cwd, stdin: "ignore", stdout: "ignore", stderr: "pipe" });
-  const [said, code] = await Promise.all([child.stderr.text(), child.exited]);
-  return { ok: code === 0, said: said.trim() };
+  const [output, code] = await Promise.all([child.stderr.text(), child.exited]);
+  return { ok: code === 0, output: output.trim() };
 }

@@ -51,11 +51,11 @@ export class OldCluster {
   static async start(release: Release): Promise<OldCluster> {
     const lab = new Lab();
     const oldProgram = await oldBuild(lab, release);
-    const old = await LocalCluster.place(lab, "dev", oldProgram);
+    const old = await LocalCluster.allocate(lab, "dev", oldProgram);
     const words = ["up", "--port-base", `${old.portBase}`, ...release.driverFlags];
     const up = await old.nl(words, { env: SNAPSHOTS });
     if (up.code !== 0) throw new Error(`nl up failed: ${up.stderr}`);
-    const now = await LocalCluster.place(lab, "dev");
+    const now = await LocalCluster.allocate(lab, "dev");
     const cluster = new OldCluster(release, { lab, old, now });
     if (cluster.hasWorker)
       await cluster.#joinWorker([...oldProgram, "agent", ...release.driverFlags]);

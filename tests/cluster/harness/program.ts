@@ -10,11 +10,11 @@ export const program = (...words: readonly string[]): readonly string[] =>
   built === undefined ? selfCommand(...words) : [built, ...words];
 
 /** Copies or builds the binary to `path`. */
-export async function placeBinary(path: string): Promise<void> {
+export async function installBinary(path: string): Promise<void> {
   mkdirSync(dirname(path), { recursive: true });
   if (built !== undefined) return copyFileSync(built, path);
   const script = join(import.meta.dir, "../../../scripts/build.ts");
   const build = Bun.spawn([process.execPath, script, path], { stdout: "ignore", stderr: "pipe" });
-  const said = await build.stderr.text();
-  if ((await build.exited) !== 0 || said !== "") throw new Error(`nl cannot be built: ${said}`);
+  const output = await build.stderr.text();
+  if ((await build.exited) !== 0 || output !== "") throw new Error(`nl cannot be built: ${output}`);
 }

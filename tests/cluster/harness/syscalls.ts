@@ -28,7 +28,7 @@ export class Syscalls {
       ]),
       { stdin: "ignore", stdout: "ignore", stderr: "ignore" },
     );
-    await until(`strace holds every thread of ${pid}`, () => isGone(pid) || isTraced(pid));
+    await until(`strace holds every thread of ${pid}`, () => hasExited(pid) || isTraced(pid));
     return new Syscalls(tracer);
   }
 
@@ -39,7 +39,7 @@ export class Syscalls {
   }
 }
 
-const isGone = (pid: number): boolean => !existsSync(`/proc/${pid}`);
+const hasExited = (pid: number): boolean => !existsSync(`/proc/${pid}`);
 
 function isTraced(pid: number): boolean {
   const threads = `/proc/${pid}/task`;

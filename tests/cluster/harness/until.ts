@@ -11,22 +11,22 @@ const LIMIT_MILLIS = 60_000;
  */
 export async function until<T>(
   what: string,
-  ask: () => Promise<T | null | false> | T | null | false,
+  probe: () => Promise<T | null | false> | T | null | false,
   limitMillis = LIMIT_MILLIS,
 ): Promise<T> {
   const started = performance.now();
-  let trouble = "";
+  let lastError = "";
   for (;;) {
     try {
-      const answer = await ask();
+      const answer = await probe();
       if (answer !== null && answer !== false) return answer;
-      trouble = "";
+      lastError = "";
     } catch (cause) {
-      trouble = `: ${cause instanceof Error ? cause.message : String(cause)}`;
+      lastError = `: ${cause instanceof Error ? cause.message : String(cause)}`;
     }
     const waited = performance.now() - started;
     if (waited > limitMillis) {
-      throw new Error(`not within ${limitMillis} ms: ${what}${trouble}`);
+      throw new Error(`not within ${limitMillis} ms: ${what}${lastError}`);
     }
     await Bun.sleep(Math.min(PAUSE_MILLIS_MAX, Math.max(PAUSE_MILLIS_MIN, waited * PAUSE_SHARE)));
   }

@@ -22,8 +22,8 @@ export class Witness {
     const earlier = `$(grep "^start $NL_JOB_ID " ${this.path} | cut -d" " -f4)`;
     // A zombie counts as dead; it persists where nothing reaps orphans, as in a container.
     const isAlive = 'grep -qs "^State:.[^Z]" /proc/$pid/status';
-    const look = `for pid in ${earlier}; do ! ${isAlive} || ${this.line("overlap")}; done`;
-    const start = `[ $NL_ATTEMPT = 1 ] || { ${look}; }; ${this.line("start")}`;
+    const overlapCheck = `for pid in ${earlier}; do ! ${isAlive} || ${this.line("overlap")}; done`;
+    const start = `[ $NL_ATTEMPT = 1 ] || { ${overlapCheck}; }; ${this.line("start")}`;
     return `${onTerm}; ${start}; ${body}; ${this.line("end")}`;
   }
 

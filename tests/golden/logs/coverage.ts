@@ -25,7 +25,7 @@ const CASES: Readonly<Record<number, readonly string[]>> = {
 };
 
 /** What a golden log has exercised. A command counts only if it had an effect at the log's level. */
-export class Coverage {
+export class LogCoverage {
   readonly #level: number;
   readonly #reached = new Set<string>();
 

@@ -8,7 +8,7 @@ export const USERS = ["alice", "bob", "carol"];
 const ROLES = ["admin", "operator", "submitter", "viewer"] as const;
 
 /** Nodes 1 to 3 run the jobs and stay; the others join and leave. */
-export const founder = (random: SimRandom) => node(1 + random.below(3));
+export const initialMember = (random: SimRandom) => node(1 + random.below(3));
 const newcomer = (random: SimRandom) => node(4 + random.below(30));
 const joined: (...args: Parameters<Generator>) => ReturnType<typeof node> = (random, { state }) =>
   random.pick([newcomer(random), ...[...state.nodes.keys()].slice(3)]);
@@ -34,18 +34,18 @@ export const CLUSTER_GENERATORS: readonly (readonly [number, Generator])[] = [
       }),
     }),
   ],
-  [2, (random) => ({ kind: "mark-node", nodeId: founder(random), liveness: "lost" })],
-  [8, (random) => ({ kind: "mark-node", nodeId: founder(random), liveness: "alive" })],
+  [2, (random) => ({ kind: "mark-node", nodeId: initialMember(random), liveness: "lost" })],
+  [8, (random) => ({ kind: "mark-node", nodeId: initialMember(random), liveness: "alive" })],
   [
     3,
     (random) => ({
       kind: "drain-node",
-      nodeId: founder(random),
+      nodeId: initialMember(random),
       deadlineMillis: random.pick([0, 60_000]),
       message: "new disk",
     }),
   ],
-  [8, (random) => ({ kind: "undrain-node", nodeId: founder(random) })],
+  [8, (random) => ({ kind: "undrain-node", nodeId: initialMember(random) })],
   [1, (_, { state }) => ({ kind: "raise-feature-level", featureLevel: state.featureLevel })],
   [
     2,

@@ -1,9 +1,9 @@
+import { FLOWS_LEVEL, PIPELINES_LEVEL, STORE_LEVEL } from "../../../engine/model/feature-level.ts";
 import { type JobId, mintJobId, type UnixMillis } from "../../../engine/model/ids.ts";
 import { secretsOf, WHENS } from "../../../engine/model/job-spec.ts";
 import type { AttemptEnd } from "../../../engine/model/run-facts.ts";
 import { OVERLAPS } from "../../../engine/model/schedule.ts";
 import type { AttemptReport, CommandBody, SubmittedJob } from "../../../engine/state/command.ts";
-import { FLOWS_LEVEL, PIPELINES_LEVEL, STORE_LEVEL } from "../../../engine/state/feature-level.ts";
 import { bindFlow, type NamedSpec } from "../../../engine/state/flows/bind-flow.ts";
 import { grownMemoryOf } from "../../../engine/state/jobs/attempts/grow-memory.ts";
 import { encodeSpec } from "../../../engine/state/jobs/spec-codec.ts";

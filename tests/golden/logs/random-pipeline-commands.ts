@@ -1,5 +1,5 @@
+import { PIPELINES_LEVEL } from "../../../engine/model/feature-level.ts";
 import type { UnixMillis } from "../../../engine/model/ids.ts";
-import { PIPELINES_LEVEL } from "../../../engine/state/feature-level.ts";
 import { bindFlow } from "../../../engine/state/flows/bind-flow.ts";
 import { FLOW, RUNNING_FLOW } from "../../../engine/state/flows/flow.ts";
 import { specOf } from "../../../engine/state/jobs/spec-of.ts";

@@ -1,3 +1,4 @@
+import { PIPELINES_LEVEL, STORE_LEVEL } from "../../../engine/model/feature-level.ts";
 import type { JobId } from "../../../engine/model/ids.ts";
 import {
   type ArraySpec,
@@ -6,7 +7,6 @@ import {
   OVERLAPS,
   WHENS,
 } from "../../../engine/model/job-spec.ts";
-import { PIPELINES_LEVEL, STORE_LEVEL } from "../../../engine/state/feature-level.ts";
 import { specWith } from "../../../engine/state/testing/test-cluster.ts";
 import type { SimRandom } from "../../sim/world/sim-random.ts";
 

@@ -6,15 +6,15 @@ import {
   uploadBlob,
 } from "../../../engine/model/blobs/blob-id.ts";
 import { type BlobChanges, noChanges } from "../../../engine/model/blobs/blob-sync.ts";
+import { STORE_LEVEL } from "../../../engine/model/feature-level.ts";
+import { ITEM_BUFFER } from "../../../engine/state/arrays/item-buffer.ts";
 import { BLOB, UNSEALED } from "../../../engine/state/blobs/blob.ts";
 import { UNUSED_OBJECT_STORE } from "../../../engine/state/blobs/object-store.ts";
 import type { CommandBody } from "../../../engine/state/command.ts";
-import { STORE_LEVEL } from "../../../engine/state/feature-level.ts";
-import { ITEM_BUFFER } from "../../../engine/state/flows/item-buffer.ts";
 import { grownMemoryOf } from "../../../engine/state/jobs/attempts/grow-memory.ts";
 import { node, reportOf } from "../../../engine/state/testing/test-cluster.ts";
 import type { SimRandom } from "../../sim/world/sim-random.ts";
-import { founder } from "./random-cluster-commands.ts";
+import { initialMember } from "./random-cluster-commands.ts";
 import { type Generator, recentJob } from "./random-job-commands.ts";
 import { pickOrOmit, RESOURCE_NAMES, UPLOAD_HASHES } from "./random-spec.ts";
 
@@ -22,7 +22,7 @@ const UPLOADS = UPLOAD_HASHES.map(uploadBlob);
 
 /** The fourth node may never have joined, or have left. */
 const randomHolder = (random: SimRandom): Holder =>
-  random.pick<Holder>([founder(random), founder(random), node(4), OBJECT_STORE]);
+  random.pick<Holder>([initialMember(random), initialMember(random), node(4), OBJECT_STORE]);
 
 const recordBlobs = (holder: Holder, changes: Partial<BlobChanges>): CommandBody => ({
   kind: "record-blobs",
@@ -65,7 +65,7 @@ const setObjectStore: Generator = (random, { now }) => {
 };
 
 const finishEvacuation: Generator = (random, { state, now }) => {
-  const nodeId = founder(random);
+  const nodeId = initialMember(random);
   const drainStartedAt = state.nodes.get(nodeId)?.drain?.startedAt ?? now;
   const remaining = random.pick(["", "the output of 2 jobs"]);
   return { kind: "finish-evacuation", nodeId, drainStartedAt, remaining };
@@ -94,7 +94,7 @@ const feedItems: Generator = (random, { state }) => {
 /** Offers a node the ready jobs that are like one that it has. */
 const assignAhead: Generator = (random, { state, now }) => {
   if (state.featureLevel < STORE_LEVEL) return null;
-  const nodeId = founder(random);
+  const nodeId = initialMember(random);
   const specs = new Set(state.liveAttempts(nodeId).map(({ jobId }) => state.jobs.get(jobId)?.spec));
   const similar = [...state.ready(now)].filter(({ spec }) => specs.has(spec)).slice(0, 3);
   const assignments = similar.map(({ id, run, spec }) => ({
@@ -109,12 +109,12 @@ const assignAhead: Generator = (random, { state, now }) => {
 };
 
 const recall: Generator = (random, { state }) => {
-  const attemptIds = state.liveAttempts(founder(random)).map(({ id }) => id);
+  const attemptIds = state.liveAttempts(initialMember(random)).map(({ id }) => id);
   return { kind: "recall-attempts", attemptIds: attemptIds.filter(() => random.chance(0.5)) };
 };
 
 const returnRecalled: Generator = (random, { state }) => {
-  const recalled = state.liveAttempts(founder(random)).filter(({ isRecalled }) => isRecalled);
+  const recalled = state.liveAttempts(initialMember(random)).filter(({ isRecalled }) => isRecalled);
   const reports = recalled.map((attempt) => reportOf(attempt, { end: "drained" }));
   return reports.length === 0 ? null : { kind: "report-attempts", reports };
 };

@@ -7,7 +7,7 @@ import { COMMANDS } from "../../../engine/state/command-table.ts";
 import type { ClusterState } from "../../../engine/state/create-state.ts";
 import { decodeState } from "../../../engine/state/snapshot/state-loader.ts";
 import { encodeState } from "../../../engine/state/snapshot/state-walk.ts";
-import { Coverage } from "./coverage.ts";
+import { LogCoverage } from "./coverage.ts";
 import { describeOutcomes, readGoldenLog } from "./golden-log.ts";
 
 /** Later logs include the commands and records of the levels below this one. */
@@ -29,7 +29,7 @@ describe.each([
   test("replays every command and record kind to the same outcomes, hashes and snapshot", async () => {
     const log = await readGoldenLog(level);
     const state = load(log.before);
-    const coverage = new Coverage(level);
+    const coverage = new LogCoverage(level);
 
     for (const { data, outcomes, hash } of log.entries) {
       const index = following(state.appliedIndex);

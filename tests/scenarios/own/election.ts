@@ -1,5 +1,5 @@
 import type { Block } from "../scenario.ts";
-import { asks, data, elected, follows, hard, leads, noop, stands, state } from "./words.ts";
+import { data, elected, follows, hard, leads, noop, preCandidate, stands, state } from "./words.ts";
 
 type Scenarios = Readonly<Record<string, readonly Block[]>>;
 
@@ -75,7 +75,7 @@ export const ELECTIONS: Scenarios = {
     { cmd: "deliver-msgs 2 drop=(3)" },
     { cmd: "process-ready 2", entries: { "2": [data(1, 12, "a")] } },
     { cmd: "campaign 3" },
-    { cmd: "process-ready 3", soft: { "3": asks } },
+    { cmd: "process-ready 3", soft: { "3": preCandidate } },
     { cmd: "deliver-msgs 1 2" },
     { cmd: "process-ready 1 2" },
     { cmd: "deliver-msgs 3" },
@@ -145,8 +145,8 @@ export const ELECTIONS: Scenarios = {
   "pre-vote with check-quorum: the lease covers questions as well": [
     ...elected(3, "prevote=true checkquorum=true"),
     { cmd: "campaign 2" },
-    { cmd: "stabilize", soft: { "2": asks } },
-    { cmd: "raft-state", raftstate: { "1": state(leads(1), 1), "2": state(asks, 1) } },
+    { cmd: "stabilize", soft: { "2": preCandidate } },
+    { cmd: "raft-state", raftstate: { "1": state(leads(1), 1), "2": state(preCandidate, 1) } },
     { cmd: "tick-heartbeat 1" },
     { cmd: "stabilize", soft: { "2": follows(1) } },
     // No node has heard from the leader for a timeout: 3 agrees, and then the leader must too.
@@ -159,9 +159,9 @@ export const ELECTIONS: Scenarios = {
   "pre-vote with check-quorum: who forgets its leader may let another ask": [
     ...elected(3, "prevote=true checkquorum=true"),
     { cmd: "campaign 3" },
-    { cmd: "stabilize 3", soft: { "3": asks } },
+    { cmd: "stabilize 3", soft: { "3": preCandidate } },
     { cmd: "stabilize" },
-    { cmd: "raft-state", raftstate: { "1": state(leads(1), 1), "3": state(asks, 1) } },
+    { cmd: "raft-state", raftstate: { "1": state(leads(1), 1), "3": state(preCandidate, 1) } },
     { cmd: "forget-leader 2" },
     { cmd: "raft-state", raftstate: { "2": state(follows(0), 1) } },
     { cmd: "campaign 3" },
@@ -213,14 +213,14 @@ export const ELECTIONS: Scenarios = {
   "who asks twice still waits for its own vote": [
     { cmd: "add-nodes 5 voters=(1,2,3,4,5) index=10 prevote=true async-storage-writes=true" },
     { cmd: "campaign 1" },
-    { cmd: "process-ready 1", soft: { "1": asks } },
+    { cmd: "process-ready 1", soft: { "1": preCandidate } },
     { cmd: "stabilize 2 3" },
     { cmd: "campaign 1" },
     { cmd: "deliver-msgs 1" },
     {
       cmd: "raft-state",
       raftstate: {
-        "1": state(asks, 0),
+        "1": state(preCandidate, 0),
         "2": state(follows(0), 0),
         "3": state(follows(0), 0),
         "4": state(follows(0), 0),

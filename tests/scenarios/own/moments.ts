@@ -1,6 +1,5 @@
 import type { Block } from "../scenario.ts";
 import {
-  asks,
   awaitingSnapshot,
   data,
   elected,
@@ -8,6 +7,7 @@ import {
   hard,
   leads,
   noop,
+  preCandidate,
   replicating,
   stands,
   state,
@@ -134,7 +134,7 @@ export const MOMENTS: Readonly<Record<string, readonly Block[]>> = {
     ...elected(3, "prevote=true checkquorum=true"),
     { cmd: "campaign 3" },
     { cmd: "transfer-leadership from=1 to=3" },
-    { cmd: "stabilize", soft: { "3": asks } },
+    { cmd: "stabilize", soft: { "3": preCandidate } },
   ],
 
   "a transfer writes at once to a target that was unreachable": [

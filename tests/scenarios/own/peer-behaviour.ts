@@ -1,12 +1,12 @@
 import type { Block } from "../scenario.ts";
 import {
-  asks,
   data,
   elected,
   follows,
   hard,
   leads,
   noop,
+  preCandidate,
   probed,
   replicating,
   stands,
@@ -156,8 +156,8 @@ export const PEER_BEHAVIOUR: Readonly<Record<string, readonly Block[]>> = {
   "the only voter asks itself first, then stands, then leads": [
     { cmd: "add-nodes 1 voters=(1) index=10 prevote=true" },
     { cmd: "campaign 1" },
-    { cmd: "raft-state", raftstate: { "1": state(asks, 0) } },
-    { cmd: "process-ready 1", soft: { "1": asks } },
+    { cmd: "raft-state", raftstate: { "1": state(preCandidate, 0) } },
+    { cmd: "process-ready 1", soft: { "1": preCandidate } },
     { cmd: "process-ready 1", soft: { "1": stands }, hs: { "1": hard(1, 1, 10) } },
     { cmd: "process-ready 1", soft: { "1": leads(1) }, entries: { "1": [noop(1, 11)] } },
   ],
@@ -172,7 +172,11 @@ export const PEER_BEHAVIOUR: Readonly<Record<string, readonly Block[]>> = {
     { cmd: "deliver-msgs 1" },
     {
       cmd: "raft-state",
-      raftstate: { "1": state(asks, 0), "2": state(follows(0), 0), "3": state(follows(0), 0) },
+      raftstate: {
+        "1": state(preCandidate, 0),
+        "2": state(follows(0), 0),
+        "3": state(follows(0), 0),
+      },
     },
     { cmd: "process-append-thread 1" },
     { cmd: "deliver-msgs 1" },

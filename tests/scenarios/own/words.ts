@@ -33,7 +33,7 @@ export const hard = (term: number, vote: number, commit: number): HardStateText 
 
 export const leads = (lead: number): SoftState => ({ lead, role: "StateLeader" });
 export const follows = (lead: number): SoftState => ({ lead, role: "StateFollower" });
-export const asks: SoftState = { lead: 0, role: "StatePreCandidate" };
+export const preCandidate: SoftState = { lead: 0, role: "StatePreCandidate" };
 export const stands: SoftState = { lead: 0, role: "StateCandidate" };
 
 /** One line of `raft-state`. */

@@ -57,13 +57,13 @@ export class BucketFaults {
   readonly #options: Options;
   readonly #menu: readonly (typeof STRIKES)[number][];
   /** The one server whose settings may differ from the others'. */
-  #deviant: NodeId | null = null;
+  #misconfiguredNode: NodeId | null = null;
   #mistake: Partial<SimSettings> = {};
   #bucket = BUCKETS[0] ?? "";
   #store = urlFor(this.#bucket);
   /** The settings that each server last started with. */
   readonly #started = new Map<NodeId, SimSettings>();
-  #isOver = false;
+  #isStopped = false;
 
   constructor(options: Options) {
     this.#options = options;
@@ -96,7 +96,7 @@ export class BucketFaults {
     this.#later(random.between(...PAUSE_MILLIS), () => {
       if (this.#menu.length === 0 || this.#store === "off") return;
       const strike = random.pick(this.#menu);
-      cluster.observer.say(() => `bucket fault: ${strike}`);
+      cluster.observer.traceLine(() => `bucket fault: ${strike}`);
       this.#strike(strike);
       this.#restartChanged();
       this.start();
@@ -106,7 +106,7 @@ export class BucketFaults {
   /** A former bucket may stay unreadable, and one server of several may keep its mistake. */
   stop(): void {
     const { cluster, service, random } = this.#options;
-    this.#isOver = true;
+    this.#isStopped = true;
     service.errorChance = 0;
     if (random.chance(0.5)) for (const bucket of BUCKETS) service.deniedBuckets.delete(bucket);
     if (this.#store !== "off") this.#store = urlFor(this.#bucket);
@@ -157,9 +157,9 @@ export class BucketFaults {
   #makeMistake(): void {
     const { cluster, random } = this.#options;
     const { members } = cluster.observer;
-    this.#deviant ??= random.pick(members).nodeId;
+    this.#misconfiguredNode ??= random.pick(members).nodeId;
     this.#mistake = random.pick(MISTAKES);
-    const peer = members.find(({ nodeId }) => nodeId === this.#deviant)?.peerId;
+    const peer = members.find(({ nodeId }) => nodeId === this.#misconfiguredNode)?.peerId;
     this.#later(RESTARTS_MILLIS + random.between(200, 1_000), () => {
       const leader = cluster.leader();
       if (leader === null || peer === undefined) return;
@@ -190,14 +190,14 @@ export class BucketFaults {
   }
 
   #settings(nodeId: NodeId): SimSettings {
-    const mistake = nodeId === this.#deviant ? this.#mistake : {};
+    const mistake = nodeId === this.#misconfiguredNode ? this.#mistake : {};
     const store = this.#store;
     return { store, service: "main", hasRecipient: true, backupKeep: BACKUP_KEEP, ...mistake };
   }
 
   #later(millis: number, act: () => void): void {
     this.#options.cluster.time.after(millis, () => {
-      if (!this.#isOver) act();
+      if (!this.#isStopped) act();
     });
   }
 }

@@ -4,7 +4,7 @@ import { BLOB_DEFAULTS } from "../../../engine/blobs/settings.ts";
 import { err, ok } from "../../../engine/lib/result.ts";
 import {
   type BlobId,
-  hashOf,
+  blobHash,
   isBlobId,
   OBJECT_STORE,
 } from "../../../engine/model/blobs/blob-id.ts";
@@ -102,7 +102,7 @@ export class SimObjectStore {
         control: { sync: (report, done) => sync(report, (to) => timers.soon(() => done(to))) },
         link,
         blobSettings: { ...tenth(BLOB_DEFAULTS), auditMillis: AUDIT_MILLIS },
-        createHasher: (id) => ({ update: () => {}, digest: () => hashOf(id) }),
+        createHasher: (id) => ({ update: () => {}, digest: () => blobHash(id) }),
         saveBackup: (order) => saveBackup(order, replica.view),
       }),
     );
@@ -128,7 +128,8 @@ export class SimObjectStore {
   onApplied(view: ClusterView): void {
     const { coverage } = this.#cluster.observer;
     const [before, state] = [this.#state, objectStoreOf(view)];
-    if (state !== before) this.#cluster.observer.say(() => `bucket: ${JSON.stringify(state)}`);
+    if (state !== before)
+      this.#cluster.observer.traceLine(() => `bucket: ${JSON.stringify(state)}`);
     this.#checker.onApplied(view);
     this.#state = state;
     const keeps = publishedSettings(view).map(({ backupKeep }) => backupKeep);
@@ -142,7 +143,7 @@ export class SimObjectStore {
   }
 
   /** Empty when copies and backups work, and the state knows which objects exist. */
-  trouble(view: ClusterView, disks: Disks): string {
+  unmetCondition(view: ClusterView, disks: Disks): string {
     const state = objectStoreOf(view);
     const { store, hasMistake } = this.faults;
     if (store === "off") return state === undefined ? "" : "object storage is not turned off";

@@ -3,7 +3,7 @@ import type { SimRandom } from "../world/sim-random.ts";
 import type { Op } from "./register.ts";
 
 /** A client's request. A retry has the same `seq`. */
-export type Command = {
+export type RegisterCommand = {
   readonly client: number;
   readonly seq: number;
   readonly key: number;
@@ -14,7 +14,7 @@ const KINDS = ["put", "submit", "cancel", "cas"] as const;
 const HEAD_BYTES = 20;
 const FILLER = 255;
 
-export function encodeCommand({ client, seq, key, op }: Command): Uint8Array {
+export function encodeCommand({ client, seq, key, op }: RegisterCommand): Uint8Array {
   const bytes = new Uint8Array(HEAD_BYTES);
   const view = new DataView(bytes.buffer);
   bytes.set([KINDS.indexOf(op.kind), key]);
@@ -29,7 +29,7 @@ export function encodeCommand({ client, seq, key, op }: Command): Uint8Array {
 }
 
 /** Null: an entry that is only there to fill the log. */
-export function decodeCommand(data: Uint8Array): Command | null {
+export function decodeCommand(data: Uint8Array): RegisterCommand | null {
   const kind = KINDS[data[0] ?? FILLER];
   if (kind === undefined) return null;
   const view = new DataView(data.buffer, data.byteOffset, data.byteLength);
@@ -42,7 +42,7 @@ export function decodeCommand(data: Uint8Array): Command | null {
   };
 }
 
-function opOf(kind: (typeof KINDS)[number], a: number, b: number): Command["op"] {
+function opOf(kind: (typeof KINDS)[number], a: number, b: number): RegisterCommand["op"] {
   switch (kind) {
     case "put":
     case "submit":
@@ -73,17 +73,17 @@ const STORE_BYTES = 8;
 export function encodeStores(stores: readonly (readonly [PeerId, number])[]): Uint8Array {
   const bytes = new Uint8Array(stores.length * STORE_BYTES);
   const view = new DataView(bytes.buffer);
-  stores.forEach(([peer, store], place) => {
-    view.setUint32(place * STORE_BYTES, peer);
-    view.setUint32(place * STORE_BYTES + 4, store);
+  stores.forEach(([peer, store], position) => {
+    view.setUint32(position * STORE_BYTES, peer);
+    view.setUint32(position * STORE_BYTES + 4, store);
   });
   return bytes;
 }
 
 export function decodeStores(context: Uint8Array): readonly (readonly [PeerId, number])[] {
   const view = new DataView(context.buffer, context.byteOffset, context.byteLength);
-  return Array.from({ length: context.length / STORE_BYTES }, (_, place) => [
-    view.getUint32(place * STORE_BYTES) as PeerId,
-    view.getUint32(place * STORE_BYTES + 4),
+  return Array.from({ length: context.length / STORE_BYTES }, (_, position) => [
+    view.getUint32(position * STORE_BYTES) as PeerId,
+    view.getUint32(position * STORE_BYTES + 4),
   ]);
 }

@@ -5,7 +5,7 @@ import type { SimRandom } from "../world/sim-random.ts";
 import { encodeCommand, filler } from "./commands.ts";
 import type { CoreDriver } from "./core-driver.ts";
 import type { CoreProfile } from "./core-profile.ts";
-import type { Answer } from "./core-waiters.ts";
+import type { CoreReply } from "./core-waiters.ts";
 import type { Op } from "./register.ts";
 
 /** Keys of things that are submitted and cancelled once; below are registers. */
@@ -14,7 +14,7 @@ const JOB_KEYS_MAX = 100;
 const CALL_LOSS = 0.03;
 const TIMEOUT_MILLIS = [300, 1_200] as const;
 const TRIES_MAX = 6;
-const CALM_PAUSES = 5;
+const RECOVERY_PAUSES = 5;
 
 /**
  * Clients with one open command each, at any node. They retry unanswered commands, sometimes at two
@@ -55,8 +55,8 @@ export class CoreClients {
   }
 
   /** After the faults a little traffic shows as much as a lot. */
-  calm(): void {
-    this.#pauseFactor = CALM_PAUSES;
+  stopFaults(): void {
+    this.#pauseFactor = RECOVERY_PAUSES;
   }
 
   /** Stops starting new operations. */
@@ -115,14 +115,14 @@ export class CoreClients {
     const key = isJob ? this.#jobKey() : this.#random.below(this.#profile.keyCount);
     const operation = this.#begin(client, key, op);
     const data = encodeCommand({ client, seq, key, op });
-    const ask = (answer: (answer: Answer) => void): void => {
-      this.#at((driver) => driver.propose(data, (said) => this.#travel(() => answer(said))));
+    const send = (answer: (answer: CoreReply) => void): void => {
+      this.#at((driver) => driver.propose(data, (reply) => this.#travel(() => answer(reply))));
     };
     const end = (): void => {
       this.#open -= 1;
       then();
     };
-    this.#until({ ask, isPersistent: client > PROBE_CLIENT, giveUp: end }, (answer) => {
+    this.#until({ send, isPersistent: client > PROBE_CLIENT, giveUp: end }, (answer) => {
       if (answer.kind !== "done") return false;
       this.#answered(operation, answer.result);
       this.#cluster.observer.acked(answer.index, { kind: "entry" });
@@ -138,7 +138,7 @@ export class CoreClients {
     const { observer } = this.#cluster;
     const operation = this.#begin(client, read.key, { kind: "read" });
     const acked = observer.ackedIndex;
-    const ask = (answer: (value: number | null) => void): void => {
+    const send = (answer: (value: number | null) => void): void => {
       this.#at((driver) => {
         driver.read((found) => {
           if (found !== null) observer.read(acked, found.index);
@@ -151,7 +151,7 @@ export class CoreClients {
       this.#open -= 1;
       read.next();
     };
-    this.#until({ ask, isPersistent: read.isPersistent, giveUp: end }, (value) => {
+    this.#until({ send, isPersistent: read.isPersistent, giveUp: end }, (value) => {
       if (value === null) return false;
       this.#answered(operation, value);
       end();
@@ -162,7 +162,7 @@ export class CoreClients {
   /** Retries until a response is definite or the tries run out. */
   #until<A>(
     call: {
-      readonly ask: (answer: (answer: A) => void) => void;
+      readonly send: (answer: (answer: A) => void) => void;
       readonly isPersistent: boolean;
       readonly giveUp: () => void;
     },
@@ -190,7 +190,7 @@ export class CoreClients {
         return;
       }
       again(this.#random.between(...TIMEOUT_MILLIS));
-      for (let copies = this.#random.chance(0.1) ? 2 : 1; copies > 0; copies--) call.ask(hear);
+      for (let copies = this.#random.chance(0.1) ? 2 : 1; copies > 0; copies--) call.send(hear);
     };
     attempt();
   }
@@ -221,9 +221,9 @@ export class CoreClients {
     }
   }
 
-  #at(ask: (driver: CoreDriver) => void): void {
+  #at(send: (driver: CoreDriver) => void): void {
     const peer = this.#peer();
-    if (peer !== null) this.#travel(() => this.#cluster.within(peer, ask));
+    if (peer !== null) this.#travel(() => this.#cluster.within(peer, send));
   }
 
   #peer(): PeerId | null {

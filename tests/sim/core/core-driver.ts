@@ -23,8 +23,8 @@ import type { Identity } from "../world/network.ts";
 import type { SimProcess } from "../world/sim-process.ts";
 import type { SimRandom } from "../world/sim-random.ts";
 import type { CoreProfile } from "./core-profile.ts";
-import { CoreSnapshots, type SnapshotShelf } from "./core-snapshots.ts";
-import { type Answer, CoreWaiters } from "./core-waiters.ts";
+import { type CoreSnapshotStore, CoreSnapshots } from "./core-snapshots.ts";
+import { type CoreReply, CoreWaiters } from "./core-waiters.ts";
 import type { Registers } from "./registers.ts";
 
 export type CoreDriverOptions = {
@@ -34,7 +34,7 @@ export type CoreDriverOptions = {
   readonly random: SimRandom;
   readonly tickMillis: number;
   readonly logStore: SimLogStore;
-  readonly shelf: SnapshotShelf;
+  readonly snapshotStore: CoreSnapshotStore;
   readonly profile: CoreProfile;
   readonly coverage: Coverage;
   readonly connect: (identity: Identity) => Transport;
@@ -73,7 +73,7 @@ export class CoreDriver {
   #applyFreeAt = 0;
   #isRestoring = false;
   #nextRead: number;
-  #refusedUntilTry = 0;
+  #campaignTriesLeft = 0;
 
   constructor(options: CoreDriverOptions) {
     this.#options = options;
@@ -87,7 +87,7 @@ export class CoreDriver {
     return this.#raft?.status() ?? null;
   }
 
-  news(): Status | null {
+  changedStatus(): Status | null {
     return this.status();
   }
 
@@ -100,10 +100,10 @@ export class CoreDriver {
   }
 
   /** Calls back once its fate is known here; never when this process dies first. */
-  propose(data: Uint8Array, done: (answer: Answer) => void): void {
+  propose(data: Uint8Array, done: (answer: CoreReply) => void): void {
     const result = this.#raft?.propose([data]);
     if (result?.ok) this.#waiters.add({ index: result.first, term: result.term, done });
-    else this.#options.process.soon(() => done({ kind: "refused" }));
+    else this.#options.process.soon(() => done({ kind: "rejected" }));
     this.#pumpSoon();
   }
 
@@ -137,8 +137,8 @@ export class CoreDriver {
   }
 
   #start(boot: Boot): void {
-    const { peerId, store, random, shelf, profile } = this.#options;
-    this.#state = shelf.recover(boot.snapshot);
+    const { peerId, store, random, snapshotStore, profile } = this.#options;
+    this.#state = snapshotStore.recover(boot.snapshot);
     const { maxMsgBytes, maxInflightMsgs, maxInflightBytes, maxUncommittedBytes } = profile;
     const { maxApplyEntries, maxApplyLag, learnerPromoteLag } = profile;
     const limits = {
@@ -160,7 +160,10 @@ export class CoreDriver {
       onFailed: (failure) => this.#halt(failure),
       onCreated: (created) => this.input({ kind: "snapshot-created", ...created }),
     });
-    this.#transport = this.#options.connect({ store, accepts: (...who) => this.#accepts(...who) });
+    this.#transport = this.#options.connect({
+      store,
+      accepts: (...identity) => this.#accepts(...identity),
+    });
     this.#transport.start((event) => this.#onTransport(event));
     this.#tickLater();
     this.#pumpSoon();
@@ -174,9 +177,9 @@ export class CoreDriver {
 
   #accepts(peer: PeerId, store: number): boolean {
     const { coverage } = this.#options;
-    const isWelcome = this.#state?.accepts(peer, store) ?? true;
-    if (!isWelcome) coverage.refusedStores += 1;
-    return isWelcome;
+    const isAccepted = this.#state?.accepts(peer, store) ?? true;
+    if (!isAccepted) coverage.rejectedStores += 1;
+    return isAccepted;
   }
 
   #tickLater(): void {
@@ -192,9 +195,9 @@ export class CoreDriver {
       case "message":
         this.input({ kind: "message", message: event.message });
         return;
-      case "peer-refused":
+      case "peer-down":
         this.#raft?.input({ kind: "unreachable", peer: event.peer });
-        this.#onRefused(event.peer);
+        this.#onUnreachable(event.peer);
         return;
       case "peer-closed":
       case "peer-opened":
@@ -207,17 +210,17 @@ export class CoreDriver {
    * Contract 17: the leader's process has died, so the election starts without waiting for the
    * timer.
    */
-  #onRefused(peer: PeerId): void {
+  #onUnreachable(peer: PeerId): void {
     const leader = this.#raft?.status().leader ?? NOBODY;
     if (leader === peer) {
       this.#raft?.input({ kind: "forget-leader" });
-      this.#refusedUntilTry = 10;
+      this.#campaignTriesLeft = 10;
     }
-    if (this.#refusedUntilTry === 0) return;
-    this.#refusedUntilTry -= 1;
+    if (this.#campaignTriesLeft === 0) return;
+    this.#campaignTriesLeft -= 1;
     this.#options.process.after(this.#options.random.below(50), () => {
       if (this.#raft?.status().leader === NOBODY) this.#raft.input({ kind: "campaign" });
-      else this.#refusedUntilTry = 0;
+      else this.#campaignTriesLeft = 0;
       this.#pumpSoon();
     });
   }
@@ -253,17 +256,17 @@ export class CoreDriver {
     this.#fetch(effects.fetch);
     for (const send of effects.sendSnapshots) this.#ship(send);
     if (effects.truncateLogBefore > 0) logStore.truncateBefore(effects.truncateLogBefore);
-    this.#tell(effects);
+    this.#notifyWaiters(effects);
   }
 
-  #tell({ dropped, reads, transfers }: Effects): void {
+  #notifyWaiters({ dropped, reads, transfers }: Effects): void {
     const { coverage } = this.#options;
     for (const { index, term } of dropped) {
       this.#options.onDropped(index, term);
       this.#waiters.dropped(index, term);
     }
     for (const { ctx, index } of reads) {
-      if (index === null) coverage.refusedReads += 1;
+      if (index === null) coverage.rejectedReads += 1;
       this.#waiters.readAnswered(ctx, index, this.#state?.index ?? (0 as Index));
     }
     for (const { outcome } of transfers) {
@@ -287,9 +290,9 @@ export class CoreDriver {
   }
 
   #ship({ to, session, snapshot }: Effects["sendSnapshots"][number]): void {
-    const { peerId, shelf, ship } = this.#options;
+    const { peerId, snapshotStore, ship } = this.#options;
     const term = this.#raft?.status().term ?? (0 as Term);
-    const state = shelf.recover(snapshot);
+    const state = snapshotStore.recover(snapshot);
     ship({ kind: "snapshot", from: peerId, to, term, session, snapshot }, state, (ok) => {
       this.input({ kind: "snapshot-sent", to, session, ok });
     });
@@ -303,7 +306,8 @@ export class CoreDriver {
     });
     const chains = entries.map(({ index }) => this.#options.chainAt(index));
     this.#inTurn(APPLY_MILLIS_MAX, () => {
-      for (const [place, entry] of entries.entries()) this.#applyOne(entry, chains[place] ?? 0);
+      for (const [position, entry] of entries.entries())
+        this.#applyOne(entry, chains[position] ?? 0);
       this.#noteState();
     });
   }
@@ -320,7 +324,7 @@ export class CoreDriver {
     this.#isRestoring = true;
     this.#inTurn(RESTORE_MILLIS_MAX, () => {
       this.#isRestoring = false;
-      this.#state = this.#options.shelf.recover(snapshot);
+      this.#state = this.#options.snapshotStore.recover(snapshot);
       this.#options.onRestored(snapshot);
       this.#waiters.restored(snapshot.index);
       this.#noteState();

@@ -33,7 +33,7 @@ export class CoreFaults {
   readonly #operator: CoreOperator;
   readonly #quorums: Quorums;
   #diesInRestore = false;
-  #isCalm = false;
+  #areFaultsStopped = false;
 
   constructor(options: {
     readonly cluster: SimCluster<CoreDriver>;
@@ -53,8 +53,8 @@ export class CoreFaults {
    * Stops injecting crashes. Snapshot transfers still fail briefly, because no new leader will come
    * to restart them.
    */
-  calm(): void {
-    this.#isCalm = true;
+  stopFaults(): void {
+    this.#areFaultsStopped = true;
     this.#diesInRestore = false;
     for (let left = LAST_BREAKS; left > 0; left--) {
       const millis = this.#random.between(0, LAST_BREAKS_MILLIS);
@@ -114,7 +114,7 @@ export class CoreFaults {
 
   #later(millis: number, act: () => void): void {
     this.#cluster.time.after(millis, () => {
-      if (!this.#isCalm) act();
+      if (!this.#areFaultsStopped) act();
     });
   }
 

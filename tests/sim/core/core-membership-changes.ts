@@ -72,10 +72,10 @@ const SIZES: Readonly<Record<number, readonly number[]>> = { 1: [3], 3: [5, 1], 
 
 const hasRaftRole = ({ voters }: ConfState): boolean => voters.length < VOTERS_MAX;
 
-const WISHES: readonly Change[] = [
+const DESIRED_CHANGES: readonly Change[] = [
   ...[addLearner, addLearner, addVoter, promote, promote, promote, demote],
   ...[remove, removeLeader, replace, resize, resize],
 ];
 
 /** Some change of membership; empty where the one that came to mind is not possible now. */
-export const randomChange: Change = (context) => context.random.pick(WISHES)(context);
+export const randomChange: Change = (context) => context.random.pick(DESIRED_CHANGES)(context);

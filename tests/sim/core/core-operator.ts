@@ -10,7 +10,7 @@ import { decodeStores, encodeStores, filler } from "./commands.ts";
 import type { CoreDriver } from "./core-driver.ts";
 import { MEMBERS_MAX, randomChange } from "./core-membership-changes.ts";
 
-const IN_CALM_MILLIS = 150;
+const IN_RECOVERY_MILLIS = 150;
 
 export type CoreOperatorOptions = {
   readonly cluster: SimCluster<CoreDriver>;
@@ -34,7 +34,7 @@ export class CoreOperator {
   #settled: readonly PeerId[] | null = null;
   /** Peers whose store a change has named. The change may be in flight although no log shows it. */
   readonly #named = new Set<PeerId>();
-  #isCalm = false;
+  #areFaultsStopped = false;
 
   constructor(options: CoreOperatorOptions) {
     this.#options = options;
@@ -47,8 +47,8 @@ export class CoreOperator {
   }
 
   /** From now on, only leaves joint configurations and removes lost voters. */
-  calm(): void {
-    this.#isCalm = true;
+  stopFaults(): void {
+    this.#areFaultsStopped = true;
   }
 
   /** In a configuration that is active somewhere, or may become so. */
@@ -59,7 +59,7 @@ export class CoreOperator {
   #later(): void {
     const { changeMillisMax } = this.#options;
     const busy = this.#random.between(20, changeMillisMax ?? 1_000);
-    this.#cluster.time.after(this.#isCalm ? IN_CALM_MILLIS : busy, () => {
+    this.#cluster.time.after(this.#areFaultsStopped ? IN_RECOVERY_MILLIS : busy, () => {
       this.#act();
       this.#later();
     });
@@ -70,8 +70,9 @@ export class CoreOperator {
     const status = leader === null ? null : (this.#cluster.driver(leader)?.status() ?? null);
     if (leader === null || status === null) return;
     const { conf } = status;
-    if (!this.#isCalm || this.#isRepairing(conf)) this.#settle(leader, conf);
-    const change = this.#repairOf(conf) ?? (this.#isQuiet ? null : this.#wishFor(conf, leader));
+    if (!this.#areFaultsStopped || this.#isRepairing(conf)) this.#settle(leader, conf);
+    const change =
+      this.#repairOf(conf) ?? (this.#isQuiet ? null : this.#chooseChange(conf, leader));
     if (change === null) return;
     this.#propose(leader, conf, change);
     // The second must be refused while the first is not committed.
@@ -84,7 +85,7 @@ export class CoreOperator {
   }
 
   get #isQuiet(): boolean {
-    return this.#isCalm || this.#options.changeMillisMax === null;
+    return this.#areFaultsStopped || this.#options.changeMillisMax === null;
   }
 
   #propose(leader: PeerId, conf: ConfState, change: ConfChange): void {
@@ -93,9 +94,9 @@ export class CoreOperator {
     this.#cluster.within(leader, (driver) => {
       if (!this.#standsForStores(change)) return;
       const result = driver.proposeConf(change);
-      if (result?.ok === false) coverage.refusedConfs += 1;
+      if (result?.ok === false) coverage.rejectedConfs += 1;
       if (!result?.ok) return;
-      observer.say(() => `operator: ${describeChange(change)}`);
+      observer.traceLine(() => `operator: ${describeChange(change)}`);
       this.#countChange(change, conf, leader);
     });
   }
@@ -145,7 +146,7 @@ export class CoreOperator {
       const member = observer.members[peer - 1];
       if (member === undefined || !wasMember(member)) continue;
       if (member.isLost || this.#random.chance(0.05)) this.#cluster.retire(peer);
-      else if (!this.#isCalm && this.#random.chance(0.1)) this.#wipe(member);
+      else if (!this.#areFaultsStopped && this.#random.chance(0.1)) this.#wipe(member);
     }
   }
 
@@ -168,11 +169,11 @@ export class CoreOperator {
   #repairOf(conf: ConfState): ConfChange | null {
     const { members } = this.#cluster.observer;
     if (isJoint(conf)) {
-      const isDue = !conf.autoLeave && (this.#isCalm || this.#random.chance(0.4));
+      const isDue = !conf.autoLeave && (this.#areFaultsStopped || this.#random.chance(0.4));
       return isDue ? LEAVE : null;
     }
     const lost = allMembers(conf).find((id) => members[id - 1]?.isLost);
-    if (lost === undefined || !(this.#isCalm || this.#random.chance(0.3))) return null;
+    if (lost === undefined || !(this.#areFaultsStopped || this.#random.chance(0.3))) return null;
     const remove: ConfOp = { op: "remove", id: lost };
     const spare = this.#spare(conf);
     const isReplaced = conf.voters.length < 3 || this.#random.chance(0.5);
@@ -182,7 +183,7 @@ export class CoreOperator {
     ]);
   }
 
-  #wishFor(conf: ConfState, leader: PeerId): ConfChange | null {
+  #chooseChange(conf: ConfState, leader: PeerId): ConfChange | null {
     if (isJoint(conf)) return null;
     const spare = (): PeerId | null => this.#spare(conf);
     return this.#legal(conf, randomChange({ conf, random: this.#random, leader, spare }));

@@ -3,7 +3,7 @@ import type { NetworkProfile } from "../world/network.ts";
 import type { SimRandom } from "../world/sim-random.ts";
 
 export type CoreProfile = {
-  readonly founderCount: number;
+  readonly initialVoterCount: number;
   readonly tickMillis: number;
   /** How much faster or slower than `tickMillis` some nodes tick. */
   readonly tickDrift: number;
@@ -46,7 +46,7 @@ export const HEARTBEAT_TICKS: readonly number[] = [1, 3];
 export function coreProfile(random: SimRandom): CoreProfile {
   const changeMillisMax = random.pick([null, 400, 800, 800, 2_000]);
   return {
-    founderCount: random.pick([1, 3, 3, 3, 3, 5]),
+    initialVoterCount: random.pick([1, 3, 3, 3, 3, 5]),
     tickMillis: random.pick([50, 100, 100]),
     tickDrift: random.pick([1, 1, 1, 1.3, 2]),
     heartbeatTicks: random.pick(HEARTBEAT_TICKS),

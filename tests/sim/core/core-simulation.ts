@@ -2,13 +2,13 @@ import { assert } from "../../../engine/lib/assert.ts";
 import type { Index, PeerId } from "../../../engine/model/ids.ts";
 import { EMPTY_CONF } from "../../../engine/raft/conf.ts";
 import { digestOf } from "../../../engine/storage/snapshots/snapshot-bytes.ts";
+import { bootstrapSnapshot } from "../bootstrap.ts";
 import { type Member, must } from "../checker.ts";
-import { droppedIsGone } from "../checkers/raft/dropped-is-gone.ts";
+import { droppedNeverCommits } from "../checkers/raft/dropped-never-commits.ts";
+import { leaderStickiness } from "../checkers/raft/leader-stickiness.ts";
 import { mustBeLinearizable } from "../checkers/raft/linearizable.ts";
-import { loyalFollowers } from "../checkers/raft/loyal-followers.ts";
 import { raftCheckers } from "../checkers.ts";
 import { SimCluster } from "../cluster.ts";
-import { bootstrapOf } from "../founding.ts";
 import { Nemesis } from "../nemesis.ts";
 import { Observer } from "../observer.ts";
 import { Quorums } from "../quorums.ts";
@@ -18,14 +18,14 @@ import { latestMillisOf, SimNetwork } from "../world/network.ts";
 import type { SimProcess } from "../world/sim-process.ts";
 import { SimRandom } from "../world/sim-random.ts";
 import { VirtualTime } from "../world/virtual-time.ts";
-import { Aftermath } from "./aftermath.ts";
 import { CoreClients, PROBE_CLIENT } from "./core-clients.ts";
 import { CoreDriver, ELECTION_TICKS } from "./core-driver.ts";
 import { CORE_MENU, CoreFaults, MODEL_FAULTS } from "./core-faults.ts";
 import { CoreOperator } from "./core-operator.ts";
 import { type CoreProfile, coreProfile } from "./core-profile.ts";
-import { CHUNK_BYTES, SnapshotShelf } from "./core-snapshots.ts";
+import { CHUNK_BYTES, CoreSnapshotStore } from "./core-snapshots.ts";
 import { CoreTransfers } from "./core-transfers.ts";
+import { RecoveryChecks } from "./recovery-checks.ts";
 import { Registers } from "./registers.ts";
 
 const FAULTY_MILLIS = 7_000;
@@ -34,7 +34,7 @@ const LOUD_MILLIS = 4_000;
 /** A leader must be elected within this many election timeouts. */
 const ELECTIONS_MAX = 10;
 /** Messages of one entry on a slow network may need this long to repair a whole log. */
-const CALM_MILLIS_MAX = 120_000;
+const RECOVERY_MILLIS_MAX = 120_000;
 const STEP_MILLIS = 200;
 const BOOTSTRAP_BYTES = new Uint8Array(CHUNK_BYTES);
 const BOOTSTRAP_FILE = { bytes: CHUNK_BYTES, sha256: digestOf(BOOTSTRAP_BYTES).sha256() };
@@ -53,9 +53,9 @@ export class CoreSimulation implements World {
   readonly #transfers: CoreTransfers;
   readonly #faults: CoreFaults;
   readonly #nemesis: Nemesis;
-  readonly #aftermath: Aftermath;
+  readonly #recoveryChecks: RecoveryChecks;
   readonly #faultyMillis: number;
-  readonly #shelves = new Map<string, SnapshotShelf>();
+  readonly #snapshotStores = new Map<string, CoreSnapshotStore>();
   readonly #ticks: SimRandom;
 
   /** With `directories`, every log is on the real store; `lostSyncChance`: on disks that lie. */
@@ -97,7 +97,7 @@ export class CoreSimulation implements World {
       network,
       coverage,
       driverOf: (peer) => this.#cluster.driver(peer),
-      shelfOf: (peer) => this.#shelfOf(peer),
+      snapshotStoreFor: (peer) => this.#snapshotStoreFor(peer),
     });
     this.#clients = new CoreClients(this.#cluster, new SimRandom(seed, "workload"), this.#profile);
     this.#quorums = new Quorums(this.#cluster);
@@ -108,7 +108,7 @@ export class CoreSimulation implements World {
       changeMillisMax: this.#profile.changeMillisMax,
       addMachine: () => this.#addMachine(),
     });
-    this.#aftermath = new Aftermath(this.#cluster, new SimRandom(seed, "aftermath"));
+    this.#recoveryChecks = new RecoveryChecks(this.#cluster, new SimRandom(seed, "aftermath"));
     const random = new SimRandom(seed, "nemesis");
     this.#faults = new CoreFaults({
       cluster: this.#cluster,
@@ -144,9 +144,9 @@ export class CoreSimulation implements World {
     this.#nemesis.start();
     this.#time.runUntil(this.#faultyMillis);
     this.#nemesis.stop();
-    this.#faults.calm();
-    this.#operator.calm();
-    this.#clients.calm();
+    this.#faults.stopFaults();
+    this.#operator.stopFaults();
+    this.#clients.stopFaults();
     if (this.#profile.isSilentAtEnd) this.#clients.fallSilent();
     if (this.#quorums.areWell) this.#settleDown();
     else this.observer.coverage.stranded += 1;
@@ -158,13 +158,13 @@ export class CoreSimulation implements World {
   #settleDown(): void {
     this.#comeRight();
     if (this.#profile.isDisturbedAtEnd) {
-      this.#aftermath.mustNotDisrupt({
+      this.#recoveryChecks.mustNotDisrupt({
         latestMillis: this.#profile.network.spikeMillisMax,
         electionMillis: this.#electionMillis,
       });
     }
     this.#serve();
-    this.#aftermath.mustComeToRest();
+    this.#recoveryChecks.mustComeToRest();
   }
 
   get #electionMillis(): number {
@@ -173,14 +173,14 @@ export class CoreSimulation implements World {
   }
 
   #comeRight(): void {
-    this.#aftermath.mustElect(this.#time.now + ELECTIONS_MAX * this.#electionMillis);
-    const end = this.#faultyMillis + CALM_MILLIS_MAX;
-    while (this.#aftermath.trouble(LAG_MAX) !== "" && this.#time.now < end) {
+    this.#recoveryChecks.mustElect(this.#time.now + ELECTIONS_MAX * this.#electionMillis);
+    const end = this.#faultyMillis + RECOVERY_MILLIS_MAX;
+    while (this.#recoveryChecks.unmetCondition(LAG_MAX) !== "" && this.#time.now < end) {
       if (this.#time.now > this.#faultyMillis + LOUD_MILLIS) this.#clients.fallSilent();
       this.#time.runUntil(this.#time.now + STEP_MILLIS);
     }
-    const trouble = this.#aftermath.trouble(LAG_MAX);
-    must(trouble === "", "liveness", () => `after calm ${trouble}`);
+    const unmet = this.#recoveryChecks.unmetCondition(LAG_MAX);
+    must(unmet === "", "liveness", () => `after calm ${unmet}`);
   }
 
   /** A write and a read, now that all is well. */
@@ -197,14 +197,14 @@ export class CoreSimulation implements World {
   }
 
   #observe(trace: Trace): Observer {
-    const { founderCount, disk, tickMillis, tickDrift } = this.#profile;
-    const bootstrap = bootstrapOf(founderCount, BOOTSTRAP_FILE);
+    const { initialVoterCount, disk, tickMillis, tickDrift } = this.#profile;
+    const bootstrap = bootstrapSnapshot(initialVoterCount, BOOTSTRAP_FILE);
     const file = { meta: bootstrap, bytes: BOOTSTRAP_BYTES };
     const observer = new Observer({
       backingOf: (peer) => this.#directories?.open(peer, file, () => this.#time.now) ?? null,
       seed: this.#seed,
       time: this.#time,
-      nodeCount: founderCount,
+      nodeCount: initialVoterCount,
       disk,
       bootstrap,
       trace,
@@ -220,15 +220,15 @@ export class CoreSimulation implements World {
     const electionMillis = ((ELECTION_TICKS - 1) * tickMillis) / tickDrift;
     observer.use([
       ...raftCheckers(observer.members, bootstrap.conf, timing),
-      loyalFollowers({ now, electionMillis }),
-      droppedIsGone(),
+      leaderStickiness({ now, electionMillis }),
+      droppedNeverCommits(),
     ]);
     return observer;
   }
 
   #addMachine(): Member {
-    const member = this.observer.enlist(null);
-    this.#cluster.enlist(member);
+    const member = this.observer.addMember(null);
+    this.#cluster.addMember(member);
     this.#cluster.start(member.peerId);
     return member;
   }
@@ -246,7 +246,7 @@ export class CoreSimulation implements World {
       random: new SimRandom(this.#seed, `node ${peerId} life ${life}`),
       tickMillis: tickMillis * this.#ticks.between(1 / tickDrift, tickDrift),
       logStore: disk.open(process),
-      shelf: this.#shelfOf(peerId),
+      snapshotStore: this.#snapshotStoreFor(peerId),
       connect: (identity) => this.#cluster.network.open(peerId, process, { identity }),
       ship: (message, state, done) => this.#transfers.ship(message, state, done),
       chainAt: (index) => disk.written.chainAt(index) ?? 0,
@@ -260,18 +260,19 @@ export class CoreSimulation implements World {
   }
 
   /** The snapshot files on the disk that the node has now. */
-  #shelfOf(peer: PeerId): SnapshotShelf {
+  #snapshotStoreFor(peer: PeerId): CoreSnapshotStore {
     const member = this.observer.members[peer - 1];
     assert(member !== undefined, "every node is a member of the run");
     const key = `${peer} ${member.store}`;
-    const known = this.#shelves.get(key);
+    const known = this.#snapshotStores.get(key);
     if (known !== undefined) return known;
-    const shelf = new SnapshotShelf(Registers.at(0 as Index, EMPTY_CONF));
-    const bootstrap = bootstrapOf(this.#profile.founderCount, BOOTSTRAP_FILE);
-    const isFounder = member.store === 1 && peer <= this.#profile.founderCount;
-    if (isFounder) shelf.put(bootstrap.id, Registers.at(bootstrap.index, bootstrap.conf));
-    this.#shelves.set(key, shelf);
-    return shelf;
+    const snapshotStore = new CoreSnapshotStore(Registers.at(0 as Index, EMPTY_CONF));
+    const bootstrap = bootstrapSnapshot(this.#profile.initialVoterCount, BOOTSTRAP_FILE);
+    const isInitialVoter = member.store === 1 && peer <= this.#profile.initialVoterCount;
+    if (isInitialVoter)
+      snapshotStore.put(bootstrap.id, Registers.at(bootstrap.index, bootstrap.conf));
+    this.#snapshotStores.set(key, snapshotStore);
+    return snapshotStore;
   }
 }
 

@@ -12,10 +12,10 @@ export const CHUNK_BYTES = 1_000;
 const CHUNKS_MAX = 6;
 const WRITE_MILLIS_MAX = 120;
 
-export const chunksOf = ({ bytes }: SnapshotMeta): number => bytes / CHUNK_BYTES;
+export const chunkCount = ({ bytes }: SnapshotMeta): number => bytes / CHUNK_BYTES;
 
 /** The snapshot files on one disk: whole ones, and transfers that are not. They outlive processes. */
-export class SnapshotShelf {
+export class CoreSnapshotStore {
   readonly #whole = new Map<string, Registers>();
   readonly #received = new Map<string, number>();
   readonly #empty: Registers;
@@ -50,7 +50,7 @@ export type CoreSnapshotsOptions = {
   readonly process: SimProcess;
   readonly random: SimRandom;
   readonly logStore: SimLogStore;
-  readonly shelf: SnapshotShelf;
+  readonly snapshotStore: CoreSnapshotStore;
   readonly profile: CoreProfile;
   /** The log would not take its name: the disk has failed. */
   readonly onFailed: (failure: StorageError) => void;
@@ -89,16 +89,16 @@ export class CoreSnapshots {
 
   /** True when that was the last chunk. */
   receive(snapshot: SnapshotMeta, state: Registers, chunk: number): boolean {
-    const { shelf } = this.#options;
-    shelf.noteReceived(snapshot.id, chunk + 1);
-    if (chunk + 1 < chunksOf(snapshot)) return false;
-    shelf.put(snapshot.id, state);
+    const { snapshotStore } = this.#options;
+    snapshotStore.noteReceived(snapshot.id, chunk + 1);
+    if (chunk + 1 < chunkCount(snapshot)) return false;
+    snapshotStore.put(snapshot.id, state);
     return true;
   }
 
   #record(meta: SnapshotMeta, state: Registers, epoch: number): void {
-    const { shelf, logStore, random, profile, onCreated, onFailed } = this.#options;
-    shelf.put(meta.id, state);
+    const { snapshotStore, logStore, random, profile, onCreated, onFailed } = this.#options;
+    snapshotStore.put(meta.id, state);
     logStore.recordSnapshot(meta, (recorded) => {
       if (!recorded.ok) onFailed(recorded.error);
       if (!recorded.ok || epoch !== this.#epoch) return;

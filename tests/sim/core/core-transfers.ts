@@ -2,14 +2,14 @@ import type { PeerId } from "../../../engine/model/ids.ts";
 import type { Coverage } from "../coverage.ts";
 import type { SimNetwork } from "../world/network.ts";
 import type { CoreDriver, SnapshotMessage } from "./core-driver.ts";
-import { chunksOf, type SnapshotShelf } from "./core-snapshots.ts";
+import { type CoreSnapshotStore, chunkCount } from "./core-snapshots.ts";
 import type { Registers } from "./registers.ts";
 
 export type CoreTransfersOptions = {
   readonly network: SimNetwork;
   readonly coverage: Coverage;
   readonly driverOf: (peer: PeerId) => CoreDriver | null;
-  readonly shelfOf: (peer: PeerId) => SnapshotShelf;
+  readonly snapshotStoreFor: (peer: PeerId) => CoreSnapshotStore;
 };
 
 type Transfer = {
@@ -39,7 +39,7 @@ export class CoreTransfers {
   }
 
   #send(transfer: Transfer): void {
-    const { network, driverOf, shelfOf } = this.#options;
+    const { network, driverOf, snapshotStoreFor } = this.#options;
     const { message, state, epoch } = transfer;
     const { from, to, snapshot } = message;
     network.chunk(from, to, {
@@ -48,9 +48,12 @@ export class CoreTransfers {
           this.#failed(transfer);
           return;
         }
-        const chunk = Math.min(shelfOf(to).received(snapshot.id), chunksOf(snapshot) - 1);
+        const chunk = Math.min(
+          snapshotStoreFor(to).received(snapshot.id),
+          chunkCount(snapshot) - 1,
+        );
         driverOf(to)?.receive(message, state, chunk);
-        if (chunk + 1 === chunksOf(snapshot)) this.#answer(transfer);
+        if (chunk + 1 === chunkCount(snapshot)) this.#answer(transfer);
         else this.#send(transfer);
       },
       fail: () => this.#failed(transfer),

@@ -2,10 +2,10 @@ import type { Index, Term } from "../../../engine/model/ids.ts";
 import type { Entry } from "../../../engine/raft/types.ts";
 
 /** The outcome of a proposal. Only `done` and `refused` are certain. */
-export type Answer =
+export type CoreReply =
   | { readonly kind: "done"; readonly index: Index; readonly result: number }
   /** Never entered the log. */
-  | { readonly kind: "refused" }
+  | { readonly kind: "rejected" }
   /** Another entry is committed at its index. */
   | { readonly kind: "dropped" }
   /** A snapshot has overtaken it. */
@@ -14,7 +14,7 @@ export type Answer =
 type Waiter = {
   readonly index: Index;
   readonly term: Term;
-  readonly done: (answer: Answer) => void;
+  readonly done: (answer: CoreReply) => void;
 };
 
 type Reader = (index: Index | null) => void;
@@ -24,7 +24,7 @@ type Reader = (index: Index | null) => void;
  */
 export class CoreWaiters {
   #waiters: Waiter[] = [];
-  readonly #asked = new Map<number, Reader>();
+  readonly #pendingReads = new Map<number, Reader>();
   #confirmed: { readonly index: Index; readonly reader: Reader }[] = [];
 
   /**
@@ -62,12 +62,12 @@ export class CoreWaiters {
   }
 
   read(ctx: number, reader: Reader): void {
-    this.#asked.set(ctx, reader);
+    this.#pendingReads.set(ctx, reader);
   }
 
   readAnswered(ctx: number, index: Index | null, applied: Index): void {
-    const reader = this.#asked.get(ctx);
-    this.#asked.delete(ctx);
+    const reader = this.#pendingReads.get(ctx);
+    this.#pendingReads.delete(ctx);
     if (reader === undefined) return;
     if (index === null || index <= applied) reader(index);
     else this.#confirmed.push({ index, reader });
@@ -81,7 +81,7 @@ export class CoreWaiters {
     for (const { index, reader } of due) reader(index);
   }
 
-  #settle(isDue: (waiter: Waiter) => boolean, answer: (waiter: Waiter) => Answer): void {
+  #settle(isDue: (waiter: Waiter) => boolean, answer: (waiter: Waiter) => CoreReply): void {
     if (!this.#waiters.some(isDue)) return;
     const due = this.#waiters.filter(isDue);
     this.#waiters = this.#waiters.filter((waiter) => !isDue(waiter));

@@ -19,14 +19,14 @@ export function outcomeOf(value: number, op: Op): Outcome {
     case "read":
       return { value, result: value };
     case "put":
-      return value === CANCELLED ? refused(value) : { value: op.value, result: 1 };
+      return value === CANCELLED ? rejected(value) : { value: op.value, result: 1 };
     case "submit":
-      return value === ABSENT ? { value: op.value, result: 1 } : refused(value);
+      return value === ABSENT ? { value: op.value, result: 1 } : rejected(value);
     case "cancel":
-      return value === ABSENT ? refused(value) : { value: CANCELLED, result: 1 };
+      return value === ABSENT ? rejected(value) : { value: CANCELLED, result: 1 };
     case "cas":
-      return value === op.from ? { value: op.to, result: 1 } : refused(value);
+      return value === op.from ? { value: op.to, result: 1 } : rejected(value);
   }
 }
 
-const refused = (value: number): Outcome => ({ value, result: 0 });
+const rejected = (value: number): Outcome => ({ value, result: 0 });

@@ -5,7 +5,7 @@ import { confAfter } from "../../../engine/raft/conf-after.ts";
 import { decodeConfChange } from "../../../engine/raft/conf-codec.ts";
 import type { ConfState, Entry } from "../../../engine/raft/types.ts";
 import { mixInto } from "../world/sim-random.ts";
-import { type Command, decodeCommand, decodeStores } from "./commands.ts";
+import { decodeCommand, decodeStores, type RegisterCommand } from "./commands.ts";
 import { ABSENT, outcomeOf } from "./register.ts";
 
 /** Of a removed member: no store is its own any more. */
@@ -96,7 +96,7 @@ export class Registers {
   }
 
   /** A command that was executed before is answered as it was then. */
-  #execute({ client, seq, key, op }: Command) {
+  #execute({ client, seq, key, op }: RegisterCommand) {
     const last = this.#sessions.get(client);
     if (last !== undefined && seq <= last.seq) return { result: last.result, isDuplicate: true };
     const { value, result } = outcomeOf(this.value(key), op);

@@ -42,9 +42,9 @@ export class NetworkFaults {
         return;
       case "slow-link": {
         const bytesPerMilli = random.pick(SLOW_BYTES_PER_MILLI);
-        const far = others.length === 0 ? victim : random.pick(others);
-        cluster.network.slow(victim, far, bytesPerMilli);
-        cluster.network.slow(far, victim, bytesPerMilli);
+        const remote = others.length === 0 ? victim : random.pick(others);
+        cluster.network.slow(victim, remote, bytesPerMilli);
+        cluster.network.slow(remote, victim, bytesPerMilli);
         this.#healAfter(outageMillis());
         return;
       }
@@ -69,7 +69,7 @@ export class NetworkFaults {
   /** Partitions the network into two sides that only `middle` can both reach. */
   #bridge(middle: PeerId, others: readonly PeerId[]): void {
     const { network } = this.#nature.cluster;
-    const left = others.filter((_, place) => place % 2 === 0);
+    const left = others.filter((_, position) => position % 2 === 0);
     for (const a of left) {
       for (const b of others.filter((peer) => !left.includes(peer) && peer !== middle)) {
         network.cut(a, b);

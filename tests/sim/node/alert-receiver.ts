@@ -54,7 +54,7 @@ export class AlertReceiver {
   }
 
   /** Empty when everything has arrived and nothing is left to send. */
-  trouble(view: ClusterView): string {
+  unmetCondition(view: ClusterView): string {
     const missing = [...this.#expected].find((key) => !this.#received.has(key));
     if (missing !== undefined) return `alert ${missing} has not arrived`;
     const [pending] = view.records(NOTIFICATION).keys();

@@ -12,7 +12,7 @@ export function startBackfill(commands: RepeatedCommands, random: SimRandom): vo
   const { name, everyMillis, total } = BACKFILLED;
   const when = { kind: "every", everyMillis } as const;
   const timing = { when, timezone: "UTC", startsAt: 0 as UnixMillis };
-  const script = { runMillis: random.pick([5, 50, 400]), exitCode: 0, obeysTerm: true };
+  const script = { runMillis: random.pick([5, 50, 400]), exitCode: 0, exitsOnTerm: true };
   const spec = encodeSpec(specWith({ name, driver: "plain", command: scriptCommand(script) }));
   const jobs = [{ name, spec, secrets: [] }];
   const order = { ...timing, overlap: random.pick(OVERLAPS), catchUpMax: 0, jitterMillis: 0, jobs };

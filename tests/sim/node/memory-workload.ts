@@ -13,7 +13,7 @@ export function growingJob(random: SimRandom): Submission {
   const script = {
     runMillis: random.pick([5, 50, 200]),
     exitCode: random.pick([0, 0, 1]),
-    obeysTerm: true,
+    exitsOnTerm: true,
     needsBytes: random.pick([1, 2, 3, 9]) * GIB,
   };
   const base = specWith();

@@ -29,7 +29,7 @@ export function nodeFaults({
   /** Null: lost machines are not replaced. */
   readonly operator: NodeOperator | null;
 }) {
-  const ask = (body: CommandBody): void => {
+  const propose = (body: CommandBody): void => {
     const leader = cluster.leader();
     if (leader === null) return;
     cluster.within(leader, ({ replica }) => {
@@ -38,12 +38,12 @@ export function nodeFaults({
   };
   const drain = ({ nodeId }: Machine): void => {
     const deadlineMillis = Math.floor(random.between(10, 2_000));
-    ask({ kind: "drain-node", nodeId, deadlineMillis, message: "" });
-    cluster.time.after(random.between(200, 3_000), () => ask({ kind: "undrain-node", nodeId }));
+    propose({ kind: "drain-node", nodeId, deadlineMillis, message: "" });
+    cluster.time.after(random.between(200, 3_000), () => propose({ kind: "undrain-node", nodeId }));
   };
   const act = (fault: Fault, victim: PeerId): void => {
     const machine = machines[victim - 1];
-    if (fault === "delay-reports") delayReports({ cluster, machines, random, propose: ask });
+    if (fault === "delay-reports") delayReports({ cluster, machines, random, propose });
     else if (machine !== undefined) strike(fault, victim, machine);
   };
   const strike = (fault: Fault, victim: PeerId, machine: Machine): void => {
@@ -53,11 +53,11 @@ export function nodeFaults({
     if (fault === "jump-clock") jumpClock(machine, victim, random);
     if (fault === "drain") drain(machine);
   };
-  const calm = (): void => {
-    for (const { host } of machines) host.calm();
-    undrainAll(cluster, ask);
+  const stopFaults = (): void => {
+    for (const { host } of machines) host.stopFaults();
+    undrainAll(cluster, propose);
   };
-  return { act, calm, onHalted: (peer: PeerId) => restartHalted(cluster, peer, random) };
+  return { act, stopFaults, onHalted: (peer: PeerId) => restartHalted(cluster, peer, random) };
 }
 
 function jumpClock({ clock }: Machine, victim: PeerId, random: SimRandom): void {
@@ -98,11 +98,11 @@ function transferTo(cluster: SimCluster<SimNode>, to: PeerId): void {
 }
 
 /** Undrains until no node is draining, across leader changes. */
-function undrainAll(cluster: SimCluster<SimNode>, ask: (body: CommandBody) => void): void {
+function undrainAll(cluster: SimCluster<SimNode>, propose: (body: CommandBody) => void): void {
   const leader = cluster.leader();
   const view = leader === null ? undefined : cluster.driver(leader)?.replica.view;
   for (const node of view?.nodes.values() ?? []) {
-    if (node.drain !== null) ask({ kind: "undrain-node", nodeId: node.id });
+    if (node.drain !== null) propose({ kind: "undrain-node", nodeId: node.id });
   }
-  cluster.time.after(UNDRAIN_MILLIS, () => undrainAll(cluster, ask));
+  cluster.time.after(UNDRAIN_MILLIS, () => undrainAll(cluster, propose));
 }

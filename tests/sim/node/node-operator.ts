@@ -1,9 +1,9 @@
 import type { NodeId, PeerId } from "../../../engine/model/ids.ts";
 import type { ClusterView, NodeRecord } from "../../../engine/state/cluster-state.ts";
 import type { AssignableRaftRole } from "../../../engine/state/command.ts";
+import { httpAddressOf, rpcAddressOf, storeIdOf } from "../bootstrap.ts";
 import { type Member, must } from "../checker.ts";
 import type { SimCluster } from "../cluster.ts";
-import { httpAddressOf, rpcAddressOf, storeIdOf } from "../founding.ts";
 import type { Quorums } from "../quorums.ts";
 import type { SimRandom } from "../world/sim-random.ts";
 import { RepeatedCommands } from "./repeated-commands.ts";
@@ -36,7 +36,7 @@ export class NodeOperator {
   readonly #commands: RepeatedCommands;
   /** Nodes that are being removed, from the moment that was decided. */
   readonly leaving = new Set<PeerId>();
-  #isOver = false;
+  #isStopped = false;
 
   constructor(options: NodeOperatorOptions) {
     this.#options = options;
@@ -46,8 +46,10 @@ export class NodeOperator {
   }
 
   start(): void {
-    const wish = { role: "server", lifetimeMillis: 3_600_000, uses: MACHINES_MAX } as const;
-    this.#commands.until({ kind: "create-join-token", ...TOKEN, ...wish }, () => this.#later());
+    const tokenOptions = { role: "server", lifetimeMillis: 3_600_000, uses: MACHINES_MAX } as const;
+    this.#commands.until({ kind: "create-join-token", ...TOKEN, ...tokenOptions }, () =>
+      this.#later(),
+    );
   }
 
   /** Destroys a machine and its disk. Returns false if the quorum could not tolerate that now. */
@@ -61,30 +63,31 @@ export class NodeOperator {
 
   /** Starts no more changes. Those already requested must still complete. */
   stop(): void {
-    this.#isOver = true;
+    this.#isStopped = true;
   }
 
   /** Empty when the Raft configuration matches the node table. */
-  trouble({ nodes }: ClusterView): string {
+  unmetCondition({ nodes }: ClusterView): string {
     if (this.#commands.unanswered > 0) return "a change of the members has no answer";
-    const leaving = [...nodes.values()].find(({ seat }) => seat === "leaving");
+    const leaving = [...nodes.values()].find(({ seat: raftRole }) => raftRole === "leaving");
     if (leaving !== undefined) return `${leaving.id} has not left yet`;
     const leader = this.#cluster.leader();
     const conf =
       leader === null ? undefined : this.#cluster.driver(leader)?.replica.status().raft.conf;
     if (conf === undefined) return "nobody leads";
-    const seated = (seat: AssignableRaftRole): string => String(idsOf(nodes.values(), seat));
+    const idsWithRole = (raftRole: AssignableRaftRole): string =>
+      String(peerIdsWithRole(nodes.values(), raftRole));
     const isReached =
-      String(conf.voters) === seated("voter") &&
-      String(conf.learners) === seated("learner") &&
+      String(conf.voters) === idsWithRole("voter") &&
+      String(conf.learners) === idsWithRole("learner") &&
       conf.votersOutgoing.length === 0;
-    return isReached ? "" : `the voters are ${conf.voters}, not ${seated("voter")}`;
+    return isReached ? "" : `the voters are ${conf.voters}, not ${idsWithRole("voter")}`;
   }
 
   #later(): void {
     const { changeMillisMax } = this.#options;
     this.#cluster.time.after(this.#random.between(20, changeMillisMax), () => {
-      if (this.#isOver) return;
+      if (this.#isStopped) return;
       const leader = this.#cluster.leader();
       const view = leader === null ? undefined : this.#cluster.driver(leader)?.replica.view;
       if (view === undefined) this.#later();
@@ -94,10 +97,10 @@ export class NodeOperator {
 
   #act({ nodes }: ClusterView): void {
     const staying = [...nodes.values()].filter(
-      ({ seat }) => seat === "voter" || seat === "learner",
+      ({ seat: raftRole }) => raftRole === "voter" || raftRole === "learner",
     );
-    const voters = staying.filter(({ seat }) => seat === "voter");
-    const learners = staying.filter(({ seat }) => seat === "learner");
+    const voters = staying.filter(({ seat: raftRole }) => raftRole === "voter");
+    const learners = staying.filter(({ seat: raftRole }) => raftRole === "learner");
     const mayJoin =
       staying.length < SERVERS_MAX && this.#cluster.observer.members.length < MACHINES_MAX;
     const leavers = voters.length > VOTERS_MIN ? staying : learners;
@@ -155,8 +158,11 @@ export class NodeOperator {
   }
 }
 
-const idsOf = (nodes: Iterable<NodeRecord>, seat: AssignableRaftRole): readonly PeerId[] =>
+const peerIdsWithRole = (
+  nodes: Iterable<NodeRecord>,
+  raftRole: AssignableRaftRole,
+): readonly PeerId[] =>
   [...nodes]
-    .filter((node) => node.seat === seat)
+    .filter((node) => node.seat === raftRole)
     .map(({ peerId }) => peerId)
     .sort((left, right) => left - right);

@@ -1,5 +1,5 @@
+import { FEATURE_LEVEL, FEATURE_LEVEL_FIRST } from "../../../engine/model/feature-level.ts";
 import type { SnapshotPolicy } from "../../../engine/replica/replica.ts";
-import { FEATURE_LEVEL, FEATURE_LEVEL_FIRST } from "../../../engine/state/feature-level.ts";
 import {
   type CoreProfile,
   diskProfile,
@@ -38,7 +38,7 @@ export type NodeProfile = Pick<CoreProfile, "disk" | "network"> & {
   /** How long the operator waits between two changes of the members; null = none are made. */
   readonly changeMillisMax: number | null;
   /** Task hosts speak for agents that are away; those of older versions do not. */
-  readonly hostsStandIn: boolean;
+  readonly hasLeaseProxies: boolean;
   readonly workerCount: number;
   /** False: all jobs run on worker nodes. */
   readonly serversRunJobs: boolean;
@@ -129,7 +129,7 @@ export function nodeProfile(random: SimRandom): NodeProfile {
     jobCount: 22 + random.below(4),
     faultPauseMillisMax: random.pick([700, 1_200, 2_000]),
     changeMillisMax: random.pick([null, null, 600, 1_500]),
-    hostsStandIn: random.chance(0.6),
+    hasLeaseProxies: random.chance(0.6),
   };
   // Of the first level there is an upgrade to see, of the newest all that jobs can do.
   const isNewest = !profile.isUpgraded && random.chance(0.6);

@@ -1,18 +1,18 @@
 import { assert } from "../../../engine/lib/assert.ts";
+import { FEATURE_LEVEL_FIRST, STORE_LEVEL } from "../../../engine/model/feature-level.ts";
 import type { Index, NodeId, PeerId, UnixMillis } from "../../../engine/model/ids.ts";
 import type { HostLink } from "../../../engine/platform/host-link.ts";
 import type { Logger } from "../../../engine/platform/logger.ts";
 import { FakeSnapshotNetwork } from "../../../engine/replica/testing/fake-snapshot-network.ts";
 import type { ClusterView } from "../../../engine/state/cluster-state.ts";
 import type { Fact } from "../../../engine/state/fact.ts";
-import { FEATURE_LEVEL_FIRST, STORE_LEVEL } from "../../../engine/state/feature-level.ts";
 import { RESERVATION } from "../../../engine/state/resources/reservation.ts";
+import { bootstrapBytes, bootstrapMeta } from "../bootstrap.ts";
 import { type Member, must } from "../checker.ts";
 import { unfinishedBackfill } from "../checkers/jobs/backfills-run-once.ts";
 import { whatStays } from "../checkers/jobs/jobs-end.ts";
 import { jobCheckers, raftCheckers } from "../checkers.ts";
 import { SimCluster } from "../cluster.ts";
-import { bootstrapBytes, bootstrapMeta } from "../founding.ts";
 import { Nemesis } from "../nemesis.ts";
 import { Observer } from "../observer.ts";
 import { Quorums } from "../quorums.ts";
@@ -37,22 +37,22 @@ import { SimWorker, workerIds } from "./sim-worker.ts";
 import { isKnown, Workload } from "./workload.ts";
 
 const FAULTY_MILLIS = 8_000;
-const CALM_MILLIS_MIN = 2_000;
+const RECOVERY_MILLIS_MIN = 2_000;
 /** By then every job must be finished on every node. */
-const CALM_MILLIS_MAX = 25_000;
+const RECOVERY_MILLIS_MAX = 25_000;
 /** Their jobs may all have to pass through one slot, with slow disks. */
-const QUEUES_CALM_MILLIS_MAX = 120_000;
+const QUEUES_RECOVERY_MILLIS_MAX = 120_000;
 /** A leave waits for ten lost-node timeouts if the node does not store the data of its tasks. */
-const DATA_CALM_MILLIS_MAX = 45_000;
+const DATA_RECOVERY_MILLIS_MAX = 45_000;
 const STEP_MILLIS = 250;
 const RAISE_MILLIS = 700;
 const READ_MILLIS_MAX = 2_000;
 /** Of the time that most clocks show, which are a little off themselves. */
 const LOG_AHEAD_MILLIS_MAX = 10_000 + CLOCK_JUMP_MILLIS_MAX + 1_000;
 
-function calmMillisMax({ isAboutQueues, isAboutData }: NodeProfile): number {
-  if (isAboutQueues) return QUEUES_CALM_MILLIS_MAX;
-  return isAboutData ? DATA_CALM_MILLIS_MAX : CALM_MILLIS_MAX;
+function recoveryMillisMax({ isAboutQueues, isAboutData }: NodeProfile): number {
+  if (isAboutQueues) return QUEUES_RECOVERY_MILLIS_MAX;
+  return isAboutData ? DATA_RECOVERY_MILLIS_MAX : RECOVERY_MILLIS_MAX;
 }
 
 /** Whole nodes with real parts, on machines with tasks, under clients and a nemesis. */
@@ -73,7 +73,7 @@ export class NodeSimulation implements World {
   readonly #queueFaults: QueueFaults;
   readonly #alerts: AlertReceiver;
   readonly #nemesis: Nemesis;
-  readonly #calm: () => void;
+  readonly #stopFaults: () => void;
   readonly #onHalted: (peer: PeerId) => void;
   readonly #faultyMillis: number;
   readonly #applied = new Map<PeerId, Index>();
@@ -114,13 +114,13 @@ export class NodeSimulation implements World {
     this.#quorums = new Quorums(this.#cluster);
     this.#operator = this.#operatorOf(new SimRandom(seed, "operator"));
     const random = new SimRandom(seed, "nemesis");
-    const { act, calm, onHalted } = nodeFaults({
+    const { act, stopFaults, onHalted } = nodeFaults({
       cluster: this.#cluster,
       machines: this.#machines,
       random,
       operator: this.#operator,
     });
-    this.#calm = calm;
+    this.#stopFaults = stopFaults;
     this.#onHalted = onHalted;
     this.#nemesis = new Nemesis({
       cluster: this.#cluster,
@@ -154,16 +154,16 @@ export class NodeSimulation implements World {
     this.#nemesis.stop();
     this.#queueFaults.stop();
     this.#store?.stop();
-    for (const worker of this.#workers) worker.calm();
-    this.#calm();
+    for (const worker of this.#workers) worker.stopFaults();
+    this.#stopFaults();
     this.#workload.stop();
     this.#operator?.stop();
-    this.#time.runUntil(this.#faultyMillis + CALM_MILLIS_MIN);
-    const calmMillis = calmMillisMax(this.#profile);
-    while (this.#trouble() !== "" && this.#time.now < this.#faultyMillis + calmMillis) {
+    this.#time.runUntil(this.#faultyMillis + RECOVERY_MILLIS_MIN);
+    const recoveryMillis = recoveryMillisMax(this.#profile);
+    while (this.#unmetCondition() !== "" && this.#time.now < this.#faultyMillis + recoveryMillis) {
       this.#time.runUntil(this.#time.now + STEP_MILLIS);
     }
-    must(this.#trouble() === "", "liveness", () => `after calm ${this.#trouble()}`);
+    must(this.#unmetCondition() === "", "liveness", () => `after calm ${this.#unmetCondition()}`);
     this.#mustKnowEveryJob();
     this.#mustAnswerReads();
     const { coverage, hash } = this.observer;
@@ -252,9 +252,9 @@ export class NodeSimulation implements World {
   }
 
   #addMachine(): PeerId {
-    const member = this.observer.enlist(null);
+    const member = this.observer.addMember(null);
     this.#machines.push(this.#machine(member, null));
-    this.#cluster.enlist(member);
+    this.#cluster.addMember(member);
     return member.peerId;
   }
 
@@ -264,12 +264,12 @@ export class NodeSimulation implements World {
   ): Machine {
     const random = new SimRandom(this.#seed, `host ${nodeId}`);
     const link: HostLink = {
-      holdTasks: (...asked) => simHostLink(this.#cluster, peerId, random).holdTasks(...asked),
+      holdTasks: (...args) => simHostLink(this.#cluster, peerId, random).holdTasks(...args),
     };
     return new Machine({
       nodeId,
       bootstrap,
-      link: this.#profile.hostsStandIn ? link : null,
+      link: this.#profile.hasLeaseProxies ? link : null,
       time: this.#time,
       random: new SimRandom(this.#seed, `machine ${nodeId}`),
       unpack: (request) => this.#store?.unpack(nodeId, request) ?? true,
@@ -340,8 +340,8 @@ export class NodeSimulation implements World {
       if (leader !== null) {
         this.#cluster.within(leader, ({ replica }) => {
           replica.propose({ principal: "user/sim:admin", body }, (applied) => {
-            const isRefused = applied.ok && applied.value.outcomes[0]?.kind === "refused";
-            if (isRefused) this.observer.coverage.refusedRaises += 1;
+            const isRejected = applied.ok && applied.value.outcomes[0]?.kind === "refused";
+            if (isRejected) this.observer.coverage.rejectedRaises += 1;
           });
         });
       }
@@ -380,22 +380,25 @@ export class NodeSimulation implements World {
     return {
       log: (level, message, fields) => {
         if (level === "debug") return;
-        this.observer.say(() => `${nodeId} ${level}: ${message} ${JSON.stringify(fields ?? {})}`);
+        this.observer.traceLine(
+          () => `${nodeId} ${level}: ${message} ${JSON.stringify(fields ?? {})}`,
+        );
       },
     };
   }
 
   /** Empty when every job is finished, its tasks have stopped, and all nodes agree. */
-  #trouble(): string {
+  #unmetCondition(): string {
     const views = this.#views();
     const first = views[0];
     if (first === undefined || views.length < this.#cluster.peers.length) return "a node is down";
     const stray = this.#cluster.peers.find((peer) => this.#former.has(`n${peer}` as NodeId));
     if (stray !== undefined) return `n${stray} does not know that it was removed`;
-    const change = this.#operator?.trouble(first) ?? "";
+    const change = this.#operator?.unmetCondition(first) ?? "";
     if (change !== "") return change;
     if (this.#workload.unanswered > 0) return `${this.#workload.unanswered} calls have no answer`;
-    const open = whatStays(first) || unfinishedBackfill(first) || this.#alerts.trouble(first);
+    const open =
+      whatStays(first) || unfinishedBackfill(first) || this.#alerts.unmetCondition(first);
     if (open !== "") return open;
     const machines = [...this.#machines, ...this.#workers.map(({ machine }) => machine)];
     const running = machines.find(({ host }) => host.runningCount > 0);
@@ -403,11 +406,11 @@ export class NodeSimulation implements World {
     const [held] = first.records(RESERVATION).keys();
     if (held !== undefined) return `${held} still holds units`;
     const behind = views.find((view) => view.stateHash() !== first.stateHash());
-    return behind === undefined ? this.#troubleWithData(first) : "nodes disagree";
+    return behind === undefined ? this.#unmetDataCondition(first) : "nodes disagree";
   }
 
-  #troubleWithData(view: ClusterView): string {
-    return this.#store?.trouble(view) ?? "";
+  #unmetDataCondition(view: ClusterView): string {
+    return this.#store?.unmetCondition(view) ?? "";
   }
 
   #mustKnowEveryJob(): void {

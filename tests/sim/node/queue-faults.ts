@@ -53,7 +53,7 @@ export class QueueFaults {
   readonly #commands: RepeatedCommands;
   #strikes = 0;
   #nextAtMillis = 0;
-  #isOver = false;
+  #isStopped = false;
 
   constructor(options: Options) {
     this.#options = options;
@@ -63,7 +63,7 @@ export class QueueFaults {
   /** Call it when a node has applied entries. */
   onApplied(view: ClusterView): void {
     const { cluster, random } = this.#options;
-    if (this.#isOver || !view.slotQueues.hasQueued || this.#strikes === STRIKES_MAX) return;
+    if (this.#isStopped || !view.slotQueues.hasQueued || this.#strikes === STRIKES_MAX) return;
     if (cluster.time.now < this.#nextAtMillis) return;
     const busy = [...view.nodes.keys()].filter((id) => view.slotQueues.queuedOn(id) >= QUEUED_MIN);
     if (busy.length === 0) return;
@@ -81,14 +81,14 @@ export class QueueFaults {
   }
 
   stop(): void {
-    this.#isOver = true;
+    this.#isStopped = true;
   }
 
   #strike(strike: Strike, target: Target, view: ClusterView): void {
     const { cluster, random, workload } = this.#options;
     const { nodeId, host } = target.machine;
     const millis = random.between(...OUTAGE_MILLIS);
-    cluster.observer.say(() => `queue fault: ${strike} ${nodeId}`);
+    cluster.observer.traceLine(() => `queue fault: ${strike} ${nodeId}`);
     switch (strike) {
       case "urgent":
         workload.submit(urgentJob(random));
@@ -171,7 +171,7 @@ export class QueueFaults {
 
   #later(millis: number, act: () => void): void {
     this.#options.cluster.time.after(millis, () => {
-      if (!this.#isOver) act();
+      if (!this.#isStopped) act();
     });
   }
 }

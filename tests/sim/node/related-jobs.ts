@@ -41,7 +41,7 @@ export function contendingJobs(random: SimRandom): readonly Submission[] {
 export const onceJob = (random: SimRandom): Submission =>
   alone(random, {
     ...shortSpec(random),
-    command: scriptCommand({ runMillis: 2_000, exitCode: 0, obeysTerm: false }),
+    command: scriptCommand({ runMillis: 2_000, exitCode: 0, exitsOnTerm: false }),
     once: true,
   });
 
@@ -103,7 +103,7 @@ const array = (random: SimRandom, spec: JobSpec): Submission =>
 /** The arrays of `nl map` and `--all-nodes`. */
 function mapped(random: SimRandom, spec: JobSpec): Submission {
   const base = { count: SIM_ITEMS.length, maxParallel: random.below(3), items: [], only: [] };
-  const fails = scriptCommand({ runMillis: random.pick([5, 50]), exitCode: 1, obeysTerm: true });
+  const fails = scriptCommand({ runMillis: random.pick([5, 50]), exitCode: 1, exitsOnTerm: true });
   const stopping = { ...base, count: 24, maxFailures: 1 + random.below(2) };
   const change = random.pick<Partial<JobSpec>>([
     { array: { ...base, itemsHash: "0".repeat(64), only: random.pick([[], [1, 4]]) } },
@@ -141,7 +141,7 @@ const elements = (random: SimRandom): Pick<JobSpec, "array"> => ({
 
 const outlastingSpec = (random: SimRandom): JobSpec => ({
   ...shortSpec(random),
-  command: scriptCommand({ runMillis: OUTLASTING_MILLIS, exitCode: 0, obeysTerm: false }),
+  command: scriptCommand({ runMillis: OUTLASTING_MILLIS, exitCode: 0, exitsOnTerm: false }),
   onLost: random.pick(["fail", "fail", "wait", "rerun"]),
   once: random.chance(0.2),
 });
@@ -150,7 +150,7 @@ function shortSpec(random: SimRandom): JobSpec {
   const script = {
     runMillis: random.pick([5, 50, 400]),
     exitCode: random.chance(0.75) ? 0 : 1,
-    obeysTerm: true,
+    exitsOnTerm: true,
   };
   return {
     ...SPEC_DEFAULTS,

@@ -38,7 +38,7 @@ export const claimingSpecs = (random: SimRandom): readonly JobSpec[] =>
       command: scriptCommand({
         runMillis: random.pick([50, 300, 300, 700, 1_200, 4_000]),
         exitCode: random.chance(0.8) ? 0 : 1,
-        obeysTerm: random.chance(0.5),
+        exitsOnTerm: random.chance(0.5),
       }),
       gpus: random.pick(["", "1", "1", "2", "all"]),
       reserve: random.pick([[], ["db"], ["db=2"], ["licence"], ["db", "licence"]]),
@@ -54,7 +54,7 @@ export const holdingSpec = (): JobSpec =>
   specWith({
     name: "holding",
     driver: "plain",
-    command: scriptCommand({ runMillis: OUTLASTING_MILLIS, exitCode: 0, obeysTerm: false }),
+    command: scriptCommand({ runMillis: OUTLASTING_MILLIS, exitCode: 0, exitsOnTerm: false }),
     reserve: ["db"],
     killGraceMillis: 1_000,
     priority: 100,

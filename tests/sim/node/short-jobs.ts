@@ -83,4 +83,4 @@ const shortSpec = (random: SimRandom): JobSpec => ({
 });
 
 const script = (runMillis: number, exitCode: number): JobSpec["command"] =>
-  scriptCommand({ runMillis, exitCode, obeysTerm: true });
+  scriptCommand({ runMillis, exitCode, exitsOnTerm: true });

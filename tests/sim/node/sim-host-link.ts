@@ -29,7 +29,7 @@ export function simHostLink(
       if (others.length === 0) return;
       const relay = random.pick(others);
       const hop = { cluster, relay, self };
-      network.packet(self, relay, () => ask(hop, beat, answer));
+      network.packet(self, relay, () => callLeader(hop, beat, answer));
     },
   };
 }
@@ -41,7 +41,7 @@ type Hop = {
 };
 
 /** The relay forwards the call to its presumed leader. */
-function ask(
+function callLeader(
   { cluster, relay, self }: Hop,
   beat: HostBeat,
   answer: Parameters<HostLink["holdTasks"]>[1],

@@ -26,10 +26,10 @@ import {
   MemorySnapshots,
   type SnapshotMemory,
 } from "../../../engine/storage/snapshots/memory-snapshots.ts";
+import { CLUSTER_ID, httpAddressOf, rpcAddressOf, storeIdOf } from "../bootstrap.ts";
 import { NODE_SIZE } from "../checkers/jobs/tasks-fit-their-node.ts";
 import { withdrawnFrom, withoutWithdrawnStarts } from "../checkers/jobs/withdrawn-starts.ts";
 import type { Driver } from "../cluster.ts";
-import { CLUSTER_ID, httpAddressOf, rpcAddressOf, storeIdOf } from "../founding.ts";
 import { type StorePorts, startNodeData } from "../store/sim-node-data.ts";
 import { simResults } from "./sim-results.ts";
 import { tenth } from "./tenth.ts";
@@ -102,7 +102,7 @@ export class SimNode implements Driver {
         snapshotLink,
         transport,
         logger,
-        timers: this.#noticing(timers),
+        timers: this.#observedTimers(timers),
       },
     });
     this.replica.listen({
@@ -118,7 +118,7 @@ export class SimNode implements Driver {
       timers,
       random,
       logger,
-      settings: { ...tenth(LEADER_DEFAULTS), ...BATCHING, ...SOON_GONE, jobsKeptMillis },
+      settings: { ...tenth(LEADER_DEFAULTS), ...BATCHING, ...SHORT_RETENTION, jobsKeptMillis },
       leaderLink: { greet: (_node, done) => timers.soon(done) },
       notifier: options.notifier,
       onPlanned: (plan) => options.onPlan(plan, this.replica.view, this.suspects()),
@@ -132,7 +132,7 @@ export class SimNode implements Driver {
       this.keeper = data?.keeper ?? null;
       const bucket = options.storePorts?.startBucket(options, this.replica);
       const labels = (): NodeLabels => ({ ...options.labels, ...bucket?.labels });
-      executorOf(
+      createSimExecutor(
         { ...options, taskHost: (data ?? options).taskHost },
         this.replica,
         labels,
@@ -144,7 +144,7 @@ export class SimNode implements Driver {
     return this.#isStarted;
   }
 
-  news(): Status | null {
+  changedStatus(): Status | null {
     if (!this.#isStarted || !this.#hasTurned) return null;
     this.#hasTurned = false;
     return this.replica.status().raft;
@@ -152,23 +152,27 @@ export class SimNode implements Driver {
 
   /** The nodes that this leader has not heard from for too long. */
   suspects(): ReadonlySet<NodeId> {
-    const silent = [...this.duties.hearings()].filter(([, { suspect }]) => suspect);
+    const silent = [...this.duties.contacts()].filter(([, { suspect }]) => suspect);
     return new Set(silent.map(([nodeId]) => nodeId));
   }
 
-  #noticing(timers: Timers): Timers {
-    const noticed = (callback: () => void) => (): void => {
+  #observedTimers(timers: Timers): Timers {
+    const observed = (callback: () => void) => (): void => {
       this.#hasTurned = true;
       callback();
     };
     return {
-      after: (millis, callback) => timers.after(millis, noticed(callback)),
-      soon: (callback) => timers.soon(noticed(callback)),
+      after: (millis, callback) => timers.after(millis, observed(callback)),
+      soon: (callback) => timers.soon(observed(callback)),
     };
   }
 }
 
-function executorOf(options: SimNodeOptions, replica: Replica, labels: () => NodeLabels): Executor {
+function createSimExecutor(
+  options: SimNodeOptions,
+  replica: Replica,
+  labels: () => NodeLabels,
+): Executor {
   const { nodeId, peerId, clock, timers, random, logger, taskHost, controlLink } = options;
   const { storePorts } = options;
   return createExecutor({
@@ -219,7 +223,7 @@ export const registrationOf = (nodeId: NodeId, peerId: PeerId) => ({
 export const EXECUTOR_SETTINGS = {
   ...tenth(EXECUTOR_DEFAULTS),
   heartbeatMillis: 400,
-  lookMillis: 400,
+  pollMillis: 400,
 };
 
 /** Tasks and disks are not ten times faster, so at a tenth these would leave the queues empty. */
@@ -229,4 +233,4 @@ const BATCHING = { reportBatchMillis: 5, turnoverMillis: 500 };
 const FEW_KEPT = { finishedKept: 10 };
 
 /** Jobs expire while faults are still active, so that retried submissions meet deleted jobs. */
-const SOON_GONE = { endedMillisMin: 1_000, collectMillis: 250 };
+const SHORT_RETENTION = { endedMillisMin: 1_000, collectMillis: 250 };

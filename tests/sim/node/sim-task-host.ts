@@ -40,7 +40,7 @@ type Agent = { readonly process: SimProcess; readonly onEvent: (event: TaskHostE
 
 const CALL_MILLIS_MAX = 2;
 /** Longer than a node takes to learn that its lease has expired. */
-const CALM_PROGRAM_MILLIS = 1_000;
+const RECOVERY_PROGRAM_MILLIS = 1_000;
 
 /** In a job's `env`: how long the agent downloads its input before the start reaches the host. */
 export const DOWNLOAD_MILLIS = "DOWNLOAD_MILLIS";
@@ -57,22 +57,22 @@ export class SimTaskHost {
   readonly #options: SimTaskHostOptions;
   readonly #tasks = new Map<AttemptId, SimTask>();
   readonly #declined = new Map<AttemptId, TaskStatus>();
-  readonly #standIn: LeaseProxy | null;
+  readonly #leaseProxy: LeaseProxy | null;
   readonly #waiting: WaitingStarts;
   #lease: Lease | null = null;
   #agent: Agent | null = null;
   #isUp = true;
   #isCrashing = false;
-  #isCalm = false;
+  #areFaultsStopped = false;
   #programMillisMax = Number.POSITIVE_INFINITY;
   #stalledUntilMillis = 0;
 
   constructor(options: SimTaskHostOptions) {
     this.#options = options;
-    this.#standIn = this.#createStandIn();
+    this.#leaseProxy = this.#createLeaseProxy();
     const { time, clock } = options;
     this.#waiting = new WaitingStarts({
-      hasEnded: (id) => this.#declined.has(id) || this.#tasks.get(id)?.isOver === true,
+      hasEnded: (id) => this.#declined.has(id) || this.#tasks.get(id)?.hasEnded === true,
       nowMillis: () => clock.monotonicMillis(),
       after: (millis, callback) => time.after(clock.trueMillis(millis), callback),
     });
@@ -96,7 +96,7 @@ export class SimTaskHost {
           time.now + Number(request.spec.env[DOWNLOAD_MILLIS] ?? 0);
         downloads.set(request.attemptId, readyAt);
         const start = (): void => call(done, () => this.#start(request));
-        if (readyAt > time.now && !this.#isCalm) time.after(readyAt - time.now, start);
+        if (readyAt > time.now && !this.#areFaultsStopped) time.after(readyAt - time.now, start);
         else start();
       },
       startInTurn: (request, turn, done) => {
@@ -125,13 +125,13 @@ export class SimTaskHost {
       removeTask: (attemptId, done) =>
         call(done, () => {
           const task = this.#tasks.get(attemptId);
-          if (task?.isOver && this.#tasks.delete(attemptId)) this.#options.onForgotten(task);
+          if (task?.hasEnded && this.#tasks.delete(attemptId)) this.#options.onForgotten(task);
           this.#declined.delete(attemptId);
           return null;
         }),
       renewLease: (lease) => {
         this.#options.time.after(this.#delayMillis(), () => {
-          if (this.#isUp) this.#standIn?.onLease(lease);
+          if (this.#isUp) this.#leaseProxy?.onLease(lease);
           this.#renew(lease);
         });
       },
@@ -157,7 +157,7 @@ export class SimTaskHost {
     this.#isCrashing = true;
     this.#waiting.dropAll();
     this.#isCrashing = false;
-    this.#tell({ kind: "disconnected", detail: "the task host is gone" });
+    this.#emit({ kind: "disconnected", detail: "the task host is gone" });
   }
 
   /** Programs that start during this time do not end before it has passed. */
@@ -166,11 +166,11 @@ export class SimTaskHost {
   }
 
   /** From now on the host is up, and no program runs for long: waiting for one shows nothing. */
-  calm(): void {
+  stopFaults(): void {
     this.restart();
-    this.#isCalm = true;
-    this.#programMillisMax = CALM_PROGRAM_MILLIS;
-    for (const task of this.#tasks.values()) task.endWithin(CALM_PROGRAM_MILLIS);
+    this.#areFaultsStopped = true;
+    this.#programMillisMax = RECOVERY_PROGRAM_MILLIS;
+    for (const task of this.#tasks.values()) task.endWithin(RECOVERY_PROGRAM_MILLIS);
   }
 
   restart(): void {
@@ -181,9 +181,9 @@ export class SimTaskHost {
 
   #list(): void {
     this.#waiting.dropAll();
-    this.#tell({ kind: "connected", drivers: DRIVERS });
-    for (const task of this.#statuses()) this.#tell({ kind: "task", task });
-    this.#tell({ kind: "listed" });
+    this.#emit({ kind: "connected", drivers: DRIVERS });
+    for (const task of this.#statuses()) this.#emit({ kind: "task", task });
+    this.#emit({ kind: "listed" });
   }
 
   #statuses(): readonly TaskStatus[] {
@@ -195,7 +195,7 @@ export class SimTaskHost {
   }
 
   /** The real one, on this machine's clock. */
-  #createStandIn(): LeaseProxy | null {
+  #createLeaseProxy(): LeaseProxy | null {
     const { nodeId, link, time, clock } = this.#options;
     if (link === null) return null;
     return new LeaseProxy({
@@ -211,7 +211,7 @@ export class SimTaskHost {
       },
       lease: null,
       hasAgent: () => this.#agent !== null && !this.#agent.process.isDead,
-      mayStandIn: () => this.#isUp,
+      mayProxy: () => this.#isUp,
       bootMillis: () => clock.monotonicMillis(),
       after: (millis, callback) => time.after(clock.trueMillis(millis), callback),
     });
@@ -231,7 +231,7 @@ export class SimTaskHost {
     const finishedAt = this.#options.clock.now();
     const task = { attemptId, fence, phase: "exited", ...NOTHING_RAN, end, finishedAt } as const;
     this.#declined.set(attemptId, task);
-    this.#tell({ kind: "task", task });
+    this.#emit({ kind: "task", task });
   }
 
   #start(request: TaskRequest): TaskHostError | null {
@@ -245,7 +245,7 @@ export class SimTaskHost {
 
   #begin(task: SimTask): void {
     this.#tasks.set(task.request.attemptId, task);
-    this.#tell({ kind: "task", task: task.status });
+    this.#emit({ kind: "task", task: task.status });
     task.begin();
   }
 
@@ -301,13 +301,13 @@ export class SimTaskHost {
       onStarted,
       onEnded,
       onChange: (task: TaskStatus) => {
-        if (this.#tasks.has(task.attemptId)) this.#tell({ kind: "task", task });
+        if (this.#tasks.has(task.attemptId)) this.#emit({ kind: "task", task });
         if (task.phase === "exited") this.#waiting.releaseDue();
       },
     };
   }
 
-  #tell(event: TaskHostEvent): void {
+  #emit(event: TaskHostEvent): void {
     const agent = this.#agent;
     if (agent === null || agent.process.isDead) return;
     // One connection: events keep their order.

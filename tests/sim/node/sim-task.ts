@@ -11,7 +11,7 @@ import type { VirtualTime } from "../world/virtual-time.ts";
 export type Script = {
   readonly runMillis: number;
   readonly exitCode: number;
-  readonly obeysTerm: boolean;
+  readonly exitsOnTerm: boolean;
   /** With less memory than this, the program ends with an out-of-memory kill. */
   readonly needsBytes?: number;
 };
@@ -30,16 +30,16 @@ export const scriptCommand = (script: Script): readonly string[] => [
   "sim",
   String(script.runMillis),
   String(script.exitCode),
-  String(script.obeysTerm),
+  String(script.exitsOnTerm),
   ...(script.needsBytes === undefined ? [] : [String(script.needsBytes)]),
 ];
 
-function scriptOf(command: readonly string[]): Script {
+function parseScript(command: readonly string[]): Script {
   const [, runMillis, exitCode, obeysTerm, needsBytes = "0"] = command;
   return {
     runMillis: Number(runMillis),
     exitCode: Number(exitCode),
-    obeysTerm: obeysTerm === "true",
+    exitsOnTerm: obeysTerm === "true",
     needsBytes: Number(needsBytes),
   };
 }
@@ -76,7 +76,7 @@ export class SimTask {
   constructor(request: TaskRequest, world: TaskWorld, nodeId: TaskEvent["nodeId"]) {
     this.request = request;
     this.#world = world;
-    this.#script = scriptOf(request.spec.command);
+    this.#script = parseScript(request.spec.command);
     const { attemptId, fence, spec } = request;
     this.#event = { nodeId, attemptId, fence, spec, jobId: parseAttemptId(attemptId).jobId };
     this.status = {
@@ -92,7 +92,7 @@ export class SimTask {
     return this.#isAlive;
   }
 
-  get isOver(): boolean {
+  get hasEnded(): boolean {
     return this.status.phase === "exited";
   }
 
@@ -102,29 +102,29 @@ export class SimTask {
     const { time } = this.#world;
     const scale = this.request.spec.name === SHORT ? WARM_START_SHARE : 1;
     time.after(scale * random.between(0.5, 20), () => {
-      if (!this.isOver) this.#change({ phase: "starting" });
+      if (!this.hasEnded) this.#change({ phase: "starting" });
     });
     time.after(scale * (20 + random.between(0.5, 60)), () => {
-      if (!this.isOver) this.#spawn();
+      if (!this.hasEnded) this.#spawn();
     });
   }
 
   stop(reason: StopReason | "timeout", graceMillis: number): void {
-    if (this.isOver || this.#stop !== null) return;
+    if (this.hasEnded || this.#stop !== null) return;
     this.#stop = reason;
     if (!this.#isAlive) {
       this.#end({ end: reason === "timeout" ? "timeout" : END_OF[reason], exitCode: null });
       return;
     }
     this.#change({ phase: "stopping" });
-    const answer = this.#script.obeysTerm ? Math.min(30, graceMillis) : graceMillis;
+    const answer = this.#script.exitsOnTerm ? Math.min(30, graceMillis) : graceMillis;
     this.#world.time.after(answer, () => this.kill(reason));
   }
 
   /** Kills the task immediately. */
   kill(reason: StopReason | "timeout"): void {
-    if (this.isOver) return;
-    const signal = this.#script.obeysTerm ? "SIGTERM" : "SIGKILL";
+    if (this.hasEnded) return;
+    const signal = this.#script.exitsOnTerm ? "SIGTERM" : "SIGKILL";
     const end = reason === "timeout" ? "timeout" : END_OF[reason];
     this.#end({ end, exitCode: null, signal: this.#isAlive ? signal : "" });
   }
@@ -138,7 +138,7 @@ export class SimTask {
 
   /** The host died, and its tasks with it: found out when it starts again. */
   loseHost(): void {
-    if (this.isOver) return;
+    if (this.hasEnded) return;
     this.#end({ end: "agent-fault", exitCode: null, outputAtLeast: true });
   }
 
@@ -167,7 +167,7 @@ export class SimTask {
     time.after(timeoutMillis, () => this.stop("timeout", killGraceMillis));
     const runMillis = this.#world.runMillisOf(this.#script.runMillis);
     time.after(runMillis, () => {
-      if (!this.isOver) this.#exit();
+      if (!this.hasEnded) this.#exit();
     });
   }
 

@@ -1,11 +1,11 @@
 import { RemoteExecutor } from "../../../engine/executor/remote-executor.ts";
 import { ok } from "../../../engine/lib/result.ts";
 import type { NlError } from "../../../engine/model/error-code.ts";
+import { FEATURE_LEVEL } from "../../../engine/model/feature-level.ts";
 import { type AttemptId, NOBODY, type NodeId, type PeerId } from "../../../engine/model/ids.ts";
 import type { Done } from "../../../engine/platform/completion.ts";
 import type { HostBeat, HostLink, HostOrders } from "../../../engine/platform/host-link.ts";
 import type { Logger } from "../../../engine/platform/logger.ts";
-import { FEATURE_LEVEL } from "../../../engine/state/feature-level.ts";
 import { type Member, PropertyViolated } from "../checker.ts";
 import { withdrawnFrom, withoutWithdrawnStarts } from "../checkers/jobs/withdrawn-starts.ts";
 import type { SimCluster } from "../cluster.ts";
@@ -35,7 +35,7 @@ type Options = {
 };
 
 /** The leader's orders, and what a checker expects the node to learn from them. */
-type Answer = HostOrders & { readonly withdrawn: readonly AttemptId[] };
+type HeartbeatReply = HostOrders & { readonly withdrawn: readonly AttemptId[] };
 
 /** The agent of a worker node across its restarts, wired as in `engine/node/worker.ts`. */
 export class SimWorker {
@@ -56,7 +56,7 @@ export class SimWorker {
   }
 
   crash(): void {
-    this.#options.cluster.observer.say(() => `${this.machine.nodeId} is killed`);
+    this.#options.cluster.observer.traceLine(() => `${this.machine.nodeId} is killed`);
     this.#process?.die();
     this.#process = null;
   }
@@ -69,20 +69,20 @@ export class SimWorker {
   }
 
   /** Repairs every fault. */
-  calm(): void {
+  stopFaults(): void {
     if (this.#isRetired) return;
     this.#process?.thaw();
     this.start();
-    this.machine.host.calm();
+    this.machine.host.stopFaults();
   }
 
   start(): void {
     if (this.#process !== null || this.#isRetired) return;
     const { cluster, peerId, machine, store, random, logger } = this.#options;
     const { nodeId, clock } = machine;
-    const process = new SimProcess({ time: cluster.time, afterTurn() {}, onSuicide() {} });
+    const process = new SimProcess({ time: cluster.time, afterTurn() {}, onSelfKill() {} });
     this.#process = process;
-    cluster.observer.say(() => `${nodeId} starts`);
+    cluster.observer.traceLine(() => `${nodeId} starts`);
     const timers = clock.timersOf(process);
     const call = leaderCalls(cluster, { peerId, process }, () => random.pick(cluster.peers));
     const shared = { nodeId, clock, timers, logger };
@@ -91,7 +91,7 @@ export class SimWorker {
     const data = startWorkerData({ ...shared, taskHost }, ports, { cluster, call });
     let withdrawn: readonly AttemptId[] = [];
     const holdTasks: HostLink["holdTasks"] = (beat, done) =>
-      call<Answer>(
+      call<HeartbeatReply>(
         (answer) => {
           if (answer.ok && answer.value.granted) withdrawn = answer.value.withdrawn;
           done(answer);
@@ -113,7 +113,7 @@ export class SimWorker {
       },
       stats: () => ({ memoryUsedBytes: 0, cpuUsedMillis: 0, lowDisk: false }),
       onServers: () => {},
-      onRefused: ({ message }) => {
+      onRejected: ({ message }) => {
         throw new PropertyViolated("members stay", `${nodeId} is rejected: ${message}`);
       },
       settings: EXECUTOR_SETTINGS,
@@ -121,7 +121,11 @@ export class SimWorker {
   }
 }
 
-function serve({ duties, replica }: SimNode, beat: HostBeat, done: Done<Answer, NlError>): void {
+function serve(
+  { duties, replica }: SimNode,
+  beat: HostBeat,
+  done: Done<HeartbeatReply, NlError>,
+): void {
   duties.holdTasks(beat, (orders) => {
     if (!orders.ok) return done(orders);
     const starts = orders.value.starts.map((request) => ({ request, secrets: [] }));

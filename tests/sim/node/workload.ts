@@ -41,7 +41,7 @@ export class Workload {
   readonly #random: SimRandom;
   readonly #acked: JobId[] = [];
   readonly #commands: RepeatedCommands;
-  #isOver = false;
+  #isStopped = false;
   #isScheduled = false;
 
   constructor(cluster: SimCluster<SimNode>, random: SimRandom) {
@@ -75,7 +75,7 @@ export class Workload {
   }
 
   stop(): void {
-    this.#isOver = true;
+    this.#isStopped = true;
     if (!this.#isScheduled) return;
     this.#unschedule();
     // Its submission was retried while unanswered, so a duplicate may still arrive.
@@ -98,7 +98,7 @@ export class Workload {
     const runMillis = random.chance(mix.veryLongShare / 2)
       ? OUTLASTING_MILLIS
       : random.pick([5, 50, 700]);
-    const script = { runMillis, exitCode: 0, obeysTerm: true };
+    const script = { runMillis, exitCode: 0, exitsOnTerm: true };
     const spec = { ...SPEC_DEFAULTS, name: "scheduled", image: "", env: {}, labels: {} };
     const command = scriptCommand(script);
     const onLost = random.pick(["rerun", "fail"] as const);
@@ -251,7 +251,7 @@ export class Workload {
 
   #readLater(): void {
     this.#cluster.time.after(this.#random.between(100, 400), () => {
-      if (this.#isOver) return;
+      if (this.#isStopped) return;
       this.#read();
       this.#readLater();
     });
@@ -284,7 +284,7 @@ function randomSpec(random: SimRandom, mayBeLong: boolean, mix: JobMix): JobSpec
   const script = {
     runMillis: Math.floor(runMillis),
     exitCode: isLong || random.chance(0.8) ? 0 : 1,
-    obeysTerm: !random.chance(mix.stubbornShare),
+    exitsOnTerm: !random.chance(mix.stubbornShare),
   };
   return {
     ...SPEC_DEFAULTS,

@@ -7,8 +7,8 @@ import type { StorageError } from "../../../engine/platform/log-store.ts";
 import type { Boot, Entry, SnapshotMeta } from "../../../engine/raft/types.ts";
 import { initDataDirectory } from "../../../engine/storage/data-directory.ts";
 import { SqliteLog } from "../../../engine/storage/sqlite-log.ts";
+import { storeIdOf } from "../bootstrap.ts";
 import { must } from "../checker.ts";
-import { storeIdOf } from "../founding.ts";
 import type { DiskBacking, DiskOp } from "../world/disk-backing.ts";
 
 const NAME = "the real log store";
@@ -91,12 +91,12 @@ export class SqliteBacking implements DiskBacking {
         this.#done(log.write([{ ...job, seq: ++this.#seq, entries, snapshot }]));
       }
     }
-    this.#tend(log);
+    this.#maintain(log);
   }
 
   truncateBefore(index: Index): void {
     this.#log?.truncateBefore(index);
-    if (this.#log !== null) this.#tend(this.#log);
+    if (this.#log !== null) this.#maintain(this.#log);
   }
 
   entries(lo: Index, hi: Index, maxBytes: number): readonly Entry[] | "compacted" {
@@ -124,8 +124,8 @@ export class SqliteBacking implements DiskBacking {
     return join(this.#root, `n${this.#peer}-${this.#life}`);
   }
 
-  #tend(log: SqliteLog): void {
-    while (this.#done(log.tend()) === 0) {
+  #maintain(log: SqliteLog): void {
+    while (this.#done(log.maintain()) === 0) {
       // A chunk of a truncation each time.
     }
   }

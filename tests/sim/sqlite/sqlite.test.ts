@@ -1,7 +1,7 @@
 import { describe, expect, setDefaultTimeout, test } from "bun:test";
 import type { Index, PeerId, Term } from "../../../engine/model/ids.ts";
 import { CPU_BOUND_MILLIS } from "../../support/cpu-bound.ts";
-import { bootstrapOf } from "../founding.ts";
+import { bootstrapSnapshot } from "../bootstrap.ts";
 import { createWorld } from "../layers.ts";
 import { runBatch, seedsFrom, total } from "../run.ts";
 import { mustAgree } from "../world/disk-backing.ts";
@@ -25,8 +25,8 @@ describe("the core on the real log store", () => {
     expect(total(reports, "truncations")).toBeGreaterThan(0);
   });
 
-  test("a store that has forgotten a vote, an entry or a snapshot is found out", () => {
-    const bootstrap = bootstrapOf(3, { bytes: 0, sha256: "" });
+  test("detects a store that has lost a vote, an entry or a snapshot", () => {
+    const bootstrap = bootstrapSnapshot(3, { bytes: 0, sha256: "" });
     const image = new LogImage(bootstrap, new Map([[bootstrap.id, 1]]));
     const hardState = { term: 2 as Term, votedFor: 1 as PeerId, commit: 1 as Index };
     const boot = { ...image.boot(0, false), hardState };

@@ -22,7 +22,7 @@ export class BadCopies {
   }
 
   /** Returns a bad copy that still counts, or "". */
-  trouble(view: ClusterView): string {
+  unmetCondition(view: ClusterView): string {
     const bad = [...view.records(BLOB).values()].flatMap((blob) =>
       [...view.nodes.keys()]
         .filter((id) => blob.holders.includes(id) && !this.#disks.get(id)?.intact(blob.id))
@@ -47,7 +47,7 @@ export class BadCopies {
       servers.find(({ nodeId }) => nodeId === holder);
     if (reader === undefined) return false;
     this.#read.add(key);
-    observer.say(() => `${reader.nodeId} reads ${id} from ${holder}`);
+    observer.traceLine(() => `${reader.nodeId} reads ${id} from ${holder}`);
     const location = { id, sizeBytes, sources: [{ nodeId: holder, address: "" }] };
     this.#cluster.within(reader.peerId, ({ keeper }) =>
       keeper?.fetcher.fetch([location], "", () => {}),

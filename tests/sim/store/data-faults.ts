@@ -30,7 +30,7 @@ export class DataFaults {
   readonly #options: Options;
   readonly #commands: RepeatedCommands;
   readonly #menu: readonly (typeof STRIKES)[number][];
-  #isOver = false;
+  #isStopped = false;
 
   constructor(options: Options) {
     this.#options = options;
@@ -55,7 +55,7 @@ export class DataFaults {
 
   /** The calm phase restarts and undrains every node. */
   stop(): void {
-    this.#isOver = true;
+    this.#isStopped = true;
   }
 
   #strike(view: ClusterView): void {
@@ -68,7 +68,7 @@ export class DataFaults {
     const blob = random.pick(files.length > 0 && random.chance(0.7) ? files : blobs);
     const [strike, nodeId] = [random.pick(this.#menu), random.pick(holding(blob))];
     const { observer } = cluster;
-    observer.say(() => `data fault: ${strike} ${nodeId}, which holds ${blob.id}`);
+    observer.traceLine(() => `data fault: ${strike} ${nodeId}, which holds ${blob.id}`);
     switch (strike) {
       case "damage":
         disks.get(nodeId)?.damage(blob.id);
@@ -134,7 +134,7 @@ export class DataFaults {
 
   #later(millis: number, act: () => void): void {
     this.#options.cluster.time.after(millis, () => {
-      if (!this.#isOver) act();
+      if (!this.#isStopped) act();
     });
   }
 }

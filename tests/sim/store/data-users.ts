@@ -39,7 +39,7 @@ export class DataUsers {
   readonly #random: SimRandom;
   readonly #history: JobHistory;
   readonly #users = new Map<string, User>();
-  #isOver = false;
+  #isStopped = false;
 
   constructor(cluster: SimCluster<SimNode>, random: SimRandom, history: JobHistory) {
     this.#cluster = cluster;
@@ -61,12 +61,12 @@ export class DataUsers {
   }
 
   stop(): void {
-    this.#isOver = true;
+    this.#isStopped = true;
   }
 
   #actLater(): void {
     this.#cluster.time.after(this.#random.between(...PAUSE_MILLIS), () => {
-      if (this.#isOver) return;
+      if (this.#isStopped) return;
       const leader = this.#cluster.leader();
       const view = leader === null ? undefined : this.#cluster.driver(leader)?.replica.view;
       if (view !== undefined) this.#act(view);

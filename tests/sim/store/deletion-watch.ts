@@ -88,7 +88,7 @@ export class DeletionWatch {
       observer.coverage[isLast ? "lastCopiesDeleted" : "otherCopiesDeleted"] += 1;
       if (!isLast) continue;
       if (owners.size > 1) observer.coverage.deletedAmongUsers += 1;
-      observer.say(() => [...moments, now].map(describeContents).join("\n"));
+      observer.traceLine(() => [...moments, now].map(describeContents).join("\n"));
       const hasFailedToCopy = (this.#failures.get(id) ?? 0) >= FAILURES_MIN;
       mustBeLastResort({ nodeId, ids, last: id, hasFailedToCopy }, [...moments, now]);
     }

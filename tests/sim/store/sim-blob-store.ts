@@ -10,7 +10,7 @@ import type { SimTask } from "../node/sim-task.ts";
 import type { SimProcess } from "../world/sim-process.ts";
 import type { SimRandom } from "../world/sim-random.ts";
 import { type BlobDisk, EXCERPT_BYTES, packOf } from "./blob-disk.ts";
-import { dataOf } from "./task-data.ts";
+import { taskBlobs } from "./task-data.ts";
 
 export type SimBlobStoreOptions = {
   readonly disk: BlobDisk;
@@ -76,7 +76,7 @@ export class SimBlobStore implements BlobStore {
   seal(...[{ attemptId }, done]: Args<"seal">): void {
     this.#later(done, () => {
       const task = this.#options.taskOf(attemptId);
-      const left = task === undefined ? [] : dataOf(task);
+      const left = task === undefined ? [] : taskBlobs(task);
       for (const blob of left) {
         if (this.#options.random.chance(WRITE_ERROR_CHANCE)) return err("no space left on device");
         if (blob.sizeBytes > 0) this.#disk.write(blob);
@@ -96,16 +96,16 @@ export class SimBlobStore implements BlobStore {
 
   receive(...[{ source, blobs }, done]: Args<"receive">): void {
     const { process, random, visit } = this.#options;
-    let isOver = false;
+    let isFinished = false;
     const cancel = process.after(TRANSFER_TIMEOUT_MILLIS, () => {
-      isOver = true;
+      isFinished = true;
       done(err({ detail: `${source.nodeId} is not responding`, badCopies: [] }));
     });
     const readAtSource = (other: BlobDisk) => {
       const read = blobs.flatMap(({ id }) => other.intact(id) ?? []);
       const bad = blobs.filter(({ id }) => other.onceDamaged.has(id) && !other.intact(id));
       return () => {
-        if (isOver) return;
+        if (isFinished) return;
         cancel();
         for (const { id } of bad) this.#options.onBadCopy(other, id);
         this.#later(done, () => {

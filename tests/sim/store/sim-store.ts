@@ -17,7 +17,7 @@ import {
   mustBeUnreferenced,
   mustNotBeHolder,
 } from "../checkers/store/referenced-data-stays.ts";
-import { leftOver, overLimit } from "../checkers/store/unreferenced-data-goes.ts";
+import { leftOver, overLimit } from "../checkers/store/unreferenced-data-is-deleted.ts";
 import type { SimCluster } from "../cluster.ts";
 import type { Machine } from "../node/machine.ts";
 import type { NodeProfile } from "../node/node-profile.ts";
@@ -149,7 +149,7 @@ export class SimStore {
       });
     };
     const onRemove = (id: BlobId): void => {
-      observer.say(() => `${nodeId} deletes ${id}`);
+      observer.traceLine(() => `${nodeId} deletes ${id}`);
       observer.coverage.removedBlobs += 1;
       if (this.#newest !== null) mustNotBeHolder(this.#newest, nodeId, id);
     };
@@ -203,17 +203,17 @@ export class SimStore {
   }
 
   /** Empty when the disks match the state, and every blob has its copies. */
-  trouble(view: ClusterView): string {
+  unmetCondition(view: ClusterView): string {
     if (this.#uploading > 0) return "an upload is not acknowledged";
     if (this.#actors.some(({ unanswered }) => unanswered > 0)) return "a call has no response";
     const disks = this.#disks;
-    const badCopy = this.#badCopies?.trouble(view) ?? "";
+    const badCopy = this.#badCopies?.unmetCondition(view) ?? "";
     return (
       badCopy ||
       lacksSecondCopy(view, disks) ||
       leftOver(view, disks) ||
       overLimit(view, disks) ||
-      (this.#bucket?.trouble(view, disks) ?? "")
+      (this.#bucket?.unmetCondition(view, disks) ?? "")
     );
   }
 
@@ -230,7 +230,7 @@ export class SimStore {
     const isNew = this.#history.get(jobId) === undefined;
     this.#history.note(jobId, state, record);
     const job = this.#history.get(jobId);
-    if (isNew && job !== undefined) this.#cluster.observer.say(() => describeJob(job));
+    if (isNew && job !== undefined) this.#cluster.observer.traceLine(() => describeJob(job));
     if (job === undefined || state !== "failed" || record?.reason !== "not-started") return;
     this.#cluster.observer.coverage.failedWithoutInputs += 1;
     mustHaveRequiredInput(job, this.#history, record.run?.detail ?? "");
@@ -239,7 +239,7 @@ export class SimStore {
   #check(id: BlobId, index: Index, view: ClusterView): void {
     const { observer } = this.#cluster;
     const [before, blob] = [this.#records.get(id), view.records(BLOB).get(id)];
-    observer.say(
+    observer.traceLine(
       () =>
         `blob ${id}: ${blob?.sizeBytes} bytes of ${blob?.content} ${blob?.attemptId} on ${blob?.holders}`,
     );

@@ -1,5 +1,5 @@
 import { assert } from "../../../engine/lib/assert.ts";
-import { type BlobId, hashOf } from "../../../engine/model/blobs/blob-id.ts";
+import { type BlobId, blobHash } from "../../../engine/model/blobs/blob-id.ts";
 import { type JobId, mintJobId } from "../../../engine/model/ids.ts";
 import type { Dependency, JobSpec } from "../../../engine/model/job-spec.ts";
 import { bindFlow } from "../../../engine/state/flows/bind-flow.ts";
@@ -78,7 +78,7 @@ export function dataSpec(random: SimRandom, { filesBytes, outputBytes, upload }:
     command: runsFor(random.pick([5, 50])),
     env,
     artifacts: ["out"],
-    upload: upload === null ? "" : hashOf(upload),
+    upload: upload === null ? "" : blobHash(upload),
     onLost: random.pick(["rerun", "rerun", "rerun", "fail"]),
     startTimeoutMillis: INPUT_WAIT_MILLIS,
     killGraceMillis: 50,
@@ -102,4 +102,4 @@ const arrayWith = (count: number): Pick<JobSpec, "array"> => ({
 });
 
 const runsFor = (runMillis: number): JobSpec["command"] =>
-  scriptCommand({ runMillis, exitCode: 0, obeysTerm: true });
+  scriptCommand({ runMillis, exitCode: 0, exitsOnTerm: true });

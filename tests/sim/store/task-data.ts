@@ -12,7 +12,7 @@ export const EXPECTS_UPLOAD = "EXPECTS_UPLOAD";
 export type LeftBlob = SimBlob & { readonly content: SealedContent };
 
 /** What a finished task has left with its task host. */
-export function dataOf({ request: { attemptId, spec }, status }: SimTask): readonly LeftBlob[] {
+export function taskBlobs({ request: { attemptId, spec }, status }: SimTask): readonly LeftBlob[] {
   const output = { id: packOf(`${attemptId} output`), sizeBytes: status.stdoutBytes };
   const left: LeftBlob[] = output.sizeBytes > 0 ? [{ ...output, content: "output" }] : [];
   if (!leavesFiles(spec) || status.startedAt === null || status.end === "agent-fault") return left;

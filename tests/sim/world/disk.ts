@@ -133,7 +133,7 @@ export class SimDisk {
   }
 
   /** Stops stalls, leaving only the usual latency. */
-  calm(): void {
+  stopFaults(): void {
     this.#failure = null;
     this.#stalledUntil = 0;
     this.#profile = { ...this.#profile, stallChance: 0 };

@@ -48,7 +48,7 @@ type Endpoint = {
 };
 
 /** What happened to a message that arrived. */
-export type Mishap = "doubled" | "overtaken";
+export type DeliveryFault = "doubled" | "overtaken";
 
 type Link = { readonly from: PeerId; readonly to: PeerId };
 
@@ -72,15 +72,15 @@ export class SimNetwork {
   /** For each node, the ids that it knows to have been issued and removed. */
   readonly #removed = new Map<PeerId, (peer: PeerId) => boolean>();
   /** Removed nodes that keep dialling and are rejected each time. */
-  readonly #refused = new Set<number>();
+  readonly #unreachable = new Set<number>();
   readonly #onSend: (message: Message) => void;
-  readonly #count: (what: Mishap) => void;
+  readonly #count: (what: DeliveryFault) => void;
   /** By link: the newest message that has arrived. */
   readonly #latest = new Map<number, number>();
   #sent = 0;
   readonly #clean: NetworkProfile;
   #profile: NetworkProfile;
-  #isCalm = false;
+  #areFaultsStopped = false;
   #lives = 0;
 
   constructor(options: {
@@ -89,7 +89,7 @@ export class SimNetwork {
     readonly profile: NetworkProfile;
     /** Sees every Raft message at the moment it leaves its sender. */
     readonly onSend: (message: Message) => void;
-    readonly count: (what: Mishap) => void;
+    readonly count: (what: DeliveryFault) => void;
   }) {
     this.#time = options.time;
     this.#random = options.random;
@@ -153,9 +153,9 @@ export class SimNetwork {
   }
 
   /** Stops losses, duplicates and latency spikes, leaving only delay. */
-  calm(): void {
+  stopFaults(): void {
     this.heal();
-    this.#isCalm = true;
+    this.#areFaultsStopped = true;
     this.#profile = this.#clean;
   }
 
@@ -181,7 +181,7 @@ export class SimNetwork {
     this.#time.after(this.#delayMillis(), () => {
       if (sender === undefined || this.#endpoints.get(from) !== sender) return;
       const isSame = receiver !== undefined && this.#endpoints.get(to) === receiver;
-      const isOpen = isSame && !this.isCut(from, to) && this.#isWelcome(from, to);
+      const isOpen = isSame && !this.isCut(from, to) && this.#isAccepted(from, to);
       const fail = (): void => this.#at(from, sender, then.fail);
       if (isOpen && !isLost) this.#hand(to, receiver, { arrive: then.arrive, fail });
       else this.#time.after(CHUNK_TIMEOUT_MILLIS, fail);
@@ -195,12 +195,12 @@ export class SimNetwork {
       then.arrive();
       hasArrived = true;
     });
-    const look = (): void => {
+    const poll = (): void => {
       if (hasArrived) return;
-      if (this.#endpoints.get(to) === receiver) this.#time.after(CHUNK_TIMEOUT_MILLIS, look);
+      if (this.#endpoints.get(to) === receiver) this.#time.after(CHUNK_TIMEOUT_MILLIS, poll);
       else then.fail();
     };
-    look();
+    poll();
   }
 
   /** The response to a transfer: `heard` runs at the waiting process, if it is still alive. */
@@ -239,7 +239,7 @@ export class SimNetwork {
     const deliver = (isCopy: boolean): void => {
       const isStale = (this.#endpoints.get(from)?.life ?? sender.life) !== sender.life;
       if (isStale || this.#endpoints.get(to) !== receiver || this.isCut(from, to)) return;
-      if ((isCopy && this.#isCalm) || !this.#isWelcome(from, to)) return;
+      if ((isCopy && this.#areFaultsStopped) || !this.#isAccepted(from, to)) return;
       this.#noteArrival(linkKey(from, to), order, isCopy);
       receiver.process.arrive(() => {
         // No stream could be opened while the link was cut.
@@ -262,17 +262,17 @@ export class SimNetwork {
   }
 
   /** Both ends must know each other's store, or not know the peer at all yet. */
-  #isWelcome(from: PeerId, to: PeerId): boolean {
+  #isAccepted(from: PeerId, to: PeerId): boolean {
     if (this.#hasRemoved(from, to) || this.#hasRemoved(to, from)) return false;
     return this.#isKnown(from, to) && this.#isKnown(to, from);
   }
 
   /** Whether `by` takes the store behind `peer` for that peer. */
   #isKnown(peer: PeerId, by: PeerId): boolean {
-    const shown = this.#endpoints.get(peer)?.identity;
+    const identity = this.#endpoints.get(peer)?.identity;
     const knowing = this.#endpoints.get(by)?.identity;
-    if (!shown || !knowing) return true;
-    return knowing.accepts(peer, shown.store);
+    if (!identity || !knowing) return true;
+    return knowing.accepts(peer, identity.store);
   }
 
   #hasRemoved(by: PeerId, peer: PeerId): boolean {
@@ -283,10 +283,10 @@ export class SimNetwork {
   #reject(by: PeerId, peer: PeerId): void {
     const dials = (): boolean => this.#hasRemoved(by, peer) && !this.#hasRemoved(peer, by);
     const link = linkKey(by, peer);
-    if (!dials() || this.#refused.has(link)) return;
-    this.#refused.add(link);
+    if (!dials() || this.#unreachable.has(link)) return;
+    this.#unreachable.add(link);
     this.#time.after(REDIAL_MILLIS, () => {
-      this.#refused.delete(link);
+      this.#unreachable.delete(link);
       const dialer = this.#endpoints.get(peer);
       if (dialer === undefined || !this.#endpoints.has(by) || !dials()) return;
       // A node ignores membership claims from a peer that it does not know.
@@ -306,7 +306,7 @@ export class SimNetwork {
       if (!this.isCut(from, to) && !this.isCut(to, from)) {
         dialer.process.run(() => {
           close(dialer, to);
-          dialer.onEvent({ kind: "peer-refused", peer: to });
+          dialer.onEvent({ kind: "peer-down", peer: to });
         });
       }
       this.#redial(from, to, left - 1);
@@ -336,7 +336,7 @@ export class SimNetwork {
     const delay = this.#delayMillis();
     const bytesPerMilli = this.#slow.get(key);
     if (this.#profile.reorders && bytesPerMilli === undefined) return delay;
-    const onTheWire = bytesPerMilli === undefined ? 0 : bytesOf(message) / bytesPerMilli;
+    const onTheWire = bytesPerMilli === undefined ? 0 : messageBytes(message) / bytesPerMilli;
     const last = this.#lastArrival.get(key) ?? 0;
     const at = Math.max(this.#time.now + delay, last) + onTheWire;
     this.#lastArrival.set(key, at);
@@ -359,7 +359,7 @@ const PEERS_MAX = 1024;
 
 const linkKey = (from: PeerId, to: PeerId): number => from * PEERS_MAX + to;
 
-function bytesOf(message: Message): number {
+function messageBytes(message: Message): number {
   if (message.kind !== "append") return MESSAGE_BYTES;
   return message.entries.reduce((bytes, { data }) => bytes + data.length, MESSAGE_BYTES);
 }

@@ -59,7 +59,7 @@ const DRIFT_MAX = 0.02;
 export class SimProcess implements Timers {
   readonly #time: VirtualTime;
   readonly #afterTurn: () => void;
-  readonly #onSuicide: () => void;
+  readonly #onSelfKill: () => void;
   #state: "running" | "frozen" | "dead" = "running";
   #waiting: (() => void)[] = [];
   #fatalCallIn = 0;
@@ -70,11 +70,11 @@ export class SimProcess implements Timers {
     /** Called after everything that ran inside this process. */
     readonly afterTurn: () => void;
     /** Called when the process died inside its own turn, after the turn was unwound. */
-    readonly onSuicide: () => void;
+    readonly onSelfKill: () => void;
   }) {
     this.#time = options.time;
     this.#afterTurn = options.afterTurn;
-    this.#onSuicide = options.onSuicide;
+    this.#onSelfKill = options.onSelfKill;
   }
 
   get nowMillis(): number {
@@ -108,7 +108,7 @@ export class SimProcess implements Timers {
       turn();
     } catch (error) {
       if (!(error instanceof ProcessDied)) throw error;
-      this.#onSuicide();
+      this.#onSelfKill();
       return false;
     }
     return true;

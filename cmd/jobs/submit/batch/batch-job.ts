@@ -47,7 +47,7 @@ export function completeBatchJob(
   }
   if (!isSandboxedBatchJob(spec)) return spec;
   const keepsAll = spec.artifacts.length === 0 && startsInWorkDirectory(spec);
-  const defaults = defaultsOf(spec, cluster);
+  const defaults = describeDefaultLimits(spec, cluster);
   world.err("the script does not run in your directory; to run it as sbatch does, add --here\n");
   if (defaults.length > 0) world.err(`the script runs with ${defaults.join(", ")}\n`);
   if (keepsAll) {
@@ -72,7 +72,7 @@ function withOutputFiles(spec: JobSpec, jobId: string, world: Pick<World, "err">
 const SET_ON_NODE = /^(?:USER|LOGNAME|SHELL|SHLVL|HOSTNAME|(?:OLD)?PWD|_|NL_\w+|SLURM_\w+)$/;
 
 function withVariables(spec: JobSpec, world: Pick<World, "env" | "err">): JobSpec {
-  const env = { ...variablesOf(spec), ...spec.env };
+  const env = { ...slurmVariables(spec), ...spec.env };
   const script = spec.files.find(({ path }) => path === SCRIPT_PATH)?.content;
   const code = atob(script ?? env["SBATCH_SCRIPT"] ?? "").replaceAll(/^[ \t]*#.*/gm, "");
   const isSet = (name: string): boolean =>
@@ -102,7 +102,7 @@ const startsInWorkDirectory = ({ driver, upload, volumes, workdir }: JobSpec): b
   !volumes.some(({ target }) => /^\/work\/?$/.test(target));
 
 /** The default limits that apply, which are far below those of a Slurm partition. */
-function defaultsOf(spec: JobSpec, cluster: ClusterDefaults): readonly string[] {
+function describeDefaultLimits(spec: JobSpec, cluster: ClusterDefaults): readonly string[] {
   const { driver, network, resources, timeoutMillis } = spec;
   const { pids } = SPEC_DEFAULTS.resources;
   const isOmitted = (field: Defaultable): boolean =>
@@ -119,7 +119,7 @@ function defaultsOf(spec: JobSpec, cluster: ClusterDefaults): readonly string[] 
 }
 
 /** The output variables of sbatch(1), for one task on one node. */
-function variablesOf({ array, gpus, name, resources }: JobSpec): JobSpec["env"] {
+function slurmVariables({ array, gpus, name, resources }: JobSpec): JobSpec["env"] {
   const cores = Math.ceil(resources.cpuMillis / 1_000);
   const named = (names: string, value: string | number) =>
     names.split(" ").map((suffix) => [`SLURM_${suffix}`, `${value}`] as const);

@@ -101,7 +101,7 @@ export function batchOutput(
 }
 
 /** A backslash turns all symbols off, and an unknown symbol stands for itself. */
-function partsOf(pattern: string): readonly Part[] {
+function parsePattern(pattern: string): readonly Part[] {
   if (pattern.includes("\\")) return [{ kind: "text", text: pattern.replace(/\\(.?)/g, "$1") }];
   return pattern.split(/(%%|%\d*[AabJjNnstux])/).map((text, at): Part => {
     if (at % 2 === 0 || text === "%%") return { kind: "text", text: at % 2 === 0 ? text : "%" };
@@ -112,7 +112,7 @@ function partsOf(pattern: string): readonly Part[] {
 
 /** A path with a slash, so that it has a directory and cannot be read as an option. */
 function shellWord(pattern: string): string {
-  const words = partsOf(pattern.startsWith("/") ? pattern : `./${pattern}`).map((part) => {
+  const words = parsePattern(pattern.startsWith("/") ? pattern : `./${pattern}`).map((part) => {
     if (part.kind === "text") return `'${part.text.replaceAll("'", `'\\''`)}'`;
     const number = NUMBERS[part.letter];
     if (number === undefined) return `"${NAMES[part.letter]}"`;
@@ -126,7 +126,7 @@ function knownName(pattern: string, { array, name }: JobSpec, jobId: string): st
   const id = slurmId(jobId);
   const ofOneJob = array === null ? { J: id, j: id, a: NO_INDEX } : {};
   const numbers: Readonly<Record<string, string | undefined>> = { A: id, ...ofOneJob };
-  const texts = partsOf(pattern).map((part) => {
+  const texts = parsePattern(pattern).map((part) => {
     if (part.kind === "text") return part.text;
     if (part.letter === "x") return name;
     return numbers[part.letter]?.padStart(part.width, "0") ?? `%${part.width || ""}${part.letter}`;

@@ -18,36 +18,40 @@ const OWN_ENV = { DATA: "1", MODE: "1", OWN: "1", GIVEN: "1", HOME: "/", USER: "
 
 /** The job that `nl submit -f` sends, the warnings about the file, and the notes about the job. */
 async function submit(text: string, flags: Flags = {}, command: readonly string[] = []) {
-  const said: string[] = [];
+  const printed: string[] = [];
   const notes: string[] = [];
   const world = {
     env: OWN_ENV,
     readInput: async () => text,
-    err: (line: string) => void said.push(line),
+    err: (line: string) => void printed.push(line),
   } as unknown as World;
   const given = new Map(Object.entries(flags));
   const invocation = new Invocation({ flags: given, positionals: [], command });
-  const { fields, written, faultOf } = await readSpecFile("-", {
+  const { fields, written, toFailure } = await readSpecFile("-", {
     invocation,
     world,
     uploads: new Uploads({ invocation, world }),
   });
-  const spec = specFlags(invocation, world)(await parseSpec(fields, written, faultOf));
+  const spec = specFlags(invocation, world)(await parseSpec(fields, written, toFailure));
   const job = completeBatchJob(
     spec,
     { env: OWN_ENV, err: (line) => void notes.push(`${line}`) },
     { jobId: JOB_ID },
   );
-  return { job, said, notes: notes.join(""), text };
+  return { job, printed, notes: notes.join(""), text };
 }
 
-const scriptOf = (...options: readonly string[]): string =>
+const batchScript = (...options: readonly string[]): string =>
   `#!/bin/bash\n${options.map((option) => `#SBATCH ${option}\n`).join("")}\nmake\n`;
 
-const jobOf = (...options: readonly string[]) => submit(scriptOf(...options));
+const submitWithOptions = (...options: readonly string[]) => submit(batchScript(...options));
 
 /** Runs the job's command with another program in the place of the script. */
-function outputOf({ command, env }: JobSpec, program: string, own: JobSpec["env"] = {}): string {
+function runAndCapture(
+  { command, env }: JobSpec,
+  program: string,
+  own: JobSpec["env"] = {},
+): string {
   const whole = { ...env, ...own, NL_JOB_ID: JOB_ID, PATH: "/nonexistent" };
   return Bun.spawnSync(command.with(0, "/bin/sh").with(3, `/usr/bin/${program}`), {
     env: whole,
@@ -55,14 +59,18 @@ function outputOf({ command, env }: JobSpec, program: string, own: JobSpec["env"
 }
 
 test("an sbatch script is sent unchanged and gets Slurm's variables", async () => {
-  const { job, said, text } = await jobOf("-J 'my job' --cpus-per-task=2 # two", "-n1", "-N 1");
+  const { job, printed, text } = await submitWithOptions(
+    "-J 'my job' --cpus-per-task=2 # two",
+    "-n1",
+    "-N 1",
+  );
 
   const [file] = job.files;
   expect(Buffer.from(file?.content ?? "", "base64").toString()).toBe(text);
   expect(job.driver).toBe("process");
   expect(job.command.at(-1)).toBe(file?.path ?? "");
   expect(job.env).toMatchObject({ SLURM_JOB_NAME: "my job", SLURM_CPUS_PER_TASK: "2" });
-  expect(said).toEqual([]);
+  expect(printed).toEqual([]);
 });
 
 const array = (items: readonly number[], maxParallel = 0) => ({
@@ -101,16 +109,16 @@ test.each<[string, object]>([
     },
   ],
 ])("#SBATCH %s is supported", async (options, expected) => {
-  const { job, said } = await jobOf(options);
+  const { job, printed } = await submitWithOptions(options);
 
   expect(job).toMatchObject(expected);
-  expect(said).toEqual([]);
+  expect(printed).toEqual([]);
 });
 
 test("each unsupported option is reported once, with its alternative", async () => {
-  const { said } = await jobOf("--output=a.txt -n 8", "--output=b.txt --exclusive");
+  const { printed } = await submitWithOptions("--output=a.txt -n 8", "--output=b.txt --exclusive");
 
-  expect(said).toEqual([
+  expect(printed).toEqual([
     "standard input: --output=b.txt is ignored: use nl logs, or add --here\n",
     "standard input: --ntasks=8 is ignored: use --array N, or --cpu N for one task\n",
     "standard input: --exclusive is ignored: nl has no equivalent\n",
@@ -141,15 +149,15 @@ test.each([
   "\u2013array=1-3",
   "hetjob",
 ])("%s is rejected, because ignoring it would change what runs", async (option) => {
-  await expect(jobOf(option)).rejects.toThrow(/^standard input: .* is not supported/);
+  await expect(submitWithOptions(option)).rejects.toThrow(/^standard input: .* is not supported/);
 });
 
 test.each(["--job-name=my array job", "--comment=before the deadline", "--array=1-3 samples"])(
   "the extra words of %s are only reported, because they change nothing",
   async (option) => {
-    const { said } = await submit(scriptOf(option));
+    const { printed } = await submit(batchScript(option));
 
-    expect(said).toContainEqual(expect.stringContaining("it is not an option"));
+    expect(printed).toContainEqual(expect.stringContaining("it is not an option"));
   },
 );
 
@@ -164,28 +172,28 @@ test.each([
   "--gpus-per-node=2",
   "--gpus-per-task 2",
 ])("%s reserves GPUs, with or without an image", async (option) => {
-  const { job } = await submit(scriptOf(option), { image: "cuda" });
+  const { job } = await submit(batchScript(option), { image: "cuda" });
 
   expect(job).toMatchObject({ gpus: "2", driver: "docker" });
-  expect((await jobOf(option)).job).toMatchObject({ gpus: "2", driver: "process" });
+  expect((await submitWithOptions(option)).job).toMatchObject({ gpus: "2", driver: "process" });
 });
 
 test("licences become named resources", async () => {
-  expect((await jobOf("-L Matlab@flex:2,db")).job).toMatchObject({
+  expect((await submitWithOptions("-L Matlab@flex:2,db")).job).toMatchObject({
     reserve: ["matlab-flex=2", "db=1"],
   });
 });
 
 test("words after -- are the script's arguments", async () => {
-  const { job } = await submit(scriptOf("-J a"), {}, ["[%s]", "a b", "$c"]);
+  const { job } = await submit(batchScript("-J a"), {}, ["[%s]", "a b", "$c"]);
 
-  expect(outputOf(job, "printf")).toBe("[a b][$c]");
+  expect(runAndCapture(job, "printf")).toBe("[a b][$c]");
 });
 
 test("Slurm's variables follow the flags, and its ids are numbers", async () => {
-  const { job } = await submit(scriptOf("-c 2"), { array: "2", cpu: "4" });
+  const { job } = await submit(batchScript("-c 2"), { array: "2", cpu: "4" });
 
-  const output = outputOf(job, "env", { NL_ARRAY_ID: "a", NL_ARRAY_INDEX: "1" });
+  const output = runAndCapture(job, "env", { NL_ARRAY_ID: "a", NL_ARRAY_INDEX: "1" });
 
   expect(output).toMatch(/^SLURM_JOB_ID=\d+$/m);
   expect(output).toMatch(/^SLURM_ARRAY_JOB_ID=\d+$/m);
@@ -195,7 +203,7 @@ test("Slurm's variables follow the flags, and its ids are numbers", async () => 
 });
 
 test("indexes on the command line replace those of the script; a count does not", async () => {
-  const script = scriptOf("--array=1-100%5");
+  const script = batchScript("--array=1-100%5");
 
   expect((await submit(script, { array: "7,9-10" })).job).toMatchObject(array([7, 9, 10], 5));
   await expect(submit(script, { array: "7" })).rejects.toThrow("--array 7 is a count");
@@ -213,18 +221,18 @@ test("a file that starts with #! is a script, unless it is a job file", async ()
 });
 
 test("a directive that sbatch does not read is reported", async () => {
-  const { job, said } = await submit("#!/bin/sh\nset -e\n#SBATCH --array=1-3\n");
+  const { job, printed } = await submit("#!/bin/sh\nset -e\n#SBATCH --array=1-3\n");
 
   expect(job.array).toBeNull();
-  expect(said).toEqual([expect.stringContaining("line 3 is ignored")]);
+  expect(printed).toEqual([expect.stringContaining("line 3 is ignored")]);
 });
 
 test.each(["#sbatch", "#SBTACH", "#SBATCH:"])("a line with %s is reported", async (start) => {
-  const { said } = await submit(
+  const { printed } = await submit(
     `#!/bin/sh\n${start} --array=1-3\n##SBATCH -H\n# SBATCH -H\nmake\n`,
   );
 
-  expect(said).toEqual([expect.stringContaining("line 2 is ignored")]);
+  expect(printed).toEqual([expect.stringContaining("line 2 is ignored")]);
 });
 
 test("with --here, your variables that the script reads and does not get are reported", async () => {
@@ -245,11 +253,11 @@ test("a carriage return is kept, unless it is the script's line ending", async (
 });
 
 test("with --here, the script starts in the directory of --chdir", async () => {
-  const { job, said } = await submit(scriptOf("-D runs/1"), { here: true });
+  const { job, printed } = await submit(batchScript("-D runs/1"), { here: true });
 
   expect(job.here).toBe(`${process.cwd()}/runs/1`);
   expect(job.env["SLURM_SUBMIT_DIR"]).toBe(process.cwd());
-  expect(said).toEqual([]);
+  expect(printed).toEqual([]);
 });
 
 test("a Slurm variable that the script reads and nl does not set is reported", async () => {
@@ -267,8 +275,8 @@ cp $SLURM_JOB_ID.$SLURM_ARRAY_TASK_ID $SLURM_TMPDIR/$SLURM_OWN $SLURM_GIVEN $SLU
 });
 
 test("the script's files are kept, and the default limits are reported", async () => {
-  const plain = await jobOf();
-  const own = await submit(scriptOf("--time=UNLIMITED --mem=1G"), { artifact: ["out"] });
+  const plain = await submitWithOptions();
+  const own = await submit(batchScript("--time=UNLIMITED --mem=1G"), { artifact: ["out"] });
 
   expect(plain.job.artifacts).toEqual(["**"]);
   expect(plain.notes).toContain("a timeout of 1h (--timeout), 256 MiB (--memory)");
@@ -284,15 +292,21 @@ async function startHere(options: string, body: string, own: JobSpec["env"] = {}
   const cwd = mkdtempSync(join(scratch, "job-"));
   writeFileSync(join(cwd, "old"), "old\n");
   const script = `#!/bin/sh\n#SBATCH -J sim -D ${cwd} ${options}\n${body}\n`;
-  const { job, notes, said } = await submit(script, { here: true });
+  const { job, notes, printed } = await submit(script, { here: true });
   const env = { ...job.env, ...own, NL_JOB_ID: JOB_ID, PATH: "/usr/bin:/bin" };
   const child = Bun.spawn([...job.command], { cwd, env, stderr: "pipe", detached: true });
-  return { child, cwd, notes, said, read: (name: string) => readFileSync(join(cwd, name), "utf8") };
+  return {
+    child,
+    cwd,
+    notes,
+    printed,
+    read: (name: string) => readFileSync(join(cwd, name), "utf8"),
+  };
 }
 
 const BOTH_STREAMS = "echo a; echo b >&2; echo c; exit 3";
 
-test("with --here, the output goes to slurm-ID.out, which is named, and to the job", async () => {
+test("with --here, the output is written to slurm-ID.out, which is named, and to the job", async () => {
   const { child, cwd, notes, read } = await startHere("", `echo $SLURM_JOB_ID; ${BOTH_STREAMS}`);
 
   const output = await child.stdout.text();
@@ -316,13 +330,13 @@ test.each<[string, Readonly<Record<string, string>>]>([
   ["-o old --open-mode=append", { old: "old\na\nb\nc\n" }],
 ])("with --here, #SBATCH %s names the files", async (options, files) => {
   const element = options.startsWith("-a") ? { NL_ARRAY_ID: "a", NL_ARRAY_ITEM: "7" } : {};
-  const { child, said, read } = await startHere(options, BOTH_STREAMS, element);
+  const { child, printed, read } = await startHere(options, BOTH_STREAMS, element);
 
   const streams = await Promise.all([child.stdout.text(), child.stderr.text()]);
 
   for (const [name, content] of Object.entries(files)) expect(read(name)).toBe(content);
   expect(streams).toEqual(Object.keys(files).length === 2 ? ["a\nc\n", "b\n"] : ["a\nb\nc\n", ""]);
-  expect(said).toEqual([]);
+  expect(printed).toEqual([]);
 });
 
 test("with --here, the script reads --input, and does not run without its output file", async () => {

@@ -1,7 +1,7 @@
 import { type SpecError, specError } from "../../../../engine/documents/jobs/spec-error.ts";
 import { nearest } from "../../../../engine/lib/nearest.ts";
 import { err, ok, type Result } from "../../../../engine/lib/result.ts";
-import { bytesOf } from "../../../cli/input/decode-text.ts";
+import { encodeLossless } from "../../../cli/input/decode-text.ts";
 import { parseArrayIndexes } from "../array-indexes.ts";
 import { batchCommand, SCRIPT_PATH } from "./batch-job.ts";
 import { STREAM_VARIABLES } from "./batch-output.ts";
@@ -61,27 +61,27 @@ export function readBatchScript(
   for (const one of ["ntasks", "nodes", "ntasks-per-node"]) take(one, onlyOne);
   take("begin", (value) => (/^now(?:\+0)?$/i.test(value) ? true : null));
   take("requeue", () => true);
-  const content = text.isWellFormed() ? { text } : { base64: bytesOf(text).toBase64() };
+  const content = text.isWellFormed() ? { text } : { base64: encodeLossless(text).toBase64() };
   const fields = {
     name,
     command: batchCommand(args),
     files: { [SCRIPT_PATH]: { ...content, executable: true } },
     env: {
-      ...take("export", (value) => exportedOf(value, notes)),
+      ...take("export", (value) => parseExport(value, notes)),
       ...(isHere && takeStreams(take)),
     },
     resources: takeResources(take, gpus),
-    timeout: take("time", (value) => timeoutOf(value, notes)),
+    timeout: take("time", (value) => parseTimeout(value, notes)),
     gpus: gpus === 0 ? undefined : `${gpus}`,
-    reserve: take("licenses", licencesOf),
+    reserve: take("licenses", parseLicences),
     on_lost: take("no-requeue", () => "fail"),
-    array: take("array", arrayOf),
-    ...take("dependency", (value) => dependencyOf(value, name)),
+    array: take("array", parseArray),
+    ...take("dependency", (value) => parseSlurmDependency(value, name)),
   };
   const directory = isHere ? take("chdir", String) : undefined;
   const error = errorIn(text, directives);
   if (error !== null) return err(error);
-  return ok({ fields, directory, left: [...notes, ...warningsOf(text, directives)] });
+  return ok({ fields, directory, left: [...notes, ...directiveWarnings(text, directives)] });
 }
 
 /** A carriage return within a line is data, and so is any in a script with an appended archive. */
@@ -127,7 +127,10 @@ function optionError([option, value]: readonly [string, string]): SpecError | nu
 const decisiveLike = (option: string): string =>
   DECISIVE.find((name) => name.startsWith(option)) ?? nearest(option, DECISIVE) ?? "";
 
-function warningsOf(text: string, { options, stray, unreadLines }: Directives): readonly string[] {
+function directiveWarnings(
+  text: string,
+  { options, stray, unreadLines }: Directives,
+): readonly string[] {
   const [, other] = OTHER_DIRECTIVE.exec(text) ?? [];
   return [
     ...[...options].map(
@@ -182,7 +185,7 @@ function takeGpus(take: Take, notes: string[]): number {
 }
 
 /** `NAME[@SERVER][:COUNT]`, joined by commas. `matlab@flex` becomes the resource `matlab-flex`. */
-function licencesOf(text: string): readonly string[] | null {
+function parseLicences(text: string): readonly string[] | null {
   const claims = text.split(",").map((licence) => {
     const [, name, count = "1"] = /^([\w.@-]+)(?:[:*](\d+))?$/.exec(licence) ?? [];
     return name && `${name.toLowerCase().replace(/[_.@]/g, "-")}=${count}`;
@@ -195,14 +198,14 @@ function takeResources(take: Take, gpus: number): Fields {
     each === undefined ? undefined : count * each;
   const perGpu = (option: string, read: (value: string) => number | null) =>
     gpus === 0 ? undefined : times(gpus, take(option, read));
-  const cpu = take("cpus-per-task", countOf) ?? perGpu("cpus-per-gpu", countOf) ?? 1;
-  const perCore = times(cpu, take("mem-per-cpu", mebibytesOf));
-  const memory = take("mem", mebibytesOf) ?? perCore ?? perGpu("mem-per-gpu", mebibytesOf);
+  const cpu = take("cpus-per-task", parseCount) ?? perGpu("cpus-per-gpu", parseCount) ?? 1;
+  const perCore = times(cpu, take("mem-per-cpu", parseMebibytes));
+  const memory = take("mem", parseMebibytes) ?? perCore ?? perGpu("mem-per-gpu", parseMebibytes);
   return { cpu, memory: memory === undefined ? undefined : `${memory}Mi` };
 }
 
 /** `ALL,NAME=VALUE`. The caller's own variables are not copied: they may hold credentials. */
-function exportedOf(text: string, notes: string[]): Fields {
+function parseExport(text: string, notes: string[]): Fields {
   const entries = text.split(",").flatMap((part) => {
     const [, name, value] = /^([^=]+)=(.*)$/.exec(part) ?? [];
     if (name !== undefined) return [[name, value] as const];
@@ -212,19 +215,19 @@ function exportedOf(text: string, notes: string[]): Fields {
   return Object.fromEntries(entries);
 }
 
-function timeoutOf(text: string, notes: string[]): string | null {
-  if (!/^(?:[0:-]+|-1|UNLIMITED|INFINITE)$/i.test(text)) return durationOf(text);
+function parseTimeout(text: string, notes: string[]): string | null {
+  if (!/^(?:[0:-]+|-1|UNLIMITED|INFINITE)$/i.test(text)) return parseSlurmDuration(text);
   notes.push(`--time=${text} becomes 720h, the longest timeout`);
   return "720h";
 }
 
-const countOf = (text: string): number | null =>
+const parseCount = (text: string): number | null =>
   /^[1-9]\d{0,5}$/.test(text) ? Number(text) : null;
 
 const onlyOne = (text: string): true | null => (/^1(?:-1)?$/.test(text) ? true : null);
 
 /** `4G`; the default unit is mebibytes. */
-function mebibytesOf(text: string): number | null {
+function parseMebibytes(text: string): number | null {
   const [, amount, unit = "M"] =
     /^(?=[\d.]*[1-9])(\d+(?:\.\d+)?)(?:([KMGT])i?)?B?$/i.exec(text) ?? [];
   const power = "KMGT".indexOf(unit.toUpperCase()) - 1;
@@ -232,7 +235,7 @@ function mebibytesOf(text: string): number | null {
 }
 
 /** Minutes, `minutes:seconds`, `hours:minutes:seconds`, or `days-hours` and so on. */
-function durationOf(text: string): string | null {
+function parseSlurmDuration(text: string): string | null {
   const [, days, first = "", second = "0", third] =
     /^(?:(\d+)-)?(\d+)(?::(\d+))?(?::(\d+))?$/.exec(text) ?? [];
   const beginsWithHours = days !== undefined || third !== undefined;
@@ -242,7 +245,7 @@ function durationOf(text: string): string | null {
   return all > 0 ? `${all}s` : null;
 }
 
-function arrayOf(text: string): Fields | null {
+function parseArray(text: string): Fields | null {
   const array = parseArrayIndexes(text);
   return array === null ? null : { items: array.items, max_parallel: array.maxParallel ?? 0 };
 }
@@ -254,7 +257,7 @@ const ENDS: Readonly<Record<string, string>> = {
 };
 
 /** `afterok:ID:ID,afterany:ID`, and `singleton`: one job of this name at a time. */
-function dependencyOf(text: string, name: string): Fields | null {
+function parseSlurmDependency(text: string, name: string): Fields | null {
   const parts = text.split(",");
   const lists = parts.filter((part) => part !== "singleton");
   if (!lists.every((list) => /^after(?:ok|notok|any)(?::[^:?+]+)+$/.test(list))) return null;

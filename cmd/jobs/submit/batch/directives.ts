@@ -53,7 +53,7 @@ export function readDirectives(text: string): Directives {
   const command = lines.findIndex((line) => !/^\s*(?:#|$)/.test(line));
   const isRead = (line: string, at: number) =>
     DIRECTIVE.test(line) && (command < 0 || at < command);
-  const words = lines.filter(isRead).flatMap(wordsOf);
+  const words = lines.filter(isRead).flatMap(splitWords);
   const unreadLines = lines.flatMap((line, at) =>
     LIKE_DIRECTIVE.test(line) && !isRead(line, at) ? [at + 1] : [],
   );
@@ -62,7 +62,7 @@ export function readDirectives(text: string): Directives {
 
 const WORD = /(?:\\.|[^\s"'#]|"[^"]*"|'[^']*')+|#.*/g;
 
-function wordsOf(line: string): Word[] {
+function splitWords(line: string): Word[] {
   // `--time = 10` means `--time=10`.
   const options = line.replace(DIRECTIVE, "").replaceAll(/(\s--[\w-]+)\s+=/g, "$1=");
   return (options.match(WORD) ?? [])

@@ -8,7 +8,7 @@ import { JobsService, ListJobsRequest } from "../../../../proto/gen/nl/v1/jobs.t
 import { type Node, NodesService } from "../../../../proto/gen/nl/v1/nodes.ts";
 import { ok, type Result } from "../../../lib/result.ts";
 import type { NlError } from "../../../model/error-code.ts";
-import { type CompatCall, callApi } from "../call-api.ts";
+import { type CompatCall, callNativeApi } from "../call-api.ts";
 
 /** Used only to count the dead letters. */
 const DEAD_LETTERS = ListJobsRequest.fromPartial({ deadLetters: true, limit: 1, stale: true });
@@ -16,11 +16,11 @@ const DEAD_LETTERS = ListJobsRequest.fromPartial({ deadLetters: true, limit: 1, 
 export async function getClusterHealth(
   compatCall: CompatCall,
 ): Promise<Result<GetClusterHealthResponse, NlError>> {
-  const status = await callApi(compatCall, ClusterService.getStatus, {});
+  const status = await callNativeApi(compatCall, ClusterService.getStatus, {});
   if (!status.ok) return status;
-  const workers = await askWorkers(compatCall);
+  const workers = await fetchWorkers(compatCall);
   if (!workers.ok) return workers;
-  const dead = await callApi(compatCall, JobsService.listJobs, DEAD_LETTERS);
+  const dead = await callNativeApi(compatCall, JobsService.listJobs, DEAD_LETTERS);
   if (!dead.ok) return dead;
   const { leaderId, nodeId, role, counts } = status.value;
   const leader = workers.value.nodes.find(({ id }) => id === leaderId);
@@ -29,7 +29,7 @@ export async function getClusterHealth(
     leaderAddress: leader?.rpcAddress ?? "",
     isLeader: leaderId === nodeId,
     workerCount: workers.value.workers.length,
-    activeWorkerCount: workers.value.workers.filter((one) => statusOf(one) === "active").length,
+    activeWorkerCount: workers.value.workers.filter((one) => workerStatus(one) === "active").length,
     pendingJobs: counts?.pending ?? 0,
     runningJobs: (counts?.running ?? 0) + (counts?.assigned ?? 0),
     dlqJobs: dead.value.total,
@@ -41,16 +41,16 @@ export async function listWorkers(
   compatCall: CompatCall,
   { statusFilter }: ListWorkersRequest,
 ): Promise<Result<ListWorkersResponse, NlError>> {
-  const found = await askWorkers(compatCall);
+  const found = await fetchWorkers(compatCall);
   if (!found.ok) return found;
   const workers = found.value.workers
-    .filter((one) => statusFilter === "" || statusOf(one) === statusFilter)
+    .filter((one) => statusFilter === "" || workerStatus(one) === statusFilter)
     .map((one) => ({
       id: one.id,
       address: one.rpcAddress,
       maxConcurrentJobs: one.slots,
       activeJobs: one.running + one.assigned,
-      status: statusOf(one),
+      status: workerStatus(one),
       lastHeartbeat: new Date(compatCall.platform.clock.now() - one.lastHeardMillis),
       capabilities: { ...one.labels, drivers: one.drivers.join(",") },
     }));
@@ -59,15 +59,15 @@ export async function listWorkers(
 
 type Found = { readonly nodes: readonly Node[]; readonly workers: readonly Node[] };
 
-async function askWorkers(compatCall: CompatCall): Promise<Result<Found, NlError>> {
-  const listed = await callApi(compatCall, NodesService.listNodes, { stale: false });
+async function fetchWorkers(compatCall: CompatCall): Promise<Result<Found, NlError>> {
+  const listed = await callNativeApi(compatCall, NodesService.listNodes, { stale: false });
   if (!listed.ok) return listed;
   const { nodes } = listed.value;
   return ok({ nodes, workers: nodes.filter(({ roles }) => roles.includes("worker")) });
 }
 
 /** Conductor's states are active, suspected and failed. A draining node is reported as failed. */
-function statusOf({ liveness, eligibility }: Node): string {
+function workerStatus({ liveness, eligibility }: Node): string {
   if (liveness === "suspect") return "suspected";
   return liveness === "alive" && eligibility === "ready" ? "active" : "failed";
 }

@@ -4,7 +4,7 @@ import { asBuffer } from "../../../lib/as-buffer.ts";
 import { REDACTED } from "../../../model/redacted.ts";
 import { TYPE_LABEL } from "../../../model/template-labels.ts";
 import type { CompatCall } from "../call-api.ts";
-import { readBytes } from "../output.ts";
+import { readOutputBytes } from "../output.ts";
 
 /** The payload file of the type `custom`; other types read the payload from standard input. */
 const PAYLOAD_FILE = "/work/payload";
@@ -33,33 +33,33 @@ export function conductorJob(job: Job): TheirJob {
     priority: Math.round((spec?.priority ?? 0) / PRIORITY_STEP),
     status: state,
     assignedTo: nodeId,
-    createdAt: timeOf(job.submittedAt),
-    startedAt: timeOf(job.startedAt),
-    completedAt: timeOf(job.finishedAt),
+    createdAt: optionalDate(job.submittedAt),
+    startedAt: optionalDate(job.startedAt),
+    completedAt: optionalDate(job.finishedAt),
     result: undefined,
     retryCount: job.attempts.filter(({ cause }) => cause === "retry").length,
     maxRetries: spec?.retries?.count ?? 0,
-    errorMessage: failureOf(job),
+    errorMessage: failureText(job),
     timeoutSeconds: Math.round((spec?.timeoutMillis ?? 0) / 1_000),
   };
 }
 
 export async function conductorJobWithResult(compatCall: CompatCall, job: Job): Promise<TheirJob> {
-  const theirs = conductorJob(job);
-  if (job.finishedAt === 0 && theirs.errorMessage === "") return theirs;
-  const { output, stderr, error } = await readBytes(compatCall, job);
+  const converted = conductorJob(job);
+  if (job.finishedAt === 0 && converted.errorMessage === "") return converted;
+  const { output, stderr, error } = await readOutputBytes(compatCall, job);
   // Conductor's command-line client prints only `errorMessage`, so it includes the likely cause.
   const cause = stderr.trimEnd().split("\n").at(-1)?.slice(0, CAUSE_LENGTH_MAX).toWellFormed();
   const errorMessage =
-    theirs.errorMessage && [theirs.errorMessage, cause].filter(Boolean).join(": ");
-  if (job.finishedAt === 0) return { ...theirs, errorMessage };
+    converted.errorMessage && [converted.errorMessage, cause].filter(Boolean).join(": ");
+  if (job.finishedAt === 0) return { ...converted, errorMessage };
   const durationMs = job.startedAt === 0 ? 0 : job.finishedAt - job.startedAt;
   const result = { success: job.state === "completed", output, error, durationMs };
-  return { ...theirs, errorMessage, result };
+  return { ...converted, errorMessage, result };
 }
 
 /** Why the job failed or, while it waits for a retry, why its last attempt did. */
-function failureOf({ state, reason, detail, exitCode, attempts }: Job): string {
+function failureText({ state, reason, detail, exitCode, attempts }: Job): string {
   if (state === "failed") return detail || describe(reason, exitCode);
   const last = reason === "backoff" ? attempts.at(-1) : undefined;
   return last === undefined ? "" : last.detail || describe(last.end, last.exitCode);
@@ -68,7 +68,8 @@ function failureOf({ state, reason, detail, exitCode, attempts }: Job): string {
 const describe = (reason: string, exitCode: number | undefined): string =>
   exitCode === undefined ? reason : `exit code ${exitCode}`;
 
-const timeOf = (millis: number): Date | undefined => (millis === 0 ? undefined : new Date(millis));
+const optionalDate = (millis: number): Date | undefined =>
+  millis === 0 ? undefined : new Date(millis);
 
 /** The id in a payload that `payloadOf` returned as a reference; null for any other payload. */
 export function referencedJob(bytes: Uint8Array): string | null {

@@ -25,19 +25,19 @@ import type { JobSpec } from "../../../model/job-spec.ts";
 import { TYPE_LABEL, VERSION_LABEL } from "../../../model/template-labels.ts";
 import { specFromMessage, specToMessage } from "../../../model/wire/spec-message.ts";
 import { specByType } from "../../templates/spec-by-type.ts";
-import { type CompatCall, callApi } from "../call-api.ts";
-import { cancelAndWait, cancelMessage, getJob } from "../job-calls.ts";
+import { type CompatCall, callNativeApi } from "../call-api.ts";
+import { cancelAndWait, cancelMessage, fetchJob } from "../job-calls.ts";
 import { conductorJob, conductorJobWithResult, conductorPriority, referencedJob } from "./job.ts";
 
 const RETRIES_MAX = 1_000;
 
 /** A Conductor job type maps to a template, and its payload to the template's payload. */
-export async function submitJob(
+export async function submitConductorJob(
   compatCall: CompatCall,
   request: SubmitJobRequest,
 ): Promise<Result<SubmitJobResponse, NlError>> {
   // Otherwise the caller would be denied the first step, which is to render a template.
-  const denial = await compatCall.api.refuse(compatCall.caller, JobsService.submitJob.path);
+  const denial = await compatCall.api.reject(compatCall.caller, JobsService.submitJob.path);
   if (denial !== null) return err(denial);
   if (request.type === "") {
     return err(nlError("invalid_argument", "type: is required", "list types with nl template ls"));
@@ -56,7 +56,7 @@ async function submitTyped(
   request: SubmitJobRequest,
 ): Promise<Result<JobId, NlError>> {
   const typed = { name: request.type, parameters: {}, payload: request.payload };
-  const spec = await specByType((rpc, asked) => callApi(compatCall, rpc, asked), typed);
+  const spec = await specByType((rpc, request) => callNativeApi(compatCall, rpc, request), typed);
   if (!spec.ok) return spec;
   return submit(
     compatCall,
@@ -70,7 +70,7 @@ async function submitAgain(
   jobId: string,
   request: SubmitJobRequest,
 ): Promise<Result<JobId, NlError>> {
-  const found = await getJob(compatCall, jobId);
+  const found = await fetchJob(compatCall, jobId);
   if (!found.ok) return found;
   const message = found.value.spec;
   if (message?.labels[TYPE_LABEL] !== request.type) {
@@ -82,7 +82,7 @@ async function submitAgain(
   const spec = specToMessage(withOptions(before.value, request));
   const newJobId = mintJobId((n) => compatCall.platform.random.below(n));
   const rerun = { jobId, newJobId, spec, onlyFailed: false };
-  const again = await callApi(compatCall, JobsService.rerunJob, rerun);
+  const again = await callNativeApi(compatCall, JobsService.rerunJob, rerun);
   return again.ok ? ok(newJobId) : again;
 }
 
@@ -106,21 +106,21 @@ async function submit(compatCall: CompatCall, spec: JobSpec): Promise<Result<Job
   const jobId = mintJobId((n) => compatCall.platform.random.below(n));
   const jobs = [{ jobId, spec: specToMessage(spec) }];
   const request = { jobs, featureLevel: levelOfSpec(spec) };
-  const submitted = await callApi(compatCall, JobsService.submitNewer, request);
+  const submitted = await callNativeApi(compatCall, JobsService.submitNewer, request);
   if (!submitted.ok) return submitted;
   const failure = submitted.value.outcomes[0]?.failure;
   return failure === undefined ? ok(jobId) : err(fromFailure(failure));
 }
 
-export async function getJobStatus(
+export async function getConductorJobStatus(
   compatCall: CompatCall,
   { jobId }: GetJobStatusRequest,
 ): Promise<Result<GetJobStatusResponse, NlError>> {
-  const job = await getJob(compatCall, jobId);
+  const job = await fetchJob(compatCall, jobId);
   return job.ok ? ok({ job: await conductorJobWithResult(compatCall, job.value) }) : job;
 }
 
-export async function cancelJob(
+export async function cancelConductorJob(
   compatCall: CompatCall,
   { jobId }: CancelJobRequest,
 ): Promise<Result<CancelJobResponse, NlError>> {
@@ -128,7 +128,7 @@ export async function cancelJob(
   return stopped.ok ? ok({ success: true, message: cancelMessage(jobId, stopped.value) }) : stopped;
 }
 
-export async function listJobs(
+export async function listConductorJobs(
   compatCall: CompatCall,
   { statusFilter, ...page }: ListJobsRequest,
 ): Promise<Result<ListJobsResponse, NlError>> {
@@ -147,7 +147,7 @@ export async function retryFromDlq(
   compatCall: CompatCall,
   { jobId }: RetryFromDLQRequest,
 ): Promise<Result<RetryFromDLQResponse, NlError>> {
-  const found = await getJob(compatCall, jobId);
+  const found = await fetchJob(compatCall, jobId);
   if (!found.ok) return found;
   const { state } = found.value;
   if (state !== "failed") {
@@ -155,7 +155,7 @@ export async function retryFromDlq(
   }
   const newJobId = mintJobId((n) => compatCall.platform.random.below(n));
   const request = { jobId, newJobId, spec: undefined, onlyFailed: false };
-  const again = await callApi(compatCall, JobsService.rerunJob, request);
+  const again = await callNativeApi(compatCall, JobsService.rerunJob, request);
   if (!again.ok) return again;
   return ok({ success: true, message: `it runs again as ${newJobId}` });
 }
@@ -166,16 +166,16 @@ const READ_MAX = 20_000;
 
 async function listPart(
   compatCall: CompatCall,
-  asked: {
+  requested: {
     readonly states: string[];
     readonly deadLetters: boolean;
     readonly limit: number;
     readonly offset: number;
   },
 ): Promise<Result<ListJobsResponse, NlError>> {
-  const offset = Math.max(asked.offset, 0);
+  const offset = Math.max(requested.offset, 0);
   // The Conductor SDK filters and counts on the client, with a limit of 0 (all) or 10,000.
-  const limit = asked.limit > 0 ? asked.limit : Math.max(READ_MAX - offset, 1);
+  const limit = requested.limit > 0 ? requested.limit : Math.max(READ_MAX - offset, 1);
   if (offset + limit > READ_MAX) {
     const sentence = `offset: at most ${READ_MAX} jobs can be listed`;
     return err(nlError("invalid_argument", sentence, "to list all jobs, use nl ps"));
@@ -184,12 +184,12 @@ async function listPart(
   let [cursor, total] = ["", 0];
   do {
     const request = ListNlJobs.fromPartial({
-      states: asked.states,
-      deadLetters: asked.deadLetters,
+      states: requested.states,
+      deadLetters: requested.deadLetters,
       cursor,
       limit: Math.min(offset + limit - jobs.length, PAGE_MAX),
     });
-    const page = await callApi(compatCall, JobsService.listJobs, request);
+    const page = await callNativeApi(compatCall, JobsService.listJobs, request);
     if (!page.ok) return page;
     jobs.push(...page.value.jobs);
     cursor = page.value.nextCursor;

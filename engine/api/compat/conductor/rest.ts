@@ -1,7 +1,7 @@
 import type { Hono } from "hono";
 import { ClusterService } from "../../../../proto/gen/nl/v1/cluster.ts";
 import { problemResponse } from "../../http/problem.ts";
-import { type CompatCall, callApi } from "../call-api.ts";
+import { type CompatCall, callNativeApi } from "../call-api.ts";
 import type { Answering, Bound } from "../rest.ts";
 import { getClusterHealth, listWorkers } from "./cluster.ts";
 
@@ -14,9 +14,9 @@ export function serveConductor(app: Hono<Bound>, answering: Answering): void {
 async function showCluster(compatCall: CompatCall): Promise<Response> {
   const health = await getClusterHealth(compatCall);
   if (!health.ok) return problemResponse(health.error);
-  const status = await callApi(compatCall, ClusterService.getStatus, {});
+  const status = await callNativeApi(compatCall, ClusterService.getStatus, {});
   if (!status.ok) return problemResponse(status.error);
-  const listed = await callApi(compatCall, ClusterService.listMembers, {});
+  const listed = await callNativeApi(compatCall, ClusterService.listMembers, {});
   if (!listed.ok) return problemResponse(listed.error);
   const { term, commitIndex, appliedIndex, lastIndex } = status.value;
   return Response.json({

@@ -12,8 +12,8 @@ import { type Node, NodesService } from "../../../../proto/gen/nl/v1/nodes.ts";
 import { err, ok, type Result } from "../../../lib/result.ts";
 import type { NlError } from "../../../model/error-code.ts";
 import { unknownNode } from "../../../state/nodes/rejection.ts";
-import { type CompatCall, callApi, callForNumbers, withTimeout } from "../call-api.ts";
-import { commandOf, submittedIn } from "./log-command.ts";
+import { type CompatCall, callForNumbers, callNativeApi, withTimeout } from "../call-api.ts";
+import { submittedIn, toNomadCommand } from "./log-command.ts";
 
 const LOG_LIMIT = 100;
 /** nomad-lite waits as long. */
@@ -23,9 +23,9 @@ const DRAIN_POLL_MILLIS = 100;
 export async function getClusterStatus(
   compatCall: CompatCall,
 ): Promise<Result<GetClusterStatusResponse, NlError>> {
-  const status = await callApi(compatCall, ClusterService.getStatus, {});
+  const status = await callNativeApi(compatCall, ClusterService.getStatus, {});
   if (!status.ok) return status;
-  const listed = await callApi(compatCall, NodesService.listNodes, { stale: true });
+  const listed = await callNativeApi(compatCall, NodesService.listNodes, { stale: true });
   if (!listed.ok) return listed;
   const { nodes } = listed.value;
   // Only a leader tracks liveness, so without one the records are outdated.
@@ -50,16 +50,16 @@ export async function getRaftLogEntries(
   const numbers = await callForNumbers(compatCall);
   if (!numbers.ok) return numbers;
   // nomad-lite lists the log from the first entry; nl defaults to the last entries.
-  const asked = { startIndex: startIndex || 1, limit: limit || LOG_LIMIT };
-  const log = await callApi(compatCall, ClusterService.listLog, asked);
+  const request = { startIndex: startIndex || 1, limit: limit || LOG_LIMIT };
+  const log = await callNativeApi(compatCall, ClusterService.listLog, request);
   if (!log.ok) return log;
   const { entries, commitIndex, lastIndex, firstAvailableIndex } = log.value;
-  const known = { numbers: numbers.value, jobs: await jobsOf(compatCall, submittedIn(entries)) };
+  const known = { numbers: numbers.value, jobs: await fetchJobs(compatCall, submittedIn(entries)) };
   return ok({
     entries: entries.map((entry) => ({
       index: entry.index,
       term: entry.term,
-      command: commandOf(entry, known),
+      command: toNomadCommand(entry, known),
       isCommitted: entry.committed,
     })),
     commitIndex,
@@ -68,11 +68,13 @@ export async function getRaftLogEntries(
   });
 }
 
-async function jobsOf(
+async function fetchJobs(
   compatCall: CompatCall,
   ids: readonly string[],
 ): Promise<ReadonlyMap<string, Job>> {
-  const found = ids.map((jobId) => callApi(compatCall, JobsService.getJob, { jobId, stale: true }));
+  const found = ids.map((jobId) =>
+    callNativeApi(compatCall, JobsService.getJob, { jobId, stale: true }),
+  );
   const jobs = (await Promise.all(found)).flatMap((one) => (one.ok ? (one.value.job ?? []) : []));
   return new Map(jobs.map((job) => [job.id, job]));
 }
@@ -85,7 +87,7 @@ export async function transferLeadership(
   if (!numbers.ok) return numbers;
   const to = targetNodeId === 0 ? "" : numbers.value.named(targetNodeId);
   if (to === undefined) return err(unknownNode(String(targetNodeId)));
-  const moved = await callApi(compatCall, ClusterService.transferLeader, { to });
+  const moved = await callNativeApi(compatCall, ClusterService.transferLeader, { to });
   if (!moved.ok) return moved;
   const { leaderId } = moved.value;
   return ok({
@@ -96,12 +98,12 @@ export async function transferLeadership(
 }
 
 /** Drains the node that receives the call. Success tells the caller that it is safe to stop it. */
-export async function drainNode(
+export async function drainNomadNode(
   compatCall: CompatCall,
 ): Promise<Result<DrainNodeResponse, NlError>> {
   const { nodeId } = compatCall;
   const request = { nodeId, deadlineMillis: 0, message: "requested by a nomad-lite client" };
-  const drained = await callApi(compatCall, NodesService.drainNode, request);
+  const drained = await callNativeApi(compatCall, NodesService.drainNode, request);
   if (!drained.ok) return drained;
   const { clock, timers } = compatCall.platform;
   const deadlineMillis = clock.monotonicMillis() + DRAIN_MILLIS_MAX;
@@ -117,9 +119,9 @@ export async function drainNode(
 
 /** Whether this node is empty, and has transferred leadership if another server can take it. */
 async function isDrained(compatCall: CompatCall): Promise<Result<boolean, NlError>> {
-  const status = await callApi(compatCall, ClusterService.getStatus, {});
+  const status = await callNativeApi(compatCall, ClusterService.getStatus, {});
   if (!status.ok) return status;
-  const listed = await callApi(compatCall, NodesService.listNodes, { stale: true });
+  const listed = await callNativeApi(compatCall, NodesService.listNodes, { stale: true });
   if (!listed.ok) return listed;
   const { nodes } = listed.value;
   const isEmpty = nodes.find(({ id }) => id === compatCall.nodeId)?.eligibility === "drained";

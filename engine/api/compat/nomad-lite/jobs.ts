@@ -12,15 +12,15 @@ import { err, ok, type Result } from "../../../lib/result.ts";
 import { type NlError, nlError } from "../../../model/error-code.ts";
 import { type JobId, mintJobId } from "../../../model/ids.ts";
 import { specToMessage } from "../../../model/wire/spec-message.ts";
-import { type CompatCall, callApi, callForNumbers } from "../call-api.ts";
-import { cancelAndWait, cancelMessage, getJob } from "../job-calls.ts";
+import { type CompatCall, callForNumbers, callNativeApi } from "../call-api.ts";
+import { cancelAndWait, cancelMessage, fetchJob } from "../job-calls.ts";
 import { jobIdOf, uuidOf } from "../job-uuid.ts";
 import { readBoth } from "../output.ts";
 import { jobInfo } from "./job-info.ts";
 
 const COMMAND_BYTES_MAX = 1_024;
 
-export async function submitJob(
+export async function submitNomadJob(
   compatCall: CompatCall,
   { command, image = "" }: SubmitJobRequest,
 ): Promise<Result<SubmitJobResponse, NlError>> {
@@ -32,14 +32,14 @@ export async function submitJob(
   const { random, clock } = compatCall.platform;
   const jobId = mintJobId((n) => random.below(n));
   const spec = specToMessage({ ...plainSpec(["sh", "-c", command]), image });
-  const submitted = await callApi(compatCall, JobsService.submitJob, { jobId, spec });
+  const submitted = await callNativeApi(compatCall, JobsService.submitJob, { jobId, spec });
   if (!submitted.ok) return submitted;
-  const job = await getJob(compatCall, jobId);
+  const job = await fetchJob(compatCall, jobId);
   // The job has been submitted, even if the follow-up read fails.
   return ok({ jobId: uuidOf(jobId), createdAtMs: job.ok ? job.value.submittedAt : clock.now() });
 }
 
-export async function cancelJob(
+export async function cancelNomadJob(
   compatCall: CompatCall,
   { jobId: uuid }: CancelJobRequest,
 ): Promise<Result<CancelJobResponse, NlError>> {
@@ -47,20 +47,21 @@ export async function cancelJob(
   if (!jobId.ok) return jobId;
   const stopped = await cancelAndWait(compatCall, jobId.value);
   if (stopped.ok) return ok({ success: true, message: cancelMessage(uuid, stopped.value) });
-  const job = stopped.error.code === "already_over" ? await getJob(compatCall, jobId.value) : null;
+  const job =
+    stopped.error.code === "already_over" ? await fetchJob(compatCall, jobId.value) : null;
   // nomad-lite documents this sentence, so scripts may match it.
   return job?.ok && job.value.finishedAt > 0
     ? err(nlError("already_over", `job is already ${job.value.state}`))
     : err(asTheyKnowIt(stopped.error, jobId.value));
 }
 
-export async function getJobStatus(
+export async function getNomadJobStatus(
   compatCall: CompatCall,
   { jobId: uuid }: GetJobStatusRequest,
 ): Promise<Result<GetJobStatusResponse, NlError>> {
   const jobId = jobIdOf(uuid);
   if (!jobId.ok) return jobId;
-  const found = await getJob(compatCall, jobId.value);
+  const found = await fetchJob(compatCall, jobId.value);
   if (!found.ok) return err(asTheyKnowIt(found.error, jobId.value));
   const numbers = await callForNumbers(compatCall);
   if (!numbers.ok) return numbers;

@@ -11,7 +11,7 @@ import {
 import { ok, type Result } from "../../../lib/result.ts";
 import type { NlError } from "../../../model/error-code.ts";
 import { formatCursor } from "../../jobs/list-jobs.ts";
-import { type CompatCall, callApi, callForNumbers, withTimeout } from "../call-api.ts";
+import { type CompatCall, callForNumbers, callNativeApi, withTimeout } from "../call-api.ts";
 import { commandLine, jobInfo, statesOf } from "./job-info.ts";
 
 const PAGE_DEFAULT = 100;
@@ -21,7 +21,7 @@ const PAGES_READ_MAX = 20;
 const PAGE_MILLIS_MAX = 30_000;
 
 /** Newest first. */
-export async function listJobs(
+export async function listNomadJobs(
   compatCall: CompatCall,
   request: ListJobsRequest,
 ): Promise<Result<ListJobsResponse, NlError>> {
@@ -49,7 +49,7 @@ export async function* streamJobs(
   do {
     // Each page gets a new deadline: a slow reader may take longer than one call.
     const inTime = withTimeout(compatCall, PAGE_MILLIS_MAX);
-    const page = await listJobs(inTime, { ...ALL, ...request, pageToken });
+    const page = await listNomadJobs(inTime, { ...ALL, ...request, pageToken });
     if (!page.ok) return yield page;
     for (const job of page.value.jobs) yield ok(job);
     pageToken = page.value.nextPageToken;
@@ -118,8 +118,8 @@ async function scan(
   const jobs: Job[] = [];
   let [cursor, matchCount, total] = [first.cursor ?? "", 0, 0];
   for (let read = 0; read < PAGES_READ_MAX; read++) {
-    const asked = ListRequest.fromPartial({ ...first, cursor });
-    const page = await callApi(compatCall, JobsService.listJobs, asked);
+    const request = ListRequest.fromPartial({ ...first, cursor });
+    const page = await callNativeApi(compatCall, JobsService.listJobs, request);
     if (!page.ok) return page;
     const matching = page.value.jobs.filter((job) => hasCommand(job, commandFilter));
     jobs.push(...matching.slice(0, size - jobs.length));

@@ -27,7 +27,7 @@ export const submittedIn = (entries: readonly LogEntry[]): readonly string[] =>
  * Translates an entry to a nomad-lite command. An nl entry may concern many jobs, of which one is
  * named. Undefined if nomad-lite has no equivalent.
  */
-export function commandOf(entry: LogEntry, { numbers, jobs }: Known): Command | undefined {
+export function toNomadCommand(entry: LogEntry, { numbers, jobs }: Known): Command | undefined {
   const [id = ""] = jobsIn(entry);
   const jobId = uuidOf(id);
   const words = entry.summary.split(" ");
@@ -61,10 +61,10 @@ function submission({ summary }: LogEntry, job: Job | undefined) {
 
 function updateOf([, id = "", word = "", code]: readonly string[]) {
   const exitCode = code === undefined ? undefined : Number(code);
-  return { jobId: uuidOf(id), status: statusOf(word, exitCode), executedBy: 0, exitCode };
+  return { jobId: uuidOf(id), status: toJobStatus(word, exitCode), executedBy: 0, exitCode };
 }
 
-function statusOf(word: string, exitCode: number | undefined): JobStatus {
+function toJobStatus(word: string, exitCode: number | undefined): JobStatus {
   if (word === "starting" || word === "running") return JobStatus.RUNNING;
   if (word === "declined") return JobStatus.PENDING;
   if (word === "cancelled") return JobStatus.CANCELLED;

@@ -144,12 +144,12 @@ describe("gRPC", () => {
       expect(kinds).toContain(kind);
     }
     expect(log.entries[0]?.index).toBe(log.firstAvailableIndex);
-    const said = log.entries.flatMap(({ command }) => command?.commandType ?? []);
-    expect(said.find(({ $case }) => $case === "submitJob")?.value).toMatchObject({
+    const commandTypes = log.entries.flatMap(({ command }) => command?.commandType ?? []);
+    expect(commandTypes.find(({ $case }) => $case === "submitJob")?.value).toMatchObject({
       command: "echo hello",
       createdAtMs: expect.any(Number),
     });
-    const updates = said.flatMap((one) =>
+    const updates = commandTypes.flatMap((one) =>
       one.$case === "batchUpdateJobStatus" ? one.value.updates : [],
     );
     const ends = updates.map(({ status: state, exitCode }) => [state, exitCode]);

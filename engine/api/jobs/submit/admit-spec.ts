@@ -55,7 +55,7 @@ export function admitSpec(
 ): Result<Admitted, NlError> {
   const bytesMax = SPEC_BYTES_MAX + indexBytes(ARRAY_COUNT_MAX);
   if (bytes.length > bytesMax) return err(tooLarge(bytes.length));
-  const admit = bytes.length > REMEMBERED_BYTES_MAX ? admitAfresh : admitSmall;
+  const admit = bytes.length > REMEMBERED_BYTES_MAX ? admitUncached : admitSmall;
   const admitted = admit(bytes, defaults);
   if (!admitted.ok) return admitted;
   const { level } = admitted.value;
@@ -66,7 +66,7 @@ function admitSmall(bytes: Uint8Array, defaults: DefaultValues): Result<Admitted
   const key = asBuffer(bytes).toString("latin1");
   const known = remembered.get(key);
   if (known?.defaults === defaults) return ok(known);
-  const admitted = admitAfresh(bytes, defaults);
+  const admitted = admitUncached(bytes, defaults);
   if (admitted.ok) remember(key, admitted.value);
   return admitted;
 }
@@ -98,7 +98,7 @@ function remember(key: string, canonical: Admitted): void {
   remembered.set(key, canonical);
 }
 
-function admitAfresh(bytes: Uint8Array, defaults: DefaultValues): Result<Admitted, NlError> {
+function admitUncached(bytes: Uint8Array, defaults: DefaultValues): Result<Admitted, NlError> {
   const spec = readSpec(bytes);
   const addedBytes = spec.ok ? rerunBytes(spec.value) : 0;
   const ownBytes = bytes.length - addedBytes;

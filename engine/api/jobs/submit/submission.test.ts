@@ -8,8 +8,8 @@ import { JobSpec as SpecMessage } from "../../../../proto/gen/nl/v1/spec.ts";
 import { decodeSpec, encodeSpec } from "../../../state/jobs/spec-codec.ts";
 import { specOf } from "../../testing/live-cluster.ts";
 import {
+  decodeSubmission,
   readStreamRequest,
-  readSubmission,
   readSubmissions,
   SUBMISSIONS_MAX,
   writeSubmissions,
@@ -21,7 +21,7 @@ const jobs = ["aaaaaaaaaaaa", "bbbbbbbbbbbb"].map((jobId) => ({ jobId, spec: mes
 
 describe("a submission decoded as bytes", () => {
   test("matches what the generated codec wrote", () => {
-    const read = readSubmission(
+    const read = decodeSubmission(
       SubmitJobRequest.encode({ jobId: "aaaaaaaaaaaa", spec: message }).finish(),
     );
 
@@ -57,7 +57,7 @@ describe("a submission decoded as bytes", () => {
       SubmitJobRequest.encode({ jobId: "aaaaaaaaaaaa", spec: message }).finish(),
     ]);
 
-    expect(readSubmission(later).jobId).toBe("aaaaaaaaaaaa");
+    expect(decodeSubmission(later).jobId).toBe("aaaaaaaaaaaa");
   });
 
   test("is counted while it is read: many tiny jobs cost no more than the limit", () => {

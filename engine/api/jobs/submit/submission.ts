@@ -5,7 +5,7 @@ import { BinaryReader, BinaryWriter } from "@bufbuild/protobuf/wire";
  * and because the same spec often arrives thousands of times. The encoding matches the generated
  * codec of `SubmitJobRequest` (a test compares them).
  */
-export type Submission = { readonly jobId: string; readonly spec: Uint8Array };
+export type EncodedSubmission = { readonly jobId: string; readonly spec: Uint8Array };
 
 /** Field 1 (`job_id`, or a batch's `jobs`), field 2 (`spec`, or a stream's `jobs`): tag numbers. */
 const FIELD_1_BYTES = 10;
@@ -20,14 +20,14 @@ const STREAM_JOBS_MAX = 4_096;
 const NO_BYTES = new Uint8Array(0);
 
 /** Decodes a `SubmitJobRequest`. Throws if the bytes are not a valid message. */
-export const readSubmission = (bytes: Uint8Array): Submission => {
+export const decodeSubmission = (bytes: Uint8Array): EncodedSubmission => {
   const reader = new BinaryReader(bytes);
   return readFields(reader, reader.len);
 };
 
 /** `SubmitJobsRequest`. */
-export function readSubmissions(bytes: Uint8Array): readonly Submission[] {
-  const submissions: Submission[] = [];
+export function readSubmissions(bytes: Uint8Array): readonly EncodedSubmission[] {
+  const submissions: EncodedSubmission[] = [];
   const reader = new BinaryReader(bytes);
   while (reader.pos < reader.len) {
     const tag = reader.uint32();
@@ -39,7 +39,7 @@ export function readSubmissions(bytes: Uint8Array): readonly Submission[] {
 
 /** `SubmitNewerRequest`. */
 export function readNewer(bytes: Uint8Array): {
-  readonly jobs: readonly Submission[];
+  readonly jobs: readonly EncodedSubmission[];
   readonly level: number;
 } {
   let level = 0;
@@ -55,9 +55,9 @@ export function readNewer(bytes: Uint8Array): {
 /** `SubmitStreamRequest`. */
 export function readStreamRequest(bytes: Uint8Array): {
   readonly sequence: number;
-  readonly jobs: readonly Submission[];
+  readonly jobs: readonly EncodedSubmission[];
 } {
-  const jobs: Submission[] = [];
+  const jobs: EncodedSubmission[] = [];
   let sequence = 0;
   const reader = new BinaryReader(bytes);
   while (reader.pos < reader.len) {
@@ -70,7 +70,7 @@ export function readStreamRequest(bytes: Uint8Array): {
 }
 
 /** `SubmitJobsRequest` again, to send a part of a stream on to the leader. */
-export function writeSubmissions(submissions: Iterable<Submission>): Buffer {
+export function writeSubmissions(submissions: Iterable<EncodedSubmission>): Buffer {
   const writer = new BinaryWriter();
   for (const { jobId, spec } of submissions) {
     writer.uint32(FIELD_1_BYTES).fork();
@@ -88,20 +88,20 @@ function readSequence(reader: BinaryReader): number {
   throw new RangeError("the sequence number is too large");
 }
 
-function pushWithin(limit: number, submissions: Submission[], reader: BinaryReader): void {
+function pushWithin(limit: number, submissions: EncodedSubmission[], reader: BinaryReader): void {
   if (submissions.length >= limit)
     throw new RangeError(`at most ${limit} jobs can be submitted at once`);
   submissions.push(readNested(reader));
 }
 
-function readNested(reader: BinaryReader): Submission {
+function readNested(reader: BinaryReader): EncodedSubmission {
   const length = reader.uint32();
   const end = reader.pos + length;
   if (end > reader.len) throw new RangeError("a submission is shorter than its declared length");
   return readFields(reader, end);
 }
 
-function readFields(reader: BinaryReader, end: number): Submission {
+function readFields(reader: BinaryReader, end: number): EncodedSubmission {
   let jobId = "";
   let spec: Uint8Array = NO_BYTES;
   while (reader.pos < end) {

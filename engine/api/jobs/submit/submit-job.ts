@@ -7,12 +7,12 @@ import { JobsService } from "../../../../proto/gen/nl/v1/jobs.ts";
 import { assert } from "../../../lib/assert.ts";
 import { err, ok, type Result } from "../../../lib/result.ts";
 import { type NlError, nlError } from "../../../model/error-code.ts";
+import { FEATURE_LEVEL } from "../../../model/feature-level.ts";
 import { isJobId, type JobId } from "../../../model/ids.ts";
 import { mayNotify } from "../../../model/notifications/notification-settings.ts";
 import type { Applied } from "../../../replica/replica.ts";
 import type { CommandBody, Outcome, SubmittedJob } from "../../../state/command.ts";
 import type { DefaultValues } from "../../../state/defaults/job-defaults.ts";
-import { FEATURE_LEVEL } from "../../../state/feature-level.ts";
 import { rejectionError } from "../../../state/rejection-table.ts";
 import { defaultsFor } from "../../defaults/fill-defaults.ts";
 import { auditDenial, isDenial } from "../../pipeline/admit-caller.ts";
@@ -23,7 +23,7 @@ import { propose, proposeOne } from "../../pipeline/propose.ts";
 import { mayUseAll } from "../../secrets/secrets.ts";
 import { notAnId } from "../resolve-job.ts";
 import { admitSpec, tooNew } from "./admit-spec.ts";
-import type { Submission } from "./submission.ts";
+import type { EncodedSubmission } from "./submission.ts";
 
 /** A log entry holds 512 KiB; some of it is the command's own frame. */
 export const ENTRY_SPEC_BYTES_MAX = 500 * 1024;
@@ -35,7 +35,7 @@ export const ENTRY_JOBS_MAX = 1_024;
 export async function submitJob(
   context: ApiContext,
   caller: Caller,
-  request: Submission,
+  request: EncodedSubmission,
 ): Promise<Result<SubmitJobResponse, NlError>> {
   const admitted = admitJob(context, request);
   if (!admitted.ok) return admitted;
@@ -51,9 +51,9 @@ export async function submitJob(
 export async function submitJobs(
   context: ApiContext,
   caller: Caller,
-  jobs: readonly Submission[],
+  jobs: readonly EncodedSubmission[],
 ): Promise<Result<SubmitJobsResponse, NlError>> {
-  if (!context.replica.hasRoom()) return err(overloaded());
+  if (!context.replica.hasCapacity()) return err(overloaded());
   const outcomes: SubmitOutcome[] = new Array(jobs.length);
   const entries = await cutIntoEntries(context, jobs, outcomes);
   await Promise.all(
@@ -71,7 +71,7 @@ export async function submitJobs(
 export async function submitNewer(
   context: ApiContext,
   caller: Caller,
-  request: { readonly jobs: readonly Submission[]; readonly level: number },
+  request: { readonly jobs: readonly EncodedSubmission[]; readonly level: number },
 ): Promise<Result<SubmitJobsResponse, NlError>> {
   if (request.level > FEATURE_LEVEL) return err(tooNew(request.level, FEATURE_LEVEL));
   return submitJobs(context, caller, request.jobs);
@@ -83,12 +83,12 @@ type Slot = { readonly position: number; readonly job: SubmittedJob };
 /** Groups the admissible jobs; the others get their outcome at once. */
 async function cutIntoEntries(
   context: ApiContext,
-  jobs: readonly Submission[],
+  jobs: readonly EncodedSubmission[],
   outcomes: SubmitOutcome[],
 ): Promise<readonly (readonly Slot[])[]> {
   const entries: Slot[][] = [];
   let entry: Slot[] = [];
-  let room = 0;
+  let remaining = 0;
   let checkedBytes = 0;
   for (const [position, request] of jobs.entries()) {
     // Validating megabytes of specs in one turn would delay heartbeats.
@@ -99,17 +99,17 @@ async function cutIntoEntries(
     checkedBytes += request.spec.length;
     const admitted = admitJob(context, request);
     if (!admitted.ok) {
-      outcomes[position] = refusedOutcome(request.jobId, admitted.error);
+      outcomes[position] = rejectedOutcome(request.jobId, admitted.error);
       continue;
     }
-    const bytes = bytesOf(admitted.value);
-    if (bytes > room || entry.length >= ENTRY_JOBS_MAX) {
+    const bytes = submittedBytes(admitted.value);
+    if (bytes > remaining || entry.length >= ENTRY_JOBS_MAX) {
       entry = [];
       entries.push(entry);
-      room = ENTRY_SPEC_BYTES_MAX;
+      remaining = ENTRY_SPEC_BYTES_MAX;
     }
     entry.push({ position, job: admitted.value });
-    room -= bytes;
+    remaining -= bytes;
   }
   return entries;
 }
@@ -126,8 +126,8 @@ export async function submitEntry(
   const jobs = entry.map((slot) => slot.job);
   for (;;) {
     const applied = await propose(context, caller, submission(jobs, mayUseAll(caller)));
-    const refused = !applied.ok && applied.error.kind === "overloaded";
-    if (refused && (await waitForQueueSpace(context, caller.deadlineMillis))) continue;
+    const isOverloaded = !applied.ok && applied.error.kind === "overloaded";
+    if (isOverloaded && (await waitForQueueSpace(context, caller.deadlineMillis))) continue;
     const rejection = entryErrors(applied).find(isDenial);
     if (rejection) auditDenial(context, caller, { path: JobsService.submitJobs.path, rejection });
     return applied;
@@ -148,7 +148,7 @@ export function waitForQueueSpace(context: ApiContext, deadlineMillis: number): 
   if (left <= 0 || context.stopping.aborted) return Promise.resolve(false);
   return new Promise((resolve) => {
     const cancel = timers.after(left, () => resolve(false));
-    context.replica.whenRoom(() => {
+    context.replica.whenCapacity(() => {
       cancel();
       resolve(true);
     });
@@ -156,7 +156,7 @@ export function waitForQueueSpace(context: ApiContext, deadlineMillis: number): 
 }
 
 /** The names of a job's secrets are stored next to the spec as well as in it. */
-export const bytesOf = ({ spec, secrets }: SubmittedJob): number =>
+export const submittedBytes = ({ spec, secrets }: SubmittedJob): number =>
   spec.length * (secrets === undefined ? 1 : 2) + JOB_FRAME_BYTES;
 
 export const submission = (jobs: readonly SubmittedJob[], anySecret: boolean): CommandBody =>
@@ -167,7 +167,7 @@ export const submission = (jobs: readonly SubmittedJob[], anySecret: boolean): C
 /** Checks what a client sent and brings the spec into its canonical bytes. */
 export function admitJob(
   { replica, notifications }: ApiContext,
-  request: Submission,
+  request: EncodedSubmission,
   defaults?: DefaultValues,
 ): Result<SubmittedJob, NlError> {
   const { jobId } = request;
@@ -201,7 +201,7 @@ export function outcomeMessage(
 ): SubmitOutcome {
   if (!applied.ok) {
     const error = proposeError(applied.error, `submitting job ${job.jobId}`);
-    return refusedOutcome(job.jobId, error);
+    return rejectedOutcome(job.jobId, error);
   }
   const outcome = applied.value.outcomes[i];
   assert(outcome !== undefined, "every submitted job has an outcome");
@@ -209,11 +209,11 @@ export function outcomeMessage(
 }
 
 function answered(jobId: JobId, outcome: Outcome): SubmitOutcome {
-  if (outcome.kind === "refused") return refusedOutcome(jobId, rejectionError(outcome.rejection));
+  if (outcome.kind === "refused") return rejectedOutcome(jobId, rejectionError(outcome.rejection));
   return { jobId, index: outcome.index, existed: outcome.existed, failure: undefined };
 }
 
-export const refusedOutcome = (jobId: string, failure: NlError): SubmitOutcome => ({
+export const rejectedOutcome = (jobId: string, failure: NlError): SubmitOutcome => ({
   jobId,
   index: 0,
   existed: false,

@@ -4,7 +4,7 @@ import { err, type Result } from "../../../lib/result.ts";
 import { fromFailure, type NlError, nlError } from "../../../model/error-code.ts";
 import { TYPE_LABEL } from "../../../model/template-labels.ts";
 import { versioned } from "../../../records/versioned.ts";
-import { problemOf } from "../../http/problem.ts";
+import { toProblem } from "../../http/problem.ts";
 import type { Call } from "../../http/route.ts";
 import { streamOf } from "../../http/stream-of.ts";
 import { templatesFor } from "../../templates/typed-document.ts";
@@ -58,7 +58,7 @@ const UNANSWERED = nlError(
 
 /** Includes the id that the job would have had, so that it can be retried safely. */
 const rejection = (line: number, id: string | null, error: NlError) =>
-  versioned({ line, ...(id === null ? {} : { id }), error: problemOf(error) });
+  versioned({ line, ...(id === null ? {} : { id }), error: toProblem(error) });
 
 async function* batches(call: Call): AsyncGenerator<readonly Line[]> {
   const find = templatesFor(call);
@@ -73,7 +73,7 @@ async function* batches(call: Call): AsyncGenerator<readonly Line[]> {
     }
     const submission = await readLine(call, text, { part: `/${number}`, find });
     batch.push({ number, submission });
-    bytes += bytesOf(text ?? "", submission);
+    bytes += lineBytes(text ?? "", submission);
     if (batch.length < BATCH && bytes < BATCH_BYTES_MAX) continue;
     yield batch;
     batch = [];
@@ -83,7 +83,7 @@ async function* batches(call: Call): AsyncGenerator<readonly Line[]> {
 }
 
 /** With a template, a short line becomes a large spec. */
-function bytesOf(text: string, submission: Line["submission"]): number {
+function lineBytes(text: string, submission: Line["submission"]): number {
   const isTyped = submission.ok && TYPE_LABEL in submission.value.spec.labels;
   return (isTyped ? JSON.stringify(submission.value.spec) : text).length;
 }
@@ -91,12 +91,12 @@ function bytesOf(text: string, submission: Line["submission"]): number {
 function readLine(
   call: Call,
   text: string | null,
-  ofMany: Parameters<typeof readSubmission>[2],
+  batchOptions: Parameters<typeof readSubmission>[2],
 ): Promise<Line["submission"]> {
   if (text === null) return Promise.resolve(err(tooLong()));
-  const fault = specLineError(text);
-  if (fault !== null) return Promise.resolve(err(nlError("invalid_spec", `the line ${fault}`)));
-  return readSubmission(call, withoutComma(text), ofMany);
+  const error = specLineError(text);
+  if (error !== null) return Promise.resolve(err(nlError("invalid_spec", `the line ${error}`)));
+  return readSubmission(call, withoutComma(text), batchOptions);
 }
 
 const tooLong = (): NlError =>

@@ -1,9 +1,9 @@
 import { describe, expect, test } from "bun:test";
 import { JobsService, type SubmitStreamResponse } from "../../../../proto/gen/nl/v1/jobs.ts";
 import { err, ok } from "../../../lib/result.ts";
+import { FEATURE_LEVEL } from "../../../model/feature-level.ts";
 import type { UnixMillis } from "../../../model/ids.ts";
 import { SPEC_BYTES_MAX } from "../../../model/job-spec.ts";
-import { FEATURE_LEVEL } from "../../../state/feature-level.ts";
 import { encodeSpec } from "../../../state/jobs/spec-codec.ts";
 import { nodeInfo } from "../../../state/testing/test-cluster.ts";
 import { declaredMethod } from "../../operations/registry.ts";
@@ -53,7 +53,7 @@ function open(
 ): { readonly pipe: SubmitPipe; readonly channel: Channel } {
   const channel = new Channel();
   const { context } = node;
-  const onOver = (): void => {
+  const onEnd = (): void => {
     channel.timesOver += 1;
   };
   return {
@@ -63,7 +63,7 @@ function open(
       caller,
       submitJobs: declaredMethod(JobsService.submitJobs),
       channel,
-      onOver,
+      onEnd,
     }),
   };
 }
@@ -187,10 +187,10 @@ describe("a submit stream", () => {
     node.apply({ kind: "register-node", node: nodeInfo(1, { featureLevel: FEATURE_LEVEL }) });
     node.apply({ kind: "raise-feature-level", featureLevel: FEATURE_LEVEL });
     const expiresAt = (node.context.platform.clock.now() + 60_000) as UnixMillis;
-    const shown = { kind: "certificate", id: "1", role: "admin", expiresAt } as const;
+    const credential = { kind: "certificate", id: "1", role: "admin", expiresAt } as const;
     const bob = { kind: "user", name: "bob", role: "admin" } as const;
     const streams = [
-      open(node, { ...node.caller, shown }),
+      open(node, { ...node.caller, credential }),
       open(node, { ...node.caller, principal: bob }),
     ];
     const submit = async (n: number): Promise<readonly unknown[]> => {

@@ -14,15 +14,15 @@ import type { ApiContext } from "../../pipeline/context.ts";
 import type { Unproposed } from "../../pipeline/errors.ts";
 import type { Method } from "../../pipeline/method.ts";
 import { LEADER_POLL_MILLIS, LEADER_WAIT_MILLIS } from "../../pipeline/read.ts";
-import { type readStreamRequest, type Submission, writeSubmissions } from "./submission.ts";
+import { type EncodedSubmission, type readStreamRequest, writeSubmissions } from "./submission.ts";
 import {
   admitJob,
-  bytesOf,
   ENTRY_JOBS_MAX,
   ENTRY_SPEC_BYTES_MAX,
   outcomeMessage,
-  refusedOutcome,
+  rejectedOutcome,
   submitEntry,
+  submittedBytes,
 } from "./submit-job.ts";
 
 /** The other end of a submit stream. */
@@ -56,7 +56,7 @@ type PendingRequest = {
 type StreamRequest = ReturnType<typeof readStreamRequest>;
 
 type Slot = {
-  readonly asked: PendingRequest;
+  readonly request: PendingRequest;
   readonly position: number;
   readonly job: SubmittedJob;
 };
@@ -70,7 +70,7 @@ export class SubmitPipe {
   readonly #caller: Caller;
   readonly #submitJobs: Method;
   readonly #channel: SubmitChannel;
-  readonly #onOver: () => void;
+  readonly #onEnd: () => void;
   readonly #answers: SubmitStreamResponse[] = [];
   #queue: Slot[] = [];
   #queuedBytes = 0;
@@ -88,23 +88,23 @@ export class SubmitPipe {
     readonly submitJobs: Method;
     readonly channel: SubmitChannel;
     /** Called once, when either side ends the stream. */
-    readonly onOver: () => void;
+    readonly onEnd: () => void;
   }) {
     this.#context = options.context;
     this.#caller = options.caller;
     this.#submitJobs = options.submitJobs;
     this.#channel = options.channel;
-    this.#onOver = options.onOver;
+    this.#onEnd = options.onEnd;
   }
 
   receive(request: StreamRequest): void {
     const missing = request.jobs.length;
-    const asked = { sequence: request.sequence, outcomes: new Array(missing), missing };
+    const pending = { sequence: request.sequence, outcomes: new Array(missing), missing };
     this.#unanswered += 1;
     for (let position = 0; position < missing; position++) {
-      this.#enqueue(asked, position, request.jobs[position] as Submission);
+      this.#enqueue(pending, position, request.jobs[position] as EncodedSubmission);
     }
-    if (missing === 0) this.#answer(asked);
+    if (missing === 0) this.#answer(pending);
     this.#wake();
     this.#throttle();
   }
@@ -126,17 +126,17 @@ export class SubmitPipe {
     if (this.#isStopped) return;
     this.#isStopped = true;
     this.#queue = [];
-    this.#onOver();
+    this.#onEnd();
   }
 
-  #enqueue(asked: PendingRequest, position: number, request: Submission): void {
+  #enqueue(pending: PendingRequest, position: number, request: EncodedSubmission): void {
     const admitted = admitJob(this.#context, request);
     if (!admitted.ok) {
-      this.#settle(asked, position, refusedOutcome(request.jobId, admitted.error));
+      this.#settle(pending, position, rejectedOutcome(request.jobId, admitted.error));
       return;
     }
-    this.#queue.push({ asked, position, job: admitted.value });
-    this.#queuedBytes += bytesOf(admitted.value);
+    this.#queue.push({ request: pending, position, job: admitted.value });
+    this.#queuedBytes += submittedBytes(admitted.value);
   }
 
   #wake(): void {
@@ -165,7 +165,7 @@ export class SubmitPipe {
     let count = 0;
     let bytes = 0;
     for (const slot of this.#queue) {
-      const size = bytesOf(slot.job);
+      const size = submittedBytes(slot.job);
       if (count > 0 && (bytes + size > ENTRY_SPEC_BYTES_MAX || count >= ENTRY_JOBS_MAX)) break;
       bytes += size;
       count += 1;
@@ -182,7 +182,7 @@ export class SubmitPipe {
       (outcomes) => {
         this.#entriesInFlight -= 1;
         entry.forEach((slot, i) => {
-          this.#settle(slot.asked, slot.position, outcomes[i] as SubmitOutcome);
+          this.#settle(slot.request, slot.position, outcomes[i] as SubmitOutcome);
         });
         this.#wake();
       },
@@ -190,15 +190,15 @@ export class SubmitPipe {
     );
   }
 
-  #settle(asked: PendingRequest, position: number, outcome: SubmitOutcome): void {
-    asked.outcomes[position] = outcome;
-    asked.missing -= 1;
-    if (asked.missing === 0) this.#answer(asked);
+  #settle(pending: PendingRequest, position: number, outcome: SubmitOutcome): void {
+    pending.outcomes[position] = outcome;
+    pending.missing -= 1;
+    if (pending.missing === 0) this.#answer(pending);
   }
 
-  #answer(asked: PendingRequest): void {
+  #answer(pending: PendingRequest): void {
     this.#unanswered -= 1;
-    this.#answers.push({ sequence: asked.sequence, outcomes: asked.outcomes, more: [] });
+    this.#answers.push({ sequence: pending.sequence, outcomes: pending.outcomes, more: [] });
   }
 
   #flushAnswers(): void {
@@ -230,12 +230,18 @@ async function submitWhereverLeaderIs(
 ): Promise<readonly SubmitOutcome[]> {
   const { entry, method } = submission;
   const { clock } = context.platform;
-  const judged = reauthorize(context, stream, JobsService.submitStream.path);
-  if (!judged.ok) {
-    auditDenial(context, stream, { path: JobsService.submitStream.path, rejection: judged.error });
-    return entry.map((slot) => refusedOutcome(slot.job.jobId, judged.error));
+  const authorized = reauthorize(context, stream, JobsService.submitStream.path);
+  if (!authorized.ok) {
+    auditDenial(context, stream, {
+      path: JobsService.submitStream.path,
+      rejection: authorized.error,
+    });
+    return entry.map((slot) => rejectedOutcome(slot.job.jobId, authorized.error));
   }
-  const caller = { ...judged.value, deadlineMillis: clock.monotonicMillis() + ENTRY_MILLIS_MAX };
+  const caller = {
+    ...authorized.value,
+    deadlineMillis: clock.monotonicMillis() + ENTRY_MILLIS_MAX,
+  };
   const giveUpAt = clock.monotonicMillis() + LEADER_WAIT_MILLIS;
   for (;;) {
     const { version } = context.leadership;
@@ -276,6 +282,6 @@ function outcomesOf(
   entry: readonly Slot[],
   answer: Result<Uint8Array, NlError>,
 ): readonly SubmitOutcome[] {
-  if (!answer.ok) return entry.map((slot) => refusedOutcome(slot.job.jobId, answer.error));
+  if (!answer.ok) return entry.map((slot) => rejectedOutcome(slot.job.jobId, answer.error));
   return JobsService.submitJobs.responseDeserialize(Buffer.from(answer.value)).outcomes;
 }

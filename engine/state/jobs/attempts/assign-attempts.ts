@@ -1,11 +1,11 @@
+import { STORE_LEVEL } from "../../../model/feature-level.ts";
 import { attemptId, type JobId, type NodeId } from "../../../model/ids.ts";
 import { NOTHING_RAN } from "../../../model/run-facts.ts";
 import type { Applying } from "../../applying.ts";
+import { freeParallel } from "../../arrays/max-parallel.ts";
 import type { Attempt, JobRun, NodeRecord } from "../../cluster-state.ts";
 import { ATTEMPT_CAUSES } from "../../cluster-state.ts";
 import type { Assignment, Outcome } from "../../command.ts";
-import { STORE_LEVEL } from "../../feature-level.ts";
-import { freeParallel } from "../../flows/max-parallel.ts";
 import { type LogCommand, summarize, type WireMessage } from "../../log-command.ts";
 import { parseEnum } from "../../parse-enum.ts";
 import { UnitReserver } from "../../resources/reserve-units.ts";

@@ -1,8 +1,8 @@
 import { describe, expect, test } from "bun:test";
+import { STORE_LEVEL } from "../../../model/feature-level.ts";
 import type { JobId } from "../../../model/ids.ts";
 import type { JobSpec } from "../../../model/job-spec.ts";
 import type { AttemptReport } from "../../command.ts";
-import { STORE_LEVEL } from "../../feature-level.ts";
 import { job, node, reportOf, specWith, TestCluster } from "../../testing/test-cluster.ts";
 import { grownMemoryOf, memoryOf } from "./grow-memory.ts";
 

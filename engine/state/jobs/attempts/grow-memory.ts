@@ -1,6 +1,6 @@
+import { STORE_LEVEL } from "../../../model/feature-level.ts";
 import type { Applying } from "../../applying.ts";
 import type { SpecRecord } from "../../cluster-state.ts";
-import { STORE_LEVEL } from "../../feature-level.ts";
 import type { StoredJob } from "../../store/state-store.ts";
 import { encodeSpec } from "../spec-codec.ts";
 import { specOf } from "../spec-of.ts";

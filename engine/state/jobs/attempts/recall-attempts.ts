@@ -1,7 +1,7 @@
+import { STORE_LEVEL } from "../../../model/feature-level.ts";
 import type { AttemptId } from "../../../model/ids.ts";
 import type { Applying } from "../../applying.ts";
 import type { Outcome } from "../../command.ts";
-import { STORE_LEVEL } from "../../feature-level.ts";
 import { type LogCommand, summarize } from "../../log-command.ts";
 
 type RecallAttempts = {

@@ -35,11 +35,11 @@ describe("report-attempts: the attempt lifecycle", () => {
     const cluster = new TestCluster({ nodes: 1, featureLevel });
     cluster.submit(1);
     cluster.assign(1);
-    const told = ["pulling", "pulling 40 %", "pulling 40 %"].map((detail) =>
+    const reported = ["pulling", "pulling 40 %", "pulling 40 %"].map((detail) =>
       cluster.report(1, { phase: "starting", detail }).facts.map(({ kind }) => kind),
     );
 
-    expect(told).toEqual([["attempt-changed"], [second], ["stale-ignored"]]);
+    expect(reported).toEqual([["attempt-changed"], [second], ["stale-ignored"]]);
     expect(cluster.newest(1).detail).toBe(last);
   });
 

@@ -1,4 +1,5 @@
 import { assert, unreachable } from "../../../lib/assert.ts";
+import { PROGRESS_LEVEL, STORE_LEVEL, UNSTARTED_LEVEL } from "../../../model/feature-level.ts";
 import type { AttemptId, Index, NodeId, UnixMillis } from "../../../model/ids.ts";
 import { ATTEMPT_ENDS, neverStarted } from "../../../model/run-facts.ts";
 import { NOT_MEASURED } from "../../../model/usage/measured-use.ts";
@@ -6,7 +7,6 @@ import type { Applying } from "../../applying.ts";
 import { expectData } from "../../blobs/attempt-data.ts";
 import type { Attempt } from "../../cluster-state.ts";
 import type { AttemptReport, Outcome } from "../../command.ts";
-import { PROGRESS_LEVEL, STORE_LEVEL, UNBEGUN_LEVEL } from "../../feature-level.ts";
 import { type LogCommand, summarize, type WireMessage } from "../../log-command.ts";
 import { parseEnum } from "../../parse-enum.ts";
 import { isQueued, slotKeyOf } from "./assigned-ahead.ts";
@@ -115,7 +115,7 @@ function settleDeclined(applying: Applying, attempt: Attempt): void {
 
 /** The task host ended the attempt before it chose a driver, which is treated as a decline. */
 const neverBegan = ({ state }: Applying, attempt: Attempt): boolean =>
-  state.featureLevel >= UNBEGUN_LEVEL && neverStarted(attempt);
+  state.featureLevel >= UNSTARTED_LEVEL && neverStarted(attempt);
 
 const RECALLED = "recalled while it waited for a slot on its node";
 

@@ -1,8 +1,8 @@
 import { assert, unreachable } from "../../../lib/assert.ts";
+import { ACCESS_LEVEL, RETENTION_LEVEL } from "../../../model/feature-level.ts";
 import type { UnixMillis } from "../../../model/ids.ts";
 import type { Applying } from "../../applying.ts";
 import type { Attempt, JobRun, JobState } from "../../cluster-state.ts";
-import { ACCESS_LEVEL, RETENTION_LEVEL } from "../../feature-level.ts";
 import { addUsage } from "../../quotas/add-usage.ts";
 import { isParked } from "../../store/pending-queue.ts";
 import type { StoredJob } from "../../store/state-store.ts";

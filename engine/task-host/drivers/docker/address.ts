@@ -100,12 +100,12 @@ function defaultSocket(env: Environment): Result<DockerAddress, string> {
 function remote(url: URL, named: Named): Result<DockerAddress, string> {
   const isTls = url.protocol === "https:" || named.isTls;
   const port = Number(url.port || (isTls ? 2376 : 2375));
-  const place = { host: url.hostname, port };
-  if (!isTls) return ok({ protocol: "http", ...place });
+  const address = { host: url.hostname, port };
+  if (!isTls) return ok({ protocol: "http", ...address });
   const file = (name: string): Buffer => readFileSync(join(named.certificates, name));
   try {
     const identity = { ca: file("ca.pem"), cert: file("cert.pem"), key: file("key.pem") };
-    return ok({ protocol: "https", ...place, ...identity });
+    return ok({ protocol: "https", ...address, ...identity });
   } catch (error) {
     const { message } = error as Error;
     return err(

@@ -18,7 +18,7 @@ type Adoption = {
 /** Takes over a container that a previous host started. Output totals are then a lower bound. */
 export async function adoptContainer(adoption: Adoption): Promise<RunningTask | null> {
   const { container, life, launch, before, wasDaemonDown } = adoption;
-  const state = await stateOf(container, launch);
+  const state = await inspectState(container, launch);
   if (state === null) return null;
   if (state === "created") {
     await container.remove({ force: true, v: true });
@@ -45,7 +45,7 @@ async function endedByCut(task: RunningTask): Promise<RunningTask> {
 }
 
 /** Null: there is no such container, or it belongs to another attempt. */
-async function stateOf(
+async function inspectState(
   container: Dockerode.Container,
   launch: TaskLaunch,
 ): Promise<"created" | "started" | null> {

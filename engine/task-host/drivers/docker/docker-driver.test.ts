@@ -17,7 +17,7 @@ type Answer = object | ((response: ServerResponse) => void);
 /** The paths that the daemon responds to. It hangs on all others. */
 let answers: Readonly<Record<string, Answer>> = {};
 /** The request lines, which a daemon or a proxy may log. */
-let asked: string[] = [];
+let requested: string[] = [];
 /** The state of the next container. */
 let wanted = Promise.withResolvers<unknown>();
 const { DOCKER_HOST: hostBefore } = process.env;
@@ -25,10 +25,10 @@ const { DOCKER_HOST: hostBefore } = process.env;
 beforeEach(async () => {
   directory = mkdtempSync(join(tmpdir(), "nl-docker-"));
   const socket = join(directory, "docker.sock");
-  asked = [];
+  requested = [];
   wanted = Promise.withResolvers();
   daemon = createServer((request, response) => {
-    asked.push(`${request.method} ${request.url}`);
+    requested.push(`${request.method} ${request.url}`);
     const path = request.url?.split("?")[0] ?? "";
     if (path === "/containers/create") void json(request).then(wanted.resolve);
     const answer = answers[path] ?? found[path];
@@ -93,7 +93,7 @@ test.each([
 test.each([
   [{ NL_GPU_IDS: "2,5" }, { DeviceIDs: ["2", "5"] }, ["CUDA_VISIBLE_DEVICES=0,1"]],
   [{}, { Count: 2 }, []],
-])("with the assignment %j the daemon is asked for %j", async (env, request, visible) => {
+])("with the assignment %j the request to the daemon has %j", async (env, request, visible) => {
   answers = {};
   const stop = new AbortController();
   const withGpus = { ...launch, env, spec: { ...spec, gpus: "2", env } };
@@ -138,8 +138,8 @@ test("URLs contain nothing of a job except its name", async () => {
   stop.abort();
   await starting;
 
-  expect(asked).toContain(`POST /containers/create?name=${containerName(launch)}`);
-  expect(asked.join("\n")).not.toContain("swordfish");
+  expect(requested).toContain(`POST /containers/create?name=${containerName(launch)}`);
+  expect(requested.join("\n")).not.toContain("swordfish");
 });
 
 test("a job without an image runs in the node's default image", async () => {

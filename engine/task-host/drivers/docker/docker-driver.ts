@@ -19,7 +19,7 @@ import { adoptContainer } from "./adoption.ts";
 import { type DaemonCapabilities, dockerCapabilities } from "./capabilities.ts";
 import { containerName, containerOptions, type ImageDefaults } from "./container.ts";
 import { discard, discardQuietly } from "./create.ts";
-import { missingImage, noAnswer, startFailure, statusOf } from "./failure.ts";
+import { httpStatus, missingImage, noAnswer, startFailure } from "./failure.ts";
 import { findImage, prepareImage } from "./image.ts";
 import { probeDaemon } from "./probe.ts";
 import { aborted, startContainer } from "./start.ts";
@@ -109,7 +109,7 @@ export class DockerDriver implements TaskDriver {
       const life = () => this.#watch.life(connected.value);
       return await adoptContainer({ container, life, launch, before, wasDaemonDown });
     } catch (error) {
-      if (statusOf(error) === null) this.#missed.add(launch.attemptId);
+      if (httpStatus(error) === null) this.#missed.add(launch.attemptId);
       throw error;
     }
   }
@@ -182,7 +182,7 @@ export class DockerDriver implements TaskDriver {
       return ok(task);
     } catch (error) {
       // On a name conflict, the container was not created by this call.
-      if (statusOf(error) !== CONFLICT) await discardQuietly(docker.getContainer(name));
+      if (httpStatus(error) !== CONFLICT) await discardQuietly(docker.getContainer(name));
       if (gate.signal.aborted) return aborted();
       return err(startFailure(error, image.name));
     }

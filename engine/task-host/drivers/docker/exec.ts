@@ -3,7 +3,7 @@ import { err, ok, type Result } from "../../../lib/result.ts";
 import { tryReadFile } from "../../../storage/small-files/try-read-file.ts";
 import { sendSignal } from "../process/process-table.ts";
 import type { ExecLaunch, RunningExec, TerminalSize } from "../task-driver.ts";
-import { textOf } from "./failure.ts";
+import { errorText } from "./failure.ts";
 import { readStream } from "./stream.ts";
 
 /** The daemon learns an exec's pid shortly after its start, and its exit code after its output. */
@@ -39,22 +39,22 @@ export async function openInContainer(
     // Keep a terminal open at the end of the input: Docker would otherwise close it.
     void feed(stream, stdin).then(() => terminal === null && stream.end());
     return ok({
-      exited: ended.then(() => codeOf(exec)),
+      exited: ended.then(() => execExitCode(exec)),
       resize,
       kill: () => end(container, exec, stream),
     });
   } catch (error) {
-    return err(textOf(error));
+    return err(errorText(error));
   }
 }
 
 /** A terminal merges both streams and has no frame headers. */
 function showTerminal(stream: NodeJS.ReadableStream, onOutput: ExecLaunch["onOutput"]): void {
   stream.on("data", (bytes: Buffer) => {
-    const room = onOutput("stdout", bytes);
-    if (room === undefined) return;
+    const drained = onOutput("stdout", bytes);
+    if (drained === undefined) return;
     stream.pause();
-    void room.then(() => stream.resume());
+    void drained.then(() => stream.resume());
   });
 }
 
@@ -68,17 +68,17 @@ async function feed(
   }
 }
 
-async function codeOf(exec: Dockerode.Exec): Promise<number> {
+async function execExitCode(exec: Dockerode.Exec): Promise<number> {
   for (let round = 0; round < ROUNDS_MAX; round++) {
-    const { Running: runs, ExitCode: code } = await exec.inspect().catch(() => GONE);
-    if (!runs) return code ?? GONE.ExitCode;
+    const { Running: runs, ExitCode: code } = await exec.inspect().catch(() => REMOVED);
+    if (!runs) return code ?? REMOVED.ExitCode;
     await Bun.sleep(PAUSE_MILLIS);
   }
-  return GONE.ExitCode;
+  return REMOVED.ExitCode;
 }
 
 /** The exit code of an exec that was killed with its container. */
-const GONE = { Running: false, ExitCode: 137 };
+const REMOVED = { Running: false, ExitCode: 137 };
 
 /** Docker has no call to kill an exec. With a remote daemon, closing the input has to suffice. */
 async function end(
@@ -94,7 +94,7 @@ async function end(
 /** Returns 0 if the exec has exited. One that is starting has no pid for a moment. */
 async function pidOf(exec: Dockerode.Exec): Promise<number> {
   for (let round = 0; round < ROUNDS_MAX; round++) {
-    const { Running: runs, Pid: pid } = await exec.inspect().catch(() => ({ ...GONE, Pid: 0 }));
+    const { Running: runs, Pid: pid } = await exec.inspect().catch(() => ({ ...REMOVED, Pid: 0 }));
     if (!runs || pid > 0) return runs ? pid : 0;
     await Bun.sleep(PAUSE_MILLIS);
   }

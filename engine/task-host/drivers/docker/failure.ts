@@ -9,21 +9,21 @@ type DockerError = {
   readonly message?: string;
 };
 
-export const statusOf = (error: unknown): number | null =>
+export const httpStatus = (error: unknown): number | null =>
   (error as DockerError).statusCode ?? null;
 
-export const isNotFound = (error: unknown): boolean => statusOf(error) === 404;
+export const isNotFound = (error: unknown): boolean => httpStatus(error) === 404;
 
 /** 304, 404, 409: the container is already in the requested state, or no longer exists. */
 export const isAlreadySo = (error: unknown): boolean =>
-  [304, 404, 409].includes(statusOf(error) ?? 0);
+  [304, 404, 409].includes(httpStatus(error) ?? 0);
 
 export function startFailure(error: unknown, image: string): StartFailure {
-  const status = statusOf(error);
+  const status = httpStatus(error);
   // The daemon responded just before the start. This is a node failure, so the job is retried.
   if (status === null) return { kind: "aborted", detail: noAnswer(error) };
   if (status === 404) return { kind: "no-image", detail: missingImage(image) };
-  return { kind: "not-started", detail: `Docker rejected the request: ${textOf(error)}` };
+  return { kind: "not-started", detail: `Docker rejected the request: ${errorText(error)}` };
 }
 
 /** Describes a connection error. Denied permission needs different advice than a missing daemon. */
@@ -32,7 +32,7 @@ export function noAnswer(error: unknown): string {
   return code === "EACCES" || code === "EPERM"
     ? "permission denied on the Docker socket: run sudo usermod -aG docker $USER, then log in " +
         "again and restart nl"
-    : `Docker is not responding (${textOf(error)}): is its service running?`;
+    : `Docker is not responding (${errorText(error)}): is its service running?`;
 }
 
 export const missingImage = (image: string): string =>
@@ -41,8 +41,9 @@ export const missingImage = (image: string): string =>
 /** The prefix that dockerode adds to the daemon's message when the response is a stream. */
 const DOCKERODE_PREFIX = /^\(HTTP code \d+\) [a-z ]+ - /;
 
-export function textOf(error: unknown): string {
+export function errorText(error: unknown): string {
   const { json, message, code } = error as DockerError;
-  const said = typeof json === "object" && json !== null && "message" in json ? json.message : null;
-  return String(said ?? message?.replace(DOCKERODE_PREFIX, "") ?? code ?? error);
+  const daemonMessage =
+    typeof json === "object" && json !== null && "message" in json ? json.message : null;
+  return String(daemonMessage ?? message?.replace(DOCKERODE_PREFIX, "") ?? code ?? error);
 }

@@ -18,11 +18,11 @@ export class ContainerHold {
   }
 
   /** Called for `byteCount` bytes that hit backpressure. Resolves when reading may continue. */
-  until(room: Promise<void>, byteCount: number): void | Promise<void> {
-    if (!this.#isFrozen) return this.#freeze(room);
+  until(drained: Promise<void>, byteCount: number): void | Promise<void> {
+    if (!this.#isFrozen) return this.#freeze(drained);
     this.#restBytes += byteCount;
     // A signal has resumed the container. Fall back to ordinary backpressure.
-    if (this.#restBytes > REST_BYTES_MAX) return room;
+    if (this.#restBytes > REST_BYTES_MAX) return drained;
   }
 
   /** Resumes a container that a previous host may have left paused. */
@@ -31,12 +31,12 @@ export class ContainerHold {
     await this.#container.unpause().catch(() => undefined);
   }
 
-  async #freeze(room: Promise<void>): Promise<void> {
+  async #freeze(drained: Promise<void>): Promise<void> {
     this.#isFrozen = true;
     this.#restBytes = 0;
     // An exited container writes no more, so it is read to the end.
     const canReadOn = await this.#container.pause().then(() => true, isAlreadySo);
-    const thawed = room.then(() => this.thaw());
+    const thawed = drained.then(() => this.thaw());
     if (!canReadOn) await thawed;
   }
 }

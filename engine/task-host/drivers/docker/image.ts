@@ -4,7 +4,7 @@ import type { JobSpec } from "../../../model/job-spec.ts";
 import type { StartFailure } from "../task-driver.ts";
 import { unlessAborted } from "../unless-aborted.ts";
 import type { ImageDefaults } from "./container.ts";
-import { isNotFound, missingImage, statusOf, textOf } from "./failure.ts";
+import { errorText, httpStatus, isNotFound, missingImage } from "./failure.ts";
 import { type Login, registryLogin, registryOf } from "./login.ts";
 import { PullProgress } from "./progress.ts";
 
@@ -40,13 +40,13 @@ async function pullImage(
   // A public image needs no credentials, so failing to get them matters only if the pull fails.
   const login = await registryLogin(registryOf(image), process.env);
   const source = { image, login: login.ok ? login.value : undefined };
-  const fault = await pull(docker, source, preparing);
-  const pulled = fault === null ? await findImage(docker, image, preparing.signal) : null;
+  const error = await pull(docker, source, preparing);
+  const pulled = error === null ? await findImage(docker, image, preparing.signal) : null;
   if (pulled !== null) return ok(pulled);
   const remedy = login.ok ? loginAdvice(image) : login.error;
   return err({
     kind: "no-image",
-    detail: `cannot pull image ${image} (${fault?.trim() ?? ""}): ${remedy}`,
+    detail: `cannot pull image ${image} (${error?.trim() ?? ""}): ${remedy}`,
   });
 }
 
@@ -79,17 +79,17 @@ async function pull(
     onProgress(`pulling ${image} ${startProgress}`),
   );
   try {
-    const stream = await docker.createImage(login, { ...sourceOf(image), abortSignal });
+    const stream = await docker.createImage(login, { ...pullSource(image), abortSignal });
     for await (const chunk of stream) progress.take(chunk.toString());
-    return progress.fault;
+    return progress.error;
   } catch (error) {
-    if (statusOf(error) === null) throw error;
-    return textOf(error);
+    if (httpStatus(error) === null) throw error;
+    return errorText(error);
   }
 }
 
 /** A name without a tag would pull all tags. */
-function sourceOf(image: string): { readonly fromImage: string; readonly tag?: string } {
+function pullSource(image: string): { readonly fromImage: string; readonly tag?: string } {
   const isExact = image.includes("@") || image.lastIndexOf(":") > image.lastIndexOf("/");
   return isExact ? { fromImage: image } : { fromImage: image, tag: "latest" };
 }

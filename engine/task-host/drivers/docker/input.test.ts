@@ -44,11 +44,11 @@ const running: RunningTask = {
 };
 
 /** The daemon's side of the stream, which may break while the last bytes are in flight. */
-const wire = (fault: Error | null = null): Duplex => {
+const wire = (error: Error | null = null): Duplex => {
   const stream = new Duplex({
     read: () => undefined,
     write: (_chunk, _encoding, done) => done(),
-    final: (done) => done(fault),
+    final: (done) => done(error),
   });
   return stream.on("error", () => undefined);
 };

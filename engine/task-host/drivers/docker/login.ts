@@ -30,7 +30,7 @@ export async function registryLogin(
   const { auths = {}, credHelpers = {}, credsStore = "" } = config.value;
   const server = registry === "docker.io" ? HUB : registry;
   const helper = credHelpers[server] ?? credsStore;
-  if (helper !== "") return askHelper(helper, server, env);
+  if (helper !== "") return runCredentialHelper(helper, server, env);
   const kept =
     auths[server] ?? Object.entries(auths).find(([key]) => hostOf(key) === hostOf(server))?.[1];
   if (kept === undefined) return ok(undefined);
@@ -43,7 +43,7 @@ export async function registryLogin(
 const hostOf = (key: string): string => key.replace(/^https?:\/\//, "").replace(/\/.*/, "");
 
 /** Docker's credential helper protocol: the server on stdin, the credentials as JSON on stdout. */
-async function askHelper(
+async function runCredentialHelper(
   name: string,
   server: string,
   env: Environment,
@@ -52,15 +52,15 @@ async function askHelper(
   if (Bun.which(program, { PATH: env["PATH"] ?? "" }) === null) {
     return err(`the credential helper ${program} is not in the PATH of nl`);
   }
-  const asked = Bun.spawn([program, "get"], {
+  const helper = Bun.spawn([program, "get"], {
     env,
     stdin: Buffer.from(server),
     stdout: "pipe",
     stderr: "pipe",
     timeout: HELPER_MILLIS,
   });
-  const [output, errors] = await Promise.all([asked.stdout.text(), asked.stderr.text()]);
-  const exitCode = await asked.exited;
+  const [output, errors] = await Promise.all([helper.stdout.text(), helper.stderr.text()]);
+  const exitCode = await helper.exited;
   if (exitCode === 0) {
     const login = parseLogin(output, server);
     return login === null

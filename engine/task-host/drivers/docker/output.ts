@@ -48,8 +48,8 @@ export class ContainerOutput {
       withoutFirst(skipped, (name, bytes) => {
         this.#delivered[name] += bytes.length;
         this.#lastOutputAt = Date.now();
-        const room = this.#onOutput(name, bytes);
-        return room === undefined ? room : this.#hold.until(room, bytes.length);
+        const drained = this.#onOutput(name, bytes);
+        return drained === undefined ? drained : this.#hold.until(drained, bytes.length);
       }),
     );
   }

@@ -10,7 +10,7 @@ import { EMPTY_SANDBOX, type TaskLaunch } from "../task-driver.ts";
 import { type DaemonCapabilities, dockerCapabilities, podmanCapabilities } from "./capabilities.ts";
 import { containerOptions } from "./container.ts";
 import { createContainer, discardQuietly } from "./create.ts";
-import { textOf } from "./failure.ts";
+import { errorText } from "./failure.ts";
 import { dockerSeccompProfile } from "./seccomp.ts";
 import { unenforcedLimits } from "./unenforced-limits.ts";
 
@@ -34,9 +34,9 @@ export async function probeDaemon(
   const image = await anyImage(docker);
   let rejection = "";
   for (const capabilities of driverFallback(best)) {
-    const fault = await tryCapabilities({ docker, host, image, capabilities, signal });
-    if (fault === null) return ok(capabilities);
-    rejection ||= fault;
+    const error = await tryCapabilities({ docker, host, image, capabilities, signal });
+    if (error === null) return ok(capabilities);
+    rejection ||= error;
   }
   return err(`cannot start a test container: ${rejection}`);
 }
@@ -102,7 +102,7 @@ async function tryCapabilities(trial: Trial): Promise<string | null> {
     return null;
   } catch (error) {
     if (signal.aborted) throw error;
-    return textOf(error);
+    return errorText(error);
   } finally {
     await discardQuietly(docker.getContainer(name));
   }

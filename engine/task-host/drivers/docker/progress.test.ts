@@ -5,10 +5,10 @@ const LONG_AGO = Number.NEGATIVE_INFINITY;
 
 /** The first progress report for these items. */
 function firstWord(...items: readonly object[]): string | undefined {
-  const told: string[] = [];
-  const progress = new PullProgress((startProgress) => told.push(startProgress), LONG_AGO);
+  const reported: string[] = [];
+  const progress = new PullProgress((startProgress) => reported.push(startProgress), LONG_AGO);
   progress.take(items.map((item) => `${JSON.stringify(item)}\n`).join(""));
-  return told[0];
+  return reported[0];
 }
 
 const layer = (current: number, total?: number, status = "Downloading") => ({
@@ -31,6 +31,6 @@ test.each([{ error: "denied" }, { errorDetail: { message: "denied" } }])(
 
     progress.take(`${JSON.stringify(item)}\n`);
 
-    expect(progress.fault).toBe("denied");
+    expect(progress.error).toBe("denied");
   },
 );

@@ -19,7 +19,7 @@ export class PullProgress {
   #rest = "";
   #reportedAt: number;
   /** An error reported after the response began as a success, or null. */
-  fault: string | null = null;
+  error: string | null = null;
 
   /** `startProgress` gets "40 %", or "12 MB" if the registry does not report the total size. */
   constructor(onProgress: (startProgress: string) => void, startedAt = performance.now()) {
@@ -34,8 +34,8 @@ export class PullProgress {
   }
 
   #takeItem({ id = "", status, error, errorDetail, progressDetail }: Item): void {
-    if (errorDetail !== undefined) this.fault = errorDetail.message ?? error ?? "unknown error";
-    else if (error !== undefined) this.fault = error;
+    if (errorDetail !== undefined) this.error = errorDetail.message ?? error ?? "unknown error";
+    else if (error !== undefined) this.error = error;
     const { current = 0, total = 0 } = progressDetail ?? {};
     // Extracted bytes were already counted when they were downloaded.
     if (current === 0 || status === "Extracting") return;

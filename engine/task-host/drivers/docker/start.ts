@@ -4,7 +4,7 @@ import { err, ok, type Result } from "../../../lib/result.ts";
 import type { RunningTask, StartFailure, StartGate, TaskLaunch } from "../task-driver.ts";
 import { unlessAborted } from "../unless-aborted.ts";
 import { createContainer, discard, discardForSure, discardQuietly } from "./create.ts";
-import { statusOf } from "./failure.ts";
+import { httpStatus } from "./failure.ts";
 import { feedInput } from "./input.ts";
 import { ContainerOutput } from "./output.ts";
 import { unenforcedLimits } from "./unenforced-limits.ts";
@@ -47,7 +47,7 @@ export async function startContainer(starting: Starting): Promise<Result<Started
   try {
     await container.start({ abortSignal });
   } catch (error) {
-    if (statusOf(error) === null) await discardForSure(container);
+    if (httpStatus(error) === null) await discardForSure(container);
     throw error;
   }
   const feed = async (task: RunningTask): Promise<void> => {
@@ -86,10 +86,10 @@ async function createChecked(
   );
   if (weaknesses.length === 0) return ok(container);
   await discardQuietly(container);
-  return refused(`Docker does not enforce the requested isolation: ${weaknesses.join(", ")}`);
+  return rejected(`Docker does not enforce the requested isolation: ${weaknesses.join(", ")}`);
 }
 
-const refused = (detail: string): Result<never, StartFailure> =>
+const rejected = (detail: string): Result<never, StartFailure> =>
   err({ kind: "not-started", detail });
 
 /** `signal` aborts attaching only. A later stop must not interrupt the streams. */

@@ -9,10 +9,10 @@ export function readStream(
   stream: NodeJS.ReadableStream,
   onOutput: (stream: OutputStream, bytes: Uint8Array) => void | Promise<void>,
 ): void {
-  let rooms: Promise<void>[] = [];
+  let drains: Promise<void>[] = [];
   const take = demultiplexer((name, bytes) => {
-    const room = onOutput(name, bytes);
-    if (room !== undefined) rooms.push(room);
+    const drained = onOutput(name, bytes);
+    if (drained !== undefined) drains.push(drained);
   });
   const gate = new OutputThrottle();
   // A broken connection counts as ended, and `close` reports that.
@@ -20,10 +20,10 @@ export function readStream(
   stream.on("data", (bytes: Buffer) => {
     take(bytes);
     const pause = gate.pauseAfter(bytes.length);
-    if (pause === 0 && rooms.length === 0) return;
+    if (pause === 0 && drains.length === 0) return;
     stream.pause();
-    void Promise.all([Bun.sleep(pause), ...rooms]).then(() => stream.resume());
-    rooms = [];
+    void Promise.all([Bun.sleep(pause), ...drains]).then(() => stream.resume());
+    drains = [];
   });
 }
 

@@ -8,7 +8,7 @@ import { signalOf } from "../exit-signal.ts";
 import { innermostPid } from "../process/process-table.ts";
 import type { RunningTask, TaskExit, TaskLaunch } from "../task-driver.ts";
 import { openInContainer } from "./exec.ts";
-import { isAlreadySo, isNotFound, statusOf, textOf } from "./failure.ts";
+import { errorText, httpStatus, isAlreadySo, isNotFound } from "./failure.ts";
 import type { ContainerOutput } from "./output.ts";
 import type { DaemonLife } from "./watch.ts";
 import { watchPids } from "./watch-pids.ts";
@@ -90,7 +90,7 @@ async function exitOf(parts: Parts): Promise<TaskExit> {
       wasDaemonDown = false;
     } catch (error) {
       if (isNotFound(error)) return VANISHED;
-      wasDaemonDown ||= statusOf(error) === null;
+      wasDaemonDown ||= httpStatus(error) === null;
       await Bun.sleep(RETRY_MILLIS);
     }
   }
@@ -157,7 +157,7 @@ async function signal(container: Dockerode.Container, name: TaskSignal): Promise
     return true;
   } catch (error) {
     if (isAlreadySo(error)) return false;
-    throw new Error(textOf(error));
+    throw new Error(errorText(error));
   }
 }
 

@@ -16,15 +16,15 @@ export function unenforcedLimits(
     ["capabilities are not dropped", dropsAll(host.CapDrop ?? [], host.CapAdd ?? [])],
     ["new privileges are allowed", security.includes("no-new-privileges")],
     ["system calls are not filtered", security.some(isFilter)],
-    ["the mounts differ", binds.length === sizeOf(wanted.Mounts)],
-    ["the devices differ", sizeOf(host.Devices) === sizeOf(wanted.Devices)],
+    ["the mounts differ", binds.length === listLength(wanted.Mounts)],
+    ["the devices differ", listLength(host.Devices) === listLength(wanted.Devices)],
     ["memory is not limited", wanted.Memory === undefined || (host.Memory ?? 0) > 0],
     ["processes are not limited", wanted.PidsLimit === undefined || (host.PidsLimit ?? 0) > 0],
   ];
   return expectations.filter(([, holds]) => !holds).map(([sentence]) => sentence);
 }
 
-const sizeOf = (list: readonly unknown[] | null | undefined): number => (list ?? []).length;
+const listLength = (list: readonly unknown[] | null | undefined): number => (list ?? []).length;
 
 const isFilter = (option: string): boolean =>
   option.startsWith("seccomp=") && option !== "seccomp=unconfined";

@@ -1,7 +1,7 @@
 import { posix } from "node:path";
 import type Dockerode from "dockerode";
 import { err, ok, type Result } from "../../../lib/result.ts";
-import { isUserId, USER_ID_MAX } from "../../../model/user-ids.ts";
+import { isUserId, USER_ID_MAX } from "../../../model/users/user-ids.ts";
 import { type IdLookup, rejectIds } from "../allowed-ids.ts";
 import type { StartFailure, TaskLaunch } from "../task-driver.ts";
 import { isNotFound } from "./failure.ts";
@@ -14,9 +14,9 @@ const PASSWD_BYTES_MAX = 1024 * 1024;
 const TAR_BLOCK_BYTES = 512;
 
 /** The user in Docker's syntax. An image that would run as root runs as nobody. */
-export function chosenUser({ spec, uid, gid }: TaskLaunch, ofImage: string): string {
+export function chosenUser({ spec, uid, gid }: TaskLaunch, imageUser: string): string {
   if (spec.user !== "") return spec.user;
-  return ofImage === "" || isRoot(ofImage) ? `${uid}:${gid}` : ofImage;
+  return imageUser === "" || isRoot(imageUser) ? `${uid}:${gid}` : imageUser;
 }
 
 /** Docker also parses `00` and `+0` as root. */
@@ -43,7 +43,9 @@ export class ImageUsers {
     const passwd = await readText(container, PASSWD);
     const group = passwd === null ? null : await readText(container, GROUP);
     if (passwd === null || group === null) {
-      return refused(`cannot read ${passwd === null ? PASSWD : GROUP} in the image: fix the image`);
+      return rejected(
+        `cannot read ${passwd === null ? PASSWD : GROUP} in the image: fix the image`,
+      );
     }
     const [oldest] = this.#known.keys();
     if (this.#known.size >= IMAGES_MAX && oldest !== undefined) this.#known.delete(oldest);
@@ -102,13 +104,13 @@ export function allowedUser(
   const [name = "", group = ""] = user.split(":");
   const uid = isRoot(name) ? 0 : idIn(accounts.passwd, name);
   if (uid === null)
-    return refused(`the image has no user ${name}: --user also accepts a numeric ID`);
+    return rejected(`the image has no user ${name}: --user also accepts a numeric ID`);
   if (uid === 0 && launch.uid !== 0) return isRootThere(`user ${name}`, "1000");
   if (!isUserId(uid)) return outOfRange(name);
   if (launch.mayBeRoot) return ok(user);
   if (group === "") return withoutGroupZero(name, accounts, launch.gid);
   const gid = isRoot(group) ? 0 : idIn(accounts.group, group);
-  if (gid === null) return refused(`the image has no group ${group}: --user also accepts UID:GID`);
+  if (gid === null) return rejected(`the image has no group ${group}: --user also accepts UID:GID`);
   if (gid === 0) return isRootThere(`group ${group}`, `${name}:1000`);
   return isUserId(gid) ? ok(user) : outOfRange(group);
 }
@@ -131,17 +133,17 @@ function withoutGroupZero(
   return ok(isMember ? `${name}:${gid}` : name);
 }
 
-const isRootThere = (who: string, other: string): Result<never, StartFailure> =>
-  refused(
-    `the ${who} is root, which this node does not allow: choose another, such as --user ${other}`,
+const isRootThere = (subject: string, other: string): Result<never, StartFailure> =>
+  rejected(
+    `the ${subject} is root, which this node does not allow: choose another, such as --user ${other}`,
   );
 
 const outOfRange = (name: string): Result<never, StartFailure> =>
-  refused(
+  rejected(
     `${name} has an ID above ${USER_ID_MAX} in the image: choose another, such as --user 1000:1000`,
   );
 
-const refused = (detail: string): Result<never, StartFailure> =>
+const rejected = (detail: string): Result<never, StartFailure> =>
   err({ kind: "not-started", detail });
 
 const rowsOf = (file: string): readonly (readonly string[])[] =>
@@ -172,13 +174,13 @@ function idIn(file: string, name: string): number | null {
 
 /** Reads a file of a container that has not started. Empty if missing, null if unreadable. */
 async function readText(container: Dockerode.Container, path: string): Promise<string | null> {
-  let place = path;
+  let current = path;
   for (let link = 0; link < LINKS_MAX; link += 1) {
-    const entry = await readEntry(container, place);
+    const entry = await readEntry(container, current);
     if (entry === null) return "";
     if (entry === "too-large") return null;
     if (entry.linkTo === "") return entry.text;
-    place = posix.resolve(posix.dirname(place), entry.linkTo);
+    current = posix.resolve(posix.dirname(current), entry.linkTo);
   }
   return null;
 }

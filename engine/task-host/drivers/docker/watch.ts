@@ -1,5 +1,5 @@
 import type Dockerode from "dockerode";
-import { statusOf } from "./failure.ts";
+import { httpStatus } from "./failure.ts";
 
 /** The lifetime of one daemon process. */
 export type DaemonLife = { hasEnded: boolean; readonly ended: Promise<void> };
@@ -14,7 +14,7 @@ export class DaemonWatch {
   /** The current lifetime. */
   life(docker: Dockerode): DaemonLife {
     if (this.#life === null || this.#life.hasEnded) {
-      const life = { hasEnded: false, ended: untilGone(docker) };
+      const life = { hasEnded: false, ended: untilUnreachable(docker) };
       void life.ended.then(() => {
         life.hasEnded = true;
       });
@@ -25,7 +25,7 @@ export class DaemonWatch {
 }
 
 /** The event stream lasts as long as the daemon. Events of this type are very rare. */
-async function untilGone(docker: Dockerode): Promise<void> {
+async function untilUnreachable(docker: Dockerode): Promise<void> {
   try {
     const stream = await docker.getEvents({ filters: { type: ["daemon"] } });
     await new Promise<void>((resolve) => {
@@ -34,6 +34,6 @@ async function untilGone(docker: Dockerode): Promise<void> {
     });
   } catch (error) {
     // The daemon is up but sends no events, so only failed calls can reveal a restart.
-    if (statusOf(error) !== null) await new Promise<never>(() => undefined);
+    if (httpStatus(error) !== null) await new Promise<never>(() => undefined);
   }
 }

@@ -52,23 +52,23 @@ export function bubblewrapSandbox(): Sandbox {
       if (process.arch !== "x64" && process.arch !== "arm64") {
         return err(`there is no seccomp filter for ${process.arch}: use Docker here`);
       }
-      const fault = unsupportedOption(launch) ?? pastaError(launch);
-      if (fault !== null) return err(fault);
+      const error = unsupportedOption(launch) ?? pastaError(launch);
+      if (error !== null) return err(error);
       return ok(enter(launch, asTask(launch, filter(launch))));
     },
     warm: warmPlan,
     join(launch, { pid, hasTerminal }) {
       const filterFd = openContent(filter(launch));
-      const place = nsenterCommand(pid, FILTER_FD + 1);
+      const enterCommand = nsenterCommand(pid, FILTER_FD + 1);
       return {
         argv: [
-          ...["setpriv", "--pdeathsig=KILL", ...place.argv],
+          ...["setpriv", "--pdeathsig=KILL", ...enterCommand.argv],
           // Otherwise the terminal belongs to a process invisible to the command, which breaks
           // shells.
           ...(hasTerminal && isRoot() ? ["setsid", "--ctty"] : []),
           ...again(launch),
         ],
-        fds: [openEnvironment(launch, HOME), filterFd, ...place.fds],
+        fds: [openEnvironment(launch, HOME), filterFd, ...enterCommand.fds],
         cwd: "/",
         env: entryEnvironment(launch),
         logFile: "",

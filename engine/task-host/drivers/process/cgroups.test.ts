@@ -24,23 +24,23 @@ test("version 2: delegates the controllers and sets all limits in one directory"
   for (const level of ["", "nl", "nl/h1"]) {
     expect(read(level, "cgroup.subtree_control")).toBe("+memory +cpu +pids");
   }
-  const place = ["nl", "h1", "j.1"];
-  expect(read(...place, "memory.max")).toBe("67108864");
-  expect(read(...place, "memory.oom.group")).toBe("1");
-  expect(read(...place, "cpu.max")).toBe("50000 100000");
-  expect(read(...place, "pids.max")).toBe("14");
-  expect(task?.joinFiles).toEqual([join(root, ...place, "cgroup.procs")]);
+  const segments = ["nl", "h1", "j.1"];
+  expect(read(...segments, "memory.max")).toBe("67108864");
+  expect(read(...segments, "memory.oom.group")).toBe("1");
+  expect(read(...segments, "cpu.max")).toBe("50000 100000");
+  expect(read(...segments, "pids.max")).toBe("14");
+  expect(task?.joinFiles).toEqual([join(root, ...segments, "cgroup.procs")]);
 });
 
 test("version 2: reads the kernel's counters", () => {
   writeFileSync(join(root, "cgroup.controllers"), "cpu memory pids");
   const task = Cgroups.open("h1", root)?.create("j.1", resources);
-  const place = join(root, "nl", "h1", "j.1");
-  writeFileSync(join(place, "memory.events"), "low 0\nmax 3\noom 1\noom_kill 2\n");
-  writeFileSync(join(place, "cgroup.procs"), "12\n13\n");
+  const segments = join(root, "nl", "h1", "j.1");
+  writeFileSync(join(segments, "memory.events"), "low 0\nmax 3\noom 1\noom_kill 2\n");
+  writeFileSync(join(segments, "cgroup.procs"), "12\n13\n");
 
   expect(task?.oomKills()).toBe(2);
-  expect(task?.metered?.paths).toEqual({ kind: "v2", directory: place });
+  expect(task?.metered?.paths).toEqual({ kind: "v2", directory: segments });
   expect(task?.processes()).toEqual([12, 13]);
 });
 

@@ -32,9 +32,9 @@ const ERROR_BYTES_MAX = 2000;
  * Timeouts for the last output of an exited task. Only a pipe that is held open elsewhere stays
  * idle this long. On a very busy machine the last megabyte takes longer, chunk by chunk.
  */
-const OF_PIPES = { silentSeconds: 5, seconds: 120 };
+const PIPE_DRAIN_LIMITS = { silentSeconds: 5, seconds: 120 };
 /** A background process may hold a terminal open for days, and its output is not needed. */
-const OF_TERMINAL = { silentSeconds: 1, seconds: 3 };
+const TERMINAL_DRAIN_LIMITS = { silentSeconds: 1, seconds: 3 };
 
 /**
  * How long an aborted start waits for the sandbox setup to finish. Setup keeps creating processes,
@@ -83,10 +83,10 @@ export async function launchProcess(start: Start): Promise<Result<LaunchedProces
   await spawned.value.outputEnded();
   await start.cgroup?.remove();
   if (start.signal.aborted) return ABORTED;
-  const complaint = spawned.value.complaint();
+  const setupError = spawned.value.setupError();
   const isHere = start.launch.account !== undefined;
   const subject = isHere ? "here" : `cannot enter the ${start.sandbox.name} sandbox`;
-  return err({ kind: "not-started", detail: `${subject}: ${complaint}` });
+  return err({ kind: "not-started", detail: `${subject}: ${setupError}` });
 }
 
 /** The command may have started just as the start was aborted. */
@@ -129,7 +129,7 @@ type Spawned = {
   readonly child: Bun.Subprocess;
   /** The command's pid inside the sandbox, or null if the setup failed. */
   readonly mainPid: Promise<number | null>;
-  readonly complaint: () => string;
+  readonly setupError: () => string;
   readonly outputEnded: () => Promise<void>;
   readonly resize?: (size: TerminalSize) => void;
 };
@@ -181,7 +181,7 @@ function spawnOn(
         cols,
         rows,
         exit: () => end(),
-        drain: () => flushed.tell(),
+        drain: () => flushed.notify(),
         data: (_, chunk) => {
           bytes += chunk.length;
           void early.write(Uint8Array.from(chunk));
@@ -198,8 +198,8 @@ function spawnOn(
     return ok({
       child,
       mainPid,
-      complaint: () => early.text() || `it exited with code ${child.exitCode}`,
-      outputEnded: () => drained([reader], OF_TERMINAL),
+      setupError: () => early.text() || `it exited with code ${child.exitCode}`,
+      outputEnded: () => drained([reader], TERMINAL_DRAIN_LIMITS),
       resize: ({ columns, rows }) => {
         if (!terminal.closed) terminal.resize(columns, rows);
       },
@@ -282,7 +282,7 @@ function watch(
   return {
     child,
     mainPid: releasing(early, readStatus(statusFd)),
-    complaint: () =>
+    setupError: () =>
       early.text() || lastOf(entry.logFile) || `it exited with code ${child.exitCode}`,
     outputEnded: () => drained([stdout, stderr]),
   };
@@ -299,11 +299,11 @@ async function releasing(
 
 /** Reads the status line of the innermost step. Returns null if the pipe closes without one. */
 function readStatus(fd: number): Promise<number | null> {
-  let told = "";
+  let setupOutput = "";
   return new Promise((resolve) => {
     const reader = readPipe(fd, (bytes) => {
-      told += Buffer.from(bytes).toString("latin1");
-      if (told.endsWith("\n")) resolve(Number.parseInt(told, 10));
+      setupOutput += Buffer.from(bytes).toString("latin1");
+      if (setupOutput.endsWith("\n")) resolve(Number.parseInt(setupOutput, 10));
     });
     void reader.ended.then(() => resolve(null));
   });
@@ -316,7 +316,7 @@ function lastOf(logFile: string): string {
 }
 
 /** Time spent under backpressure does not count towards the timeout. */
-async function drained(readers: readonly PipeReader[], most = OF_PIPES): Promise<void> {
+async function drained(readers: readonly PipeReader[], most = PIPE_DRAIN_LIMITS): Promise<void> {
   let [seconds, silentSeconds, before] = [0, 0, -1];
   const timer = setInterval(() => {
     if (readers.some((reader) => reader.isHeld())) return;

@@ -21,17 +21,17 @@ export const FIRST_SANDBOX_FD = ENVIRONMENT_FD + 1;
  */
 export function mainProgram(launch: TaskLaunch, home: string, before: string): readonly string[] {
   const directory = launch.spec.workdir || home;
-  return ["/bin/sh", "-c", `${before}${GO}${BECOME}`, "nl", directory, ...commandOf(launch)];
+  return ["/bin/sh", "-c", `${before}${GO}${BECOME}`, "nl", directory, ...taskCommand(launch)];
 }
 
 /** What `mainProgram` and `openEnvironment` would run, for a starter to run instead. */
 export function elementRequest(launch: TaskLaunch, home: string, start = home): ElementRequest {
   const directory = launch.spec.workdir || start;
   const env = { PWD: directory, ...environmentOf(launch, home) };
-  return { directory, env, command: commandOf(launch) };
+  return { directory, env, command: taskCommand(launch) };
 }
 
-const commandOf = ({ spec }: TaskLaunch): readonly string[] => [
+const taskCommand = ({ spec }: TaskLaunch): readonly string[] => [
   ...spec.entrypoint.filter((word) => word !== ""),
   ...spec.command,
 ];

@@ -21,7 +21,7 @@ import { isImageUser } from "./unsupported-options.ts";
 export function plainSandbox(mayBeRoot: () => boolean = () => false): Sandbox {
   const isGivenUp = (): boolean => isRoot() && !mayBeRoot();
   const homeOf = (launch: TaskLaunch): string =>
-    isGivenUp() ? directoryOf(launch.attemptId) : join(launch.directory, "work");
+    isGivenUp() ? taskDirectory(launch.attemptId) : join(launch.directory, "work");
   const entryOf = (launch: TaskLaunch): SandboxEntry => ({
     argv: [
       ...["setpriv", "--pdeathsig=KILL", ...(isGivenUp() ? becomeUser(launch) : [])],
@@ -49,8 +49,8 @@ export function plainSandbox(mayBeRoot: () => boolean = () => false): Sandbox {
     programs: ["setpriv"],
     enter(launch) {
       if (launch.account !== undefined) return ok(accountEntry(launch, launch.account));
-      const fault = plainError(launch);
-      if (fault !== null) return err(`${fault}: use --driver process or docker`);
+      const error = plainError(launch);
+      if (error !== null) return err(`${error}: use --driver process or docker`);
       makeHome(launch);
       return ok(entryOf(launch));
     },
@@ -85,11 +85,11 @@ function plainError({ spec, mounts, uid }: TaskLaunch): string | null {
 }
 
 /** Lies outside nl's private directories. The start fails if the name already exists. */
-const directoryOf = (attemptId: AttemptId): string => `/tmp/nl-task-${attemptId}`;
+const taskDirectory = (attemptId: AttemptId): string => `/tmp/nl-task-${attemptId}`;
 
 /** Runs as the directory's owner, because a link in it could redirect root anywhere. */
 async function removeDirectory(attemptId: AttemptId): Promise<void> {
-  const directory = directoryOf(attemptId);
+  const directory = taskDirectory(attemptId);
   const found = lstatSync(directory, { throwIfNoEntry: false });
   if (found === undefined || removeIfEmpty(directory)) return;
   const become = becomeUser({ uid: found.uid, gid: found.gid });

@@ -137,13 +137,13 @@ test("a shell on a terminal finishes when it exits, not when its background jobs
   const started = await driverOf(["/bin/sh", "-c", enter]).start(launch(), gate);
   if (!started.ok) throw new Error(started.error.detail);
 
-  let said = "";
+  let output = "";
   const opened = await started.value.open({
     command: ["sh"],
     terminal: { columns: 80, rows: 24 },
     stdin: new ReadableStream(),
     onOutput: (_, bytes) => {
-      said += Buffer.from(bytes).toString();
+      output += Buffer.from(bytes).toString();
     },
   });
 
@@ -151,7 +151,7 @@ test("a shell on a terminal finishes when it exits, not when its background jobs
   expect(await opened.value.exited).toBe(3);
   // The window may be resized before the client learns of the exit.
   await opened.value.resize({ columns: 81, rows: 25 });
-  expect(process.kill(Number(said), "SIGKILL")).toBe(true);
+  expect(process.kill(Number(output), "SIGKILL")).toBe(true);
   await started.value.kill();
   await started.value.exited;
 });

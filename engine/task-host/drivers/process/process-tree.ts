@@ -50,8 +50,8 @@ export class ProcessTree {
     const living = this.#living();
     const main = this.#main(living);
     if (main === null) return false;
-    const told = signal === "STOP" || signal === "CONT" ? living : [main];
-    for (const pid of told) sendSignal(pid, `SIG${signal}`);
+    const targets = signal === "STOP" || signal === "CONT" ? living : [main];
+    for (const pid of targets) sendSignal(pid, `SIG${signal}`);
     return true;
   }
 

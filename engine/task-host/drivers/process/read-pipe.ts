@@ -28,10 +28,10 @@ export function readPipe(
       const { value, done } = await reader.read();
       if (done) return;
       bytes += value.length;
-      const room = onBytes(value);
-      if (room !== undefined) {
+      const drained = onBytes(value);
+      if (drained !== undefined) {
         isHeld = true;
-        await room;
+        await drained;
         isHeld = false;
       }
       const pause = gate.pauseAfter(value.length);

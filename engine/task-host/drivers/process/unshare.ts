@@ -30,8 +30,8 @@ export function unshareSandbox(): Sandbox {
     ownLimits: isRoot() ? [] : ["pids"],
     programs: ["unshare", "setpriv", "mount", "chroot"],
     enter(launch) {
-      const fault = unsupportedOption(launch) ?? pastaError(launch);
-      if (fault !== null) return err(fault);
+      const error = unsupportedOption(launch) ?? pastaError(launch);
+      if (error !== null) return err(error);
       const network = launch.spec.network === "bridge" ? pastaNetwork(launch) : null;
       return ok({
         argv: ["setpriv", "--pdeathsig=KILL", ...(network?.argv ?? []), ...unshareArgv(launch)],
@@ -42,10 +42,10 @@ export function unshareSandbox(): Sandbox {
       });
     },
     join(launch, { pid }) {
-      const place = nsenterCommand(pid, FIRST_SANDBOX_FD);
+      const enterCommand = nsenterCommand(pid, FIRST_SANDBOX_FD);
       return {
-        argv: ["setpriv", "--pdeathsig=KILL", ...asTask(launch, place.argv)],
-        fds: [openEnvironment(launch, HOME), ...place.fds],
+        argv: ["setpriv", "--pdeathsig=KILL", ...asTask(launch, enterCommand.argv)],
+        fds: [openEnvironment(launch, HOME), ...enterCommand.fds],
         cwd: "/",
         env: entryEnvironment(launch),
         logFile: "",
@@ -79,13 +79,13 @@ function unshareArgv(launch: TaskLaunch): readonly string[] {
 /** As when the task starts, no program that the job could have supplied runs as root. */
 function asTask(
   launch: TaskLaunch,
-  [nsenter = "", ...place]: readonly string[],
+  [nsenter = "", ...enterCommand]: readonly string[],
 ): readonly string[] {
   const main = mainProgram(launch, HOME, isRoot() ? verifyIds(launch) : "");
-  if (!isRoot()) return [nsenter, ...place, "setpriv", ...GIVE_UP, ...main];
+  if (!isRoot()) return [nsenter, ...enterCommand, "setpriv", ...GIVE_UP, ...main];
   const withoutWayUp = ["--no-new-privs", "--inh-caps=-all", "--ambient-caps=-all"];
   const user = [`--setuid=${launch.uid}`, `--setgid=${launch.gid}`];
-  return ["setpriv", ...withoutWayUp, nsenter, ...user, ...place, ...main];
+  return ["setpriv", ...withoutWayUp, nsenter, ...user, ...enterCommand, ...main];
 }
 
 const leave = (launch: TaskLaunch): readonly string[] => ["chroot", rootOf(launch), "setpriv"];

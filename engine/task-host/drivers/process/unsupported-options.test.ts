@@ -33,9 +33,9 @@ test.each([
   ["the name alice", launch({ user: "alice" })],
   ["/usr/bin", launch({}, "/data", "//usr/./bin/")],
   ["/etc/ld.so.preload", launch({}, "/etc/ld.so.preload")],
-])("%s is rejected by name, with a remedy", (name, asked) => {
-  expect(unsupportedOption(asked)).toContain(name);
-  expect(unsupportedOption(asked)).toContain("--");
+])("%s is rejected by name, with a remedy", (name, requested) => {
+  expect(unsupportedOption(requested)).toContain(name);
+  expect(unsupportedOption(requested)).toContain("--");
 });
 
 test.skipIf(process.getuid?.() !== 0)("root mounts nothing in a job's directory", () => {
@@ -48,8 +48,8 @@ test.each([
   ["directories", launch({}, "/data")],
   ["network", launch({ network: "bridge" })],
   ["/tmp", launch({ tmpBytes: 1024 ** 2 })],
-])("%s is rejected without a sandbox", (name, asked) => {
-  const entry = plainSandbox().enter(asked);
+])("%s is rejected without a sandbox", (name, requested) => {
+  const entry = plainSandbox().enter(requested);
 
   expect(entry).toMatchObject({ ok: false, error: expect.stringContaining(name) });
 });
@@ -58,31 +58,31 @@ test("a non-root sandbox mounts nothing through a present or possible link", () 
   const source = mkdtempSync(join(tmpdir(), "nl-nested-"));
   symlinkSync("/elsewhere", join(source, "link"));
   const getuid = spyOn(process, "getuid").mockReturnValue(1234);
-  const faultOf = (target: string, outer: Partial<Mount> = {}) => {
+  const mountError = (target: string, outer: Partial<Mount> = {}) => {
     const inner = { source: "/srv", target, readOnly: true };
     const mounts = [{ source, target: "/work", readOnly: false, ...outer }, inner];
     return unsupportedOption({ ...launch({}), mounts }) !== null;
   };
 
-  const faults = [
-    faultOf("/work/link/x"),
-    faultOf("/work/link"),
-    faultOf("/work/x", { isShared: true }),
-    faultOf("/work/x"),
+  const errors = [
+    mountError("/work/link/x"),
+    mountError("/work/link"),
+    mountError("/work/x", { isShared: true }),
+    mountError("/work/x"),
   ];
   getuid.mockRestore();
   rmSync(source, { recursive: true });
 
-  expect(faults).toEqual([true, true, true, false]);
+  expect(errors).toEqual([true, true, true, false]);
 });
 
 test("root's sandbox takes no file that selects libraries for the programs that set it up", () => {
   const getuid = spyOn(process, "getuid").mockReturnValue(0);
 
-  const faults = ["/etc/nsswitch.conf", "/etc/alternatives"].map((path) =>
+  const errors = ["/etc/nsswitch.conf", "/etc/alternatives"].map((path) =>
     unsupportedOption(launch({}, path)),
   );
   getuid.mockRestore();
 
-  for (const fault of faults) expect(fault).toContain("is a system directory");
+  for (const error of errors) expect(error).toContain("is a system directory");
 });

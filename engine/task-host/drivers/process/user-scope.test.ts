@@ -18,22 +18,22 @@ function run(systemdRun: string) {
   const command = inUserScope(["sh", "-c", 'echo "$$ $1"; exit 3', "sh", "a  b"]);
   const env = { PATH: [directory, process.env["PATH"]].join(delimiter) };
   const child = Bun.spawnSync([...command], { env });
-  return { ...child, said: child.stdout.toString() };
+  return { ...child, output: child.stdout.toString() };
 }
 
 test("runs a command once, with the same pid, in a delegated scope of the user's manager", () => {
-  const { exitCode, pid, said } = run('while [ "$1" != -- ]; do shift; done; shift; exec "$@"');
+  const { exitCode, pid, output } = run('while [ "$1" != -- ]; do shift; done; shift; exec "$@"');
 
-  expect([exitCode, said]).toEqual([3, `${pid} a  b\n`]);
+  expect([exitCode, output]).toEqual([3, `${pid} a  b\n`]);
   const [, call] = readFileSync(join(directory, "calls"), "utf8").split("\n");
   expect(call).toStartWith("--user --scope --quiet --collect --property=Delegate=yes");
   expect(call).toContain(`--unit=nl-task-host-${pid} -- sh -c`);
 });
 
 test("still runs the command if there is no user manager", () => {
-  const { exitCode, pid, said, stderr } = run("echo 'Failed to connect to bus' >&2; exit 1");
+  const { exitCode, pid, output, stderr } = run("echo 'Failed to connect to bus' >&2; exit 1");
 
-  expect([exitCode, said, stderr.toString()]).toEqual([3, `${pid} a  b\n`, ""]);
+  expect([exitCode, output, stderr.toString()]).toEqual([3, `${pid} a  b\n`, ""]);
 });
 
 test("does not mistake another cgroup for its own", () => {

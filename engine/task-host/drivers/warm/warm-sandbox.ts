@@ -28,7 +28,7 @@ const ERROR_CHARACTERS_MAX = 500;
 const KILL_ROUNDS_MAX = 250;
 const KILL_PAUSE_MILLIS = 2;
 
-const NOBODY_LISTENS: StarterListener = {
+const NO_LISTENER: StarterListener = {
   onStarted: () => undefined,
   onOutput: () => undefined,
   onEnded: () => undefined,
@@ -43,7 +43,7 @@ export class WarmSandbox {
   readonly #requested = new Changes();
   readonly #meters: ElementMeters;
   #starter: LaunchedProcess | null = null;
-  #listener = NOBODY_LISTENS;
+  #listener = NO_LISTENER;
   /** Receives the starter's exit, if that comes before the end of the current element. */
   #onDeath: (exit: TaskExit) => void = () => undefined;
   #error = "";
@@ -93,7 +93,7 @@ export class WarmSandbox {
     const started = Promise.withResolvers<number | null>();
     const ended = Promise.withResolvers<ElementEnd | TaskExit>();
     const onEnded = (end: ElementEnd | TaskExit): void => {
-      this.#listener = NOBODY_LISTENS;
+      this.#listener = NO_LISTENER;
       started.resolve(null);
       ended.resolve(end);
     };
@@ -101,7 +101,7 @@ export class WarmSandbox {
     this.#onDeath = onEnded;
     this.#meters.reset();
     this.#requests.push(request);
-    this.#requested.tell();
+    this.#requested.notify();
     const abort = (): void => void this.discard();
     signal.addEventListener("abort", abort, { once: true });
     const mainPid = await started.promise;

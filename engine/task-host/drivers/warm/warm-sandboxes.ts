@@ -59,7 +59,7 @@ export class WarmSandboxes {
     const plan = this.#planOf(launch);
     const request = plan && encodeElement(plan.element);
     if (plan === null || request === null) return null;
-    const key = keyOf(launch, plan);
+    const key = sandboxKey(launch, plan);
     if (this.#cold.has(key)) return null;
     const found = this.#take(key) ?? (await this.#open(launch, plan, gate.signal));
     if (gate.signal.aborted || !gate.mayStart()) {
@@ -154,7 +154,7 @@ export class WarmSandboxes {
  * Elements share a sandbox only if their launches are equal in everything that the starter does
  * not set for each of them, including the array and any field that is added later.
  */
-function keyOf(launch: TaskLaunch, { identity }: WarmPlan): string {
+function sandboxKey(launch: TaskLaunch, { identity }: WarmPlan): string {
   const { attemptId, fence, directory, env, spec, ...shared } = launch;
   const { name, command, env: variables, ...sharedSpec } = spec;
   // A mount keeps showing a directory that has since been replaced.

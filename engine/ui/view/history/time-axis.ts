@@ -21,11 +21,11 @@ const STEPS = [
 const TICK_CELLS = 10;
 
 /** The fractional position of a time; outside 0 to `width` if the time is outside the period. */
-export const positionOf = ({ since, until, width }: Scale, at: number): number =>
+export const axisPosition = ({ since, until, width }: Scale, at: number): number =>
   ((at - since) / (until - since)) * width;
 
 /** Ticks at round local times. */
-export function ticksOf(scale: Scale): readonly Tick[] {
+export function axisTicks(scale: Scale): readonly Tick[] {
   const { since, until, width, timezone } = scale;
   const least = ((until - since) / width) * TICK_CELLS;
   const step = STEPS.find((millis) => millis >= least) ?? Math.ceil(least / DAY) * DAY;
@@ -34,14 +34,14 @@ export function ticksOf(scale: Scale): readonly Tick[] {
   for (let at = Math.ceil((since + offset) / step) * step - offset; at < until; at += step) {
     // After a change to or from daylight saving time, the tick stays on the round local time.
     const instant = step > HOUR ? at + offset - offsetAt(at, timezone) : at;
-    const cell = Math.floor(positionOf(scale, instant));
+    const cell = Math.floor(axisPosition(scale, instant));
     if (cell < width)
-      ticks.push({ at: instant, cell, label: labelOf(localTime(instant, timezone), step) });
+      ticks.push({ at: instant, cell, label: tickLabel(localTime(instant, timezone), step) });
   }
   return ticks;
 }
 
-function labelOf(time: string, step: number): string {
+function tickLabel(time: string, step: number): string {
   if (step < MINUTE) return time.slice(11, 19);
   return step >= DAY || time.includes("T00:00") ? time.slice(5, 10) : time.slice(11, 16);
 }

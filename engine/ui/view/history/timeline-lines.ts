@@ -5,7 +5,7 @@ import { cellWidth, counted, fit, fitRight, type Tone } from "../format.ts";
 import { stateTone } from "../job-rows.ts";
 import { bold, EMPTY_LINE, type Line, plainLine, type Span, span } from "../line.ts";
 import { sparkCell } from "./sparkline.ts";
-import { periodText, positionOf, type Scale, type Tick, ticksOf } from "./time-axis.ts";
+import { axisPosition, axisTicks, periodText, type Scale, type Tick } from "./time-axis.ts";
 
 export type TimelineOptions = {
   readonly by: "node" | "step";
@@ -40,7 +40,7 @@ export function chartWidth(columns: number, labelWidth = labelWidthMax(columns))
 
 /** A Gantt chart of a flow or of a period. */
 export function timelineLines(timeline: GetTimelineResponse, options: TimelineOptions): Line[] {
-  const layout = layoutOf(timeline, options);
+  const layout = timelineLayout(timeline, options);
   const { rows, waiting } = timeline;
   const queue = waiting.some((count) => count > 0)
     ? [
@@ -65,7 +65,10 @@ export function timelineLines(timeline: GetTimelineResponse, options: TimelineOp
   ];
 }
 
-function layoutOf(timeline: GetTimelineResponse, { columns, timezone }: TimelineOptions): Layout {
+function timelineLayout(
+  timeline: GetTimelineResponse,
+  { columns, timezone }: TimelineOptions,
+): Layout {
   const { since, until, rows, waiting, criticalPath } = timeline;
   const names = rows.flatMap(({ name, spans }) => [name, ...spans.map(({ nodeId }) => nodeId)]);
   const needed = 5 + Math.max(4, ...names.map((name) => cellWidth(cleanLine(name))));
@@ -77,7 +80,7 @@ function layoutOf(timeline: GetTimelineResponse, { columns, timezone }: Timeline
     width: waiting.length || chartWidth(columns, labelWidth),
   };
   const isWide = columns >= WIDE_COLUMNS;
-  return { ...scale, labelWidth, isWide, ticks: ticksOf(scale), critical: new Set(criticalPath) };
+  return { ...scale, labelWidth, isWide, ticks: axisTicks(scale), critical: new Set(criticalPath) };
 }
 
 function headLines({ flow, total, rows }: GetTimelineResponse, layout: Layout): Line[] {
@@ -159,7 +162,7 @@ function rowLine(row: TimelineRow, layout: Layout): Line {
   const isCritical = layout.critical.has(row.name);
   const name = `${fit(cleanLine(row.name), layout.labelWidth - 5)} `;
   const total = (kind: string): string => {
-    const millis = millisOf(row.spans, kind);
+    const millis = spanMillis(row.spans, kind);
     return fitRight(millis === null ? "-" : formatDuration(millis), NUMBER_WIDTH);
   };
   const nodes = [...new Set(row.spans.map(({ nodeId }) => nodeId))].filter(Boolean).join(",");
@@ -174,7 +177,7 @@ function rowLine(row: TimelineRow, layout: Layout): Line {
   ];
 }
 
-function millisOf(spans: readonly TimeSpan[], kind: string): number | null {
+function spanMillis(spans: readonly TimeSpan[], kind: string): number | null {
   const own = spans.filter((one) => one.kind === kind);
   return own.length === 0 ? null : own.reduce((sum, { from, to }) => sum + to - from, 0);
 }
@@ -183,7 +186,7 @@ function millisOf(spans: readonly TimeSpan[], kind: string): number | null {
 function barCells({ spans, state }: TimelineRow, layout: Layout): Line {
   const cells = gridCells(layout);
   const cellOf = (at: number): number =>
-    Math.min(layout.width, Math.max(0, Math.round(positionOf(layout, at))));
+    Math.min(layout.width, Math.max(0, Math.round(axisPosition(layout, at))));
   const visible = spans.filter(({ from, to }) => from <= layout.until && to >= layout.since);
   for (const { from, to } of visible.filter(({ kind }) => kind === "waiting")) {
     cells.fill(span(WAITING, "warn"), cellOf(from), cellOf(to));
@@ -214,7 +217,7 @@ function legend({ critical }: Layout): Line {
 function pathLines({ criticalPath, rows }: GetTimelineResponse, columns: number): Line[] {
   if (criticalPath.length === 0) return [];
   const spans = rows.flatMap((row) => (criticalPath.includes(row.name) ? row.spans : []));
-  const total = (kind: string): string => formatDuration(millisOf(spans, kind) ?? 0);
+  const total = (kind: string): string => formatDuration(spanMillis(spans, kind) ?? 0);
   const lines: string[] = [];
   for (const [at, name] of criticalPath.map(cleanLine).entries()) {
     const word = at === 0 ? `  ${name}` : ` → ${name}`;

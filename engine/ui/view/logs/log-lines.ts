@@ -5,7 +5,7 @@ import type { Scene } from "../frame.ts";
 import { type Line, plainLine, type Size, span } from "../line.ts";
 import type { Model } from "../model.ts";
 import type { LogState, Search, UiState } from "../ui-state.ts";
-import { foundLines, linesOf } from "./log-search.ts";
+import { allLogLines, foundLines } from "./log-search.ts";
 import { logText, pointedOut, wrapped } from "./log-text.ts";
 import { hasText } from "./output-text.ts";
 
@@ -21,7 +21,7 @@ type LogPage = {
 const [TITLE_ROWS, MARK_CELLS] = [1, 1];
 
 export const logPage = ({ log, logWraps: wraps }: UiState, { columns, rows }: Size): LogPage => ({
-  lines: log === null ? [] : linesOf(log),
+  lines: log === null ? [] : allLogLines(log),
   rows: Math.max(1, rows - TITLE_ROWS),
   width: columns - MARK_CELLS,
   wraps,
@@ -33,14 +33,14 @@ export function scrollMax(page: LogPage): number {
   if (!wraps) return Math.max(0, lines.length - rows);
   let [count, used] = [0, 0];
   while (count < lines.length) {
-    used += rowsOf(lines[count] ?? "", page).length;
+    used += screenRows(lines[count] ?? "", page).length;
     if (used > rows) break;
     count += 1;
   }
   return lines.length - Math.max(1, count);
 }
 
-const rowsOf = (line: string, { width, rows, wraps }: LogPage): readonly Line[] =>
+const screenRows = (line: string, { width, rows, wraps }: LogPage): readonly Line[] =>
   wraps ? wrapped(logText(line), { width, rows }) : [logText(line)];
 
 /** A status line, then the end of a job's output or the part that the user scrolled to. */
@@ -50,22 +50,22 @@ export function logLines({ model, ui, size }: Scene, job: Job, rows: number): re
   const { lines } = page;
   const end = lines.length - Math.min(ui.logScroll, scrollMax(page));
   const title =
-    log === null ? "output" : titleOf(log, { below: lines.length - end, job, model, ui });
+    log === null ? "output" : logTitle(log, { below: lines.length - end, job, model, ui });
   const rule = `── ${title} ${"─".repeat(Math.max(0, size.columns - title.length - 4))}`;
   const wanted = search?.text.toLowerCase() ?? "";
-  const shown: Line[] = [];
-  for (let at = end - 1; at >= 0 && shown.length < page.rows; at -= 1) {
+  const visible: Line[] = [];
+  for (let at = end - 1; at >= 0 && visible.length < page.rows; at -= 1) {
     const line = lines[at] ?? "";
     const isFound = search?.line === (log?.dropped ?? 0) + at && hasText(line, wanted);
-    const parts = rowsOf(line, page);
-    shown.unshift(
-      ...parts.map((part, place): Line => {
-        const mark = span(isFound && place === 0 ? ">" : " ", "accent");
+    const parts = screenRows(line, page);
+    visible.unshift(
+      ...parts.map((part, position): Line => {
+        const mark = span(isFound && position === 0 ? ">" : " ", "accent");
         return [mark, ...pointedOut(part, wanted)];
       }),
     );
   }
-  return [plainLine(rule, "muted"), ...shown.slice(-page.rows)];
+  return [plainLine(rule, "muted"), ...visible.slice(-page.rows)];
 }
 
 type LogPosition = {
@@ -76,24 +76,24 @@ type LogPosition = {
   readonly ui: UiState;
 };
 
-function titleOf(log: LogState, place: LogPosition): string {
+function logTitle(log: LogState, position: LogPosition): string {
   const dropped = log.dropped > 0 ? `, ${formatCount(log.dropped)} earlier lines not shown` : "";
-  const found = place.ui.search === null ? "" : `${foundWords(log, place.ui.search)} · `;
-  const count = linesOf(log).length;
+  const found = position.ui.search === null ? "" : `${foundWords(log, position.ui.search)} · `;
+  const count = allLogLines(log).length;
   const lines = counted(count, "line");
-  return `output · ${lines} · ${found}${stateOf(log, place)}${dropped}`;
+  return `output · ${lines} · ${found}${logStateText(log, position)}${dropped}`;
 }
 
 /** Explains why output is paused, so that it is not mistaken for a job that prints nothing. */
-function stateOf(log: LogState, { below, job, model, ui }: LogPosition): string {
+function logStateText(log: LogState, { below, job, model, ui }: LogPosition): string {
   if (log.state === "failed") return log.note;
   const hint = ui.search === null ? " (G to follow)" : "";
   if (below > 0) return `paused, ${formatCount(below)} more below${hint}`;
   if (log.state === "ended") return "complete";
   if (model.connection.kind !== "attached") return "paused: not connected";
   const node = model.nodes.get(job.nodeId);
-  const isAway = job.finishedAt === 0 && node !== undefined && node.liveness !== "alive";
-  return isAway ? `paused: ${node.id} is not responding` : "following";
+  const isNodeDown = job.finishedAt === 0 && node !== undefined && node.liveness !== "alive";
+  return isNodeDown ? `paused: ${node.id} is not responding` : "following";
 }
 
 function foundWords(log: LogState, { text, line }: Search): string {

@@ -7,7 +7,7 @@ const LINES_BELOW = 3;
 const kept = new WeakMap<LogState, { readonly text: string; readonly found: readonly number[] }>();
 
 /** Includes the incomplete last line, such as a progress bar. */
-export const linesOf = ({ lines, partial }: LogState): readonly string[] =>
+export const allLogLines = ({ lines, partial }: LogState): readonly string[] =>
   partial === "" ? lines : [...lines, partial];
 
 /** Indexes of the lines that contain the text, ignoring case. */
@@ -15,7 +15,7 @@ export function foundLines(log: LogState, text: string): readonly number[] {
   const known = kept.get(log);
   if (known?.text === text) return known.found;
   const wanted = text.toLowerCase();
-  const found = linesOf(log).flatMap((line, at) => (hasText(line, wanted) ? [at] : []));
+  const found = allLogLines(log).flatMap((line, at) => (hasText(line, wanted) ? [at] : []));
   kept.set(log, { text, found });
   return found;
 }
@@ -24,7 +24,7 @@ export function foundLines(log: LogState, text: string): readonly number[] {
 export function search(ui: UiState, text: string): UiState {
   const { log } = ui;
   if (text === "" || log === null) return { ...ui, search: null };
-  const bottom = linesOf(log).length - ui.logScroll;
+  const bottom = allLogLines(log).length - ui.logScroll;
   return show({ ...ui, search: { text, line: log.dropped + bottom } }, "older");
 }
 
@@ -42,6 +42,6 @@ export function show(ui: UiState, which: "older" | "newer"): UiState {
     return { ...ui, message: { text: `no matches for "${wanted.text}"`, tone: "warn" } };
   }
   const below = ui.logWraps ? 0 : LINES_BELOW;
-  const logScroll = Math.max(0, linesOf(log).length - next - 1 - below);
+  const logScroll = Math.max(0, allLogLines(log).length - next - 1 - below);
   return { ...ui, logScroll, search: { ...wanted, line: log.dropped + next } };
 }

@@ -1,6 +1,6 @@
 import { cellWidth, type Tone } from "../format.ts";
 import { cutLine, type Line, lineText, type Span, span } from "../line.ts";
-import { chunksOf } from "./output-text.ts";
+import { styledChunks } from "./output-text.ts";
 
 /** Maps terminal colours to tones. */
 const TONES: Readonly<Record<string, Tone>> = {
@@ -20,11 +20,11 @@ const TAB_CELLS = 8;
  */
 export function logText(text: string): Line {
   let cells = 0;
-  return chunksOf(text).map((chunk) => {
+  return styledChunks(text).map((chunk) => {
     const words = chunk.text.replace(/[^\t]+|\t/g, (part) => {
-      const shown = part === "\t" ? " ".repeat(TAB_CELLS - (cells % TAB_CELLS)) : part;
-      cells += cellWidth(shown);
-      return shown;
+      const expanded = part === "\t" ? " ".repeat(TAB_CELLS - (cells % TAB_CELLS)) : part;
+      cells += cellWidth(expanded);
+      return expanded;
     });
     return { ...span(words, TONES[chunk.color] ?? "plain"), bold: chunk.isBold };
   });
@@ -40,13 +40,16 @@ export function pointedOut(line: Line, wanted: string): Line {
   let from = 0;
   for (let at = lower.indexOf(wanted); at >= 0; at = lower.indexOf(wanted, from)) {
     const to = at + wanted.length;
-    parts.push(...partOf(line, from, at), { ...span(text.slice(at, to), "accent"), inverse: true });
+    parts.push(...sliceLine(line, from, at), {
+      ...span(text.slice(at, to), "accent"),
+      inverse: true,
+    });
     from = to;
   }
-  return [...parts, ...partOf(line, from, text.length)];
+  return [...parts, ...sliceLine(line, from, text.length)];
 }
 
-function partOf(line: Line, from: number, to: number): Line {
+function sliceLine(line: Line, from: number, to: number): Line {
   let at = 0;
   return line.flatMap((part) => {
     const text = part.text.slice(Math.max(0, from - at), Math.max(0, to - at));
@@ -60,14 +63,14 @@ export function wrapped(
   line: Line,
   { width, rows }: { readonly width: number; readonly rows: number },
 ): readonly Line[] {
-  const shown: Line[] = [];
+  const visible: Line[] = [];
   let rest = line;
-  while (shown.length < rows - 1 && cellWidth(lineText(rest)) > width) {
+  while (visible.length < rows - 1 && cellWidth(lineText(rest)) > width) {
     const length = lengthWithin(lineText(rest), width);
-    shown.push(partOf(rest, 0, length));
-    rest = partOf(rest, length, Number.POSITIVE_INFINITY);
+    visible.push(sliceLine(rest, 0, length));
+    rest = sliceLine(rest, length, Number.POSITIVE_INFINITY);
   }
-  return [...shown, cutLine(rest, width)];
+  return [...visible, cutLine(rest, width)];
 }
 
 /** Length of the longest prefix that fits in the given number of cells. */

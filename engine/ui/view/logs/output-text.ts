@@ -15,31 +15,31 @@ const COLORS = ["black", "red", "green", "yellow", "blue", "magenta", "cyan", "w
 const SEQUENCE = /\u001b(?:\[([\d;:?]*)([@-~])|\][^\u0007\u001b]*(?:\u0007|\u001b\\)|[@-Z\\^_])/g;
 
 /** Splits an output line into styled segments. */
-export function chunksOf(line: string): readonly Chunk[] {
+export function styledChunks(line: string): readonly Chunk[] {
   const text = lastWritten(line).replace(/\r+$/, "");
   const chunks: Chunk[] = [];
-  const look = { color: "", isBold: false };
+  const style = { color: "", isBold: false };
   let from = 0;
   const push = (until: number): void => {
-    if (until > from) chunks.push({ text: cleanLine(text.slice(from, until)), ...look });
+    if (until > from) chunks.push({ text: cleanLine(text.slice(from, until)), ...style });
   };
   for (const match of text.matchAll(SEQUENCE)) {
     push(match.index);
     from = match.index + match[0].length;
-    if (match[2] === "m") turn(look, match[1] ?? "");
+    if (match[2] === "m") applySgrCodes(style, match[1] ?? "");
   }
   push(text.length);
   return chunks;
 }
 
-export const plainOf = (line: string): string =>
-  chunksOf(line)
+export const stripStyles = (line: string): string =>
+  styledChunks(line)
     .map(({ text }) => text)
     .join("");
 
 /** Matches ignoring case and colours. `wanted` must be lower case. Most lines need no stripping. */
 export const hasText = (line: string, wanted: string): boolean =>
-  (isPlain(line) ? line : plainOf(line)).toLowerCase().includes(wanted);
+  (isPlain(line) ? line : stripStyles(line)).toLowerCase().includes(wanted);
 
 const isPlain = (line: string): boolean => !line.includes("\u001b") && !line.includes("\r");
 
@@ -53,15 +53,15 @@ export function lastWritten(line: string): string {
   return end === 0 ? line : line.slice(line.lastIndexOf("\r", end - 1) + 1);
 }
 
-function turn(look: { color: string; isBold: boolean }, codes: string): void {
+function applySgrCodes(style: { color: string; isBold: boolean }, codes: string): void {
   for (const code of codes.split(";").map(Number)) {
     // 38 and 48 are followed by arguments, which must not be read as codes.
     if (code === 38 || code === 48) return;
-    Object.assign(look, changeOf(code));
+    Object.assign(style, sgrStyleChange(code));
   }
 }
 
-function changeOf(code: number): Partial<Omit<Chunk, "text">> {
+function sgrStyleChange(code: number): Partial<Omit<Chunk, "text">> {
   if (code === 0) return { color: "", isBold: false };
   if (code === 1 || code === 22) return { isBold: code === 1 };
   const color = COLORS[code >= 90 ? code - 90 : code - 30];

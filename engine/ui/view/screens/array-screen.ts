@@ -3,7 +3,7 @@ import { cleanLine } from "../../../lib/clean-text.ts";
 import { formatCount } from "../format.ts";
 import type { Scene } from "../frame.ts";
 import { jobWindow } from "../job-list.ts";
-import { nameOf, stateText, stateTone, timeOf } from "../job-rows.ts";
+import { jobDisplayName, jobTimeText, stateText, stateTone } from "../job-rows.ts";
 import { bold, EMPTY_LINE, type Line, plainLine, span } from "../line.ts";
 import { findJob } from "../selection.ts";
 
@@ -23,10 +23,10 @@ function facts(job: Job, now: number): readonly Line[] {
   const parallel = job.spec?.array?.maxParallel ?? 0;
   const limit = parallel === 0 ? "" : `   parallelism ${formatCount(parallel)}`;
   return [
-    [bold(` ${job.id}  ${nameOf(job)}`)],
+    [bold(` ${job.id}  ${jobDisplayName(job)}`)],
     [
       span(` ${glyph} ${stateText(job)}`, tone),
-      span(`  ${timeOf(job, now)}   by ${cleanLine(job.principal)}${limit}`),
+      span(`  ${jobTimeText(job, now)}   by ${cleanLine(job.principal)}${limit}`),
     ],
     plainLine(` ${elementSummary(job)}`, "muted"),
   ];

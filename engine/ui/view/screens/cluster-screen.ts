@@ -1,5 +1,5 @@
 import { formatLatency } from "../../../lib/format-duration.ts";
-import { type Attention, attentionOf } from "../attention.ts";
+import { type Attention, cachedAttention } from "../attention.ts";
 import { formatCount } from "../format.ts";
 import type { Scene } from "../frame.ts";
 import { jobWindow } from "../job-list.ts";
@@ -14,8 +14,8 @@ const ALERTS_MAX = 2;
 /** The first page: the nodes and the Raft log, then what needs attention and what is running. */
 export function clusterScreen(scene: Scene, rows: number): readonly Line[] {
   const { model, size } = scene;
-  const attention = attentionOf(model);
-  const totals = model.status === null ? [] : totalsOf(attention);
+  const attention = cachedAttention(model);
+  const totals = model.status === null ? [] : totalsLine(attention);
   const top = [
     ...nodeTable(scene, Math.floor(rows / 3)),
     logLine(scene),
@@ -26,7 +26,7 @@ export function clusterScreen(scene: Scene, rows: number): readonly Line[] {
   return [...top, ...withPane(scene, left, (narrowed) => jobWindow(narrowed, left).lines)];
 }
 
-const totalsOf = ({ failed, late }: Attention): Line => [
+const totalsLine = ({ failed, late }: Attention): Line => [
   failed === 0
     ? span("✓ no failures in 24h", "ok")
     : bold(`✗ ${formatCount(failed)} failed in 24h`, "error"),
@@ -48,6 +48,6 @@ function logLine({ model, size }: Scene): Line {
     `  can lose ${Math.max(0, voters.filter(isUp).length - quorum)}${age}`;
   const write = status.logWrite;
   const disk = write && write.count > 0 ? `  disk ${formatLatency(write.p50Micros)}` : "";
-  const hasCapacity = text.length + disk.length <= size.columns;
-  return plainLine(hasCapacity ? text + disk : text, "muted");
+  const fits = text.length + disk.length <= size.columns;
+  return plainLine(fits ? text + disk : text, "muted");
 }

@@ -15,10 +15,10 @@ export function flowScreen(scene: Scene, rows: number): readonly Line[] {
   const texts = stepTexts(steps);
   const chosen = selectedJob(ui, model);
   const at = steps.findIndex(({ job }) => job?.id === chosen);
-  const { from, to } = windowAround(at, { length: steps.length, room: rows - top.length });
-  const lines = steps.slice(from, to).map((step, place): Line => {
-    const line = lineOf(step, texts[from + place] ?? "", from + place === at);
-    return from + place === at ? inverted(line) : line;
+  const { from, to } = windowAround(at, { length: steps.length, maxRows: rows - top.length });
+  const lines = steps.slice(from, to).map((step, position): Line => {
+    const line = stepLine(step, texts[from + position] ?? "", from + position === at);
+    return from + position === at ? inverted(line) : line;
   });
   return [...top, ...lines];
 }
@@ -32,7 +32,7 @@ function facts({ info, steps }: OpenFlow): readonly Line[] {
 }
 
 /** Colours the glyph by state. */
-const lineOf = ({ glyph, tone }: StepRow, text: string, isChosen: boolean): Line => [
+const stepLine = ({ glyph, tone }: StepRow, text: string, isChosen: boolean): Line => [
   span(isChosen ? " > " : "   "),
   span(glyph, tone),
   span(text.slice(glyph.length)),

@@ -35,6 +35,6 @@ export function flowsScreen(scene: Scene, rows: number): readonly Line[] {
     ];
   };
   const flows = listedFlows(ui);
-  const window = { at: flows.indexOf(chosen), room: rows - 1 };
+  const window = { at: flows.indexOf(chosen), maxRows: rows - 1 };
   return [plainLine(header, "muted"), ...selectableLines(flows, window, lineOf)];
 }

@@ -3,8 +3,15 @@ import { cleanLine } from "../../../lib/clean-text.ts";
 import { formatDuration } from "../../../lib/format-duration.ts";
 import { fit, fitRight, formatBytes, formatClock, formatTimeOfDay } from "../format.ts";
 import type { Scene } from "../frame.ts";
-import { commandOf, labelsOf } from "../job-columns.ts";
-import { nameOf, originOf, runtimeText, stateText, stateTone, timeOf } from "../job-rows.ts";
+import { commandText, formatLabels } from "../job-columns.ts";
+import {
+  jobDisplayName,
+  jobOrigin,
+  jobTimeText,
+  runtimeText,
+  stateText,
+  stateTone,
+} from "../job-rows.ts";
 import { bold, EMPTY_LINE, type Line, plainLine, span } from "../line.ts";
 import { logLines } from "../logs/log-lines.ts";
 import type { Model } from "../model.ts";
@@ -26,7 +33,7 @@ export function jobScreen(scene: Scene, rows: number): readonly Line[] {
 
 function aboveLog(job: Job, scene: Scene): readonly Line[] {
   if (scene.ui.isLogAlone) {
-    return [[bold(` ${job.id}  ${nameOf(job)}  `), ...stateLine(job, scene)]];
+    return [[bold(` ${job.id}  ${jobDisplayName(job)}  `), ...stateLine(job, scene)]];
   }
   return [...facts(job, scene), EMPTY_LINE, ...attempts(job, scene), EMPTY_LINE];
 }
@@ -49,18 +56,18 @@ export function detailedJob(ui: UiState, model: Model, id: string): Job | undefi
 export function stateLine(job: Job, { now }: Scene): Line {
   const { glyph, tone } = stateTone(job);
   const node = job.nodeId === "" ? "-" : job.nodeId;
-  const rest = `  ${timeOf(job, now)}   node ${node}   by ${cleanLine(job.principal)}`;
+  const rest = `  ${jobTimeText(job, now)}   node ${node}   by ${cleanLine(job.principal)}`;
   return [span(`${glyph} ${stateText(job)}`, tone), span(rest)];
 }
 
 function facts(job: Job, scene: Scene): readonly Line[] {
   const { model } = scene;
   const { spec, flow } = job;
-  const origin = originOf(job, model.polled.flowNames);
+  const origin = jobOrigin(job, model.polled.flowNames);
   const from = origin === "" ? "" : `   ${flow === "" ? "schedule" : "f: flow"} ${origin}`;
   const why = waitReason(job, model);
   return [
-    [bold(` ${job.id}  ${nameOf(job)}`)],
+    [bold(` ${job.id}  ${jobDisplayName(job)}`)],
     [span(" "), ...stateLine(job, scene)],
     plainLine(` ${runtimeText(job)}   priority ${spec?.priority ?? 0}${from}`, "muted"),
     ...commandLine(job),
@@ -71,8 +78,8 @@ function facts(job: Job, scene: Scene): readonly Line[] {
 
 /** The command, shown below the name. An unnamed job shows it as the title instead. */
 function commandLine(job: Job): readonly Line[] {
-  const labels = labelsOf(job);
-  const command = (job.spec?.name ?? "") === "" ? "" : commandOf(job);
+  const labels = formatLabels(job);
+  const command = (job.spec?.name ?? "") === "" ? "" : commandText(job);
   const text = [command, labels].filter((part) => part !== "").join("   ");
   return text === "" ? [] : [plainLine(` ${text}`, "muted")];
 }

@@ -13,7 +13,7 @@ export function jobsScreen(scene: Scene, rows: number): readonly Line[] {
   const blank = Array.from({ length: rows - 1 - lines.length }, () => EMPTY_LINE);
   const [all, total] = [listedJobs(ui, model).length, Math.max(model.totalJobs, model.jobs.size)];
   const marked = ui.marked.size === 0 ? "" : `, ${formatCount(ui.marked.size)} marked`;
-  const place = `${formatCount(from + 1)}–${formatCount(to)} of ${formatCount(all)} shown`;
-  const count = `   ${place}, ${formatCount(total)} in the cluster, ${sortText(ui.sort)}${marked}`;
+  const rangeText = `${formatCount(from + 1)}–${formatCount(to)} of ${formatCount(all)} shown`;
+  const count = `   ${rangeText}, ${formatCount(total)} in the cluster, ${sortText(ui.sort)}${marked}`;
   return [...lines, ...blank, plainLine(count, "muted")];
 }

@@ -6,12 +6,12 @@ import { jobWindow } from "../job-list.ts";
 import { bold, EMPTY_LINE, type Line, plainLine, span } from "../line.ts";
 import { nodeNotes } from "../node-notes.ts";
 import {
-  diskOf,
+  diskText,
   type PeerRow,
+  peerRole,
   peerRows,
-  roleOf,
-  roundTripOf,
-  workOf,
+  roundTripText,
+  workloadText,
   workTone,
 } from "../peer-rows.ts";
 import { nodeResources, nodeUsageLines } from "../usage/usage-lines.ts";
@@ -28,18 +28,18 @@ export function nodeScreen(scene: Scene, rows: number): readonly Line[] {
 }
 
 function facts(row: PeerRow, { model, now }: Scene): readonly Line[] {
-  const { glyph, word, tone } = roleOf(row);
+  const { glyph, word, tone } = peerRole(row);
   const { node, peer } = row;
   const head: Line = [
     bold(` ${row.id}${row.isAttached ? " ◂you" : ""}  `),
     span(`${glyph} ${word}`, tone),
     span("   status "),
-    span(workOf(row), workTone(node)),
+    span(workloadText(row), workTone(node)),
   ];
   const raft =
     peer?.known === true
       ? fact("log", `match ${formatCount(peer.matchIndex)}   lag ${formatCount(peer.lag)}`) +
-        `   RTT ${roundTripOf(peer)}   disk ${diskOf(peer)}`
+        `   RTT ${roundTripText(peer)}   disk ${diskText(peer)}`
       : fact("log", "unknown");
   const resources = node && nodeResources(node, model.polled.usage);
   const notes = node === null ? [] : nodeNotes([node], now);

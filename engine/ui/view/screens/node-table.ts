@@ -5,12 +5,12 @@ import type { Scene } from "../frame.ts";
 import { windowAround } from "../job-list.ts";
 import { inverted, type Line, plainLine, span } from "../line.ts";
 import {
-  diskOf,
+  diskText,
   type PeerRow,
+  peerRole,
   peerRows,
-  roleOf,
-  roundTripOf,
-  workOf,
+  roundTripText,
+  workloadText,
   workTone,
 } from "../peer-rows.ts";
 import { selectedNode } from "../selection.ts";
@@ -53,9 +53,9 @@ const COLUMNS: readonly Column[] = [
   },
   { title: "MATCH", cells: 11, from: 80, text: (row) => progress(row, "matchIndex") },
   { title: "LAG", cells: 8, from: 100, text: (row) => progress(row, "lag") },
-  { title: "RTT", cells: 8, from: 110, text: ({ peer }) => roundTripOf(peer) },
+  { title: "RTT", cells: 8, from: 110, text: ({ peer }) => roundTripText(peer) },
   { title: "SENT", cells: 6, from: 165, text: (row) => progress(row, "inflight") },
-  { title: "DISK", cells: 8, from: 165, text: ({ peer }) => diskOf(peer) },
+  { title: "DISK", cells: 8, from: 165, text: ({ peer }) => diskText(peer) },
   { title: "VERSION", cells: 10, from: 180, text: ({ node }) => cleanLine(node?.version ?? "-") },
   {
     title: "ADDRESS",
@@ -74,11 +74,11 @@ const LAG_WARN = 1_000;
 
 /** A header and at most `rows` nodes, with their used and reserved CPU and memory. */
 export function nodeTable({ model, ui, size }: Scene, rows: number): readonly Line[] {
-  const layout = layoutOf(size.columns);
+  const layout = tableLayout(size.columns);
   const peers = peerRows(model);
   const chosen = selectedNode(ui, model);
   const at = peers.findIndex(({ id }) => id === chosen);
-  const { from, to } = windowAround(at, { length: peers.length, room: rows });
+  const { from, to } = windowAround(at, { length: peers.length, maxRows: rows });
   const lines = peers.slice(from, to).map((row): Line => {
     const isChosen = ui.view === "cluster" && row.id === chosen;
     const name = [span(isChosen ? " > " : "   "), ...nameCells(row, layout)];
@@ -96,7 +96,7 @@ export function nodeTable({ model, ui, size }: Scene, rows: number): readonly Li
   return [header(layout), ...lines, ...more];
 }
 
-function layoutOf(width: number): Layout {
+function tableLayout(width: number): Layout {
   const idCells = width < 120 ? ID_CELLS_NARROW : 20;
   const hasAmounts = width >= AMOUNTS_FROM;
   const columns = COLUMNS.filter(({ from }) => width >= from);
@@ -122,15 +122,15 @@ function header({ idCells, barCells, hasAmounts, columns }: Layout): Line {
 }
 
 function nameCells(row: PeerRow, { idCells }: Layout): Line {
-  const { glyph, word, tone } = roleOf(row);
+  const { glyph, word, tone } = peerRole(row);
   return [
-    span(`${fit(nameOf(row, idCells > ID_CELLS_NARROW), idCells - 1)} `),
+    span(`${fit(nodeLabel(row, idCells > ID_CELLS_NARROW), idCells - 1)} `),
     span(fit(`${glyph} ${word}`, ROLE), tone),
-    span(fit(workOf(row), STATUS), workTone(row.node)),
+    span(fit(workloadText(row), STATUS), workTone(row.node)),
   ];
 }
 
-function nameOf({ id, node, isAttached }: PeerRow, hasHost: boolean): string {
+function nodeLabel({ id, node, isAttached }: PeerRow, hasHost: boolean): string {
   const [host = ""] = node === null || !hasHost ? [] : cleanLine(hostNameOf(node)).split(".");
   return [id, isAttached ? "◂you" : "", host === id ? "" : host].filter(Boolean).join(" ");
 }

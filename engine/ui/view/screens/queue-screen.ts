@@ -32,7 +32,7 @@ export function queueScreen({ ui, model, size, now }: Scene, rows: number): read
     ];
   };
   const chosen = selectedJob(ui, model);
-  const window = { at: queue.rows.findIndex(({ id }) => id === chosen), room: rows - 2 };
+  const window = { at: queue.rows.findIndex(({ id }) => id === chosen), maxRows: rows - 2 };
   const count = `   ${formatCount(queue.rows.length)} of ${formatCount(queue.total)} pending jobs`;
   return [
     plainLine(header, "muted"),

@@ -32,7 +32,7 @@ export function scheduleScreen(scene: Scene, rows: number): readonly Line[] {
     return [plainLine("   No schedules yet. See: nl help schedules", "muted")];
   }
   const at = schedules.indexOf(chosen);
-  const lines = selectableLines(schedules, { at, room: rows - 1 }, (schedule) =>
+  const lines = selectableLines(schedules, { at, maxRows: rows - 1 }, (schedule) =>
     scheduleLine(schedule, scene),
   );
   return [plainLine(titles, "muted"), ...lines];
@@ -50,15 +50,15 @@ function scheduleLine(schedule: Schedule, { model: { jobs }, size, now }: Scene)
   const latest = last === undefined ? "" : firingText(last);
   const status = backfill?.state === "running" ? `backfill ${backfillText(backfill)}` : latest;
   return [
-    span(`${fit(nameOfSchedule(schedule), name - 1)} ${fit(whenOf(schedule), when - 1)} `),
+    span(`${fit(nameOfSchedule(schedule), name - 1)} ${fit(timingText(schedule), when - 1)} `),
     span(`${fit(next, NEXT - 1)} `, tone),
-    ...marksOf(history.slice(-(MARKS - 1))),
+    ...historyMarks(history.slice(-(MARKS - 1))),
     ...(schedule.alerts.length === 0 ? [] : [span(`! ${alertKinds(schedule.alerts)} `, "error")]),
     span(cleanLine(status), "muted"),
   ];
 }
 
-const marksOf = (history: readonly ScheduleFiring[]): Line => [
+const historyMarks = (history: readonly ScheduleFiring[]): Line => [
   ...history.map((firing) => {
     const { glyph, tone } = firingMark(firing);
     return span(glyph, tone);
@@ -71,7 +71,7 @@ function nextWords({ definition, nextAt }: Schedule, now: number): readonly [str
   return nextAt === 0 ? ["-", "muted"] : [`in ${formatClock(nextAt - now)}`, "plain"];
 }
 
-function whenOf({ definition }: Schedule): string {
+function timingText({ definition }: Schedule): string {
   if (definition === undefined) return "";
   if (definition.cron !== "") return cleanLine(definition.cron);
   return definition.everyMillis > 0 ? `every ${shortestSpan(definition.everyMillis)}` : "once";

@@ -194,7 +194,7 @@ test.each([
   expect(lineText(usageBar({ used, reserved, total: 10 }, 10))).toBe(bar);
 });
 
-test("use that was not measured is not shown as 0", () => {
+test("usage that was not measured is not displayed as 0", () => {
   expect(text(morning())).toMatch(/n2 .*▄·+ +- ▄+·+ +- /);
   expect(text(morning([], { usage: null }))).not.toContain("%");
 });

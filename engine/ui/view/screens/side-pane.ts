@@ -1,8 +1,8 @@
 import type { Job } from "../../../client/client.ts";
 import { cleanLine } from "../../../lib/clean-text.ts";
 import type { Scene } from "../frame.ts";
-import { commandOf, labelsOf } from "../job-columns.ts";
-import { nameOf, originOf, runtimeText } from "../job-rows.ts";
+import { commandText, formatLabels } from "../job-columns.ts";
+import { jobDisplayName, jobOrigin, runtimeText } from "../job-rows.ts";
 import { bold, EMPTY_LINE, type Line, plainLine, span, spread } from "../line.ts";
 import { logLines } from "../logs/log-lines.ts";
 import { wrapped } from "../logs/log-text.ts";
@@ -62,11 +62,11 @@ function pane(scene: Scene, job: Job): readonly Line[] {
           (line) => [span(" "), ...line],
         );
   const top = [
-    [bold(` ${job.id}  ${nameOf(job)}`)],
+    [bold(` ${job.id}  ${jobDisplayName(job)}`)],
     [span(" "), ...stateLine(job, scene)],
     ...paragraph(waitReason(job, model), "warn"),
     ...paragraph(factsText(job, model), "muted"),
-    ...paragraph(`$ ${commandOf(job)}`, "muted"),
+    ...paragraph(`$ ${commandText(job)}`, "muted"),
     ...jobUsageLines(job, model.polled.usage),
   ];
   if (job.elements !== undefined) return [...top, ...paragraph(elementSummary(job), "muted")];
@@ -76,13 +76,13 @@ function pane(scene: Scene, job: Job): readonly Line[] {
 }
 
 function factsText(job: Job, { polled }: Model): string {
-  const origin = originOf(job, polled.flowNames);
+  const origin = jobOrigin(job, polled.flowNames);
   const attempt = job.attempts.at(-1)?.number ?? 1;
   const facts = [
     origin === "" ? "" : `${job.schedule ? "schedule" : "flow"} ${origin}`,
     runtimeText(job),
     attempt > 1 ? `attempt ${attempt}` : "",
-    labelsOf(job),
+    formatLabels(job),
   ];
   return cleanLine(facts.filter((fact) => fact !== "").join("   "));
 }

@@ -25,12 +25,12 @@ export function usageBar({ used = 0, reserved, total }: Amounts, cells: number):
   const [upper, lower] = [cellsOf(used), cellsOf(reserved)];
   const both = Math.min(upper, lower);
   return [
-    span("█".repeat(both) + "▀".repeat(upper - both), toneOf(used / total)),
+    span("█".repeat(both) + "▀".repeat(upper - both), usageTone(used / total)),
     span("▄".repeat(lower - both) + "·".repeat(cells - Math.max(upper, lower)), "muted"),
   ];
 }
 
-function toneOf(share: number): Tone {
+function usageTone(share: number): Tone {
   if (share >= CRITICAL) return "error";
   return share >= HIGH ? "warn" : "ok";
 }

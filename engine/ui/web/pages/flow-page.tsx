@@ -2,7 +2,7 @@ import type { FlowStep, Job } from "../../../client/client.ts";
 import type { FlowDetail, FlowRecord } from "../../../records/flow-schema.ts";
 import type { TimelineRecord } from "../../../records/history-schema.ts";
 import { flowCounts, flowMark, scheduledFor, stepRows } from "../../view/flow-steps.ts";
-import { nameOf, stateTone } from "../../view/job-rows.ts";
+import { jobDisplayName, stateTone } from "../../view/job-rows.ts";
 import type { Model } from "../../view/model.ts";
 import { waitReason } from "../../view/wait-reasons.ts";
 import { cancelFlow, rerunFlow } from "../actions.ts";
@@ -12,7 +12,7 @@ import { Gantt } from "../parts/gantt.tsx";
 import { JobLog } from "../parts/job-log.tsx";
 import { JobState } from "../parts/job-table.tsx";
 import { Link } from "../parts/link.tsx";
-import { jobOf } from "../records.ts";
+import { jobFromRecord } from "../records.ts";
 import { relativeTime } from "../times.ts";
 import { every, placeholderOf, useRequest } from "../use-request.ts";
 import type { DetailPageProps } from "./job-page.tsx";
@@ -25,7 +25,7 @@ type FlowPageProps = DetailPageProps & {
 const TIMELINE_MILLIS = 2_000;
 
 /** A flow's graph, the output of one step next to it, and its timeline. */
-export function FlowPage({ model, id, step, now, onAsk }: FlowPageProps) {
+export function FlowPage({ model, id, step, now, onPrompt }: FlowPageProps) {
   const { flow, steps, problem } = useFlow(id, model);
   const { value: timeline } = useRequest<TimelineRecord>(
     flow && `/v1/timeline?flow=${encodeURIComponent(flow.id)}`,
@@ -54,7 +54,7 @@ export function FlowPage({ model, id, step, now, onAsk }: FlowPageProps) {
         </span>
         <span className="muted">{flowCounts(flow)}</span>
         <span className="actions">
-          <FlowActions flow={flow} steps={steps} onAsk={onAsk} />
+          <FlowActions flow={flow} steps={steps} onPrompt={onPrompt} />
         </span>
       </header>
       <p className="muted">
@@ -101,7 +101,7 @@ function StepOutput({ job, model }: OutputProps) {
     <>
       <header className="title">
         <h2>
-          <Link to={{ view: "job", id: job.id }}>{nameOf(job)}</Link>
+          <Link to={{ view: "job", id: job.id }}>{jobDisplayName(job)}</Link>
         </h2>
         <JobState job={job} />
         {why === "" ? null : <span className="muted">{why}</span>}
@@ -118,19 +118,19 @@ function ElementOutput({ job, model }: OutputProps) {
   return element && <StepOutput key={element.id} job={element} model={model} />;
 }
 
-type ActionsProps = Pick<FlowPageProps, "onAsk"> & {
+type ActionsProps = Pick<FlowPageProps, "onPrompt"> & {
   readonly flow: FlowRecord;
   readonly steps: readonly FlowStep[];
 };
 
-function FlowActions({ flow: { id, name, state }, steps, onAsk }: ActionsProps) {
+function FlowActions({ flow: { id, name, state }, steps, onPrompt }: ActionsProps) {
   const open = steps.flatMap(({ job, isFinally }) =>
     job === undefined || job.finishedAt > 0 || isFinally ? [] : [job.id],
   );
   if (state === "running") {
     // Only finally steps may be left, and a cancellation of the flow does not stop them.
     return open.length === 0 ? null : (
-      <button type="button" onClick={() => onAsk(cancelFlow({ id, name, jobs: open }))}>
+      <button type="button" onClick={() => onPrompt(cancelFlow({ id, name, jobs: open }))}>
         Cancel
       </button>
     );
@@ -162,7 +162,7 @@ function useFlow(id: string, { jobs }: Model) {
     ...step,
     isFinally: step.finally,
     after: [...step.after],
-    job: job === null ? undefined : jobOf(job),
+    job: job === null ? undefined : jobFromRecord(job),
   }));
   return { flow: value?.flow ?? null, steps, problem };
 }

@@ -19,7 +19,7 @@ export function FlowsPage({ model, filter, now }: FlowsPageProps) {
   const id = useId();
   const [limit, setLimit] = useState(PAGE_ROWS);
   // biome-ignore lint/correctness/useExhaustiveDependencies: the server reads every flow, so the rate is limited
-  const mark = useMemo(() => markOf(model), [every(RELOAD_MILLIS_MIN, now)]);
+  const mark = useMemo(() => changeMarker(model), [every(RELOAD_MILLIS_MIN, now)]);
   const { value, problem } = useRequest<{ readonly flows: readonly FlowRecord[] }>(
     "/v1/flows",
     mark,
@@ -123,7 +123,7 @@ function FlowLine({ flow, now }: { readonly flow: FlowRecord; readonly now: numb
 }
 
 /** A fingerprint that changes when a job of any flow starts or finishes. */
-function markOf({ jobs }: Model): string {
+function changeMarker({ jobs }: Model): string {
   const counts: Record<string, number> = {};
   for (const { flow, state } of jobs.values()) {
     if (flow !== "") counts[state] = (counts[state] ?? 0) + 1;

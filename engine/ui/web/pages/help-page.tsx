@@ -1,6 +1,6 @@
 import { useEffect, useState } from "react";
 import { type Block, blocksOf } from "../../../lib/markdown.ts";
-import { urlOf } from "../base-path.ts";
+import { withBasePath } from "../base-path.ts";
 import { Link } from "../parts/link.tsx";
 
 /** The manual, with the same pages as `nl help`. */
@@ -12,12 +12,12 @@ export function HelpPage({ topic }: { readonly topic: string }) {
   const text = useText(`/assets/help-${encodeURIComponent(topic)}.md`);
   const blocks = blocksOf(text);
   // By title, because `topic` can be an alias of the page.
-  const shownTitle = blocks.find((block) => block.kind === "heading")?.text;
+  const pageTitle = blocks.find((block) => block.kind === "heading")?.text;
   return (
     <div className="manual">
       <nav aria-label="Topics">
         {topics.map(([name = "", title]) => (
-          <Link key={name} to={{ view: "help", topic: name }} current={title === shownTitle}>
+          <Link key={name} to={{ view: "help", topic: name }} current={title === pageTitle}>
             {title}
           </Link>
         ))}
@@ -106,7 +106,7 @@ function useText(path: string): string {
   const [text, setText] = useState("");
   useEffect(() => {
     let isWanted = true;
-    void fetch(urlOf(path))
+    void fetch(withBasePath(path))
       .then((response) => (response.ok ? response.text() : "Page not found."))
       .catch(() => "This node is not responding.")
       .then((content) => {

@@ -4,14 +4,14 @@ import { formatDuration } from "../../../lib/format-duration.ts";
 import { enforcedLimit } from "../../../model/here.ts";
 import type { JobDetail } from "../../../records/job-schema.ts";
 import { formatClock } from "../../view/format.ts";
-import { labelsOf } from "../../view/job-columns.ts";
-import { nameOf, timeOf } from "../../view/job-rows.ts";
+import { formatLabels } from "../../view/job-columns.ts";
+import { jobDisplayName, jobTimeText } from "../../view/job-rows.ts";
 import type { Model } from "../../view/model.ts";
 import { shortestSpan } from "../../view/schedule-text.ts";
 import { waitReason } from "../../view/wait-reasons.ts";
 import { cancelJob, hold, release, rerun } from "../actions.ts";
 import { copy } from "../copy.ts";
-import { type JobDocument, quoted, yamlOf } from "../job-draft.ts";
+import { type JobDocument, quoted, toYaml } from "../job-draft.ts";
 import type { Question } from "../parts/confirm.tsx";
 import { Copied } from "../parts/copied.tsx";
 import { ElementTable } from "../parts/element-table.tsx";
@@ -20,8 +20,8 @@ import { JobLog } from "../parts/job-log.tsx";
 import { JobState } from "../parts/job-table.tsx";
 import { Link } from "../parts/link.tsx";
 import { WhyWaiting } from "../parts/why-waiting.tsx";
-import { jobOf } from "../records.ts";
-import { sentenceOf } from "../request.ts";
+import { jobFromRecord } from "../records.ts";
+import { problemMessage } from "../request.ts";
 import type { Route } from "../route.ts";
 import { relativeTime } from "../times.ts";
 import { bytesText, Usage, usageTexts } from "../usage.ts";
@@ -31,18 +31,18 @@ export type DetailPageProps = {
   readonly model: Model;
   readonly id: string;
   readonly now: number;
-  readonly onAsk: (question: Question) => void;
+  readonly onPrompt: (question: Question) => void;
 };
 
 /** The job page: status, attempts and live output. */
-export function JobPage({ model, id, now, onAsk }: DetailPageProps) {
+export function JobPage({ model, id, now, onPrompt }: DetailPageProps) {
   const row = model.jobs.get(id);
   const { job, definition, problem } = useWhole(id, row);
   if (job === null) {
     return (
       <>
         <h1>Job {id}</h1>
-        <p className="empty">{problem === null ? "Loading …" : sentenceOf(problem)}</p>
+        <p className="empty">{problem === null ? "Loading …" : problemMessage(problem)}</p>
       </>
     );
   }
@@ -51,16 +51,16 @@ export function JobPage({ model, id, now, onAsk }: DetailPageProps) {
   return (
     <>
       <header className="title">
-        <h1>{nameOf(job)}</h1>
+        <h1>{jobDisplayName(job)}</h1>
         <JobState job={job} />
-        <span className="number muted">{timeOf(job, now)}</span>
+        <span className="number muted">{jobTimeText(job, now)}</span>
         <span className="actions">
-          <Actions job={job} onAsk={onAsk} />
+          <Actions job={job} onPrompt={onPrompt} />
         </span>
       </header>
       {why === "" ? null : <p className="why">{why}</p>}
       <WhyWaiting job={job} nodes={model.nodes} />
-      <pre className="command">{typedOf(job, definition)}</pre>
+      <pre className="command">{commandText(job, definition)}</pre>
       <Facts job={job} now={now} />
       {job.elements === undefined ? (
         <Run job={job} now={now} />
@@ -70,7 +70,7 @@ export function JobPage({ model, id, now, onAsk }: DetailPageProps) {
       {definition === null ? null : (
         <details>
           <summary>Definition</summary>
-          <Copied title="Job file: nl submit -f job.yaml" text={yamlOf(definition)} />
+          <Copied title="Job file: nl submit -f job.yaml" text={toYaml(definition)} />
         </details>
       )}
     </>
@@ -78,7 +78,7 @@ export function JobPage({ model, id, now, onAsk }: DetailPageProps) {
 }
 
 /** The shell command as written, or else the arguments quoted for a shell. */
-const typedOf = ({ spec }: Job, definition: JobDocument | null): string =>
+const commandText = ({ spec }: Job, definition: JobDocument | null): string =>
   typeof definition?.["run"] === "string"
     ? definition["run"]
     : (spec?.command ?? []).map(quoted).join(" ");
@@ -102,7 +102,7 @@ function useWhole(id: string, row: Job | undefined) {
   const change = `${row?.state} ${row?.reason} ${row?.nodeId} ${row?.startedAt}`;
   const path = `/v1/jobs/${encodeURIComponent(id)}`;
   const { value, problem } = useRequest<{ readonly job: JobDetail }>(path, change);
-  const job = value === null ? null : jobOf(value.job);
+  const job = value === null ? null : jobFromRecord(value.job);
   return {
     job: job && { ...job, elements: row?.elements ?? job.elements },
     definition: value?.job.definition ?? null,
@@ -110,7 +110,7 @@ function useWhole(id: string, row: Job | undefined) {
   };
 }
 
-function Actions({ job, onAsk }: Pick<DetailPageProps, "onAsk"> & { readonly job: Job }) {
+function Actions({ job, onPrompt }: Pick<DetailPageProps, "onPrompt"> & { readonly job: Job }) {
   const { id, state, reason, finishedAt } = job;
   if (finishedAt > 0) {
     return (
@@ -126,7 +126,7 @@ function Actions({ job, onAsk }: Pick<DetailPageProps, "onAsk"> & { readonly job
           {reason === "held" ? "Release" : "Hold"}
         </button>
       )}
-      <button type="button" onClick={() => onAsk(cancelJob(id, nameOf(job)))}>
+      <button type="button" onClick={() => onPrompt(cancelJob(id, jobDisplayName(job)))}>
         Cancel
       </button>
     </>
@@ -150,21 +150,21 @@ function Facts({ job, now }: RunProps) {
       `${relativeTime(job.submittedAt, now)} by ${job.principal.replace(/^user\//, "")}`,
     ],
     job.nodeId === "" ? ["Node", "-"] : ["Node", job.nodeId, { view: "node", id: job.nodeId }],
-    environmentOf(job),
+    environmentFact(job),
     [`CPU ${isFinished ? "average" : "used"} / reserved`, cpu],
     [`Memory ${isFinished ? "peak" : "used"} / reserved`, memory],
     ["Timeout", Number.isFinite(timeout) ? shortestSpan(timeout) : "none"],
     ["Retries", String(spec?.retries?.count ?? 0)],
-    ...(labelsOf(job) === "" ? [] : [["Labels", labelsOf(job)] as const]),
-    ...linksOf(job),
+    ...(formatLabels(job) === "" ? [] : [["Labels", formatLabels(job)] as const]),
+    ...linkFacts(job),
   ];
   return (
     <dl className="facts card">
-      {facts.map(([name, value, place]) => (
+      {facts.map(([name, value, route]) => (
         <div key={name}>
           <dt>{name}</dt>
           <dd>
-            {place === undefined ? value : <Link to={place}>{value}</Link>}
+            {route === undefined ? value : <Link to={route}>{value}</Link>}
             {name === "ID" ? <CopyId id={value} /> : null}
           </dd>
         </div>
@@ -174,7 +174,7 @@ function Facts({ job, now }: RunProps) {
 }
 
 /** Only Docker has a default image, and the node chooses the driver unless the job does. */
-function environmentOf({ spec, attempts }: Job): Fact {
+function environmentFact({ spec, attempts }: Job): Fact {
   if (spec?.here) return ["Directory", spec.here];
   if (spec?.image) return ["Image", spec.image];
   const driver = attempts.at(-1)?.driver || spec?.driver || "node default";
@@ -188,7 +188,7 @@ const CopyId = ({ id }: { readonly id: string }) => (
 );
 
 /** Links to the job's schedule, its flow, its array, and the job that it reruns. */
-const linksOf = ({ schedule, flow, array, rerunOf }: Job): readonly Fact[] => [
+const linkFacts = ({ schedule, flow, array, rerunOf }: Job): readonly Fact[] => [
   ...(schedule ? [["Schedule", schedule, { view: "schedule", name: schedule }] as const] : []),
   ...(flow === "" ? [] : [["Flow", flow, { view: "flow", id: flow }] as const]),
   ...(array === "" ? [] : [["Array", array, { view: "job", id: array }] as const]),

@@ -25,9 +25,9 @@ export function JobsPage({ model, filter, selected, now, sorting }: JobsPageProp
   return (
     <>
       <h1>Jobs</h1>
-      <Search filter={filter} fault={parsed.ok ? "" : parsed.error} />
+      <Search filter={filter} error={parsed.ok ? "" : parsed.error} />
       <p className="muted" role="status">
-        {countOf(jobs.length, model)}
+        {countText(jobs.length, model)}
       </p>
       {model.jobs.size === 0 ? <NoJobs model={model} /> : null}
       {model.jobs.size > 0 && jobs.length === 0 ? (
@@ -48,13 +48,13 @@ export function JobsPage({ model, filter, selected, now, sorting }: JobsPageProp
   );
 }
 
-function countOf(shown: number, { jobs, totalJobs }: Model): string {
+function countText(visibleCount: number, { jobs, totalJobs }: Model): string {
   const older =
     totalJobs > jobs.size ? `; ${formatCount(totalJobs - jobs.size)} older jobs in nl ps` : "";
-  return `${formatCount(shown)} of ${formatCount(jobs.size)} jobs${older}`;
+  return `${formatCount(visibleCount)} of ${formatCount(jobs.size)} jobs${older}`;
 }
 
-function Search({ filter, fault }: { readonly filter: string; readonly fault: string }) {
+function Search({ filter, error }: { readonly filter: string; readonly error: string }) {
   const id = useId();
   const [states, rest] = split(filter);
   const [typed, setTyped] = useState<string | null>(null);
@@ -70,7 +70,7 @@ function Search({ filter, fault }: { readonly filter: string; readonly fault: st
         type="search"
         value={typed ?? filter}
         placeholder="state:failed node:n2 name:nightly or text"
-        aria-invalid={fault !== ""}
+        aria-invalid={error !== ""}
         aria-describedby={`${id}-fault`}
         onChange={({ target }) => change(target.value)}
         onBlur={() => setTyped(null)}
@@ -89,7 +89,7 @@ function Search({ filter, fault }: { readonly filter: string; readonly fault: st
         ))}
       </fieldset>
       <span id={`${id}-fault`} className="tone-error">
-        {fault}
+        {error}
       </span>
     </search>
   );

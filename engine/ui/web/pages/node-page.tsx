@@ -1,7 +1,7 @@
 import type { Node } from "../../../client/client.ts";
 import { hostNameOf } from "../../../model/node/node-labels.ts";
 import { nodeNotes } from "../../view/node-notes.ts";
-import { peerRows, roleOf, workOf, workTone } from "../../view/peer-rows.ts";
+import { peerRole, peerRows, workloadText, workTone } from "../../view/peer-rows.ts";
 import { JobTable } from "../parts/job-table.tsx";
 import { Link } from "../parts/link.tsx";
 import { NodeUsage } from "../parts/node-usage.tsx";
@@ -10,7 +10,7 @@ import type { DetailPageProps } from "./job-page.tsx";
 import { PeriodChart } from "./timeline-page.tsx";
 
 /** One node: its usage, its properties, what runs on it and what ran in the last day. */
-export function NodePage({ model, id, now, onAsk }: DetailPageProps) {
+export function NodePage({ model, id, now, onPrompt }: DetailPageProps) {
   const row = peerRows(model).find((one) => one.id === id);
   if (row === undefined) {
     return (
@@ -23,7 +23,7 @@ export function NodePage({ model, id, now, onAsk }: DetailPageProps) {
     );
   }
   const { node } = row;
-  const role = roleOf(row);
+  const role = peerRole(row);
   const jobs = [...model.jobs.values()].filter(
     ({ nodeId, state }) => nodeId === id && (state === "running" || state === "assigned"),
   );
@@ -36,9 +36,9 @@ export function NodePage({ model, id, now, onAsk }: DetailPageProps) {
         <span className={`tone-${role.tone}`}>
           <span aria-hidden="true">{role.glyph}</span> {role.word}
         </span>
-        <span className={`tone-${workTone(node)}`}>{workOf(row)}</span>
+        <span className={`tone-${workTone(node)}`}>{workloadText(row)}</span>
         <span className="actions">
-          <NodeActions row={row} onAsk={onAsk} />
+          <NodeActions row={row} onPrompt={onPrompt} />
         </span>
       </header>
       {node === null ? null : <Details node={node} now={now} />}

@@ -1,7 +1,7 @@
 import type { OverviewRecord } from "../../../records/history-schema.ts";
 import { formatCount } from "../../view/format.ts";
 import type { Model } from "../../view/model.ts";
-import { isUp, peerRows, workOf, workTone } from "../../view/peer-rows.ts";
+import { isUp, peerRows, workloadText, workTone } from "../../view/peer-rows.ts";
 import { Chart } from "../parts/chart.tsx";
 import type { Question } from "../parts/confirm.tsx";
 import { Link } from "../parts/link.tsx";
@@ -16,11 +16,11 @@ type OverviewPageProps = {
   readonly samples: Samples;
   readonly version: number;
   readonly now: number;
-  readonly onAsk: (question: Question) => void;
+  readonly onPrompt: (question: Question) => void;
 };
 
 /** The home page: what failed, what is late and what is running, then the nodes, then Raft. */
-export function OverviewPage({ model, samples, version, now, onAsk }: OverviewPageProps) {
+export function OverviewPage({ model, samples, version, now, onPrompt }: OverviewPageProps) {
   const path = `/v1/overview?limit=${LIST_LENGTH}`;
   const { value, problem } = useRequest<OverviewRecord>(path, every(REPORT_MILLIS, now));
   return (
@@ -36,7 +36,7 @@ export function OverviewPage({ model, samples, version, now, onAsk }: OverviewPa
       {value === null ? null : <DayCharts overview={value} />}
       <section aria-labelledby="cluster">
         <h2 id="cluster">Cluster</h2>
-        <PeerTable model={model} onAsk={onAsk} />
+        <PeerTable model={model} onPrompt={onPrompt} />
         <LogLine model={model} />
       </section>
       <section className="charts" aria-label="Raft metrics since this page was opened">
@@ -72,7 +72,7 @@ function Nodes({ model }: { readonly model: Model }) {
             <li key={row.id} className="meters">
               <div>
                 <Link to={{ view: "node", id: row.id }}>{row.id}</Link>{" "}
-                <span className={`tone-${workTone(row.node)}`}>{workOf(row)}</span>
+                <span className={`tone-${workTone(row.node)}`}>{workloadText(row)}</span>
                 <small className="muted">
                   {row.node.running + row.node.assigned} of {row.node.slots} slots
                 </small>

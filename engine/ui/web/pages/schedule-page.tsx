@@ -6,7 +6,7 @@ import { Chart, type Curve } from "../parts/chart.tsx";
 import { RunGrid } from "../parts/run-grid.tsx";
 import { RunSchedule } from "../parts/run-schedule.tsx";
 import { every, placeholderOf, useRequest } from "../use-request.ts";
-import { ScheduleActions, ScheduleStatus, whenOf } from "./schedules-page.tsx";
+import { ScheduleActions, ScheduleStatus, timingText } from "./schedules-page.tsx";
 
 const POLL_MILLIS = 3_000;
 const RUNS = 36;
@@ -34,7 +34,7 @@ export function SchedulePage({ name, now }: SchedulePageProps) {
     <>
       <header className="title">
         <h1>Schedule {name}</h1>
-        <code>{whenOf(schedule)}</code>
+        <code>{timingText(schedule)}</code>
         <span className="actions">
           <ScheduleActions
             schedule={schedule}

@@ -12,7 +12,7 @@ import {
 import { changeSchedule } from "../actions.ts";
 import { Link } from "../parts/link.tsx";
 import { RunSchedule } from "../parts/run-schedule.tsx";
-import { sentenceOf } from "../request.ts";
+import { problemMessage } from "../request.ts";
 import { relativeTime, timeIn } from "../times.ts";
 import { useRequest } from "../use-request.ts";
 
@@ -28,17 +28,17 @@ export function SchedulesPage({ model, now }: SchedulesPageProps) {
   const late = Math.max(0, Math.ceil((now - dueAt) / LATE_MILLIS));
   const poll = isBackfilling ? Math.floor(now / LATE_MILLIS) : 0;
   const path = "/v1/schedules";
-  const asked = useRequest<{ readonly schedules: readonly ScheduleRecord[] }>(
+  const response = useRequest<{ readonly schedules: readonly ScheduleRecord[] }>(
     path,
     `${acts} ${late} ${poll} ${alertKinds(model.status?.alerts ?? [])}`,
   );
-  const schedules = asked.value?.schedules ?? null;
-  const next = Math.min(...(schedules ?? []).map(dueOf));
+  const schedules = response.value?.schedules ?? null;
+  const next = Math.min(...(schedules ?? []).map(nextDueMillis));
   const hasBackfill = (schedules ?? []).some(({ backfill }) => backfill?.state === "running");
   if (hasBackfill !== isBackfilling) setBackfilling(hasBackfill);
   if (next !== dueAt) setDueAt(next);
   if (schedules === null) {
-    const words = asked.problem === null ? "Loading …" : sentenceOf(asked.problem);
+    const words = response.problem === null ? "Loading …" : problemMessage(response.problem);
     return <Frame>{words}</Frame>;
   }
   if (schedules.length === 0) {
@@ -83,7 +83,7 @@ export function SchedulesPage({ model, now }: SchedulesPageProps) {
 /** Once a run is due, the page polls until the schedule has advanced. */
 const LATE_MILLIS = 3_000;
 
-const dueOf = ({ nextAt, paused }: ScheduleRecord): number =>
+const nextDueMillis = ({ nextAt, paused }: ScheduleRecord): number =>
   nextAt === null || paused ? Number.POSITIVE_INFINITY : Date.parse(nextAt);
 
 const Frame = ({ children }: { readonly children: React.ReactNode }) => (
@@ -112,7 +112,7 @@ function ScheduleItem({ schedule, jobs, now, onChange }: ItemProps) {
         <h2>
           <Link to={{ view: "schedule", name }}>{name}</Link>
         </h2>
-        <code>{whenOf(schedule)}</code>
+        <code>{timingText(schedule)}</code>
         <p className="muted">
           {timezone}, {by.replace(/^user\//, "")}
         </p>
@@ -217,7 +217,7 @@ function Firing({
   );
 }
 
-export function whenOf({ cron, everyMillis, at, timezone }: ScheduleRecord): string {
+export function timingText({ cron, everyMillis, at, timezone }: ScheduleRecord): string {
   if (cron !== null) return cron;
   return everyMillis === null
     ? `at ${timeIn(timezone, at ?? "")}`

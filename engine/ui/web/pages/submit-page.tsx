@@ -1,15 +1,15 @@
 import { type ChangeEvent, type SubmitEvent, useId, useMemo, useState } from "react";
 import {
-  commandOf,
-  documentOf,
+  draftCommandLine,
+  draftDocument,
   draftError,
   EMPTY_DRAFT,
   type JobDraft,
-  yamlOf,
+  toYaml,
 } from "../job-draft.ts";
 import { Copied } from "../parts/copied.tsx";
 import { FlowTemplates } from "../parts/flow-templates.tsx";
-import { request, sentenceOf } from "../request.ts";
+import { problemMessage, request } from "../request.ts";
 import { go } from "../route.ts";
 import { toasts } from "../toasts.ts";
 
@@ -31,7 +31,7 @@ const FIELDS: readonly Field[] = [
 /** The submit form, with the equivalent job file and command line to learn from and copy. */
 export function SubmitPage() {
   const [draft, setDraft] = useState(EMPTY_DRAFT);
-  const { fault, submit } = useSubmission(draft);
+  const { error, submit } = useSubmission(draft);
   const id = useId();
   const set =
     (key: keyof JobDraft) =>
@@ -67,7 +67,7 @@ export function SubmitPage() {
           <label htmlFor={`${id}-env`}>Environment variables (one NAME=VALUE per line)</label>
           <textarea id={`${id}-env`} rows={3} value={draft.env} onChange={set("env")} />
           <p className="tone-error" role="alert">
-            {fault}
+            {error}
           </p>
           <button type="submit" className="strong">
             Submit
@@ -82,23 +82,23 @@ export function SubmitPage() {
 
 /** Submits the job and opens its page, or shows the error. */
 function useSubmission(draft: JobDraft) {
-  const [fault, setFault] = useState("");
+  const [error, setError] = useState("");
   // Pressed twice, or again after an answer was lost, it is still one job.
   // biome-ignore lint/correctness/useExhaustiveDependencies: another draft is another job
   const key = useMemo(() => crypto.randomUUID(), [draft]);
   const submit = async (event: SubmitEvent): Promise<void> => {
     event.preventDefault();
     const wrong = draftError(draft);
-    if (wrong !== "") return setFault(wrong);
+    if (wrong !== "") return setError(wrong);
     const answer = await request<{ readonly id: string }>("POST", "/v1/jobs", {
-      body: documentOf(draft),
+      body: draftDocument(draft),
       key,
     });
-    if (!answer.ok) return setFault(sentenceOf(answer.error));
-    toasts.say(`Submitted ${answer.value.id}`, "ok");
+    if (!answer.ok) return setError(problemMessage(answer.error));
+    toasts.show(`Submitted ${answer.value.id}`, "ok");
     go({ view: "job", id: answer.value.id });
   };
-  return { fault, submit };
+  return { error, submit };
 }
 
 type Typed = HTMLInputElement | HTMLTextAreaElement | HTMLSelectElement;
@@ -106,8 +106,8 @@ type Typed = HTMLInputElement | HTMLTextAreaElement | HTMLSelectElement;
 function SameThing({ draft }: { readonly draft: JobDraft }) {
   return (
     <section aria-label="Equivalent command line and job file">
-      <Copied title="Command line" text={commandOf(draft)} />
-      <Copied title="Job file: nl submit -f job.yaml" text={yamlOf(documentOf(draft))} />
+      <Copied title="Command line" text={draftCommandLine(draft)} />
+      <Copied title="Job file: nl submit -f job.yaml" text={toYaml(draftDocument(draft))} />
     </section>
   );
 }

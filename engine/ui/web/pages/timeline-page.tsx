@@ -2,7 +2,7 @@ import type { FormEvent } from "react";
 import type { TimelineRecord } from "../../../records/history-schema.ts";
 import { formatCount } from "../../view/format.ts";
 import { Gantt } from "../parts/gantt.tsx";
-import { go, queryOf, type TimelineQuery } from "../route.ts";
+import { go, queryString, type TimelineQuery } from "../route.ts";
 import { every, placeholderOf, REPORT_MILLIS, useRequest } from "../use-request.ts";
 
 const PERIODS = {
@@ -34,7 +34,7 @@ export function TimelinePage({ query, now }: TimelineProps) {
   return (
     <>
       <h1>Timeline</h1>
-      <form key={queryOf(query)} className="period" onSubmit={onSubmit}>
+      <form key={queryString(query)} className="period" onSubmit={onSubmit}>
         <fieldset className="chips">
           <legend className="hidden">Period</legend>
           {Object.entries(PERIODS).map(([since, label]) => (
@@ -65,7 +65,7 @@ export function TimelinePage({ query, now }: TimelineProps) {
 }
 
 export function PeriodChart({ query, now }: TimelineProps) {
-  const path = `/v1/timeline${queryOf(query)}`;
+  const path = `/v1/timeline${queryString(query)}`;
   const { value, problem } = useRequest<TimelineRecord>(path, every(REPORT_MILLIS, now));
   if (value === null) return <p className="empty">{placeholderOf(problem)}</p>;
   return (

@@ -36,7 +36,7 @@ export function Chart({ title, unit, at, curves, version, hasPoints = false }: C
   useEffect(() => {
     const element = box.current;
     if (element === null) return;
-    const options = optionsOf(element, { unit, curves, hasPoints, onPoint: setPointed });
+    const options = uplotOptions(element, { unit, curves, hasPoints, onPoint: setPointed });
     const made = new uPlot(options, [[], ...curves.map(() => [])], element);
     plot.current = made;
     const observer = new ResizeObserver(() =>
@@ -60,7 +60,7 @@ export function Chart({ title, unit, at, curves, version, hasPoints = false }: C
         {curves.map(({ label, color, values }) => (
           <span key={label} className={`tone-${color}`}>
             <span aria-hidden="true">━ </span>
-            {label} {shown(values.at(pointed ?? -1) ?? null, unit)}
+            {label} {formatValue(values.at(pointed ?? -1) ?? null, unit)}
           </span>
         ))}
         {time === undefined ? null : <span className="muted">{clockTime(time * 1000)}</span>}
@@ -70,13 +70,13 @@ export function Chart({ title, unit, at, curves, version, hasPoints = false }: C
   );
 }
 
-function shown(value: number | null, unit: string): string {
+function formatValue(value: number | null, unit: string): string {
   if (value === null) return "–";
   return `${value < 10 && value % 1 !== 0 ? value.toFixed(1) : Math.round(value)}${unit}`;
 }
 
 /** An axis label, as precise as the step between labels requires. */
-function timeOf(unixSeconds: number, stepSeconds: number): string {
+function timeLabel(unixSeconds: number, stepSeconds: number): string {
   const time = new Date(unixSeconds * 1000);
   const isMidnight = time.getHours() + time.getMinutes() + time.getSeconds() === 0;
   if (isMidnight || stepSeconds >= 86_400) {
@@ -92,25 +92,25 @@ const STEPS = [0, 1, 2, 3, 4, 5, 6].flatMap((zeros) =>
 );
 
 /** The axis maximum: two whole steps, so that the highest value is below a labelled grid line. */
-function topOf(highest: number): number {
+function axisMaximum(highest: number): number {
   const step = STEPS.find((one) => one * 2 >= highest * 1.02) ?? highest;
   return step * 2;
 }
 
 /** Puts the newest sample at the right edge. uPlot would expand a single sample to a whole day. */
-const spanOf = (first: number, last = first): [number, number] => [
+const timeRange = (first: number, last = first): [number, number] => [
   Math.min(first, last - SECONDS_MIN),
   last,
 ];
 
-type Look = Pick<ChartProps, "unit" | "curves" | "hasPoints"> & {
+type PlotOptions = Pick<ChartProps, "unit" | "curves" | "hasPoints"> & {
   /** Receives the index of the sample under the pointer. */
   readonly onPoint: (at: number | null) => void;
 };
 
-function optionsOf(
+function uplotOptions(
   element: HTMLElement,
-  { unit, curves, hasPoints = false, onPoint }: Look,
+  { unit, curves, hasPoints = false, onPoint }: PlotOptions,
 ): uPlot.Options {
   const style = getComputedStyle(element);
   const color = (name: string): string => style.getPropertyValue(`--${name}`).trim();
@@ -136,7 +136,8 @@ function optionsOf(
         ...axis,
         size: 24,
         space: 76,
-        values: (_plot, values, _axis, _space, step) => values.map((value) => timeOf(value, step)),
+        values: (_plot, values, _axis, _space, step) =>
+          values.map((value) => timeLabel(value, step)),
       },
       {
         ...axis,
@@ -146,8 +147,8 @@ function optionsOf(
       },
     ],
     scales: {
-      x: { range: ({ data: [at] }, min) => spanOf(min, at.at(-1)) },
-      y: { range: (_plot, _min, max) => [0, topOf(Math.max(1, max))] },
+      x: { range: ({ data: [at] }, min) => timeRange(min, at.at(-1)) },
+      y: { range: (_plot, _min, max) => [0, axisMaximum(Math.max(1, max))] },
     },
     series: [
       {},

@@ -1,6 +1,6 @@
 import { useState } from "react";
 import type { Template } from "../../../client/client.ts";
-import { request, sentenceOf } from "../request.ts";
+import { problemMessage, request } from "../request.ts";
 import { go } from "../route.ts";
 import { useRequest } from "../use-request.ts";
 import { ParameterForm, type Values } from "./parameter-form.tsx";
@@ -40,7 +40,7 @@ export function FlowTemplates() {
 async function runFlow(type: string, parameters: Values, key: string): Promise<string> {
   const body = { type, parameters };
   const answer = await request<{ readonly id: string }>("POST", "/v1/flows", { body, key });
-  if (!answer.ok) return sentenceOf(answer.error);
+  if (!answer.ok) return problemMessage(answer.error);
   go({ view: "flow", id: answer.value.id });
   return "";
 }

@@ -1,14 +1,14 @@
 import type { ReactNode } from "react";
 import { formatDuration } from "../../../lib/format-duration.ts";
 import type { TimelineRecord } from "../../../records/history-schema.ts";
-import { periodText, positionOf, type Scale, ticksOf } from "../../view/history/time-axis.ts";
+import { axisPosition, axisTicks, periodText, type Scale } from "../../view/history/time-axis.ts";
 import { stateTone } from "../../view/job-rows.ts";
 import { clockTime } from "../times.ts";
 import { Link } from "./link.tsx";
 
 type Row = TimelineRecord["rows"][number];
 
-/** The scale's width in the units of `ticksOf`; it yields at most eight ticks. */
+/** The scale's width in the units of `axisTicks`; it yields at most eight ticks. */
 const CELLS = 80;
 /** A tick closer to the right edge has no space for its label. */
 const LABEL_CELLS = 5;
@@ -23,7 +23,7 @@ export function Gantt({ timeline }: { readonly timeline: TimelineRecord }) {
     timezone: Intl.DateTimeFormat().resolvedOptions().timeZone,
   };
   if (rows.length === 0) return <p className="empty">No jobs in {periodText(scale)}.</p>;
-  const ticks = ticksOf(scale).filter(({ cell }) => cell < CELLS - LABEL_CELLS);
+  const ticks = axisTicks(scale).filter(({ cell }) => cell < CELLS - LABEL_CELLS);
   const highest = Math.max(...nodes.flatMap(({ running }) => running));
   return (
     <>
@@ -85,7 +85,7 @@ export function Gantt({ timeline }: { readonly timeline: TimelineRecord }) {
 }
 
 const percentOf = (scale: Scale, at: number): number =>
-  Math.min(100, Math.max(0, (positionOf(scale, at) / CELLS) * 100));
+  Math.min(100, Math.max(0, (axisPosition(scale, at) / CELLS) * 100));
 
 type LoadProps = {
   readonly values: readonly number[];

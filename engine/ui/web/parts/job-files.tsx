@@ -1,7 +1,7 @@
 import type { Job } from "../../../client/client.ts";
 import { formatBytes } from "../../view/format.ts";
-import { urlOf } from "../base-path.ts";
-import { sentenceOf } from "../request.ts";
+import { withBasePath } from "../base-path.ts";
+import { problemMessage } from "../request.ts";
 import { useRequest } from "../use-request.ts";
 
 type Files = {
@@ -21,12 +21,12 @@ function LeftFiles({ job: { id, state } }: FilesProps) {
   return (
     <section aria-labelledby="files">
       <h2 id="files">Files</h2>
-      {problem === null ? null : <p className="muted">{sentenceOf(problem)}</p>}
+      {problem === null ? null : <p className="muted">{problemMessage(problem)}</p>}
       {value !== null && files.length === 0 ? <p className="muted">No files.</p> : null}
       <ul className="files">
         {files.map((file) => (
           <li key={file.path}>
-            <a href={urlOf(`${path}/${encodeURIComponent(file.path)}`)} download="">
+            <a href={withBasePath(`${path}/${encodeURIComponent(file.path)}`)} download="">
               {file.path}
             </a>{" "}
             <span className="muted">{formatBytes(file.sizeBytes)}</span>

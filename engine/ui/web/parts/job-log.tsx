@@ -1,7 +1,7 @@
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "react";
 import { counted, formatCount } from "../../view/format.ts";
-import { type Chunk, chunksOf } from "../../view/logs/output-text.ts";
-import { urlOf } from "../base-path.ts";
+import { type Chunk, styledChunks } from "../../view/logs/output-text.ts";
+import { withBasePath } from "../base-path.ts";
 import { OutputLines, type OutputState } from "../output-lines.ts";
 import { type Finder, useFinder } from "./use-finder.ts";
 import { useRows } from "./use-rows.ts";
@@ -29,18 +29,21 @@ export function JobLog({ jobId }: { readonly jobId: string }) {
     const element = box.current;
     if (follows && element !== null) element.scrollTop = element.scrollHeight;
   }, [output, follows, wraps]);
-  const show = (place: number): void => {
+  const show = (lineIndex: number): void => {
     setFollows(false);
-    if (box.current !== null) scrollToLine(box.current, place, wraps);
+    if (box.current !== null) scrollToLine(box.current, lineIndex, wraps);
   };
   return (
     <section className="log" aria-labelledby="output">
       <header>
         <h2 id="output">Output</h2>
-        <span className="muted">{titleOf(output)}</span>
+        <span className="muted">{logTitle(output)}</span>
         <Switch name="follow" isOn={follows} onSwitch={setFollows} />
         <Switch name="wrap" isOn={wraps} onSwitch={setWraps} />
-        <a href={urlOf(`/v1/jobs/${encodeURIComponent(jobId)}/output`)} download={`${jobId}.log`}>
+        <a
+          href={withBasePath(`/v1/jobs/${encodeURIComponent(jobId)}/output`)}
+          download={`${jobId}.log`}
+        >
           Download
         </a>
         <Find finder={finder} onFound={show} />
@@ -75,9 +78,9 @@ export function JobLog({ jobId }: { readonly jobId: string }) {
 const isAtEnd = ({ scrollHeight, scrollTop, clientHeight }: HTMLElement): boolean =>
   scrollHeight - scrollTop - clientHeight < LINE_PIXELS;
 
-function scrollToLine(box: HTMLElement, place: number, wraps: boolean): void {
-  const line = wraps ? box.querySelectorAll<HTMLElement>(".line")[place] : undefined;
-  const top = line === undefined ? place * LINE_PIXELS : line.offsetTop - box.offsetTop;
+function scrollToLine(box: HTMLElement, lineIndex: number, wraps: boolean): void {
+  const line = wraps ? box.querySelectorAll<HTMLElement>(".line")[lineIndex] : undefined;
+  const top = line === undefined ? lineIndex * LINE_PIXELS : line.offsetTop - box.offsetTop;
   box.scrollTop = top - box.clientHeight / 2;
 }
 
@@ -94,14 +97,14 @@ const Switch = ({ name, isOn, onSwitch }: SwitchProps) => (
   </label>
 );
 
-type FindProps = { readonly finder: Finder; readonly onFound: (place: number) => void };
+type FindProps = { readonly finder: Finder; readonly onFound: (lineIndex: number) => void };
 
 /** As in `nl top`, search starts at the newest match and moves to older ones. */
 function Find({ finder, onFound }: FindProps) {
   const { wanted, found, at } = finder;
   const go = (step: 1 | -1): void => {
-    const place = finder.next(step);
-    if (place !== undefined) onFound(place);
+    const lineIndex = finder.next(step);
+    if (lineIndex !== undefined) onFound(lineIndex);
   };
   const words = at < 0 ? formatCount(found.length) : `${formatCount(at + 1)} of ${found.length}`;
   return (
@@ -111,7 +114,7 @@ function Find({ finder, onFound }: FindProps) {
         aria-label="Search output"
         placeholder="Search"
         value={wanted}
-        onChange={({ target }) => finder.look(target.value)}
+        onChange={({ target }) => finder.search(target.value)}
         onKeyDown={({ key, shiftKey }) => key === "Enter" && go(shiftKey ? 1 : -1)}
       />
       <span className="muted" role="status">
@@ -132,9 +135,9 @@ type LogLineProps = { readonly line: string; readonly isFound: boolean };
 function LogLine({ line, isFound }: LogLineProps) {
   return (
     <div className={isFound ? "line found" : "line"}>
-      {chunksOf(line).map((chunk, at) => (
+      {styledChunks(line).map((chunk, at) => (
         // biome-ignore lint/suspicious/noArrayIndexKey: a chunk is its place
-        <span key={at} className={lookOf(chunk)}>
+        <span key={at} className={chunkClassName(chunk)}>
           {chunk.text}
         </span>
       ))}
@@ -143,12 +146,12 @@ function LogLine({ line, isFound }: LogLineProps) {
 }
 
 /** The class names are defined in `style.css`. */
-function lookOf({ color, isBold }: Chunk): string | undefined {
+function chunkClassName({ color, isBold }: Chunk): string | undefined {
   const names = [color === "" ? "" : `ansi-${color}`, isBold ? "ansi-bold" : ""].filter(Boolean);
   return names.length === 0 ? undefined : names.join(" ");
 }
 
-function titleOf({ lines, dropped, state, note }: OutputState): string {
+function logTitle({ lines, dropped, state, note }: OutputState): string {
   const count = counted(lines.length, "line");
   const older = dropped === 0 ? "" : `, ${formatCount(dropped)} earlier lines in nl logs`;
   const end = state === "reading" ? "" : state === "ended" ? " · complete" : ` · ${note}`;

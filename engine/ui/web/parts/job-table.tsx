@@ -47,7 +47,7 @@ export function JobTable({ jobs, facts, selected = "", label, sorting }: TablePr
   const height = useMedia(NARROW) ? CARD_PIXELS : ROW_PIXELS;
   const rows = useRows(box, jobs.length, height);
   const keys = useMedia(WIDE) ? IF_WIDE : ALWAYS;
-  const shown = useQueueReasons(jobs.slice(rows.first, rows.end), facts.now);
+  const visible = useQueueReasons(jobs.slice(rows.first, rows.end), facts.now);
   const usage = useContext(Usage);
   const withUsage = (column: Column): Column => {
     const { key } = column;
@@ -75,7 +75,7 @@ export function JobTable({ jobs, facts, selected = "", label, sorting }: TablePr
         </thead>
         <tbody>
           <Gap pixels={rows.above} />
-          {shown.map((job, at) => (
+          {visible.map((job, at) => (
             <JobRow
               key={job.id}
               job={job}

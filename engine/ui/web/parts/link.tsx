@@ -1,6 +1,6 @@
 import type { ReactNode } from "react";
-import { urlOf } from "../base-path.ts";
-import { go, pathOf, type Route } from "../route.ts";
+import { withBasePath } from "../base-path.ts";
+import { go, type Route, routePath } from "../route.ts";
 
 type LinkProps = {
   readonly to: Route;
@@ -15,7 +15,7 @@ type LinkProps = {
 export function Link({ to, current = false, replace = false, className, children }: LinkProps) {
   return (
     <a
-      href={urlOf(pathOf(to))}
+      href={withBasePath(routePath(to))}
       className={className}
       aria-current={current ? "page" : undefined}
       onClick={(event) => {

@@ -5,10 +5,10 @@ import type { FlowDetail } from "../../../records/flow-schema.ts";
 import type { OverviewRecord } from "../../../records/history-schema.ts";
 import { formatCount } from "../../view/format.ts";
 import { wholeJobs } from "../../view/job-counts.ts";
-import { nameOf, stateText } from "../../view/job-rows.ts";
+import { jobDisplayName, stateText } from "../../view/job-rows.ts";
 import type { Model } from "../../view/model.ts";
 import { waitReason } from "../../view/wait-reasons.ts";
-import { jobOf } from "../records.ts";
+import { jobFromRecord } from "../records.ts";
 import type { Route } from "../route.ts";
 import { relativeTime } from "../times.ts";
 import { Usage, usageTexts } from "../usage.ts";
@@ -25,10 +25,10 @@ type ListsProps = {
 
 /** Three lists: what failed in the last day, what is late, and what is running. */
 export function OverviewLists({ overview, model, now }: ListsProps) {
-  const failed = overview.failed.map(jobOf);
+  const failed = overview.failed.map(jobFromRecord);
   const { lateSchedules, lateSchedulesTotal, overdueTotal, waitingTotal } = overview;
   const late = [...overview.overdue, ...overview.waiting].flatMap(({ job, since, usualMillis }) =>
-    job === null ? [] : [{ job: jobOf(job), millis: now - Date.parse(since), usualMillis }],
+    job === null ? [] : [{ job: jobFromRecord(job), millis: now - Date.parse(since), usualMillis }],
   );
   return (
     <div className="panels">
@@ -145,8 +145,8 @@ function JobItem({ job, time, children }: JobItemProps) {
   return (
     <li>
       <span>
-        {job.flow === "" && job.schedule === nameOf(job) ? null : <Origin job={job} />}
-        <Link to={{ view: "job", id: job.id }}>{nameOf(job)}</Link>
+        {job.flow === "" && job.schedule === jobDisplayName(job) ? null : <Origin job={job} />}
+        <Link to={{ view: "job", id: job.id }}>{jobDisplayName(job)}</Link>
       </span>
       <span className="muted">{time}</span>
       <small className="muted" title={children}>

@@ -4,10 +4,10 @@ import { formatBytes, formatCount } from "../../view/format.ts";
 import type { Model } from "../../view/model.ts";
 import {
   type PeerRow,
+  peerRole,
   peerRows,
-  roleOf,
-  roundTripOf,
-  workOf,
+  roundTripText,
+  workloadText,
   workTone,
 } from "../../view/peer-rows.ts";
 import { drain, makeLeader, undrain } from "../actions.ts";
@@ -16,7 +16,7 @@ import { Link } from "./link.tsx";
 
 type PeerTableProps = {
   readonly model: Model;
-  readonly onAsk: (question: Question) => void;
+  readonly onPrompt: (question: Question) => void;
 };
 
 /** Column titles and their CSS classes, which right-align numbers and hide columns when narrow. */
@@ -34,7 +34,7 @@ const COLUMNS = {
 };
 
 /** The node table: each node's Raft role, replication progress and worker capacity. */
-export function PeerTable({ model, onAsk }: PeerTableProps) {
+export function PeerTable({ model, onPrompt }: PeerTableProps) {
   return (
     <div className="wide card">
       <table className="peers">
@@ -50,7 +50,7 @@ export function PeerTable({ model, onAsk }: PeerTableProps) {
         </thead>
         <tbody>
           {peerRows(model).map((row) => (
-            <PeerLine key={row.id} row={row} onAsk={onAsk} />
+            <PeerLine key={row.id} row={row} onPrompt={onPrompt} />
           ))}
         </tbody>
       </table>
@@ -58,11 +58,11 @@ export function PeerTable({ model, onAsk }: PeerTableProps) {
   );
 }
 
-type PeerLineProps = { readonly row: PeerRow; readonly onAsk: PeerTableProps["onAsk"] };
+type PeerLineProps = { readonly row: PeerRow; readonly onPrompt: PeerTableProps["onPrompt"] };
 
-function PeerLine({ row, onAsk }: PeerLineProps) {
+function PeerLine({ row, onPrompt }: PeerLineProps) {
   const { id, peer, node } = row;
-  const role = roleOf(row);
+  const role = peerRole(row);
   const isKnown = peer?.known === true && peer.matchIndex > 0;
   return (
     <tr>
@@ -74,27 +74,27 @@ function PeerLine({ row, onAsk }: PeerLineProps) {
       <td className={`role tone-${role.tone}`}>
         <span aria-hidden="true">{role.glyph}</span> {role.word}
       </td>
-      <td className={`tone-${workTone(node)}`}>{workOf(row)}</td>
+      <td className={`tone-${workTone(node)}`}>{workloadText(row)}</td>
       <td className="slots">{node === null ? "-" : <Slots node={node} />}</td>
       <td className="number spare">{isKnown ? formatCount(peer.matchIndex) : "-"}</td>
       <td className="number few">{isKnown ? formatCount(peer.lag) : "-"}</td>
-      <td className="number few">{roundTripOf(peer)}</td>
-      <td className="muted spare">{node === null ? "" : machineOf(node)}</td>
+      <td className="number few">{roundTripText(peer)}</td>
+      <td className="muted spare">{node === null ? "" : machineText(node)}</td>
       <td className="muted spare">{node?.version ?? ""}</td>
       <td className="actions">
-        <NodeActions row={row} onAsk={onAsk} />
+        <NodeActions row={row} onPrompt={onPrompt} />
       </td>
     </tr>
   );
 }
 
-export function NodeActions({ row: { id, node, peer, isLeader }, onAsk }: PeerLineProps) {
+export function NodeActions({ row: { id, node, peer, isLeader }, onPrompt }: PeerLineProps) {
   const isReady = node === null || node.eligibility === "ready" || node.eligibility === "";
   const mayLead = !isLeader && peer?.role === "follower";
   return (
     <>
       {isReady ? (
-        <button type="button" onClick={() => onAsk(drain(id, node?.running ?? 0))}>
+        <button type="button" onClick={() => onPrompt(drain(id, node?.running ?? 0))}>
           Drain<span className="hidden"> {id}</span>
         </button>
       ) : (
@@ -103,7 +103,7 @@ export function NodeActions({ row: { id, node, peer, isLeader }, onAsk }: PeerLi
         </button>
       )}
       {mayLead ? (
-        <button type="button" onClick={() => onAsk(makeLeader(id))}>
+        <button type="button" onClick={() => onPrompt(makeLeader(id))}>
           Make leader<span className="hidden">: {id}</span>
         </button>
       ) : null}
@@ -111,7 +111,7 @@ export function NodeActions({ row: { id, node, peer, isLeader }, onAsk }: PeerLi
   );
 }
 
-const machineOf = ({ cpuMillis, memoryBytes }: Node): string =>
+const machineText = ({ cpuMillis, memoryBytes }: Node): string =>
   `${cpuMillis / 1000} CPUs, ${formatBytes(memoryBytes)}`;
 
 const BOXES_MAX = 16;

@@ -26,7 +26,7 @@ export function RunGrid({ grid: { steps, runs }, timezone }: RunGridProps) {
           <tr>
             <th scope="col">Longest run {formatDuration(longest)}</th>
             {runs.map((run) => (
-              <RunHeading key={keyOf(run)} run={run} longest={longest} timezone={timezone} />
+              <RunHeading key={runKey(run)} run={run} longest={longest} timezone={timezone} />
             ))}
           </tr>
         </thead>
@@ -35,7 +35,7 @@ export function RunGrid({ grid: { steps, runs }, timezone }: RunGridProps) {
             <tr key={name}>
               <th scope="row">{name}</th>
               {runs.map((run) => (
-                <StepCell key={keyOf(run)} run={run} name={name} timezone={timezone} />
+                <StepCell key={runKey(run)} run={run} name={name} timezone={timezone} />
               ))}
             </tr>
           ))}
@@ -44,7 +44,7 @@ export function RunGrid({ grid: { steps, runs }, timezone }: RunGridProps) {
           <tr>
             <th scope="row">{timezone}</th>
             {runs.map((run) => (
-              <td key={keyOf(run)}>
+              <td key={runKey(run)}>
                 <span>
                   {localTime(Date.parse(run.scheduledAt), timezone).slice(5, 16).replace("T", " ")}
                 </span>
@@ -57,7 +57,7 @@ export function RunGrid({ grid: { steps, runs }, timezone }: RunGridProps) {
   );
 }
 
-const keyOf = ({ scheduledAt, flow, steps }: Run): string =>
+const runKey = ({ scheduledAt, flow, steps }: Run): string =>
   `${scheduledAt} ${flow ?? steps[0]?.id}`;
 
 const tookText = (millis: number | null): string =>

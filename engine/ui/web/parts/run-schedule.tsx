@@ -1,5 +1,5 @@
 import type { ScheduleRecord } from "../../../records/schedule-schema.ts";
-import { request, sentenceOf } from "../request.ts";
+import { problemMessage, request } from "../request.ts";
 import { toasts } from "../toasts.ts";
 import { useRequest } from "../use-request.ts";
 import { ParameterForm, type Values } from "./parameter-form.tsx";
@@ -11,12 +11,12 @@ export function RunSchedule({ name, onClose }: RunProps) {
   const path = `/v1/schedules/${encodeURIComponent(name)}`;
   const { value, problem } = useRequest<ScheduleRecord>(path, "");
   if (value === null) {
-    return problem === null ? null : <p className="tone-error">{sentenceOf(problem)}</p>;
+    return problem === null ? null : <p className="tone-error">{problemMessage(problem)}</p>;
   }
   const run = async (parameters: Values, key: string): Promise<string> => {
     const answer = await request("POST", `${path}/run`, { body: { parameters }, key });
-    if (!answer.ok) return sentenceOf(answer.error);
-    toasts.say(`${name} triggered`, "ok");
+    if (!answer.ok) return problemMessage(answer.error);
+    toasts.show(`${name} triggered`, "ok");
     return "";
   };
   return (

@@ -5,7 +5,7 @@ import { Link } from "./link.tsx";
 
 type TopBarProps = {
   readonly model: Model;
-  readonly place: Route;
+  readonly route: Route;
   readonly now: number;
   readonly onHelp: () => void;
 };
@@ -22,7 +22,7 @@ const TABS: readonly (readonly [string, Route, Route["view"]?])[] = [
 ];
 
 /** The navigation bar and the connection status. */
-export function TopBar({ model, place, now, onHelp }: TopBarProps) {
+export function TopBar({ model, route, now, onHelp }: TopBarProps) {
   return (
     <>
       <header className="bar">
@@ -31,7 +31,7 @@ export function TopBar({ model, place, now, onHelp }: TopBarProps) {
         </Link>
         <nav aria-label="Pages">
           {TABS.map(([label, to, details]) => (
-            <Link key={label} to={to} current={place.view === to.view || place.view === details}>
+            <Link key={label} to={to} current={route.view === to.view || route.view === details}>
               {label}
             </Link>
           ))}

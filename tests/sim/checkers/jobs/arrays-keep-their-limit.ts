@@ -1,7 +1,7 @@
 import type { JobId } from "../../../../engine/model/ids.ts";
 import { isListedAtStart } from "../../../../engine/model/job-fields/items-from.ts";
+import { arraySize } from "../../../../engine/state/arrays/arrays.ts";
 import type { Job, JobState } from "../../../../engine/state/cluster-state.ts";
-import { sizeOf } from "../../../../engine/state/flows/arrays.ts";
 import { isElement } from "../../../../engine/state/flows/job-relations.ts";
 import { QUEUED_PER_SLOT_MAX } from "../../../../engine/state/jobs/attempts/assigned-ahead.ts";
 import { isJobFinished } from "../../../../engine/state/jobs/attempts/attempt-lifecycle.ts";
@@ -29,7 +29,7 @@ export function arraysKeepTheirLimit(): Checker {
     // `fanOutHappensOnce` checks arrays whose size is not known at submission.
     if (array === null || isListedAtStart(array)) return;
     const limit = array.maxParallel || Number.POSITIVE_INFINITY;
-    arrays.set(id, { size: sizeOf(array), limit, live: new Map(), ended: new Map() });
+    arrays.set(id, { size: arraySize(array), limit, live: new Map(), ended: new Map() });
   };
   const onElement = (id: JobId, state: JobState, { links }: Job): void => {
     const array = links === null || links.array === "" ? undefined : arrays.get(links.array);

@@ -41,7 +41,7 @@ export function leadersAreAnswered(timing: LeaderTiming): Checker {
   const onHeartbeat = (member: Member, { term, to }: Message): void => {
     const conf = member.status?.conf;
     const now = timing.now();
-    const key = keyOf(member.peerId, term);
+    const key = leadershipKey(member.peerId, term);
     const known = leaderships.get(key);
     const leadership = known ?? { answeredAt: new Map(), quorumAt: now, beats: 0, beatAt: now };
     if (known === undefined) leaderships.set(key, leadership);
@@ -65,7 +65,7 @@ export function leadersAreAnswered(timing: LeaderTiming): Checker {
     onSend: (member, message) => {
       if (message.kind === "heartbeat") onHeartbeat(member, message);
       if (message.kind !== "heartbeat-reply" && message.kind !== "append-reply") return;
-      const leadership = leaderships.get(keyOf(message.to, message.term));
+      const leadership = leaderships.get(leadershipKey(message.to, message.term));
       leadership?.answeredAt.set(member.peerId, timing.now());
     },
   };
@@ -73,7 +73,7 @@ export function leadersAreAnswered(timing: LeaderTiming): Checker {
 
 const PEERS_MAX = 1024;
 
-const keyOf = (leader: PeerId, term: number): number => term * PEERS_MAX + leader;
+const leadershipKey = (leader: PeerId, term: number): number => term * PEERS_MAX + leader;
 
 const firstOther = ({ voters, votersOutgoing, learners }: ConfState, self: PeerId) =>
   [...voters, ...votersOutgoing, ...learners].find((peer) => peer !== self);

@@ -56,17 +56,21 @@ function isDecided(key: number, operations: readonly Operation[]): boolean {
     }
     const all = open.length > OPEN_MAX ? null : reachable(worlds, open);
     if (all === null) return false;
-    const place = open.indexOf(operation);
-    worlds = afterEnd(all, place, operation.answeredAt !== null);
+    const position = open.indexOf(operation);
+    worlds = afterEnd(all, position, operation.answeredAt !== null);
     must(worlds.length > 0, NAME, () => `key ${key}: no order explains ${describe(operation)}`);
-    open[place] = null;
+    open[position] = null;
   }
   return true;
 }
 
 /** An answered operation has taken effect; one that is closed without an answer may have. */
-function afterEnd(worlds: readonly World[], place: number, isAnswered: boolean): readonly World[] {
-  const bit = 1 << place;
+function afterEnd(
+  worlds: readonly World[],
+  position: number,
+  isAnswered: boolean,
+): readonly World[] {
+  const bit = 1 << position;
   const left = isAnswered ? worlds.filter(({ done }) => (done & bit) !== 0) : worlds;
   return distinct(left.map(({ value, done }) => ({ value, done: done & ~bit })));
 }
@@ -85,24 +89,24 @@ function reachable(
   worlds: readonly World[],
   open: readonly (Operation | null)[],
 ): readonly World[] | null {
-  const found = new Map(worlds.map((world) => [nameOf(world), world]));
+  const found = new Map(worlds.map((world) => [worldKey(world), world]));
   for (const world of found.values()) {
-    open.forEach((operation, place) => {
-      if (operation === null || (world.done & (1 << place)) !== 0) return;
+    open.forEach((operation, position) => {
+      if (operation === null || (world.done & (1 << position)) !== 0) return;
       const { value, result } = outcomeOf(world.value, operation.op);
       if (operation.answeredAt !== null && result !== operation.result) return;
-      const next = { value, done: world.done | (1 << place) };
-      if (!found.has(nameOf(next))) found.set(nameOf(next), next);
+      const next = { value, done: world.done | (1 << position) };
+      if (!found.has(worldKey(next))) found.set(worldKey(next), next);
     });
     if (found.size > WORLDS_MAX) return null;
   }
   return [...found.values()];
 }
 
-const nameOf = ({ value, done }: World): number => value * 2 ** 31 + done;
+const worldKey = ({ value, done }: World): number => value * 2 ** 31 + done;
 
 const distinct = (worlds: readonly World[]): readonly World[] => [
-  ...new Map(worlds.map((world) => [nameOf(world), world])).values(),
+  ...new Map(worlds.map((world) => [worldKey(world), world])).values(),
 ];
 
 const describe = ({ client, op, result }: Operation): string =>

@@ -12,8 +12,8 @@ export function removalsKeepQuorum(members: Membership): Checker {
   const downSince = new Map<PeerId, Set<PeerId>>();
   return {
     name: NAME,
-    onNodeChanged: ({ peerId, seat }) => {
-      if (seat !== "leaving" || downSince.has(peerId)) return;
+    onNodeChanged: ({ peerId, seat: raftRole }) => {
+      if (raftRole !== "leaving" || downSince.has(peerId)) return;
       const down = members.filter(({ status }) => status === null);
       downSince.set(peerId, new Set(down.map((member) => member.peerId)));
     },

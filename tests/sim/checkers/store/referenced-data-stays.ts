@@ -1,4 +1,4 @@
-import { type BlobId, hashOf } from "../../../../engine/model/blobs/blob-id.ts";
+import { type BlobId, blobHash } from "../../../../engine/model/blobs/blob-id.ts";
 import { type Index, type NodeId, parseAttemptId } from "../../../../engine/model/ids.ts";
 import { BLOB, type BlobRecord } from "../../../../engine/state/blobs/blob.ts";
 import type { ClusterView, Job } from "../../../../engine/state/cluster-state.ts";
@@ -6,7 +6,7 @@ import { isJobFinished } from "../../../../engine/state/jobs/attempts/attempt-li
 import { specOf } from "../../../../engine/state/jobs/spec-of.ts";
 import { must } from "../../checker.ts";
 import type { SimTask } from "../../node/sim-task.ts";
-import { dataOf } from "../../store/task-data.ts";
+import { taskBlobs } from "../../store/task-data.ts";
 
 const NAME = "referenced data stays";
 
@@ -21,7 +21,7 @@ export function mustBeRecorded(view: ClusterView, task: SimTask): void {
   const { attemptId } = task.request;
   const attempt = view.attempt(attemptId);
   if (attempt?.fence !== task.request.fence || !view.nodes.has(attempt.nodeId)) return;
-  for (const { content } of dataOf(task)) {
+  for (const { content } of taskBlobs(task)) {
     const isRecorded = view.blobs.of(attemptId, content) !== undefined;
     must(isRecorded, NAME, () => `${attemptId} is removed before its ${content} is stored`);
   }
@@ -31,7 +31,7 @@ export function mustBeRecorded(view: ClusterView, task: SimTask): void {
 export function mustBeUnreferenced(view: ClusterView, { id, attemptId }: BlobRecord): void {
   const job =
     attemptId === ""
-      ? [...view.jobs.values()].find(({ spec }) => specOf(spec).upload === hashOf(id))
+      ? [...view.jobs.values()].find(({ spec }) => specOf(spec).upload === blobHash(id))
       : view.jobs.get(parseAttemptId(attemptId).jobId);
   must(job === undefined, NAME, () => `the record of ${id} is deleted before job ${job?.id}`);
 }

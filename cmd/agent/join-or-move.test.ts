@@ -1,0 +1,53 @@
+import { afterEach, beforeEach, expect, test } from "bun:test";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import type { NodeId } from "../../engine/model/ids.ts";
+import { bunClock, bunRandom } from "../../engine/node/bun-platform.ts";
+import { createCluster } from "../../engine/node/create-cluster.ts";
+import { readNodeAddresses } from "../../engine/node/node-addresses.ts";
+import { Invocation } from "../cli/invocation.ts";
+import type { World } from "../cli/world.ts";
+import { writeProcessFile } from "../data-root/process-file.ts";
+import { joinOrMove } from "./join-or-move.ts";
+
+const here = { rpcAddress: "127.0.0.1:4", httpAddress: "127.0.0.1:14" };
+let parent = "";
+let directory = "";
+
+beforeEach(async () => {
+  parent = mkdtempSync(join(tmpdir(), "nl-move-"));
+  directory = join(parent, "made", "n1");
+  await createCluster({
+    directory: join(parent, "made"),
+    name: "blue",
+    user: "admin",
+    files: () => ({}),
+    nodes: [{ id: "n1" as NodeId, ...here }],
+    platform: { clock: bunClock(), random: bunRandom() },
+  });
+});
+afterEach(() => rmSync(parent, { recursive: true }));
+
+test("the address of a running node cannot be changed", async () => {
+  writeProcessFile(join(directory, "agent.json"), process.ppid);
+  const flags = new Map([["listen", "127.0.0.1:5"]]);
+  const invocation = new Invocation({ flags, positionals: [], command: [] });
+
+  const moving = joinOrMove(directory, invocation, {} as World);
+
+  await expect(moving).rejects.toThrow(`is running (pid ${process.ppid})`);
+  expect(readNodeAddresses(directory)).toEqual({ ok: true, value: here });
+});
+
+test("the original join command still starts the node after a CA rotation", async () => {
+  const token = `01234567.${"0".repeat(40)}.${"A".repeat(43)}`;
+  const flags = new Map([["join", token]]);
+  const invocation = new Invocation({ flags, positionals: [], command: [] });
+  const again = () => joinOrMove(directory, invocation, {} as World);
+
+  await expect(again()).rejects.toThrow("the token is for another cluster");
+  writeFileSync(join(directory, "joined-by"), "01234567\n");
+
+  await again();
+});

@@ -1,0 +1,137 @@
+import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { nlError } from "../../engine/model/error-code.ts";
+import { bunClock, bunRandom } from "../../engine/node/bun-platform.ts";
+import type { JoinPlan } from "../../engine/node/join-node.ts";
+import {
+  certificateDirectory,
+  loadNodeIdentity,
+} from "../../engine/security/certificates/certificate-files.ts";
+import { caFingerprint, parseJoinToken } from "../../engine/security/tokens/join-token.ts";
+import { parseAddresses } from "../cli/input/address-flag.ts";
+import type { Invocation } from "../cli/invocation.ts";
+import { NlFailure, orFail } from "../cli/nl-failure.ts";
+import { VERSION } from "../cli/version.ts";
+import type { World } from "../cli/world.ts";
+import { ownAddresses } from "./join-defaults.ts";
+import { LISTEN_ARGS, listenAddresses } from "./settings/listen-addresses.ts";
+import { readSetting } from "./settings/read-node-config.ts";
+
+export const JOIN_ARGS = {
+  join: {
+    type: "string",
+    valueHint: "TOKEN",
+    description:
+      "Join a cluster with a token from nl cluster join; --addr lists the web addresses of members",
+  },
+  name: {
+    type: "string",
+    valueHint: "NODE",
+    description: "Node name to join with (default: assigned by the cluster)",
+  },
+  learner: {
+    type: "boolean",
+    description: "Join as a non-voting learner (see nl cluster promote)",
+  },
+  ...LISTEN_ARGS,
+} as const;
+
+/**
+ * Joins a cluster as a new node in `directory`, or changes the address of the node already there.
+ * An existing node, as after a restart, needs the token only if its address changes before any
+ * member has reached it.
+ */
+export async function joinOrMove(
+  directory: string,
+  invocation: Invocation,
+  world: World,
+): Promise<void> {
+  const token = invocation.text("join");
+  const isThere = existsSync(directory) && readdirSync(directory).length > 0;
+  if (token === null || isThere) {
+    if (token !== null) await requireSameCluster(directory, token);
+    await move(directory, invocation);
+    return;
+  }
+  const { joinNode } = await import("../../engine/node/join-node.ts");
+  const plan = await planJoin(directory, token, invocation);
+  const { clusterName, nodeId } = orFail(await joinNode(plan));
+  writeFileSync(join(directory, JOINED_BY), `${parseJoinToken(token)?.id}\n`, { mode: 0o600 });
+  const { rpcAddress } = plan.addresses;
+  world.err(`joined cluster "${clusterName}" as ${nodeId}, at ${rpcAddress}, in ${directory}\n`);
+}
+
+/**
+ * Restarts the agent without the secret of a join token that it has used. The token may have uses
+ * left, and every user of the machine can read the process list.
+ */
+export function hideJoinSecret(invocation: Invocation, world: World): void {
+  const secret = parseJoinToken(invocation.text("join") ?? "")?.secret ?? "";
+  // Still a well-formed token, whose id and fingerprint the restarted agent compares.
+  const zeros = "0".repeat(secret.length);
+  // A restart would forget a signal that has already arrived.
+  if (secret === zeros || world.interrupted.aborted) return;
+  world.restart(world.env, (word) => word.replace(secret, zeros));
+}
+
+async function planJoin(
+  directory: string,
+  token: string,
+  invocation: Invocation,
+): Promise<JoinPlan> {
+  const members = parseAddresses(invocation.text("addr") ?? "127.0.0.1:7181");
+  const addresses = listenAddresses(invocation) ?? (await ownAddresses(members));
+  return {
+    directory,
+    token,
+    members,
+    addresses,
+    version: VERSION,
+    random: bunRandom(),
+    name: invocation.text("name") ?? "",
+    learner: invocation.isSet("learner"),
+    isWorker: readSetting(invocation, "roles") === "worker",
+  };
+}
+
+/** Prevents starting a node of an old cluster where a new node was meant to join. */
+async function requireSameCluster(directory: string, text: string): Promise<void> {
+  const { directoryOwner } = await import("../../engine/node/open-node.ts");
+  const token = parseJoinToken(text);
+  const owner = directoryOwner(directory);
+  const tls = await loadNodeIdentity(certificateDirectory(directory), bunClock().now());
+  // Unreadable files are reported when the node is opened.
+  if (token === null || !owner.ok || !tls.ok) return;
+  if (token.caFingerprint === caFingerprint(tls.value.caPem)) return;
+  // The CA may have been rotated since the join, while the command line still has the old token.
+  if (joinedBy(directory) === token.id) return;
+  const { clusterId, nodeId } = owner.value;
+  throw new NlFailure(
+    nlError(
+      "refused",
+      `${directory} contains node ${nodeId} of cluster ${clusterId}, but the token is for ` +
+        "another cluster",
+      "nothing was changed; to join, use an empty directory; to start that node, omit --join",
+    ),
+  );
+}
+
+/** File with the id of the token that this node joined with. The id alone grants no access. */
+const JOINED_BY = "joined-by";
+
+function joinedBy(directory: string): string | null {
+  const path = join(directory, JOINED_BY);
+  return existsSync(path) ? readFileSync(path, "utf8").trim() : null;
+}
+
+async function move(directory: string, invocation: Invocation): Promise<void> {
+  const addresses = listenAddresses(invocation);
+  if (addresses === null) return;
+  // A running node would keep its address and change it unexpectedly at its next start.
+  const { requireStopped } = await import("../cluster/stopped-node.ts");
+  requireStopped(directory);
+  const token = invocation.text("join");
+  const plan = token === null ? null : await planJoin(directory, token, invocation);
+  const { moveNode } = await import("../../engine/node/join-node.ts");
+  orFail(await moveNode(directory, addresses, plan));
+}

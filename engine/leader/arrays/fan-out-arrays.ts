@@ -1,0 +1,99 @@
+import { err, type Result } from "../../lib/result.ts";
+import type { JobId } from "../../model/ids.ts";
+import { ITEMS_FROM_BYTES_MAX } from "../../model/job-fields/items-from.ts";
+import { type ItemsSource, itemsSource } from "../../scheduler/items-source.ts";
+import { matchingNodes } from "../../scheduler/matching-nodes.ts";
+import type { Job } from "../../state/cluster-state.ts";
+import { specOf } from "../../state/jobs/spec-of.ts";
+import type { Leadership } from "../leadership.ts";
+import { parseItems } from "./parse-items.ts";
+
+/** Per user, so that reads from an unresponsive node do not delay the arrays of other users. */
+const READS_PER_USER_MAX = 4;
+
+/**
+ * Lists the items of each array with `items_from` or `all_nodes` that has started, and proposes
+ * `fan-out`. An unavailable result is waited for until the array's start timeout.
+ */
+export class FanOutArrays {
+  readonly #leadership: Leadership;
+  /** Arrays that are being read or proposed, or that wait for a retry. */
+  readonly #busy = new Set<JobId>();
+  readonly #readsByUser = new Map<string, number>();
+  #isCheckDue = false;
+
+  constructor(leadership: Leadership) {
+    this.#leadership = leadership;
+  }
+
+  /** Call at the start of the term and whenever the state has changed. */
+  checkSoon(): void {
+    const { view } = this.#leadership.options.replica;
+    if (this.#isCheckDue || view.waits.forItems.size === 0) return;
+    this.#isCheckDue = true;
+    this.#leadership.soon(() => {
+      this.#isCheckDue = false;
+      this.#check();
+    });
+  }
+
+  #check(): void {
+    const { view } = this.#leadership.options.replica;
+    for (const id of view.waits.forItems) {
+      const job = this.#busy.has(id) ? undefined : view.jobs.get(id);
+      if (job === undefined || this.#countReads(job, 0) >= READS_PER_USER_MAX) continue;
+      this.#busy.add(id);
+      if (specOf(job.spec).array?.allNodes) this.#propose(job, matchingNodes(view, job));
+      else this.#readSource(job);
+    }
+  }
+
+  #readSource(job: Job): void {
+    const source = itemsSource(this.#leadership.options.replica.view, job);
+    if (source.ok) this.#read(job, source.value);
+    else this.#propose(job, source);
+  }
+
+  #read(job: Job, { name, attemptId, path }: ItemsSource): void {
+    const { replica, results } = this.#leadership.options;
+    this.#countReads(job, 1);
+    results.read({ attemptId, path, bytesMax: ITEMS_FROM_BYTES_MAX }, (file) => {
+      if (this.#leadership.hasEnded) return;
+      this.#countReads(job, -1);
+      this.checkSoon();
+      if (file.ok) {
+        const items = parseItems(file.value);
+        this.#propose(job, items.ok ? items : err(`the result of ${name} ${items.error}`));
+        return;
+      }
+      const waitedMillis = replica.time() - (job.run?.startedAt ?? 0);
+      if (waitedMillis < specOf(job.spec).startTimeoutMillis) this.#retryLater(job);
+      else this.#propose(job, err(`cannot read the result of ${name}: ${file.error}`));
+    });
+  }
+
+  #propose(job: Job, items: Result<readonly string[], string>): void {
+    const field = specOf(job.spec).array?.allNodes ? "all_nodes" : "items_from";
+    const outcome = items.ok
+      ? { items: items.value, error: "" }
+      : { items: [], error: `${field}: ${items.error}` };
+    this.#leadership.propose({ kind: "fan-out", jobId: job.id, ...outcome }, () => {
+      if (!this.#leadership.hasEnded) this.#retryLater(job);
+    });
+  }
+
+  /** Does nothing more if the array has its items by then. */
+  #retryLater({ id }: Job): void {
+    this.#leadership.after(this.#leadership.options.settings.watchMillis, () => {
+      this.#busy.delete(id);
+      this.checkSoon();
+    });
+  }
+
+  #countReads({ principal }: Job, by: number): number {
+    const reads = (this.#readsByUser.get(principal) ?? 0) + by;
+    if (reads === 0) this.#readsByUser.delete(principal);
+    else this.#readsByUser.set(principal, reads);
+    return reads;
+  }
+}

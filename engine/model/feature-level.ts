@@ -1,0 +1,50 @@
+/** The feature level of the first version. */
+export const FEATURE_LEVEL_FIRST = 1;
+
+/** From this level on, finished jobs can be deleted, and a drain is not charged to a job. */
+export const RETENTION_LEVEL = 2;
+
+/** From this level on, a snapshot can have more kinds of records, and a record more fields. */
+export const EXTENSIBLE_RECORDS_LEVEL = 2;
+
+/**
+ * From this level on, an attempt that never started is not charged to its job, even with `once`.
+ */
+export const UNSTARTED_LEVEL = 3;
+
+/** From this level on, a starting attempt reports its progress. */
+export const PROGRESS_LEVEL = 3;
+
+/** From this level on, there are flows, arrays, dependencies and schedules. */
+export const FLOWS_LEVEL = 3;
+
+/** From this level on, every server supports worker nodes. */
+export const WORKERS_LEVEL = 3;
+
+/** From this level on `apply` also enforces ownership and per-user limits. */
+export const ACCESS_LEVEL = 4;
+
+/** From this level on flows have skipped and `finally` steps, and schedules backfills and alerts. */
+export const PIPELINES_LEVEL = 5;
+
+/**
+ * From this level on the state records job data and its copies, attempts can be assigned ahead of
+ * free slots, and resources are counted and measured.
+ */
+export const STORE_LEVEL = 6;
+
+/** Earlier versions would run a job with `here` without keeping it to its GPUs. */
+export const GPUS_HERE_LEVEL = 6;
+
+/** The level of version 1.0. It is the only one whose rules may still change. */
+export const V1_LEVEL = 7;
+
+/** The highest feature level that this version supports. */
+export const FEATURE_LEVEL = 7;
+
+/**
+ * The level that a node advertises: at most the configured hold level, but at least the cluster's
+ * level, which can never be lowered.
+ */
+export const supportedLevel = (holdLevel: number | null, clusterLevel: number): number =>
+  Math.min(FEATURE_LEVEL, Math.max(holdLevel ?? FEATURE_LEVEL, clusterLevel));

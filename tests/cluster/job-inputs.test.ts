@@ -1,0 +1,245 @@
+import { afterAll, beforeAll, describe, expect, test } from "bun:test";
+import { chmodSync, mkdirSync, readFileSync, utimesSync, writeFileSync } from "node:fs";
+import { basename, join } from "node:path";
+import { isLongRun } from "../support/long-run.ts";
+import { isMissing } from "../support/requirements.ts";
+import { Lab } from "./harness/lab.ts";
+import { LocalCluster } from "./harness/local-cluster.ts";
+import { until } from "./harness/until.ts";
+
+/**
+ * A job's inputs reach it on any node, in a container or a sandbox, and its outputs outlive that
+ * node.
+ */
+
+const lab = new Lab();
+afterAll(() => lab.close());
+const cluster = await LocalCluster.allocate(lab, "dev");
+const run = (words: readonly string[], stdin = "") =>
+  cluster.nl(["run", "--addr", cluster.addressOf("n1"), ...words], { stdin });
+
+beforeAll(async () => {
+  await cluster.up();
+  for (const name of ["source", "shared"]) mkdirSync(lab.path(name));
+  writeFileSync(lab.path("source", "a.txt"), "uploaded\n");
+  writeFileSync(lab.path("shared", "b.txt"), "mounted\n");
+  // When nl runs as root, its jobs run as nobody.
+  chmodSync(lab.path("shared"), 0o777);
+});
+
+const drivers = [
+  ...(isMissing("docker") ? [] : ["docker"]),
+  ...(isMissing("bubblewrap") ? [] : ["process"]),
+];
+
+describe.each(drivers)("a job in %s", (driver) => {
+  test("reads what is piped into nl run, on every node, to its last byte", async () => {
+    const input = "0123456789abcdef".repeat(200_000);
+    const words = ["-i", "--cpu", "0.1", "--driver", driver];
+
+    const sums = await Promise.all(
+      cluster.nodeIds.map((id) =>
+        run([...words, "--require", `node=${id}`, "--", "md5sum"], input),
+      ),
+    );
+
+    const sum = new Bun.CryptoHasher("md5").update(input).digest("hex");
+    // If a checksum is missing, stderr shows why.
+    const output = sums.map(({ stdout, stderr }) => stdout || stderr);
+    expect(output).toEqual([1, 2, 3].map(() => `${sum}  -\n`));
+  });
+
+  test("can exit without reading all of its input", async () => {
+    const input = "y\n".repeat(4_000_000);
+
+    const head = await run(["-i", "--driver", driver, "--", "head", "-n", "1"], input);
+
+    expect(head).toMatchObject({ code: 0, stdout: "y\n" });
+  });
+
+  test("finds its directory, files, volume and stored input", async () => {
+    const locations = [
+      ...["--upload", lab.path("source"), "--copy", `${lab.path("shared", "b.txt")}:/work/sub/`],
+      ...["-v", `${lab.path("shared")}:/data`, "--stdin", lab.path("source", "a.txt")],
+    ];
+    const script = `cat a.txt sub/b.txt /data/b.txt -; echo from ${driver} >/data/${driver}; pwd`;
+
+    const job = await run(["--driver", driver, ...locations, "--", "sh", "-c", script]);
+
+    expect(job).toMatchObject({ code: 0, stdout: "uploaded\nmounted\nmounted\nuploaded\n/work\n" });
+    expect(readFileSync(lab.path("shared", driver), "utf8")).toBe(`from ${driver}\n`);
+  });
+
+  test("gets the upload next to its flow file, and the previous job's artifacts", async () => {
+    const file = lab.path("flow.yaml");
+    const build = "cp a.txt b.txt; echo 7 >n.json";
+    const jobs = {
+      build: { run: build, driver, upload: "source", artifacts: ["b.txt"], result: "n.json" },
+      [`use-${driver}`]: { run: "cat build/b.txt; echo $NL_RESULT_BUILD", driver, after: "build" },
+    };
+    writeFileSync(file, JSON.stringify({ jobs }));
+
+    const flow = await cluster.nl(["flow", "run", "--wait", file]);
+
+    expect(flow.code).toBe(0);
+    expect((await cluster.nl(["logs", `use-${driver}`])).stdout).toBe("uploaded\n7\n");
+  });
+
+  test("gets a directory uploaded over REST", async () => {
+    const directory = lab.path(`sent-to-${driver}`);
+    mkdirSync(directory);
+    writeFileSync(join(directory, "a.txt"), `for ${driver}\n`);
+    const tar = await Bun.$`tar -c -C ${directory} .`.arrayBuffer();
+    const upload = new Bun.CryptoHasher("sha256").update(tar).digest("hex");
+    const token = (await cluster.nl(["token", "create"])).stdout.trim();
+    const n1 = cluster.client([cluster.addressOf("n1")]);
+    const status = await n1.getStatus();
+    const address = status.ok ? status.value.webAddress : "";
+    const post = async (path: string, body: string | ArrayBuffer) => {
+      const headers = { authorization: `Bearer ${token}` };
+      const answer = await fetch(`${address}${path}`, { method: "POST", headers, body });
+      return (await answer.json()) as Readonly<Record<string, unknown>>;
+    };
+
+    const half = await post(`/v1/uploads/${upload}`, tar.slice(0, 512));
+    const data = Buffer.from(tar.slice(0, 700));
+    const cut = { hash: upload, totalBytes: tar.byteLength, offset: 0, data };
+    expect(await n1.putUpload(cut)).toMatchObject({ value: { offset: 700, complete: false } });
+    const sent = await post(`/v1/uploads/${upload}`, tar);
+    const again = await post(`/v1/uploads/${upload}`, tar);
+    const { id } = await post("/v1/jobs", JSON.stringify({ run: "cat a.txt", driver, upload }));
+
+    expect([half["code"], sent["complete"], again["complete"]]).toEqual([
+      ...["invalid_argument", true, true],
+    ]);
+    expect((await cluster.nl(["logs", "-f", String(id)])).stdout).toBe(`for ${driver}\n`);
+  });
+
+  test("never sees nl's own data", async () => {
+    const job = await run(["--driver", driver, "-v", `${lab.directory}:/x`, "--", "ls", "/x"]);
+
+    expect(job.code).toBe(125);
+    expect(job.stderr).toContain(`volumes: ${lab.directory} would expose ${cluster.root}`);
+  });
+});
+
+test("nothing is uploaded for an invalid spec", async () => {
+  mkdirSync(lab.path("unsent"));
+  writeFileSync(lab.path("unsent", "a.txt"), "never sent\n");
+  const job = { run: "true", upload: "unsent", timeout: "soon" };
+  const file = lab.path("invalid.json");
+  const stored = () => [...new Bun.Glob("*/uploads/**").scanSync(cluster.root)];
+  const before = new Set(stored().map((path) => basename(path)));
+  const attempts = [
+    [job, "submit", "-f", file],
+    [job, "submit", "--jsonl", "-f", file],
+    [job, "template", "apply", file],
+    [{ jobs: { job } }, "flow", "run", file],
+    [{ schedules: { job: { ...job, cron: "@daily" } } }, "apply", "-f", file],
+    [{}, "run", "--upload", lab.path("unsent"), "-v", `${lab.path("shared")}:/work`, "--", "true"],
+    ["x".repeat(100_000), "submit", "--type", "custom", "--payload", file, "--timeout", "1ms"],
+  ] as const;
+
+  for (const [document, ...words] of attempts) {
+    writeFileSync(file, JSON.stringify(document));
+    const { stderr } = await cluster.nl(words);
+    const added = stored().filter((path) => !before.has(basename(path)));
+
+    expect([words, stderr, added]).toEqual([words, expect.stringMatching(/timeout|volumes/), []]);
+  }
+});
+
+test.skipIf(drivers.length === 0)("a schedule keeps the upload next to its file", async () => {
+  const [file, source] = [lab.path("schedules.yaml"), lab.path("nightly")];
+  mkdirSync(source);
+  writeFileSync(join(source, "a.txt"), "first\n");
+  const nightly = { cron: "15 2 * * *", run: "cat a.txt", upload: "nightly" };
+  writeFileSync(file, JSON.stringify({ schedules: { nightly } }));
+  const apply = (...words: readonly string[]) => cluster.nl(["apply", "-f", file, ...words]);
+
+  const first = await apply();
+  // Simulates another checkout of the same files.
+  utimesSync(join(source, "a.txt"), 0, 0);
+  const same = await apply();
+  writeFileSync(join(source, "a.txt"), "second\n");
+  const changed = await apply("--dry-run", "-o", "json");
+  const id = (await cluster.nl(["schedule", "run", "nightly"])).stdout.trim();
+
+  expect([first.stderr, same.stderr]).toEqual(["1 changed\n", "nothing to change\n"]);
+  expect(changed.stdout).toContain('"jobs.nightly.upload"');
+  expect((await cluster.nl(["logs", "-f", id])).stdout).toBe("first\n");
+});
+
+test("a fan-out passes each item on, and its reruns keep or reread the list", async () => {
+  const shared = lab.path("shared");
+  const write = (name: string, text: string) => writeFileSync(join(shared, name), text);
+  const driver = isLongRun ? "auto" : "process";
+  const common = { driver, volumes: [`${shared}:/shared:ro`], resources: { cpu: 0.1 } };
+  const jobs = {
+    list: { ...common, run: "cp /shared/list .", result: "./list" },
+    part: {
+      ...common,
+      run: 'test $NL_ARRAY_ITEM != "$(cat /shared/bad)"; echo $NL_ARRAY_ITEM >r',
+      array: { items_from: "list" },
+      result: "r",
+    },
+    gather: { ...common, run: "echo $NL_RESULT_PART; cat part/results.json", after: "part" },
+  };
+  const file = lab.path("fan-out.json");
+  writeFileSync(file, JSON.stringify({ name: "fan-out", jobs }));
+  const gathered = async (...words: string[]) => {
+    const { code, stdout } = await cluster.nl(["flow", ...words, "--wait"]);
+    if (code !== 0) return "failed";
+    return (await cluster.nl(["logs", "--flow", stdout.trim(), "--name", "gather"])).stdout;
+  };
+  write("list", "[3.10, 2, 12345678901234567890]");
+  write("bad", "2");
+  expect(await gathered("run", file)).toBe("failed");
+
+  write("list", "[5]");
+  write("bad", "");
+
+  const all = "[3.10,2,12345678901234567890]";
+  expect(await gathered("rerun", "--failed", "fan-out")).toBe(`${all}\n${all}`);
+  expect(await gathered("rerun", "fan-out")).toBe("[5]\n[5]");
+  const part = (await cluster.nl(["ps", "--all", "-q", "--name", "part"])).stdout.split("\n")[0];
+  expect((await cluster.nl(["result", `${part}`])).stderr).toContain("is an array");
+});
+
+// Last, because it leaves one node dead.
+test.skipIf(drivers.length === 0)(
+  "a job's output and artifacts survive the loss of its node",
+  async () => {
+    const script = "echo said; echo wrong >&2; mkdir out; echo result >out/a; echo $NL_JOB_ID";
+    const job = await run([
+      "--require",
+      "node=n1",
+      "--artifact",
+      "out/*",
+      "--",
+      "sh",
+      "-c",
+      script,
+    ]);
+    const id = job.stdout.trim().split("\n").at(-1) ?? "";
+    const copies = () => ["n2", "n3"].flatMap((node) => cluster.packsOf(node, id));
+    await until("the output and the files are copied", () => copies().length === 2);
+
+    await cluster.nl(["node", "kill", "n1"]);
+    const addr = ["--addr", cluster.addressOf("n3")];
+    // A copy is readable once it is in the log, and that may have to wait for a new leader.
+    const read = (...words: readonly string[]) =>
+      until(`nl ${words[0]} finds the copy`, async () => {
+        const outcome = await cluster.nl([...words, ...addr]);
+        return outcome.code === 0 && outcome;
+      });
+    const logs = await read("logs", id);
+    const result = await read("cp", `${id}:out/a`, "-");
+
+    expect(logs).toMatchObject({ code: 0, stdout: job.stdout, stderr: "wrong\n" });
+    expect(result).toMatchObject({ code: 0, stdout: "result\n", stderr: "" });
+    await cluster.nl(["rm", id, ...addr]);
+    await until("the copies are gone with their job", () => copies().length === 0);
+  },
+  120_000,
+);
