@@ -1,8 +1,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { nlError } from "../../engine/model/error-code.ts";
 import type { Invocation } from "../cli/invocation.ts";
-import { NlFailure, orFail } from "../cli/nl-failure.ts";
+import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";
 import { readClusterFile } from "../data-root/cluster-file.ts";
 import { dataRoot } from "../data-root/data-root.ts";
@@ -37,11 +36,9 @@ export function auditFiles(invocation: Invocation, world: World): readonly NodeA
     }))
     .filter(({ applied }) => existsSync(applied));
   if (found.length > 0) return found;
-  throw new NlFailure(
-    nlError(
-      "not_found",
-      "no audit log found on this machine",
-      "specify a node's data directory with --dir DIR",
-    ),
+  throw nlFailure(
+    "not_found",
+    "no audit log found on this machine",
+    "specify a node's data directory with --dir DIR",
   );
 }

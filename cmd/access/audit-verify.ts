@@ -1,9 +1,8 @@
 import { existsSync } from "node:fs";
-import { nlError } from "../../engine/model/error-code.ts";
 import { verifyAuditFile } from "../../engine/security/audit/audit-chain.ts";
 import { auditFilesOf } from "../../engine/security/audit/audit-file.ts";
 import { command } from "../cli/command.ts";
-import { NlFailure } from "../cli/nl-failure.ts";
+import { type NlFailure, nlFailure } from "../cli/nl-failure.ts";
 import { auditFiles, DIR_FLAG } from "./audit-files.ts";
 
 export const auditVerify = command({
@@ -34,10 +33,8 @@ export const auditVerify = command({
 });
 
 const broken = (path: string, line: number): NlFailure =>
-  new NlFailure(
-    nlError(
-      "refused",
-      `${path}: line ${line} was modified, or a line before it is missing`,
-      "each node has its own audit log: compare this one with another node's",
-    ),
+  nlFailure(
+    "refused",
+    `${path}: line ${line} was modified, or a line before it is missing`,
+    "each node has its own audit log: compare this one with another node's",
   );

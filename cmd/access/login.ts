@@ -1,11 +1,10 @@
 import { createReadStream } from "node:fs";
 import { mkdir } from "node:fs/promises";
 import type { IdentityProvider } from "../../engine/client/log-in.ts";
-import { nlError } from "../../engine/model/error-code.ts";
 import { command } from "../cli/command.ts";
 import { Interrupted } from "../cli/interrupted.ts";
 import type { Invocation } from "../cli/invocation.ts";
-import { NlFailure, orFail } from "../cli/nl-failure.ts";
+import { type NlFailure, nlFailure, orFail } from "../cli/nl-failure.ts";
 import { exemptLoopbackFromProxy } from "../cli/process/loopback-proxy.ts";
 import { programName } from "../cli/program-name.ts";
 import { UsageError } from "../cli/usage-error.ts";
@@ -82,7 +81,7 @@ export const login = command({
     const directory = loginDirectory(root);
     await mkdir(directory, { recursive: true, mode: 0o700 });
     const saved = await saveIdentity(directory, "client", { certificatePem, keyPem, caPem });
-    if (!saved.ok) throw new NlFailure(nlError("refused", `cannot write ${saved.error.path}`));
+    if (!saved.ok) throw nlFailure("refused", `cannot write ${saved.error.path}`);
     rememberRemote(root, { format: 1, at: address, addresses, expiresAt });
     const end = new Date(expiresAt).toISOString().slice(0, 16).replace("T", " ");
     world.err(`${user} (${role}), expires ${end} UTC; next: ${programName(world.env)} status\n`);
@@ -125,16 +124,12 @@ async function readToken(file: string, world: World): Promise<string> {
     .trim();
   if (/^[\w-]+\.[\w-]+\.[\w-]+$/.test(token)) return token;
   const sentence = `${file === "-" ? "standard input" : file} does not contain a token`;
-  throw new NlFailure(
-    nlError("invalid_argument", sentence, "expected a JWT: three parts separated by dots"),
-  );
+  throw nlFailure("invalid_argument", sentence, "expected a JWT: three parts separated by dots");
 }
 
 const ownCluster = (root: string): NlFailure =>
-  new NlFailure(
-    nlError(
-      "wrong_state",
-      `${root} already contains a local cluster`,
-      "use another directory for the remote cluster: NL_DATA_DIR or --data",
-    ),
+  nlFailure(
+    "wrong_state",
+    `${root} already contains a local cluster`,
+    "use another directory for the remote cluster: NL_DATA_DIR or --data",
   );

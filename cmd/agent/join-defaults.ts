@@ -1,9 +1,8 @@
 import { connect } from "node:net";
 import { dirname, join } from "node:path";
-import { nlError } from "../../engine/model/error-code.ts";
 import type { NodeAddresses } from "../../engine/node/node-addresses.ts";
 import { splitAddress } from "../../engine/node/node-addresses.ts";
-import { NlFailure } from "../cli/nl-failure.ts";
+import { nlFailure } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";
 import { dataRoot } from "../data-root/data-root.ts";
 import { isFree } from "../data-root/ports.ts";
@@ -33,7 +32,7 @@ export async function ownAddresses(members: readonly string[]): Promise<NodeAddr
   }
   const sentence = `cannot join at ${members.join(", ")}: no member is reachable`;
   const hint = "specify the HTTPS address of a running member (usually its gRPC port + 10)";
-  throw new NlFailure(nlError("unreachable", sentence, `${hint} with --addr`));
+  throw nlFailure("unreachable", sentence, `${hint} with --addr`);
 }
 
 function hostTowards(member: ReturnType<typeof splitAddress>): Promise<string | null> {
@@ -54,5 +53,5 @@ async function freePort(host: string): Promise<number> {
     if ((await isFree(port, host)) && (await isFree(port + HTTP_OFFSET, host))) return port;
   }
   const sentence = `no free port on ${host}, starting from ${PORT}`;
-  throw new NlFailure(nlError("refused", sentence, "specify one with --listen HOST:PORT"));
+  throw nlFailure("refused", sentence, "specify one with --listen HOST:PORT");
 }

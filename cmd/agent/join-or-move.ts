@@ -1,6 +1,5 @@
 import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { nlError } from "../../engine/model/error-code.ts";
 import { bunClock, bunRandom } from "../../engine/node/bun-platform.ts";
 import type { JoinPlan } from "../../engine/node/join-node.ts";
 import {
@@ -10,7 +9,7 @@ import {
 import { caFingerprint, parseJoinToken } from "../../engine/security/tokens/join-token.ts";
 import { parseAddresses } from "../cli/input/address-flag.ts";
 import type { Invocation } from "../cli/invocation.ts";
-import { NlFailure, orFail } from "../cli/nl-failure.ts";
+import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import { VERSION } from "../cli/version.ts";
 import type { World } from "../cli/world.ts";
 import { ownAddresses } from "./join-defaults.ts";
@@ -106,13 +105,11 @@ async function requireSameCluster(directory: string, text: string): Promise<void
   // The CA may have been rotated since the join, while the command line still has the old token.
   if (joinedBy(directory) === token.id) return;
   const { clusterId, nodeId } = owner.value;
-  throw new NlFailure(
-    nlError(
-      "refused",
-      `${directory} contains node ${nodeId} of cluster ${clusterId}, but the token is for ` +
-        "another cluster",
-      "nothing was changed; to join, use an empty directory; to start that node, omit --join",
-    ),
+  throw nlFailure(
+    "refused",
+    `${directory} contains node ${nodeId} of cluster ${clusterId}, but the token is for ` +
+      "another cluster",
+    "nothing was changed; to join, use an empty directory; to start that node, omit --join",
   );
 }
 

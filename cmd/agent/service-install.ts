@@ -1,9 +1,8 @@
 import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { nlError } from "../../engine/model/error-code.ts";
 import { command } from "../cli/command.ts";
 import type { Invocation } from "../cli/invocation.ts";
-import { NlFailure } from "../cli/nl-failure.ts";
+import { nlFailure } from "../cli/nl-failure.ts";
 import { selfCommand } from "../cli/process/self-command.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import { joinedDirectory } from "./join-defaults.ts";
@@ -56,7 +55,7 @@ export const serviceInstall = command({
     if (!existsSync(join(node, "node.json"))) {
       const hint =
         "create it first with nl cluster init, or with the command that nl cluster join prints";
-      throw new NlFailure(nlError("not_found", `${node} is not a node's data directory`, hint));
+      throw nlFailure("not_found", `${node} is not a node's data directory`, hint);
     }
     const config = typed.text("config");
     const file = config === null ? [] : ["--config", resolve(config)];
@@ -99,6 +98,6 @@ function write(directory: string, path: string, text: string): void {
     writeFileSync(path, text, { mode: 0o644 });
   } catch (cause) {
     const hint = "run as root, or choose another directory: --unit-dir DIR";
-    throw new NlFailure(nlError("refused", `cannot write ${path}: ${String(cause)}`, hint));
+    throw nlFailure("refused", `cannot write ${path}: ${String(cause)}`, hint);
   }
 }

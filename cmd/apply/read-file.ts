@@ -7,7 +7,7 @@ import { nearest } from "../../engine/lib/nearest.ts";
 import { ok } from "../../engine/lib/result.ts";
 import { type NlError, nlError } from "../../engine/model/error-code.ts";
 import type { Invocation } from "../cli/invocation.ts";
-import { NlFailure } from "../cli/nl-failure.ts";
+import { NlFailure, nlFailure } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";
 import { inputName, readDocumentFile } from "../jobs/submit/spec-file.ts";
 import { clusterTemplates, orLocate } from "../templates/typed-jobs.ts";
@@ -83,7 +83,7 @@ function mappingEntries(value: unknown, where: string, example: string): [string
   if (isMapping(value)) {
     return Object.entries(value);
   }
-  throw new NlFailure(nlError("invalid_spec", `${where}: must be a mapping`, example));
+  throw nlFailure("invalid_spec", `${where}: must be a mapping`, example);
 }
 
 const aFlow = (file: string, where: string): NlError =>

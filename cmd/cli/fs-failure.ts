@@ -1,5 +1,4 @@
-import { nlError } from "../../engine/model/error-code.ts";
-import { NlFailure } from "./nl-failure.ts";
+import { type NlFailure, nlFailure } from "./nl-failure.ts";
 
 /** A description and a hint for each system error code. */
 const MEANINGS: Readonly<Record<string, readonly [what: string, hint: string]>> = {
@@ -43,5 +42,5 @@ export function fsFailure(cause: unknown): NlFailure | null {
   const [what, hint] = meaning;
   const where = dest ?? path;
   const subject = where === undefined ? syscall : where;
-  return new NlFailure(nlError("refused", `${subject}: ${what} (${code})`, hint));
+  return nlFailure("refused", `${subject}: ${what} (${code})`, hint);
 }

@@ -1,5 +1,5 @@
 import type { Result } from "../../engine/lib/result.ts";
-import type { NlError } from "../../engine/model/error-code.ts";
+import { type NlError, nlError } from "../../engine/model/error-code.ts";
 
 /** Carries an expected failure to `report`, which prints it and picks the exit code. */
 export class NlFailure extends Error {
@@ -10,6 +10,9 @@ export class NlFailure extends Error {
     this.error = error;
   }
 }
+
+export const nlFailure = (...error: Parameters<typeof nlError>): NlFailure =>
+  new NlFailure(nlError(...error));
 
 /** Returns the value or throws the error, for commands, which handle every failure alike. */
 export function orFail<T>(result: Result<T, NlError>): T {

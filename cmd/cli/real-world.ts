@@ -1,12 +1,11 @@
 import { existsSync, fstatSync, write as writeLater, writeSync } from "node:fs";
 import { asBuffer } from "../../engine/lib/as-buffer.ts";
 import { escapeControls } from "../../engine/lib/clean-text.ts";
-import { nlError } from "../../engine/model/error-code.ts";
 import { type OutputTarget, positionInFile } from "../print/output-target.ts";
 import { decodeLossless } from "./input/decode-text.ts";
 import { splitLines } from "./input/read-lines.ts";
 import { UNREAD } from "./interrupted.ts";
-import { NlFailure } from "./nl-failure.ts";
+import { nlFailure } from "./nl-failure.ts";
 import { reexec } from "./process/self-command.ts";
 import { EXIT_INTERRUPTED, EXIT_UNREAD } from "./report-error.ts";
 import type { ForwardedKeys, World } from "./world.ts";
@@ -197,12 +196,10 @@ async function readInput(maxBytes: number): Promise<string> {
   for await (const part of process.stdin as AsyncIterable<Buffer>) {
     size += part.length;
     if (size > maxBytes) {
-      throw new NlFailure(
-        nlError(
-          "too_large",
-          `standard input is larger than ${maxBytes} bytes`,
-          "split the input into smaller parts",
-        ),
+      throw nlFailure(
+        "too_large",
+        `standard input is larger than ${maxBytes} bytes`,
+        "split the input into smaller parts",
       );
     }
     parts.push(part);

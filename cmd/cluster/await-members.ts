@@ -1,8 +1,7 @@
 import type { Client, ListMembersResponse } from "../../engine/client/client.ts";
-import { nlError } from "../../engine/model/error-code.ts";
 import type { WaitLimit } from "../cli/input/wait-timeout.ts";
 import { Interrupted } from "../cli/interrupted.ts";
-import { NlFailure } from "../cli/nl-failure.ts";
+import { type NlFailure, nlFailure } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";
 import { ProgressLine } from "../print/progress-line.ts";
 
@@ -46,10 +45,8 @@ export async function awaitMembers(
 }
 
 const late = (waiting: string): NlFailure =>
-  new NlFailure(
-    nlError(
-      "timed_out",
-      `timed out: ${waiting}`,
-      "the change continues in the background; check it with: nl cluster members",
-    ),
+  nlFailure(
+    "timed_out",
+    `timed out: ${waiting}`,
+    "the change continues in the background; check it with: nl cluster members",
   );

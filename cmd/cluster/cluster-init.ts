@@ -1,13 +1,12 @@
 import { existsSync, readdirSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { nlError } from "../../engine/model/error-code.ts";
 import type { NodeId } from "../../engine/model/ids.ts";
 import { bunClock, bunRandom } from "../../engine/node/bun-platform.ts";
 import { createCluster } from "../../engine/node/create-cluster.ts";
 import { certificateUser } from "../access/user-name.ts";
 import { LISTEN_ARGS, listenAddresses } from "../agent/settings/listen-addresses.ts";
 import { command } from "../cli/command.ts";
-import { NlFailure, orFail } from "../cli/nl-failure.ts";
+import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import { programName, shellWord } from "../cli/program-name.ts";
 import { UsageError } from "../cli/usage-error.ts";
 
@@ -40,12 +39,10 @@ export const clusterInit = command({
     }
     const directory = resolve(given);
     if (existsSync(directory) && readdirSync(directory).length > 0) {
-      throw new NlFailure(
-        nlError(
-          "refused",
-          `${directory} is not empty`,
-          "nothing was changed; specify another directory",
-        ),
+      throw nlFailure(
+        "refused",
+        `${directory} is not empty`,
+        "nothing was changed; specify another directory",
       );
     }
     const name = invocation.text("name") ?? "nl";

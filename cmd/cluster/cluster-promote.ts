@@ -1,8 +1,7 @@
 import type { ListMembersResponse } from "../../engine/client/client.ts";
-import { nlError } from "../../engine/model/error-code.ts";
 import { command } from "../cli/command.ts";
 import { answered, waitLimit } from "../cli/input/wait-timeout.ts";
-import { NlFailure } from "../cli/nl-failure.ts";
+import { nlFailure } from "../cli/nl-failure.ts";
 import { withClient } from "../connection/with-client.ts";
 import { awaitMembers } from "./await-members.ts";
 
@@ -40,7 +39,7 @@ function keptFrom({ members, joint }: ListMembersResponse, nodeId: string): stri
   }
   if (member === undefined || member.seat === "leaving") {
     const sentence = `${nodeId} was not promoted: it is being removed from the cluster`;
-    throw new NlFailure(nlError("wrong_state", sentence, "nl cluster members"));
+    throw nlFailure("wrong_state", sentence, "nl cluster members");
   }
   if (!member.active) return `${nodeId} is not responding and cannot be promoted`;
   return member.lag === 0 ? `${nodeId} has caught up` : `${nodeId} is ${member.lag} entries behind`;

@@ -1,5 +1,4 @@
 import { dirname, join } from "node:path";
-import { nlError } from "../../engine/model/error-code.ts";
 import type { NodeId, UnixMillis } from "../../engine/model/ids.ts";
 import { bunRandom } from "../../engine/node/bun-platform.ts";
 import { newStoreId } from "../../engine/node/create-cluster.ts";
@@ -10,7 +9,7 @@ import { openStoppedNode } from "../../engine/offline/stopped-node.ts";
 import { counted } from "../../engine/ui/view/format.ts";
 import { command } from "../cli/command.ts";
 import type { Invocation } from "../cli/invocation.ts";
-import { NlFailure } from "../cli/nl-failure.ts";
+import { type NlFailure, nlFailure } from "../cli/nl-failure.ts";
 import { EXIT_FAILED } from "../cli/report-error.ts";
 import type { World } from "../cli/world.ts";
 import { givenAddresses } from "../connection/connect.ts";
@@ -57,13 +56,11 @@ async function examined(
   const { node, verdict, files } = examineNode(directory);
   const detail = wrong?.detail ?? files[0]?.detail ?? "";
   if (wrong === undefined && node !== null) return { node, verdict };
-  throw new NlFailure(
-    nlError(
-      "refused",
-      `${detail}; nothing was changed`,
-      "recover another node of this cluster; to check all files: nl cluster repair --dry-run " +
-        "--dir DIR",
-    ),
+  throw nlFailure(
+    "refused",
+    `${detail}; nothing was changed`,
+    "recover another node of this cluster; to check all files: nl cluster repair --dry-run " +
+      "--dir DIR",
   );
 }
 
@@ -111,7 +108,7 @@ function hasIntactSibling(directory: string, nodeId: NodeId): boolean {
 }
 
 const rejection = (what: string, hint: string): NlFailure =>
-  new NlFailure(nlError("refused", `${what}; nothing was changed`, hint));
+  nlFailure("refused", `${what}; nothing was changed`, hint);
 
 function consequences(node: ExaminedNode, verdict: Verdict): string {
   const { self, others, lastIndex, lastTerm, commitIndex, jobCount } = node;

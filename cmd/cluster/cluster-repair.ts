@@ -1,4 +1,3 @@
-import { nlError } from "../../engine/model/error-code.ts";
 import { checkSettings } from "../../engine/node/open-node.ts";
 import {
   type Examination,
@@ -9,7 +8,7 @@ import {
 import { openStoppedNode } from "../../engine/offline/stopped-node.ts";
 import { command } from "../cli/command.ts";
 import type { Invocation } from "../cli/invocation.ts";
-import { NlFailure } from "../cli/nl-failure.ts";
+import { nlFailure } from "../cli/nl-failure.ts";
 import { EXIT_FAILED } from "../cli/report-error.ts";
 import type { World } from "../cli/world.ts";
 import { givenAddresses } from "../connection/connect.ts";
@@ -70,18 +69,16 @@ async function repair(directory: string, found: Examination, world: World): Prom
   const answers = await queryMembers(directory, node.others);
   if (hasHealthyMajority(answers)) {
     const there = memberNames(answers.filter(({ reported }) => reported !== null));
-    throw new NlFailure(
-      nlError(
-        "refused",
-        `a healthy majority is responding: ${there}; nothing was changed`,
-        "start this node: the leader has the authoritative data and will repair it",
-      ),
+    throw nlFailure(
+      "refused",
+      `a healthy majority is responding: ${there}; nothing was changed`,
+      "start this node: the leader has the authoritative data and will repair it",
     );
   }
   const opened = openStoppedNode(directory, node.self);
   const closed = opened.ok ? opened.value.log.close() : opened;
   if (!closed.ok) {
-    throw new NlFailure(nlError("refused", closed.error.detail, "do not delete the directory"));
+    throw nlFailure("refused", closed.error.detail, "do not delete the directory");
   }
   world.err(`kept everything up to entry ${node.lastIndex}; the truncated data was not deleted\n`);
 }

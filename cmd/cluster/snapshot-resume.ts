@@ -3,11 +3,11 @@ import { z } from "zod";
 import type { Client } from "../../engine/client/client.ts";
 import { readJson } from "../../engine/documents/json-document.ts";
 import type { Result } from "../../engine/lib/result.ts";
-import { type ErrorCode, type NlError, nlError } from "../../engine/model/error-code.ts";
+import type { ErrorCode, NlError } from "../../engine/model/error-code.ts";
 import { counted } from "../../engine/ui/view/format.ts";
 import { command } from "../cli/command.ts";
 import { Interrupted } from "../cli/interrupted.ts";
-import { NlFailure, orFail } from "../cli/nl-failure.ts";
+import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { World } from "../cli/world.ts";
 import { withClient } from "../connection/with-client.ts";
@@ -61,7 +61,7 @@ async function requireRestored(client: Client, { clusterId, index }: ResumeFile)
   const status = orFail(await client.getStatus());
   if (status.clusterId === clusterId && status.commitIndex >= index) return;
   const hint = "select the restored cluster with --data DIR or --addr HOST:PORT";
-  throw new NlFailure(nlError("wrong_state", "this is not the cluster that was restored", hint));
+  throw nlFailure("wrong_state", "this is not the cluster that was restored", hint);
 }
 
 async function resume(client: Client, work: ResumeFile, world: World) {

@@ -3,12 +3,11 @@ import { join, resolve } from "node:path";
 import { connect as connectTls } from "node:tls";
 import type { Credentials } from "../../engine/client/diagnose-dial.ts";
 import { connect } from "../../engine/client/grpc-client.ts";
-import { nlError } from "../../engine/model/error-code.ts";
 import type { OtherMember } from "../../engine/offline/examine-node.ts";
 import { certificateDirectory } from "../../engine/security/certificates/certificate-files.ts";
 import { nodeServerName } from "../../engine/security/certificates/server-name.ts";
 import type { Invocation } from "../cli/invocation.ts";
-import { NlFailure } from "../cli/nl-failure.ts";
+import { NlFailure, nlFailure } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import { livingProcess } from "../data-root/process-file.ts";
 
@@ -41,24 +40,20 @@ export function requireNodeData(directory: string): void {
   // Throws if this user cannot read the directory; otherwise every file would seem to be missing.
   const names = readdirSync(directory);
   if (NODE_FILES.some((name) => names.includes(name))) return;
-  throw new NlFailure(
-    nlError(
-      "refused",
-      `${directory} is not the data directory of an nl node`,
-      "specify a node's directory, which contains node.json and log.sqlite",
-    ),
+  throw nlFailure(
+    "refused",
+    `${directory} is not the data directory of an nl node`,
+    "specify a node's directory, which contains node.json and log.sqlite",
   );
 }
 
 export function requireStopped(directory: string): void {
   const pid = livingProcess(join(directory, "agent.json"));
   if (pid === null) return;
-  throw new NlFailure(
-    nlError(
-      "refused",
-      `the node in ${directory} is running (pid ${pid})`,
-      "stop it first; to inspect a running node, use nl status",
-    ),
+  throw nlFailure(
+    "refused",
+    `the node in ${directory} is running (pid ${pid})`,
+    "stop it first; to inspect a running node, use nl status",
   );
 }
 
@@ -97,13 +92,11 @@ export async function requireNoLeaderAt(
   client.close();
   if (!status.ok && status.error.code === "refused") throw new NlFailure(status.error);
   if (!status.ok || !status.value.ready || status.value.leaderId === "") return;
-  throw new NlFailure(
-    nlError(
-      "refused",
-      `a healthy majority is responding at ${addresses.join(", ")} with leader ` +
-        `${status.value.leaderId}; nothing was changed`,
-      "start this node with the addresses of the others: nl agent --dir DIR --addr LIST",
-    ),
+  throw nlFailure(
+    "refused",
+    `a healthy majority is responding at ${addresses.join(", ")} with leader ` +
+      `${status.value.leaderId}; nothing was changed`,
+    "start this node with the addresses of the others: nl agent --dir DIR --addr LIST",
   );
 }
 

@@ -1,7 +1,7 @@
 import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
-import { err, ok, type Result } from "../../engine/lib/result.ts";
-import { type NlError, nlError } from "../../engine/model/error-code.ts";
+import { ok, type Result } from "../../engine/lib/result.ts";
+import { failWith, type NlError } from "../../engine/model/error-code.ts";
 import type { NodeId, UnixMillis } from "../../engine/model/ids.ts";
 import {
   type CertificateFileError,
@@ -68,12 +68,10 @@ async function write(
 }
 
 const badName = (name: string): Result<never, NlError> =>
-  err(
-    nlError(
-      "invalid_argument",
-      `"${name}" is not a valid certificate name: use a-z, 0-9, dot, dash, at most 63 characters`,
-    ),
+  failWith(
+    "invalid_argument",
+    `"${name}" is not a valid certificate name: use a-z, 0-9, dot, dash, at most 63 characters`,
   );
 
 const unwritten = ({ path }: CertificateFileError): Result<never, NlError> =>
-  err(nlError("refused", `cannot write ${path}`, "free disk space, or use another directory"));
+  failWith("refused", `cannot write ${path}`, "free disk space, or use another directory");

@@ -7,7 +7,7 @@ import { type NlError, nlError } from "../../engine/model/error-code.ts";
 import { parseAddresses } from "../cli/input/address-flag.ts";
 import { decodeLossless } from "../cli/input/decode-text.ts";
 import type { Invocation } from "../cli/invocation.ts";
-import { NlFailure, orFail } from "../cli/nl-failure.ts";
+import { NlFailure, nlFailure, orFail } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";
 import { localRpcAddress, readClusterFile } from "../data-root/cluster-file.ts";
 import { dataRoot } from "../data-root/data-root.ts";
@@ -90,13 +90,15 @@ export function localAddresses(root: string, now: number): readonly string[] {
   if (remote !== null) return remote;
   if (cluster === null) {
     const hint = "start one: nl up; to connect to a remote cluster: nl help authentication";
-    throw new NlFailure(nlError("no_cluster", "no cluster is running here", hint));
+    throw nlFailure("no_cluster", "no cluster is running here", hint);
   }
   const running = cluster.nodes.filter(({ id }) => agentPid(root, id) !== null);
   const joined = joinedMembers(root, cluster.nodes.map(localRpcAddress));
   if (running.length + joined.length === 0) {
-    throw new NlFailure(
-      nlError("no_cluster", `cluster "${cluster.name}" is not running`, "start it again: nl up"),
+    throw nlFailure(
+      "no_cluster",
+      `cluster "${cluster.name}" is not running`,
+      "start it again: nl up",
     );
   }
   return [...running.map(localRpcAddress), ...joined];
@@ -122,13 +124,11 @@ export async function readPem(path: string): Promise<string> {
     return decodeLossless(await readFile(path));
   } catch (cause) {
     if ((cause as NodeJS.ErrnoException).code !== "ENOENT") throw cause;
-    throw new NlFailure(
-      nlError(
-        "unauthenticated",
-        `certificate file ${path} not found`,
-        "specify the files with --ca-cert, --cert and --key; an admin can create them: nl " +
-          "certs issue",
-      ),
+    throw nlFailure(
+      "unauthenticated",
+      `certificate file ${path} not found`,
+      "specify the files with --ca-cert, --cert and --key; an admin can create them: nl " +
+        "certs issue",
     );
   }
 }

@@ -1,9 +1,8 @@
 import { existsSync, mkdirSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { nlError } from "../../engine/model/error-code.ts";
 import { replaceFile } from "../../engine/storage/small-files/replace-file.ts";
 import type { Invocation } from "../cli/invocation.ts";
-import { NlFailure } from "../cli/nl-failure.ts";
+import { type NlFailure, nlFailure } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";
 import { withRootLock } from "../data-root/root-lock.ts";
 
@@ -55,12 +54,10 @@ export function readContexts(env: Env): Contexts {
   } catch {
     // Invalid JSON gets the same error as an invalid structure.
   }
-  throw new NlFailure(
-    nlError(
-      "refused",
-      `${path} is not a valid contexts file`,
-      `fix the file, or remove it: rm ${path}`,
-    ),
+  throw nlFailure(
+    "refused",
+    `${path} is not a valid contexts file`,
+    `fix the file, or remove it: rm ${path}`,
   );
 }
 
@@ -72,7 +69,7 @@ export function changeContexts(
   const path = contextsPath(world.env);
   if (path === null) {
     const sentence = "cannot save contexts: no home directory";
-    throw new NlFailure(nlError("refused", sentence, "set HOME or XDG_CONFIG_HOME"));
+    throw nlFailure("refused", sentence, "set HOME or XDG_CONFIG_HOME");
   }
   return withRootLock(path, world, async () => write(path, await change(readContexts(world.env))));
 }
@@ -83,7 +80,7 @@ function write(path: string, contexts: Contexts): void {
 }
 
 export const unknownContext = (name: string): NlFailure =>
-  new NlFailure(nlError("not_found", `context "${name}" not found`, "nl context ls"));
+  nlFailure("not_found", `context "${name}" not found`, "nl context ls");
 
 function contextsPath(env: Env): string | null {
   const { XDG_CONFIG_HOME: config = "", HOME: home = "" } = env;

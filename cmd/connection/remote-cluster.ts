@@ -1,10 +1,9 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { tryParseJson } from "../../engine/lib/try-parse-json.ts";
-import { nlError } from "../../engine/model/error-code.ts";
 import { replaceFile } from "../../engine/storage/small-files/replace-file.ts";
 import { tryReadFile } from "../../engine/storage/small-files/try-read-file.ts";
-import { NlFailure } from "../cli/nl-failure.ts";
+import { nlFailure } from "../cli/nl-failure.ts";
 import { clientDirectory, clusterFile } from "../data-root/cluster-file.ts";
 
 /** A remote cluster that the user logged in to with `nl login`. */
@@ -38,9 +37,7 @@ export function readRemote(root: string, now: number): readonly string[] | null 
   const { at, addresses, expiresAt } = remote;
   if (expiresAt > now) return addresses;
   const end = new Date(expiresAt).toISOString().slice(0, 16).replace("T", " ");
-  throw new NlFailure(
-    nlError("unauthenticated", `the login to ${at} expired at ${end} UTC`, `nl login ${at}`),
-  );
+  throw nlFailure("unauthenticated", `the login to ${at} expired at ${end} UTC`, `nl login ${at}`);
 }
 
 function parse(path: string): RemoteCluster | null {

@@ -1,10 +1,9 @@
 import type { Client, ClusterStatus, Node } from "../../engine/client/client.ts";
-import { nlError } from "../../engine/model/error-code.ts";
 import { TASK_HOST_DISCONNECTED } from "../../engine/model/node/node-warnings.ts";
 import { counted } from "../../engine/ui/view/format.ts";
 import { totalJobCount, wholeJobs } from "../../engine/ui/view/job-counts.ts";
 import { Interrupted } from "../cli/interrupted.ts";
-import { NlFailure, orFail } from "../cli/nl-failure.ts";
+import { type NlFailure, nlFailure, orFail } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";
 import { connectTo } from "../connection/connect.ts";
 import { rememberLeader } from "../connection/last-leader.ts";
@@ -206,7 +205,7 @@ class Waiting {
       // running node.
       this.#voterCount = null;
       const sentence = `${node.id} did not start: ${exitReason(logSince(root, node.id, logFrom))}`;
-      if (only !== undefined) throw new NlFailure(nlError("refused", sentence, SEE_STATUS));
+      if (only !== undefined) throw nlFailure("refused", sentence, SEE_STATUS);
       steps.warn(sentence);
     }
     const nodes = cluster.nodes.length;
@@ -216,15 +215,13 @@ class Waiting {
     const { quorum, all } = missing;
     if (only !== undefined) {
       const sentence = `${only} is running, but an election requires ${quorum} of ${all} nodes`;
-      throw new NlFailure(nlError("no_leader", sentence, "start the other nodes: nl up"));
+      throw nlFailure("no_leader", sentence, "start the other nodes: nl up");
     }
     if (this.#ended.size === 0) return;
-    throw new NlFailure(
-      nlError(
-        "refused",
-        `${running} of ${all} nodes are running, but a quorum requires ${quorum}`,
-        "no data was lost; fix the errors above, then run nl up again",
-      ),
+    throw nlFailure(
+      "refused",
+      `${running} of ${all} nodes are running, but a quorum requires ${quorum}`,
+      "no data was lost; fix the errors above, then run nl up again",
     );
   }
 
@@ -237,7 +234,7 @@ class Waiting {
       }
     }
     const limit = START_LIMIT_MILLIS / 1000;
-    return new NlFailure(nlError("no_leader", `${late} within ${limit} s`, SEE_STATUS));
+    return nlFailure("no_leader", `${late} within ${limit} s`, SEE_STATUS);
   }
 }
 

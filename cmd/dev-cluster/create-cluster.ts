@@ -1,7 +1,6 @@
 import { accessSync, constants, readdirSync, statSync } from "node:fs";
 import { mkdir } from "node:fs/promises";
 import { dirname } from "node:path";
-import { nlError } from "../../engine/model/error-code.ts";
 import type { NodeId } from "../../engine/model/ids.ts";
 import { bunClock, bunRandom } from "../../engine/node/bun-platform.ts";
 import { createCluster } from "../../engine/node/create-cluster.ts";
@@ -9,7 +8,7 @@ import type { RestoreSource } from "../../engine/node/restore-cluster.ts";
 import { certificateUser } from "../access/user-name.ts";
 import { HTTP_OFFSET } from "../agent/settings/listen-addresses.ts";
 import type { Invocation } from "../cli/invocation.ts";
-import { NlFailure, orFail } from "../cli/nl-failure.ts";
+import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";
 import { clusterText, type LocalCluster, type LocalNode } from "../data-root/cluster-file.ts";
 import { nearestExisting } from "../data-root/data-root.ts";
@@ -55,7 +54,7 @@ export function checkNewDirectory(root: string): void {
   const isDirectory = found.isDirectory();
   if (isDirectory && readdirSync(root).length === 0) return;
   const what = isDirectory ? "is not empty" : "is not a directory";
-  throw new NlFailure(nlError("refused", `${root} ${what}`, "use a new or empty directory"));
+  throw nlFailure("refused", `${root} ${what}`, "use a new or empty directory");
 }
 
 async function create(plan: {
@@ -107,7 +106,7 @@ async function choosePorts(count: number, invocation: Invocation, steps: Steps):
   if (requestedBase !== null || free === null) {
     const hint =
       free === null ? "stop the process that uses the port" : `try: nl up --port-base ${free}`;
-    throw new NlFailure(nlError("refused", `port ${port} is used by ${holder}`, hint));
+    throw nlFailure("refused", `port ${port} is used by ${holder}`, hint);
   }
   steps.warn(
     `${port} is used by ${holder}; using ${count === 1 ? free : `${free}-${free + count - 1}`}`,

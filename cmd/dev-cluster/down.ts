@@ -1,10 +1,9 @@
-import { nlError } from "../../engine/model/error-code.ts";
 import { counted } from "../../engine/ui/view/format.ts";
 import { command } from "../cli/command.ts";
 import { createWaitLimit } from "../cli/input/wait-timeout.ts";
 import { Interrupted } from "../cli/interrupted.ts";
 import type { Invocation } from "../cli/invocation.ts";
-import { NlFailure } from "../cli/nl-failure.ts";
+import { NlFailure, nlFailure } from "../cli/nl-failure.ts";
 import { programName } from "../cli/program-name.ts";
 import { EXIT_FAILED } from "../cli/report-error.ts";
 import type { World } from "../cli/world.ts";
@@ -59,7 +58,7 @@ function checkNode(cluster: LocalCluster | null, only: string): void {
   if (known.includes(only)) return;
   const there =
     known.length === 0 ? "there is no local cluster" : `available nodes: ${known.join(", ")}`;
-  throw new NlFailure(nlError("not_found", `no node "${only}"`, there));
+  throw nlFailure("not_found", `no node "${only}"`, there);
 }
 
 function reportStopped(

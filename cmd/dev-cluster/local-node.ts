@@ -1,5 +1,4 @@
-import { nlError } from "../../engine/model/error-code.ts";
-import { NlFailure, orFail } from "../cli/nl-failure.ts";
+import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import { type LocalCluster, type LocalNode, readClusterFile } from "../data-root/cluster-file.ts";
 
 /** Finds a node of the local cluster, or throws an error that lists the existing ones. */
@@ -9,17 +8,15 @@ export function requireLocalNode(
 ): LocalNode & { readonly cluster: LocalCluster } {
   const cluster = orFail(readClusterFile(root));
   if (cluster === null) {
-    throw new NlFailure(nlError("no_cluster", "no local cluster found", "start one: nl up"));
+    throw nlFailure("no_cluster", "no local cluster found", "start one: nl up");
   }
   const node = cluster.nodes.find((candidate) => candidate.id === id);
   if (node === undefined) {
     const known = cluster.nodes.map((candidate) => candidate.id).join(", ");
-    throw new NlFailure(
-      nlError(
-        "not_found",
-        `node "${id}" not found in the local cluster`,
-        `its nodes are: ${known}`,
-      ),
+    throw nlFailure(
+      "not_found",
+      `node "${id}" not found in the local cluster`,
+      `its nodes are: ${known}`,
     );
   }
   return { ...node, cluster };

@@ -1,7 +1,6 @@
 import { existsSync, readdirSync } from "node:fs";
 import { rename } from "node:fs/promises";
-import { nlError } from "../../engine/model/error-code.ts";
-import { NlFailure } from "../cli/nl-failure.ts";
+import { nlFailure } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";
 import { clusterFile } from "../data-root/cluster-file.ts";
 import { forPeople } from "../data-root/data-root.ts";
@@ -12,18 +11,18 @@ export async function moveAside(root: string, world: World): Promise<void> {
   if (!existsSync(root)) return;
   if (!existsSync(clusterFile(root))) {
     if (readdirSync(root).length === 0) return;
-    throw new NlFailure(
-      nlError(
-        "refused",
-        `${root} is not an nl cluster directory and was not moved`,
-        "use another directory: --data DIR",
-      ),
+    throw nlFailure(
+      "refused",
+      `${root} is not an nl cluster directory and was not moved`,
+      "use another directory: --data DIR",
     );
   }
   const { stuck } = await stopCluster(root, { graceMillis: 0 });
   if (stuck.length > 0) {
-    throw new NlFailure(
-      nlError("refused", `a process of ${stuck.join(", ")} did not stop`, "nothing was moved"),
+    throw nlFailure(
+      "refused",
+      `a process of ${stuck.join(", ")} did not stop`,
+      "nothing was moved",
     );
   }
   const aside = `${root}.${stampOf(world.now())}`;

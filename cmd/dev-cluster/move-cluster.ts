@@ -1,7 +1,6 @@
-import { nlError } from "../../engine/model/error-code.ts";
 import { readNodeAddresses, writeNodeAddresses } from "../../engine/node/node-addresses.ts";
 import { HTTP_OFFSET } from "../agent/settings/listen-addresses.ts";
-import { NlFailure } from "../cli/nl-failure.ts";
+import { nlFailure } from "../cli/nl-failure.ts";
 import {
   type LocalCluster,
   type LocalNode,
@@ -20,19 +19,17 @@ export async function moveCluster(
 ): Promise<LocalCluster> {
   const running = cluster.nodes.filter(({ id }) => agentPid(root, id) !== null);
   if (running.length > 0) {
-    throw new NlFailure(
-      nlError(
-        "wrong_state",
-        `cannot change ports while nodes are running: ${running.map(({ id }) => id).join(" ")} ` +
-          `at ${running.map(localRpcAddress).join(" ")}`,
-        `run nl down, then nl up --port-base ${first}; for a second cluster: nl up --data DIR`,
-      ),
+    throw nlFailure(
+      "wrong_state",
+      `cannot change ports while nodes are running: ${running.map(({ id }) => id).join(" ")} ` +
+        `at ${running.map(localRpcAddress).join(" ")}`,
+      `run nl down, then nl up --port-base ${first}; for a second cluster: nl up --data DIR`,
     );
   }
   const obstacle = await reservePorts(first, cluster.nodes.length);
   if (obstacle !== null) {
     const { port, holder } = obstacle;
-    throw new NlFailure(nlError("refused", `port ${port} is used by ${holder}`));
+    throw nlFailure("refused", `port ${port} is used by ${holder}`);
   }
   const nodes = cluster.nodes.map(({ id }, at) => ({
     id,

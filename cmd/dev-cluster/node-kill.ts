@@ -1,6 +1,5 @@
-import { nlError } from "../../engine/model/error-code.ts";
 import { command } from "../cli/command.ts";
-import { NlFailure } from "../cli/nl-failure.ts";
+import { nlFailure } from "../cli/nl-failure.ts";
 import { programName } from "../cli/program-name.ts";
 import { dataRoot } from "../data-root/data-root.ts";
 import { agentPid, signal } from "../data-root/node-process.ts";
@@ -18,9 +17,7 @@ export const nodeKill = command({
     const { id, cluster } = requireLocalNode(root, invocation.first());
     const pid = agentPid(root, id);
     if (pid === null) {
-      throw new NlFailure(
-        nlError("wrong_state", `${id} is not running`, `start it: nl node start ${id}`),
-      );
+      throw nlFailure("wrong_state", `${id} is not running`, `start it: nl node start ${id}`);
     }
     signal(pid, "SIGKILL");
     await waitForExit(pid, 5_000);

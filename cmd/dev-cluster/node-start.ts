@@ -1,7 +1,6 @@
-import { nlError } from "../../engine/model/error-code.ts";
 import { command } from "../cli/command.ts";
 import { ignoringClosedPipe } from "../cli/interrupted.ts";
-import { NlFailure } from "../cli/nl-failure.ts";
+import { nlFailure } from "../cli/nl-failure.ts";
 import { dataRoot } from "../data-root/data-root.ts";
 import { agentPid } from "../data-root/node-process.ts";
 import { withRootLock } from "../data-root/root-lock.ts";
@@ -20,9 +19,7 @@ export const nodeStart = command({
     const root = dataRoot(invocation.text("data"), world.env);
     const node = requireLocalNode(root, invocation.first());
     if (agentPid(root, node.id) !== null) {
-      throw new NlFailure(
-        nlError("wrong_state", `${node.id} is already running`, "see: nl status"),
-      );
+      throw nlFailure("wrong_state", `${node.id} is already running`, "see: nl status");
     }
     const { cluster, id: only } = node;
     const steps = new Steps(world);

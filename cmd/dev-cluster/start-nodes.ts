@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { nlError } from "../../engine/model/error-code.ts";
-import { NlFailure } from "../cli/nl-failure.ts";
+import { NlFailure, nlFailure } from "../cli/nl-failure.ts";
 import { asTyped } from "../cli/program-name.ts";
 import { type LocalCluster, type LocalNode, nodeDirectory } from "../data-root/cluster-file.ts";
 import { agentPid, logBytes, startAgent } from "../data-root/node-process.ts";
@@ -75,12 +75,10 @@ async function checkPorts(nodes: readonly LocalNode[], isWhole: boolean): Promis
     if (obstacle === null) continue;
     const free = isWhole ? await reserveFreePorts(rpcPort + PORT_STEP, nodes.length) : null;
     const end = "stop that process, then run nl up again";
-    throw new NlFailure(
-      nlError(
-        "refused",
-        `port ${rpcPort} is used by ${obstacle.holder}, but a node of this cluster needs it`,
-        free === null ? end : `${end}; or move the cluster: nl up --port-base ${free}`,
-      ),
+    throw nlFailure(
+      "refused",
+      `port ${rpcPort} is used by ${obstacle.holder}, but a node of this cluster needs it`,
+      free === null ? end : `${end}; or move the cluster: nl up --port-base ${free}`,
     );
   }
 }

@@ -1,4 +1,3 @@
-import { nlError } from "../../engine/model/error-code.ts";
 import { DRIVERS } from "../../engine/model/job-spec.ts";
 import { counted } from "../../engine/ui/view/format.ts";
 import { gpuFlag } from "../agent/settings/gpu-flags.ts";
@@ -9,7 +8,7 @@ import { settingArgs } from "../agent/settings/settings.ts";
 import { command } from "../cli/command.ts";
 import { Interrupted, ignoringClosedPipe } from "../cli/interrupted.ts";
 import type { Invocation } from "../cli/invocation.ts";
-import { NlFailure, orFail } from "../cli/nl-failure.ts";
+import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import { requireLinux } from "../cli/process/require-linux.ts";
 import { asTyped } from "../cli/program-name.ts";
 import { UsageError } from "../cli/usage-error.ts";
@@ -159,13 +158,11 @@ async function reconcileWithFlags(
 ): Promise<LocalCluster> {
   const nodes = invocation.text("nodes");
   if (nodes !== null && Number(nodes) !== known.nodes.length) {
-    throw new NlFailure(
-      nlError(
-        "wrong_state",
-        `the local cluster has ${counted(known.nodes.length, "node")}, and nl up cannot resize it`,
-        "add a node: nl cluster join; remove one: nl cluster leave NODE; start another " +
-          "cluster: nl up --data DIR",
-      ),
+    throw nlFailure(
+      "wrong_state",
+      `the local cluster has ${counted(known.nodes.length, "node")}, and nl up cannot resize it`,
+      "add a node: nl cluster join; remove one: nl cluster leave NODE; start another " +
+        "cluster: nl up --data DIR",
     );
   }
   const requestedBase = portBase(invocation);

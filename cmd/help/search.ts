@@ -1,7 +1,6 @@
 import type { CommandDef } from "citty";
-import { nlError } from "../../engine/model/error-code.ts";
 import { command, GLOBAL_ARGS, type NlCommand, resolve } from "../cli/command.ts";
-import { NlFailure } from "../cli/nl-failure.ts";
+import { nlFailure } from "../cli/nl-failure.ts";
 import { asTyped } from "../cli/program-name.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import { isForPeople, outputFormat, printRows } from "../print/print.ts";
@@ -31,7 +30,7 @@ export const searchCommand = (root: CommandDef): NlCommand =>
       const matches = await searchHelp(root, text);
       if (matches.length === 0) {
         const message = `no manual page, command or flag mentions "${text}"`;
-        throw new NlFailure(nlError("not_found", message, "list commands and pages: nl help"));
+        throw nlFailure("not_found", message, "list commands and pages: nl help");
       }
       if (isForPeople(outputFormat(invocation))) {
         world.out(formatMatches(matches, (line) => asTyped(line, world.env)));

@@ -1,12 +1,11 @@
 import type { GetHistoryResponse } from "../../engine/client/client.ts";
 import { cleanLine } from "../../engine/lib/clean-text.ts";
-import { nlError } from "../../engine/model/error-code.ts";
 import { historyRecord } from "../../engine/records/history-record.ts";
 import { versioned } from "../../engine/records/versioned.ts";
 import { namedLines, rankingLines } from "../../engine/ui/view/history/history-lines.ts";
 import { command } from "../cli/command.ts";
 import { periodFlags, timeArg } from "../cli/input/time-flags.ts";
-import { NlFailure, orFail } from "../cli/nl-failure.ts";
+import { type NlFailure, nlFailure, orFail } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";
 import { withClient } from "../connection/with-client.ts";
 import { isForPeople, outputFormat } from "../print/print.ts";
@@ -66,7 +65,7 @@ function reportOmissions(answer: GetHistoryResponse, name: string, world: World)
 
 function noRuns(name: string, hasPeriod: boolean): NlFailure {
   const message = `no job, flow or schedule named ${name} has stored runs${hasPeriod ? " in that period" : ""}`;
-  return new NlFailure(nlError("not_found", message, "list jobs with nl ps --all"));
+  return nlFailure("not_found", message, "list jobs with nl ps --all");
 }
 
 function jobAndFlowNames({

@@ -1,6 +1,5 @@
 import type { CallResult, Client, Job } from "../../engine/client/client.ts";
-import { err } from "../../engine/lib/result.ts";
-import { nlError } from "../../engine/model/error-code.ts";
+import { failWith } from "../../engine/model/error-code.ts";
 import { command } from "../cli/command.ts";
 import { usingClient } from "../connection/with-client.ts";
 import { outputFormat, PrintedList } from "../print/print.ts";
@@ -75,5 +74,5 @@ async function ifFailed<T>(client: Client, id: string, change: () => CallResult<
   const state = found.value.job?.state ?? "failed";
   if (state === "failed") return change();
   const message = `job ${id} is ${state}: only failed jobs are in the dead-letter queue`;
-  return err(nlError("wrong_state", message, `to run it again: nl rerun ${id}`));
+  return failWith("wrong_state", message, `to run it again: nl rerun ${id}`);
 }

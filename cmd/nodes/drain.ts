@@ -1,9 +1,8 @@
 import type { Client, Node } from "../../engine/client/client.ts";
-import { nlError } from "../../engine/model/error-code.ts";
 import { command } from "../cli/command.ts";
 import { givenDuration } from "../cli/input/duration-flag.ts";
 import { answered, type WaitLimit, waitLimit } from "../cli/input/wait-timeout.ts";
-import { NlFailure, orFail } from "../cli/nl-failure.ts";
+import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import { programName } from "../cli/program-name.ts";
 import { EXIT_INTERRUPTED, EXIT_NOT_MET } from "../cli/report-error.ts";
 import type { World } from "../cli/world.ts";
@@ -116,9 +115,7 @@ function isDrained(node: Node, onUncopied: Emptying["onUncopied"]): boolean {
     onUncopied(`no other server could take a copy, so only ${id} has ${uncopiedData}`);
   }
   if (eligibility !== "ready") return eligibility === "drained";
-  throw new NlFailure(
-    nlError("refused", `the drain of ${id} was undone`, "run nl drain to start it again"),
-  );
+  throw nlFailure("refused", `the drain of ${id} was undone`, "run nl drain to start it again");
 }
 
 function leaveDraining(left: string, { nodeId, world }: Watching): number {
@@ -137,5 +134,5 @@ export function findNode(nodes: readonly Node[], nodeId: string): Node {
   const node = nodes.find(({ id }) => id === nodeId);
   if (node !== undefined) return node;
   const known = nodes.map(({ id }) => id).join(", ");
-  throw new NlFailure(nlError("not_found", `no node "${nodeId}"`, `available nodes: ${known}`));
+  throw nlFailure("not_found", `no node "${nodeId}"`, `available nodes: ${known}`);
 }

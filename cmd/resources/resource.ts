@@ -1,9 +1,8 @@
 import type { ResourcePool } from "../../engine/client/client.ts";
 import { RESOURCE_AMOUNT_MAX } from "../../engine/documents/jobs/resource-rules.ts";
-import { nlError } from "../../engine/model/error-code.ts";
 import { command } from "../cli/command.ts";
 import type { Invocation } from "../cli/invocation.ts";
-import { NlFailure, orFail } from "../cli/nl-failure.ts";
+import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import { usingClient, withClient } from "../connection/with-client.ts";
 import { type Printing, printRows } from "../print/print.ts";
@@ -66,7 +65,7 @@ export const resourceRm = command({
       const { resources } = orFail(await client.listResources());
       const amounts = resources.find((one) => one.name === name)?.amounts ?? [];
       if (!amounts.some((one) => isWhole || one.node === node)) {
-        throw new NlFailure(nlError("not_found", `there is no ${what}`, "nl resource ls"));
+        throw nlFailure("not_found", `there is no ${what}`, "nl resource ls");
       }
       const changes = isWhole ? [] : [{ node, amount: undefined }];
       orFail(await client.setResource({ name, changes, replace: isWhole, dryRun: false }));

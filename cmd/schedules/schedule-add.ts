@@ -2,12 +2,11 @@ import type { ArgsDef } from "citty";
 import { SCHEDULE_DESCRIPTIONS } from "../../engine/documents/schedules/field-descriptions.ts";
 import { expandTimeWords } from "../../engine/documents/time-words.ts";
 import { localTime, utcTime } from "../../engine/lib/local-time.ts";
-import { nlError } from "../../engine/model/error-code.ts";
 import type { JobSpec } from "../../engine/model/job-spec.ts";
 import { SCHEDULE_DEFAULTS, type ScheduleDefinition } from "../../engine/model/schedule.ts";
 import { command } from "../cli/command.ts";
 import type { Invocation } from "../cli/invocation.ts";
-import { NlFailure, orFail } from "../cli/nl-failure.ts";
+import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import { withClient } from "../connection/with-client.ts";
 import { completeSpec } from "../jobs/submit/run-job.ts";
@@ -80,7 +79,7 @@ export const scheduleAdd = command({
       const planned = orFail(await client.putSchedule(whole, true));
       if (planned.change === "changed" && !invocation.isSet("replace")) {
         const message = `schedule ${name} already exists, and differs in ${planned.fields.join(", ")}`;
-        throw new NlFailure(nlError("wrong_state", message, "to replace it, add --replace"));
+        throw nlFailure("wrong_state", message, "to replace it, add --replace");
       }
       await uploads.send(client);
       const { change, nextAt } = orFail(await client.putSchedule(whole, false));

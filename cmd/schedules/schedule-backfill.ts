@@ -1,5 +1,4 @@
 import type { Backfill, Client } from "../../engine/client/client.ts";
-import { nlError } from "../../engine/model/error-code.ts";
 import { mintJobId } from "../../engine/model/ids.ts";
 import { BACKFILL_PARALLEL_MAX } from "../../engine/model/schedule.ts";
 import { bunRandom } from "../../engine/node/bun-platform.ts";
@@ -7,7 +6,7 @@ import { backfillRecord } from "../../engine/records/schedule-record.ts";
 import { backfillText } from "../../engine/ui/view/schedule-text.ts";
 import { command } from "../cli/command.ts";
 import type { Invocation } from "../cli/invocation.ts";
-import { NlFailure, orFail } from "../cli/nl-failure.ts";
+import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import { asTyped } from "../cli/program-name.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { World } from "../cli/world.ts";
@@ -90,7 +89,7 @@ async function fetchBackfill(client: Client, name: string): Promise<Backfill> {
   const backfill = orFail(await client.getSchedule(name)).schedule?.backfill;
   if (backfill !== undefined) return backfill;
   const hint = `start one: nl schedule backfill ${name} --from DATE --to DATE`;
-  throw new NlFailure(nlError("not_found", `schedule ${name} has no backfill`, hint));
+  throw nlFailure("not_found", `schedule ${name} has no backfill`, hint);
 }
 
 async function report(client: Client, io: CommandContext, first: Backfill): Promise<number> {
@@ -119,7 +118,7 @@ async function follow(client: Client, { invocation, world }: CommandContext, fir
   }
   if (backfill.id === first.id) return backfill;
   const message = `another backfill of ${name} has replaced this one, so its result is unknown`;
-  throw new NlFailure(nlError("expired", message, `nl schedule history ${name}`));
+  throw nlFailure("expired", message, `nl schedule history ${name}`);
 }
 
 const printing = (timezone: string): Printing<{ readonly at: number; readonly skip: boolean }> => ({

@@ -1,8 +1,7 @@
 import { createReadStream } from "node:fs";
-import { nlError } from "../../engine/model/error-code.ts";
 import { SECRET_BYTES_MAX } from "../../engine/model/job-spec.ts";
 import { command } from "../cli/command.ts";
-import { NlFailure, orFail } from "../cli/nl-failure.ts";
+import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import { programName } from "../cli/program-name.ts";
 import type { World } from "../cli/world.ts";
 import { withClient } from "../connection/with-client.ts";
@@ -51,12 +50,10 @@ async function readValue(file: string, world: World): Promise<Uint8Array> {
     bytes += part.length;
     if (bytes > SECRET_BYTES_MAX) {
       const sentence = `a secret can be at most ${SECRET_BYTES_MAX / 1024} KiB`;
-      throw new NlFailure(
-        nlError(
-          "too_large",
-          sentence,
-          "store an encryption key as the secret, and keep the encrypted data elsewhere",
-        ),
+      throw nlFailure(
+        "too_large",
+        sentence,
+        "store an encryption key as the secret, and keep the encrypted data elsewhere",
       );
     }
   }

@@ -1,12 +1,11 @@
 import { statSync } from "node:fs";
 import type { ArgsDef } from "citty";
 import type { Client } from "../../engine/client/client.ts";
-import { nlError } from "../../engine/model/error-code.ts";
 import { type JobSpec, SPEC_FILES_BYTES_MAX } from "../../engine/model/job-spec.ts";
 import { specFromMessage } from "../../engine/model/wire/spec-message.ts";
 import { describeSystemError } from "../cli/fs-failure.ts";
 import type { Invocation } from "../cli/invocation.ts";
-import { NlFailure, orFail } from "../cli/nl-failure.ts";
+import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { World } from "../cli/world.ts";
 import { specFlags } from "../jobs/submit/spec-flags.ts";
@@ -99,7 +98,7 @@ export async function specOfType(
   const spec = rendered.spec === undefined ? null : specFromMessage(rendered.spec);
   if (spec?.ok !== true) {
     const sentence = spec?.error ?? "the cluster returned no job spec";
-    throw new NlFailure(nlError("refused", sentence, "use the same nl version as the cluster"));
+    throw nlFailure("refused", sentence, "use the same nl version as the cluster");
   }
   const { command } = invocation;
   const whole = {
@@ -135,15 +134,13 @@ async function readPayload(given: string, world: World): Promise<Uint8Array> {
     // A long text fails as a file name.
     if (!FILE_NAME.test(given)) return Buffer.from(given);
     const sentence = `cannot read ${given}: ${describeSystemError(cause)}`;
-    throw new NlFailure(nlError("invalid_argument", sentence, "check the path"));
+    throw nlFailure("invalid_argument", sentence, "check the path");
   }
   if (!FILE_NAME.test(given)) return Buffer.from(given);
   const sentence = `--payload: file ${given} not found`;
-  throw new NlFailure(
-    nlError(
-      "invalid_argument",
-      sentence,
-      "to pass this as literal text: printf TEXT | … --payload -",
-    ),
+  throw nlFailure(
+    "invalid_argument",
+    sentence,
+    "to pass this as literal text: printf TEXT | … --payload -",
   );
 }

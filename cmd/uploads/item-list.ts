@@ -1,9 +1,8 @@
 import { isUtf8 } from "node:buffer";
-import { nlError } from "../../engine/model/error-code.ts";
 import { ITEM_BYTES_MAX, ITEMS_BLOB_BYTES_MAX } from "../../engine/model/job-fields/items-from.ts";
 import { ARRAY_COUNT_MAX } from "../../engine/model/job-spec.ts";
 import { decoderForBom } from "../cli/input/decode-text.ts";
-import { NlFailure } from "../cli/nl-failure.ts";
+import { type NlFailure, nlFailure } from "../cli/nl-failure.ts";
 
 /** Items as they are stored: each followed by NUL. One buffer is far smaller than many strings. */
 export type ItemList = { readonly bytes: Buffer; readonly count: number };
@@ -70,12 +69,10 @@ function withUnixLines(written: Buffer, name: string): Buffer {
   const end = text.indexOf("\r\n");
   if (end < 0) return bytes;
   const line = text.slice(0, end).split("\n").length;
-  throw new NlFailure(
-    nlError(
-      "invalid_argument",
-      `line ${line} of ${name} ends with a carriage return, unlike other lines`,
-      "convert the list with dos2unix; if it is part of the item, use nl map -0",
-    ),
+  throw nlFailure(
+    "invalid_argument",
+    `line ${line} of ${name} ends with a carriage return, unlike other lines`,
+    "convert the list with dos2unix; if it is part of the item, use nl map -0",
   );
 }
 
@@ -85,7 +82,7 @@ const terminated = (bytes: Buffer, separator: number): Buffer =>
 
 function checkItem(item: Buffer, where: string): void {
   const invalid = (problem: string, hint: string) =>
-    new NlFailure(nlError("invalid_argument", `${where} ${problem}`, hint));
+    nlFailure("invalid_argument", `${where} ${problem}`, hint);
   if (item.includes(0)) throw invalid("contains NUL", "if NUL separates the items, use nl map -0");
   if (item.length > ITEM_BYTES_MAX) {
     throw invalid(`is longer than ${ITEM_BYTES_MAX / 1024} KiB`, "pass a file name instead");
@@ -95,5 +92,4 @@ function checkItem(item: Buffer, where: string): void {
   }
 }
 
-const tooLarge = (problem: string): NlFailure =>
-  new NlFailure(nlError("too_large", problem, SPLIT_HINT));
+const tooLarge = (problem: string): NlFailure => nlFailure("too_large", problem, SPLIT_HINT);

@@ -1,10 +1,9 @@
 import { dirname, isAbsolute } from "node:path";
 import { eachJob } from "../../engine/documents/flows/each-job.ts";
 import { isMapping } from "../../engine/lib/is-mapping.ts";
-import { nlError } from "../../engine/model/error-code.ts";
 import { type ArraySpec, SPEC_BYTES_MAX } from "../../engine/model/job-spec.ts";
 import { describeSystemError } from "../cli/fs-failure.ts";
-import { NlFailure } from "../cli/nl-failure.ts";
+import { NlFailure, nlFailure } from "../cli/nl-failure.ts";
 import { createItemList, type ItemList, readItems } from "./item-list.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -35,7 +34,7 @@ async function listInFile(array: Fields, file: string): Promise<ItemList | null>
   const name = array["items_file"];
   if (name === undefined) return null;
   const invalid = (problem: string, hint: string) =>
-    new NlFailure(nlError("invalid_spec", `${file}: array.items_file: ${problem}`, hint));
+    nlFailure("invalid_spec", `${file}: array.items_file: ${problem}`, hint);
   if (typeof name !== "string" || name === "") throw invalid("must be a path", "items_file: a.txt");
   const other = ["count", "items", "items_hash"].find((field) => field in array);
   if (other !== undefined) throw invalid(`cannot be used with ${other}`, "remove one of them");

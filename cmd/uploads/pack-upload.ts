@@ -2,10 +2,9 @@ import { createReadStream, realpathSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { pipeline } from "node:stream";
 import { createGunzip } from "node:zlib";
-import { nlError } from "../../engine/model/error-code.ts";
 import { formatBytes } from "../../engine/ui/view/format.ts";
 import { describeSystemError } from "../cli/fs-failure.ts";
-import { NlFailure } from "../cli/nl-failure.ts";
+import { NlFailure, nlFailure } from "../cli/nl-failure.ts";
 import { directoryFiles, type Listing, type ListOptions, lineage } from "./directory-files.ts";
 import { Credentials, isDataDirectory, PEM_BYTES_MAX } from "./own-data.ts";
 import { readSmallFile } from "./read-small-file.ts";
@@ -89,7 +88,7 @@ async function packArchive(path: string, real: string, { certificates }: PackOpt
 }
 
 const invalid = (sentence: string, hint: string): NlFailure =>
-  new NlFailure(nlError("invalid_argument", `upload: ${sentence}`, hint));
+  nlFailure("invalid_argument", `upload: ${sentence}`, hint);
 
 const notAnArchive = (path: string): NlFailure =>
   invalid(
@@ -98,10 +97,8 @@ const notAnArchive = (path: string): NlFailure =>
   );
 
 const tooLarge = (fact: string): NlFailure =>
-  new NlFailure(
-    nlError(
-      "too_large",
-      `upload: ${fact}, and the limit is 1 GiB`,
-      "add files that the job does not need to a .gitignore",
-    ),
+  nlFailure(
+    "too_large",
+    `upload: ${fact}, and the limit is 1 GiB`,
+    "add files that the job does not need to a .gitignore",
   );

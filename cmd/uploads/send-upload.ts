@@ -1,8 +1,7 @@
 import type { Client } from "../../engine/client/client.ts";
-import { nlError } from "../../engine/model/error-code.ts";
 import { formatBytes } from "../../engine/ui/view/format.ts";
 import { Interrupted } from "../cli/interrupted.ts";
-import { NlFailure, orFail } from "../cli/nl-failure.ts";
+import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";
 import { ProgressLine } from "../print/progress-line.ts";
 import type { PackedUpload } from "./pack-upload.ts";
@@ -22,9 +21,7 @@ export async function sendUpload(
   // After a failover or restart the node has less than was sent, so everything is sent again.
   for (let round = 1; round <= ROUNDS_MAX; round++) if (await trySend(sending)) return;
   const sentence = `failed to send ${packed.path}: the receiving node was lost on every attempt`;
-  throw new NlFailure(
-    nlError("unreachable", sentence, "check the cluster with nl status, then try again"),
-  );
+  throw nlFailure("unreachable", sentence, "check the cluster with nl status, then try again");
 }
 
 type Sending = PackedUpload & {

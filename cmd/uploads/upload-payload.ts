@@ -1,7 +1,6 @@
-import { nlError } from "../../engine/model/error-code.ts";
 import type { JobSpec } from "../../engine/model/job-spec.ts";
 import { carryLargePayload, payloadTar } from "../../engine/model/large-payload.ts";
-import { NlFailure } from "../cli/nl-failure.ts";
+import { nlFailure } from "../cli/nl-failure.ts";
 import type { Uploads } from "./uploads.ts";
 
 type Payload = {
@@ -16,12 +15,10 @@ export function withLargePayload({ payload, target, spec }: Payload, uploads: Up
   const carried = carryLargePayload(spec, target);
   if (carried === null) {
     const sentence = `the payload exceeds this template's limit of 64 KiB for ${target}`;
-    throw new NlFailure(
-      nlError(
-        "too_large",
-        sentence,
-        "for larger payloads, set payload: /work/input in the template",
-      ),
+    throw nlFailure(
+      "too_large",
+      sentence,
+      "for larger payloads, set payload: /work/input in the template",
     );
   }
   const tar = payloadTar(carried, payload);

@@ -1,7 +1,7 @@
 import { createHash, X509Certificate } from "node:crypto";
 import { err, ok, type Result } from "../lib/result.ts";
 import { tryParseJson } from "../lib/try-parse-json.ts";
-import { fromFailure, type NlError, nlError } from "../model/error-code.ts";
+import { failWith, fromFailure, type NlError, nlError } from "../model/error-code.ts";
 import { callHttps, type HttpsResponse } from "./call-https.ts";
 import { CLUSTER_SERVER_NAME } from "./cluster-server-name.ts";
 import { outOfTime } from "./out-of-time.ts";
@@ -47,12 +47,10 @@ export async function joinCluster(
   if (!ca.ok) return ca;
   const caPem = certificateWith(caFingerprint, ca.value.text);
   if (caPem === null) {
-    return err(
-      nlError(
-        "unauthenticated",
-        `${address} belongs to a different cluster than the token, so the token was not sent`,
-        "check the address; the token identifies its cluster by the CA fingerprint",
-      ),
+    return failWith(
+      "unauthenticated",
+      `${address} belongs to a different cluster than the token, so the token was not sent`,
+      "check the address; the token identifies its cluster by the CA fingerprint",
     );
   }
   const joined = await call(address, { path: "/v1/join", body: JSON.stringify(options), caPem });

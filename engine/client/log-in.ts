@@ -1,6 +1,6 @@
 import { isMapping } from "../lib/is-mapping.ts";
 import { err, ok, type Result } from "../lib/result.ts";
-import { type NlError, nlError } from "../model/error-code.ts";
+import { failWith, type NlError, nlError } from "../model/error-code.ts";
 import { callHttps, type HttpsResponse, type Trust } from "./call-https.ts";
 import { CLUSTER_SERVER_NAME } from "./cluster-server-name.ts";
 import { certificateWith, fingerprintOf, parseAnswer, parseRejection } from "./join-cluster.ts";
@@ -43,14 +43,12 @@ export async function trustNode(
   if (ca !== null) return ok({ ...unseen, rejectUnauthorized: true, ca });
   const found = fingerprintOf(answer.value.text);
   if (found === "") return err(notReached(address, new Error("the server is not an nl node")));
-  return err(
-    nlError(
-      "unauthenticated",
-      fingerprint === null
-        ? `the certificate of ${address} is not trusted: its CA fingerprint is ${found}`
-        : `${address} belongs to a different cluster: its CA fingerprint is ${found}`,
-      "ask an administrator to confirm it with nl certs show, then pass it with --fingerprint",
-    ),
+  return failWith(
+    "unauthenticated",
+    fingerprint === null
+      ? `the certificate of ${address} is not trusted: its CA fingerprint is ${found}`
+      : `${address} belongs to a different cluster: its CA fingerprint is ${found}`,
+    "ask an administrator to confirm it with nl certs show, then pass it with --fingerprint",
   );
 }
 
@@ -69,12 +67,10 @@ export async function fetchIdentityProvider(
   if (known.length > 0) {
     const names = new Set(known.map(({ issuer, prefix }) => prefix || issuer));
     const hint = `use one of: ${[...names].join(", ")}`;
-    return err(nlError("not_found", `${address} has no identity provider "${wanted}"`, hint));
+    return failWith("not_found", `${address} has no identity provider "${wanted}"`, hint);
   }
   const sentence = `${address} has no identity provider configured`;
-  return err(
-    nlError("refused", sentence, "ask an administrator for a certificate: nl certs issue"),
-  );
+  return failWith("refused", sentence, "ask an administrator for a certificate: nl certs issue");
 }
 
 const isIdentityProvider = (value: unknown): value is IdentityProvider =>
@@ -99,7 +95,7 @@ function loggedIn({ status, text }: HttpsResponse, address: string): Result<Logg
   const texts = [certificatePem, caPem, user, role].filter((one) => typeof one === "string");
   const isWhole = texts.length === 4 && typeof expiresAt === "number" && Array.isArray(addresses);
   if (isWhole) return ok(answer as LoggedIn);
-  return err(nlError("refused", `${address} sent an unexpected response`));
+  return failWith("refused", `${address} sent an unexpected response`);
 }
 
 const notReached = (address: string, cause: Error): NlError =>

@@ -1,8 +1,8 @@
 import { BinaryWriter } from "@bufbuild/protobuf/wire";
 import { JobsService, SubmitJobRequest } from "../../proto/gen/nl/v1/jobs.ts";
 import { asBuffer } from "../lib/as-buffer.ts";
-import { err, ok, type Result } from "../lib/result.ts";
-import { type NlError, nlError } from "../model/error-code.ts";
+import { ok, type Result } from "../lib/result.ts";
+import { failWith, type NlError } from "../model/error-code.ts";
 import { levelOfSpec, withDefaults } from "../model/job-fields/spec-defaults.ts";
 import { specToMessage } from "../model/wire/spec-message.ts";
 import type { Submission } from "./client.ts";
@@ -16,7 +16,7 @@ export function submissionBytes({ jobId, spec }: Submission): Result<Uint8Array,
     return ok(SubmitJobRequest.encode({ jobId, spec: specToMessage(withDefaults(spec)) }).finish());
   } catch (error) {
     // The encoder throws on a number that is negative, fractional or too large.
-    return err(nlError("invalid_spec", `cannot encode the spec: ${String(error)}`));
+    return failWith("invalid_spec", `cannot encode the spec: ${String(error)}`);
   }
 }
 

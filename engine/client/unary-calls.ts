@@ -1,7 +1,7 @@
 import type { Client as Channel, ClientUnaryCall, ServiceError } from "@grpc/grpc-js";
 import { ClusterService } from "../../proto/gen/nl/v1/cluster.ts";
 import { err, ok, type Result } from "../lib/result.ts";
-import { type ErrorCode, type NlError, nlError } from "../model/error-code.ts";
+import { type ErrorCode, failWith, type NlError, nlError } from "../model/error-code.ts";
 import { POLICIES_BY_PATH } from "../model/operations.ts";
 import {
   type CallError,
@@ -294,6 +294,6 @@ function encode<Req, Res>(rpc: Rpc<Req, Res>, request: Req): Result<Buffer, NlEr
   try {
     return ok(rpc.requestSerialize(request));
   } catch (error) {
-    return err(nlError("invalid_argument", `cannot encode the request: ${String(error)}`));
+    return failWith("invalid_argument", `cannot encode the request: ${String(error)}`);
   }
 }

@@ -1,3 +1,5 @@
+import { type Err, err } from "../lib/result.ts";
+
 /** Every error code, with its gRPC status, HTTP status and exit code. */
 export const ERROR_CODES = {
   invalid_argument: { grpc: 3, http: 400, exit: 2 },
@@ -50,6 +52,10 @@ export const nlError = (
   hint = "",
   retryAfterMillis = 0,
 ): NlError => ({ code, message, hint, retryAfterMillis });
+
+/** The failed result with a new error. */
+export const failWith = (...error: Parameters<typeof nlError>): Err<NlError> =>
+  err(nlError(...error));
 
 /** The message of a rejection at a cluster-wide limit. `what` is a plural, such as "secrets". */
 export const limitReached =

@@ -3,7 +3,7 @@ import { mkdir, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { assert } from "../lib/assert.ts";
 import { err, ok, type Result } from "../lib/result.ts";
-import { type NlError, nlError } from "../model/error-code.ts";
+import { failWith, type NlError, nlError } from "../model/error-code.ts";
 import { FEATURE_LEVEL } from "../model/feature-level.ts";
 import { following, type NodeId, type PeerId, type Term, type UnixMillis } from "../model/ids.ts";
 import type { Clock } from "../platform/clock.ts";
@@ -132,7 +132,7 @@ async function createDirectories(
       nodes,
       populate: (staging) => populate(staging, population),
     });
-    if (!created.ok) return err(nlError("refused", created.error.detail, "nothing was created"));
+    if (!created.ok) return failWith("refused", created.error.detail, "nothing was created");
     return ok(population.authority.clusterId);
   } catch (cause) {
     if (cause instanceof PopulateError) return err(cause.error);

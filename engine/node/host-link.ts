@@ -1,8 +1,7 @@
 import { dirname } from "node:path";
 import { credentials } from "@grpc/grpc-js";
 import { type CallServer, createHostLink } from "../api/nodes/control-link.ts";
-import { err } from "../lib/result.ts";
-import { nlError } from "../model/error-code.ts";
+import { failWith } from "../model/error-code.ts";
 import type { HostLink } from "../platform/host-link.ts";
 import type { LinkedNode } from "../platform/leader-link.ts";
 import {
@@ -35,7 +34,7 @@ export function linkOfHost(hostDirectory: string, servers: () => readonly Linked
   };
   const call: CallServer = async (path, request) => {
     known ??= await connect();
-    if (known === null) return err(nlError("refused", "cannot read this node's certificate"));
+    if (known === null) return failWith("refused", "cannot read this node's certificate");
     const answer = await known.call(path, request);
     if (!answer.ok) {
       known.close();

@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync 
 import { basename, dirname, join, resolve } from "node:path";
 import { type Joined, joinCluster } from "../client/join-cluster.ts";
 import { err, ok, type Result } from "../lib/result.ts";
-import { type NlError, nlError } from "../model/error-code.ts";
+import { failWith, type NlError, nlError } from "../model/error-code.ts";
 import { FEATURE_LEVEL } from "../model/feature-level.ts";
 import type { NodeId, PeerId } from "../model/ids.ts";
 import type { Random } from "../platform/random.ts";
@@ -94,7 +94,7 @@ export async function moveNode(
   plan: JoinPlan | null,
 ): Promise<Result<void, NlError>> {
   const self = readIdentity(directory);
-  if (!self.ok) return err(nlError("refused", self.error.detail));
+  if (!self.ok) return failWith("refused", self.error.detail);
   const { nodeId, storeId } = self.value;
   // A service passes its addresses on every start, even on a full disk, so avoid the write.
   if (listensAt(directory, addresses)) return ok(undefined);

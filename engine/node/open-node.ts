@@ -2,7 +2,7 @@ import { X509Certificate } from "node:crypto";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { err, ok, type Result } from "../lib/result.ts";
-import { type NlError, nlError } from "../model/error-code.ts";
+import { failWith, type NlError, nlError } from "../model/error-code.ts";
 import type { NodeId } from "../model/ids.ts";
 import type { FileFinding } from "../offline/examine-node.ts";
 import type { DiskSpace } from "../platform/disk-space.ts";
@@ -76,9 +76,7 @@ async function loadCertificates(directory: string): Promise<Result<TlsIdentity, 
   const authority = await loadAuthority(certificates, now);
   if (authority.ok) return tls;
   const what = `${join(certificates, CA_KEY)} is not the key of this cluster's CA`;
-  return err(
-    nlError("refused", what, "all servers have the same key: copy it from another server"),
-  );
+  return failWith("refused", what, "all servers have the same key: copy it from another server");
 }
 
 /** Checks the files next to a node's data, without changing them. */
@@ -128,7 +126,7 @@ export function directoryOwner(
   directory: string,
 ): Result<{ readonly clusterId: string; readonly nodeId: NodeId }, NlError> {
   const identity = readIdentity(directory);
-  return identity.ok ? identity : err(nlError("refused", identity.error.detail));
+  return identity.ok ? identity : failWith("refused", identity.error.detail);
 }
 
 /** Opens the node with an in-memory log and snapshots. */
@@ -159,7 +157,7 @@ async function readWhole(
   const read = await new Promise<Result<Uint8Array, StorageError>>((done) =>
     snapshots.readChunk(snapshot, 0, snapshot.bytes, done),
   );
-  return read.ok ? read : err(nlError("refused", read.error.detail, "nothing was changed"));
+  return read.ok ? read : failWith("refused", read.error.detail, "nothing was changed");
 }
 
 /** Reads the record of the initial snapshot, then closes the log. */
@@ -168,11 +166,9 @@ async function bootOnce(logStore: NodeParts["logStore"]) {
     logStore.boot(done),
   );
   await new Promise<void>((done) => logStore.close(() => done()));
-  if (!boot.ok) return err(nlError("refused", boot.error.detail));
+  if (!boot.ok) return failWith("refused", boot.error.detail);
   const { snapshot } = boot.value;
-  return snapshot === null
-    ? err(nlError("refused", "the node has no initial snapshot"))
-    : ok(snapshot);
+  return snapshot === null ? failWith("refused", "the node has no initial snapshot") : ok(snapshot);
 }
 
 function certificateRejection(error: CertificateFileError): NlError {

@@ -1,7 +1,7 @@
 import { join } from "node:path";
-import { err, ok, type Result } from "../lib/result.ts";
+import { ok, type Result } from "../lib/result.ts";
 import { uploadBlob } from "../model/blobs/blob-id.ts";
-import { type NlError, nlError } from "../model/error-code.ts";
+import { failWith, type NlError } from "../model/error-code.ts";
 import { NOBODY, type NodeId } from "../model/ids.ts";
 import { UPLOADS_DIRECTORY } from "../model/node/host-directories.ts";
 import type { Backup } from "../offline/backup-file.ts";
@@ -120,14 +120,14 @@ export function authorityOf(
   );
   if (worker !== undefined) {
     const message = `${worker} was a worker node, so a restored server cannot have that name`;
-    return err(nlError("invalid_argument", message, "choose other names: --node ID=HOST:PORT"));
+    return failWith("invalid_argument", message, "choose other names: --node ID=HOST:PORT");
   }
   const [certificatePem = ""] = certificatesIn(authority.certificatePem).toSorted(
     (a, b) => madeAt({ certificatePem: a }) - madeAt({ certificatePem: b }),
   );
   const keyPem = keysIn(authority.keyPem).find((key) => isPair({ certificatePem, keyPem: key }));
   if (keyPem !== undefined) return ok({ clusterId: state.clusterId, certificatePem, keyPem });
-  return err(nlError("refused", "the backup has no key for its CA", "restore another backup"));
+  return failWith("refused", "the backup has no key for its CA", "restore another backup");
 }
 
 /** Stores the backup's uploads on every server, and verifies the rest of the backup. */
@@ -148,5 +148,5 @@ export async function restoreUploads(
   });
   const [failure] = failures;
   if (!read.ok || failure === undefined) return read;
-  return err(nlError("refused", failure.message, "nothing was created"));
+  return failWith("refused", failure.message, "nothing was created");
 }

@@ -1,6 +1,6 @@
 import type { Decrypter, Encrypter } from "age-encryption";
 import { err, ok, type Result } from "../lib/result.ts";
-import { type NlError, nlError } from "../model/error-code.ts";
+import { failWith, type NlError, nlError } from "../model/error-code.ts";
 import type { BackupManifest } from "../model/wire/backup-manifest.ts";
 import type { SnapshotMeta } from "../raft/types.ts";
 import { type BackupArchive, readBackupArchive } from "./backup-archive.ts";
@@ -43,7 +43,7 @@ export async function createEncrypter(key: BackupKey): Promise<Result<Encrypter,
   } catch {
     // The value is not repeated: it may be a private key that was given by mistake.
     const hint = "a public key starts with age1; age-keygen -y FILE prints it";
-    return err(nlError("invalid_argument", "a recipient is not an age public key", hint));
+    return failWith("invalid_argument", "a recipient is not an age public key", hint);
   }
 }
 
@@ -73,7 +73,7 @@ export function writeBackupFile(
     const verifying = verifyArchive(plaintext()).finally(() => writer.close().catch(() => {}));
     const [verified] = await Promise.all([verifying, writing]);
     if (verified.ok) return verified;
-    return err(nlError("refused", `the backup is unusable: ${verified.error}`, "save it again"));
+    return failWith("refused", `the backup is unusable: ${verified.error}`, "save it again");
   });
 }
 
@@ -123,7 +123,7 @@ async function createDecrypter(key: BackupKey): Promise<Result<Decrypter, NlErro
     return ok(decrypter);
   } catch {
     const hint = "use the file that age-keygen wrote; its key starts with AGE-SECRET-KEY-";
-    return err(nlError("invalid_argument", "the identity is not an age private key", hint));
+    return failWith("invalid_argument", "the identity is not an age private key", hint);
   }
 }
 

@@ -1,5 +1,5 @@
 import { err, ok, type Result } from "../lib/result.ts";
-import { type NlError, nlError } from "../model/error-code.ts";
+import { failWith, type NlError, nlError } from "../model/error-code.ts";
 import {
   CRC_DIGITS,
   crcText,
@@ -102,7 +102,7 @@ export function writeSnapshotFile(
       options.onProgress(digest.bytes);
     }
     const mismatch = findMismatch(options.snapshot, digest);
-    if (mismatch !== null) return err(nlError("refused", mismatch.detail, "save it again"));
+    if (mismatch !== null) return failWith("refused", mismatch.detail, "save it again");
     return ok(undefined);
   });
 }

@@ -1,5 +1,5 @@
-import { err, ok, type Result } from "../lib/result.ts";
-import { type NlError, nlError } from "../model/error-code.ts";
+import { ok, type Result } from "../lib/result.ts";
+import { failWith, type NlError } from "../model/error-code.ts";
 import { backupDirectory, isBackupName, objectName } from "../model/node/object-store-settings.ts";
 import type { ObjectStorage } from "../platform/blob-store.ts";
 
@@ -29,9 +29,9 @@ export async function findBackup(
   const [only] = newest;
   if (only === undefined) {
     const hint = "specify the store setting of the cluster, and check the endpoint";
-    return err(nlError("not_found", `there is no backup in ${url}`, hint));
+    return failWith("not_found", `there is no backup in ${url}`, hint);
   }
   if (newest.length === 1) return ok(only);
   const message = `${url} has the backups of ${newest.length} clusters`;
-  return err(nlError("invalid_argument", message, `specify one of: ${newest.join(" ")}`));
+  return failWith("invalid_argument", message, `specify one of: ${newest.join(" ")}`);
 }

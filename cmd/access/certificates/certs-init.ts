@@ -1,10 +1,9 @@
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { nlError } from "../../../engine/model/error-code.ts";
 import type { NodeId } from "../../../engine/model/ids.ts";
 import { bunClock } from "../../../engine/node/bun-platform.ts";
 import { command } from "../../cli/command.ts";
-import { NlFailure, orFail } from "../../cli/nl-failure.ts";
+import { nlFailure, orFail } from "../../cli/nl-failure.ts";
 import { UsageError } from "../../cli/usage-error.ts";
 
 export const certsInit = command({
@@ -37,12 +36,10 @@ export const certsInit = command({
     if (clusterId === null)
       throw new UsageError("--cluster is missing", "see: nl certs init --help");
     if (existsSync(join(directory, "ca.pem"))) {
-      throw new NlFailure(
-        nlError(
-          "wrong_state",
-          `${directory} already contains a CA`,
-          "nothing was changed; specify another directory",
-        ),
+      throw nlFailure(
+        "wrong_state",
+        `${directory} already contains a CA`,
+        "nothing was changed; specify another directory",
       );
     }
     const { certificateSet } = await import("../../connection/certificate-set.ts");

@@ -1,10 +1,9 @@
 import { existsSync } from "node:fs";
 import { mkdir } from "node:fs/promises";
 import { join, resolve } from "node:path";
-import { nlError } from "../../../engine/model/error-code.ts";
 import { ROLES } from "../../../engine/security/identity.ts";
 import { command } from "../../cli/command.ts";
-import { NlFailure, orFail } from "../../cli/nl-failure.ts";
+import { type NlFailure, nlFailure, orFail } from "../../cli/nl-failure.ts";
 import { programName } from "../../cli/program-name.ts";
 import { UsageError } from "../../cli/usage-error.ts";
 import { withClient } from "../../connection/with-client.ts";
@@ -67,19 +66,15 @@ export const certsIssue = command({
 });
 
 const taken = (directory: string): NlFailure =>
-  new NlFailure(
-    nlError(
-      "wrong_state",
-      `${directory} already contains a certificate`,
-      "specify another directory: --out DIR",
-    ),
+  nlFailure(
+    "wrong_state",
+    `${directory} already contains a certificate`,
+    "specify another directory: --out DIR",
   );
 
 const unsaved = (path: string): NlFailure =>
-  new NlFailure(
-    nlError(
-      "refused",
-      `cannot write ${path}`,
-      "free some disk space, then issue a new certificate: --out DIR",
-    ),
+  nlFailure(
+    "refused",
+    `cannot write ${path}`,
+    "free some disk space, then issue a new certificate: --out DIR",
   );

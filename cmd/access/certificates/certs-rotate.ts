@@ -1,9 +1,8 @@
 import { X509Certificate } from "node:crypto";
 import type { Client } from "../../../engine/client/client.ts";
-import { nlError } from "../../../engine/model/error-code.ts";
 import { command } from "../../cli/command.ts";
 import type { Invocation } from "../../cli/invocation.ts";
-import { NlFailure, orFail } from "../../cli/nl-failure.ts";
+import { nlFailure, orFail } from "../../cli/nl-failure.ts";
 import { asTyped } from "../../cli/program-name.ts";
 import { UsageError } from "../../cli/usage-error.ts";
 import type { World } from "../../cli/world.ts";
@@ -113,9 +112,7 @@ async function rotateOwn(client: Client, invocation: Invocation, world: World): 
     : trusted;
   if (!saved.ok) {
     const sentence = `cannot write ${saved.error.path}: the existing certificate is unchanged`;
-    throw new NlFailure(
-      nlError("refused", sentence, "free some disk space, then run the command again"),
-    );
+    throw nlFailure("refused", sentence, "free some disk space, then run the command again");
   }
   if (!invocation.isSet("authority")) {
     const revoke = asTyped(`nl certs revoke ${before}`, world.env);

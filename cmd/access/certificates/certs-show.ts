@@ -1,10 +1,9 @@
 import { X509Certificate } from "node:crypto";
-import { nlError } from "../../../engine/model/error-code.ts";
 import { identify } from "../../../engine/security/identity.ts";
 import { datesOf } from "../../../engine/security/presented-credential.ts";
 import { caFingerprint } from "../../../engine/security/tokens/join-token.ts";
 import { command } from "../../cli/command.ts";
-import { NlFailure } from "../../cli/nl-failure.ts";
+import { type NlFailure, nlFailure } from "../../cli/nl-failure.ts";
 import { credentialPaths, readPem } from "../../connection/connect.ts";
 import { dataRoot } from "../../data-root/data-root.ts";
 import { printRecord } from "../../print/print.ts";
@@ -50,10 +49,8 @@ function parse(file: string, pem: string) {
 }
 
 const notAUser = (file: string): NlFailure =>
-  new NlFailure(
-    nlError(
-      "unauthenticated",
-      `${file} is not a user certificate`,
-      "specify one with --cert, or ask an administrator to run: nl certs issue",
-    ),
+  nlFailure(
+    "unauthenticated",
+    `${file} is not a user certificate`,
+    "specify one with --cert, or ask an administrator to run: nl certs issue",
   );

@@ -1,6 +1,6 @@
 import { cleanLine } from "../../../engine/lib/clean-text.ts";
-import { err, ok } from "../../../engine/lib/result.ts";
-import { nlError } from "../../../engine/model/error-code.ts";
+import { ok } from "../../../engine/lib/result.ts";
+import { failWith } from "../../../engine/model/error-code.ts";
 import type { NodeConfig } from "../../../engine/model/node/node-config.ts";
 import type { NodeParts } from "../../../engine/node/server.ts";
 import type { Invocation } from "../../cli/invocation.ts";
@@ -43,8 +43,10 @@ export function runningSettings(
     } catch (error) {
       if (!(error instanceof UsageError || error instanceof NlFailure)) throw error;
       const sentences = [error.message, ...messages.map((line) => cleanLine(line.trim()))];
-      return err(
-        nlError("invalid_argument", sentences.join("; "), "the node keeps its current settings"),
+      return failWith(
+        "invalid_argument",
+        sentences.join("; "),
+        "the node keeps its current settings",
       );
     }
   };

@@ -1,8 +1,8 @@
 import type { Result } from "../../../engine/lib/result.ts";
-import { type NlError, nlError } from "../../../engine/model/error-code.ts";
+import type { NlError } from "../../../engine/model/error-code.ts";
 import { Interrupted } from "../interrupted.ts";
 import type { Invocation } from "../invocation.ts";
-import { NlFailure, orFail } from "../nl-failure.ts";
+import { nlFailure, orFail } from "../nl-failure.ts";
 import { EXIT_INTERRUPTED } from "../report-error.ts";
 import type { World } from "../world.ts";
 import { durationFlag } from "./duration-flag.ts";
@@ -51,7 +51,7 @@ export async function answered<T>(
   if (result !== null) return orFail(result);
   if (world.interrupted.aborted)
     throw new Interrupted(`no response from the cluster yet; ${MAY_HAPPEN}`);
-  throw new NlFailure(nlError("timed_out", "no response from the cluster yet", MAY_HAPPEN));
+  throw nlFailure("timed_out", "no response from the cluster yet", MAY_HAPPEN);
 }
 
 const MAY_HAPPEN = "the request may still take effect and is safe to repeat";

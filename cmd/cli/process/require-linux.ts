@@ -1,14 +1,11 @@
-import { nlError } from "../../../engine/model/error-code.ts";
-import { NlFailure } from "../nl-failure.ts";
+import { nlFailure } from "../nl-failure.ts";
 
 /** A node needs what only Linux has: /proc, namespaces, cgroups. */
 export function requireLinux(): void {
   if (process.platform === "linux") return;
-  throw new NlFailure(
-    nlError(
-      "refused",
-      "nl nodes run only on Linux",
-      "connect to a remote cluster with --addr, --ca-cert, --cert and --key (nl help environment)",
-    ),
+  throw nlFailure(
+    "refused",
+    "nl nodes run only on Linux",
+    "connect to a remote cluster with --addr, --ca-cert, --cert and --key (nl help environment)",
   );
 }

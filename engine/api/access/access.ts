@@ -7,7 +7,7 @@ import type {
   WhoAmIResponse,
 } from "../../../proto/gen/nl/v1/access.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
-import { type NlError, nlError } from "../../model/error-code.ts";
+import { failWith, type NlError } from "../../model/error-code.ts";
 import { credentialOf } from "../../security/presented-credential.ts";
 import { CREDENTIAL } from "../../state/access/credential.ts";
 import { authorizeCaller } from "../pipeline/authorize-caller.ts";
@@ -41,9 +41,7 @@ export async function createToken(
   });
   if (!grant.ok) return grant;
   if (lifetimeMillis > LIFETIME_MILLIS_MAX) {
-    return err(
-      nlError("invalid_argument", "the maximum lifetime of a token is one year", "--ttl 90d"),
-    );
+    return failWith("invalid_argument", "the maximum lifetime of a token is one year", "--ttl 90d");
   }
   const note = readNote(request.note);
   if (!note.ok) return note;
@@ -77,7 +75,7 @@ export function createLogin(
   const address = context.proxyUrl ?? context.webAddress();
   if (address === "") {
     const sentence = "the dashboard is not enabled on this node";
-    return Promise.resolve(err(nlError("refused", sentence, "use another node: --addr HOST:PORT")));
+    return Promise.resolve(failWith("refused", sentence, "use another node: --addr HOST:PORT"));
   }
   const { user, maxRole, expiresAt: until } = grant.value;
   const made = context.access.createCode({

@@ -1,5 +1,5 @@
 import { err, ok, type Result } from "../../lib/result.ts";
-import { type NlError, nlError } from "../../model/error-code.ts";
+import { failWith, type NlError } from "../../model/error-code.ts";
 import { secretsOf } from "../../model/job-spec.ts";
 import { mayAccess, type Owned } from "../../security/ownership.ts";
 import { mayStillUse, ownerRights } from "../../state/access/owner-rights.ts";
@@ -32,7 +32,7 @@ export function asOwner(
   const { maySubmit, mayBeAdmin } = ownerRights(view, principal);
   if (!maySubmit) {
     const message = `${subject} belongs to ${ownerName(original)}, who may no longer submit jobs`;
-    return err(nlError("refused", message, "submit a copy under your own name"));
+    return failWith("refused", message, "submit a copy under your own name");
   }
   const specs = jobs.map(({ spec }) => spec.bytes);
   const needsAdmin = rejectStart(caller, view, { subject, principal, specs });

@@ -1,5 +1,5 @@
 import { err, ok, type Result } from "../../lib/result.ts";
-import { type NlError, nlError } from "../../model/error-code.ts";
+import { failWith, type NlError } from "../../model/error-code.ts";
 import type { Index } from "../../model/ids.ts";
 import { CREDENTIAL } from "../../state/access/credential.ts";
 import type { CommandBody } from "../../state/command.ts";
@@ -45,4 +45,4 @@ export async function recordCredential(
 export const readNote = (note: string): Result<string, NlError> =>
   note.length <= NOTE_LENGTH_MAX
     ? ok(note.toWellFormed())
-    : err(nlError("invalid_argument", `note: must be at most ${NOTE_LENGTH_MAX} characters`));
+    : failWith("invalid_argument", `note: must be at most ${NOTE_LENGTH_MAX} characters`);

@@ -5,7 +5,7 @@ import {
   UpkeepService,
 } from "../../../proto/gen/nl/v1/upkeep.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
-import { type NlError, nlError } from "../../model/error-code.ts";
+import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import {
   type Authority,
@@ -47,7 +47,7 @@ export async function rotateAuthority(
   if (leave === null) return err(ANOTHER);
   try {
     const held = await context.certificates.authorities();
-    if (!held.ok) return err(nlError("refused", `the CA files are ${held.error.kind}`));
+    if (!held.ok) return failWith("refused", `the CA files are ${held.error.kind}`);
     return await (finish ? dropOld : trustNew)(context, caller, held.value);
   } finally {
     leave();

@@ -5,7 +5,7 @@ import { err, ok, type Result } from "../../lib/result.ts";
 import { type BlobId, isBlobId } from "../../model/blobs/blob-id.ts";
 import { blobsOf } from "../../model/blobs/manifest.ts";
 import { READ_BYTES_MAX } from "../../model/blobs/store-limits.ts";
-import { type NlError, nlError } from "../../model/error-code.ts";
+import { failWith, type NlError } from "../../model/error-code.ts";
 import type { NodeId } from "../../model/ids.ts";
 import type { BlobRange, BlobSlice } from "../../platform/blob-store.ts";
 import { blobLocation } from "../../scheduler/inputs/manifest-of.ts";
@@ -44,7 +44,7 @@ export function rangesOf({ ranges }: ReadBlobsRequest): Result<readonly BlobRang
   const bytes = valid.reduce((sum, { length }) => sum + length, 0);
   const isValid = valid.length === ranges.length && valid.length <= RANGES_MAX;
   if (isValid && bytes <= READ_BYTES_MAX) return ok(valid);
-  return err(nlError("invalid_argument", "a blob id is invalid, or the request is too large"));
+  return failWith("invalid_argument", "a blob id is invalid, or the request is too large");
 }
 
 export async function readSlices(

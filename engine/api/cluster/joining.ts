@@ -7,7 +7,7 @@ import type {
   RevokeJoinTokenResponse,
 } from "../../../proto/gen/nl/v1/cluster.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
-import { type NlError, nlError } from "../../model/error-code.ts";
+import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import { WORKERS_LEVEL } from "../../model/feature-level.ts";
 import type { NodeId } from "../../model/ids.ts";
 import { isName } from "../../security/identity.ts";
@@ -40,18 +40,16 @@ export async function createJoinToken(
   const role = request.role || "server";
   const uses = request.uses || 1;
   if (role !== "server" && role !== "worker") {
-    return err(nlError("invalid_argument", "role: must be server or worker"));
+    return failWith("invalid_argument", "role: must be server or worker");
   }
   // An older server would treat a worker's certificate as that of a new server, which may become
   // the leader.
   if (role === "worker" && context.replica.view.featureLevel < WORKERS_LEVEL) {
     const sentence = `worker nodes require feature level ${WORKERS_LEVEL}`;
-    return err(nlError("refused", sentence, "upgrade every node: nl help upgrades"));
+    return failWith("refused", sentence, "upgrade every node: nl help upgrades");
   }
   if (request.lifetimeMillis > LIFETIME_MILLIS_MAX || uses > USES_MAX) {
-    return err(
-      nlError("invalid_argument", `a join token is limited to 30 days and ${USES_MAX} uses`),
-    );
+    return failWith("invalid_argument", `a join token is limited to 30 days and ${USES_MAX} uses`);
   }
   const wanted = { kind: "join-token", lifetimeMillis: request.lifetimeMillis } as const;
   const grant = grantCredential(context, caller, wanted);
@@ -89,8 +87,10 @@ export async function revokeJoinToken(
 ): Promise<Result<RevokeJoinTokenResponse, NlError>> {
   if (!context.replica.view.joinTokens.has(request.tokenId)) {
     const sentence = "unknown join token";
-    return err(
-      nlError("not_found", sentence, "it cannot be used to join, so there is nothing to revoke"),
+    return failWith(
+      "not_found",
+      sentence,
+      "it cannot be used to join, so there is nothing to revoke",
     );
   }
   const revoked = await proposeOne(context, caller, {
@@ -121,7 +121,7 @@ export async function join(
   if (!redeemed.ok) return redeemed;
   const joined = findStore(context, node.value.storeId);
   if (joined === undefined) {
-    return err(nlError("refused", "this node has been removed from the cluster", "join again"));
+    return failWith("refused", "this node has been removed from the cluster", "join again");
   }
   // The node has already joined. Store ids are not secret, so a second certificate would let
   // another machine impersonate it.
@@ -173,4 +173,4 @@ function readNode(request: JoinRequest): Result<JoiningNode, NlError> {
 }
 
 const bad = (what: string): Result<never, NlError> =>
-  err(nlError("invalid_argument", `the joining node sent an invalid ${what}`));
+  failWith("invalid_argument", `the joining node sent an invalid ${what}`);

@@ -9,7 +9,7 @@ import type {
   RemoveMemberResponse,
 } from "../../../proto/gen/nl/v1/cluster.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
-import { type NlError, nlError } from "../../model/error-code.ts";
+import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import { NOBODY, type NodeId, type PeerId } from "../../model/ids.ts";
 import { answersNow } from "../../replica/answers.ts";
 import type { ConfState } from "../../replica/replica.ts";
@@ -94,8 +94,10 @@ export async function removeMember(
   if (!found.ok) return found;
   const node = found.value;
   if (request.deadlineMillis > LEAVE_DEADLINE_MILLIS_MAX) {
-    return err(
-      nlError("invalid_argument", "deadline: must be at most 30 days", "use a shorter deadline"),
+    return failWith(
+      "invalid_argument",
+      "deadline: must be at most 30 days",
+      "use a shorter deadline",
     );
   }
   const finish = context.removals.enter();
@@ -130,7 +132,7 @@ function findNode(context: ApiContext, name: string): Result<NodeRecord, NlError
   if (node !== undefined) return ok(node);
   if (formerNodes.has(name as NodeId)) {
     const sentence = `node ${name} has already left the cluster`;
-    return err(nlError("not_found", sentence, "list members with nl cluster members"));
+    return failWith("not_found", sentence, "list members with nl cluster members");
   }
   // Suggest no similar name: n1 to n9 look alike, and the wrong node could be removed.
   return err(unknownNode(name.replaceAll(/[^\w.-]/g, "?").slice(0, 64)));

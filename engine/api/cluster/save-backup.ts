@@ -3,7 +3,7 @@ import { UpkeepService } from "../../../proto/gen/nl/v1/upkeep.ts";
 import { asBuffer } from "../../lib/as-buffer.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { paddingAfter, TAR_END_BYTES, tarHeader } from "../../lib/tar-header.ts";
-import { type NlError, nlError } from "../../model/error-code.ts";
+import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import {
   BACKUP_ENTRIES,
   BACKUP_FORMAT,
@@ -97,7 +97,7 @@ async function backupEntries(
   const keys = await context.certificates.authorityKeys();
   if (!authorities.ok || !keys.ok) {
     const message = `node ${context.nodeId} cannot read the key of the cluster's CA`;
-    return err(nlError("refused", message, "use another server: --addr HOST:PORT"));
+    return failWith("refused", message, "use another server: --addr HOST:PORT");
   }
   const uploads = await uploadEntries(context, hashes);
   const manifest: BackupManifest = {
@@ -128,7 +128,7 @@ async function uploadEntries(
     for (let offset = 0; offset < size; ) {
       const chunk = await context.uploads.read(hash, offset);
       if (chunk === null || chunk.data.length === 0) {
-        return yield err(nlError("refused", `upload ${hash} was removed meanwhile`, "save again"));
+        return yield failWith("refused", `upload ${hash} was removed meanwhile`, "save again");
       }
       offset += chunk.data.length;
       yield ok(chunk.data);

@@ -3,7 +3,7 @@ import type {
   TransferLeaderResponse,
 } from "../../../proto/gen/nl/v1/cluster.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
-import { type NlError, nlError } from "../../model/error-code.ts";
+import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import type { NodeId } from "../../model/ids.ts";
 import type { TransferOutcome } from "../../replica/replica.ts";
 import { isName } from "../../security/identity.ts";
@@ -23,9 +23,7 @@ export async function transferLeader(
   if (!target.ok) return target;
   const { id: nodeId, peerId, rpcAddress: address } = target.value;
   if (nodeId === context.nodeId) {
-    return err(
-      nlError("wrong_state", `node ${nodeId} is already the leader`, "choose another node"),
-    );
+    return failWith("wrong_state", `node ${nodeId} is already the leader`, "choose another node");
   }
   return new Promise((resolve) => {
     context.leaderLink.greet({ nodeId, address }, () =>
@@ -42,12 +40,10 @@ function named(context: ApiContext, to: string): Result<NodeRecord, NlError> {
   if (node === undefined) return err(unknownNode(to.replaceAll(/[^\w.-]/g, "?")));
   const { conf } = context.replica.status().raft;
   if (conf.voters.includes(node.peerId)) return ok(node);
-  return err(
-    nlError(
-      "wrong_state",
-      `node ${to} is not a voter`,
-      "leadership can be transferred only to a voting server",
-    ),
+  return failWith(
+    "wrong_state",
+    `node ${to} is not a voter`,
+    "leadership can be transferred only to a voting server",
   );
 }
 
@@ -58,12 +54,10 @@ function mostCaughtUp({ replica }: ApiContext): Result<NodeRecord, NlError> {
     const node = nodes.find((one) => one.peerId === peerId);
     if (node !== undefined) return ok(node);
   }
-  return err(
-    nlError(
-      "transfer_failed",
-      "all other voting servers are disconnected or draining",
-      "nl status shows the peers",
-    ),
+  return failWith(
+    "transfer_failed",
+    "all other voting servers are disconnected or draining",
+    "nl status shows the peers",
   );
 }
 

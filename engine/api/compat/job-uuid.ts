@@ -1,6 +1,5 @@
 import { err, ok, type Result } from "../../lib/result.ts";
-import type { NlError } from "../../model/error-code.ts";
-import { nlError } from "../../model/error-code.ts";
+import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import { BASE32, type JobId } from "../../model/ids.ts";
 
 /** nomad-lite clients identify jobs by UUID. 60 bits of it are the job id; the rest is constant. */
@@ -22,12 +21,10 @@ export function uuidOf(id: string): string {
 /** A UUID that cannot belong to a job of this cluster is reported as not found. */
 export function jobIdOf(uuid: string): Result<JobId, NlError> {
   if (!UUID.test(uuid)) {
-    return err(
-      nlError(
-        "invalid_argument",
-        "job_id: must be a UUID",
-        "use the id returned when the job was submitted",
-      ),
+    return failWith(
+      "invalid_argument",
+      "job_id: must be a UUID",
+      "use the id returned when the job was submitted",
     );
   }
   const all = uuid.replaceAll("-", "").toLowerCase();

@@ -1,6 +1,6 @@
 import type { handleUnaryCall, Metadata } from "@grpc/grpc-js";
 import { err, ok, type Result } from "../../lib/result.ts";
-import { type NlError, nlError } from "../../model/error-code.ts";
+import { failWith, type NlError } from "../../model/error-code.ts";
 import type { NodeId } from "../../model/ids.ts";
 import type { ServedRpc } from "../../model/wire/rpc.ts";
 import type { Random } from "../../platform/random.ts";
@@ -70,6 +70,6 @@ function decode<Req>(rpc: Pick<ServedRpc<Req, never>, "requestDeserialize">, byt
   try {
     return ok(rpc.requestDeserialize(bytes));
   } catch (error) {
-    return err(nlError("invalid_argument", `cannot decode the request: ${String(error)}`));
+    return failWith("invalid_argument", `cannot decode the request: ${String(error)}`);
   }
 }

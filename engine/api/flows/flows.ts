@@ -14,7 +14,7 @@ import { Job as JobMessage } from "../../../proto/gen/nl/v1/jobs.ts";
 import { JobSpec as SpecMessage } from "../../../proto/gen/nl/v1/spec.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { patternTest } from "../../lib/text-pattern.ts";
-import { type NlError, nlError } from "../../model/error-code.ts";
+import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import { isJobId, type JobId } from "../../model/ids.ts";
 import { mayAccess } from "../../security/ownership.ts";
 import { idsOf, rejectFlowIds } from "../../state/access/id-owners.ts";
@@ -119,7 +119,7 @@ function admitted(
   const rejection = rejectNotified(known.value.notified, notifications);
   if (rejection !== null) return err(rejection);
   const decoded = decodeSpec(known.value.canonical);
-  return decoded.ok ? decoded : err(nlError("invalid_spec", decoded.error));
+  return decoded.ok ? decoded : failWith("invalid_spec", decoded.error);
 }
 
 async function propose(context: ApiContext, submitter: Submitter, flow: SubmittedFlow): Submitting {
@@ -286,10 +286,8 @@ export function findFlow(view: ClusterView, text: string): Result<Flow, NlError>
   const [first] = found;
   if (found.length === 1 && first !== undefined) return ok(first);
   return found.length === 0
-    ? err(nlError("not_found", `flow ${text} not found`, "list flows with nl flow ls"))
-    : err(
-        nlError("ambiguous_id", `more than one flow id starts with ${text}`, "use a longer prefix"),
-      );
+    ? failWith("not_found", `flow ${text} not found`, "list flows with nl flow ls")
+    : failWith("ambiguous_id", `more than one flow id starts with ${text}`, "use a longer prefix");
 }
 
 function rejectSize({ flowId, jobs }: SubmitFlowRequest): NlError | null {

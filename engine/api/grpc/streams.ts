@@ -1,8 +1,8 @@
 import type { ServerDuplexStream, ServerWritableStream } from "@grpc/grpc-js";
 import { JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
 import { WatchRequest } from "../../../proto/gen/nl/v1/watch.ts";
-import { err, ok, type Result } from "../../lib/result.ts";
-import { type NlError, nlError } from "../../model/error-code.ts";
+import { ok, type Result } from "../../lib/result.ts";
+import { failWith, type NlError } from "../../model/error-code.ts";
 import type { ServedRpc } from "../../model/wire/rpc.ts";
 import { readStreamRequest } from "../jobs/submit/submission.ts";
 import type { SubmitPipe } from "../jobs/submit/submit-stream.ts";
@@ -177,12 +177,12 @@ type Codec<T> = { readonly decode: (bytes: Buffer) => T };
 
 function decode<T>(codec: Codec<T>, bytes: Buffer, limitBytes: number): Result<T, NlError> {
   if (bytes.length > limitBytes) {
-    return err(nlError("too_large", `the request exceeds the limit of ${limitBytes} bytes`));
+    return failWith("too_large", `the request exceeds the limit of ${limitBytes} bytes`);
   }
   try {
     return ok(codec.decode(bytes));
   } catch (error) {
-    return err(nlError("invalid_argument", `cannot decode the request: ${String(error)}`));
+    return failWith("invalid_argument", `cannot decode the request: ${String(error)}`);
   }
 }
 

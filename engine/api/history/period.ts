@@ -1,5 +1,5 @@
-import { err, ok, type Result } from "../../lib/result.ts";
-import { type NlError, nlError } from "../../model/error-code.ts";
+import { ok, type Result } from "../../lib/result.ts";
+import { failWith, type NlError } from "../../model/error-code.ts";
 
 /** From `since` and before `until`, in Unix milliseconds. */
 export type Period = { readonly since: number; readonly until: number };
@@ -11,7 +11,7 @@ const BUCKETS_DEFAULT = 96;
 export function periodOf(since: number, until: number): Result<Period, NlError> {
   if (since < until) return ok({ since, until });
   const message = "the period is empty: it must start in the past, and before it ends";
-  return err(nlError("invalid_argument", message, "use an earlier since or a later until"));
+  return failWith("invalid_argument", message, "use an earlier since or a later until");
 }
 
 /** A period divided into equal intervals, with a sum for each. */

@@ -12,7 +12,7 @@ import type { SpecError } from "../../documents/jobs/spec-error.ts";
 import { parseSince } from "../../documents/since.ts";
 import { nearest } from "../../lib/nearest.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
-import { type NlError, nlError } from "../../model/error-code.ts";
+import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import { isJobId, JOB_ID_LENGTH } from "../../model/ids.ts";
 
 /** Parsing and validation of query strings and small request bodies. */
@@ -165,16 +165,14 @@ export async function readBytes(
     chunks.push(chunk);
     bytes += chunk.length;
     if (bytes > maxBytes) {
-      return err(
-        nlError(
-          "too_large",
-          `the request body is larger than ${maxBytes} bytes`,
-          "send a smaller request",
-        ),
+      return failWith(
+        "too_large",
+        `the request body is larger than ${maxBytes} bytes`,
+        "send a smaller request",
       );
     }
     if (performance.now() > giveUpAt)
-      return err(nlError("timed_out", "timed out reading the request body"));
+      return failWith("timed_out", "timed out reading the request body");
   }
   return ok(Buffer.concat(chunks));
 }

@@ -2,7 +2,7 @@ import type { IncomingMessage } from "node:http";
 import { ClusterService, JoinRequest, JoinResponse } from "../../../proto/gen/nl/v1/cluster.ts";
 import { hostOf } from "../../lib/host-of.ts";
 import { err, ok } from "../../lib/result.ts";
-import { ERROR_CODES, type NlError, nlError } from "../../model/error-code.ts";
+import { ERROR_CODES, failWith, type NlError, nlError } from "../../model/error-code.ts";
 import type { NodeId } from "../../model/ids.ts";
 import type { Clock } from "../../platform/clock.ts";
 import type { Logger } from "../../platform/logger.ts";
@@ -97,7 +97,7 @@ export class Joins {
     if (!authorities.ok || authority === undefined) {
       const why = authorities.ok ? "the CA's private key is missing" : authorities.error.kind;
       const sentence = `node ${nodeId} cannot issue certificates: ${why}`;
-      return err(nlError("refused", sentence, "join through another server"));
+      return failWith("refused", sentence, "join through another server");
     }
     const { secret, requestPem, ...node } = fields;
     const call = JoinRequest.encode({ ...node, secretHash: hashJoinSecret(secret) }).finish();

@@ -5,8 +5,8 @@ import {
   type ServerResponse,
 } from "node:http";
 import { createServer, type SecureContext, type TLSSocket } from "node:tls";
-import { err, ok, type Result } from "../../lib/result.ts";
-import { type NlError, nlError } from "../../model/error-code.ts";
+import { ok, type Result } from "../../lib/result.ts";
+import { failWith, type NlError } from "../../model/error-code.ts";
 import type { IssuerSettings } from "../../model/node/issuer-settings.ts";
 import type { OwnCertificate } from "../../security/certificates/own-certificate.ts";
 import { isServerNameOfCluster } from "../../security/certificates/server-name.ts";
@@ -69,7 +69,7 @@ export function listenSecurely(
   // Keep this handler: a later error, such as too many open files, must not crash the process.
   listener.on("error", (cause) => {
     const where = `${address.host}:${address.port}`;
-    resolve(err(nlError("refused", `cannot accept join requests on ${where}: ${cause.message}`)));
+    resolve(failWith("refused", `cannot accept join requests on ${where}: ${cause.message}`));
   });
   listener.listen(address.port, address.host, () => {
     const bound = listener.address();

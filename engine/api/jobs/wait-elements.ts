@@ -5,7 +5,7 @@ import type {
 } from "../../../proto/gen/nl/v1/calls.ts";
 import { Job as JobMessage } from "../../../proto/gen/nl/v1/jobs.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
-import { type NlError, nlError } from "../../model/error-code.ts";
+import { failWith, type NlError } from "../../model/error-code.ts";
 import { expiredElement } from "../../state/arrays/displaced-elements.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { isElement } from "../../state/flows/job-relations.ts";
@@ -56,11 +56,11 @@ function finishedElements(
   if (!found.ok) return found;
   const job = found.value;
   if (specOf(job.spec).array === null || isElement(job)) {
-    return err(nlError("invalid_argument", `job ${job.id} is not an array`, `nl logs ${job.id}`));
+    return failWith("invalid_argument", `job ${job.id} is not an array`, `nl logs ${job.id}`);
   }
   const created = job.links?.elements?.created ?? 0;
   if (request.open.length > OPEN_MAX || request.open.some((position) => position >= created)) {
-    return err(nlError("invalid_argument", "invalid positions", "use the last response's"));
+    return failWith("invalid_argument", "invalid positions", "use the last response's");
   }
   const { elements, next, open, waiter } = collect({ view, caller }, job, request);
   const why = elements.length > 0 ? null : whyWaiting(context);

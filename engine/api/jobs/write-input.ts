@@ -4,7 +4,7 @@ import {
   type WriteInputResponse,
 } from "../../../proto/gen/nl/v1/jobs.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
-import { type NlError, nlError } from "../../model/error-code.ts";
+import { failWith, type NlError } from "../../model/error-code.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { Attempt, Job } from "../../state/cluster-state.ts";
 import { rejectEntry } from "../access/node-account.ts";
@@ -50,7 +50,7 @@ export async function writeInput(
   }
   const { offset, data, end } = request;
   const taken = await context.tasks.writeInput({ attemptId: attempt.id, offset, data, end });
-  return taken.ok ? taken : err(nlError("unreachable", taken.error, "submit the job again"));
+  return taken.ok ? taken : failWith("unreachable", taken.error, "submit the job again");
 }
 
 /** A job that is known locally needs no read barrier for each chunk. */

@@ -1,8 +1,8 @@
 import type { AttemptReport as AttemptReportMessage } from "../../../proto/gen/nl/v1/command.ts";
 import { type HoldTasksResponse, HostsService } from "../../../proto/gen/nl/v1/hosts.ts";
 import { WorkerService } from "../../../proto/gen/nl/v1/worker.ts";
-import { err, ok, type Result } from "../../lib/result.ts";
-import { type NlError, nlError } from "../../model/error-code.ts";
+import { ok, type Result } from "../../lib/result.ts";
+import { failWith, type NlError } from "../../model/error-code.ts";
 import type { AttemptId, Index, NodeId, Term } from "../../model/ids.ts";
 import type { Clock } from "../../platform/clock.ts";
 import type { Done } from "../../platform/completion.ts";
@@ -126,6 +126,6 @@ export function answer<T>(
 ): void {
   call.then(
     (result) => done(result.ok ? ok(read(Buffer.from(result.value))) : result),
-    (bug: unknown) => done(err(nlError("internal", `the call failed: ${String(bug)}`))),
+    (bug: unknown) => done(failWith("internal", `the call failed: ${String(bug)}`)),
   );
 }

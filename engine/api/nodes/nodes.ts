@@ -8,7 +8,7 @@ import {
   type UndrainNodeResponse,
 } from "../../../proto/gen/nl/v1/nodes.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
-import { type NlError, nlError } from "../../model/error-code.ts";
+import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import type { NodeId } from "../../model/ids.ts";
 import { isName } from "../../security/identity.ts";
 import { Ledger } from "../../state/resources/ledger.ts";
@@ -85,7 +85,7 @@ export async function undrainNode(
 const nodeName = (id: string): Result<NodeId, NlError> =>
   isName(id)
     ? ok(id as NodeId)
-    : err(nlError("invalid_argument", "invalid node id", "list nodes with nl node ls"));
+    : failWith("invalid_argument", "invalid node id", "list nodes with nl node ls");
 
 function rejectDrain(request: DrainNodeRequest): NlError | null {
   if (request.deadlineMillis > DRAIN_DEADLINE_MILLIS_MAX) {

@@ -6,7 +6,7 @@ import {
   UpkeepService,
 } from "../../../proto/gen/nl/v1/upkeep.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
-import { type NlError, nlError } from "../../model/error-code.ts";
+import { failWith, type NlError } from "../../model/error-code.ts";
 import type { NodeId } from "../../model/ids.ts";
 import { caFingerprint } from "../../security/tokens/join-token.ts";
 import { callNamedNode } from "../pipeline/call-node.ts";
@@ -42,7 +42,7 @@ export async function holdAuthorities(
   { authorities }: HoldAuthoritiesRequest,
 ): Promise<Result<HoldAuthoritiesResponse, NlError>> {
   if (authorities.length === 0)
-    return err(nlError("invalid_argument", "the request contains no CA certificate"));
+    return failWith("invalid_argument", "the request contains no CA certificate");
   const { nodeId, certificates, platform } = context;
   const held = await certificates.hold(authorities);
   if (!held.ok) return err(unchanged(nodeId, held.error));

@@ -6,7 +6,7 @@ import {
 } from "../../../proto/gen/nl/v1/upkeep.ts";
 import { hostOf } from "../../lib/host-of.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
-import { type NlError, nlError } from "../../model/error-code.ts";
+import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import type { NodeId } from "../../model/ids.ts";
 import type { CertificateFileError } from "../../security/certificates/certificate-files.ts";
 import { certifyNode } from "../../security/certificates/certificates.ts";
@@ -50,7 +50,7 @@ export async function renewWorker(
     requestPem: response.value.requestPem ?? "",
   });
   if (!certified.ok)
-    return err(nlError("refused", `node ${nodeId} sent no certificate signing request`, UPGRADE));
+    return failWith("refused", `node ${nodeId} sent no certificate signing request`, UPGRADE);
   return callWorker({ nodeId, certificatePem: certified.value });
 }
 

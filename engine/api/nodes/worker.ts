@@ -6,8 +6,8 @@ import type {
   ReportRequest,
   ReportResponse,
 } from "../../../proto/gen/nl/v1/worker.ts";
-import { err, ok, type Result } from "../../lib/result.ts";
-import { type NlError, nlError } from "../../model/error-code.ts";
+import { ok, type Result } from "../../lib/result.ts";
+import { failWith, type NlError } from "../../model/error-code.ts";
 import type { AttemptId, Index, NodeId } from "../../model/ids.ts";
 import type { Heartbeat } from "../../platform/control-link.ts";
 import type { RegisterNode } from "../../state/command.ts";
@@ -74,12 +74,10 @@ function mayHaveRoles({ replica }: ApiContext, { nodeId, roles }: RegisterNode):
 
 const rejectServer = (nodeId: NodeId): Promise<Result<never, NlError>> =>
   Promise.resolve(
-    err(
-      nlError(
-        "forbidden",
-        `node ${nodeId} is not a server of this cluster`,
-        "add a server with nl cluster join",
-      ),
+    failWith(
+      "forbidden",
+      `node ${nodeId} is not a server of this cluster`,
+      "add a server with nl cluster join",
     ),
   );
 
@@ -88,12 +86,10 @@ export function readWire<T>(read: () => T): Result<T, NlError> {
   try {
     return ok(read());
   } catch (error) {
-    return err(
-      nlError(
-        "invalid_argument",
-        `invalid request: ${String(error)}`,
-        "run the same version of nl on this node as on the cluster",
-      ),
+    return failWith(
+      "invalid_argument",
+      `invalid request: ${String(error)}`,
+      "run the same version of nl on this node as on the cluster",
     );
   }
 }
@@ -103,11 +99,9 @@ export const isSelf = (caller: Caller, nodeId: string): boolean =>
 
 export const rejectOther = (caller: Caller): Promise<Result<never, NlError>> =>
   Promise.resolve(
-    err(
-      nlError(
-        "forbidden",
-        `${authorOf(caller.principal)} cannot act on behalf of another node`,
-        "each node must use the certificate that was issued for it",
-      ),
+    failWith(
+      "forbidden",
+      `${authorOf(caller.principal)} cannot act on behalf of another node`,
+      "each node must use the certificate that was issued for it",
     ),
   );

@@ -4,7 +4,7 @@ import type {
 } from "../../../proto/gen/nl/v1/notifications.ts";
 import { checkNotify } from "../../documents/jobs/relation-rules.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
-import { type NlError, nlError } from "../../model/error-code.ts";
+import { failWith, type NlError } from "../../model/error-code.ts";
 import type { Notify } from "../../model/job-spec.ts";
 import { formatOfTarget } from "../../model/notifications/notification-format.ts";
 import { mayNotify } from "../../model/notifications/notification-settings.ts";
@@ -28,14 +28,12 @@ export async function testNotification(
   const target: Notify = { to, when: "any", secret: request.secret, format: format || undefined };
   const invalid = checkNotify({ notify: [target] });
   if (invalid !== null) {
-    return err(
-      nlError("invalid_argument", `${invalid.field}: ${invalid.message}`, invalid.suggestion),
-    );
+    return failWith("invalid_argument", `${invalid.field}: ${invalid.message}`, invalid.suggestion);
   }
   const secret = secretFor(context, caller, target.secret);
   if (!secret.ok) return secret;
   const allowed = mayNotify(to, context.notifications());
-  if (!allowed.ok) return err(nlError("invalid_argument", allowed.error));
+  if (!allowed.ok) return failWith("invalid_argument", allowed.error);
 
   const { view } = context.replica;
   const message: Message = {
@@ -51,7 +49,7 @@ export async function testNotification(
   });
   if (error !== null) {
     const hint = `check the URL, and that the receiver accepts the format ${formatOfTarget(target)}`;
-    return err(nlError("refused", error.problem, allowed.value === null ? "" : hint));
+    return failWith("refused", error.problem, allowed.value === null ? "" : hint);
   }
   const id = receiverId(authorOf(caller.principal), target);
   const failing = view.records(FAILING_RECEIVER).get(id);

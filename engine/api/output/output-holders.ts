@@ -2,7 +2,7 @@ import type { PackReader } from "../../blobs/formats/pack.ts";
 import { openPack } from "../../blobs/open-pack.ts";
 import { InvariantError } from "../../lib/assert.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
-import { type NlError, nlError } from "../../model/error-code.ts";
+import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import { locationOf, holdersOf as membersHolding } from "../../scheduler/inputs/blob-holders.ts";
 import type { BlobRecord } from "../../state/blobs/blob.ts";
 import type { Attempt, NodeRecord } from "../../state/cluster-state.ts";
@@ -29,7 +29,7 @@ export async function* fromStore<T>(
     if (error instanceof InvariantError) throw error;
     const what = `the ${blob.content === "files" ? "artifacts" : "output"} of attempt ${blob.attemptId}`;
     const sentence = `cannot read ${what}: ${(error as Error).message}; no other reachable node has a copy`;
-    yield err(nlError("unreachable", sentence, COPY_HINT, 1_000));
+    yield failWith("unreachable", sentence, COPY_HINT, 1_000);
   }
 }
 

@@ -5,7 +5,7 @@ import type {
 import { unpackOutput } from "../../blobs/formats/output-pack.ts";
 import { InvariantError } from "../../lib/assert.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
-import { type NlError, nlError } from "../../model/error-code.ts";
+import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import { attemptId, isJobId } from "../../model/ids.ts";
 import type { OutputChunk } from "../../platform/output-reader.ts";
 import type { Attempt } from "../../state/cluster-state.ts";
@@ -150,12 +150,10 @@ async function* localOutput(
     for await (const chunk of chunks) yield* messages(context, chunk, attempt);
   } catch (error) {
     if (error instanceof InvariantError || read.signal.aborted) throw error;
-    yield err(
-      nlError(
-        "not_found",
-        `cannot read the output of attempt ${read.attemptId} on node ${context.nodeId} ` +
-          `(${error instanceof Error ? error.message : String(error)})`,
-      ),
+    yield failWith(
+      "not_found",
+      `cannot read the output of attempt ${read.attemptId} on node ${context.nodeId} ` +
+        `(${error instanceof Error ? error.message : String(error)})`,
     );
   }
 }

@@ -7,7 +7,7 @@ import { unpackFiles } from "../../blobs/formats/files-pack.ts";
 import { asBuffer } from "../../lib/as-buffer.ts";
 import { InvariantError } from "../../lib/assert.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
-import { type NlError, nlError } from "../../model/error-code.ts";
+import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import { attemptId, isJobId } from "../../model/ids.ts";
 import type { ArtifactChunk, ArtifactRequest } from "../../platform/artifact-reader.ts";
 import { hasCollectedFiles } from "../../state/blobs/attempt-data.ts";
@@ -101,7 +101,7 @@ async function* here(
   } catch (error) {
     if (error instanceof InvariantError) throw error;
     const what = `cannot read the artifacts of attempt ${request.attemptId}`;
-    yield err(nlError("not_found", `${what} on node ${context.nodeId}`, String(error)));
+    yield failWith("not_found", `${what} on node ${context.nodeId}`, String(error));
   }
 }
 
@@ -128,7 +128,7 @@ export function endedAttempt(
   const sentence =
     `${what} has ${number === 0 ? "" : "not "}finished: artifacts are collected when an ` +
     "attempt finishes";
-  return err(nlError("wrong_state", sentence, `nl wait ${job.id}`));
+  return failWith("wrong_state", sentence, `nl wait ${job.id}`);
 }
 
 /** The path as it is stored. */

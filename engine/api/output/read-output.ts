@@ -4,7 +4,7 @@ import {
   type ReadOutputRequest,
 } from "../../../proto/gen/nl/v1/jobs.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
-import { type NlError, nlError } from "../../model/error-code.ts";
+import { failWith, type NlError } from "../../model/error-code.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { Attempt, ClusterView, Job } from "../../state/cluster-state.ts";
 import { hasFinished } from "../jobs/get-job.ts";
@@ -119,12 +119,10 @@ const isFinished = (attempt: Attempt): boolean =>
 function nothingThere(job: Job | undefined, cursor: Cursor): Result<ChunkMessage, NlError> {
   const ran = job?.run?.attempt ?? 0;
   if (job !== undefined && cursor.attempt > ran && !cursor.orLater) {
-    return err(
-      nlError(
-        "not_found",
-        `job ${job.id} has no attempt ${cursor.attempt} (attempts so far: ${ran})`,
-        `nl inspect ${job.id} shows every attempt`,
-      ),
+    return failWith(
+      "not_found",
+      `job ${job.id} has no attempt ${cursor.attempt} (attempts so far: ${ran})`,
+      `nl inspect ${job.id} shows every attempt`,
     );
   }
   return ok(emptyChunk(cursor));

@@ -1,7 +1,7 @@
 import type { ManyAnswer, ManyRequest, ManyResponse } from "../../../proto/gen/nl/v1/calls.ts";
 import { asBuffer } from "../../lib/as-buffer.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
-import { type NlError, nlError } from "../../model/error-code.ts";
+import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import { waitForQueueSpace } from "../jobs/submit/submit-job.ts";
 import { noteRejection } from "./admit-caller.ts";
 import { type Caller, rejectMethod } from "./caller.ts";
@@ -52,7 +52,7 @@ async function answerWithCapacity(
   one: Method,
   bytes: Buffer,
 ): Promise<Result<Uint8Array, NlError>> {
-  if (bytes.length > one.limitBytes) return err(nlError("too_large", "the request is too large"));
+  if (bytes.length > one.limitBytes) return failWith("too_large", "the request is too large");
   for (;;) {
     const answer = await one.run(context, caller, bytes);
     if (answer.ok || answer.error.code !== "overloaded") return answer;

@@ -1,5 +1,5 @@
 import { err, ok, type Result } from "../../lib/result.ts";
-import { type NlError, nlError } from "../../model/error-code.ts";
+import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import type { NodeId } from "../../model/ids.ts";
 import type { Rpc } from "../../model/wire/rpc.ts";
 import type { NodeRecord } from "../../state/cluster-state.ts";
@@ -58,7 +58,7 @@ export async function callRunningNode<Req, Res>(
 ): Promise<Result<Res, NlError>> {
   const node = context.replica.view.nodes.get(nodeId);
   const sentence = `node ${nodeId}, which runs the job, is unreachable`;
-  const unreachable = err(nlError("unreachable", sentence, "check the nodes with nl status"));
+  const unreachable = failWith("unreachable", sentence, "check the nodes with nl status");
   if (node === undefined || caller.forwarded) return unreachable;
   const answer = await callNode(context, caller, {
     ...nodeCall,

@@ -1,7 +1,7 @@
 import { ForwardRequest, ForwardResponse } from "../../../proto/gen/nl/v1/forward.ts";
 import { asBuffer } from "../../lib/as-buffer.ts";
-import { err, ok, type Result } from "../../lib/result.ts";
-import { type NlError, nlError } from "../../model/error-code.ts";
+import { ok, type Result } from "../../lib/result.ts";
+import { failWith, type NlError } from "../../model/error-code.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import { parsePrincipal } from "../../security/identity.ts";
 import { parseMaxRole, parsePresented } from "../../security/presented-credential.ts";
@@ -16,9 +16,7 @@ export async function answerForwarded(
   const request = decode(bytes);
   const original = request && callerIn(request);
   if (request === null || original === null) {
-    return err(
-      nlError("invalid_argument", "a forwarded call must specify the caller and the method"),
-    );
+    return failWith("invalid_argument", "a forwarded call must specify the caller and the method");
   }
   const caller = { ...hop, ...original, forwarded: true };
   const answer = await call(request.method, caller, asBuffer(request.request));

@@ -1,5 +1,5 @@
-import { err, ok, type Result } from "../../lib/result.ts";
-import { type NlError, nlError } from "../../model/error-code.ts";
+import { ok, type Result } from "../../lib/result.ts";
+import { failWith, type NlError } from "../../model/error-code.ts";
 import type { OperationPolicy } from "../../model/operations.ts";
 import type { ServedRpc } from "../../model/wire/rpc.ts";
 import type { Caller } from "./caller.ts";
@@ -43,12 +43,10 @@ function decode<Req, Res>(rpc: ServedRpc<Req, Res>, bytes: Buffer): Result<Req, 
     return ok(rpc.requestDeserialize(bytes));
   } catch (error) {
     // The bytes are external input, so a decoding failure is the caller's error, not a bug.
-    return err(
-      nlError(
-        "invalid_argument",
-        `cannot decode the request of ${rpc.path}: ${String(error)}`,
-        "use a client of the same version",
-      ),
+    return failWith(
+      "invalid_argument",
+      `cannot decode the request of ${rpc.path}: ${String(error)}`,
+      "use a client of the same version",
     );
   }
 }

@@ -4,7 +4,7 @@ import { NodesService } from "../../../proto/gen/nl/v1/nodes.ts";
 import { ProgramsService } from "../../../proto/gen/nl/v1/programs.ts";
 import { UpkeepService } from "../../../proto/gen/nl/v1/upkeep.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
-import { type NlError, nlError } from "../../model/error-code.ts";
+import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import type { AttemptId } from "../../model/ids.ts";
 import type { ReadLocalUsage } from "../../model/usage/local-usage.ts";
 import type { GivenSettings } from "../../model/wire/backup-manifest.ts";
@@ -96,7 +96,7 @@ function answersOf(options: WorkerApiOptions): ReadonlyMap<string, Answering> {
       // A finished job reads no more input.
       if (attemptId === null) return ok({ offset: chunk.offset, closed: true });
       const taken = await tasks.writeInput({ attemptId, ...chunk });
-      return taken.ok ? taken : err(nlError("unreachable", taken.error, "submit the job again"));
+      return taken.ok ? taken : failWith("unreachable", taken.error, "submit the job again");
     }),
     answering(JobsService.signalJob, (request) =>
       signalHere(options, runningAttempt(request.jobId), request),

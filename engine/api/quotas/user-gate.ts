@@ -1,5 +1,5 @@
-import { err, ok, type Result } from "../../lib/result.ts";
-import { type NlError, nlError } from "../../model/error-code.ts";
+import { ok, type Result } from "../../lib/result.ts";
+import { failWith, type NlError } from "../../model/error-code.ts";
 import { authorOf, type Caller } from "../pipeline/caller.ts";
 import type { WatchSink } from "../watch/subscriber.ts";
 import type { WatchSession } from "../watch/watch-hub.ts";
@@ -25,8 +25,11 @@ export class UserGate {
     const open = this.#open.get(user) ?? 0;
     if (open >= this.#limit) {
       const sentence = `you have ${open} ${this.#noun} on this node, which is the limit per user`;
-      return err(
-        nlError("overloaded", sentence, "close some of them, or use another node", RETRY_MILLIS),
+      return failWith(
+        "overloaded",
+        sentence,
+        "close some of them, or use another node",
+        RETRY_MILLIS,
       );
     }
     this.#open.set(user, open + 1);

@@ -4,7 +4,7 @@ import type {
 } from "../../../proto/gen/nl/v1/schedules.ts";
 import { rejectAlertRules } from "../../documents/schedules/alert-rules.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
-import { type NlError, nlError } from "../../model/error-code.ts";
+import { failWith, type NlError } from "../../model/error-code.ts";
 import { type AlertRules, hasAlertRules } from "../../model/schedule.ts";
 import {
   healthOf,
@@ -26,9 +26,7 @@ export function alertRulesOf(
   const tooOld = hasAlertRules(rules) ? needsLevel(view, "alert", SCHEDULE_HEALTH) : null;
   if (tooOld !== null) return err(tooOld);
   const error = rejectAlertRules(rules);
-  return error === null
-    ? ok(rules)
-    : err(nlError("invalid_spec", `${error.field}: ${error.message}`));
+  return error === null ? ok(rules) : failWith("invalid_spec", `${error.field}: ${error.message}`);
 }
 
 export function healthMessage(

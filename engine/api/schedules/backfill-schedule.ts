@@ -7,7 +7,7 @@ import {
 } from "../../../proto/gen/nl/v1/schedules.ts";
 import { assert } from "../../lib/assert.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
-import { type NlError, nlError } from "../../model/error-code.ts";
+import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import { PIPELINES_LEVEL } from "../../model/feature-level.ts";
 import { isJobId } from "../../model/ids.ts";
 import { BACKFILL_PARALLEL_MAX } from "../../model/schedule.ts";
@@ -94,7 +94,7 @@ export async function cancelBackfill(
   if (!mayAccess(actor, schedule)) return err(rejectionError({ kind: "not-your-schedule", name }));
   const backfillId = replica.view.records(BACKFILL).get(name)?.backfillId;
   if (backfillId === undefined) {
-    return err(nlError("wrong_state", `schedule ${name} has no backfill`, "nl schedule ls"));
+    return failWith("wrong_state", `schedule ${name} has no backfill`, "nl schedule ls");
   }
   const cancelled = await proposeOne(context, caller, {
     body: { kind: "cancel-backfill", name, backfillId, mayChangeAny: actor.anyOwner },

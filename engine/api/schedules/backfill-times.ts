@@ -2,8 +2,8 @@ import { nextInstant } from "../../calendar/instants.ts";
 import { instantOf } from "../../calendar/time-zones.ts";
 import { expandTimeWords } from "../../documents/time-words.ts";
 import { localTime } from "../../lib/local-time.ts";
-import { err, ok, type Result } from "../../lib/result.ts";
-import { type NlError, nlError } from "../../model/error-code.ts";
+import { ok, type Result } from "../../lib/result.ts";
+import { failWith, type NlError } from "../../model/error-code.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import type { Timing } from "../../model/schedule.ts";
 import type { Timers } from "../../platform/timers.ts";
@@ -87,4 +87,4 @@ function extendedTo({ when, timezone, startsAt }: Timing, before: UnixMillis): T
   return { when, timezone, startsAt: (startsAt - steps * when.everyMillis) as UnixMillis };
 }
 
-const invalid = (message: string, hint: string) => err(nlError("invalid_argument", message, hint));
+const invalid = (message: string, hint: string) => failWith("invalid_argument", message, hint);

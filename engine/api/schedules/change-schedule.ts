@@ -8,7 +8,7 @@ import {
   SchedulesService,
 } from "../../../proto/gen/nl/v1/schedules.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
-import { type NlError, nlError } from "../../model/error-code.ts";
+import { failWith, type NlError } from "../../model/error-code.ts";
 import { isJobId, type JobId } from "../../model/ids.ts";
 import { mayAccess } from "../../security/ownership.ts";
 import { rejectFlowIds } from "../../state/access/id-owners.ts";
@@ -95,7 +95,7 @@ export async function runSchedule(
   const firing = history.findLast((one) => one.instant === instant);
   if (firing?.outcome === "refused") {
     const message = `schedule ${name} cannot start: ${firing.detail}`;
-    return err(nlError("refused", message, `nl schedule get ${name}`));
+    return failWith("refused", message, `nl schedule get ${name}`);
   }
   return ok({ index: ran.value.index, jobIds: [...startedBy(context, name, jobId)] });
 }

@@ -1,6 +1,6 @@
 import { SchedulesService } from "../../../proto/gen/nl/v1/schedules.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
-import { type NlError, nlError } from "../../model/error-code.ts";
+import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import { mayAccess } from "../../security/ownership.ts";
 import { notYourUpload } from "../../state/access/rejection.ts";
 import { isRestrictedSpec, restrictSpec } from "../../state/access/restricted-spec.ts";
@@ -32,11 +32,11 @@ export async function jobsWithValues(
   const { id: name, source, principal } = schedule;
   if (!mayAccess(actorOf(caller, SchedulesService.putSchedule.path), schedule)) {
     const message = `schedule ${name} belongs to ${ownerName(schedule)}: only its owner or an administrator can set parameters`;
-    return err(nlError("forbidden", message, "omit -p to use the defaults"));
+    return failWith("forbidden", message, "omit -p to use the defaults");
   }
   if (source === "") {
     const hint = "declare them next to jobs: nl help schedules";
-    return err(nlError("invalid_argument", `schedule ${name} has no parameters`, hint));
+    return failWith("invalid_argument", `schedule ${name} has no parameters`, hint);
   }
   const rendered = await renderJobs({ name, source }, given);
   if (!rendered.ok) return rendered;

@@ -9,7 +9,7 @@ import { nextInstant } from "../../calendar/instants.ts";
 import { notOneOf, type SpecError, specError } from "../../documents/jobs/spec-error.ts";
 import { rejectSchedule } from "../../documents/schedules/schedule-rules.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
-import { type NlError, nlError } from "../../model/error-code.ts";
+import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import { PIPELINES_LEVEL } from "../../model/feature-level.ts";
 import { withoutRestriction } from "../../model/restricted.ts";
 import { NO_ALERT_RULES, OVERLAPS } from "../../model/schedule.ts";
@@ -53,7 +53,7 @@ export async function putSchedule(
   const tooOld = needsLevel(view, "scheduling jobs");
   if (tooOld !== null) return err(tooOld);
   if (schedule === undefined)
-    return err(nlError("invalid_argument", "the request contains no schedule"));
+    return failWith("invalid_argument", "the request contains no schedule");
   const rendered = await withRenderedJobs(view, withDefaults(schedule));
   if (!rendered.ok) return rendered;
   const known = view.records(SCHEDULE).get(schedule.name);
@@ -212,7 +212,7 @@ function ownedAfter(
   // A change by one administrator to another administrator's schedule grants no new rights.
   if (known.mayUseAll && ownerRights(view, known.principal).mayBeAdmin) return own;
   const message = `schedule ${known.id} belongs to ${ownerName(known)}: only its owner can change its jobs`;
-  return err(nlError("forbidden", message, TAKE_OVER_HINT));
+  return failWith("forbidden", message, TAKE_OVER_HINT);
 }
 
 function compared(
@@ -274,7 +274,7 @@ export function admitJobs(
     const rejection = rejectNotified(notified, notifications);
     if (rejection !== null) return err(rejection);
     const decoded = decodeSpec(canonical);
-    if (!decoded.ok) return err(nlError("invalid_spec", decoded.error));
+    if (!decoded.ok) return failWith("invalid_spec", decoded.error);
     admitted.push({ name, spec: canonical, secrets });
     specs.push({ name, spec: decoded.value });
   }

@@ -2,7 +2,7 @@ import type { ScheduleDefinition as DefinitionMessage } from "../../../proto/gen
 import type { TemplateParameter } from "../../../proto/gen/nl/v1/templates.ts";
 import { placedError } from "../../documents/templates/typed-jobs.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
-import { type NlError, nlError } from "../../model/error-code.ts";
+import { failWith, type NlError } from "../../model/error-code.ts";
 import { scheduleToMessage } from "../../model/wire/schedule-message.ts";
 import type { Schedule } from "../../state/schedules/schedule.ts";
 import { parameterMessage } from "../templates/template-values.ts";
@@ -27,7 +27,7 @@ export async function renderJobs(
   if (error.kind === "refused") return err(error.error);
   const { field, message, suggestion } = placedError(error);
   const sentence = [`schedule ${schedule.name}`, field, message].filter(Boolean).join(": ");
-  return err(nlError("invalid_spec", sentence, suggestion));
+  return failWith("invalid_spec", sentence, suggestion);
 }
 
 /** `renderJobs` wrote this JSON. */

@@ -1,8 +1,8 @@
 import { createHash } from "node:crypto";
 import { JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
 import { TemplatesService } from "../../../proto/gen/nl/v1/templates.ts";
-import { err, ok, type Result } from "../../lib/result.ts";
-import { type NlError, nlError } from "../../model/error-code.ts";
+import { ok, type Result } from "../../lib/result.ts";
+import { failWith, type NlError } from "../../model/error-code.ts";
 import { type JobSpec, SPEC_FILES_BYTES_MAX } from "../../model/job-spec.ts";
 import { carryLargePayload, payloadTar } from "../../model/large-payload.ts";
 import type { Rpc } from "../../model/wire/rpc.ts";
@@ -35,10 +35,9 @@ export async function specByType(
   });
   if (!rendered.ok) return rendered;
   const { spec: message, payloadPlace } = rendered.value;
-  if (message === undefined)
-    return err(nlError("internal", `template ${name} did not produce a job`));
+  if (message === undefined) return failWith("internal", `template ${name} did not produce a job`);
   const spec = specFromMessage(message);
-  if (!spec.ok) return err(nlError("invalid_spec", spec.error));
+  if (!spec.ok) return failWith("invalid_spec", spec.error);
   return isLarge ? withUpload(call, spec.value, { payload, target: payloadPlace }) : spec;
 }
 
@@ -50,7 +49,7 @@ async function withUpload(
   const carried = carryLargePayload(spec, target);
   if (carried === null) {
     const sentence = `the payload exceeds the 64 KiB that this template accepts at ${target}`;
-    return err(nlError("too_large", sentence, "set payload: /work/input in the template"));
+    return failWith("too_large", sentence, "set payload: /work/input in the template");
   }
   const tar = payloadTar(carried, payload);
   const hash = createHash("sha256").update(tar).digest("hex");

@@ -9,9 +9,9 @@ import {
   WorkerService,
 } from "../../../proto/gen/nl/v1/worker.ts";
 import { assert } from "../../lib/assert.ts";
-import { err, ok, type Result } from "../../lib/result.ts";
+import { ok, type Result } from "../../lib/result.ts";
 import { type BlobId, isBlobId, uploadBlob } from "../../model/blobs/blob-id.ts";
-import { type NlError, nlError } from "../../model/error-code.ts";
+import { failWith, type NlError } from "../../model/error-code.ts";
 import { STORE_LEVEL } from "../../model/feature-level.ts";
 import type { NodeId } from "../../model/ids.ts";
 import { USER_LIMITS } from "../../model/users/user-limits.ts";
@@ -50,7 +50,7 @@ export async function putUpload(
   assert(principal.kind === "user", "only users may send uploads");
   // A query takes no disk space, and the leader sends one before it accepts a job.
   const shortage = forwarded && request.data.length === 0 ? null : context.diskShortage();
-  if (shortage !== null) return err(nlError("low_disk", shortage, "upload through another node"));
+  if (shortage !== null) return failWith("low_disk", shortage, "upload through another node");
   const limitBytes = hasLimits(caller) ? USER_LIMITS.uploadBytes : Number.POSITIVE_INFINITY;
   const [taken, isCopied] = await Promise.all([
     context.uploads.put(request, { user: principal.name, limitBytes }),
@@ -117,7 +117,7 @@ export async function hasUploadAt(
     return ok(complete && (perUser || trustsOlder));
   }
   const sentence = `node ${node.id}, which may have upload ${hash}, is not responding`;
-  return err(nlError("unreachable", sentence, "try again, or send the upload again"));
+  return failWith("unreachable", sentence, "try again, or send the upload again");
 }
 
 /** Serves an upload to a node below feature level 6. Newer ones call `Blobs.ReadBlobs`. */
@@ -130,12 +130,14 @@ export async function readUpload(
   if (!mayRead(context, caller, hash)) await readView(context, caller, false);
   if (!mayRead(context, caller, hash)) {
     const sentence = `no attempt assigned to ${authorOf(caller.principal)} uses this upload`;
-    return err(
-      nlError("forbidden", sentence, "a worker can read only the uploads of its own attempts"),
+    return failWith(
+      "forbidden",
+      sentence,
+      "a worker can read only the uploads of its own attempts",
     );
   }
   const found = /^[0-9a-f]{64}$/.test(hash) ? await context.uploads.read(hash, offset) : null;
-  if (found === null) return err(nlError("not_found", `upload ${hash} not found on this node`));
+  if (found === null) return failWith("not_found", `upload ${hash} not found on this node`);
   return ok({ data: Buffer.from(found.data), totalBytes: found.totalBytes });
 }
 

@@ -1,6 +1,6 @@
 import type { WatchRequest } from "../../../proto/gen/nl/v1/watch.ts";
-import { err, ok, type Result } from "../../lib/result.ts";
-import { type NlError, nlError } from "../../model/error-code.ts";
+import { ok, type Result } from "../../lib/result.ts";
+import { failWith, type NlError } from "../../model/error-code.ts";
 import type { JobId } from "../../model/ids.ts";
 import { resolveJob } from "../jobs/resolve-job.ts";
 import type { Caller } from "../pipeline/caller.ts";
@@ -61,5 +61,5 @@ function revisionOf(text: string): Result<Revision | null, NlError> {
   if (text === "") return ok(null);
   const revision = parseRevision(text);
   if (revision !== null) return ok(revision);
-  return err(nlError("invalid_argument", "invalid revision", "use the revision of the last event"));
+  return failWith("invalid_argument", "invalid revision", "use the revision of the last event");
 }

@@ -1,8 +1,8 @@
-import { err, ok } from "../../lib/result.ts";
+import { ok } from "../../lib/result.ts";
 import { BadCopyError } from "../../model/blobs/bad-copy-error.ts";
 import { OBJECT_STORE } from "../../model/blobs/blob-id.ts";
 import { READ_BYTES_MAX } from "../../model/blobs/store-limits.ts";
-import { nlError } from "../../model/error-code.ts";
+import { failWith } from "../../model/error-code.ts";
 import { dataDirectory } from "../../model/node/object-store-settings.ts";
 import type { BlobLink, BlobRange, ObjectStorage } from "../../platform/blob-store.ts";
 
@@ -39,7 +39,7 @@ export function withObjectStore(
       } catch (error) {
         onError();
         const message = `object storage is unavailable: ${(error as Error).message}`;
-        return err(nlError("unreachable", message, "see nl status", 1_000));
+        return failWith("unreachable", message, "see nl status", 1_000);
       }
     },
   };

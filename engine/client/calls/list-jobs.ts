@@ -3,8 +3,7 @@ import {
   ListJobsRequest,
   type ListJobsResponse,
 } from "../../../proto/gen/nl/v1/jobs.ts";
-import { err } from "../../lib/result.ts";
-import { nlError } from "../../model/error-code.ts";
+import { failWith } from "../../model/error-code.ts";
 import type { CallResult } from "../client.ts";
 import type { UnaryCalls } from "../unary-calls.ts";
 
@@ -20,12 +19,10 @@ export async function listJobs(
   if (!answer.ok) return answer;
   const { filtered, activeAt } = answer.value;
   if ((filtered || !isNewer(request)) && activeAt === request.activeAt) return answer;
-  return err(
-    nlError(
-      "refused",
-      "the node runs an older nl that does not support these filters",
-      "upgrade that node: nl help upgrades",
-    ),
+  return failWith(
+    "refused",
+    "the node runs an older nl that does not support these filters",
+    "upgrade that node: nl help upgrades",
   );
 }
 

@@ -1,6 +1,6 @@
 import { type Job, JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
-import { err, ok, type Result } from "../../lib/result.ts";
-import { type NlError, nlError } from "../../model/error-code.ts";
+import { ok, type Result } from "../../lib/result.ts";
+import { failWith, type NlError } from "../../model/error-code.ts";
 import type { UnaryCalls } from "../unary-calls.ts";
 
 /** A node responds within 30 s; the remainder allows for a slow one. */
@@ -23,18 +23,14 @@ export async function waitJob(
     if (!answer.ok) return answer;
     const { job } = answer.value;
     if (job === undefined)
-      return err(
-        nlError(
-          "internal",
-          "the response contains no job",
-          "compare the client and server versions: nl version",
-        ),
+      return failWith(
+        "internal",
+        "the response contains no job",
+        "compare the client and server versions: nl version",
       );
     if (FINISHED.has(job.state)) return ok(job);
     // A prefix may stop being unique while the job runs.
     jobId = job.id;
   }
-  return err(
-    nlError("timed_out", `job ${jobId} has not finished yet`, "keep waiting with nl wait"),
-  );
+  return failWith("timed_out", `job ${jobId} has not finished yet`, "keep waiting with nl wait");
 }

@@ -1,8 +1,8 @@
 import { createHash, randomBytes } from "node:crypto";
 import { cleanLine } from "../../lib/clean-text.ts";
 import { isMapping } from "../../lib/is-mapping.ts";
-import { err, type Result } from "../../lib/result.ts";
-import { type NlError, nlError } from "../../model/error-code.ts";
+import type { Result } from "../../lib/result.ts";
+import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import type { IdentityProvider } from "../log-in.ts";
 
 export type Fields = Readonly<Record<string, unknown>>;
@@ -46,7 +46,7 @@ export class Provider {
       );
     } catch (cause) {
       const why = cause instanceof Error ? cause.message : String(cause);
-      return err(nlError("unreachable", `cannot reach ${issuer}: ${why}`, "try again"));
+      return failWith("unreachable", `cannot reach ${issuer}: ${why}`, "try again");
     }
   }
 

@@ -1,7 +1,7 @@
 import { writeFile } from "node:fs/promises";
 import { objectChunks } from "../../blobs/object-store/read-objects.ts";
-import { err, type Result } from "../../lib/result.ts";
-import { type NlError, nlError } from "../../model/error-code.ts";
+import type { Result } from "../../lib/result.ts";
+import { failWith, type NlError } from "../../model/error-code.ts";
 import type { ObjectStoreAccess } from "../../model/node/object-store-settings.ts";
 import { findBackup } from "../../offline/stored-backups.ts";
 import type { Environment } from "../../storage/object-store/s3-options.ts";
@@ -35,6 +35,6 @@ export async function downloadBackup(
     const hint = "check the URL, the endpoint and the keys: nl help object-storage";
     const code =
       error instanceof S3Error && error.code === "NoSuchBucket" ? "not_found" : "refused";
-    return err(nlError(code, (error as Error).message, hint));
+    return failWith(code, (error as Error).message, hint);
   }
 }

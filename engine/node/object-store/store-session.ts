@@ -2,9 +2,8 @@ import { BlobKeeper } from "../../blobs/blob-keeper.ts";
 import { ObjectBlobStore } from "../../blobs/object-store/object-blob-store.ts";
 import type { BlobSettings } from "../../blobs/settings.ts";
 import type { Hasher } from "../../blobs/verify-copy.ts";
-import { err } from "../../lib/result.ts";
 import { type BlobId, OBJECT_STORE } from "../../model/blobs/blob-id.ts";
-import { nlError } from "../../model/error-code.ts";
+import { failWith } from "../../model/error-code.ts";
 import { V1_LEVEL } from "../../model/feature-level.ts";
 import type { BlobControl, BlobLink, ObjectStorage } from "../../platform/blob-store.ts";
 import { BLOB } from "../../state/blobs/blob.ts";
@@ -105,7 +104,7 @@ export class StoreSession {
         if (signal.aborted) return;
         if (hasResponded) return control.sync(report, done);
         onError();
-        done(err(nlError("unreachable", "object storage does not respond")));
+        done(failWith("unreachable", "object storage does not respond"));
       }),
     );
   }

@@ -1,5 +1,5 @@
 import { err, ok, type Result } from "../../lib/result.ts";
-import { type NlError, nlError } from "../../model/error-code.ts";
+import { failWith, type NlError } from "../../model/error-code.ts";
 import type { Authority } from "../certificates/certificates.ts";
 import type { LoadAuthorities } from "../certificates/held-certificates.ts";
 import { deriveSealingKey, type Sealed, type SealingKey, seal, unseal } from "./sealing.ts";
@@ -17,7 +17,7 @@ export class Vault {
   async seal(name: string, value: Uint8Array): Promise<Result<Sealed, NlError>> {
     const [key] = await this.#loadKeys();
     if (key !== undefined) return ok(seal(key, name, value));
-    return err(nlError("refused", NO_KEY, "try another server: --addr HOST:PORT"));
+    return failWith("refused", NO_KEY, "try another server: --addr HOST:PORT");
   }
 
   /** An error is one sentence. */

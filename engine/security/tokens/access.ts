@@ -1,5 +1,5 @@
 import { err, ok, type Result } from "../../lib/result.ts";
-import { type NlError, nlError } from "../../model/error-code.ts";
+import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import type { Clock } from "../../platform/clock.ts";
 import type { CertificateFileError } from "../certificates/certificate-files.ts";
@@ -136,7 +136,7 @@ export class Access {
       if ("user" in verified) return ok(verified);
       why ||= verified.why;
     }
-    return err(nlError("unauthenticated", why, "create a new one: nl token create"));
+    return failWith("unauthenticated", why, "create a new one: nl token create");
   }
 
   /** Issues a client certificate for a user's signing request, never a node certificate. */
@@ -158,7 +158,7 @@ export class Access {
     const certified = await certifyClient(signing, client);
     if (certified.ok) return certified;
     const why = "detail" in certified.error ? certified.error.detail : "invalid name";
-    return err(nlError("invalid_argument", `invalid certificate request: ${why}`));
+    return failWith("invalid_argument", `invalid certificate request: ${why}`);
   }
 
   /** Creates a one-time code that logs a browser in as that user, on this node only. */
@@ -172,7 +172,7 @@ export class Access {
     const own = [...this.#codes].filter(([, one]) => one.guest.user.name === guest.user.name);
     for (const [code] of own.slice(0, 1 - USER_CODES_MAX)) this.#codes.delete(code);
     if (this.#codes.size >= CODES_MAX) {
-      return err(nlError("overloaded", "too many browser logins are pending", "", 1_000));
+      return failWith("overloaded", "too many browser logins are pending", "", 1_000);
     }
     const code = randomWord(CODE_BYTES);
     const expiresAt = (now + CODE_MILLIS) as UnixMillis;

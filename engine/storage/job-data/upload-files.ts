@@ -1,7 +1,7 @@
 import { mkdir, open, rename, rm, utimes, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { err, ok, type Result } from "../../lib/result.ts";
-import { type NlError, nlError } from "../../model/error-code.ts";
+import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import {
   UPLOAD_BYTES_MAX,
   UPLOAD_CHUNK_BYTES,
@@ -229,7 +229,7 @@ function touch(path: string): Promise<boolean> {
 }
 
 const invalid = (sentence: string): Result<never, NlError> =>
-  err(nlError("invalid_argument", sentence, "try again, or upload less"));
+  failWith("invalid_argument", sentence, "try again, or upload less");
 
 const overLimit = ({ limitBytes }: Uploader): NlError =>
   nlError(

@@ -18,7 +18,7 @@ import {
   ListJobsRequest as ListNlJobs,
 } from "../../../../proto/gen/nl/v1/jobs.ts";
 import { err, ok, type Result } from "../../../lib/result.ts";
-import { fromFailure, type NlError, nlError } from "../../../model/error-code.ts";
+import { failWith, fromFailure, type NlError } from "../../../model/error-code.ts";
 import { type JobId, mintJobId } from "../../../model/ids.ts";
 import { levelOfSpec } from "../../../model/job-fields/spec-defaults.ts";
 import type { JobSpec } from "../../../model/job-spec.ts";
@@ -40,7 +40,7 @@ export async function submitConductorJob(
   const denial = await compatCall.api.reject(compatCall.caller, JobsService.submitJob.path);
   if (denial !== null) return err(denial);
   if (request.type === "") {
-    return err(nlError("invalid_argument", "type: is required", "list types with nl template ls"));
+    return failWith("invalid_argument", "type: is required", "list types with nl template ls");
   }
   const original = referencedJob(request.payload);
   const jobId = await (original === null
@@ -75,10 +75,10 @@ async function submitAgain(
   const message = found.value.spec;
   if (message?.labels[TYPE_LABEL] !== request.type) {
     const sentence = `payload: refers to job ${jobId}, which is not of type ${request.type}`;
-    return err(nlError("invalid_argument", sentence, "send the payload itself"));
+    return failWith("invalid_argument", sentence, "send the payload itself");
   }
   const before = specFromMessage(message);
-  if (!before.ok) return err(nlError("invalid_spec", before.error));
+  if (!before.ok) return failWith("invalid_spec", before.error);
   const spec = specToMessage(withOptions(before.value, request));
   const newJobId = mintJobId((n) => compatCall.platform.random.below(n));
   const rerun = { jobId, newJobId, spec, onlyFailed: false };
@@ -151,7 +151,7 @@ export async function retryFromDlq(
   if (!found.ok) return found;
   const { state } = found.value;
   if (state !== "failed") {
-    return err(nlError("wrong_state", `job ${jobId} is ${state}: only failed jobs can be retried`));
+    return failWith("wrong_state", `job ${jobId} is ${state}: only failed jobs can be retried`);
   }
   const newJobId = mintJobId((n) => compatCall.platform.random.below(n));
   const request = { jobId, newJobId, spec: undefined, onlyFailed: false };
@@ -178,7 +178,7 @@ async function listPart(
   const limit = requested.limit > 0 ? requested.limit : Math.max(READ_MAX - offset, 1);
   if (offset + limit > READ_MAX) {
     const sentence = `offset: at most ${READ_MAX} jobs can be listed`;
-    return err(nlError("invalid_argument", sentence, "to list all jobs, use nl ps"));
+    return failWith("invalid_argument", sentence, "to list all jobs, use nl ps");
   }
   const jobs: Job[] = [];
   let [cursor, total] = ["", 0];

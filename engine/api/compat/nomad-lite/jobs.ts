@@ -9,7 +9,7 @@ import type {
 import { JobsService } from "../../../../proto/gen/nl/v1/jobs.ts";
 import { plainSpec } from "../../../documents/jobs/plain-spec.ts";
 import { err, ok, type Result } from "../../../lib/result.ts";
-import { type NlError, nlError } from "../../../model/error-code.ts";
+import { failWith, type NlError } from "../../../model/error-code.ts";
 import { type JobId, mintJobId } from "../../../model/ids.ts";
 import { specToMessage } from "../../../model/wire/spec-message.ts";
 import { type CompatCall, callForNumbers, callNativeApi } from "../call-api.ts";
@@ -27,7 +27,7 @@ export async function submitNomadJob(
   const bytes = Buffer.byteLength(command);
   if (command.trim() === "" || bytes > COMMAND_BYTES_MAX) {
     const sentence = `command: must have 1 to ${COMMAND_BYTES_MAX} bytes, not ${bytes}`;
-    return err(nlError("invalid_argument", sentence, "use nl submit for longer commands"));
+    return failWith("invalid_argument", sentence, "use nl submit for longer commands");
   }
   const { random, clock } = compatCall.platform;
   const jobId = mintJobId((n) => random.below(n));
@@ -51,7 +51,7 @@ export async function cancelNomadJob(
     stopped.error.code === "already_over" ? await fetchJob(compatCall, jobId.value) : null;
   // nomad-lite documents this sentence, so scripts may match it.
   return job?.ok && job.value.finishedAt > 0
-    ? err(nlError("already_over", `job is already ${job.value.state}`))
+    ? failWith("already_over", `job is already ${job.value.state}`)
     : err(asTheyKnowIt(stopped.error, jobId.value));
 }
 

@@ -1,7 +1,7 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { isBetweenSpecs, specLineError, withoutComma } from "../../../documents/jobs/spec-line.ts";
 import { err, type Result } from "../../../lib/result.ts";
-import { fromFailure, type NlError, nlError } from "../../../model/error-code.ts";
+import { failWith, fromFailure, type NlError, nlError } from "../../../model/error-code.ts";
 import { TYPE_LABEL } from "../../../model/template-labels.ts";
 import { versioned } from "../../../records/versioned.ts";
 import { toProblem } from "../../http/problem.ts";
@@ -95,7 +95,7 @@ function readLine(
 ): Promise<Line["submission"]> {
   if (text === null) return Promise.resolve(err(tooLong()));
   const error = specLineError(text);
-  if (error !== null) return Promise.resolve(err(nlError("invalid_spec", `the line ${error}`)));
+  if (error !== null) return Promise.resolve(failWith("invalid_spec", `the line ${error}`));
   return readSubmission(call, withoutComma(text), batchOptions);
 }
 
