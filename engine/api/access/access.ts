@@ -1,18 +1,9 @@
-import type {
-  CreateLoginRequest,
-  CreateLoginResponse,
-  CreateTokenRequest,
-  CreateTokenResponse,
-  WhoAmIRequest,
-  WhoAmIResponse,
-} from "../../../proto/gen/nl/v1/access.ts";
-import { err, ok, type Result } from "../../lib/result.ts";
-import { failWith, type NlError } from "../../model/error-code.ts";
+import { err, ok } from "../../lib/result.ts";
+import { failWith } from "../../model/error-code.ts";
 import { credentialOf } from "../../security/presented-credential.ts";
 import { CREDENTIAL } from "../../state/access/credential.ts";
+import type { Handler } from "../operations/handler.ts";
 import { authorizeCaller } from "../pipeline/authorize-caller.ts";
-import type { Caller } from "../pipeline/caller.ts";
-import type { ApiContext } from "../pipeline/context.ts";
 import { readView } from "../pipeline/read.ts";
 import { grantCredential, ONLY_USERS } from "./credential-grant.ts";
 import { readUser } from "./read-user.ts";
@@ -21,11 +12,7 @@ import { readNote, recordCredential } from "./record-credential.ts";
 const LIFETIME_MILLIS_MAX = 366 * 24 * 3_600_000;
 
 /** Runs on the leader, which records the token. Every server can sign and verify tokens. */
-export async function createToken(
-  context: ApiContext,
-  caller: Caller,
-  request: CreateTokenRequest,
-): Promise<Result<CreateTokenResponse, NlError>> {
+export const createToken: Handler<"createToken"> = async (context, caller, request) => {
   const { principal } = caller;
   if (principal.kind !== "user") return err(ONLY_USERS);
   const { lifetimeMillis } = request;
@@ -62,14 +49,10 @@ export async function createToken(
     if (!listed.ok) return listed;
   }
   return ok({ token, tokenId: id, user: name, role, expiresAt });
-}
+};
 
 /** Only this node knows the login code, so the response has this node's address. */
-export function createLogin(
-  context: ApiContext,
-  caller: Caller,
-  _request: CreateLoginRequest,
-): Promise<Result<CreateLoginResponse, NlError>> {
+export const createLogin: Handler<"createLogin"> = (context, caller) => {
   const grant = grantCredential(context, caller, { kind: "session" });
   if (!grant.ok) return Promise.resolve(grant);
   const address = context.proxyUrl ?? context.webAddress();
@@ -88,14 +71,10 @@ export function createLogin(
   const { code, expiresAt } = made.value;
   const node = context.proxyUrl === null ? "" : `&node=${context.nodeId}`;
   return Promise.resolve(ok({ url: `${address}/login?code=${code}${node}`, expiresAt }));
-}
+};
 
 /** Returns the caller's identity after a linearizable read, so every node gives the same answer. */
-export async function describeCaller(
-  context: ApiContext,
-  caller: Caller,
-  _request: WhoAmIRequest,
-): Promise<Result<WhoAmIResponse, NlError>> {
+export const describeCaller: Handler<"whoAmI"> = async (context, caller) => {
   const reading = await readView(context, caller, false);
   if (!reading.ok) return reading;
   const authorized = authorizeCaller(caller, reading.value.view, context.platform.clock.now());
@@ -110,4 +89,4 @@ export async function describeCaller(
     shownId: credential.id,
     shownRole: credential.role,
   });
-}
+};

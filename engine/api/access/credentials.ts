@@ -1,15 +1,5 @@
 import { X509Certificate } from "node:crypto";
-import type {
-  IssueCertificateRequest,
-  IssueCertificateResponse,
-  ListCredentialsRequest,
-  ListCredentialsResponse,
-  LogInRequest,
-  LogInResponse,
-  RenewCertificateRequest,
-  RevokeCredentialRequest,
-  RevokeCredentialResponse,
-} from "../../../proto/gen/nl/v1/access.ts";
+import type { IssueCertificateResponse } from "../../../proto/gen/nl/v1/access.ts";
 import { AccessService } from "../../../proto/gen/nl/v1/access.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
@@ -24,6 +14,7 @@ import {
 import { accessOf } from "../../security/roles.ts";
 import { CREDENTIAL, type CredentialRecord } from "../../state/access/credential.ts";
 import { USER } from "../../state/access/user.ts";
+import type { Handler } from "../operations/handler.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { proposeOne } from "../pipeline/propose.ts";
@@ -40,38 +31,26 @@ import { readUser } from "./read-user.ts";
 import { readNote, recordCredential } from "./record-credential.ts";
 
 /** Runs on the leader. Only the key of the signing request is used; its subject is ignored. */
-export async function issueCertificate(
-  context: ApiContext,
-  caller: Caller,
-  request: IssueCertificateRequest,
-): Promise<Result<IssueCertificateResponse, NlError>> {
+export const issueCertificate: Handler<"issueCertificate"> = async (context, caller, request) => {
   const user = readUser(context.replica.view, request);
   if (!user.ok) return user;
   const note = readNote(request.note);
   if (!note.ok) return note;
   const wanted = { kind: "certificate", user: user.value } as const;
   return certify(context, caller, { wanted, requestPem: request.requestPem, note: note.value });
-}
+};
 
 /** Runs on the leader. A user with a valid certificate can renew it without an administrator. */
-export function renewCertificate(
-  context: ApiContext,
-  caller: Caller,
-  { requestPem }: RenewCertificateRequest,
-): Promise<Result<IssueCertificateResponse, NlError>> {
+export const renewCertificate: Handler<"renewCertificate"> = (context, caller, { requestPem }) => {
   const id = caller.credential === null ? "" : credentialOf(caller.credential);
   const note = context.replica.view.records(CREDENTIAL).get(id)?.note ?? "";
   return certify(context, caller, { wanted: { kind: "renewal" }, requestPem, note });
-}
+};
 
 /**
  * Runs on the leader. The certificate gets the presented role, which applies without a user record.
  */
-export async function logIn(
-  context: ApiContext,
-  caller: Caller,
-  { requestPem }: LogInRequest,
-): Promise<Result<LogInResponse, NlError>> {
+export const logIn: Handler<"logIn"> = async (context, caller, { requestPem }) => {
   const { principal } = caller;
   if (principal.kind !== "user") return err(ONLY_USERS);
   const wanted = { kind: "login" } as const;
@@ -81,7 +60,7 @@ export async function logIn(
   const servers = [...nodes.values()].filter(({ roles }) => roles.includes("server"));
   const addresses = servers.map(({ rpcAddress }) => rpcAddress);
   return ok({ ...issued.value, user: principal.name, role: principal.role, addresses });
-}
+};
 
 async function certify(
   context: ApiContext,
@@ -113,11 +92,7 @@ async function certify(
 }
 
 /** Lists the credentials that the caller may revoke. */
-export async function listCredentials(
-  context: ApiContext,
-  caller: Caller,
-  _request: ListCredentialsRequest,
-): Promise<Result<ListCredentialsResponse, NlError>> {
+export const listCredentials: Handler<"listCredentials"> = async (context, caller) => {
   const reading = await readView(context, caller, false);
   if (!reading.ok) return reading;
   const { view } = reading.value;
@@ -129,17 +104,13 @@ export async function listCredentials(
       createdAt >= trustedSince && expiresAt > now && !id.startsWith("session/") && mayManage(id),
   );
   return ok({ credentials, index: view.appliedIndex });
-}
+};
 
 /** Matches ids issued by the cluster, and serial numbers of certificates issued by other tools. */
 const CREDENTIAL_ID = /^(?:token\/[\w-]{16}|certificate\/[0-9a-f]{16,40}|session\/[0-9a-f]{32})$/;
 const TOKEN_MILLIS_MAX = 366 * 24 * 3_600_000;
 
-export async function revokeCredential(
-  context: ApiContext,
-  caller: Caller,
-  { id }: RevokeCredentialRequest,
-): Promise<Result<RevokeCredentialResponse, NlError>> {
+export const revokeCredential: Handler<"revokeCredential"> = async (context, caller, { id }) => {
   const { view } = context.replica;
   const rejection =
     needsLevel(view, "revoking a credential", CREDENTIAL) ?? rejectRevoking(context, caller, id);
@@ -157,7 +128,7 @@ export async function revokeCredential(
       ? await recordCredential(context, caller, body)
       : await proposeOne(context, caller, { body, subject: `revoking ${id}` });
   return revoked.ok ? ok({ index: revoked.value.index }) : revoked;
-}
+};
 
 function rejectRevoking(context: ApiContext, caller: Caller, id: string): NlError | null {
   if (!CREDENTIAL_ID.test(id)) {

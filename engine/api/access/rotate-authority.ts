@@ -1,9 +1,5 @@
 import { X509Certificate } from "node:crypto";
-import {
-  type RotateAuthorityRequest,
-  type RotateAuthorityResponse,
-  UpkeepService,
-} from "../../../proto/gen/nl/v1/upkeep.ts";
+import { type RotateAuthorityResponse, UpkeepService } from "../../../proto/gen/nl/v1/upkeep.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import type { UnixMillis } from "../../model/ids.ts";
@@ -19,6 +15,7 @@ import type { NodeRecord } from "../../state/cluster-state.ts";
 import { SECRET } from "../../state/secrets/secret.ts";
 import { holdAuthorities, renewNode } from "../nodes/renew-node.ts";
 import { isWorker, NO_KEY } from "../nodes/renew-worker.ts";
+import type { Handler } from "../operations/handler.ts";
 import { asThisNode, callOneNode } from "../pipeline/call-node.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
@@ -36,11 +33,7 @@ type Done = Result<unknown, NlError>;
  * trusted. All servers complete each step before the next starts, so that no node presents a
  * certificate that another does not trust. If a server does not respond, the step is repeated.
  */
-export async function rotateAuthority(
-  context: ApiContext,
-  caller: Caller,
-  { finish }: RotateAuthorityRequest,
-): Promise<Result<RotateAuthorityResponse, NlError>> {
+export const rotateAuthority: Handler<"rotateAuthority"> = async (context, caller, { finish }) => {
   const rejection = needsLevel(context.replica.view, "rotating the CA", RESEALING);
   if (rejection !== null) return err(rejection);
   const leave = context.rotations.enter();
@@ -52,7 +45,7 @@ export async function rotateAuthority(
   } finally {
     leave();
   }
-}
+};
 
 const ANOTHER = nlError("overloaded", "a CA rotation is already in progress", "try again", 1_000);
 

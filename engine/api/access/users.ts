@@ -1,13 +1,4 @@
-import type {
-  ListUsersRequest,
-  ListUsersResponse,
-  RemoveUserRequest,
-  RemoveUserResponse,
-  SetUserRequest,
-  SetUserResponse,
-} from "../../../proto/gen/nl/v1/access.ts";
-import { err, ok, type Result } from "../../lib/result.ts";
-import type { NlError } from "../../model/error-code.ts";
+import { err, ok } from "../../lib/result.ts";
 import { ACCESS_LEVEL } from "../../model/feature-level.ts";
 import { ROLES } from "../../security/identity.ts";
 import { mayAccess } from "../../security/ownership.ts";
@@ -16,8 +7,7 @@ import { USER } from "../../state/access/user.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { rejectionError } from "../../state/rejection-table.ts";
 import { SCHEDULE, type Schedule } from "../../state/schedules/schedule.ts";
-import type { Caller } from "../pipeline/caller.ts";
-import type { ApiContext } from "../pipeline/context.ts";
+import type { Handler } from "../operations/handler.ts";
 import { proposeOne } from "../pipeline/propose.ts";
 import { readView } from "../pipeline/read.ts";
 import { isOwner } from "./as-owner.ts";
@@ -25,11 +15,7 @@ import { needsLevel } from "./errors.ts";
 import { NO_ROLE, rejectUserName } from "./read-user.ts";
 
 /** Lists the users that have a record. Other users get the role in their credential. */
-export async function listUsers(
-  context: ApiContext,
-  caller: Caller,
-  _request: ListUsersRequest,
-): Promise<Result<ListUsersResponse, NlError>> {
+export const listUsers: Handler<"listUsers"> = async (context, caller) => {
   const reading = await readView(context, caller, false);
   if (!reading.ok) return reading;
   const { view } = reading.value;
@@ -37,13 +23,9 @@ export async function listUsers(
     .sort((a, b) => (a.id < b.id ? -1 : 1))
     .map(({ id: name, ...rest }) => ({ name, ...rest }));
   return ok({ users, index: view.appliedIndex });
-}
+};
 
-export async function setUser(
-  context: ApiContext,
-  caller: Caller,
-  request: SetUserRequest,
-): Promise<Result<SetUserResponse, NlError>> {
+export const setUser: Handler<"setUser"> = async (context, caller, request) => {
   const { name, disabled = null } = request;
   const { view } = context.replica;
   const rejection = needsLevel(view, "managing users", USER) ?? rejectUserName(view, name);
@@ -55,13 +37,9 @@ export async function setUser(
     subject: `updating user ${name}`,
   });
   return set.ok ? ok({ index: set.value.index }) : set;
-}
+};
 
-export async function removeUser(
-  context: ApiContext,
-  caller: Caller,
-  { name }: RemoveUserRequest,
-): Promise<Result<RemoveUserResponse, NlError>> {
+export const removeUser: Handler<"removeUser"> = async (context, caller, { name }) => {
   const rejection = rejectUserName(context.replica.view, name);
   if (rejection !== null) return err(rejection);
   // A cluster at feature level 1 has no users and does not know the command.
@@ -83,7 +61,7 @@ export async function removeUser(
     subject,
   });
   return removed.ok ? ok({ index: removed.value.index }) : removed;
-}
+};
 
 /**
  * Without the user's record, nothing would stop their schedules. Those that no listed credential

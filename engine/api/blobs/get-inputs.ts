@@ -1,4 +1,3 @@
-import type { GetInputsRequest, GetInputsResponse } from "../../../proto/gen/nl/v1/blobs.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { ManifestAnswer } from "../../model/blobs/manifest.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
@@ -8,21 +7,18 @@ import { NO_SUSPECTS } from "../../scheduler/inputs/blob-holders.ts";
 import { manifestOf } from "../../scheduler/inputs/manifest-of.ts";
 import type { Attempt, Job } from "../../state/cluster-state.ts";
 import { isFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
+import type { Handler } from "../operations/handler.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { readView } from "../pipeline/read.ts";
 import { manifestToWire } from "./blob-wire.ts";
 
 /** `Blobs.GetInputs`. The leader may also ask, for a worker node of an earlier version. */
-export async function getInputs(
-  context: ApiContext,
-  caller: Caller,
-  { attemptId }: GetInputsRequest,
-): Promise<Result<GetInputsResponse, NlError>> {
+export const getInputs: Handler<"getInputs"> = async (context, caller, { attemptId }) => {
   const nodeId = caller.principal.kind === "node" ? caller.principal.nodeId : null;
   const job = await jobOfAttempt(context, caller, { attemptId, nodeId });
   return job.ok ? ok(manifestToWire(manifestFor(context, job.value))) : job;
-}
+};
 
 export const situationOf = ({ replica }: ApiContext): Situation => ({
   view: replica.view,

@@ -1,33 +1,17 @@
-import {
-  BlobsService,
-  type SyncBlobsRequest,
-  type SyncBlobsResponse,
-} from "../../../proto/gen/nl/v1/blobs.ts";
-import { ok, type Result } from "../../lib/result.ts";
+import { BlobsService } from "../../../proto/gen/nl/v1/blobs.ts";
+import { ok } from "../../lib/result.ts";
 import { OBJECT_STORE } from "../../model/blobs/blob-id.ts";
-import type { NlError } from "../../model/error-code.ts";
 import type { NodeId } from "../../model/ids.ts";
 import { isSelf, readWire, rejectOther } from "../nodes/worker.ts";
 import { CHUNK_BYTES, type Operation, read, write } from "../operations/declare.ts";
 import { OWN_NODE, SERVERS_OR_OWN_NODE } from "../operations/grants.ts";
-import type { Caller } from "../pipeline/caller.ts";
-import type { ApiContext } from "../pipeline/context.ts";
+import type { Handler } from "../operations/handler.ts";
 import { ordersToWire, reportFromWire } from "./blob-wire.ts";
 import { getInputs } from "./get-inputs.ts";
 import { readBlobs } from "./read-blobs.ts";
 
-export const BLOB_OPERATIONS: readonly Operation[] = [
-  write(BlobsService.syncBlobs, syncBlobs, { roles: OWN_NODE, limitBytes: CHUNK_BYTES }),
-  read(BlobsService.getInputs, getInputs, { roles: SERVERS_OR_OWN_NODE }),
-  read(BlobsService.readBlobs, readBlobs, { roles: SERVERS_OR_OWN_NODE }),
-];
-
 /** Runs on the leader. A node reports only for itself; a server also for the object store. */
-async function syncBlobs(
-  { duties, replica }: ApiContext,
-  caller: Caller,
-  request: SyncBlobsRequest,
-): Promise<Result<SyncBlobsResponse, NlError>> {
+const syncBlobs: Handler<"syncBlobs"> = async ({ duties, replica }, caller, request) => {
   const { nodeId, changes } = request;
   const isServer = replica.view.nodes.get(nodeId as NodeId)?.roles.includes("server") ?? false;
   const isOwn = changes?.holder === nodeId || (changes?.holder === OBJECT_STORE && isServer);
@@ -39,4 +23,10 @@ async function syncBlobs(
       resolve(orders.ok ? ok(ordersToWire(orders.value)) : orders),
     ),
   );
-}
+};
+
+export const BLOB_OPERATIONS: readonly Operation[] = [
+  write(BlobsService.syncBlobs, syncBlobs, { roles: OWN_NODE, limitBytes: CHUNK_BYTES }),
+  read(BlobsService.getInputs, getInputs, { roles: SERVERS_OR_OWN_NODE }),
+  read(BlobsService.readBlobs, readBlobs, { roles: SERVERS_OR_OWN_NODE }),
+];

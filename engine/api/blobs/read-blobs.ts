@@ -10,7 +10,7 @@ import type { NodeId } from "../../model/ids.ts";
 import type { BlobRange, BlobSlice } from "../../platform/blob-store.ts";
 import { blobLocation } from "../../scheduler/inputs/manifest-of.ts";
 import type { Job } from "../../state/cluster-state.ts";
-import type { Caller } from "../pipeline/caller.ts";
+import type { Handler } from "../operations/handler.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { isServer, jobOfAttempt, manifestFor, notAnInput, situationOf } from "./get-inputs.ts";
 
@@ -20,11 +20,7 @@ const RANGES_MAX = 256;
 const readable = new WeakMap<Job, ReadonlySet<BlobId>>();
 
 /** `Blobs.ReadBlobs` on a server. A hash is no permission: a worker must name its attempt. */
-export async function readBlobs(
-  context: ApiContext,
-  caller: Caller,
-  request: ReadBlobsRequest,
-): Promise<Result<ReadBlobsResponse, NlError>> {
+export const readBlobs: Handler<"readBlobs"> = async (context, caller, request) => {
   const ranges = rangesOf(request);
   if (!ranges.ok) return ranges;
   const self = caller.principal.kind === "node" ? caller.principal.nodeId : null;
@@ -37,7 +33,7 @@ export async function readBlobs(
   if (request.reader !== "") return ok({ slices: [] });
   const relay = request.mayRelay ? (range: BlobRange) => readElsewhere(context, range) : null;
   return ok(await readSlices(context.data, ranges.value, relay));
-}
+};
 
 export function rangesOf({ ranges }: ReadBlobsRequest): Result<readonly BlobRange[], NlError> {
   const valid = ranges.filter((range): range is BlobRange => isBlobId(range.id));

@@ -1,11 +1,4 @@
-import type {
-  CreateJoinTokenRequest,
-  CreateJoinTokenResponse,
-  JoinRequest,
-  JoinResponse,
-  RevokeJoinTokenRequest,
-  RevokeJoinTokenResponse,
-} from "../../../proto/gen/nl/v1/cluster.ts";
+import type { JoinRequest } from "../../../proto/gen/nl/v1/cluster.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import { WORKERS_LEVEL } from "../../model/feature-level.ts";
@@ -22,7 +15,7 @@ import type { JoiningNode } from "../../state/command.ts";
 import { rejectionError } from "../../state/rejection-table.ts";
 import { grantCredential } from "../access/credential-grant.ts";
 import { serversOf } from "../nodes/worker-session.ts";
-import type { Caller } from "../pipeline/caller.ts";
+import type { Handler } from "../operations/handler.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { proposeOne } from "../pipeline/propose.ts";
 
@@ -32,11 +25,7 @@ export const USES_MAX = 1_000;
 const PROPOSAL_MILLIS = 1_000;
 
 /** Runs on the leader. The secret appears only in this response; the log stores its hash. */
-export async function createJoinToken(
-  context: ApiContext,
-  caller: Caller,
-  request: CreateJoinTokenRequest,
-): Promise<Result<CreateJoinTokenResponse, NlError>> {
+export const createJoinToken: Handler<"createJoinToken"> = async (context, caller, request) => {
   const role = request.role || "server";
   const uses = request.uses || 1;
   if (role !== "server" && role !== "worker") {
@@ -78,13 +67,9 @@ export async function createJoinToken(
       roles.includes("server") && httpAddress !== "" && liveness === "alive" ? [httpAddress] : [],
     ),
   });
-}
+};
 
-export async function revokeJoinToken(
-  context: ApiContext,
-  caller: Caller,
-  request: RevokeJoinTokenRequest,
-): Promise<Result<RevokeJoinTokenResponse, NlError>> {
+export const revokeJoinToken: Handler<"revokeJoinToken"> = async (context, caller, request) => {
   if (!context.replica.view.joinTokens.has(request.tokenId)) {
     const sentence = "unknown join token";
     return failWith(
@@ -98,14 +83,10 @@ export async function revokeJoinToken(
     subject: `revoking join token ${request.tokenId.slice(0, 64)}`,
   });
   return revoked.ok ? ok({ index: revoked.value.index }) : revoked;
-}
+};
 
 /** Runs on the leader, on behalf of the server that received the join request. */
-export async function join(
-  context: ApiContext,
-  caller: Caller,
-  request: JoinRequest,
-): Promise<Result<JoinResponse, NlError>> {
+export const join: Handler<"join"> = async (context, caller, request) => {
   const node = readNode(request);
   if (!node.ok) return node;
   const { tokenId, secretHash } = request;
@@ -133,7 +114,7 @@ export async function join(
     rpcAddress: address,
   }));
   return ok({ nodeId, peerId, role: token.role, clusterId, clusterName, servers });
-}
+};
 
 /** This has its own error code: a node that used the data of an earlier attempt must start over. */
 const USED_HERE = nlError(

@@ -1,8 +1,4 @@
-import type {
-  ListLogRequest,
-  ListLogResponse,
-  LogEntry,
-} from "../../../proto/gen/nl/v1/cluster.ts";
+import type { LogEntry } from "../../../proto/gen/nl/v1/cluster.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import type { Index } from "../../model/ids.ts";
@@ -10,18 +6,14 @@ import type { StorageError } from "../../platform/log-store.ts";
 import type { Entry } from "../../replica/replica.ts";
 import { decodeCommand } from "../../state/command-codec.ts";
 import { describeCommand } from "../../state/describe-command.ts";
-import type { Caller } from "../pipeline/caller.ts";
+import type { Handler } from "../operations/handler.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 
 const LIMIT_DEFAULT = 50;
 const LIMIT_MAX = 1_000;
 
 /** Lists this node's log, including uncommitted entries, which are marked as such. */
-export async function listLog(
-  context: ApiContext,
-  _caller: Caller,
-  request: ListLogRequest,
-): Promise<Result<ListLogResponse, NlError>> {
+export const listLog: Handler<"listLog"> = async (context, _caller, request) => {
   const { raft } = context.replica.status();
   const limit = Math.min(request.limit || LIMIT_DEFAULT, LIMIT_MAX);
   const wanted = request.startIndex || raft.lastIndex - limit + 1;
@@ -36,7 +28,7 @@ export async function listLog(
     lastIndex: raft.lastIndex,
     firstAvailableIndex: raft.firstIndex,
   });
-}
+};
 
 const entries = (
   context: ApiContext,

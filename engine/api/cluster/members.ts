@@ -1,13 +1,4 @@
-import type {
-  FormerMember,
-  ListMembersRequest,
-  ListMembersResponse,
-  Member,
-  PromoteMemberRequest,
-  PromoteMemberResponse,
-  RemoveMemberRequest,
-  RemoveMemberResponse,
-} from "../../../proto/gen/nl/v1/cluster.ts";
+import type { FormerMember, Member } from "../../../proto/gen/nl/v1/cluster.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import { NOBODY, type NodeId, type PeerId } from "../../model/ids.ts";
@@ -15,7 +6,7 @@ import { answersNow } from "../../replica/answers.ts";
 import type { ConfState } from "../../replica/replica.ts";
 import type { ClusterView, NodeRecord } from "../../state/cluster-state.ts";
 import { unknownNode } from "../../state/nodes/rejection.ts";
-import type { Caller } from "../pipeline/caller.ts";
+import type { Handler } from "../operations/handler.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { noLeader } from "../pipeline/errors.ts";
 import { proposeOne } from "../pipeline/propose.ts";
@@ -30,11 +21,7 @@ const FORMER_LISTED_MAX = 100;
 const CONTACT_MILLIS = 1_000;
 
 /** Runs on the leader, and returns its view of the Raft group. */
-export async function listMembers(
-  context: ApiContext,
-  _caller: Caller,
-  _request: ListMembersRequest,
-): Promise<Result<ListMembersResponse, NlError>> {
+export const listMembers: Handler<"listMembers"> = async (context) => {
   const { view } = context.replica;
   const { conf } = context.replica.status().raft;
   const { peers } = statusMessage(context);
@@ -67,14 +54,10 @@ export async function listMembers(
     tolerates: Math.max(0, Math.floor((conf.voters.length - 1) / 2) - silent.length),
     index: view.appliedIndex,
   });
-}
+};
 
 /** Marks the node for promotion; the leader makes it a voter once it has caught up. */
-export async function promoteMember(
-  context: ApiContext,
-  caller: Caller,
-  request: PromoteMemberRequest,
-): Promise<Result<PromoteMemberResponse, NlError>> {
+export const promoteMember: Handler<"promoteMember"> = async (context, caller, request) => {
   const node = findNode(context, request.nodeId);
   if (!node.ok) return node;
   const promoted = await proposeOne(context, caller, {
@@ -82,14 +65,10 @@ export async function promoteMember(
     subject: `promoting node ${node.value.id}`,
   });
   return promoted.ok ? ok({ index: promoted.value.index }) : promoted;
-}
+};
 
 /** Marks the node for removal. The leader, or its successor, performs the remaining steps. */
-export async function removeMember(
-  context: ApiContext,
-  caller: Caller,
-  request: RemoveMemberRequest,
-): Promise<Result<RemoveMemberResponse, NlError>> {
+export const removeMember: Handler<"removeMember"> = async (context, caller, request) => {
   const found = findNode(context, request.nodeId);
   if (!found.ok) return found;
   const node = found.value;
@@ -117,7 +96,7 @@ export async function removeMember(
   } finally {
     finish();
   }
-}
+};
 
 const ANOTHER_LEAVES = nlError(
   "overloaded",

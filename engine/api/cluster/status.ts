@@ -1,13 +1,6 @@
-import type {
-  ClusterStatus,
-  Digest,
-  GetDigestRequest,
-  GetStatusRequest,
-  PeerStatus,
-} from "../../../proto/gen/nl/v1/cluster.ts";
+import type { ClusterStatus, PeerStatus } from "../../../proto/gen/nl/v1/cluster.ts";
 import { formatDuration } from "../../lib/format-duration.ts";
-import { err, ok, type Result } from "../../lib/result.ts";
-import type { NlError } from "../../model/error-code.ts";
+import { err, ok } from "../../lib/result.ts";
 import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import { NOBODY, type PeerId } from "../../model/ids.ts";
 import type { ReplicaStatus } from "../../replica/replica.ts";
@@ -15,7 +8,7 @@ import type { ClusterView, NodeRecord } from "../../state/cluster-state.ts";
 import { objectStoreMessage, objectStoreWarnings } from "../blobs/object-store-status.ts";
 import { shortageWarnings } from "../blobs/shortage-warnings.ts";
 import { deliveryWarnings } from "../notifications/delivery-warnings.ts";
-import type { Caller } from "../pipeline/caller.ts";
+import type { Handler } from "../operations/handler.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { noLeader } from "../pipeline/errors.ts";
 import { activeAlerts } from "../schedules/alerts.ts";
@@ -25,23 +18,15 @@ import { latencyMessage } from "./latency.ts";
 const REGISTERED_MILLIS = 10_000;
 
 /** Returns this node's local view immediately, even without a leader or with a damaged log. */
-export function getStatus(
-  context: ApiContext,
-  _caller: Caller,
-  _request: GetStatusRequest,
-): Promise<Result<ClusterStatus, NlError>> {
+export const getStatus: Handler<"getStatus"> = (context) => {
   return Promise.resolve(ok(statusMessage(context)));
-}
+};
 
 /**
  * Runs on the leader. Other servers call it once a second and measure the staleness of their own
  * state from it, so a leader that was deposed without noticing must not answer.
  */
-export async function getDigest(
-  context: ApiContext,
-  caller: Caller,
-  request: GetDigestRequest,
-): Promise<Result<Digest, NlError>> {
+export const getDigest: Handler<"getDigest"> = async (context, caller, request) => {
   if (!context.leadership.leads) return err(noLeader());
   const { principal } = caller;
   if (principal.kind === "node") {
@@ -56,7 +41,7 @@ export async function getDigest(
     lowDisk: contact.lowOnDisk,
   }));
   return ok({ status: statusMessage(context), nodes });
-}
+};
 
 /** Waits for the heartbeat round of the next tick: a once-a-second poll needs no extra round. */
 async function isStillLeader({ replica, leadership }: ApiContext): Promise<boolean> {

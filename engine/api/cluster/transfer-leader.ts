@@ -1,7 +1,3 @@
-import type {
-  TransferLeaderRequest,
-  TransferLeaderResponse,
-} from "../../../proto/gen/nl/v1/cluster.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import type { NodeId } from "../../model/ids.ts";
@@ -9,16 +5,12 @@ import type { TransferOutcome } from "../../replica/replica.ts";
 import { isName } from "../../security/identity.ts";
 import type { NodeRecord } from "../../state/cluster-state.ts";
 import { unknownNode } from "../../state/nodes/rejection.ts";
-import type { Caller } from "../pipeline/caller.ts";
+import type { Handler } from "../operations/handler.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { noLeader } from "../pipeline/errors.ts";
 
 /** Runs on the leader. */
-export async function transferLeader(
-  context: ApiContext,
-  _caller: Caller,
-  request: TransferLeaderRequest,
-): Promise<Result<TransferLeaderResponse, NlError>> {
+export const transferLeader: Handler<"transferLeader"> = async (context, _caller, request) => {
   const target = request.to === "" ? mostCaughtUp(context) : named(context, request.to);
   if (!target.ok) return target;
   const { id: nodeId, peerId, rpcAddress: address } = target.value;
@@ -33,7 +25,7 @@ export async function transferLeader(
       }),
     );
   });
-}
+};
 
 function named(context: ApiContext, to: string): Result<NodeRecord, NlError> {
   const node = isName(to) ? context.replica.view.nodes.get(to as NodeId) : undefined;

@@ -2,10 +2,6 @@ import {
   type FlowInfo,
   type FlowStep,
   FlowsService,
-  type GetFlowRequest,
-  type GetFlowResponse,
-  type ListFlowsRequest,
-  type ListFlowsResponse,
   type RerunFlowRequest,
   type SubmitFlowRequest,
   type SubmitFlowResponse,
@@ -39,6 +35,7 @@ import { notAnId } from "../jobs/resolve-job.ts";
 import { admitSpec } from "../jobs/submit/admit-spec.ts";
 import { ENTRY_SPEC_BYTES_MAX, rejectNotified } from "../jobs/submit/submit-job.ts";
 import { whyWaiting } from "../jobs/why-waiting.ts";
+import type { Handler } from "../operations/handler.ts";
 import { authorOf, type Caller, rejectUnlessOwner } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { proposeOne } from "../pipeline/propose.ts";
@@ -184,24 +181,16 @@ function isRepeat(caller: Caller, made: Flow, original: Flow | null): boolean {
   return mayRerun && original !== null && mayAccess(original, made) && original.name === made.name;
 }
 
-export async function listFlows(
-  context: ApiContext,
-  caller: Caller,
-  request: ListFlowsRequest,
-): Promise<Result<ListFlowsResponse, NlError>> {
+export const listFlows: Handler<"listFlows"> = async (context, caller, request) => {
   const reading = await readView(context, caller, request.stale);
   if (!reading.ok) return reading;
   const { view } = reading.value;
   const fits = request.name === "" ? () => true : patternTest(request.name);
   const flows = allFlows(view).filter(({ name }) => fits(name));
   return ok({ flows: flows.map((flow) => infoOf(view, flow)), index: view.appliedIndex });
-}
+};
 
-export async function getFlow(
-  context: ApiContext,
-  caller: Caller,
-  request: GetFlowRequest,
-): Promise<Result<GetFlowResponse, NlError>> {
+export const getFlow: Handler<"getFlow"> = async (context, caller, request) => {
   const reading = await readView(context, caller, request.stale);
   if (!reading.ok) return reading;
   const { view } = reading.value;
@@ -210,7 +199,7 @@ export async function getFlow(
   const flow = found.value;
   const steps = stepMessages(context, caller, flow);
   return ok({ flow: infoOf(view, flow), steps, index: view.appliedIndex });
-}
+};
 
 function stepMessages(context: ApiContext, caller: Caller, flow: Flow): FlowStep[] {
   const { view } = context.replica;

@@ -1,20 +1,14 @@
-import type { CancelJobRequest, CancelJobResponse } from "../../../proto/gen/nl/v1/jobs.ts";
 import { JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
-import { err, ok, type Result } from "../../lib/result.ts";
-import type { NlError } from "../../model/error-code.ts";
+import { err, ok } from "../../lib/result.ts";
 import { unknownJob } from "../../state/jobs/rejection.ts";
-import { type Caller, rejectUnlessOwner } from "../pipeline/caller.ts";
-import type { ApiContext } from "../pipeline/context.ts";
+import type { Handler } from "../operations/handler.ts";
+import { rejectUnlessOwner } from "../pipeline/caller.ts";
 import { proposeOne } from "../pipeline/propose.ts";
 import { readView } from "../pipeline/read.ts";
 import { resolveJob } from "./resolve-job.ts";
 
 /** Runs on the leader. Idempotent: repeating an acknowledged cancel changes nothing. */
-export async function cancelJob(
-  context: ApiContext,
-  caller: Caller,
-  request: CancelJobRequest,
-): Promise<Result<CancelJobResponse, NlError>> {
+export const cancelJob: Handler<"cancelJob"> = async (context, caller, request) => {
   const reading = await readView(context, caller, false);
   if (!reading.ok) return reading;
   const found = resolveJob(reading.value.view, request.jobId);
@@ -31,4 +25,4 @@ export async function cancelJob(
   const job = context.replica.view.jobs.get(id);
   if (job === undefined) return err(unknownJob(id));
   return ok({ jobId: id, state: job.state, index: cancelled.value.index });
-}
+};

@@ -11,6 +11,7 @@ import type { TaskControl } from "../../platform/task-access.ts";
 import type { Attempt, Job } from "../../state/cluster-state.ts";
 import { needsLevel } from "../access/errors.ts";
 import { rejectEntry } from "../access/node-account.ts";
+import type { Handler } from "../operations/handler.ts";
 import { callRunningNode } from "../pipeline/call-node.ts";
 import { authorOf, type Caller, rejectUnlessOwner } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
@@ -24,11 +25,7 @@ const rpc = ProgramsService.exchange;
  * Runs a program inside a running job. The calls that start it, send input and read output can all
  * be retried. Nothing is written to the Raft log, and the output is not stored.
  */
-export async function exec(
-  context: ApiContext,
-  caller: Caller,
-  request: ExchangeRequest,
-): Promise<Result<ExchangeResponse, NlError>> {
+export const exec: Handler<"exchange"> = async (context, caller, request) => {
   const found = await findAttempt(context, caller, request);
   if (!found.ok) return found;
   const { jobId, number: attempt, id, nodeId } = found.value;
@@ -38,7 +35,7 @@ export async function exec(
   const exact = { ...request, jobId, attempt };
   if (nodeId === context.nodeId) return answerExec(context.tasks, exact);
   return callRunningNode(context, caller, { nodeId, rpc, request: exact });
-}
+};
 
 /** Runs on the node that runs the job. */
 export async function answerExec(

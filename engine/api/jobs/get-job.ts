@@ -1,13 +1,10 @@
-import {
-  type GetJobRequest,
-  type GetJobResponse,
-  Job as JobMessage,
-} from "../../../proto/gen/nl/v1/jobs.ts";
+import { type GetJobResponse, Job as JobMessage } from "../../../proto/gen/nl/v1/jobs.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { Job } from "../../state/cluster-state.ts";
 import type { ExpiredJob } from "../../state/store/expired-jobs.ts";
+import type { Handler } from "../operations/handler.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { draining, overloaded } from "../pipeline/errors.ts";
@@ -22,23 +19,15 @@ export const WAIT_MILLIS_MAX = 30_000;
 /** Maximum number of concurrent calls that wait for jobs. */
 export const WAITERS_MAX = 10_000;
 
-export async function getJob(
-  context: ApiContext,
-  caller: Caller,
-  request: GetJobRequest,
-): Promise<Result<GetJobResponse, NlError>> {
+export const getJob: Handler<"getJob"> = async (context, caller, request) => {
   const reading = await readView(context, caller, request.stale);
   if (!reading.ok) return reading;
   const job = resolveJob(reading.value.view, request.jobId);
   return job.ok ? ok(answer({ context, caller }, job.value, reading.value)) : job;
-}
+};
 
 /** Returns when the job finishes or, after a timeout, with the job's current state. */
-export async function waitJob(
-  context: ApiContext,
-  caller: Caller,
-  request: GetJobRequest,
-): Promise<Result<GetJobResponse, NlError>> {
+export const waitJob: Handler<"waitJob"> = async (context, caller, request) => {
   const first = await getJob(context, caller, request);
   const jobId = first.ok ? (first.value.job?.id as JobId | undefined) : undefined;
   if (jobId === undefined) return orEnd(context, request.jobId, first);
@@ -47,7 +36,7 @@ export async function waitJob(
   if (context.stopping.aborted) return err(draining(context.nodeId));
   if (caller.signal?.aborted === true) return err(gaveUp(jobId));
   return orEnd(context, jobId, await answerNow(context, caller, jobId));
-}
+};
 
 /** An expired job has still finished, so a waiting caller gets its outcome. */
 function orEnd(

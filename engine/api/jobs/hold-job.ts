@@ -1,6 +1,4 @@
 import {
-  type DropDeadLettersRequest,
-  type DropDeadLettersResponse,
   type HoldJobRequest,
   type HoldJobResponse,
   JobsService,
@@ -9,6 +7,7 @@ import { err, ok, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
 import { unknownJob } from "../../state/jobs/rejection.ts";
 import { needsLevel } from "../access/errors.ts";
+import type { Handler } from "../operations/handler.ts";
 import { type Caller, rejectUnlessOwner } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { proposeOne } from "../pipeline/propose.ts";
@@ -52,11 +51,7 @@ async function change(
 /**
  * Drops all the jobs, or none if one does not exist. Skips those that are no longer dead letters.
  */
-export async function dropDeadLetters(
-  context: ApiContext,
-  caller: Caller,
-  request: DropDeadLettersRequest,
-): Promise<Result<DropDeadLettersResponse, NlError>> {
+export const dropDeadLetters: Handler<"dropDeadLetters"> = async (context, caller, request) => {
   const reading = await readView(context, caller, false);
   if (!reading.ok) return reading;
   const { view } = reading.value;
@@ -75,4 +70,4 @@ export async function dropDeadLetters(
     subject: "updating the dead-letter queue",
   });
   return dropped.ok ? ok({ index: dropped.value.index }) : dropped;
-}
+};

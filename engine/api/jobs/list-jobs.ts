@@ -1,4 +1,4 @@
-import type { ListJobsRequest, ListJobsResponse } from "../../../proto/gen/nl/v1/jobs.ts";
+import type { ListJobsRequest } from "../../../proto/gen/nl/v1/jobs.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import type { Index, JobId } from "../../model/ids.ts";
@@ -6,8 +6,7 @@ import { JOB_STATES } from "../../model/run-facts.ts";
 import type { ClusterView, Job, JobState, Submission } from "../../state/cluster-state.ts";
 import { DEAD_LETTER } from "../../state/jobs/dead-letter.ts";
 import { stateAt } from "../history/job-times.ts";
-import type { Caller } from "../pipeline/caller.ts";
-import type { ApiContext } from "../pipeline/context.ts";
+import type { Handler } from "../operations/handler.ts";
 import { readView } from "../pipeline/read.ts";
 import { usedBy } from "../usage/used-by.ts";
 import { jobMatcher } from "./job-matcher.ts";
@@ -26,11 +25,7 @@ const SCAN_MAX = 20_000;
 const STATES: ReadonlySet<string> = new Set(JOB_STATES);
 
 /** Newest first. A page without `nextCursor` is the last one, however short the others were. */
-export async function listJobs(
-  context: ApiContext,
-  caller: Caller,
-  request: ListJobsRequest,
-): Promise<Result<ListJobsResponse, NlError>> {
+export const listJobs: Handler<"listJobs"> = async (context, caller, request) => {
   const unknown = request.states.find((state) => !STATES.has(state));
   if (unknown !== undefined) return err(unknownState());
   const cursor = parseCursor(request.cursor);
@@ -60,7 +55,7 @@ export async function listJobs(
     filtered: true,
     activeAt,
   });
-}
+};
 
 /** Dead letters have their own index; other jobs are scanned. */
 function* chosen(

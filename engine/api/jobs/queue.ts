@@ -1,18 +1,11 @@
-import type {
-  ExplainJobRequest,
-  ExplainJobResponse,
-  ListQueueRequest,
-  ListQueueResponse,
-  QueuedJob,
-} from "../../../proto/gen/nl/v1/queue.ts";
+import type { QueuedJob } from "../../../proto/gen/nl/v1/queue.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import type { Job } from "../../state/cluster-state.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { isBefore, type Waiting } from "../../state/store/pending-queue.ts";
-import type { Caller } from "../pipeline/caller.ts";
-import type { ApiContext } from "../pipeline/context.ts";
+import type { Handler } from "../operations/handler.ts";
 import { readView } from "../pipeline/read.ts";
 import { notACursor } from "./list-jobs.ts";
 import { resolveJob } from "./resolve-job.ts";
@@ -22,11 +15,7 @@ const LIMIT_DEFAULT = 100;
 const LIMIT_MAX = 1_000;
 
 /** Lists pending jobs in the order in which they will start. */
-export async function listQueue(
-  context: ApiContext,
-  caller: Caller,
-  request: ListQueueRequest,
-): Promise<Result<ListQueueResponse, NlError>> {
+export const listQueue: Handler<"listQueue"> = async (context, caller, request) => {
   const reading = await readView(context, caller, false);
   if (!reading.ok) return reading;
   const after = parseCursor(request.cursor);
@@ -49,7 +38,7 @@ export async function listQueue(
     jobs.push({ ...rowOf(job), position: waiting.position, waitingFor: waiting.words });
   }
   return ok({ jobs, total: view.counts.pending, index: view.appliedIndex, nextCursor });
-}
+};
 
 /** Jobs may leave the queue between pages, but the relative order of two jobs never changes. */
 type QueuePosition = Pick<Waiting, "submittedAt" | "queueKey">;
@@ -67,11 +56,7 @@ function rowOf({ id, spec, principal, submittedAt }: Job) {
   return { id, name, priority, principal, submittedAt };
 }
 
-export async function explainJob(
-  context: ApiContext,
-  caller: Caller,
-  request: ExplainJobRequest,
-): Promise<Result<ExplainJobResponse, NlError>> {
+export const explainJob: Handler<"explainJob"> = async (context, caller, request) => {
   const reading = await readView(context, caller, false);
   if (!reading.ok) return reading;
   const job = resolveJob(reading.value.view, request.jobId);
@@ -86,4 +71,4 @@ export async function explainJob(
     waitingFor: why.inWords(id),
     nodes: [...(waiting?.nodes ?? [])],
   });
-}
+};

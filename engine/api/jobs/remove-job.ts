@@ -1,9 +1,5 @@
-import {
-  JobsService,
-  type RemoveJobRequest,
-  type RemoveJobResponse,
-} from "../../../proto/gen/nl/v1/jobs.ts";
-import { err, ok, type Result } from "../../lib/result.ts";
+import { JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
+import { err, ok } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import { RETENTION_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
@@ -11,8 +7,8 @@ import { indexesOf } from "../../state/arrays/element-id.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
-import { type Caller, rejectUnlessOwner } from "../pipeline/caller.ts";
-import type { ApiContext } from "../pipeline/context.ts";
+import type { Handler } from "../operations/handler.ts";
+import { rejectUnlessOwner } from "../pipeline/caller.ts";
 import { proposeOne } from "../pipeline/propose.ts";
 import { readView } from "../pipeline/read.ts";
 import { resolveJob } from "./resolve-job.ts";
@@ -21,11 +17,7 @@ import { resolveJob } from "./resolve-job.ts";
 const ELEMENTS_PER_ENTRY = 1_000;
 
 /** Runs on the leader. Idempotent: a removed job stays removed. */
-export async function removeJob(
-  context: ApiContext,
-  caller: Caller,
-  request: RemoveJobRequest,
-): Promise<Result<RemoveJobResponse, NlError>> {
+export const removeJob: Handler<"removeJob"> = async (context, caller, request) => {
   const reading = await readView(context, caller, false);
   if (!reading.ok) return reading;
   const { view } = reading.value;
@@ -51,7 +43,7 @@ export async function removeJob(
     subject,
   });
   return removed.ok ? ok({ jobId: id, index: removed.value.index }) : removed;
-}
+};
 
 /** The elements of a finished, removable array, which could not be found once it is removed. */
 function elementIds(view: ClusterView, job: Job): readonly JobId[] {

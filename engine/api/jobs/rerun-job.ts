@@ -1,8 +1,4 @@
-import {
-  JobsService,
-  type RerunJobRequest,
-  type SubmitJobResponse,
-} from "../../../proto/gen/nl/v1/jobs.ts";
+import { JobsService, type RerunJobRequest } from "../../../proto/gen/nl/v1/jobs.ts";
 import { JobSpec as SpecMessage } from "../../../proto/gen/nl/v1/spec.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
@@ -24,8 +20,8 @@ import { specOf } from "../../state/jobs/spec-of.ts";
 import { asOwner, auditOnBehalf, isOwner, ownerName } from "../access/as-owner.ts";
 import { needsLevel } from "../access/errors.ts";
 import { rejectUncertainInputs, rerunDependencies } from "../flows/rerun-dependencies.ts";
+import type { Handler } from "../operations/handler.ts";
 import { type Caller, rejectUnlessOwner } from "../pipeline/caller.ts";
-import type { ApiContext } from "../pipeline/context.ts";
 import { proposeOne } from "../pipeline/propose.ts";
 import { readView } from "../pipeline/read.ts";
 import { mayUseAll } from "../secrets/secrets.ts";
@@ -34,11 +30,7 @@ import { resolveJob } from "./resolve-job.ts";
 import { admitJob, submission } from "./submit/submit-job.ts";
 
 /** The same job once more, for the same owner. Its new id is the idempotency key. */
-export async function rerunJob(
-  context: ApiContext,
-  caller: Caller,
-  request: RerunJobRequest,
-): Promise<Result<SubmitJobResponse, NlError>> {
+export const rerunJob: Handler<"rerunJob"> = async (context, caller, request) => {
   const reading = await readView(context, caller, false);
   if (!reading.ok) return reading;
   const { view } = reading.value;
@@ -71,7 +63,7 @@ export async function rerunJob(
   if (!submitted.ok) return submitted;
   auditOnBehalf(context, caller, { owner: job, what: `rerun job ${job.id} as ${newJobId}` });
   return ok({ jobId: newJobId, ...submitted.value });
-}
+};
 
 /** It would run one user's command with another user's rights, whichever of them owned it. */
 function rejectChanged(caller: Caller, job: Job, { spec }: RerunJobRequest): NlError | null {

@@ -1,10 +1,11 @@
-import type { WaitAnyRequest, WaitAnyResponse } from "../../../proto/gen/nl/v1/calls.ts";
+import type { WaitAnyResponse } from "../../../proto/gen/nl/v1/calls.ts";
 import type { Job as JobMessage } from "../../../proto/gen/nl/v1/jobs.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { unknownJob } from "../../state/jobs/rejection.ts";
+import type { Handler } from "../operations/handler.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { draining, overloaded } from "../pipeline/errors.ts";
@@ -17,11 +18,7 @@ const JOBS_MAX = 5_000;
 const GATHER_MILLIS = 100;
 
 /** Waits for any of thousands of jobs in one call, instead of one call per job. */
-export async function waitAny(
-  context: ApiContext,
-  caller: Caller,
-  { jobIds }: WaitAnyRequest,
-): Promise<Result<WaitAnyResponse, NlError>> {
+export const waitAny: Handler<"waitAny"> = async (context, caller, { jobIds }) => {
   if (jobIds.length > JOBS_MAX) return err(tooMany(jobIds.length));
   const reading = await readView(context, caller, false);
   if (!reading.ok) return reading;
@@ -32,7 +29,7 @@ export async function waitAny(
   if (context.stopping.aborted) return err(draining(context.nodeId));
   if (caller.signal?.aborted === true) return err(gaveUp(jobIds[0] as JobId));
   return ended(context.replica.view, caller, jobIds);
-}
+};
 
 /** A locally applied final state never changes. */
 function ended(

@@ -10,6 +10,7 @@ import { expiredElement } from "../../state/arrays/displaced-elements.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { isElement } from "../../state/flows/job-relations.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
+import type { Handler } from "../operations/handler.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { draining, overloaded } from "../pipeline/errors.ts";
@@ -31,11 +32,7 @@ const OPEN_MAX = 20_000;
  * Follows an array of any size with one call per batch of finished elements. The caller holds the
  * position, so it can continue on any server.
  */
-export async function waitElements(
-  context: ApiContext,
-  caller: Caller,
-  request: WaitElementsRequest,
-): Promise<Result<WaitElementsResponse, NlError>> {
+export const waitElements: Handler<"waitElements"> = async (context, caller, request) => {
   const reading = await readView(context, caller, false);
   if (!reading.ok) return reading;
   const first = finishedElements(context, caller, request);
@@ -44,7 +41,7 @@ export async function waitElements(
   await someEnd(context, first.value.array?.id ?? "");
   if (context.stopping.aborted) return err(draining(context.nodeId));
   return finishedElements(context, caller, request);
-}
+};
 
 function finishedElements(
   context: ApiContext,

@@ -1,13 +1,10 @@
-import {
-  JobsService,
-  type WriteInputRequest,
-  type WriteInputResponse,
-} from "../../../proto/gen/nl/v1/jobs.ts";
+import { JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError } from "../../model/error-code.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { Attempt, Job } from "../../state/cluster-state.ts";
 import { rejectEntry } from "../access/node-account.ts";
+import type { Handler } from "../operations/handler.ts";
 import { callRunningNode } from "../pipeline/call-node.ts";
 import { type Caller, rejectUnlessOwner } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
@@ -22,11 +19,7 @@ const START_MILLIS = 2_000;
  * Sends an input chunk to the node that runs an `interactive` job. Nothing is written to the Raft
  * log: the sender keeps a chunk until it is accepted, and may resend it through any node.
  */
-export async function writeInput(
-  context: ApiContext,
-  caller: Caller,
-  request: WriteInputRequest,
-): Promise<Result<WriteInputResponse, NlError>> {
+export const writeInput: Handler<"writeInput"> = async (context, caller, request) => {
   const found = await findJob(context, caller, request.jobId);
   if (!found.ok) return found;
   const rejection = rejectUnlessOwner(caller, JobsService.writeInput.path, found.value);
@@ -51,7 +44,7 @@ export async function writeInput(
   const { offset, data, end } = request;
   const taken = await context.tasks.writeInput({ attemptId: attempt.id, offset, data, end });
   return taken.ok ? taken : failWith("unreachable", taken.error, "submit the job again");
-}
+};
 
 /** A job that is known locally needs no read barrier for each chunk. */
 async function findJob(

@@ -1,19 +1,11 @@
-import {
-  type DrainNodeRequest,
-  type DrainNodeResponse,
-  type ListNodesRequest,
-  type ListNodesResponse,
-  NodesService,
-  type UndrainNodeRequest,
-  type UndrainNodeResponse,
-} from "../../../proto/gen/nl/v1/nodes.ts";
+import { type DrainNodeRequest, NodesService } from "../../../proto/gen/nl/v1/nodes.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import type { NodeId } from "../../model/ids.ts";
 import { isName } from "../../security/identity.ts";
 import { Ledger } from "../../state/resources/ledger.ts";
-import { type Caller, rejectNode } from "../pipeline/caller.ts";
-import type { ApiContext } from "../pipeline/context.ts";
+import type { Handler } from "../operations/handler.ts";
+import { rejectNode } from "../pipeline/caller.ts";
 import { proposeOne } from "../pipeline/propose.ts";
 import { readView } from "../pipeline/read.ts";
 import { nodePools } from "../resources/pool-messages.ts";
@@ -24,11 +16,7 @@ const DRAIN_DEADLINE_MILLIS = 3_600_000;
 const DRAIN_DEADLINE_MILLIS_MAX = 30 * 24 * 3_600_000;
 const DRAIN_MESSAGE_LENGTH_MAX = 1_024;
 
-export async function listNodes(
-  context: ApiContext,
-  caller: Caller,
-  request: ListNodesRequest,
-): Promise<Result<ListNodesResponse, NlError>> {
+export const listNodes: Handler<"listNodes"> = async (context, caller, request) => {
   const reading = await readView(context, caller, request.stale);
   if (!reading.ok) return reading;
   const { view } = reading.value;
@@ -41,13 +29,9 @@ export async function listNodes(
       resources: nodePools(view, ledger, node),
     }));
   return ok({ nodes, index: view.appliedIndex });
-}
+};
 
-export async function drainNode(
-  context: ApiContext,
-  caller: Caller,
-  request: DrainNodeRequest,
-): Promise<Result<DrainNodeResponse, NlError>> {
+export const drainNode: Handler<"drainNode"> = async (context, caller, request) => {
   const nodeId = nodeName(request.nodeId);
   if (!nodeId.ok) return nodeId;
   const rejection =
@@ -63,13 +47,9 @@ export async function drainNode(
     subject: `draining node ${nodeId.value}`,
   });
   return drained.ok ? ok({ index: drained.value.index }) : drained;
-}
+};
 
-export async function undrainNode(
-  context: ApiContext,
-  caller: Caller,
-  request: UndrainNodeRequest,
-): Promise<Result<UndrainNodeResponse, NlError>> {
+export const undrainNode: Handler<"undrainNode"> = async (context, caller, request) => {
   const nodeId = nodeName(request.nodeId);
   if (!nodeId.ok) return nodeId;
   const rejection = rejectNode(caller, NodesService.undrainNode.path, nodeId.value);
@@ -79,7 +59,7 @@ export async function undrainNode(
     subject: `undraining node ${nodeId.value}`,
   });
   return undrained.ok ? ok({ index: undrained.value.index }) : undrained;
-}
+};
 
 /** Checks only the name's syntax; whether the node exists is decided at apply. */
 const nodeName = (id: string): Result<NodeId, NlError> =>

@@ -1,23 +1,15 @@
-import {
-  type ReloadSettingsRequest,
-  type ReloadSettingsResponse,
-  UpkeepService,
-} from "../../../proto/gen/nl/v1/upkeep.ts";
+import { type ReloadSettingsResponse, UpkeepService } from "../../../proto/gen/nl/v1/upkeep.ts";
 import { ok, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
+import type { Handler } from "../operations/handler.ts";
 import { callNamedNode } from "../pipeline/call-node.ts";
-import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 
 /** Answered by the node itself, one hop away at most. */
-export async function reloadSettings(
-  context: ApiContext,
-  caller: Caller,
-  request: ReloadSettingsRequest,
-): Promise<Result<ReloadSettingsResponse, NlError>> {
+export const reloadSettings: Handler<"reloadSettings"> = async (context, caller, request) => {
   if (request.nodeId === context.nodeId) return reloadHere(context);
   return callNamedNode(context, caller, { rpc: UpkeepService.reloadSettings, request });
-}
+};
 
 /** Also runs on worker nodes. */
 export async function reloadHere({

@@ -1,25 +1,15 @@
-import {
-  type HoldAuthoritiesRequest,
-  type HoldAuthoritiesResponse,
-  type RenewNodeRequest,
-  type RenewNodeResponse,
-  UpkeepService,
-} from "../../../proto/gen/nl/v1/upkeep.ts";
-import { err, ok, type Result } from "../../lib/result.ts";
-import { failWith, type NlError } from "../../model/error-code.ts";
+import { UpkeepService } from "../../../proto/gen/nl/v1/upkeep.ts";
+import { err, ok } from "../../lib/result.ts";
+import { failWith } from "../../model/error-code.ts";
 import type { NodeId } from "../../model/ids.ts";
 import { caFingerprint } from "../../security/tokens/join-token.ts";
+import type { Handler } from "../operations/handler.ts";
 import { callNamedNode } from "../pipeline/call-node.ts";
-import { type Caller, rejectNode } from "../pipeline/caller.ts";
-import type { ApiContext } from "../pipeline/context.ts";
+import { rejectNode } from "../pipeline/caller.ts";
 import { isWorker, renewWorker, unchanged } from "./renew-worker.ts";
 
 /** Answered by the node itself, one hop away at most. */
-export async function renewNode(
-  context: ApiContext,
-  caller: Caller,
-  request: RenewNodeRequest,
-): Promise<Result<RenewNodeResponse, NlError>> {
+export const renewNode: Handler<"renewNode"> = async (context, caller, request) => {
   const rejection = rejectNode(caller, UpkeepService.renewNode.path, request.nodeId as NodeId);
   if (rejection !== null) return err(rejection);
   const { nodeId, certificates, platform } = context;
@@ -33,14 +23,14 @@ export async function renewNode(
   const { id: serial, expiresAt } = renewed.value;
   platform.logger.log("info", "node certificate renewed", { serial });
   return ok({ nodeId, serial, expiresAt });
-}
+};
 
 /** The leader calls this on each server. The CA's key can issue any node or user certificate. */
-export async function holdAuthorities(
-  context: ApiContext,
-  _caller: Caller,
-  { authorities }: HoldAuthoritiesRequest,
-): Promise<Result<HoldAuthoritiesResponse, NlError>> {
+export const holdAuthorities: Handler<"holdAuthorities"> = async (
+  context,
+  _caller,
+  { authorities },
+) => {
   if (authorities.length === 0)
     return failWith("invalid_argument", "the request contains no CA certificate");
   const { nodeId, certificates, platform } = context;
@@ -52,4 +42,4 @@ export async function holdAuthorities(
     trustedBeside: other ?? "",
   });
   return ok({});
-}
+};

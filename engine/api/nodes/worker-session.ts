@@ -1,8 +1,6 @@
 import type { AttemptReport as TaskMessage } from "../../../proto/gen/nl/v1/command.ts";
-import type { HoldTasksRequest, HoldTasksResponse } from "../../../proto/gen/nl/v1/hosts.ts";
 import type { StartTaskRequest } from "../../../proto/gen/nl/v1/task_host.ts";
-import { ok, type Result } from "../../lib/result.ts";
-import type { NlError } from "../../model/error-code.ts";
+import { ok } from "../../lib/result.ts";
 import { STORE_LEVEL } from "../../model/feature-level.ts";
 import type { AttemptId, NodeId } from "../../model/ids.ts";
 import type { LinkedNode } from "../../platform/leader-link.ts";
@@ -10,17 +8,13 @@ import type { TaskRequest, TaskStatus } from "../../platform/task-host.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { reportFromWire } from "../../state/jobs/attempts/report-attempts.ts";
 import { encodeRequest } from "../../task-host/wire.ts";
-import type { Caller } from "../pipeline/caller.ts";
+import type { Handler } from "../operations/handler.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { openSecrets } from "../secrets/secrets.ts";
 import { isSelf, readWire, rejectOther } from "./worker.ts";
 
 /** Runs on the leader, for a node that has no replicated state. */
-export async function holdTasks(
-  context: ApiContext,
-  caller: Caller,
-  request: HoldTasksRequest,
-): Promise<Result<HoldTasksResponse, NlError>> {
+export const holdTasks: Handler<"holdTasks"> = async (context, caller, request) => {
   if (!isSelf(caller, request.nodeId)) return rejectOther(caller);
   const tasks = readWire(() => request.tasks.map(taskFromWire));
   if (!tasks.ok) return tasks;
@@ -43,7 +37,7 @@ export async function holdTasks(
     queues: queues.map(({ holders, queued }) => ({ holders: [...holders], queued: [...queued] })),
     servers: [...serversOf(context.replica.view)],
   });
-}
+};
 
 /** Adds the job's secrets. The worker fetches its inputs itself, unless it is too old to. */
 async function withInputs(

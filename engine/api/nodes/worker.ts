@@ -1,11 +1,5 @@
 import type { RegisterNode as RegisterMessage } from "../../../proto/gen/nl/v1/command.ts";
-import type {
-  HeartbeatRequest,
-  HeartbeatResponse,
-  RegisterResponse,
-  ReportRequest,
-  ReportResponse,
-} from "../../../proto/gen/nl/v1/worker.ts";
+import type { RegisterResponse } from "../../../proto/gen/nl/v1/worker.ts";
 import { ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError } from "../../model/error-code.ts";
 import type { AttemptId, Index, NodeId } from "../../model/ids.ts";
@@ -13,15 +7,12 @@ import type { Heartbeat } from "../../platform/control-link.ts";
 import type { RegisterNode } from "../../state/command.ts";
 import { reportFromWire } from "../../state/jobs/attempts/report-attempts.ts";
 import { registerFromWire } from "../../state/nodes/register-node.ts";
+import type { Handler } from "../operations/handler.ts";
 import { authorOf, type Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 
 /** Runs on the leader. A node may send heartbeats only for itself. */
-export function heartbeat(
-  context: ApiContext,
-  caller: Caller,
-  request: HeartbeatRequest,
-): Promise<Result<HeartbeatResponse, NlError>> {
+export const heartbeat: Handler<"heartbeat"> = (context, caller, request) => {
   if (!isSelf(caller, request.nodeId)) return rejectOther(caller);
   const beat: Heartbeat = {
     nodeId: request.nodeId as NodeId,
@@ -33,13 +24,9 @@ export function heartbeat(
     version: request.version,
   };
   return new Promise((resolve) => context.duties.heartbeat(beat, resolve));
-}
+};
 
-export function report(
-  context: ApiContext,
-  caller: Caller,
-  request: ReportRequest,
-): Promise<Result<ReportResponse, NlError>> {
+export const report: Handler<"report"> = (context, caller, request) => {
   if (!request.reports.every((one) => isSelf(caller, one.nodeId))) return rejectOther(caller);
   const reports = readWire(() => request.reports.map(reportFromWire));
   if (!reports.ok) return Promise.resolve(reports);
@@ -48,7 +35,7 @@ export function report(
       resolve(done.ok ? ok({ index: done.value }) : done),
     ),
   );
-}
+};
 
 export function register(
   context: ApiContext,

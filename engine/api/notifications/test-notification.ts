@@ -1,7 +1,3 @@
-import type {
-  TestNotificationRequest,
-  TestNotificationResponse,
-} from "../../../proto/gen/nl/v1/notifications.ts";
 import { checkNotify } from "../../documents/jobs/relation-rules.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError } from "../../model/error-code.ts";
@@ -13,17 +9,14 @@ import { FAILING_RECEIVER, receiverId } from "../../state/notifications/failing-
 import { successfulDelivery } from "../../state/notifications/record-delivery.ts";
 import { rejectionError } from "../../state/rejection-table.ts";
 import { isUserOf, SECRET } from "../../state/secrets/secret.ts";
+import type { Handler } from "../operations/handler.ts";
 import { authorOf, type Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { propose } from "../pipeline/propose.ts";
 import { mayUseAll } from "../secrets/secrets.ts";
 
 /** Runs on the leader, which sends the real notifications too. It can do no more than a job can. */
-export async function testNotification(
-  context: ApiContext,
-  caller: Caller,
-  request: TestNotificationRequest,
-): Promise<Result<TestNotificationResponse, NlError>> {
+export const testNotification: Handler<"testNotification"> = async (context, caller, request) => {
   const { to, format } = request;
   const target: Notify = { to, when: "any", secret: request.secret, format: format || undefined };
   const invalid = checkNotify({ notify: [target] });
@@ -55,7 +48,7 @@ export async function testNotification(
   const failing = view.records(FAILING_RECEIVER).get(id);
   if (failing !== undefined) await propose(context, caller, successfulDelivery(failing));
   return ok({ format: formatOfTarget(target), nodeId: context.nodeId });
-}
+};
 
 function secretFor(
   { replica }: ApiContext,

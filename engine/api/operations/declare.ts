@@ -9,7 +9,7 @@ import {
   type Translation,
   translated,
 } from "../http/route.ts";
-import { type Handler, type Method, method } from "../pipeline/method.ts";
+import { type Method, method, type RpcHandler } from "../pipeline/method.ts";
 
 export const DEFAULT_REQUEST_BYTES = 256 * 1024;
 /** Leaves space for the forwarding envelope within the gRPC server's limit of 4 MiB. */
@@ -76,7 +76,7 @@ function unary(retry: OperationPolicy["retry"], defaultRunsOn: OperationPolicy["
     Body extends z.ZodObject = typeof NOTHING,
   >(
     rpc: Rpc<Req, Res> & ServedRpc<Decoded, Res> & { readonly responseStream: false },
-    handler: NoInfer<Handler<Decoded, Res>>,
+    handler: NoInfer<RpcHandler<Decoded, Res>>,
     options: UnaryOptions &
       (Translation<NoInfer<Req>, NoInfer<Res>, Query, Body> | { readonly route?: undefined }),
   ): Operation => {

@@ -6,7 +6,7 @@ import { waitForQueueSpace } from "../jobs/submit/submit-job.ts";
 import { noteRejection } from "./admit-caller.ts";
 import { type Caller, rejectMethod } from "./caller.ts";
 import type { ApiContext } from "./context.ts";
-import type { Handler, Method } from "./method.ts";
+import type { Method, RpcHandler } from "./method.ts";
 
 const CALLS_MAX = 1_024;
 /** Half of the proposal queue, which leaves capacity for other callers. */
@@ -14,7 +14,7 @@ const AT_ONCE = 128;
 
 /** Runs a batch of calls to one method. Each call is authorized and answered separately. */
 export const callMany =
-  (methods: ReadonlyMap<string, Method>): Handler<ManyRequest, ManyResponse> =>
+  (methods: ReadonlyMap<string, Method>): RpcHandler<ManyRequest, ManyResponse> =>
   async (context, caller, { method: path, requests }) => {
     const one = methods.get(path);
     if (one?.runsOn !== "leader") return err(notForMany());

@@ -5,7 +5,7 @@ import type { ServedRpc } from "../../model/wire/rpc.ts";
 import type { Caller } from "./caller.ts";
 import type { ApiContext } from "./context.ts";
 
-export type Handler<Req, Res> = (
+export type RpcHandler<Req, Res> = (
   context: ApiContext,
   caller: Caller,
   request: Req,
@@ -18,12 +18,12 @@ export type Method = {
   /** Checked before the request is decoded. */
   readonly limitBytes: number;
   readonly waits: boolean;
-  readonly run: Handler<Buffer, Uint8Array>;
+  readonly run: RpcHandler<Buffer, Uint8Array>;
 };
 
 export function method<Req, Res>(
   rpc: ServedRpc<Req, Res>,
-  handler: Handler<Req, Res>,
+  handler: RpcHandler<Req, Res>,
   options: Omit<Method, "path" | "run">,
 ): Method {
   return {

@@ -1,31 +1,19 @@
-import type {
-  ListQuotasResponse,
-  ListUsageRequest,
-  ListUsageResponse,
-  SetQuotaRequest,
-  SetQuotaResponse,
-  UsageOfDay,
-} from "../../../proto/gen/nl/v1/shares.ts";
-import { err, ok, type Result } from "../../lib/result.ts";
-import { type NlError, nlError } from "../../model/error-code.ts";
+import type { UsageOfDay } from "../../../proto/gen/nl/v1/shares.ts";
+import { err, ok } from "../../lib/result.ts";
+import { nlError } from "../../model/error-code.ts";
 import { isUserName } from "../../security/user-name.ts";
 import { EVERYBODY, PROJECT_LABEL, QUOTA } from "../../state/quotas/quota.ts";
 import { LABEL_USAGE, USAGE, type Usage } from "../../state/quotas/usage.ts";
 import { needsLevel } from "../access/errors.ts";
 import { rejectNewerUser } from "../access/read-user.ts";
-import type { Caller } from "../pipeline/caller.ts";
-import type { ApiContext } from "../pipeline/context.ts";
+import type { Handler } from "../operations/handler.ts";
 import { proposeOne } from "../pipeline/propose.ts";
 import { readView } from "../pipeline/read.ts";
 
 const DAY_MILLIS = 86_400_000;
 
 /** Sorted by day, newest first, and within a day by highest usage. */
-export async function listUsage(
-  context: ApiContext,
-  caller: Caller,
-  { since, byLabel }: ListUsageRequest,
-): Promise<Result<ListUsageResponse, NlError>> {
+export const listUsage: Handler<"listUsage"> = async (context, caller, { since, byLabel }) => {
   const reading = await readView(context, caller, false);
   if (!reading.ok) return reading;
   const { view } = reading.value;
@@ -34,7 +22,7 @@ export async function listUsage(
     .filter(({ day }) => day > since - DAY_MILLIS)
     .sort((a, b) => b.day - a.day || b.coreMillis - a.coreMillis);
   return ok({ days, index: view.appliedIndex });
-}
+};
 
 function dayOf({ id, ...had }: Usage): UsageOfDay {
   const space = id.indexOf(" ");
@@ -42,10 +30,7 @@ function dayOf({ id, ...had }: Usage): UsageOfDay {
 }
 
 /** Includes users with jobs but no quota of their own, to whom the default quota applies. */
-export async function listQuotas(
-  context: ApiContext,
-  caller: Caller,
-): Promise<Result<ListQuotasResponse, NlError>> {
+export const listQuotas: Handler<"listQuotas"> = async (context, caller) => {
   const reading = await readView(context, caller, false);
   if (!reading.ok) return reading;
   const { view } = reading.value;
@@ -63,13 +48,13 @@ export async function listQuotas(
       return { user, running, jobs, share, ...has };
     });
   return ok({ quotas, index: view.appliedIndex });
-}
+};
 
-export async function setQuota(
-  context: ApiContext,
-  caller: Caller,
-  { user, running, jobs, share }: SetQuotaRequest,
-): Promise<Result<SetQuotaResponse, NlError>> {
+export const setQuota: Handler<"setQuota"> = async (
+  context,
+  caller,
+  { user, running, jobs, share },
+) => {
   const tooEarly = needsLevel(context.replica.view, "setting a quota");
   if (tooEarly !== null) return err(tooEarly);
   if (user !== EVERYBODY && !isProject(user)) {
@@ -81,7 +66,7 @@ export async function setQuota(
     subject: `setting the quota of ${user}`,
   });
   return set.ok ? ok({ index: set.value.index, existed: set.value.existed }) : set;
-}
+};
 
 const NO_LIMITS = { running: 0, jobs: 0, share: 0 };
 

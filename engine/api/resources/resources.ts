@@ -1,11 +1,6 @@
-import type {
-  ListResourcesRequest,
-  ListResourcesResponse,
-  SetResourceRequest,
-  SetResourceResponse,
-} from "../../../proto/gen/nl/v1/shares.ts";
+import type { SetResourceRequest } from "../../../proto/gen/nl/v1/shares.ts";
 import { RESOURCE_AMOUNT_MAX, resourceNameError } from "../../documents/jobs/resource-rules.ts";
-import { err, ok, type Result } from "../../lib/result.ts";
+import { err, ok } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import { STORE_LEVEL } from "../../model/feature-level.ts";
 import type { NodeId } from "../../model/ids.ts";
@@ -13,17 +8,12 @@ import type { ClusterView } from "../../state/cluster-state.ts";
 import { Ledger } from "../../state/resources/ledger.ts";
 import { EACH_NODE, RESOURCE, WHOLE_CLUSTER } from "../../state/resources/resource.ts";
 import { needsLevel } from "../access/errors.ts";
-import type { Caller } from "../pipeline/caller.ts";
-import type { ApiContext } from "../pipeline/context.ts";
+import type { Handler } from "../operations/handler.ts";
 import { proposeOne } from "../pipeline/propose.ts";
 import { readView } from "../pipeline/read.ts";
 import { clusterPools, nodePools } from "./pool-messages.ts";
 
-export async function listResources(
-  context: ApiContext,
-  caller: Caller,
-  _request: ListResourcesRequest,
-): Promise<Result<ListResourcesResponse, NlError>> {
+export const listResources: Handler<"listResources"> = async (context, caller) => {
   const reading = await readView(context, caller, false);
   if (!reading.ok) return reading;
   const { view } = reading.value;
@@ -36,13 +26,9 @@ export async function listResources(
     ...[...view.nodes.values()].flatMap((node) => nodePools(view, ledger, node)),
   ].sort((a, b) => (`${a.name} ${a.node}` < `${b.name} ${b.node}` ? -1 : 1));
   return ok({ resources, pools, index: view.appliedIndex });
-}
+};
 
-export async function setResource(
-  context: ApiContext,
-  caller: Caller,
-  request: SetResourceRequest,
-): Promise<Result<SetResourceResponse, NlError>> {
+export const setResource: Handler<"setResource"> = async (context, caller, request) => {
   const { view } = context.replica;
   const { name, changes, replace, dryRun } = request;
   const error =
@@ -54,7 +40,7 @@ export async function setResource(
     subject: `setting the resource ${name}`,
   });
   return set.ok ? ok({ index: set.value.index, existed: set.value.existed }) : set;
-}
+};
 
 function requestError(view: ClusterView, { name, changes }: SetResourceRequest): NlError | null {
   const wrongName = resourceNameError(name);

@@ -1,12 +1,9 @@
 import {
   type BackfillScheduleRequest,
-  type BackfillScheduleResponse,
-  type CancelBackfillRequest,
-  type CancelBackfillResponse,
   SchedulesService,
 } from "../../../proto/gen/nl/v1/schedules.ts";
 import { assert } from "../../lib/assert.ts";
-import { err, ok, type Result } from "../../lib/result.ts";
+import { err, ok } from "../../lib/result.ts";
 import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import { PIPELINES_LEVEL } from "../../model/feature-level.ts";
 import { isJobId } from "../../model/ids.ts";
@@ -21,18 +18,14 @@ import { SCHEDULE, type Schedule } from "../../state/schedules/schedule.ts";
 import { needsLevel } from "../access/errors.ts";
 import { rejectStart } from "../access/node-account.ts";
 import { notAnId } from "../jobs/resolve-job.ts";
+import type { Handler } from "../operations/handler.ts";
 import { actorOf, type Caller } from "../pipeline/caller.ts";
-import type { ApiContext } from "../pipeline/context.ts";
 import { proposeOne } from "../pipeline/propose.ts";
 import { backfillTimes } from "./backfill-times.ts";
 import { backfillMessage } from "./schedule-message.ts";
 
 /** Runs on the leader. Returns when the backfill is stored; the leader then starts its runs. */
-export async function backfillSchedule(
-  context: ApiContext,
-  caller: Caller,
-  request: BackfillScheduleRequest,
-): Promise<Result<BackfillScheduleResponse, NlError>> {
+export const backfillSchedule: Handler<"backfillSchedule"> = async (context, caller, request) => {
   const { replica, platform } = context;
   const { name, backfillId, rerun, dryRun } = request;
   const schedule = replica.view.records(SCHEDULE).get(name);
@@ -64,7 +57,7 @@ export async function backfillSchedule(
   if (!started.ok) return started;
   const backfill = backfillMessage(replica.view, name);
   return ok({ index: started.value.index, timezone, times: [], backfill });
-}
+};
 
 function rejectCaller(view: ClusterView, caller: Caller, schedule: Schedule): NlError | null {
   const { id: name, principal, jobs } = schedule;
@@ -82,11 +75,7 @@ function rejectOptions(request: BackfillScheduleRequest): NlError | null {
   return nlError("invalid_argument", message, "use a lower limit");
 }
 
-export async function cancelBackfill(
-  context: ApiContext,
-  caller: Caller,
-  { name }: CancelBackfillRequest,
-): Promise<Result<CancelBackfillResponse, NlError>> {
+export const cancelBackfill: Handler<"cancelBackfill"> = async (context, caller, { name }) => {
   const { replica } = context;
   const schedule = replica.view.records(SCHEDULE).get(name);
   if (schedule === undefined) return err(unknownSchedule(name));
@@ -102,4 +91,4 @@ export async function cancelBackfill(
   });
   if (!cancelled.ok) return cancelled;
   return ok({ index: cancelled.value.index, backfill: backfillMessage(replica.view, name) });
-}
+};

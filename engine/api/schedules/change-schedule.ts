@@ -1,14 +1,6 @@
-import {
-  type PauseScheduleRequest,
-  type PauseScheduleResponse,
-  type RemoveScheduleRequest,
-  type RemoveScheduleResponse,
-  type RunScheduleRequest,
-  type RunScheduleResponse,
-  SchedulesService,
-} from "../../../proto/gen/nl/v1/schedules.ts";
-import { err, ok, type Result } from "../../lib/result.ts";
-import { failWith, type NlError } from "../../model/error-code.ts";
+import { SchedulesService } from "../../../proto/gen/nl/v1/schedules.ts";
+import { err, ok } from "../../lib/result.ts";
+import { failWith } from "../../model/error-code.ts";
 import { isJobId, type JobId } from "../../model/ids.ts";
 import { mayAccess } from "../../security/ownership.ts";
 import { rejectFlowIds } from "../../state/access/id-owners.ts";
@@ -18,16 +10,13 @@ import { unknownSchedule } from "../../state/schedules/rejection.ts";
 import { SCHEDULE } from "../../state/schedules/schedule.ts";
 import { rejectStart } from "../access/node-account.ts";
 import { notAnId } from "../jobs/resolve-job.ts";
-import { actorOf, type Caller } from "../pipeline/caller.ts";
+import type { Handler } from "../operations/handler.ts";
+import { actorOf } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { proposeOne } from "../pipeline/propose.ts";
 import { jobsWithValues } from "./jobs-with-values.ts";
 
-export async function removeSchedule(
-  context: ApiContext,
-  caller: Caller,
-  { name }: RemoveScheduleRequest,
-): Promise<Result<RemoveScheduleResponse, NlError>> {
+export const removeSchedule: Handler<"removeSchedule"> = async (context, caller, { name }) => {
   // A cluster at a lower feature level has no schedules and does not know the command.
   if (!context.replica.view.records(SCHEDULE).has(name)) return err(unknownSchedule(name));
   const mayChangeAny = actorOf(caller, SchedulesService.removeSchedule.path).anyOwner;
@@ -36,27 +25,27 @@ export async function removeSchedule(
     subject: `removing schedule ${name}`,
   });
   return removed.ok ? ok({ index: removed.value.index }) : removed;
-}
+};
 
-export async function pauseSchedule(
-  context: ApiContext,
-  caller: Caller,
-  { name, paused }: PauseScheduleRequest,
-): Promise<Result<PauseScheduleResponse, NlError>> {
+export const pauseSchedule: Handler<"pauseSchedule"> = async (
+  context,
+  caller,
+  { name, paused },
+) => {
   if (!context.replica.view.records(SCHEDULE).has(name)) return err(unknownSchedule(name));
   const mayChangeAny = actorOf(caller, SchedulesService.pauseSchedule.path).anyOwner;
   return proposeOne(context, caller, {
     body: { kind: "pause-schedule", name, paused, mayChangeAny },
     subject: `${paused ? "pausing" : "resuming"} schedule ${name}`,
   });
-}
+};
 
 /** Runs on the leader. Starts a run as if it were due now; the next scheduled run is unchanged. */
-export async function runSchedule(
-  context: ApiContext,
-  caller: Caller,
-  { name, jobId, parameters }: RunScheduleRequest,
-): Promise<Result<RunScheduleResponse, NlError>> {
+export const runSchedule: Handler<"runSchedule"> = async (
+  context,
+  caller,
+  { name, jobId, parameters },
+) => {
   const { replica } = context;
   const schedule = replica.view.records(SCHEDULE).get(name);
   if (schedule === undefined) return err(unknownSchedule(name));
@@ -98,7 +87,7 @@ export async function runSchedule(
     return failWith("refused", message, `nl schedule get ${name}`);
   }
   return ok({ index: ran.value.index, jobIds: [...startedBy(context, name, jobId)] });
-}
+};
 
 /** The jobs that apply admitted; none if the run is queued behind another. */
 function startedBy({ replica }: ApiContext, name: string, id: JobId): readonly JobId[] {

@@ -1,6 +1,5 @@
 import {
   type ScheduleDefinition as DefinitionMessage,
-  type PutScheduleRequest,
   type PutScheduleResponse,
   SchedulesService,
 } from "../../../proto/gen/nl/v1/schedules.ts";
@@ -32,6 +31,7 @@ import { defaultsFor } from "../defaults/fill-defaults.ts";
 import { flowRejection } from "../flows/flow-rejection.ts";
 import { admitSpec } from "../jobs/submit/admit-spec.ts";
 import { ENTRY_SPEC_BYTES_MAX, rejectNotified } from "../jobs/submit/submit-job.ts";
+import type { Handler } from "../operations/handler.ts";
 import { actorOf, authorOf, type Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { proposeOne } from "../pipeline/propose.ts";
@@ -44,11 +44,11 @@ import { renderJobs } from "./schedule-parameters.ts";
 /**
  * Runs on the leader, which computes the first run time. An unchanged schedule creates no entry.
  */
-export async function putSchedule(
-  context: ApiContext,
-  caller: Caller,
-  { schedule, dryRun, takeOver }: PutScheduleRequest,
-): Promise<Result<PutScheduleResponse, NlError>> {
+export const putSchedule: Handler<"putSchedule"> = async (
+  context,
+  caller,
+  { schedule, dryRun, takeOver },
+) => {
   const { view } = context.replica;
   const tooOld = needsLevel(view, "scheduling jobs");
   if (tooOld !== null) return err(tooOld);
@@ -76,7 +76,7 @@ export async function putSchedule(
   if (!put.ok) return put;
   auditOnBehalf(context, caller, { owner: { principal }, what: `change schedule ${body.name}` });
   return ok({ index: put.value.index, ...answer });
-}
+};
 
 /** `principal` owns the schedule after the change. */
 type Change = Pick<Wanted, "known"> & {

@@ -1,19 +1,11 @@
-import type {
-  GetScheduleRequest,
-  GetScheduleResponse,
-  ListSchedulesRequest,
-  ListSchedulesResponse,
-} from "../../../proto/gen/nl/v1/schedules.ts";
 import { nextInstants } from "../../calendar/instants.ts";
-import { err, ok, type Result } from "../../lib/result.ts";
-import type { NlError } from "../../model/error-code.ts";
+import { err, ok } from "../../lib/result.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import { HISTORY_PAGE_MAX } from "../../model/schedule.ts";
 import { unknownSchedule } from "../../state/schedules/rejection.ts";
 import { SCHEDULE } from "../../state/schedules/schedule.ts";
 import { maySeeValues } from "../jobs/redact-job.ts";
-import type { Caller } from "../pipeline/caller.ts";
-import type { ApiContext } from "../pipeline/context.ts";
+import type { Handler } from "../operations/handler.ts";
 import { readView } from "../pipeline/read.ts";
 import { scheduleHistory } from "./schedule-history.ts";
 import { scheduleMessage } from "./schedule-message.ts";
@@ -21,11 +13,7 @@ import { scheduleMessage } from "./schedule-message.ts";
 const NEXT_MAX = 1_000;
 const HISTORY_DEFAULT = 20;
 
-export async function listSchedules(
-  context: ApiContext,
-  caller: Caller,
-  _request: ListSchedulesRequest,
-): Promise<Result<ListSchedulesResponse, NlError>> {
+export const listSchedules: Handler<"listSchedules"> = async (context, caller) => {
   const reading = await readView(context, caller, false);
   if (!reading.ok) return reading;
   const { view } = reading.value;
@@ -33,13 +21,13 @@ export async function listSchedules(
     .sort((a, b) => (a.id < b.id ? -1 : 1))
     .map((schedule) => scheduleMessage(schedule, view, "names"));
   return ok({ schedules, index: view.appliedIndex });
-}
+};
 
-export async function getSchedule(
-  context: ApiContext,
-  caller: Caller,
-  { name, nextCount, after, historyLimit, historyBefore }: GetScheduleRequest,
-): Promise<Result<GetScheduleResponse, NlError>> {
+export const getSchedule: Handler<"getSchedule"> = async (
+  context,
+  caller,
+  { name, nextCount, after, historyLimit, historyBefore },
+) => {
   const reading = await readView(context, caller, false);
   if (!reading.ok) return reading;
   const { view } = reading.value;
@@ -54,4 +42,4 @@ export async function getSchedule(
   });
   const message = { ...scheduleMessage(schedule, view, detail), history };
   return ok({ schedule: message, next: [...next], index: view.appliedIndex });
-}
+};

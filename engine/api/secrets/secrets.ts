@@ -1,14 +1,6 @@
-import type {
-  ListSecretsRequest,
-  ListSecretsResponse,
-  RemoveSecretRequest,
-  RemoveSecretResponse,
-  SetSecretRequest,
-  SetSecretResponse,
-} from "../../../proto/gen/nl/v1/secrets.ts";
 import { SecretsService } from "../../../proto/gen/nl/v1/secrets.ts";
 import { isSecretName } from "../../documents/jobs/sandbox-rules.ts";
-import { err, ok, type Result } from "../../lib/result.ts";
+import { err, ok } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import { parseAttemptId } from "../../model/ids.ts";
 import { SECRET_BYTES_MAX } from "../../model/job-spec.ts";
@@ -21,6 +13,7 @@ import type { ClusterView } from "../../state/cluster-state.ts";
 import { rejectionError } from "../../state/rejection-table.ts";
 import { isUserOf, SECRET } from "../../state/secrets/secret.ts";
 import { rejectNewerUser } from "../access/read-user.ts";
+import type { Handler } from "../operations/handler.ts";
 import { actorOf, type Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { proposeOne } from "../pipeline/propose.ts";
@@ -29,11 +22,7 @@ import { readView } from "../pipeline/read.ts";
 const USERS_MAX = 100;
 
 /** Runs on the leader. The plaintext value does not leave this function. */
-export async function setSecret(
-  context: ApiContext,
-  caller: Caller,
-  { name, value, users }: SetSecretRequest,
-): Promise<Result<SetSecretResponse, NlError>> {
+export const setSecret: Handler<"setSecret"> = async (context, caller, { name, value, users }) => {
   const { view } = context.replica;
   const rejection =
     rejectLevel(view) ??
@@ -49,13 +38,9 @@ export async function setSecret(
     subject: `setting secret ${name}`,
   });
   return set.ok ? ok({ index: set.value.index, existed: set.value.existed }) : set;
-}
+};
 
-export async function listSecrets(
-  context: ApiContext,
-  caller: Caller,
-  _request: ListSecretsRequest,
-): Promise<Result<ListSecretsResponse, NlError>> {
+export const listSecrets: Handler<"listSecrets"> = async (context, caller) => {
   const reading = await readView(context, caller, false);
   if (!reading.ok) return reading;
   const { view } = reading.value;
@@ -70,13 +55,9 @@ export async function listSecrets(
       users: [...users],
     }));
   return ok({ secrets, index: view.appliedIndex });
-}
+};
 
-export async function removeSecret(
-  context: ApiContext,
-  caller: Caller,
-  { name }: RemoveSecretRequest,
-): Promise<Result<RemoveSecretResponse, NlError>> {
+export const removeSecret: Handler<"removeSecret"> = async (context, caller, { name }) => {
   if (!isSecretName(name)) return err(NO_NAME);
   // A cluster at feature level 1 has no secrets and does not know the command.
   if (!context.replica.view.records(SECRET).has(name)) {
@@ -87,7 +68,7 @@ export async function removeSecret(
     subject: `removing secret ${name}`,
   });
   return removed.ok ? ok({ index: removed.value.index }) : removed;
-}
+};
 
 const NO_NAME = nlError(
   "invalid_argument",

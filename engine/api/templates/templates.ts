@@ -1,13 +1,6 @@
 import type {
   GetTemplateRequest,
-  ListTemplatesRequest,
-  ListTemplatesResponse,
-  PutTemplateRequest,
   PutTemplateResponse,
-  RemoveTemplateRequest,
-  RemoveTemplateResponse,
-  RenderTemplateRequest,
-  RenderTemplateResponse,
   Template as TemplateMessage,
 } from "../../../proto/gen/nl/v1/templates.ts";
 import { TemplatesService } from "../../../proto/gen/nl/v1/templates.ts";
@@ -27,6 +20,7 @@ import { TEMPLATE, type TemplateRecord, versionId } from "../../state/templates/
 import { needsLevel } from "../access/errors.ts";
 import { rejectHereInTemplate } from "../access/node-account.ts";
 import { dependencyError } from "../flows/dependency-error.ts";
+import type { Handler } from "../operations/handler.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { proposeOne } from "../pipeline/propose.ts";
@@ -38,11 +32,11 @@ const NAME = /^[a-z0-9](?:[a-z0-9_.-]{0,61}[a-z0-9])?$/;
 const DEFINITION_BYTES_MAX = 64 * 1024;
 
 /** Validates the template once, here, so that every later use finds a valid template. */
-export async function putTemplate(
-  context: ApiContext,
-  caller: Caller,
-  { name, definition, onlyCheck }: PutTemplateRequest,
-): Promise<Result<PutTemplateResponse, NlError>> {
+export const putTemplate: Handler<"putTemplate"> = async (
+  context,
+  caller,
+  { name, definition, onlyCheck },
+) => {
   const rejection =
     needsLevel(context.replica.view, `template ${name}`, TEMPLATE) ??
     rejectOverLimit(context.replica.view, caller, { kind: "put-template", name }) ??
@@ -57,7 +51,7 @@ export async function putTemplate(
   const { index, existed: unchanged } = put.value;
   const version = context.replica.view.records(TEMPLATE).get(name)?.version ?? 0;
   return ok({ index, version, unchanged });
-}
+};
 
 /** Returns the result that the state machine would produce. */
 function changeOf(view: ClusterView, name: string, definition: string): PutTemplateResponse {
@@ -114,11 +108,7 @@ export async function getTemplate(
     : ok(await templateForCaller(caller, record));
 }
 
-export async function listTemplates(
-  context: ApiContext,
-  caller: Caller,
-  _request: ListTemplatesRequest,
-): Promise<Result<ListTemplatesResponse, NlError>> {
+export const listTemplates: Handler<"listTemplates"> = async (context, caller) => {
   const reading = await readView(context, caller, false);
   if (!reading.ok) return reading;
   const { view } = reading.value;
@@ -130,13 +120,9 @@ export async function listTemplates(
     .map((message) => ({ ...message, definition: "" }))
     .sort((a, b) => (a.name < b.name ? -1 : 1));
   return ok({ templates, index: view.appliedIndex });
-}
+};
 
-export async function removeTemplate(
-  context: ApiContext,
-  caller: Caller,
-  { name }: RemoveTemplateRequest,
-): Promise<Result<RemoveTemplateResponse, NlError>> {
+export const removeTemplate: Handler<"removeTemplate"> = async (context, caller, { name }) => {
   // A cluster at a lower feature level has no templates and does not know the command.
   if (!context.replica.view.records(TEMPLATE).has(name)) {
     const isBuiltIn = BUILT_IN.has(name);
@@ -147,7 +133,7 @@ export async function removeTemplate(
     subject: `removing template ${name}`,
   });
   return removed.ok ? ok({ index: removed.value.index }) : removed;
-}
+};
 
 const builtIn = (name: string): NlError =>
   nlError(
@@ -157,11 +143,11 @@ const builtIn = (name: string): NlError =>
   );
 
 /** Renders the job spec, with labels for the template's name and version. */
-export async function renderTemplate(
-  context: ApiContext,
-  caller: Caller,
-  { name, parameters, payload }: RenderTemplateRequest,
-): Promise<Result<RenderTemplateResponse, NlError>> {
+export const renderTemplate: Handler<"renderTemplate"> = async (
+  context,
+  caller,
+  { name, parameters, payload },
+) => {
   const reading = await readView(context, caller, false);
   if (!reading.ok) return reading;
   const record = find(reading.value.view, name);
@@ -181,7 +167,7 @@ export async function renderTemplate(
   const called = isNamed ? spec.value.name : type;
   const message = specToMessage({ ...spec.value, name: called, labels });
   return ok({ spec: message, payloadPlace: template.value.payload });
-}
+};
 
 /** A stored template takes precedence over a built-in one. */
 function find(view: ClusterView, name: string): TemplateRecord | undefined {

@@ -1,13 +1,5 @@
-import {
-  JobsService,
-  type PutUploadRequest,
-  type PutUploadResponse,
-} from "../../../proto/gen/nl/v1/jobs.ts";
-import {
-  type ReadUploadRequest,
-  type ReadUploadResponse,
-  WorkerService,
-} from "../../../proto/gen/nl/v1/worker.ts";
+import { JobsService, type PutUploadRequest } from "../../../proto/gen/nl/v1/jobs.ts";
+import { WorkerService } from "../../../proto/gen/nl/v1/worker.ts";
 import { assert } from "../../lib/assert.ts";
 import { ok, type Result } from "../../lib/result.ts";
 import { type BlobId, isBlobId, uploadBlob } from "../../model/blobs/blob-id.ts";
@@ -25,6 +17,7 @@ import type { NodeRecord } from "../../state/cluster-state.ts";
 import { blobsOfRecord } from "../../state/uploads/pinned-uploads.ts";
 import { situationOf } from "../blobs/get-inputs.ts";
 import { membersAfter } from "../cluster/members-after.ts";
+import type { Handler } from "../operations/handler.ts";
 import { authorOf, type Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { forwardedAs } from "../pipeline/forwarded-as.ts";
@@ -41,11 +34,7 @@ const FRESH_MILLIS = 60_000;
 const copyTargets = new WeakMap<ApiContext["replica"], NodeId>();
 
 /** Stores a chunk of an upload on this node and on one more. The last response counts the copies. */
-export async function putUpload(
-  context: ApiContext,
-  caller: Caller,
-  request: PutUploadRequest,
-): Promise<Result<PutUploadResponse, NlError>> {
+export const putUpload: Handler<"putUpload"> = async (context, caller, request) => {
   const { principal, forwarded } = caller;
   assert(principal.kind === "user", "only users may send uploads");
   // A query takes no disk space, and the leader sends one before it accepts a job.
@@ -63,7 +52,7 @@ export async function putUpload(
   if (!taken.value.complete) return taken;
   const copies = isCopied || (await isRepaired(context, id)) ? 2 : 1;
   return ok({ ...taken.value, copies, hasOtherServers: hasOtherServers(context) });
-}
+};
 
 const hasOtherServers = ({ replica, nodeId }: ApiContext): boolean =>
   [...replica.view.nodes.values()].some(
@@ -121,11 +110,7 @@ export async function hasUploadAt(
 }
 
 /** Serves an upload to a node below feature level 6. Newer ones call `Blobs.ReadBlobs`. */
-export async function readUpload(
-  context: ApiContext,
-  caller: Caller,
-  { hash, offset }: ReadUploadRequest,
-): Promise<Result<ReadUploadResponse, NlError>> {
+export const readUpload: Handler<"readUpload"> = async (context, caller, { hash, offset }) => {
   // A worker learns of an attempt from the leader, possibly before this server has applied it.
   if (!mayRead(context, caller, hash)) await readView(context, caller, false);
   if (!mayRead(context, caller, hash)) {
@@ -139,7 +124,7 @@ export async function readUpload(
   const found = /^[0-9a-f]{64}$/.test(hash) ? await context.uploads.read(hash, offset) : null;
   if (found === null) return failWith("not_found", `upload ${hash} not found on this node`);
   return ok({ data: Buffer.from(found.data), totalBytes: found.totalBytes });
-}
+};
 
 function mayRead({ replica, olderWorkers }: ApiContext, caller: Caller, hash: string): boolean {
   const { principal } = caller;

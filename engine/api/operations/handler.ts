@@ -1,0 +1,42 @@
+import type { AccessService } from "../../../proto/gen/nl/v1/access.ts";
+import type { BlobsService } from "../../../proto/gen/nl/v1/blobs.ts";
+import type { CallsService } from "../../../proto/gen/nl/v1/calls.ts";
+import type { ClusterService } from "../../../proto/gen/nl/v1/cluster.ts";
+import type { FlowsService } from "../../../proto/gen/nl/v1/flows.ts";
+import type { HostsService } from "../../../proto/gen/nl/v1/hosts.ts";
+import type { JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
+import type { NodesService } from "../../../proto/gen/nl/v1/nodes.ts";
+import type { NotificationsService } from "../../../proto/gen/nl/v1/notifications.ts";
+import type { ProgramsService } from "../../../proto/gen/nl/v1/programs.ts";
+import type { QueueService } from "../../../proto/gen/nl/v1/queue.ts";
+import type { SchedulesService } from "../../../proto/gen/nl/v1/schedules.ts";
+import type { SecretsService } from "../../../proto/gen/nl/v1/secrets.ts";
+import type { SharesService } from "../../../proto/gen/nl/v1/shares.ts";
+import type { TemplatesService } from "../../../proto/gen/nl/v1/templates.ts";
+import type { UpkeepService } from "../../../proto/gen/nl/v1/upkeep.ts";
+import type { WorkerService } from "../../../proto/gen/nl/v1/worker.ts";
+import type { RpcHandler } from "../pipeline/method.ts";
+
+type Rpcs = AccessService &
+  BlobsService &
+  CallsService &
+  ClusterService &
+  FlowsService &
+  HostsService &
+  JobsService &
+  NodesService &
+  NotificationsService &
+  ProgramsService &
+  QueueService &
+  SchedulesService &
+  SecretsService &
+  SharesService &
+  TemplatesService &
+  UpkeepService &
+  WorkerService;
+
+/** The handler of a unary RPC. Its request and response types follow from the RPC's name. */
+export type Handler<Name extends keyof Rpcs> = RpcHandler<
+  ReturnType<Rpcs[Name]["requestDeserialize"]>,
+  ReturnType<Rpcs[Name]["responseDeserialize"]>
+>;
