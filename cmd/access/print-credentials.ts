@@ -1,14 +1,13 @@
 import type { Client, Credential } from "../../engine/client/client.ts";
-import type { Invocation } from "../cli/invocation.ts";
 import { orFail } from "../cli/nl-failure.ts";
-import type { World } from "../cli/world.ts";
+import type { CommandContext } from "../cli/world.ts";
 import { type Printing, printRows } from "../print/print.ts";
 
 /** Prints the unexpired tokens or certificates. */
 export async function printCredentials(
   client: Client,
   kind: "token" | "certificate",
-  at: { readonly invocation: Invocation; readonly world: World },
+  at: CommandContext,
 ): Promise<void> {
   const { credentials } = orFail(await client.listCredentials());
   const matching = credentials.filter(({ id }) => id.startsWith(`${kind}/`));

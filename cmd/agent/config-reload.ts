@@ -1,10 +1,9 @@
 import type { Client } from "../../engine/client/client.ts";
 import { ERROR_CODES, type NlError } from "../../engine/model/error-code.ts";
 import { command } from "../cli/command.ts";
-import type { Invocation } from "../cli/invocation.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { EXIT_PARTLY_FAILED, reportError } from "../cli/report-error.ts";
-import type { World } from "../cli/world.ts";
+import type { CommandContext } from "../cli/world.ts";
 import { usingClient } from "../connection/with-client.ts";
 import { outputFormat, type Printing, printRows } from "../print/print.ts";
 
@@ -29,7 +28,7 @@ export const configReload = command({
 export async function reloadEach(
   client: Pick<Client, "reloadSettings">,
   ids: readonly string[],
-  context: { readonly invocation: Invocation; readonly world: World },
+  context: CommandContext,
 ): Promise<number> {
   const rows: Row[] = [];
   const errors: NlError[] = [];

@@ -6,9 +6,8 @@ import { isMapping } from "../../engine/lib/is-mapping.ts";
 import { nearest } from "../../engine/lib/nearest.ts";
 import { ok } from "../../engine/lib/result.ts";
 import { type NlError, nlError } from "../../engine/model/error-code.ts";
-import type { Invocation } from "../cli/invocation.ts";
 import { NlFailure, nlFailure } from "../cli/nl-failure.ts";
-import type { World } from "../cli/world.ts";
+import type { CommandContext } from "../cli/world.ts";
 import { inputName, readDocumentFile } from "../jobs/submit/spec-file.ts";
 import { clusterTemplates, orLocate } from "../templates/typed-jobs.ts";
 import { Uploads } from "../uploads/uploads.ts";
@@ -31,7 +30,7 @@ type DesiredResources = {
 /** Reads every resource in the file. Reports the first validation error with its location. */
 export async function readDesiredResources(
   file: string,
-  context: { readonly invocation: Invocation; readonly world: World },
+  context: CommandContext,
 ): Promise<DesiredResources> {
   const uploads = new Uploads(context, "fixed-times");
   const read = await readDocumentFile(file, context.world);

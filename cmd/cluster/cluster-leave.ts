@@ -1,7 +1,7 @@
 import type { ListMembersResponse } from "../../engine/client/client.ts";
 import { command } from "../cli/command.ts";
 import { givenDuration } from "../cli/input/duration-flag.ts";
-import { answered, waitLimit } from "../cli/input/wait-timeout.ts";
+import { answered, TIMEOUT_ARG, waitLimit } from "../cli/input/wait-timeout.ts";
 import { asTyped, programName } from "../cli/program-name.ts";
 import { withClient } from "../connection/with-client.ts";
 import { awaitMembers } from "./await-members.ts";
@@ -27,11 +27,7 @@ export const clusterLeave = command({
       alias: ["d"],
       description: "Start the removal and return without waiting",
     },
-    timeout: {
-      type: "string",
-      valueHint: "TIME",
-      description: "Stop waiting after this time and exit 9",
-    },
+    timeout: TIMEOUT_ARG,
   },
   positionals: { name: "NODE", min: 1, max: 1 },
   async run(invocation, world) {

@@ -1,6 +1,6 @@
 import type { ListMembersResponse } from "../../engine/client/client.ts";
 import { command } from "../cli/command.ts";
-import { answered, waitLimit } from "../cli/input/wait-timeout.ts";
+import { answered, TIMEOUT_ARG, waitLimit } from "../cli/input/wait-timeout.ts";
 import { nlFailure } from "../cli/nl-failure.ts";
 import { withClient } from "../connection/with-client.ts";
 import { awaitMembers } from "./await-members.ts";
@@ -11,11 +11,7 @@ export const clusterPromote = command({
   operation: "Cluster.PromoteMember",
   examples: ["nl cluster promote n4", "nl cluster promote n4 --timeout 30s"],
   args: {
-    timeout: {
-      type: "string",
-      valueHint: "TIME",
-      description: "Stop waiting after this time and exit 9",
-    },
+    timeout: TIMEOUT_ARG,
   },
   positionals: { name: "NODE", min: 1, max: 1 },
   async run(invocation, world) {

@@ -1,9 +1,8 @@
 import type { Client, ClusterStatus, PeerStatus } from "../../engine/client/client.ts";
 import { formatLatency } from "../../engine/lib/format-duration.ts";
 import { command } from "../cli/command.ts";
-import type { Invocation } from "../cli/invocation.ts";
 import { orFail } from "../cli/nl-failure.ts";
-import type { World } from "../cli/world.ts";
+import type { CommandContext } from "../cli/world.ts";
 import { withClient } from "../connection/with-client.ts";
 import { outputFormat, type Printing, printRecord, printRows } from "../print/print.ts";
 
@@ -27,8 +26,6 @@ async function show(client: Client, context: CommandContext): Promise<number> {
   for (const warning of status.warnings) context.world.err(`! ${status.nodeId}: ${warning}\n`);
   return 0;
 }
-
-type CommandContext = { readonly invocation: Invocation; readonly world: World };
 
 const statusRecord = (status: ClusterStatus, isWide: boolean) => ({
   fields: [

@@ -1,22 +1,19 @@
 import type { Client } from "../../engine/client/client.ts";
 import type { CommandOptions } from "../cli/command.ts";
-import type { Invocation } from "../cli/invocation.ts";
-import type { World } from "../cli/world.ts";
+import type { CommandContext } from "../cli/world.ts";
 import { dataRoot } from "../data-root/data-root.ts";
 import { addressesNamed, openClient } from "./connect.ts";
 import { noteMembers } from "./known-members.ts";
 
-type Context = { readonly invocation: Invocation; readonly world: World };
-
 /** The `run` of a command that does all of its work with a client. */
 export const usingClient =
-  (work: (client: Client, context: Context) => Promise<number>): CommandOptions["run"] =>
+  (work: (client: Client, context: CommandContext) => Promise<number>): CommandOptions["run"] =>
   (invocation, world) =>
     withClient({ invocation, world }, (client) => work(client, { invocation, world }));
 
 /** Runs a command's work with a client, and always closes the client afterwards. */
 export async function withClient<T>(
-  { invocation, world }: Context,
+  { invocation, world }: CommandContext,
   work: (client: Client) => Promise<T>,
 ): Promise<T> {
   const client = await openClient(invocation, world);

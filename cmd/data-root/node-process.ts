@@ -61,11 +61,6 @@ export function signal(pid: number, name: NodeJS.Signals): void {
   }
 }
 
-/** The last lines of a node's log, shown when it fails to start. */
-export function logTail(root: string, id: string, lines: number): readonly string[] {
-  return logSince(root, id, 0).slice(-lines);
-}
-
 export function logBytes(root: string, id: string): number {
   return statSync(nodeLog(root, id), { throwIfNoEntry: false })?.size ?? 0;
 }

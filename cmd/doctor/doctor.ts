@@ -1,10 +1,9 @@
 import { cleanLine } from "../../engine/lib/clean-text.ts";
 import { tryDrivers } from "../../engine/task-host/server/run-task-host.ts";
 import { command } from "../cli/command.ts";
-import type { Invocation } from "../cli/invocation.ts";
 import { asTyped } from "../cli/program-name.ts";
 import { EXIT_FAILED } from "../cli/report-error.ts";
-import type { World } from "../cli/world.ts";
+import type { CommandContext } from "../cli/world.ts";
 import { readClusterFile } from "../data-root/cluster-file.ts";
 import { dataRoot } from "../data-root/data-root.ts";
 import { localNodeIds } from "../dev-cluster/restart-hint.ts";
@@ -64,10 +63,7 @@ type Report = { readonly canRunJobs: boolean; readonly findings: readonly Findin
 
 const MARKS = { ok: "✓", warning: "!", failure: "✗" } as const;
 
-function print(
-  report: Report,
-  { invocation, world }: { readonly invocation: Invocation; readonly world: World },
-): void {
+function print(report: Report, { invocation, world }: CommandContext): void {
   if (!isForPeople(outputFormat(invocation))) {
     const name = report.canRunJobs ? "ready" : "not-ready";
     printRecord({ fields: [], data: report, name }, { invocation, world });

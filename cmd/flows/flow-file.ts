@@ -1,21 +1,13 @@
 import type { SpecDocument } from "../../engine/documents/document-error.ts";
 import type { FlowDocument } from "../../engine/documents/flows/flow-document.ts";
-import type { Invocation } from "../cli/invocation.ts";
 import { UsageError } from "../cli/usage-error.ts";
-import type { World } from "../cli/world.ts";
 import { inputName, readDocumentFile, rejectOtherKind } from "../jobs/submit/spec-file.ts";
 import { readParameters } from "../templates/type-flags.ts";
 import { clusterTemplates, orLocate } from "../templates/typed-jobs.ts";
-import type { Uploads } from "../uploads/uploads.ts";
-
-type CommandContext = {
-  readonly invocation: Invocation;
-  readonly world: World;
-  readonly uploads: Uploads;
-};
+import type { UploadContext } from "../uploads/uploads.ts";
 
 /** Reads a flow from its file, standard input or `--type`, with the values of `-p`. */
-export async function readFlowFile(context: CommandContext): Promise<FlowDocument> {
+export async function readFlowFile(context: UploadContext): Promise<FlowDocument> {
   const given = readParameters(context.invocation.list("param"));
   const { document, where } = await readFlowDocument(context);
   const { readFlow } = await import("../../engine/documents/flows/read-flow.ts");
@@ -28,7 +20,7 @@ async function readFlowDocument({
   invocation,
   world,
   uploads,
-}: CommandContext): Promise<{ readonly document: SpecDocument; readonly where: string }> {
+}: UploadContext): Promise<{ readonly document: SpecDocument; readonly where: string }> {
   const [file] = invocation.positionals;
   const type = invocation.text("type");
   if (file === undefined) {

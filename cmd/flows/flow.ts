@@ -4,7 +4,7 @@ import { flowRecord, stepRecord } from "../../engine/records/flow-record.ts";
 import { versioned } from "../../engine/records/versioned.ts";
 import { flowCounts } from "../../engine/ui/view/flow-steps.ts";
 import { command } from "../cli/command.ts";
-import { waitLimit } from "../cli/input/wait-timeout.ts";
+import { TIMEOUT_ARG, waitLimit } from "../cli/input/wait-timeout.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { EXIT_NOT_MET } from "../cli/report-error.ts";
 import type { World } from "../cli/world.ts";
@@ -113,11 +113,7 @@ export const flowWait = command({
   operation: "Flows.GetFlow",
   examples: ["nl flow wait nightly", "nl flow wait --timeout 1h 01j9xk5a"],
   args: {
-    timeout: {
-      type: "string",
-      valueHint: "TIME",
-      description: "Stop waiting after this time and exit 9",
-    },
+    timeout: TIMEOUT_ARG,
   },
   positionals: { name: "FLOW", min: 1, max: 1 },
   run: (invocation, world) => {

@@ -2,10 +2,11 @@ import type { Client } from "../../engine/client/client.ts";
 import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { programName } from "../cli/program-name.ts";
+import type { CommandContext } from "../cli/world.ts";
 import { usingClient } from "../connection/with-client.ts";
 import { printRecord } from "../print/print.ts";
 import { changeJobs } from "./select/change-jobs.ts";
-import { type CommandContext, isOneWord, SOME_JOBS } from "./select/selection.ts";
+import { isOneWord, SOME_JOBS } from "./select/selection.ts";
 import { resolveJobId } from "./submit/resolve-job-id.ts";
 
 export const explain = command({

@@ -5,12 +5,12 @@ import { jobUsageRecord } from "../../engine/records/live-usage-record.ts";
 import { command } from "../cli/command.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { orFail } from "../cli/nl-failure.ts";
-import type { World } from "../cli/world.ts";
+import type { CommandContext, World } from "../cli/world.ts";
 import { withClient } from "../connection/with-client.ts";
 import { isForPeople, outputFormat, PrintedList } from "../print/print.ts";
 import { printData } from "../print/print-data.ts";
 import { Missing, namedJobPages } from "./select/named-job-pages.ts";
-import { type CommandContext, isOneWord, SOME_JOBS } from "./select/selection.ts";
+import { isOneWord, SOME_JOBS } from "./select/selection.ts";
 import { resolveJobId } from "./submit/resolve-job-id.ts";
 import { RunningUsage } from "./usage/running-usage.ts";
 

@@ -7,7 +7,7 @@ import type { Invocation } from "../cli/invocation.ts";
 import { programName } from "../cli/program-name.ts";
 import { EXIT_INTERRUPTED } from "../cli/report-error.ts";
 import { UsageError } from "../cli/usage-error.ts";
-import type { World } from "../cli/world.ts";
+import type { CommandContext, World } from "../cli/world.ts";
 import { withClient } from "../connection/with-client.ts";
 import { isForPeople, outputFormat, PrintedList } from "../print/print.ts";
 import { afterControl, CLEAR_SCREEN } from "../print/terminal-controls.ts";
@@ -168,7 +168,7 @@ type Listed = {
 async function printPages(
   client: Lister,
   pages: AsyncIterable<JobPage>,
-  { invocation, world }: { readonly invocation: Invocation; readonly world: World },
+  { invocation, world }: CommandContext,
 ): Promise<Listed> {
   const format = outputFormat(invocation);
   const usage = new RunningUsage(client);

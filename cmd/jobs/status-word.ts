@@ -1,9 +1,8 @@
 import type { Client, Job } from "../../engine/client/client.ts";
 import { assert } from "../../engine/lib/assert.ts";
 import { isJobId } from "../../engine/model/ids.ts";
-import type { Invocation } from "../cli/invocation.ts";
 import { orFail } from "../cli/nl-failure.ts";
-import type { World } from "../cli/world.ts";
+import type { CommandContext } from "../cli/world.ts";
 import { outputFormat } from "../print/print.ts";
 import { endSentence } from "./job-exit-code.ts";
 import { listLine } from "./select/call-each.ts";
@@ -25,7 +24,7 @@ type Status = {
  */
 export async function printStatusWord(
   client: Reader,
-  { invocation, world }: { readonly invocation: Invocation; readonly world: World },
+  { invocation, world }: CommandContext,
 ): Promise<number> {
   const named = await resolveJobId(client, invocation.first());
   const { id, status, cause } = await fetchStatus(client, named, world.interrupted);

@@ -1,7 +1,7 @@
 import type { Client, Node } from "../../engine/client/client.ts";
 import { command } from "../cli/command.ts";
 import { givenDuration } from "../cli/input/duration-flag.ts";
-import { answered, type WaitLimit, waitLimit } from "../cli/input/wait-timeout.ts";
+import { answered, TIMEOUT_ARG, type WaitLimit, waitLimit } from "../cli/input/wait-timeout.ts";
 import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import { programName } from "../cli/program-name.ts";
 import { EXIT_INTERRUPTED, EXIT_NOT_MET } from "../cli/report-error.ts";
@@ -32,11 +32,7 @@ export const drain = command({
       alias: ["d"],
       description: "Start the drain and return without waiting",
     },
-    timeout: {
-      type: "string",
-      valueHint: "TIME",
-      description: "Stop waiting after this time and exit 9",
-    },
+    timeout: TIMEOUT_ARG,
   },
   positionals: { name: "NODE", min: 1, max: 1 },
   async run(invocation, world) {

@@ -1,5 +1,4 @@
-import type { Invocation } from "../cli/invocation.ts";
-import type { World } from "../cli/world.ts";
+import type { CommandContext } from "../cli/world.ts";
 import { type Format, outputFormat } from "./print.ts";
 import { yamlText } from "./yaml-text.ts";
 
@@ -7,7 +6,7 @@ import { yamlText } from "./yaml-text.ts";
 export function printData(
   data: object | null,
   ids: readonly string[],
-  { invocation, world }: { readonly invocation: Invocation; readonly world: World },
+  { invocation, world }: CommandContext,
 ): void {
   const format: Format = outputFormat(invocation);
   if (format === "jsonl") world.out(`${JSON.stringify(data)}\n`);

@@ -9,14 +9,12 @@ import type { Invocation } from "../cli/invocation.ts";
 import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import { asTyped } from "../cli/program-name.ts";
 import { UsageError } from "../cli/usage-error.ts";
-import type { World } from "../cli/world.ts";
+import type { CommandContext } from "../cli/world.ts";
 import { withClient } from "../connection/with-client.ts";
 import { type Printing, printRecord, printRows } from "../print/print.ts";
 import { zonedTime } from "../print/zoned-time.ts";
 
 const POLL_MILLIS = 500;
-
-type CommandContext = { readonly invocation: Invocation; readonly world: World };
 
 export const scheduleBackfill = command({
   name: "backfill",

@@ -3,12 +3,14 @@ import { specToMessage } from "../../engine/model/wire/spec-message.ts";
 import { definitionOf } from "../../engine/records/definition.ts";
 import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
+import { UsageError } from "../cli/usage-error.ts";
+import type { CommandContext } from "../cli/world.ts";
 import { withClient } from "../connection/with-client.ts";
 import { isJsonFormat, outputFormat } from "../print/print.ts";
 import { yamlText } from "../print/yaml-text.ts";
 import { Uploads } from "../uploads/uploads.ts";
-import { renderedFlow } from "./rendered-flow.ts";
-import { TYPE_ARGS, TYPE_REPEAT, wantedSpec } from "./type-flags.ts";
+import { readParameters, TYPE_ARGS, TYPE_REPEAT, wantedSpec } from "./type-flags.ts";
+import { clusterTemplates, orLocate } from "./typed-jobs.ts";
 
 const { param, payload } = TYPE_ARGS;
 
@@ -38,3 +40,19 @@ export const templateRender = command({
     });
   },
 });
+
+/** The flow file that the template in the first argument produces with the values of `-p`. */
+async function renderedFlow(context: CommandContext): Promise<Readonly<Record<string, unknown>>> {
+  const { invocation } = context;
+  const type = invocation.first();
+  if (invocation.isGiven("payload")) {
+    throw new UsageError(`template ${type} is a flow, which takes no payload`, "-p NAME=VALUE");
+  }
+  const { readFlow } = await import("../../engine/documents/flows/read-flow.ts");
+  const given = readParameters(invocation.list("param"));
+  const flow = await readFlow(
+    { type },
+    { given, written: () => null, find: clusterTemplates(context) },
+  );
+  return orLocate(flow, { lineOf: () => 0 }, { where: `template ${type}` }).fields;
+}

@@ -9,7 +9,7 @@ import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { World } from "../cli/world.ts";
 import { specFlags } from "../jobs/submit/spec-flags.ts";
-import type { Uploads } from "../uploads/uploads.ts";
+import type { UploadContext } from "../uploads/uploads.ts";
 
 /** Flags that create a job from a template. */
 export const TYPE_ARGS = {
@@ -63,18 +63,12 @@ export function readParameters(pairs: readonly string[]): Readonly<Record<string
   return Object.fromEntries(table);
 }
 
-type CommandContext = {
-  readonly invocation: Invocation;
-  readonly world: World;
-  readonly uploads: Uploads;
-};
-
 /**
  * The spec to run, with the flags applied. `own`, the spec of a job without a template, is read
  * and validated before any request.
  */
 export async function wantedSpec(
-  context: CommandContext & { readonly own: () => JobSpec | Promise<JobSpec> },
+  context: UploadContext & { readonly own: () => JobSpec | Promise<JobSpec> },
 ): Promise<(client: Client) => Promise<JobSpec>> {
   const { invocation, world, own } = context;
   const change = specFlags(invocation, world);
@@ -88,7 +82,7 @@ export async function wantedSpec(
 export async function specOfType(
   client: Client,
   typed: TypedJob,
-  { invocation, world, uploads }: CommandContext,
+  { invocation, world, uploads }: UploadContext,
 ): Promise<JobSpec> {
   const { name, parameters } = typed;
   const payload = typed.payload === null ? null : await readPayload(typed.payload, world);

@@ -8,26 +8,19 @@ import {
   withTypes as typed,
 } from "../../engine/documents/templates/typed-jobs.ts";
 import type { Result } from "../../engine/lib/result.ts";
-import type { Invocation } from "../cli/invocation.ts";
 import { NlFailure } from "../cli/nl-failure.ts";
-import type { World } from "../cli/world.ts";
+import type { CommandContext } from "../cli/world.ts";
 import { withClient } from "../connection/with-client.ts";
 import { locateError } from "../jobs/submit/locate-error.ts";
 import { rejection } from "../jobs/submit/spec-values.ts";
 
-type CommandContext = {
-  readonly invocation: Invocation;
-  readonly world: World;
-  readonly where: string;
-};
-
-export const clusterTemplates = (context: Omit<CommandContext, "where">): FindTemplate =>
+export const clusterTemplates = (context: CommandContext): FindTemplate =>
   templatesBy((name) => withClient(context, (client) => client.getTemplate(name)));
 
 /** Applies the template of a job file that has `type: NAME`. */
 export async function withTypes(
   document: SpecDocument,
-  context: CommandContext,
+  context: CommandContext & { readonly where: string },
 ): Promise<SpecDocument> {
   return orLocate(await typed(document, clusterTemplates(context)), document, context);
 }

@@ -4,8 +4,7 @@ import type { SpecDocument } from "../../engine/documents/document-error.ts";
 import { eachJob, JOB_PARTS } from "../../engine/documents/flows/each-job.ts";
 import { specBlobs } from "../../engine/model/job-fields/spec-blobs.ts";
 import type { ArraySpec, JobSpec } from "../../engine/model/job-spec.ts";
-import type { Invocation } from "../cli/invocation.ts";
-import type { World } from "../cli/world.ts";
+import type { CommandContext } from "../cli/world.ts";
 import { credentialPaths } from "../connection/connect.ts";
 import { dataRoot } from "../data-root/data-root.ts";
 import { withHere } from "../jobs/submit/here.ts";
@@ -13,7 +12,7 @@ import type { ItemList } from "./item-list.ts";
 import { withItemLists } from "./items-file.ts";
 import type { PackedUpload } from "./pack-upload.ts";
 
-type CommandContext = { readonly invocation: Invocation; readonly world: World };
+export type UploadContext = CommandContext & { readonly uploads: Uploads };
 
 export type StoredItems = Pick<ArraySpec, "count" | "items" | "itemsHash">;
 

@@ -11,8 +11,7 @@ import { nlError } from "../../engine/model/error-code.ts";
 import { validateNodeFile } from "../agent/config-validate.ts";
 import { APPLY_PARTS, resourcesIn } from "../apply/read-file.ts";
 import { templates } from "../apply/templates.ts";
-import type { Invocation } from "../cli/invocation.ts";
-import type { World } from "../cli/world.ts";
+import type { CommandContext } from "../cli/world.ts";
 import { rejectDependencies } from "../flows/reject-dependencies.ts";
 import { withHere } from "../jobs/submit/here.ts";
 import { locateError } from "../jobs/submit/locate-error.ts";
@@ -30,7 +29,6 @@ import { withItemLists } from "../uploads/items-file.ts";
 import { Uploads } from "../uploads/uploads.ts";
 import { detectFileKind, type FileKind } from "./file-kind.ts";
 
-type CommandContext = { readonly invocation: Invocation; readonly world: World };
 type Fields = Readonly<Record<string, unknown>>;
 
 /** Reads a file with the code of the command that takes it, and throws the same errors. */

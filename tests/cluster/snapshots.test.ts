@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
-import { logTail } from "../../cmd/data-root/node-process.ts";
+import { logSince } from "../../cmd/data-root/node-process.ts";
 import type { GrpcClient } from "../../engine/client/grpc-client.ts";
 import { createModel, reduce } from "../../engine/ui/view/model.ts";
 import { newJob } from "./harness/jobs.ts";
@@ -59,7 +59,7 @@ describe("a follower that was frozen while the log was compacted past it", () =>
     await until("nl top shows every job", () => model.jobs.size === acked.length);
     await untilConverged();
     expect(new Set(model.jobs.keys())).toEqual(new Set(acked));
-    expect(logTail(cluster.root, frozen, 1_000).join("\n")).toContain("installed a snapshot");
+    expect(logSince(cluster.root, frozen, 0).join("\n")).toContain("installed a snapshot");
     watching.stop();
   });
 

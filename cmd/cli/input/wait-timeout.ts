@@ -18,6 +18,12 @@ export type WaitLimit = {
   readonly within: <T>(work: Promise<T>) => Promise<T | null>;
 };
 
+export const TIMEOUT_ARG = {
+  type: "string",
+  valueHint: "TIME",
+  description: "Stop waiting after this time and exit 9",
+} as const;
+
 /** Call before any request, so that an invalid timeout is rejected before anything changes. */
 export function waitLimit(invocation: Invocation, world: World): WaitLimit {
   const text = invocation.text("timeout");

@@ -10,7 +10,7 @@ import { interruptible } from "../../cli/input/wait-timeout.ts";
 import type { Invocation } from "../../cli/invocation.ts";
 import { EXIT_FAILED, EXIT_PARTLY_FAILED } from "../../cli/report-error.ts";
 import { UsageError } from "../../cli/usage-error.ts";
-import type { World } from "../../cli/world.ts";
+import type { CommandContext } from "../../cli/world.ts";
 import { withClient } from "../../connection/with-client.ts";
 import { outputFormat } from "../../print/print.ts";
 import { callEach, listLine } from "./call-each.ts";
@@ -22,8 +22,6 @@ import {
   SOME_JOBS,
   selectedJobs,
 } from "./selection.ts";
-
-type CommandContext = { readonly invocation: Invocation; readonly world: World };
 
 type ChangeOptions<T> = {
   /** Also the verb of the prompt: "cancel 312 jobs?" */

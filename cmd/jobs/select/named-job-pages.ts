@@ -1,9 +1,10 @@
 import type { Client } from "../../../engine/client/client.ts";
 import { ERROR_CODES, type NlError } from "../../../engine/model/error-code.ts";
 import { EXIT_PARTLY_FAILED, reportError } from "../../cli/report-error.ts";
+import type { CommandContext } from "../../cli/world.ts";
 import { outputFormat } from "../../print/print.ts";
 import type { JobPage } from "./job-pages.ts";
-import { type CommandContext, selectedJobs } from "./selection.ts";
+import { selectedJobs } from "./selection.ts";
 
 const AT_ONCE = 128;
 

@@ -5,7 +5,7 @@ import { idArguments } from "../../cli/input/id-arguments.ts";
 import { periodFlags, timeArg } from "../../cli/input/time-flags.ts";
 import type { Invocation } from "../../cli/invocation.ts";
 import { UsageError } from "../../cli/usage-error.ts";
-import type { World } from "../../cli/world.ts";
+import type { CommandContext, World } from "../../cli/world.ts";
 import { resolveJobId } from "../submit/resolve-job-id.ts";
 import { jobPages } from "./job-pages.ts";
 
@@ -57,7 +57,6 @@ export type Selected = {
   readonly job: Job | null;
 };
 
-export type CommandContext = { readonly invocation: Invocation; readonly world: World };
 type Finder = Pick<Client, "listJobs" | "getFlow" | "getJob">;
 
 /**

@@ -5,7 +5,7 @@ import {
 } from "../../../proto/gen/nl/v1/schedules.ts";
 import { JobSpec as SpecMessage } from "../../../proto/gen/nl/v1/spec.ts";
 import { nextInstant } from "../../calendar/instants.ts";
-import { notOneOf, type SpecError, specError } from "../../documents/jobs/spec-error.ts";
+import { notOneOf, specError } from "../../documents/jobs/spec-error.ts";
 import { rejectSchedule } from "../../documents/schedules/schedule-rules.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError, nlError } from "../../model/error-code.ts";
@@ -29,6 +29,7 @@ import { needsLevel } from "../access/errors.ts";
 import { isSameWork, rejectStart, restrictFor } from "../access/node-account.ts";
 import { defaultsFor } from "../defaults/fill-defaults.ts";
 import { flowRejection } from "../flows/flow-rejection.ts";
+import { badSpec } from "../http/input.ts";
 import { admitSpec } from "../jobs/submit/admit-spec.ts";
 import { ENTRY_SPEC_BYTES_MAX, rejectNotified } from "../jobs/submit/submit-job.ts";
 import type { Handler } from "../operations/handler.ts";
@@ -242,7 +243,7 @@ function orderOf(
 ): Result<Omit<PutSchedule, "mayUseAll">, NlError> {
   const { name, timezone, catchUpMax = 0, jitterMillis, paused = null } = message;
   const overlap = OVERLAPS.find((word) => word === message.overlap);
-  if (overlap === undefined) return err(invalid(notOneOf("overlap", OVERLAPS, message.overlap)));
+  if (overlap === undefined) return err(badSpec(notOneOf("overlap", OVERLAPS, message.overlap)));
   const when = whenFromWire(message);
   const alert = alertRulesOf(context.replica.view, message);
   if (!alert.ok) return alert;
@@ -250,12 +251,12 @@ function orderOf(
   if (!jobs.ok) return jobs;
   const rules = { name, when, timezone, overlap, catchUpMax, jitterMillis, paused };
   const error = rejectSchedule({ ...rules, jobs: jobs.value });
-  if (error !== null) return err(invalid(error));
+  if (error !== null) return err(badSpec(error));
   const now = context.replica.time();
   const isSame = known !== undefined && isSameTime(known, { when, timezone });
   const startsAt = isSame ? known.startsAt : now;
   const nextAt = isSame ? known.nextAt : nextInstant({ when, timezone, startsAt }, now);
-  if (nextAt === null && !isSame) return err(invalid(specError("at", "is in the past")));
+  if (nextAt === null && !isSame) return err(badSpec(specError("at", "is in the past")));
   const order = { when, timezone, startsAt, overlap, catchUpMax, jitterMillis, jobs: jobs.value };
   return ok({ kind: "put-schedule", name, order, paused, nextAt, alert: alert.value });
 }
@@ -281,9 +282,6 @@ export function admitJobs(
   const bound = bindFlow({ flowId, name: flowId, jobs: specs });
   return bound.ok ? ok(admitted) : err(flowRejection(bound.error));
 }
-
-const invalid = ({ field, message, suggestion }: SpecError): NlError =>
-  nlError("invalid_spec", `${field === "" ? "" : `${field}: `}${message}`, suggestion);
 
 type Times = Pick<Schedule, "when" | "timezone">;
 

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { clusterFile, readClusterFile } from "../../../cmd/data-root/cluster-file.ts";
-import { agentPid, logTail, startAgent } from "../../../cmd/data-root/node-process.ts";
+import { agentPid, logSince, startAgent } from "../../../cmd/data-root/node-process.ts";
 import { findFreePorts } from "../../../cmd/data-root/ports.ts";
 import { connect, type GrpcClient } from "../../../engine/client/grpc-client.ts";
 import type { NodeId } from "../../../engine/model/ids.ts";
@@ -217,7 +217,7 @@ export class LocalCluster {
   }
 
   tail(id: string): string {
-    return `last lines of ${id}:\n${logTail(this.root, id, 10).join("\n")}`;
+    return `last lines of ${id}:\n${logSince(this.root, id, 0).slice(-10).join("\n")}`;
   }
 
   get clusterFile(): string {
