@@ -20,9 +20,9 @@ export async function diagnoseDial(
   credentials: Credentials,
 ): Promise<NlError> {
   const failures = await Promise.all(addresses.map((address) => dial(address, credentials)));
-  const rejection = failures.find((failure) => failure.kind === "refused");
+  const rejection = failures.find((failure) => failure.kind === "untrusted");
   if (rejection !== undefined) return rejection.error;
-  const others = failures.filter((failure) => failure.kind !== "refused");
+  const others = failures.filter((failure) => failure.kind !== "untrusted");
   const closed = others.find(({ kind }) => kind === "turned-away");
   if (closed === undefined) return unreachable(addresses, others.at(-1)?.why ?? "");
   const hint = "too many clients are connecting at once, or the address is not an nl node";
@@ -30,11 +30,11 @@ export async function diagnoseDial(
 }
 
 /**
- * `refused`: one side rejected the other's certificate. `turned-away`: the node is running but has
+ * `untrusted`: one side rejected the other's certificate. `turned-away`: the node is running but has
  * reached its limit of concurrent handshakes.
  */
 type DialFailure =
-  | { readonly kind: "refused"; readonly error: NlError }
+  | { readonly kind: "untrusted"; readonly error: NlError }
   | { readonly kind: "turned-away" | "no-answer"; readonly why: string };
 
 const distrust = (why: string): NlError =>
@@ -68,14 +68,14 @@ function awaitRejection(socket: TLSSocket, address: string): Promise<DialFailure
       // System errors name the failed syscall; TLS errors are about a certificate.
       if (error.syscall !== undefined) return noAnswer(error.message);
       const why = `this client does not trust the certificate of ${address}: ${error.message}`;
-      resolve({ kind: "refused", error: outOfTime(address, error) ?? distrust(why) });
+      resolve({ kind: "untrusted", error: outOfTime(address, error) ?? distrust(why) });
     });
     // A node sends data only after it has accepted the client's certificate.
     socket.once("data", rejected);
     socket.once("end", () => {
       if (!isSecure) return rejected();
       const why = `${address} rejected this client's certificate: it has expired or was issued by another CA`;
-      resolve({ kind: "refused", error: distrust(why) });
+      resolve({ kind: "untrusted", error: distrust(why) });
     });
   });
 }

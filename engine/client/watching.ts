@@ -27,7 +27,7 @@ const FINAL: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
 
 type Ended =
   | { readonly kind: "stopped" }
-  | { readonly kind: "asked" }
+  | { readonly kind: "interrupted" }
   | { readonly kind: "lost"; readonly reason: string }
   | { readonly kind: "refused"; readonly event: WatchEvent };
 
@@ -86,7 +86,7 @@ export class RunningWatch implements Watching {
 
   async #attach(interrupt: AbortSignal): Promise<Ended> {
     const channel = await this.#pool.connected(this.#address);
-    if (interrupt.aborted) return { kind: "asked" };
+    if (interrupt.aborted) return { kind: "interrupted" };
     if (channel === undefined) {
       return { kind: "lost", reason: `${this.#address} cannot be reached` };
     }
@@ -100,7 +100,7 @@ export class RunningWatch implements Watching {
         stream.cancel();
         resolve(ended);
       };
-      const onInterrupt = (): void => finish({ kind: "asked" });
+      const onInterrupt = (): void => finish({ kind: "interrupted" });
       interrupt.addEventListener("abort", onInterrupt);
       stream.on("data", (frame: WatchFrame) => {
         clearTimeout(silence);

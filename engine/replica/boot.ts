@@ -48,6 +48,6 @@ const asStorageError = ({
   kind,
   detail,
 }: {
-  readonly kind: StorageError["kind"] | "refused";
+  readonly kind: StorageError["kind"] | "unusable";
   readonly detail: string;
-}): StorageError => ({ kind: kind === "refused" ? "later" : kind, detail });
+}): StorageError => ({ kind: kind === "unusable" ? "later" : kind, detail });

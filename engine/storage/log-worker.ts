@@ -82,7 +82,7 @@ function maintain(): void {
   maintenanceTimer = null;
   const next = log?.maintain();
   if (next === undefined) return;
-  if (!next.ok) self.postMessage({ kind: "failed-unasked", error: next.error }, []);
+  if (!next.ok) self.postMessage({ kind: "background-failure", error: next.error }, []);
   else if (next.value !== null) maintenanceTimer = setTimeout(() => orBreak(maintain), next.value);
 }
 

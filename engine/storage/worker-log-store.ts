@@ -165,7 +165,7 @@ export class WorkerLogStore implements LogStore {
       this.#end(failed(`${reply.reason} (a bug: please report it)`));
       return;
     }
-    if (reply.kind === "failed-unasked") {
+    if (reply.kind === "background-failure") {
       this.#reportError(reply.error);
       return;
     }

@@ -30,7 +30,7 @@ type PackedBoot = Omit<Boot, "tail">;
 export type Reply =
   | { readonly kind: "failed"; readonly error: StorageError }
   /** A failure in background work; not a reply to any request. */
-  | { readonly kind: "failed-unasked"; readonly error: StorageError }
+  | { readonly kind: "background-failure"; readonly error: StorageError }
   /** A bug in the worker. Not a reply to any request, and the worker's last message. */
   | { readonly kind: "broken"; readonly reason: string }
   | {

@@ -87,8 +87,8 @@ export class DialledStream {
       return;
     }
     const frame = decodeFrame(bytes);
-    if (frame.ok && frame.value.kind === "refusal") {
-      const { kind, detail } = frame.value.refusal;
+    if (frame.ok && frame.value.kind === "rejection") {
+      const { kind, detail } = frame.value.rejection;
       this.#end({ kind: kind === "removed" ? kind : "failed", detail: `${kind}: ${detail}` });
       return;
     }

@@ -32,7 +32,7 @@ export type Rejection = { readonly kind: string; readonly detail: string };
 
 export type Frame =
   | { readonly kind: "hello"; readonly hello: Hello }
-  | { readonly kind: "refusal"; readonly refusal: Rejection }
+  | { readonly kind: "rejection"; readonly rejection: Rejection }
   /** `rejectedCount` counts the messages that were dropped as malformed. */
   | {
       readonly kind: "batch";
@@ -76,7 +76,7 @@ export function decodeFrame(bytes: Uint8Array): Result<Frame, FrameError> {
     const { kind: why, detail } = kind.value;
     if (!TEXT.test(why) || !SENTENCE.test(detail))
       return reject("malformed", "a malformed rejection");
-    return ok({ kind: "refusal", refusal: { kind: why, detail } });
+    return ok({ kind: "rejection", rejection: { kind: why, detail } });
   }
   if (kind.value.messages.length > FRAME_MESSAGES_MAX) {
     return reject("too-many", `${kind.value.messages.length} messages in one frame`);

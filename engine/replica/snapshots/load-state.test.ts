@@ -57,11 +57,11 @@ describe("loading a snapshot", () => {
     const [none] = load(new TextEncoder().encode("something else"), 1).results;
 
     expect(other?.error).toEqual({
-      kind: "refused",
+      kind: "unusable",
       detail: "snapshot x holds the state at 1, not at 2",
     });
     expect(none?.error).toEqual({
-      kind: "refused",
+      kind: "unusable",
       detail: "this is not a snapshot of an nl cluster",
     });
   });

@@ -16,8 +16,8 @@ const SLICE_MILLIS = 1;
 const RECORDS_PER_SLICE = 4_096;
 const CHUNK_BYTES = 256 * 1024;
 
-/** `refused`: the bytes are intact but this version cannot use them; includes an error message. */
-export type LoadError = StorageError | { readonly kind: "refused"; readonly detail: string };
+/** `unusable`: the bytes are intact but this version cannot use them; includes an error message. */
+export type LoadError = StorageError | { readonly kind: "unusable"; readonly detail: string };
 
 export type LoadOptions = {
   readonly snapshots: SnapshotStore;
@@ -79,7 +79,7 @@ export class StateLoad {
       if (clock.monotonicMillis() >= deadlineMillis) break;
       const worked = this.#loader.work(1);
       if (!worked.ok) {
-        this.#done(err({ kind: "refused", detail: worked.error }));
+        this.#done(err({ kind: "unusable", detail: worked.error }));
         return;
       }
       if (worked.value !== "more-work") {
@@ -93,7 +93,7 @@ export class StateLoad {
   #finish(): void {
     const loaded = this.#loader.loaded();
     if (!loaded.ok) {
-      this.#done(err({ kind: "refused", detail: loaded.error }));
+      this.#done(err({ kind: "unusable", detail: loaded.error }));
       return;
     }
     const { index, id } = this.#snapshot;
@@ -103,6 +103,6 @@ export class StateLoad {
       return;
     }
     const detail = `snapshot ${id} holds the state at ${appliedIndex}, not at ${index}`;
-    this.#done(err({ kind: "refused", detail }));
+    this.#done(err({ kind: "unusable", detail }));
   }
 }

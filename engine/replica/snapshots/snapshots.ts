@@ -172,7 +172,7 @@ export class Snapshots {
           platform.logger.log("info", "installed a snapshot", { id, index, bytes, tookMillis });
           this.#hooks.onLoaded(loaded.value, snapshot);
           this.#isCleanupDue = true;
-        } else if (loaded.error.kind === "refused") {
+        } else if (loaded.error.kind === "unusable") {
           this.#hooks.onRejected(loaded.error.detail);
         } else {
           this.#hooks.onFailed(loaded.error);

@@ -164,7 +164,7 @@ export function open(node: LabNode, tls: TlsIdentity): RawStream {
       answered.resolve();
       if (bytes.length === 0) return ponged.resolve();
       const frame = value(decodeFrame(bytes));
-      if (frame.kind === "refusal") ended.resolve(frame.refusal.kind);
+      if (frame.kind === "rejection") ended.resolve(frame.rejection.kind);
     },
     onTooLong: () => {},
     onDrain: () => {},
