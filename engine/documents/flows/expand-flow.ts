@@ -134,9 +134,10 @@ async function expandStep(step: Fields, context: StepContext): Promise<Expansion
   const find = hasProgram ? withoutProgram(context.find) : context.find;
   const found = typeof type === "string" ? await find(type) : ok(null);
   if (!found.ok) return found;
-  // Whether an argument is code depends on the entrypoint, wherever that is set.
-  const inherited = pick(found.value?.template.job ?? {}, ["entrypoint"]);
-  const whole = withStepDefaults({ ...defaults, ...inherited }, own);
+  // Whether an argument is code depends on the entrypoint, and whether a name is a variable
+  // on `env`, wherever those are set.
+  const inherited = pick(found.value?.template.job ?? {}, ["entrypoint", "env", "secrets"]);
+  const whole = withStepDefaults(withStepDefaults(defaults, inherited), own);
   const [filledDefaults, filled] = [fill(defaults, scope, whole), fill(own, scope, whole)];
   if (!filledDefaults.ok) return invalid(filledDefaults.error, ["defaults"]);
   if (!filled.ok) return invalid(filled.error, path);

@@ -5,6 +5,7 @@ import { type SpecError, specError } from "../jobs/spec-error.ts";
 import type { Values } from "./parameter-values.ts";
 import { PLACEHOLDER } from "./placeholder.ts";
 import { evaluatedBy, wayOut, withVariables } from "./script-placeholders.ts";
+import { jobVariables, modifiedParameters, parameterScopes } from "./script-variables.ts";
 import type { Hazard } from "./shell-scanner.ts";
 
 export type Filling = {
@@ -13,7 +14,7 @@ export type Filling = {
   readonly numbers: ReadonlySet<string>;
   /** Parameters whose type allows arbitrary text. */
   readonly freeTexts: ReadonlySet<string>;
-  /** The scripts that were rewritten for these parameters, by their original text. */
+  /** The scripts that were rewritten for these parameters, by modified names and original text. */
   readonly scripts: Map<string, string>;
   /** The whole job, if the fields to fill are only a part of it. */
   readonly whole?: Readonly<Record<string, unknown>>;
@@ -39,10 +40,11 @@ export function fillPlaceholders(
   filling: Filling,
 ): Readonly<Record<string, unknown>> {
   const code = codeAt(filling.whole ?? job);
+  const variables = jobVariables(filling.whole ?? job);
   const inserted = { length: 0 };
   const fill = (value: unknown, path: readonly string[]): unknown => {
     if (typeof value === "string" && value.includes("${")) {
-      return fillText(value, { path, code, inserted, ...filling });
+      return fillText(value, { path, code, variables, inserted, ...filling });
     }
     if (typeof value !== "object" || value === null) return value;
     if (Array.isArray(value)) return value.map((one, at) => fill(one, [...path, `${at}`]));
@@ -59,6 +61,7 @@ export function fillPlaceholders(
 type Here = Filling & {
   readonly path: readonly string[];
   readonly code: Code;
+  readonly variables: ReadonlySet<string>;
   /** The total length of the values that have been inserted into this job. */
   readonly inserted: { length: number };
 };
@@ -100,15 +103,19 @@ function fillText(text: string, here: Here): unknown {
   );
 }
 
-function fillScript(text: string, field: string, { values, freeTexts, scripts }: Here): string {
-  const known = scripts.get(text);
+function fillScript(text: string, field: string, here: Here): string {
+  const { values, freeTexts, scripts, variables } = here;
+  const names = modifiedParameters(text, values).filter((name) => !variables.has(name));
+  const key = `${names.join()} ${text}`;
+  const known = scripts.get(key);
   if (known !== undefined) return known;
   const script = withVariables(text, {
     isParameter: (name) => values.has(name),
     isFreeText: (name) => freeTexts.has(name),
+    modified: parameterScopes(text, names),
   });
   if (!script.ok) throw rejected(field, script.error);
-  scripts.set(text, script.value);
+  scripts.set(key, script.value);
   return script.value;
 }
 

@@ -64,7 +64,7 @@ function jobWith({ job, parameters }: Template, values: Values): Result<JobSpec,
 
 type Fields = Template["job"];
 
-/** Many steps may have the same script, and its rewriting depends only on the declarations. */
+/** Many steps may have the same script, and the same rewriting of it. */
 const checkedScripts = new WeakMap<readonly Parameter[], Filling["scripts"]>();
 const uncheckedScripts: typeof checkedScripts = new WeakMap();
 

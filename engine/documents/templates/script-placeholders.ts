@@ -1,6 +1,6 @@
 import { err, ok, type Result } from "../../lib/result.ts";
 import { codeArguments, programOf } from "../../model/job-fields/code-readers.ts";
-import { PLACEHOLDER, variableOf } from "./placeholder.ts";
+import { MODIFIED, PLACEHOLDER, variableOf } from "./placeholder.ts";
 import {
   type Hazard,
   type Placeholders,
@@ -15,8 +15,12 @@ import {
  * would be evaluated in spite of the quotes.
  */
 export function withVariables(script: string, placeholders: Placeholders): Result<string, Hazard> {
-  const { isParameter, isFreeText } = placeholders;
-  const [, first] = script.matchAll(PLACEHOLDER).find(([, name = ""]) => isParameter(name)) ?? [];
+  const { isParameter, isFreeText, modified } = placeholders;
+  const isInScope = ({ 2: name = "", index }: RegExpExecArray): boolean =>
+    index < (modified?.get(name) ?? 0);
+  const first =
+    script.matchAll(PLACEHOLDER).find(([, name = ""]) => isParameter(name))?.[1] ??
+    script.matchAll(MODIFIED).find(isInScope)?.[2];
   if (first === undefined) return ok(script);
   if (/<<|\$\(\(/.test(script)) {
     return err({

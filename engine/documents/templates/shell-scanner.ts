@@ -1,9 +1,12 @@
-import { PLACEHOLDER, variableOf } from "./placeholder.ts";
+import { ASSIGNMENT, assignedVariables } from "./assigned-variables.ts";
+import { MODIFIED, PLACEHOLDER, variableOf } from "./placeholder.ts";
 
 export type Placeholders = {
   readonly isParameter: (name: string) => boolean;
   /** Its type allows arbitrary text, which a program could mistake for code. */
   readonly isFreeText: (name: string) => boolean;
+  /** The non-empty parameters that `${name:-word}` and the like mean, each up to an offset. */
+  readonly modified?: ReadonlyMap<string, number>;
 };
 
 /**
@@ -41,7 +44,7 @@ const BLANKS = /(?:[ \t]|\\\n)*(?:#[^\n]*)?/y;
 const WORD_END = /[ \t\n;&|()<>]/;
 const KEYWORD = /^(?:[!{]|if|then|elif|else|while|until|do|time|command|builtin)$/;
 const BLOCK_END = /^(?:\}|done|fi|esac)$/;
-const ASSIGNMENT = /^([A-Za-z_]\w*)(?:\[.*\])?\+?=/s;
+const MODIFIED_HERE = new RegExp(MODIFIED.source, "y");
 const ARITHMETIC =
   /\(\(.{0,999}?\)\)|\$\[[^\]]{0,999}|\$\{[#!]?\w+(?:\[[^\]]{0,999}|:(?![-=+?])[^"\n]{0,999}?\}(?![:}]))|\w+\[[^\]]{0,999}\]\+?=/sy;
 
@@ -52,6 +55,10 @@ const ARITHMETIC =
 export class ShellScanner {
   readonly commands: ShellCommand[] = [];
   readonly hazards: Hazard[] = [];
+  /** The variables that the script sets, with the end offset of the first command that does. */
+  readonly assignments = new Map<string, number>();
+  /** The variables that the script expands, as `$name` or `${name`. */
+  readonly references = new Set<string>();
   /** The script with variables in place of the placeholders. */
   output = "";
   readonly #script: string;
@@ -62,6 +69,7 @@ export class ShellScanner {
   #at = 0;
   #depth = 0;
   #isInBackticks = false;
+  #hasFunction = false;
 
   constructor(script: string, placeholders: Placeholders) {
     this.#script = script;
@@ -71,9 +79,7 @@ export class ShellScanner {
 
   /** Reads commands up to and including `end`, and returns a parameter in them. */
   #list(end: ")" | "`" | null): TaintingParameter {
-    if (++this.#depth > DEPTH_MAX) {
-      this.#hazard(this.#rest(), "in substitutions that are nested too deeply");
-    }
+    this.#descend();
     let found: TaintingParameter = null;
     let piped: TaintingParameter = null;
     let openCases = 0;
@@ -90,6 +96,12 @@ export class ShellScanner {
     return found;
   }
 
+  #descend(): void {
+    if (++this.#depth <= DEPTH_MAX) return;
+    this.#hazard(this.#match(/.*/sy) ?? "", "in substitutions that are nested too deeply");
+    this.#take(/.*/sy);
+  }
+
   /** Takes the separator after a command. A pipeline may continue on the next line. */
   #continuesPipeline(isEmpty: boolean): boolean {
     const separator = this.#take(SEPARATOR) ?? "";
@@ -100,15 +112,25 @@ export class ShellScanner {
     const words: Word[] = [];
     let input = piped;
     const outputs: string[] = [];
+    const leading: string[] = [];
     for (;;) {
       this.#skipBlanks(words);
       this.#checkArithmetic();
       if (this.#match(REDIRECTION) !== null) this.#redirection(outputs);
       else if (this.#take(/[<>]?\(/y) !== null) input = this.#list(")") ?? input;
       else if (this.#isAtWordEnd) break;
-      else this.#addWord(words, this.#word());
+      else leading.push(...this.#addWord(words, this.#word()));
     }
+    this.#recordAssignments(words, leading);
     return this.#record(words, input, outputs);
+  }
+
+  /** An assignment before a command is visible only to that command, which may be a function. */
+  #recordAssignments(words: readonly Word[], leading: readonly string[]): void {
+    const names = assignedVariables(words.map(({ text }) => text));
+    for (const name of words.length === 0 || this.#hasFunction ? [...names, ...leading] : names) {
+      if (!this.assignments.has(name)) this.assignments.set(name, this.#at);
+    }
   }
 
   #redirection(outputs: string[]): void {
@@ -132,29 +154,31 @@ export class ShellScanner {
     this.#take(BLANKS);
   }
 
-  #rest(): string {
-    return this.#take(/.*/sy) ?? "";
-  }
-
-  #addWord(words: Word[], word: Word): void {
+  /** Returns the variable that the word assigns, if it precedes the name of the command. */
+  #addWord(words: Word[], word: Word): readonly string[] {
     const [, assigned] = ASSIGNMENT.exec(word.text) ?? [];
     if (assigned !== undefined && word.parameter !== null) {
       this.#variables.set(assigned, word.parameter);
     }
     // What came before is the head of a function: `f() {` or `function f {`.
-    if (word.text === "{" && (words.length === 1 || words[0]?.text === "function"))
+    if (word.text === "{" && (words.length === 1 || words[0]?.text === "function")) {
       words.length = 0;
+      this.#hasFunction = true;
+    }
     if (words.length > 0 || (assigned === undefined && !KEYWORD.test(word.text))) words.push(word);
+    return words.length === 0 && assigned !== undefined ? [assigned] : [];
   }
 
   #word(): Word {
     const word: Word = { text: "", parameter: null };
-    while (!this.#isAtWordEnd) {
-      if (this.#next === "'") this.#singleQuoted(word);
-      else if (this.#take(/"/y) !== null) this.#doubleQuoted(word);
-      else this.#chunk(word, false);
-    }
+    while (!this.#isAtWordEnd) this.#wordPart(word, false);
     return word;
+  }
+
+  #wordPart(word: Word, isQuoted: boolean): void {
+    if (this.#next === "'" && !isQuoted) this.#singleQuoted(word);
+    else if (this.#take(/"/y) !== null) this.#doubleQuoted(word);
+    else this.#chunk(word, isQuoted);
   }
 
   /** Nothing expands in single quotes: they close before the variable and open again after it. */
@@ -176,7 +200,10 @@ export class ShellScanner {
   /** One placeholder, expansion or run of plain text, inside or outside of double quotes. */
   #chunk(word: Word, isQuoted: boolean): void {
     if (this.#placeholder(word, isQuoted)) return;
-    if (this.#next === "$") this.#checkArithmetic();
+    if (this.#next === "$") {
+      this.#checkArithmetic();
+      if (this.#modifiedPlaceholder(word, isQuoted)) return;
+    }
     if (this.#take(/\$\(/y) !== null) word.parameter = this.#list(")") ?? word.parameter;
     else if (this.#next === "`" && !this.#isInBackticks) this.#backticks(word);
     else if (!isQuoted && this.#match(/\$'/y) !== null) {
@@ -187,6 +214,7 @@ export class ShellScanner {
   #textOrVariable(word: Word): void {
     const chunk = this.#take(/\\.|\$\$|\$\{?[A-Za-z_]\w*|[\w./=-]+|./sy) ?? "";
     const [, variable = ""] = /^\$\{?(\w+)/.exec(chunk) ?? [];
+    if (variable !== "") this.references.add(chunk);
     word.parameter ??= this.#variables.get(variable) ?? null;
     word.text += chunk.replace(/^\\/, "");
   }
@@ -204,6 +232,49 @@ export class ShellScanner {
     return true;
   }
 
+  /** `${name%.csv}` becomes `"${NL_PARAM_name%.csv}"`. */
+  #modifiedPlaceholder(word: Word, isQuoted: boolean): boolean {
+    MODIFIED_HERE.lastIndex = this.#at;
+    const [start, prefix = "", name = "", operator = ""] = MODIFIED_HERE.exec(this.#script) ?? [];
+    if (start === undefined || !this.#isModified(name)) return false;
+    if (prefix === "!" || operator === "@") {
+      this.hazards.push({ parameter: name, where: "with a modifier that evaluates its value" });
+    }
+    this.#at += start.length;
+    word.text += start;
+    // `${name:+word}` yields only its word, which the script quotes as it needs.
+    const isAlternative = operator.endsWith("+");
+    if (!isAlternative && prefix !== "#") this.#note(word, name);
+    // Quotes around the whole expansion do not quote a pattern.
+    const operand = this.#operand(word, operator === ":" || (isQuoted && /[-=?+]/.test(operator)));
+    const expansion = modifiedExpansion({ prefix, name, operator, operand });
+    if (operator.endsWith("=")) this.#variables.set(name, word.parameter);
+    this.output += isQuoted || isAlternative ? expansion : `"${expansion}"`;
+    return true;
+  }
+
+  /** Reads the word of a modifier and its closing brace, and returns them rewritten. */
+  #operand(word: Word, isQuoted: boolean): string {
+    const before = this.output;
+    this.output = "";
+    this.#descend();
+    for (let open = 1; open > 0 && this.#next !== ""; ) {
+      const isOpening = this.#match(/\$\{/y) !== null;
+      if (this.#take(/\}/y) !== null) open -= 1;
+      else this.#wordPart(word, isQuoted);
+      // A placeholder is read whole, but the script's own `${…}` only up to its name.
+      if (isOpening && this.#script[this.#at - 1] !== "}") open += 1;
+    }
+    this.#depth -= 1;
+    const operand = this.output;
+    this.output = before;
+    return operand;
+  }
+
+  #isModified(name: string): boolean {
+    return this.#at < (this.#placeholders.modified?.get(name) ?? 0);
+  }
+
   /** The shell removes a level of backslashes here first, which changes what is quoted. */
   #backticks(word: Word): void {
     const body = this.#match(/`(?:\\.|[^`\\])*/sy) ?? "";
@@ -215,13 +286,17 @@ export class ShellScanner {
   }
 
   #checkArithmetic(): void {
-    this.#hazard(this.#match(ARITHMETIC) ?? "", "in an arithmetic expression");
+    // In `${name:1:2}` only the offsets are evaluated.
+    this.#hazard(this.#match(ARITHMETIC)?.slice(1) ?? "", "in an arithmetic expression");
   }
 
   #hazard(text: string, where: string): void {
     if (!text.includes("${")) return;
     for (const [, parameter = ""] of text.matchAll(PLACEHOLDER)) {
       if (this.#placeholders.isParameter(parameter)) this.hazards.push({ parameter, where });
+    }
+    for (const [, , parameter = ""] of text.matchAll(MODIFIED)) {
+      if (this.#isModified(parameter)) this.hazards.push({ parameter, where });
     }
   }
 
@@ -252,6 +327,16 @@ export class ShellScanner {
     this.output += found ?? "";
     return found;
   }
+}
+
+type Modifier = Readonly<Record<"prefix" | "name" | "operator" | "operand", string>>;
+
+/** The value is not empty, so a default word is never used. Quoting one could change its syntax. */
+function modifiedExpansion({ prefix, name, operator, operand }: Modifier): string {
+  // After `${name:=word}`, the script expects the result in `$name` too.
+  if (operator.endsWith("=")) return `\${${name}:=${expansionOf(name)}}`;
+  if (/[-?]/.test(operator)) return expansionOf(name);
+  return `\${${prefix}${variableOf(name)}${operator}${operand}`;
 }
 
 const expansionOf = (name: string): string => `\${${variableOf(name)}}`;
