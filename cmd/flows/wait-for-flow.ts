@@ -1,11 +1,12 @@
 import type { Client, FlowInfo, FlowStep, Job } from "../../engine/client/client.ts";
-import { cleanLine } from "../../engine/lib/clean-text.ts";
 import { createWaitLimit, type WaitLimit } from "../cli/input/wait-timeout.ts";
 import { Interrupted } from "../cli/interrupted.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";
 import { endSentence } from "../jobs/job-exit-code.ts";
+import { NotePrinter } from "../jobs/notes/note-printer.ts";
 import { LIVE_STATES } from "../jobs/select/job-states.ts";
+import { displayLine } from "../print/display-line.ts";
 import { flowLine } from "./flow-lines.ts";
 
 type Waiting = { readonly world: World; readonly limit: WaitLimit };
@@ -43,6 +44,7 @@ async function followSteps(
   const { flow, steps } = orFail(await client.getFlow(idOrName));
   // The name may select a newer flow by the time this one finishes.
   const id = flow?.id ?? idOrName;
+  using notes = new NotePrinter(world);
   await Promise.all(
     steps.map(async (step) => {
       const { job } = step;
@@ -50,15 +52,19 @@ async function followSteps(
       if (job === undefined || job.flow !== id) return;
       const isLive = LIVE_STATES.includes(job.state);
       const answer = isLive ? await client.waitJob(job.id, limit.signal) : null;
-      if (!limit.signal.aborted) world.err(`${stepLine(step, answer ? orFail(answer) : job)}\n`);
+      if (limit.signal.aborted) return;
+      const finished = answer ? orFail(answer) : job;
+      world.err(`${displayLine(stepLine(step, finished), world.errIsTerminal)}\n`);
+      notes.add(finished, { label: step.name, except: "outcome" });
+      await notes.addElements(client, finished);
     }),
   );
   return limit.signal.aborted ? null : (orFail(await client.getFlow(id)).flow ?? null);
 }
 
 function stepLine({ name, allowFailure }: FlowStep, job: Job): string {
-  if (job.reason === "skipped") return `${cleanLine(name)} skipped: ${cleanLine(job.detail)}`;
+  if (job.reason === "skipped") return `${name} skipped: ${job.detail}`;
   const allowed = allowFailure && job.state === "failed" ? " (allowed)" : "";
   const why = endSentence(job);
-  return `${cleanLine(name)} ${job.state}${allowed}${why === "" ? "" : `: ${why}`}`;
+  return `${name} ${job.state}${allowed}${why === "" ? "" : `: ${why}`}`;
 }

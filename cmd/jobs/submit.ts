@@ -12,10 +12,11 @@ import { TYPE_ARGS, TYPE_REPEAT, wantedSpec } from "../templates/type-flags.ts";
 import { typesOfLines } from "../templates/typed-jobs.ts";
 import { typedSpec } from "../templates/typed-spec.ts";
 import { Uploads } from "../uploads/uploads.ts";
+import { reportEnd } from "./notes/report-end.ts";
 import { completeBatchJob, isSandboxedBatchJob } from "./submit/batch/batch-job.ts";
 import { openSource } from "./submit/job-lines.ts";
 import { reportWaiting } from "./submit/report-waiting.ts";
-import { completeSpec, finish, idFor, printId, submitted } from "./submit/run-job.ts";
+import { completeSpec, idFor, printId, submitted } from "./submit/run-job.ts";
 import { parseSpec, readSpecFile } from "./submit/spec-file.ts";
 import { SPEC_ARGS, SPEC_REPEAT, specFlags } from "./submit/spec-flags.ts";
 import { submitLines } from "./submit/submit-lines.ts";
@@ -113,7 +114,7 @@ async function submitOne(invocation: Invocation, world: World): Promise<number> 
     if (world.interrupted.aborted) {
       throw new Interrupted(`${jobId} was not cancelled: nl wait ${jobId}, or nl cancel ${jobId}`);
     }
-    return finish(orFail(job), world);
+    return reportEnd(orFail(job), { client, world });
   });
 }
 

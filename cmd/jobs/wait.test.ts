@@ -2,6 +2,7 @@ import { expect, test } from "bun:test";
 import type { Job } from "../../engine/client/client.ts";
 import { err, ok } from "../../engine/lib/result.ts";
 import { nlError } from "../../engine/model/error-code.ts";
+import { WaitElementsResponse } from "../../proto/gen/nl/v1/calls.ts";
 import { waitLimit } from "../cli/input/wait-timeout.ts";
 import { Invocation } from "../cli/invocation.ts";
 import { NlFailure } from "../cli/nl-failure.ts";
@@ -29,6 +30,7 @@ type Waiter = Parameters<typeof waitForJobs>[0];
 /** Jobs finish one at a time, in reverse order. */
 const client: Waiter = {
   waitJob: silence,
+  waitElements: silence,
   getJob: async () => err(nlError("not_found", "no job")),
   listJobs: silence,
   getFlow: silence,
@@ -46,9 +48,12 @@ async function wait(
   flags: Readonly<Record<string, string | boolean>>,
   overrides: Partial<Waiter> = {},
 ) {
-  let out = "";
+  let [out, stderr] = ["", ""];
   const world = {
-    err: () => {},
+    err(text: string) {
+      stderr += text;
+    },
+    env: {},
     out(text: string) {
       out += text;
     },
@@ -65,7 +70,7 @@ async function wait(
   });
   const limit = waitLimit(invocation, world);
   const code = await waitForJobs({ ...client, ...overrides }, { invocation, world, limit });
-  return { code, out };
+  return { code, out, stderr };
 }
 
 test("a missing job is reported immediately, without waiting for the others", async () => {
@@ -90,9 +95,32 @@ test("each finished job is printed as a record in the requested format", async (
     { api: "v1", id: ONE, state: "completed", exitCode: 0 },
   ]);
   const out = `${THREE} completed 0\n${ONE} completed 0\n`;
-  expect(await wait([ONE, THREE], {})).toEqual({ code: 0, out });
+  expect(await wait([ONE, THREE], {})).toEqual({ code: 0, out, stderr: "" });
 });
 
 test("--any waits for the first job to finish, names it and returns its exit code", async () => {
-  expect(await wait([ONE, TWO], { any: true })).toEqual({ code: 7, out: `${TWO} failed 7\n` });
+  expect(await wait([ONE, TWO], { any: true })).toMatchObject({
+    code: 7,
+    out: `${TWO} failed 7\n`,
+  });
+});
+
+test("prints the notes of completed jobs, and of every page of an array's elements", async () => {
+  const noted = { ...end(ONE, 0), detail: "a child was killed" };
+  const array = { ...end(TWO, 0), elements: { total: 2 } } as Job;
+  const waiter: Partial<Waiter> = {
+    async *waitJobs() {
+      yield ok([noted, array]);
+    },
+    async waitElements({ next = 0 }) {
+      const job = { ...noted, id: THREE, array: TWO, arrayIndex: next };
+      const page = { elements: [{ job }], next: next + 1, done: next === 1 };
+      return ok(WaitElementsResponse.fromPartial(page));
+    },
+  };
+
+  const { code, stderr } = await wait([ONE, TWO], { quiet: true }, waiter);
+
+  const lines = [ONE, `${TWO}/0`, `${TWO}/1`].map((id) => `nl: ${id} completed: ${noted.detail}\n`);
+  expect([code, stderr]).toEqual([0, lines.join("")]);
 });

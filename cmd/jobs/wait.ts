@@ -8,9 +8,11 @@ import { orFail } from "../cli/nl-failure.ts";
 import { EXIT_INTERRUPTED, EXIT_NOT_MET, EXIT_PARTLY_FAILED } from "../cli/report-error.ts";
 import type { World } from "../cli/world.ts";
 import { withClient } from "../connection/with-client.ts";
-import { isForPeople, outputFormat } from "../print/print.ts";
+import { outputFormat } from "../print/print.ts";
 import { ProgressLine } from "../print/progress-line.ts";
-import { endSentence, jobExitCode } from "./job-exit-code.ts";
+import { jobExitCode } from "./job-exit-code.ts";
+import { type ElementReader, NotePrinter } from "./notes/note-printer.ts";
+import { reportEnd } from "./notes/report-end.ts";
 import { listLine } from "./select/call-each.ts";
 import {
   isOneWord,
@@ -20,7 +22,6 @@ import {
   selectedJobs,
 } from "./select/selection.ts";
 import { reportWaiting } from "./submit/report-waiting.ts";
-import { finish } from "./submit/run-job.ts";
 
 export const wait = command({
   name: "wait",
@@ -54,7 +55,8 @@ export const wait = command({
   },
 });
 
-type Waiter = Pick<Client, "waitJob" | "waitJobs" | "getJob" | "listJobs" | "getFlow">;
+type Waiter = ElementReader &
+  Pick<Client, "waitJob" | "waitJobs" | "getJob" | "listJobs" | "getFlow">;
 type Waiting = {
   readonly invocation: Invocation;
   readonly world: World;
@@ -98,7 +100,7 @@ async function waitForOne(client: Waiter, id: string, waiting: Waiting): Promise
   if (answer === null) return null;
   const job = orFail(answer);
   record([job], waiting);
-  return finish(job, waiting.world);
+  return reportEnd(job, { client, world: waiting.world });
 }
 
 /** Returns 0 if all jobs completed, the first job's exit code with --any, or null on timeout. */
@@ -110,6 +112,8 @@ async function waitForAll(
   const { invocation, world, limit } = waiting;
   const progress = new ProgressLine(world);
   const ends = client.waitJobs(ids, limit.signal)[Symbol.asyncIterator]();
+  using notes = new NotePrinter(world);
+  const awaited = new Set(ids);
   let [over, failed] = [0, 0];
   while (over < ids.length) {
     const next = await limit.within(ends.next());
@@ -119,10 +123,14 @@ async function waitForAll(
     const [first] = jobs;
     if (invocation.isSet("any") && first !== undefined) {
       record([first], waiting);
-      return finish(first, world);
+      return reportEnd(first, { client, world });
     }
     record(jobs, waiting);
-    failed += reportFailures(jobs, waiting);
+    for (const job of jobs) {
+      notes.add(job);
+      await notes.addElements(client, job, awaited);
+    }
+    failed += jobs.filter((job) => jobExitCode(job) !== 0).length;
     over += jobs.length;
     const counts =
       `${formatCount(over)} of ${formatCount(ids.length)} finished, ${formatCount(failed)} ` +
@@ -144,14 +152,6 @@ async function isFlowCompleted(
   const job = await client.getJob(newest);
   const found = job.ok ? await client.getFlow(job.value.job?.flow ?? "") : job;
   return found.ok && found.value.flow?.state === "completed";
-}
-
-/** Returns the number of failed jobs, and prints the details that their records do not show. */
-function reportFailures(jobs: readonly Job[], { invocation, world }: Waiting): number {
-  const failed = jobs.filter((job) => jobExitCode(job) !== 0);
-  if (!isForPeople(outputFormat(invocation))) return failed.length;
-  for (const job of failed) if (job.detail !== "") world.err(`${endSentence(job)}\n`);
-  return failed.length;
 }
 
 /** Whether to print one line per job. For a single known job the exit code is enough by default. */

@@ -1,25 +1,28 @@
 import type { Job } from "../../engine/client/client.ts";
-import { cleanLine } from "../../engine/lib/clean-text.ts";
 import { formatClock, formatCount } from "../../engine/ui/view/format.ts";
+import { jobLabel } from "../jobs/notes/note-printer.ts";
+import { displayLine } from "../print/display-line.ts";
 
 /** More failures than this are only counted; `nl ps` lists them all. */
 const LISTED_MAX = 100;
-const ITEM_LENGTH_MAX = 200;
 
 /** What went wrong with some elements: a count, and lines for the first of them. */
 export class ElementProblems {
   count = 0;
   readonly #lines: { readonly index: number; readonly text: string }[] = [];
 
-  add({ arrayIndex: index, arrayItem, array }: Job, problem: string): void {
+  /** Returns false if the element is only counted. */
+  add(element: Job, problem: string): boolean {
     this.count += 1;
-    if (this.#lines.length === LISTED_MAX) return;
-    const item = arrayItem === undefined ? "" : ` ${arrayItem.slice(0, ITEM_LENGTH_MAX) || '""'}`;
-    this.#lines.push({ index, text: cleanLine(`  ${array}/${index}${item}: ${problem}`) });
+    if (this.#lines.length === LISTED_MAX) return false;
+    this.#lines.push({ index: element.arrayIndex, text: `  ${jobLabel(element)}: ${problem}` });
+    return true;
   }
 
-  toString(): string {
-    const lines = this.#lines.toSorted((a, b) => a.index - b.index).map(({ text }) => `${text}\n`);
+  text(isTerminal: boolean): string {
+    const lines = this.#lines
+      .toSorted((a, b) => a.index - b.index)
+      .map(({ text }) => `${displayLine(text, isTerminal)}\n`);
     const more = this.count - lines.length;
     return lines.join("") + (more > 0 ? `  and ${formatCount(more)} more\n` : "");
   }

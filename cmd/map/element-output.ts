@@ -5,6 +5,7 @@ import { err, type Result } from "../../engine/lib/result.ts";
 import type { NlError } from "../../engine/model/error-code.ts";
 import type { World } from "../cli/world.ts";
 import { gapSentence, hasGap } from "../output/output-gap.ts";
+import { nameBytes } from "../print/display-line.ts";
 import type { OutputTarget } from "../print/output-target.ts";
 
 /** Reads that are open at once. Flow control holds back those whose turn has not come. */
@@ -87,10 +88,11 @@ export class ElementOutput {
   }
 
   async #copy(job: Job, chunks: Chunks): Promise<void> {
-    const { isTagged, beforeWrite, onGap } = this.#options;
-    const tag = isTagged ? `${cleanLine(job.arrayItem ?? `${job.arrayIndex}`)}\t` : "";
-    const stdout = new TaggedLines(this.#stdout, tag);
-    const stderr = new TaggedLines(this.#stderr, tag);
+    const { world, isTagged, beforeWrite, onGap } = this.#options;
+    const tag = (isTerminal: boolean): Buffer =>
+      isTagged ? nameBytes(job.arrayItem ?? `${job.arrayIndex}`, "\t", isTerminal) : Buffer.of();
+    const stdout = new TaggedLines(this.#stdout, tag(world.outIsTerminal));
+    const stderr = new TaggedLines(this.#stderr, tag(world.errIsTerminal));
     let gap = "";
     for await (const result of chunks) {
       gap = gapIn(result) || gap;
@@ -140,9 +142,9 @@ class TaggedLines {
   readonly #tag: Buffer;
   #isInLine = false;
 
-  constructor(target: OutputTarget, tag: string) {
+  constructor(target: OutputTarget, tag: Buffer) {
     this.#target = target;
-    this.#tag = Buffer.from(tag);
+    this.#tag = tag;
   }
 
   write(data: Uint8Array): Promise<void> {

@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import { err, ok } from "../../engine/lib/result.ts";
 import { nlError } from "../../engine/model/error-code.ts";
 import { WaitElementsResponse } from "../../proto/gen/nl/v1/calls.ts";
-import { OutputChunk } from "../../proto/gen/nl/v1/jobs.ts";
+import { type Job, OutputChunk } from "../../proto/gen/nl/v1/jobs.ts";
 import type { World } from "../cli/world.ts";
 import { followArray } from "./follow-array.ts";
 
@@ -10,6 +10,9 @@ type Options = {
   readonly isTagged?: boolean;
   /** Whether the node fails to deliver the chunk at this offset. Each failure takes 20 s. */
   readonly isAway?: (offset: number) => boolean;
+  /** Fields of every element. */
+  readonly element?: Partial<Job>;
+  readonly outIsTerminal?: boolean;
   /** Responses before the last. */
   readonly before?: Partial<WaitElementsResponse>[];
 };
@@ -17,12 +20,19 @@ type Options = {
 /** Follows a finished array whose elements wrote these chunks. */
 async function follow(
   outputs: readonly (readonly Partial<OutputChunk>[])[],
-  { isTagged = false, isAway = () => false, before = [] }: Options = {},
+  { isTagged = false, isAway = () => false, before = [], element, outIsTerminal }: Options = {},
 ) {
   let now = 0;
   const seen = { out: "", err: "", reads: 0, open: 0, openMax: 0 };
   const elements = outputs.map((chunks, index) => ({
-    job: { id: `${index}`, state: "completed", arrayIndex: index, arrayItem: `item${index}` },
+    job: {
+      id: `${index}`,
+      state: "completed",
+      arrayIndex: index,
+      arrayItem: `item${index}`,
+      array: "array",
+      ...element,
+    },
     hasOutput: chunks.length > 0,
   }));
   const array = { id: "array", state: "completed", elements: { total: 3, completed: 2 } };
@@ -31,6 +41,7 @@ async function follow(
   };
   const world = {
     env: {},
+    outIsTerminal,
     now: () => now,
     target: () => ({ write }),
     err: (text: string) => {
@@ -62,9 +73,18 @@ async function follow(
       seen.open -= 1;
     },
   };
-  await followArray({ client, world, jobId: "array", inOrder: false, isTagged, cancels: false });
-  return seen;
+  const code = await followArray({
+    client,
+    world,
+    jobId: "array",
+    inOrder: false,
+    isTagged,
+    cancels: false,
+  });
+  return { ...seen, code };
 }
+
+const INCOMPLETE = { code: 125, err: expect.stringContaining("code: output_incomplete") };
 
 const chunks = (...texts: string[]) => texts.map((text) => ({ data: Buffer.from(text) }));
 
@@ -81,7 +101,7 @@ test("tags each line once, whatever the chunks, and ends an unfinished line", as
 });
 
 test("missing output is an error, although every element completed", async () => {
-  await expect(follow([[{ skippedBytes: 5 }]])).rejects.toThrow("the output is incomplete");
+  expect(await follow([[{ skippedBytes: 5 }]])).toMatchObject(INCOMPLETE);
 });
 
 test("waits for a node that restarts, and prints each byte once", async () => {
@@ -94,9 +114,7 @@ test("waits for a node that restarts, and prints each byte once", async () => {
 });
 
 test("gives up on a node that does not return", async () => {
-  const following = follow([chunks("a")], { isAway: () => true });
-
-  await expect(following).rejects.toThrow("the output is incomplete");
+  expect(await follow([chunks("a")], { isAway: () => true })).toMatchObject(INCOMPLETE);
 });
 
 test("prints once why the last element waits, and its remedy", async () => {
@@ -115,4 +133,28 @@ test("a position in the queue is printed once, and does not hide a later reason"
   const { err } = await follow([], { before: reasons.map((waitingFor) => ({ waitingFor })) });
 
   expect(err).toBe("nl: array: 3rd in the queue\nnl: array: waits for n2\n");
+});
+
+test("a tag is the item itself, except on a terminal", async () => {
+  const options = { isTagged: true, element: { arrayItem: "a\u200c\u001b" } };
+
+  const piped = await follow([chunks("x")], options);
+  const onTerminal = await follow([chunks("x")], { ...options, outIsTerminal: true });
+
+  expect([piped.out, onTerminal.out]).toEqual(["a\u200c\u001b\tx\n", "a\ufffd␛\tx\n"]);
+});
+
+test("prints the notes of completed elements, and groups those that are similar", async () => {
+  const outputs = Array.from({ length: 500 }, () => []);
+
+  const { err, code } = await follow(outputs, { element: { detail: "a child was killed" } });
+
+  expect(code).toBe(0);
+  expect(err.split("\n")).toEqual([
+    "nl: array/0 item0 completed: a child was killed",
+    "nl: array/1 item1 completed: a child was killed",
+    "nl: array/2 item2 completed: a child was killed",
+    "nl: array/3 item3 completed: a child was killed (and 496 similar)",
+    "",
+  ]);
 });

@@ -12,10 +12,16 @@ import { Interrupted, UNREAD } from "../cli/interrupted.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { NlFailure } from "../cli/nl-failure.ts";
 import { asTyped } from "../cli/program-name.ts";
-import { EXIT_INTERRUPTED, EXIT_PARTLY_FAILED } from "../cli/report-error.ts";
+import {
+  EXIT_INTERRUPTED,
+  EXIT_NL_ERROR,
+  EXIT_PARTLY_FAILED,
+  reportError,
+} from "../cli/report-error.ts";
 import type { World } from "../cli/world.ts";
 import { cancelOnInterrupt } from "../jobs/cancel-on-interrupt.ts";
 import { endSentence } from "../jobs/job-exit-code.ts";
+import { NotePrinter } from "../jobs/notes/note-printer.ts";
 import { ArrayProgress } from "./array-progress.ts";
 import { describeFailure, ElementProblems, finishedCount } from "./array-report.ts";
 import { ElementOutput } from "./element-output.ts";
@@ -46,6 +52,7 @@ export async function followArray(following: Following): Promise<number> {
   const { client, world, jobId, isTagged, cancels } = following;
   const problems = { failures: new ElementProblems(), gaps: new ElementProblems() };
   const progress = new ArrayProgress(following);
+  using notes = new NotePrinter(world, () => progress.clear());
   const output = new ElementOutput({
     client,
     world,
@@ -61,12 +68,13 @@ export async function followArray(following: Following): Promise<number> {
   try {
     for await (const batch of batches(following)) {
       const { array, elements, done } = batch;
-      for (const job of elements.flatMap(failed)) problems.failures.add(job, describeFailure(job));
       await output.print(elements, world.interrupted);
+      addOutcomes(elements, problems.failures, world.interrupted.aborted ? null : notes);
       if (array === undefined) continue;
       if (done) {
         progress.clear();
-        return report(array, problems, world);
+        notes.end();
+        return report(array, problems, following);
       }
       await progress.show(array, batch);
     }
@@ -77,9 +85,21 @@ export async function followArray(following: Following): Promise<number> {
   }
 }
 
+/** The list of failures has the outcomes of the first elements that failed. */
+function addOutcomes(
+  elements: readonly FinishedElement[],
+  failures: ElementProblems,
+  notes: NotePrinter | null,
+): void {
+  for (const job of elements.flatMap((element) => element.job ?? [])) {
+    const isListed = hasFailed(job) && failures.add(job, describeFailure(job));
+    notes?.add(job, isListed ? { except: "outcome" } : {});
+  }
+}
+
 /** An element that was cancelled before it started is only counted. */
-const failed = ({ job }: FinishedElement): readonly Job[] =>
-  job?.state === "failed" || (job?.state === "cancelled" && job.startedAt > 0) ? [job] : [];
+const hasFailed = ({ state, startedAt }: Job): boolean =>
+  state === "failed" || (state === "cancelled" && startedAt > 0);
 
 async function* batches(following: Following): AsyncGenerator<WaitElementsResponse> {
   const { client, world, jobId, inOrder, cancels } = following;
@@ -113,21 +133,29 @@ function batchMillis(array: Job | undefined, elapsedMillis: number): number {
   return Math.min(Math.max(millis, BATCH_MILLIS_MIN), BATCH_MILLIS_MAX);
 }
 
-function report(array: Job, { failures, gaps }: Problems, world: World): number {
+function report(array: Job, { failures, gaps }: Problems, following: Following): number {
+  const { world } = following;
+  const { errIsTerminal } = world;
   const { aborted, reason } = world.interrupted;
   if (aborted && reason === UNREAD) return EXIT_INTERRUPTED;
-  if (gaps.count > 0 && !aborted) world.err(`nl: output is missing from these elements:\n${gaps}`);
+  if (gaps.count > 0 && !aborted)
+    world.err(`nl: output is missing from these elements:\n${gaps.text(errIsTerminal)}`);
   if (array.state !== "completed") {
-    world.err(`nl: ${arraySummary(array)}\n${aborted ? "" : failures}`);
+    world.err(`nl: ${arraySummary(array)}\n${aborted ? "" : failures.text(errIsTerminal)}`);
     const hint = `to run the items that did not complete: nl rerun ${array.id} --failed`;
     if (array.elements !== undefined) world.err(`hint: ${asTyped(hint, world.env)}\n`);
   }
   // Output is not printed after an interrupt, so even a completed array is no success.
   if (aborted) return EXIT_INTERRUPTED;
   if (array.state !== "completed") return EXIT_PARTLY_FAILED;
-  if (gaps.count === 0) return 0;
+  return gaps.count === 0 ? 0 : reportIncomplete(array, following);
+}
+
+function reportIncomplete(array: Job, { world, invocation }: Following): number {
   const hint = `to read it again: nl map --attach ${array.id}; to run an item again: nl rerun ${array.id}/INDEX`;
-  throw new NlFailure(nlError("output_incomplete", "the output is incomplete", hint));
+  const error = nlError("output_incomplete", "the output is incomplete", hint);
+  reportError(error, world, invocation?.text("output") ?? null);
+  return EXIT_NL_ERROR;
 }
 
 function arraySummary(array: Job): string {

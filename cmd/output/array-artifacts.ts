@@ -96,7 +96,10 @@ async function eachElement(reading: Reading, list: boolean, take: Take): Promise
   for (const outcome of outcomes) if (outcome.status === "rejected") throw outcome.reason;
   const deleted = created - counts.elements;
   if (deleted > 0) world.err(`nl: ${deleted} of ${created} elements have been deleted\n`);
-  if (missing.count > 0) world.err(`nl: artifacts are missing from these elements:\n${missing}`);
+  if (missing.count > 0)
+    world.err(
+      `nl: artifacts are missing from these elements:\n${missing.text(world.errIsTerminal)}`,
+    );
   if (deleted + missing.count > 0) return EXIT_PARTLY_FAILED;
   if (counts.files === 0 && !list) throw new NlFailure(noArtifacts());
   return 0;

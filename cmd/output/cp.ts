@@ -1,4 +1,5 @@
 import type { ArtifactPiece, Client, Job } from "../../engine/client/client.ts";
+import { cleanLine } from "../../engine/lib/clean-text.ts";
 import { nlError } from "../../engine/model/error-code.ts";
 import { command } from "../cli/command.ts";
 import type { Invocation } from "../cli/invocation.ts";
@@ -6,6 +7,7 @@ import { NlFailure, orFail } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { World } from "../cli/world.ts";
 import { usingClient } from "../connection/with-client.ts";
+import { printNotes } from "../jobs/notes/report-end.ts";
 import { resolveJobId } from "../jobs/submit/resolve-job-id.ts";
 import { type Printing, printRows } from "../print/print.ts";
 import { copyArrayArtifacts, listArrayArtifacts } from "./array-artifacts.ts";
@@ -41,11 +43,12 @@ export const cp = command({
     const [word = "", ...rest] = from.split(":");
     if (rest.length === 0 && !list) throw new NlFailure(noPath(from));
     if (target === undefined && !list) throw new NlFailure(noTarget(from));
-    const path = rest.join(":").replace(/^(\.\/)+|\/+$/g, "");
+    const path = rest.join(":").replace(/^(\.(\/|$))+|\/+$/g, "");
     const attempt = invocation.integer("attempt", 1, 1_000_000) ?? 0;
     const jobId = await resolveJobId(client, word);
     const { job } = orFail(await client.getJob(jobId));
     const copying = { client, invocation, world, path, target: list ? undefined : target };
+    if (job !== undefined) await printCopiedNotes(copying, job, attempt);
     const isArray = job?.spec?.array !== undefined && job.array === "";
     return isArray ? copyArray(copying, job) : copyJob(copying, { jobId, attempt });
   }),
@@ -59,6 +62,17 @@ type Copying = {
   /** Undefined to list the files. */
   readonly target: string | undefined;
 };
+
+/** A note may explain why a file is missing or incomplete. */
+async function printCopiedNotes(copying: Copying, job: Job, attempt: number): Promise<void> {
+  const isLatest = attempt === 0 || attempt === job.attempts.at(-1)?.number;
+  if (job.finishedAt > 0 && isLatest) return printNotes(job, copying);
+  const copied = job.attempts.findLast((one) =>
+    attempt === 0 ? one.finishedAt > 0 : one.number === attempt,
+  );
+  if (!copied?.detail) return;
+  copying.world.err(`nl: attempt ${copied.number} of ${job.id}: ${cleanLine(copied.detail)}\n`);
+}
 
 async function copyJob(
   { client, invocation, world, path, target }: Copying,

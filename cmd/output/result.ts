@@ -7,6 +7,7 @@ import { command } from "../cli/command.ts";
 import { NlFailure, orFail } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";
 import { usingClient } from "../connection/with-client.ts";
+import { printNotes } from "../jobs/notes/report-end.ts";
 import { resolveJobId } from "../jobs/submit/resolve-job-id.ts";
 
 const BYTES_MAX = 64 * 1024;
@@ -25,6 +26,7 @@ export const result = command({
     if (job.array === "" && job.spec?.array !== undefined) {
       throw failure("is an array: each element has its own result", `nl result ${job.id}/0`);
     }
+    if (job.finishedAt > 0) await printNotes(job, { client, world });
     world.out(await readResult(client, { jobId: job.id, path }, world));
     return 0;
   }),

@@ -12,21 +12,38 @@ const HOSTILE = "\u001b[2J\u202ename";
 const given = (format: string) =>
   new Invocation({ flags: new Map([["output", format]]), positionals: [], command: [] });
 
-test.each(["table", "wide", "name"])("untrusted text cannot move the cursor: %s", (format) => {
+/** Prints the name in a list, in a record and in an error. */
+function printed(name: string, format: string, outIsTerminal: boolean): string {
   let text = "";
   const take = (more: string | Uint8Array): void => {
     text += more;
   };
-  const world = { out: take, err: take, env: {}, columns: 200 } as unknown as World;
+  const world = { out: take, err: take, env: {}, columns: 200, outIsTerminal } as unknown as World;
   const context = { invocation: given(format), world };
-  const columns = [{ title: "NAME", value: () => HOSTILE }];
-
-  printRows([{}], { columns, data: () => ({}), name: () => HOSTILE }, context);
-  printRecord({ fields: [["name", HOSTILE]], data: {}, name: HOSTILE }, context);
+  const columns = [{ title: "NAME", value: () => name }];
+  printRows([{}], { columns, data: () => ({}), name: () => name }, context);
+  printRecord({ fields: [["name", name]], data: {}, name }, context);
   reportError(nlError("refused", HOSTILE, HOSTILE), world, format);
+  return text;
+}
+
+test.each([
+  ["table", true],
+  ["table", false],
+  ["wide", true],
+  ["name", true],
+])("untrusted text cannot move the cursor: %s, terminal %p", (format, isTerminal) => {
+  const text = printed(HOSTILE, format, isTerminal);
 
   expect(text.match(/␛\[2J/g)).toHaveLength(4);
   for (const control of ["\u001b", "\u202e"]) expect(text).not.toContain(control);
+});
+
+test.each([
+  ["table", "soft\u00adly 👩\u200d🔬"],
+  ["name", "\u200fa  \u0007b\u200c"],
+])("a name is unchanged in a pipe: %s", (format, name) => {
+  expect(printed(name, format, false).split(`${name}\n`)).toHaveLength(3);
 });
 
 test("YAML escapes control characters and still parses to the same data", () => {

@@ -1,9 +1,9 @@
-import { cleanLine } from "../../engine/lib/clean-text.ts";
 import { versioned } from "../../engine/records/versioned.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { World } from "../cli/world.ts";
 import { cut } from "./cut.ts";
+import { displayLine, nameBytes } from "./display-line.ts";
 import { yamlText } from "./yaml-text.ts";
 
 export type Column<Row> = {
@@ -81,9 +81,12 @@ export class PrintedList<Row> {
     if (this.#format === "yaml" && this.#isEmpty) this.#world.out("[]\n");
   }
 
-  #text(rows: readonly Row[]): string {
+  #text(rows: readonly Row[]): string | Buffer {
     const { data, name } = this.#printing;
-    if (this.#format === "name") return rows.map((row) => `${cleanLine(name(row))}\n`).join("");
+    if (this.#format === "name") {
+      const { outIsTerminal } = this.#world;
+      return Buffer.concat(rows.map((row) => nameBytes(name(row), "\n", outIsTerminal)));
+    }
     const records = rows.map((row) => versioned(data(row)));
     if (this.#format === "yaml") return yamlText(records);
     if (this.#format === "jsonl") return records.map((one) => `${JSON.stringify(one)}\n`).join("");
@@ -107,11 +110,11 @@ export function printRecord(
   if (format === "json") world.out(`${JSON.stringify(data, null, 2)}\n`);
   else if (format === "jsonl") world.out(`${JSON.stringify(data)}\n`);
   else if (format === "yaml") world.out(yamlText(data));
-  else if (format === "name") world.out(`${cleanLine(record.name)}\n`);
+  else if (format === "name") world.out(nameBytes(record.name, "\n", world.outIsTerminal));
   else {
     const width = Math.max(...record.fields.map(([label]) => label.length));
     for (const [label, value] of record.fields) {
-      world.out(`${label.padEnd(width)}  ${cleanLine(value)}\n`);
+      world.out(`${label.padEnd(width)}  ${displayLine(value, world.outIsTerminal)}\n`);
     }
   }
 }
@@ -133,7 +136,10 @@ class PrintedTable<Row> {
 
   add(rows: readonly Row[]): void {
     const titles = this.#columns.map(({ title }) => title);
-    const cells = rows.map((row) => this.#columns.map(({ value }) => cleanLine(value(row))));
+    const { outIsTerminal } = this.#world;
+    const cells = rows.map((row) =>
+      this.#columns.map(({ value }) => displayLine(value(row), outIsTerminal)),
+    );
     const lines = this.#widths.length === 0 ? [titles, ...cells] : cells;
     this.#widths = titles.map((_, at) =>
       lines.reduce(

@@ -8,7 +8,13 @@ export function cleanText(text: string): string {
 }
 
 /** As `cleanText`, and on one line. */
-export const cleanLine = (text: string): string => cleanText(text.replace(/\s*[\r\n]+\s*/g, " "));
+export const cleanLine = (text: string): string => cleanText(onOneLine(text));
+
+/** As `cleanLine`, but keeps the invisible characters that are part of words, such as joiners. */
+export const lineWithoutControls = (text: string): string =>
+  onOneLine(text).replace(CONTROLS, visible);
+
+const onOneLine = (text: string): string => text.replace(/\s*[\r\n]+\s*/g, " ");
 
 // Controls except tab and newline, format characters (bidirectional, zero-width), line and
 // paragraph

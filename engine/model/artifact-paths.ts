@@ -26,6 +26,19 @@ export const artifactPattern = (glob: string, workdir: string): string =>
 export const artifactPath = (pattern: string): ArtifactPath | null =>
   ARTIFACT_ROOTS.find((root) => pattern.startsWith(`${root}/`)) ?? null;
 
+/** A pattern for a whole artifact directory, such as `.`, is stored as one for its contents. */
+export function withContentsPatterns(spec: JobSpec): JobSpec {
+  const isRoot = (glob: string): boolean =>
+    glob !== "" && ARTIFACT_ROOTS.some((root) => root === artifactPattern(glob, spec.workdir));
+  if (!spec.artifacts.some(isRoot)) return spec;
+  const contents = (glob: string): string =>
+    glob.startsWith("/") ? `${plainPath(glob)}/**` : "**";
+  return {
+    ...spec,
+    artifacts: spec.artifacts.map((glob) => (isRoot(glob) ? contents(glob) : glob)),
+  };
+}
+
 /** The name under which a file is stored: relative if it is below the working directory. */
 export function artifactName(path: string, workdir: string): string {
   const start = `${plainPath(workdir || WORK_DIRECTORY)}/`;

@@ -1,4 +1,4 @@
-import { afterAll, beforeEach, expect, test } from "bun:test";
+import { afterAll, beforeEach, expect, spyOn, test } from "bun:test";
 import { connect } from "./connect.ts";
 
 /** What a real cluster does too rarely or too slowly for `tests/integrations`. */
@@ -106,6 +106,22 @@ test("run reports a lost node as the job's failure, without waiting for that nod
   await expect(nl.run(job)).rejects.toThrow("job abcd failed (node-lost)");
 
   expect(requests.at(-1)).toContain("follow=true");
+});
+
+test("the note of a completed job is in its outcome, and is a warning unless unchecked", async () => {
+  const noted = { id: "abcd", state: "completed", detail: "a child was killed", attempts: [] };
+  const run = [json(noted), json({ job: noted }), "event: end\n\n"];
+  const steps = [{ name: "load", job: noted }];
+  responses = [...run, ...run, json({ job: noted }), json({ flow: { state: "completed" }, steps })];
+  using warning = spyOn(process, "emitWarning").mockImplementation(() => {});
+
+  const outcomes = [await nl.run(job), await nl.run(job, { check: false }), await nl.wait("abcd")];
+  const flow = await nl.waitFlow("nightly");
+
+  const note = "job abcd completed: a child was killed";
+  expect(outcomes.map(({ notes }) => notes)).toEqual([[note], [note], [note]]);
+  expect(flow.notes).toEqual(["load completed: a child was killed"]);
+  expect(warning.mock.calls).toEqual([[note, "NlWarning"]] as never);
 });
 
 test("a server's explanation is reported, and not that the last server tried is down", async () => {

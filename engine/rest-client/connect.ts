@@ -12,6 +12,7 @@ import {
   waitJob,
 } from "./jobs.ts";
 import { readJobLogs } from "./logs.ts";
+import { flowNotes, noteSentences } from "./notes.ts";
 import { callOptions, connectOptions } from "./options.ts";
 import { mapItems, runJob } from "./run.ts";
 import { Servers } from "./servers.ts";
@@ -37,7 +38,10 @@ export function connect(options?: ConnectOptions): Client {
     run: async (job, given) => runJob(servers, job, callOptions(given)),
     map: async (items, job, given) => mapItems(servers, { items, job }, callOptions(given)),
     get: async (id, given) => getJob(servers, id, callOptions(given)),
-    wait: async (id, given) => waitJob(servers, id, callOptions(given)),
+    wait: async (id, given) => {
+      const job = await waitJob(servers, id, callOptions(given));
+      return { ...job, notes: noteSentences(job) };
+    },
     cancel: async (id, given) => cancelJob(servers, id, callOptions(given)),
     logs: (id, given) => readJobLogs(servers, id, callOptions(given)),
     artifacts: async (id, given) => listArtifacts(servers, id, callOptions(given)),
@@ -46,7 +50,10 @@ export function connect(options?: ConnectOptions): Client {
     upload: async (tar, given) => upload(servers, tar, callOptions(given)),
     submitFlow: async (flow, given) => submitFlow(servers, flow, callOptions(given)),
     getFlow: async (name, given) => getFlow(servers, name, callOptions(given)),
-    waitFlow: async (name, given) => waitFlow(servers, name, callOptions(given)),
+    waitFlow: async (name, given) => {
+      const status = await waitFlow(servers, name, callOptions(given));
+      return { ...status, notes: flowNotes(status) };
+    },
     cancelFlow: async (name, given) => cancelFlow(servers, name, callOptions(given)),
   };
 }

@@ -50,7 +50,7 @@ export type Client = {
   /** `id` may be a unique prefix, or `ID/INDEX` for an element of an array. */
   get(id: string, options?: CallOptions): Promise<Job>;
   /** Returns the job when it has finished, whether or not it succeeded. */
-  wait(id: string, options?: CallOptions): Promise<Job>;
+  wait(id: string, options?: CallOptions): Promise<Job & Notes>;
   /** Cancels a job. It is not an error if the job has already finished. */
   cancel(id: string, options?: CallOptions): Promise<void>;
   /** Reads a job's output. An interrupted read resumes on another server at the same byte. */
@@ -66,7 +66,7 @@ export type Client = {
   submitFlow(flow: FlowDocument, options?: FlowOptions): Promise<string>;
   getFlow(idOrName: string, options?: CallOptions): Promise<FlowStatus>;
   /** Returns the flow when it has finished, whether or not it succeeded. */
-  waitFlow(idOrName: string, options?: CallOptions): Promise<FlowStatus>;
+  waitFlow(idOrName: string, options?: CallOptions): Promise<FlowStatus & Notes>;
   /** Cancels the unfinished steps of a flow. Its `finally` steps still run. */
   cancelFlow(idOrName: string, options?: CallOptions): Promise<void>;
 };
@@ -86,8 +86,8 @@ export type SubmitOptions = CallOptions & {
 
 export type RunOptions = SubmitOptions & {
   /**
-   * Reject with a `JobError` unless each job completed and all of its output was read.
-   * Default: true.
+   * Reject with a `JobError` unless each job completed and all of its output was read, and emit the
+   * notes of completed jobs as process warnings of the type `NlWarning`. Default: true.
    */
   readonly check?: boolean | undefined;
 };
@@ -123,7 +123,12 @@ export type LogChunk = {
   readonly skippedCause: string;
 };
 
-export type Outcome = {
+export type Notes = {
+  /** What `nl run` would report, such as a child process that was killed for its memory. */
+  readonly notes: readonly string[];
+};
+
+export type Outcome = Notes & {
   readonly id: string;
   /** `skipped`: an element that never ran, because its array ended first. */
   readonly state: "completed" | "failed" | "cancelled" | "skipped";

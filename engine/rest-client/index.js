@@ -437,6 +437,155 @@ async function* eventsOf(body) {
   }
 }
 
+// engine/lib/clean-text.ts
+function cleanText(text) {
+  return text.replace(UNSAFE, visible);
+}
+var cleanLine = (text) => cleanText(onOneLine(text));
+var onOneLine = (text) => text.replace(/\s*[\r\n]+\s*/g, " ");
+var UNSAFE = /[^\P{Cc}\t\n]|[\p{Cf}\p{Zl}\p{Zp}\p{Cs}]/gu;
+function visible(character) {
+  const code = character.codePointAt(0) ?? 0;
+  if (code < 32)
+    return String.fromCodePoint(9216 + code);
+  if (code === 127)
+    return "␡";
+  return "�";
+}
+
+// engine/model/notes/not-found-hints.ts
+var EXIT_NOT_FOUND = 127;
+function notFoundHints(ended) {
+  const { exitCode, spec, driver } = ended;
+  if (exitCode !== EXIT_NOT_FOUND)
+    return [];
+  const [program = "", ...rest] = spec.command;
+  if (rest.length === 0 && /\s/.test(program)) {
+    return [hint("to run a shell command line: nl run -- sh -c LINE")];
+  }
+  if (/\.(?:ya?ml|json|sbatch|slurm)$/.test(program)) {
+    return [hint("pass a job file with -f: nl submit --wait -f FILE")];
+  }
+  if (needsNoGuess(ended))
+    return [];
+  if (/^\.\.?\//.test(program) && spec.upload === "") {
+    return [hint("jobs cannot see your current directory: use --here, or send it with --upload .")];
+  }
+  const local = `${program} is in your current directory: use --upload . and run it as ./${program}`;
+  const image = "the job ran in the node's default image: choose another with --image NAME, or use the " + "node's programs with --driver process";
+  return [
+    ...program.includes("/") ? [] : [hint(local, program)],
+    ...spec.image === "" && driver === "docker" ? [hint(image)] : []
+  ];
+}
+var hint = (text, localFile = "") => ({ text, localFile });
+var needsNoGuess = ({ detail, spec }) => Boolean(spec.here) || detail !== "" && spec.artifacts.length === 0;
+
+// engine/model/notes/job-notes.ts
+function jobNotes(job, hasLocalFile = () => false) {
+  const outcome = outcomeText(job);
+  const notes = job.attemptNotes?.notes ?? attemptNotes(job);
+  const hint = notes.find(({ kind, localFile }) => kind === "hint" && (localFile === "" || hasLocalFile(localFile)));
+  return [
+    ...outcome === "" ? [] : [note("outcome", outcome)],
+    ...notes.filter((one) => one.kind !== "hint" || one === hint)
+  ];
+}
+function attemptNotes(job) {
+  const { attempts, spec, reason } = job;
+  const tries = attempts.filter(({ state }) => state !== "declined");
+  const last = tries.at(-1);
+  if (last === undefined)
+    return [];
+  const notes = [];
+  if (tries.length > 1) {
+    notes.push(note("restart", `was restarted, and ended with attempt ${last.number}`));
+  }
+  if (last.driver === "plain" && reason !== "not-started" && !spec?.here) {
+    notes.push(note("isolation", "ran as a plain process, without isolation"));
+  }
+  const hints = spec ? notFoundHints({ ...job, spec, driver: last.driver }) : [];
+  return [...notes, ...hints.map((hint) => ({ kind: "hint", ...hint }))];
+}
+function outcomeText({ state, reason, detail, signal, nodeId }) {
+  const why = detail === "" ? "" : `: ${detail}`;
+  if (state === "completed")
+    return why && `completed${why}`;
+  if (reason === "exit-code")
+    return why && `failed${why}`;
+  const bySignal = reason === "signal" || reason === "killed";
+  if (bySignal && signal !== "")
+    return `was terminated by ${signal}${why}`;
+  if (reason === "skipped")
+    return `was skipped${why}`;
+  if (state === "cancelled")
+    return `was cancelled${why}`;
+  return `${state}${nodeId && ` on ${nodeId}`} (${reason || "failed"})${why}`;
+}
+var noteSentence = (subject, { kind, text }) => kind === "hint" ? `hint: ${text}` : `${subject} ${text}`;
+var note = (kind, text) => ({ kind, text, localFile: "" });
+
+// engine/model/notes/note-groups.ts
+var LISTED_MAX = 3;
+var GROUPS_MAX = 100;
+var OVERFLOW = "";
+
+class NoteGroups {
+  #groups = new Map;
+  add(subject, notes) {
+    return notes.flatMap((note) => {
+      const group = this.#groupFor(note);
+      const sentence = noteSentence(subject, note);
+      if (note.kind === "hint" && group.count > 0)
+        return [];
+      group.count += 1;
+      if (group.count <= LISTED_MAX)
+        return [sentence];
+      group.firstUnlisted ||= sentence;
+      return [];
+    });
+  }
+  remainder() {
+    return [...this.#groups].flatMap(([key, { count, firstUnlisted }]) => {
+      const more = count - LISTED_MAX - 1;
+      if (more <= 0)
+        return more === 0 ? [firstUnlisted] : [];
+      const what = key === OVERFLOW ? "other notes" : "similar";
+      return [`${firstUnlisted} (and ${more} ${what})`];
+    });
+  }
+  #groupFor({ text }) {
+    const similar = text.replace(/\d+(?:\.\d+)?/g, "0");
+    const key = this.#groups.has(similar) || this.#groups.size < GROUPS_MAX ? similar : OVERFLOW;
+    const group = this.#groups.get(key) ?? { count: 0, firstUnlisted: "" };
+    this.#groups.set(key, group);
+    return group;
+  }
+}
+
+// engine/rest-client/notes.ts
+var noteSentences = (job) => recordNotes(job).map((note) => noteSentence(jobLabel(job), note));
+var flowNotes = ({ steps }) => steps.flatMap(({ name, job }) => (job ? recordNotes(job) : []).map((note) => noteSentence(name, note)));
+
+class NoteWarnings {
+  #groups = new NoteGroups;
+  add(job) {
+    if (job.state !== "completed")
+      return;
+    const notes = recordNotes(job).filter(({ kind }) => kind !== "restart");
+    warn(this.#groups.add(jobLabel(job), notes));
+  }
+  end() {
+    warn(this.#groups.remainder());
+  }
+}
+var recordNotes = (job) => jobNotes({ ...job, nodeId: job.node ?? "", attempts: job.attempts ?? [] });
+var jobLabel = ({ id, array, arrayIndex }) => `job ${array === undefined ? id : `${array}/${arrayIndex}`}`;
+function warn(sentences) {
+  for (const sentence of sentences)
+    process.emitWarning(cleanLine(sentence), "NlWarning");
+}
+
 // engine/rest-client/options.ts
 var CONNECT_NAMES = {
   url: true,
@@ -477,7 +626,7 @@ async function runJob(servers, job, options) {
   if (job.array !== undefined) {
     throw new NlError("invalid_argument", "run cannot return the output of an array", "use map");
   }
-  const outcome = await supervised(servers, { job, options }, async (id) => fetchOutcome(servers, await waitJob(servers, id, options), options));
+  const outcome = await supervised(servers, { job, options }, async (id, reading) => fetchOutcome(servers, await waitJob(servers, id, options), reading));
   if (options.check !== false)
     requireSuccess([outcome]);
   return outcome;
@@ -493,7 +642,7 @@ async function mapItems(servers, { items, job }, options) {
     ...await listOf(servers, texts, options),
     max_parallel: options.maxParallel ?? 0
   };
-  const outcomes = await supervised(servers, { job: { ...job, array }, options }, (id) => readElements(servers, { id, count: texts.length }, options));
+  const outcomes = await supervised(servers, { job: { ...job, array }, options }, (id, reading) => readElements(servers, { id, count: texts.length }, reading));
   if (options.check !== false)
     requireSuccess(outcomes);
   return outcomes;
@@ -518,8 +667,9 @@ async function listOf(servers, items, options) {
 async function supervised(servers, { job, options }, collect) {
   options.signal?.throwIfAborted();
   const id = await servers.create("/v1/jobs", job, { idempotencyKey: options.idempotencyKey });
+  const warnings = options.check === false ? null : new NoteWarnings;
   try {
-    return await collect(id);
+    return await collect(id, { signal: options.signal, warnings });
   } catch (error) {
     if (options.signal?.aborted) {
       await cancelJob(servers, id, { signal: AbortSignal.timeout(CANCEL_MILLIS) }).catch(() => {});
@@ -527,13 +677,15 @@ async function supervised(servers, { job, options }, collect) {
       throw new NlError(error.code, `job ${id}: ${error.message}`, error.hint);
     }
     throw error;
+  } finally {
+    warnings?.end();
   }
 }
-async function readElements(servers, { id, count }, { signal }) {
+async function readElements(servers, { id, count }, { signal, warnings }) {
   const outcomes = [];
   const failure = new AbortController;
   const abort = () => failure.abort(signal?.reason);
-  const options = { signal: failure.signal };
+  const options = { signal: failure.signal, warnings };
   const array = { id, hasFinished: false };
   let next = 0;
   const read = async () => {
@@ -576,9 +728,11 @@ var SKIPPED = {
   reason: "the array ended before this element started",
   stdout: "",
   stderr: "",
-  missingBytes: 0
+  missingBytes: 0,
+  notes: []
 };
-async function fetchOutcome(servers, job, { signal }) {
+async function fetchOutcome(servers, job, { signal, warnings }) {
+  warnings?.add(job);
   const output = { stdout: [], stderr: [] };
   let skippedBytes = 0;
   const last = job.attempts.findLast(({ startedAt }) => startedAt !== null);
@@ -596,7 +750,8 @@ async function fetchOutcome(servers, job, { signal }) {
     reason: job.state === "completed" ? "" : [job.reason, job.detail].filter(Boolean).join(": "),
     stdout: stdout.toString(),
     stderr: stderr.toString(),
-    missingBytes: Math.max(skippedBytes, writtenBytes - stdout.length - stderr.length)
+    missingBytes: Math.max(skippedBytes, writtenBytes - stdout.length - stderr.length),
+    notes: noteSentences(job)
   };
 }
 function requireSuccess(outcomes) {
@@ -607,13 +762,21 @@ function requireSuccess(outcomes) {
   const count = outcomes.length === 1 ? "" : `${failed.length} of ${outcomes.length} items failed; `;
   throw new JobError(`${count}job ${first.id} ${describeFailure(first)}`, outcomes);
 }
-function describeFailure({ state, exitCode, reason, stderr, missingBytes }) {
+function describeFailure({
+  state,
+  exitCode,
+  reason,
+  stderr,
+  missingBytes,
+  notes
+}) {
   if (state === "completed")
     return `completed, but ${missingBytes} bytes of its output are missing`;
   const cause = exitCode === null ? reason : `${reason}, exit code ${exitCode}`;
   const lines = stderr.trimEnd().split(`
 `).slice(-STDERR_TAIL_LINES);
-  return [`${state} (${cause})`, ...lines].join(`
+  const hints = notes.filter((note) => note.startsWith("hint: "));
+  return [`${state} (${cause})`, ...lines, ...hints].join(`
 `).trimEnd();
 }
 
@@ -636,7 +799,10 @@ function connect(options) {
     run: async (job, given) => runJob(servers, job, callOptions(given)),
     map: async (items, job, given) => mapItems(servers, { items, job }, callOptions(given)),
     get: async (id, given) => getJob(servers, id, callOptions(given)),
-    wait: async (id, given) => waitJob(servers, id, callOptions(given)),
+    wait: async (id, given) => {
+      const job = await waitJob(servers, id, callOptions(given));
+      return { ...job, notes: noteSentences(job) };
+    },
     cancel: async (id, given) => cancelJob(servers, id, callOptions(given)),
     logs: (id, given) => readJobLogs(servers, id, callOptions(given)),
     artifacts: async (id, given) => listArtifacts(servers, id, callOptions(given)),
@@ -645,7 +811,10 @@ function connect(options) {
     upload: async (tar, given) => upload(servers, tar, callOptions(given)),
     submitFlow: async (flow, given) => submitFlow(servers, flow, callOptions(given)),
     getFlow: async (name, given) => getFlow(servers, name, callOptions(given)),
-    waitFlow: async (name, given) => waitFlow(servers, name, callOptions(given)),
+    waitFlow: async (name, given) => {
+      const status = await waitFlow(servers, name, callOptions(given));
+      return { ...status, notes: flowNotes(status) };
+    },
     cancelFlow: async (name, given) => cancelFlow(servers, name, callOptions(given))
   };
 }

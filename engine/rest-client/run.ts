@@ -2,6 +2,7 @@ import { hasCode, JobError, NlError } from "./errors.ts";
 import type { CallOptions, Job, JobDocument, MapOptions, Outcome, RunOptions } from "./index.d.ts";
 import { cancelJob, getJob, isFinished, upload, waitJob } from "./jobs.ts";
 import { readLogs } from "./logs.ts";
+import { NoteWarnings, noteSentences } from "./notes.ts";
 import { type Servers, sleep } from "./servers.ts";
 
 /** A longer list is uploaded, because it would not fit in the job with its other fields. */
@@ -12,12 +13,14 @@ const ELEMENT_POLL_MILLIS = 200;
 const CANCEL_MILLIS = 5_000;
 const STDERR_TAIL_LINES = 5;
 
+type Reading = CallOptions & { readonly warnings: NoteWarnings | null };
+
 export async function runJob(servers: Servers, job: JobDocument, options: RunOptions) {
   if (job.array !== undefined) {
     throw new NlError("invalid_argument", "run cannot return the output of an array", "use map");
   }
-  const outcome = await supervised(servers, { job, options }, async (id) =>
-    fetchOutcome(servers, await waitJob(servers, id, options), options),
+  const outcome = await supervised(servers, { job, options }, async (id, reading) =>
+    fetchOutcome(servers, await waitJob(servers, id, options), reading),
   );
   if (options.check !== false) requireSuccess([outcome]);
   return outcome;
@@ -37,8 +40,8 @@ export async function mapItems(
     ...(await listOf(servers, texts, options)),
     max_parallel: options.maxParallel ?? 0,
   };
-  const outcomes = await supervised(servers, { job: { ...job, array }, options }, (id) =>
-    readElements(servers, { id, count: texts.length }, options),
+  const outcomes = await supervised(servers, { job: { ...job, array }, options }, (id, reading) =>
+    readElements(servers, { id, count: texts.length }, reading),
   );
   if (options.check !== false) requireSuccess(outcomes);
   return outcomes;
@@ -67,13 +70,15 @@ async function listOf(servers: Servers, items: readonly string[], options: CallO
 async function supervised<T>(
   servers: Servers,
   { job, options }: { readonly job: JobDocument; readonly options: RunOptions },
-  collect: (id: string) => Promise<T>,
+  collect: (id: string, reading: Reading) => Promise<T>,
 ): Promise<T> {
   options.signal?.throwIfAborted();
   // An aborted submission could leave a job whose id is unknown.
   const id = await servers.create("/v1/jobs", job, { idempotencyKey: options.idempotencyKey });
+  // Without the check, the caller examines the outcomes itself.
+  const warnings = options.check === false ? null : new NoteWarnings();
   try {
-    return await collect(id);
+    return await collect(id, { signal: options.signal, warnings });
   } catch (error) {
     if (options.signal?.aborted) {
       // The caller gets the reason of the abort, even if the cluster cannot be reached.
@@ -82,6 +87,8 @@ async function supervised<T>(
       throw new NlError(error.code, `job ${id}: ${error.message}`, error.hint);
     }
     throw error;
+  } finally {
+    warnings?.end();
   }
 }
 
@@ -89,12 +96,12 @@ async function supervised<T>(
 async function readElements(
   servers: Servers,
   { id, count }: { readonly id: string; readonly count: number },
-  { signal }: CallOptions,
+  { signal, warnings }: Reading,
 ): Promise<Outcome[]> {
   const outcomes: Outcome[] = [];
   const failure = new AbortController();
   const abort = (): void => failure.abort(signal?.reason);
-  const options = { signal: failure.signal };
+  const options = { signal: failure.signal, warnings };
   const array = { id, hasFinished: false };
   let next = 0;
   const read = async (): Promise<void> => {
@@ -120,7 +127,7 @@ type Element = {
 };
 
 /** An element exists only once earlier ones have finished, and never if its array ends first. */
-async function readElement(servers: Servers, { array, index }: Element, options: CallOptions) {
+async function readElement(servers: Servers, { array, index }: Element, options: Reading) {
   const id = `${array.id}/${index}`;
   for (;;) {
     const isLastTry = array.hasFinished;
@@ -142,9 +149,15 @@ const SKIPPED: Omit<Outcome, "id"> = {
   stdout: "",
   stderr: "",
   missingBytes: 0,
+  notes: [],
 };
 
-async function fetchOutcome(servers: Servers, job: Job, { signal }: CallOptions): Promise<Outcome> {
+async function fetchOutcome(
+  servers: Servers,
+  job: Job,
+  { signal, warnings }: Reading,
+): Promise<Outcome> {
+  warnings?.add(job);
   const output: Record<"stdout" | "stderr", Uint8Array[]> = { stdout: [], stderr: [] };
   let skippedBytes = 0;
   const last = job.attempts.findLast(({ startedAt }) => startedAt !== null);
@@ -165,6 +178,7 @@ async function fetchOutcome(servers: Servers, job: Job, { signal }: CallOptions)
     stdout: stdout.toString(),
     stderr: stderr.toString(),
     missingBytes: Math.max(skippedBytes, writtenBytes - stdout.length - stderr.length),
+    notes: noteSentences(job),
   };
 }
 
@@ -177,10 +191,18 @@ function requireSuccess(outcomes: readonly Outcome[]): void {
   throw new JobError(`${count}job ${first.id} ${describeFailure(first)}`, outcomes);
 }
 
-function describeFailure({ state, exitCode, reason, stderr, missingBytes }: Outcome): string {
+function describeFailure({
+  state,
+  exitCode,
+  reason,
+  stderr,
+  missingBytes,
+  notes,
+}: Outcome): string {
   if (state === "completed")
     return `completed, but ${missingBytes} bytes of its output are missing`;
   const cause = exitCode === null ? reason : `${reason}, exit code ${exitCode}`;
   const lines = stderr.trimEnd().split("\n").slice(-STDERR_TAIL_LINES);
-  return [`${state} (${cause})`, ...lines].join("\n").trimEnd();
+  const hints = notes.filter((note) => note.startsWith("hint: "));
+  return [`${state} (${cause})`, ...lines, ...hints].join("\n").trimEnd();
 }

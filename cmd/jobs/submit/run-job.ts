@@ -9,7 +9,6 @@ import { whenAborted } from "../../cli/input/wait-timeout.ts";
 import { Interrupted, UNREAD } from "../../cli/interrupted.ts";
 import type { Invocation } from "../../cli/invocation.ts";
 import { NlFailure, orFail } from "../../cli/nl-failure.ts";
-import { asTyped } from "../../cli/program-name.ts";
 import { EXIT_INTERRUPTED } from "../../cli/report-error.ts";
 import { UsageError } from "../../cli/usage-error.ts";
 import type { World } from "../../cli/world.ts";
@@ -20,11 +19,9 @@ import { wantedSpec } from "../../templates/type-flags.ts";
 import { typedSpec } from "../../templates/typed-spec.ts";
 import { Uploads } from "../../uploads/uploads.ts";
 import { cancelOnInterrupt } from "../cancel-on-interrupt.ts";
-import { endSentence, failureCode, jobExitCode } from "../job-exit-code.ts";
+import { reportEnd } from "../notes/report-end.ts";
 import { withFullIds } from "./full-ids.ts";
-import { notFoundHint } from "./not-found-hint.ts";
 import { noteDeletedDependencies } from "./note-deleted-dependencies.ts";
-import { hasReadOnlyError, READ_ONLY_HINT } from "./read-only-root.ts";
 import { reportWaiting } from "./report-waiting.ts";
 import { RunOutput } from "./run-output.ts";
 import { sendInput } from "./send-input.ts";
@@ -73,7 +70,7 @@ export async function runJob({ invocation, world, detach }: RunJob): Promise<num
     const mayRepeat = invocation.isGiven("retries") || invocation.isGiven("on-lost");
     const output = new RunOutput({ jobId, world, mayRepeat });
     const job = await follow({ client, jobId, world, output, interactive, invocation });
-    const code = reportExit(job, world);
+    const code = await reportExit(job, client, world);
     if (!interrupted.aborted) output.end();
     return code;
   } finally {
@@ -81,11 +78,11 @@ export async function runJob({ invocation, world, detach }: RunJob): Promise<num
   }
 }
 
-function reportExit(job: Job, world: World): number {
+async function reportExit(job: Job, client: Client, world: World): Promise<number> {
   const { aborted, reason } = world.interrupted;
   const isGivenUp = aborted && job.state === "cancelled";
   if (isGivenUp && reason === UNREAD) return EXIT_INTERRUPTED;
-  const code = finish(job, world);
+  const code = await reportEnd(job, { client, world, wasFollowed: true });
   return isGivenUp ? EXIT_INTERRUPTED : code;
 }
 
@@ -195,9 +192,8 @@ async function follow(following: Following): Promise<Job> {
         ...ended.error,
         hint: `to keep waiting for the job: nl wait ${jobId}`,
       });
-    const sawReadOnlyError = await copying;
+    await copying;
     output.beginAttempt(lastStarted(ended.value));
-    if (sawReadOnlyError && ended.value.state === "failed") world.err(READ_ONLY_HINT);
     return ended.value;
   } finally {
     hasStarted();
@@ -208,37 +204,18 @@ async function follow(following: Following): Promise<Job> {
 
 type Copying = Pick<Following, "client" | "jobId" | "output"> & { readonly hasStarted: () => void };
 
-/** Returns whether the job's output reported a read-only file system. */
 async function copyOutput(
   { client, jobId, output, hasStarted }: Copying,
   signal: AbortSignal,
-): Promise<boolean> {
-  let sawReadOnlyError = false;
+): Promise<void> {
   const request = { jobId, follow: true, untilJobOver: true, holds: true };
   for await (const chunk of client.readOutput(request, signal)) {
     hasStarted();
-    if (chunk.ok) {
-      sawReadOnlyError ||= hasReadOnlyError(chunk.value);
-      await output.pass(chunk.value);
-    } else if (!signal.aborted) output.fail(chunk.error);
+    if (chunk.ok) await output.pass(chunk.value);
+    else if (!signal.aborted) output.fail(chunk.error);
   }
-  return sawReadOnlyError;
 }
 
 /** The last started attempt. Even if it wrote nothing, earlier output is not the job's output. */
 const lastStarted = ({ attempts }: Job): number =>
   attempts.findLast(({ startedAt }) => startedAt > 0)?.number ?? 0;
-
-/** Prints on stderr what the exit code alone does not convey. */
-export function finish(job: Job, world: World): number {
-  const sentence = endSentence(job);
-  if (sentence !== "") world.err(`nl: ${sentence}\n`);
-  const code = failureCode(job);
-  if (code !== null) world.err(`code: ${code}\n`);
-  const hint = notFoundHint(job);
-  if (hint !== "") world.err(`hint: ${asTyped(hint, world.env)}\n`);
-  const ranPlain = job.attempts.at(-1)?.driver === "plain" && job.reason !== "not-started";
-  if (ranPlain && !job.spec?.here)
-    world.err("nl: the job ran as a plain process, without isolation\n");
-  return jobExitCode(job);
-}

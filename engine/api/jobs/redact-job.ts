@@ -1,4 +1,5 @@
 import { type Job as JobMessage, JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
+import { attemptNotes } from "../../model/notes/job-notes.ts";
 import { mayAccess, type Owned } from "../../security/ownership.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { actorOf, type Caller } from "../pipeline/caller.ts";
@@ -13,6 +14,10 @@ export const maySeeValues = (caller: Caller, object: Owned): boolean =>
 export const redactJob = (caller: Caller, job: Job, message: JobMessage): JobMessage =>
   maySeeValues(caller, job) ? message : withoutSecrets(message);
 
-/** A job's state and outcome, without its spec. */
-export const briefJob = (caller: Caller, job: Job, view: ClusterView): JobMessage =>
-  redactJob(caller, job, { ...jobSummaryMessage(job, view), spec: undefined });
+/** A job's state, outcome and notes, without its spec and attempts. */
+export function briefJob(caller: Caller, job: Job, view: ClusterView): JobMessage {
+  const summary = jobSummaryMessage(job, view);
+  const notes = attemptNotes({ ...summary, attempts: view.attemptsOf(job.id) });
+  const brief = { ...summary, spec: undefined };
+  return redactJob(caller, job, notes.length === 0 ? brief : { ...brief, attemptNotes: { notes } });
+}

@@ -364,3 +364,11 @@ test("a job file cannot request streamed input", () => {
     error: { field: "interactive", message: "cannot be set in a job file" },
   });
 });
+
+test("an artifact pattern for a whole artifact directory keeps its contents", () => {
+  const artifacts = [".", "./", "/work", "/tmp/", "out"];
+
+  expect(parseJobSpec({ run: "x", artifacts })).toMatchObject({
+    value: { artifacts: ["**", "**", "/work/**", "/tmp/**", "out"] },
+  });
+});

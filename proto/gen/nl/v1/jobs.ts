@@ -156,7 +156,24 @@ export interface Job {
     | JobData
     | undefined;
   /** For a deleted job: whether it had files or a result. Absent if that was not recorded. */
-  hadOutputs?: boolean | undefined;
+  hadOutputs?:
+    | boolean
+    | undefined;
+  /** In a job without its spec and attempts: the notes that follow from them, if there are any. */
+  attemptNotes?: JobNotes | undefined;
+}
+
+export interface JobNotes {
+  notes: JobNote[];
+}
+
+export interface JobNote {
+  /** restart, isolation, hint */
+  kind: string;
+  /** A hint is a whole sentence. Any other text continues a sentence that starts with the job. */
+  text: string;
+  /** If set, the hint applies only to a caller that has this file. The first hint that applies counts. */
+  localFile: string;
 }
 
 export interface JobData {
@@ -1299,6 +1316,7 @@ function createBaseJob(): Job {
     nodeThen: undefined,
     data: undefined,
     hadOutputs: undefined,
+    attemptNotes: undefined,
   };
 }
 
@@ -1393,6 +1411,9 @@ export const Job: MessageFns<Job> = {
     }
     if (message.hadOutputs !== undefined) {
       writer.uint32(1304).bool(message.hadOutputs);
+    }
+    if (message.attemptNotes !== undefined) {
+      JobNotes.encode(message.attemptNotes, writer.uint32(1522).fork()).join();
     }
     return writer;
   },
@@ -1650,6 +1671,14 @@ export const Job: MessageFns<Job> = {
             message.hadOutputs = reader.bool();
             continue;
           }
+          case 190: {
+            if (tag !== 1522) {
+              break;
+            }
+
+            message.attemptNotes = JobNotes.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1701,6 +1730,143 @@ export const Job: MessageFns<Job> = {
     message.nodeThen = object.nodeThen ?? undefined;
     message.data = (object.data !== undefined && object.data !== null) ? JobData.fromPartial(object.data) : undefined;
     message.hadOutputs = object.hadOutputs ?? undefined;
+    message.attemptNotes = (object.attemptNotes !== undefined && object.attemptNotes !== null)
+      ? JobNotes.fromPartial(object.attemptNotes)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseJobNotes(): JobNotes {
+  return { notes: [] };
+}
+
+export const JobNotes: MessageFns<JobNotes> = {
+  encode(message: JobNotes, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.notes) {
+      JobNote.encode(v!, writer.uint32(10).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): JobNotes {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseJobNotes();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.notes.push(JobNote.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<JobNotes>): JobNotes {
+    return JobNotes.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<JobNotes>): JobNotes {
+    const message = createBaseJobNotes();
+    message.notes = object.notes?.map((e) => JobNote.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBaseJobNote(): JobNote {
+  return { kind: "", text: "", localFile: "" };
+}
+
+export const JobNote: MessageFns<JobNote> = {
+  encode(message: JobNote, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.kind !== "") {
+      writer.uint32(10).string(message.kind);
+    }
+    if (message.text !== "") {
+      writer.uint32(18).string(message.text);
+    }
+    if (message.localFile !== "") {
+      writer.uint32(26).string(message.localFile);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): JobNote {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseJobNote();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.kind = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.text = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.localFile = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<JobNote>): JobNote {
+    return JobNote.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<JobNote>): JobNote {
+    const message = createBaseJobNote();
+    message.kind = object.kind ?? "";
+    message.text = object.text ?? "";
+    message.localFile = object.localFile ?? "";
     return message;
   },
 };

@@ -1,0 +1,79 @@
+import { type HintSpec, notFoundHints } from "./not-found-hints.ts";
+
+/** Something that the owner of a finished job should know, and that its exit code does not show. */
+export type Note = {
+  /** `outcome`, `restart`, `isolation` or `hint`. A newer server may send others. */
+  readonly kind: string;
+  /** A hint is a whole sentence. Any other text continues a sentence that starts with the job. */
+  readonly text: string;
+  /** If not empty, the hint applies only to a caller that has this file. */
+  readonly localFile: string;
+};
+
+/** The fields that gRPC messages and REST records have in common. */
+export type NotedJob = {
+  readonly state: string;
+  readonly reason: string;
+  readonly detail: string;
+  readonly signal: string;
+  readonly nodeId: string;
+  readonly exitCode?: number | null | undefined;
+  readonly spec?: HintSpec | null | undefined;
+  readonly attempts: readonly NotedAttempt[];
+  /** The result of `attemptNotes`, from a server that left out the spec and the attempts. */
+  readonly attemptNotes?: { readonly notes: readonly Note[] } | undefined;
+};
+
+type NotedAttempt = { readonly number: number; readonly state: string; readonly driver: string };
+
+/** All notes of a finished job. Every command and client that reports on a job calls this. */
+export function jobNotes(
+  job: NotedJob,
+  hasLocalFile: (path: string) => boolean = () => false,
+): readonly Note[] {
+  const outcome = outcomeText(job);
+  const notes = job.attemptNotes?.notes ?? attemptNotes(job);
+  const hint = notes.find(
+    ({ kind, localFile }) => kind === "hint" && (localFile === "" || hasLocalFile(localFile)),
+  );
+  return [
+    ...(outcome === "" ? [] : [note("outcome", outcome)]),
+    ...notes.filter((one) => one.kind !== "hint" || one === hint),
+  ];
+}
+
+/** The notes that depend on the spec and the attempts. Hints are alternatives, best first. */
+export function attemptNotes(job: NotedJob): Note[] {
+  const { attempts, spec, reason } = job;
+  // A declined attempt never started.
+  const tries = attempts.filter(({ state }) => state !== "declined");
+  const last = tries.at(-1);
+  if (last === undefined) return [];
+  const notes: Note[] = [];
+  if (tries.length > 1) {
+    notes.push(note("restart", `was restarted, and ended with attempt ${last.number}`));
+  }
+  if (last.driver === "plain" && reason !== "not-started" && !spec?.here) {
+    notes.push(note("isolation", "ran as a plain process, without isolation"));
+  }
+  const hints = spec ? notFoundHints({ ...job, spec, driver: last.driver }) : [];
+  return [...notes, ...hints.map((hint) => ({ kind: "hint", ...hint }))];
+}
+
+/** Describes how a job finished if its exit code does not; otherwise empty. */
+export function outcomeText({ state, reason, detail, signal, nodeId }: NotedJob): string {
+  const why = detail === "" ? "" : `: ${detail}`;
+  if (state === "completed") return why && `completed${why}`;
+  if (reason === "exit-code") return why && `failed${why}`;
+  const bySignal = reason === "signal" || reason === "killed";
+  if (bySignal && signal !== "") return `was terminated by ${signal}${why}`;
+  if (reason === "skipped") return `was skipped${why}`;
+  if (state === "cancelled") return `was cancelled${why}`;
+  return `${state}${nodeId && ` on ${nodeId}`} (${reason || "failed"})${why}`;
+}
+
+/** The note as a sentence about `subject`. */
+export const noteSentence = (subject: string, { kind, text }: Note): string =>
+  kind === "hint" ? `hint: ${text}` : `${subject} ${text}`;
+
+const note = (kind: string, text: string): Note => ({ kind, text, localFile: "" });
