@@ -9,6 +9,7 @@ import { assert } from "../lib/assert.ts";
  */
 type Libc = {
   pipe2(ends: ReturnType<typeof ptr>, flags: number): number;
+  socketpair(domain: number, type: number, protocol: number, ends: ReturnType<typeof ptr>): number;
   memfd_create(name: Uint8Array, flags: number): number;
   flock(fd: number, operation: number): number;
   fcntl(fd: number, command: number, value: number): number;
@@ -18,6 +19,7 @@ type Libc = {
 const CANDIDATES = ["libc.so.6", "libc.musl-x86_64.so.1", "libc.musl-aarch64.so.1"];
 const SYMBOLS = {
   pipe2: { args: [FFIType.ptr, FFIType.i32], returns: FFIType.i32 },
+  socketpair: { args: [FFIType.i32, FFIType.i32, FFIType.i32, FFIType.ptr], returns: FFIType.i32 },
   memfd_create: { args: [FFIType.ptr, FFIType.u32], returns: FFIType.i32 },
   flock: { args: [FFIType.i32, FFIType.i32], returns: FFIType.i32 },
   fcntl: { args: [FFIType.i32, FFIType.i32, FFIType.i32], returns: FFIType.i32 },
@@ -25,6 +27,8 @@ const SYMBOLS = {
 } as const;
 
 const O_CLOEXEC = 0o2000000;
+const AF_UNIX = 1;
+const SOCK_STREAM = 1;
 const MFD_CLOEXEC = 1;
 const MEMORY_FILE_NAME = Buffer.from("nl\0");
 const LOCK_EX_NB = 2 | 4;
@@ -38,6 +42,14 @@ export function createPipe(): { readonly readFd: number; readonly writeFd: numbe
   const ends = new Int32Array(2);
   const status = libc().pipe2(ptr(ends), O_CLOEXEC);
   assert(status === 0, "pipe creation succeeds unless the process is out of file descriptors");
+  return { readFd: ends[0] ?? -1, writeFd: ends[1] ?? -1 };
+}
+
+/** Like a pipe, but the writer can also read, and so wait until the reader closes its end. */
+export function createSocketPair(): ReturnType<typeof createPipe> {
+  const ends = new Int32Array(2);
+  const status = libc().socketpair(AF_UNIX, SOCK_STREAM | O_CLOEXEC, 0, ptr(ends));
+  assert(status === 0, "socket creation succeeds unless the process is out of file descriptors");
   return { readFd: ends[0] ?? -1, writeFd: ends[1] ?? -1 };
 }
 

@@ -69,7 +69,7 @@ test("a plain job that could not start is not reported as having run", async () 
 
 describe("a cancel", () => {
   test("sends TERM first, and a job that handles it exits within its grace period", async () => {
-    const id = await start(witness.script("trap 'echo bye; exit 0' TERM; sleep 600 & wait"));
+    const id = await start(witness.script("sleep 600 & trap 'echo bye; exit 0' TERM; wait"));
 
     const cancelled = await cluster.nl(["cancel", id]);
     const waited = await cluster.nl(["wait", id]);

@@ -38,9 +38,15 @@ if (!isMissing("root")) {
     test("leaves nothing behind", async () => {
       const sleep = `3000.${process.pid}`;
 
-      await asUser(name, [`setsid sleep ${sleep} & (setsid sleep ${sleep} &); exit 0`]);
+      await asUser(name, [`exec >&- 2>&-; setsid sleep ${sleep} & (setsid sleep ${sleep} &)`]);
 
       expect(commandLines().filter((line) => line.includes(sleep))).toEqual([]);
+    });
+
+    test("waits for a background process that holds the output", async () => {
+      const { results } = await asUser(name, ["(sleep 0.3; echo late) & exit 3"]);
+
+      expect(results[0]).toMatchObject({ stdout: "late\n", exit: { exitCode: 3 } });
     });
 
     test("reports which limits are not enforced", async () => {
@@ -79,7 +85,8 @@ if (!isMissing("root")) {
     });
 
     test("stops a fork bomb at the limit of processes", async () => {
-      const bomb = "i=0; while [ $i -lt 100 ]; do sleep 2 & i=$((i+1)); done; wait; echo all";
+      const bomb =
+        "i=0; while [ $i -lt 100 ]; do sleep 2 >&- 2>&- & i=$((i+1)); done; wait; echo all";
 
       const { results } = await asUser(name, [bomb]);
 
@@ -99,7 +106,7 @@ if (!isMissing("root") && !isMissing("bubblewrap")) {
 
       const { results } = await asUser("warm", ["cat /proc/1/comm", "exit 7"], withoutPerl);
 
-      expect(results).toMatchObject([{ stdout: "bwrap\n" }, { exit: { exitCode: 7 } }]);
+      expect(results).toMatchObject([{ stdout: "sh\n" }, { exit: { exitCode: 7 } }]);
     });
   });
 }

@@ -5,6 +5,7 @@ import type {
   TaskDriver,
   TaskLaunch,
 } from "../../engine/task-host/drivers/task-driver.ts";
+import { waitsForBackground } from "./driver-background.ts";
 import { runsPrograms } from "./driver-exec.ts";
 import { DriverLab, firstOutput } from "./driver-lab.ts";
 import {
@@ -38,6 +39,9 @@ export type DriverTraits = {
 
 const sh = (script: string): readonly string[] => ["sh", "-c", script];
 
+/** For a script that leaves processes behind. */
+const NO_WAIT = { killGraceMillis: 0 };
+
 /** A unique sleep duration, which identifies our processes by their command line. */
 let sleepCount = 0;
 const uniqueSleep = (): string => {
@@ -61,6 +65,7 @@ export function taskDriverContract(
     runsCommands(lab);
     waitsForCapacity(lab, traits);
     endsTasks(lab);
+    waitsForBackground(lab, traits);
     if (traits.limitsMemory) limitsMemory(lab);
     runsPrograms(lab, traits);
     findsNoServer(lab, traits.isSandbox);
@@ -206,7 +211,7 @@ function waitsForCapacity(lab: DriverLab, { isAdoptable }: DriverTraits): void {
 
 function endsTasks(lab: DriverLab): void {
   test("TERM reaches a handler, whose code counts", async () => {
-    const started = await lab.start(sh("trap 'echo bye; exit 3' TERM; echo up; sleep 60 & wait"));
+    const started = await lab.start(sh("sleep 60 & trap 'echo bye; exit 3' TERM; echo up; wait"));
     await firstOutput(started);
 
     expect(await started.task.terminate()).toBe(true);
@@ -218,7 +223,7 @@ function endsTasks(lab: DriverLab): void {
 
   test("a signal reaches only the main process, whose exit counts as its own", async () => {
     const wait = "trap 'echo told; exit 4' USR1; sleep 60 & echo up; wait; wait; echo woken";
-    const started = await lab.start(sh(`trap 'echo again' HUP; ${wait}`));
+    const started = await lab.start(sh(`trap 'echo again' HUP; ${wait}`), NO_WAIT);
     await firstOutput(started);
 
     expect(await started.task.signal("HUP")).toBe(true);
@@ -273,10 +278,10 @@ function endsTasks(lab: DriverLab): void {
     );
   });
 
-  test("nothing outlives the main process", async () => {
+  test("nothing outlives the task", async () => {
     const sleep = uniqueSleep();
 
-    const { exit } = await lab.run(sh(`setsid sleep ${sleep} & exit 4`));
+    const { exit } = await lab.run(sh(`setsid sleep ${sleep} & exit 4`), NO_WAIT);
 
     expect(exit.exitCode).toBe(4);
     expect(commandLines().filter((line) => line.includes(sleep))).toEqual([]);
@@ -297,7 +302,7 @@ function limitsMemory(lab: DriverLab): void {
     const resources = { cpuMillis: 1000, memoryBytes: 64 * 1024 * 1024, pids: 20 };
     const script = "i=0; while [ $i -lt 100 ]; do sleep 2 & i=$((i+1)); done; wait; echo all";
 
-    const { stdout, stderr } = await lab.run(sh(script), { resources });
+    const { stdout, stderr } = await lab.run(sh(script), { resources, ...NO_WAIT });
 
     expect(stdout).toBe("");
     expect(stderr.toLowerCase()).toContain("fork");

@@ -325,7 +325,7 @@ describe("a task host", () => {
     const { agent } = await world();
     // Enough time to set a trap, even on a busy machine.
     const limits = { timeoutMillis: 2_000, killGraceMillis: 300 };
-    const soft = taskRequest(sh("trap 'exit 0' TERM; sleep 60 & wait"), limits);
+    const soft = taskRequest(sh("sleep 60 & trap 'exit 0' TERM; wait"), limits);
     const hard = taskRequest(sh("trap '' TERM; sleep 60; sleep 60"), limits);
     await agent.start(soft);
     await agent.start(hard);

@@ -56,7 +56,7 @@ if (!isMissing("bubblewrap")) {
     const single = await idOf({ env: { NL_ARRAY_ID: "a" } }, { array: "" });
 
     expect(new Set([first, ...others]).size).toBe(3);
-    expect(single).toStartWith("(bwrap) ");
+    expect(single).toStartWith("(sh) ");
     expect(await idOf({ env: { NL_ARRAY_ITEM: "x" } })).toBe(first);
   });
 
@@ -121,8 +121,8 @@ if (!isMissing("bubblewrap")) {
     const resources = { cpuMillis: 2000, memoryBytes: 64 * 1024 * 1024, pids: 8 };
     const forks = "while (defined($pid = fork)) { $pid or sleep } exit 1";
 
-    const first = await lab.run(["perl", "-e", forks], { resources });
-    const next = await lab.run(["false"], { resources });
+    const first = await lab.run(["perl", "-e", forks], { resources, killGraceMillis: 0 });
+    const next = await lab.run(["false"], { resources, killGraceMillis: 0 });
 
     expect([first.exit.hasHitPids, next.exit.hasHitPids]).toEqual([true, false]);
   });
@@ -186,7 +186,7 @@ if (!isMissing("bubblewrap")) {
       },
     });
 
-    expect((await broken.run(sh(SANDBOX_ID))).stdout).toStartWith("(bwrap) ");
+    expect((await broken.run(sh(SANDBOX_ID))).stdout).toStartWith("(sh) ");
   });
 }
 

@@ -77,7 +77,7 @@ export function warmSandboxContract(run: RunElements): void {
     const find = `ls -A /tmp /dev/shm; stat -c %a /tmp /dev/shm; set -- /proc/[0-9]*; echo $#
       tail -q -n +2 /proc/sysvipc/*`;
     const leave = `mkdir -p /tmp/a/b; chmod 0 /tmp/a; echo x >/dev/shm/.x; ipcmk -M 4096 -Q -S 1
-      setsid sleep 1000 & (setsid sleep 1000 &)`;
+      exec >/dev/null 2>&1; setsid sleep 1000 & (setsid sleep 1000 &)`;
 
     const [fresh, left, ...later] = await inOneSandbox(find, leave, find, "chmod 700 /tmp", find);
 

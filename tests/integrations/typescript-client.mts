@@ -164,7 +164,7 @@ async function rejectsWrongSettings(): Promise<void> {
 
 /** The test kills the first server, which this program is reading from, and then closes stdin. */
 async function followsThroughFailover(): Promise<void> {
-  const run = "trap 'echo two; exit' TERM; echo one; sleep 600 & wait";
+  const run = "sleep 600 & trap 'echo two; exit' TERM; echo one; wait";
   const id = await nl.submit({ ...small, run, require: { node: "n3" } });
   const read: string[] = [];
   for await (const { text } of nl.logs(id, { follow: true, stream: "stdout" })) {

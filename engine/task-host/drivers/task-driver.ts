@@ -79,6 +79,8 @@ export type TaskExit = MeasuredUse & {
   readonly hasHitPids?: boolean;
   /** The task failed and left its /tmp full. */
   readonly hasFilledTmp?: boolean;
+  /** The names of the processes that nl killed after the main process had exited. */
+  readonly killedProcesses?: readonly string[];
   /** Set if the task's outcome is unknown. The exit code and signal are then meaningless. */
   readonly lostDetail: string;
 };
@@ -99,7 +101,10 @@ export interface RunningTask {
   readonly outputAtLeast: boolean;
   /** What the task uses now, and has used so far. */
   usage(): LiveUse;
-  /** Sends TERM. Returns false if the task had already exited by itself. Idempotent. */
+  /**
+   * Sends TERM. Returns false if the main process had already exited by itself; what it left
+   * running is then killed. Idempotent.
+   */
   terminate(): Promise<boolean>;
   /** Kills every process of the task, even those that left its session. Returns false as above. */
   kill(): Promise<boolean>;

@@ -1,4 +1,6 @@
 import { unreachable } from "../../lib/assert.ts";
+import { cleanLine } from "../../lib/clean-text.ts";
+import { EXIT_KILLED } from "../../model/failure-exit-code.ts";
 import { enforcedLimit } from "../../model/here.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { type MeasuredUse, measuredUseOf, NOT_MEASURED } from "../../model/usage/measured-use.ts";
@@ -35,35 +37,69 @@ export function endingOf(reason: StopReason): Ending {
 
 /** The earlier event decides: a task that exited before nl's signal exited by itself. */
 export function taskOutcome(exit: TaskExit, ending: Ending | null, spec: JobSpec): Outcome {
-  const { exitCode, signal, peakMemoryBytes } = exit;
+  const { exitCode, signal } = exit;
   const facts = { exitCode, signal, ...measuredUseOf(exit) };
+  if (isOutOfMemory(exit, ending, spec)) {
+    const detail = `it exceeded its memory limit of ${describeMemory(exit, spec)}`;
+    return { ...facts, ...(exitCode === 0 && KILLED), end: "oom-killed", detail };
+  }
   if (ending !== null) return { ...facts, ...ending };
   if (exit.lostDetail !== "") {
     return { ...facts, exitCode: null, signal: "", end: "agent-fault", detail: exit.lostDetail };
   }
-  // Without a limit, it was the machine that ran out of memory.
-  const hasLimit = Number.isFinite(enforcedLimit(spec, "memoryBytes", spec.resources.memoryBytes));
-  if (exit.oomKilled && hasLimit) {
-    const limit = mebibytes(spec.resources.memoryBytes);
-    const peak = peakMemoryBytes > 0 ? ` (peak ${mebibytes(peakMemoryBytes)})` : "";
-    // A program that survives the end of one of its children has not been killed.
-    if (exitCode === 0) {
-      const detail = `a child process was killed: it exceeded the memory limit of ${limit}${peak}`;
-      return { ...facts, end: "exited", detail };
-    }
-    return {
-      ...facts,
-      end: "oom-killed",
-      detail: `it exceeded its memory limit of ${limit}${peak}`,
-    };
-  }
   return { ...facts, end: signal === "" ? "exited" : "signalled", detail: "" };
+}
+
+/** Reports the processes that were killed without deciding the outcome. */
+export function killNotes(exit: TaskExit, { end }: Outcome, spec: JobSpec): readonly string[] {
+  const { oomKilled, killedProcesses = [] } = exit;
+  const hasEndedByItself = end === "exited" || end === "signalled";
+  return [
+    ...(oomKilled && end !== "oom-killed" ? [memoryNote(exit, spec)] : []),
+    ...(hasEndedByItself && killedProcesses.length > 0 ? [backgroundNote(killedProcesses)] : []),
+  ];
 }
 
 export function outcomeOfFailure(failure: StartFailure, ending: Ending | null): Outcome {
   if (ending !== null) return { ...NOTHING_RAN, ...ending };
   const end = failure.kind === "aborted" ? "agent-fault" : failure.kind;
   return { ...NOTHING_RAN, end, detail: failure.detail };
+}
+
+/** As if the kernel had killed the whole task, which it does with cgroup v2. */
+const KILLED = { exitCode: EXIT_KILLED, signal: "SIGKILL" } as const;
+
+/**
+ * Without `memory_max`, a program may survive the loss of a child. With it, the loss counts even if
+ * the program then succeeds, as a pipeline does, or waits for the child until the timeout.
+ */
+function isOutOfMemory(exit: TaskExit, ending: Ending | null, spec: JobSpec): boolean {
+  if (!exit.oomKilled || exit.lostDetail !== "" || !hasMemoryLimit(spec)) return false;
+  const canGrow = (spec.resources.memoryMaxBytes ?? 0) > 0;
+  return ending === null ? canGrow || exit.exitCode !== 0 : canGrow && ending.end === "timeout";
+}
+
+const hasMemoryLimit = (spec: JobSpec): boolean =>
+  Number.isFinite(enforcedLimit(spec, "memoryBytes", spec.resources.memoryBytes));
+
+const memoryNote = (exit: TaskExit, spec: JobSpec): string =>
+  hasMemoryLimit(spec)
+    ? `a child process was killed: it exceeded the memory limit of ${describeMemory(exit, spec)}`
+    : "a process was killed: the node ran out of memory";
+
+function describeMemory({ peakMemoryBytes }: TaskExit, { resources }: JobSpec): string {
+  const peak = peakMemoryBytes > 0 ? ` (peak ${mebibytes(peakMemoryBytes)})` : "";
+  return `${mebibytes(resources.memoryBytes)}${peak}`;
+}
+
+const NAMES_MAX = 5;
+
+function backgroundNote(processes: readonly string[]): string {
+  const names = [...new Set(processes)].sort();
+  const listed = names.length > NAMES_MAX ? [...names.slice(0, NAMES_MAX), "…"] : names;
+  const count = `${processes.length} background process${processes.length === 1 ? "" : "es"}`;
+  const remedy = "end the script with wait to let background work finish";
+  return `killed ${count} (${cleanLine(listed.join(", "))}) after the command exited: ${remedy}`;
 }
 
 const mebibytes = (bytes: number): string => `${Math.round(bytes / 1024 / 1024)} MiB`;

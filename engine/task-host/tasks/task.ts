@@ -34,6 +34,7 @@ import {
   type Ending,
   endingOf,
   HOST_DIED,
+  killNotes,
   type Outcome,
   outcomeOfFailure,
   taskOutcome,
@@ -298,8 +299,8 @@ export class Task {
     });
     const directories = { directory: this.#directory, target: this.output.directory };
     const missing = await collectArtifacts(this.request.spec, directories);
-    const detail = [hint === "" ? outcome.detail : hint, missing].filter((word) => word !== "");
-    await this.#end({ ...outcome, detail: detail.join("; ") });
+    const notes = [hint || outcome.detail, ...killNotes(exit, outcome, spec), missing];
+    await this.#end({ ...outcome, detail: notes.filter((note) => note !== "").join("; ") });
   }
 
   #stop(ending: Ending, graceMillis: number): void {

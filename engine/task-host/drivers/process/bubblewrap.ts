@@ -25,6 +25,7 @@ import {
   tmpBytesOf,
   type WarmPlan,
 } from "./sandbox.ts";
+import { INIT_SCRIPT } from "./sandbox-init.ts";
 import { mergedDirectories, ownSystemFiles, SYSTEM_FILES } from "./system-files.ts";
 import { unsupportedOption } from "./unsupported-options.ts";
 
@@ -90,7 +91,10 @@ type Role = {
 const asTask = (launch: TaskLaunch, filter: Uint8Array): Role => ({
   contents: [filter],
   flags: ["--seccomp", `${FILTER_FD}`],
-  programs: isRoot() ? [...openDirectories(), "setpriv", ...becomeUser(launch), ...GIVE_UP] : [],
+  programs: [
+    ...["/bin/sh", "-c", INIT_SCRIPT, "nl"],
+    ...(isRoot() ? [...openDirectories(), "setpriv", ...becomeUser(launch), ...GIVE_UP] : []),
+  ],
   // Processes are counted per user and user namespace, so this limit needs a user namespace.
   firstStep: isRoot() ? verifyIds(launch) : limitProcesses(launch.spec.resources.pids),
 });
@@ -99,7 +103,7 @@ const asTask = (launch: TaskLaunch, filter: Uint8Array): Role => ({
 const asStarter = (launch: TaskLaunch): Role => ({
   contents: [],
   flags: [
-    ...["--as-pid-1", "--cap-add", "CAP_SYS_ADMIN", "--cap-add", "CAP_SETPCAP"],
+    ...["--cap-add", "CAP_SYS_ADMIN", "--cap-add", "CAP_SETPCAP"],
     ...(isRoot() ? ["--cap-add", "CAP_KILL"] : []),
   ],
   programs: [],
@@ -177,7 +181,8 @@ const asUser = ({ uid, gid }: TaskLaunch): readonly string[] => [
 const namespaces = ({ spec }: TaskLaunch): readonly string[] => [
   ...["--unshare-pid", "--unshare-ipc", "--unshare-uts", "--unshare-cgroup-try"],
   ...(spec.network === "none" ? ["--unshare-net"] : []),
-  ...["--die-with-parent", "--new-session", "--hostname", "job"],
+  // With its own process 1, bubblewrap would end the sandbox as soon as the command exits.
+  ...["--as-pid-1", "--die-with-parent", "--new-session", "--hostname", "job"],
 ];
 
 function files(launch: TaskLaunch, ownFiles: readonly string[]): readonly string[] {

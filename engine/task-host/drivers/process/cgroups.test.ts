@@ -32,6 +32,14 @@ test("version 2: delegates the controllers and sets all limits in one directory"
   expect(task?.joinFiles).toEqual([join(root, ...segments, "cgroup.procs")]);
 });
 
+test("version 2: without a memory limit, a kill for memory spares the other processes", () => {
+  writeFileSync(join(root, "cgroup.controllers"), "cpu memory pids");
+
+  Cgroups.open("h1", root)?.create("j.1", { ...resources, memoryBytes: Number.POSITIVE_INFINITY });
+
+  expect(read("nl", "h1", "j.1", "memory.oom.group")).toBe("0");
+});
+
 test("version 2: reads the kernel's counters", () => {
   writeFileSync(join(root, "cgroup.controllers"), "cpu memory pids");
   const task = Cgroups.open("h1", root)?.create("j.1", resources);

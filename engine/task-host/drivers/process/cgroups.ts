@@ -128,7 +128,8 @@ export class Cgroups {
     if (this.#isUnified) {
       return [
         [0, "memory.max", memory],
-        [0, "memory.oom.group", "1"],
+        // Without a limit, the kernel kills a single process, as it does in a shell.
+        [0, "memory.oom.group", Number.isFinite(resources.memoryBytes) ? "1" : "0"],
         [0, "cpu.max", `${quota} ${CPU_PERIOD_MICROS}`],
         [0, "pids.max", pids],
       ];

@@ -1,10 +1,10 @@
-import { closeSync, existsSync, openSync, readFileSync } from "node:fs";
+import { closeSync, existsSync, fstatSync, openSync, readFileSync } from "node:fs";
 import { err, ok, type Result } from "../../../lib/result.ts";
 import { DEFAULT_UMASK } from "../../../model/here.ts";
 import type { MeasuredUse } from "../../../model/usage/measured-use.ts";
 import { afterMillis } from "../../after-millis.ts";
 import { watchTmp } from "../../hints/watch-tmp.ts";
-import { createPipe, widenPipe } from "../../libc.ts";
+import { createPipe, createSocketPair, widenPipe } from "../../libc.ts";
 import { Changes } from "../../tasks/changes.ts";
 import { meterProcess } from "../../usage/process-meter.ts";
 import { EarlyOutput } from "../early-output.ts";
@@ -17,6 +17,7 @@ import {
   type TaskLaunch,
   type TerminalSize,
 } from "../task-driver.ts";
+import { BackgroundWait } from "./background-wait.ts";
 import type { TaskCgroup } from "./cgroups.ts";
 import { feedPipe } from "./feed-pipe.ts";
 import { quoted } from "./main-program.ts";
@@ -24,6 +25,7 @@ import { initBelow, limitMark } from "./process-table.ts";
 import { ProcessTree } from "./process-tree.ts";
 import { type PipeReader, readPipe } from "./read-pipe.ts";
 import { giveToTask, marksOf, type Sandbox, type SandboxEntry } from "./sandbox.ts";
+import { readStatus, type SandboxStatus, sandboxBackground } from "./sandbox-init.ts";
 
 /** Maximum length of the error output kept from a sandbox that failed to start. */
 const ERROR_BYTES_MAX = 2000;
@@ -129,6 +131,9 @@ type Spawned = {
   readonly child: Bun.Subprocess;
   /** The command's pid inside the sandbox, or null if the setup failed. */
   readonly mainPid: Promise<number | null>;
+  readonly status: SandboxStatus;
+  /** The output pipes as `/proc` names them, and whether any process has one open. */
+  readonly output: { readonly pipes: readonly string[]; readonly isOpen: () => boolean };
   readonly setupError: () => string;
   readonly outputEnded: () => Promise<void>;
   readonly resize?: (size: TerminalSize) => void;
@@ -136,7 +141,7 @@ type Spawned = {
 
 function spawn(entry: SandboxEntry, start: Start): Result<Spawned, StartFailure> {
   const { launch } = start;
-  const [stdout, stderr, status] = [taskPipe(launch), taskPipe(launch), createPipe()];
+  const [stdout, stderr, status] = [taskPipe(launch), taskPipe(launch), createSocketPair()];
   const input = openInput(launch);
   const own = [input.readFd, stdout.writeFd, stderr.writeFd] as const;
   const given = [...own, status.writeFd, ...entry.fds] as const;
@@ -192,12 +197,15 @@ function spawnOn(
     if (terminal === undefined) throw new Error("cannot allocate a terminal for the command");
     void ended.then(() => terminal.close());
     const reader = { ended, isHeld: () => false, bytes: () => bytes, cancel: end };
-    const mainPid = releasing(early, readStatus(status.readFd));
+    const sandboxStatus = readStatus(status.readFd);
+    const mainPid = releasing(early, sandboxStatus.mainPid);
     // Delay the input: an early Ctrl-C would kill the sandbox instead of the command.
     void mainPid.then(() => typeInto(terminal, stdin, flushed));
     return ok({
       child,
       mainPid,
+      status: sandboxStatus,
+      output: { pipes: [], isOpen: () => false },
       setupError: () => early.text() || `it exited with code ${child.exitCode}`,
       outputEnded: () => drained([reader], TERMINAL_DRAIN_LIMITS),
       resize: ({ columns, rows }) => {
@@ -277,11 +285,15 @@ function watch(
   { launch: { onOutput }, entry }: { readonly launch: TaskLaunch; readonly entry: SandboxEntry },
 ): Spawned {
   const early = new EarlyOutput((bytes) => onOutput("stderr", bytes));
+  const pipes = [stdoutFd, stderrFd].map((fd) => `pipe:[${fstatSync(fd).ino}]`);
+  const status = readStatus(statusFd);
   const stdout = readPipe(stdoutFd, (bytes) => onOutput("stdout", bytes));
   const stderr = readPipe(stderrFd, (bytes) => early.write(bytes));
   return {
     child,
-    mainPid: releasing(early, readStatus(statusFd)),
+    mainPid: releasing(early, status.mainPid),
+    status,
+    output: { pipes, isOpen: () => !(stdout.hasEnded() && stderr.hasEnded()) },
     setupError: () =>
       early.text() || lastOf(entry.logFile) || `it exited with code ${child.exitCode}`,
     outputEnded: () => drained([stdout, stderr]),
@@ -297,18 +309,6 @@ async function releasing(
   return pid;
 }
 
-/** Reads the status line of the innermost step. Returns null if the pipe closes without one. */
-function readStatus(fd: number): Promise<number | null> {
-  let setupOutput = "";
-  return new Promise((resolve) => {
-    const reader = readPipe(fd, (bytes) => {
-      setupOutput += Buffer.from(bytes).toString("latin1");
-      if (setupOutput.endsWith("\n")) resolve(Number.parseInt(setupOutput, 10));
-    });
-    void reader.ended.then(() => resolve(null));
-  });
-}
-
 /** The last line of a log, or an empty string if there is none. */
 function lastOf(logFile: string): string {
   if (logFile === "" || !existsSync(logFile)) return "";
@@ -316,7 +316,10 @@ function lastOf(logFile: string): string {
 }
 
 /** Time spent under backpressure does not count towards the timeout. */
-async function drained(readers: readonly PipeReader[], most = PIPE_DRAIN_LIMITS): Promise<void> {
+async function drained(
+  readers: readonly Omit<PipeReader, "hasEnded">[],
+  most = PIPE_DRAIN_LIMITS,
+): Promise<void> {
   let [seconds, silentSeconds, before] = [0, 0, -1];
   const timer = setInterval(() => {
     if (readers.some((reader) => reader.isHeld())) return;
@@ -350,37 +353,68 @@ function runningTask(
   const meter = meterProcess(child, cgroup?.metered ?? null, startedAtMillis);
   // Process 1 of the unshare driver does not have the task's root directory.
   const tmp = sandbox.name === "bubblewrap" ? watchTmp(launch, () => initBelow(child.pid)) : null;
+  const wait = new BackgroundWait(launch.spec.killGraceMillis);
   const exited = async (): Promise<TaskExit> => {
-    await child.exited;
-    await tree.killRest();
+    const { exitCode, killedProcesses } = await endProcesses(sandbox, spawned, { tree, wait });
     await spawned.outputEnded();
-    const exit = exitOf(child, cgroup, meter.finish());
+    const exit = exitOf(exitCode, child, cgroup);
+    const use = meter.finish();
     const hasFilledTmp = tmp?.(exit.exitCode !== 0) ?? false;
     void cgroup?.remove();
-    return { ...exit, hasFilledTmp };
+    return { ...exit, ...use, hasFilledTmp, killedProcesses };
   };
   return {
     pid: child.pid,
     exited: exited(),
     outputAtLeast: false,
     usage: meter.live,
-    terminate: async () => !hasEnded() && tree.terminate(),
-    kill: async () => !hasEnded() && tree.kill(),
+    terminate: async () => {
+      const wasRunning = !hasEnded() && tree.terminate();
+      if (!wasRunning) wait.cancel();
+      return wasRunning;
+    },
+    kill: async () => !wait.cancel() && !hasEnded() && tree.kill(),
     signal: async (signal) => !hasEnded() && tree.signal(signal),
     mainPid: () => (hasEnded() ? null : tree.mainPid()),
     resize: (size) => spawned.resize?.(size),
   };
 }
 
-function exitOf(child: Bun.Subprocess, cgroup: TaskCgroup | null, use: MeasuredUse): TaskExit {
-  const signal = String(child.signalCode ?? signalOf(child.exitCode ?? 0));
-  const exitCode = child.exitCode ?? 128 + signalNumber(signal);
+/** Resolves when no process of the task is left. `exitCode` is null unless process 1 sent it. */
+async function endProcesses(
+  { isNamespace }: Sandbox,
+  { child, status, output }: Spawned,
+  { tree, wait }: { readonly tree: ProcessTree; readonly wait: BackgroundWait },
+): Promise<{ readonly exitCode: number | null; readonly killedProcesses: readonly string[] }> {
+  let killedProcesses: readonly string[] = [];
+  const exitCode = isNamespace ? await status.exitCode : null;
+  if (exitCode !== null) {
+    killedProcesses = await wait.run(sandboxBackground(child.pid, output.pipes));
+    status.close();
+  }
+  await child.exited;
+  if (!tree.hasRest()) return { exitCode, killedProcesses };
+  if (!isNamespace && tree.orphans().length > 0) {
+    const background = { processes: () => tree.orphans(), holdsOutput: output.isOpen };
+    killedProcesses = await wait.run(background);
+  }
+  await tree.killRest();
+  return { exitCode, killedProcesses };
+}
+
+function exitOf(
+  reportedCode: number | null,
+  child: Bun.Subprocess,
+  cgroup: TaskCgroup | null,
+): Omit<TaskExit, keyof MeasuredUse> {
+  const code = reportedCode ?? child.exitCode;
+  const signal = code === null ? String(child.signalCode) : signalOf(code);
+  const exitCode = code ?? 128 + signalNumber(signal);
   return {
     exitCode,
     signal,
     oomKilled: (cgroup?.oomKills() ?? 0) > 0,
     hasHitPids: exitCode !== 0 && (cgroup?.rejectedForks() ?? 0) > 0,
-    ...use,
     lostDetail: "",
   };
 }

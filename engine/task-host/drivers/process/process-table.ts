@@ -67,6 +67,21 @@ export function pidNamespace(pid: number): string | null {
   }
 }
 
+/** The name of the process's program, or null if it has exited. */
+export function processName(pid: number): string | null {
+  return tryReadFile(`/proc/${pid}/comm`, "utf8")?.trimEnd() ?? null;
+}
+
+/** `files` are as `/proc` names them. True if the process does not let nl inspect it. */
+export function mayHaveOpen(pid: number, files: readonly string[]): boolean {
+  try {
+    const directory = `/proc/${pid}/fd`;
+    return readdirSync(directory).some((fd) => files.includes(readlinkSync(`${directory}/${fd}`)));
+  } catch {
+    return true;
+  }
+}
+
 /** Processes that started with all of `marks` in their environment, or have their `limitMark`. */
 export function markedProcesses(marks: readonly string[]): readonly number[] {
   const limit = new RegExp(`^Max file locks +${limitMark(marks)} `, "m");

@@ -88,6 +88,19 @@ export class ProcessTree {
     }
   }
 
+  /** The processes that the exited main process of a task without a namespace has left running. */
+  orphans(): readonly number[] {
+    const left = new Set(this.#left().filter((pid) => readProcess(pid)?.isZombie === false));
+    // Exec sessions share the task's cgroup and marks, but are below this host.
+    if (left.size > 0) for (const { pid } of descendantsOf(process.pid)) left.delete(pid);
+    return [...left];
+  }
+
+  /** Whether any process of the task is left. */
+  hasRest(): boolean {
+    return this.#left().length > 0;
+  }
+
   /** The host pid of the command's main process, or null if it has exited. */
   mainPid(): number | null {
     return this.#main(this.#living());

@@ -4,6 +4,7 @@ import { OutputThrottle } from "../output-throttle.ts";
 export type PipeReader = {
   /** Resolves when every writer has closed the pipe, or after `cancel`. */
   readonly ended: Promise<void>;
+  readonly hasEnded: () => boolean;
   /** Whether the consumer is applying backpressure. */
   readonly isHeld: () => boolean;
   /** The number of bytes read. */
@@ -22,6 +23,7 @@ export function readPipe(
   const reader = Bun.file(fd).stream().getReader();
   const gate = new OutputThrottle();
   let isHeld = false;
+  let hasEnded = false;
   let bytes = 0;
   const drain = async (): Promise<void> => {
     for (;;) {
@@ -41,7 +43,10 @@ export function readPipe(
   // A broken pipe counts as ended.
   const ended = drain()
     .catch(() => undefined)
-    .finally(() => closeSync(fd));
+    .finally(() => {
+      hasEnded = true;
+      closeSync(fd);
+    });
   const cancel = () => void reader.cancel().catch(() => undefined);
-  return { ended, isHeld: () => isHeld, bytes: () => bytes, cancel };
+  return { ended, hasEnded: () => hasEnded, isHeld: () => isHeld, bytes: () => bytes, cancel };
 }

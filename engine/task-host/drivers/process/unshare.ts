@@ -13,6 +13,7 @@ import {
 import { nsenterCommand } from "./nsenter.ts";
 import { pastaError, pastaNetwork } from "./pasta.ts";
 import { GIVE_UP, isRoot, type Sandbox, shmBytesOf, tmpBytesOf } from "./sandbox.ts";
+import { INIT_SCRIPT } from "./sandbox-init.ts";
 import { SYSTEM_FILES, writeSystemFiles } from "./system-files.ts";
 import { unsupportedOption } from "./unsupported-options.ts";
 
@@ -103,9 +104,8 @@ const leaveRoot = (launch: TaskLaunch): readonly string[] => [
 const rootOf = ({ directory }: TaskLaunch): string => join(directory, "root");
 
 /**
- * Runs as the first process of the new namespaces and keeps running: as pid 1, the command would
- * ignore signals that it has no handler for. Until the root is ready, stderr carries setup errors;
- * after that it belongs to the command alone.
+ * Runs as the first process of the new namespaces. Until the root is ready, stderr carries setup
+ * errors; after that it belongs to the command alone.
  */
 const setup = (launch: TaskLaunch): string => `
 set -e
@@ -149,10 +149,7 @@ hostname job 2>/dev/null || true
 ${launch.spec.network === "none" ? LOOPBACK : ""}
 mount -o remount,bind,ro,nosuid,nodev "$root"
 set +e
-exec 9>&2 2>/dev/null
-(exec 2>&9 9>&-; exec "$@")
-exit $?
-`;
+${INIT_SCRIPT}`;
 
 /** Uses whichever tool is installed. Without either, `localhost` resolves but is unreachable. */
 const LOOPBACK = "ip link set lo up 2>/dev/null || ifconfig lo up 2>/dev/null || true";

@@ -7,11 +7,12 @@ const header = (...words: number[]) =>
 test("decodes the same events wherever the output is split", () => {
   const output = Buffer.concat([
     ...[header(0, 7), header(1, 3), Buffer.from("out"), header(2, 1), Buffer.from("e")],
+    header(4, 1),
     header(3, 256, 3, 2, 3),
   ]);
 
   for (let size = 1; size <= output.length; size++) {
-    const seen = { pid: 0, stdout: "", stderr: "", end: {} };
+    const seen = { pid: 0, stdout: "", stderr: "", holdsOutput: false, end: {} };
     const decoder = new StarterDecoder();
     for (let at = 0; at < output.length; at += size) {
       void decoder.decode(output.subarray(at, at + size), {
@@ -19,6 +20,7 @@ test("decodes the same events wherever the output is split", () => {
         onOutput: (stream, bytes) => {
           seen[stream] += Buffer.from(bytes).toString();
         },
+        onBackground: (holdsOutput) => Object.assign(seen, { holdsOutput }),
         onEnded: (end) => Object.assign(seen, { end }),
       });
     }
@@ -30,7 +32,7 @@ test("decodes the same events wherever the output is split", () => {
       cpuTimeMillis: 2,
       peakMemoryBytes: 3072,
     };
-    expect(seen).toEqual({ pid: 7, stdout: "out", stderr: "e", end });
+    expect(seen).toEqual({ pid: 7, stdout: "out", stderr: "e", holdsOutput: true, end });
   }
 });
 

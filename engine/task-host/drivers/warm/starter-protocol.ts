@@ -16,12 +16,17 @@ export type ElementEnd = {
 export type StarterListener = {
   readonly onStarted: (pid: number) => void;
   readonly onOutput: (stream: OutputStream, bytes: Uint8Array) => void | Promise<void>;
+  /** The main process has left others running. The end follows only after `RELEASE`. */
+  readonly onBackground: (holdsOutput: boolean) => void;
   readonly onEnded: (end: ElementEnd) => void;
 };
 
 /** Five little-endian 32-bit words: the kind, then its values. Output follows its header. */
 const HEADER_BYTES = 20;
-const KINDS = ["started", "stdout", "stderr", "ended"] as const;
+const KINDS = ["started", "stdout", "stderr", "ended", "background"] as const;
+
+/** An empty request: the starter ends the element without waiting for background processes. */
+export const RELEASE: Uint8Array = new Uint8Array(4);
 
 /** A length, then words separated by NUL. Null if a word contains that byte. */
 export function encodeElement({ directory, env, command }: ElementRequest): Uint8Array | null {
@@ -64,6 +69,7 @@ export class StarterDecoder {
     const word = (index: number): number => this.#header.readUInt32LE(4 * index);
     const kind = KINDS[word(0)];
     if (kind === "started") listener.onStarted(word(1));
+    else if (kind === "background") listener.onBackground(word(1) !== 0);
     else if (kind === "ended") {
       listener.onEnded({
         waitStatus: word(1),

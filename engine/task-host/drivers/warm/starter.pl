@@ -10,6 +10,7 @@ $0 = "nl-starter";
 
 sub STARTED () { 0 }
 sub EXITED () { 3 }
+sub BACKGROUND () { 4 }
 sub CHUNK_BYTES () { 65536 }
 
 sub SIGKILL () { 9 }
@@ -118,7 +119,10 @@ sub run {
     become(read_request($requests) || exit, $empty, $to_stdout, $to_stderr);
   }
   close $_ for $to_stdout, $to_stderr, $requests;
-  print $to_child read_request(\*STDIN) || return 0;
+  my $request = read_request(\*STDIN);
+  # A release that came after its element has no content. The host is discarding the sandbox.
+  return 0 if length $request <= 4;
+  print $to_child $request;
   close $to_child;
   my %pipes = (1 => $stdout, 2 => $stderr);
   my $unsent = relay(\%pipes);
@@ -171,25 +175,29 @@ sub become {
   exit 126;
 }
 
-# Copies output until the main process exits, and returns what the host has not accepted yet.
+# Copies output until the main process exits or, if it leaves others running, until the host
+# releases the element. Returns what the host has not accepted yet.
 # While the host accepts nothing, the pipes are not read, which blocks the element.
 sub relay {
   my ($pipes) = @_;
-  my $unsent = "";
-  until (defined $status) {
+  my ($unsent, $has_children, $is_released, $reported) = ("", 1, 0, -1);
+  until (defined $status && ($is_released || !$has_children && $reported < 0)) {
+    my $holds_output = %$pipes ? 1 : 0;
+    $unsent .= header(BACKGROUND, $reported = $holds_output)
+      if defined $status && $holds_output != $reported;
     my ($readable, $writable) = ("", "");
     vec($readable, $_, 1) = 1 for fileno STDIN, fileno $signals;
     if (send_some($unsent)) { vec($writable, fileno $host, 1) = 1 }
     else { vec($readable, fileno $_, 1) = 1 for values %$pipes }
     next if select($readable, $writable, undef, undef) < 1;
-    # No request arrives during an element, so this is the end of the input: the host has died.
-    exit 1 if vec $readable, fileno STDIN, 1;
+    # During an element, the input is either its release or ends, because the host has died.
+    $is_released = read_request(\*STDIN) || exit 1 if vec $readable, fileno STDIN, 1;
     for my $stream (sort keys %$pipes) {
       $unsent .= chunk($pipes, $stream, CHUNK_BYTES) if vec $readable, fileno $pipes->{$stream}, 1;
     }
     next unless vec $readable, fileno $signals, 1;
     sysread $signals, my $ignored, 128;
-    reap(WNOHANG);
+    $has_children = reap(WNOHANG);
   }
   return $unsent;
 }

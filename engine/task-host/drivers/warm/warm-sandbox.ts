@@ -8,9 +8,16 @@ import { type LaunchedProcess, launchProcess } from "../process/launch-process.t
 import { descendantsOf, sendSignal } from "../process/process-table.ts";
 import { ProcessTree } from "../process/process-tree.ts";
 import type { Sandbox, WarmPlan } from "../process/sandbox.ts";
+import { sandboxProcesses } from "../process/sandbox-init.ts";
 import type { OutputStream, RunningTask, TaskExit, TaskLaunch } from "../task-driver.ts";
+import { ElementBackground } from "./element-background.ts";
 import { starterCommand } from "./starter-command.ts";
-import { type ElementEnd, StarterDecoder, type StarterListener } from "./starter-protocol.ts";
+import {
+  type ElementEnd,
+  RELEASE,
+  StarterDecoder,
+  type StarterListener,
+} from "./starter-protocol.ts";
 
 export type WarmOptions = {
   /** Unique on this machine. */
@@ -22,6 +29,13 @@ export type WarmOptions = {
   readonly cgroup: TaskCgroup | null;
 };
 
+type Element = {
+  readonly launch: TaskLaunch;
+  readonly rootPid: number;
+  readonly mainPid: number;
+  readonly background: ElementBackground;
+};
+
 /** Bounds how long a sandbox has an outdated copy of the machine's files in /etc. */
 const AGE_MILLIS_MAX = 60_000;
 const ERROR_CHARACTERS_MAX = 500;
@@ -31,6 +45,7 @@ const KILL_PAUSE_MILLIS = 2;
 const NO_LISTENER: StarterListener = {
   onStarted: () => undefined,
   onOutput: () => undefined,
+  onBackground: () => undefined,
   onEnded: () => undefined,
 };
 
@@ -97,17 +112,30 @@ export class WarmSandbox {
       started.resolve(null);
       ended.resolve(end);
     };
-    this.#listener = { onStarted: started.resolve, onOutput: launch.onOutput, onEnded };
+    const rootPid = starter.pid;
+    const background = new ElementBackground({
+      graceMillis: launch.spec.killGraceMillis,
+      findProcesses: () =>
+        this.#options.sandbox.isNamespace
+          ? sandboxProcesses(rootPid)
+          : () => descendantsOf(rootPid).map(({ pid }) => pid),
+      release: () => this.#send(RELEASE),
+    });
+    this.#listener = {
+      onStarted: started.resolve,
+      onOutput: launch.onOutput,
+      onBackground: (holdsOutput) => background.onBackground(holdsOutput),
+      onEnded,
+    };
     this.#onDeath = onEnded;
     this.#meters.reset();
-    this.#requests.push(request);
-    this.#requested.notify();
+    this.#send(request);
     const abort = (): void => void this.discard();
     signal.addEventListener("abort", abort, { once: true });
     const mainPid = await started.promise;
     signal.removeEventListener("abort", abort);
     if (mainPid !== null && !signal.aborted) {
-      return ok(this.#element({ launch, rootPid: starter.pid, mainPid }, ended.promise));
+      return ok(this.#element({ launch, rootPid, mainPid, background }, ended.promise));
     }
     await this.discard();
     return err(this.#error);
@@ -126,11 +154,16 @@ export class WarmSandbox {
     const command = starterCommand(process.arch === "arm64" ? "arm64" : "x64", plan.isolation);
     return {
       ...launch,
-      spec: { ...launch.spec, entrypoint: [], command, workdir: "/" },
+      spec: { ...launch.spec, entrypoint: [], command, workdir: "/", killGraceMillis: 0 },
       env: { NL_JOB_ID: name, NL_ATTEMPT: "0", NL_FENCE: "0" },
       stdin: this.#input(),
       onOutput: (stream, bytes) => this.#onOutput(stream, bytes),
     };
+  }
+
+  #send(request: Uint8Array): void {
+    this.#requests.push(request);
+    this.#requested.notify();
   }
 
   async *#input(): AsyncGenerator<Uint8Array> {
@@ -147,7 +180,7 @@ export class WarmSandbox {
   }
 
   #element(
-    { launch, rootPid, mainPid }: { launch: TaskLaunch; rootPid: number; mainPid: number },
+    { launch, rootPid, mainPid, background }: Element,
     ended: Promise<ElementEnd | TaskExit>,
   ): RunningTask {
     const { sandbox, cgroup } = this.#options;
@@ -164,7 +197,9 @@ export class WarmSandbox {
       const hasHitPids = (cgroup?.rejectedForks() ?? 0) > 0;
       if (!isClean || hasHitPids || !this.isReusable) await this.discard();
       const exit = isOwn ? this.#exitOf(end) : exitWithStarter(end);
-      return { ...exit, ...use, oomKilled, hasHitPids, hasFilledTmp: isOwn && end.hasFilledTmp };
+      const hasFilledTmp = isOwn && end.hasFilledTmp;
+      const { killedProcesses } = background;
+      return { ...exit, ...use, oomKilled, hasHitPids, hasFilledTmp, killedProcesses };
     });
     // An element that was stopped or entered may have left anything behind.
     const spend = (): boolean => {
@@ -176,8 +211,16 @@ export class WarmSandbox {
       exited,
       outputAtLeast: false,
       usage: meter.live,
-      terminate: async () => spend() && tree.terminate(),
-      kill: async () => spend() && tree.killBelowRoot(),
+      terminate: async () => {
+        const wasRunning = spend() && tree.terminate();
+        if (!wasRunning && !hasEnded) background.cancel();
+        return wasRunning;
+      },
+      kill: async () => {
+        if (!spend()) return false;
+        background.cancel();
+        return tree.killBelowRoot();
+      },
       signal: async (signal) => !hasEnded && tree.signal(signal),
       open: (program) =>
         execInTask({ sandbox, launch, cgroup, mainPid: spend() ? tree.mainPid() : null }, program),

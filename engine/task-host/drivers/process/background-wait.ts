@@ -1,0 +1,51 @@
+import { processName } from "./process-table.ts";
+
+/** What a task has left running after its main process exited. */
+export type Background = {
+  readonly processes: () => readonly number[];
+  /** Whether one of them has the task's standard output or standard error open. */
+  readonly holdsOutput: () => boolean;
+};
+
+const WAIT_MILLIS_MAX = 10_000;
+/** A process closes its output shortly before it exits, and should not count as killed. */
+const EXIT_MILLIS = 250;
+const PAUSE_MILLIS_MAX = 50;
+
+/**
+ * Gives processes such as the writer in `cmd > >(gzip >out)` time to finish, as the reader of a
+ * pipe does (ADR-0051). The caller kills what remains.
+ */
+export class BackgroundWait {
+  readonly #limitMillis: number;
+  #isCancelled = false;
+  #isWaiting = false;
+
+  constructor(graceMillis: number) {
+    this.#limitMillis = Math.min(graceMillis, WAIT_MILLIS_MAX);
+  }
+
+  /** Returns the names of the processes that are still running when the wait ends. */
+  async run({ processes, holdsOutput }: Background): Promise<readonly string[]> {
+    // A scan misses a process whose parent forks and exits during it.
+    const isEmpty = (): boolean => processes().length === 0 && processes().length === 0;
+    let heldAt = performance.now();
+    const deadline = heldAt + this.#limitMillis;
+    this.#isWaiting = true;
+    for (let pause = 1; !this.#isCancelled; pause = Math.min(2 * pause, PAUSE_MILLIS_MAX)) {
+      if (holdsOutput()) heldAt = performance.now();
+      else if (isEmpty()) break;
+      const leftMillis = Math.min(deadline, heldAt + EXIT_MILLIS) - performance.now();
+      if (leftMillis <= 0) break;
+      await Bun.sleep(Math.min(pause, leftMillis));
+    }
+    this.#isWaiting = false;
+    return processes().flatMap((pid) => processName(pid) ?? []);
+  }
+
+  /** Ends the wait, or skips one that has not begun. Returns whether it was in progress. */
+  cancel(): boolean {
+    this.#isCancelled = true;
+    return this.#isWaiting;
+  }
+}

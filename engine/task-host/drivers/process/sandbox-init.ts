@@ -1,0 +1,59 @@
+import type { Background } from "./background-wait.ts";
+import { descendantsOf, innermostPid, mayHaveOpen } from "./process-table.ts";
+import { readPipe } from "./read-pipe.ts";
+import { STATUS_FD } from "./sandbox.ts";
+
+/**
+ * The script of process 1 of a sandbox, which runs its arguments. As process 1, the command itself
+ * would ignore signals that it has no handler for. If the command leaves processes behind, the
+ * script reports the exit code and keeps the sandbox alive until the host closes the status socket.
+ */
+export const INIT_SCRIPT = `
+trap : INT
+exec 9>&2 2>/dev/null
+(exec 2>&9 9>&-; exec "$@")
+code=$?
+trap '' INT
+kill -0 -1 && echo $code >&${STATUS_FD} && read -r _ <&${STATUS_FD}
+exit $code
+`;
+
+/** The lines that a sandbox writes to `STATUS_FD`. Each is null if the socket closes without it. */
+export type SandboxStatus = {
+  /** The command's pid inside the sandbox. */
+  readonly mainPid: Promise<number | null>;
+  /** Sent only by `INIT_SCRIPT`, which then waits for `close`. */
+  readonly exitCode: Promise<number | null>;
+  readonly close: () => void;
+};
+
+const STATUS_BYTES_MAX = 64;
+
+export function readStatus(fd: number): SandboxStatus {
+  const mainPid = Promise.withResolvers<number | null>();
+  const exitCode = Promise.withResolvers<number | null>();
+  let text = "";
+  const reader = readPipe(fd, (bytes) => {
+    text = `${text}${Buffer.from(bytes).toString("latin1")}`.slice(0, STATUS_BYTES_MAX);
+    const [, pid, code] = /^(\d+)\n(?:(\d{1,3})\n)?/.exec(text) ?? [];
+    if (pid !== undefined) mainPid.resolve(Number(pid));
+    if (code !== undefined) exitCode.resolve(Number(code));
+  });
+  void reader.ended.then(() => {
+    mainPid.resolve(null);
+    exitCode.resolve(null);
+  });
+  return { mainPid: mainPid.promise, exitCode: exitCode.promise, close: reader.cancel };
+}
+
+/** Lists the processes of the sandbox below `rootPid`, except its process 1. */
+export function sandboxProcesses(rootPid: number): Background["processes"] {
+  const init = descendantsOf(rootPid).find(({ pid }) => innermostPid(pid) === 1);
+  return () => (init === undefined ? [] : descendantsOf(init.pid).map(({ pid }) => pid));
+}
+
+/** The sandbox's own programs keep the output open, so its pipes do not show what else does. */
+export function sandboxBackground(rootPid: number, outputPipes: readonly string[]): Background {
+  const processes = sandboxProcesses(rootPid);
+  return { processes, holdsOutput: () => processes().some((pid) => mayHaveOpen(pid, outputPipes)) };
+}

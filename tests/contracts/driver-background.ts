@@ -1,0 +1,53 @@
+import { expect, test } from "bun:test";
+import { type DriverLab, firstOutput } from "./driver-lab.ts";
+
+const sh = (script: string): readonly string[] => ["sh", "-c", script];
+
+/** Runs in the background until the main process has exited and been reaped. */
+const AFTER_EXIT = "while kill -0 $$ 2>/dev/null; do sleep 0.01; done";
+
+/** What a process driver does with the processes that outlive the main one. */
+export function waitsForBackground(
+  lab: DriverLab,
+  traits: { readonly isAdoptable: boolean },
+): void {
+  // A container ends with its main process.
+  if (traits.isAdoptable) return;
+
+  test("a background process that holds one stream can finish, and changes no exit code", async () => {
+    const writer = `(${AFTER_EXIT}; sleep 0.3; echo late >&2; exit 9) >/dev/null &`;
+
+    const { exit, stderr } = await lab.run(sh(`${writer} exit 3`));
+
+    expect(stderr).toBe("late\n");
+    expect(exit).toMatchObject({ exitCode: 3, signal: "", killedProcesses: [] });
+  });
+
+  test("a background process that does not hold the output is killed and reported", async () => {
+    const { exit } = await lab.run(sh("sleep 9 >/dev/null 2>&1 &"));
+
+    expect(exit.exitCode).toBe(0);
+    expect(exit.killedProcesses?.join()).toMatch(/^(?:sleep|sh)$/);
+  });
+
+  test.each(["terminate", "kill"] as const)(
+    "%s ends the wait for a background process, and the exit stays the task's own",
+    async (stop) => {
+      const started = await lab.start(sh(`(${AFTER_EXIT}; echo alone; exec sleep 9) & exit 3`));
+      await firstOutput(started);
+
+      expect(await started.task[stop]()).toBe(false);
+
+      const { exit } = await lab.end(started);
+      expect(exit).toMatchObject({ exitCode: 3, signal: "" });
+      expect(exit.killedProcesses).toHaveLength(1);
+    },
+  );
+
+  test("the wait for a background process ends with the grace period", async () => {
+    const { exit } = await lab.run(sh("sleep 9 &"), { killGraceMillis: 50 });
+
+    expect(exit.exitCode).toBe(0);
+    expect(exit.killedProcesses).toHaveLength(1);
+  });
+}
