@@ -106,9 +106,13 @@ const remainingWork = ({ running, assigned }: Node): string =>
   running + assigned === 0 ? "copying its data to other nodes" : `${running + assigned} left`;
 
 function isDrained(node: Node, onUncopied: Emptying["onUncopied"]): boolean {
-  const { id, eligibility, uncopiedData } = node;
+  const { id, eligibility, liveness, uncopiedData } = node;
   if (eligibility === "drained" && uncopiedData) {
-    onUncopied(`no other server could take a copy, so only ${id} has ${uncopiedData}`);
+    onUncopied(
+      liveness === "lost"
+        ? `${id} is lost, and no available node has ${uncopiedData}`
+        : `no other server could take a copy, so only ${id} has ${uncopiedData}`,
+    );
   }
   if (eligibility !== "ready") return eligibility === "drained";
   throw nlFailure("refused", `the drain of ${id} was undone`, "run nl drain to start it again");

@@ -1,6 +1,7 @@
 import type { Node as NodeMessage } from "../../../proto/gen/nl/v1/nodes.ts";
 import type { NodeContact } from "../../platform/leader-calls.ts";
-import { evacuationOf, isEvacuated } from "../../state/blobs/evacuation.ts";
+import { isEvacuated } from "../../state/blobs/evacuation.ts";
+import { uncopiedData } from "../../state/blobs/uncopied-data.ts";
 import type { ClusterView, NodeRecord } from "../../state/cluster-state.ts";
 
 /** A node as clients see it. `contact` is the leader's contact state; undefined if unknown. */
@@ -32,7 +33,7 @@ export function nodeMessage(
     resources: [],
     lowDisk: contact?.lowOnDisk ?? false,
     drain: node.drain ?? undefined,
-    uncopiedData: evacuationOf(view, node)?.remaining || undefined,
+    uncopiedData: uncopiedData(view, node) || undefined,
     lastHeardMillis: Math.max(0, Math.round(contact?.lastHeardMillis ?? 0)),
   };
 }

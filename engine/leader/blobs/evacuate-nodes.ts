@@ -1,9 +1,9 @@
 import { type Holder, OBJECT_STORE } from "../../model/blobs/blob-id.ts";
-import { type NodeId, parseAttemptId } from "../../model/ids.ts";
-import { BLOB, type BlobRecord, UNSEALED, type Unsealed } from "../../state/blobs/blob.ts";
+import type { NodeId } from "../../model/ids.ts";
+import { BLOB, type BlobRecord } from "../../state/blobs/blob.ts";
 import { isObjectStoreWritable } from "../../state/blobs/object-store.ts";
+import { describeData, unsealedOn } from "../../state/blobs/uncopied-data.ts";
 import type { DrainIntent, NodeRecord } from "../../state/cluster-state.ts";
-import { summarize } from "../../state/log-command.ts";
 import type { Leadership } from "../leadership.ts";
 import { takesCopies } from "./copy-need.ts";
 import { DrainResponses } from "./drain-responses.ts";
@@ -49,16 +49,11 @@ export class EvacuateNodes {
     }
   }
 
-  #unsealedOn(id: NodeId): readonly Unsealed[] {
-    const unsealed = this.#leadership.options.replica.view.records(UNSEALED);
-    return [...unsealed.values()].filter(({ nodeId }) => nodeId === id);
-  }
-
   #isSealing(id: NodeId, { deadlineAt }: DrainIntent): boolean {
     const { replica, settings } = this.#leadership.options;
     const now = replica.time();
     const overdue = now - SEALING_TIMEOUT * settings.lostMillis;
-    return this.#unsealedOn(id).some(({ since }) => now < deadlineAt || since > overdue);
+    return unsealedOn(replica.view, id).some(({ since }) => now < deadlineAt || since > overdue);
   }
 
   #isCopying(id: NodeId): boolean {
@@ -78,26 +73,12 @@ export class EvacuateNodes {
   }
 
   #finish({ id: nodeId }: NodeRecord, { startedAt: drainStartedAt }: DrainIntent): void {
-    const blobs = this.#leadership.options.replica.view.records(BLOB).values();
+    const { view } = this.#leadership.options.replica;
+    const blobs = view.records(BLOB).values();
     const alone = [...Iterator.from(blobs).filter((blob) => this.#isAlone(blob, nodeId))];
-    const remaining = describe(alone, this.#unsealedOn(nodeId));
+    const remaining = describeData(alone, unsealedOn(view, nodeId));
     this.#proposed.add(nodeId);
     const body = { kind: "finish-evacuation", nodeId, drainStartedAt, remaining } as const;
     this.#leadership.propose(body, () => this.#proposed.delete(nodeId));
   }
 }
-
-/** "the output and files of 5 jobs (a, b, c and 2 more), and 1 upload", newest first. */
-function describe(blobs: readonly BlobRecord[], unsealed: readonly Unsealed[]): string {
-  const attempts = [...blobs.flatMap(({ attemptId }) => attemptId || []), ...unsealed.map(idOf)];
-  const jobs = [...new Set(attempts.map((id) => parseAttemptId(id).jobId))].reverse();
-  const uploads = blobs.filter(({ content }) => content === "upload").length;
-  const jobDataText = `the output and files of ${counted(jobs.length, "job")} (${summarize(jobs, String)})`;
-  return [jobs.length > 0 ? jobDataText : [], uploads > 0 ? counted(uploads, "upload") : []]
-    .flat()
-    .join(", and ");
-}
-
-const idOf = ({ id }: Unsealed) => id;
-const counted = (count: number, noun: string): string =>
-  `${count} ${noun}${count === 1 ? "" : "s"}`;
