@@ -128,11 +128,11 @@ const RETIRED_WORDS: Readonly<Record<string, string>> = {
   "judge[sd]?": "validate, authorize",
   lasting: "long-running",
   upkeep: "maintenance",
-  capabilities: "capabilities",
+  manners: "capabilities",
   "(re)?founding|refound": "bootstrap, restore",
   goods: "inputs",
   "doors?": "listener",
-  electionTrigger: "fast election",
+  hurry: "fast election",
   "mends?": "fix",
 };
 

@@ -5,7 +5,7 @@ import { type ErrorCode, fromFailure, type NlError, nlError } from "../model/err
 const FAILURE_TRAILER = "nl-failure-bin";
 
 /**
- * Why a call failed. `serverError` is true if the server reported the error in the trailer. Otherwise the
+ * Why a call failed. `told` is true if the server reported the error in the trailer. Otherwise the
  * error is derived from the gRPC status, which may come from the connection, a proxy or a failing
  * node.
  */

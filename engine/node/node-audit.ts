@@ -12,7 +12,7 @@ import { tryReadFile } from "../storage/small-files/try-read-file.ts";
 
 export type NodeAudit = {
   readonly onDenied: (denial: Denial) => void;
-  /** Records exec sessions, which do not appear in the log. */
+  /** Records actions that do not appear in the log, such as exec sessions and backups. */
   readonly onAudit: (begun: { readonly by: string; readonly what: string }) => void;
   /** Flushes pending records. */
   stop(): Promise<void>;

@@ -43,8 +43,8 @@ function start(core: Core): void {
 /** The leader has requested this node to take over, so the pre-vote is skipped (thesis §3.10). */
 export function onTimeoutNow(core: Core, message: Message & { kind: "timeout-now" }): void {
   const isFromLeader = core.leader === NOBODY || core.leader === message.from;
-  const isValid = isFromLeader && isVoter(core.conf, core.id);
-  if (isValid && isFitToLead(core)) startElection(core, true);
+  const mayTakeOver = isFromLeader && isVoter(core.conf, core.id);
+  if (mayTakeOver && isFitToLead(core)) startElection(core, true);
 }
 
 function isFitToLead(core: Core): boolean {

@@ -39,7 +39,7 @@ export class CandidateNodes {
 
   /** The nodes with enough free capacity now. */
   fitting(demand: Demand): readonly Capacity[] {
-    return this.#filter((capacity) => hasCapacity(capacity, demand));
+    return this.#filter((capacity) => fits(capacity, demand));
   }
 
   /** The nodes that would have enough capacity if they were idle. */
@@ -55,9 +55,7 @@ export class CandidateNodes {
     let ranked = this.#ranked.get(demand);
     if (ranked === undefined) {
       ranked = new RankedNodes(this.#all, (capacity) =>
-        !capacity.isReserved && hasCapacity(capacity, demand)
-          ? score(capacity)
-          : Number.POSITIVE_INFINITY,
+        !capacity.isReserved && fits(capacity, demand) ? score(capacity) : Number.POSITIVE_INFINITY,
       );
       this.#ranked.set(demand, ranked);
     }
@@ -91,7 +89,7 @@ export class CandidateNodes {
   }
 }
 
-const hasCapacity = (capacity: Capacity, { cpuMillis, memoryBytes }: Demand): boolean =>
+const fits = (capacity: Capacity, { cpuMillis, memoryBytes }: Demand): boolean =>
   capacity.freeSlots > 0 &&
   capacity.freeCpuMillis >= cpuMillis &&
   capacity.freeMemoryBytes >= memoryBytes;

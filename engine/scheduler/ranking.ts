@@ -37,7 +37,7 @@ export function commonScore(
   return (capacity) => SCORES[chosen](capacity, demand);
 }
 
-/** The best of `rooms`, which are in the order of their node ids; undefined when there is none. */
+/** The best of `capacities`, which are in the order of their node ids; undefined when there is none. */
 export function bestOf(
   capacities: readonly Capacity[],
   { job, demand }: Candidate,

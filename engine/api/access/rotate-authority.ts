@@ -131,13 +131,9 @@ const WOULD_LOCK_OUT = nlError(
 );
 
 /** An unrecorded credential predates the credentials table. */
-function endsWithOld(
-  { replica }: ApiContext,
-  { credential: renewed }: Caller,
-  signing: Authority,
-): boolean {
+function endsWithOld({ replica }: ApiContext, { credential }: Caller, signing: Authority): boolean {
   const given =
-    renewed === null ? null : replica.view.records(CREDENTIAL).get(credentialOf(renewed));
+    credential === null ? null : replica.view.records(CREDENTIAL).get(credentialOf(credential));
   return (given?.createdAt ?? 0) < madeAt(signing);
 }
 

@@ -131,6 +131,6 @@ const jobRow = (job: Job) => ({ ...jobRecord(job), submittedOrder: job.submitted
 function dataOf(kind: NonNullable<SharedFrame["message"]["kind"]>, isDetailed: boolean): object {
   if (kind.$case !== "snapshot" && kind.$case !== "delta") return kind.value;
   const { jobs, ...others } = kind.value;
-  const credential: (job: Job) => object = isDetailed ? jobDetail : jobRow;
-  return { ...others, jobs: jobs.map(credential) };
+  const toRecord: (job: Job) => object = isDetailed ? jobDetail : jobRow;
+  return { ...others, jobs: jobs.map(toRecord) };
 }

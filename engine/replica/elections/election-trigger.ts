@@ -29,7 +29,7 @@ export class ElectionTrigger {
     const { leader, term } = this.#raft.status();
     if (leader !== NOBODY && leader !== this.#self && this.#failover.isLost(leader)) {
       this.#raft.input({ kind: "forget-leader" });
-      this.#failover.electionTrigger(leader, term);
+      this.#failover.startPreVotes(leader, term);
     }
     this.atStart(role);
   }
@@ -43,7 +43,7 @@ export class ElectionTrigger {
     const isReached = (voter: PeerId) => voter === this.#self || this.#failover.isOpen(voter);
     if (voters.filter(isReached).length * 2 <= voters.length) return;
     this.#mayElectFastAtStart = false;
-    this.#failover.electionTrigger(NOBODY, term);
+    this.#failover.startPreVotes(NOBODY, term);
   }
 
   onTurn(): void {

@@ -64,7 +64,7 @@ describe("fast failover (contract 17)", () => {
   test("campaigns within 50 ms, then every 50 to 100 ms, for at most a second", () => {
     const times = campaignsWithin(5_000, (failover) => {
       loseLeader(failover);
-      failover.electionTrigger(LEADER, TERM);
+      failover.startPreVotes(LEADER, TERM);
     });
 
     const gaps = times.slice(1).map((time, at) => time - (times[at] ?? 0));
@@ -83,7 +83,7 @@ describe("fast failover (contract 17)", () => {
       500,
       (failover) => {
         loseLeader(failover);
-        failover.electionTrigger(LEADER, TERM);
+        failover.startPreVotes(LEADER, TERM);
       },
       (now) => (now < 1 ? IDLE : { term: next, votedFor: OTHER }),
     );
@@ -97,7 +97,7 @@ describe("fast failover (contract 17)", () => {
   test("ends when the dead process is back", () => {
     const times = campaignsWithin(5_000, (failover) => {
       loseLeader(failover);
-      failover.electionTrigger(LEADER, TERM);
+      failover.startPreVotes(LEADER, TERM);
       failover.onLink({ kind: "peer-opened", peer: LEADER });
     });
 

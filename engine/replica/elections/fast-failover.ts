@@ -76,7 +76,7 @@ export class FastFailover {
   }
 
   /** Starts a series of pre-votes. `lost` is the dead leader, or NOBODY at startup. */
-  electionTrigger(lost: PeerId, term: Term): void {
+  startPreVotes(lost: PeerId, term: Term): void {
     this.stop();
     this.#series = { lost, sinceTerm: term, leftMillis: SERIES_MILLIS_MAX, candidacyTimeouts: 0 };
     this.#arm(this.#random.below(FIRST_CAMPAIGN_MILLIS_MAX + 1));

@@ -12,7 +12,7 @@ export type Placement = {
   readonly isPlain: boolean;
 };
 
-/** Scans the bytes in place, for the same reasons as `priorityOf`. */
+/** Scans the bytes in place, for the same reasons as `numberIn`. */
 export function placementOf(bytes: Uint8Array): Placement {
   let cpuMillis = 0;
   let memoryBytes = 0;

@@ -22,18 +22,13 @@ type Watched = {
  * log. When it is low on space, the tasks that fill it are terminated. Returns a function that
  * stops watching.
  */
-export function watchDisk({
-  spec,
-  directory,
-  hasFreeSpace: hasCapacity,
-  onFull,
-}: Watched): () => void {
+export function watchDisk({ spec, directory, hasFreeSpace, onFull }: Watched): () => void {
   const own = new Set(artifactDirectories(spec, directory).map(({ source }) => source));
   if (spec.upload !== "") own.add(join(directory, UPLOAD_DIRECTORY));
   if (own.size === 0) return () => undefined;
   let isPolling = false;
   const check = async (): Promise<void> => {
-    if (isPolling || hasCapacity()) return;
+    if (isPolling || hasFreeSpace()) return;
     isPolling = true;
     if (await holdsMuch([...own]).catch(() => false)) {
       clearInterval(timer);

@@ -75,7 +75,7 @@ export function createWorkDirectory({ directory, user }: Unpacking) {
 
 async function* archiveChunks(
   archive: string,
-  { hasFreeSpace: hasCapacity, signal }: Unpacking,
+  { hasFreeSpace, signal }: Unpacking,
 ): AsyncGenerator<Buffer> {
   const isCompressed = isGzip(await Bun.file(archive).slice(0, 3).bytes());
   const file = createReadStream(archive, { highWaterMark: CHUNK_BYTES });
@@ -88,7 +88,8 @@ async function* archiveChunks(
     if (bytes > UNPACKED_BYTES_MAX) throw new JobPathError("it expands to more than 4 GiB");
     if (bytes - checkedAt > DISK_CHECK_BYTES) {
       checkedAt = bytes;
-      if (!hasCapacity()) throw new Error("the disk of this node is too full to unpack the upload");
+      if (!hasFreeSpace())
+        throw new Error("the disk of this node is too full to unpack the upload");
     }
     yield chunk;
     // Files are written synchronously, and the lease and other tasks must not wait for all of them.

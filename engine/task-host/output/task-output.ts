@@ -39,17 +39,12 @@ export class TaskOutput {
   #waiting: (() => void)[] = [];
 
   constructor(directory: string, options: OutputOptions) {
-    const {
-      keepBytes,
-      hasFreeSpace: hasCapacity = () => true,
-      hold = null,
-      now = Date.now,
-    } = options;
+    const { keepBytes, hasFreeSpace = () => true, hold = null, now = Date.now } = options;
     this.directory = directory;
     this.#hold = hold;
     this.#now = now;
     const unreadFrom = hold?.unreadFrom ?? (() => Number.POSITIVE_INFINITY);
-    const disk: OutputDisk = { keepBytes, hasFreeSpace: hasCapacity, unreadFrom, lost: false };
+    const disk: OutputDisk = { keepBytes, hasFreeSpace, unreadFrom, lost: false };
     this.#streams = {
       stdout: new StreamFiles(directory, "stdout", disk),
       stderr: new StreamFiles(directory, "stderr", disk),
@@ -103,21 +98,21 @@ export class TaskOutput {
    */
   async *read(request: ReadRequest): AsyncGenerator<OutputChunk> {
     this.#readers += 1;
-    let gap: HeldPosition | null = null;
+    let held: HeldPosition | null = null;
     try {
       const { stdout, stderr } = this.#streams;
       const from = Math.max(request.offset, this.#firstOfTail(request.tailBytes));
       const frames = new FrameReader([stdout, stderr], from, this.#usualCause);
-      if (request.holds) gap = this.#hold?.enter(from) ?? null;
+      if (request.holds) held = this.#hold?.enter(from) ?? null;
       while (!request.signal.aborted) {
         const chunk = frames.next();
         if (chunk !== null) yield chunk;
         else if (request.follow && !this.#isComplete) await this.#change(request.signal);
         else return yield finalChunk(frames, this.#totalBytes);
-        gap?.moveTo(frames.position);
+        held?.moveTo(frames.position);
       }
     } finally {
-      gap?.leave();
+      held?.leave();
       this.#readers -= 1;
       this.#closeWhenUnused();
     }

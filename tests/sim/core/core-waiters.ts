@@ -1,7 +1,7 @@
 import type { Index, Term } from "../../../engine/model/ids.ts";
 import type { Entry } from "../../../engine/raft/types.ts";
 
-/** The outcome of a proposal. Only `done` and `refused` are certain. */
+/** The outcome of a proposal. Only `done` and `rejected` are certain. */
 export type CoreReply =
   | { readonly kind: "done"; readonly index: Index; readonly result: number }
   /** Never entered the log. */
