@@ -4,6 +4,7 @@ import { escapeControls } from "../../engine/lib/clean-text.ts";
 import { type OutputTarget, positionInFile } from "../print/output-target.ts";
 import { decodeLossless } from "./input/decode-text.ts";
 import { splitLines } from "./input/read-lines.ts";
+import { isUnreadFile } from "./input/unread-file.ts";
 import { UNREAD } from "./interrupted.ts";
 import { nlFailure } from "./nl-failure.ts";
 import { reexec } from "./process/self-command.ts";
@@ -36,6 +37,9 @@ export function realWorld(): World {
     },
     get inIsTerminal() {
       return isTerminal(STDIN);
+    },
+    get inIsUnreadFile() {
+      return isUnreadFile(STDIN);
     },
     get columns() {
       return isTerminal(STDOUT) ? (process.stdout.columns ?? COLUMNS_DEFAULT) : COLUMNS_DEFAULT;

@@ -4,6 +4,11 @@ import { eachJob } from "../../../engine/documents/flows/each-job.ts";
 import { HERE_HAS_NETWORK } from "../../../engine/documents/jobs/here-rules.ts";
 import { isMapping } from "../../../engine/lib/is-mapping.ts";
 import { DEFAULT_UMASK, type Limit, withGivenLimits } from "../../../engine/model/here.ts";
+import {
+  readInterpreter,
+  runScriptFile,
+  taskDirectory,
+} from "../../../engine/model/script-file.ts";
 import { inheritedValue } from "../../cli/input/invalid-utf8.ts";
 import type { Invocation } from "../../cli/invocation.ts";
 import type { World } from "../../cli/world.ts";
@@ -90,9 +95,15 @@ function mappingAt(value: unknown, [name, ...rest]: readonly string[]): Fields {
   return name === undefined ? value : mappingAt(value[name], rest);
 }
 
-/** The script stays readable through its descriptor, so no file is left behind. */
-const OPEN_SCRIPT = `nl_file=$(mktemp) && printf %s "$SBATCH_SCRIPT" | base64 -d >"$nl_file" &&
-chmod 700 "$nl_file" && exec 9<"$nl_file" && rm "$nl_file" && unset SBATCH_SCRIPT && exec "$@"`;
+/** A shell that saves the script from its variable, and runs it. */
+function scriptRunner(script: string): readonly string[] {
+  const code = runScriptFile({
+    directory: taskDirectory("$NL_JOB_ID.$NL_ATTEMPT"),
+    print: 'printf %s "$SBATCH_SCRIPT" | base64 -d && unset SBATCH_SCRIPT',
+    interpreter: readInterpreter(script)?.words ?? ["sh"],
+  });
+  return ["sh", "-c", code, "nl"];
+}
 
 type BatchFields = {
   readonly command: readonly string[];
@@ -105,10 +116,10 @@ export function batchScriptHere(fields: Fields, own: World["env"], directory = "
   const { files, command, env, ...rest } = fields as BatchFields;
   const [path, { text = "", base64 = Buffer.from(text).toBase64() } = {}] =
     Object.entries(files)[0] ?? [];
-  const words = command.map((word) => (word === path ? "/dev/fd/9" : word));
+  const runner = scriptRunner(Buffer.from(base64, "base64").toString());
   return {
     ...rest,
-    command: ["sh", "-c", OPEN_SCRIPT, "sh", ...words],
+    command: command.toSpliced(command.indexOf(path ?? ""), 1, ...runner),
     env: {
       ...inheritedVariables(own),
       ...env,

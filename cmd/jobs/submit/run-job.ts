@@ -53,6 +53,7 @@ export async function runJob({ invocation, world, detach }: RunJob): Promise<num
     const jobId = await idFor(invocation, client);
     const whole = await completeSpec(await wanted(client), client, { invocation, world, uploads });
     if (!detach) rejectArray(whole);
+    noteIgnoredInput(whole, { invocation, world, detach });
     await uploads.send(client);
     const submission = {
       jobId,
@@ -84,6 +85,14 @@ async function reportExit(job: Job, client: Client, world: World): Promise<numbe
   if (isGivenUp && reason === UNREAD) return EXIT_INTERRUPTED;
   const code = await reportEnd(job, { client, world, wasFollowed: true });
   return isGivenUp ? EXIT_INTERRUPTED : code;
+}
+
+/** A pipe is not reported: a script's commands all inherit it, whichever it is meant for. */
+export function noteIgnoredInput(spec: JobSpec, { invocation, world, detach }: RunJob): void {
+  const hasInput = spec.interactive || spec.stdin !== "" || invocation.isGiven("payload");
+  if (hasInput || !world.inIsUnreadFile) return;
+  const flag = detach || spec.array !== null ? "--stdin FILE" : "-i";
+  world.err(`nl: standard input is not passed to the job; to pass it, use ${flag}\n`);
 }
 
 function rejectArray({ array }: JobSpec): void {

@@ -1,6 +1,7 @@
 import { nearest } from "../../lib/nearest.ts";
 import { codeArguments } from "../../model/job-fields/code-readers.ts";
 import { SPEC_BYTES_MAX } from "../../model/job-spec.ts";
+import { readInterpreter } from "../../model/script-file.ts";
 import { type SpecError, specError } from "../jobs/spec-error.ts";
 import type { Values } from "./parameter-values.ts";
 import { PLACEHOLDER } from "./placeholder.ts";
@@ -105,6 +106,11 @@ function fillText(text: string, here: Here): unknown {
 
 function fillScript(text: string, field: string, here: Here): string {
   const { values, freeTexts, scripts, variables } = here;
+  // A quoted variable is shell syntax. Any other interpreter reads the environment.
+  if (readInterpreter(text)?.shellIndex === null) {
+    rejectInside(text, field, here);
+    return text;
+  }
   const names = modifiedParameters(text, values).filter((name) => !variables.has(name));
   const key = `${names.join()} ${text}`;
   const known = scripts.get(key);

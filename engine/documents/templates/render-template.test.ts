@@ -55,6 +55,21 @@ describe("a template", () => {
     );
   });
 
+  test("gives a script for another interpreter its parameters only as variables", () => {
+    const parameters = [{ name: "a", default: "A" }];
+    const node = "#!/usr/bin/env node\nconsole.log(`${process.env.NL_PARAM_a} ${b} ${a%2}`)";
+
+    expect(render({ parameters, run: node })).toMatchObject({
+      value: { command: ["sh", "-ec", node], env: { NL_PARAM_a: "A" } },
+    });
+    expect(sentence(render({ parameters, run: "#!/usr/bin/python3\nprint(${a})" }))).toBe(
+      "run has ${a} inside a string that a program interprets",
+    );
+    expect(render({ parameters, run: "#!/bin/bash\necho ${a}" })).toMatchObject({
+      value: { command: ["sh", "-ec", '#!/bin/bash\necho "${NL_PARAM_a}"'] },
+    });
+  });
+
   test("never puts a value into another program's code or into a file", () => {
     const parameters = [{ name: "a" }];
     const wanted = [

@@ -14,6 +14,7 @@ import {
   type StartFailure,
   type TaskDriver,
   type TaskExit,
+  type TaskLaunch,
 } from "../drivers/task-driver.ts";
 import { TaskOutput } from "../output/task-output.ts";
 import { beganNow } from "./journal.ts";
@@ -75,6 +76,7 @@ class FakeDriver implements TaskDriver {
   readonly outlivesHost = false;
   readonly running = new FakeRunning();
   readonly requested = Promise.withResolvers<void>();
+  launch: TaskLaunch | null = null;
   readonly #go = Promise.withResolvers<void>();
 
   go(): void {
@@ -87,9 +89,10 @@ class FakeDriver implements TaskDriver {
   }
 
   async start(
-    _launch: unknown,
+    launch: TaskLaunch,
     gate: { readonly mayStart: () => boolean; readonly signal: AbortSignal },
   ): Promise<Result<RunningTask, StartFailure>> {
+    this.launch = launch;
     this.requested.resolve();
     const aborted = new Promise<void>((resolve) =>
       gate.signal.addEventListener("abort", () => resolve()),
@@ -161,6 +164,29 @@ test("S5: a task gets its job, attempt and fence, regardless of its spec", () =>
     NL_FENCE: "7",
     A: "1",
   });
+});
+
+test.each([
+  [{}, "1"],
+  [{ PYTHONUNBUFFERED: "" }, ""],
+])("with the variables %j, PYTHONUNBUFFERED is %j", async (env, value) => {
+  const { driver, running, run } = await started({ env });
+
+  running.exit({});
+  await run;
+
+  expect(driver.launch?.env["PYTHONUNBUFFERED"]).toBe(value);
+});
+
+test("the detail of a task that succeeds has all its notes", async () => {
+  const { task, driver, running, run } = await started({ command: ["sh", "-ec", "#!/bin/bash"] });
+  const note = "sh ran the script, because /bin/bash of its #! line is not installed";
+
+  await driver.launch?.onOutput("stderr", Buffer.from(`nl: ${note}\n`));
+  running.exit({ killedProcesses: ["sort"] });
+  await run;
+
+  expect(task.status.detail).toStartWith(`${note}; killed 1 background process (sort)`);
 });
 
 test("an exit before the first signal is the task's own", async () => {

@@ -30,6 +30,7 @@ import type { SandboxView } from "../hints/link-hint.ts";
 import { bootMillis } from "../lease/boot-clock.ts";
 import type { TaskOutput } from "../output/task-output.ts";
 import { type Began, beganNow } from "./journal.ts";
+import { withInterpreter } from "./script-command.ts";
 import {
   type Ending,
   endingOf,
@@ -49,6 +50,9 @@ const SHORTAGE_MILLIS = 5000;
 
 /** A process that survives KILL is blocked in the kernel. The signal is repeated. */
 const KILL_AGAIN_MILLIS = 2000;
+
+/** Python holds its output back when it writes to a pipe, and loses it when it is killed. */
+const DEFAULT_VARIABLES = { PYTHONUNBUFFERED: "1" } as const;
 
 export type TaskWorld = {
   readonly ladder: DriverLadder;
@@ -103,6 +107,7 @@ export class Task {
   readonly #world: TaskWorld;
   readonly #directory: string;
   readonly #abort = new AbortController();
+  readonly #notes: string[] = [];
   #status: TaskStatus;
   #sandbox: SandboxView | null = null;
   #running: RunningTask | null = null;
@@ -224,8 +229,10 @@ export class Task {
       const { variables, ...found } = sandbox.value;
       this.#sandbox = { spec: found.spec, mounts: found.mounts, uid: found.uid };
       const launch = this.launch();
-      const env = { ...variables, ...launch.env };
-      return ok({ ...launch, ...found, env, stdin: this.input ?? found.stdin });
+      const env = { ...DEFAULT_VARIABLES, ...variables, ...launch.env };
+      const whole = { ...launch, ...found, env, stdin: this.input ?? found.stdin };
+      const onNote = (note: string): void => void this.#notes.push(note);
+      return ok(withInterpreter(whole, { hasSandbox: driver.name !== "plain", onNote }));
     });
   }
 
@@ -299,7 +306,12 @@ export class Task {
     });
     const directories = { directory: this.#directory, target: this.output.directory };
     const missing = await collectArtifacts(this.request.spec, directories);
-    const notes = [hint || outcome.detail, ...killNotes(exit, outcome, spec), missing];
+    const notes = [
+      hint || outcome.detail,
+      ...this.#notes,
+      ...killNotes(exit, outcome, spec),
+      missing,
+    ];
     await this.#end({ ...outcome, detail: notes.filter((note) => note !== "").join("; ") });
   }
 

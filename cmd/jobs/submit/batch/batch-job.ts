@@ -93,7 +93,8 @@ function withVariables(spec: JobSpec, world: Pick<World, "env" | "err">): JobSpe
   return { ...spec, env };
 }
 
-export const isSandboxedBatchJob = ({ command }: JobSpec): boolean => command[2] === START;
+export const isSandboxedBatchJob = ({ command, here }: JobSpec): boolean =>
+  here === "" && command[2] === START;
 
 /** Artifacts make a job start in /work, which must not override an image's directory. */
 const startsInWorkDirectory = ({ driver, upload, volumes, workdir }: JobSpec): boolean =>

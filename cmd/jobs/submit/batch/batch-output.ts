@@ -1,6 +1,7 @@
 import { resolve } from "node:path";
 import { cleanLine } from "../../../../engine/lib/clean-text.ts";
 import type { JobSpec } from "../../../../engine/model/job-spec.ts";
+import { shellQuote } from "../../../../engine/model/script-file.ts";
 import { TASK_SIGNALS } from "../../../../engine/model/task-signals.ts";
 import { slurmId } from "./slurm-id.ts";
 
@@ -65,7 +66,7 @@ nl_out_at=$(nl_size "$nl_out") nl_err_at=$(nl_size "$nl_err")
 for nl_signal in ${FORWARDED.join(" ")}; do
   trap "nl_again=1; kill -$nl_signal \\$nl_job 2>/dev/null" $nl_signal
 done
-trap 'nl_again=1; { sleep 1; kill -0 $nl_idle && kill $nl_job; } 2>/dev/null &' TERM
+trap 'nl_again=1; { sleep 1; kill -0 $nl_idle && kill $nl_job; } >/dev/null 2>&1 &' TERM
 sleep 2147483647 >/dev/null 2>&1 & nl_idle=$!
 env --default-signal=INT,QUIT "$@" <&8 >&6 2>&7 6>&- 7>&- 8<&- & nl_job=$!
 nl_copy "$nl_out" "$nl_out_at" 2>/dev/null & nl_copies=$!
@@ -113,7 +114,7 @@ function parsePattern(pattern: string): readonly Part[] {
 /** A path with a slash, so that it has a directory and cannot be read as an option. */
 function shellWord(pattern: string): string {
   const words = parsePattern(pattern.startsWith("/") ? pattern : `./${pattern}`).map((part) => {
-    if (part.kind === "text") return `'${part.text.replaceAll("'", `'\\''`)}'`;
+    if (part.kind === "text") return shellQuote(part.text);
     const number = NUMBERS[part.letter];
     if (number === undefined) return `"${NAMES[part.letter]}"`;
     return part.width === 0 ? `"${number}"` : `"$(printf %0${part.width}d "${number}")"`;

@@ -3,6 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { JobSpec } from "../../../../engine/model/job-spec.ts";
+import { taskDirectory } from "../../../../engine/model/script-file.ts";
 import { Invocation } from "../../../cli/invocation.ts";
 import type { World } from "../../../cli/world.ts";
 import { Uploads } from "../../../uploads/uploads.ts";
@@ -285,7 +286,11 @@ test("the script's files are kept, and the default limits are reported", async (
 });
 
 const scratch = mkdtempSync(join(tmpdir(), "nl-batch-"));
-afterAll(() => rmSync(scratch, { recursive: true }));
+const ATTEMPT = `${process.pid}`;
+afterAll(() => {
+  const directories = [scratch, taskDirectory(`${JOB_ID}.${ATTEMPT}`)];
+  for (const path of directories) rmSync(path, { recursive: true, force: true });
+});
 
 /** Starts the job of a script with --here, in a new directory that has the file `old`. */
 async function startHere(options: string, body: string, own: JobSpec["env"] = {}) {
@@ -293,7 +298,7 @@ async function startHere(options: string, body: string, own: JobSpec["env"] = {}
   writeFileSync(join(cwd, "old"), "old\n");
   const script = `#!/bin/sh\n#SBATCH -J sim -D ${cwd} ${options}\n${body}\n`;
   const { job, notes, printed } = await submit(script, { here: true });
-  const env = { ...job.env, ...own, NL_JOB_ID: JOB_ID, PATH: "/usr/bin:/bin" };
+  const env = { ...job.env, ...own, NL_JOB_ID: JOB_ID, NL_ATTEMPT: ATTEMPT, PATH: "/usr/bin:/bin" };
   const child = Bun.spawn([...job.command], { cwd, env, stderr: "pipe", detached: true });
   return {
     child,
@@ -316,6 +321,15 @@ test("with --here, the output is written to slurm-ID.out, which is named, and to
   expect(read(name)).toBe(output);
   expect(notes).toBe(`the script writes its output to ${cwd}/${name}\n`);
   expect(await child.exited).toBe(3);
+});
+
+test("with --here, a child without the script's descriptors can read its real path", async () => {
+  const { child } = await startHere(
+    "",
+    'head -n 1 "$(readlink -f "$0")" 9<&-; echo $SBATCH_SCRIPT',
+  );
+
+  expect(await child.stdout.text()).toBe("#!/bin/sh\n\n");
 });
 
 const [ID, ARRAY_ID] = [slurmId(JOB_ID), slurmId("a")];

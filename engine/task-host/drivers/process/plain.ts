@@ -2,6 +2,7 @@ import { chownSync, lstatSync, mkdirSync, rmdirSync } from "node:fs";
 import { join } from "node:path";
 import { err, ok } from "../../../lib/result.ts";
 import type { AttemptId } from "../../../model/ids.ts";
+import { taskDirectory } from "../../../model/script-file.ts";
 import type { TaskLaunch } from "../task-driver.ts";
 import { accountEntry, accountPlan } from "./account-entry.ts";
 import {
@@ -35,6 +36,7 @@ export function plainSandbox(mayBeRoot: () => boolean = () => false): Sandbox {
   const makeHome = (launch: TaskLaunch): void => {
     const isNobody = isGivenUp();
     const home = homeOf(launch);
+    // In /tmp, the start fails if the name already exists.
     mkdirSync(home, { recursive: !isNobody, mode: 0o700 });
     if (isNobody) chownSync(home, launch.uid, launch.gid);
   };
@@ -83,9 +85,6 @@ function plainError({ spec, mounts, uid }: TaskLaunch): string | null {
   if (isImageUser(spec.user)) return "a job without a sandbox needs a numeric user ID";
   return !isRoot() && spec.user !== "" ? "a job without a sandbox runs as nl's own user" : null;
 }
-
-/** Lies outside nl's private directories. The start fails if the name already exists. */
-const taskDirectory = (attemptId: AttemptId): string => `/tmp/nl-task-${attemptId}`;
 
 /** Runs as the directory's owner, because a link in it could redirect root anywhere. */
 async function removeDirectory(attemptId: AttemptId): Promise<void> {
