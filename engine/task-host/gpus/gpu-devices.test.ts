@@ -11,6 +11,7 @@ import { withGpuAccess } from "./gpu-devices.ts";
 /** A machine whose device numbers are not in PCI bus order. */
 const FILES = {
   "dev/nvidiactl": "",
+  "dev/nvidia-uvm": "",
   "dev/nvidia0": "",
   "dev/nvidia1": "",
   "proc/driver/nvidia/gpus/0000:1a:00.0/information": "GPU UUID: \t GPU-a\nDevice Minor: \t 1\n",
@@ -37,23 +38,39 @@ const launchOn = (id: string, env: TaskLaunch["env"] = {}): TaskLaunch => ({
   ...EMPTY_SANDBOX,
 });
 
-test.each(["1", "GPU-b"])("a sandbox gets only the device of GPU %s, numbered from 0", (id) => {
-  expect(withGpuAccess(launchOn(id), { hasOwnDevices: true, root })).toMatchObject({
-    value: {
-      gpuDevices: ["/dev/nvidiactl", "/dev/nvidia0"],
-      env: { CUDA_VISIBLE_DEVICES: "0", NL_GPU_IDS: id },
-    },
-  });
+test.each(["1", "GPU-b"])(
+  "a sandbox gets only the device of GPU %s, numbered from 0",
+  async (id) => {
+    expect(await withGpuAccess(launchOn(id), { hasOwnDevices: true, root })).toMatchObject({
+      value: {
+        gpuDevices: ["/dev/nvidiactl", "/dev/nvidia-uvm", "/dev/nvidia0"],
+        env: { CUDA_VISIBLE_DEVICES: "0", NL_GPU_IDS: id },
+      },
+    });
+  },
+);
+
+test("a sandbox rejects a GPU without a device file", async () => {
+  expect((await withGpuAccess(launchOn("2"), { hasOwnDevices: true, root })).ok).toBe(false);
 });
 
-test("a sandbox rejects a GPU without a device file", () => {
-  expect(withGpuAccess(launchOn("2"), { hasOwnDevices: true, root }).ok).toBe(false);
+test("after a boot, the unified memory device is created, or else the job does not start", async () => {
+  const [device, helper] = [join(root, "dev/nvidia-uvm"), join(root, "usr/bin/nvidia-modprobe")];
+  rmSync(device);
+
+  const withoutHelper = await withGpuAccess(launchOn("1"), { hasOwnDevices: true, root });
+  mkdirSync(dirname(helper), { recursive: true });
+  writeFileSync(helper, `#!/bin/sh\n[ "$*" = "-u -c=0" ] && : >${device}`, { mode: 0o755 });
+  const withHelper = await withGpuAccess(launchOn("1"), { hasOwnDevices: true, root });
+
+  expect(withoutHelper).toMatchObject({ error: expect.stringContaining("nvidia-modprobe -u") });
+  expect(withHelper.ok && withHelper.value.gpuDevices).toContain("/dev/nvidia-uvm");
 });
 
-test("without a sandbox the node's id replaces the job's own choice", () => {
+test("without a sandbox the node's id replaces the job's own choice", async () => {
   const launch = launchOn("1", { CUDA_VISIBLE_DEVICES: "0" });
 
-  expect(withGpuAccess(launch, { hasOwnDevices: false, root })).toMatchObject({
+  expect(await withGpuAccess(launch, { hasOwnDevices: false, root })).toMatchObject({
     value: { env: { CUDA_VISIBLE_DEVICES: "1", CUDA_DEVICE_ORDER: "PCI_BUS_ID" } },
   });
 });

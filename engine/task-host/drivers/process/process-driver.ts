@@ -59,7 +59,7 @@ export class ProcessDriver implements TaskDriver {
     requested: TaskLaunch,
     gate: { readonly mayStart: () => boolean; readonly signal: AbortSignal },
   ): Promise<Result<RunningTask, StartFailure>> {
-    const withGpus = withGpuAccess(requested, { hasOwnDevices: this.#sandbox.isNamespace });
+    const withGpus = await withGpuAccess(requested, { hasOwnDevices: this.#sandbox.isNamespace });
     if (!withGpus.ok) return err({ kind: "not-started", detail: withGpus.error });
     const launch = withGpus.value;
     // Unless nl is root, the task's IDs exist only inside its sandbox.
