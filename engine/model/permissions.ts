@@ -16,6 +16,8 @@ export type Permissions = {
   readonly folders: readonly { readonly path: string; readonly readOnly: boolean }[];
   /** Directories that jobs mount by name. */
   readonly volumes: Readonly<Record<string, string>>;
+  /** Files and directories in /etc that every process sandbox gets, in addition to the usual ones. */
+  readonly etcPaths: readonly string[];
   /** Jobs may run without a sandbox. */
   readonly plain: boolean;
   /** If nl runs as root, tasks without a sandbox may run as root. */
@@ -61,6 +63,7 @@ export const NO_PERMISSIONS: Permissions = {
   devices: [],
   folders: [],
   volumes: {},
+  etcPaths: [],
   plain: false,
   plainAsRoot: false,
   owner: null,

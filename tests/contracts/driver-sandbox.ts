@@ -190,6 +190,42 @@ export function namesEverything(lab: DriverLab): void {
     },
   );
 
+  test("has the node's processors and the listed parts of its /etc, and no others", async () => {
+    const paths = ["/sys/devices/system/cpu/online", "/etc/os-release", "/etc/shells"];
+    const read = sh(`cat ${paths.join(" ")}; ls /sys/class /sys/firmware`);
+
+    const usual = await lab.run(read);
+    const extended = await lab.run(read, {}, { etcPaths: ["/etc/shells", "/etc/not-installed"] });
+
+    const contents = paths.map((path) => readFileSync(path, "latin1"));
+    expect(usual.stdout).toBe(contents.slice(0, 2).join(""));
+    expect(extended.stdout).toBe(contents.join(""));
+  });
+
+  test("a job's own file in /etc replaces the node's file or directory", async () => {
+    const source = join(lab.directory, "own");
+    writeFileSync(source, "own\n");
+    chmodSync(source, 0o644);
+    const targets = ["/etc/os-release", "/etc/localtime", "/etc/apt/own.conf"];
+    const mounts = targets.map((target) => ({ source, target, readOnly: true }));
+
+    const { stdout } = await lab.run(["cat", ...targets], {}, { mounts, etcPaths: ["/etc/apt"] });
+
+    expect(stdout).toBe("own\nown\nown\n");
+  });
+
+  test.if(process.getuid?.() === 0)(
+    "can read its CPU limit, but not its memory limit",
+    async () => {
+      const resources = { cpuMillis: 1500, memoryBytes: 64 * 1024 * 1024, pids: 32 };
+      const files = "cpu.max cpu/cpu.cfs_quota_us memory.max memory/memory.limit_in_bytes";
+
+      const { stdout } = await lab.run(sh(`cd /sys/fs/cgroup; cat ${files}`), { resources });
+
+      expect(stdout).toMatch(/^150000( 100000)?\n$/);
+    },
+  );
+
   test("a job's own /etc/passwd does not make it root", async () => {
     const source = join(lab.directory, "passwd");
     writeFileSync(source, "65534:x:0:0::/:/bin/sh\n");

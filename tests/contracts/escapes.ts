@@ -18,6 +18,7 @@ const ESCAPES = [
   ["change the list of users", ": >>/etc/passwd"],
   ["write to /dev", "echo x >/dev/x"],
   ["change a network setting", "test -w /proc/sys/net/ipv4/ip_forward"],
+  ["raise its CPU limit", "cd /sys/fs/cgroup && { (: >>cpu.max) || : >>cpu/cpu.cfs_quota_us; }"],
   ["unmount", "umount /dev/shm"],
   ["make a mount namespace", "unshare -m true"],
   ["change the root", "pivot_root /tmp /tmp"],
@@ -36,6 +37,7 @@ export const ESCAPE_SCRIPT = [
 const FORBIDDEN: Readonly<Record<string, readonly number[]>> = {
   "ptrace of pid 1": [101, 16, 1, 0, 0],
   "process_vm_readv of pid 1": [310, 1, 0, 0, 0, 0, 0],
+  "process_vm_writev of pid 1": [311, 1, 0, 0, 0, 0, 0],
   bpf: [321, 0, 0, 0],
   perf_event_open: [298, 0, 0, -1, -1, 0],
   userfaultfd: [323, 0],
@@ -75,7 +77,8 @@ const FORBIDDEN: Readonly<Record<string, readonly number[]>> = {
   "setpriority(-20)": [141, 0, 0, -20],
   "socket(AF_PACKET)": [41, 17, 3, 0],
   "socket(AF_INET, SOCK_RAW)": [41, 2, 3, 1],
-  "socket(AF_NETLINK)": [41, 16, 3, 0],
+  "socket(AF_NETLINK, NETLINK_NETFILTER)": [41, 16, 3, 12],
+  "socket(AF_NETLINK, NETLINK_KOBJECT_UEVENT)": [41, 16, 3, 15],
   "socket(AF_VSOCK)": [41, 40, 1, 0],
   "socket(AF_ALG)": [41, 38, 5, 0],
 };

@@ -2,6 +2,7 @@ import { afterAll, expect, setDefaultTimeout, test } from "bun:test";
 import { bubblewrapSandbox } from "../../engine/task-host/drivers/process/bubblewrap.ts";
 import { ProcessDriver } from "../../engine/task-host/drivers/process/process-driver.ts";
 import { isMissing } from "../support/requirements.ts";
+import { ALLOWED_BY_PROBE, buildCallProbe, CALL_PROBE_TITLE } from "./call-probe.ts";
 import { DriverLab } from "./driver-lab.ts";
 import { FORBIDDEN_CALLS_PROGRAM } from "./escapes.ts";
 
@@ -37,4 +38,19 @@ if (!isMissing("bubblewrap") && process.arch === "x64") {
       expect(stdout).toBe("tried\n");
     },
   );
+
+  test.skipIf(isMissing("gcc"))(`${CALL_PROBE_TITLE}, also in a warm sandbox`, async () => {
+    const mounts = [{ source: buildCallProbe(lab.directory), target: "/probe", readOnly: true }];
+
+    const cold = await lab.run(["/probe"], {}, { mounts });
+    const warm = await lab.run(
+      ["sh", "-c", "cat /proc/1/comm; /probe"],
+      {},
+      { mounts, array: "a" },
+    );
+
+    await lab.driver.close?.();
+    expect(cold.stdout).toBe(ALLOWED_BY_PROBE);
+    expect(warm.stdout).toBe(`nl-starter\n${ALLOWED_BY_PROBE}`);
+  });
 }

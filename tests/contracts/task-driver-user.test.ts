@@ -1,11 +1,20 @@
 import { afterAll, beforeAll, describe, expect, setDefaultTimeout, test } from "bun:test";
-import { chmodSync, copyFileSync, existsSync, mkdirSync, mkdtempSync, rmSync } from "node:fs";
+import {
+  chmodSync,
+  copyFileSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { DriverStatus } from "../../engine/platform/task-host.ts";
 import { plainSandbox } from "../../engine/task-host/drivers/process/plain.ts";
 import { ProcessDriver } from "../../engine/task-host/drivers/process/process-driver.ts";
 import { isMissing } from "../support/requirements.ts";
+import { ALLOWED_BY_PROBE, CALL_PROBE_TITLE } from "./call-probe.ts";
 import { DriverLab, type Ran } from "./driver-lab.ts";
 import { expectKnownLoad, KNOWN_LOAD } from "./known-load.ts";
 import { commandLines } from "./process-list.ts";
@@ -82,6 +91,16 @@ if (!isMissing("root")) {
       expect(results[2]?.exit.exitCode).not.toBe(0);
       expect(results[3]?.stdout).toMatch(/localhost.*\nnobody\n$/);
       expect(results[4]?.exit.exitCode).toBe(0);
+    });
+
+    test.skipIf(isMissing("gcc"))(CALL_PROBE_TITLE, async () => {
+      const source = readFileSync(join(import.meta.dir, "call-probe.c"), "utf8");
+
+      const { results } = await asUser(name, [`gcc -xc - <<'END' && ./a.out\n${source}END`]);
+
+      // Without a filter, every netlink protocol is available.
+      const unfiltered = name === "unshare" ? "open another netlink protocol\n" : "";
+      expect(results[0]?.stdout.replaceAll(unfiltered, "")).toBe(ALLOWED_BY_PROBE);
     });
 
     test("stops a fork bomb at the limit of processes", async () => {

@@ -155,6 +155,17 @@ test.each(["uid=0", "gid=staff", "uid=", "gid=4294967295"])(
   },
 );
 
+test.each([
+  ["pip.conf", "is not a path below /etc"],
+  ["/etc/", "is not a path below /etc"],
+  ["/etc/../root", "is not a path below /etc"],
+  ["/etc//passwd", "each sandbox has its own /etc/passwd"],
+])("--sandbox-etc %s is rejected", async (path, reason) => {
+  const { printed } = await settled({ env: { NL_SANDBOX_ETC: path } });
+
+  expect(printed).toContain(reason);
+});
+
 test("unsafe settings: production rejects, staging warns, development accepts", async () => {
   const file = (profile: string) =>
     [

@@ -1,6 +1,7 @@
 import { existsSync } from "node:fs";
-import { dirname } from "node:path";
+import { dirname, resolve } from "node:path";
 import { unreachable } from "../../../engine/lib/assert.ts";
+import { OWN_ETC_FILES } from "../../../engine/model/node/etc-paths.ts";
 import { NO_PERMISSIONS, type Owner, type Permissions } from "../../../engine/model/permissions.ts";
 import { isUserId, USER_ID_MAX } from "../../../engine/model/users/user-ids.ts";
 import { isUserName } from "../../../engine/security/user-name.ts";
@@ -28,6 +29,7 @@ export function permissionFlags(invocation: Invocation): Permissions {
       const readOnly = text.endsWith(":ro");
       return { path: absolute("folder", readOnly ? text.slice(0, -3) : text), readOnly };
     }),
+    etcPaths: invocation.list("sandbox-etc").map(parseEtcPath),
     owner: readOwner(invocation),
   };
 }
@@ -79,6 +81,20 @@ function parseVolume(text: string): readonly [string, string] {
     throw new UsageError(`"${text}" is not NAME=DIR`, "--volume cache=/srv/cache");
   }
   return [name, absolute("volume", rest.join("="))];
+}
+
+function parseEtcPath(text: string): string {
+  const path = resolve("/", text);
+  if (!text.startsWith("/") || !path.startsWith("/etc/")) {
+    throw new UsageError(
+      `--sandbox-etc: ${text} is not a path below /etc`,
+      "for example /etc/pip.conf; offer other directories with --folder",
+    );
+  }
+  if (OWN_ETC_FILES.includes(path)) {
+    throw new UsageError(`--sandbox-etc: each sandbox has its own ${path}`, "remove this path");
+  }
+  return path;
 }
 
 function absolute(flag: string, path: string): string {

@@ -272,6 +272,11 @@ export const SETTING_ROWS = {
         description: "Directory that jobs may mount; may be repeated",
         repeats: true,
       },
+      "sandbox-etc": {
+        valueHint: "PATH",
+        description: "File or directory in /etc to add to every process sandbox; may be repeated",
+        repeats: true,
+      },
       owner: {
         valueHint: "USER",
         description:

@@ -5,6 +5,7 @@ import type { Account } from "../../model/permissions.ts";
 import type { TaskSignal } from "../../model/task-signals.ts";
 import type { MeasuredUse } from "../../model/usage/measured-use.ts";
 import type { DriverStatus } from "../../platform/task-host.ts";
+import type { CgroupPaths } from "../usage/cgroup-usage.ts";
 import type { LiveUse } from "../usage/usage-meter.ts";
 
 export type OutputStream = "stdout" | "stderr";
@@ -66,6 +67,10 @@ export type TaskLaunch = {
   readonly account?: Account;
   /** The device files of the attempt's GPUs, which a process sandbox adds to its /dev. */
   readonly gpuDevices?: readonly string[];
+  /** The paths that the node adds to the /etc of a process sandbox. */
+  readonly etcPaths?: readonly string[] | undefined;
+  /** Set by the process driver, so that the sandbox can show the task its CPU limit. */
+  readonly cgroup?: CgroupPaths | undefined;
 };
 
 export type TaskExit = MeasuredUse & {
@@ -205,6 +210,9 @@ export const NOBODY_ID = 65534;
 
 /** For each process of a task, with every driver. */
 export const OPEN_FILES_MAX = 1024;
+
+/** These give the access of a tracer without a system call that the filter could deny. */
+export const INIT_MEMORY_FILES: readonly string[] = ["/proc/1/mem", "/proc/1/task/1/mem"];
 
 export const EMPTY_SANDBOX: Pick<TaskLaunch, "mounts" | "stdin" | "uid" | "gid" | "mayBeRoot"> = {
   mounts: [],

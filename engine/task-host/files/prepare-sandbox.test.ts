@@ -238,3 +238,13 @@ describe("the sandbox of a task", () => {
     expect(await rejection({ gpus: "all" })).toContain("gpus: ");
   });
 });
+
+test("passes on the node's additions to /etc, unless one would expose nl's own files", async () => {
+  symlinkSync(at("nl/n1/tls"), at("link"));
+
+  const allowed = await prepare({}, { etcPaths: ["/etc/pip.conf"] });
+  const exposing = await prepare({}, { etcPaths: [at("link")] });
+
+  expect(allowed).toMatchObject({ value: { etcPaths: ["/etc/pip.conf"] } });
+  expect(exposing).toMatchObject({ error: { detail: expect.stringContaining("would expose") } });
+});

@@ -30,7 +30,7 @@ import { writeFiles } from "./write-files.ts";
 /** The part of a task launch that describes the sandbox. */
 export type PreparedSandbox = Pick<
   TaskLaunch,
-  "spec" | "mounts" | "stdin" | "uid" | "gid" | "mayBeRoot" | "allowedIds" | "account"
+  "spec" | "mounts" | "stdin" | "uid" | "gid" | "mayBeRoot" | "allowedIds" | "account" | "etcPaths"
 > &
   Pick<GivenSecrets, "variables">;
 
@@ -78,6 +78,8 @@ async function prepare(preparing: Preparing): Promise<Result<PreparedSandbox, St
   }
   const mounts = mountsOf(preparing);
   if (!mounts.ok) return mounts;
+  const etcPaths = checkedEtcPaths(preparing);
+  if (!etcPaths.ok) return etcPaths;
   const user = userOf(spec, sandboxOwner(preparing));
   if (!user.ok) return user;
   const { name, ids } = user.value;
@@ -93,6 +95,7 @@ async function prepare(preparing: Preparing): Promise<Result<PreparedSandbox, St
   return ok({
     ...ids,
     mayBeRoot: permissions.rootUser,
+    etcPaths: etcPaths.value,
     allowedIds: allowedIds(request, permissions, ownUser(spec)),
     spec: { ...spec, user: name, workdir: startDirectory(spec) },
     mounts: [...mounts.value, ...upload.value, ...artifacts, ...files, ...runtimeOf(spec)].sort(
@@ -231,6 +234,19 @@ function volumeSource(
   if (secret === null) return ok(real);
   const why = `${path} would expose ${secret} and let the job take over this machine or nl`;
   return rejected("volumes", why, "mount a directory that does not contain it");
+}
+
+function checkedEtcPaths({
+  permissions,
+  sealed,
+}: Preparing): Result<readonly string[], StartFailure> {
+  for (const path of permissions.etcPaths) {
+    const secret = sealedWithin(path, sealed);
+    if (secret === null) continue;
+    const why = `${path} would expose ${secret} and let the job take over this machine or nl`;
+    return rejected("sandbox-etc", why, "remove it from the node's settings");
+  }
+  return ok(permissions.etcPaths);
 }
 
 /** A job with write access to one allowed directory could replace a nested one with a link. */

@@ -66,6 +66,26 @@ test.each<[string, Run, string]>([
   ["", { end: "timeout", exit: { hasHitPids: true } }, `still running; ${PIDS}`],
   ["Connection refused", { end: "timeout" }, ""],
   ["no such table", {}, ""],
+  [
+    "unshare: unshare failed: Operation not permitted",
+    {},
+    expect.stringContaining("new namespaces"),
+  ],
+  [
+    "io_uring_setup: Operation not permitted",
+    {},
+    expect.stringContaining("filter denies io_uring"),
+  ],
+  ["io_uring_setup: Operation not permitted", { here: "/home/alice" }, ""],
+  ["chown: Operation not permitted", {}, ""],
+  ["Bad system call", {}, expect.stringContaining("32-bit programs")],
+  ["[Errno 97] Address family not supported by protocol", {}, expect.stringContaining("socket")],
+  ["socket() [::]:80 failed (97: Address family not supported by protocol)", {}, ""],
+  ["cat: /etc/shells: No such file or directory", {}, expect.stringContaining("--sandbox-etc")],
+  ["java.nio.file.NoSuchFileException: /etc/shells", {}, expect.stringContaining("--sandbox-etc")],
+  ["cat: /etc/nowhere: No such file or directory", {}, ""],
+  ["cat: data/etc/shells: No such file or directory", {}, ""],
+  ["alice not found in /etc/passwd", {}, ""],
 ])("the hint for %p with %j", async (printed, run, hint) => {
   expect(await hintFor(printed, run)).toEqual(hint);
 });

@@ -5,6 +5,8 @@ import { shmBytesOf, tmpBytesOf } from "../drivers/process/sandbox.ts";
 import { OPEN_FILES_MAX, type TaskExit } from "../drivers/task-driver.ts";
 import type { TaskOutput } from "../output/task-output.ts";
 import type { Outcome } from "../tasks/task-end.ts";
+import { etcHint } from "./etc-hint.ts";
+import { filterHint } from "./filter-hint.ts";
 import { linkHint, type SandboxView } from "./link-hint.ts";
 
 type Ended = {
@@ -26,7 +28,7 @@ const NO_NETWORK =
   /Temporary failure in name resolution|Network is unreachable|Could not resolve host|bad address|Temporary failure resolving|EAI_AGAIN|ENETUNREACH|could not translate host name/i;
 const CONNECTION_FAILED =
   /Connection refused|ECONNREFUSED|Failed to connect to (?:localhost|127\.)/i;
-const NOT_FOUND = /not found|No such file|ENOENT|can't open/i;
+const NOT_FOUND = /not found|No ?such ?file|ENOENT|can(?:no|')t (?:open|find)|does not exist/i;
 
 const LAST_BYTES = 4096;
 
@@ -35,7 +37,7 @@ const LAST_BYTES = 4096;
  * Empty if neither the kernel nor the end of its output reports one.
  */
 export async function failureHint(ended: Ended): Promise<string> {
-  const { spec, outcome, exit, sandbox } = ended;
+  const { spec, outcome, exit } = ended;
   const hasFailed = outcome.end === "exited" ? outcome.exitCode !== 0 : outcome.end === "signalled";
   const pids = pidsHint(spec);
   // A fork bomb does not exit by itself.
@@ -50,8 +52,17 @@ export async function failureHint(ended: Ended): Promise<string> {
   return (
     spaceHint(spec, matching(NO_SPACE)) ||
     networkHint(spec, matching) ||
-    (sandbox === null ? "" : await linkHint(sandbox, matching(NOT_FOUND)))
+    (ended.driver === "unshare" ? "" : filterHint(outcome, lines)) ||
+    (await missingFileHint(ended, matching(NOT_FOUND)))
   );
+}
+
+async function missingFileHint(
+  { sandbox, driver }: Ended,
+  errors: readonly string[],
+): Promise<string> {
+  if (sandbox === null) return "";
+  return (await linkHint(sandbox, errors)) || (driver === "docker" ? "" : etcHint(sandbox, errors));
 }
 
 function pidsHint(spec: JobSpec): string {

@@ -5,7 +5,7 @@ import { OUTSIDE_SANDBOX } from "../../model/redacted.ts";
 import type { Mount, TaskLaunch } from "../drivers/task-driver.ts";
 
 /** What a task saw of the node's files. */
-export type SandboxView = Pick<TaskLaunch, "spec" | "mounts" | "uid">;
+export type SandboxView = Pick<TaskLaunch, "spec" | "mounts" | "uid" | "etcPaths">;
 
 /** Where a path of the task leads. */
 type Resolved =

@@ -227,7 +227,12 @@ export class Task {
       const sandbox = await this.#world.prepare(this.request, this.#directory, gate.signal);
       if (!sandbox.ok) return sandbox;
       const { variables, ...found } = sandbox.value;
-      this.#sandbox = { spec: found.spec, mounts: found.mounts, uid: found.uid };
+      this.#sandbox = {
+        spec: found.spec,
+        mounts: found.mounts,
+        uid: found.uid,
+        etcPaths: found.etcPaths,
+      };
       const launch = this.launch();
       const env = { ...DEFAULT_VARIABLES, ...variables, ...launch.env };
       const whole = { ...launch, ...found, env, stdin: this.input ?? found.stdin };

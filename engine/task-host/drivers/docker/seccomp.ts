@@ -44,14 +44,34 @@ function allowances(rule: ArgumentRule): readonly Allowance[] {
   });
   const index = rule.argument;
   switch (rule.test.kind) {
-    case "one-of":
-      return rule.test.values.map((value) => allow([{ index, value, op: "SCMP_CMP_EQ" }]));
-    case "none-of":
+    case "one-of": {
+      const { values, also } = rule.test;
+      const single = values.map((value) => allow([equals(index, value)]));
+      if (also === undefined) return single;
+      const { argument, value } = also.other;
+      return [...single, allow([equals(index, also.value), equals(argument, value)])];
+    }
+    case "none-of": {
+      const [value, ...others] = rule.test.values;
       // A profile cannot express "neither of these", and our containers have no terminal to abuse.
-      return [allow([])];
+      if (value === undefined || others.length > 0) return [allow([])];
+      return differingBits(index, value).map((condition) => allow([condition]));
+    }
     case "no-bits":
       return [allow([{ index, value: rule.test.mask, valueTwo: 0, op: "SCMP_CMP_MASKED_EQ" }])];
     default:
       return unreachable(rule.test);
   }
 }
+
+const equals = (index: number, value: number): object => ({ index, value, op: "SCMP_CMP_EQ" });
+
+/**
+ * One of these holds unless the argument is `value`. "Not equal" would compare 64 bits, of which the
+ * kernel ignores the upper 32.
+ */
+const differingBits = (index: number, value: number): readonly object[] =>
+  Array.from({ length: 32 }, (_, position) => {
+    const bit = 2 ** position;
+    return { index, value: bit, valueTwo: (~value & bit) >>> 0, op: "SCMP_CMP_MASKED_EQ" };
+  });

@@ -2,7 +2,7 @@ import { err, ok } from "../../../lib/result.ts";
 import { openContent } from "../../libc.ts";
 import { sharedMountRules } from "../allowed-ids.ts";
 import { seccompFilter } from "../seccomp/seccomp-filter.ts";
-import type { Mount, TaskLaunch } from "../task-driver.ts";
+import { INIT_MEMORY_FILES, type Mount, type TaskLaunch } from "../task-driver.ts";
 import {
   elementRequest,
   entryEnvironment,
@@ -12,6 +12,7 @@ import {
   openEnvironment,
   verifyIds,
 } from "./main-program.ts";
+import { nodeFiles } from "./node-files.ts";
 import { nsenterCommand } from "./nsenter.ts";
 import { pastaError, pastaNetwork } from "./pasta.ts";
 import {
@@ -26,7 +27,7 @@ import {
   type WarmPlan,
 } from "./sandbox.ts";
 import { INIT_SCRIPT } from "./sandbox-init.ts";
-import { mergedDirectories, ownSystemFiles, SYSTEM_FILES } from "./system-files.ts";
+import { mergedDirectories, ownSystemFiles } from "./system-files.ts";
 import { unsupportedOption } from "./unsupported-options.ts";
 
 const FILTER_FD = FIRST_SANDBOX_FD;
@@ -90,7 +91,11 @@ type Role = {
 
 const asTask = (launch: TaskLaunch, filter: Uint8Array): Role => ({
   contents: [filter],
-  flags: ["--seccomp", `${FILTER_FD}`],
+  flags: [
+    ...["--seccomp", `${FILTER_FD}`],
+    // Unless nl is root, process 1 has the task's user.
+    ...(isRoot() ? [] : INIT_MEMORY_FILES.flatMap((path) => ["--ro-bind", "/dev/null", path])),
+  ],
   programs: [
     ...["/bin/sh", "-c", INIT_SCRIPT, "nl"],
     ...(isRoot() ? [...openDirectories(), "setpriv", ...becomeUser(launch), ...GIVE_UP] : []),
@@ -141,9 +146,9 @@ function enter(launch: TaskLaunch, role: Role): SandboxEntry {
       ...(network === null ? [] : ["setpriv", "--pdeathsig=KILL", ...network.argv]),
       "bwrap",
       ...(isRoot() ? AS_ROOT : asUser(launch)),
-      ...role.flags,
       ...namespaces(launch),
       ...files(launch, copies(Object.keys(own), FIRST_SANDBOX_FD + role.contents.length)),
+      ...role.flags,
       "--",
       ...role.programs,
       ...mainProgram(launch, HOME, role.firstStep),
@@ -186,12 +191,14 @@ const namespaces = ({ spec }: TaskLaunch): readonly string[] => [
 ];
 
 function files(launch: TaskLaunch, ownFiles: readonly string[]): readonly string[] {
+  const node = nodeFiles(launch);
   return [
     ...["--ro-bind", "/usr", "/usr"],
     ...mergedDirectories().flatMap(({ path, link }) =>
       link === null ? ["--ro-bind", path, path] : ["--symlink", link, path],
     ),
-    ...["--dir", "/etc", ...SYSTEM_FILES.flatMap((path) => ["--ro-bind-try", path, path])],
+    ...["--dir", "/etc", ...withParents(node.mounts)],
+    ...node.links.flatMap(({ source, target }) => ["--symlink", source, target]),
     ...ownFiles,
     // Root owns the kernel settings and could write them even without capabilities.
     ...["--proc", "/proc", ...(isRoot() ? ["--ro-bind", "/proc/sys", "/proc/sys"] : [])],
@@ -204,12 +211,16 @@ function files(launch: TaskLaunch, ownFiles: readonly string[]): readonly string
       "/dev",
     ],
     ...directoryInMemory("/tmp", tmpBytesOf(launch.spec)),
-    // Parent directories that bubblewrap creates implicitly are inaccessible to the task.
-    ...parentsOf(launch.mounts).flatMap((path) => ["--dir", path]),
-    ...launch.mounts.flatMap(bind),
+    ...withParents(launch.mounts),
     ...["--remount-ro", "/"],
   ];
 }
+
+/** Parent directories that bubblewrap creates implicitly are inaccessible to the task. */
+const withParents = (mounts: readonly Mount[]): readonly string[] => [
+  ...parentsOf(mounts).flatMap((path) => ["--dir", path]),
+  ...mounts.flatMap(bind),
+];
 
 const bind = ({ source, target, readOnly }: Mount): readonly string[] => [
   ...[readOnly ? "--ro-bind" : "--bind", source, target],

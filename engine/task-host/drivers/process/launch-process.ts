@@ -68,7 +68,7 @@ export type LaunchedProcess = Omit<RunningTask, "open"> & {
  * Anything written before that is an error message from the sandbox, not task output.
  */
 export async function launchProcess(start: Start): Promise<Result<LaunchedProcess, StartFailure>> {
-  const entry = start.sandbox.enter(start.launch);
+  const entry = start.sandbox.enter({ ...start.launch, cgroup: start.cgroup?.metered?.paths });
   if (!entry.ok) return err({ kind: "not-started", detail: entry.error });
   const { terminal } = start;
   const startedAtMillis = performance.now();

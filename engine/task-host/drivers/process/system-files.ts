@@ -6,13 +6,6 @@ import { NOBODY_ID, type TaskLaunch } from "../task-driver.ts";
 /** Links into /usr on most systems, and real directories on others. */
 const MERGED = ["/bin", "/sbin", "/lib", "/lib32", "/lib64"];
 
-/** What programs from /usr need to find libraries, time zones, services and certificates. */
-export const SYSTEM_FILES: readonly string[] = [
-  ...["/etc/alternatives", "/etc/ld.so.cache", "/etc/ld.so.conf", "/etc/ld.so.conf.d"],
-  ...["/etc/localtime", "/etc/timezone", "/etc/protocols", "/etc/services"],
-  ...["/etc/ssl", "/etc/pki", "/etc/ca-certificates"],
-];
-
 /** The target of each of these links, or null for a real directory. */
 export function mergedDirectories(): readonly {
   readonly path: string;

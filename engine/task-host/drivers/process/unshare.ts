@@ -10,11 +10,12 @@ import {
   quoted,
   verifyIds,
 } from "./main-program.ts";
+import { nodeFiles } from "./node-files.ts";
 import { nsenterCommand } from "./nsenter.ts";
 import { pastaError, pastaNetwork } from "./pasta.ts";
 import { GIVE_UP, isRoot, type Sandbox, shmBytesOf, tmpBytesOf } from "./sandbox.ts";
 import { INIT_SCRIPT } from "./sandbox-init.ts";
-import { SYSTEM_FILES, writeSystemFiles } from "./system-files.ts";
+import { writeSystemFiles } from "./system-files.ts";
 import { unsupportedOption } from "./unsupported-options.ts";
 
 const HOME = "/tmp";
@@ -116,7 +117,7 @@ cd "$root"
 mkdir usr proc dev tmp etc
 place() {
   if [ -d "$1" ]; then [ -d ".$2" ] || mkdir -p ".$2"
-  else [ -d ".\${2%/*}" ] || mkdir -p ".\${2%/*}"; : >>".$2"; fi
+  else [ -d ".\${2%/*}" ] || mkdir -p ".\${2%/*}"; [ -e ".$2" ] || : >".$2"; fi
   mount -o "rbind,$3,nosuid,nodev" "$1" ".$2"
 }
 place /usr /usr ro
@@ -124,11 +125,8 @@ for directory in /bin /sbin /lib /lib32 /lib64; do
   if [ -L $directory ]; then ln -s "$(readlink $directory)" .$directory
   elif [ -d $directory ]; then place $directory $directory ro; fi
 done
-files=
-for path in ${SYSTEM_FILES.join(" ")}; do
-  if [ -d $path ]; then place $path $path ro; elif [ -e $path ]; then files="$files $path"; fi
-done
-cp -L $files ${writeSystemFiles(launch).map(quoted).join(" ")} etc
+${nodeFileCommands(launch).join("\n")}
+cp ${writeSystemFiles(launch).map(quoted).join(" ")} etc
 for name in null zero full random urandom ${(launch.gpuDevices ?? []).map((path) => basename(path)).join(" ")}; do
   : > dev/$name; mount --bind /dev/$name dev/$name
 done
@@ -156,3 +154,15 @@ const LOOPBACK = "ip link set lo up 2>/dev/null || ifconfig lo up 2>/dev/null ||
 
 const placed = ({ source, target, readOnly }: Mount): string =>
   `place ${quoted(source)} ${quoted(target)} ${readOnly ? "ro" : "rw"}`;
+
+function nodeFileCommands(launch: TaskLaunch): readonly string[] {
+  const { mounts, links } = nodeFiles(launch);
+  // In a user namespace, a bind mount must keep the flags of its source.
+  const options = (target: string): string => (target.startsWith("/sys/") ? "ro,noexec" : "ro");
+  return [
+    ...mounts.map(
+      ({ source, target }) => `place ${quoted(source)} ${quoted(target)} ${options(target)}`,
+    ),
+    ...links.map(({ source, target }) => `ln -s ${quoted(source)} ${quoted(`.${target}`)}`),
+  ];
+}

@@ -2,8 +2,8 @@ import { posix } from "node:path";
 import { hasLinkBelow } from "../../files/job-directory.ts";
 import { assignedGpus } from "../../gpus/assigned-gpus.ts";
 import { enclosingMount, type Mount, type TaskLaunch } from "../task-driver.ts";
+import { SYSTEM_FILES } from "./node-files.ts";
 import { isRoot } from "./sandbox.ts";
-import { SYSTEM_FILES } from "./system-files.ts";
 
 /** Host directories in a process sandbox. The loader's files affect programs that run as root. */
 const SYSTEM = /^\/(?:(?:usr|bin|sbin|lib\w*|proc|dev|sys)(?:\/.*)?|etc(?:\/ld\.so.*)?)?$/;

@@ -48,8 +48,7 @@ test.each([
   ["read", 0, 63, "allow"],
   ["execve", 59, 221, "allow"],
   ["futex", 202, 98, "allow"],
-  ["ptrace", 101, 117, "errno 1"],
-  ["process_vm_readv", 310, 270, "errno 1"],
+  ["pidfd_getfd", 438, 438, "errno 1"],
   ["bpf", 321, 280, "errno 1"],
   ["perf_event_open", 298, 241, "errno 1"],
   ["userfaultfd", 323, 282, "errno 1"],
@@ -78,13 +77,31 @@ test.each([
   ["AF_UNIX", 1, "allow"],
   ["AF_INET", 2, "allow"],
   ["AF_INET6", 10, "allow"],
-  ["AF_NETLINK", 16, "errno 97"],
   ["AF_PACKET", 17, "errno 97"],
   ["AF_ALG", 38, "errno 97"],
   ["AF_VSOCK", 40, "errno 97"],
 ])("filters socket(%s)", (_name, family, expected) => {
   expect(verdict("x64", { number: 41, args: [family] })).toBe(expected);
   expect(verdict("arm64", { number: 198, args: [family] })).toBe(expected);
+});
+
+test("allows netlink only for routing", () => {
+  expect(verdict("x64", { number: 41, args: [16, 3, 0] })).toBe("allow");
+  expect(verdict("arm64", { number: 198, args: [16, 3, 0] })).toBe("allow");
+  expect(verdict("x64", { number: 41, args: [16, 3, 12] })).toBe("errno 97");
+});
+
+test.each([
+  ["ptrace", 101, 117, 1],
+  ["process_vm_readv", 310, 270, 0],
+  ["process_vm_writev", 311, 271, 0],
+])("allows %s for every process but the first", (_name, x64, arm64, position) => {
+  const args = (pid: number) => [...Array(position).fill(16), pid];
+
+  expect(verdict("x64", { number: x64, args: args(2) })).toBe("allow");
+  expect(verdict("arm64", { number: arm64, args: args(2) })).toBe("allow");
+  expect(verdict("x64", { number: x64, args: args(1) })).toBe("errno 1");
+  expect(verdict("arm64", { number: arm64, args: args(1) })).toBe("errno 1");
 });
 
 test.each([
@@ -142,7 +159,7 @@ test("Docker's profile denies by default and names none of the dangerous calls",
     .filter(({ action }: { action: string }) => action === "SCMP_ACT_ALLOW")
     .flatMap(({ names }: { names: string[] }) => names);
   expect(profile.defaultAction).toBe("SCMP_ACT_ERRNO");
-  for (const name of ["ptrace", "keyctl", "bpf", "io_uring_setup", "userfaultfd", "mount"]) {
+  for (const name of ["setns", "keyctl", "bpf", "io_uring_setup", "userfaultfd", "mount"]) {
     expect(allowed).not.toContain(name);
   }
 });

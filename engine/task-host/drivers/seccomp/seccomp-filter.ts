@@ -1,5 +1,12 @@
 import { assert, unreachable } from "../../../lib/assert.ts";
-import { ARGUMENT_RULES, type ArgumentRule, CLONE3, ENOSYS, EPERM } from "./seccomp-rules.ts";
+import {
+  ARGUMENT_RULES,
+  type ArgumentRule,
+  CLONE3,
+  type Combination,
+  ENOSYS,
+  EPERM,
+} from "./seccomp-rules.ts";
 import { ALLOWED_CALLS } from "./system-calls.ts";
 
 export type FilterMachine = "x64" | "arm64";
@@ -60,7 +67,7 @@ function rangesOf(machine: FilterMachine, rules: readonly ArgumentRule[]): reado
     if (number === CLONE3[machine]) return unknown;
     const rule = rules.find((one) => one[machine] === number);
     if (rule === undefined) return allowed.has(number) ? allow : deny;
-    return [load(ARGUMENTS_OFFSET + 8 * rule.argument), ...argumentTest(rule)];
+    return [loadArgument(rule.argument), ...argumentTest(rule)];
   };
   const ranges: Range[] = [];
   for (let first = 0; first <= newest; first++) {
@@ -75,7 +82,11 @@ function rangesOf(machine: FilterMachine, rules: readonly ArgumentRule[]): reado
 function argumentTest({ test, errno }: ArgumentRule): readonly Instruction[] {
   switch (test.kind) {
     case "one-of":
-      return [...valueTests(test.values, ALLOW), answer(reject(errno))];
+      return [
+        ...valueTests(test.values, ALLOW),
+        ...combinationTest(test.also),
+        answer(reject(errno)),
+      ];
     case "none-of":
       return [...valueTests(test.values, reject(errno)), answer(ALLOW)];
     case "no-bits":
@@ -83,6 +94,13 @@ function argumentTest({ test, errno }: ArgumentRule): readonly Instruction[] {
     default:
       return unreachable(test);
   }
+}
+
+function combinationTest(combination: Combination | undefined): readonly Instruction[] {
+  if (combination === undefined) return [];
+  const { value, other } = combination;
+  const second = [loadArgument(other.argument), ...valueTests([other.value], ALLOW)];
+  return [ifEqual(value, 0, second.length), ...second];
 }
 
 const valueTests = (values: readonly number[], action: number): readonly Instruction[] =>
@@ -100,6 +118,7 @@ const KILL_PROCESS = 0x80000000;
 const reject = (errno: number): number => 0x00050000 | errno;
 
 const load = (offset: number): Instruction => instruction(0x20, offset);
+const loadArgument = (position: number): Instruction => load(ARGUMENTS_OFFSET + 8 * position);
 const answer = (action: number): Instruction => instruction(0x06, action);
 const ifEqual = (constant: number, ifTrue: number, ifFalse: number): Instruction => ({
   ...instruction(0x15, constant),

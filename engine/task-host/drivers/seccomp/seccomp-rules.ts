@@ -1,3 +1,4 @@
+import { release } from "node:os";
 import { ALLOWED_CALLS } from "./system-calls.ts";
 
 /** Calls that are allowed for some values of one argument only. */
@@ -7,10 +8,16 @@ export type ArgumentRule = {
   readonly arm64: number | null;
   readonly argument: number;
   readonly test:
-    | { readonly kind: "one-of"; readonly values: readonly number[] }
+    | { readonly kind: "one-of"; readonly values: readonly number[]; readonly also?: Combination }
     | { readonly kind: "none-of"; readonly values: readonly number[] }
     | { readonly kind: "no-bits"; readonly mask: number };
   readonly errno: number;
+};
+
+/** One more allowed value, if another argument has a certain value too. */
+export type Combination = {
+  readonly value: number;
+  readonly other: { readonly argument: number; readonly value: number };
 };
 
 export const EPERM = 1;
@@ -20,6 +27,14 @@ const EAFNOSUPPORT = 97;
 const AF_UNIX = 1;
 const AF_INET = 2;
 const AF_INET6 = 10;
+const AF_NETLINK = 16;
+const NETLINK_ROUTE = 0;
+
+/** Lists network interfaces and routes. Changing one needs a capability that no task has. */
+const ROUTING_SOCKET: Combination = {
+  value: AF_NETLINK,
+  other: { argument: 2, value: NETLINK_ROUTE },
+};
 
 /** CLONE_NEWNS, NEWCGROUP, NEWUTS, NEWIPC, NEWUSER, NEWPID, NEWNET. */
 const NAMESPACE_FLAGS = 0x7e020000;
@@ -31,7 +46,21 @@ const PERSONALITIES = [0x0, 0x8, 0x20000, 0x20008, 0xffffffff];
 const TIOCSTI = 0x5412;
 const TIOCLINUX = 0x541c;
 
+/**
+ * For debuggers and sanitizers. The pid namespace confines these calls to the attempt, whose
+ * process 1 belongs to nl. `argument` is the pid.
+ */
+const TRACING_RULES = [
+  { name: "ptrace", x64: 101, arm64: 117, argument: 1 },
+  { name: "process_vm_readv", x64: 310, arm64: 270, argument: 0 },
+  { name: "process_vm_writev", x64: 311, arm64: 271, argument: 0 },
+].map((call): ArgumentRule => ({ ...call, errno: EPERM, test: { kind: "none-of", values: [1] } }));
+
+/** Before Linux 4.8, a tracer could replace a call after the filter had allowed it. */
+const isTracingSafe = release().localeCompare("4.8", "en", { numeric: true }) >= 0;
+
 export const ARGUMENT_RULES: readonly ArgumentRule[] = [
+  ...(isTracingSafe ? TRACING_RULES : []),
   {
     name: "clone",
     x64: 56,
@@ -46,7 +75,7 @@ export const ARGUMENT_RULES: readonly ArgumentRule[] = [
     arm64: 198,
     argument: 0,
     errno: EAFNOSUPPORT,
-    test: { kind: "one-of", values: [AF_UNIX, AF_INET, AF_INET6] },
+    test: { kind: "one-of", values: [AF_UNIX, AF_INET, AF_INET6], also: ROUTING_SOCKET },
   },
   {
     name: "personality",

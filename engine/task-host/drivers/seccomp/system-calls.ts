@@ -2,8 +2,8 @@
  * The system calls that a sandboxed task may make with any arguments, and their numbers on x86-64
  * and arm64 (`-` if the architecture lacks the call). This is an allowlist, so a new kernel adds
  * nothing. Deliberately excluded: mounts and namespaces, modules, keys, bpf, perf, io_uring,
- * userfaultfd, ptrace and related calls, file handles, clocks, swap. Calls that are allowed only
- * for some arguments are in `seccomp-rules.ts`.
+ * userfaultfd, file handles, clocks, swap. Calls that are allowed only for some
+ * arguments are in `seccomp-rules.ts`.
  */
 const ALLOWED = `
   accept:43:202 accept4:288:242 access:21:- alarm:37:- arch_prctl:158:- bind:49:200 brk:12:214
