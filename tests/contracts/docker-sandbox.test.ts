@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { DockerDriver } from "../../engine/task-host/drivers/docker/docker-driver.ts";
 import type { TaskLaunch } from "../../engine/task-host/drivers/task-driver.ts";
 import { isMissing } from "../support/requirements.ts";
+import { ALLOWED_BY_PROBE, buildCallProbe, CALL_PROBE_TITLE } from "./call-probe.ts";
 import { DriverLab, type Ran } from "./driver-lab.ts";
 
 setDefaultTimeout(60_000);
@@ -88,6 +89,29 @@ if (!isMissing("docker"))
       const { stdout } = await lab.run(["id", "-G"], { user: "4321" }, { uid: 4321, gid: 4321 });
 
       expect(stdout).toBe("4321\n");
+    });
+
+    test("/tmp is writable for any user, whatever its mode in the image", async () => {
+      const tree = mkdtempSync(join(shared, "tree-"));
+      const pack = "tar x && chmod 755 . tmp && tar c .";
+      const { stdout: closed } = Bun.spawnSync(["sh", "-c", pack], { cwd: tree, stdin: root });
+      const image = `nl-${hostKey}/closed:1`;
+      docker(["import", "--change", "USER 1234:5", "-", image], closed);
+      madeImages.push(image);
+      const write = ["sh", "-c", "echo written >/tmp/x; cat /tmp/x"];
+
+      const ran = [
+        await lab.run(write, { image }),
+        await lab.run(write, { image, user: "nobody" }),
+      ];
+
+      expect(ran.map(({ stdout }) => stdout)).toEqual(["written\n", "written\n"]);
+    });
+
+    test.skipIf(isMissing("gcc"))(CALL_PROBE_TITLE, async () => {
+      const mounts = [{ source: buildCallProbe(shared), target: "/probe", readOnly: true }];
+
+      expect((await lab.run(["/probe"], {}, { mounts })).stdout).toBe(ALLOWED_BY_PROBE);
     });
 
     test("no user name leads to root", async () => {

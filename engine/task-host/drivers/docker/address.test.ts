@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { dockerAddress } from "./address.ts";
+import { defaultSocket, dockerAddress } from "./address.ts";
 
 let directory = "";
 beforeEach(() => {
@@ -19,6 +19,12 @@ test("uses the socket in DOCKER_HOST if it exists", () => {
     ok: true,
     value: { socketPath },
   });
+});
+
+test("without a daemon, names the socket that the docker.io package creates", () => {
+  const found = defaultSocket({ XDG_RUNTIME_DIR: directory }, "/no/system.sock");
+
+  expect(found).toMatchObject({ error: expect.stringContaining("at /no/system.sock:") });
 });
 
 test("follows the context that `docker context use` has chosen, as docker does", () => {

@@ -88,13 +88,17 @@ function parsed(named: Named): Result<DockerAddress, string> {
 
 const SYSTEM_SOCKET = "/var/run/docker.sock";
 
-function defaultSocket(env: Environment): Result<DockerAddress, string> {
+/** The system's socket, or else that of a rootless daemon. */
+export function defaultSocket(
+  env: Environment,
+  systemSocket = SYSTEM_SOCKET,
+): Result<DockerAddress, string> {
   const runtime = env["XDG_RUNTIME_DIR"] ?? "";
-  const rootless = runtime === "" ? SYSTEM_SOCKET : join(runtime, "docker.sock");
-  const socketPath = existsSync(SYSTEM_SOCKET) ? SYSTEM_SOCKET : rootless;
-  return existsSync(socketPath)
-    ? ok({ socketPath })
-    : err(`no Docker daemon at ${socketPath}: install docker.io, or start its service`);
+  const rootless = runtime === "" ? [] : [join(runtime, "docker.sock")];
+  const socketPath = [systemSocket, ...rootless].find(existsSync);
+  return socketPath === undefined
+    ? err(`no Docker daemon at ${systemSocket}: install docker.io, or start its service`)
+    : ok({ socketPath });
 }
 
 function remote(url: URL, named: Named): Result<DockerAddress, string> {

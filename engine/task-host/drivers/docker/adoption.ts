@@ -7,6 +7,7 @@ import { containerTask } from "./task.ts";
 import type { DaemonLife } from "./watch.ts";
 
 type Adoption = {
+  readonly docker: Dockerode;
   readonly container: Dockerode.Container;
   readonly life: () => DaemonLife;
   readonly launch: TaskLaunch;
@@ -17,7 +18,7 @@ type Adoption = {
 
 /** Takes over a container that a previous host started. Output totals are then a lower bound. */
 export async function adoptContainer(adoption: Adoption): Promise<RunningTask | null> {
-  const { container, life, launch, before, wasDaemonDown } = adoption;
+  const { docker, container, life, launch, before, wasDaemonDown } = adoption;
   const state = await inspectState(container, launch);
   if (state === null) return null;
   if (state === "created") {
@@ -27,6 +28,7 @@ export async function adoptContainer(adoption: Adoption): Promise<RunningTask | 
   const output = new ContainerOutput(container, launch.onOutput, before);
   await output.resume();
   const task = containerTask({
+    docker,
     container,
     launch,
     life,

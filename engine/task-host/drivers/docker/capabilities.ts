@@ -8,12 +8,16 @@ export type DaemonCapabilities = {
   readonly seccompWithoutSetUid: string;
   readonly log: { readonly Type: string; readonly Config: Record<string, string> };
   readonly limits: readonly Limit[];
-  /** Whether it can limit the number of files in /tmp. They count as task memory in any case. */
-  readonly limitsFiles: boolean;
+  /** Whether /tmp can have an owner and a limit of files. Files count as task memory in any case. */
+  readonly hasTmpfsOptions: boolean;
   /**
    * A hosts file that defines localhost. Null if the daemon cannot see our files and makes its own.
    */
   readonly hostsFile: string | null;
+  /** Whether SELinux confines containers, which then cannot use the node's files. */
+  readonly hasSelinux: boolean;
+  /** The daemon's own list, and the memory of process 1. Null leaves the list to the daemon. */
+  readonly maskedPaths: readonly string[] | null;
 };
 
 export type Limit = "memory" | "cpu" | "pids";
@@ -28,7 +32,9 @@ export function dockerCapabilities(hostsFile: string | null): DaemonCapabilities
     // The default log driver can turn 50 MB of short lines into 1.8 GB on the host.
     log: { Type: "local", Config: { "max-size": LOG_BYTES, "max-file": "1", compress: "false" } },
     limits: ["memory", "cpu", "pids"],
-    limitsFiles: true,
+    hasTmpfsOptions: true,
+    hasSelinux: false,
+    maskedPaths: null,
     hostsFile,
   };
 }
@@ -39,6 +45,6 @@ export const podmanCapabilities = (
 ): DaemonCapabilities => ({
   ...dockerCapabilities(hostsFile),
   ...profileFiles,
-  limitsFiles: false,
+  hasTmpfsOptions: false,
   log: { Type: "k8s-file", Config: { "max-size": LOG_BYTES } },
 });

@@ -23,6 +23,8 @@ export type ContainerPlan = {
   readonly launch: TaskLaunch;
   readonly image: ImageDefaults;
   readonly capabilities: DaemonCapabilities;
+  /** The ID of the user in the image, once its accounts have been read. */
+  readonly uid?: number;
 };
 
 /** Docker rejects a lower limit. */
@@ -76,27 +78,28 @@ export function containerOptions(plan: ContainerPlan): ContainerCreateOptions {
 }
 
 /** A container with no persistent state and access only to what the spec lists. */
-function hostConfig({ launch, capabilities }: ContainerPlan): ContainerCreateOptions["HostConfig"] {
+function hostConfig(plan: ContainerPlan): ContainerCreateOptions["HostConfig"] {
+  const { launch, capabilities } = plan;
   const { spec } = launch;
   const targets = new Set(launch.mounts.map(({ target }) => target));
-  const size = spec.tmpBytes || TMPFS_BYTES;
-  const files = capabilities.limitsFiles ? `,nr_inodes=${Math.ceil(size / BYTES_PER_INODE)}` : "";
-  const tmp = `rw,exec,nosuid,nodev,mode=1777,size=${size}${files}`;
   const maySetUid = sharedMountRules(launch).length === 0;
   const seccomp = maySetUid ? capabilities.seccomp : capabilities.seccompWithoutSetUid;
+  // The alternative, relabelling, would change users' directories and lock other services out.
+  const label = capabilities.hasSelinux && launch.mounts.length > 0 ? ["label=disable"] : [];
   return {
     NetworkMode: spec.network,
     ReadonlyRootfs: true,
     Privileged: false,
     CapDrop: ["ALL"],
-    SecurityOpt: ["no-new-privileges", `seccomp=${seccomp}`],
+    SecurityOpt: ["no-new-privileges", `seccomp=${seccomp}`, ...label],
+    ...(capabilities.maskedPaths === null ? {} : { MaskedPaths: [...capabilities.maskedPaths] }),
     IpcMode: "private",
     ShmSize: spec.shmBytes || TMPFS_BYTES,
     Ulimits: [
       { Name: "nofile", Soft: OPEN_FILES_MAX, Hard: OPEN_FILES_MAX },
       { Name: "core", Soft: 0, Hard: 0 },
     ],
-    Tmpfs: targets.has("/tmp") ? {} : { "/tmp": tmp },
+    Tmpfs: targets.has("/tmp") ? {} : { "/tmp": tmpOptions(plan) },
     Mounts: mountsOf(launch, targets.has("/etc/hosts") ? null : capabilities.hostsFile),
     LogConfig: capabilities.log,
     Init: true,
@@ -110,6 +113,14 @@ function hostConfig({ launch, capabilities }: ContainerPlan): ContainerCreateOpt
     })),
     DeviceRequests: gpuRequests(spec),
   };
+}
+
+/** runc before 1.1.8 replaces the mode with that of the image's /tmp, so the user must own it. */
+function tmpOptions({ launch, capabilities, uid }: ContainerPlan): string {
+  const size = launch.spec.tmpBytes || TMPFS_BYTES;
+  const common = `rw,exec,nosuid,nodev,mode=1777,size=${size}`;
+  if (!capabilities.hasTmpfsOptions) return common;
+  return `${common},nr_inodes=${Math.ceil(size / BYTES_PER_INODE)},uid=${uid ?? launch.uid}`;
 }
 
 /** Requested sizes of /tmp and /dev/shm are added to the requested memory. */

@@ -220,6 +220,28 @@ test("output resumes without duplicates after the connection to the daemon break
   expect(written.join("")).toBe("one\ntwo\n");
 });
 
+test.each([
+  ['{"Action":"oom"}\n', true],
+  ["", false],
+])("after SIGKILL, the late events %j mean out of memory: %p", async (events, oomKilled) => {
+  const times = { StartedAt: "2026-01-01T00:00:00Z", FinishedAt: "2026-01-01T00:00:01Z" };
+  const State = { Running: false, ExitCode: 137, OOMKilled: false, ...times };
+  answers = {
+    ...created,
+    "/containers/one/json": { Config: { User }, HostConfig, State },
+    "/containers/one/attach": (response) => response.end(),
+    "/containers/one/start": (response) => response.writeHead(204).end(),
+    "/containers/one/wait": {},
+    "/events": (response) =>
+      response.req.url?.includes("oom") ? response.end(events) : response.flushHeaders(),
+  };
+  const gate = { mayStart: () => true, signal: new AbortController().signal };
+
+  const started = await new DockerDriver({ hostKey: "test", directory }).start(launch, gate);
+
+  expect(started.ok && (await started.value.exited)).toMatchObject({ exitCode: 137, oomKilled });
+});
+
 test("large output is not duplicated when a busy daemon reports the exit late", async () => {
   const exit = Promise.withResolvers<void>();
   const State = { Running: false, ExitCode: 0, OOMKilled: false };

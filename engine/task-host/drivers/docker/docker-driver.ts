@@ -17,9 +17,9 @@ import { unlessAborted } from "../unless-aborted.ts";
 import { dockerAddress } from "./address.ts";
 import { adoptContainer } from "./adoption.ts";
 import { type DaemonCapabilities, dockerCapabilities } from "./capabilities.ts";
-import { containerName, containerOptions, type ImageDefaults } from "./container.ts";
+import { containerName, type ImageDefaults } from "./container.ts";
 import { discard, discardQuietly } from "./create.ts";
-import { httpStatus, missingImage, noAnswer, startFailure } from "./failure.ts";
+import { CONFLICT, httpStatus, missingImage, noAnswer, startFailure } from "./failure.ts";
 import { findImage, prepareImage } from "./image.ts";
 import { probeDaemon } from "./probe.ts";
 import { aborted, startContainer } from "./start.ts";
@@ -32,7 +32,6 @@ const CONCURRENT_STARTS_MAX = 4;
 const PROBE_MILLIS = 3000;
 /** A busy machine takes seconds to start a container. */
 const TRIAL_MILLIS = 20_000;
-const CONFLICT = 409;
 
 export type DockerHost = {
   /** Distinguishes this host's containers from those of other nodes on the same machine. */
@@ -61,6 +60,8 @@ export class DockerDriver implements TaskDriver {
   #docker: Dockerode | null = null;
   /** The probe result, valid until the daemon restarts. */
   #proof: Proof | null = null;
+  /** Concurrent probes share one trial, because its container has a fixed name. */
+  #trial: Promise<Result<DaemonCapabilities, string>> | null = null;
 
   constructor(host: DockerHost) {
     this.#host = host;
@@ -107,7 +108,14 @@ export class DockerDriver implements TaskDriver {
       if (!connected.ok) throw new Error(connected.error);
       const container = connected.value.getContainer(name);
       const life = () => this.#watch.life(connected.value);
-      return await adoptContainer({ container, life, launch, before, wasDaemonDown });
+      return await adoptContainer({
+        docker: connected.value,
+        container,
+        life,
+        launch,
+        before,
+        wasDaemonDown,
+      });
     } catch (error) {
       if (httpStatus(error) === null) this.#missed.add(launch.attemptId);
       throw error;
@@ -134,6 +142,13 @@ export class DockerDriver implements TaskDriver {
 
   async #prove(docker: Dockerode): Promise<Result<DaemonCapabilities, string>> {
     if (this.#proof !== null && !this.#proof.life.hasEnded) return ok(this.#proof.capabilities);
+    this.#trial ??= this.#runTrial(docker).finally(() => {
+      this.#trial = null;
+    });
+    return this.#trial;
+  }
+
+  async #runTrial(docker: Dockerode): Promise<Result<DaemonCapabilities, string>> {
     const life = this.#watch.life(docker);
     const signal = AbortSignal.timeout(TRIAL_MILLIS);
     const tried = await unlessAborted(signal, probeDaemon(docker, this.#host, signal));
@@ -165,14 +180,14 @@ export class DockerDriver implements TaskDriver {
     const name = containerName(launch);
     this.#names.set(launch.attemptId, name);
     const capabilities = this.#proof?.capabilities ?? dockerCapabilities(null);
-    const options = containerOptions({ hostKey: this.#host.hostKey, launch, image, capabilities });
+    const plan = { hostKey: this.#host.hostKey, launch, image, capabilities };
     try {
-      const parts = { docker, launch, gate, options, imageId: image.id, users: this.#users };
-      const started = await startContainer(parts);
+      const started = await startContainer({ docker, gate, plan, users: this.#users });
       if (!started.ok) return started;
       const life = () => this.#watch.life(docker);
       const task = containerTask({
         ...started.value,
+        docker,
         launch,
         life,
         outputAtLeast: false,

@@ -9,6 +9,9 @@ type DockerError = {
   readonly message?: string;
 };
 
+/** The name of a container is in use. */
+export const CONFLICT = 409;
+
 export const httpStatus = (error: unknown): number | null =>
   (error as DockerError).statusCode ?? null;
 

@@ -4,33 +4,47 @@ import { createServer, type Server } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { ContainerCreateOptions } from "dockerode";
+import { plainSpec } from "../../../documents/jobs/plain-spec.ts";
+import type { AttemptId } from "../../../model/ids.ts";
+import { EMPTY_SANDBOX, type Mount } from "../task-driver.ts";
 import { DockerDriver } from "./docker-driver.ts";
+
+const NAME_IN_USE = "the container name is already in use";
 
 let directory = "";
 let daemon: Server;
 /** Why the daemon rejects such a container; empty if it accepts it. */
 let rejection: (options: ContainerCreateOptions) => string = () => "";
 let engine = "Engine";
+let securityOptions: readonly string[] = [];
+let made: ContainerCreateOptions = {};
+let startCount = 0;
 const { DOCKER_HOST: hostBefore } = process.env;
 
 beforeEach(async () => {
   directory = mkdtempSync(join(tmpdir(), "nl-trial-"));
-  let made: ContainerCreateOptions = {};
+  [engine, securityOptions, startCount, rejection] = ["Engine", [], 0, () => ""];
   const answers: Readonly<Record<string, (body: string) => readonly [number, unknown]>> = {
     "/_ping": () => [200, "OK"],
     "/version": () => [200, { Components: [{ Name: engine }] }],
+    "/info": () => [200, { SecurityOptions: securityOptions }],
     "/images/json": () => [200, [{ Id: "sha256:1" }]],
     "/images/alpine:latest/json": () => [200, { Id: "sha256:1", Config: {} }],
     "/containers/create": (body) => {
       made = JSON.parse(body);
       const message = rejection(made);
-      return message === "" ? [201, { Id: "one" }] : [400, { message }];
+      return message === ""
+        ? [201, { Id: "one" }]
+        : [message === NAME_IN_USE ? 409 : 400, { message }];
     },
     "/containers/one/json": () => {
       const Mounts = made.HostConfig?.Mounts?.map(() => ({ Type: "bind" }));
       return [200, { Config: { User: made.User }, HostConfig: made.HostConfig, Mounts }];
     },
-    "/containers/one/start": () => [204, ""],
+    "/containers/one/start": () => {
+      startCount += 1;
+      return [204, ""];
+    },
   };
   daemon = createServer(async (request, response) => {
     const path = request.url?.split("?")[0] ?? "";
@@ -77,4 +91,40 @@ test("Podman gets the seccomp profile as a file, and a log driver that it suppor
   };
 
   expect(await probed()).toMatchObject({ usable: true, limits: ["memory", "cpu", "pids"] });
+});
+
+test("concurrent probes share one trial container", async () => {
+  const driver = new DockerDriver({ hostKey: "test", directory });
+
+  const probes = await Promise.all([driver.probe(), driver.probe()]);
+
+  expect(probes.map(({ status }) => status.usable)).toEqual([true, true]);
+  expect(startCount).toBe(1);
+});
+
+test("a trial container that is still being removed costs no limit", async () => {
+  const rejections = [NAME_IN_USE, NAME_IN_USE];
+  rejection = () => rejections.pop() ?? "";
+
+  expect(await probed()).toMatchObject({ usable: true, limits: ["memory", "cpu", "pids"] });
+});
+
+test.each<[readonly string[], readonly Mount[], boolean]>([
+  [["name=selinux"], [{ source: "/srv", target: "/data", readOnly: true }], true],
+  [["name=selinux"], [], false],
+  [["name=apparmor"], [{ source: "/srv", target: "/data", readOnly: true }], false],
+])("with %j and the mounts %j, SELinux labels are off: %p", async (options, mounts, isOff) => {
+  securityOptions = options;
+  const driver = new DockerDriver({ hostKey: "test", directory });
+  const ids = { attemptId: "testtesttest.1" as AttemptId, fence: 1, clusterId: "c" };
+  const launch = { ...ids, ...EMPTY_SANDBOX, directory, env: {}, spec: plainSpec(["x"]), mounts };
+  const gate = { mayStart: () => false, signal: new AbortController().signal };
+
+  await driver.probe();
+  await driver.start({ ...launch, onOutput: () => undefined }, gate);
+
+  expect(made.Cmd).toEqual(["x"]);
+  expect(made.HostConfig?.SecurityOpt.includes("label=disable")).toBe(isOff);
+  // A confined container cannot read a file of the node, not even a hosts file.
+  expect(made.HostConfig?.Mounts?.length === 0).toBe(mounts.length === 0);
 });

@@ -6,11 +6,12 @@ import { err, ok, type Result } from "../../../lib/result.ts";
 import type { AttemptId } from "../../../model/ids.ts";
 import { SPEC_DEFAULTS } from "../../../model/job-fields/spec-defaults.ts";
 import { SET_UID_RULES } from "../seccomp/seccomp-rules.ts";
-import { EMPTY_SANDBOX, type TaskLaunch } from "../task-driver.ts";
+import { EMPTY_SANDBOX, INIT_MEMORY_FILES, type TaskLaunch } from "../task-driver.ts";
+import { unlessAborted } from "../unless-aborted.ts";
 import { type DaemonCapabilities, dockerCapabilities, podmanCapabilities } from "./capabilities.ts";
 import { containerOptions } from "./container.ts";
-import { createContainer, discardQuietly } from "./create.ts";
-import { errorText } from "./failure.ts";
+import { createContainer, discard, discardQuietly } from "./create.ts";
+import { CONFLICT, errorText, httpStatus } from "./failure.ts";
 import { dockerSeccompProfile } from "./seccomp.ts";
 import { unenforcedLimits } from "./unenforced-limits.ts";
 
@@ -18,6 +19,10 @@ const HOSTS = "127.0.0.1\tlocalhost\n::1\tlocalhost ip6-localhost ip6-loopback\n
 const EMPTY_IMAGE = "nl-trial:empty";
 /** A tar end-of-archive marker. */
 const EMPTY_TAR = Buffer.alloc(1024);
+
+const CONFLICT_PAUSE_MILLIS = 100;
+
+type TrialOptions = Dockerode.ContainerCreateOptions & { readonly name: string };
 
 type Host = { readonly hostKey: string; readonly directory: string };
 
@@ -30,10 +35,12 @@ export async function probeDaemon(
   host: Host,
   signal: AbortSignal,
 ): Promise<Result<DaemonCapabilities, string>> {
-  const best = await bestCapabilities(docker, host.directory);
   const image = await anyImage(docker);
+  const best = await withSelinux(docker, await bestCapabilities(docker, host.directory));
+  const maskedPaths = await pathsToMask({ docker, host, image, capabilities: best, signal });
+  const candidates = maskedPaths === null ? [best] : [{ ...best, maskedPaths }, best];
   let rejection = "";
-  for (const capabilities of driverFallback(best)) {
+  for (const capabilities of candidates.flatMap(driverFallback)) {
     const error = await tryCapabilities({ docker, host, image, capabilities, signal });
     if (error === null) return ok(capabilities);
     rejection ||= error;
@@ -65,6 +72,16 @@ async function bestCapabilities(docker: Dockerode, directory: string): Promise<D
   return podmanCapabilities({ seccomp, seccompWithoutSetUid }, hostsFile);
 }
 
+/** A confined container could not read our hosts file, so the daemon has to make its own. */
+async function withSelinux(
+  docker: Dockerode,
+  capabilities: DaemonCapabilities,
+): Promise<DaemonCapabilities> {
+  const info: { SecurityOptions?: string[] | null } = await docker.info();
+  const hasSelinux = (info.SecurityOptions ?? []).some((one) => one.includes("name=selinux"));
+  return hasSelinux ? { ...capabilities, hasSelinux, hostsFile: null } : capabilities;
+}
+
 /** Any image works, because nothing in it is run. A daemon without images gets an empty one. */
 async function anyImage(docker: Dockerode): Promise<string> {
   const [first] = await docker.listImages();
@@ -83,18 +100,61 @@ type Trial = {
   readonly signal: AbortSignal;
 };
 
+/** A list replaces the daemon's default, which only a created container reveals. */
+async function pathsToMask(trial: Trial): Promise<readonly string[] | null> {
+  const { docker, capabilities, signal } = trial;
+  const options = trialOptions({
+    ...trial,
+    capabilities: { ...capabilities, limits: [], hostsFile: null },
+  });
+  try {
+    const container = await createTrial(trial, options);
+    const defaults = (await container.inspect({ abortSignal: signal })).HostConfig.MaskedPaths;
+    return defaults?.length ? [...defaults, ...INIT_MEMORY_FILES] : null;
+  } catch (error) {
+    if (signal.aborted) throw error;
+    // The trials that follow report the cause.
+    return null;
+  } finally {
+    await discardQuietly(docker.getContainer(options.name));
+  }
+}
+
+function trialOptions({ host, image, capabilities }: Trial): TrialOptions {
+  const launch = trialLaunch(host.directory, image);
+  const defaults = { name: image, id: image, user: "", workdir: "", env: [] };
+  const options = containerOptions({
+    hostKey: host.hostKey,
+    launch,
+    image: defaults,
+    capabilities,
+  });
+  // Omit the task labels, so that a sweep does not remove the container.
+  return { ...options, name: `nl-trial-${host.hostKey}`, Labels: { "nl.trial": host.hostKey } };
+}
+
+/** Waits for the name, which a busy daemon frees long after the removal of the previous trial. */
+async function createTrial(
+  { docker, signal }: Trial,
+  options: TrialOptions,
+): Promise<Dockerode.Container> {
+  for (;;) {
+    await unlessAborted(signal, discard(docker.getContainer(options.name)));
+    try {
+      return await createContainer(docker, options, signal);
+    } catch (error) {
+      if (httpStatus(error) !== CONFLICT) throw error;
+      await Bun.sleep(CONFLICT_PAUSE_MILLIS);
+    }
+  }
+}
+
 /** Returns null if the container started with everything that was requested. */
 async function tryCapabilities(trial: Trial): Promise<string | null> {
-  const { docker, host, image, capabilities, signal } = trial;
-  const name = `nl-trial-${host.hostKey}`;
-  const launch = trialLaunch(host.directory, image);
-  const ofImage = { name: image, id: image, user: "", workdir: "", env: [] };
-  const plan = { hostKey: host.hostKey, launch, image: ofImage, capabilities };
-  // Omit the task labels, so that a sweep does not remove the container.
-  const options = { ...containerOptions(plan), name, Labels: { "nl.trial": host.hostKey } };
-  await discardQuietly(docker.getContainer(name));
+  const { docker, signal } = trial;
+  const options = trialOptions(trial);
   try {
-    const container = await createContainer(docker, options, signal);
+    const container = await createTrial(trial, options);
     const weaknesses = unenforcedLimits(await container.inspect({ abortSignal: signal }), options);
     if (weaknesses.length > 0)
       return `it does not enforce the requested isolation: ${weaknesses.join(", ")}`;
@@ -104,7 +164,7 @@ async function tryCapabilities(trial: Trial): Promise<string | null> {
     if (signal.aborted) throw error;
     return errorText(error);
   } finally {
-    await discardQuietly(docker.getContainer(name));
+    await discardQuietly(docker.getContainer(options.name));
   }
 }
 

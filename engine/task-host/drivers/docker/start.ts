@@ -1,21 +1,19 @@
 import type Dockerode from "dockerode";
-import type { ContainerCreateOptions } from "dockerode";
 import { err, ok, type Result } from "../../../lib/result.ts";
-import type { RunningTask, StartFailure, StartGate, TaskLaunch } from "../task-driver.ts";
+import type { RunningTask, StartFailure, StartGate } from "../task-driver.ts";
 import { unlessAborted } from "../unless-aborted.ts";
+import { type ContainerPlan, containerOptions } from "./container.ts";
 import { createContainer, discard, discardForSure, discardQuietly } from "./create.ts";
 import { httpStatus } from "./failure.ts";
 import { feedInput } from "./input.ts";
 import { ContainerOutput } from "./output.ts";
 import { unenforcedLimits } from "./unenforced-limits.ts";
-import { checkedUser, type ImageUsers } from "./user.ts";
+import { checkedUser, chosenUser, type ImageUsers, userId } from "./user.ts";
 
 type Starting = {
   readonly docker: Dockerode;
-  readonly launch: TaskLaunch;
   readonly gate: StartGate;
-  readonly options: ContainerCreateOptions;
-  readonly imageId: string;
+  readonly plan: ContainerPlan;
   readonly users: ImageUsers;
 };
 
@@ -28,7 +26,8 @@ type Started = {
 
 /** Throws if the daemon rejects a request. An aborted start leaves nothing behind. */
 export async function startContainer(starting: Starting): Promise<Result<Started, StartFailure>> {
-  const { launch, gate } = starting;
+  const { gate } = starting;
+  const { launch } = starting.plan;
   const abortSignal = gate.signal;
   const created = await createChecked(starting);
   if (!created.ok) return created;
@@ -60,23 +59,28 @@ export async function startContainer(starting: Starting): Promise<Result<Started
 async function createChecked(
   starting: Starting,
 ): Promise<Result<Dockerode.Container, StartFailure>> {
-  const { docker, launch, gate, options, imageId, users } = starting;
+  const { docker, gate, plan, users } = starting;
+  const { launch, image } = plan;
+  const known = users.cached(image.id);
+  const guess = known === undefined ? launch.uid : userId(chosenUser(launch, image.user), known);
+  const options = containerOptions({ ...plan, uid: guess });
   // The image's accounts are read once, from a container in which the job's mounts hide nothing.
-  const isTemporary = launch.mounts.length > 0 && !users.has(imageId);
+  const isTemporary = launch.mounts.length > 0 && known === undefined;
   const first = isTemporary
     ? { ...options, HostConfig: { ...options.HostConfig, Mounts: [] } }
     : options;
   let container = await createContainer(docker, first, gate.signal);
-  const accounts = await unlessAborted(gate.signal, users.accounts(container, imageId));
-  const user = accounts.ok
-    ? await checkedUser(options.User ?? "", accounts.value, launch)
-    : accounts;
-  if (!user.ok) {
+  const accounts = await unlessAborted(gate.signal, users.accounts(container, image.id));
+  const reject = async (failure: StartFailure): Promise<Result<never, StartFailure>> => {
     await discardQuietly(container);
-    return user;
-  }
-  const wanted = { ...options, User: user.value };
-  if (isTemporary || wanted.User !== options.User) {
+    return err(failure);
+  };
+  if (!accounts.ok) return reject(accounts.error);
+  const user = await checkedUser(options.User ?? "", accounts.value, launch);
+  if (!user.ok) return reject(user.error);
+  const uid = userId(user.value, accounts.value);
+  const wanted = { ...containerOptions({ ...plan, uid }), User: user.value };
+  if (isTemporary || !Bun.deepEquals(wanted, options)) {
     await unlessAborted(gate.signal, discard(container));
     container = await createContainer(docker, wanted, gate.signal);
   }
@@ -85,12 +89,9 @@ async function createChecked(
     wanted,
   );
   if (weaknesses.length === 0) return ok(container);
-  await discardQuietly(container);
-  return rejected(`Docker does not enforce the requested isolation: ${weaknesses.join(", ")}`);
+  const detail = `Docker does not enforce the requested isolation: ${weaknesses.join(", ")}`;
+  return reject({ kind: "not-started", detail });
 }
-
-const rejected = (detail: string): Result<never, StartFailure> =>
-  err({ kind: "not-started", detail });
 
 /** `signal` aborts attaching only. A later stop must not interrupt the streams. */
 async function attach(

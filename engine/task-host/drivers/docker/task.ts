@@ -11,7 +11,7 @@ import { openInContainer } from "./exec.ts";
 import { errorText, httpStatus, isAlreadySo, isNotFound } from "./failure.ts";
 import type { ContainerOutput } from "./output.ts";
 import type { DaemonLife } from "./watch.ts";
-import { watchPids } from "./watch-pids.ts";
+import { hasOomEvent, watchOomKills, watchPids } from "./watch-limits.ts";
 
 /** The daemon closes the stream with the container; a broken connection must not hang us. */
 const STREAM_END_MILLIS = 5000;
@@ -20,6 +20,7 @@ const RETRY_MILLIS = 1000;
 const LATE_END_MILLIS = 10_000;
 
 type Parts = {
+  readonly docker: Dockerode;
   readonly container: Dockerode.Container;
   readonly launch: Pick<TaskLaunch, "mounts">;
   readonly life: () => DaemonLife;
@@ -38,10 +39,18 @@ export function containerTask(parts: Parts): RunningTask {
     () => containerProcesses(container.id).find((pid) => innermostPid(pid) === 1) ?? null,
   );
   const pids = watchPids(container.id);
+  const oomKills = watchOomKills(container.id);
+  let wasKilled = false;
   const exited = async (): Promise<TaskExit> => {
     const exiting = exitOf(parts);
     const outputEnded = readToEnd(parts, exiting);
-    const ended = await exiting;
+    const reported = await exiting;
+    const isUnexplained = reported.signal === "SIGKILL" && !reported.oomKilled && !wasKilled;
+    const oomKilled =
+      oomKills() ||
+      reported.oomKilled ||
+      (isUnexplained && (await hasOomEvent(parts.docker, container)));
+    const ended = { ...reported, oomKilled };
     const hasFilledTmp = tmp(ended.exitCode !== 0);
     const exit = { ...ended, ...largerUse(ended, meter.stop()), hasFilledTmp, hasHitPids: pids() };
     await Promise.race([outputEnded, Bun.sleep(STREAM_END_MILLIS)]);
@@ -53,7 +62,10 @@ export function containerTask(parts: Parts): RunningTask {
     outputAtLeast,
     usage: () => meter.live(),
     terminate: () => end(container, "SIGTERM"),
-    kill: () => end(container, "SIGKILL"),
+    kill: () => {
+      wasKilled = true;
+      return end(container, "SIGKILL");
+    },
     signal: (name) => signal(container, name),
     open: (program) => openInContainer(container, program),
   };

@@ -19,6 +19,10 @@ export function chosenUser({ spec, uid, gid }: TaskLaunch, imageUser: string): s
   return imageUser === "" || isRoot(imageUser) ? `${uid}:${gid}` : imageUser;
 }
 
+/** The ID of a user in Docker's syntax. `checkedUser` rejects a name that the image lacks. */
+export const userId = (user: string, { passwd }: Accounts): number =>
+  idIn(passwd, user.split(":")[0] ?? "") ?? 0;
+
 /** Docker also parses `00` and `+0` as root. */
 const isRoot = (user: string): boolean => /^(root|[+-]?0+)(:|$)/.test(user);
 
@@ -29,8 +33,8 @@ type Accounts = { readonly passwd: string; readonly group: string };
 export class ImageUsers {
   readonly #known = new Map<string, Accounts>();
 
-  has(imageId: string): boolean {
-    return this.#known.has(imageId);
+  cached(imageId: string): Accounts | undefined {
+    return this.#known.get(imageId);
   }
 
   /** `container` must have no job mounts, which could hide the files that the daemon reads. */
