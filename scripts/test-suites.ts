@@ -26,12 +26,14 @@ export type Suite = {
 export const QUICK_SUITES: readonly string[] = ["units", "scenarios", "io"];
 
 /** Tests of rare faults and operations, and of the browser, which would exceed ten minutes in all. */
-const ONLY_LONG = [
+const LONG_CLUSTER_TESTS = [
   ...["backup", "broken-invariant", "dashboard", "state-divergence", "failing-disk", "failover"],
   ...["corrupted-node", "install", "joining", "leader-kills", "low-disk", "members", "overload"],
   ...["recover", "recovered-by-mistake", "rolling-restart", "saved-snapshot", "snapshots"],
   ...["up-and-down", "upgrade"],
 ].map((name) => `tests/cluster/${name}.test.ts`);
+
+const ONLY_LONG = [...LONG_CLUSTER_TESTS, "tests/integrations/real-programs.test.ts"];
 
 /** Each is a suite. All other test files are divided by their `TestKind`. */
 const SUITE_DIRECTORY = /^tests\/(sim|scenarios|contracts|cluster|integrations)\//;
@@ -74,7 +76,7 @@ export const SUITES: readonly Suite[] = [
   },
   {
     name: "integrations",
-    paths: filesIn("integrations"),
+    paths: filesIn("integrations").filter((path) => !ONLY_LONG.includes(path)),
     limit: 600,
     ...WITH_BINARY,
     env: SHORT_LIFE_SETTINGS,
