@@ -103,7 +103,7 @@ test("concurrent probes share one trial container", async () => {
 });
 
 test("a trial container that is still being removed costs no limit", async () => {
-  const rejections = [NAME_IN_USE, NAME_IN_USE];
+  const rejections: string[] = Array(4).fill(NAME_IN_USE);
   rejection = () => rejections.pop() ?? "";
 
   expect(await probed()).toMatchObject({ usable: true, limits: ["memory", "cpu", "pids"] });
