@@ -106,7 +106,8 @@ export class RepairQueue {
     for (const id of ids) {
       if (this.#copying.get(id) !== holder || !this.#queue.delete(id)) continue;
       this.#queue.add(id);
-      const count = this.failureCount(id) + 1;
+      // A source that is down either returns or is marked as lost, which ends its drain.
+      const count = this.failureCount(id) + (this.#hasSource(id) ? 1 : 0);
       const delayMillis = settings.watchMillis * Math.min(BACKOFF_MAX, 2 ** (count - 1));
       this.#failures.set(id, { count, retryAtMillis: clock.monotonicMillis() + delayMillis });
     }
@@ -130,6 +131,12 @@ export class RepairQueue {
       order.push(locationOf(view, blob, this.#suspects()));
     }
     return order;
+  }
+
+  #hasSource(id: BlobId): boolean {
+    const { view } = this.#leadership.options.replica;
+    const holders = view.records(BLOB).get(id)?.holders ?? [];
+    return holders.some((holder) => isReachable(view, holder, this.#suspects()));
   }
 
   #isDue(blob: BlobRecord, holder: Holder): boolean {
