@@ -47,6 +47,11 @@ export const clusterLeave = command({
         voters = listed.members.filter(({ role }) => role === "voter" || role === "leader").length;
         return leaveProgress(listed, nodeId);
       });
+      const left = await client.listMembers({ formerNodeId: nodeId });
+      if (!left.ok) world.err(`warning: cannot check whether all data of ${nodeId} was copied\n`);
+      else if (left.value.uncopiedData) {
+        world.err(`warning: only the disk of ${nodeId} has ${left.value.uncopiedData}\n`);
+      }
       world.err(`${nodeId} has left the cluster; its name cannot be reused\n`);
       world.err(`${asTyped(describeTolerance(voters), world.env)}\n`);
       return 0;

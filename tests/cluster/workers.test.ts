@@ -181,11 +181,17 @@ test("on SIGTERM it finishes its jobs and accepts no more until it restarts", as
   await until("the next job has run", async () => (await fetchJob(next))?.state === "completed");
 });
 
-test("a drain empties it, and it may leave", async () => {
+test("it may drain and leave, and both name the data that no server could take", async () => {
+  for (const server of ["n1", "n2", "n3"]) await cluster.nl(["drain", server]);
+  const last = (await cluster.nl(["submit", "--", "echo", "only here"])).stdout.trim();
+  await cluster.nl(["wait", last]);
+
   const drained = await cluster.nl(["drain", "w1"]);
   const left = await cluster.nl(["cluster", "leave", "w1", "-y"]);
 
   expect([drained.code, left.code]).toEqual([0, 0]);
+  expect(drained.stderr).toMatch(new RegExp(`only w1 has the output .*${last}`));
+  expect(left.stderr).toMatch(new RegExp(`only the disk of w1 has the output .*${last}`));
   await until("it is gone", async () => {
     const listed = await client.listNodes();
     return listed.ok && listed.value.nodes.every(({ id }) => id !== "w1");

@@ -4,6 +4,7 @@ import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import { NOBODY, type NodeId, type PeerId } from "../../model/ids.ts";
 import { answersNow } from "../../replica/answers.ts";
 import type { ConfState } from "../../replica/replica.ts";
+import { dataOnlyOn } from "../../state/blobs/uncopied-data.ts";
 import type { ClusterView, NodeRecord } from "../../state/cluster-state.ts";
 import { unknownNode } from "../../state/nodes/rejection.ts";
 import type { Handler } from "../operations/handler.ts";
@@ -21,7 +22,7 @@ const FORMER_LISTED_MAX = 100;
 const CONTACT_MILLIS = 1_000;
 
 /** Runs on the leader, and returns its view of the Raft group. */
-export const listMembers: Handler<"listMembers"> = async (context) => {
+export const listMembers: Handler<"listMembers"> = async (context, _caller, { formerNodeId }) => {
   const { view } = context.replica;
   const { conf } = context.replica.status().raft;
   const { peers } = statusMessage(context);
@@ -53,6 +54,7 @@ export const listMembers: Handler<"listMembers"> = async (context) => {
     joint: conf.votersOutgoing.length > 0,
     tolerates: Math.max(0, Math.floor((conf.voters.length - 1) / 2) - silent.length),
     index: view.appliedIndex,
+    uncopiedData: formerNodeId && dataOnlyOn(view, formerNodeId as NodeId),
   });
 };
 

@@ -1,4 +1,8 @@
-import { ClusterService, type RemoveMemberRequest } from "../../../proto/gen/nl/v1/cluster.ts";
+import {
+  ClusterService,
+  type ListMembersRequest,
+  type RemoveMemberRequest,
+} from "../../../proto/gen/nl/v1/cluster.ts";
 import { ok } from "../../lib/result.ts";
 import type { CallResult } from "../client.ts";
 import type { NodePool } from "../node-pool.ts";
@@ -11,8 +15,8 @@ export type MemberCalls = ReturnType<typeof memberCalls>;
  * first.
  */
 export function memberCalls(calls: UnaryCalls, pool: NodePool) {
-  const listMembers = async () => {
-    const listed = await calls.call(ClusterService.listMembers, {});
+  const listMembers = async (request: ListMembersRequest = {}) => {
+    const listed = await calls.call(ClusterService.listMembers, request);
     if (listed.ok) pool.learn(listed.value.members.map(({ rpcAddress }) => rpcAddress));
     return listed;
   };

@@ -12,13 +12,17 @@ import { evacuationOf } from "./evacuation.ts";
 export function uncopiedData(view: ClusterView, node: NodeRecord): string {
   const evacuation = evacuationOf(view, node);
   if (evacuation !== undefined) return evacuation.remaining;
-  if (node.drain === null || node.liveness !== "lost") return "";
+  return node.drain !== null && node.liveness === "lost" ? dataOnlyOn(view, node.id) : "";
+}
+
+/** What a node that is lost or has left has and no available holder has, in words. */
+export function dataOnlyOn(view: ClusterView, nodeId: NodeId): string {
   const isAvailable = (holder: Holder): boolean =>
     holder === OBJECT_STORE || view.nodes.get(holder)?.liveness === "alive";
   const alone = Iterator.from(view.records(BLOB).values()).filter(
-    ({ holders }) => holders.includes(node.id) && !holders.some(isAvailable),
+    ({ holders }) => holders.includes(nodeId) && !holders.some(isAvailable),
   );
-  return describeData([...alone], unsealedOn(view, node.id));
+  return describeData([...alone], unsealedOn(view, nodeId));
 }
 
 export const unsealedOn = (view: ClusterView, id: NodeId): readonly Unsealed[] =>

@@ -28,6 +28,8 @@ export const protobufPackage = "nl.v1";
 export const protobufFileName = "nl/v1/cluster.proto";
 
 export interface ListMembersRequest {
+  /** A node that has left, whose uncopied data is wanted. This examines every blob. */
+  formerNodeId?: string | undefined;
 }
 
 export interface ListMembersResponse {
@@ -39,6 +41,8 @@ export interface ListMembersResponse {
   /** How many voters may fail. */
   tolerates: number;
   index: number;
+  /** The job data that `former_node_id` had and no available node has, in words. */
+  uncopiedData?: string | undefined;
 }
 
 export interface Member {
@@ -335,11 +339,14 @@ export interface SavedSnapshot {
 }
 
 function createBaseListMembersRequest(): ListMembersRequest {
-  return {};
+  return { formerNodeId: undefined };
 }
 
 export const ListMembersRequest: MessageFns<ListMembersRequest> = {
-  encode(_: ListMembersRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+  encode(message: ListMembersRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.formerNodeId !== undefined) {
+      writer.uint32(10).string(message.formerNodeId);
+    }
     return writer;
   },
 
@@ -356,6 +363,14 @@ export const ListMembersRequest: MessageFns<ListMembersRequest> = {
       while (reader.pos < end) {
         const tag = reader.uint32();
         switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.formerNodeId = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -371,14 +386,15 @@ export const ListMembersRequest: MessageFns<ListMembersRequest> = {
   create(base?: DeepPartial<ListMembersRequest>): ListMembersRequest {
     return ListMembersRequest.fromPartial(base ?? {});
   },
-  fromPartial(_: DeepPartial<ListMembersRequest>): ListMembersRequest {
+  fromPartial(object: DeepPartial<ListMembersRequest>): ListMembersRequest {
     const message = createBaseListMembersRequest();
+    message.formerNodeId = object.formerNodeId ?? undefined;
     return message;
   },
 };
 
 function createBaseListMembersResponse(): ListMembersResponse {
-  return { members: [], former: [], joint: false, tolerates: 0, index: 0 };
+  return { members: [], former: [], joint: false, tolerates: 0, index: 0, uncopiedData: undefined };
 }
 
 export const ListMembersResponse: MessageFns<ListMembersResponse> = {
@@ -397,6 +413,9 @@ export const ListMembersResponse: MessageFns<ListMembersResponse> = {
     }
     if (message.index !== 0) {
       writer.uint32(40).uint64(message.index);
+    }
+    if (message.uncopiedData !== undefined) {
+      writer.uint32(50).string(message.uncopiedData);
     }
     return writer;
   },
@@ -454,6 +473,14 @@ export const ListMembersResponse: MessageFns<ListMembersResponse> = {
             message.index = longToNumber(reader.uint64());
             continue;
           }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.uncopiedData = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -476,6 +503,7 @@ export const ListMembersResponse: MessageFns<ListMembersResponse> = {
     message.joint = object.joint ?? false;
     message.tolerates = object.tolerates ?? 0;
     message.index = object.index ?? 0;
+    message.uncopiedData = object.uncopiedData ?? undefined;
     return message;
   },
 };
