@@ -21,6 +21,13 @@ export type SpecDocument = {
 
 export type Written = (path: readonly string[]) => string | null;
 
+/** The part of a document at `base`. */
+export const writtenUnder =
+  (written: Written, ...base: readonly string[]): Written =>
+  (path) =>
+    written([...base, ...path]);
+
+export const DOCUMENT_BYTES_MAX = 256 * 1024;
 export const DEPTH_MAX = 32;
 export const TOO_DEEP = `is nested deeper than ${DEPTH_MAX} levels`;
 

@@ -1,8 +1,11 @@
 import { err, type Result } from "../../lib/result.ts";
-import { type DocumentError, lineAt, type SpecDocument } from "../document-error.ts";
+import {
+  DOCUMENT_BYTES_MAX,
+  type DocumentError,
+  lineAt,
+  type SpecDocument,
+} from "../document-error.ts";
 import { readJson } from "../json-document.ts";
-
-const DOCUMENT_BYTES_MAX = 256 * 1024;
 
 /**
  * Parses YAML or JSON text into values for `parseJobSpec`. The YAML parser is loaded only if the

@@ -1,6 +1,7 @@
-import { isNode, isScalar, type ParsedNode, parseAllDocuments } from "yaml";
+import { isMap, isScalar, isSeq, type ParsedNode, parseAllDocuments } from "yaml";
 import { ok, type Result } from "../../lib/result.ts";
 import { type DocumentError, lineAt, type SpecDocument } from "../document-error.ts";
+import { keyText, resolveAliases } from "./yaml-aliases.ts";
 import { explainYaml, noFields } from "./yaml-errors.ts";
 import { checkNodes } from "./yaml-nodes.ts";
 import { checkTokens } from "./yaml-tokens.ts";
@@ -22,15 +23,30 @@ export function readYaml(given: string): Result<SpecDocument, DocumentError> {
   if (isScalar(root)) return noFields(text, root.range[0]);
   const nodes = checkNodes(text, root);
   if (!nodes.ok) return nodes;
+  const aliases = resolveAliases(text, root);
+  if (!aliases.ok) return aliases;
+  const nodeAt = (path: readonly string[]): ParsedNode | null => path.reduce(childNode, root);
   const written = (path: readonly string[]): string | null => {
-    const node = document.getIn(path, true);
+    const node = nodeAt(path);
     return isScalar(node) ? (node.source ?? null) : null;
   };
   const lineOf = (path: readonly string[]): number => {
-    const node = document.getIn(path, true);
-    return isNode(node) && node.range ? lineAt(text, node.range[0]) : 0;
+    const node = nodeAt(path);
+    return node === null ? 0 : lineAt(text, node.range[0]);
   };
   return ok({ value: document.toJS(), written, lineOf });
+}
+
+/** The parser's own lookup reads every key of a mapping each time. */
+const valuesByKey = new WeakMap<ParsedNode, ReadonlyMap<string, ParsedNode | null>>();
+
+function childNode(node: ParsedNode | null, key: string): ParsedNode | null {
+  if (isSeq(node)) return node.items[Number(key)] ?? null;
+  if (!isMap(node)) return null;
+  const values =
+    valuesByKey.get(node) ?? new Map(node.items.map((pair) => [keyText(pair), pair.value]));
+  valuesByKey.set(node, values);
+  return values.get(key) ?? null;
 }
 
 const NOTHING: SpecDocument = { value: null, written: () => null, lineOf: () => 0 };

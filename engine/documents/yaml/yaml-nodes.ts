@@ -41,7 +41,7 @@ function checkKeys({ text }: Source, map: YAMLMap.Parsed): Checked {
   const names = new Set<string>();
   for (const { key } of map.items) {
     const at = { text, offset: key.range[0] };
-    if (!isScalar(key)) return errorAt(at, "uses a list or a mapping as a key");
+    if (!isScalar(key)) return errorAt(at, "uses a list, a mapping or an alias as a key");
     const name = keyName(key);
     const odd = key.type === Scalar.PLAIN ? (oddSpace(name) ?? oddQuote(name)) : null;
     if (odd !== null) return errorAt(at, odd);

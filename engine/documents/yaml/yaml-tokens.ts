@@ -4,8 +4,8 @@ import { DEPTH_MAX, type DocumentError, errorAt, TOO_DEEP } from "../document-er
 import { quotedLine } from "../quoted-line.ts";
 
 /**
- * Rejects unsupported YAML by its tokens, before any nodes are built: multiple documents, anchors
- * and aliases, tags, and excessive nesting.
+ * Rejects unsupported YAML by its tokens, before any nodes are built: multiple documents, tags
+ * and excessive nesting.
  */
 export function checkTokens(text: string): Result<null, DocumentError> {
   const check = new TokenCheck();
@@ -40,10 +40,14 @@ function* tokensOf(text: string): Generator<Token> {
   for (const token of new Lexer().lex(text)) {
     const type: TokenType = isScalar ? "text" : CST.tokenType(token);
     isScalar = type === "scalar";
-    yield { type, token, offset };
+    yield { type: isReference(type, token) ? "reference" : type, token, offset };
     if (!WITHOUT_LENGTH.has(type)) offset += token.length;
   }
 }
+
+/** An anchor or alias with a plain name. `*.csv` and `&>log` are valid too, but meant as text. */
+const isReference = (type: TokenType, token: string): boolean =>
+  (type === "anchor" || type === "alias") && /^.[\p{L}\p{N}_][\p{L}\p{N}_.-]*$/u.test(token);
 
 function isUnclosed(type: TokenType, token: string): boolean {
   if (type === "double-quoted-scalar") return !/(?<!\\)(?:\\\\)*"$/.test(token.slice(1));
@@ -53,7 +57,7 @@ function isUnclosed(type: TokenType, token: string): boolean {
   return count % 2 === 0;
 }
 
-type TokenType = ReturnType<typeof CST.tokenType> | "text";
+type TokenType = ReturnType<typeof CST.tokenType> | "text" | "reference";
 
 type Rejection = {
   readonly sentence: string;
@@ -67,8 +71,8 @@ const BLANK: ReadonlySet<TokenType> = new Set([
 ]);
 
 const UNSUPPORTED: ReadonlyMap<TokenType, string> = new Map([
-  ["anchor", "starts a value with & (anchors are not supported): quote it"],
-  ["alias", "starts a value with * (aliases are not supported): quote it"],
+  ["anchor", "starts a value with &, which marks an anchor: quote it"],
+  ["alias", "starts a value with *, which marks an alias: quote it"],
   ["tag", "starts a value with ! (tags are not supported): quote it"],
   ["explicit-key-ind", "has a complex key (? …)"],
   ["directive-line", "starts with % (directives are not supported): remove it"],
