@@ -177,7 +177,7 @@ export type FlowDocument = {
   /** Jobs that run after all others, whatever their outcome */
   readonly finally?: { readonly [key: string]: StepDocument };
   /** Maximum time until the `finally` jobs start, such as 3h */
-  readonly timeout?: string | 0;
+  readonly timeout?: string | Placeholder | 0;
   /** Where to report failures: a webhook URL, `command`, or `{to, when, format, stderr, secret}` (`nl help notifications`) */
   readonly notify?: string | {
     readonly to: string;

@@ -4664,6 +4664,7 @@ components:
           anyOf:
             - type: string
               pattern: ^(?:\d+(?:\.\d+)?(?:ms|s|m|h|d))+$|^0+$
+            - $ref: "#/components/schemas/Placeholder"
             - type: number
               const: 0
         notify:
@@ -5351,6 +5352,11 @@ components:
               - name
               - jobId
             additionalProperties: {}
+        warnings:
+          description: "text that looks like a placeholder but does not get a parameter's value"
+          type: array
+          items:
+            type: string
       required:
         - id
         - jobs
@@ -6674,6 +6680,7 @@ components:
           anyOf:
             - type: string
               pattern: ^(?:\d+(?:\.\d+)?(?:ms|s|m|h|d))+$|^0+$
+            - $ref: "#/components/schemas/Placeholder"
             - type: number
               const: 0
         start_timeout:
@@ -7207,6 +7214,11 @@ components:
         previousOwner:
           type: string
           description: empty unless the owner changes
+        warnings:
+          description: "text that looks like a placeholder but does not get a parameter's value"
+          type: array
+          items:
+            type: string
       required:
         - change
         - fields
@@ -9060,6 +9072,11 @@ components:
           type: number
         unchanged:
           type: boolean
+        warnings:
+          description: "text that looks like a placeholder but does not get a parameter's value"
+          type: array
+          items:
+            type: string
       required:
         - index
         - version

@@ -9,6 +9,7 @@ import { type NlError, nlError } from "../../engine/model/error-code.ts";
 import { NlFailure, nlFailure } from "../cli/nl-failure.ts";
 import type { CommandContext } from "../cli/world.ts";
 import { inputName, readDocumentFile } from "../jobs/submit/spec-file.ts";
+import { checkParameters } from "../templates/check-parameters.ts";
 import { clusterTemplates, orLocate } from "../templates/typed-jobs.ts";
 import { Uploads } from "../uploads/uploads.ts";
 import type { DesiredResource, Section } from "./desired-resource.ts";
@@ -34,6 +35,7 @@ export async function readDesiredResources(
 ): Promise<DesiredResources> {
   const uploads = new Uploads(context, "fixed-times");
   const read = await readDocumentFile(file, context.world);
+  checkParameters(read, inputName(file), context.world);
   const document = await uploads.packDocument(read, file, APPLY_PARTS);
   return { resources: await resourcesIn(document, file, clusterTemplates(context)), uploads };
 }

@@ -1,9 +1,9 @@
 import type { Client } from "../../engine/client/client.ts";
 import type { Written } from "../../engine/documents/document-error.ts";
-import { mapping } from "../../engine/documents/flows/each-job.ts";
 import { specError } from "../../engine/documents/jobs/spec-error.ts";
 import type { Template } from "../../engine/documents/templates/template.ts";
 import type { TemplateTypeError } from "../../engine/documents/templates/typed-jobs.ts";
+import { withWrittenValues } from "../../engine/documents/templates/written-values.ts";
 import { isMapping } from "../../engine/lib/is-mapping.ts";
 import { err, ok, type Result } from "../../engine/lib/result.ts";
 import { orFail } from "../cli/nl-failure.ts";
@@ -19,7 +19,8 @@ export const templates: Section = {
     if (!parsed.ok) return parsed;
     const sample = await checkTemplate(parsed.value, find);
     if (!sample.ok) return sample;
-    return (await rejectDependencies(sample.value)) ?? ok(desiredFor(name, mapping(value)));
+    const definition = JSON.stringify(withWrittenValues(value, written));
+    return (await rejectDependencies(sample.value)) ?? ok(desiredFor(name, definition));
   },
   ownNames: async (client) => {
     const [me, { templates: known }] = [
@@ -44,8 +45,8 @@ export async function parseTemplateIn(
   return parsed.ok ? parsed : err({ kind: "written", path: [], cause: parsed.error });
 }
 
-function desiredFor(name: string, document: object): DesiredResource {
-  const request = { name, definition: JSON.stringify(document) };
+function desiredFor(name: string, definition: string): DesiredResource {
+  const request = { name, definition };
   return {
     plan: async (client) => {
       const { version, unchanged } = orFail(
@@ -53,7 +54,7 @@ function desiredFor(name: string, document: object): DesiredResource {
       );
       if (unchanged) return { change: "same", fields: [], note: "" };
       if (version === 1) return { change: "created", fields: [], note: "" };
-      const fields = await changedFields(client, name, document);
+      const fields = await changedFields(client, name, JSON.parse(definition));
       return { change: "changed", fields, note: `version ${version}` };
     },
     apply: async (client) => {

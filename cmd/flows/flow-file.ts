@@ -2,6 +2,7 @@ import type { SpecDocument } from "../../engine/documents/document-error.ts";
 import type { FlowDocument } from "../../engine/documents/flows/flow-document.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import { inputName, readDocumentFile, rejectOtherKind } from "../jobs/submit/spec-file.ts";
+import { checkParameters } from "../templates/check-parameters.ts";
 import { readParameters } from "../templates/type-flags.ts";
 import { clusterTemplates, orLocate } from "../templates/typed-jobs.ts";
 import type { UploadContext } from "../uploads/uploads.ts";
@@ -36,6 +37,7 @@ async function readFlowDocument({
   if (type !== null) throw new UsageError("--type cannot be used with a file", "use one of them");
   const read = await readDocumentFile(file, world);
   rejectOtherKind(read.value, file, ["schedules", "templates", "run", "command"]);
+  checkParameters(read, inputName(file), world);
   // Before templates and values are applied: neither may name a directory of this machine.
   return { document: await uploads.packDocument(read, file), where: inputName(file) };
 }

@@ -1,12 +1,14 @@
 import { basename } from "node:path";
 import { mapping } from "../../engine/documents/flows/each-job.ts";
+import { withWrittenValues } from "../../engine/documents/templates/written-values.ts";
 import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { programName } from "../cli/program-name.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import { withClient } from "../connection/with-client.ts";
-import { readDocumentFile } from "../jobs/submit/spec-file.ts";
+import { inputName, readDocumentFile } from "../jobs/submit/spec-file.ts";
 import { Uploads } from "../uploads/uploads.ts";
+import { checkParameters } from "./check-parameters.ts";
 
 export const templateApply = command({
   name: "apply",
@@ -40,9 +42,11 @@ export const templateApply = command({
     return withClient({ invocation, world }, async (client) => {
       for (const file of files) {
         const uploads = new Uploads({ invocation, world }, "fixed-times");
-        const document = await uploads.packDocument(await readDocumentFile(file, world), file);
+        const read = await readDocumentFile(file, world);
+        checkParameters(read, inputName(file), world);
+        const document = await uploads.packDocument(read, file);
         const called = name ?? basename(file).replace(/\.(?:ya?ml|json)$/, "");
-        const definition = JSON.stringify(document.value);
+        const definition = JSON.stringify(withWrittenValues(document.value, document.written));
         orFail(await client.putTemplate({ name: called, definition, onlyCheck: true }));
         await uploads.send(client);
         const put = orFail(await client.putTemplate({ name: called, definition }));

@@ -8,11 +8,13 @@ import { createItemList, type ItemList, readItems } from "./item-list.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
 
+type StoreItems = (list: ItemList) => Pick<ArraySpec, "count" | "items" | "itemsHash">;
+
 type Options = {
   /** The document's path, to which an `items_file` is relative. */
   readonly file: string;
   readonly parts: readonly string[];
-  readonly store: (list: ItemList) => Pick<ArraySpec, "count" | "items" | "itemsHash">;
+  readonly uploads: Readonly<Record<"storeItems" | "storeItemsBlob", StoreItems>>;
 };
 
 /** Replaces each `items_file`, and each list of `items` that is too large for a spec. */
@@ -23,7 +25,10 @@ export function withItemLists(document: unknown, options: Options): Promise<unkn
     const list = (await listInFile(array, options.file)) ?? largeList(array);
     if (list === null) return job;
     const { items_file: _, items: __, ...rest } = array;
-    const { count, items, itemsHash } = options.store(list);
+    // In the document, `${name}` in a line of the file would be read as a placeholder.
+    const { count, items, itemsHash } = list.bytes.includes("${")
+      ? options.uploads.storeItemsBlob(list)
+      : options.uploads.storeItems(list);
     const stored = itemsHash === undefined ? { items } : { count, items_hash: itemsHash };
     return { ...job, array: { ...stored, ...rest } };
   };

@@ -63,9 +63,12 @@ export class Uploads {
 
   /** The fields of an array with these items. */
   storeItems({ bytes, count }: ItemList): StoredItems {
-    if (bytes.length <= INLINE_ITEMS_BYTES_MAX) {
-      return { count, items: bytes.toString().split("\0", count) };
-    }
+    if (bytes.length > INLINE_ITEMS_BYTES_MAX) return this.storeItemsBlob({ bytes, count });
+    return { count, items: bytes.toString().split("\0", count) };
+  }
+
+  /** Like `storeItems`, but keeps even a short list out of the spec. */
+  storeItemsBlob({ bytes, count }: ItemList): StoredItems {
     const hash = Bun.SHA256.hash(bytes, "hex");
     const content = () => new Blob([bytes]).stream();
     this.add({ path: "items", hash, totalBytes: bytes.length, listing: null, bytes: content });
@@ -89,11 +92,7 @@ export class Uploads {
       const whole = isAbsolute(path) || base === "." ? path : `${base}/${path}`;
       return { ...job, upload: await this.pack(whole) };
     };
-    const withItems = await withItemLists(document.value, {
-      file,
-      parts,
-      store: (list) => this.storeItems(list),
-    });
+    const withItems = await withItemLists(document.value, { file, parts, uploads: this });
     const located = await withHere(withItems, file, this.#context);
     return { ...document, value: await eachJob(located, withHash, { parts }) };
   }

@@ -23,8 +23,8 @@ import {
   readDocument,
   readText,
 } from "../jobs/submit/spec-file.ts";
+import { checkParameters } from "../templates/check-parameters.ts";
 import { orLocate } from "../templates/typed-jobs.ts";
-import type { ItemList } from "../uploads/item-list.ts";
 import { withItemLists } from "../uploads/items-file.ts";
 import { Uploads } from "../uploads/uploads.ts";
 import { detectFileKind, type FileKind } from "./file-kind.ts";
@@ -52,10 +52,14 @@ export async function checkFile(
     await validateNodeFile(file, context.invocation, world);
     return "node";
   }
+  checkParameters(read, where, context.world);
   const warn = (sentence: string) =>
     context.world.err(`warning: ${cleanLine(`${where}: ${sentence}`)}\n`);
-  const store = (list: ItemList) => new Uploads(context).storeItems(list);
-  const withItems = await withItemLists(read.value, { file, parts: APPLY_PARTS, store });
+  const withItems = await withItemLists(read.value, {
+    file,
+    parts: APPLY_PARTS,
+    uploads: new Uploads(context),
+  });
   const located = { ...read, value: await withHere(withItems, file, context) };
   await CHECKS[kind](await withoutCluster(located, { file, kind, warn }), file);
   return kind;

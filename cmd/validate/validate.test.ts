@@ -1,4 +1,6 @@
 import { expect, test } from "bun:test";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { runInProcess } from "../cli/testing/run-in-process.ts";
 
 const validate = (text: string, ...words: readonly string[]) =>
@@ -34,6 +36,10 @@ test.each([
   ["schedules:\n  s: {cron: '61 * * * *', run: x}", "line 2: schedules.s.cron"],
   ["schedules:\n  s: {every: 1h, jobs: {a: {run: x, after: a}}}", "dependency cycle"],
   ["templates:\n  t: {jobs: {a: {rnu: x}}}", "line 2: templates.t.jobs.a.rnu"],
+  [
+    "parameters: [{name: x}]\nrun: a\narray: {items_file: 'list-${x}'}",
+    "line 3: array.items_file: has ${x}, but this field takes no parameter",
+  ],
   ["slots: many", "line 1"],
   ["run: [", "standard input"],
   ["", "standard input"],
@@ -62,4 +68,22 @@ test("checks every file, and fails if any is invalid", async () => {
 
 test("--kind decides for a file whose fields fit several kinds", async () => {
   expect((await validate("driver: process", "--kind", "node")).code).toBe(0);
+});
+
+test("warns about a parameter that is written as a variable", async () => {
+  const { code, err } = await validate("parameters: [{name: x}]\nrun: echo $x");
+
+  expect(code).toBe(0);
+  expect(err).toStartWith("warning: standard input: run: $x does not get the value");
+});
+
+test("does not search the lines of an items_file for placeholders", async () => {
+  const directory = mkdtempSync(`${tmpdir()}/nl-items-`);
+  writeFileSync(`${directory}/items`, "${baseDir}/a\n");
+  const job = `{run: a, array: {items_file: ${directory}/items}}`;
+
+  const result = await validate(`parameters: [{name: x}]\njobs: {a: ${job}}`);
+
+  rmSync(directory, { recursive: true });
+  expect(result).toMatchObject({ code: 0, err: "" });
 });

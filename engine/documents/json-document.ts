@@ -6,6 +6,7 @@ import {
   errorAt,
   type SpecDocument,
   TOO_DEEP,
+  type Written,
 } from "./document-error.ts";
 
 type Parsed = { readonly text: string; readonly value: unknown };
@@ -16,13 +17,16 @@ export function readJson(text: string): Result<SpecDocument, DocumentError> | nu
   if (parsed === null) return null;
   const structure = checkStructure(parsed.text);
   if (!structure.ok) return structure;
-  // The text is parsed a second time only if the spelling of a value matters.
+  return ok({ value: parsed.value, written: writtenInJson(parsed.text), lineOf: () => 0 });
+}
+
+/** The text, which must be valid, is parsed a second time only if the spelling of a value matters. */
+export function writtenInJson(text: string): Written {
   let sources: unknown;
-  const written = (path: readonly string[]): string | null => {
-    sources ??= JSON.parse(parsed.text, keepSourceText);
+  return (path) => {
+    sources ??= JSON.parse(text, keepSourceText);
     return sourceAt(sources, path);
   };
-  return ok({ value: parsed.value, written, lineOf: () => 0 });
 }
 
 const MAY_BE_JSON = /^\s*(?:[{[]|\/[/*])/;

@@ -14,6 +14,7 @@ import { shapeWithPlaceholders } from "./with-placeholders.ts";
 const plainFields = jobFileSchema("publish").shape;
 const openFields = shapeWithPlaceholders(plainFields);
 const { duration } = NUMBER_SCHEMAS;
+const openTimeout = openFields["timeout"] ?? z.never();
 
 const values = z.record(z.string(), z.unknown());
 const declarations = z.array(parameterSchema.meta({ id: "ParameterDeclaration" }));
@@ -50,7 +51,7 @@ export const flowFile = z.strictObject({
   type: z.string().optional().describe("Template that supplies the jobs; use instead of `jobs`"),
   parameters: flowParameters.optional().describe(SCHEDULE_DESCRIPTIONS.parameters),
   ...stepFields,
-  timeout: duration.optional().describe("Maximum time until the `finally` jobs start, such as 3h"),
+  timeout: openTimeout.describe("Maximum time until the `finally` jobs start, such as 3h"),
   notify: openFields["notify"] ?? z.never(),
 });
 
@@ -92,6 +93,7 @@ export const scheduleDocument = z
   .strictObject({
     ...jobFile.shape,
     notify: flowFile.shape.notify,
+    timeout: openTimeout,
     ...Object.fromEntries(
       Object.entries(SCHEDULE_DESCRIPTIONS).map(([name, description]) => [
         name,

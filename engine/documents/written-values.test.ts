@@ -4,7 +4,6 @@ import { definitionOf } from "../records/definition.ts";
 import { parseFlow } from "./flows/flow-document.ts";
 import { parseJobSpec } from "./jobs/parse-job-spec.ts";
 import { parseSchedule } from "./schedules/schedule-document.ts";
-import { parseTemplate } from "./templates/template.ts";
 
 /** No default or conversion undoes a value that the user wrote. */
 
@@ -43,15 +42,6 @@ test.each([
   [{ entrypoint: ["a\0b"] }, "entrypoint"],
 ])("rejects a NUL byte that would cut a value short: %j", (fields, field) => {
   expect(() => specOf(fields)).toThrow(`${field} contains a NUL byte`);
-});
-
-test("rejects a parameter default that YAML would read as another number", () => {
-  const input = { parameters: [{ name: "python", default: 3.1 }], run: "true" };
-
-  expect(parseTemplate(input, () => "3.10")).toMatchObject({
-    error: { field: "parameters.0.default", suggestion: 'quote it: "3.10"' },
-  });
-  expect(parseTemplate(input, () => "3.1").ok).toBe(true);
 });
 
 test("a flow's name may have letters of any script; an error states the naming rule", () => {

@@ -12,6 +12,7 @@ import { problemResponse } from "../http/problem.ts";
 import { type Call, callApi, IDEMPOTENCY_KEY, json, type RouteDeclaration } from "../http/route.ts";
 import { BATCH_BYTES, idempotentWrite, type Operation, read } from "../operations/declare.ts";
 import { OWNERS, SUBMITTERS, USERS } from "../operations/grants.ts";
+import { documentWarnings, WARNINGS_SHAPE } from "../templates/document-warnings.ts";
 import { documentError, templatesFor } from "../templates/typed-document.ts";
 import { getFlow, listFlows, rerunFlow, submitFlow } from "./flows.ts";
 
@@ -28,7 +29,7 @@ const submitRoute: RouteDeclaration = {
   header: IDEMPOTENCY_KEY,
   query: z.looseObject({}).describe("parameter values, by name"),
   body: { "application/json": flowDocument },
-  response: { "application/json": made },
+  response: { "application/json": made.extend(WARNINGS_SHAPE) },
   handle: submit,
 };
 
@@ -121,5 +122,5 @@ async function submit(call: Call): Promise<Response> {
   const answer = await callApi(call, FlowsService.submitFlow, request);
   if (!answer.ok) return problemResponse(answer.error);
   const { flowId: id, ...rest } = answer.value;
-  return json({ id, ...rest }, 201);
+  return json({ id, ...rest, ...documentWarnings(value) }, 201);
 }

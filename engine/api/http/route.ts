@@ -1,4 +1,5 @@
 import { z } from "zod";
+import type { SpecDocument } from "../../documents/document-error.ts";
 import { asBuffer } from "../../lib/as-buffer.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
@@ -7,7 +8,7 @@ import type { Rpc } from "../../model/wire/rpc.ts";
 import { versioned } from "../../records/versioned.ts";
 import { chosenId } from "./chosen-id.ts";
 import { DEADLINE_MILLIS, type WebCaller } from "./identify.ts";
-import { invalid, knownFields, queryOf, readDocument, validate } from "./input.ts";
+import { invalid, knownFields, queryOf, readSpecDocument, validate } from "./input.ts";
 import { problemResponse } from "./problem.ts";
 import type { WebDeps } from "./web-deps.ts";
 
@@ -136,7 +137,10 @@ export function translated<
     const newId = chosenId(call, `${path}/${id}`);
     if (!newId.ok) return problemResponse(newId.error);
     // Both type parameters default to `NOTHING`, the schema used when the row has none.
-    const input = { query: parts.value as z.output<Query>, body: body.value as z.output<Body> };
+    const input = {
+      query: parts.value as z.output<Query>,
+      body: body.value.value as z.output<Body>,
+    };
     const message = row.request?.({ id, newId: newId.value, ...input }) ?? ({} as Req);
     const response = await callApi(call, rpc, message);
     return response.ok ? json(toJson(response.value)) : problemResponse(response.error);
@@ -157,16 +161,19 @@ export function translated<
 export async function readBody(
   request: Request,
   schema: z.ZodObject | undefined,
-): Promise<Result<unknown, NlError>> {
-  if (schema === undefined) return ok({});
-  if (request.body === null || request.headers.get("content-length") === "0") {
-    return validate(schema, {});
+): Promise<Result<Pick<SpecDocument, "value" | "written">, NlError>> {
+  const isEmpty = request.body === null || request.headers.get("content-length") === "0";
+  if (schema === undefined) return ok(NO_BODY);
+  const document = isEmpty ? ok(NO_BODY) : await readSpecDocument(request, SMALL_BODY_BYTES);
+  if (!document.ok) {
+    const { code, message } = document.error;
+    return code === "invalid_spec" ? err(invalid(message, knownFields(schema))) : document;
   }
-  const document = await readDocument(request, SMALL_BODY_BYTES);
-  if (document.ok) return validate(schema, document.value);
-  const { code, message } = document.error;
-  return code === "invalid_spec" ? err(invalid(message, knownFields(schema))) : document;
+  const valid = validate(schema, document.value.value);
+  return valid.ok ? ok({ value: valid.value, written: document.value.written }) : valid;
 }
+
+const NO_BODY = { value: {}, written: () => null };
 
 export const json = (data: object, status = 200): Response =>
   new Response(`${JSON.stringify(versioned(data))}\n`, {

@@ -29,6 +29,7 @@ import {
 } from "../http/route.ts";
 import { idempotentWrite, type Operation, read, write } from "../operations/declare.ts";
 import { OWNERS, OWNERS_OR_ADMINS, USERS } from "../operations/grants.ts";
+import { documentWarnings, WARNINGS_SHAPE } from "../templates/document-warnings.ts";
 import { documentError, templatesFor } from "../templates/typed-document.ts";
 import { backfillSchedule, cancelBackfill } from "./backfill-schedule.ts";
 import { pauseSchedule, removeSchedule, runSchedule } from "./change-schedule.ts";
@@ -50,6 +51,7 @@ const put = z.looseObject({
   fields: z.array(z.string()).describe("names of the changed fields, as in the schedule file"),
   nextAt: time.nullable(),
   previousOwner: z.string().describe("empty unless the owner changes"),
+  ...WARNINGS_SHAPE,
 });
 
 const runBody = z.strictObject({
@@ -188,7 +190,8 @@ async function handlePut(call: Call): Promise<Response> {
   const answer = await callApi(call, SchedulesService.putSchedule, request);
   if (!answer.ok) return problemResponse(answer.error);
   const { nextAt, ...rest } = answer.value;
-  return json({ ...rest, nextAt: nextAt === 0 ? null : new Date(nextAt).toISOString() });
+  const next = nextAt === 0 ? null : new Date(nextAt).toISOString();
+  return json({ ...rest, nextAt: next, ...documentWarnings(value) });
 }
 
 async function handleRun(call: Call): Promise<Response> {
@@ -206,7 +209,8 @@ async function handleRun(call: Call): Promise<Response> {
 /** A schedule without parameters ignores any other body, because webhooks send their own. */
 async function valuesInBody(call: Call): Promise<Result<Record<string, string>, NlError>> {
   const body = await readBody(call.request, runBody);
-  if (body.ok) return ok(givenTexts(runBody.parse(body.value).parameters, () => null));
+  if (body.ok)
+    return ok(givenTexts(runBody.parse(body.value.value).parameters, body.value.written));
   const request = { name: call.id, nextCount: 0, after: 0 };
   const found = await callApi(call, SchedulesService.getSchedule, request);
   if (!found.ok) return found;

@@ -2,15 +2,17 @@ import { z } from "zod";
 import { JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
 import { type Template, TemplatesService } from "../../../proto/gen/nl/v1/templates.ts";
 import { templateDocument } from "../../documents/published-schemas.ts";
+import { withWrittenValues } from "../../documents/templates/written-values.ts";
 import { fromFailure } from "../../model/error-code.ts";
 import { done } from "../../records/cluster-schema.ts";
 import { chosenId } from "../http/chosen-id.ts";
-import { queryOf, readBytes, readDocument } from "../http/input.ts";
+import { queryOf, readBytes, readSpecDocument } from "../http/input.ts";
 import { problemResponse } from "../http/problem.ts";
 import { type Call, callApi, IDEMPOTENCY_KEY, json, type RouteDeclaration } from "../http/route.ts";
 import { submitAll } from "../jobs/submit/read-submission.ts";
 import { idempotentWrite, type Operation, read, write } from "../operations/declare.ts";
 import { OPERATORS, SUBMITTERS, USERS } from "../operations/grants.ts";
+import { documentWarnings, WARNINGS_SHAPE } from "./document-warnings.ts";
 import { PAYLOAD_BYTES_MAX, specByType } from "./spec-by-type.ts";
 import {
   getTemplate,
@@ -49,7 +51,11 @@ const putRoute: RouteDeclaration = {
     "application/yaml": z.string(),
   },
   response: {
-    "application/json": done.extend({ version: z.number(), unchanged: z.boolean() }),
+    "application/json": done.extend({
+      version: z.number(),
+      unchanged: z.boolean(),
+      ...WARNINGS_SHAPE,
+    }),
   },
   handle: put,
 };
@@ -109,11 +115,14 @@ export const TEMPLATE_OPERATIONS: readonly Operation[] = [
 const withoutDefinition = ({ definition: _, ...rest }: Template) => rest;
 
 async function put(call: Call): Promise<Response> {
-  const document = await readDocument(call.request, DOCUMENT_BYTES_MAX);
+  const document = await readSpecDocument(call.request, DOCUMENT_BYTES_MAX);
   if (!document.ok) return problemResponse(document.error);
-  const request = { name: call.id, definition: JSON.stringify(document.value), onlyCheck: false };
+  const { value, written } = document.value;
+  const definition = JSON.stringify(withWrittenValues(value, written));
+  const request = { name: call.id, definition, onlyCheck: false };
   const answer = await callApi(call, TemplatesService.putTemplate, request);
-  return answer.ok ? json(answer.value) : problemResponse(answer.error);
+  if (!answer.ok) return problemResponse(answer.error);
+  return json({ ...answer.value, ...documentWarnings(value) });
 }
 
 async function submit(call: Call): Promise<Response> {

@@ -4,6 +4,7 @@ import { FLOW_JOBS_MAX } from "../../model/job-spec.ts";
 import { SCHEDULE_JOBS_MAX } from "../../model/schedule.ts";
 import type { Written } from "../document-error.ts";
 import { type SpecError, specError } from "../jobs/spec-error.ts";
+import { fixedFieldError } from "../templates/fixed-fields.ts";
 import { type Values, valuesOf } from "../templates/parameter-values.ts";
 import { variableOf } from "../templates/placeholder.ts";
 import { fillJob } from "../templates/render-template.ts";
@@ -52,18 +53,27 @@ export async function expandFlow(
   if (!parameters.ok) return invalid(parameters.error);
   const values = valuesOf(parameters.value, reading.given, reading.noun);
   if (!values.ok) return invalid(values.error);
-  const wrong = defaultsError(defaults) ?? stepCountError(rest, reading.noun);
+  const wrong =
+    defaultsError(defaults) ?? stepCountError(rest, reading.noun) ?? fixedFieldError(document);
   if (wrong !== null) return invalid(wrong);
   const scope =
     declared === undefined ? null : { parameters: parameters.value, values: values.value };
-  const shared = fill(pick(rest, ["name", "notify"]), scope);
+  const shared = fill(pick(rest, ["name", "notify", "timeout"]), scope);
   if (!shared.ok) return invalid(shared.error);
   const fields: Record<string, unknown> = { ...rest, ...shared.value };
   const { spent = { size: 0 } } = reading;
+  const written: Written = (path) => reading.written(originOf(document, path));
   for (const part of STEP_PARTS) {
     const steps = rest[part];
     if (!isMapping(steps)) continue;
-    const context = { ...reading, scope, defaults: mapping(defaults), path: [part], spent };
+    const context = {
+      ...reading,
+      written,
+      scope,
+      defaults: mapping(defaults),
+      path: [part],
+      spent,
+    };
     const expanded = await expandSteps(steps, context);
     if (!expanded.ok) return expanded;
     fields[part] = expanded.value;
@@ -71,7 +81,7 @@ export async function expandFlow(
   return ok({
     fields,
     parameters: parameters.value,
-    written: (path) => reading.written(originOf(document, path)),
+    written,
     locate: (error) => ({ ...error, field: fieldOrigin(document, error.field) }),
   });
 }

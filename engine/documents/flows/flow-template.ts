@@ -1,5 +1,6 @@
 import { isMapping } from "../../lib/is-mapping.ts";
 import { ok, type Result } from "../../lib/result.ts";
+import type { Written } from "../document-error.ts";
 import { specError } from "../jobs/spec-error.ts";
 import { valuesOf } from "../templates/parameter-values.ts";
 import { declarationOf, isFlowTemplate } from "../templates/template.ts";
@@ -17,13 +18,14 @@ type Fields = Readonly<Record<string, unknown>>;
 export async function withFlowTemplate(
   document: Fields,
   { find, written, noun }: Omit<FlowReading, "given">,
-): Promise<Result<Fields, TemplateTypeError>> {
+): Promise<Result<{ readonly fields: Fields; readonly written: Written }, TemplateTypeError>> {
   const { type, parameters = {}, ...own } = document;
-  if (typeof type !== "string" || own["jobs"] !== undefined) return ok(document);
+  const unchanged = ok({ fields: document, written });
+  if (typeof type !== "string" || own["jobs"] !== undefined) return unchanged;
   const found = await find(type);
   if (!found.ok) return found;
   const { template, version } = found.value;
-  if (!isFlowTemplate(template)) return ok(document);
+  if (!isFlowTemplate(template)) return unchanged;
   if (!isMapping(parameters)) {
     return invalid(specError("parameters", "must be a mapping", "parameters: {region: eu}"));
   }
@@ -40,11 +42,12 @@ export async function withFlowTemplate(
     labels: labelsOfType(type, version),
   });
   const { defaults = {} } = own;
-  return ok({
+  const whole = {
     ...(noun === "flow" && { name }),
     ...fields,
     ...own,
     parameters: declarations,
     defaults: isMapping(defaults) ? withStepDefaults(labelled, defaults) : defaults,
-  });
+  };
+  return ok({ fields: whole, written: (path) => written(path) ?? template.written(path) });
 }

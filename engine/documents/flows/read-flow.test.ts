@@ -15,6 +15,7 @@ const TEMPLATES: Readonly<Record<string, object>> = {
     image: "greeter",
     run: "greet ${guest} ${times}",
   },
+  chooser: { parameters: [{ name: "x" }], run: "true", upload: "${x}" },
   shell: { entrypoint: ["sh", "-c"], command: ["true"] },
   release: {
     parameters: [{ name: "tag" }, { name: "channel", default: "beta" }],
@@ -260,4 +261,60 @@ test("stops expanding a small document that would become a huge one", async () =
 
   expect(await repeated.catch(String)).toContain("is too large with these parameter values");
   expect(await copied.catch(String)).toContain("jobs: is too large");
+});
+
+test("parameters work in array, notify and the flow's timeout", async () => {
+  const text = `
+parameters:
+  - {name: n, type: integer, default: 2}
+  - {name: on, type: boolean, default: true}
+  - {name: list, type: json}
+timeout: \${n}h
+notify: {to: command, stderr: "\${n}"}
+jobs:
+  short: {run: x, array: "\${n}", files: {/work/f: {text: x, executable: "\${on}"}}}
+  long:
+    run: x
+    array: {count: 9, max_parallel: "\${n}", max_failures: "\${n}", only: ["\${n}"]}
+    notify: [{to: command, stderr: "\${on}"}]
+  listed: {command: [echo, "{}"], array: {items: "\${list}", placeholders: "\${on}"}}`;
+
+  const { short, long, listed } = await steps(text, { n: "3", list: '["${n}", 3.10, {"a": 1}]' });
+
+  expect(short).toMatchObject({
+    array: { count: 3 },
+    notify: [{ stderr: 3 }],
+    files: [{ executable: true }],
+    flowTimeoutMillis: 3 * 3_600_000,
+  });
+  expect(long).toMatchObject({
+    array: { maxParallel: 3, maxFailures: 3, only: [3] },
+    notify: [{ stderr: 10 }],
+  });
+  expect(listed?.array).toMatchObject({ items: ["${n}", "3.10", '{"a":1}'], placeholders: true });
+});
+
+test("a value is not searched for the placeholder of an item", async () => {
+  const text = `${X}jobs: {a: {command: [echo, "\${x}", "{}"], array: {items: [i], placeholders: true}}}`;
+
+  expect(await steps(text, { x: "a{.}" }).catch(String)).toContain("x: must not contain {.}");
+});
+
+test.each([
+  ['jobs: {a: {run: x, upload: "${x}"}}', "jobs.a.upload"],
+  ['defaults: {upload: "${x}"}\njobs: {a: {run: x}}', "defaults.upload"],
+  ['jobs: {a: {run: x, array: {count: 1, items_hash: "${x}"}}}', "jobs.a.array.items_hash"],
+  ['jobs: {a: {type: "${x}"}}', "jobs.a.type"],
+  ['jobs: {a: {run: x, unsafe_placeholders: "${x}"}}', "jobs.a.unsafe_placeholders"],
+  ['timezone: "${x}"\njobs: {a: {run: x}}', "timezone"],
+])("a field that takes no parameter is reported: %s", async (fields, field) => {
+  const rejection = await schedule(`every: 1h\n${X}${fields}`).catch(String);
+
+  expect(rejection).toContain(`${field}: has \${x}, but this field takes no parameter`);
+});
+
+test("a value cannot select the upload of a template", async () => {
+  const text = `jobs: {a: {type: chooser, parameters: {x: ${"a".repeat(64)}}}}`;
+
+  expect(await steps(text).catch(String)).toContain("upload: has ${x}, but this field takes no");
 });

@@ -27,12 +27,16 @@ export async function readFlow(
   if (!isMapping(document)) return invalid(NOT_A_FLOW);
   const whole = await withFlowTemplate(document, { ...reading, noun: "flow" });
   if (!whole.ok) return whole;
-  const { type, jobs } = whole.value;
+  const { type, jobs } = whole.value.fields;
   if (typeof type === "string" && jobs === undefined) {
     const message = `template ${type} has a single job, not a flow`;
     return invalid(specError("type", message, `nl submit --type ${type}`));
   }
-  const expanded = await expandFlow(whole.value, { ...reading, noun: "flow" });
+  const expanded = await expandFlow(whole.value.fields, {
+    ...reading,
+    written: whole.value.written,
+    noun: "flow",
+  });
   if (!expanded.ok) return expanded;
   const { fields, written, locate } = expanded.value;
   const parsed = parseFlow(fields, written);
@@ -54,13 +58,14 @@ export async function readSampleFlow(
   if (!isMapping(document)) return invalid(NOT_A_FLOW);
   const whole = await withFlowTemplate(document, { ...reading, noun: "flow" });
   if (!whole.ok) return whole;
-  const declared = parseParameters(whole.value["parameters"] ?? [], reading.written);
+  const { written } = whole.value;
+  let { fields } = whole.value;
+  const declared = parseParameters(fields["parameters"] ?? [], written);
   const open = (declared.ok ? declared.value : []).filter((one) => one.default === null);
   const given = Object.fromEntries(open.map((one) => [one.name, sampleOf(one)]));
-  let fields = whole.value;
   for (let size = 0; size < EXPANDED_SIZE_MAX; ) {
     const spent = { size: 0 };
-    const flow = await readFlow(fields, { ...reading, given, spent });
+    const flow = await readFlow(fields, { ...reading, written, given, spent });
     const path = flow.ok ? null : fieldWithSample(fields, flow.error, Object.keys(given));
     if (path === null) return flow;
     if (ESSENTIAL.includes(path.at(-1) ?? "")) break;

@@ -221,7 +221,7 @@ describe("parseJobSpec", () => {
     },
   );
 
-  test("array items keep their spelling or are rejected", async () => {
+  test("array items keep their spelling", async () => {
     const itemsOf = async (items: string) => {
       const document = await parseSpecDocument(`run: x\narray: {items: ${items}}\n`);
       if (!document.ok) throw new Error("it is YAML");
@@ -230,8 +230,8 @@ describe("parseJobSpec", () => {
     };
 
     expect(await itemsOf("[3.9, a.csv, 12]")).toEqual(["3.9", "a.csv", "12"]);
-    expect(await itemsOf("[3.9, 3.10]")).toBe('quote it: "3.10"');
-    expect(await itemsOf("[007]")).toBe('quote it: "007"');
+    expect(await itemsOf("[3.9, 3.10]")).toEqual(["3.9", "3.10"]);
+    expect(await itemsOf("[007]")).toEqual(["007"]);
   });
 
   test("__proto__ is rejected at any depth", () => {

@@ -151,7 +151,7 @@ function withItemsSource(array: ArraySpec, given: Fields): Result<ArraySpec, Spe
   return err(specError(`array.${other}`, `cannot be used with ${source}`, "remove one of them"));
 }
 
-/** Rejects a number that would not keep its spelling: 3.10 and 3.1 are different versions. */
+/** A number keeps its spelling: 3.10 and 3.1 are different versions. */
 function parseItems(items: unknown, written: Written): Result<readonly string[], SpecError> {
   if (!isListOf(items, isText)) {
     return err(specError("array.items", "must be a list of strings", "items: [a.csv, b.csv]"));
@@ -159,10 +159,7 @@ function parseItems(items: unknown, written: Written): Result<readonly string[],
   const texts = items.map((item, i) =>
     typeof item === "string" ? item : (written(["array", "items", `${i}`]) ?? `${item}`),
   );
-  const odd = items.findIndex((item, i) => `${item}` !== texts[i]);
-  if (odd < 0) return ok(texts);
-  const field = `array.items.${odd}`;
-  return err(specError(field, `is the number ${items[odd]}`, `quote it: "${texts[odd]}"`));
+  return ok(texts);
 }
 
 /** `deploy`, `{key: deploy, overlap: replace}`. */

@@ -47,8 +47,9 @@ export async function readSchedule(
   if (!isMapping(document)) return parsed(name, document, reading.written);
   const whole = await withFlowTemplate(document, { ...reading, noun: "schedule" });
   if (!whole.ok) return whole;
-  if (whole.value["jobs"] === undefined) return readSingleJob(name, document, reading);
-  const missing = missingDefault(whole.value, reading.written);
+  const { fields: all, written } = whole.value;
+  if (all["jobs"] === undefined) return readSingleJob(name, document, reading);
+  const missing = missingDefault(all, written);
   if (missing !== null) return missing;
   const templates: Source["templates"] = {};
   const find: FindTemplate = async (type) => {
@@ -58,12 +59,12 @@ export async function readSchedule(
     templates[type] = { definition: definitionOfTemplate(template), version };
     return found;
   };
-  const read = await render(name, whole.value, { ...reading, find, given: {} });
+  const read = await render(name, all, { written, find, given: {} });
   if (!read.ok) return read;
   const { schedule, parameters } = read.value;
   if (parameters.length === 0) return ok(schedule);
-  const fields = pick(whole.value, RUN_FIELDS);
-  const numbers = Object.fromEntries(respelled(fields, [], reading.written));
+  const fields = pick(all, RUN_FIELDS);
+  const numbers = Object.fromEntries(respelled(fields, [], written));
   return ok({ ...schedule, source: JSON.stringify({ fields, templates, numbers }) });
 }
 

@@ -1,7 +1,10 @@
+import { parseExactJson } from "../../lib/exact-json.ts";
 import { nearest } from "../../lib/nearest.ts";
 import { codeArguments } from "../../model/job-fields/code-readers.ts";
+import { placeholderIn } from "../../model/job-fields/item-placeholders.ts";
 import { SPEC_BYTES_MAX } from "../../model/job-spec.ts";
 import { readInterpreter } from "../../model/script-file.ts";
+import { mapping } from "../flows/each-job.ts";
 import { type SpecError, specError } from "../jobs/spec-error.ts";
 import type { Values } from "./parameter-values.ts";
 import { PLACEHOLDER } from "./placeholder.ts";
@@ -80,7 +83,7 @@ function counted(value: string, { path, inserted }: Here): string {
 const WHOLE = /^\$\{([A-Za-z][A-Za-z0-9_]*)\}$/;
 
 function fillText(text: string, here: Here): unknown {
-  const { path, values, numbers, freeTexts } = here;
+  const { path, values, freeTexts } = here;
   const field = path.join(".");
   const code = here.code.get(field);
   if (field === "run" || code?.isScript === true) return fillScript(text, field, here);
@@ -98,10 +101,32 @@ function fillText(text: string, here: Here): unknown {
     return text;
   }
   const value = only === undefined ? undefined : values.get(only);
-  if (value !== undefined && numbers.has(field)) return plainValue(value);
+  if (value !== undefined && field === "array.items") return itemList(counted(value, here));
+  if (value !== undefined && takesNumber(here)) return plainValue(value);
   return text.replace(PLACEHOLDER, (placeholder, name: string) =>
     counted(valueAt(placeholder, name, here), here),
   );
+}
+
+/** Numbers and booleans in fields with several forms, for which the schema reports no type. */
+const IN_UNION =
+  /^(?:array(?:\.(?:count|max_\w+|all_nodes|placeholders|only\.\d+))?|notify(?:\.\d+)?\.stderr)$/;
+
+function takesNumber({ path, numbers }: Here): boolean {
+  const field = path.join(".");
+  if (path[0] === "files") return path[2] === "executable";
+  return numbers.has(field) || IN_UNION.test(field);
+}
+
+/** The members of a JSON list, as `items_from` reads them. The parser rejects any other value. */
+function itemList(value: string): unknown {
+  try {
+    const list = parseExactJson(Buffer.from(value));
+    if (!Array.isArray(list)) return value;
+    return list.map((item) => (typeof item === "string" ? item : JSON.stringify(item)));
+  } catch {
+    return value;
+  }
 }
 
 function fillScript(text: string, field: string, here: Here): string {
@@ -134,7 +159,7 @@ const rejected = (field: string, { parameter, where }: Hazard): BadPlaceholder =
 const hasOwnPlaceholders = ([first]: readonly string[]): boolean =>
   first === "files" || first === "stdin" || first === "payload";
 
-function valueAt(placeholder: string, name: string, { path, values }: Here): string {
+function valueAt(placeholder: string, name: string, { path, values, whole }: Here): string {
   const field = path.join(".");
   const value = values.get(name);
   if (value === undefined) {
@@ -145,6 +170,12 @@ function valueAt(placeholder: string, name: string, { path, values }: Here): str
     throw new BadPlaceholder(
       specError(name, `must not contain ":", because it is used in ${field}`),
     );
+  }
+  const takesItems = path[0] === "command" && mapping(whole?.["array"])["placeholders"];
+  const forItem = takesItems ? placeholderIn(value) : undefined;
+  if (forItem !== undefined) {
+    const message = `must not contain ${forItem}, which the item would replace in ${field}`;
+    throw new BadPlaceholder(specError(name, message, `read it from NL_PARAM_${name}`));
   }
   return value;
 }
@@ -186,7 +217,7 @@ const plainValue = (text: string): unknown => {
 /** The fields of `entrypoint` and `command` that a program evaluates. */
 type Code = ReadonlyMap<string, { readonly program: string; readonly isScript: boolean }>;
 
-function codeAt({ entrypoint, command }: Readonly<Record<string, unknown>>): Code {
+export function codeAt({ entrypoint, command }: Readonly<Record<string, unknown>>): Code {
   const listed = (name: string, words: unknown) =>
     Array.isArray(words) ? words.map((word, at) => ({ field: `${name}.${at}`, word })) : [];
   const all = [...listed("entrypoint", entrypoint), ...listed("command", command)];

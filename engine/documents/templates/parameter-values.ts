@@ -45,10 +45,6 @@ function unknownParameter(name: string, names: readonly string[], noun: string):
   );
 }
 
-/** Converts a value to a string, the only form that a command line can supply. */
-export const valueText = (value: unknown): string =>
-  typeof value === "string" ? value : JSON.stringify(value);
-
 /** Null if the value is valid for the parameter. */
 export function valueError(parameter: Parameter, value: string): string | null {
   return isFine(parameter, value)
@@ -59,7 +55,7 @@ export function valueError(parameter: Parameter, value: string): string | null {
 function isFine({ type, choices }: Parameter, value: string): boolean {
   switch (type) {
     case "integer":
-      return /^-?\d+$/.test(value) && Number.isSafeInteger(Number(value));
+      return /^-?\d+$/.test(value);
     case "number":
       return /^-?(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][-+]?\d+)?$/.test(value);
     case "boolean":

@@ -5,6 +5,7 @@ import { parseJobSpec, pathsOfNumbers } from "../jobs/parse-job-spec.ts";
 import { type SpecError, specError } from "../jobs/spec-error.ts";
 import { validateSpec } from "../jobs/spec-rules.ts";
 import { BadPlaceholder, type Filling, fillPlaceholders } from "./fill-placeholders.ts";
+import { fixedFieldError } from "./fixed-fields.ts";
 import { type Values, valuesOf } from "./parameter-values.ts";
 import { variableOf } from "./placeholder.ts";
 import { isFlowTemplate, type Parameter, type Template } from "./template.ts";
@@ -57,9 +58,12 @@ export function sampleOf({ type, choices, default: value }: Parameter): string {
 const isFreeText = ({ type, choices }: Parameter): boolean =>
   type === "string" || type === "json" || choices.some((choice) => /[^\w.,:/@+=-]/.test(choice));
 
-function jobWith({ job, parameters }: Template, values: Values): Result<JobSpec, SpecError> {
+function jobWith(template: Template, values: Values): Result<JobSpec, SpecError> {
+  const { job, parameters, payload, written } = template;
+  const fixed = fixedFieldError({ ...job, parameters, payload });
+  if (fixed !== null) return err(fixed);
   const filled = fillJob(job, { parameters, values, whole: job });
-  return filled.ok ? parseJobSpec(filled.value) : filled;
+  return filled.ok ? parseJobSpec(filled.value, written) : filled;
 }
 
 type Fields = Template["job"];

@@ -1,10 +1,13 @@
 import { z } from "zod";
 import { isMapping } from "../../lib/is-mapping.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
-import type { Written } from "../document-error.ts";
+import { type Written, writtenUnder } from "../document-error.ts";
+import { mapping } from "../flows/each-job.ts";
 import { firstIssue } from "../jobs/parse-job-spec.ts";
 import { type SpecError, specError } from "../jobs/spec-error.ts";
-import { valueError, valueText } from "./parameter-values.ts";
+import { writtenInJson } from "../json-document.ts";
+import { valueError } from "./parameter-values.ts";
+import { defaultText, withWrittenValues } from "./written-values.ts";
 
 /** Imports zod, as `parse-job-spec.ts` does: load it lazily. */
 
@@ -29,6 +32,7 @@ export type Template = {
   readonly payload: string;
   /** The fields of a job or a flow, with placeholders in their values. */
   readonly job: Readonly<Record<string, unknown>>;
+  readonly written: Written;
 };
 
 const NAME = /^[A-Za-z][A-Za-z0-9_]{0,39}$/;
@@ -67,12 +71,10 @@ export function parseTemplate(
   if (payload !== "stdin" && !payload.startsWith("/")) {
     return err(specError("payload", "must be stdin or the path of a file", "payload: /work/input"));
   }
-  const changed = changedDefault(result.data.parameters, written);
-  if (changed !== null) return err(changed);
-  const parameters = readParameters(result.data.parameters);
+  const parameters = readParameters(result.data.parameters, written);
   if (!parameters.ok) return parameters;
   const { description: _, parameters: __, payload: ___, ...job } = input;
-  const template = { description, payload, parameters: parameters.value, job };
+  const template = { description, payload, parameters: parameters.value, job, written };
   return isFlowTemplate(template) && payload !== "stdin"
     ? err(specError("payload", "cannot be combined with jobs", "use a parameter instead"))
     : ok(template);
@@ -99,26 +101,17 @@ export const declarationOf = ({ default: value, ...rest }: Parameter): object =>
 
 /** A document that `parseTemplate` reads as this template. */
 export function definitionOfTemplate(template: Template): Record<string, unknown> {
-  const { job, payload, parameters } = template;
-  return { ...job, payload, parameters: parameters.map(declarationOf) };
-}
-
-/** YAML reads `3.10` and `007` as numbers, which would reach the job as 3.1 and 7. */
-function changedDefault(
-  given: readonly z.infer<typeof parameterSchema>[],
-  written: Written,
-): SpecError | null {
-  for (const [at, { type, default: value }] of given.entries()) {
-    if (typeof value !== "number" || (type !== "string" && type !== "choice")) continue;
-    const text = written(["parameters", `${at}`, "default"]) ?? `${value}`;
-    if (text === `${value}`) continue;
-    return specError(`parameters.${at}.default`, `is the number ${value}`, `quote it: "${text}"`);
-  }
-  return null;
+  const { job, payload, parameters, written } = template;
+  return {
+    ...mapping(withWrittenValues(job, written)),
+    payload,
+    parameters: parameters.map(declarationOf),
+  };
 }
 
 function readParameters(
   given: readonly z.infer<typeof parameterSchema>[],
+  written: Written,
 ): Result<readonly Parameter[], SpecError> {
   if (given.length > PARAMETERS_MAX) {
     return err(
@@ -132,7 +125,8 @@ function readParameters(
   const parameters: Parameter[] = [];
   for (const [at, one] of given.entries()) {
     const { default: value, required, ...rest } = one;
-    const text = value === undefined ? null : valueText(value);
+    const source = writtenUnder(written, "parameters", `${at}`, "default");
+    const text = value === undefined ? null : defaultText(one.type, value, source);
     const whole = { ...rest, default: text, required: required ?? text === null };
     const error = parameterError(whole, parameters);
     if (error !== null) {
@@ -170,9 +164,7 @@ function parameterError(one: Parameter, before: readonly Parameter[]): SpecError
 export function readTemplate(definition: string): Result<Template, SpecError> {
   try {
     const input: unknown = JSON.parse(definition);
-    if (isMapping(input)) {
-      return parseTemplate(input as Readonly<Record<string, unknown>>);
-    }
+    if (isMapping(input)) return parseTemplate(input, writtenInJson(definition));
   } catch {
     // Reported below, like any other value that is not a mapping.
   }

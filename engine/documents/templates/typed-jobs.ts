@@ -4,11 +4,11 @@ import { type NlError, nlError } from "../../model/error-code.ts";
 import { TYPE_LABEL, VERSION_LABEL } from "../../model/template-labels.ts";
 import { specToMessage } from "../../model/wire/spec-message.ts";
 import { definitionOf } from "../../records/definition.ts";
-import type { SpecDocument, Written } from "../document-error.ts";
+import { type SpecDocument, type Written, writtenUnder } from "../document-error.ts";
 import { mapping } from "../flows/each-job.ts";
 import { type SpecError, specError } from "../jobs/spec-error.ts";
-import { valueText } from "./parameter-values.ts";
 import type { Template } from "./template.ts";
+import { valueText } from "./written-values.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -107,9 +107,10 @@ export async function typedJob(
     const message = `template ${type} is a flow, not a single job`;
     return wrong(specError("type", message, `nl flow run --type ${type}`));
   }
+  const payloadSource = writtenUnder(written, ...path, "payload");
   const spec = renderTemplate(template, {
-    parameters: givenTexts(parameters, (inner) => written([...path, ...inner])),
-    payload: payload === undefined ? null : Buffer.from(valueText(payload)),
+    parameters: givenTexts(parameters, writtenUnder(written, ...path)),
+    payload: payload === undefined ? null : Buffer.from(valueText(payload, payloadSource)),
   });
   if (!spec.ok) return wrong(inDocument(spec.error, template, parameters));
   const fields = definitionOf(specToMessage(spec.value));
@@ -122,10 +123,10 @@ export async function typedJob(
 /** The values in a `parameters` mapping, as they were written. */
 export const givenTexts = (parameters: Fields, written: Written): Record<string, string> =>
   Object.fromEntries(
-    Object.entries(parameters).map(([name, value]) => {
-      const text = typeof value === "number" ? written(["parameters", name]) : null;
-      return [name, text ?? valueText(value)];
-    }),
+    Object.entries(parameters).map(([name, value]) => [
+      name,
+      valueText(value, writtenUnder(written, "parameters", name)),
+    ]),
   );
 
 export const labelsOfType = (type: string, version: string): Fields => ({

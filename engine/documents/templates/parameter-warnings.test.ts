@@ -1,0 +1,45 @@
+import { expect, test } from "bun:test";
+import { parameterWarnings } from "./parameter-warnings.ts";
+
+const parameters = [{ name: "region" }];
+
+test.each([
+  [{ run: 'echo "$region" $region' }, "run: $region does not get the value of the parameter"],
+  [{ run: "echo ${regoin}" }, "run: ${regoin} is not a parameter; did you mean ${region}?"],
+  [{ run: "echo $((region + 1))" }, "run: the variable region is not the parameter"],
+  [{ run: "sh -c 'echo ${region:-eu}'" }, "run: the variable region is not the parameter"],
+  [{ command: ["bash", "-c", "echo $region"] }, "command.2: $region does not"],
+  [{ command: ["echo", "$region"] }, "command.1: $region does not"],
+  [{ image: "etl:${region:-eu}" }, "image: ${region:-…} stays text"],
+  [{ finally: { a: { run: "echo $region" } } }, "finally.a.run: $region does not"],
+])("warns once about %j", (fields, warning) => {
+  expect(parameterWarnings({ parameters, ...fields })).toEqual([expect.stringContaining(warning)]);
+});
+
+test.each([
+  { run: "echo ${region} ${region%x} $regions ${REGION} $NL_PARAM_region # $region" },
+  { run: "echo \\$region; jq --arg region ${region} '$region'" },
+  { run: "region=${region}; echo $region" },
+  { run: "region=${region} sh -c 'echo $region'" },
+  { run: "for regin in a; do echo ${regin}; done" },
+  { run: "#!/usr/bin/perl\nprint $region" },
+  { run: "echo $region", env: { region: "${region}" } },
+  { defaults: { env: { region: "eu" } }, jobs: { a: { run: "echo $region" } } },
+  { command: ["perl", "-e", "print $region"], files: { "/work/x": "$region" } },
+])("has no warning about %j", (fields) => {
+  expect(parameterWarnings({ parameters, ...fields })).toEqual([]);
+});
+
+test("each template and schedule of a file has its own parameters", () => {
+  const jobs = { a: { run: "echo $region" } };
+
+  const warnings = parameterWarnings({
+    templates: { t: { parameters, jobs } },
+    schedules: { with: { parameters, jobs }, without: { jobs } },
+  });
+
+  expect(warnings.map((warning) => warning.split(":")[0])).toEqual([
+    "templates.t.jobs.a.run",
+    "schedules.with.jobs.a.run",
+  ]);
+});

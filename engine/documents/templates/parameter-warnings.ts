@@ -1,0 +1,104 @@
+import { nearest } from "../../lib/nearest.ts";
+import { readInterpreter } from "../../model/script-file.ts";
+import { STEP_PARTS } from "../flows/each-job.ts";
+import { codeAt } from "./fill-placeholders.ts";
+import { type ParameterizedJob, parameterizedJobs } from "./parameterized-jobs.ts";
+import { MODIFIED, PLACEHOLDER, variableOf } from "./placeholder.ts";
+import { jobVariables, scanScript } from "./script-variables.ts";
+
+type Scope = {
+  readonly names: ReadonlySet<string>;
+  readonly isVariable: (name: string) => boolean;
+  /** The parameter that an unknown name is probably a misspelling of. */
+  readonly suggest: (name: string) => string | null;
+};
+
+/** Further warnings are dropped, and further unknown names are not compared with the parameters. */
+const WARNINGS_MAX = 20;
+const SUGGESTIONS_MAX = 200;
+
+/** Steps are visited on their own, and programs have their own syntax in the other fields. */
+const SKIPPED = [...STEP_PARTS, "defaults", "description", "files", "stdin", "payload"];
+
+/** What looks like a use of a parameter in any kind of file, but does not get its value. */
+export function parameterWarnings(document: unknown): readonly string[] {
+  const jobs = parameterizedJobs(document);
+  const budget = { suggestions: SUGGESTIONS_MAX };
+  // Steps, defaults and anchors share scripts, so any job's variable silences a warning.
+  const variables = new Set(jobs.flatMap(({ fields }) => [...jobVariables(fields)]));
+  const warnings = jobs.flatMap((job) =>
+    jobWarnings(job, {
+      names: job.names,
+      isVariable: (name) => variables.has(name),
+      suggest: (name) => (budget.suggestions-- > 0 ? nearest(name, job.names) : null),
+    }),
+  );
+  return [...new Set(warnings)].slice(0, WARNINGS_MAX);
+}
+
+function jobWarnings({ fields, path, isStep }: ParameterizedJob, scope: Scope): readonly string[] {
+  const code = codeAt(fields);
+  const visit = (value: unknown, field: string): readonly string[] => {
+    if (typeof value === "object" && value !== null) {
+      return Object.entries(value).flatMap(([key, inner]) => visit(inner, `${field}.${key}`));
+    }
+    if (typeof value !== "string" || !value.includes("$")) return [];
+    const isScript = field === "run" || code.get(field)?.isScript === true;
+    if (!isScript && code.has(field)) return [];
+    const sentences = isScript ? scriptWarnings(value, scope) : textWarnings(value, scope);
+    return sentences.map((sentence) => `${[...path, field].join(".")}: ${sentence}`);
+  };
+  return Object.entries(fields)
+    .filter(([field]) => !SKIPPED.includes(field) && (isStep || field !== "parameters"))
+    .flatMap(([field, value]) => visit(value, field));
+}
+
+const NESTED_SCRIPT = /sh -\w{0,9}c '([^']*)'/g;
+const ARITHMETIC = /\$\(\(([^)]{0,999})/g;
+
+function scriptWarnings(script: string, scope: Scope): readonly string[] {
+  if (readInterpreter(script)?.shellIndex === null) return [];
+  const { references, assignments } = scanScript(script);
+  const isUnset = (name: string): boolean => !assignments.has(name) && !scope.isVariable(name);
+  const isIgnored = (name: string): boolean => scope.names.has(name) && isUnset(name);
+  const captured = (pattern: RegExp, text = script): readonly string[] =>
+    [...text.matchAll(pattern)].map(([, group = ""]) => group);
+  const bare = [...references].map((reference) => reference.slice(1));
+  const misspelt = [...references].flatMap((reference) => {
+    const name = reference.slice(2);
+    // The variables of an image or of the shell are usually in upper case.
+    const isCandidate = /^\$\{[a-z]/.test(reference) && !scope.names.has(name) && isUnset(name);
+    const close = isCandidate ? scope.suggest(name) : null;
+    return close === null ? [] : `\${${name}} is not a parameter; did you mean \${${close}}?`;
+  });
+  const inner = [
+    ...captured(ARITHMETIC).flatMap((text) => captured(/(?<![\w{])([A-Za-z]\w*)/g, text)),
+    ...captured(NESTED_SCRIPT).flatMap(unsetVariables),
+  ];
+  return [
+    ...bare.filter(isIgnored).map(bareWarning),
+    ...misspelt,
+    ...[...new Set(inner)]
+      .filter((name) => isIgnored(name) && !script.includes(`${name}=`))
+      .map((name) => `the variable ${name} is not the parameter; write $${variableOf(name)}`),
+  ];
+}
+
+function unsetVariables(script: string): readonly string[] {
+  const { references, assignments } = scanScript(script.replace(PLACEHOLDER, ""));
+  const names = [...references].map((reference) => reference.replace(/^\$\{?/, ""));
+  return names.filter((name) => !assignments.has(name));
+}
+
+function textWarnings(text: string, { names, isVariable }: Scope): readonly string[] {
+  const isIgnored = (name: string): boolean => names.has(name) && !isVariable(name);
+  const bare = [...text.matchAll(/\$(\w+)/g)].map(([, name = ""]) => name);
+  const modified = [...text.matchAll(MODIFIED)].filter(([, , name = ""]) => isIgnored(name));
+  return [
+    ...bare.filter(isIgnored).map(bareWarning),
+    ...modified.map(([start]) => `${start}…} stays text, because modifiers work only in scripts`),
+  ];
+}
+
+const bareWarning = (name: string): string =>
+  `$${name} does not get the value of the parameter; write \${${name}}`;
