@@ -4,6 +4,7 @@ import type { Assignment } from "../state/command.ts";
 import { QUOTA, type Quota, quotaOf, quotaSubjectsOf } from "../state/quotas/quota.ts";
 import type { Capacity } from "./capacity.ts";
 import { closedTo } from "./feasibility.ts";
+import { machineSlots } from "./machine-slots.ts";
 
 const NONE: readonly string[] = [];
 
@@ -14,6 +15,9 @@ const NONE: readonly string[] = [];
  */
 export class FairShare {
   readonly #view: ClusterView;
+  readonly #capacities: readonly Capacity[];
+  /** By array. */
+  readonly #machineSlots = new Map<string, number>();
   readonly #quotas: ReadonlyMap<string, Quota>;
   /** Jobs assigned by this plan and by the one still being committed. */
   readonly #given = new Map<string, number>();
@@ -23,6 +27,7 @@ export class FairShare {
 
   constructor(view: ClusterView, capacities: readonly Capacity[], inFlight: readonly Assignment[]) {
     this.#view = view;
+    this.#capacities = capacities;
     this.#quotas = view.records(QUOTA);
     this.#jobsPerShare = this.#quotas.size === 0 ? null : this.#jobsForOne(capacities);
     for (const { jobId } of inFlight) {
@@ -80,7 +85,15 @@ export class FairShare {
   }
 
   #freeParallel(job: Job): number {
-    return freeParallel(this.#view, job) - (this.#given.get(arrayOf(job)) ?? 0);
+    const array = job.links?.array ?? "";
+    if (array === "") return Number.POSITIVE_INFINITY;
+    const slots = this.#machineSlots.get(array) ?? machineSlots(job, this.#capacities);
+    this.#machineSlots.set(array, slots);
+    const free = Math.min(
+      freeParallel(this.#view, job),
+      slots - this.#view.owners.runningElements(array),
+    );
+    return free - (this.#given.get(array) ?? 0);
   }
 
   #freeQuota(subject: string): number {

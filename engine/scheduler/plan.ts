@@ -14,6 +14,7 @@ import { FreeCapacity } from "./free-capacity.ts";
 import { HeldBackJobs } from "./inputs/held-back-jobs.ts";
 import { type Head, JobsInOrder } from "./jobs-in-order.ts";
 import { bestOf, closestTo, commonScore } from "./ranking.ts";
+import { Turns } from "./turns.ts";
 
 export type PlanInput = {
   readonly view: ClusterView;
@@ -69,7 +70,7 @@ type Draft = {
 };
 
 /**
- * Decides which pending jobs start where, in strict order: priority, then submission. A job that
+ * Decides which pending jobs start where, by priority, then submission, except for `Turns`. A job that
  * fits nowhere now reserves the node that is closest to fitting it, so that later, smaller jobs use
  * only the other nodes and cannot starve it.
  */
@@ -108,10 +109,34 @@ function fill(draft: Draft): void {
     suit: (row) => draft.freeCapacity.suit(row),
     mayHaveMore: (job) => draft.shares.mayHaveMore(job),
   });
+  const turns = new Turns(draft.input.view, draft.input.now);
   for (let head = jobs.next(); head !== undefined; head = jobs.next()) {
-    if (settle(draft, head)) jobs.goOn(head);
+    if (!turns.isServed(head.job)) lendPosition(draft, turns, head.job);
+    if (isFull(draft)) return;
+    if (takeTurn(draft, turns, { head, position: head.job })) jobs.goOn(head);
     if (isFull(draft)) return;
   }
+}
+
+/** Settles the jobs of the same owner whose turn comes before that of the job at `position`. */
+function lendPosition(draft: Draft, turns: Turns, position: QueuedJob): void {
+  for (let head = turns.next(position); head && !isFull(draft); head = turns.next(position)) {
+    if (isOpen(draft, head.demand)) takeTurn(draft, turns, { head, position });
+    if (turns.isServed(head.job)) turns.advance(head);
+  }
+}
+
+/** Settles a job once. Only a slot or a reservation counts as its turn. */
+function takeTurn(
+  draft: Draft,
+  turns: Turns,
+  { head, position }: { readonly head: Head; readonly position: QueuedJob },
+): boolean {
+  if (turns.isServed(head.job)) return true;
+  const { keptCount } = draft;
+  const isSettled = settle(draft, head, position);
+  if (draft.placed.has(head.job.id) || draft.keptCount > keptCount) turns.serve(head.job);
+  return isSettled;
 }
 
 const isFull = ({ freeCapacity: capacities, assignments, input }: Draft): boolean =>
@@ -126,13 +151,16 @@ function isOpen(draft: Draft, demand: Least): boolean {
 
 const mayKeep = ({ keptCount, input }: Draft): boolean => keptCount < input.limits.keptMax;
 
-/** Places the job or reserves a node. False if there is no node for it or for similar jobs. */
-function settle(draft: Draft, { job, demand, others }: Head): boolean {
+/**
+ * Places the job or reserves a node, as if it stood where `position` does in the queue. False if
+ * there is no node for it or for similar jobs.
+ */
+function settle(draft: Draft, { job, demand, others }: Head, position: QueuedJob): boolean {
   if (draft.inFlight.has(job.id) || draft.placed.has(job.id)) return true;
   if (draft.input.hasInputs?.(job) === false) return true;
   const isHeldBack = draft.heldBack.closedNodes(job).length > 0;
   if (isHeldBack && draft.unplaceable.has(others)) return true;
-  draft.queued.reserveBefore(job, (earlier) => reserve(draft, earlier));
+  draft.queued.reserveBefore(position, (earlier) => reserve(draft, earlier));
   if (!draft.shares.mayHaveMore(job)) return false;
   if (tryAssign(draft, job, demand) || keep(draft, job, demand)) return true;
   if (isHeldBack) draft.unplaceable.add(others);

@@ -21,6 +21,7 @@ import {
 import { awaitedItems } from "./inputs/awaited-items.ts";
 import { HeldBackJobs } from "./inputs/held-back-jobs.ts";
 import { inputObstacle } from "./inputs/input-obstacle.ts";
+import { machineSlots } from "./machine-slots.ts";
 import { MissingUnits } from "./missing-units.ts";
 
 /** Why a job is waiting: a summary, and the obstacle on each node. */
@@ -68,7 +69,11 @@ export class WhyWaiting {
       this.#awaitedInput(job) ?? awaitedItems(this.#input, job) ?? startProgress(view, job);
     if (node !== null) return { words: node, position: 0, nodes: [] };
     if (job.state !== "pending") return null;
-    const kept = keptBy(view, job, now) ?? keptByQuota(view, job) ?? keptByArray(view, job);
+    const kept =
+      keptBy(view, job, now) ??
+      keptByQuota(view, job) ??
+      keptByArray(view, job) ??
+      this.#keptByMachines(job);
     if (kept !== null) return { words: kept, position: 0, nodes: [] };
     const { isForCapacity, ...reasons } = this.#reasonsForJob(job);
     return { ...reasons, position: isForCapacity ? view.countAhead(jobId, now) + 1 : 0 };
@@ -91,6 +96,15 @@ export class WhyWaiting {
     this.#inputs.set(spec, known);
     if (!known.has(principal)) known.set(principal, inputObstacle(this.#input, job)?.words ?? null);
     return known.get(principal) ?? null;
+  }
+
+  #keptByMachines(job: Job): string | null {
+    const array = job.links?.array ?? "";
+    if (array === "") return null;
+    this.#capacities ??= capacitiesOf({ ...this.#input, inFlight: [] });
+    const slots = machineSlots(job, this.#capacities);
+    if (this.#input.view.owners.runningElements(array) < slots) return null;
+    return `its array uses all slots of its machines (${slots}); to run more at once, use -j N`;
   }
 
   #reasonsForJob(job: Job): Reasons {

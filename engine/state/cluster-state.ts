@@ -237,7 +237,9 @@ export interface ClusterView {
   /** Finished jobs in order of completion; those loaded from a snapshot are in submission order. */
   finished(): IterableIterator<Job>;
   /** Current job counts per user. */
-  readonly owners: Pick<JobOwners, "of" | "all" | "runningElements">;
+  readonly owners: Pick<JobOwners, "of" | "all" | "runningElements"> & {
+    readonly turns: Pick<JobOwners["turns"], "newest" | "lastTurn">;
+  };
   readonly waits: Pick<JobWaits, "forItems" | "overdue">;
   readonly blobs: Omit<BlobIndex, "noteBlob" | "noteJob">;
   /** The total size of the distinct specs of all stored jobs. */

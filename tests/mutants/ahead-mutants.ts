@@ -76,8 +76,8 @@ export const AHEAD_MUTANTS: readonly Mutant[] = [
   }),
   node("A8", "a queue is filled although an earlier job waits for its slots", {
     file: PLAN,
-    find: "if (!isInTheWay) continue;",
-    replace: "if (!isInTheWay || queuePriority(job) >= 0) continue;",
+    find: "of this.#inTheWay(job, demand, queues))",
+    replace: "of this.#inTheWay(job, demand, queues.slice(0, 0)))",
   }),
   node("A9", "a once job is assigned ahead", { file: RULES, find: "!spec.once &&", replace: "" }),
   node("A10", "queued attempts stay in the way of a higher priority", {

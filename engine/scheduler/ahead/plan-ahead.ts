@@ -16,6 +16,7 @@ import { closedTo, permanentObstacle } from "../feasibility.ts";
 import type { HeldBackJobs } from "../inputs/held-back-jobs.ts";
 import { JobsInOrder } from "../jobs-in-order.ts";
 import type { PlanInput } from "../plan.ts";
+import { Turns } from "../turns.ts";
 
 /** The number of short attempts that ended in the last `windowMillis`, by node and slot key. */
 export type Turnover = {
@@ -59,6 +60,8 @@ const FILL = 1 / 2;
 const EXCESS = 2;
 /** A slot that has been held for this many turnover windows is not about to become free. */
 const LONG_HOLD_WINDOWS = 2;
+/** A job that has waited for its turn for this many windows is worth an idle slot. */
+const TURN_WINDOWS = 2;
 /** If this many kinds of jobs wait without a queue, the remaining ones are not considered. */
 const KINDS_MAX = 256;
 
@@ -95,7 +98,10 @@ class AheadDraft {
   plan(): AheadPlan {
     for (const queue of this.#queues) this.#review(queue);
     for (const queue of this.#queues) if (queue.queued.length > 0) this.#outrank(queue.job);
-    if (this.#queues.length > 0) this.#fill();
+    if (this.#queues.length > 0) {
+      this.#yieldTurns();
+      this.#fill();
+    }
     return { assignments: this.#assignments, recalls: [...this.#recalls] };
   }
 
@@ -118,6 +124,30 @@ class AheadDraft {
     const awaitsRecall = queued.some(({ id }) => view.attempt(id)?.isRecalled);
     const mustEmpty = isOverfull || isStuck || isClosed || awaitsRecall;
     if (mustEmpty || shares.isAboveShare(job)) queue.isOpen = false;
+  }
+
+  /** A queue that is refilled never frees a slot, so one runs empty for a job whose turn it is. */
+  #yieldTurns(): void {
+    const { view, now, turnover, hasInputs = () => true } = this.#input;
+    const turns = new Turns(view, now);
+    const keys = new Set<string | null>(this.#queues.map(({ key }) => key));
+    const isOverdue = (job: QueuedJob): boolean =>
+      now - job.submittedAt >= TURN_WINDOWS * (turnover?.windowMillis ?? 0) &&
+      !this.#filled.placed.has(job.id) &&
+      !keys.has(slotKeyOf(job, 1)) &&
+      hasInputs(job);
+    const yielding = new Set<string>();
+    for (const queue of this.#queues) {
+      if (yielding.has(queue.key)) continue;
+      const isAwaited = turns
+        .before(queue.job)
+        .some(
+          ({ job, demand }) => isOverdue(job) && this.#inTheWay(job, demand, [queue]).length > 0,
+        );
+      if (!isAwaited) continue;
+      yielding.add(queue.key);
+      queue.isOpen = false;
+    }
   }
 
   #fill(): void {
@@ -182,16 +212,7 @@ class AheadDraft {
 
   /** No later job may be queued for a slot that this job waits for. */
   #yieldTo(job: QueuedJob, demand: Demand, queues = this.#queues): void {
-    const { shares, units } = this.#filled;
-    if (units.areExhaustedFor(demand.requirements)) return;
-    const reached = shares.limitsReached(job);
-    for (const queue of this.#openTo(job, queues)) {
-      const isInTheWay =
-        reached.length > 0
-          ? reached.every((limit) => shares.countsAgainst(queue.job, limit))
-          : permanentObstacle(queue.capacity, demand) === null &&
-            units.fitting([queue.capacity], demand.requirements).length > 0;
-      if (!isInTheWay) continue;
+    for (const queue of this.#inTheWay(job, demand, queues)) {
       queue.isOpen = false;
       if (queuePriority(job) <= queuePriority(queue.job)) continue;
       this.#recall(
@@ -199,6 +220,19 @@ class AheadDraft {
         queue.queued.filter((member) => isBefore(job, member.job)),
       );
     }
+  }
+
+  /** The queues that hold slots for which the job waits. */
+  #inTheWay(job: QueuedJob, demand: Demand, queues: readonly Queue[]): readonly Queue[] {
+    const { shares, units } = this.#filled;
+    if (units.areExhaustedFor(demand.requirements)) return [];
+    const reached = shares.limitsReached(job);
+    return this.#openTo(job, queues).filter((queue) =>
+      reached.length > 0
+        ? reached.every((limit) => shares.countsAgainst(queue.job, limit))
+        : permanentObstacle(queue.capacity, demand) === null &&
+          units.fitting([queue.capacity], demand.requirements).length > 0,
+    );
   }
 
   #recall(queue: Queue, members: readonly QueueMember[]): void {

@@ -4,6 +4,7 @@ import { isElement } from "../flows/job-relations.ts";
 import { isQueued } from "../jobs/attempts/assigned-ahead.ts";
 import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
 import { quotaSubjectsOf } from "../quotas/quota.ts";
+import { OwnerTurns } from "./owner-turns.ts";
 
 /** Jobs of one user, or of one project. */
 export type OwnersJobs = {
@@ -20,6 +21,7 @@ const NOTHING: OwnersJobs = { live: 0, running: 0 };
  * state store.
  */
 export class JobOwners {
+  readonly turns = new OwnerTurns();
   readonly #jobs = new Map<string, { live: number; running: number }>();
 
   readonly #elements = new Map<JobId, number>();
@@ -43,6 +45,9 @@ export class JobOwners {
     const live = Number(isCounted(job)) - Number(before !== null && isCounted(before));
     const running = Number(isOnNode(job)) - Number(before !== null && isOnNode(before));
     this.#countJob(job, live, running);
+    if (running > 0) this.turns.take(job);
+    if (live < 0 && this.#jobs.has(job.principal)) this.turns.forgetArray(job);
+    else if (live < 0) this.turns.forgetOwner(job.principal);
   }
 
   /** The job of a queued attempt is assigned, but holds no slot. */

@@ -1,0 +1,36 @@
+import type { Job } from "../cluster-state.ts";
+
+/** The jobs of one owner that take a turn together: an array, or all others of one priority. */
+export const turnKey = (job: Job): string => job.links?.array || `${job.spec.priority}`;
+
+/**
+ * The order in which each owner's arrays and other jobs last got an attempt. Local to this process,
+ * and not stored: it only guides the scheduler. Mutable; owned by `JobOwners`.
+ */
+export class OwnerTurns {
+  readonly #owners = new Map<string, Map<string, number>>();
+  #newest = 0;
+
+  get newest(): number {
+    return this.#newest;
+  }
+
+  /** Higher for a more recent turn; 0 if there has been none. */
+  lastTurn(job: Job): number {
+    return this.#owners.get(job.principal)?.get(turnKey(job)) ?? 0;
+  }
+
+  take(job: Job): void {
+    const turns = this.#owners.get(job.principal) ?? new Map<string, number>();
+    this.#newest += 1;
+    this.#owners.set(job.principal, turns.set(turnKey(job), this.#newest));
+  }
+
+  forgetArray({ principal, id }: Job): void {
+    this.#owners.get(principal)?.delete(id);
+  }
+
+  forgetOwner(principal: string): void {
+    this.#owners.delete(principal);
+  }
+}
