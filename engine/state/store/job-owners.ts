@@ -1,5 +1,5 @@
 import type { JobId } from "../../model/ids.ts";
-import type { Attempt, Job } from "../cluster-state.ts";
+import type { Attempt, Job, QueuedJob } from "../cluster-state.ts";
 import { isElement } from "../flows/job-relations.ts";
 import { isQueued } from "../jobs/attempts/assigned-ahead.ts";
 import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
@@ -40,7 +40,7 @@ export class JobOwners {
     return this.#elements.get(array) ?? 0;
   }
 
-  note(before: Job | null, job: Job): void {
+  note(before: Job | null, job: QueuedJob): void {
     const isCounted = (one: Job): boolean => !isJobFinished(one) && !isElement(one);
     const live = Number(isCounted(job)) - Number(before !== null && isCounted(before));
     const running = Number(isOnNode(job)) - Number(before !== null && isOnNode(before));

@@ -1,7 +1,8 @@
-import type { Job } from "../cluster-state.ts";
+import type { QueuedJob } from "../cluster-state.ts";
+import { queuePriority } from "./pending-queue.ts";
 
 /** The jobs of one owner that take a turn together: an array, or all others of one priority. */
-export const turnKey = (job: Job): string => job.links?.array || `${job.spec.priority}`;
+export const turnKey = (job: QueuedJob): string => job.links?.array || `${queuePriority(job)}`;
 
 /**
  * The order in which each owner's arrays and other jobs last got an attempt. Local to this process,
@@ -16,17 +17,17 @@ export class OwnerTurns {
   }
 
   /** Higher for a more recent turn; 0 if there has been none. */
-  lastTurn(job: Job): number {
+  lastTurn(job: QueuedJob): number {
     return this.#owners.get(job.principal)?.get(turnKey(job)) ?? 0;
   }
 
-  take(job: Job): void {
+  take(job: QueuedJob): void {
     const turns = this.#owners.get(job.principal) ?? new Map<string, number>();
     this.#newest += 1;
     this.#owners.set(job.principal, turns.set(turnKey(job), this.#newest));
   }
 
-  forgetArray({ principal, id }: Job): void {
+  forgetArray({ principal, id }: QueuedJob): void {
     this.#owners.get(principal)?.delete(id);
   }
 
