@@ -8,6 +8,7 @@ import { NotePrinter } from "../jobs/notes/note-printer.ts";
 import { LIVE_STATES } from "../jobs/select/job-states.ts";
 import { displayLine } from "../print/display-line.ts";
 import { flowLine } from "./flow-lines.ts";
+import { reportStalledSteps } from "./report-stalled-steps.ts";
 
 type Waiting = { readonly world: World; readonly limit: WaitLimit };
 
@@ -45,6 +46,9 @@ async function followSteps(
   // The name may select a newer flow by the time this one finishes.
   const id = flow?.id ?? idOrName;
   using notes = new NotePrinter(world);
+  const ended = new AbortController();
+  const signal = AbortSignal.any([ended.signal, limit.signal]);
+  void reportStalledSteps(client, { flowId: id, world, signal });
   await Promise.all(
     steps.map(async (step) => {
       const { job } = step;
@@ -58,7 +62,7 @@ async function followSteps(
       notes.add(finished, { label: step.name, except: "outcome" });
       await notes.addElements(client, finished);
     }),
-  );
+  ).finally(() => ended.abort());
   return limit.signal.aborted ? null : (orFail(await client.getFlow(id)).flow ?? null);
 }
 
