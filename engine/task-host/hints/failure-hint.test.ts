@@ -46,6 +46,11 @@ const FULL = "No space left on device";
 const volumes = [{ source: "data", target: "/data", readOnly: false }];
 
 test.each<[string, Run, string]>([
+  [
+    "touch: /a: Read-only file system",
+    {},
+    "a job can write only to /tmp and its volumes: use --tmp SIZE or --volume SOURCE:DIR",
+  ],
   ["sh: 0: Cannot fork", {}, PIDS],
   ["sh: can't fork: Resource temporarily unavailable", {}, PIDS],
   ["bash: fork: retry: Resource temporarily unavailable", {}, PIDS],

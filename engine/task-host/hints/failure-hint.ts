@@ -24,6 +24,7 @@ const NO_PROCESS =
   /can(?:not|'t) fork|fork(?:\(\))?(?: failed)?: (?:retry|resource temporarily)|(?:spawn|pthread_create|new thread).*(?:EAGAIN|resource temporarily|failed)|can't start new thread|create (?:new )?(?:native|OS) thread|spawn thread|BlockingIOError: \[Errno 11\] Resource/i;
 const NO_DESCRIPTOR = /Too many open files(?! in system)|EMFILE/i;
 const NO_SPACE = /No space left on device|ENOSPC/i;
+const READ_ONLY = /Read-only file system|EROFS/;
 const NO_NETWORK =
   /Temporary failure in name resolution|Network is unreachable|Could not resolve host|bad address|Temporary failure resolving|EAI_AGAIN|ENETUNREACH|could not translate host name/i;
 const CONNECTION_FAILED =
@@ -50,11 +51,17 @@ export async function failureHint(ended: Ended): Promise<string> {
   if (ended.driver === "plain") return "";
   if (exit.hasFilledTmp) return limited("/tmp", tmpBytesOf(spec), "--tmp");
   return (
-    spaceHint(spec, matching(NO_SPACE)) ||
+    writeHint(spec, matching) ||
     networkHint(spec, matching) ||
     (ended.driver === "unshare" ? "" : filterHint(outcome, lines)) ||
     (await missingFileHint(ended, matching(NOT_FOUND)))
   );
+}
+
+function writeHint(spec: JobSpec, matching: (sign: RegExp) => string[]): string {
+  const readOnly =
+    "a job can write only to /tmp and its volumes: use --tmp SIZE or --volume SOURCE:DIR";
+  return spaceHint(spec, matching(NO_SPACE)) || (matching(READ_ONLY).length > 0 ? readOnly : "");
 }
 
 async function missingFileHint(
