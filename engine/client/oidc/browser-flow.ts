@@ -17,10 +17,27 @@ export async function browserFlow(provider: Provider): Promise<Result<string, Nl
   if (endpoint === null) return err(provider.unsupported("authorization code"));
   const state = randomUUID();
   const redirected = Promise.withResolvers<Fields>();
+  const redirectUri = (): string =>
+    `http://127.0.0.1:${(server.address() as AddressInfo).port}/callback`;
+  const loginUrl = (): string => {
+    const url = new URL(endpoint);
+    const query = {
+      ...provider.authorization,
+      response_type: "code",
+      redirect_uri: redirectUri(),
+      state,
+    };
+    for (const [name, value] of Object.entries(query)) url.searchParams.set(name, value);
+    return url.href;
+  };
   const server = createServer(({ url = "" }, response) => {
     const query = URL.parse(url, "http://127.0.0.1")?.searchParams;
     // Any page can send the browser here; only the provider knows the state.
     const isOurs = query?.get("state") === state;
+    if (isOurs && provider.dropRejectedScopes(Object.fromEntries(query))) {
+      response.writeHead(302, { location: loginUrl(), connection: "close" }).end();
+      return;
+    }
     response.writeHead(isOurs ? 200 : 404, { "content-type": "text/plain", connection: "close" });
     response.end(isOurs ? "You can close this page and return to nl login.\n" : "");
     if (isOurs) redirected.resolve(Object.fromEntries(query));
@@ -30,11 +47,8 @@ export async function browserFlow(provider: Provider): Promise<Result<string, Nl
   provider.options.signal.addEventListener("abort", stop);
   try {
     await once(server.listen(0, "127.0.0.1"), "listening");
-    const redirect_uri = `http://127.0.0.1:${(server.address() as AddressInfo).port}/callback`;
-    const url = new URL(endpoint);
-    const query = { ...provider.authorization, response_type: "code", redirect_uri, state };
-    for (const [name, value] of Object.entries(query)) url.searchParams.set(name, value);
-    provider.options.show(`open ${url.href}\n`);
+    const redirect_uri = redirectUri();
+    provider.options.show(`open ${loginUrl()}\n`);
     const { code, ...failure } = await redirected.promise;
     if (typeof code !== "string") return err(provider.rejection(failure));
     const answer = await provider.redeem({ grant_type: "authorization_code", code, redirect_uri });

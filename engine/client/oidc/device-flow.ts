@@ -15,6 +15,7 @@ export async function deviceFlow(provider: Provider): Promise<Result<string, NlE
   const endpoint = provider.endpoint("device_authorization");
   if (endpoint === null) return err(provider.unsupported("device authorization"));
   const begun = await provider.post(endpoint, provider.authorization);
+  if (provider.dropRejectedScopes(begun)) return deviceFlow(provider);
   // Google's name for the field predates the standard.
   const { device_code: code, user_code, verification_uri, verification_url } = begun;
   if (typeof code !== "string") return err(provider.rejection(begun));

@@ -25,11 +25,16 @@ export class Provider {
   readonly #metadata: Fields;
   /** PKCE, RFC 7636. Keycloak can require it in the device flow too; others ignore it there. */
   readonly #verifier = randomBytes(32).toString("base64url");
+  /** Dex and Okta send groups only for a scope of that name. */
+  #claimScopes: readonly string[];
 
   private constructor(identityProvider: IdentityProvider, options: LoginOptions, metadata: Fields) {
     this.#identityProvider = identityProvider;
     this.options = options;
     this.#metadata = metadata;
+    this.#claimScopes = (identityProvider.claims ?? []).filter(
+      (claim) => !SCOPES.includes(claim) && this.#lists("scopes_supported", claim),
+    );
   }
 
   /** Discovers the provider's endpoints, and runs a flow that returns an ID token. */
@@ -56,10 +61,10 @@ export class Provider {
     return typeof url === "string" ? url : null;
   }
 
-  /** The parameters that start a flow. Dex and Okta send groups only for a scope of that name. */
+  /** The parameters that start a flow. */
   get authorization(): Form {
     const { audience, claims = [] } = this.#identityProvider;
-    const scopes = [...SCOPES, ...claims.filter((claim) => this.#lists("scopes_supported", claim))];
+    const scopes = [...SCOPES, ...this.#claimScopes];
     const idToken = Object.fromEntries(claims.map((claim) => [claim, null]));
     const takesClaims = this.#metadata["claims_parameter_supported"] === true;
     return {
@@ -69,6 +74,18 @@ export class Provider {
       code_challenge_method: "S256",
       ...(takesClaims ? { claims: JSON.stringify({ id_token: idToken }) } : {}),
     };
+  }
+
+  /**
+   * Stops requesting claims as scopes if the response rejects a scope, and returns whether the flow
+   * should start again. Keycloak lists the scopes of the whole realm, but accepts only the client's.
+   */
+  dropRejectedScopes({ error, error_description: description }: Fields): boolean {
+    // Some versions of Keycloak report it as an invalid request.
+    const isRejected = error === "invalid_scope" || `${description}`.startsWith("Invalid scopes");
+    if (!isRejected || this.#claimScopes.length === 0) return false;
+    this.#claimScopes = [];
+    return true;
   }
 
   redeem(grant: Form): Promise<Fields> {
