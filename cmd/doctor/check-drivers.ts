@@ -1,8 +1,8 @@
 import { accessSync, constants } from "node:fs";
 import type { DriverStatus } from "../../engine/platform/task-host.ts";
-import { tryReadFile } from "../../engine/storage/small-files/try-read-file.ts";
 import { type Finding, failure, fine, warning } from "./finding.ts";
 import { asRoot, installCommand } from "./install-command.ts";
+import { userNamespaceFix } from "./user-namespace-fix.ts";
 
 const LIMITS = ["memory", "cpu", "pids"] as const;
 
@@ -57,23 +57,9 @@ function isForbidden(path: string): boolean {
 const PROGRAM_OF = { bubblewrap: "bwrap", unshare: "unshare", plain: "setpriv" } as const;
 
 function sandboxFix(name: keyof typeof PROGRAM_OF): string {
-  if (Bun.which(PROGRAM_OF[name]) === null) {
-    return installCommand(name === "bubblewrap" ? "bubblewrap" : "util-linux");
-  }
-  const switches = [
-    ["kernel.unprivileged_userns_clone", "0", "1"],
-    ["kernel.apparmor_restrict_unprivileged_userns", "1", "0"],
-    ["user.max_user_namespaces", "0", "15000"],
-  ] as const;
-  const off = switches.filter(([key, value]) => sysctl(key) === value);
-  return off.length === 0
-    ? ""
-    : asRoot(`sysctl -w ${off.map(([key, , wanted]) => `${key}=${wanted}`).join(" ")}`);
-}
-
-/** Returns null if this kernel does not have the setting. */
-function sysctl(key: string): string | null {
-  return tryReadFile(`/proc/sys/${key.replaceAll(".", "/")}`, "latin1")?.trim() ?? null;
+  const program = Bun.which(PROGRAM_OF[name]);
+  if (program === null) return installCommand(name === "bubblewrap" ? "bubblewrap" : "util-linux");
+  return userNamespaceFix(name === "bubblewrap" ? program : null);
 }
 
 function limitsFinding(first: DriverStatus | undefined): Finding {
