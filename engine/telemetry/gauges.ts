@@ -70,7 +70,7 @@ export function nodeGauges(register: Registry, figures: () => Figures): void {
 
 function latencyGauge(register: Registry, figures: () => Figures): void {
   const measured = new Set<string>();
-  new Gauge({
+  const gauge = new Gauge({
     name: "nl_latency_seconds",
     registers: [register],
     labelNames: ["of", "quantile"],
@@ -89,6 +89,8 @@ function latencyGauge(register: Registry, figures: () => Figures): void {
       }
     },
   });
+  // Prometheus reserves the label `quantile` for summaries, which also need a sum and a count.
+  Object.assign(gauge, { type: "untyped" });
 }
 
 function processGauges(register: Registry): void {
