@@ -40,6 +40,18 @@ test("version 2: without a memory limit, a kill for memory spares the other proc
   expect(read("nl", "h1", "j.1", "memory.oom.group")).toBe("0");
 });
 
+test("version 2: without the CPU controller, the other limits are set", () => {
+  writeFileSync(join(root, "cgroup.controllers"), "cpuset memory pids\n");
+
+  const cgroups = Cgroups.open("h1", root);
+  cgroups?.create("j.1", resources);
+
+  expect(cgroups?.limits).toEqual(["memory", "pids"]);
+  expect(read("cgroup.subtree_control")).toBe("+memory +pids");
+  expect(read("nl", "h1", "j.1", "memory.max")).toBe("67108864");
+  expect(fs.existsSync(join(root, "nl", "h1", "j.1", "cpu.max"))).toBe(false);
+});
+
 test("version 2: reads the kernel's counters", () => {
   writeFileSync(join(root, "cgroup.controllers"), "cpu memory pids");
   const task = Cgroups.open("h1", root)?.create("j.1", resources);

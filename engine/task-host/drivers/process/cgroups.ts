@@ -26,6 +26,8 @@ export type TaskCgroup = {
 /** The host's own cgroup, a sibling of its tasks' cgroups. */
 export const HOST_CGROUP = "host";
 
+const CONTROLLERS: readonly string[] = ["memory", "cpu", "pids"];
+
 const CPU_PERIOD_MICROS = 100_000;
 const MEMORY_MINIMUM_BYTES = 4 * 1024 * 1024;
 /** The sandbox's own processes: the one outside and the first one inside. */
@@ -50,11 +52,11 @@ export class Cgroups {
   readonly #isUnified: boolean;
   readonly #hasAllTotals: boolean;
 
-  private constructor(parents: readonly string[], isUnified: boolean) {
+  private constructor(parents: readonly string[], isUnified: boolean, limits = CONTROLLERS) {
     this.#parents = parents;
     this.#isUnified = isUnified;
     this.#hasAllTotals = hasAllTotals(cgroupPaths(parents, isUnified));
-    this.limits = ["memory", "cpu", "pids"];
+    this.limits = limits;
   }
 
   /** Returns null if this process cannot create cgroups (not root, or a restricted container). */
@@ -65,11 +67,12 @@ export class Cgroups {
   ): Cgroups | null {
     try {
       if (existsSync(join(root, "cgroup.controllers"))) {
-        const parent = openUnified(root, hostKey);
+        const controllers = unifiedControllers(root);
+        const parent = openUnified(root, hostKey, controllers);
         raiseWeight(join(root, "nl", "cpu.weight"), DEFAULT_WEIGHT, cores);
-        return new Cgroups([parent], true);
+        return new Cgroups([parent], true, controllers);
       }
-      const controllers = ["memory", "cpu", "pids"];
+      const controllers = [...CONTROLLERS];
       if (!controllers.every((name) => existsSync(join(root, name, "cgroup.procs")))) return null;
       if (hasSeparateAccounting(root)) controllers.push("cpuacct");
       const parents = controllers.map((name) => join(root, name, "nl", hostKey));
@@ -130,7 +133,9 @@ export class Cgroups {
         [0, "memory.max", memory],
         // Without a limit, the kernel kills a single process, as it does in a shell.
         [0, "memory.oom.group", Number.isFinite(resources.memoryBytes) ? "1" : "0"],
-        [0, "cpu.max", `${quota} ${CPU_PERIOD_MICROS}`],
+        ...(this.limits.includes("cpu")
+          ? [[0, "cpu.max", `${quota} ${CPU_PERIOD_MICROS}`] as const]
+          : []),
         [0, "pids.max", pids],
       ];
     }
@@ -167,12 +172,21 @@ export class Cgroups {
   }
 }
 
+/** Before version 252, systemd delegates only `memory` and `pids` to a user. */
+function unifiedControllers(root: string): readonly string[] {
+  const [available = ""] = readLines(join(root, "cgroup.controllers"));
+  return CONTROLLERS.filter((name) => name !== "cpu" || available.split(" ").includes(name));
+}
+
 /** Controllers must be enabled at every level, and only leaves can hold processes. */
-function openUnified(root: string, hostKey: string): string {
+function openUnified(root: string, hostKey: string, controllers: readonly string[]): string {
   const parent = join(root, "nl", hostKey);
   mkdirSync(parent, { recursive: true });
   for (const level of [root, join(root, "nl"), parent]) {
-    writeFileSync(join(level, "cgroup.subtree_control"), "+memory +cpu +pids");
+    writeFileSync(
+      join(level, "cgroup.subtree_control"),
+      controllers.map((name) => `+${name}`).join(" "),
+    );
   }
   return parent;
 }
