@@ -3,7 +3,7 @@ import { err, ok, type Result } from "../lib/result.ts";
 import type { JobId } from "../model/ids.ts";
 import { TO_COMMAND } from "../model/notifications/notification-settings.ts";
 import type { EndedJob } from "../model/notifications/notification-subject.ts";
-import type { FailedElement, Message, ReportedJob } from "../platform/notifier.ts";
+import type { FailedElement, Message, ReportedJob, SealedSecret } from "../platform/notifier.ts";
 import { mayStillUse } from "../state/access/owner-rights.ts";
 import { itemOf } from "../state/arrays/element-id.ts";
 import type { ClusterView, Job } from "../state/cluster-state.ts";
@@ -55,11 +55,34 @@ type Budget = { lookups: number };
 function reported(view: ClusterView, ended: EndedJob, budget: Budget): ReportedJob {
   const flow = flowById(view, ended.flow?.id ?? "");
   const job = view.jobs.get(ended.id as JobId);
+  const isStored = job?.principal === ended.by;
+  const elements = isStored ? failedElements(view, job, budget) : [];
   return {
     ...ended,
     flowState: flow === undefined ? null : flowState(view, flow),
-    failedElements: job?.principal === ended.by ? failedElements(view, job, budget) : [],
+    failedElements: elements,
+    secrets: isStored ? receivedSecrets(view, job, elements) : [],
   };
+}
+
+/** The cluster keeps only the current value of a secret, so an earlier one cannot be masked. */
+function receivedSecrets(
+  view: ClusterView,
+  job: Job,
+  elements: readonly FailedElement[],
+): ReportedJob["secrets"] {
+  const assignedAt = [job, ...elements].flatMap(({ id }) => {
+    const attempts = view.attemptsOf(id as JobId);
+    return attempts.findLast(({ startedAt }) => startedAt !== null)?.assignedAt ?? [];
+  });
+  if (assignedAt.length === 0) return [];
+  const received: SealedSecret[] = [];
+  for (const { name } of specOf(job.spec).secrets) {
+    const secret = view.records(SECRET).get(name);
+    if (secret === undefined || secret.updatedAt > Math.min(...assignedAt)) return null;
+    received.push({ name, sealed: secret.sealed, sealedBy: secret.sealedBy });
+  }
+  return received;
 }
 
 function failedElements(view: ClusterView, array: Job, budget: Budget): readonly FailedElement[] {

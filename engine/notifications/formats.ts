@@ -60,7 +60,7 @@ function plainJson(summary: Summary, report: Report): object {
 }
 
 function jobJson(job: ReportedJob, { dashboard, stderrByJob }: Report): object {
-  const { scheduled, flow, flowState, ...fields } = job;
+  const { scheduled, flow, flowState, secrets: _, ...fields } = job;
   return {
     ...fields,
     submittedAt: isoTime(job.submittedAt),

@@ -2,6 +2,7 @@ import { afterAll, expect, test } from "bun:test";
 import { createHmac } from "node:crypto";
 import { err, ok } from "../lib/result.ts";
 import type { UnixMillis } from "../model/ids.ts";
+import { NOTIFICATION_FORMATS } from "../model/notifications/notification-format.ts";
 import type { DeliveryError, Message } from "../platform/notifier.ts";
 import { NotificationSender } from "./notification-sender.ts";
 import { sampleJob, sampleMessage } from "./testing/sample-message.ts";
@@ -29,7 +30,7 @@ const sender = new NotificationSender({
   open: async ({ name }) =>
     name === "gone" ? err("the secret gone cannot be opened") : ok(Buffer.from(`key of ${name}`)),
   ownDashboard: () => "https://n1:7181",
-  readStderr: async () => "",
+  readStderr: async ({ mask }) => mask("denied: key of db"),
   now: () => 1_000 as UnixMillis,
 });
 
@@ -106,4 +107,38 @@ test.each([
   const error = await deliver(sampleMessage(`${server.url}?${query}`));
 
   expect(error).toMatchObject({ isPermanent, retryAfterMillis: millis });
+});
+
+test("Discord is paused for at most a minute, whatever the unit of its header", async () => {
+  const to = `${server.url}?status=429&retry-after=42000`;
+
+  const error = await deliver(sampleMessage(to, { format: "discord" }));
+
+  expect(error).toMatchObject({ isPermanent: false, retryAfterMillis: 60_000 });
+});
+
+const sealed = (name: string) => ({ name, sealed: "ciphertext", sealedBy: "" });
+
+test.each([...NOTIFICATION_FORMATS])("the format %s masks a job's secrets", async (format) => {
+  const text = "key of db";
+  const element = { ...sampleJob({ detail: text }), index: 0, item: text };
+  const job = sampleJob({ detail: text, parameters: { text }, secrets: [sealed("db")] });
+  const { secrets: _, ...failed } = element;
+  const jobs = [{ ...job, failedElements: [failed] }];
+
+  await deliver(sampleMessage(`${server.url}x`, { format, stderr: 1, jobs }));
+
+  expect(taken.at(-1)?.body).toContain("denied: ***");
+  expect(taken.at(-1)?.body).not.toMatch(/key of|ciphertext/);
+});
+
+test.each([
+  ["cannot be decrypted", [sealed("db"), sealed("gone")]],
+  ["has changed", null],
+])("output and details are left out if a secret %s", async (_, secrets) => {
+  const jobs = [sampleJob({ detail: "key of db", secrets })];
+
+  expect(await deliver(sampleMessage(`${server.url}x`, { stderr: 1, jobs }))).toBeNull();
+
+  expect(JSON.parse(taken.at(-1)?.body ?? "").jobs).toMatchObject([{ stderr: null, detail: "" }]);
 });

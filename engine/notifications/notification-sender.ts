@@ -1,6 +1,8 @@
 import { createHmac } from "node:crypto";
+import { createMask, type Mask } from "../model/notifications/mask-values.ts";
 import { ok, type Result } from "../lib/result.ts";
 import type { UnixMillis } from "../model/ids.ts";
+import { isDiscord } from "../model/notifications/notification-format.ts";
 import {
   mayNotify,
   type NotificationSettings,
@@ -9,10 +11,12 @@ import {
   type DeliveryError,
   type Message,
   type Notifier,
+  type ReportedJob,
   type SealedSecret,
   temporaryError,
 } from "../platform/notifier.ts";
 import { bodyOf } from "./formats.ts";
+import { maskJob } from "./mask-job.ts";
 import { failedFirst } from "./report.ts";
 
 const TIMEOUT_MILLIS = 10_000;
@@ -22,12 +26,15 @@ const TEST_TIMEOUT_MILLIS = 5_000;
 const STDERR_JOBS_MAX = 5;
 /** The 4xx statuses that mean "try again": Request Timeout, Too Early and Too Many Requests. */
 const TEMPORARY_STATUSES: ReadonlySet<number> = new Set([408, 425, 429]);
+/** Without an API version in the URL, Discord may send `Retry-After` in milliseconds. */
+const DISCORD_PAUSE_MILLIS_MAX = 60_000;
 
 type StderrRequest = {
   readonly jobId: string;
   /** The output is read only if the job still belongs to this user. */
   readonly owner: string;
   readonly lines: number;
+  readonly mask: Mask;
 };
 
 type NotificationOptions = {
@@ -60,7 +67,11 @@ export class NotificationSender implements Notifier {
     const url = mayNotify(message.to, settings);
     if (!url.ok) return temporaryError(url.error);
     const dashboard = settings.dashboardUrl ?? this.#options.ownDashboard();
-    const body = bodyOf({ ...message, dashboard, stderrByJob: await this.#readStderr(message) });
+    const masks = new Map<string, Mask | null>();
+    for (const job of message.jobs) masks.set(job.id, await this.#createMask(job));
+    const jobs = message.jobs.map((job) => maskJob(job, masks.get(job.id) ?? null));
+    const stderrByJob = await this.#readStderr(message, masks);
+    const body = bodyOf({ ...message, jobs, dashboard, stderrByJob });
     const timeout = message.event === "test" ? TEST_TIMEOUT_MILLIS : TIMEOUT_MILLIS;
     if (url.value === null) return runCommand(settings.command ?? "", body, timeout);
     const signature = await this.#sign(message, body);
@@ -73,15 +84,38 @@ export class NotificationSender implements Notifier {
       signal: AbortSignal.timeout(timeout),
     });
     await response.body?.cancel();
-    return response.ok ? null : statusError(response, this.#options.now());
+    if (response.ok) return null;
+    const error = statusError(response, this.#options.now());
+    if (!isDiscord(message)) return error;
+    return {
+      ...error,
+      retryAfterMillis: Math.min(error.retryAfterMillis, DISCORD_PAUSE_MILLIS_MAX),
+    };
+  }
+
+  /** Null if the value of one of the job's secrets cannot be read. */
+  async #createMask({ secrets }: ReportedJob): Promise<Mask | null> {
+    if (secrets === null) return null;
+    const values: string[] = [];
+    for (const secret of secrets) {
+      const value = await this.#options.open(secret);
+      if (!value.ok) return null;
+      values.push(Buffer.from(value.value).toString());
+    }
+    return createMask(values);
   }
 
   /** An array has no output of its own, so that of its first failed element is read. */
-  async #readStderr({ jobs, stderr: lines = 0 }: Message): Promise<ReadonlyMap<string, string>> {
+  async #readStderr(
+    { jobs, stderr: lines = 0 }: Message,
+    masks: ReadonlyMap<string, Mask | null>,
+  ): Promise<ReadonlyMap<string, string>> {
     const wanted = lines === 0 ? [] : failedFirst(jobs).slice(0, STDERR_JOBS_MAX);
     const read = wanted.map(async ({ id, by: owner, failedElements }) => {
       const jobId = failedElements[0]?.id ?? id;
-      return [id, await this.#options.readStderr({ jobId, owner, lines })] as const;
+      const mask = masks.get(id);
+      const text = mask ? await this.#options.readStderr({ jobId, owner, lines, mask }) : "";
+      return [id, text] as const;
     });
     return new Map((await Promise.all(read)).filter(([, text]) => text !== ""));
   }

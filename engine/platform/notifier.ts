@@ -23,6 +23,8 @@ export type ReportedJob = EndedJob & {
   readonly flowState: string | null;
   /** The first few failed elements of an array. */
   readonly failedElements: readonly FailedElement[];
+  /** The secrets to mask. Null if one was changed or removed since the job received it. */
+  readonly secrets: readonly SealedSecret[] | null;
 };
 
 export type FailedElement = Pick<EndedJob, "id" | "reason" | "exitCode" | "node" | "detail"> & {

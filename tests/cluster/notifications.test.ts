@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
-import { writeFileSync } from "node:fs";
+import { existsSync, writeFileSync } from "node:fs";
 import { value } from "../../engine/api/testing/live-cluster.ts";
 import { startChatReceiver } from "../../engine/notifications/testing/chat-receiver.ts";
 import { Lab } from "./harness/lab.ts";
@@ -113,6 +113,43 @@ test(
     expect(metrics).toContain("nl_notification_receivers_failing 1\n");
     expect(metrics).toContain('nl_notification_deliveries_total{result="delivered"} 1\n');
     expect(metrics).toContain('nl_notification_deliveries_total{result="dropped"} 1\n');
+  },
+  LIMIT_MILLIS,
+);
+
+test(
+  "secrets are masked, and output is left out after a secret has changed",
+  async () => {
+    const excerpt = async (run: string, whileRunning = async () => {}) => {
+      const notify = { to: `${chat.url}mattermost`, stderr: 2 };
+      const job = { run: `${run}; exit 1`, secrets: ["token:TOKEN"], notify };
+      writeFileSync(lab.path("secret.yaml"), JSON.stringify(job));
+      chat.displayed.length = 0;
+      expect(await nl("submit -f secret.yaml")).toMatchObject({ code: 0 });
+      await whileRunning();
+      return (await until("a message arrives", () => chat.displayed[0] ?? null)).split("```")[1];
+    };
+    const setSecret = async (stdin: string) => {
+      expect(await cluster.nl(["secret", "set", "token"], { stdin })).toMatchObject({ code: 0 });
+    };
+    const [started, changed] = [lab.path("started"), lab.path("changed")];
+    await setSecret("swordfish");
+
+    // The last mebibyte of the output starts within the first value.
+    const cut = await excerpt(
+      `{ echo $TOKEN; head -c ${2 ** 20 - 21} /dev/zero | tr '\\0' ' '; printf '\\ris %s\\n' $TOKEN; } >&2`,
+    );
+    const stale = await excerpt(
+      `echo $TOKEN >&2; touch ${started}; until [ -e ${changed} ]; do sleep 0.1; done`,
+      async () => {
+        await until("the job runs", () => existsSync(started) || null);
+        await setSecret("another");
+        writeFileSync(changed, "");
+      },
+    );
+
+    expect(cut).toBe("\n…***\nis ***\n");
+    expect(stale).toBeUndefined();
   },
   LIMIT_MILLIS,
 );

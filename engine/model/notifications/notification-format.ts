@@ -11,6 +11,8 @@ export const NOTIFICATION_FORMATS = [
 
 export type NotificationFormat = (typeof NOTIFICATION_FORMATS)[number];
 
+const DISCORD_HOST = /(^|\.)discord(app)?\.com$/;
+
 /** The `format` of a target, or else the one that the host of its URL requires. */
 export function formatOfTarget({ to, format }: Pick<Notify, "to" | "format">): NotificationFormat {
   const chosen = NOTIFICATION_FORMATS.find((one) => one === format);
@@ -19,9 +21,13 @@ export function formatOfTarget({ to, format }: Pick<Notify, "to" | "format">): N
   if (/^hooks\.slack(-gov)?\.com$/.test(hostname) && pathname.startsWith("/services/")) {
     return "slack";
   }
-  if (/(^|\.)discord(app)?\.com$/.test(hostname)) {
+  if (DISCORD_HOST.test(hostname)) {
     return pathname.endsWith("/slack") ? "slack" : "discord";
   }
   if (hostname === "chat.googleapis.com") return "google-chat";
   return hostname.endsWith(".webhook.office.com") ? "teams" : "json";
 }
+
+/** Discord also accepts the format of Slack, and may be behind a proxy. */
+export const isDiscord = ({ to, format }: Pick<Notify, "to" | "format">): boolean =>
+  format === "discord" || DISCORD_HOST.test(URL.parse(to)?.hostname ?? "");

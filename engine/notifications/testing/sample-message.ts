@@ -17,6 +17,7 @@ export const sampleJob = (change: Partial<ReportedJob> = {}): ReportedJob => ({
   parameters: {},
   flowState: null,
   failedElements: [],
+  secrets: [],
   ...change,
 });
 
