@@ -6184,6 +6184,8 @@ components:
           type:
             - number
             - "null"
+        alertFailing:
+          type: boolean
         paused:
           type: boolean
         by:
@@ -6335,6 +6337,7 @@ components:
         - jitterMillis
         - noSuccessForMillis
         - runningForMillis
+        - alertFailing
         - paused
         - by
         - updatedAt
@@ -6444,6 +6447,8 @@ components:
           type:
             - number
             - "null"
+        alertFailing:
+          type: boolean
         paused:
           type: boolean
         by:
@@ -6601,6 +6606,7 @@ components:
         - jitterMillis
         - noSuccessForMillis
         - runningForMillis
+        - alertFailing
         - paused
         - by
         - updatedAt
@@ -7153,7 +7159,7 @@ components:
             - type: number
               const: 0
         alert:
-          description: "When to alert: `no_success_for` (no run has succeeded for this long) and `running_for` (a run is still running after this long)"
+          description: "When to alert: `no_success_for` (no run has succeeded for this long), `running_for` (a run is still running after this long) and `failing` (`true` reports repeated failures once)"
           type: object
           properties:
             no_success_for:
@@ -7168,6 +7174,8 @@ components:
                   pattern: ^(?:\d+(?:\.\d+)?(?:ms|s|m|h|d))+$|^0+$
                 - type: number
                   const: 0
+            failing:
+              type: boolean
           additionalProperties: false
         paused:
           description: "`true` or `false`; if omitted, the schedule keeps its current state"

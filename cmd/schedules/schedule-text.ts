@@ -22,5 +22,6 @@ export function alertRulesText({ definition }: Schedule): string {
   return rules
     .filter(([, millis]) => millis > 0)
     .map(([field, millis]) => `${field} ${shortestSpan(millis)}`)
+    .concat(definition?.alertFailing ? ["failing"] : [])
     .join(", ");
 }

@@ -81,7 +81,9 @@ const SCHEDULE_TYPES: Readonly<Record<keyof typeof SCHEDULE_DESCRIPTIONS, z.ZodT
   overlap: z.enum(OVERLAPS),
   catch_up: z.union([z.enum([...CATCH_UPS.keys()]), z.int().min(0)]),
   jitter: duration,
-  alert: z.strictObject({ no_success_for: duration, running_for: duration }).partial(),
+  alert: z
+    .strictObject({ no_success_for: duration, running_for: duration, failing: z.boolean() })
+    .partial(),
   paused: z.boolean(),
   parameters: flowParameters,
   defaults: step,

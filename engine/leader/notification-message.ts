@@ -32,7 +32,7 @@ export function buildMessage(view: ClusterView, contents: Contents): Result<Mess
     event: subject.kind === "job" ? "jobs.ended" : "schedules.alerted",
     secret: secret.value,
     cluster: view.clusterName,
-    jobs: subjects.flatMap((one) => (one.kind === "job" ? reported(view, one.job, budget) : [])),
+    jobs: subjects.flatMap(({ job }) => (job === undefined ? [] : reported(view, job, budget))),
     alerts: subjects.flatMap((one) => (one.kind === "alert" ? one.alert : [])),
   });
 }

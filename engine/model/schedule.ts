@@ -56,17 +56,23 @@ export const SCHEDULE_DEFAULTS = {
 export type AlertRules = {
   readonly noSuccessForMillis: number;
   readonly runningForMillis: number;
+  /** Failures raise one alert until a run succeeds, instead of a notification each. */
+  readonly alertFailing?: boolean;
 };
 
-export const NO_ALERT_RULES: AlertRules = { noSuccessForMillis: 0, runningForMillis: 0 };
+export const NO_ALERT_RULES: Required<AlertRules> = {
+  noSuccessForMillis: 0,
+  runningForMillis: 0,
+  alertFailing: false,
+};
 
 export const hasAlertRules = (rules: AlertRules): boolean =>
-  rules.noSuccessForMillis > 0 || rules.runningForMillis > 0;
+  rules.noSuccessForMillis > 0 || rules.runningForMillis > 0 || rules.alertFailing === true;
 
 /** Why a scheduled time did not run. These alerts need no rule. */
 export type MissKind = "missed" | "refused" | "stuck";
 
-export type AlertKind = MissKind | "no_success_for" | "running_for";
+export type AlertKind = MissKind | "no_success_for" | "running_for" | "failing";
 
 /** A condition of a schedule that needs attention. */
 export type Alert = {

@@ -1,7 +1,7 @@
 import { createHmac } from "node:crypto";
-import { createMask, type Mask } from "../model/notifications/mask-values.ts";
 import { ok, type Result } from "../lib/result.ts";
 import type { UnixMillis } from "../model/ids.ts";
+import { createMask, type Mask } from "../model/notifications/mask-values.ts";
 import { isDiscord } from "../model/notifications/notification-format.ts";
 import {
   mayNotify,

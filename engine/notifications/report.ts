@@ -34,7 +34,7 @@ export function summaryOf(report: Report): Summary {
   for (const steps of Map.groupBy(jobs, ({ id, flow }) => flow?.id ?? id).values()) {
     lines.push(...steps.flatMap((job) => jobLines(cluster, job)), ...contextLines(steps));
   }
-  const more = report.jobs.length + alerts.length - SUBJECTS_MAX;
+  const more = Math.max(report.jobs.length, alerts.length) - SUBJECTS_MAX;
   if (more > 0) lines.push(`${cluster}: and ${more} more`);
   const job = jobs.find(({ id }) => stderrByJob.has(id));
   if (job === undefined) return { lines, stderr: "", url };

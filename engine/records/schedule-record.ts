@@ -16,6 +16,7 @@ export function scheduleRecord(schedule: Schedule): ScheduleRecord {
     jitterMillis: definition?.jitterMillis ?? 0,
     noSuccessForMillis: definition?.noSuccessForMillis || null,
     runningForMillis: definition?.runningForMillis || null,
+    alertFailing: definition?.alertFailing === true,
     paused: definition?.paused ?? false,
     by: schedule.principal,
     updatedAt: timeOrNull(schedule.updatedAt),

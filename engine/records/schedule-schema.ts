@@ -47,6 +47,7 @@ const scheduleFields = z.strictObject({
   jitterMillis: number,
   noSuccessForMillis: number.nullable(),
   runningForMillis: number.nullable(),
+  alertFailing: boolean,
   paused: boolean,
   by: text.describe("The owner, such as user/alice"),
   updatedAt: time.nullable(),

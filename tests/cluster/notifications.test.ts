@@ -153,3 +153,31 @@ test(
   },
   LIMIT_MILLIS,
 );
+
+test(
+  "a schedule reports a repeated failure once, with its output, and then its recovery",
+  async () => {
+    const sync = {
+      every: "24h",
+      run: `cat ${lab.path("input")}`,
+      alert: { failing: true },
+      notify: { to: `${chat.url}mattermost`, stderr: 1 },
+    };
+    writeFileSync(lab.path("sync.yaml"), JSON.stringify({ schedules: { sync } }));
+    expect(await nl("apply -f sync.yaml")).toMatchObject({ code: 0 });
+    const run = async () => nl(`wait ${(await nl("schedule run sync")).stdout.trim()}`);
+    chat.displayed.length = 0;
+
+    await run();
+    await run();
+    writeFileSync(lab.path("input"), "");
+    await run();
+    await until("the recovery arrives", () => chat.displayed.join().includes("resolved") || null);
+
+    const text = chat.displayed.join("\n");
+    expect(text.match(/\w+ \(failing\)/g)).toEqual(["alert (failing)", "resolved (failing)"]);
+    expect(text.match(/failed: exit code 1/g)).toHaveLength(1);
+    expect(text).toContain("cat: ");
+  },
+  LIMIT_MILLIS,
+);

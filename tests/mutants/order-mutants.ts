@@ -24,8 +24,8 @@ export const ORDER_MUTANTS: readonly Mutant[] = [
   }),
   order("F2", "who waits for a job is not told of its end", {
     file: "engine/state/flows/follow-jobs.ts",
-    find: " addNotifications(applying, job);\n  followDependents(applying, job);\n",
-    replace: " addNotifications(applying, job);\n",
+    find: " addNotifications(applying, job, isAlerted);\n  followDependents(applying, job);\n",
+    replace: " addNotifications(applying, job, isAlerted);\n",
   }),
   order("F3", "an array makes as many elements as there are", {
     file: "engine/state/arrays/arrays.ts",

@@ -1,8 +1,8 @@
 import { stripVTControlCharacters } from "node:util";
 import type { OutputChunk } from "../../../proto/gen/nl/v1/jobs.ts";
 import { clip } from "../../lib/clean-text.ts";
-import { CUT, type Mask } from "../../model/notifications/mask-values.ts";
 import type { JobId } from "../../model/ids.ts";
+import { CUT, type Mask } from "../../model/notifications/mask-values.ts";
 import { attemptOutput } from "../output/output-source.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 
@@ -47,7 +47,10 @@ export async function readStderr(context: ApiContext, request: StderrRequest): P
 
 /** Marks each gap with `CUT`, unless only standard output was skipped. */
 function stderrText(chunks: readonly OutputChunk[], totalBytes: number): string {
-  const readBytes = chunks.reduce((sum, { stream, data }) => sum + (stream === STDERR ? data.length : 0), 0);
+  const readBytes = chunks.reduce(
+    (sum, { stream, data }) => sum + (stream === STDERR ? data.length : 0),
+    0,
+  );
   const isPartial = readBytes > 0 && readBytes !== totalBytes;
   const parts: Uint8Array[] = [];
   let nextOffset = 0;

@@ -46,3 +46,13 @@ test("alert rules are rejected below feature level 5", async () => {
 
   expect(put.ok ? "" : put.error.message).toContain("feature level 5");
 });
+
+test("the rule failing is rejected below feature level 7", async () => {
+  cluster = await LiveCluster.start(1, { node: { holdLevel: 6 } });
+  await cluster.leader();
+  const client = await cluster.client();
+
+  const put = await client.putSchedule(yearly({ alert: { failing: true } }), false);
+
+  expect(put.ok ? "" : put.error.message).toContain("feature level 7");
+});

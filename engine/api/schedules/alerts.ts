@@ -5,6 +5,7 @@ import type {
 import { rejectAlertRules } from "../../documents/schedules/alert-rules.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError } from "../../model/error-code.ts";
+import { V1_LEVEL } from "../../model/feature-level.ts";
 import { type AlertRules, hasAlertRules } from "../../model/schedule.ts";
 import {
   healthOf,
@@ -20,10 +21,13 @@ const STATUS_ALERTS_MAX = 100;
 /** The validated rules of a request. */
 export function alertRulesOf(
   view: ClusterView,
-  { noSuccessForMillis, runningForMillis }: AlertRules,
+  { noSuccessForMillis, runningForMillis, alertFailing = false }: AlertRules,
 ): Result<AlertRules, NlError> {
-  const rules = { noSuccessForMillis, runningForMillis };
-  const tooOld = hasAlertRules(rules) ? needsLevel(view, "alert", SCHEDULE_HEALTH) : null;
+  const rules = { noSuccessForMillis, runningForMillis, alertFailing };
+  const [field, level] = alertFailing
+    ? ["alert.failing", V1_LEVEL]
+    : ["alert", SCHEDULE_HEALTH.level];
+  const tooOld = hasAlertRules(rules) ? needsLevel(view, field, { level }) : null;
   if (tooOld !== null) return err(tooOld);
   const error = rejectAlertRules(rules);
   return error === null ? ok(rules) : failWith("invalid_spec", `${error.field}: ${error.message}`);

@@ -303,6 +303,7 @@ function differences(
     jitter: known.jitterMillis !== order.jitterMillis,
     "alert.no_success_for": known.noSuccessForMillis !== alert.noSuccessForMillis,
     "alert.running_for": known.runningForMillis !== alert.runningForMillis,
+    "alert.failing": known.alertFailing !== (alert.alertFailing ?? false),
     paused: paused !== null && known.paused !== paused,
     timeout: timeoutOf(known.jobs) !== timeoutOf(order.jobs),
   };

@@ -35,6 +35,7 @@ test("a schedule's runs are listed by due time, including queued runs that start
     source: "",
     noSuccessForMillis: 0,
     runningForMillis: 0,
+    alertFailing: false,
     waiting: [],
     running: [],
     history,

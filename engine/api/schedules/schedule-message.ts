@@ -55,6 +55,7 @@ function definitionMessage(schedule: Schedule, detail: Detail): DefinitionMessag
     jitterMillis,
     noSuccessForMillis: schedule.noSuccessForMillis,
     runningForMillis: schedule.runningForMillis,
+    alertFailing: schedule.alertFailing,
     paused,
     source: "",
     ...whenToWire(when),

@@ -3,7 +3,7 @@ import {
   SchedulesService,
 } from "../../../proto/gen/nl/v1/schedules.ts";
 import { err } from "../../lib/result.ts";
-import { PIPELINES_LEVEL } from "../../model/feature-level.ts";
+import { PIPELINES_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
 import { type SubmittedSpec, withDefaults } from "../../model/job-fields/spec-defaults.ts";
 import type { ScheduleDefinition } from "../../model/schedule.ts";
@@ -34,7 +34,11 @@ export const scheduleCalls = (calls: UnaryCalls) => ({
     const schedule = { ...submitted, jobs };
     const isNewer = takeOver || schedule.source !== undefined || schedule.alert !== undefined;
     const level = isNewer ? PIPELINES_LEVEL : 0;
-    const tooOld = await requireLevel(calls, Math.max(level, levelOfJobs(schedule.jobs)));
+    const alertLevel = schedule.alert?.alertFailing ? V1_LEVEL : 0;
+    const tooOld = await requireLevel(
+      calls,
+      Math.max(level, alertLevel, levelOfJobs(schedule.jobs)),
+    );
     if (tooOld !== null) return err(tooOld);
     const request = { schedule: scheduleToMessage(schedule), dryRun, takeOver };
     return calls.call(SchedulesService.putSchedule, request);

@@ -3,7 +3,7 @@ import { type AlertRules, NO_ALERT_RULES } from "../../model/schedule.ts";
 import { parseDuration } from "../durations.ts";
 import { type SpecError, specError } from "../jobs/spec-error.ts";
 
-const FIELDS = new Map<string, keyof AlertRules>([
+const DURATIONS = new Map<string, "noSuccessForMillis" | "runningForMillis">([
   ["no_success_for", "noSuccessForMillis"],
   ["running_for", "runningForMillis"],
 ]);
@@ -19,25 +19,34 @@ export function parseAlertRules(input: unknown): Result<AlertRules, SpecError> {
   }
   const rules = { ...NO_ALERT_RULES };
   for (const [field, value] of Object.entries(input)) {
-    const key = FIELDS.get(field);
-    if (key === undefined) {
-      const hint = `fields: ${[...FIELDS.keys()].join(", ")}`;
-      return err(specError(`alert.${field}`, "is not a field of alert", hint));
-    }
-    const millis = parseDuration(value);
-    if (!millis.ok) return err(specError(`alert.${field}`, millis.error));
-    if (!isInRange(millis.value)) return err(outOfRange(field));
-    rules[key] = millis.value;
+    const rule = parseRule(field, value);
+    if (!rule.ok) return rule;
+    Object.assign(rules, rule.value);
   }
   return ok(rules);
 }
 
 /** Validates rules from any source. */
 export function rejectAlertRules(rules: AlertRules): SpecError | null {
-  for (const [field, key] of FIELDS) {
+  for (const [field, key] of DURATIONS) {
     if (rules[key] !== 0 && !isInRange(rules[key])) return outOfRange(field);
   }
   return null;
+}
+
+function parseRule(field: string, value: unknown): Result<Partial<AlertRules>, SpecError> {
+  if (field === "failing") {
+    if (typeof value === "boolean") return ok({ alertFailing: value });
+    return err(specError("alert.failing", "must be true or false"));
+  }
+  const key = DURATIONS.get(field);
+  if (key === undefined) {
+    const hint = `fields: ${[...DURATIONS.keys(), "failing"].join(", ")}`;
+    return err(specError(`alert.${field}`, "is not a field of alert", hint));
+  }
+  const millis = parseDuration(value);
+  if (!millis.ok) return err(specError(`alert.${field}`, millis.error));
+  return isInRange(millis.value) ? ok({ [key]: millis.value }) : err(outOfRange(field));
 }
 
 const isInRange = (millis: number): boolean =>

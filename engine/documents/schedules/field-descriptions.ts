@@ -9,7 +9,7 @@ export const SCHEDULE_DESCRIPTIONS = {
   catch_up: "Which missed runs to start: `latest`, `all`, `none`, or up to 99 of the most recent",
   jitter: "Maximum delay added to each run, to spread out start times (default 0)",
   alert:
-    "When to alert: `no_success_for` (no run has succeeded for this long) and `running_for` (a run is still running after this long)",
+    "When to alert: `no_success_for` (no run has succeeded for this long), `running_for` (a run is still running after this long) and `failing` (`true` reports repeated failures once)",
   paused: "`true` or `false`; if omitted, the schedule keeps its current state",
   parameters:
     "With `jobs`: a list of declarations, as in a template. With `type`: the values, by name",

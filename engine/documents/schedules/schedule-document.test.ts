@@ -32,16 +32,21 @@ describe("a schedule in a file", () => {
   });
 
   test("has alert rules, also together with jobs", () => {
-    const alert = { no_success_for: "26h", running_for: "2m" };
+    const alert = { no_success_for: "26h", running_for: "2m", failing: true };
 
     const schedule = parsed({ every: "1d", alert, jobs: { build: { run: "make" } } });
 
-    expect(schedule.alert).toEqual({ noSuccessForMillis: 93_600_000, runningForMillis: 120_000 });
+    expect(schedule.alert).toEqual({
+      noSuccessForMillis: 93_600_000,
+      runningForMillis: 120_000,
+      alertFailing: true,
+    });
   });
 
   test.each([
     ["26h", "alert: must be a mapping"],
     [{ late: "1h" }, "alert.late: is not a field of alert; fields: no_success_for, running_for"],
+    [{ failing: "once" }, "alert.failing: must be true or false"],
     [{ running_for: "0s" }, "alert.running_for: must be from 1s to 400d"],
     [{ no_success_for: "soon" }, "alert.no_success_for: "],
   ])("rejects alert: %j", (alert, message) => {

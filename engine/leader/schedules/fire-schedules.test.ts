@@ -145,6 +145,7 @@ describe("a missed firing", () => {
     source: "",
     noSuccessForMillis: 0,
     runningForMillis: 0,
+    alertFailing: false,
     waiting: [],
     running: [],
     history: [],

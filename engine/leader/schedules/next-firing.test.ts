@@ -28,6 +28,7 @@ const everySecond: Schedule = {
   source: "",
   noSuccessForMillis: 0,
   runningForMillis: 0,
+  alertFailing: false,
   waiting: [],
   running: [],
   history: [],

@@ -3,7 +3,8 @@ import type { UnixMillis } from "../ids.ts";
 /** What a notification reports. */
 export type Subject =
   | { readonly kind: "job"; readonly job: EndedJob }
-  | { readonly kind: "alert"; readonly alert: ScheduleAlert };
+  /** `job` is the failed job that began the alert `failing`. */
+  | { readonly kind: "alert"; readonly alert: ScheduleAlert; readonly job?: EndedJob };
 
 export type EndedJob = {
   readonly id: string;

@@ -46,20 +46,25 @@ const RULES: readonly (readonly [AlertKind, (watched: Watched) => string | null]
 
 /** Why an active alert ends, or null if it continues. */
 function resolution(watched: Watched, { kind, since }: Alert): string | null {
-  const { view, schedule, health } = watched;
+  const { view, schedule } = watched;
   if (kind === "running_for") {
     if (runningLong(watched) !== null) return null;
     return "no run exceeds running_for any more";
   }
   if (schedule.paused) return "the schedule was paused";
-  if (kind === "no_success_for") {
-    if (noSuccess(watched) !== null) return null;
-    return (health.lastSuccessAt ?? 0) >= since ? "a run succeeded" : "the schedule was changed";
-  }
+  // A success ends it in `noteJobEnd`: times cannot order a success and a failure in one entry.
+  if (kind === "failing") return schedule.alertFailing ? null : "the schedule was changed";
+  if (kind === "no_success_for") return noSuccessResolution(watched, since);
   const hasStarted = scheduleJobs(view, schedule).some(
     (job) => (lastStartOf(view, job) ?? 0) >= since,
   );
   return hasStarted ? "a run started" : null;
+}
+
+function noSuccessResolution(watched: Watched, since: UnixMillis): string | null {
+  if (noSuccess(watched) !== null) return null;
+  const hasSucceeded = (watched.health.lastSuccessAt ?? 0) >= since;
+  return hasSucceeded ? "a run succeeded" : "the schedule was changed";
 }
 
 function noSuccess({ schedule, health, now }: Watched): string | null {

@@ -1,5 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import { parseJobSpec } from "../../documents/jobs/parse-job-spec.ts";
+import { PIPELINES_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import type { JobId, UnixMillis } from "../../model/ids.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { type AlertRules, NO_ALERT_RULES, OVERLAPS } from "../../model/schedule.ts";
@@ -24,8 +25,12 @@ const step = (fields: object = {}) => scheduledJob(specOfFile(fields));
 class Watched extends TestSchedule {
   readonly #order: Partial<ScheduleSpec>;
 
-  constructor(rules: Partial<AlertRules> = {}, order: Partial<ScheduleSpec> = {}) {
-    super();
+  constructor(
+    rules: Partial<AlertRules> = {},
+    order: Partial<ScheduleSpec> = {},
+    level = PIPELINES_LEVEL,
+  ) {
+    super({}, level);
     this.#order = { jobs: [step()], ...order };
     this.put(rules);
   }
@@ -372,5 +377,95 @@ describe("without any rule", () => {
 
     expect(cluster.state.records(SCHEDULE_HEALTH).size).toBe(0);
     expect(cluster.state.records(NOTIFICATION).size).toBe(0);
+  });
+});
+
+describe("failing", () => {
+  const RULES = { alertFailing: true };
+  const watched = (order: Partial<ScheduleSpec> = {}) => new Watched(RULES, order, V1_LEVEL);
+
+  /** `job` for a job's own notification, and `+job` for an alert that includes one. */
+  const sent = ({ state }: Watched): readonly string[] =>
+    [...state.records(NOTIFICATION).values()].map((notification) => {
+      const subject = storedContent(notification)?.subject;
+      return subject?.kind === "alert"
+        ? `${subject.alert.state}${subject.job ? "+job" : ""}`
+        : "job";
+    });
+
+  function runAll(cluster: Watched, exitCodes: readonly number[], first = 1): void {
+    for (const [i, exitCode] of exitCodes.entries()) {
+      cluster.fireAt(first + i);
+      cluster.end(job(first + i), exitCode);
+      cluster.reviewAt(first + i);
+    }
+  }
+
+  test("reports the first failure and the recovery of each series", () => {
+    const cluster = watched();
+
+    runAll(cluster, [0, 1, 1, 1, 0, 0, 1]);
+
+    expect(sent(cluster)).toEqual(["firing+job", "resolved", "firing+job"]);
+  });
+
+  test("is ignored below its feature level", () => {
+    const cluster = new Watched(RULES, {}, V1_LEVEL - 1);
+
+    runAll(cluster, [1, 1]);
+
+    expect(sent(cluster)).toEqual(["job", "job"]);
+  });
+
+  test("reports a flow once, and is not ended by a step that succeeds", () => {
+    const cluster = watched({
+      jobs: [step({ name: "a" }), step({ name: "b" }), step({ name: "c" })],
+    });
+
+    for (const number of [1, 2]) {
+      cluster.fireAt(number);
+      for (const [i, jobId] of cluster.schedule.running.entries()) cluster.end(jobId, 2 - i);
+    }
+
+    expect(sent(cluster)).toEqual(["firing+job"]);
+  });
+
+  test("does not replace the notifications of a receiver that wants every run", () => {
+    const cluster = watched({ jobs: [step({ notify: { to: "command", when: "any" } })] });
+
+    runAll(cluster, [1, 1]);
+
+    expect(sent(cluster)).toEqual(["firing", "job", "job"]);
+  });
+
+  test("does not begin for a step that may fail", () => {
+    const jobs = [scheduledJob({ ...specOfFile({}), allowFailure: true })];
+    const cluster = watched({ jobs });
+
+    runAll(cluster, [1]);
+
+    expect(cluster.messages).toEqual([]);
+  });
+
+  test("continues when the schedule is applied again, and ends with its rule", () => {
+    const cluster = watched();
+    runAll(cluster, [1]);
+
+    cluster.put(RULES);
+    runAll(cluster, [1], 2);
+    cluster.put({});
+    runAll(cluster, [1], 3);
+
+    expect(sent(cluster)).toEqual(["firing+job", "resolved", "job"]);
+  });
+
+  test("leaves the failures of a paused schedule to their own notifications", () => {
+    const cluster = watched();
+    cluster.fireAt(1);
+
+    cluster.pause(true);
+    cluster.end(job(1), 1);
+
+    expect(sent(cluster)).toEqual(["job"]);
   });
 });

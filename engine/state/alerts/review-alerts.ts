@@ -1,12 +1,16 @@
 import { PIPELINES_LEVEL } from "../../model/feature-level.ts";
 import type { AlertEvent } from "../../model/schedule.ts";
 import type { Applying } from "../applying.ts";
+import type { Job } from "../cluster-state.ts";
 import type { Outcome } from "../command.ts";
 import { type LogCommand, summarize } from "../log-command.ts";
 import { addAlertNotifications } from "../notifications/add-notifications.ts";
 import { SCHEDULE, type Schedule } from "../schedules/schedule.ts";
 import { alertChanges } from "./alert-changes.ts";
 import { healthOf, SCHEDULE_HEALTH } from "./schedule-health.ts";
+
+/** `cause` is the job whose end began or ended the alert `failing`. */
+type AlertChange = AlertEvent & { readonly cause?: Job };
 
 type ReviewAlerts = { readonly kind: "review-alerts"; readonly names: readonly string[] };
 
@@ -39,7 +43,7 @@ export function reviewAlerts(applying: Applying, schedule: Schedule): void {
 }
 
 /** The change and its notifications are in one entry, so a new leader sees both or neither. */
-export function changeAlert(applying: Applying, schedule: Schedule, event: AlertEvent): void {
+export function changeAlert(applying: Applying, schedule: Schedule, event: AlertChange): void {
   const { kind, since, detail } = event;
   const health = healthOf(applying.state, schedule.id, applying.at);
   const others = health.alerts.filter((alert) => alert.kind !== kind);

@@ -24,6 +24,7 @@ export const ALERT_KIND_FIELD = choice<AlertKind>({
   stuck: 2,
   no_success_for: 3,
   running_for: 4,
+  failing: 5,
 });
 
 export const SCHEDULE_HEALTH = recordKind<ScheduleHealth>({

@@ -10,6 +10,7 @@ import type { FireSchedule } from "../schedules/fire-schedule.ts";
 import { runsAt } from "../schedules/runs.ts";
 import { type Firing, SCHEDULE, type Schedule } from "../schedules/schedule.ts";
 import { lastStartOf, scheduleJobs } from "./alert-changes.ts";
+import { noteFailure, noteRecovery } from "./failing-alert.ts";
 import { changeAlert, reviewAlerts } from "./review-alerts.ts";
 import { healthOf, SCHEDULE_HEALTH } from "./schedule-health.ts";
 
@@ -32,22 +33,27 @@ export function noteScheduleChange(applying: Applying, name: string, before?: Sc
   }
 }
 
-/** Call when a job has finished, after its flow has advanced. */
-export function noteJobEnd(applying: Applying, job: Job): void {
+/**
+ * Call when a job has finished, after its flow has advanced. Returns whether the alert `failing`
+ * reports this job.
+ */
+export function noteJobEnd(applying: Applying, job: Job): boolean {
   const { state, at } = applying;
   const { scheduled } = job;
   const schedule = scheduled === null ? undefined : state.records(SCHEDULE).get(scheduled.schedule);
-  if (schedule === undefined || schedule.createdIndex !== scheduled?.createdIndex) return;
+  if (schedule === undefined || schedule.createdIndex !== scheduled?.createdIndex) return false;
   // The success of an earlier date says nothing about the current runs.
-  if (scheduled.at < schedule.lastAt && !schedule.running.includes(job.id)) return;
+  if (scheduled.at < schedule.lastAt && !schedule.running.includes(job.id)) return false;
   const flow = flowById(state, job.links?.flow ?? "");
   const result =
     flow === undefined
       ? runsAt(state, schedule, scheduled.at).find(({ id }) => id === scheduled.runId)?.state
       : flowState(state, flow);
-  if (result !== "completed") return;
+  if (result !== "completed") return noteFailure(applying, schedule, job);
   applying.put(SCHEDULE_HEALTH, { ...healthOf(state, schedule.id, at), lastSuccessAt: at });
+  noteRecovery(applying, schedule, job);
   reviewAlerts(applying, schedule);
+  return false;
 }
 
 type Miss = { readonly kind: MissKind; readonly count: number; readonly detail: string };

@@ -50,9 +50,9 @@ function followEnd(applying: Applying, job: StoredJob): void {
   if (running !== null && !isStepFinished(running.step)) {
     followFlow(applying, running.flow, running.progress);
   }
-  noteJobEnd(applying, job);
+  const isAlerted = noteJobEnd(applying, job);
   if (job.state === "failed" && !mayFail(job)) addDeadLetter(applying, job);
-  if (!isSkipped(job)) addNotifications(applying, job);
+  if (!isSkipped(job)) addNotifications(applying, job, isAlerted);
   followDependents(applying, job);
 }
 

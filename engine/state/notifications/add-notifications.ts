@@ -21,14 +21,17 @@ import {
 /** While deliveries fail, only the newest notifications are kept. */
 export const NOTIFICATIONS_MAX = 10_000;
 
-/** Queues the notifications for a finished job. The leader delivers them and then drops them. */
-export function addNotifications(applying: Applying, job: StoredJob): void {
+/**
+ * Queues the notifications for a finished job. The leader delivers them and then drops them.
+ * `isAlerted` means that an alert of the job's schedule reports its failure.
+ */
+export function addNotifications(applying: Applying, job: StoredJob, isAlerted: boolean): void {
   if (!job.spec.notifies) return;
   const { state, at } = applying;
   for (const [i, target] of specOf(job.spec).notify.entries()) {
     const { when } = target;
     if (when !== "any" && (job.state === "completed") !== (when === "success")) continue;
-    if (when === "failure" && isAllowedFailure(state, job, target)) continue;
+    if (when === "failure" && (isAlerted || isAllowedFailure(state, job, target))) continue;
     const isStored = state.featureLevel >= PIPELINES_LEVEL;
     const content = isStored ? JSON.stringify(contentOfJob(state, job, target)) : "";
     add(applying, { id: `${job.id}/${i}`, jobId: job.id, endedAt: at, content });
@@ -62,22 +65,33 @@ export const contentOfJob = (view: ClusterView, job: Job, target: Notify): Notif
 export function addAlertNotifications(
   applying: Applying,
   schedule: Schedule,
-  alert: ScheduleAlert,
+  { cause, ...alert }: ScheduleAlert & { readonly cause?: Job },
 ): void {
   const { principal, mayUseAll, revision } = schedule;
   // Only an administrator's schedule may use a secret that does not list its owner.
   const submittedIndex = mayUseAll ? revision : (0 as Index);
+  // Overlapping runs can begin and end an alert several times in one entry.
+  const change = `${alert.kind}-${alert.state}${cause === undefined ? "" : `-${cause.id}`}`;
   for (const [i, target] of alertTargets(schedule).entries()) {
-    const subject = { kind: "alert", alert } as const;
+    const hasJob =
+      cause !== undefined && alert.state === "firing" && reportsFailureTo(cause, target);
+    const job = hasJob ? { job: endedJob(applying.state, cause) } : {};
+    const subject = { kind: "alert", alert, ...job } as const;
     const content: NotificationContent = { principal, submittedIndex, target, subject };
     add(applying, {
-      id: `${alert.schedule}/${applying.index}/${alert.kind}-${alert.state}/${i}`,
+      id: `${alert.schedule}/${applying.index}/${change}/${i}`,
       jobId: "" as JobId,
       endedAt: applying.at,
       content: JSON.stringify(content),
     });
   }
 }
+
+/** A receiver of another step gets neither the job's parameters nor its output. */
+const reportsFailureTo = (job: Job, { to, stderr }: Notify): boolean =>
+  specOf(job.spec).notify.some(
+    (own) => own.when === "failure" && own.to === to && own.stderr === stderr,
+  );
 
 function alertTargets({ jobs }: Schedule): readonly Notify[] {
   const targets = new Map<string, Notify>();

@@ -1,4 +1,4 @@
-import { PIPELINES_LEVEL } from "../../model/feature-level.ts";
+import { PIPELINES_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import type { Index, UnixMillis } from "../../model/ids.ts";
 import { type AlertRules, hasAlertRules, NO_ALERT_RULES, OVERLAPS } from "../../model/schedule.ts";
 import { whenFromWire, whenToWire } from "../../model/wire/schedule-message.ts";
@@ -74,7 +74,7 @@ function applyPutSchedule(applying: Applying, command: PutSchedule): Outcome {
   applying.put(SCHEDULE, {
     ...before,
     ...order,
-    ...alert,
+    ...storedRules(applying, alert),
     id: name,
     parameters: command.parameters ?? "",
     source: command.source ?? "",
@@ -88,6 +88,11 @@ function applyPutSchedule(applying: Applying, command: PutSchedule): Outcome {
   noteScheduleChange(applying, name, known);
   return applying.done(known !== undefined);
 }
+
+const storedRules = ({ state }: Applying, rules: AlertRules): Required<AlertRules> => ({
+  ...rules,
+  alertFailing: state.featureLevel >= V1_LEVEL && rules.alertFailing === true,
+});
 
 const createdIndexOf = ({ state, index }: Applying): Index =>
   state.featureLevel >= PIPELINES_LEVEL ? index : (0 as Index);
@@ -123,7 +128,8 @@ function putToWire(command: PutSchedule): PutMessage {
     jitterMillis,
     mayUseAll,
     ...whenToWire(when),
-    ...(command.alert ?? NO_ALERT_RULES),
+    ...NO_ALERT_RULES,
+    ...command.alert,
     jobs: order.jobs.map(scheduledToWire),
     parameters: command.parameters ?? "",
     source: command.source ?? "",
@@ -135,10 +141,11 @@ function putToWire(command: PutSchedule): PutMessage {
 
 function putFromWire(value: PutMessage): PutSchedule {
   const { name, timezone, catchUpMax, jitterMillis, jobs, mayUseAll } = value;
-  const { noSuccessForMillis, runningForMillis } = value;
+  const { noSuccessForMillis, runningForMillis, alertFailing } = value;
+  const alert = { noSuccessForMillis, runningForMillis, ...(alertFailing && { alertFailing }) };
   return {
     kind: "put-schedule",
-    ...(hasAlertRules(value) && { alert: { noSuccessForMillis, runningForMillis } }),
+    ...(hasAlertRules(value) && { alert }),
     name,
     mayUseAll,
     ...(value.source !== "" && { parameters: value.parameters, source: value.source }),

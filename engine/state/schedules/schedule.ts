@@ -1,4 +1,4 @@
-import { PIPELINES_LEVEL } from "../../model/feature-level.ts";
+import { PIPELINES_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import type { Index, JobId, UnixMillis } from "../../model/ids.ts";
 import type { AlertRules, Overlap, Timing, When } from "../../model/schedule.ts";
 import {
@@ -47,7 +47,7 @@ export type ScheduleSpec = Timing & {
 };
 
 export type Schedule = ScheduleSpec &
-  AlertRules & {
+  Required<AlertRules> & {
     /** Its name. */
     readonly id: string;
     readonly paused: boolean;
@@ -145,5 +145,6 @@ export const SCHEDULE = recordKind<Schedule>({
     source: later<string>(PIPELINES_LEVEL, "", text()),
     noSuccessForMillis: later<number>(PIPELINES_LEVEL, 0, number()),
     runningForMillis: later<number>(PIPELINES_LEVEL, 0, number()),
+    alertFailing: later<boolean>(V1_LEVEL, false, flag()),
   },
 });

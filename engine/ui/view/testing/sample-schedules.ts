@@ -33,6 +33,7 @@ function schedule(
       jitterMillis: 0,
       noSuccessForMillis: 0,
       runningForMillis: 0,
+      alertFailing: false,
       paused: false,
       jobs: [],
       source: "",

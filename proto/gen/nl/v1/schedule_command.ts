@@ -39,6 +39,8 @@ export interface PutSchedule {
   /** The alert rules; 0 = off. Since feature level 5. */
   noSuccessForMillis: number;
   runningForMillis: number;
+  /** Since feature level 7. */
+  alertFailing: boolean;
   /** JSON: the declared parameters, and the jobs with their placeholders. Empty without parameters. */
   parameters: string;
   source: string;
@@ -151,6 +153,7 @@ function createBasePutSchedule(): PutSchedule {
     mayUseAll: false,
     noSuccessForMillis: 0,
     runningForMillis: 0,
+    alertFailing: false,
     parameters: "",
     source: "",
     takeOver: false,
@@ -203,6 +206,9 @@ export const PutSchedule: MessageFns<PutSchedule> = {
     }
     if (message.runningForMillis !== 0) {
       writer.uint32(408).uint64(message.runningForMillis);
+    }
+    if (message.alertFailing !== false) {
+      writer.uint32(416).bool(message.alertFailing);
     }
     if (message.parameters !== "") {
       writer.uint32(162).string(message.parameters);
@@ -349,6 +355,14 @@ export const PutSchedule: MessageFns<PutSchedule> = {
             message.runningForMillis = longToNumber(reader.uint64());
             continue;
           }
+          case 52: {
+            if (tag !== 416) {
+              break;
+            }
+
+            message.alertFailing = reader.bool();
+            continue;
+          }
           case 20: {
             if (tag !== 162) {
               break;
@@ -405,6 +419,7 @@ export const PutSchedule: MessageFns<PutSchedule> = {
     message.mayUseAll = object.mayUseAll ?? false;
     message.noSuccessForMillis = object.noSuccessForMillis ?? 0;
     message.runningForMillis = object.runningForMillis ?? 0;
+    message.alertFailing = object.alertFailing ?? false;
     message.parameters = object.parameters ?? "";
     message.source = object.source ?? "";
     message.takeOver = object.takeOver ?? false;

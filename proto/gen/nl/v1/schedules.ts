@@ -47,6 +47,8 @@ export interface ScheduleDefinition {
   /** Alert if no run succeeds, or if a run is still running, after this long; 0 = off. */
   noSuccessForMillis: number;
   runningForMillis: number;
+  /** Report only the first of consecutive failures, and then the recovery. Requires feature level 7. */
+  alertFailing: boolean;
   jobs: ScheduledJob[];
   /**
    * For a schedule with parameters: JSON from which the server renders the jobs, in place of
@@ -148,7 +150,7 @@ export interface ScheduleFiring {
 /** An active alert. */
 export interface ScheduleAlert {
   schedule: string;
-  /** "missed", "refused", "stuck", "no_success_for", "running_for" */
+  /** "missed", "refused", "stuck", "no_success_for", "running_for", "failing" */
   kind: string;
   since: number;
   detail: string;
@@ -270,6 +272,7 @@ function createBaseScheduleDefinition(): ScheduleDefinition {
     paused: undefined,
     noSuccessForMillis: 0,
     runningForMillis: 0,
+    alertFailing: false,
     jobs: [],
     source: "",
   };
@@ -309,6 +312,9 @@ export const ScheduleDefinition: MessageFns<ScheduleDefinition> = {
     }
     if (message.runningForMillis !== 0) {
       writer.uint32(408).uint64(message.runningForMillis);
+    }
+    if (message.alertFailing !== false) {
+      writer.uint32(416).bool(message.alertFailing);
     }
     for (const v of message.jobs) {
       ScheduledJob.encode(v!, writer.uint32(82).fork()).join();
@@ -420,6 +426,14 @@ export const ScheduleDefinition: MessageFns<ScheduleDefinition> = {
             message.runningForMillis = longToNumber(reader.uint64());
             continue;
           }
+          case 52: {
+            if (tag !== 416) {
+              break;
+            }
+
+            message.alertFailing = reader.bool();
+            continue;
+          }
           case 10: {
             if (tag !== 82) {
               break;
@@ -464,6 +478,7 @@ export const ScheduleDefinition: MessageFns<ScheduleDefinition> = {
     message.paused = object.paused ?? undefined;
     message.noSuccessForMillis = object.noSuccessForMillis ?? 0;
     message.runningForMillis = object.runningForMillis ?? 0;
+    message.alertFailing = object.alertFailing ?? false;
     message.jobs = object.jobs?.map((e) => ScheduledJob.fromPartial(e)) || [];
     message.source = object.source ?? "";
     return message;

@@ -1,0 +1,47 @@
+import type { Alert } from "../../model/schedule.ts";
+import type { Applying } from "../applying.ts";
+import type { Job } from "../cluster-state.ts";
+import { isSkipped } from "../flows/skip-step.ts";
+import { specOf } from "../jobs/spec-of.ts";
+import type { Schedule } from "../schedules/schedule.ts";
+import { changeAlert } from "./review-alerts.ts";
+import { healthOf } from "./schedule-health.ts";
+
+/** Begins the alert `failing` if the job fails its run. Returns whether the alert covers the job. */
+export function noteFailure(applying: Applying, schedule: Schedule, job: Job): boolean {
+  // After a takeover, the alert would go to the receivers of another user.
+  const isWatched =
+    schedule.alertFailing && !schedule.paused && job.principal === schedule.principal;
+  if (!isWatched || !failsRun(job)) return false;
+  if (activeAlert(applying, schedule) !== undefined) return true;
+  changeAlert(applying, schedule, {
+    kind: "failing",
+    since: applying.at,
+    detail: `job ${job.id} ${job.state}; further failures are not reported until a run succeeds`,
+    schedule: schedule.id,
+    state: "firing",
+    cause: job,
+  });
+  return true;
+}
+
+/** Call with the last job of a run that has succeeded. */
+export function noteRecovery(applying: Applying, schedule: Schedule, job: Job): void {
+  const alert = activeAlert(applying, schedule);
+  if (alert === undefined) return;
+  changeAlert(applying, schedule, {
+    ...alert,
+    detail: "a run succeeded",
+    schedule: schedule.id,
+    state: "resolved",
+    cause: job,
+  });
+}
+
+const failsRun = (job: Job): boolean =>
+  job.state === "failed"
+    ? !specOf(job.spec).allowFailure
+    : job.state === "cancelled" && !isSkipped(job);
+
+const activeAlert = ({ state, at }: Applying, { id }: Schedule): Alert | undefined =>
+  healthOf(state, id, at).alerts.find(({ kind }) => kind === "failing");
