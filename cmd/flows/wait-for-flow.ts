@@ -53,8 +53,8 @@ async function followSteps(
     steps.map(async (step) => {
       const { job } = step;
       // A partial rerun keeps jobs of an earlier flow, and an expired job has no flow.
-      if (job === undefined || job.flow !== id) return;
-      const isLive = LIVE_STATES.includes(job.state);
+      const isLive = LIVE_STATES.includes(job?.state ?? "");
+      if (job === undefined || (job.flow !== id && !isLive)) return;
       const answer = isLive ? await client.waitJob(job.id, limit.signal) : null;
       if (limit.signal.aborted) return;
       const finished = answer ? orFail(answer) : job;

@@ -7,11 +7,12 @@ import type { Invocation } from "../cli/invocation.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import type { CommandContext, World } from "../cli/world.ts";
 import { withClient } from "../connection/with-client.ts";
+import { noteNewerRun } from "../output/note-newer-run.ts";
 import { isForPeople, outputFormat, PrintedList } from "../print/print.ts";
 import { printData } from "../print/print-data.ts";
 import { Missing, namedJobPages } from "./select/named-job-pages.ts";
 import { isOneWord, SOME_JOBS } from "./select/selection.ts";
-import { resolveJobId } from "./submit/resolve-job-id.ts";
+import { resolveLatestRun } from "./submit/resolve-job-id.ts";
 import { RunningUsage } from "./usage/running-usage.ts";
 
 export const INSPECT_SUMMARY = "Show all details of a job as JSON (or -o yaml)";
@@ -34,7 +35,9 @@ export const inspect = command({
 
 export const inspectOne = (invocation: Invocation, world: World): Promise<number> =>
   withClient({ invocation, world }, async (client) => {
-    const { job } = orFail(await client.getJob(await resolveJobId(client, invocation.first())));
+    const { id } = await resolveLatestRun(client, invocation.first());
+    const { job } = orFail(await client.getJob(id));
+    noteNewerRun(job, world);
     const usage = new RunningUsage(client);
     if (job !== undefined) await usage.load([job]);
     const data = job === undefined ? null : detailOf(job, usage);

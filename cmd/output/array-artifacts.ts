@@ -15,6 +15,8 @@ type Reading = {
   readonly client: Pick<Client, "readArtifacts" | "listJobs" | "getFlow">;
   readonly world: World;
   readonly array: Job;
+  /** Read the latest run of each element, from the array, its reruns and the runs it repeats. */
+  readonly latestRuns?: boolean;
   /** Empty = everything. */
   readonly path: string;
 };
@@ -71,7 +73,7 @@ async function eachElement(reading: Reading, list: boolean, take: Take): Promise
     const hint = `wait for it first: nl wait ${array.id}`;
     throw new NlFailure(nlError("wrong_state", `array ${array.id} has not finished`, hint));
   }
-  const { created = 0 } = array.elements ?? {};
+  const { created, absence } = expectedElements(reading);
   const missing = new ElementProblems();
   const progress = new ProgressLine(world);
   const stop = new AbortController();
@@ -94,8 +96,8 @@ async function eachElement(reading: Reading, list: boolean, take: Take): Promise
   stop.abort();
   progress.clear();
   for (const outcome of outcomes) if (outcome.status === "rejected") throw outcome.reason;
-  const deleted = created - counts.elements;
-  if (deleted > 0) world.err(`nl: ${deleted} of ${created} elements have been deleted\n`);
+  const deleted = Math.max(0, created - counts.elements);
+  if (deleted > 0) world.err(`nl: ${deleted} of ${created} elements ${absence}\n`);
   if (missing.count > 0)
     world.err(
       `nl: artifacts are missing from these elements:\n${missing.text(world.errIsTerminal)}`,
@@ -105,8 +107,15 @@ async function eachElement(reading: Reading, list: boolean, take: Take): Promise
   return 0;
 }
 
-async function* listElements({ client, array }: Reading): AsyncGenerator<Job> {
-  for await (const { jobs } of jobPages(client, { array: array.id })) yield* jobs;
+/** A partial rerun has fewer elements than all runs together, which only its spec counts. */
+function expectedElements({ array, latestRuns }: Reading): { created: number; absence: string } {
+  return latestRuns && array.rerunOf !== ""
+    ? { created: array.spec?.array?.count ?? 0, absence: "never ran or have been deleted" }
+    : { created: array.elements?.created ?? 0, absence: "have been deleted" };
+}
+
+async function* listElements({ client, array, latestRuns }: Reading): AsyncGenerator<Job> {
+  for await (const { jobs } of jobPages(client, { array: array.id, latestRuns })) yield* jobs;
 }
 
 /** Rethrows what would fail for every element. One that did not complete may lack its files. */

@@ -8,9 +8,10 @@ import { UsageError } from "../cli/usage-error.ts";
 import type { World } from "../cli/world.ts";
 import { usingClient } from "../connection/with-client.ts";
 import { printNotes } from "../jobs/notes/report-end.ts";
-import { resolveJobId } from "../jobs/submit/resolve-job-id.ts";
+import { resolveLatestRun } from "../jobs/submit/resolve-job-id.ts";
 import { type Printing, printRows } from "../print/print.ts";
 import { copyArrayArtifacts, listArrayArtifacts } from "./array-artifacts.ts";
+import { noteNewerRun } from "./note-newer-run.ts";
 import { writeArtifacts } from "./write-artifacts.ts";
 
 export const cp = command({
@@ -45,9 +46,17 @@ export const cp = command({
     if (target === undefined && !list) throw new NlFailure(noTarget(from));
     const path = rest.join(":").replace(/^(\.(\/|$))+|\/+$/g, "");
     const attempt = invocation.integer("attempt", 1, 1_000_000) ?? 0;
-    const jobId = await resolveJobId(client, word);
+    const { id: jobId, isByName } = await resolveLatestRun(client, word);
     const { job } = orFail(await client.getJob(jobId));
-    const copying = { client, invocation, world, path, target: list ? undefined : target };
+    noteNewerRun(job, world);
+    const copying = {
+      client,
+      invocation,
+      world,
+      path,
+      latestRuns: isByName,
+      target: list ? undefined : target,
+    };
     if (job !== undefined) await printCopiedNotes(copying, job, attempt);
     const isArray = job?.spec?.array !== undefined && job.array === "";
     return isArray ? copyArray(copying, job) : copyJob(copying, { jobId, attempt });
@@ -59,6 +68,7 @@ type Copying = {
   readonly invocation: Invocation;
   readonly world: World;
   readonly path: string;
+  readonly latestRuns: boolean;
   /** Undefined to list the files. */
   readonly target: string | undefined;
 };

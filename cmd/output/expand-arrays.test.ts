@@ -21,8 +21,8 @@ const client: Pick<Client, "getJob" | "getFlow" | "listJobs"> = {
 };
 
 test("an array expands to its elements in index order", async () => {
-  const given = await expandArrays(client, { id: array.id, job: null }, []);
-  const listed = await expandArrays(client, { id: array.id, job: array }, []);
+  const given = await expandArrays(client, { id: array.id, job: null }, {});
+  const listed = await expandArrays(client, { id: array.id, job: array }, {});
 
   expect(given.map(({ id }) => id)).toEqual(["element0", "element2", "element10"]);
   expect(listed).toEqual(given);
@@ -34,7 +34,7 @@ test("an array expands to its elements in index order", async () => {
 });
 
 test("an unknown job is left for the output request to report", async () => {
-  expect(await expandArrays(client, { id: "gone", job: null }, [])).toEqual([
+  expect(await expandArrays(client, { id: "gone", job: null }, {})).toEqual([
     { id: "gone", job: null },
   ]);
 });

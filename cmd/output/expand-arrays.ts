@@ -1,4 +1,4 @@
-import type { Client } from "../../engine/client/client.ts";
+import type { Client, Job, JobSelection } from "../../engine/client/client.ts";
 import { jobPages } from "../jobs/select/job-pages.ts";
 import type { Selected } from "../jobs/select/selection.ts";
 
@@ -8,13 +8,17 @@ type Finder = Pick<Client, "listJobs" | "getFlow" | "getJob">;
 export async function expandArrays(
   client: Finder,
   one: Selected,
-  states: readonly string[],
+  selection: JobSelection,
+  onJob: (job: Job) => void = () => {},
 ): Promise<readonly Selected[]> {
   const found = one.job === null ? await client.getJob(one.id) : null;
   const job = found?.ok === true ? found.value.job : one.job;
-  if (job?.elements === undefined) return [one];
+  if (job) onJob(job);
+  // A rerun that has not started has no elements yet, but may keep those of an earlier run.
+  const keepsElements = selection.latestRuns && job?.rerunOf && job.spec?.array && !job.array;
+  if (!job || (job.elements === undefined && !keepsElements)) return [one];
   const elements: Selected[] = [];
-  for await (const { jobs } of jobPages(client, { array: job.id, states: [...states] })) {
+  for await (const { jobs } of jobPages(client, { ...selection, array: job.id })) {
     elements.push(...jobs.map((element) => ({ id: element.id, job: element })));
   }
   return elements.sort((a, b) => (a.job?.arrayIndex ?? 0) - (b.job?.arrayIndex ?? 0));

@@ -10,10 +10,12 @@ import {
   SELECT_REPEAT,
   type Selected,
   selectedJobs,
+  selectionOf,
 } from "../jobs/select/selection.ts";
 import { outputFormat } from "../print/print.ts";
 import { expandArrays } from "./expand-arrays.ts";
 import { withLabels } from "./log-labels.ts";
+import { noteNewerRun } from "./note-newer-run.ts";
 import { type LogOptions, readLogs } from "./read-logs.ts";
 
 const TAIL_BYTES_MAX = 64 * 1024 * 1024;
@@ -71,8 +73,21 @@ export const logs = command({
     const context = { invocation: invocation.without("since"), world };
     const states = options.follow ? LIVE_STATES : ["running", ...FINISHED_STATES];
     const jobs: Selected[] = [];
-    for await (const page of selectedJobs(client, context, { states })) {
-      const writers = page.map((one) => expandArrays(client, one, states));
+    const {
+      flow = "",
+      name,
+      array,
+      states: wanted = [],
+    } = selectionOf(context.invocation, world, states);
+    const isNamed = (flow !== "" || name !== "") && array === "";
+    const selects = { latestRuns: isNamed || invocation.positionals.length > 0 };
+    for await (const page of selectedJobs(client, context, { states, selects })) {
+      const writers = page.map((one) => {
+        const latestRuns = one.isByName ?? isNamed;
+        return expandArrays(client, one, { states: wanted, flow, latestRuns }, (job) => {
+          if (!latestRuns) noteNewerRun(job, world);
+        });
+      });
       jobs.push(...(await Promise.all(writers)).flat());
     }
     if (jobs.length === 0) world.err("no jobs match\n");

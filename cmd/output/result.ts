@@ -8,7 +8,8 @@ import { NlFailure, orFail } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";
 import { usingClient } from "../connection/with-client.ts";
 import { printNotes } from "../jobs/notes/report-end.ts";
-import { resolveJobId } from "../jobs/submit/resolve-job-id.ts";
+import { resolveLatestRun } from "../jobs/submit/resolve-job-id.ts";
+import { noteNewerRun } from "./note-newer-run.ts";
 
 const BYTES_MAX = 64 * 1024;
 
@@ -19,12 +20,15 @@ export const result = command({
   examples: ["nl result 01j9xk5a", "nl result 01j9xk5a | jq .rows"],
   positionals: { name: "ID", min: 1, max: 1 },
   run: usingClient(async (client, { invocation, world }) => {
-    const { job } = orFail(await client.getJob(await resolveJobId(client, invocation.first())));
+    const { id } = await resolveLatestRun(client, invocation.first());
+    const { job } = orFail(await client.getJob(id));
+    noteNewerRun(job, world);
     const path = job?.spec === undefined ? "" : resultName(job.spec);
     if (job === undefined || path === "")
       throw failure("has no result", "set result: FILE in the job file");
     if (job.array === "" && job.spec?.array !== undefined) {
-      throw failure("is an array: each element has its own result", `nl result ${job.id}/0`);
+      const [index = 0] = job.spec.array.only;
+      throw failure("is an array: each element has its own result", `nl result ${job.id}/${index}`);
     }
     if (job.finishedAt > 0) await printNotes(job, { client, world });
     world.out(await readResult(client, { jobId: job.id, path }, world));

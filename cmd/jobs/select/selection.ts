@@ -6,7 +6,7 @@ import { periodFlags, timeArg } from "../../cli/input/time-flags.ts";
 import type { Invocation } from "../../cli/invocation.ts";
 import { UsageError } from "../../cli/usage-error.ts";
 import type { CommandContext, World } from "../../cli/world.ts";
-import { resolveJobId } from "../submit/resolve-job-id.ts";
+import { resolveJobId, resolveLatestRun } from "../submit/resolve-job-id.ts";
 import { jobPages } from "./job-pages.ts";
 
 /** The flags that select jobs, shared by every command that takes a set of jobs. */
@@ -55,6 +55,8 @@ export type Selected = {
   readonly id: string;
   /** The listed job; null if it was specified by id. */
   readonly job: Job | null;
+  /** It was specified by its name, and stands for the latest run of each of its elements. */
+  readonly isByName?: boolean;
 };
 
 type Finder = Pick<Client, "listJobs" | "getFlow" | "getJob">;
@@ -76,9 +78,14 @@ export async function* selectedJobs(
   }
   const ids = await idArguments(invocation, world);
   const isTyped = new Set(invocation.positionals);
-  const found = ids.map((id) => (isTyped.has(id) ? resolveJobId(client, id) : id));
+  const resolve = async (word: string): Promise<Selected> => {
+    if (!isTyped.has(word)) return { id: word, job: null };
+    if (selects.latestRuns) return { ...(await resolveLatestRun(client, word)), job: null };
+    return { id: await resolveJobId(client, word), job: null };
+  };
+  const found = await Promise.all(ids.map(resolve));
   // Two words may mean the same job.
-  yield [...new Set(await Promise.all(found))].map((id) => ({ id, job: null }));
+  yield [...new Map(found.map((one) => [one.id, one])).values()];
 }
 
 /** Whether exactly one job is specified, so that the result is not a list. */

@@ -1,4 +1,4 @@
-import type { Client, Job } from "../../../engine/client/client.ts";
+import type { Client, Job, JobSelection } from "../../../engine/client/client.ts";
 import { cleanLine } from "../../../engine/lib/clean-text.ts";
 import { nlError } from "../../../engine/model/error-code.ts";
 import { isJobId } from "../../../engine/model/ids.ts";
@@ -7,43 +7,54 @@ import { UsageError } from "../../cli/usage-error.ts";
 import { jobPages } from "../select/job-pages.ts";
 import { LIVE_STATES } from "../select/job-states.ts";
 
+type Finder = Pick<Client, "listJobs" | "getFlow" | "getJob">;
+
+export type ResolvedJob = { readonly id: string; readonly isByName: boolean };
+
 /**
  * Resolves an argument to a job: a full id, an id prefix, or an unambiguous name. A name is
  * unambiguous if only one job, or only one unfinished job, has it. An unmatched word that looks
  * like an id is returned unchanged for the cluster to report.
  */
-export async function resolveJobId(
-  client: Pick<Client, "listJobs" | "getFlow" | "getJob">,
-  word: string,
-): Promise<string> {
+export const resolveJobId = async (client: Finder, word: string): Promise<string> =>
+  (await resolve(client, word, false)).id;
+
+/** For commands that read: a job and its reruns count as one, and a name means the latest run. */
+export const resolveLatestRun = (client: Finder, word: string): Promise<ResolvedJob> =>
+  resolve(client, word, true);
+
+async function resolve(client: Finder, word: string, latestRuns: boolean): Promise<ResolvedJob> {
   // An empty word comes from an unset variable; as a name filter it would match every job.
-  if (isJobId(word) || word === "") return word;
+  if (isJobId(word) || word === "") return { id: word, isByName: false };
   if (word.includes("*")) {
     throw new UsageError(
       `"${word}" is not a job id`,
       `to match names by pattern: --name "${word}"`,
     );
   }
-  const [found, named] = await Promise.all([client.getJob(word), idOfName(client, word)]);
+  const [found, named] = await Promise.all([
+    client.getJob(word),
+    idOfName(client, { name: word, latestRuns }),
+  ]);
   if (!found.ok) {
     if (named === null && found.error.code === "invalid_argument") throw noSuchName(word);
-    return named ?? word;
+    return { id: named ?? word, isByName: named !== null };
   }
   const id = found.value.job?.id ?? word;
   // Ids are random, so one may happen to start with the intended name.
   if (named !== null && named !== id) {
     throw ambiguous(`${word} is both the name of job ${named} and a prefix of the id ${id}`);
   }
-  return id;
+  return { id, isByName: named !== null };
 }
 
 /** Null: no job has this name. */
 async function idOfName(
   client: Pick<Client, "listJobs" | "getFlow">,
-  name: string,
+  { name, latestRuns }: { readonly name: string; readonly latestRuns: boolean },
 ): Promise<string | null> {
-  const live = await firstTwo(client, name, LIVE_STATES);
-  const [one, other] = live.length > 0 ? live : await firstTwo(client, name, []);
+  const live = await firstTwo(client, { name, latestRuns, states: [...LIVE_STATES] });
+  const [one, other] = live.length > 0 ? live : await firstTwo(client, { name, latestRuns });
   if (one === undefined || other === undefined) return one?.id ?? null;
   throw ambiguous(`several jobs are named ${cleanLine(name)}: ${one.id}, ${other.id}, …`);
 }
@@ -60,11 +71,10 @@ const noSuchName = (word: string): NlFailure => {
 
 async function firstTwo(
   client: Pick<Client, "listJobs" | "getFlow">,
-  name: string,
-  states: readonly string[],
+  selection: JobSelection,
 ): Promise<readonly Job[]> {
   const found: Job[] = [];
-  for await (const { jobs } of jobPages(client, { name, states: [...states] }, 2)) {
+  for await (const { jobs } of jobPages(client, selection, 2)) {
     found.push(...jobs);
   }
   return found;

@@ -14,13 +14,14 @@ import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import { isJobId, type JobId } from "../../model/ids.ts";
 import { mayAccess } from "../../security/ownership.ts";
 import { idsOf, rejectFlowIds } from "../../state/access/id-owners.ts";
-import type { ClusterView } from "../../state/cluster-state.ts";
+import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import type { SubmittedFlow } from "../../state/command.ts";
 import type { DefaultValues } from "../../state/defaults/job-defaults.ts";
 import { bindFlow, type NamedSpec } from "../../state/flows/bind-flow.ts";
 import { allFlows, type Flow, type FlowMember, flowById } from "../../state/flows/flow.ts";
 import { type Step, stepDependencies } from "../../state/flows/flow-progress.ts";
-import { failedStep, flowState, positionsOf, stepsOf } from "../../state/flows/flow-state.ts";
+import { failedStep, positionsOf, stepsOf } from "../../state/flows/flow-state.ts";
+import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
 import { decodeSpec } from "../../state/jobs/spec-codec.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { submittedSpec } from "../../state/jobs/submitted-spec.ts";
@@ -40,6 +41,9 @@ import { authorOf, type Caller, rejectUnlessOwner } from "../pipeline/caller.ts"
 import type { ApiContext } from "../pipeline/context.ts";
 import { proposeOne } from "../pipeline/propose.ts";
 import { readView } from "../pipeline/read.ts";
+import type { CurrentRuns } from "../reruns/current-runs.ts";
+import { stepRuns } from "../reruns/latest-runs.ts";
+import { lastContinuations, latestFlowState, latestSteps } from "../reruns/latest-steps.ts";
 import { mayUseAll } from "../secrets/secrets.ts";
 import { rejectJobCount } from "./dependency-error.ts";
 import { flowRejection } from "./flow-rejection.ts";
@@ -157,7 +161,9 @@ export async function rerunFlow(
     return ok({ flowId: made.id, index: view.appliedIndex, existed: true, jobs });
   }
   if (!found.ok) return found;
-  const flow = request.onlyFailed ? found.value : wholeOf(view, found.value);
+  const flow = request.onlyFailed
+    ? lastContinuations(view)(found.value)
+    : wholeOf(view, found.value);
   const rejection = rejectUnlessOwner(caller, FlowsService.rerunFlow.path, flow);
   if (rejection !== null) return err(rejection);
   const bound = planRerun(view, flow, request);
@@ -208,7 +214,9 @@ function stepMessages(context: ApiContext, caller: Caller, flow: Flow): FlowStep
   return stepsOf(view, flow).map((step, position) => {
     const { name, jobId } = flow.jobs[position] as FlowMember;
     const { isFinally, allowFailure } = step;
-    const job = view.jobs.get(jobId);
+    const own = view.jobs.get(jobId);
+    const runs = stepRuns(view, flow, jobId);
+    const job = own !== undefined && !isJobFinished(own) ? own : runs?.latest;
     const inside = stepDependencies(step)
       .toSorted((a, b) => a - b)
       .map((before) => flow.jobs[before]?.name ?? "");
@@ -220,17 +228,28 @@ function stepMessages(context: ApiContext, caller: Caller, flow: Flow): FlowStep
       return { name, job: deleted, after: inside, isFinally, allowFailure };
     }
     // The spec of a rerun step also names earlier runs, which only provide its inputs.
-    const after = isPartial
-      ? inside
-      : specOf(job.spec).after.map(({ job: id }) => flow.jobs[members.get(id) ?? -1]?.name ?? id);
-    const message = jobMessage(job, view, whyWaiting(context).inWords(jobId));
+    const after =
+      isPartial || own === undefined
+        ? inside
+        : specOf(own.spec).after.map(({ job: id }) => flow.jobs[members.get(id) ?? -1]?.name ?? id);
+    const message = {
+      ...jobMessage(job, view, whyWaiting(context).inWords(job.id)),
+      ...(runs !== null && runs.all.length > 1 && mergedProgress(runs, job)),
+    };
     return { name, job: redactJob(caller, job, message), after, isFinally, allowFailure };
   });
 }
 
+/** A partial rerun of an array is shown with the elements that it keeps. */
+function mergedProgress({ state, progress }: CurrentRuns, job: Job): Partial<JobMessage> {
+  const differs = isJobFinished(job) && state !== job.state;
+  return { elements: progress, ...(differs && { state, reason: "elements", detail: "" }) };
+}
+
 export function infoOf(view: ClusterView, flow: Flow): FlowInfo {
   const counts: Record<string, number> = {};
-  for (const [position, step] of stepsOf(view, flow).entries()) {
+  const steps = latestSteps(view, flow);
+  for (const [position, step] of steps.entries()) {
     const { state, reason } = deletedStepOutcome(view, flow.jobs[position]?.jobId as JobId, step);
     const word = reason === "skipped" ? reason : state;
     counts[word] = (counts[word] ?? 0) + 1;
@@ -242,9 +261,9 @@ export function infoOf(view: ClusterView, flow: Flow): FlowInfo {
     submittedAt,
     principal,
     schedule,
-    state: flowState(view, flow),
+    state: latestFlowState(view, flow, steps),
     counts,
-    failedStep: failedStep(view, flow)?.name ?? "",
+    failedStep: failedStep(view, flow, steps)?.name ?? "",
     timedOut: progress?.timedOut ?? false,
     rerunOf: progress?.rerunOf ?? "",
   };
@@ -259,7 +278,8 @@ export function deletedStepOutcome(
   if (status === "skipped" || status === "upstream-failed") {
     return { state: "cancelled", reason: "skipped" };
   }
-  return { state: view.jobs.get(jobId)?.state ?? status, reason: "" };
+  const isOutcome = status === "completed" || status === "failed" || status === "cancelled";
+  return { state: isOutcome ? status : (view.jobs.get(jobId)?.state ?? status), reason: "" };
 }
 
 const PREFIX = /^[0-9a-hjkmnp-tv-z]{4,12}$/;

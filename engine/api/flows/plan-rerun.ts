@@ -1,7 +1,7 @@
 import type { RerunFlowRequest } from "../../../proto/gen/nl/v1/flows.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
-import { PIPELINES_LEVEL } from "../../model/feature-level.ts";
+import { PIPELINES_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import { isJobId, type JobId } from "../../model/ids.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { mayAccess } from "../../security/ownership.ts";
@@ -15,6 +15,8 @@ import { specOf } from "../../state/jobs/spec-of.ts";
 import { rejectionError } from "../../state/rejection-table.ts";
 import { rerunSpec } from "../jobs/rerun-job.ts";
 import { notAnId } from "../jobs/resolve-job.ts";
+import { stepRuns } from "../reruns/latest-runs.ts";
+import { latestSteps } from "../reruns/latest-steps.ts";
 import { flowRejection } from "./flow-rejection.ts";
 import { rejectUncertainInputs, rerunDependencies } from "./rerun-dependencies.ts";
 
@@ -57,7 +59,8 @@ function rerunSteps(
       const link = { job: step.name, when: dependency.when };
       // Completed elements are not rerun: their results are found through the original array.
       const isPart = step.isPartial && isArray(view, dependency.job);
-      return isPart ? [{ job: dependency.job, when: "any" }, link] : [link];
+      const earlier = isPart ? (stepRuns(view, flow, step.jobId)?.all ?? []) : [];
+      return [...earlier.map(({ id }) => ({ job: id, when: "any" as const })), link];
     });
     const once = [...new Map(after.map((one) => [one.job, one])).values()];
     const spec = rerunSpec(view, job, { onlyFailed: isPartial, after: once, steps: reruns });
@@ -74,14 +77,22 @@ function allSteps(flow: Flow): Result<readonly Rerun[], NlError> {
   return ok(flow.jobs.map((member) => ({ ...member, isPartial: false })));
 }
 
-/** The unsuccessful steps, every step downstream of one, and the `finally` steps. */
+/**
+ * The unsuccessful steps, every step downstream of one, and the `finally` steps. A step that a rerun
+ * of its job has completed is kept, from `V1_LEVEL` on, and the steps after it run.
+ */
 function failedPart(view: ClusterView, flow: Flow): Result<readonly Rerun[], NlError> {
   if (flowState(view, flow) === "running") return err(stillRuns(flow));
-  const steps = stepsOf(view, flow);
+  const recorded = stepsOf(view, flow);
+  const steps = view.featureLevel >= V1_LEVEL ? latestSteps(view, flow) : recorded;
+  const isRepaired = (position: number): boolean =>
+    steps[position]?.status === "completed" && recorded[position]?.status !== "completed";
   if (!steps.some(isUnsuccessful)) return err(nothingFailed(flow));
   const reruns = new Map<number, Rerun>();
   for (const [position, step] of steps.entries()) {
-    const follows = step.isFinally || stepDependencies(step).some((before) => reruns.has(before));
+    const isChanged = (before: number): boolean =>
+      reruns.has(before) || (isRepaired(before) && !isRepaired(position));
+    const follows = step.isFinally || stepDependencies(step).some(isChanged);
     if (!follows && !isUnsuccessful(step)) continue;
     reruns.set(position, { ...(flow.jobs[position] as FlowMember), isPartial: !follows });
   }

@@ -8,6 +8,7 @@ import { patternTest } from "../../lib/text-pattern.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { allFlows, type Flow } from "../../state/flows/flow.ts";
 import { flowState } from "../../state/flows/flow-state.ts";
+import { lastContinuations, latestFlowState } from "../reruns/latest-steps.ts";
 import { isArray, wasLeftOut } from "./job-times.ts";
 import type { Period } from "./period.ts";
 import { jobHistory, RunGroup } from "./run-group.ts";
@@ -110,9 +111,10 @@ function* histories(view: ClusterView, groups: readonly RunGroup[]): Sliced<JobH
   return summaries;
 }
 
-/** A partial rerun is left out: it is shorter than a run of the whole flow. */
+/** A partial rerun is no run of its own: it decides the outcome of the run that it continues. */
 function* flowHistories(view: ClusterView, flows: readonly Flow[]): Sliced<JobHistory[]> {
   const groups = new RunGroups();
+  const lastContinuation = lastContinuations(view);
   const finished = new Map<RunGroup, PastRun[]>();
   yield* mapInSlices(
     flows.filter(({ progress }) => !progress?.rerunOf),
@@ -120,7 +122,7 @@ function* flowHistories(view: ClusterView, flows: readonly Flow[]): Sliced<JobHi
     (flow) => {
       const group = groups.of(flow.name, flow.principal);
       if (group === null) return;
-      const run = pastRun(view, flow);
+      const run = pastRun(view, flow, lastContinuation(flow));
       group.add({ id: run.id, state: run.state, durationMillis: run.durationMillis });
       if (!finished.has(group)) finished.set(group, []);
       if (run.state !== "running") finished.get(group)?.push(run);
@@ -129,9 +131,12 @@ function* flowHistories(view: ClusterView, flows: readonly Flow[]): Sliced<JobHi
   return [...finished].slice(0, HISTORY_LIMIT_MAX).map(([group, runs]) => group.summary(runs));
 }
 
-function pastRun(view: ClusterView, flow: Flow): PastRun {
+function pastRun(view: ClusterView, flow: Flow, last: Flow): PastRun {
   const { id, submittedAt, progress } = flow;
   const finishedAt = progress?.finishedAt ?? null;
-  const durationMillis = finishedAt === null ? undefined : finishedAt - submittedAt;
-  return { id, state: flowState(view, flow), submittedAt, durationMillis, retries: 0 };
+  const state = latestFlowState(view, last);
+  // A run that stopped at a failure says nothing about the duration of a complete one.
+  const isTimed = finishedAt !== null && state === flowState(view, flow);
+  const durationMillis = isTimed ? finishedAt - submittedAt : undefined;
+  return { id, state, submittedAt, durationMillis, retries: 0 };
 }

@@ -1,6 +1,11 @@
 import { JobHistory, type PastRun } from "../../../proto/gen/nl/v1/history.ts";
+import type { JobId } from "../../model/ids.ts";
+import type { JobSpec } from "../../model/job-spec.ts";
+import { itemOf } from "../../state/arrays/element-id.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
+import { isElement } from "../../state/flows/job-relations.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
+import { specOf } from "../../state/jobs/spec-of.ts";
 import { durationOf, readyAt, retriesOf, spansOf } from "./job-times.ts";
 import { median } from "./median.ts";
 import { peakMemoryOf, resourceFit } from "./resource-fit.ts";
@@ -105,9 +110,32 @@ function waitOf(view: ClusterView, job: Job): number | undefined {
   return first && Math.max(0, first.from - readyAt(view, job, 0));
 }
 
-function isFlaky(view: ClusterView, { state, run, links, spec }: Job): boolean {
-  if (state !== "completed") return false;
-  if ((run?.failures ?? 0) > 0) return true;
-  const original = links?.rerunOf ? view.jobs.get(links.rerunOf) : undefined;
-  return original?.state === "failed" && original.spec.hash === spec.hash;
+function isFlaky(view: ClusterView, job: Job): boolean {
+  if (job.state !== "completed") return false;
+  if ((job.run?.failures ?? 0) > 0) return true;
+  const original = repeatedRun(view, job);
+  return original?.state === "failed" && isUnchanged(original, job);
 }
+
+/** An element repeats an element that was rerun alone, or the same index of the rerun array. */
+function repeatedRun(view: ClusterView, { links }: Job): Job | undefined {
+  const array = links?.array ? view.jobs.get(links.array as JobId) : undefined;
+  const id = (array?.links ?? links)?.rerunOf;
+  const original = id ? view.jobs.get(id) : undefined;
+  if (array === undefined || original === undefined || isElement(original)) return original;
+  return view.element(original.id, links?.index ?? 0);
+}
+
+function isUnchanged(original: Job, rerun: Job): boolean {
+  const [before, after] = [specOf(original.spec), specOf(rerun.spec)];
+  if (itemOf(original, before.array) !== itemOf(rerun, after.array)) return false;
+  return original.spec.hash === rerun.spec.hash || Bun.deepEquals(work(before), work(after));
+}
+
+/** Leaves out what every rerun changes: the choice of elements and the conditions of its start. */
+const work = (spec: JobSpec) => ({
+  ...spec,
+  array: null,
+  held: false,
+  after: spec.after.map(({ job }) => job),
+});

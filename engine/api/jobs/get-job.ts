@@ -9,6 +9,7 @@ import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { draining, overloaded } from "../pipeline/errors.ts";
 import { type Reading, readView } from "../pipeline/read.ts";
+import { newerRun } from "../reruns/latest-runs.ts";
 import { jobMessage } from "./job-message.ts";
 import { redactJob } from "./redact-job.ts";
 import { resolveJob } from "./resolve-job.ts";
@@ -20,6 +21,16 @@ export const WAIT_MILLIS_MAX = 30_000;
 export const WAITERS_MAX = 10_000;
 
 export const getJob: Handler<"getJob"> = async (context, caller, request) => {
+  const found = await readJob(context, caller, request);
+  if (!found.ok || found.value.job === undefined) return found;
+  const { view } = context.replica;
+  const job = view.jobs.get(found.value.job.id as JobId);
+  const newer = job && newerRun(view, job);
+  if (newer === undefined) return found;
+  return ok({ ...found.value, job: { ...found.value.job, newerRun: newer.id } });
+};
+
+const readJob: Handler<"getJob"> = async (context, caller, request) => {
   const reading = await readView(context, caller, request.stale);
   if (!reading.ok) return reading;
   const job = resolveJob(reading.value.view, request.jobId);
@@ -28,7 +39,7 @@ export const getJob: Handler<"getJob"> = async (context, caller, request) => {
 
 /** Returns when the job finishes or, after a timeout, with the job's current state. */
 export const waitJob: Handler<"waitJob"> = async (context, caller, request) => {
-  const first = await getJob(context, caller, request);
+  const first = await readJob(context, caller, request);
   const jobId = first.ok ? (first.value.job?.id as JobId | undefined) : undefined;
   if (jobId === undefined) return orEnd(context, request.jobId, first);
   if (context.jobChanges.size >= WAITERS_MAX) return err(overloaded());
@@ -78,7 +89,7 @@ async function answerNow(
   if (job !== undefined && hasFinished(job)) {
     return ok(answer({ context, caller }, job, { view: context.replica.view, ageMillis: 0 }));
   }
-  return getJob(context, caller, { jobId, stale: false });
+  return readJob(context, caller, { jobId, stale: false });
 }
 
 function waitUntilFinished(context: ApiContext, caller: Caller, jobId: JobId): Promise<void> {

@@ -7,6 +7,8 @@ import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
 import { SPEC_FIELD, wireFields } from "../../state/jobs/spec-wire-fields.ts";
 import { stateAt } from "../history/job-times.ts";
 import { jobName } from "../history/spec-texts.ts";
+import { latestRunFilter } from "../reruns/latest-run-filter.ts";
+import { stepRuns } from "../reruns/latest-runs.ts";
 
 type Test = (job: Job) => boolean;
 
@@ -15,7 +17,25 @@ type Test = (job: Job) => boolean;
  * avoids decoding whole specs, which would stall the node.
  */
 export function jobMatcher(view: ClusterView, request: ListJobsRequest): Test {
-  const { nodeId, name, labels, flow, array, submittedBefore, command, activeAt } = request;
+  const { name, labels, flow, array, submittedBefore, command, activeAt } = request;
+  const isLatest = request.latestRuns === true && activeAt === undefined;
+  const tests = stateTests(view, isLatest ? { ...request, states: [] } : request);
+  if (!isLatest) {
+    if (flow !== "") tests.push(flowTest(view, request));
+    // An array is listed instead of its elements, of which there may be 100,000.
+    tests.push(({ links }) => (links?.array ?? "") === array);
+  }
+  if (name !== "") tests.push(nameTest(name));
+  if (submittedBefore > 0) tests.push(({ submittedAt }) => submittedAt < submittedBefore);
+  if (command !== "") tests.push(({ spec }) => commandLine(spec.bytes).includes(command));
+  for (const label of labels) tests.push(labelTest(label));
+  if (isLatest) tests.push(latestRunFilter(view, request));
+  return (job) => tests.every((holds) => holds(job));
+}
+
+/** The state and the node, now or at `activeAt`. */
+function stateTests(view: ClusterView, request: ListJobsRequest): Test[] {
+  const { nodeId, activeAt } = request;
   const states = new Set(request.states);
   const tests: Test[] = [];
   if (activeAt === undefined) {
@@ -29,19 +49,21 @@ export function jobMatcher(view: ClusterView, request: ListJobsRequest): Test {
       return states.size === 0 || states.has(then.state) || hasOutcome;
     });
   }
-  if (flow !== "") tests.push(flowTest(view, flow));
-  // An array is listed instead of its elements, of which there may be 100,000.
-  tests.push(({ links }) => (links?.array ?? "") === array);
-  if (name !== "") tests.push(nameTest(name));
-  if (submittedBefore > 0) tests.push(({ submittedAt }) => submittedAt < submittedBefore);
-  if (command !== "") tests.push(({ spec }) => commandLine(spec.bytes).includes(command));
-  for (const label of labels) tests.push(labelTest(label));
-  return (job) => tests.every((holds) => holds(job));
+  return tests;
 }
 
-/** A partial rerun also has the jobs that it keeps from an earlier flow. */
-function flowTest(view: ClusterView, flow: string): Test {
-  const steps = new Set<string>(flowById(view, flow)?.jobs.map(({ jobId }) => jobId));
+/**
+ * A partial rerun also has the jobs that it keeps from an earlier flow. The rerun of a step replaces
+ * the step in the dead-letter queue.
+ */
+function flowTest(view: ClusterView, { flow, deadLetters }: ListJobsRequest): Test {
+  const record = flowById(view, flow);
+  const steps = new Set<string>();
+  for (const { jobId } of record?.jobs ?? []) {
+    steps.add(jobId);
+    const runs = deadLetters && record !== undefined ? stepRuns(view, record, jobId) : null;
+    if (runs !== null) steps.add(runs.latest.id);
+  }
   return ({ id, links }) => links !== null && (links.flow === flow || steps.has(links.array || id));
 }
 

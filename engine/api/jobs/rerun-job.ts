@@ -24,6 +24,8 @@ import type { Handler } from "../operations/handler.ts";
 import { type Caller, rejectUnlessOwner } from "../pipeline/caller.ts";
 import { proposeOne } from "../pipeline/propose.ts";
 import { readView } from "../pipeline/read.ts";
+import type { CurrentRuns } from "../reruns/current-runs.ts";
+import { newerRun, ownRuns, stepRuns } from "../reruns/latest-runs.ts";
 import { mayUseAll } from "../secrets/secrets.ts";
 import { hasFinished } from "./get-job.ts";
 import { resolveJob } from "./resolve-job.ts";
@@ -83,7 +85,9 @@ function specBytes(
   const after = rerunDependencies(view, specOf(job.spec).after, job.principal);
   const again = rerunSpec(view, job, { onlyFailed, after });
   const isDone =
-    job.state === "completed" || (again.array?.only.length === 0 && !lacksItems(again.array));
+    job.state === "completed" ||
+    isRepaired(view, job) ||
+    (again.array?.only.length === 0 && !lacksItems(again.array));
   if (onlyFailed && isDone) return err(nothingFailed(job));
   // A replacement spec may have dropped the dependency.
   const kept = after.filter((one) => spec?.after.some(({ job: id }) => id === one.job) ?? true);
@@ -147,7 +151,8 @@ export function rerunSpec(
   { onlyFailed, after, steps }: Rerunning,
 ): JobSpec {
   const spec = specOf(job.spec);
-  const part = arrayAgain(view, job, spec.array, onlyFailed);
+  const runs = () => (steps && stepRuns(view, job, job.id)) ?? ownRuns(view, job);
+  const part = arrayAgain(view, job, spec.array, onlyFailed ? runs() : null);
   // A part keeps the items that its indexes refer to, unless they are listed anew.
   const isWhole = part?.only.length === 0 && !onlyFailed;
   const readsAgain = isWhole || steps?.has(part?.itemsFrom ?? "") === true;
@@ -159,19 +164,30 @@ export function rerunSpec(
   return renameItemsSource({ ...spec, held: false, after, array }, latestRun);
 }
 
+/** Whether a later run has completed the work of a job or an element. */
+const isRepaired = (view: ClusterView, job: Job): boolean =>
+  isElement(job)
+    ? newerRun(view, job)?.state === "completed"
+    : ownRuns(view, job).state === "completed";
+
+/** With `runs`, only the elements whose latest run among them did not complete. */
 function arrayAgain(
   view: ClusterView,
   job: Job,
   array: ArraySpec | null,
-  onlyFailed: boolean,
+  runs: CurrentRuns | null,
 ): ArraySpec | null {
   if (array === null) return null;
   // An element that is rerun alone keeps its index.
   if (job.links !== null && isElement(job)) return { ...array, only: [job.links.index] };
-  if (!onlyFailed) return array;
+  if (runs === null) return array;
+  // A later full run may have other items, and an index then means another element.
+  const hasSameItems = Bun.deepEquals(specOf(runs.full.spec).array?.items, array.items);
   const isDone = (index: number): boolean => {
+    const isRerun = hasSameItems && runs.runWith(index).id !== job.id;
+    if (isRerun && runs.elementState(index) === "completed") return true;
     const element = view.element(job.id, index) ?? expiredElement(view, job, index);
-    if (element?.state === "completed") return true;
+    if (element?.state === "completed") return !isRerun || runs.elementState(index) !== "failed";
     // It may still complete.
     return !isJobFinished(job) && (element === undefined || !isJobFinished(element));
   };

@@ -2,10 +2,10 @@ import type { ScheduleFiring } from "../../../proto/gen/nl/v1/schedules.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { flowById } from "../../state/flows/flow.ts";
-import { flowState } from "../../state/flows/flow-state.ts";
 import { runsAt } from "../../state/schedules/runs.ts";
 import type { Firing, Schedule } from "../../state/schedules/schedule.ts";
 import { UNSTARTED_RUN } from "../../state/schedules/unstarted-run.ts";
+import { latestFlowState } from "../reruns/latest-steps.ts";
 
 /** The latest `limit` scheduled times before `before`. */
 export type HistoryPage = { readonly limit: number; readonly before: number };
@@ -75,5 +75,5 @@ function flowStateOf(view: ClusterView, jobIds: Firing["jobIds"]): string {
   const jobs = jobIds.flatMap((id) => view.jobs.get(id) ?? []);
   const [newest] = jobs.sort((a, b) => b.submittedIndex - a.submittedIndex);
   const flow = flowById(view, newest?.links?.flow ?? "");
-  return flow === undefined ? "" : flowState(view, flow);
+  return flow === undefined ? "" : latestFlowState(view, flow);
 }

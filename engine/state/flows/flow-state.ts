@@ -22,11 +22,15 @@ export function stateBeforeFinally(view: ClusterView, flow: Flow): FlowState {
 }
 
 /** The first step that fails the flow, also while other steps still run. A timeout has none. */
-export function failedStep(view: ClusterView, flow: Flow): FlowMember | null {
-  return flow.jobs[stepsOf(view, flow).findIndex(failsFlow)] ?? null;
+export function failedStep(
+  view: ClusterView,
+  flow: Flow,
+  steps = stepsOf(view, flow),
+): FlowMember | null {
+  return flow.jobs[steps.findIndex(failsFlow)] ?? null;
 }
 
-function flowOutcome({ progress }: Flow, steps: readonly Step[]): FlowState {
+export function flowOutcome({ progress }: Flow, steps: readonly Step[]): FlowState {
   if (progress?.timedOut || steps.some(failsFlow)) return "failed";
   return steps.some(({ status }) => status === "cancelled") ? "cancelled" : "completed";
 }

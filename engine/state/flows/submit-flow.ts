@@ -1,4 +1,4 @@
-import { ACCESS_LEVEL, PIPELINES_LEVEL } from "../../model/feature-level.ts";
+import { ACCESS_LEVEL, PIPELINES_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import type { JobId, UnixMillis } from "../../model/ids.ts";
 import { idsOf, rejectFlowIds } from "../access/id-owners.ts";
 import type { Applying } from "../applying.ts";
@@ -13,7 +13,7 @@ import {
 } from "../jobs/submit-jobs.ts";
 import { type LogCommand, summarize, type WireMessage } from "../log-command.ts";
 import { FLOW, type Flow, flowById, RUNNING_FLOW } from "./flow.ts";
-import type { FlowProgress, Step } from "./flow-progress.ts";
+import { type FlowProgress, isUnsuccessful, type Step } from "./flow-progress.ts";
 import { newStep, positionsOf, stepsOf } from "./flow-state.ts";
 import { followFlow } from "./follow-jobs.ts";
 
@@ -136,10 +136,12 @@ function firstProgress(
   const steps =
     original === undefined
       ? specs.map((spec) => newStep(spec, positions))
-      : stepsOf(state, original).map(
-          (step, i): Step =>
-            names.has(original.jobs[i]?.name ?? "") ? { ...step, status: "waiting" } : step,
-        );
+      : stepsOf(state, original).map((step, i): Step => {
+          if (names.has(original.jobs[i]?.name ?? "")) return { ...step, status: "waiting" };
+          // An unsuccessful step is kept only if a rerun of its job has completed.
+          const isRepaired = state.featureLevel >= V1_LEVEL && isUnsuccessful(step);
+          return isRepaired ? { ...step, status: "completed" } : step;
+        });
   const timeouts = specs.flatMap(({ flowTimeoutMillis }) => flowTimeoutMillis || []);
   const deadline = timeouts.length === 0 ? null : ((at + Math.min(...timeouts)) as UnixMillis);
   return { steps, rerunOf: original?.id ?? "", deadline, timedOut: false, finishedAt: null };

@@ -151,7 +151,9 @@ function FlowActions({ flow: { id, name, state }, steps, onPrompt }: ActionsProp
 
 /** Loads the flow, and reloads it when one of its jobs changes. */
 function useFlow(id: string, { jobs }: Model) {
-  const known = [...jobs.values()].filter(({ flow }) => flow === id);
+  const known = [...jobs.values()].filter(
+    ({ flow, rerunOf }) => flow === id || (flow === "" && rerunOf !== ""),
+  );
   const mark = flowMark(
     known.map((job) => ({ job })),
     jobs,

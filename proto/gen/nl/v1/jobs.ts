@@ -160,7 +160,11 @@ export interface Job {
     | boolean
     | undefined;
   /** In a job without its spec and attempts: the notes that follow from them, if there are any. */
-  attemptNotes?: JobNotes | undefined;
+  attemptNotes?:
+    | JobNotes
+    | undefined;
+  /** Only from GetJob: the latest run of this job or element, if that is another job. */
+  newerRun?: string | undefined;
 }
 
 export interface JobNotes {
@@ -266,7 +270,14 @@ export interface ListJobsRequest {
   /** Only jobs whose command line contains this text. */
   command: string;
   /** Only jobs that ran or waited at this time. `node_id` and unfinished `states` refer to it too. */
-  activeAt?: number | undefined;
+  activeAt?:
+    | number
+    | undefined;
+  /**
+   * Only the latest run of each job, step and element. `flow` and `array` then include reruns, and
+   * an array also matches the `states` of its elements. Ignored with `active_at`.
+   */
+  latestRuns?: boolean | undefined;
 }
 
 export interface ListJobsResponse {
@@ -1317,6 +1328,7 @@ function createBaseJob(): Job {
     data: undefined,
     hadOutputs: undefined,
     attemptNotes: undefined,
+    newerRun: undefined,
   };
 }
 
@@ -1414,6 +1426,9 @@ export const Job: MessageFns<Job> = {
     }
     if (message.attemptNotes !== undefined) {
       JobNotes.encode(message.attemptNotes, writer.uint32(1522).fork()).join();
+    }
+    if (message.newerRun !== undefined) {
+      writer.uint32(1578).string(message.newerRun);
     }
     return writer;
   },
@@ -1679,6 +1694,14 @@ export const Job: MessageFns<Job> = {
             message.attemptNotes = JobNotes.decode(reader, reader.uint32());
             continue;
           }
+          case 197: {
+            if (tag !== 1578) {
+              break;
+            }
+
+            message.newerRun = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1733,6 +1756,7 @@ export const Job: MessageFns<Job> = {
     message.attemptNotes = (object.attemptNotes !== undefined && object.attemptNotes !== null)
       ? JobNotes.fromPartial(object.attemptNotes)
       : undefined;
+    message.newerRun = object.newerRun ?? undefined;
     return message;
   },
 };
@@ -2559,6 +2583,7 @@ function createBaseListJobsRequest(): ListJobsRequest {
     submittedBefore: 0,
     command: "",
     activeAt: undefined,
+    latestRuns: undefined,
   };
 }
 
@@ -2605,6 +2630,9 @@ export const ListJobsRequest: MessageFns<ListJobsRequest> = {
     }
     if (message.activeAt !== undefined) {
       writer.uint32(1200).uint64(message.activeAt);
+    }
+    if (message.latestRuns !== undefined) {
+      writer.uint32(1576).bool(message.latestRuns);
     }
     return writer;
   },
@@ -2734,6 +2762,14 @@ export const ListJobsRequest: MessageFns<ListJobsRequest> = {
             message.activeAt = longToNumber(reader.uint64());
             continue;
           }
+          case 197: {
+            if (tag !== 1576) {
+              break;
+            }
+
+            message.latestRuns = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2765,6 +2801,7 @@ export const ListJobsRequest: MessageFns<ListJobsRequest> = {
     message.submittedBefore = object.submittedBefore ?? 0;
     message.command = object.command ?? "";
     message.activeAt = object.activeAt ?? undefined;
+    message.latestRuns = object.latestRuns ?? undefined;
     return message;
   },
 };

@@ -1,0 +1,185 @@
+import { describe, expect, test } from "bun:test";
+import { ListJobsRequest } from "../../../proto/gen/nl/v1/jobs.ts";
+import { STORE_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
+import type { JobId } from "../../model/ids.ts";
+import type { JobSpec } from "../../model/job-spec.ts";
+import { elementId } from "../../state/arrays/element-id.ts";
+import type { Job } from "../../state/cluster-state.ts";
+import { bindFlow } from "../../state/flows/bind-flow.ts";
+import { flowById } from "../../state/flows/flow.ts";
+import { encodeSpec } from "../../state/jobs/spec-codec.ts";
+import { specOf } from "../../state/jobs/spec-of.ts";
+import { job, specWith, TestCluster } from "../../state/testing/test-cluster.ts";
+import { infoOf } from "../flows/flows.ts";
+import { planRerun } from "../flows/plan-rerun.ts";
+import { RunGroup } from "../history/run-group.ts";
+import { jobMatcher } from "../jobs/job-matcher.ts";
+import { rerunSpec } from "../jobs/rerun-job.ts";
+import { newerRun, ownRuns } from "./latest-runs.ts";
+import { lastContinuations } from "./latest-steps.ts";
+
+const FLOW = job(100);
+const [LOAD, MERGE] = [elementId(FLOW, 0), elementId(FLOW, 1)];
+const THREE = { array: { count: 3, maxParallel: 0, items: [], only: [] } };
+
+/** The flow `load`, then `merge`, in which `load` has exited with the codes. */
+class Pipeline extends TestCluster {
+  constructor(load: Partial<JobSpec>, codes: readonly number[], featureLevel = V1_LEVEL) {
+    super({ nodes: 1, featureLevel });
+    const after = [{ job: "load", when: "success" } as const];
+    const jobs = [
+      { name: "load", spec: specWith({ ...load, name: "load" }) },
+      { name: "merge", spec: specWith({ name: "merge", after }) },
+    ];
+    const bound = bindFlow({ flowId: FLOW, name: "etl", jobs });
+    if (!bound.ok) throw new Error("the flow is valid");
+    this.run({ kind: "submit-flow", flow: bound.value, mayUseAll: false });
+    for (const [i, code] of codes.entries())
+      this.exit(load.array ? elementId(LOAD, i) : LOAD, code);
+  }
+
+  stored = (id: JobId): Job => this.state.jobs.get(id) ?? expect.unreachable();
+  flow = (id = FLOW) => flowById(this.state, id) ?? expect.unreachable();
+
+  exit(jobId: JobId, exitCode: number): void {
+    const assignment = { jobId, number: 1, nodeId: this.node(1).id, cause: "first" } as const;
+    this.change({ kind: "assign-attempts", assignments: [assignment] });
+    const attempt = this.state.attemptsOf(jobId)[0] ?? expect.unreachable();
+    this.reportAttempt(attempt, { end: "exited", exitCode });
+  }
+
+  rerun(rerunOf: JobId, number: number, principal = "user/alice"): void {
+    const spec = rerunSpec(this.state, this.stored(rerunOf), { onlyFailed: true, after: [] });
+    const jobs = [{ jobId: job(number), rerunOf, spec: encodeSpec(spec) }];
+    this.change({ kind: "submit-jobs", jobs }, { principal });
+  }
+
+  rerunFailed(newFlowId: JobId) {
+    const plan = planRerun(this.state, this.flow(), { flow: "etl", newFlowId, onlyFailed: true });
+    if (!plan.ok) throw new Error(plan.error.message);
+    this.run({ kind: "submit-flow", flow: plan.value, mayUseAll: false });
+    return plan.value.jobs;
+  }
+
+  latest(selection: Partial<ListJobsRequest>): readonly JobId[] {
+    const request = ListJobsRequest.fromPartial({ ...selection, latestRuns: true });
+    return [...this.state.newestFirst()]
+      .filter(jobMatcher(this.state, request))
+      .map(({ id }) => id);
+  }
+}
+
+describe("after a step is rerun alone", () => {
+  function repaired(level?: number): Pipeline {
+    const cluster = new Pipeline({}, [1], level);
+    cluster.rerun(LOAD, 1);
+    cluster.exit(job(1), 0);
+    return cluster;
+  }
+
+  test("its flow and its name select the rerun, and its id names it", () => {
+    const cluster = repaired();
+
+    expect(cluster.latest({ flow: FLOW })).toEqual([job(1), MERGE]);
+    expect(cluster.latest({ name: "load" })).toEqual([job(1)]);
+    expect(cluster.latest({ flow: FLOW, states: ["failed"] })).toEqual([]);
+    expect(newerRun(cluster.state, cluster.stored(LOAD))?.id).toBe(job(1));
+    expect(newerRun(cluster.state, cluster.stored(job(1)))).toBeUndefined();
+  });
+
+  test("the flow has failed until the steps after it have run too", () => {
+    const cluster = repaired();
+    const before = infoOf(cluster.state, cluster.flow());
+
+    cluster.rerun(MERGE, 2);
+    cluster.exit(job(2), 0);
+
+    expect(before).toMatchObject({ state: "failed", counts: { completed: 1, skipped: 1 } });
+    expect(infoOf(cluster.state, cluster.flow()).state).toBe("completed");
+  });
+
+  test("a rerun of the failed steps keeps it, and runs the steps after it", () => {
+    const cluster = repaired();
+
+    const jobs = cluster.rerunFailed(job(200));
+    for (const { jobId } of jobs) cluster.exit(jobId, 0);
+
+    expect(jobs.map(({ name }) => name)).toEqual(["merge"]);
+    expect(cluster.stored(jobs[0]?.jobId ?? MERGE).state).toBe("completed");
+    expect(infoOf(cluster.state, cluster.flow(job(200))).state).toBe("completed");
+    expect(lastContinuations(cluster.state)(cluster.flow()).id).toBe(job(200));
+  });
+
+  test("it runs again while older servers may be in the cluster", () => {
+    const jobs = repaired(STORE_LEVEL).rerunFailed(job(200));
+
+    expect(jobs.map(({ name }) => name)).toEqual(["load", "merge"]);
+  });
+});
+
+test("another user's rerun replaces nothing", () => {
+  const cluster = new Pipeline({}, [1]);
+
+  cluster.rerun(LOAD, 1, "user/bob");
+
+  expect(cluster.latest({ name: "load" })).toEqual([job(1), LOAD]);
+  expect(cluster.latest({ flow: FLOW })).toEqual([MERGE, LOAD]);
+});
+
+describe("after one of two failed elements is rerun", () => {
+  const AGAIN = elementId(job(1), 1);
+  function repaired(): Pipeline {
+    const cluster = new Pipeline(THREE, [0, 1, 1]);
+    cluster.rerun(elementId(LOAD, 1), 1);
+    cluster.exit(AGAIN, 0);
+    return cluster;
+  }
+
+  test("the array has the latest run of each element", () => {
+    const cluster = repaired();
+    const elements = (...states: string[]) => cluster.latest({ flow: FLOW, array: job(1), states });
+
+    expect(ownRuns(cluster.state, cluster.stored(LOAD))).toMatchObject({
+      state: "failed",
+      progress: { total: 3, completed: 2, failed: 1 },
+    });
+    expect(cluster.latest({ flow: FLOW, states: ["completed"] })).toEqual([job(1)]);
+    expect(elements("completed")).toEqual([AGAIN, elementId(LOAD, 0)]);
+    expect(elements("failed")).toEqual([elementId(LOAD, 2)]);
+    expect(newerRun(cluster.state, cluster.stored(elementId(LOAD, 1)))?.id).toBe(AGAIN);
+    expect(newerRun(cluster.state, cluster.stored(elementId(LOAD, 2)))).toBeUndefined();
+  });
+
+  test("a rerun of the array's failed elements runs only the other", () => {
+    const cluster = repaired();
+
+    cluster.rerun(LOAD, 2);
+
+    expect(specOf(cluster.stored(job(2)).spec).array?.only).toEqual([2]);
+  });
+
+  test("a rerun of the flow runs only the other, and passes on all three runs", () => {
+    const [load, merge] = repaired().rerunFailed(job(200));
+    const spec = (bytes = new Uint8Array()) => specOf(repaired().state.internSpec(bytes));
+
+    expect(spec(load?.spec.slice()).array?.only).toEqual([2]);
+    expect(spec(merge?.spec.slice()).after.map((one) => one.job)).toEqual([
+      LOAD,
+      job(1),
+      `${load?.jobId}`,
+    ]);
+  });
+
+  test("both elements count as flaky once they have completed", () => {
+    const cluster = repaired();
+    cluster.rerun(LOAD, 2);
+    cluster.exit(elementId(job(2), 2), 0);
+    const group = new RunGroup("load", "user/alice");
+
+    for (const id of [elementId(LOAD, 0), AGAIN, elementId(job(2), 2)]) {
+      group.addJob(cluster.state, cluster.stored(id));
+    }
+
+    expect(group.counts.flaky).toBe(2);
+  });
+});

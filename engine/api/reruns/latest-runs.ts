@@ -1,0 +1,107 @@
+import type { JobId } from "../../model/ids.ts";
+import { mayAccess, type Owned } from "../../security/ownership.ts";
+import type { ClusterView, Job } from "../../state/cluster-state.ts";
+import { isElement } from "../../state/flows/job-relations.ts";
+import { specOf } from "../../state/jobs/spec-of.ts";
+import { jobName } from "../history/spec-texts.ts";
+import { CurrentRuns } from "./current-runs.ts";
+
+type Index = { readonly appliedIndex: number; readonly byArray: ReadonlyMap<string, Job[]> };
+
+const indexes = new WeakMap<ClusterView, Index>();
+
+/** The current runs of a flow's step. Reruns in a later flow belong to that flow. */
+export function stepRuns(view: ClusterView, flow: Owned, step: JobId): CurrentRuns | null {
+  const chain = ancestry(view, step, isPart);
+  const runs = descendants(view, chain, (run) => mayAccess(flow, run) && !run.links?.flow);
+  return currentRuns(view, runs);
+}
+
+/** The current runs among a job, the runs that it repeats and all their reruns of the same name. */
+export function namedRuns(view: ClusterView, job: Job): CurrentRuns {
+  const isAlike = (run: Job): boolean => mayAccess(job, run) && jobName(run) === jobName(job);
+  const chain = ancestry(view, job.id, (_, earlier) => earlier === undefined || isAlike(earlier));
+  return currentRuns(view, descendants(view, chain, isAlike)) ?? new CurrentRuns(view, job, []);
+}
+
+/** The current runs of the work of one job: a run that it replaced in full does not count. */
+export function ownRuns(view: ClusterView, job: Job): CurrentRuns {
+  const chain = ancestry(view, job.id, isPart);
+  const runs = descendants(view, chain, (run) => mayAccess(job, run));
+  return currentRuns(view, runs) ?? new CurrentRuns(view, job, []);
+}
+
+/** The latest run of a job or an element, if that is another job. */
+export function newerRun(view: ClusterView, job: Job): Job | undefined {
+  const whole = isElement(job) ? view.jobs.get(job.links?.array as JobId) : job;
+  if (whole === undefined) return undefined;
+  const chain = ancestry(view, whole.id, () => true);
+  const runs = descendants(view, chain, (run) => mayAccess(job, run));
+  const index = job.links?.index ?? 0;
+  const run = whole === job ? runs.at(-1) : runs.findLast((one) => hasIndex(one, index));
+  if (run === undefined || run.id === whole.id) return undefined;
+  return whole === job ? run : (view.element(run.id, index) ?? run);
+}
+
+const isPart = ({ spec }: Job): boolean => (specOf(spec).array?.only.length ?? 0) > 0;
+
+function hasIndex({ spec }: Job, index: number): boolean {
+  const { array } = specOf(spec);
+  if (array === null) return false;
+  return array.only.length === 0 ? index < array.count : array.only.includes(index);
+}
+
+/** The id and those of the runs that it repeats, which may have been deleted. */
+function ancestry(
+  view: ClusterView,
+  id: JobId,
+  continues: (run: Job, earlier: Job | undefined) => boolean,
+): readonly JobId[] {
+  const ids = new Set([id]);
+  for (const one of ids) {
+    const run = view.jobs.get(one);
+    if (!run?.links?.rerunOf) continue;
+    const earlier = (view.jobs.get(run.links.rerunOf)?.links?.array || run.links.rerunOf) as JobId;
+    const job = view.jobs.get(earlier);
+    if ((job === undefined || mayAccess(run, job)) && continues(run, job)) ids.add(earlier);
+  }
+  return [...ids];
+}
+
+/** The stored jobs among `first` and their accepted reruns, oldest first. */
+function descendants(
+  view: ClusterView,
+  first: readonly JobId[],
+  accepts: (run: Job) => boolean,
+): readonly Job[] {
+  const ids = new Set(first);
+  for (const id of ids) {
+    const hasElements = view.jobs.get(id)?.links?.elements != null;
+    const reruns = [...view.rerunsOf(id), ...(hasElements ? elementReruns(view, id) : [])];
+    for (const run of reruns) if (accepts(run)) ids.add(run.id);
+  }
+  const runs = [...ids].flatMap((id) => view.jobs.get(id) ?? []);
+  return runs.sort((a, b) => view.orderOf(a.id) - view.orderOf(b.id));
+}
+
+/** Indexed once per state of the view, because one listing may contain thousands of arrays. */
+function elementReruns(view: ClusterView, array: JobId): readonly Job[] {
+  const known = indexes.get(view);
+  if (known?.appliedIndex === view.appliedIndex) return known.byArray.get(array) ?? [];
+  const byArray = new Map<string, Job[]>();
+  for (const id of view.reranJobs()) {
+    const parent = view.jobs.get(id)?.links?.array;
+    if (!parent) continue;
+    const reruns = byArray.get(parent) ?? [];
+    for (const run of view.rerunsOf(id)) reruns.push(run);
+    byArray.set(parent, reruns);
+  }
+  indexes.set(view, { appliedIndex: view.appliedIndex, byArray });
+  return byArray.get(array) ?? [];
+}
+
+function currentRuns(view: ClusterView, runs: readonly Job[]): CurrentRuns | null {
+  const lastFull = runs.findLastIndex((run) => !isPart(run));
+  const [full, ...parts] = runs.slice(Math.max(0, lastFull));
+  return full === undefined ? null : new CurrentRuns(view, full, parts);
+}
