@@ -158,6 +158,9 @@ async function cancelStep(client: Client, { name, job }: FlowStep, world: World)
   else if (cancelled.error.code !== "already_over") orFail(cancelled);
 }
 
+const UNCHANGED_NOTE =
+  "the rerun uses the definition and upload of the earlier run; to use changes, start a new run";
+
 export const flowRerun = command({
   name: "rerun",
   summary: "Rerun all or part of a flow",
@@ -176,6 +179,7 @@ export const flowRerun = command({
     const onlyFailed = invocation.isSet("failed");
     orFail(await client.rerunFlow({ flow: invocation.first(), newFlowId, onlyFailed }));
     printId(newFlowId, outputFormat(invocation), world);
+    if (isForPeople(outputFormat(invocation))) world.err(`nl: ${UNCHANGED_NOTE}\n`);
     return invocation.isSet("wait") ? waitForFlow(client, newFlowId, world) : 0;
   }),
 });

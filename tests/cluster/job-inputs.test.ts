@@ -188,7 +188,8 @@ test("a fan-out passes each item on, and its reruns keep or reread the list", as
   const file = lab.path("fan-out.json");
   writeFileSync(file, JSON.stringify({ name: "fan-out", jobs }));
   const gathered = async (...words: string[]) => {
-    const { code, stdout } = await cluster.nl(["flow", ...words, "--wait"]);
+    const { code, stdout, stderr } = await cluster.nl(["flow", ...words, "--wait"]);
+    expect(stderr.includes("definition and upload of the earlier run")).toBe(words[0] === "rerun");
     if (code !== 0) return "failed";
     return (await cluster.nl(["logs", "--flow", stdout.trim(), "--name", "gather"])).stdout;
   };
