@@ -1,4 +1,5 @@
 import { mintJobId } from "../../model/ids.ts";
+import { SCHEDULE_HEALTH } from "../../state/alerts/schedule-health.ts";
 import type { Fact } from "../../state/fact.ts";
 import { firingIds } from "../../state/schedules/fire-schedule.ts";
 import { isIdle } from "../../state/schedules/overlap.ts";
@@ -60,7 +61,8 @@ export class FireSchedules {
       if (schedule.waiting.length > 0) this.#isWaiting = true;
       if (this.#proposed.has(schedule.id)) continue;
       const mayDequeue = schedule.waiting.length > 0 && isIdle(replica.view, schedule);
-      const next = nextFiring(schedule, now, mayDequeue);
+      const watchedSince = replica.view.records(SCHEDULE_HEALTH).get(schedule.id)?.watchedSince;
+      const next = nextFiring({ ...schedule, watchedSince }, now, mayDequeue);
       if (next.kind === "fire") this.#fire(schedule, next);
       else if (next.until !== null) millis = Math.min(millis, next.until - now);
     }

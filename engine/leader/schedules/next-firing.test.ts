@@ -66,3 +66,16 @@ test("catch_up: all decides no more firings while the queue is full", () => {
 
   expect(nextFiring(full, at(5_000_000), false)).toEqual({ kind: "wait", until: null });
 });
+
+test.each([
+  [0, 5_200, false],
+  [0, 4_800, true],
+  [1, 5_200, true],
+])(
+  "with a catch-up of %i and a resume at %i, the time 5000 starts: %p",
+  (catchUpMax, resumed, starts) => {
+    const schedule = { ...everySecond, catchUpMax, watchedSince: at(resumed) };
+
+    expect(nextFiring(schedule, at(5_500), true)).toMatchObject({ instant: at(5_000), starts });
+  },
+);

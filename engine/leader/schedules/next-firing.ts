@@ -2,11 +2,15 @@ import { countInstants, lastInstants, nextInstant } from "../../calendar/instant
 import type { UnixMillis } from "../../model/ids.ts";
 import { CATCH_UP_ALL } from "../../model/schedule.ts";
 import { type FireSchedule, WAITING_MAX } from "../../state/schedules/fire-schedule.ts";
+import { GRACE_MILLIS } from "../../state/schedules/put-schedule.ts";
 import type { Schedule } from "../../state/schedules/schedule.ts";
 import { fractionOf } from "../../state/snapshot/record-hash.ts";
 
 /** A firing later than this counts as missed. A leader change takes only seconds. */
 const LATE_MILLIS_MAX = 60_000;
+
+/** `watchedSince` is when the schedule was created or last resumed, if that is recorded. */
+type Watched = Schedule & { readonly watchedSince?: UnixMillis | undefined };
 
 export type NextFiring =
   /** Nothing is due until then. Null means until the schedule is changed. */
@@ -21,7 +25,7 @@ export type NextFiring =
  * What the leader must propose for a schedule at `now`. Of the missed firings it starts the latest
  * `catchUpMax`, one after another.
  */
-export function nextFiring(schedule: Schedule, now: UnixMillis, isIdle: boolean): NextFiring {
+export function nextFiring(schedule: Watched, now: UnixMillis, isIdle: boolean): NextFiring {
   const { paused, waiting } = schedule;
   const [waited] = waiting;
   if (paused) return { kind: "wait", until: null };
@@ -43,13 +47,13 @@ const undecided = (schedule: Schedule): UnixMillis | null => {
   return nextAt !== null && nextAt <= lastAt ? nextInstant(schedule, lastAt) : nextAt;
 };
 
-function due(schedule: Schedule, nextAt: UnixMillis, now: UnixMillis): NextFiring {
+function due(schedule: Watched, nextAt: UnixMillis, now: UnixMillis): NextFiring {
   const { catchUpMax, jitterMillis } = schedule;
   const newest =
     catchUpMax === CATCH_UP_ALL ? [] : lastInstants(schedule, now, Math.max(catchUpMax, 1));
   const instant = newest.findLast((at) => at >= nextAt) ?? nextAt;
   const isLate = now - instant > LATE_MILLIS_MAX + jitterMillis;
-  const starts = catchUpMax > 0 || !isLate;
+  const starts = catchUpMax > 0 || !(isLate || wasPausedAt(schedule, instant));
   const missedCount = countInstants(schedule, nextAt, instant) + (starts ? 0 : 1);
   return {
     kind: "fire",
@@ -60,6 +64,12 @@ function due(schedule: Schedule, nextAt: UnixMillis, now: UnixMillis): NextFirin
     missedAt: instant > nextAt || !starts ? nextAt : null,
     ...(missedCount > 1 && { missedCount }),
   };
+}
+
+function wasPausedAt({ watchedSince, when, lastAt }: Watched, instant: UnixMillis): boolean {
+  if (watchedSince === undefined || instant >= watchedSince) return false;
+  // A one-time schedule may be created just after its time.
+  return when.kind !== "at" || watchedSince > lastAt + GRACE_MILLIS;
 }
 
 /** The jitter is derived from the firing time, so every leader computes the same delay. */

@@ -98,7 +98,7 @@ const createdIndexOf = ({ state, index }: Applying): Index =>
   state.featureLevel >= PIPELINES_LEVEL ? index : (0 as Index);
 
 /** Grace period for a one-time schedule whose time passes while the request is in flight. */
-const GRACE_MILLIS = 5_000;
+export const GRACE_MILLIS = 5_000;
 
 /**
  * A schedule fires only for times after its creation. So a retried request that recreates a removed
