@@ -61,16 +61,26 @@ export function attemptNotes(job: NotedJob): Note[] {
 }
 
 /** Describes how a job finished if its exit code does not; otherwise empty. */
-export function outcomeText({ state, reason, detail, signal, nodeId }: NotedJob): string {
+export function outcomeText(job: NotedJob): string {
+  const { state, reason, detail, signal, nodeId } = job;
   const why = detail === "" ? "" : `: ${detail}`;
   if (state === "completed") return why && `completed${why}`;
-  if (reason === "exit-code") return why && `failed${why}`;
+  // The exit comes first, because the detail may be only its consequence, such as a missing file.
+  if (reason === "exit-code") return why && `failed with ${exitText(job.exitCode)}; ${detail}`;
   const bySignal = reason === "signal" || reason === "killed";
   if (bySignal && signal !== "") return `was terminated by ${signal}${why}`;
   if (reason === "skipped") return `was skipped${why}`;
   if (state === "cancelled") return `was cancelled${why}`;
   return `${state}${nodeId && ` on ${nodeId}`} (${reason || "failed"})${why}`;
 }
+
+const SHELL_EXITS: ReadonlyMap<NotedJob["exitCode"], string> = new Map([
+  [126, " (command not executable)"],
+  [127, " (command not found)"],
+]);
+
+const exitText = (code: NotedJob["exitCode"]): string =>
+  `exit code ${code ?? "unknown"}${SHELL_EXITS.get(code) ?? ""}`;
 
 /** The note as a sentence about `subject`. */
 export const noteSentence = (subject: string, { kind, text }: Note): string =>
