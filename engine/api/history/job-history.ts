@@ -8,6 +8,7 @@ import { patternTest } from "../../lib/text-pattern.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { allFlows, type Flow } from "../../state/flows/flow.ts";
 import { flowState } from "../../state/flows/flow-state.ts";
+import { originalFlow } from "../reruns/latest-runs.ts";
 import { lastContinuations, latestFlowState } from "../reruns/latest-steps.ts";
 import { isArray, wasLeftOut } from "./job-times.ts";
 import type { Period } from "./period.ts";
@@ -49,8 +50,9 @@ export function* history(view: ClusterView, request: Request): Sliced<GetHistory
   const fits = patternTest(name || "*");
   const flows = name === "" ? [] : allFlows(view).filter((flow) => isNamed(flow, fits));
   const flowIds = new Set(flows.map(({ id }) => id));
-  const isOfNamedRun = ({ links, scheduled }: Job): boolean =>
-    (links !== null && flowIds.has(links.flow)) || (scheduled !== null && fits(scheduled.schedule));
+  const isOfNamedRun = (job: Job): boolean =>
+    (flowIds.size > 0 && flowIds.has(originalFlow(view, job))) ||
+    (job.scheduled !== null && fits(job.scheduled.schedule));
   const groups = new RunGroups();
   yield* scanJobs(view, (job) => {
     if (job.submittedAt < since) return false;

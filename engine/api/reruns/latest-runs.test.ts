@@ -15,7 +15,7 @@ import { planRerun } from "../flows/plan-rerun.ts";
 import { RunGroup } from "../history/run-group.ts";
 import { jobMatcher } from "../jobs/job-matcher.ts";
 import { rerunSpec } from "../jobs/rerun-job.ts";
-import { newerRun, ownRuns } from "./latest-runs.ts";
+import { newerRun, originalFlow, ownRuns } from "./latest-runs.ts";
 import { lastContinuations } from "./latest-steps.ts";
 
 const FLOW = job(100);
@@ -145,6 +145,7 @@ describe("after one of two failed elements is rerun", () => {
     });
     expect(cluster.latest({ flow: FLOW, states: ["completed"] })).toEqual([job(1)]);
     expect(elements("completed")).toEqual([AGAIN, elementId(LOAD, 0)]);
+    expect(originalFlow(cluster.state, cluster.stored(AGAIN))).toBe(FLOW);
     expect(elements("failed")).toEqual([elementId(LOAD, 2)]);
     expect(newerRun(cluster.state, cluster.stored(elementId(LOAD, 1)))?.id).toBe(AGAIN);
     expect(newerRun(cluster.state, cluster.stored(elementId(LOAD, 2)))).toBeUndefined();

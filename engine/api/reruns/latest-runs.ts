@@ -43,6 +43,14 @@ export function newerRun(view: ClusterView, job: Job): Job | undefined {
   return whole === job ? run : (view.element(run.id, index) ?? run);
 }
 
+/** The flow of a job, or of the step that it reruns; empty if there is none. */
+export function originalFlow(view: ClusterView, { id, links }: Job): string {
+  if (links === null) return "";
+  if (links.flow !== "") return links.flow;
+  const runs = ancestry(view, (links.array || id) as JobId, (run) => !run.links?.flow);
+  return view.jobs.get(runs.at(-1) ?? id)?.links?.flow ?? "";
+}
+
 const isPart = ({ spec }: Job): boolean => (specOf(spec).array?.only.length ?? 0) > 0;
 
 function hasIndex({ spec }: Job, index: number): boolean {
@@ -101,7 +109,8 @@ function elementReruns(view: ClusterView, array: JobId): readonly Job[] {
 }
 
 function currentRuns(view: ClusterView, runs: readonly Job[]): CurrentRuns | null {
-  const lastFull = runs.findLastIndex((run) => !isPart(run));
-  const [full, ...parts] = runs.slice(Math.max(0, lastFull));
+  // The first run is the fallback, so a job without reruns costs no decoding of its spec.
+  const lastFull = runs.findLastIndex((run, i) => i === 0 || !isPart(run));
+  const [full, ...parts] = runs.slice(lastFull);
   return full === undefined ? null : new CurrentRuns(view, full, parts);
 }
