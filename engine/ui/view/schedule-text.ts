@@ -38,7 +38,7 @@ export function firingText(firing: Pick<ScheduleFiring, "outcome" | "detail"> & 
     case "waiting":
       return `waiting for ${detail}`;
     case "missed":
-      return "missed: could not be started in time";
+      return "missed: paused, or too late to start";
     default:
       return `${outcome}: ${detail}`;
   }
