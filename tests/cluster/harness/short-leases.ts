@@ -13,7 +13,7 @@ const SHORTER: readonly (readonly [string, string])[] = [
 Bun.plugin({
   name: "short leases",
   setup(build) {
-    build.onLoad({ filter: /\/node-config\.ts$/ }, async ({ path }) => {
+    build.onLoad({ filter: /\/default-node-config\.ts$/ }, async ({ path }) => {
       let contents = await Bun.file(path).text();
       for (const [usual, short] of SHORTER) {
         if (!contents.includes(usual)) throw new Error(`${path} has no ${usual}`);
