@@ -16,6 +16,7 @@ import { until } from "./harness/until.ts";
 
 setDefaultTimeout(TEST_MILLIS);
 
+const KEEP_ALIVE_MILLIS = 3_000;
 const PLAIN = ["--driver", "plain"];
 /** A job field of feature level 2, and one of level 6. */
 const NEWER_FLAGS = [
@@ -185,7 +186,15 @@ async function startLongJobs(cluster: OldCluster) {
     const isReading = found.every((one) => one.ok && one.value.job?.state === "running");
     return isReading && ids.every((id) => witness.starts(id) === 1);
   });
+  // A task host stops a job whose client has sent nothing for 30 s.
+  const keepAlive = setInterval(() => {
+    for (const jobId of readers) {
+      const nothing = { jobId, offset: 0, data: Buffer.alloc(0), end: false };
+      void client.writeInput(nothing, AbortSignal.timeout(KEEP_ALIVE_MILLIS));
+    }
+  }, KEEP_ALIVE_MILLIS).unref();
   const finish = async (): Promise<void> => {
+    clearInterval(keepAlive);
     writeFileSync(signal, "");
     for (const jobId of readers) {
       const input = { jobId, offset: 0, data: Buffer.from("input"), end: true };
