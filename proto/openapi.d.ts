@@ -132,7 +132,7 @@ export type JobDocument = {
     readonly job: string;
     readonly when?: "success" | "failure" | "any";
   }>;
-  /** Run as an array: a number, or `count`, `items`, `items_file`, `items_from`, `items_hash` or `all_nodes`, with `max_parallel`, `max_failures`, `placeholders` and `only` */
+  /** Run as an array: a number, or `count`, `items`, `items_file`, `items_from`, `items_hash` or `all_nodes`, with `max_parallel`, `max_failures`, `placeholders`, `columns`, `batch` and `only` */
   readonly array?: number | {
     readonly count?: number;
     readonly items?: ReadonlyArray<string | number>;
@@ -143,6 +143,8 @@ export type JobDocument = {
     readonly max_parallel?: number;
     readonly max_failures?: number;
     readonly placeholders?: boolean;
+    readonly columns?: number;
+    readonly batch?: number;
     readonly only?: ReadonlyArray<number>;
   };
   /** Key that only one running job can hold; `overlap` is `queue`, `replace` or `refuse` */
@@ -452,7 +454,7 @@ export type StepDocument = {
     readonly job: string;
     readonly when?: "success" | "failure" | "any" | Placeholder;
   }>;
-  /** Run as an array: a number, or `count`, `items`, `items_file`, `items_from`, `items_hash` or `all_nodes`, with `max_parallel`, `max_failures`, `placeholders` and `only` */
+  /** Run as an array: a number, or `count`, `items`, `items_file`, `items_from`, `items_hash` or `all_nodes`, with `max_parallel`, `max_failures`, `placeholders`, `columns`, `batch` and `only` */
   readonly array?: number | Placeholder | {
     readonly count?: number | Placeholder;
     readonly items?: ReadonlyArray<string | number | Placeholder>;
@@ -463,6 +465,8 @@ export type StepDocument = {
     readonly max_parallel?: number | Placeholder;
     readonly max_failures?: number | Placeholder;
     readonly placeholders?: boolean | Placeholder;
+    readonly columns?: number | Placeholder;
+    readonly batch?: number | Placeholder;
     readonly only?: ReadonlyArray<number | Placeholder>;
   };
   /** Key that only one running job can hold; `overlap` is `queue`, `replace` or `refuse` */
@@ -573,6 +577,8 @@ export type JobSpec = {
     readonly itemsHash?: string;
     readonly placeholders?: boolean;
     readonly allNodes?: boolean;
+    readonly columns?: number;
+    readonly batch?: number;
   };
   readonly concurrency?: {
     readonly key: string;
@@ -715,7 +721,7 @@ export type JobDefinition = {
     readonly job: string;
     readonly when?: "success" | "failure" | "any";
   }>;
-  /** Run as an array: a number, or `count`, `items`, `items_file`, `items_from`, `items_hash` or `all_nodes`, with `max_parallel`, `max_failures`, `placeholders` and `only` */
+  /** Run as an array: a number, or `count`, `items`, `items_file`, `items_from`, `items_hash` or `all_nodes`, with `max_parallel`, `max_failures`, `placeholders`, `columns`, `batch` and `only` */
   readonly array?: number | {
     readonly count?: number;
     readonly items?: ReadonlyArray<string | number>;
@@ -726,6 +732,8 @@ export type JobDefinition = {
     readonly max_parallel?: number;
     readonly max_failures?: number;
     readonly placeholders?: boolean;
+    readonly columns?: number;
+    readonly batch?: number;
     readonly only?: ReadonlyArray<number>;
   };
   /** Key that only one running job can hold; `overlap` is `queue`, `replace` or `refuse` */

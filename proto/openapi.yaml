@@ -2934,7 +2934,7 @@ components:
                       - job
                     additionalProperties: false
         array:
-          description: "Run as an array: a number, or `count`, `items`, `items_file`, `items_from`, `items_hash` or `all_nodes`, with `max_parallel`, `max_failures`, `placeholders` and `only`"
+          description: "Run as an array: a number, or `count`, `items`, `items_file`, `items_from`, `items_hash` or `all_nodes`, with `max_parallel`, `max_failures`, `placeholders`, `columns`, `batch` and `only`"
           anyOf:
             - type: integer
               minimum: -9007199254740991
@@ -2969,6 +2969,14 @@ components:
                   maximum: 9007199254740991
                 placeholders:
                   type: boolean
+                columns:
+                  type: integer
+                  minimum: -9007199254740991
+                  maximum: 9007199254740991
+                batch:
+                  type: integer
+                  minimum: -9007199254740991
+                  maximum: 9007199254740991
                 only:
                   type: array
                   items:
@@ -3460,6 +3468,10 @@ components:
               type: boolean
             allNodes:
               type: boolean
+            columns:
+              type: number
+            batch:
+              type: number
           required:
             - count
             - maxParallel
@@ -3950,7 +3962,7 @@ components:
                       - job
                     additionalProperties: {}
         array:
-          description: "Run as an array: a number, or `count`, `items`, `items_file`, `items_from`, `items_hash` or `all_nodes`, with `max_parallel`, `max_failures`, `placeholders` and `only`"
+          description: "Run as an array: a number, or `count`, `items`, `items_file`, `items_from`, `items_hash` or `all_nodes`, with `max_parallel`, `max_failures`, `placeholders`, `columns`, `batch` and `only`"
           anyOf:
             - type: integer
               minimum: -9007199254740991
@@ -3985,6 +3997,14 @@ components:
                   maximum: 9007199254740991
                 placeholders:
                   type: boolean
+                columns:
+                  type: integer
+                  minimum: -9007199254740991
+                  maximum: 9007199254740991
+                batch:
+                  type: integer
+                  minimum: -9007199254740991
+                  maximum: 9007199254740991
                 only:
                   type: array
                   items:
@@ -5237,7 +5257,7 @@ components:
                       - job
                     additionalProperties: false
         array:
-          description: "Run as an array: a number, or `count`, `items`, `items_file`, `items_from`, `items_hash` or `all_nodes`, with `max_parallel`, `max_failures`, `placeholders` and `only`"
+          description: "Run as an array: a number, or `count`, `items`, `items_file`, `items_from`, `items_hash` or `all_nodes`, with `max_parallel`, `max_failures`, `placeholders`, `columns`, `batch` and `only`"
           anyOf:
             - type: integer
               minimum: -9007199254740991
@@ -5283,6 +5303,18 @@ components:
                 placeholders:
                   anyOf:
                     - type: boolean
+                    - $ref: "#/components/schemas/Placeholder"
+                columns:
+                  anyOf:
+                    - type: integer
+                      minimum: -9007199254740991
+                      maximum: 9007199254740991
+                    - $ref: "#/components/schemas/Placeholder"
+                batch:
+                  anyOf:
+                    - type: integer
+                      minimum: -9007199254740991
+                      maximum: 9007199254740991
                     - $ref: "#/components/schemas/Placeholder"
                 only:
                   type: array
@@ -7039,7 +7071,7 @@ components:
                       - job
                     additionalProperties: false
         array:
-          description: "Run as an array: a number, or `count`, `items`, `items_file`, `items_from`, `items_hash` or `all_nodes`, with `max_parallel`, `max_failures`, `placeholders` and `only`"
+          description: "Run as an array: a number, or `count`, `items`, `items_file`, `items_from`, `items_hash` or `all_nodes`, with `max_parallel`, `max_failures`, `placeholders`, `columns`, `batch` and `only`"
           anyOf:
             - type: integer
               minimum: -9007199254740991
@@ -7074,6 +7106,14 @@ components:
                   maximum: 9007199254740991
                 placeholders:
                   type: boolean
+                columns:
+                  type: integer
+                  minimum: -9007199254740991
+                  maximum: 9007199254740991
+                batch:
+                  type: integer
+                  minimum: -9007199254740991
+                  maximum: 9007199254740991
                 only:
                   type: array
                   items:
@@ -8972,7 +9012,7 @@ components:
                       - job
                     additionalProperties: false
         array:
-          description: "Run as an array: a number, or `count`, `items`, `items_file`, `items_from`, `items_hash` or `all_nodes`, with `max_parallel`, `max_failures`, `placeholders` and `only`"
+          description: "Run as an array: a number, or `count`, `items`, `items_file`, `items_from`, `items_hash` or `all_nodes`, with `max_parallel`, `max_failures`, `placeholders`, `columns`, `batch` and `only`"
           anyOf:
             - type: integer
               minimum: -9007199254740991
@@ -9018,6 +9058,18 @@ components:
                 placeholders:
                   anyOf:
                     - type: boolean
+                    - $ref: "#/components/schemas/Placeholder"
+                columns:
+                  anyOf:
+                    - type: integer
+                      minimum: -9007199254740991
+                      maximum: 9007199254740991
+                    - $ref: "#/components/schemas/Placeholder"
+                batch:
+                  anyOf:
+                    - type: integer
+                      minimum: -9007199254740991
+                      maximum: 9007199254740991
                     - $ref: "#/components/schemas/Placeholder"
                 only:
                   type: array

@@ -86,7 +86,7 @@ function takeFlag(words: string[], spellings: Spellings, leaf: NlCommand): Given
     return { name, value: sets };
   }
   const value = inline ?? (words[0] === "--" ? undefined : words.shift());
-  if (!isValue(name, value)) throw missingValue(written, name);
+  if (!isValue(name, value)) throw missingValue(written, name, leaf.strict.foreign[written]);
   return { name, value };
 }
 
@@ -119,8 +119,8 @@ function forCitty({ name, value }: Given): string {
 }
 
 /** Names the long form too, because the same letter may mean something else in other tools. */
-export const missingValue = (written: string, name: string): UsageError =>
-  new UsageError(`${isLong(written) ? written : `${written} (--${name})`} needs a value`);
+export const missingValue = (written: string, name: string, hint = ""): UsageError =>
+  new UsageError(`${isLong(written) ? written : `${written} (--${name})`} needs a value`, hint);
 
 function unknownFlag(written: string, spellings: Spellings, { strict }: NlCommand): UsageError {
   const known = [...spellings].filter(([word, { sets }]) => isLong(word) && sets !== false);
@@ -131,5 +131,7 @@ function unknownFlag(written: string, spellings: Spellings, { strict }: NlComman
   const guess = nearest(written, isTiny ? words.filter((word) => word.startsWith(written)) : words);
   const hint = strict.takesCommand ? "flags of your command go after --" : "see --help";
   const instead = guess === null ? hint : `did you mean ${guess}?`;
-  return new UsageError(`unknown flag ${written}`, strict.foreign[written] ?? instead);
+  // A short flag may have its value attached: `-I{}`.
+  const foreign = strict.foreign[isLong(written) ? written : written.slice(0, 2)];
+  return new UsageError(`unknown flag ${written}`, strict.foreign[written] ?? foreign ?? instead);
 }

@@ -1,8 +1,9 @@
 import type { Client, FinishedElement, Job, OutputChunk } from "../../engine/client/client.ts";
 import { pause } from "../../engine/client/pause.ts";
 import { cleanLine } from "../../engine/lib/clean-text.ts";
-import { err, type Result } from "../../engine/lib/result.ts";
+import { err, ok, type Result } from "../../engine/lib/result.ts";
 import type { NlError } from "../../engine/model/error-code.ts";
+import { type ItemLayout, splitValues } from "../../engine/model/job-fields/item-values.ts";
 import type { World } from "../cli/world.ts";
 import { gapSentence, hasGap } from "../output/output-gap.ts";
 import { nameBytes } from "../print/display-line.ts";
@@ -21,6 +22,7 @@ type Options = {
   readonly client: Pick<Client, "readOutput">;
   readonly world: World;
   readonly isTagged: boolean;
+  readonly layout: ItemLayout;
   /** Called before anything is written. */
   readonly beforeWrite: () => void;
   /** Called with the reason if output of the element is missing. */
@@ -58,6 +60,11 @@ export class ElementOutput {
     for (const [job, chunks] of opened) await this.#copy(job, chunks);
   }
 
+  /** Prints whole lines of an element that has not finished. */
+  printLines(job: Job, lines: OutputChunk): Promise<void> {
+    return this.#copy(job, [ok(lines)]);
+  }
+
   /** Waits for an unreachable node, and resumes at the same offset. */
   async *#read({ id: jobId, nodeId }: Job, signal: AbortSignal): Chunks {
     const { client, world } = this.#options;
@@ -87,10 +94,11 @@ export class ElementOutput {
     return outage;
   }
 
-  async #copy(job: Job, chunks: Chunks): Promise<void> {
-    const { world, isTagged, beforeWrite, onGap } = this.#options;
+  async #copy(job: Job, chunks: Chunks | readonly Result<OutputChunk, NlError>[]): Promise<void> {
+    const { world, isTagged, layout, beforeWrite, onGap } = this.#options;
+    const item = splitValues(job.arrayItem ?? `${job.arrayIndex}`, layout).join(" ");
     const tag = (isTerminal: boolean): Buffer =>
-      isTagged ? nameBytes(job.arrayItem ?? `${job.arrayIndex}`, "\t", isTerminal) : Buffer.of();
+      isTagged ? nameBytes(item, "\t", isTerminal) : Buffer.of();
     const stdout = new TaggedLines(this.#stdout, tag(world.outIsTerminal));
     const stderr = new TaggedLines(this.#stderr, tag(world.errIsTerminal));
     let gap = "";

@@ -50,6 +50,7 @@ async function follow(
     interrupted: new AbortController().signal,
   } as unknown as World;
   const client: Parameters<typeof followArray>[0]["client"] = {
+    getJob: () => Promise.reject(new Error("not requested")),
     cancelJob: () => Promise.reject(new Error("not cancelled")),
     waitElements: async () =>
       ok(

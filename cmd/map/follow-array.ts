@@ -2,11 +2,13 @@ import type {
   Client,
   FinishedElement,
   Job,
+  OutputChunk,
   WaitElementsResponse,
 } from "../../engine/client/client.ts";
 import { pause } from "../../engine/client/pause.ts";
 import { cleanLine } from "../../engine/lib/clean-text.ts";
 import { nlError } from "../../engine/model/error-code.ts";
+import type { ArraySpec } from "../../engine/model/job-spec.ts";
 import { formatCount } from "../../engine/ui/view/format.ts";
 import { Interrupted, UNREAD } from "../cli/interrupted.ts";
 import type { Invocation } from "../cli/invocation.ts";
@@ -25,6 +27,7 @@ import { NotePrinter } from "../jobs/notes/note-printer.ts";
 import { ArrayProgress } from "./array-progress.ts";
 import { describeFailure, ElementProblems, finishedCount } from "./array-report.ts";
 import { ElementOutput } from "./element-output.ts";
+import { LiveLines } from "./live-lines.ts";
 
 /**
  * The least time between calls while the array runs, so that each returns many elements. It is
@@ -35,12 +38,15 @@ const BATCH_MILLIS_MAX = 250;
 const BATCH_SHARE = 1 / 4;
 
 type Following = {
-  readonly client: Pick<Client, "waitElements" | "readOutput" | "cancelJob">;
+  readonly client: Pick<Client, "waitElements" | "readOutput" | "getJob" | "cancelJob">;
   readonly invocation?: Invocation;
   readonly world: World;
   readonly jobId: string;
   readonly inOrder: boolean;
   readonly isTagged: boolean;
+  readonly isLineBuffered?: boolean;
+  /** Needed for the tags of items with several values, and for the lines of a partial rerun. */
+  readonly array?: Pick<ArraySpec, "only" | "columns" | "batch"> | null | undefined;
   /** Whether an interrupt cancels the array, or only stops following it. */
   readonly cancels: boolean;
 };
@@ -53,20 +59,19 @@ export async function followArray(following: Following): Promise<number> {
   const problems = { failures: new ElementProblems(), gaps: new ElementProblems() };
   const progress = new ArrayProgress(following);
   using notes = new NotePrinter(world, () => progress.clear());
-  const output = new ElementOutput({
-    client,
+  using live = liveLines(following, (job, lines) => output.printLines(job, lines));
+  const reader = live ?? client;
+  const output: ElementOutput = new ElementOutput({
+    client: reader,
+    layout: { ...following.array },
     world,
     isTagged,
     beforeWrite: () => progress.clear(),
     onGap: (element, reason) => problems.gaps.add(element, reason),
   });
-  if (cancels && world.errIsTerminal) {
-    const again = asTyped(`nl map --attach ${jobId}`, world.env);
-    world.err(`nl: if this terminal closes, the array keeps running: ${again}\n`);
-  }
-  const stopCancelling = cancels ? cancelOnInterrupt(client, jobId, world) : () => {};
+  const stopCancelling = cancels ? startCancelling(following) : () => {};
   try {
-    for await (const batch of batches(following)) {
+    for await (const batch of batches(reader, following)) {
       const { array, elements, done } = batch;
       await output.print(elements, world.interrupted);
       addOutcomes(elements, problems.failures, world.interrupted.aborted ? null : notes);
@@ -85,6 +90,22 @@ export async function followArray(following: Following): Promise<number> {
   }
 }
 
+function liveLines(
+  { client, array, isLineBuffered }: Following,
+  print: (element: Job, lines: OutputChunk) => Promise<void>,
+): LiveLines | null {
+  return isLineBuffered ? new LiveLines({ client, only: array?.only ?? [], print }) : null;
+}
+
+/** Makes an interrupt cancel the array, until the returned function is called. */
+function startCancelling({ client, world, jobId }: Following): () => void {
+  if (world.errIsTerminal) {
+    const again = asTyped(`nl map --attach ${jobId}`, world.env);
+    world.err(`nl: if this terminal closes, the array keeps running: ${again}\n`);
+  }
+  return cancelOnInterrupt(client, jobId, world);
+}
+
 /** The list of failures has the outcomes of the first elements that failed. */
 function addOutcomes(
   elements: readonly FinishedElement[],
@@ -101,8 +122,11 @@ function addOutcomes(
 const hasFailed = ({ state, startedAt }: Job): boolean =>
   state === "failed" || (state === "cancelled" && startedAt > 0);
 
-async function* batches(following: Following): AsyncGenerator<WaitElementsResponse> {
-  const { client, world, jobId, inOrder, cancels } = following;
+async function* batches(
+  client: Pick<Client, "waitElements">,
+  following: Following,
+): AsyncGenerator<WaitElementsResponse> {
+  const { world, jobId, inOrder, cancels } = following;
   const signal = cancels ? new AbortController().signal : world.interrupted;
   let position = { next: 0, open: [] as number[] };
   const startedAt = performance.now();

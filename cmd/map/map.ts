@@ -1,30 +1,26 @@
 import type { ArgsDef } from "citty";
-import { plainSpec } from "../../engine/documents/jobs/plain-spec.ts";
-import { placeholderIn } from "../../engine/model/job-fields/item-placeholders.ts";
-import { isPlainItem } from "../../engine/model/job-fields/item-rules.ts";
-import type { JobSpec } from "../../engine/model/job-spec.ts";
+import { cleanText } from "../../engine/lib/clean-text.ts";
 import { command } from "../cli/command.ts";
 import type { Invocation } from "../cli/invocation.ts";
+import { orFail } from "../cli/nl-failure.ts";
 import { EXIT_INTERRUPTED } from "../cli/report-error.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { World } from "../cli/world.ts";
 import { withClient } from "../connection/with-client.ts";
 import { resolveJobId } from "../jobs/submit/resolve-job-id.ts";
 import { completeSpec, idFor, printId, submitted } from "../jobs/submit/run-job.ts";
-import { SPEC_ARGS, SPEC_REPEAT, specFlags } from "../jobs/submit/spec-flags.ts";
+import { SPEC_ARGS, SPEC_REPEAT } from "../jobs/submit/spec-flags.ts";
 import { outputFormat } from "../print/print.ts";
-import { createItemList, readItems } from "../uploads/item-list.ts";
-import { type StoredItems, Uploads } from "../uploads/uploads.ts";
+import { Uploads } from "../uploads/uploads.ts";
 import { followArray } from "./follow-array.ts";
+import { FOREIGN_FLAGS, INPUT_ARGS } from "./map-input.ts";
+import { type MapPlan, planMap } from "./plan-map.ts";
 
 const { array: _, "all-nodes": __, ...JOB_ARGS } = SPEC_ARGS;
 
-const INPUT_ARGS = {
-  null: {
-    type: "boolean",
-    alias: ["0"],
-    description: "Items on standard input end with NUL, as from find -print0",
-  },
+const SUBMIT_ARGS = {
+  ...INPUT_ARGS,
+  "dry-run": { type: "boolean", description: "Print the commands instead of running them" },
   detach: {
     type: "boolean",
     alias: ["d"],
@@ -32,14 +28,7 @@ const INPUT_ARGS = {
   },
 } as const satisfies ArgsDef;
 
-const FOREIGN = {
-  "--array": "nl map has one element per item: seq 200 | nl map -- COMMAND",
-  "--all-nodes": "nl run --all-nodes -- COMMAND",
-  "--jobs": "-j N",
-  "--halt": "--max-failures N",
-  "--resume-failed": "nl rerun ID --failed",
-  "--joblog": "nl ps --array ID --all",
-} as const;
+const PRINTED_AT_ONCE = 64 * 1024;
 
 export const map = command({
   name: "map",
@@ -49,13 +38,18 @@ export const map = command({
     "nl map -k -- echo {#} {} ::: a b c",
     "ls *.csv | nl map --here -- gzip {}",
     "find . -name '*.wav' -print0 | nl map -0 --here -j 4 -- flac {} -o {.}.flac",
-    `seq 10 | nl map --tag --max-failures 3 -- sh -c 'echo $((NL_ARRAY_ITEM * 2))'`,
+    "nl map --tag -- echo rate={1} seed={2} ::: 0.1 0.01 ::: 1 2 3",
+    "nl map --here --csv --header --shell -- 'wc -l <{reads} >{sample}.txt' <samples.csv",
     "nl map --attach 01j9xk5a",
   ],
   args: {
-    ...INPUT_ARGS,
+    ...SUBMIT_ARGS,
     "keep-order": { type: "boolean", alias: ["k"], description: "Print output in input order" },
     tag: { type: "boolean", description: "Prefix each line of output with its item and a tab" },
+    "line-buffer": {
+      type: "boolean",
+      description: "Print lines as they come, not when a run has finished",
+    },
     attach: {
       type: "string",
       valueHint: "ID",
@@ -64,7 +58,7 @@ export const map = command({
     ...JOB_ARGS,
   },
   repeat: SPEC_REPEAT,
-  foreign: FOREIGN,
+  foreign: FOREIGN_FLAGS,
   takesCommand: true,
   run: (invocation, world) =>
     invocation.isGiven("attach") ? attach(invocation, world) : submit(invocation, world),
@@ -73,24 +67,29 @@ export const map = command({
 const readPrintOptions = (invocation: Invocation) => ({
   inOrder: invocation.isSet("keep-order"),
   isTagged: invocation.isSet("tag"),
+  isLineBuffered: invocation.isSet("line-buffer"),
 });
 
 function attach(invocation: Invocation, world: World): Promise<number> {
-  const flag = Object.keys({ ...INPUT_ARGS, ...JOB_ARGS }).find((name) => invocation.isGiven(name));
+  const flag = Object.keys({ ...SUBMIT_ARGS, ...JOB_ARGS }).find((name) =>
+    invocation.isGiven(name),
+  );
   if (flag !== undefined || invocation.command.length > 0) {
     throw new UsageError(
       `--attach cannot be used with ${flag === undefined ? "a command" : `--${flag}`}`,
-      "the array has been submitted; only -k and --tag apply",
+      "the array has been submitted; only -k, --tag and --line-buffer apply",
     );
   }
   return withClient({ invocation, world }, async (client) => {
     const jobId = await resolveJobId(client, invocation.text("attach") ?? "");
+    const { job } = orFail(await client.getJob(jobId));
     return followArray({
       client,
       invocation,
       world,
       jobId,
       ...readPrintOptions(invocation),
+      array: job?.spec?.array,
       cancels: false,
     });
   });
@@ -98,29 +97,18 @@ function attach(invocation: Invocation, world: World): Promise<number> {
 
 async function submit(invocation: Invocation, world: World): Promise<number> {
   const format = outputFormat(invocation);
-  const { words, given } = splitItems(invocation, world);
-  const withFlags = specFlags(invocation, world);
-  // Errors in the command line are reported before a slow input has ended.
-  withFlags(mapSpec(words, { count: 1, items: [""] }));
-  const input = { name: "standard input", endsWithNul: invocation.isSet("null") };
-  const items = given ?? (await readItems(world.input(), input));
-  if (items.count === 0) {
+  const uploads = new Uploads({ invocation, world });
+  const plan = await planMap(invocation, world, uploads);
+  if (plan === null) {
     world.err("nl: there are no items, so nothing was submitted\n");
     return 0;
   }
-  // The cluster does not see the items of a long list until their elements start.
-  const special = items.bytes
-    .toString()
-    .split("\0")
-    .find((item) => !isPlainItem(item));
-  if (special !== undefined) withFlags(mapSpec(words, { count: 1, items: [special] }));
-  const uploads = new Uploads({ invocation, world });
-  const wanted = withFlags(mapSpec(words, uploads.storeItems(items)));
+  if (invocation.isSet("dry-run")) return printCommands(plan, world);
   // Catch interrupts from here on: the array may exist before the response arrives.
   const { interrupted } = world;
   return withClient({ invocation, world }, async (client) => {
     const jobId = await idFor(invocation, client);
-    const spec = await completeSpec(wanted, client, { invocation, world, uploads });
+    const spec = await completeSpec(plan.spec, client, { invocation, world, uploads });
     await uploads.send(client);
     await submitted(client.submitJob({ jobId, spec }), { jobId, world, graceMillis: 5_000 });
     if (!invocation.isSet("detach")) {
@@ -130,6 +118,7 @@ async function submit(invocation: Invocation, world: World): Promise<number> {
         world,
         jobId,
         ...readPrintOptions(invocation),
+        array: spec.array,
         cancels: true,
       });
     }
@@ -138,30 +127,15 @@ async function submit(invocation: Invocation, world: World): Promise<number> {
   });
 }
 
-/** The command, and the items after `:::` if there is one. */
-function splitItems(invocation: Invocation, world: World) {
-  const all = invocation.command;
-  const at = all.findIndex((word) => /^::::?\+?$/.test(word));
-  const words = at < 0 ? all : all.slice(0, at);
-  if (words.length === 0) {
-    throw new UsageError("no command specified", "try: nl map -- echo {} ::: a b c");
+async function printCommands({ items, command }: MapPlan, world: World): Promise<number> {
+  const target = world.target("stdout");
+  const printable = world.outIsTerminal ? cleanText : String;
+  let text = "";
+  for (const [index, item] of items.entries()) {
+    text += `${command.preview(item, index)}\n`;
+    if (text.length < PRINTED_AT_ONCE && index < items.length - 1) continue;
+    await target.write(Buffer.from(printable(text)));
+    text = "";
   }
-  if (at < 0) {
-    if (!world.inIsTerminal) return { words, given: null };
-    throw new UsageError("no items specified", "pipe them in, or list them after :::");
-  }
-  const items = all.slice(at + 1);
-  if (all[at] !== ":::" || items.some((word) => /^::::?\+?$/.test(word))) {
-    throw new UsageError(
-      "only one list of items, after :::, is supported",
-      "pipe in one line for each run: nl map -- COMMAND <FILE",
-    );
-  }
-  if (invocation.isSet("null")) throw new UsageError("-0 applies to standard input, not to :::");
-  return { words, given: createItemList(items) };
+  return 0;
 }
-
-const mapSpec = (words: readonly string[], items: StoredItems): JobSpec => ({
-  ...plainSpec(words.some(placeholderIn) ? words : [...words, "{}"]),
-  array: { ...items, only: [], maxParallel: 0, placeholders: true },
-});

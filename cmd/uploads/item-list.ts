@@ -7,6 +7,8 @@ import { type NlFailure, nlFailure } from "../cli/nl-failure.ts";
 /** Items as they are stored: each followed by NUL. One buffer is far smaller than many strings. */
 export type ItemList = { readonly bytes: Buffer; readonly count: number };
 
+type Options = { readonly name: string; readonly endsWithNul: boolean; readonly countMax?: number };
+
 const NEWLINE = 10;
 const SPLIT_HINT = "split the list, for example with split -l, and run one array for each part";
 
@@ -18,7 +20,7 @@ export const createItemList = (items: readonly string[]): ItemList => ({
 /** One item per line, or per NUL. No item is trimmed or skipped, as in GNU parallel. */
 export async function readItems(
   input: AsyncIterable<Uint8Array>,
-  { name, endsWithNul }: { readonly name: string; readonly endsWithNul: boolean },
+  { name, endsWithNul, countMax = ARRAY_COUNT_MAX }: Options,
 ): Promise<ItemList> {
   const separator = endsWithNul ? 0 : NEWLINE;
   const written = await readAll(input, name);
@@ -27,7 +29,7 @@ export async function readItems(
   checkSize(bytes.length - 1, name);
   let count = 0;
   for (let start = 0; start < bytes.length; count++) {
-    if (count === ARRAY_COUNT_MAX) throw tooLarge(`${name} has more than ${ARRAY_COUNT_MAX} items`);
+    if (count === countMax) throw tooLarge(`${name} has more than ${countMax} items`);
     const end = bytes.indexOf(separator, start);
     checkItem(
       bytes.subarray(start, end),
@@ -39,7 +41,7 @@ export async function readItems(
   return { bytes, count };
 }
 
-async function readAll(input: AsyncIterable<Uint8Array>, name: string): Promise<Buffer> {
+export async function readAll(input: AsyncIterable<Uint8Array>, name: string): Promise<Buffer> {
   const parts: Uint8Array[] = [];
   let size = 0;
   for await (const part of input) {
@@ -92,4 +94,4 @@ function checkItem(item: Buffer, where: string): void {
   }
 }
 
-const tooLarge = (problem: string): NlFailure => nlFailure("too_large", problem, SPLIT_HINT);
+export const tooLarge = (problem: string): NlFailure => nlFailure("too_large", problem, SPLIT_HINT);

@@ -144,6 +144,10 @@ export type ArraySpec = {
   readonly placeholders?: boolean | undefined;
   /** One element for each matching node. `count` is 0, and `items` empty, until it starts. */
   readonly allNodes?: boolean | undefined;
+  /** Each item has this many values (`item-values.ts`), for `{1}`, `{2}` and so on. */
+  readonly columns?: number | undefined;
+  /** Instead of `columns`: each item has at most this many values. */
+  readonly batch?: number | undefined;
 };
 
 /** What a job does if its key is held: wait, replace the holder, or be rejected. */

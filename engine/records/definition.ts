@@ -103,6 +103,8 @@ const CUSTOM_PRINTERS: {
       max_parallel: array.maxParallel === 0 ? undefined : array.maxParallel,
       max_failures: array.maxFailures,
       placeholders: array.placeholders,
+      columns: array.columns,
+      batch: array.batch,
       only: isListedAtStart(array) ? [] : array.only,
     }),
   concurrency: (concurrency) => (concurrency.overlap === "queue" ? concurrency.key : concurrency),

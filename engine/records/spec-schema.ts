@@ -37,6 +37,8 @@ const CUSTOM_SCHEMAS: Readonly<Record<CustomKey, z.ZodType>> = {
       itemsHash: text.optional(),
       placeholders: boolean.optional(),
       allNodes: boolean.optional(),
+      columns: number.optional(),
+      batch: number.optional(),
     })
     .optional(),
   concurrency: z.strictObject({ key: text, overlap: oneOf(OVERLAPS) }).optional(),

@@ -1,3 +1,4 @@
+import { hasLayout } from "../model/job-fields/item-values.ts";
 import { hostNameOf } from "../model/node/node-labels.ts";
 import type { Job } from "../state/cluster-state.ts";
 import { specOf } from "../state/jobs/spec-of.ts";
@@ -11,7 +12,8 @@ import { permanentObstacle } from "./feasibility.ts";
  */
 export function machineSlots(job: Job, capacities: readonly Capacity[]): number {
   const { here, array } = specOf(job.spec);
-  if (here === "" || !array?.placeholders || array.maxParallel > 0) return Number.POSITIVE_INFINITY;
+  const isMap = array !== null && (array.placeholders || hasLayout(array));
+  if (here === "" || !isMap || array.maxParallel > 0) return Number.POSITIVE_INFINITY;
   const demand = demandOf(job);
   const nodes = capacities
     .filter((capacity) => permanentObstacle(capacity, demand) === null)

@@ -107,6 +107,7 @@ const hereMap = (change: object = {}): Partial<JobSpec> => ({
 
 test.each([
   ["a map with here", hereMap(), 4 + 2],
+  ["a script with here", hereMap({ placeholders: false, columns: 1 }), 4 + 2],
   ["a map with here and max_parallel", hereMap({ maxParallel: 9 }), 9],
   ["another array with here", hereMap({ placeholders: false }), 13],
 ])("on nodes that share a machine, %s gets its number of slots", (_, spec, slots) => {

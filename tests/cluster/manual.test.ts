@@ -43,6 +43,7 @@ const MARK = "--- next command:";
 const EXAMPLE_FILES = {
   "src/a": "",
   "a.csv": "",
+  "samples.csv": "sample,reads\ns1,a.csv\n",
   "config.json": "{}",
   "query.sql": "",
   "job.yaml": "run: date",

@@ -2,6 +2,7 @@ import { JobsService, type RerunJobRequest } from "../../../proto/gen/nl/v1/jobs
 import { JobSpec as SpecMessage } from "../../../proto/gen/nl/v1/spec.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
+import { hasLayout, type ItemLayout } from "../../model/job-fields/item-values.ts";
 import {
   isListedAtStart,
   lacksItems,
@@ -112,11 +113,24 @@ function changedSpec(
     });
   const only = again.array?.only ?? [];
   const items = keepsSource(spec, specOf(job.spec)) && sameItems(again);
+  const layout = keptLayout(spec, specOf(job.spec));
   return SpecMessage.encode({
     ...spec,
     after: isSame ? [...again.after] : spec.after,
-    array: spec.array && { ...spec.array, only: isPart ? [...only] : spec.array.only, ...items },
+    array: spec.array && {
+      ...spec.array,
+      only: isPart ? [...only] : spec.array.only,
+      ...items,
+      ...layout,
+    },
   }).finish();
+}
+
+/** Released clients drop `columns` and `batch`, without which the same command means another. */
+function keptLayout({ array, command }: SpecMessage, before: JobSpec): ItemLayout {
+  const isSameCommand = command.join("\0") === before.command.join("\0");
+  if (array === undefined || hasLayout(array) || !isSameCommand) return {};
+  return { columns: before.array?.columns, batch: before.array?.batch };
 }
 
 /** Released clients drop `items_from`, and a listed element has no items. */

@@ -85,6 +85,8 @@ export const CUSTOM_SYNTAX: { readonly [Key in CustomKey]: Syntax<JobSpec[Key]> 
         max_parallel: count,
         max_failures: count,
         placeholders: z.boolean().optional(),
+        columns: count,
+        batch: count,
         only: z.array(z.int()).optional(),
       }),
     ]),

@@ -1,14 +1,16 @@
 import { expect, test } from "bun:test";
 import { bytesWithItem, withItem } from "../../model/job-fields/item-placeholders.ts";
+import { type ItemLayout, joinValues, splitValues } from "../../model/job-fields/item-values.ts";
+import { levelOfSpec } from "../../model/job-fields/spec-defaults.ts";
 import { plainSpec } from "./plain-spec.ts";
 import { validateSpec } from "./spec-rules.ts";
 
 const array = { count: 1, maxParallel: 0, only: [], placeholders: true };
 
-function errorOf(line: string, item = "a"): string {
+function errorOf(line: string, item = "a", layout: ItemLayout = {}): string {
   const result = validateSpec({
     ...plainSpec(line.split("|")),
-    array: { ...array, items: [item] },
+    array: { ...array, ...layout, items: [item] },
   });
   return result.ok ? "" : result.error.message;
 }
@@ -97,11 +99,12 @@ test("limits the command with the item in it as Linux does", () => {
 });
 
 test("measures a command without building it", () => {
-  const command = ["é{}{.}", "{/}{//}{/.}", "{#}{x}"];
+  const command = ["é{}{.}", "{/}{//}{/.}", "{#}{x}", "{2/}{1}"];
+  const element = { item: "ü/a.b 'c d'", index: 99, layout: { columns: 2 } };
 
-  const built = withItem(command, "ü/a.b", 99).map((word) => Buffer.byteLength(word));
+  const built = withItem(command, element).map((word) => Buffer.byteLength(word));
 
-  expect(bytesWithItem(command, "ü/a.b", 99)).toEqual(built);
+  expect(bytesWithItem(command, element)).toEqual(built);
 });
 
 test("rejects what GNU parallel would read differently", () => {
@@ -117,5 +120,53 @@ test.each([
   ["a/b/", "a/b/||a|"],
   ["/$&{}", "/$&{}|$&{}|/|$&{}"],
 ])("splits the item %s", (item, parts) => {
-  expect(withItem(["{.}|{/}|{//}|{/.}"], item, 0)).toEqual([parts]);
+  expect(withItem(["{.}|{/}|{//}|{/.}"], { item, index: 0, layout: {} })).toEqual([parts]);
+});
+
+test("an item keeps its values, whatever they contain", () => {
+  const values = ["", "a b", "it's", "\\", "''", "\n", " ", "{1}", "'".repeat(16_000)];
+  const layout = { columns: values.length };
+
+  expect(splitValues(joinValues(values, layout), layout)).toEqual(values);
+});
+
+test.each([
+  ["x{}y|{2/.}|a{3}|$" + "{1}", { columns: 2 }, ["x{2}", "d/b.cy", "b", "a{3}", "$" + "{1}"]],
+  ["{2}|a{2}|{3}|{/}", { batch: 3 }, ["d/b.c", "a{2}", "", "{2}", "b.c"]],
+])("fills %s with several values", (line, layout, expected) => {
+  expect(withItem(line.split("|"), { item: "'{2}' d/b.c", index: 0, layout })).toEqual(expected);
+});
+
+test("only the columns that are in code must be plain words", () => {
+  expect(errorOf("sed|s/a/{1}/|{2}", "b 'my file'", { columns: 2 })).toBe("");
+  expect(errorOf("sed|s/a/{1}/|{2}", "'b;e' f", { columns: 2 })).toContain('"b;e" would run');
+  expect(errorOf("sh|-c|echo {2/}", "a b", { columns: 2 })).toContain("{2/} in the script of sh");
+});
+
+test.each([{ columns: 2 }, { batch: 9 }])("with %o, a later value can move into code", (layout) => {
+  expect(errorOf("nice|ssh|{}|uptime", "host 'a;b'", layout)).toContain("would run as code");
+  expect(errorOf("awk|-v|x={}|/a/", "1 'a;b'", layout)).toContain("would run as code");
+});
+
+test("limits a command with several values, in arguments and in variables", () => {
+  const many = "a ".repeat(30_000).trim();
+  const variables = ["", "_ROOT", "_BASE", "_STEM"].map((suffix) => `$NL_ITEM_1${suffix}`);
+
+  expect(errorOf("echo|{}", many, { batch: 30_000 })).toBe("");
+  expect(errorOf(`echo|${"{}".repeat(9_000)}`, many, { batch: 30_000 })).toContain("2 MiB");
+  expect(errorOf("echo|{2}{2}{2}", `a ${"b".repeat(50_000)}`, { columns: 2 })).toContain("128 KiB");
+  expect(
+    errorOf(`echo|${variables.join("|")}${"|{}".repeat(32)}`, "a".repeat(60_000), { columns: 1 }),
+  ).toContain("2 MiB");
+});
+
+test("rejects an item with another number of values, and a column that does not exist", () => {
+  expect(errorOf("echo|{1}", "a b c", { columns: 2 })).toContain("the item at index 0 has 3");
+  expect(errorOf("echo|{3}", "a b", { columns: 2 })).toContain("unsupported placeholder {3}");
+});
+
+test.each([{ columns: 1 }, { batch: 2 }])("%o needs feature level 7", (layout) => {
+  expect(levelOfSpec({ ...plainSpec(["a"]), array: { ...array, ...layout, items: ["a"] } })).toBe(
+    7,
+  );
 });

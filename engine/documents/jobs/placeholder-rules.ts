@@ -1,17 +1,18 @@
-import { placeholderIn } from "../../model/job-fields/item-placeholders.ts";
+import { placeholdersIn } from "../../model/job-fields/item-placeholders.ts";
 import {
   type CodePlaceholder,
   codeError,
   codePlaceholders,
   commandLine,
   type ItemError,
-  isPlainItem,
-  itemCodeError,
   itemSizeError,
+  itemValuesError,
   SHELL_HINT,
 } from "../../model/job-fields/item-rules.ts";
+import { COLUMNS_MAX, hasLayout, itemWidth } from "../../model/job-fields/item-values.ts";
 import { isListedAtStart } from "../../model/job-fields/items-from.ts";
-import type { ArraySpec, JobSpec } from "../../model/job-spec.ts";
+import { ARRAY_COUNT_MAX, type ArraySpec, type JobSpec } from "../../model/job-spec.ts";
+import { isWithin } from "./field-rules.ts";
 import { type SpecError, specError } from "./spec-error.ts";
 
 /** GNU parallel's other placeholders, as whole words: `a{2}` is more likely a pattern. */
@@ -20,19 +21,31 @@ const UNSUPPORTED = /^\{(?:%|-?\d+(?:\.|\/|\/\/|\/\.)?|=.*=)\}$/s;
 /** An item is data: it must not become part of a script, and no placeholder may be ignored. */
 export function checkPlaceholders(spec: JobSpec): SpecError | null {
   const { array } = spec;
-  if (!array?.placeholders) return null;
+  if (array === null || !(array.placeholders || hasLayout(array))) return null;
   if (array.items.length === 0 && array.itemsHash === undefined && !isListedAtStart(array)) {
-    return specError("array.placeholders", "needs items", "items: [a.csv, b.csv]");
+    const field = array.placeholders ? "placeholders" : array.columns ? "columns" : "batch";
+    return specError(`array.${field}`, "needs items", "items: [a.csv, b.csv]");
   }
-  const words = commandLine(spec);
-  const error = scriptError(spec, words) ?? itemsError(spec, array);
-  if (error !== null) return specError("command", error.message, error.hint);
-  return checkWords(words) ?? checkOtherFields(spec);
+  return checkLayout(array) ?? checkCommand(spec, array) ?? checkOtherFields(spec, array);
 }
 
-function scriptError(spec: JobSpec, words: readonly string[]): ItemError | null {
-  const code = codePlaceholders(spec).find((one) => isAlwaysRejected(one, words));
-  return code === undefined ? null : codeError(code, "an item");
+function checkLayout({ columns, batch }: ArraySpec): SpecError | null {
+  if (columns !== undefined && batch !== undefined) {
+    return specError("array.batch", "cannot be used with columns", "remove one of them");
+  }
+  if (!isWithin(columns ?? 1, 1, COLUMNS_MAX)) {
+    return specError("array.columns", `must be from 1 to ${COLUMNS_MAX}`, "columns: 2");
+  }
+  return isWithin(batch ?? 2, 2, ARRAY_COUNT_MAX)
+    ? null
+    : specError("array.batch", `must be from 2 to ${ARRAY_COUNT_MAX}`, "batch: 10");
+}
+
+function checkCommand(spec: JobSpec, array: ArraySpec): SpecError | null {
+  const code = codePlaceholders(spec).find(isAlwaysRejected);
+  const error = code === undefined ? itemsError(spec, array) : codeError(code, "an item");
+  if (error !== null) return specError("command", error.message, error.hint);
+  return array.placeholders ? checkWords(commandLine(spec), array) : null;
 }
 
 const SCRIPT_PROGRAMS =
@@ -42,9 +55,8 @@ const SCRIPT_PROGRAMS =
  * The usual ways to pass a script are rejected whatever the items are. In other code, plain words
  * are accepted, because released versions run such commands.
  */
-function isAlwaysRejected(code: CodePlaceholder, words: readonly string[]): boolean {
-  const { program, reader, index } = code;
-  const [before = "", word = ""] = words.slice(index - 1, index + 1);
+function isAlwaysRejected({ program, reader, context }: CodePlaceholder): boolean {
+  const [before = "", word = ""] = context;
   if (word.startsWith("-"))
     return SCRIPT_PROGRAMS.test(program) && /^--(?:command|eval)=/.test(word);
   if (/^(?:ssh|[gmn]?awk)$/.test(program)) return reader === 0 && before !== "-o";
@@ -56,27 +68,37 @@ function itemsError(spec: JobSpec, { items, only }: ArraySpec): ItemError | null
   if (only.length > 0 || items.length === 0) return null;
   const longest = items.reduce((most, item) => (item.length > most.length ? item : most));
   return (
-    itemCodeError(spec, items.find((item) => !isPlainItem(item)) ?? "") ??
-    itemSizeError(spec, longest, items.indexOf(longest))
+    items
+      .values()
+      .map((item, index) => itemValuesError(spec, item, index))
+      .find((error) => error !== null) ?? itemSizeError(spec, longest, items.indexOf(longest))
   );
 }
 
-function checkWords(words: readonly string[]): SpecError | null {
+function checkWords(words: readonly string[], array: ArraySpec): SpecError | null {
   const [program = ""] = words;
-  const isPath = /^\S*\//.test(program) && placeholderIn(program) === undefined;
+  const isPath = /^\S*\//.test(program) && !hasPlaceholder(program, array);
   if (/\s/.test(program) && !isPath) {
     const message = "is one word with spaces, but it is not run by a shell";
     return specError("command", message, `remove the quotes, or ${SHELL_HINT}`);
   }
-  const odd = words.find((word) => UNSUPPORTED.test(word));
+  const odd = words.find((word) => UNSUPPORTED.test(word) && !hasPlaceholder(word, array));
   if (odd === undefined) return null;
-  const hint = "the placeholders are {}, {.}, {/}, {//}, {/.} and {#}";
+  const hint = /^\{-?\d/.test(odd)
+    ? `the number of values in an item is ${itemWidth(array)}; for more, use --colsep or another ::: list`
+    : "the placeholders are {}, {.}, {/}, {//}, {/.} and {#}";
   return specError("command", `has the unsupported placeholder ${odd}`, hint);
 }
 
-function checkOtherFields({ artifacts, result, workdir, entrypoint }: JobSpec): SpecError | null {
+const hasPlaceholder = (text: string, array: ArraySpec): boolean =>
+  placeholdersIn(text, array).length > 0;
+
+function checkOtherFields(spec: JobSpec, array: ArraySpec): SpecError | null {
+  const { artifacts, result, workdir, entrypoint } = spec;
   const fields = { artifacts, result: [result], workdir: [workdir], entrypoint };
-  const [field] = Object.entries(fields).find(([, texts]) => texts.some(placeholderIn)) ?? [];
+  const [field] =
+    Object.entries(fields).find(([, texts]) => texts.some((text) => hasPlaceholder(text, array))) ??
+    [];
   if (field === undefined) return null;
   const hint = field === "artifacts" ? "use a pattern such as '*.gz'" : "";
   return specError(field, "has a placeholder, which only the command can have", hint);

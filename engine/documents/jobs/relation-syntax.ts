@@ -25,8 +25,16 @@ const ARRAY_FIELDS = [
   "max_parallel",
   "max_failures",
   "placeholders",
+  "columns",
+  "batch",
   "only",
 ];
+
+const OPTIONAL_COUNTS: Readonly<Record<string, keyof ArraySpec>> = {
+  max_failures: "maxFailures",
+  columns: "columns",
+  batch: "batch",
+};
 
 /** `command`, `https://hooks.example.com/x`, `[{to: …, when: "any", secret: NAME}]`. */
 export function parseNotify(input: unknown): Result<readonly Notify[], SpecError> {
@@ -115,13 +123,17 @@ export function parseArray(input: unknown, written: Written): Result<ArraySpec |
 
 /** An option at its default is left out, so that the spec needs no newer feature level. */
 function withOptions(array: ArraySpec, given: Fields): Result<ArraySpec, SpecError> {
-  const { max_failures: maxFailures = 0, items_hash: itemsHash, placeholders, all_nodes } = given;
+  const { items_hash: itemsHash, placeholders, all_nodes } = given;
   if (given["items_file"] !== undefined) {
     const hint = "upload the list, and name it with items_hash: nl help arrays";
     return err(specError("array.items_file", "can be read only by the nl command", hint));
   }
-  if (!isCount(maxFailures)) {
-    return err(specError("array.max_failures", "must be a whole number", "max_failures: 10"));
+  const counts: Record<string, number> = {};
+  for (const [name, key] of Object.entries(OPTIONAL_COUNTS)) {
+    const { [name]: value = 0 } = given;
+    if (!isCount(value))
+      return err(specError(`array.${name}`, "must be a whole number", `${name}: 10`));
+    if (value > 0) counts[key] = value;
   }
   if (itemsHash !== undefined && typeof itemsHash !== "string") {
     return err(specError("array.items_hash", "must be a string", "quote it"));
@@ -132,7 +144,7 @@ function withOptions(array: ArraySpec, given: Fields): Result<ArraySpec, SpecErr
   if (odd !== undefined) return err(specError(`array.${odd}`, "must be true or false"));
   return ok({
     ...array,
-    ...(maxFailures > 0 && { maxFailures }),
+    ...counts,
     ...(itemsHash !== undefined && { itemsHash }),
     ...(placeholders === true && { placeholders }),
     ...(all_nodes === true && { allNodes: true }),

@@ -1,7 +1,8 @@
 import { parseExactJson } from "../../lib/exact-json.ts";
 import { nearest } from "../../lib/nearest.ts";
 import { codeArguments } from "../../model/job-fields/code-readers.ts";
-import { placeholderIn } from "../../model/job-fields/item-placeholders.ts";
+import { formatPlaceholder, placeholdersIn } from "../../model/job-fields/item-placeholders.ts";
+import { COLUMNS_MAX } from "../../model/job-fields/item-values.ts";
 import { SPEC_BYTES_MAX } from "../../model/job-spec.ts";
 import { readInterpreter } from "../../model/script-file.ts";
 import { mapping } from "../flows/each-job.ts";
@@ -171,13 +172,19 @@ function valueAt(placeholder: string, name: string, { path, values, whole }: Her
       specError(name, `must not contain ":", because it is used in ${field}`),
     );
   }
-  const takesItems = path[0] === "command" && mapping(whole?.["array"])["placeholders"];
-  const forItem = takesItems ? placeholderIn(value) : undefined;
+  const forItem = path[0] === "command" ? itemPlaceholderIn(value, whole?.["array"]) : undefined;
   if (forItem !== undefined) {
     const message = `must not contain ${forItem}, which the item would replace in ${field}`;
     throw new BadPlaceholder(specError(name, message, `read it from NL_PARAM_${name}`));
   }
   return value;
+}
+
+/** The number of columns may itself be a parameter, so every column counts. */
+function itemPlaceholderIn(value: string, array: unknown): string | undefined {
+  const { placeholders, columns, batch } = mapping(array);
+  const layout = columns || batch ? { columns: COLUMNS_MAX } : {};
+  return placeholders ? placeholdersIn(value, layout).map(formatPlaceholder)[0] : undefined;
 }
 
 /** `SOURCE:TARGET:ro`, `NAME:VARIABLE`: a colon in a value would begin another part. */

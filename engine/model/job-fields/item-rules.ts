@@ -1,7 +1,14 @@
 import { clip } from "../../lib/clean-text.ts";
-import type { JobSpec } from "../job-spec.ts";
+import type { ArraySpec, JobSpec } from "../job-spec.ts";
 import { type CodeArgument, codeArguments, programOf } from "./code-readers.ts";
-import { bytesWithItem, itemPlaceholderIn } from "./item-placeholders.ts";
+import {
+  bytesWithItem,
+  formatPlaceholder,
+  itemVariables,
+  placeholdersIn,
+  withRepeatedValues,
+} from "./item-placeholders.ts";
+import { itemWidth, splitValues } from "./item-values.ts";
 import { programSizeError, stringSizes } from "./program-size.ts";
 
 /**
@@ -16,15 +23,27 @@ export type ItemError = { readonly message: string; readonly hint: string };
 export type CodePlaceholder = CodeArgument & {
   readonly placeholder: string;
   readonly program: string;
+  /** The word before the argument, and the argument. */
+  readonly context: readonly string[];
+  /** The columns whose values are in the argument; 0 stands for all. */
+  readonly columns: readonly number[];
 };
 
-export const SHELL_HINT = `use "$NL_ARRAY_ITEM" in the script: sh -c 'wc -l <"$NL_ARRAY_ITEM"'`;
+type Analysis = {
+  readonly all: readonly CodePlaceholder[];
+  /** The first of them for each column. */
+  readonly byColumn: ReadonlyMap<number, CodePlaceholder>;
+};
+
+export const SHELL_HINT = `use nl map --shell -- 'wc -l <{}', or "$NL_ARRAY_ITEM" in the script`;
 const SSH_HINT = `quote it for the remote shell: bash -c 'ssh HOST gzip "$(printf %q "$NL_ARRAY_ITEM")"'`;
 const OTHER_HINT = "pass the item as an argument after the script, or read NL_ARRAY_ITEM";
 const QUOTED_LENGTH_MAX = 60;
+/** No known program's option takes so many arguments, so further values move nothing into code. */
+export const VALUES_ANALYSED_MAX = 4;
 
 /** A plain word has no character that ends a word or a string in the code around it. */
-export const isPlainItem = (item: string): boolean => !/[^\p{L}\p{M}\p{N}_.,:/@+=-]/u.test(item);
+const isPlainValue = (value: string): boolean => !/[^\p{L}\p{M}\p{N}_.,:/@+=-]/u.test(value);
 
 /** An empty entrypoint only removes that of the image. */
 export const commandLine = ({ entrypoint, command }: JobSpec): readonly string[] => [
@@ -33,28 +52,73 @@ export const commandLine = ({ entrypoint, command }: JobSpec): readonly string[]
 ];
 
 /** The elements of an array share one spec, whose command is analysed once. */
-const analysed = new WeakMap<JobSpec, readonly CodePlaceholder[]>();
+const analysed = new WeakMap<JobSpec, Analysis>();
 
 /** None if the job allows them. */
-export function codePlaceholders(spec: JobSpec): readonly CodePlaceholder[] {
-  if (spec.unsafePlaceholders) return [];
+export const codePlaceholders = (spec: JobSpec): readonly CodePlaceholder[] => analysis(spec).all;
+
+function analysis(spec: JobSpec): Analysis {
   const known = analysed.get(spec);
   if (known !== undefined) return known;
-  const words = commandLine(spec);
-  const found = codeArguments(words).flatMap((code) => {
-    const placeholder = itemPlaceholderIn(words[code.index] ?? "");
-    if (placeholder === undefined) return [];
-    return { ...code, placeholder, program: programOf(words[code.reader] ?? "") };
-  });
+  const { array, unsafePlaceholders } = spec;
+  const all =
+    array?.placeholders && !unsafePlaceholders ? findInCode(commandLine(spec), array) : [];
+  const pairs = all.flatMap((code) => code.columns.map((column) => [column, code] as const));
+  const found = { all, byColumn: new Map(pairs.toReversed()) };
   analysed.set(spec, found);
   return found;
 }
 
-/** Null if the item stays data in the command. */
-export function itemCodeError(spec: JobSpec, item: string): ItemError | null {
-  const [code] = isPlainItem(item) ? [] : codePlaceholders(spec);
-  if (code === undefined) return null;
-  return codeError(code, `the item ${JSON.stringify(clip(item, QUOTED_LENGTH_MAX))}`);
+/**
+ * `{}` becomes one word for each value, which moves later arguments: `ssh {} uptime` has a remote
+ * command with the second value in it. The last batch can have any number of values.
+ */
+function findInCode(words: readonly string[], array: ArraySpec): readonly CodePlaceholder[] {
+  const width = itemWidth(array);
+  if (width === 1) return findInWords(words, array);
+  const most = Math.min(width, VALUES_ANALYSED_MAX);
+  const counts = array.batch === undefined ? [most] : Array.from({ length: most }, (_, i) => i + 1);
+  return counts.flatMap((count) => findInWords(withRepeatedValues(words, array, count), array));
+}
+
+function findInWords(words: readonly string[], array: ArraySpec): readonly CodePlaceholder[] {
+  return codeArguments(words).flatMap((code) => {
+    const found = placeholdersIn(words[code.index] ?? "", array);
+    // `{#}` is only a number.
+    const texts = found.filter(({ form }) => form !== "#");
+    if (texts[0] === undefined) return [];
+    return {
+      ...code,
+      placeholder: formatPlaceholder(texts[0]),
+      program: programOf(words[code.reader] ?? ""),
+      context: words.slice(code.index - 1, code.index + 1),
+      columns: [...new Set(texts.map(({ column }) => column))],
+    };
+  });
+}
+
+/** Null if the item has a value for each column, and its values stay data in the command. */
+export function itemValuesError(spec: JobSpec, item: string, index: number): ItemError | null {
+  const layout = spec.array ?? {};
+  const values = splitValues(item, layout);
+  const width = itemWidth(layout);
+  if (values.length > width || values.length < (spec.array?.columns ?? 1)) {
+    return {
+      message: `takes ${width} values, but the item at index ${index} has ${values.length}`,
+      hint: "separate the values with spaces, and quote them as in a shell: 0.1 'run 2'",
+    };
+  }
+  for (const [at, value] of values.entries()) {
+    const code = isPlainValue(value) ? undefined : codeByColumn(spec, at + 1);
+    if (code === undefined) continue;
+    return codeError(code, `the item ${JSON.stringify(clip(value, QUOTED_LENGTH_MAX))}`);
+  }
+  return null;
+}
+
+function codeByColumn(spec: JobSpec, column: number): CodePlaceholder | undefined {
+  const { byColumn } = analysis(spec);
+  return byColumn.get(column) ?? byColumn.get(0);
 }
 
 export const codeError = (code: CodePlaceholder, subject: string): ItemError => ({
@@ -64,8 +128,13 @@ export const codeError = (code: CodePlaceholder, subject: string): ItemError => 
 
 /** Null if the command can be started with the item in it. Does not build that command. */
 export function itemSizeError(spec: JobSpec, item: string, index: number): ItemError | null {
-  const others = stringSizes({ ...spec, command: [] });
-  const cause = programSizeError([...others, ...bytesWithItem(spec.command, item, index)]);
+  const { entrypoint, command, env, array } = spec;
+  const element = { item, index, layout: array ?? {} };
+  const variables = { ...env, ...itemVariables(command, element) };
+  const cause = programSizeError([
+    ...stringSizes({ entrypoint, command: array?.placeholders ? [] : command, env: variables }),
+    ...(array?.placeholders ? bytesWithItem(command, element) : []),
+  ]);
   if (cause === null) return null;
   return {
     message: `is too long with the item at index ${index}: ${cause}`,

@@ -608,7 +608,7 @@ export const JOB_FIELDS = {
     default: null,
     level: 3,
     description:
-      "Run as an array: a number, or `count`, `items`, `items_file`, `items_from`, `items_hash` or `all_nodes`, with `max_parallel`, `max_failures`, `placeholders` and `only`",
+      "Run as an array: a number, or `count`, `items`, `items_file`, `items_from`, `items_hash` or `all_nodes`, with `max_parallel`, `max_failures`, `placeholders`, `columns`, `batch` and `only`",
     customFlags: [
       {
         name: "array",

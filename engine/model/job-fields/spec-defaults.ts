@@ -1,7 +1,8 @@
-import { GPUS_HERE_LEVEL, PIPELINES_LEVEL, STORE_LEVEL } from "../feature-level.ts";
+import { GPUS_HERE_LEVEL, PIPELINES_LEVEL, STORE_LEVEL, V1_LEVEL } from "../feature-level.ts";
 import type { JobSpec } from "../job-spec.ts";
 import { defaultAmong, type Field, type Fields, type Values } from "./field.ts";
 import { type KeysWith, NEWER_FIELDS, valueIn, withValue } from "./field-list.ts";
+import { hasLayout } from "./item-values.ts";
 import { JOB_FIELDS } from "./job-fields.ts";
 
 export const SPEC_DEFAULTS = defaultsOf(JOB_FIELDS) as Pick<
@@ -43,11 +44,17 @@ const hasNewerOptions = ({ array, notify }: Pick<JobSpec, "array" | "notify">): 
 const hasMapOptions = ({ array }: Pick<JobSpec, "array">): boolean =>
   (array?.maxFailures ?? array?.itemsHash ?? array?.placeholders ?? array?.allNodes) !== undefined;
 
+/** The level of options that are newer than the fields they are in, and of combinations. */
+function optionsLevel(spec: Pick<JobSpec, NewerKey>): number {
+  if (hasLayout(spec.array ?? {})) return V1_LEVEL;
+  if (spec.here !== "" && spec.gpus !== "") return GPUS_HERE_LEVEL;
+  if (hasMapOptions(spec)) return STORE_LEVEL;
+  return hasNewerOptions(spec) ? PIPELINES_LEVEL : 1;
+}
+
 /** The lowest feature level that supports every field that the spec sets. */
 export function levelOfSpec(spec: Pick<JobSpec, NewerKey | "resources">): number {
-  let highest = hasNewerOptions(spec) ? PIPELINES_LEVEL : 1;
-  if (hasMapOptions(spec)) highest = STORE_LEVEL;
-  if (spec.here !== "" && spec.gpus !== "") highest = GPUS_HERE_LEVEL;
+  let highest = optionsLevel(spec);
   for (const entry of NEWER_FIELDS) {
     const { field } = entry;
     const value = valueIn(spec, entry) ?? field.default;

@@ -1,6 +1,7 @@
 import { localDate, localTime } from "../../lib/local-time.ts";
-import { withItem } from "../../model/job-fields/item-placeholders.ts";
-import { itemCodeError, itemSizeError } from "../../model/job-fields/item-rules.ts";
+import { itemVariables, withItem } from "../../model/job-fields/item-placeholders.ts";
+import { itemSizeError, itemValuesError } from "../../model/job-fields/item-rules.ts";
+import { hasLayout } from "../../model/job-fields/item-values.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { isRestricted, restricted } from "../../model/restricted.ts";
 import { ownerRights } from "../access/owner-rights.ts";
@@ -13,9 +14,11 @@ import { SCHEDULE } from "../schedules/schedule.ts";
 
 /** Why the item of an element must not be put into its command, or null. */
 export function elementError(job: Job, spec: JobSpec): string | null {
-  const item = spec.array?.placeholders ? itemOf(job, spec.array) : undefined;
+  const { array } = spec;
+  const item = array && (array.placeholders || hasLayout(array)) ? itemOf(job, array) : undefined;
   if (item === undefined) return null;
-  const error = itemSizeError(spec, item, job.links?.index ?? 0) ?? itemCodeError(spec, item);
+  const index = job.links?.index ?? 0;
+  const error = itemSizeError(spec, item, index) ?? itemValuesError(spec, item, index);
   return error === null ? null : `the command ${error.message}; ${error.hint}`;
 }
 
@@ -67,13 +70,15 @@ function withLinks(job: Job, spec: JobSpec): JobSpec {
   }
   if (links === null) return withSchedule(job, spec);
   const item = itemOf(job, spec.array);
+  const element =
+    item === undefined ? null : { item, index: links.index, layout: spec.array ?? {} };
   const variables = {
     ...(links.flow === "" ? {} : { NL_FLOW_ID: links.flow }),
     ...elementOf(links, spec),
-    ...(item === undefined ? {} : { NL_ARRAY_ITEM: item }),
+    ...(element && { NL_ARRAY_ITEM: element.item, ...itemVariables(spec.command, element) }),
   };
-  const fills = spec.array?.placeholders === true && item !== undefined;
-  const command = fills ? withItem(spec.command, item, links.index) : spec.command;
+  const fills = spec.array?.placeholders === true && element !== null;
+  const command = fills ? withItem(spec.command, element) : spec.command;
   // Otherwise every task would receive the items and indexes of the whole array.
   return withSchedule(job, { ...spec, command, env: { ...spec.env, ...variables }, array: null });
 }

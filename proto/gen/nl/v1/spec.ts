@@ -163,7 +163,18 @@ export interface ArraySpec {
     | boolean
     | undefined;
   /** One element for each matching node; `count` is 0 until the array starts. */
-  allNodes?: boolean | undefined;
+  allNodes?:
+    | boolean
+    | undefined;
+  /**
+   * The following fields require feature level 7. Each item has this many values, for {1}, {2} and
+   * so on. Several values are separated by spaces, and quoted as in a shell.
+   */
+  columns?:
+    | number
+    | undefined;
+  /** Instead of `columns`: each item has at most this many values, in the same notation. */
+  batch?: number | undefined;
 }
 
 export interface Concurrency {
@@ -1299,6 +1310,8 @@ function createBaseArraySpec(): ArraySpec {
     itemsHash: undefined,
     placeholders: undefined,
     allNodes: undefined,
+    columns: undefined,
+    batch: undefined,
   };
 }
 
@@ -1334,6 +1347,12 @@ export const ArraySpec: MessageFns<ArraySpec> = {
     }
     if (message.allNodes !== undefined) {
       writer.uint32(72).bool(message.allNodes);
+    }
+    if (message.columns !== undefined) {
+      writer.uint32(80).uint32(message.columns);
+    }
+    if (message.batch !== undefined) {
+      writer.uint32(88).uint32(message.batch);
     }
     return writer;
   },
@@ -1433,6 +1452,22 @@ export const ArraySpec: MessageFns<ArraySpec> = {
             message.allNodes = reader.bool();
             continue;
           }
+          case 10: {
+            if (tag !== 80) {
+              break;
+            }
+
+            message.columns = reader.uint32();
+            continue;
+          }
+          case 11: {
+            if (tag !== 88) {
+              break;
+            }
+
+            message.batch = reader.uint32();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1459,6 +1494,8 @@ export const ArraySpec: MessageFns<ArraySpec> = {
     message.itemsHash = object.itemsHash ?? undefined;
     message.placeholders = object.placeholders ?? undefined;
     message.allNodes = object.allNodes ?? undefined;
+    message.columns = object.columns ?? undefined;
+    message.batch = object.batch ?? undefined;
     return message;
   },
 };
