@@ -507,12 +507,13 @@ function attemptNotes(job) {
   const hints = spec ? notFoundHints({ ...job, spec, driver: last.driver }) : [];
   return [...notes, ...hints.map((hint) => ({ kind: "hint", ...hint }))];
 }
-function outcomeText({ state, reason, detail, signal, nodeId }) {
+function outcomeText(job) {
+  const { state, reason, detail, signal, nodeId } = job;
   const why = detail === "" ? "" : `: ${detail}`;
   if (state === "completed")
     return why && `completed${why}`;
   if (reason === "exit-code")
-    return why && `failed${why}`;
+    return why && `failed with ${exitText(job.exitCode)}; ${detail}`;
   const bySignal = reason === "signal" || reason === "killed";
   if (bySignal && signal !== "")
     return `was terminated by ${signal}${why}`;
@@ -522,6 +523,11 @@ function outcomeText({ state, reason, detail, signal, nodeId }) {
     return `was cancelled${why}`;
   return `${state}${nodeId && ` on ${nodeId}`} (${reason || "failed"})${why}`;
 }
+var SHELL_EXITS = new Map([
+  [126, " (command not executable)"],
+  [127, " (command not found)"]
+]);
+var exitText = (code) => `exit code ${code ?? "unknown"}${SHELL_EXITS.get(code) ?? ""}`;
 var noteSentence = (subject, { kind, text }) => kind === "hint" ? `hint: ${text}` : `${subject} ${text}`;
 var note = (kind, text) => ({ kind, text, localFile: "" });
 
