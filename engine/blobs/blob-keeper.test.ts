@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { err, ok } from "../lib/result.ts";
 import { type BlobId, packBlob } from "../model/blobs/blob-id.ts";
-import type { BlobOrders, BlobReport } from "../model/blobs/blob-sync.ts";
+import { type BlobOrders, type BlobReport, NO_ORDERS } from "../model/blobs/blob-sync.ts";
 import type { AttemptId, Index, NodeId, UnixMillis } from "../model/ids.ts";
 import { NOTHING_RAN } from "../model/run-facts.ts";
 import type { BlobStore } from "../platform/blob-store.ts";
@@ -12,25 +12,14 @@ import { TaskSealer } from "./task-sealer.ts";
 const attemptId = "job.1" as AttemptId;
 const OUTPUT = { id: packBlob("a".repeat(64)), sizeBytes: 1, content: "output" } as const;
 
-const NO_ORDERS: BlobOrders = {
-  index: 1 as Index,
-  maySeal: true,
-  remove: [],
-  cached: [],
-  excerpts: [],
-  copies: [],
-  verify: [],
-  deleted: [],
-  hasGap: false,
-  expected: [],
-  isAuditComplete: true,
-};
+const IDLE: BlobOrders = { ...NO_ORDERS, index: 1 as Index, maySeal: true, isAuditComplete: true };
 
 /** A started keeper with an empty store, whose writes fail when the test says so. */
-function startNode() {
+function startNode({ excessBytes = 0 } = {}) {
   const blobs = new Set<BlobId>();
   const unreadable = new Set<BlobId>();
   const dropped: BlobId[] = [];
+  const reports: BlobReport[] = [];
   const writes: (() => void)[] = [];
   const due = new Set<() => void>();
   const after = (_millis: number, callback: () => void) => {
@@ -39,7 +28,7 @@ function startNode() {
   };
   const unused = (): never => expect.unreachable();
   const store: BlobStore = {
-    excessBytes: 0,
+    excessBytes,
     sizeOf: (id) => (blobs.has(id) ? 1 : null),
     remove: (id) => blobs.delete(id),
     list: (_cursor, done) =>
@@ -58,12 +47,13 @@ function startNode() {
     logger: { log: () => {} },
     settings: BLOB_DEFAULTS,
   };
-  let answer = (_report: BlobReport): BlobOrders => NO_ORDERS;
+  let answer = (_report: BlobReport): BlobOrders => IDLE;
   const keeper = new BlobKeeper({
     ...shared,
     holder: "n1" as NodeId,
     control: {
       sync: (report, done) => {
+        reports.push(report);
         dropped.push(...report.changes.dropped);
         done(ok(answer(report)));
       },
@@ -75,7 +65,7 @@ function startNode() {
   const sealer = new TaskSealer({ ...shared, keeper, isRead: () => false, onStored: unused });
   /** Fires every timer. The leader has no record of any blob that is checked. */
   const sync = (orders: Partial<BlobOrders> = {}): void => {
-    answer = ({ checks }) => ({ ...NO_ORDERS, remove: checks.map(({ id }) => id), ...orders });
+    answer = ({ checks }) => ({ ...IDLE, remove: checks.map(({ id }) => id), ...orders });
     for (const callback of [...due]) if (due.delete(callback)) callback();
   };
   const failWrites = (): void => {
@@ -83,7 +73,7 @@ function startNode() {
   };
   keeper.start();
   sync();
-  return { blobs, unreadable, dropped, keeper, sealer, sync, failWrites };
+  return { blobs, unreadable, dropped, reports, keeper, sealer, sync, failWrites };
 }
 
 test.each([
@@ -123,3 +113,29 @@ test.each(["before", "after"])(
     expect([...blobs]).toEqual([]);
   },
 );
+
+test("a rejected report is repeated with the new ticket", () => {
+  const { blobs, reports, keeper, sync } = startNode();
+  const sealed = { attemptId, blobs: [OUTPUT] };
+  blobs.add(OUTPUT.id);
+  keeper.noteSealed(sealed, () => {});
+
+  sync({ ...NO_ORDERS, ticket: "2.0", isRejected: true });
+  sync();
+
+  expect(reports.at(-1)).toMatchObject({
+    ticket: "2.0",
+    seenIndex: 1,
+    changes: { sealed: [sealed] },
+  });
+});
+
+test("a full store recovers the removals of a response that it has missed", () => {
+  const { blobs, sync } = startNode({ excessBytes: 1 });
+  blobs.add(OUTPUT.id);
+
+  sync({ ...NO_ORDERS, isRejected: true });
+  sync();
+
+  expect([...blobs]).toEqual([]);
+});

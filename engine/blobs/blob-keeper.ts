@@ -57,6 +57,7 @@ export class BlobKeeper {
   #failed: BlobId[] = [];
   #audit: BlobReport["audit"] = "";
   #seenIndex = 0 as Index;
+  #ticket = "";
   #maySeal = false;
   #isRunning = false;
   #isCalling = false;
@@ -162,21 +163,22 @@ export class BlobKeeper {
       excessBytes: store.excessBytes,
       isDiskLow: isDiskLow(),
       space: this.#options.space?.(),
+      ticket: this.#ticket,
     };
-    control.sync(report, (orders) => {
+    control.sync(report, (response) => {
       if (!this.#isRunning) return;
-      if (orders.ok) {
+      const orders = response.ok ? response.value : null;
+      this.#ticket = orders?.ticket ?? this.#ticket;
+      if (orders?.isRejected === false) {
         confirm();
         confirmFindings();
         for (const id of heldAfter(changes)) this.#trimming.delete(id);
-        this.#applyOrders(orders.value);
+        this.#applyOrders(orders);
       } else {
         this.inventory.check(report.checks.map(({ id }) => id));
-        // The leader may have moved on by a page.
-        if (this.#audit !== "") this.#audit = "start";
       }
       this.#isCalling = false;
-      this.#scheduleNext(orders.ok ? orders.value : null);
+      this.#scheduleNext(orders);
     });
   }
 
@@ -198,11 +200,13 @@ export class BlobKeeper {
     const { clock, settings } = this.#options;
     const requested = Math.max(0, this.#dueAtMillis - clock.monotonicMillis());
     this.#dueAtMillis = Number.POSITIVE_INFINITY;
-    if (orders === null) {
-      // The lost response may have ordered removals, which would otherwise wait for the audit.
+    if (orders === null || orders.isRejected) {
+      // The leader may have moved on by a page.
+      if (this.#audit !== "") this.#audit = "start";
+      // A lost response may have ordered removals, which would otherwise wait for the audit.
       if (this.#options.store.excessBytes > 0 || this.#options.isDiskLow())
         this.inventory.checkAll();
-      this.#syncWithin(settings.retryMillis);
+      this.#syncWithin(orders === null ? settings.retryMillis : settings.batchMillis);
       return;
     }
     const hasMore =

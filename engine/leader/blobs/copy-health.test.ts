@@ -85,7 +85,8 @@ function startLeader(holders: readonly Holder[]) {
     wait,
     sync,
     /** Sends a report, and does not wait for the response. */
-    send: (report: Pick<BlobReport, "changes">) => blobs.sync({ ...IDLE, ...report }, () => {}),
+    send: (report: Pick<BlobReport, "changes" | "ticket">) =>
+      blobs.sync({ ...IDLE, ...report }, () => {}),
     suspects,
     lowOnDisk,
     drain: () => run({ kind: "drain-node", nodeId: n1, deadlineMillis: 1_000, message: "" }),
@@ -103,6 +104,32 @@ test("a restarted node keeps a copy that its earlier report is about to record",
 
   expect(holders()).toEqual([n1, n2, n3]);
   expect(orders?.remove).toEqual([]);
+});
+
+describe("a delayed report", () => {
+  const added = { ...noChanges(n3), added: [id] };
+
+  test("does not record a copy that the restarted node was ordered to remove", () => {
+    const { sync, holders } = startLeader([n1, n2]);
+    const before = sync(n3, { ticket: "" })?.ticket;
+    const after = sync(n3, { ticket: "" })?.ticket;
+    const orders = sync(n3, { ticket: after, checks: [UPLOAD], isDiskLow: true });
+
+    sync(n3, { ticket: before, changes: added });
+
+    expect(orders?.remove).toEqual([id]);
+    expect(holders()).toEqual([n1, n2]);
+    expect(sync(n3, { ticket: orders?.ticket })?.isRejected).toBe(false);
+  });
+
+  test("that was admitted makes the node's next report fail, because its orders are lost", () => {
+    const { send, sync } = startLeader([n1, n2]);
+    const ticket = sync(n3, { ticket: "" })?.ticket;
+
+    send({ ticket, changes: added });
+
+    expect(sync(n3, { ticket })?.isRejected).toBe(true);
+  });
 });
 
 describe("a report of a bad copy", () => {

@@ -6,6 +6,7 @@ import {
   type BlobOrders,
   type BlobReport,
   hasChanges,
+  NO_ORDERS,
   REPORTED_MAX,
 } from "../../model/blobs/blob-sync.ts";
 import type { NlError } from "../../model/error-code.ts";
@@ -21,6 +22,7 @@ import { proposeError } from "../propose-error.ts";
 import { DeletedBlobs } from "./deleted-blobs.ts";
 import { EvacuateNodes } from "./evacuate-nodes.ts";
 import { RepairQueue } from "./repair-queue.ts";
+import { ReportTickets } from "./report-tickets.ts";
 import { replaceableCopies, SuspectCopies } from "./suspect-copies.ts";
 import { type GivenUp, type NodeHealth, TrimStores } from "./trim-stores.ts";
 
@@ -39,6 +41,7 @@ export class ManageBlobs {
   readonly #evacuations: EvacuateNodes;
   readonly #trimming: TrimStores;
   readonly #deleted: DeletedBlobs;
+  readonly #tickets: ReportTickets;
   readonly #suspects: NodeHealth["suspects"];
   readonly #suspectCopies = new SuspectCopies();
   readonly #audits = new Map<Holder, Iterator<BlobRecord>>();
@@ -52,6 +55,7 @@ export class ManageBlobs {
     this.#evacuations = new EvacuateNodes(leadership, this.#repairs, { suspects, lowOnDisk });
     this.#trimming = new TrimStores(leadership, this.#repairs, { suspects, lowOnDisk });
     this.#deleted = new DeletedBlobs(leadership.options.replica.view.appliedIndex);
+    this.#tickets = new ReportTickets(leadership.term);
   }
 
   start(): void {
@@ -78,7 +82,7 @@ export class ManageBlobs {
     replica.readBarrier(
       (read) => {
         if (!read.ok || this.#leadership.hasEnded) done(err(noLeader()));
-        else this.#record(report, done);
+        else this.#tickets.admit(report, done, (respond) => this.#record(report, respond));
       },
       { canWait: isIdle && !report.wantsCopies },
     );
@@ -162,6 +166,7 @@ export class ManageBlobs {
     this.#repairs.noteFailed(holder, report.failed);
     this.#evacuations.review();
     return {
+      ...NO_ORDERS,
       index: view.appliedIndex,
       maySeal: view.featureLevel >= STORE_LEVEL,
       remove: [...new Set([...unwanted, ...whole, ...report.damaged.filter(isExtra)])],

@@ -62,6 +62,8 @@ export type BlobReport = {
   readonly isDiskLow: boolean;
   /** Absent for object storage, and for a node of an earlier version. */
   readonly space?: StoreSpace | undefined;
+  /** The `ticket` of the previous response. Absent for a node of an earlier version. */
+  readonly ticket?: string | undefined;
 };
 
 /** The leader's response, sent after the reported changes are committed. */
@@ -83,6 +85,26 @@ export type BlobOrders = {
   readonly hasGap: boolean;
   readonly expected: readonly BlobId[];
   readonly isAuditComplete: boolean;
+  /** Admits the holder's next report. */
+  readonly ticket: string;
+  /** The report had another ticket and was ignored. Only `ticket` is set then. */
+  readonly isRejected: boolean;
+};
+
+export const NO_ORDERS: BlobOrders = {
+  index: 0 as Index,
+  maySeal: false,
+  remove: [],
+  cached: [],
+  excerpts: [],
+  copies: [],
+  verify: [],
+  deleted: [],
+  hasGap: false,
+  expected: [],
+  isAuditComplete: false,
+  ticket: "",
+  isRejected: false,
 };
 
 /** Limit on each list in a report, which keeps its log entry far below 512 KiB. */

@@ -51,6 +51,8 @@ export interface SyncBlobsRequest {
     | undefined;
   /** Own copies that do not match their hash, but are partly readable. */
   damaged: string[];
+  /** The `ticket` of the previous response. Absent for a node of an earlier version. */
+  ticket?: string | undefined;
 }
 
 export interface SuspectCopy {
@@ -85,6 +87,10 @@ export interface SyncBlobsResponse {
   nodes: BlobNode[];
   /** Copies of the caller that a reader could not use. */
   verify: string[];
+  /** Admits the caller's next report. */
+  ticket: string;
+  /** True if the report had another ticket and was ignored. Only `ticket` is set then. */
+  isRejected: boolean;
 }
 
 /** Output to reduce to its head and tail before it is removed. */
@@ -181,6 +187,7 @@ function createBaseSyncBlobsRequest(): SyncBlobsRequest {
     unreadable: [],
     space: undefined,
     damaged: [],
+    ticket: undefined,
   };
 }
 
@@ -224,6 +231,9 @@ export const SyncBlobsRequest: MessageFns<SyncBlobsRequest> = {
     }
     for (const v of message.damaged) {
       writer.uint32(130).string(v!);
+    }
+    if (message.ticket !== undefined) {
+      writer.uint32(138).string(message.ticket);
     }
     return writer;
   },
@@ -345,6 +355,14 @@ export const SyncBlobsRequest: MessageFns<SyncBlobsRequest> = {
             message.damaged.push(reader.string());
             continue;
           }
+          case 17: {
+            if (tag !== 138) {
+              break;
+            }
+
+            message.ticket = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -379,6 +397,7 @@ export const SyncBlobsRequest: MessageFns<SyncBlobsRequest> = {
       ? StoreSpace.fromPartial(object.space)
       : undefined;
     message.damaged = object.damaged?.map((e) => e) || [];
+    message.ticket = object.ticket ?? undefined;
     return message;
   },
 };
@@ -543,6 +562,8 @@ function createBaseSyncBlobsResponse(): SyncBlobsResponse {
     isAuditComplete: false,
     nodes: [],
     verify: [],
+    ticket: "",
+    isRejected: false,
   };
 }
 
@@ -583,6 +604,12 @@ export const SyncBlobsResponse: MessageFns<SyncBlobsResponse> = {
     }
     for (const v of message.verify) {
       writer.uint32(98).string(v!);
+    }
+    if (message.ticket !== "") {
+      writer.uint32(106).string(message.ticket);
+    }
+    if (message.isRejected !== false) {
+      writer.uint32(112).bool(message.isRejected);
     }
     return writer;
   },
@@ -696,6 +723,22 @@ export const SyncBlobsResponse: MessageFns<SyncBlobsResponse> = {
             message.verify.push(reader.string());
             continue;
           }
+          case 13: {
+            if (tag !== 106) {
+              break;
+            }
+
+            message.ticket = reader.string();
+            continue;
+          }
+          case 14: {
+            if (tag !== 112) {
+              break;
+            }
+
+            message.isRejected = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -725,6 +768,8 @@ export const SyncBlobsResponse: MessageFns<SyncBlobsResponse> = {
     message.isAuditComplete = object.isAuditComplete ?? false;
     message.nodes = object.nodes?.map((e) => BlobNode.fromPartial(e)) || [];
     message.verify = object.verify?.map((e) => e) || [];
+    message.ticket = object.ticket ?? "";
+    message.isRejected = object.isRejected ?? false;
     return message;
   },
 };
