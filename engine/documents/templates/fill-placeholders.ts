@@ -10,7 +10,7 @@ import { type SpecError, specError } from "../jobs/spec-error.ts";
 import type { Values } from "./parameter-values.ts";
 import { PLACEHOLDER } from "./placeholder.ts";
 import { evaluatedBy, wayOut, withVariables } from "./script-placeholders.ts";
-import { jobVariables, modifiedParameters, parameterScopes } from "./script-variables.ts";
+import { jobVariables, modifiedParameters, parameterScope } from "./script-variables.ts";
 import type { Hazard } from "./shell-scanner.ts";
 
 export type Filling = {
@@ -144,7 +144,7 @@ function fillScript(text: string, field: string, here: Here): string {
   const script = withVariables(text, {
     isParameter: (name) => values.has(name),
     isFreeText: (name) => freeTexts.has(name),
-    modified: parameterScopes(text, names),
+    isModified: parameterScope(text, names),
   });
   if (!script.ok) throw rejected(field, script.error);
   scripts.set(key, script.value);

@@ -15,9 +15,9 @@ import {
  * would be evaluated in spite of the quotes.
  */
 export function withVariables(script: string, placeholders: Placeholders): Result<string, Hazard> {
-  const { isParameter, isFreeText, modified } = placeholders;
+  const { isParameter, isFreeText, isModified } = placeholders;
   const isInScope = ({ 2: name = "", index }: RegExpExecArray): boolean =>
-    index < (modified?.get(name) ?? 0);
+    isModified?.(name, index) ?? false;
   const first =
     script.matchAll(PLACEHOLDER).find(([, name = ""]) => isParameter(name))?.[1] ??
     script.matchAll(MODIFIED).find(isInScope)?.[2];

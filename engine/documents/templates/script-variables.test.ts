@@ -59,10 +59,23 @@ test.each([
   ["echo own.csv | while read -r x; do echo ${x%.csv}; done", "own"],
   ["f() { echo ${x%.csv}; }; x=own.csv; f", "own"],
   ["f() { echo ${x%.csv}; }; x=own.csv f", "own"],
+  ["f() (echo ${x%.csv}); x=own.csv; f", "own"],
+  ["for i in 1 2; do x=${x:-}$i; done; echo $x", "12"],
   ["x=${x:-y}; x=${x%.csv}; echo ${x#v}", "alue"],
   ["x=1 true; echo x=${x%.csv}", "x=value"],
 ])("a variable that the script sets is the script's: %s", (script, expected) => {
   expect(output(script, "value.csv")).toBe(`${expected}\n`);
+});
+
+test.each([
+  "die() { exit 1; }",
+  "die()\n{\n  for i in 1; do { :; }; done\n}",
+  "die() (exit 1)",
+  "while false; do :; done",
+  "trap : EXIT",
+  "# What to do\n: 'while'",
+])("an assignment gets the parameter after %j", (before) => {
+  expect(output(`${before}\nx=\${x:-y}; echo $x`, "value")).toBe("value\n");
 });
 
 test("a variable that env sets is the job's, and no parameter is exported by its name", () => {

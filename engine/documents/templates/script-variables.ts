@@ -7,9 +7,6 @@ import { type Placeholders, ShellScanner } from "./shell-scanner.ts";
 
 const NO_PLACEHOLDERS: Placeholders = { isParameter: () => false, isFreeText: () => false };
 
-/** Code after one of these can run again, or later than the code below it. */
-const REPEATS = /\b(?:while|until|do|function|trap)\b|\(\)/;
-
 const PLAIN_WORD = /[\w.,:/@+=-]*(?=\})/y;
 
 /** The variables that a job's `env` and `secrets` set. */
@@ -36,19 +33,21 @@ export function modifiedParameters(script: string, values: Values): readonly str
 }
 
 /**
- * For each parameter, the offset from which its name belongs to a variable of the script. In
- * `x=${x:-y}` that is the end of the assignment.
+ * A name means the parameter until the script sets it: in `x=${x:-y}`, up to the end of the
+ * assignment. Code that can run again or later may see the variable wherever it is.
  */
-export function parameterScopes(script: string, names: readonly string[]): Map<string, number> {
-  if (names.length === 0) return new Map();
-  const { assignments } = scanScript(script);
-  const repeatsAt = REPEATS.exec(script)?.index ?? script.length;
-  return new Map(
-    names.map((name) => {
-      const assignedAt = assignments.get(name);
-      return [name, assignedAt === undefined ? script.length : Math.min(assignedAt, repeatsAt)];
-    }),
-  );
+export function parameterScope(
+  script: string,
+  names: readonly string[],
+): (name: string, offset: number) => boolean {
+  if (names.length === 0) return () => false;
+  const { assignments, repeated } = scanScript(script);
+  const parameters = new Set(names);
+  return (name, offset) => {
+    if (!parameters.has(name)) return false;
+    const assignedAt = assignments.get(name);
+    return assignedAt === undefined || (offset < assignedAt && !repeated.includes(offset));
+  };
 }
 
 /** Scans a script as the shell would read it without parameters. */

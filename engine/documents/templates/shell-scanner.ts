@@ -1,12 +1,13 @@
 import { ASSIGNMENT, assignedVariables } from "./assigned-variables.ts";
 import { MODIFIED, PLACEHOLDER, variableOf } from "./placeholder.ts";
+import { RepeatedCode } from "./repeated-code.ts";
 
 export type Placeholders = {
   readonly isParameter: (name: string) => boolean;
   /** Its type allows arbitrary text, which a program could mistake for code. */
   readonly isFreeText: (name: string) => boolean;
-  /** The non-empty parameters that `${name:-word}` and the like mean, each up to an offset. */
-  readonly modified?: ReadonlyMap<string, number>;
+  /** Whether `${name:-word}` or the like at this offset means a non-empty parameter. */
+  readonly isModified?: (name: string, offset: number) => boolean;
 };
 
 /**
@@ -59,6 +60,7 @@ export class ShellScanner {
   readonly assignments = new Map<string, number>();
   /** The variables that the script expands, as `$name` or `${name`. */
   readonly references = new Set<string>();
+  readonly repeated = new RepeatedCode();
   /** The script with variables in place of the placeholders. */
   output = "";
   readonly #script: string;
@@ -117,12 +119,21 @@ export class ShellScanner {
       this.#skipBlanks(words);
       this.#checkArithmetic();
       if (this.#match(REDIRECTION) !== null) this.#redirection(outputs);
-      else if (this.#take(/[<>]?\(/y) !== null) input = this.#list(")") ?? input;
+      else if (this.#take(/[<>]?\(/y) !== null) input = this.#parenthesized(words) ?? input;
       else if (this.#isAtWordEnd) break;
       else leading.push(...this.#addWord(words, this.#word()));
     }
     this.#recordAssignments(words, leading);
     return this.#record(words, input, outputs);
+  }
+
+  /** After a name, parentheses may be the body of a function. */
+  #parenthesized(before: readonly Word[]): TaintingParameter {
+    if (before.length === 0) return this.#list(")");
+    this.repeated.add("(", this.#at);
+    const found = this.#list(")");
+    this.repeated.add(")", this.#at);
+    return found;
   }
 
   /** An assignment before a command is visible only to that command, which may be a function. */
@@ -165,6 +176,7 @@ export class ShellScanner {
       words.length = 0;
       this.#hasFunction = true;
     }
+    if (words.length === 0) this.repeated.add(word.text, this.#at);
     if (words.length > 0 || (assigned === undefined && !KEYWORD.test(word.text))) words.push(word);
     return words.length === 0 && assigned !== undefined ? [assigned] : [];
   }
@@ -272,7 +284,7 @@ export class ShellScanner {
   }
 
   #isModified(name: string): boolean {
-    return this.#at < (this.#placeholders.modified?.get(name) ?? 0);
+    return this.#placeholders.isModified?.(name, this.#at) ?? false;
   }
 
   /** The shell removes a level of backslashes here first, which changes what is quoted. */
