@@ -50,6 +50,8 @@ export type TaskLaunch = {
    * the driver must not read more output until that resolves.
    */
   readonly onOutput: (stream: OutputStream, bytes: Uint8Array) => void | Promise<void>;
+  /** Adds a sentence to the detail of the attempt's outcome. */
+  readonly onNote?: (note: string) => void;
   /**
    * The spec's volumes, files and secrets, authorized and prepared. All drivers mount them alike.
    */

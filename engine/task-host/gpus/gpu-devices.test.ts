@@ -54,16 +54,21 @@ test("a sandbox rejects a GPU without a device file", async () => {
   expect((await withGpuAccess(launchOn("2"), { hasOwnDevices: true, root })).ok).toBe(false);
 });
 
-test("after a boot, the unified memory device is created, or else the job does not start", async () => {
+test("after a boot, the unified memory device is created, or else the job gets a note", async () => {
   const [device, helper] = [join(root, "dev/nvidia-uvm"), join(root, "usr/bin/nvidia-modprobe")];
   rmSync(device);
+  const notes: string[] = [];
+  const launch = { ...launchOn("1"), onNote: (note: string) => void notes.push(note) };
 
-  const withoutHelper = await withGpuAccess(launchOn("1"), { hasOwnDevices: true, root });
+  const withoutHelper = await withGpuAccess(launch, { hasOwnDevices: true, root });
   mkdirSync(dirname(helper), { recursive: true });
   writeFileSync(helper, `#!/bin/sh\n[ "$*" = "-u -c=0" ] && : >${device}`, { mode: 0o755 });
-  const withHelper = await withGpuAccess(launchOn("1"), { hasOwnDevices: true, root });
+  const withHelper = await withGpuAccess(launch, { hasOwnDevices: true, root });
 
-  expect(withoutHelper).toMatchObject({ error: expect.stringContaining("nvidia-modprobe -u") });
+  expect(withoutHelper).toMatchObject({
+    value: { gpuDevices: ["/dev/nvidiactl", "/dev/nvidia0"] },
+  });
+  expect(notes).toEqual([expect.stringContaining("nvidia-modprobe -u")]);
   expect(withHelper.ok && withHelper.value.gpuDevices).toContain("/dev/nvidia-uvm");
 });
 

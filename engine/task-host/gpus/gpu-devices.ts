@@ -27,7 +27,8 @@ export async function withGpuAccess(
     return ok({ ...launch, env: withHostGpus(launch.env, ids) });
   }
   if (!(await hasUnifiedMemory(root))) {
-    return err(
+    // A job that only renders or monitors works without it.
+    launch.onNote?.(
       `CUDA needs ${UNIFIED_MEMORY}, which this node lacks: run \`${MODPROBE.join(" ")}\` as root after each boot`,
     );
   }

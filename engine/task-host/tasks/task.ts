@@ -235,8 +235,8 @@ export class Task {
       };
       const launch = this.launch();
       const env = { ...DEFAULT_VARIABLES, ...variables, ...launch.env };
-      const whole = { ...launch, ...found, env, stdin: this.input ?? found.stdin };
       const onNote = (note: string): void => void this.#notes.push(note);
+      const whole = { ...launch, ...found, env, onNote, stdin: this.input ?? found.stdin };
       return ok(withInterpreter(whole, { hasSandbox: driver.name !== "plain", onNote }));
     });
   }
