@@ -46,6 +46,7 @@ const FORWARDED = TASK_SIGNALS.filter((name) => !["KILL", "STOP", "CONT", "TERM"
  * as the main process, because the job would otherwise end before `tail` has read the last lines.
  * It passes signals on, except the SIGTERM of a cancel, which reaches every process: `nl_idle` too.
  * A signal interrupts `wait`; a second `wait` returns 127 if the first had the exit code after all.
+ * The script inherits the job's output as descriptor 9, so that nl waits for its background processes.
  */
 const RUN = `nl_open() {
   { [ -d "\${1%/*}/" ] || mkdir -p -- "\${1%/*}"; } && true >>"$1" &&
@@ -60,7 +61,7 @@ nl_open "$nl_out"; nl_open "$nl_err"
 exec 6>>"$nl_out" 7>>"$nl_err" 8<&0
 if ! env --default-signal=INT true 2>/dev/null; then
   echo "the output is only in $nl_out: copying it needs GNU coreutils 8.31" >&2
-  exec "$@" >&6 2>&7 6>&- 7>&- 8<&-
+  exec "$@" 9>&1 >&6 2>&7 6>&- 7>&- 8<&-
 fi
 nl_out_at=$(nl_size "$nl_out") nl_err_at=$(nl_size "$nl_err")
 for nl_signal in ${FORWARDED.join(" ")}; do
@@ -68,7 +69,7 @@ for nl_signal in ${FORWARDED.join(" ")}; do
 done
 trap 'nl_again=1; { sleep 1; kill -0 $nl_idle && kill $nl_job; } >/dev/null 2>&1 &' TERM
 sleep 2147483647 >/dev/null 2>&1 & nl_idle=$!
-env --default-signal=INT,QUIT "$@" <&8 >&6 2>&7 6>&- 7>&- 8<&- & nl_job=$!
+env --default-signal=INT,QUIT "$@" 9>&1 <&8 >&6 2>&7 6>&- 7>&- 8<&- & nl_job=$!
 nl_copy "$nl_out" "$nl_out_at" 2>/dev/null & nl_copies=$!
 [ "$nl_err" -ef "$nl_out" ] || { nl_copy "$nl_err" "$nl_err_at" >&2 2>/dev/null & nl_copies="$nl_copies $!"; }
 wait $nl_job 2>/dev/null; nl_code=$?

@@ -332,6 +332,14 @@ test("with --here, a child without the script's descriptors can read its real pa
   expect(await child.stdout.text()).toBe("#!/bin/sh\n\n");
 });
 
+test("with --here, a background writer holds the job's output open until it has finished", async () => {
+  const { child, read } = await startHere("", "{ sleep 0.5; echo late >old; } &");
+
+  await child.stdout.text();
+
+  expect(read("old")).toBe("late\n");
+});
+
 const [ID, ARRAY_ID] = [slurmId(JOB_ID), slurmId("a")];
 
 test.each<[string, Readonly<Record<string, string>>]>([
