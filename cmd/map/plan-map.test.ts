@@ -83,6 +83,7 @@ test.each(
     ["-n¦9¦echo", `${"a".repeat(9_000)}\n`.repeat(9), "use a smaller -n"],
     ["--csv¦sed¦s/a/{2}/", `${"a,b\n".repeat(9_000)}a,b;c\n`, '"b;c" would run as code'],
     ["--csv¦echo¦{2}{2}{2}", `${"a".repeat(60_000)},b\na,${"b".repeat(50_000)}`, "at index 1"],
+    ["--¦sh¦-c¦echo $" + "{#}¦_", "a\n", "write $# for the shell"],
     ["--shell¦eval {}", "a\n", "has {} where eval would evaluate"],
     ["--shell¦cat <<E\n{/}\nE", "a\n", "NL_ITEM_1_BASE"],
     ["--shell¦-n2¦ssh {} uptime", "a\n", "where ssh would evaluate"],

@@ -1,3 +1,4 @@
+import { codeArguments } from "../../model/job-fields/code-readers.ts";
 import { placeholdersIn } from "../../model/job-fields/item-placeholders.ts";
 import {
   type CodePlaceholder,
@@ -17,6 +18,9 @@ import { type SpecError, specError } from "./spec-error.ts";
 
 /** GNU parallel's other placeholders, as whole words: `a{2}` is more likely a pattern. */
 const UNSUPPORTED = /^\{(?:%|-?\d+(?:\.|\/|\/\/|\/\.)?|=.*=)\}$/s;
+
+/** The shell's count of arguments, in which `{#}` would be replaced. */
+const COUNT = /(?<![\\$])\$\{#\}/;
 
 /** An item is data: it must not become part of a script, and no placeholder may be ignored. */
 export function checkPlaceholders(spec: JobSpec): SpecError | null {
@@ -45,7 +49,7 @@ function checkCommand(spec: JobSpec, array: ArraySpec): SpecError | null {
   const code = codePlaceholders(spec).find(isAlwaysRejected);
   const error = code === undefined ? itemsError(spec, array) : codeError(code, "an item");
   if (error !== null) return specError("command", error.message, error.hint);
-  return array.placeholders ? checkWords(commandLine(spec), array) : null;
+  return array.placeholders ? checkWords(spec, array) : null;
 }
 
 const SCRIPT_PROGRAMS =
@@ -75,12 +79,20 @@ function itemsError(spec: JobSpec, { items, only }: ArraySpec): ItemError | null
   );
 }
 
-function checkWords(words: readonly string[], array: ArraySpec): SpecError | null {
+function checkWords(spec: JobSpec, array: ArraySpec): SpecError | null {
+  const words = commandLine(spec);
   const [program = ""] = words;
   const isPath = /^\S*\//.test(program) && !hasPlaceholder(program, array);
   if (/\s/.test(program) && !isPath) {
     const message = "is one word with spaces, but it is not run by a shell";
     return specError("command", message, `remove the quotes, or ${SHELL_HINT}`);
+  }
+  const scripts = spec.unsafePlaceholders
+    ? []
+    : codeArguments(words).filter((code) => code.isScript);
+  if (scripts.some(({ index }) => COUNT.test(words[index] ?? ""))) {
+    const message = "has {#} after $ in a script, where the item's number would select an argument";
+    return specError("command", message, "write $# for the shell's count of arguments");
   }
   const odd = words.find((word) => UNSUPPORTED.test(word) && !hasPlaceholder(word, array));
   if (odd === undefined) return null;
