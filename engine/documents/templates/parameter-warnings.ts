@@ -54,6 +54,8 @@ function jobWarnings({ fields, path, isStep }: ParameterizedJob, scope: Scope): 
 }
 
 const NESTED_SCRIPT = /sh -\w{0,9}c '([^']*)'/g;
+/** A test such as `[ -z "${x:-}" ]` sees the parameter, so the assignment that it guards is skipped. */
+const GUARD = /-[zn] +"?\$\{(\w+):?-\}/g;
 const ARITHMETIC = /\$\(\(([^)]{0,999})/g;
 
 function scriptWarnings(script: string, scope: Scope): readonly string[] {
@@ -63,8 +65,15 @@ function scriptWarnings(script: string, scope: Scope): readonly string[] {
   const defaulted = new Set(
     modified.flatMap(([start, , name]) => (start.endsWith("=") ? name : [])),
   );
+  const guarded = new Set(
+    script
+      .matchAll(GUARD)
+      .flatMap(({ 1: name = "", index }) => (index < (assignments.get(name) ?? 0) ? [name] : [])),
+  );
   const isUnset = (name: string): boolean =>
-    !assignments.has(name) && !defaulted.has(name) && !scope.isVariable(name);
+    (!assignments.has(name) || guarded.has(name)) &&
+    !defaulted.has(name) &&
+    !scope.isVariable(name);
   const shadowed = modified.filter(
     ({ 2: name = "", index }) =>
       scope.names.has(name) &&
