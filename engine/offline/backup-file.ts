@@ -28,9 +28,7 @@ const AGE_MAGIC = "age-encryption.org/";
 
 /** Throws file system errors. */
 export async function isEncrypted(path: string): Promise<boolean> {
-  const chunks = fileChunks(path);
-  const start = await new ChunkReader(chunks).read(AGE_MAGIC.length);
-  await chunks.return(undefined);
+  const start = await new ChunkReader(fileChunks(path)).read(AGE_MAGIC.length);
   return Buffer.from(start).toString() === AGE_MAGIC;
 }
 

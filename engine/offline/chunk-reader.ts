@@ -37,16 +37,26 @@ export class ChunkReader {
   }
 }
 
-/** Reads only as fast as the chunks are consumed. Throws file system errors. */
+/**
+ * Reads only as fast as the chunks are consumed. The file is not open between chunks, because a
+ * consumer that fails may never finish the generator. Throws file system errors.
+ */
 export async function* fileChunks(path: string): AsyncGenerator<Uint8Array> {
-  const file = await open(path, "r");
-  try {
-    for (;;) {
-      const { buffer, bytesRead } = await file.read(new Uint8Array(CHUNK_BYTES), 0, CHUNK_BYTES);
-      if (bytesRead === 0) return;
-      yield buffer.subarray(0, bytesRead);
-    }
-  } finally {
-    await file.close();
+  for (let offset = 0; ; ) {
+    const chunk = await readChunk(path, offset);
+    if (chunk.length === 0) return;
+    offset += chunk.length;
+    yield chunk;
   }
+}
+
+async function readChunk(path: string, offset: number): Promise<Uint8Array> {
+  await using file = await open(path, "r");
+  const { buffer, bytesRead } = await file.read(
+    new Uint8Array(CHUNK_BYTES),
+    0,
+    CHUNK_BYTES,
+    offset,
+  );
+  return buffer.subarray(0, bytesRead);
 }

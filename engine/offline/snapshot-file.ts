@@ -31,13 +31,8 @@ export type SavedSnapshot = {
  * Reads and verifies the whole file. Throws file system errors; damage is returned as a message.
  */
 export async function readSnapshotFile(path: string): Promise<Result<SavedSnapshot, NlError>> {
-  const chunks = fileChunks(path);
-  try {
-    const read = await readSnapshot(chunks);
-    return read.ok ? read : err(unusableFile(path, read.error));
-  } finally {
-    await chunks.return(undefined);
-  }
+  const read = await readSnapshot(fileChunks(path));
+  return read.ok ? read : err(unusableFile(path, read.error));
 }
 
 /** Reads and verifies the bytes of a snapshot file. The error describes the damage. */
