@@ -119,17 +119,17 @@ test("a value cannot select a secret or an upload that the owner may not use", a
     file("keyed", { parameters, jobs: { a: { run: "x", secrets: ["${key}"] } } }),
   );
   const jobs = { a: { run: "x", upload: "${hash}" } };
-  await post("/v1/schedules/packed", {
+  const upload = await post("/v1/schedules/packed", {
     every: "24h",
     parameters: [{ name: "hash", default: "" }],
     jobs,
   });
 
   const secret = await sam("schedule run keyed -p key=private");
-  const upload = await alice(`schedule run packed -p hash=${"0".repeat(64)}`);
 
   expect(secret).toMatchObject({ out: "", err: expect.stringContaining("secret private") });
-  expect(upload).toMatchObject({ out: "", err: expect.stringContaining("not uploaded") });
+  expect(upload.ok).toBe(false);
+  expect(await upload.text()).toMatch(/upload.*parameter/);
 });
 
 test("flow show names the schedule and the time of a run", async () => {

@@ -38,6 +38,7 @@ const PLAIN_PATHS = [
   /spec\.concurrency\.key$/,
   // Named resources and nodes have no owner.
   /^Shares\.SetResource /,
+  /^Cluster\.ListMembers former_node_id$/,
   // Dates, and an id that is compared only with the last backfill of the same schedule.
   /^Schedules\.BackfillSchedule (from|backfill_id)$/,
   // Only within the job that `job_id` names.
