@@ -256,23 +256,6 @@ describe("a drain", () => {
     expect(uncopied()).toBe("1 upload");
   });
 
-  test("does not give up on copies that fail while its own node is silent", () => {
-    const { sync, drain, wait, uncopied, suspects } = startLeader([n1]);
-    drain();
-    suspects.add(n1);
-
-    for (let count = 0; count < 10; count++) {
-      const failed = sync(n2)?.copies.map((copy) => copy.id) ?? [];
-      sync(n2, { failed, wantsCopies: false });
-      wait(20_000);
-    }
-    suspects.clear();
-    wait(1_000);
-
-    expect(uncopied()).toBeUndefined();
-    expect(sync(n2)?.copies).toMatchObject([{ id }]);
-  });
-
   test("does not give up on failures that a node reports without an order", () => {
     const { sync, drain, uncopied } = startLeader([n1]);
     drain();

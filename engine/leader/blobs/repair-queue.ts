@@ -106,8 +106,7 @@ export class RepairQueue {
     for (const id of ids) {
       if (this.#copying.get(id) !== holder || !this.#queue.delete(id)) continue;
       this.#queue.add(id);
-      // A source that is down either returns or is marked as lost, which ends its drain.
-      const count = this.failureCount(id) + (this.#hasSource(id) ? 1 : 0);
+      const count = this.failureCount(id) + 1;
       const delayMillis = settings.watchMillis * Math.min(BACKOFF_MAX, 2 ** (count - 1));
       this.#failures.set(id, { count, retryAtMillis: clock.monotonicMillis() + delayMillis });
     }
@@ -131,12 +130,6 @@ export class RepairQueue {
       order.push(locationOf(view, blob, this.#suspects()));
     }
     return order;
-  }
-
-  #hasSource(id: BlobId): boolean {
-    const { view } = this.#leadership.options.replica;
-    const holders = view.records(BLOB).get(id)?.holders ?? [];
-    return holders.some((holder) => isReachable(view, holder, this.#suspects()));
   }
 
   #isDue(blob: BlobRecord, holder: Holder): boolean {
