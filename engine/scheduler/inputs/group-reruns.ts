@@ -13,14 +13,17 @@ export function groupReruns(
   const groups = new Map<JobId, Job[]>();
   for (const run of arrays.toSorted((a, b) => view.orderOf(a.id) - view.orderOf(b.id))) {
     const origin = firstRun(view, run);
-    // A removed element or rerun no longer shows which array it belonged to.
-    const isOrphan = !view.jobs.has(origin) && specOf(run.spec).array?.only.length !== 0;
-    const group = groups.get(origin) ?? (isOrphan ? [...groups.values()].at(-1) : undefined);
+    const newest = isOrphan(view, run) ? [...groups.values()].at(-1) : undefined;
+    const group = groups.get(origin) ?? newest;
     if (group === undefined) groups.set(origin, [run]);
     else group.push(run);
   }
   return [...groups.values()];
 }
+
+/** A partial rerun of a removed element or rerun, which no longer shows its array. */
+export const isOrphan = (view: ClusterView, run: Job): boolean =>
+  (specOf(run.spec).array?.only.length ?? 0) > 0 && !view.jobs.has(firstRun(view, run));
 
 /** The earliest known run that this one descends from. It may have been removed. */
 function firstRun(view: ClusterView, run: Job): JobId {

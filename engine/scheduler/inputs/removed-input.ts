@@ -6,6 +6,7 @@ import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { isArray } from "../../state/flows/job-relations.ts";
 import { removedOutputs } from "../../state/jobs/removed-outputs.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
+import { isOrphan } from "./group-reruns.ts";
 import { dependencyRuns, type JobInput } from "./job-inputs.ts";
 
 /** A removed job or element, and the directory of its files if that is still known. */
@@ -23,7 +24,9 @@ export function removedInput(
   const removed = specOf(job.spec).after.filter(({ job: id }) => !view.jobs.has(id as JobId));
   for (const dependency of removed) {
     const jobId = dependency.job as JobId;
-    const successor = inputs.find(({ runs }) => runs.some((run) => isRerun(view, run, jobId)));
+    const successor =
+      inputs.find(({ runs }) => runs.some((run) => isRerun(view, run, jobId))) ??
+      possibleSuccessor(view, jobId, inputs);
     const isMissing = successor
       ? isIncomplete(view, dependency, successor)
       : removedOutputs(view, job, jobId) === "some";
@@ -41,6 +44,16 @@ export function uncertainDependency(
   const isUncertain = (id: JobId): boolean =>
     removedOutputs(view, owner, id) === "unknown" && dependencyRuns(view, owner, id).length === 0;
   return after.map(({ job }) => job as JobId).find(isUncertain) ?? null;
+}
+
+/** Once the runs between them are removed too, a partial rerun may belong to any failed job. */
+function possibleSuccessor(
+  view: ClusterView,
+  removed: JobId,
+  inputs: readonly JobInput[],
+): JobInput | undefined {
+  if (view.expired(removed)?.state === "completed") return undefined;
+  return inputs.find(({ runs }) => runs.every((run) => isOrphan(view, run)));
 }
 
 /** Whether `run` descends from the removed job, or from one of its elements. */
