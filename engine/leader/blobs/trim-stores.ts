@@ -53,15 +53,20 @@ export class TrimStores {
   readonly #failures = new Map<BlobId, number>();
   /** One decision at a time, so that each sees the copies that the one before it has left. */
   #isProposing = false;
+  #wasWritable: boolean;
+  /** When object storage stopped being writable, if it has in this term. */
+  #failedAtMillis = Number.NEGATIVE_INFINITY;
 
   constructor(leadership: Leadership, repairs: RepairQueue, health: NodeHealth) {
     this.#leadership = leadership;
     this.#repairs = repairs;
     this.#health = health;
+    this.#wasWritable = isObjectStoreWritable(leadership.options.replica.view);
   }
 
   onFacts(facts: readonly Fact[]): void {
     const { view } = this.#leadership.options.replica;
+    this.#noteObjectStore();
     for (const fact of facts) {
       if (fact.kind === "node-removed") this.#holdings.delete(fact.nodeId);
       if (fact.kind === "attempt-changed") this.#updateAges(fact.attemptId);
@@ -175,8 +180,23 @@ export class TrimStores {
     return [...nodes.values().filter(takesCopies)].flatMap(({ id }) => (unfit.has(id) ? [] : id));
   }
 
+  /** Object storage that has only just failed may take a copy in a moment. */
+  get #isBriefOutage(): boolean {
+    const { clock, settings } = this.#leadership.options;
+    return clock.monotonicMillis() - this.#failedAtMillis < settings.suspectMillis;
+  }
+
+  #noteObjectStore(): void {
+    const { replica, clock } = this.#leadership.options;
+    const isWritable = isObjectStoreWritable(replica.view);
+    if (isWritable) this.#failedAtMillis = Number.NEGATIVE_INFINITY;
+    else if (this.#wasWritable) this.#failedAtMillis = clock.monotonicMillis();
+    this.#wasWritable = isWritable;
+  }
+
   #isCopyDue(blob: BlobRecord, servers: readonly NodeId[]): boolean {
     const { view } = this.#leadership.options.replica;
+    if (this.#isBriefOutage && !blob.holders.includes(OBJECT_STORE)) return true;
     if (this.#repairs.need(blob) === null) return false;
     if (this.#failureCount(blob.id) >= FAILURES_MAX) return false;
     return isObjectStoreWritable(view) || servers.some((id) => !blob.holders.includes(id));
