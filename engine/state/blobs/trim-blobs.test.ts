@@ -41,6 +41,16 @@ test("keeps a copy that a job has come to need since the decision", () => {
   expect(cluster.blob(1).holders).toEqual([node(1)]);
 });
 
+test("keeps a copy whose only other holder has begun to drain since the decision", () => {
+  const cluster = new StoredData();
+  cluster.store(1, MIB, { copies: [node(2)] });
+  cluster.run({ kind: "drain-node", nodeId: node(2), deadlineMillis: 1_000, message: "" });
+
+  cluster.run({ ...NOTHING, nodeId: node(1), trimmed: [blobId(1)] });
+
+  expect(cluster.blob(1).holders).toEqual([node(1), node(2)]);
+});
+
 test("counts nothing below feature level 7", () => {
   const cluster = new StoredData(STORE_LEVEL);
   cluster.store(1, MIB);

@@ -2,10 +2,12 @@ import { type BlobId, type Holder, OBJECT_STORE } from "../../model/blobs/blob-i
 import { V1_LEVEL } from "../../model/feature-level.ts";
 import type { NodeId } from "../../model/ids.ts";
 import type { Applying } from "../applying.ts";
+import type { ClusterView } from "../cluster-state.ts";
 import type { Outcome } from "../command.ts";
 import type { LogCommand } from "../log-command.ts";
 import { BLOB, type BlobRecord } from "./blob.ts";
 import { BlobLifetime } from "./blob-lifetime.ts";
+import { isEvacuating } from "./evacuation.ts";
 import { otherCopies } from "./other-copies.ts";
 import { STORE_SHORTAGE, storeShortage } from "./store-shortage.ts";
 
@@ -50,7 +52,13 @@ function applyTrimBlobs(applying: Applying, command: TrimBlobs): Outcome {
     // Not marked as trimmed: it needs no new copy now, and gets one if another holder is lost.
     applying.put(BLOB, without(blob, holder));
   }
-  giveUpCopies(applying, holder, command.trimmed);
+  const trimmed = heldBy(applying, holder, command.trimmed);
+  const certain = [...trimmed].filter((blob) => !dependsOnDrain(state, blob, holder));
+  giveUpCopies(
+    applying,
+    holder,
+    certain.map(({ id }) => id),
+  );
   const shortage = storeShortage(state, holder);
   if (shortage.heldBack.join() !== heldBack.join()) {
     applying.put(STORE_SHORTAGE, { ...shortage, heldBack });
@@ -88,3 +96,12 @@ const without = (blob: BlobRecord, holder: Holder): BlobRecord => ({
   ...blob,
   holders: blob.holders.filter((one) => one !== holder),
 });
+
+/** The leader may have counted on a node whose drain has begun since. Its copy is about to move. */
+function dependsOnDrain(view: ClusterView, blob: BlobRecord, holder: Holder): boolean {
+  if (otherCopies(view, blob, { holder }) !== "unreliable") return false;
+  const others = blob.holders.flatMap((one) =>
+    one === holder || one === OBJECT_STORE ? [] : (view.nodes.get(one) ?? []),
+  );
+  return others.some((node) => isEvacuating(view, node));
+}
