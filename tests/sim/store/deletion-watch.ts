@@ -32,6 +32,8 @@ export class DeletionWatch {
   readonly #history: JobHistory;
   readonly #open = new Map<Holder, Set<OpenReport>>();
   readonly #failures = new Map<BlobId, number>();
+  /** The nodes that were staying before the current batch. */
+  #keepers: ReadonlySet<Holder> = new Set();
 
   constructor(cluster: SimCluster<SimNode>, disks: Disks, history: JobHistory) {
     this.#cluster = cluster;
@@ -71,6 +73,7 @@ export class DeletionWatch {
       });
       if (givenUp.length > 0) this.#check(nodeId, givenUp, view);
     }
+    this.#keepers = new Set<Holder>(view.nodes.keys().filter((id) => willKeep(view, id)));
   }
 
   #check(nodeId: NodeId, givenUp: readonly BlobRecord[], view: ClusterView): void {
@@ -84,7 +87,8 @@ export class DeletionWatch {
     for (const { id, holders } of givenUp) {
       // A report of earlier damage may arrive after the copy was replaced.
       if (this.#disks.get(nodeId)?.onceDamaged.has(id)) continue;
-      const isLast = !holders.some((holder) => willKeep(view, holder));
+      // A drain may have begun later in the same batch.
+      const isLast = !holders.some((one) => willKeep(view, one) || this.#keepers.has(one));
       observer.coverage[isLast ? "lastCopiesDeleted" : "otherCopiesDeleted"] += 1;
       if (!isLast) continue;
       if (owners.size > 1) observer.coverage.deletedAmongUsers += 1;
