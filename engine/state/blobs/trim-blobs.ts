@@ -2,14 +2,15 @@ import { type BlobId, type Holder, OBJECT_STORE } from "../../model/blobs/blob-i
 import { V1_LEVEL } from "../../model/feature-level.ts";
 import type { NodeId } from "../../model/ids.ts";
 import type { Applying } from "../applying.ts";
-import type { ClusterView } from "../cluster-state.ts";
 import type { Outcome } from "../command.ts";
 import type { LogCommand } from "../log-command.ts";
 import { BLOB, type BlobRecord } from "./blob.ts";
 import { BlobLifetime } from "./blob-lifetime.ts";
-import { isEvacuating } from "./evacuation.ts";
 import { otherCopies } from "./other-copies.ts";
 import { STORE_SHORTAGE, storeShortage } from "./store-shortage.ts";
+
+/** A drain that is older than this was known to the leader when it decided. */
+const IN_FLIGHT_MILLIS = 250;
 
 type TrimBlobs = {
   readonly kind: "trim-blobs";
@@ -53,7 +54,7 @@ function applyTrimBlobs(applying: Applying, command: TrimBlobs): Outcome {
     applying.put(BLOB, without(blob, holder));
   }
   const trimmed = heldBy(applying, holder, command.trimmed);
-  const certain = [...trimmed].filter((blob) => !dependsOnDrain(state, blob, holder));
+  const certain = [...trimmed].filter((blob) => !dependsOnDrain(applying, blob, holder));
   giveUpCopies(
     applying,
     holder,
@@ -98,10 +99,10 @@ const without = (blob: BlobRecord, holder: Holder): BlobRecord => ({
 });
 
 /** The leader may have counted on a node whose drain has begun since. Its copy is about to move. */
-function dependsOnDrain(view: ClusterView, blob: BlobRecord, holder: Holder): boolean {
+function dependsOnDrain({ state: view, at }: Applying, blob: BlobRecord, holder: Holder): boolean {
   if (otherCopies(view, blob, { holder }) !== "unreliable") return false;
   const others = blob.holders.flatMap((one) =>
     one === holder || one === OBJECT_STORE ? [] : (view.nodes.get(one) ?? []),
   );
-  return others.some((node) => isEvacuating(view, node));
+  return others.some(({ drain }) => drain !== null && at - drain.startedAt < IN_FLIGHT_MILLIS);
 }
