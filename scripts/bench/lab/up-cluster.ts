@@ -1,4 +1,4 @@
-import { readFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { selfCommand } from "../../../cmd/cli/process/self-command.ts";
 import {
@@ -12,7 +12,7 @@ import { livingProcess } from "../../../cmd/data-root/process-file.ts";
 import { stopCluster } from "../../../cmd/dev-cluster/stop-cluster.ts";
 import type { Client } from "../../../engine/client/client.ts";
 import { connect } from "../../../engine/client/grpc-client.ts";
-import { hostDirectory } from "../../../engine/model/node/host-directories.ts";
+import { isHostDirectory } from "../../../engine/model/node/host-directories.ts";
 import { CERTIFICATE_FILES } from "../../../engine/security/certificates/certificate-files.ts";
 import type { Lab } from "./lab.ts";
 import { need } from "./running-cluster.ts";
@@ -93,10 +93,12 @@ export function connectClient({ root, addresses }: UpCluster): Client {
 /** Waits for the task host, which starts shortly after the agent. */
 async function processesOf(root: string, id: string): Promise<UpCluster["nodes"][number]> {
   const deadline = performance.now() + HOST_MILLIS_MAX;
-  const file = join(nodeDirectory(root, id), hostDirectory(), "task-host.pid");
+  const directory = nodeDirectory(root, id);
   for (;;) {
     const agent = agentPid(root, id);
-    const host = livingProcess(file);
+    // An earlier release, measured for comparison, has another protocol's directory.
+    const name = readdirSync(directory).find(isHostDirectory);
+    const host = name === undefined ? null : livingProcess(join(directory, name, "task-host.pid"));
     if (agent !== null && host !== null) return { id, agent, host };
     if (performance.now() > deadline) throw new Error(`${id} has no agent or no task host`);
     await Bun.sleep(50);
