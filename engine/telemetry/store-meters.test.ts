@@ -9,7 +9,13 @@ test("last copies are counted from 0 for each node, however often the metrics ar
   const registry = new Registry();
   storeMeters(registry, () => cluster.state);
   cluster.store(1, MIB);
-  const trimming = { redundant: [], trimmed: [blobId(1)], heldBack: ["user/bob"] };
+  const trimming = {
+    redundant: [],
+    copied: [],
+    heldCount: 0,
+    trimmed: [blobId(1)],
+    heldBack: ["user/bob"],
+  };
 
   cluster.run({ kind: "trim-blobs", nodeId: node(1), ...trimming });
   await registry.metrics();

@@ -256,6 +256,25 @@ describe("a drain", () => {
     expect(uncopied()).toBe("1 upload");
   });
 
+  test("waits for its own node while that is silent, but not for ever", () => {
+    const { sync, drain, wait, uncopied, suspects } = startLeader([n1]);
+    drain();
+    suspects.add(n1);
+    const failCopies = (times: number, pauseMillis: number): void => {
+      for (let count = 0; count < times; count++) {
+        const failed = sync(n2)?.copies.map((copy) => copy.id) ?? [];
+        sync(n2, { failed, wantsCopies: false });
+        wait(pauseMillis);
+      }
+    };
+
+    failCopies(8, 10_000);
+    const afterShortOutage = uncopied();
+    failCopies(20, 60_000);
+
+    expect([afterShortOutage, uncopied()]).toEqual([undefined, "1 upload"]);
+  });
+
   test("does not give up on failures that a node reports without an order", () => {
     const { sync, drain, uncopied } = startLeader([n1]);
     drain();

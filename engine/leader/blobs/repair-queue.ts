@@ -15,8 +15,14 @@ const SCANNED_AT_ONCE = 5_000;
 const ORDER_BYTES_MAX = 64 * 1024 * 1024;
 /** The longest delay after a failed copy, as a multiple of the shortest. */
 const BACKOFF_MAX = 64;
+/** How long failures do not count while no holder responds, in lost-node timeouts. */
+const SOURCE_TIMEOUT = 10;
 
-type Failures = { readonly count: number; readonly retryAtMillis: number };
+type Failures = {
+  readonly count: number;
+  readonly firstAtMillis: number;
+  readonly retryAtMillis: number;
+};
 
 /** The blobs that need another copy, and which holder is making each. Local to one term. */
 export class RepairQueue {
@@ -106,9 +112,13 @@ export class RepairQueue {
     for (const id of ids) {
       if (this.#copying.get(id) !== holder || !this.#queue.delete(id)) continue;
       this.#queue.add(id);
-      const count = this.failureCount(id) + 1;
+      const nowMillis = clock.monotonicMillis();
+      const firstAtMillis = this.#failures.get(id)?.firstAtMillis ?? nowMillis;
+      // A silent source may return. The wait is limited, because its task host can keep it from being lost.
+      const isOverdue = nowMillis - firstAtMillis >= SOURCE_TIMEOUT * settings.lostMillis;
+      const count = this.failureCount(id) + (isOverdue || this.#hasSource(id) ? 1 : 0);
       const delayMillis = settings.watchMillis * Math.min(BACKOFF_MAX, 2 ** (count - 1));
-      this.#failures.set(id, { count, retryAtMillis: clock.monotonicMillis() + delayMillis });
+      this.#failures.set(id, { count, firstAtMillis, retryAtMillis: nowMillis + delayMillis });
     }
   }
 
@@ -130,6 +140,12 @@ export class RepairQueue {
       order.push(locationOf(view, blob, this.#suspects()));
     }
     return order;
+  }
+
+  #hasSource(id: BlobId): boolean {
+    const { view } = this.#leadership.options.replica;
+    const holders = view.records(BLOB).get(id)?.holders ?? [];
+    return holders.some((holder) => isReachable(view, holder, this.#suspects()));
   }
 
   #isDue(blob: BlobRecord, holder: Holder): boolean {

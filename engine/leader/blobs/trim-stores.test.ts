@@ -5,6 +5,7 @@ import { FEATURE_LEVEL, STORE_LEVEL } from "../../model/feature-level.ts";
 import { attemptId, type Index, type UnixMillis } from "../../model/ids.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { BLOB } from "../../state/blobs/blob.ts";
+import { UNUSED_OBJECT_STORE } from "../../state/blobs/object-store.ts";
 import { storeShortage } from "../../state/blobs/store-shortage.ts";
 import type { CommandBody } from "../../state/command.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";
@@ -68,7 +69,7 @@ function startCluster(featureLevel = FEATURE_LEVEL) {
   const holders = (number: number) => view.records(BLOB).get(blobId(number))?.holders;
   for (const number of [1, 2, 3]) sync(number);
   expect(view.featureLevel).toBe(featureLevel);
-  return { cluster, view, send, sync, submit, produce, holders };
+  return { cluster, view, run, send, sync, submit, produce, holders };
 }
 
 test("deletes a last copy as the last resort, logs it, and warns for a day", () => {
@@ -110,6 +111,38 @@ test("moves a last copy to a server with space, and deletes it only if that keep
   }
 
   expect(sync(1, { excessBytes: MIB }).remove).toEqual([blobId(1)]);
+});
+
+test("spares a last copy while the server with space is silent, until that has lasted", () => {
+  const { cluster, sync, produce } = startCluster();
+  sync(1, { changes: produce(1, LARGE) });
+  sync(3, { space: { ...NO_SPACE, spareBytes: LARGE } });
+  const syncUntil = (isDone: () => boolean): readonly string[] => {
+    const removed: string[] = [];
+    while (!isDone()) removed.push(...sync(1, { excessBytes: MIB }).remove);
+    return removed;
+  };
+  const { duties, node: leader } = cluster.leading();
+
+  const untilSuspect = syncUntil(() => duties.contacts().get(node(3))?.suspect === true);
+  const whileSuspect = sync(1, { excessBytes: MIB }).remove;
+  const untilLost = syncUntil(() => leader.replica.view.nodes.get(node(3))?.liveness === "lost");
+  const afterwards = [...untilLost, ...sync(1, { excessBytes: MIB }).remove];
+
+  expect([untilSuspect, whileSuspect, afterwards]).toEqual([[], [], [blobId(1)]]);
+});
+
+test("spares a last copy through a brief failure of object storage, but not a long one", () => {
+  const { cluster, run, sync, produce } = startCluster();
+  const state = { ...UNUSED_OBJECT_STORE, location: "s3://b/c" };
+  run({ kind: "set-object-store", state });
+  sync(1, { changes: produce(1, LARGE) });
+  run({ kind: "set-object-store", state: { ...state, error: "SlowDown" } });
+
+  const early = sync(1, { excessBytes: MIB });
+  cluster.world.advance(20_000);
+
+  expect([early.remove, sync(1, { excessBytes: MIB }).remove]).toEqual([[], [blobId(1)]]);
 });
 
 test("deletes nothing for cached inputs, or for a disk that has only just become low", () => {

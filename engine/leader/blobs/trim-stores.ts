@@ -44,6 +44,8 @@ export class TrimStores {
   /** Only for the nodes that have been short of space. */
   readonly #holdings = new Map<NodeId, Holdings>();
   readonly #spareBytes = new Map<NodeId, number>();
+  readonly #reportedAtMillis = new Map<NodeId, number>();
+  readonly #startedAtMillis: number;
   readonly #lowSinceMillis = new Map<NodeId, number>();
   /** After a decision that freed nothing, when the next one is due. */
   readonly #dueAtMillis = new Map<NodeId, number>();
@@ -61,6 +63,7 @@ export class TrimStores {
     this.#leadership = leadership;
     this.#repairs = repairs;
     this.#health = health;
+    this.#startedAtMillis = leadership.options.clock.monotonicMillis();
     this.#wasWritable = isObjectStoreWritable(leadership.options.replica.view);
   }
 
@@ -68,7 +71,7 @@ export class TrimStores {
     const { view } = this.#leadership.options.replica;
     this.#noteObjectStore();
     for (const fact of facts) {
-      if (fact.kind === "node-removed") this.#holdings.delete(fact.nodeId);
+      if (fact.kind === "node-removed") this.#forget(fact.nodeId);
       if (fact.kind === "attempt-changed") this.#updateAges(fact.attemptId);
       if (fact.kind !== "record-changed" || fact.recordKind !== BLOB.name) continue;
       this.#failures.delete(fact.id as BlobId);
@@ -122,6 +125,11 @@ export class TrimStores {
     return order;
   }
 
+  #forget(id: NodeId): void {
+    const times = [this.#reportedAtMillis, this.#lowSinceMillis, this.#dueAtMillis];
+    for (const table of [this.#holdings, this.#spareBytes, ...times]) table.delete(id);
+  }
+
   #updateAges(attemptId: AttemptId): void {
     const { view } = this.#leadership.options.replica;
     for (const holdings of this.#holdings.values()) holdings.updateAges(view, attemptId);
@@ -133,6 +141,7 @@ export class TrimStores {
     const { view } = replica;
     const nowMillis = clock.monotonicMillis();
     this.#spareBytes.set(holder, report.space?.spareBytes ?? 0);
+    this.#reportedAtMillis.set(holder, nowMillis);
     const lackingDiskBytes = this.#lackingDiskBytes(holder, report);
     if (this.#isProposing || !view.nodes.has(holder)) return null;
     if (report.excessBytes === 0 && lackingDiskBytes === 0) return NOTHING;
@@ -176,8 +185,16 @@ export class TrimStores {
 
   #serversWithDiskSpace(): readonly NodeId[] {
     const { nodes } = this.#leadership.options.replica.view;
-    const unfit = this.#health.suspects().union(this.#health.lowOnDisk());
-    return [...nodes.values().filter(takesCopies)].flatMap(({ id }) => (unfit.has(id) ? [] : id));
+    const servers = [...nodes.values().filter(takesCopies)].map(({ id }) => id);
+    return servers.filter((id) => !this.#health.lowOnDisk().has(id) && !this.#isDown(id));
+  }
+
+  /** A missed heartbeat or a restart of the only server with space must not cost a last copy. */
+  #isDown(id: NodeId): boolean {
+    const { clock, settings } = this.#leadership.options;
+    const sinceMillis = this.#reportedAtMillis.get(id) ?? this.#startedAtMillis;
+    const isOverdue = clock.monotonicMillis() - sinceMillis >= settings.lostMillis;
+    return isOverdue && this.#health.suspects().has(id);
   }
 
   /** Object storage that has only just failed may take a copy in a moment. */
@@ -228,11 +245,16 @@ export class TrimStores {
     }
     const isSame = storeShortage(view, nodeId).heldBack.join() === heldBack.join();
     if (all.length === 0 && isSame) return null;
+    const suspects = this.#health.suspects();
+    const hasCopy = (blob: BlobRecord): boolean =>
+      otherCopies(view, blob, { holder: nodeId, suspects }) === "one";
     return {
       kind: "trim-blobs",
       nodeId,
       redundant: ids(redundant),
-      trimmed: ids(trimmed),
+      copied: ids(trimmed.filter(hasCopy)),
+      trimmed: ids(trimmed.filter((blob) => !hasCopy(blob))),
+      heldCount: view.blobs.heldCount(nodeId),
       heldBack,
     };
   }

@@ -16,7 +16,15 @@ beforeEach(() => {
   cluster = new StoredData();
   cluster.store(1, MIB, { user: "bob" });
   const heldBack = ["user/bob"];
-  cluster.run({ kind: "trim-blobs", nodeId: node(1), redundant: [], trimmed: [], heldBack });
+  cluster.run({
+    kind: "trim-blobs",
+    nodeId: node(1),
+    redundant: [],
+    copied: [],
+    trimmed: [],
+    heldCount: 0,
+    heldBack,
+  });
 });
 
 const situation = () => ({

@@ -254,6 +254,17 @@ describe("an array that partial reruns have completed", () => {
     expect(cluster.inputs()).toEqual(deleted(job(1)));
   });
 
+  test("fails the job if only its last partial rerun is left", () => {
+    const cluster = new Cluster();
+    cluster.produce(1, shards(), [0, 1, 1]);
+    cluster.produce(2, shards(1, 2), [0, 1], job(1));
+    cluster.produce(3, shards(2), [0], job(2));
+    cluster.remove(job(1), job(2));
+    cluster.depend("any", 1, 3);
+
+    expect(cluster.inputs()).toEqual(deleted(job(1)));
+  });
+
   test("does not need a removed run whose every element was replaced", () => {
     const cluster = new Cluster();
     cluster.produce(1, shards(), [1, 1, 1]);

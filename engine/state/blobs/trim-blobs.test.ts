@@ -5,7 +5,14 @@ import { blobId, MIB, StoredData } from "../testing/stored-data.ts";
 import { node } from "../testing/test-cluster.ts";
 import { STORE_SHORTAGE, storeShortage } from "./store-shortage.ts";
 
-const NOTHING = { kind: "trim-blobs", redundant: [], trimmed: [], heldBack: [] } as const;
+const NOTHING = {
+  kind: "trim-blobs",
+  redundant: [],
+  copied: [],
+  trimmed: [],
+  heldCount: 0,
+  heldBack: [],
+} as const;
 
 test("of three nodes that each drop the same redundant copy, only the first does", () => {
   const cluster = new StoredData();
@@ -46,9 +53,21 @@ test("keeps a copy whose only other holder has begun to drain since the decision
   cluster.store(1, MIB, { copies: [node(2)] });
   cluster.run({ kind: "drain-node", nodeId: node(2), deadlineMillis: 1_000, message: "" });
 
-  cluster.run({ ...NOTHING, nodeId: node(1), trimmed: [blobId(1)] });
+  cluster.run({ ...NOTHING, nodeId: node(1), copied: [blobId(1)] });
 
   expect(cluster.blob(1).holders).toEqual([node(1), node(2)]);
+});
+
+test("keeps a last copy if other data has left the node since the decision", () => {
+  const cluster = new StoredData();
+  cluster.store(1, MIB);
+  cluster.store(2, MIB);
+  const decided = { ...NOTHING, nodeId: node(1), heldCount: 2 };
+
+  cluster.run({ ...decided, trimmed: [blobId(1)] });
+  cluster.run({ ...decided, trimmed: [blobId(2)] });
+
+  expect([cluster.blob(1).holders, cluster.blob(2).holders]).toEqual([[], [node(1)]]);
 });
 
 test("counts nothing below feature level 7", () => {

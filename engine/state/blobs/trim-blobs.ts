@@ -9,14 +9,17 @@ import { BlobLifetime } from "./blob-lifetime.ts";
 import { otherCopies } from "./other-copies.ts";
 import { STORE_SHORTAGE, storeShortage } from "./store-shortage.ts";
 
-/** A drain that is older than this was known to the leader when it decided. */
-const IN_FLIGHT_MILLIS = 250;
-
+/** Entries may be applied between the leader's decision and this one, so it states what it relied on. */
 type TrimBlobs = {
   readonly kind: "trim-blobs";
   readonly nodeId: NodeId;
   readonly redundant: readonly BlobId[];
+  /** Chosen as copies that one other node has. */
+  readonly copied: readonly BlobId[];
+  /** Chosen as last copies. */
   readonly trimmed: readonly BlobId[];
+  /** How many blobs the node held at the decision. */
+  readonly heldCount: number;
   /** Replaces the node's list. */
   readonly heldBack: readonly string[];
 };
@@ -25,21 +28,25 @@ export const TRIM_BLOBS: LogCommand<TrimBlobs, "trimBlobs"> = {
   kind: "trim-blobs",
   wireCase: "trimBlobs",
   level: V1_LEVEL,
-  encode: ({ nodeId, redundant, trimmed, heldBack }) => ({
+  encode: ({ nodeId, redundant, copied, trimmed, heldCount, heldBack }) => ({
     nodeId,
+    heldCount,
+    copied: [...copied],
     redundant: [...redundant],
     trimmed: [...trimmed],
     heldBack: [...heldBack],
   }),
-  decode: ({ nodeId, redundant, trimmed, heldBack }) => ({
+  decode: ({ nodeId, redundant, copied, trimmed, heldCount, heldBack }) => ({
     kind: "trim-blobs",
     nodeId: nodeId as NodeId,
     redundant: redundant as BlobId[],
+    copied: copied as BlobId[],
     trimmed: trimmed as BlobId[],
+    heldCount,
     heldBack,
   }),
-  describe: ({ nodeId, redundant, trimmed }) =>
-    `free space on ${nodeId}: ${redundant.length} redundant, ${trimmed.length} trimmed`,
+  describe: ({ nodeId, redundant, copied, trimmed }) =>
+    `free space on ${nodeId}: ${redundant.length} redundant, ${copied.length + trimmed.length} trimmed`,
   apply: applyTrimBlobs,
 };
 
@@ -47,19 +54,18 @@ function applyTrimBlobs(applying: Applying, command: TrimBlobs): Outcome {
   const { state } = applying;
   const { nodeId: holder, heldBack } = command;
   if (!state.nodes.has(holder)) return applying.done(true);
+  // What has been removed meanwhile may be enough. If not, the leader decides again.
+  const isOutdated = state.blobs.heldCount(holder) < command.heldCount;
   for (const blob of heldBy(applying, holder, command.redundant)) {
     // Checked here, because another holder may have dropped its copy since the leader chose this one.
     if (otherCopies(state, blob, { holder }) !== "enough") continue;
     // Not marked as trimmed: it needs no new copy now, and gets one if another holder is lost.
     applying.put(BLOB, without(blob, holder));
   }
-  const trimmed = heldBy(applying, holder, command.trimmed);
-  const certain = [...trimmed].filter((blob) => !dependsOnDrain(applying, blob, holder));
-  giveUpCopies(
-    applying,
-    holder,
-    certain.map(({ id }) => id),
+  const stillCopied = heldBy(applying, holder, command.copied).flatMap((blob) =>
+    ["one", "enough"].includes(otherCopies(state, blob, { holder })) ? blob.id : [],
   );
+  if (!isOutdated) giveUpCopies(applying, holder, [...stillCopied, ...command.trimmed]);
   const shortage = storeShortage(state, holder);
   if (shortage.heldBack.join() !== heldBack.join()) {
     applying.put(STORE_SHORTAGE, { ...shortage, heldBack });
@@ -97,12 +103,3 @@ const without = (blob: BlobRecord, holder: Holder): BlobRecord => ({
   ...blob,
   holders: blob.holders.filter((one) => one !== holder),
 });
-
-/** The leader may have counted on a node whose drain has begun since. Its copy is about to move. */
-function dependsOnDrain({ state: view, at }: Applying, blob: BlobRecord, holder: Holder): boolean {
-  if (otherCopies(view, blob, { holder }) !== "unreliable") return false;
-  const others = blob.holders.flatMap((one) =>
-    one === holder || one === OBJECT_STORE ? [] : (view.nodes.get(one) ?? []),
-  );
-  return others.some(({ drain }) => drain !== null && at - drain.startedAt < IN_FLIGHT_MILLIS);
-}

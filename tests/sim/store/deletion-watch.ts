@@ -18,7 +18,12 @@ import {
 export type BlobChange = { readonly before: BlobRecord; readonly after: BlobRecord };
 
 /** A report that the leader may still act on. */
-type OpenReport = { readonly atMillis: number; readonly contents: StoreContents };
+type OpenReport = {
+  readonly atMillis: number;
+  readonly contents: StoreContents;
+  /** The leader responds when a proposal times out, but its entry may still be applied. */
+  untilIndex: number;
+};
 
 /** Once a later report has been answered, one that is this much older can have no effect. */
 const STALE_MILLIS = 2_000;
@@ -53,11 +58,13 @@ export class DeletionWatch {
     const needed = contents.copies.filter(({ need }) => need === "sure");
     const neededBytes = needed.reduce((sum, { blob }) => sum + blob.sizeBytes, 0);
     if (neededBytes > contents.limitBytes) this.#cluster.observer.coverage.neededOverLimit += 1;
-    const report = { atMillis: this.#cluster.time.now, contents };
+    const report = { atMillis: this.#cluster.time.now, contents, untilIndex: Infinity };
     const open = this.#open.get(holder) ?? new Set();
     this.#open.set(holder, open.add(report));
     return () => {
-      open.delete(report);
+      const { raft } = leader.replica.status();
+      if (raft.lastIndex > leader.replica.view.appliedIndex) report.untilIndex = raft.lastIndex;
+      else open.delete(report);
       for (const other of open)
         if (other.atMillis < report.atMillis - STALE_MILLIS) open.delete(other);
     };
@@ -73,6 +80,8 @@ export class DeletionWatch {
       });
       if (givenUp.length > 0) this.#check(nodeId, givenUp, view);
     }
+    for (const open of this.#open.values())
+      for (const report of open) if (report.untilIndex <= view.appliedIndex) open.delete(report);
     this.#keepers = new Set<Holder>(view.nodes.keys().filter((id) => willKeep(view, id)));
   }
 

@@ -51,6 +51,10 @@ export interface TrimBlobs {
   trimmed: string[];
   /** The users whose needed data keeps the store over its limit. */
   heldBack: string[];
+  /** Copies to delete for good if another node still has them, unless a job needs them. */
+  copied: string[];
+  /** How many blobs the node held at the decision. With fewer, only redundant copies are deleted. */
+  heldCount: number;
 }
 
 /** Deletes the records of uploads that nothing refers to. */
@@ -429,7 +433,7 @@ export const StoredBlob: MessageFns<StoredBlob> = {
 };
 
 function createBaseTrimBlobs(): TrimBlobs {
-  return { nodeId: "", redundant: [], trimmed: [], heldBack: [] };
+  return { nodeId: "", redundant: [], trimmed: [], heldBack: [], copied: [], heldCount: 0 };
 }
 
 export const TrimBlobs: MessageFns<TrimBlobs> = {
@@ -445,6 +449,12 @@ export const TrimBlobs: MessageFns<TrimBlobs> = {
     }
     for (const v of message.heldBack) {
       writer.uint32(34).string(v!);
+    }
+    for (const v of message.copied) {
+      writer.uint32(42).string(v!);
+    }
+    if (message.heldCount !== 0) {
+      writer.uint32(48).uint32(message.heldCount);
     }
     return writer;
   },
@@ -494,6 +504,22 @@ export const TrimBlobs: MessageFns<TrimBlobs> = {
             message.heldBack.push(reader.string());
             continue;
           }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.copied.push(reader.string());
+            continue;
+          }
+          case 6: {
+            if (tag !== 48) {
+              break;
+            }
+
+            message.heldCount = reader.uint32();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -515,6 +541,8 @@ export const TrimBlobs: MessageFns<TrimBlobs> = {
     message.redundant = object.redundant?.map((e) => e) || [];
     message.trimmed = object.trimmed?.map((e) => e) || [];
     message.heldBack = object.heldBack?.map((e) => e) || [];
+    message.copied = object.copied?.map((e) => e) || [];
+    message.heldCount = object.heldCount ?? 0;
     return message;
   },
 };
