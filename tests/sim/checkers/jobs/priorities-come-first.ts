@@ -47,7 +47,7 @@ function mustMakeWay(plan: Plan, view: ClusterView, queued: readonly Queued[]): 
   const placed = plan.assignments.filter(({ isAhead }) => !isAhead).map(({ jobId }) => jobId);
   const staying = queued.filter(({ attempt }) => !attempt.isRecalled);
   const waiting = [...view.ready(view.appliedAt), ...staying.map(({ job }) => job)].filter(
-    (job) => needsOnlyCapacity(job) && !placed.includes(job.id),
+    (job) => needsOnlyCapacity(view, job) && !placed.includes(job.id),
   );
   const highest = Math.max(...waiting.map(priorityOf));
   for (const job of ahead.flatMap((jobId) => view.jobs.get(jobId) ?? [])) {
@@ -79,7 +79,7 @@ function mustLeaveFreeSlots(
     const later = view.jobs.get(jobId);
     const passed = queued.find(({ job }) => {
       if (later === undefined || priorityOf(job) <= priorityOf(later)) return false;
-      if (!needsOnlyCapacity(job) || cpuOf(job) > cpuOf(later)) return false;
+      if (!needsOnlyCapacity(view, job) || cpuOf(job) > cpuOf(later)) return false;
       return open.every((nodeId) => freeCpuMillis(nodeId) < cpuOf(job));
     });
     must(passed === undefined, NAME, () => `${jobId} gets a slot before ${passed?.attempt.id}`);

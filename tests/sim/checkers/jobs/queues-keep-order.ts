@@ -1,4 +1,5 @@
-import type { Job } from "../../../../engine/state/cluster-state.ts";
+import { STORE_SHORTAGE } from "../../../../engine/state/blobs/store-shortage.ts";
+import type { ClusterView, Job } from "../../../../engine/state/cluster-state.ts";
 import { specOf } from "../../../../engine/state/jobs/spec-of.ts";
 import { type Checker, must } from "../../checker.ts";
 
@@ -17,7 +18,7 @@ export function queuesKeepOrder(): Checker {
       let passed: Job | null = null;
       for (const job of view.ready(view.appliedAt)) {
         const assignment = planned.get(job.id);
-        if (assignment === undefined && needsOnlyCapacity(job)) passed ??= job;
+        if (assignment === undefined && needsOnlyCapacity(view, job)) passed ??= job;
         if (!assignment?.isAhead) continue;
         must(passed === null, NAME, () => `${job.id} is assigned ahead before ${passed?.id}`);
         must(mayWaitOnNode(job), NAME, () => `${job.id} must not be assigned ahead`);
@@ -31,8 +32,10 @@ function mayWaitOnNode({ spec }: Job): boolean {
   return !once && onLost === "rerun" && concurrency === null && gpus === "" && reserve.length === 0;
 }
 
-/** The jobs with these names fit on every idle node. */
-export function needsOnlyCapacity({ spec }: Job): boolean {
+/** The jobs with these names fit on every idle node, unless a full store holds back their owner. */
+export function needsOnlyCapacity(view: ClusterView, { spec, principal }: Job): boolean {
+  const shortages = [...view.records(STORE_SHORTAGE).values()];
+  if (shortages.some(({ heldBack }) => heldBack.includes(principal))) return false;
   const { name, array, gpus, reserve } = specOf(spec);
   const hasLimit = spec.project !== "" || array?.maxParallel || gpus !== "" || reserve.length > 0;
   return (name === "short" || name === "sim") && !hasLimit;
