@@ -89,6 +89,7 @@ export const tree: NlGroup = group(
       wait: async () => (await import("./jobs/wait.ts")).wait,
       cancel: async () => (await import("./jobs/cancel.ts")).cancel,
       exec: async () => (await import("./jobs/exec.ts")).exec,
+      debug: async () => (await import("./jobs/debug/debug.ts")).debug,
       signal: async () => (await import("./jobs/signal.ts")).signal,
       rm: async () => (await import("./jobs/rm.ts")).rm,
       rerun: async () => (await import("./jobs/rerun.ts")).rerun,

@@ -41,6 +41,7 @@ export const OPERATIONS = {
   "History.ListScheduleRuns": {"roles":{"admin":"all","operator":"all","submitter":"all","viewer":"all"},"runsOn":"any","retry":"safe"},
   "Hosts.HoldTasks": {"roles":{"server":"own","worker":"own"},"runsOn":"leader","retry":"never"},
   "Jobs.CancelJob": {"roles":{"admin":"all","operator":"all","submitter":"own"},"runsOn":"leader","retry":"never"},
+  "Jobs.DebugJob": {"roles":{"admin":"own","operator":"own","submitter":"own"},"runsOn":"leader","retry":"idempotent"},
   "Jobs.DropDeadLetters": {"roles":{"admin":"all","operator":"all","submitter":"own"},"runsOn":"leader","retry":"idempotent"},
   "Jobs.GetJob": {"roles":{"admin":"all","operator":"all","submitter":"all","viewer":"all"},"runsOn":"any","retry":"safe"},
   "Jobs.HoldJob": {"roles":{"admin":"all","operator":"all","submitter":"own"},"runsOn":"leader","retry":"idempotent"},

@@ -25,7 +25,7 @@ export const SECTIONS: Readonly<Record<string, readonly string[]>> = {
     "history",
     "timeline",
   ],
-  "Control jobs": ["cancel", "signal", "hold", "release", "exec", "rm", "dlq"],
+  "Control jobs": ["cancel", "signal", "hold", "release", "exec", "debug", "rm", "dlq"],
   "Manage the cluster": [
     "node",
     "drain",

@@ -1,21 +1,38 @@
+import type { ArgsDef } from "citty";
 import type { CallResult, Client, ExecProgram } from "../../engine/client/client.ts";
 import type { World } from "../cli/world.ts";
 
 /** Prefers bash and falls back to sh. */
 export const SHELL = ["sh", "-c", "command -v bash >/dev/null && exec bash; exec sh"];
 
+export const TERMINAL_ARGS = {
+  interactive: {
+    type: "boolean",
+    alias: ["i"],
+    description: "Attach standard input (default on a terminal)",
+  },
+  tty: {
+    type: "boolean",
+    alias: ["t"],
+    description: "Allocate a pseudo-terminal (default on a terminal)",
+  },
+} as const satisfies ArgsDef;
+
 type Wanted = Pick<ExecProgram, "jobId" | "command"> & {
   readonly reads: boolean;
   readonly wantsTerminal: boolean;
+  /** The input of a program that does not read this command's. */
+  readonly storedInput?: Uint8Array;
 };
 
 /** Runs a program inside a job and attaches this command's terminal to it, if there is one. */
 export async function runExecSession(
   client: Client,
   world: World,
-  { jobId, command, reads, wantsTerminal }: Wanted,
+  { jobId, command, reads, wantsTerminal, storedInput = new Uint8Array() }: Wanted,
 ): CallResult<number> {
-  const isTerminal = world.inIsTerminal && world.outIsTerminal;
+  const usesStored = !reads && storedInput.length > 0;
+  const isTerminal = world.inIsTerminal && world.outIsTerminal && !usesStored;
   let changed = (): void => {};
   const terminal: ExecProgram["terminal"] = {
     size: () => ({ columns: world.columns, rows: world.rows }),
@@ -24,7 +41,7 @@ export async function runExecSession(
     },
   };
   const passed = isTerminal ? world.forwardKeys(() => changed()) : null;
-  const input = passed?.keys ?? (reads ? world.input() : nothing());
+  const input = passed?.keys ?? (reads ? world.input() : fixedInput(storedInput));
   try {
     return await client.runProgram({
       jobId,
@@ -39,5 +56,7 @@ export async function runExecSession(
   }
 }
 
-/** Empty input, so that a shell loop that reads job ids from standard input keeps them. */
-async function* nothing(): AsyncGenerator<Uint8Array> {}
+/** Leaves standard input unread, so that a shell loop that reads job ids from it keeps them. */
+async function* fixedInput(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
+  if (bytes.length > 0) yield bytes;
+}

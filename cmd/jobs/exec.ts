@@ -2,7 +2,7 @@ import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { EXIT_INTERRUPTED } from "../cli/report-error.ts";
 import { usingClient } from "../connection/with-client.ts";
-import { runExecSession, SHELL } from "./exec-session.ts";
+import { runExecSession, SHELL, TERMINAL_ARGS } from "./exec-session.ts";
 import { resolveJobId } from "./submit/resolve-job-id.ts";
 
 export const exec = command({
@@ -15,18 +15,7 @@ export const exec = command({
     "nl exec 01j9xk5a -- tail -f /tmp/app.log",
     "nl exec -i 01j9xk5a -- sh -c 'cat >/tmp/more.csv' <more.csv",
   ],
-  args: {
-    interactive: {
-      type: "boolean",
-      alias: ["i"],
-      description: "Attach standard input (default on a terminal)",
-    },
-    tty: {
-      type: "boolean",
-      alias: ["t"],
-      description: "Allocate a pseudo-terminal (default on a terminal)",
-    },
-  },
+  args: TERMINAL_ARGS,
   positionals: { name: "ID", min: 1, max: 1 },
   takesCommand: true,
   run: usingClient(async (client, { invocation, world }) => {

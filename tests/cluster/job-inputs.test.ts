@@ -85,6 +85,22 @@ describe.each(drivers)("a job in %s", (driver) => {
     expect((await cluster.nl(["logs", `use-${driver}`])).stdout).toBe("uploaded\n7\n");
   });
 
+  test("is debugged with the upload, inputs and variables that it failed with", async () => {
+    const [file, name] = [lab.path("broken.yaml"), `broken-${driver}`];
+    const jobs = {
+      count: { run: "echo 7 >n.json", driver, result: "n.json" },
+      merge: { run: "exit 1", driver, upload: "source", after: "count", env: { STAGE: "test" } },
+    };
+    writeFileSync(file, JSON.stringify({ name, jobs }));
+    const flowId = (await cluster.nl(["flow", "run", "--wait", file])).stdout.trim();
+    const stdin = "cat a.txt count/n.json; echo $NL_RESULT_COUNT $STAGE $NL_FLOW_ID; exit 3";
+
+    const shell = await cluster.nl(["debug", "--flow", name], { stdin });
+
+    expect(shell).toMatchObject({ code: 3, stdout: `uploaded\n7\n7 test ${flowId}\n` });
+    expect((await cluster.nl(["ps", "--all", "-q", "-l", "nl.debug"])).stdout).toBe("");
+  });
+
   test("gets a directory uploaded over REST", async () => {
     const directory = lab.path(`sent-to-${driver}`);
     mkdirSync(directory);

@@ -1,6 +1,7 @@
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
+import { isDebugJob } from "../debug/debug-mark.ts";
 import { authorOf, type Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { draining } from "../pipeline/errors.ts";
@@ -14,6 +15,7 @@ export const SLICE_RECORDS = 2_000;
 /**
  * Visits the jobs newest first, until `visit` returns false. The state changes during a pause, so
  * each slice finds its position again: a job is visited at most once, as it is at that moment.
+ * Debug jobs have no history, and are skipped.
  */
 export function* scanJobs(view: ClusterView, visit: (job: Job) => boolean): Sliced<void> {
   for (let last = scanSlice(view.newestFirst(), visit); last !== null; ) {
@@ -26,7 +28,7 @@ export function* scanJobs(view: ClusterView, visit: (job: Job) => boolean): Slic
 function scanSlice(jobs: Iterable<Job>, visit: (job: Job) => boolean): Job | null {
   let records = 0;
   for (const job of jobs) {
-    if (!visit(job)) return null;
+    if (!isDebugJob(job) && !visit(job)) return null;
     records += recordCount(job);
     if (records >= SLICE_RECORDS) return job;
   }

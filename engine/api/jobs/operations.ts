@@ -8,6 +8,7 @@ import { TASK_SIGNALS } from "../../model/task-signals.ts";
 import { done } from "../../records/cluster-schema.ts";
 import { jobDetail, jobRecord } from "../../records/job-record.ts";
 import { job, jobWithAttempts } from "../../records/job-schema.ts";
+import { debugJob } from "../debug/debug-job.ts";
 import { count, flag, ownId, since } from "../http/input.ts";
 import { IDEMPOTENCY_KEY } from "../http/route.ts";
 import {
@@ -19,7 +20,7 @@ import {
   servedByTransport,
   write,
 } from "../operations/declare.ts";
-import { OWNERS, OWNERS_OR_ADMINS, SUBMITTERS, USERS } from "../operations/grants.ts";
+import { OWNERS, OWNERS_ONLY, OWNERS_OR_ADMINS, SUBMITTERS, USERS } from "../operations/grants.ts";
 import { cancelJob } from "./cancel-job.ts";
 import { exec } from "./exec.ts";
 import { execRoute } from "./exec-route.ts";
@@ -198,6 +199,7 @@ export const JOB_OPERATIONS: readonly Operation[] = [
     response: z.looseObject({ id: z.string(), existed: z.boolean() }),
     toJson: ({ jobId: id, ...rest }) => ({ id, ...rest }),
   }),
+  idempotentWrite(JobsService.debugJob, debugJob, { roles: OWNERS_ONLY }),
   idempotentWrite(JobsService.dropDeadLetters, dropDeadLetters, {
     roles: OWNERS,
     limitBytes: BATCH_BYTES,

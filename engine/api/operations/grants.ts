@@ -7,6 +7,7 @@ export const USERS: Grants = { admin: "all", operator: "all", submitter: "all", 
 export const OWNERS: Grants = { admin: "all", operator: "all", submitter: "own" };
 /** For anything that exposes secrets: operators too are limited to their own. */
 export const OWNERS_OR_ADMINS: Grants = { admin: "all", operator: "own", submitter: "own" };
+export const OWNERS_ONLY: Grants = { admin: "own", operator: "own", submitter: "own" };
 export const OWN_USER: Grants = { admin: "all", operator: "own", submitter: "own", viewer: "own" };
 export const SERVERS: Grants = { server: "all" };
 export const OWN_NODE: Grants = { server: "own", worker: "own" };

@@ -164,6 +164,10 @@ const ID_ROWS: readonly Row[] = [
     jobId: await mine.job(),
     newJobId: await named.job(),
   })),
+  row(JobsService.debugJob, "new_job_id", "nobody", async (named, mine) => ({
+    jobId: await mine.job(),
+    newJobId: await named.job(),
+  })),
   row(FlowsService.submitFlow, "flow_id", "nobody", async (named) => ({
     flowId: await named.flow(),
     ...flowWith(PRIVATE_SPEC),
@@ -201,6 +205,10 @@ const JOB_ROWS: readonly Row[] = [
   row(JobsService.signalJob, "job_id", "operator", async (named) => ({
     jobId: await named.job(),
     signal: "SIGHUP",
+  })),
+  row(JobsService.debugJob, "job_id", "nobody", async (named) => ({
+    jobId: await named.job(),
+    newJobId: newJobId(),
   })),
   row(JobsService.rerunJob, "job_id", "operator", async (named) => ({
     jobId: await named.job(),

@@ -1,6 +1,7 @@
 import { CallsService, type WaitElementsRequest } from "../../../proto/gen/nl/v1/calls.ts";
 import {
   type CancelJobResponse,
+  type DebugJobRequest,
   JobsService,
   type PutUploadRequest,
   type SubmitJobResponse,
@@ -40,6 +41,8 @@ export function jobCalls(calls: UnaryCalls) {
     waitElements: (request: WaitElementsRequest, signal: AbortSignal) =>
       calls.call(CallsService.waitElements, request, { signal }),
     cancelJob: (jobId: string) => cancelJob(calls, jobId),
+    /** Submits an idle copy of a finished job for `runProgram`. `writeInput` keeps it alive. */
+    debugJob: (request: DebugJobRequest) => calls.call(JobsService.debugJob, request),
     /**
      * Sends a signal such as HUP or USR1 to a running job. Never sent twice, because it is not
      * idempotent.

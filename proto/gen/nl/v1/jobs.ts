@@ -329,6 +329,19 @@ export interface RerunJobRequest {
   onlyFailed: boolean;
 }
 
+export interface DebugJobRequest {
+  jobId: string;
+  newJobId: string;
+  /** False: the new job has no secrets. */
+  withSecrets: boolean;
+}
+
+export interface DebugJobResponse {
+  jobId: string;
+  /** The entrypoint and command of the finished job, with its placeholders filled in. */
+  command: string[];
+}
+
 export interface DropDeadLettersRequest {
   jobIds: string[];
 }
@@ -3304,6 +3317,152 @@ export const RerunJobRequest: MessageFns<RerunJobRequest> = {
   },
 };
 
+function createBaseDebugJobRequest(): DebugJobRequest {
+  return { jobId: "", newJobId: "", withSecrets: false };
+}
+
+export const DebugJobRequest: MessageFns<DebugJobRequest> = {
+  encode(message: DebugJobRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.jobId !== "") {
+      writer.uint32(10).string(message.jobId);
+    }
+    if (message.newJobId !== "") {
+      writer.uint32(18).string(message.newJobId);
+    }
+    if (message.withSecrets !== false) {
+      writer.uint32(24).bool(message.withSecrets);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): DebugJobRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseDebugJobRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.jobId = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.newJobId = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.withSecrets = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<DebugJobRequest>): DebugJobRequest {
+    return DebugJobRequest.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<DebugJobRequest>): DebugJobRequest {
+    const message = createBaseDebugJobRequest();
+    message.jobId = object.jobId ?? "";
+    message.newJobId = object.newJobId ?? "";
+    message.withSecrets = object.withSecrets ?? false;
+    return message;
+  },
+};
+
+function createBaseDebugJobResponse(): DebugJobResponse {
+  return { jobId: "", command: [] };
+}
+
+export const DebugJobResponse: MessageFns<DebugJobResponse> = {
+  encode(message: DebugJobResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.jobId !== "") {
+      writer.uint32(10).string(message.jobId);
+    }
+    for (const v of message.command) {
+      writer.uint32(18).string(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): DebugJobResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseDebugJobResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.jobId = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.command.push(reader.string());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<DebugJobResponse>): DebugJobResponse {
+    return DebugJobResponse.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<DebugJobResponse>): DebugJobResponse {
+    const message = createBaseDebugJobResponse();
+    message.jobId = object.jobId ?? "";
+    message.command = object.command?.map((e) => e) || [];
+    return message;
+  },
+};
+
 function createBaseDropDeadLettersRequest(): DropDeadLettersRequest {
   return { jobIds: [] };
 }
@@ -4787,6 +4946,19 @@ export const JobsService = {
     responseSerialize: (value: SubmitJobResponse): Buffer => Buffer.from(SubmitJobResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): SubmitJobResponse => SubmitJobResponse.decode(value),
   },
+  /**
+   * Submits a job that idles in a sandbox like that of the caller's finished job, for
+   * Programs.Exchange. It is stopped unless WriteInput keeps it alive.
+   */
+  debugJob: {
+    path: "/nl.v1.Jobs/DebugJob" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: DebugJobRequest): Buffer => Buffer.from(DebugJobRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): DebugJobRequest => DebugJobRequest.decode(value),
+    responseSerialize: (value: DebugJobResponse): Buffer => Buffer.from(DebugJobResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): DebugJobResponse => DebugJobResponse.decode(value),
+  },
   /** Removes failed jobs from the dead-letter queue. */
   dropDeadLetters: {
     path: "/nl.v1.Jobs/DropDeadLetters" as const,
@@ -4883,6 +5055,11 @@ export interface JobsServer extends UntypedServiceImplementation {
   releaseJob: handleUnaryCall<HoldJobRequest, HoldJobResponse>;
   /** Runs a job again under a new id, optionally with changes. Its failure counts start from zero. */
   rerunJob: handleUnaryCall<RerunJobRequest, SubmitJobResponse>;
+  /**
+   * Submits a job that idles in a sandbox like that of the caller's finished job, for
+   * Programs.Exchange. It is stopped unless WriteInput keeps it alive.
+   */
+  debugJob: handleUnaryCall<DebugJobRequest, DebugJobResponse>;
   /** Removes failed jobs from the dead-letter queue. */
   dropDeadLetters: handleUnaryCall<DropDeadLettersRequest, DropDeadLettersResponse>;
   readOutput: handleServerStreamingCall<ReadOutputRequest, OutputChunk>;
@@ -5087,6 +5264,25 @@ export interface JobsClient extends Client {
     metadata: Metadata,
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: SubmitJobResponse) => void,
+  ): ClientUnaryCall;
+  /**
+   * Submits a job that idles in a sandbox like that of the caller's finished job, for
+   * Programs.Exchange. It is stopped unless WriteInput keeps it alive.
+   */
+  debugJob(
+    request: DebugJobRequest,
+    callback: (error: ServiceError | null, response: DebugJobResponse) => void,
+  ): ClientUnaryCall;
+  debugJob(
+    request: DebugJobRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: DebugJobResponse) => void,
+  ): ClientUnaryCall;
+  debugJob(
+    request: DebugJobRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: DebugJobResponse) => void,
   ): ClientUnaryCall;
   /** Removes failed jobs from the dead-letter queue. */
   dropDeadLetters(

@@ -1,0 +1,55 @@
+import type { Client, Job, JobSelection } from "../../../engine/client/client.ts";
+import { cleanLine } from "../../../engine/lib/clean-text.ts";
+import { nlFailure, orFail } from "../../cli/nl-failure.ts";
+import type { CommandContext } from "../../cli/world.ts";
+import { jobPages } from "../select/job-pages.ts";
+import { isSelection, selectionOf } from "../select/selection.ts";
+import { resolveLatestRun } from "../submit/resolve-job-id.ts";
+
+type Finder = Pick<Client, "listJobs" | "getFlow" | "getJob">;
+
+/** A selection is decided among this many of its newest jobs. */
+const CANDIDATES_MAX = 1_000;
+const NAMES_MAX = 5;
+
+/** The job that the command line specifies. A failed element stands for its array. */
+export async function debugTarget(client: Finder, context: CommandContext): Promise<Job> {
+  const { invocation, world } = context;
+  const id = isSelection(invocation)
+    ? chooseJob(await newestJobs(client, selectionOf(invocation, world, []))).id
+    : (await resolveLatestRun(client, invocation.first())).id;
+  const job = await wholeJob(client, id);
+  if (job.elements === undefined) return job;
+  const failed = await newestJobs(client, { array: job.id, states: ["failed"] });
+  const element = failed.at(-1);
+  return element === undefined ? job : wholeJob(client, element.id);
+}
+
+/** The newest job, if all have one name; otherwise the newest failed one, if those have. */
+export function chooseJob(newestFirst: readonly Job[]): Job {
+  const failed = newestFirst.filter(({ state }) => state === "failed");
+  const [chosen] = [newestFirst, failed].find((jobs) => distinctNames(jobs).length === 1) ?? [];
+  if (chosen !== undefined) return chosen;
+  if (newestFirst.length === 0) {
+    throw nlFailure("not_found", "no job matches the selection", "to list all jobs: nl ps --all");
+  }
+  const names = distinctNames(failed.length > 0 ? failed : newestFirst);
+  const listed = [...names.slice(0, NAMES_MAX), ...(names.length > NAMES_MAX ? ["…"] : [])];
+  const message = `the selection matches several jobs: ${cleanLine(listed.join(", "))}`;
+  throw nlFailure("ambiguous_id", message, "choose one with --name NAME, or use its id");
+}
+
+const distinctNames = (jobs: readonly Job[]): readonly string[] => [
+  ...new Set(jobs.map(({ id, array, spec }) => spec?.name || array || id)),
+];
+
+async function newestJobs(client: Finder, selection: JobSelection): Promise<readonly Job[]> {
+  const pages = jobPages(client, { ...selection, latestRuns: true }, CANDIDATES_MAX);
+  return (await Array.fromAsync(pages)).flatMap(({ jobs }) => jobs);
+}
+
+async function wholeJob(client: Finder, id: string): Promise<Job> {
+  const { job } = orFail(await client.getJob(id));
+  if (job === undefined) throw nlFailure("not_found", `no job has the id ${id}`, "nl ps --all");
+  return job;
+}

@@ -1,0 +1,92 @@
+import type { Client, Job } from "../../../engine/client/client.ts";
+import { cleanLine, clip } from "../../../engine/lib/clean-text.ts";
+import { command } from "../../cli/command.ts";
+import { orFail } from "../../cli/nl-failure.ts";
+import { EXIT_INTERRUPTED } from "../../cli/report-error.ts";
+import type { CommandContext } from "../../cli/world.ts";
+import { usingClient } from "../../connection/with-client.ts";
+import { runExecSession, SHELL, TERMINAL_ARGS } from "../exec-session.ts";
+import { reportEnd } from "../notes/report-end.ts";
+import { newId } from "../rerun.ts";
+import { SELECT_ARGS, SELECT_REPEAT } from "../select/selection.ts";
+import { DebugSession } from "./debug-session.ts";
+import { debugTarget } from "./debug-target.ts";
+
+const COMMAND_LENGTH_MAX = 200;
+const { all: _, ...FILTER_ARGS } = SELECT_ARGS;
+
+export const debug = command({
+  name: "debug",
+  summary: "Run a shell or a command with the files, inputs and variables of a finished job",
+  operation: "Jobs.DebugJob",
+  examples: [
+    "nl debug 01j9xk5a",
+    "nl debug --flow etl --name merge",
+    "nl debug --secrets 01j9xk5a/3 -- sh -x ./load.sh",
+  ],
+  args: {
+    secrets: { type: "boolean", description: "Provide the job's secrets" },
+    ...TERMINAL_ARGS,
+    ...FILTER_ARGS,
+  },
+  repeat: SELECT_REPEAT,
+  positionals: { name: "ID", min: 1, max: 1, orFlags: Object.keys(FILTER_ARGS) },
+  takesCommand: true,
+  run: usingClient(async (client, context) => {
+    const { invocation, world } = context;
+    const original = await debugTarget(client, context);
+    // Catch interrupts from here on: the job may exist before the response arrives.
+    const { interrupted } = world;
+    const withSecrets = invocation.isSet("secrets");
+    const request = { jobId: original.id, newJobId: newId(), withSecrets };
+    const { jobId, command: words } = orFail(await client.debugJob(request));
+    await using session = new DebugSession(client, jobId);
+    for (const line of introduction(original, words, context)) world.err(`nl: ${line}\n`);
+    const code = (await session.start(context))
+      ? await runInJob(client, { jobId, original }, context)
+      : await reportFailedStart(client, jobId, context);
+    return interrupted.aborted ? EXIT_INTERRUPTED : code;
+  }),
+});
+
+function introduction(
+  { id, array, arrayIndex, spec }: Job,
+  words: readonly string[],
+  { invocation }: CommandContext,
+): readonly string[] {
+  const element = array === "" ? "" : `, element ${arrayIndex}`;
+  const lines = [`debugging ${spec?.name || "job"} (${id}${element})`];
+  if (invocation.command.length === 0) {
+    lines.push(`its command was: ${clip(words.join(" "), COMMAND_LENGTH_MAX)}`);
+  }
+  if (spec?.secrets.length && !invocation.isSet("secrets")) {
+    lines.push("its secrets are left out; to provide them, use --secrets");
+  }
+  return lines.map(cleanLine);
+}
+
+async function runInJob(
+  client: Client,
+  { jobId, original }: { readonly jobId: string; readonly original: Job },
+  { invocation, world }: CommandContext,
+): Promise<number> {
+  const isShell = invocation.command.length === 0;
+  return orFail(
+    await runExecSession(client, world, {
+      jobId,
+      command: isShell ? SHELL : invocation.command,
+      reads: isShell || invocation.isSet("interactive"),
+      wantsTerminal: invocation.isSet("tty"),
+      storedInput: Buffer.from(original.spec?.stdin ?? "", "base64"),
+    }),
+  );
+}
+
+async function reportFailedStart(
+  client: Client,
+  jobId: string,
+  { world }: CommandContext,
+): Promise<number> {
+  if (world.interrupted.aborted) return EXIT_INTERRUPTED;
+  return reportEnd(orFail(await client.waitJob(jobId, world.interrupted)), { client, world });
+}
