@@ -5,6 +5,9 @@ import { join } from "node:path";
 import { Invocation } from "../cli/invocation.ts";
 import { selfCommand } from "../cli/process/self-command.ts";
 import type { World } from "../cli/world.ts";
+import { releasePorts } from "../data-root/ports.ts";
+import { createLocalCluster } from "../dev-cluster/create-cluster.ts";
+import { Steps } from "../print/steps.ts";
 import { serviceInstall } from "./service-install.ts";
 import { serviceUnit } from "./service-unit.ts";
 
@@ -58,4 +61,39 @@ test("a directory without a node is rejected, because the service could not star
   await expect(install({ dir: join(directory, "none") })).rejects.toThrow(
     "is not a node's data directory",
   );
+});
+
+test("a unit for a user's manager names no system units, and needs lingering", async () => {
+  const units = join(directory, ".config/systemd/user");
+  const printed: string[] = [];
+
+  await install({ dir: directory, "unit-dir": units }, printed);
+
+  const unit = readFileSync(join(units, "nl.service"), "utf8");
+  expect(unit).toContain("\nWantedBy=default.target\n");
+  expect(unit).not.toMatch(/multi-user|network-online|User=/);
+  expect(printed.join("")).toContain("start it: loginctl enable-linger && systemctl --user ");
+});
+
+test("--user is rejected for a user's manager, which cannot switch users", async () => {
+  const flags = { dir: directory, "unit-dir": join(directory, "systemd/user"), user: "nl" };
+
+  await expect(install(flags)).rejects.toThrow("--user cannot be used with");
+});
+
+test("a node of the local cluster keeps its owner, unless another is specified", async () => {
+  const root = join(directory, "dev");
+  const world = { env: { USER: "ada" }, err: () => {} } as unknown as World;
+  const invocation = new Invocation({ flags: new Map(), positionals: [], command: [] });
+  await createLocalCluster({ root, count: 1, invocation, steps: new Steps(world), world });
+  releasePorts();
+  const flags = { dir: join(root, "n1"), "unit-dir": join(directory, "systemd/user") };
+  const readUnit = () => readFileSync(join(flags["unit-dir"], "nl.service"), "utf8");
+
+  await install(flags);
+  const kept = readUnit();
+  await install({ ...flags, owner: "bob" });
+
+  expect(kept).toContain(`--dir ${flags.dir} --owner ada\n`);
+  expect(readUnit()).toContain(`--dir ${flags.dir} --owner bob\n`);
 });

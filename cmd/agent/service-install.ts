@@ -1,18 +1,20 @@
-import { existsSync, mkdirSync, writeFileSync } from "node:fs";
-import { join, resolve } from "node:path";
+import { existsSync, mkdirSync, statSync, writeFileSync } from "node:fs";
+import { dirname, join, resolve } from "node:path";
 import { command } from "../cli/command.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { nlFailure } from "../cli/nl-failure.ts";
 import { selfCommand } from "../cli/process/self-command.ts";
+import { shellWord } from "../cli/program-name.ts";
 import { UsageError } from "../cli/usage-error.ts";
+import type { World } from "../cli/world.ts";
+import { clusterFile, readClusterFile } from "../data-root/cluster-file.ts";
+import { ownerFlag } from "../dev-cluster/owner-flag.ts";
 import { joinedDirectory } from "./join-defaults.ts";
 import { JOIN_ARGS, joinOrMove } from "./join-or-move.ts";
-import { serviceUnit } from "./service-unit.ts";
-import { findUser } from "./settings/account-flags.ts";
+import { type Manager, serviceUnit, unitDirectory } from "./service-unit.ts";
+import { findUser, ownUser } from "./settings/account-flags.ts";
 import { nodeSettings } from "./settings/node-settings.ts";
 import { SETTING_ARGS, SETTINGS, SETTINGS_REPEAT, type Setting } from "./settings/settings.ts";
-
-const UNIT_DIRECTORY = "/etc/systemd/system";
 
 export const serviceInstall = command({
   name: "install",
@@ -32,12 +34,13 @@ export const serviceInstall = command({
     user: {
       type: "string",
       valueHint: "NAME",
-      description: "User that runs the service (default root)",
+      description: "User that runs a system service (default root)",
     },
     "unit-dir": {
       type: "string",
       valueHint: "DIR",
-      description: `Directory for the unit file (default ${UNIT_DIRECTORY})`,
+      description:
+        "Directory for the unit file (default /etc/systemd/system; without root, ~/.config/systemd/user)",
     },
     ...JOIN_ARGS,
     ...SETTING_ARGS,
@@ -45,23 +48,11 @@ export const serviceInstall = command({
   repeat: SETTINGS_REPEAT,
   async run(typed, world) {
     const { invocation, config: settings } = await nodeSettings(typed, world);
-    const joins = invocation.isGiven("join");
-    const directory = invocation.text("dir") ?? (joins ? joinedDirectory(world.env) : null);
-    if (directory === null)
-      throw new UsageError("--dir is missing", "specify the node's data directory");
-    const node = resolve(directory);
-    // Join before writing the unit, so that the unit needs no token.
-    if (joins) await joinOrMove(node, invocation, world);
-    if (!existsSync(join(node, "node.json"))) {
-      const hint =
-        "create it first with nl cluster init, or with the command that nl cluster join prints";
-      throw nlFailure("not_found", `${node} is not a node's data directory`, hint);
-    }
+    const manager = chooseManager(typed);
+    const node = await prepareNode(invocation, world);
     const config = typed.text("config");
     const file = config === null ? [] : ["--config", resolve(config)];
-    const words = selfCommand("agent", "--dir", node, ...file, ...settingsIn(typed));
-    const unitDirectory = resolve(invocation.text("unit-dir") ?? UNIT_DIRECTORY);
-    const path = join(unitDirectory, "nl.service");
+    const path = resolve(typed.text("unit-dir") ?? unitDirectory(manager, world.env), "nl.service");
     const user = typed.text("user");
     const drainMillis = settings.drainOnExitMillis;
     const uid = user === null ? null : (findUser(user)?.uid ?? null);
@@ -70,13 +61,70 @@ export const serviceInstall = command({
         `! no account ${user}: create it and run this again, or process jobs get no limits\n`,
       );
     }
-    write(unitDirectory, path, serviceUnit({ command: words, user, uid, drainMillis }));
-    const owned = user === null ? "" : `chown -R ${user}: ${node} && `;
-    const start = `${owned}systemctl daemon-reload && systemctl enable --now nl`;
-    world.err(`wrote ${path}\nstart it: ${start}\n`);
+    const serviceUid = manager === "user" ? ownUser().uid : user === null ? 0 : uid;
+    const owner =
+      settings.profile === "development" ? ownerFlags(node, serviceUid, invocation) : [];
+    const words = selfCommand("agent", "--dir", node, ...file, ...settingsIn(typed), ...owner);
+    write(path, serviceUnit({ manager, command: words, user, uid, drainMillis }));
+    world.err(`wrote ${path}\nstart it: ${startCommand(manager, user, node)}\n`);
     return 0;
   },
 });
+
+/** Returns the directory of the node. */
+async function prepareNode(invocation: Invocation, world: World): Promise<string> {
+  const joins = invocation.isGiven("join");
+  const directory = invocation.text("dir") ?? (joins ? joinedDirectory(world.env) : null);
+  if (directory === null)
+    throw new UsageError("--dir is missing", "specify the node's data directory");
+  const node = resolve(directory);
+  // Join before writing the unit, so that the unit needs no token.
+  if (joins) await joinOrMove(node, invocation, world);
+  if (!existsSync(join(node, "node.json"))) {
+    const hint =
+      "create it first with nl cluster init, or with the command that nl cluster join prints";
+    throw nlFailure("not_found", `${node} is not a node's data directory`, hint);
+  }
+  return node;
+}
+
+function chooseManager(typed: Invocation): Manager {
+  const directory = typed.text("unit-dir");
+  const hasUser = typed.isGiven("user");
+  if (directory === null) return hasUser || process.getuid?.() === 0 ? "system" : "user";
+  if (!resolve(directory).endsWith("/systemd/user")) return "system";
+  if (!hasUser) return "user";
+  throw new UsageError(
+    `--user cannot be used with ${directory}: its units run as the user whose manager loads them`,
+    "remove --user or --unit-dir",
+  );
+}
+
+/** A node that `nl up` created keeps running its owner's `--here` jobs under their account. */
+function ownerFlags(node: string, serviceUid: number | null, given: Invocation): readonly string[] {
+  const root = dirname(node);
+  const cluster = readClusterFile(root);
+  const isChosen = given.isGiven("owner") || given.isGiven("account");
+  if (isChosen || !cluster.ok || cluster.value === null) return [];
+  const flag = ownerFlag(root, cluster.value);
+  const { uid } = statSync(clusterFile(root));
+  if (uid === serviceUid) return flag;
+  // `--owner` would give them the service's account instead of their own.
+  const [, owner] = flag;
+  const account = serviceUid === 0 ? findUser(`${uid}`) : null;
+  return owner === undefined || account === null ? [] : ["--account", `${owner}=${account.name}`];
+}
+
+function startCommand(manager: Manager, user: string | null, node: string): string {
+  const systemctl = manager === "user" ? "systemctl --user" : "systemctl";
+  return [
+    // Without lingering, a user's manager runs only while the user is logged in.
+    ...(manager === "user" ? ["loginctl enable-linger"] : []),
+    ...(user === null ? [] : [`chown -R ${user}: ${shellWord(node)}`]),
+    `${systemctl} daemon-reload`,
+    `${systemctl} enable --now nl`,
+  ].join(" && ");
+}
 
 /** The agent's flags as typed, adjusted for the service's different working directory. */
 const settingsIn = (typed: Invocation): readonly string[] =>
@@ -92,9 +140,9 @@ const settingsIn = (typed: Invocation): readonly string[] =>
       ]);
     });
 
-function write(directory: string, path: string, text: string): void {
+function write(path: string, text: string): void {
   try {
-    mkdirSync(directory, { recursive: true });
+    mkdirSync(dirname(path), { recursive: true });
     writeFileSync(path, text, { mode: 0o644 });
   } catch (cause) {
     const hint = "run as root, or choose another directory: --unit-dir DIR";

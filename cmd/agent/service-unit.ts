@@ -1,4 +1,12 @@
+import { homedir } from "node:os";
+import { join } from "node:path";
+import type { World } from "../cli/world.ts";
+
+/** A systemd instance: the system's, or that of one user. */
+export type Manager = "system" | "user";
+
 export type ServiceUnit = {
+  readonly manager?: Manager;
   /** The agent as argv. */
   readonly command: readonly string[];
   /** Null = root. */
@@ -12,29 +20,41 @@ export type ServiceUnit = {
 /** Time for the agent to shut down after its drain. */
 const STOP_SECONDS = 30;
 
+const SYSTEM_DEPENDENCIES = `Wants=network-online.target
+After=network-online.target docker.service
+`;
+
+const USER_RESTART = `# A user's unit cannot wait for the network. With this delay, systemd never stops retrying.
+RestartSec=5
+`;
+
+export function unitDirectory(manager: Manager, env: World["env"]): string {
+  if (manager === "system") return "/etc/systemd/system";
+  return join(env["XDG_CONFIG_HOME"] || join(env["HOME"] || homedir(), ".config"), "systemd/user");
+}
+
 /** A systemd unit that lets a node restart and upgrade without affecting its tasks. */
 export const serviceUnit = ({
+  manager = "system",
   command,
   user,
   uid = null,
   drainMillis = null,
 }: ServiceUnit): string => `[Unit]
 Description=nl, a distributed job scheduler
-Wants=network-online.target
-After=network-online.target docker.service
-
+${manager === "system" ? SYSTEM_DEPENDENCIES : ""}
 [Service]
 ${user === null ? "" : `User=${user}\n`}ExecStart=${command.map(quoted).join(" ")}
 ExecReload=/bin/kill -HUP $MAINPID
 Restart=on-failure
-${drainMillis === null ? "" : stopTimeout(drainMillis)}# Tasks outlive the agent: a restart or an upgrade stops only the agent.
+${manager === "user" ? USER_RESTART : ""}${drainMillis === null ? "" : stopTimeout(drainMillis)}# Tasks outlive the agent: a restart or an upgrade stops only the agent.
 KillMode=process
 # nl manages the cgroups below this one.
 Delegate=yes
 LimitNOFILE=65536
 
 [Install]
-WantedBy=multi-user.target
+WantedBy=${manager === "system" ? "multi-user" : "default"}.target
 ${uid === null || uid === 0 ? "" : `\n${userManager(uid)}`}`;
 
 /**
