@@ -37,6 +37,7 @@ import { specOf } from "../state/jobs/spec-of.ts";
 import { neededUploads } from "../state/uploads/pinned-uploads.ts";
 import { LastInputs } from "../storage/recording/last-inputs.ts";
 import { RecordingFile } from "../storage/recording/recording-file.ts";
+import { machineLabels } from "../task-host/lease/machine-labels.ts";
 import type { Metrics } from "../telemetry/metrics.ts";
 import type { GrpcServer } from "../transport/grpc/grpc-server.ts";
 import { TlsSnapshotLink } from "../transport/snapshots/tls-snapshot-link.ts";
@@ -425,7 +426,12 @@ function startExecutor(executing: Executing): Executor {
         return worker === null ? 0 : config.slots;
       },
       get labels() {
-        return { ...nodeLabels(config), ...executing.objects.labels, "nl.web": webAddress };
+        return {
+          ...nodeLabels(config),
+          ...machineLabels(),
+          ...executing.objects.labels,
+          "nl.web": webAddress,
+        };
       },
       get featureLevel() {
         return supportedLevel(config.holdLevel, replica.view.featureLevel);

@@ -13,6 +13,7 @@ import { FEATURE_LEVEL } from "../model/feature-level.ts";
 import { NOBODY } from "../model/ids.ts";
 import { nodeLabels } from "../model/node/node-labels.ts";
 import type { TaskHosts } from "../task-host/client/task-hosts.ts";
+import { machineLabels } from "../task-host/lease/machine-labels.ts";
 import { AnyServer } from "../transport/grpc/any-server.ts";
 import { GrpcBlobLink } from "../transport/grpc/grpc-blob-link.ts";
 import { GrpcServer } from "../transport/grpc/grpc-server.ts";
@@ -177,7 +178,7 @@ const registrationOf = ({ identity, config, rpcAddress, version }: WorkerParts) 
     return config.slots;
   },
   get labels() {
-    return nodeLabels(config);
+    return { ...nodeLabels(config), ...machineLabels() };
   },
   featureLevel: FEATURE_LEVEL,
   version,
