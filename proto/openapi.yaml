@@ -2658,6 +2658,13 @@ components:
             - rerun
             - fail
             - wait
+        lost_after:
+          description: How long the task keeps running without contact with a leader; 15s if not set
+          anyOf:
+            - type: string
+              pattern: ^(?:\d+(?:\.\d+)?(?:ms|s|m|h|d))+$|^0+$
+            - type: number
+              const: 0
         once:
           description: Run at most once; never start a second attempt
           type: boolean
@@ -3259,6 +3266,8 @@ components:
             - rerun
             - fail
             - wait
+        lostAfterMillis:
+          type: number
         once:
           type: boolean
         priority:
@@ -3400,6 +3409,8 @@ components:
           type: array
           items:
             type: string
+        isOnLostExplicit:
+          type: boolean
         submittedMemoryBytes:
           type: number
         notify:
@@ -3515,6 +3526,7 @@ components:
         - killGraceMillis
         - retries
         - onLost
+        - lostAfterMillis
         - once
         - priority
         - labels
@@ -3547,6 +3559,7 @@ components:
         - unsafePlaceholders
         - givenLimits
         - explicit
+        - isOnLostExplicit
         - submittedMemoryBytes
         - notify
         - after
@@ -3686,6 +3699,13 @@ components:
             - rerun
             - fail
             - wait
+        lost_after:
+          description: How long the task keeps running without contact with a leader; 15s if not set
+          anyOf:
+            - type: string
+              pattern: ^(?:\d+(?:\.\d+)?(?:ms|s|m|h|d))+$|^0+$
+            - type: number
+              const: 0
         once:
           description: Run at most once; never start a second attempt
           type: boolean
@@ -4949,6 +4969,14 @@ components:
                 - fail
                 - wait
             - $ref: "#/components/schemas/Placeholder"
+        lost_after:
+          description: How long the task keeps running without contact with a leader; 15s if not set
+          anyOf:
+            - type: string
+              pattern: ^(?:\d+(?:\.\d+)?(?:ms|s|m|h|d))+$|^0+$
+            - $ref: "#/components/schemas/Placeholder"
+            - type: number
+              const: 0
         once:
           description: Run at most once; never start a second attempt
           anyOf:
@@ -6785,6 +6813,13 @@ components:
             - rerun
             - fail
             - wait
+        lost_after:
+          description: How long the task keeps running without contact with a leader; 15s if not set
+          anyOf:
+            - type: string
+              pattern: ^(?:\d+(?:\.\d+)?(?:ms|s|m|h|d))+$|^0+$
+            - type: number
+              const: 0
         once:
           description: Run at most once; never start a second attempt
           type: boolean
@@ -8353,11 +8388,21 @@ components:
           minimum: 0
           maximum: 9007199254740991
           description: 0 for the built-in default
+        onLost:
+          type: string
+          description: "rerun, fail or wait; empty for the built-in default"
+        lostAfterMillis:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: 0 for the built-in default
       required:
         - image
         - driver
         - memoryBytes
         - timeoutMillis
+        - onLost
+        - lostAfterMillis
       additionalProperties: {}
     SetJobDefaultsRequest:
       type: object
@@ -8374,6 +8419,14 @@ components:
           maximum: 9007199254740991
           description: 0 for the built-in default
         timeoutMillis:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: 0 for the built-in default
+        onLost:
+          type: string
+          description: "rerun, fail or wait; empty for the built-in default"
+        lostAfterMillis:
           type: integer
           minimum: 0
           maximum: 9007199254740991
@@ -8398,11 +8451,21 @@ components:
           minimum: 0
           maximum: 9007199254740991
           description: 0 for the built-in default
+        onLost:
+          type: string
+          description: "rerun, fail or wait; empty for the built-in default"
+        lostAfterMillis:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: 0 for the built-in default
       required:
         - image
         - driver
         - memoryBytes
         - timeoutMillis
+        - onLost
+        - lostAfterMillis
       additionalProperties: {}
     ListTemplatesResponse:
       type: object
@@ -8704,6 +8767,14 @@ components:
                 - fail
                 - wait
             - $ref: "#/components/schemas/Placeholder"
+        lost_after:
+          description: How long the task keeps running without contact with a leader; 15s if not set
+          anyOf:
+            - type: string
+              pattern: ^(?:\d+(?:\.\d+)?(?:ms|s|m|h|d))+$|^0+$
+            - $ref: "#/components/schemas/Placeholder"
+            - type: number
+              const: 0
         once:
           description: Run at most once; never start a second attempt
           anyOf:

@@ -27,9 +27,9 @@ export const defaultsLs = command({
 
 export const defaultsSet = command({
   name: "set",
-  summary: "Set the default image, driver, memory or timeout of new jobs",
+  summary: "Set the default image, driver, memory, timeout, on_lost or lost_after",
   operation: "Shares.SetJobDefaults",
-  examples: ["nl defaults set memory=1Gi timeout=6h", "nl defaults set driver=process"],
+  examples: ["nl defaults set memory=1Gi timeout=6h", "nl defaults set lost_after=10m"],
   positionals: { name: "FIELD=VALUE", min: 1, max: DEFAULTABLE.length },
   run: (invocation, world) => {
     const changes = invocation.positionals.map((text) => {
@@ -58,21 +58,27 @@ const REMOVALS: Readonly<Record<Defaultable, Changes>> = {
   driver: { driver: "" },
   memory: { memoryBytes: 0 },
   timeout: { timeoutMillis: 0 },
+  on_lost: { onLost: "" },
+  lost_after: { lostAfterMillis: 0 },
 };
 
 function fieldNamed(name: string): Defaultable {
-  const field = DEFAULTABLE.find((one) => one === name.replace(/^resources\./, ""));
+  const field = DEFAULTABLE.find(
+    (one) => one === name.replace(/^resources\./, "").replace("-", "_"),
+  );
   if (field !== undefined) return field;
   throw new UsageError(`"${name}" is not a job default`, `use one of: ${DEFAULTABLE.join(", ")}`);
 }
 
 function parseChange(field: Defaultable, text: string): Changes {
   if (field === "image" || field === "driver") return { [field]: text };
+  if (field === "on_lost") return { onLost: text };
   const parsed = NUMBER_PARSERS[field === "memory" ? "size" : "duration"](text);
   if (!parsed.ok) throw new UsageError(`${field}: ${parsed.error}`);
   if (parsed.value === 0) {
     throw new UsageError(`${field} cannot be 0`, `to remove the default: nl defaults rm ${field}`);
   }
+  if (field === "lost_after") return { lostAfterMillis: parsed.value };
   return field === "memory" ? { memoryBytes: parsed.value } : { timeoutMillis: parsed.value };
 }
 
@@ -83,7 +89,9 @@ const send = (changes: readonly Changes[], invocation: Invocation, world: World)
     return 0;
   });
 
-function defaultsRows({ image, driver, memoryBytes, timeoutMillis }: Changes): readonly Row[] {
+function defaultsRows(values: Changes): readonly Row[] {
+  const { image, driver, memoryBytes, timeoutMillis, onLost, lostAfterMillis } = values;
+  const lostAfter = lostAfterMillis ? formatNumber("duration", lostAfterMillis) : "";
   const memory = formatNumber("size", memoryBytes || SPEC_DEFAULTS.resources.memoryBytes);
   const timeout = formatNumber("duration", timeoutMillis || SPEC_DEFAULTS.timeoutMillis);
   return [
@@ -91,6 +99,8 @@ function defaultsRows({ image, driver, memoryBytes, timeoutMillis }: Changes): r
     { name: "driver", value: driver || SPEC_DEFAULTS.driver, isSet: Boolean(driver) },
     { name: "memory", value: `${memory}`, isSet: Boolean(memoryBytes) },
     { name: "timeout", value: `${timeout}`, isSet: Boolean(timeoutMillis) },
+    { name: "on_lost", value: onLost || SPEC_DEFAULTS.onLost, isSet: Boolean(onLost) },
+    { name: "lost_after", value: `${lostAfter}`, isSet: Boolean(lostAfterMillis) },
   ];
 }
 

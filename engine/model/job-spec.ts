@@ -19,6 +19,8 @@ export type JobSpec = {
   readonly killGraceMillis: number;
   readonly retries: RetryPolicy;
   readonly onLost: OnLost;
+  /** How long the task keeps running without contact with a leader; 0 = the node's lease. */
+  readonly lostAfterMillis: number;
   /** The job never gets a second attempt, however the first one ended. */
   readonly once: boolean;
   /** 0–100, higher first. */
@@ -81,6 +83,8 @@ export type JobSpec = {
   readonly givenLimits: readonly string[];
   /** Fields that the cluster's job defaults must not replace. Empty once the job is admitted. */
   readonly explicit: readonly string[];
+  /** The same for `onLost`, which earlier servers would reject in `explicit`. */
+  readonly isOnLostExplicit: boolean;
   /** The submitted `resources.memoryBytes` once the cluster has raised it; otherwise 0. */
   readonly submittedMemoryBytes: number;
   /** Jobs that must finish before this one starts. */

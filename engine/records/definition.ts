@@ -47,7 +47,9 @@ function printField(key: string, field: Field, message: Values): unknown {
 }
 
 const isExplicit = ({ name = "" }: Field, message: Values): boolean =>
-  (message["explicit"] as readonly string[] | undefined)?.includes(name) === true;
+  name === "on_lost"
+    ? message["isOnLostExplicit"] === true
+    : (message["explicit"] as readonly string[] | undefined)?.includes(name) === true;
 
 function printNumber(key: string, field: NumberField, message: Values): unknown {
   const value = message[key];

@@ -69,7 +69,8 @@ export function specFlags(invocation: Invocation, world: Caller): SpecChange {
     if (spec.driver === "plain" && invocation.text("network") === "none") {
       throw rejection(PLAIN_HAS_NETWORK);
     }
-    return orReject(validateSpec(withExplicit(spec, (field) => invocation.isGiven(field))));
+    const isGiven = (field: string): boolean => invocation.isGiven(field.replace("_", "-"));
+    return orReject(validateSpec(withExplicit(spec, isGiven)));
   };
 }
 

@@ -1,7 +1,7 @@
 import { validateSpec } from "../../documents/jobs/spec-rules.ts";
 import type { JobId } from "../../model/ids.ts";
-import { type Defaultable, hasBuiltInValue } from "../../model/job-fields/explicit-fields.ts";
-import { DRIVERS, type JobSpec } from "../../model/job-spec.ts";
+import { acceptsDefault, type Defaultable } from "../../model/job-fields/explicit-fields.ts";
+import { DRIVERS, type JobSpec, ON_LOST } from "../../model/job-spec.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import {
   CLUSTER_DEFAULTS,
@@ -20,9 +20,8 @@ export function defaultsFor(view: ClusterView, jobId?: JobId): DefaultValues {
   if (current === undefined) return NO_DEFAULTS;
   const job = jobId === undefined ? undefined : view.jobs.get(jobId);
   if (job === undefined || job.submittedAt > current.updatedAt) return current;
-  const { image, driver, resources, submittedMemoryBytes, timeoutMillis } = specOf(job.spec);
-  const memoryBytes = submittedMemoryBytes || resources.memoryBytes;
-  return { image, driver, memoryBytes, timeoutMillis };
+  const spec = specOf(job.spec);
+  return { ...spec, memoryBytes: spec.submittedMemoryBytes || spec.resources.memoryBytes };
 }
 
 /**
@@ -30,11 +29,11 @@ export function defaultsFor(view: ClusterView, jobId?: JobId): DefaultValues {
  * `driver: process`, is left out. A job with `here` has no limits unless it sets them.
  */
 export function fillDefaults(submitted: JobSpec, defaults: DefaultValues): JobSpec {
-  let spec: JobSpec = { ...submitted, explicit: [] };
-  if (spec.here !== "") return spec;
+  let spec: JobSpec = { ...submitted, explicit: [], isOnLostExplicit: false };
   for (const [field, change] of changesOf(submitted, defaults)) {
-    if (!hasBuiltInValue(spec, field) || submitted.explicit.includes(field)) continue;
+    if (!acceptsDefault(submitted, field)) continue;
     if (change.driver === "process" && needsContainer(spec)) continue;
+    if (change.onLost === "wait" && submitted.lostAfterMillis > 0) continue;
     const changed = validateSpec({ ...spec, ...change });
     if (changed.ok) spec = changed.value;
   }
@@ -48,11 +47,21 @@ const needsContainer = ({ devices, user }: JobSpec): boolean =>
 /** What each default that is set changes in a spec. */
 export function* changesOf(
   { resources }: JobSpec,
-  { image, driver: name, memoryBytes, timeoutMillis }: DefaultValues,
+  {
+    image,
+    driver: name,
+    memoryBytes,
+    timeoutMillis,
+    onLost: action,
+    lostAfterMillis,
+  }: DefaultValues,
 ): Generator<readonly [Defaultable, Partial<JobSpec>]> {
   const driver = DRIVERS.find((one) => one === name);
   if (driver !== undefined) yield ["driver", { driver }];
   if (image !== "") yield ["image", { image }];
   if (memoryBytes > 0) yield ["memory", { resources: { ...resources, memoryBytes } }];
   if (timeoutMillis > 0) yield ["timeout", { timeoutMillis }];
+  const onLost = ON_LOST.find((one) => one === action);
+  if (onLost !== undefined) yield ["on_lost", { onLost }];
+  if (lostAfterMillis > 0) yield ["lost_after", { lostAfterMillis }];
 }

@@ -67,6 +67,7 @@ test("only an administrator can set defaults, and only valid ones", async () => 
     { driver: "plain" },
     { driver: "process" },
     { image: "A B" },
+    { onLost: "cry" },
   ];
 
   expect(await operator.setJobDefaults({ image: "" })).toMatchObject({
@@ -77,5 +78,31 @@ test("only an administrator can set defaults, and only valid ones", async () => 
       error: { code: "invalid_argument" },
     });
   }
-  expect(value(await operator.getJobDefaults())).toEqual(DEFAULTS);
+  expect(value(await operator.getJobDefaults())).toMatchObject(DEFAULTS);
+});
+
+test("on_lost and lost_after apply also with here, unless the job sets its own", async () => {
+  const defaults = { onLost: "wait", lostAfterMillis: HOUR };
+  value(await admin.setJobDefaults(defaults));
+
+  expect(await admitted({ here: "/home/alice" })).toMatchObject({ ...BUILT_IN, ...defaults });
+  expect(await admitted({ here: "/home/alice", on_lost: "rerun" })).toMatchObject({
+    onLost: "rerun",
+    isOnLostExplicit: false,
+  });
+  expect(await admitted({ lost_after: "1m" })).toMatchObject({
+    onLost: "rerun",
+    lostAfterMillis: 60_000,
+  });
+});
+
+test.each([29_999, 24 * HOUR + 1])("rejects lost_after of %i ms with the range", async (millis) => {
+  const message = expect.stringMatching(/30s.*(24h|1d)/);
+
+  expect(await admin.setJobDefaults({ lostAfterMillis: millis })).toMatchObject({
+    error: { message },
+  });
+  expect(parseJobSpec({ run: "true", lost_after: `${millis}ms` })).toMatchObject({
+    error: { message },
+  });
 });

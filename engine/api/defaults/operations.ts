@@ -8,7 +8,8 @@ import { plainSpec } from "../../documents/jobs/plain-spec.ts";
 import { validateSpec } from "../../documents/jobs/spec-rules.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
-import { STORE_LEVEL } from "../../model/feature-level.ts";
+import { STORE_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
+import { ON_LOST } from "../../model/job-spec.ts";
 import { changedDefaults, type DefaultValues } from "../../state/defaults/job-defaults.ts";
 import { needsLevel } from "../access/errors.ts";
 import { idempotentWrite, type Operation, read } from "../operations/declare.ts";
@@ -26,6 +27,8 @@ const fields = {
   driver: z.string().describe("auto, docker or process; empty for the built-in default"),
   memoryBytes: z.int().min(0).describe("0 for the built-in default"),
   timeoutMillis: z.int().min(0).describe("0 for the built-in default"),
+  onLost: z.string().describe("rerun, fail or wait; empty for the built-in default"),
+  lostAfterMillis: z.int().min(0).describe("0 for the built-in default"),
 };
 
 export const DEFAULTS_OPERATIONS: readonly Operation[] = [
@@ -57,7 +60,8 @@ async function setJobDefaults(
 ): Answer {
   const { view } = context.replica;
   const values = changedDefaults(defaultsFor(view), changes);
-  const error = needsLevel(view, "a job default", { level: STORE_LEVEL }) ?? errorIn(values);
+  const level = values.onLost !== "" || values.lostAfterMillis > 0 ? V1_LEVEL : STORE_LEVEL;
+  const error = needsLevel(view, "a job default", { level }) ?? errorIn(values);
   if (error !== null) return err(error);
   const set = await proposeOne(context, caller, {
     body: { kind: "set-job-defaults", ...changes },
@@ -74,6 +78,9 @@ function errorIn(values: DefaultValues): NlError | null {
   if (!DEFAULT_DRIVERS.includes(values.driver)) {
     const hint = "to run every job of a node without a sandbox: nl agent --driver plain";
     return nlError("invalid_argument", "the default driver must be auto, docker or process", hint);
+  }
+  if (!["", ...ON_LOST].includes(values.onLost)) {
+    return nlError("invalid_argument", `on_lost: must be one of ${ON_LOST.join(", ")}`);
   }
   const spec = { ...plainSpec(["true"]) };
   for (const [, change] of changesOf(spec, values)) Object.assign(spec, change);

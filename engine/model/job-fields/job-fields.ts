@@ -211,6 +211,16 @@ export const JOB_FIELDS = {
     description: "What to do if the job's node is lost: `rerun`, `fail`, or `wait` for the node",
     flag: { name: "on-lost", value: "WHAT", description: "Action if the job's node is lost" },
   },
+  lostAfterMillis: {
+    type: "duration",
+    name: "lost_after",
+    default: 0,
+    min: 30 * SECOND,
+    max: DAY,
+    level: 7,
+    description: "How long the task keeps running without contact with a leader; 15s if not set",
+    flag: { name: "lost-after", description: "Keep running this long without a leader" },
+  },
   once: {
     type: "boolean",
     name: "once",
@@ -570,6 +580,13 @@ export const JOB_FIELDS = {
       hint: "image, driver, memory or timeout",
     },
     description: "Fields of a submission that the cluster's job defaults must not replace",
+  },
+  isOnLostExplicit: {
+    type: "boolean",
+    default: false,
+    // A version that ignores this field has no default for `on_lost` either.
+    level: 1,
+    description: "The cluster's job defaults must not replace the submission's `on_lost`",
   },
   submittedMemoryBytes: {
     type: "size",

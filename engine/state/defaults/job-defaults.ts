@@ -1,7 +1,7 @@
-import { STORE_LEVEL } from "../../model/feature-level.ts";
+import { STORE_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import type { LogCommand } from "../log-command.ts";
-import { number, word } from "../store/record-fields.ts";
+import { later, number, word } from "../store/record-fields.ts";
 import { recordKind } from "../store/record-kind.ts";
 
 /** Empty or 0 stands for the built-in default. */
@@ -10,6 +10,8 @@ export type DefaultValues = {
   readonly driver: string;
   readonly memoryBytes: number;
   readonly timeoutMillis: number;
+  readonly onLost: string;
+  readonly lostAfterMillis: number;
 };
 
 /** The values for fields that a job omits. The API adds them to a spec before it is proposed. */
@@ -23,6 +25,8 @@ export const NO_DEFAULTS: DefaultValues = {
   driver: "",
   memoryBytes: 0,
   timeoutMillis: 0,
+  onLost: "",
+  lostAfterMillis: 0,
 };
 
 export const JOB_DEFAULTS = recordKind<JobDefaults>({
@@ -38,6 +42,8 @@ export const JOB_DEFAULTS = recordKind<JobDefaults>({
     memoryBytes: number(),
     timeoutMillis: number(),
     updatedAt: number(),
+    onLost: later<string>(V1_LEVEL, "", word()),
+    lostAfterMillis: later<number>(V1_LEVEL, 0, number()),
   },
 });
 
@@ -51,6 +57,8 @@ export const changedDefaults = (before: DefaultValues, changes: DefaultChanges):
   driver: changes.driver ?? before.driver,
   memoryBytes: changes.memoryBytes ?? before.memoryBytes,
   timeoutMillis: changes.timeoutMillis ?? before.timeoutMillis,
+  onLost: changes.onLost ?? before.onLost,
+  lostAfterMillis: changes.lostAfterMillis ?? before.lostAfterMillis,
 });
 
 type SetJobDefaults = DefaultChanges & { readonly kind: "set-job-defaults" };
@@ -64,7 +72,8 @@ export const SET_JOB_DEFAULTS: LogCommand<SetJobDefaults, "setJobDefaults"> = {
   describe: () => "set the job defaults",
   apply: (applying, changes) => {
     const before = applying.state.records(JOB_DEFAULTS).get(CLUSTER_DEFAULTS);
-    const values = changedDefaults(before ?? NO_DEFAULTS, changes);
+    const ignored = applying.state.featureLevel < V1_LEVEL && { onLost: "", lostAfterMillis: 0 };
+    const values = changedDefaults(before ?? NO_DEFAULTS, { ...changes, ...ignored });
     applying.put(JOB_DEFAULTS, { id: CLUSTER_DEFAULTS, ...values, updatedAt: applying.at });
     return applying.done(before !== undefined);
   },

@@ -38,15 +38,18 @@ export function numberIn(bytes: Uint8Array, field: number): number {
 
 export const specPriority = (bytes: Uint8Array): number => numberIn(bytes, SPEC_FIELD.priority);
 
+/** The field numbers from `after` up to this one are for relations to other jobs. */
+const RELATION_FIELD_MAX = 99;
+
 /**
- * Whether a spec has `after`, `array` or `concurrency`, which have the highest field numbers. Scans the
- * bytes in place, like `numberIn`.
+ * Whether a spec has a field such as `after`, `array` or `concurrency`. Scans the bytes in place, like
+ * `numberIn`.
  */
 export function relatesToOthers(bytes: Uint8Array): boolean {
   let position = 0;
   while (position < bytes.length) {
     const tag = varintAt(bytes, position);
-    if (tag.value >>> 3 >= SPEC_FIELD.after) return true;
+    if (tag.value >>> 3 >= SPEC_FIELD.after) return tag.value >>> 3 <= RELATION_FIELD_MAX;
     const value = varintAt(bytes, tag.end);
     const wireType = tag.value & 7;
     if (wireType === VARINT) position = value.end;

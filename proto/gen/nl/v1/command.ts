@@ -157,7 +157,12 @@ export interface SetJobDefaults {
   image?: string | undefined;
   driver?: string | undefined;
   memoryBytes?: number | undefined;
-  timeoutMillis?: number | undefined;
+  timeoutMillis?:
+    | number
+    | undefined;
+  /** The following fields require feature level 7. */
+  onLost?: string | undefined;
+  lostAfterMillis?: number | undefined;
 }
 
 /** Changes the amounts of a named resource. Without any amount left, the resource is removed. */
@@ -2040,7 +2045,14 @@ export const SetQuota: MessageFns<SetQuota> = {
 };
 
 function createBaseSetJobDefaults(): SetJobDefaults {
-  return { image: undefined, driver: undefined, memoryBytes: undefined, timeoutMillis: undefined };
+  return {
+    image: undefined,
+    driver: undefined,
+    memoryBytes: undefined,
+    timeoutMillis: undefined,
+    onLost: undefined,
+    lostAfterMillis: undefined,
+  };
 }
 
 export const SetJobDefaults: MessageFns<SetJobDefaults> = {
@@ -2056,6 +2068,12 @@ export const SetJobDefaults: MessageFns<SetJobDefaults> = {
     }
     if (message.timeoutMillis !== undefined) {
       writer.uint32(32).uint64(message.timeoutMillis);
+    }
+    if (message.onLost !== undefined) {
+      writer.uint32(42).string(message.onLost);
+    }
+    if (message.lostAfterMillis !== undefined) {
+      writer.uint32(48).uint64(message.lostAfterMillis);
     }
     return writer;
   },
@@ -2105,6 +2123,22 @@ export const SetJobDefaults: MessageFns<SetJobDefaults> = {
             message.timeoutMillis = longToNumber(reader.uint64());
             continue;
           }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.onLost = reader.string();
+            continue;
+          }
+          case 6: {
+            if (tag !== 48) {
+              break;
+            }
+
+            message.lostAfterMillis = longToNumber(reader.uint64());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2126,6 +2160,8 @@ export const SetJobDefaults: MessageFns<SetJobDefaults> = {
     message.driver = object.driver ?? undefined;
     message.memoryBytes = object.memoryBytes ?? undefined;
     message.timeoutMillis = object.timeoutMillis ?? undefined;
+    message.onLost = object.onLost ?? undefined;
+    message.lostAfterMillis = object.lostAfterMillis ?? undefined;
     return message;
   },
 };

@@ -99,6 +99,8 @@ export interface JobDefaults {
   driver: string;
   memoryBytes: number;
   timeoutMillis: number;
+  onLost: string;
+  lostAfterMillis: number;
 }
 
 /** An absent field keeps its value. Requires feature level 6. */
@@ -106,7 +108,12 @@ export interface SetJobDefaultsRequest {
   image?: string | undefined;
   driver?: string | undefined;
   memoryBytes?: number | undefined;
-  timeoutMillis?: number | undefined;
+  timeoutMillis?:
+    | number
+    | undefined;
+  /** The following fields require feature level 7. */
+  onLost?: string | undefined;
+  lostAfterMillis?: number | undefined;
 }
 
 export interface ListResourcesRequest {
@@ -942,7 +949,7 @@ export const GetJobDefaultsRequest: MessageFns<GetJobDefaultsRequest> = {
 };
 
 function createBaseJobDefaults(): JobDefaults {
-  return { image: "", driver: "", memoryBytes: 0, timeoutMillis: 0 };
+  return { image: "", driver: "", memoryBytes: 0, timeoutMillis: 0, onLost: "", lostAfterMillis: 0 };
 }
 
 export const JobDefaults: MessageFns<JobDefaults> = {
@@ -958,6 +965,12 @@ export const JobDefaults: MessageFns<JobDefaults> = {
     }
     if (message.timeoutMillis !== 0) {
       writer.uint32(32).uint64(message.timeoutMillis);
+    }
+    if (message.onLost !== "") {
+      writer.uint32(42).string(message.onLost);
+    }
+    if (message.lostAfterMillis !== 0) {
+      writer.uint32(48).uint64(message.lostAfterMillis);
     }
     return writer;
   },
@@ -1007,6 +1020,22 @@ export const JobDefaults: MessageFns<JobDefaults> = {
             message.timeoutMillis = longToNumber(reader.uint64());
             continue;
           }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.onLost = reader.string();
+            continue;
+          }
+          case 6: {
+            if (tag !== 48) {
+              break;
+            }
+
+            message.lostAfterMillis = longToNumber(reader.uint64());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1028,12 +1057,21 @@ export const JobDefaults: MessageFns<JobDefaults> = {
     message.driver = object.driver ?? "";
     message.memoryBytes = object.memoryBytes ?? 0;
     message.timeoutMillis = object.timeoutMillis ?? 0;
+    message.onLost = object.onLost ?? "";
+    message.lostAfterMillis = object.lostAfterMillis ?? 0;
     return message;
   },
 };
 
 function createBaseSetJobDefaultsRequest(): SetJobDefaultsRequest {
-  return { image: undefined, driver: undefined, memoryBytes: undefined, timeoutMillis: undefined };
+  return {
+    image: undefined,
+    driver: undefined,
+    memoryBytes: undefined,
+    timeoutMillis: undefined,
+    onLost: undefined,
+    lostAfterMillis: undefined,
+  };
 }
 
 export const SetJobDefaultsRequest: MessageFns<SetJobDefaultsRequest> = {
@@ -1049,6 +1087,12 @@ export const SetJobDefaultsRequest: MessageFns<SetJobDefaultsRequest> = {
     }
     if (message.timeoutMillis !== undefined) {
       writer.uint32(32).uint64(message.timeoutMillis);
+    }
+    if (message.onLost !== undefined) {
+      writer.uint32(42).string(message.onLost);
+    }
+    if (message.lostAfterMillis !== undefined) {
+      writer.uint32(48).uint64(message.lostAfterMillis);
     }
     return writer;
   },
@@ -1098,6 +1142,22 @@ export const SetJobDefaultsRequest: MessageFns<SetJobDefaultsRequest> = {
             message.timeoutMillis = longToNumber(reader.uint64());
             continue;
           }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.onLost = reader.string();
+            continue;
+          }
+          case 6: {
+            if (tag !== 48) {
+              break;
+            }
+
+            message.lostAfterMillis = longToNumber(reader.uint64());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1119,6 +1179,8 @@ export const SetJobDefaultsRequest: MessageFns<SetJobDefaultsRequest> = {
     message.driver = object.driver ?? undefined;
     message.memoryBytes = object.memoryBytes ?? undefined;
     message.timeoutMillis = object.timeoutMillis ?? undefined;
+    message.onLost = object.onLost ?? undefined;
+    message.lostAfterMillis = object.lostAfterMillis ?? undefined;
     return message;
   },
 };

@@ -90,10 +90,9 @@ export interface JobSpec {
   explicit: string[];
   /** Set by the cluster once `memory_bytes` has grown: its submitted value. Ignored in a submission. */
   submittedMemoryBytes: number;
-  /** Add new fields above, in numerical order: 50 and higher mean a relation to other jobs. */
   result: string;
   notify: Notify[];
-  /** Relations to other jobs; since feature level 3. `relatesToOthers` reads these tags. */
+  /** Relations to other jobs; since feature level 3. `relatesToOthers` reads the tags 50 to 99. */
   after: Dependency[];
   array: ArraySpec | undefined;
   concurrency:
@@ -104,6 +103,13 @@ export interface JobSpec {
   isFinally: boolean;
   /** 0 = none. The flow times out after the shortest value among its jobs. */
   flowTimeoutMillis: number;
+  /**
+   * How long the task keeps running without contact with a leader; 0 = the node's lease. Requires
+   * feature level 7.
+   */
+  lostAfterMillis: number;
+  /** Like an entry in `explicit`, where earlier servers would reject it. */
+  isOnLostExplicit: boolean;
 }
 
 export interface JobSpec_EnvEntry {
@@ -265,6 +271,8 @@ function createBaseJobSpec(): JobSpec {
     allowFailure: false,
     isFinally: false,
     flowTimeoutMillis: 0,
+    lostAfterMillis: 0,
+    isOnLostExplicit: false,
   };
 }
 
@@ -434,6 +442,12 @@ export const JobSpec: MessageFns<JobSpec> = {
     }
     if (message.flowTimeoutMillis !== 0) {
       writer.uint32(496).uint64(message.flowTimeoutMillis);
+    }
+    if (message.lostAfterMillis !== 0) {
+      writer.uint32(800).uint64(message.lostAfterMillis);
+    }
+    if (message.isOnLostExplicit !== false) {
+      writer.uint32(808).bool(message.isOnLostExplicit);
     }
     return writer;
   },
@@ -897,6 +911,22 @@ export const JobSpec: MessageFns<JobSpec> = {
             message.flowTimeoutMillis = longToNumber(reader.uint64());
             continue;
           }
+          case 100: {
+            if (tag !== 800) {
+              break;
+            }
+
+            message.lostAfterMillis = longToNumber(reader.uint64());
+            continue;
+          }
+          case 101: {
+            if (tag !== 808) {
+              break;
+            }
+
+            message.isOnLostExplicit = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -991,6 +1021,8 @@ export const JobSpec: MessageFns<JobSpec> = {
     message.allowFailure = object.allowFailure ?? false;
     message.isFinally = object.isFinally ?? false;
     message.flowTimeoutMillis = object.flowTimeoutMillis ?? 0;
+    message.lostAfterMillis = object.lostAfterMillis ?? 0;
+    message.isOnLostExplicit = object.isOnLostExplicit ?? false;
     return message;
   },
 };
