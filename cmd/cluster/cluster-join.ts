@@ -1,10 +1,13 @@
+import { isLoopback } from "../../engine/model/node/is-loopback.ts";
 import { command } from "../cli/command.ts";
 import { durationFlag } from "../cli/input/duration-flag.ts";
 import { orFail } from "../cli/nl-failure.ts";
-import { programName } from "../cli/program-name.ts";
+import { asTyped, programName } from "../cli/program-name.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import { usingClient } from "../connection/with-client.ts";
+import { listenHint } from "../dev-cluster/listen-host.ts";
 import { printRecord } from "../print/print.ts";
+import { joinAddresses, LOOPBACK_ONLY } from "./join-addresses.ts";
 
 export const clusterJoin = command({
   name: "join",
@@ -52,10 +55,13 @@ export const clusterJoin = command({
     const role = invocation.isSet("worker") ? "worker" : "server";
     const uses = invocation.integer("uses", 1, 1_000) ?? 1;
     const made = orFail(await client.createJoinToken({ lifetimeMillis, uses, role }));
-    const line = `${programName(world.env)} ${joining(made, role)}`;
+    const addresses = joinAddresses(made.addresses);
+    const line = `${programName(world.env)} ${joining({ ...made, addresses }, role)}`;
+    const isLocal = addresses.every(isLoopback);
+    if (isLocal) world.err(`! ${LOOPBACK_ONLY}; ${asTyped(listenHint(), world.env)}\n`);
     world.err(
-      "run this on the new machine (see nl agent --help for its directory, address and " +
-        "labels):\n\n",
+      `run this on ${isLocal ? "the same" : "the new"} machine (see nl agent --help for its ` +
+        "directory, address and labels):\n\n",
     );
     printRecord(
       { fields: [["", line]], data: { ...made, command: line }, name: made.token },
@@ -74,8 +80,5 @@ const joining = (
   { token, addresses }: { readonly token: string; readonly addresses: readonly string[] },
   role: "server" | "worker",
 ): string =>
-  `agent --join ${token} --addr ${addresses.slice(0, MEMBERS_NAMED).join(",")}` +
+  `agent --join ${token} --addr ${addresses.join(",")}` +
   `${role === "worker" ? " --roles worker" : ""}`;
-
-/** Enough addresses that one of them usually responds. */
-const MEMBERS_NAMED = 3;

@@ -4,6 +4,7 @@ import { givenDuration } from "../cli/input/duration-flag.ts";
 import { answered, TIMEOUT_ARG, waitLimit } from "../cli/input/wait-timeout.ts";
 import { asTyped, programName } from "../cli/program-name.ts";
 import { withClient } from "../connection/with-client.ts";
+import { forgetLocalNode } from "../dev-cluster/forget-local-node.ts";
 import { awaitMembers } from "./await-members.ts";
 import { describeTolerance } from "./cluster-members.ts";
 
@@ -52,6 +53,7 @@ export const clusterLeave = command({
       else if (left.value.uncopiedData) {
         world.err(`warning: only the disk of ${nodeId} has ${left.value.uncopiedData}\n`);
       }
+      await forgetLocalNode(nodeId, { invocation, world });
       world.err(`${nodeId} has left the cluster; its name cannot be reused\n`);
       world.err(`${asTyped(describeTolerance(voters), world.env)}\n`);
       return 0;

@@ -9,7 +9,11 @@ import { decodeLossless } from "../cli/input/decode-text.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { NlFailure, nlFailure, orFail } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";
-import { localRpcAddress, readClusterFile } from "../data-root/cluster-file.ts";
+import {
+  advertisedAddresses,
+  localRpcAddress,
+  readClusterFile,
+} from "../data-root/cluster-file.ts";
 import { dataRoot } from "../data-root/data-root.ts";
 import { agentPid } from "../data-root/node-process.ts";
 import { joinedMembers } from "./known-members.ts";
@@ -93,7 +97,8 @@ export function localAddresses(root: string, now: number): readonly string[] {
     throw nlFailure("no_cluster", "no cluster is running here", hint);
   }
   const running = cluster.nodes.filter(({ id }) => agentPid(root, id) !== null);
-  const joined = joinedMembers(root, cluster.nodes.map(localRpcAddress));
+  const advertised = cluster.nodes.map((node) => advertisedAddresses(cluster, node).rpcAddress);
+  const joined = joinedMembers(root, [...cluster.nodes.map(localRpcAddress), ...advertised]);
   if (running.length + joined.length === 0) {
     throw nlFailure(
       "no_cluster",

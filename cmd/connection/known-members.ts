@@ -1,4 +1,4 @@
-import { statSync } from "node:fs";
+import { statSync, utimesSync } from "node:fs";
 import { join } from "node:path";
 import type { Client } from "../../engine/client/client.ts";
 import { replaceFile } from "../../engine/storage/small-files/replace-file.ts";
@@ -11,6 +11,15 @@ const REFRESH_MILLIS = 10 * 60_000;
 const REQUEST_TIMEOUT_MILLIS = 500;
 
 const membersPath = (root: string): string => join(clientDirectory(root), "members");
+
+/** Makes the next `noteMembers` refresh the list, because the members have changed. */
+export function expireMembers(root: string): void {
+  try {
+    utimesSync(membersPath(root), 0, 0);
+  } catch {
+    // There is no list yet, or it is not writable.
+  }
+}
 
 /** Best effort: caches all member addresses, in case none of the `nl up` nodes remains. */
 export async function noteMembers(root: string, client: Client, now: number): Promise<void> {

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { readJson } from "../../engine/documents/json-document.ts";
 import { err, ok, type Result } from "../../engine/lib/result.ts";
 import { type NlError, nlError } from "../../engine/model/error-code.ts";
+import type { NodeAddresses } from "../../engine/node/node-addresses.ts";
 import { replaceFile } from "../../engine/storage/small-files/replace-file.ts";
 import { fsFailure } from "../cli/fs-failure.ts";
 import { decodeLossless } from "../cli/input/decode-text.ts";
@@ -19,6 +20,8 @@ export type LocalCluster = {
   readonly allow?: readonly string[];
   /** The variables with settings that `nl up` was given; absent = none. */
   readonly settings?: SavedSettings;
+  /** The most recent `--listen` host; absent = loopback. */
+  readonly host?: string;
   /** The log may still hold the old addresses, so each node is given the others' at startup. */
   readonly hasMoved?: true;
 };
@@ -42,7 +45,17 @@ export const nodeDirectory = (root: string, id: string): string => join(root, id
 export const agentFile = (root: string, id: string): string => join(root, id, "agent.json");
 export const nodeLog = (root: string, id: string): string => join(root, id, "nl.log");
 export const clientDirectory = (root: string): string => join(root, "client");
-export const localRpcAddress = (node: LocalNode): string => `127.0.0.1:${node.rpcPort}`;
+
+export const LOOPBACK_HOST = "127.0.0.1";
+
+/** A node accepts connections here whichever address it advertises. */
+export const localRpcAddress = (node: LocalNode): string => `${LOOPBACK_HOST}:${node.rpcPort}`;
+
+/** Where the other members reach a node. */
+export const advertisedAddresses = (
+  { host = LOOPBACK_HOST }: Pick<LocalCluster, "host">,
+  { rpcPort, httpPort }: LocalNode,
+): NodeAddresses => ({ rpcAddress: `${host}:${rpcPort}`, httpAddress: `${host}:${httpPort}` });
 
 /** Null when there is no cluster here. */
 export function readClusterFile(root: string): Result<LocalCluster | null, NlError> {

@@ -1,5 +1,6 @@
 import { readdirSync, readlinkSync } from "node:fs";
 import { createServer, type Server } from "node:net";
+import { networkInterfaces } from "node:os";
 import { tryReadFile } from "../../engine/storage/small-files/try-read-file.ts";
 
 /** The distance between candidate port ranges. */
@@ -17,6 +18,17 @@ export function isFree(port: number, host = "127.0.0.1"): Promise<boolean> {
     });
   });
 }
+
+/** Whether a host name or IP address belongs to this machine. */
+export const isOwnHost = (host: string): Promise<boolean> => isFree(0, host);
+
+/** The IPv4 addresses of this machine that other machines may be able to reach. */
+export const ownHosts = (): readonly string[] =>
+  Object.entries(networkInterfaces())
+    .filter(([name]) => !/^(?:docker|br-|virbr)/.test(name))
+    .flatMap(([, addresses = []]) => addresses)
+    .filter(({ family, internal }) => family === "IPv4" && !internal)
+    .map(({ address }) => address);
 
 /** A port that is in use, and by what. */
 type Obstacle = { readonly port: number; readonly holder: string };

@@ -128,6 +128,8 @@ class Waiting {
   #ledSince = Number.POSITIVE_INFINITY;
   readonly #ended = new Set<string>();
   #voterCount: number | null = null;
+  /** Voters that `nl up` does not start, which count as running. */
+  #joinedCount = 0;
 
   constructor(options: BringUp, started: readonly StartedNode[], client: Client) {
     this.options = options;
@@ -145,7 +147,10 @@ class Waiting {
       const status = await this.client.getStatus();
       if (!status.ok) return null;
       const { leaderId, ready, peers } = status.value;
-      this.#voterCount = peers.filter(({ role }) => role !== "learner").length;
+      const voters = peers.filter(({ role }) => role !== "learner");
+      const local = this.options.cluster.nodes.map(({ id }) => id);
+      this.#voterCount = voters.length;
+      this.#joinedCount = voters.filter(({ nodeId }) => !local.includes(nodeId)).length;
       return leaderId !== "" && ready ? status.value : null;
     });
   }
@@ -208,8 +213,9 @@ class Waiting {
       if (only !== undefined) throw nlFailure("refused", sentence, SEE_STATUS);
       steps.warn(sentence);
     }
-    const nodes = cluster.nodes.length;
-    const running = cluster.nodes.filter(({ id }) => agentPid(root, id) !== null).length;
+    const nodes = cluster.nodes.length + this.#joinedCount;
+    const live = cluster.nodes.filter(({ id }) => agentPid(root, id) !== null).length;
+    const running = live === 0 ? 0 : live + this.#joinedCount;
     const missing = missingQuorum({ nodes, voters: this.#voterCount, running });
     if (missing === null) return;
     const { quorum, all } = missing;

@@ -2,6 +2,7 @@ import { readNodeAddresses, writeNodeAddresses } from "../../engine/node/node-ad
 import { HTTP_OFFSET } from "../agent/settings/listen-addresses.ts";
 import { nlFailure } from "../cli/nl-failure.ts";
 import {
+  advertisedAddresses,
   type LocalCluster,
   type LocalNode,
   localRpcAddress,
@@ -42,16 +43,16 @@ export async function moveCluster(
 /** For a node of a moved cluster: saves its new address and returns flags with the others'. */
 export function movedFlags(
   root: string,
-  { nodes, hasMoved }: LocalCluster,
+  cluster: LocalCluster,
   node: LocalNode,
 ): readonly string[] {
-  if (hasMoved !== true) return [];
+  if (cluster.hasMoved !== true) return [];
   const directory = nodeDirectory(root, node.id);
-  const rpcAddress = localRpcAddress(node);
+  const addresses = advertisedAddresses(cluster, node);
   const known = readNodeAddresses(directory);
-  if (known.ok && known.value.rpcAddress !== rpcAddress) {
-    writeNodeAddresses(directory, { rpcAddress, httpAddress: `127.0.0.1:${node.httpPort}` });
+  if (known.ok && known.value.rpcAddress !== addresses.rpcAddress) {
+    writeNodeAddresses(directory, addresses);
   }
-  const others = nodes.filter(({ id }) => id !== node.id).map(localRpcAddress);
+  const others = cluster.nodes.filter(({ id }) => id !== node.id).map(localRpcAddress);
   return others.length === 0 ? [] : ["--addr", others.join(",")];
 }

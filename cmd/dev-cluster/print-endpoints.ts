@@ -1,7 +1,11 @@
 import { ownUser } from "../agent/settings/account-flags.ts";
 import { programName, shellWord } from "../cli/program-name.ts";
 import type { World } from "../cli/world.ts";
-import { type LocalCluster, localRpcAddress } from "../data-root/cluster-file.ts";
+import {
+  advertisedAddresses,
+  LOOPBACK_HOST,
+  type LocalCluster,
+} from "../data-root/cluster-file.ts";
 import { forPeople } from "../data-root/data-root.ts";
 import type { Up } from "./bring-up.ts";
 
@@ -22,8 +26,8 @@ export function printEndpoints(printing: Printing): void {
   const without = up.missing.length === 0 ? "" : `, without ${up.missing.join(", ")}`;
   world.err(`
 Cluster is up${without}.
-  rpc    ${nodes.map(localRpcAddress).join(" ")}${webLine(up)}
-  logs   ${forPeople(root, world.env)}/${ids}/nl.log${settingsLine(cluster, world)}${hereLine(cluster)}
+  rpc    ${nodes.map((node) => advertisedAddresses(cluster, node).rpcAddress).join(" ")}${webLine(up)}
+  logs   ${forPeople(root, world.env)}/${ids}/nl.log${settingsLine(cluster, world)}${hereLine(cluster)}${exposure(cluster)}
 
 Try
 ${tries(printing).join("\n")}
@@ -32,6 +36,19 @@ ${tries(printing).join("\n")}
 
 const webLine = ({ webAddress }: Up): string =>
   webAddress === "" ? "" : `\n  web    ${webAddress}`;
+
+const isOpen = ({ host = LOOPBACK_HOST }: LocalCluster): boolean => host !== LOOPBACK_HOST;
+
+function exposure(cluster: LocalCluster): string {
+  if (!isOpen(cluster)) return "";
+  const { host, nodes } = cluster;
+  return `
+
+Open to other machines at ${host}
+  gRPC   ${nodes.map(({ rpcPort }) => rpcPort).join(" ")}: needs a certificate of this cluster
+  HTTPS  ${nodes.map(({ httpPort }) => httpPort).join(" ")}: dashboard, REST API and joining; needs a login or a token
+  The plain HTTP port stays on loopback. Your rights as owner apply only to this machine's nodes.`;
+}
 
 /** With these settings, the owner may have another account or none. */
 const hereLine = ({ settings = {} }: LocalCluster): string =>
@@ -58,7 +75,8 @@ function tries({ root, isNamed, cluster, up, world }: Printing): readonly string
       `export NL_DATA_DIR=${shellWord(root)}`,
       "use this cluster in the commands below",
     ]);
-  if (cluster.nodes.length > 1) {
+  if (isOpen(cluster)) rows.push([`${nl} cluster add USER@HOST`, "add a machine over SSH"]);
+  else if (cluster.nodes.length > 1) {
     rows.push([`${nl} node kill ${up.leaderId}`, "kill the leader, watch another take over"]);
   }
   rows.push([`${nl} down`, "stop the cluster and keep its data"]);

@@ -16,6 +16,7 @@ import { VERSION } from "../cli/version.ts";
 import type { World } from "../cli/world.ts";
 import {
   type Choices,
+  LOOPBACK_HOST,
   type LocalCluster,
   readClusterFile,
   rememberChoices,
@@ -26,6 +27,7 @@ import { withRootLock } from "../data-root/root-lock.ts";
 import { Steps } from "../print/steps.ts";
 import { bringUp } from "./bring-up.ts";
 import { createLocalCluster, portBase } from "./create-cluster.ts";
+import { changeHost, checkHost, splitListenFlag } from "./listen-host.ts";
 import { moveAside } from "./move-aside.ts";
 import { moveCluster } from "./move-cluster.ts";
 import { printEndpoints } from "./print-endpoints.ts";
@@ -36,13 +38,18 @@ export const up = command({
   name: "up",
   summary: "Start a local cluster, and optionally run a command as its first job",
   operation: "local",
-  examples: ["nl up", "nl up -- echo hello", "nl up --nodes 1"],
+  examples: ["nl up", "nl up -- echo hello", "nl up --nodes 1", "nl up --listen 10.0.0.1"],
   args: {
     nodes: { type: "string", valueHint: "1|3|5", description: "Number of nodes (default 3)" },
     "port-base": {
       type: "string",
       valueHint: "PORT",
       description: "First gRPC port (default 7171); also changes the ports of a stopped cluster",
+    },
+    listen: {
+      type: "string",
+      valueHint: "ADDRESS",
+      description: "Accept other machines at this address of this machine (default 127.0.0.1)",
     },
     driver: {
       type: "string",
@@ -58,15 +65,19 @@ export const up = command({
 });
 
 const NODE_COUNTS = ["1", "3", "5"];
+const MOVED_AWAY =
+  "nothing to start: the servers of this cluster run on other machines; see nl status\n";
 
-async function runUp(invocation: Invocation, world: World): Promise<number> {
+async function runUp(typed: Invocation, world: World): Promise<number> {
   requireLinux();
+  const invocation = splitListenFlag(typed);
   checkFlags(invocation);
   const root = dataRoot(invocation.text("data"), world.env);
   const starting = ignoringClosedPipe(world);
   await withRootLock(root, starting, async () => {
     if (invocation.isSet("fresh")) await moveAside(root, starting);
     const known = orFail(readClusterFile(root));
+    if (known?.nodes.length === 0) return starting.err(asTyped(MOVED_AWAY, world.env));
     return start({ invocation, world: starting, root, known });
   });
   return invocation.command.length === 0 ? 0 : runFirst(invocation, world);
@@ -97,6 +108,8 @@ async function start(options: {
   const settings = savedSettings({ ...world.env, ...gpus }, known?.settings);
   requireFile(settings, world.env);
   const choices = await readChoices(invocation, { ...world, env: { ...world.env, ...settings } });
+  const host = invocation.text("listen") ?? known?.host ?? LOOPBACK_HOST;
+  await checkHost(host, settings);
   const count = known?.nodes.length ?? Number(invocation.text("nodes") ?? "3");
   steps.line(heading(known?.name ?? "dev", count, forPeople(root, world.env)));
   world.err("\n");
@@ -107,7 +120,11 @@ async function start(options: {
   if (interrupted.aborted) throw new Interrupted("the cluster was created but not started: nl up");
   const changed = changedSettings(settings, known?.settings);
   const chosen = changed.length === 0 ? choices : { ...choices, settings };
-  const cluster = rememberChoices(root, found, chosen);
+  const cluster = await changeHost(host, {
+    root,
+    cluster: rememberChoices(root, found, chosen),
+    steps,
+  });
   const isNew = known === null;
   const flags = (["driver", "allow"] as const)
     .filter((name) => String(cluster[name]) !== String(known?.[name]))

@@ -1,6 +1,10 @@
+import { hostOf } from "../../engine/lib/host-of.ts";
+import { isLoopback } from "../../engine/model/node/is-loopback.ts";
 import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
+import { givenAddresses } from "../connection/connect.ts";
 import { usingClient } from "../connection/with-client.ts";
+import { isOwnHost } from "../data-root/ports.ts";
 import { printValue } from "../print/print-value.ts";
 
 export const ui = command({
@@ -9,10 +13,28 @@ export const ui = command({
   operation: "Access.CreateLogin",
   examples: ["nl ui"],
   run: usingClient(async (client, { invocation, world }) => {
-    const { url, expiresAt } = orFail(await client.createLogin());
-    const data = { url, expiresAt: new Date(expiresAt).toISOString() };
+    const login = orFail(await client.createLogin());
+    const { url, note } = await chooseLink(login, givenAddresses(invocation, world));
+    const data = { url, expiresAt: new Date(login.expiresAt).toISOString() };
     printValue(url, data, { invocation, world });
-    world.err("this link works once and expires in two minutes\n");
+    world.err(`this link works once and expires in two minutes\n${note}`);
     return 0;
   }),
 });
+
+/** Plain HTTP needs no trusted certificate, but is served only on the server's own machine. */
+async function chooseLink(
+  { url, remoteUrl }: { readonly url: string; readonly remoteUrl?: string | undefined },
+  servers: readonly string[],
+): Promise<{ readonly url: string; readonly note: string }> {
+  if (remoteUrl !== undefined) {
+    const isHere = await isOwnHost(new URL(remoteUrl).hostname.replaceAll(/[[\]]/g, ""));
+    if (isHere) return { url, note: `on another machine, open ${remoteUrl}\n` };
+    return { url: remoteUrl, note: "" };
+  }
+  const { host, port } = new URL(url);
+  const areHere = await Promise.all(servers.map((server) => isOwnHost(hostOf(server))));
+  if (!isLoopback(host) || areHere.every(Boolean)) return { url, note: "" };
+  const tunnel = `ssh -L ${port}:${host} SERVER`;
+  return { url, note: `! it opens only on the server, or through a tunnel: ${tunnel}\n` };
+}

@@ -12,7 +12,7 @@ import { OwnCertificate } from "../security/certificates/own-certificate.ts";
 import { Vault } from "../security/secrets/vault.ts";
 import { Access } from "../security/tokens/access.ts";
 import { Issuer } from "../security/tokens/issuer.ts";
-import { listeningEndpoint } from "./node-addresses.ts";
+import { listeningEndpoint, ownerEndpoints } from "./node-addresses.ts";
 
 type ListenersOptions = {
   readonly identity: { readonly clusterId: string; readonly nodeId: NodeId };
@@ -20,7 +20,7 @@ type ListenersOptions = {
   readonly tls: HeldCertificates;
   readonly config: Pick<
     NodeConfig,
-    "bindHost" | "webPort" | "proxyUrl" | "compat" | "ownCertificate" | "issuers"
+    "bindHost" | "webPort" | "proxyUrl" | "compat" | "ownCertificate" | "issuers" | "permissions"
   >;
   readonly logger: Logger;
   readonly platform: WebDeps["platform"];
@@ -40,7 +40,7 @@ export class Listeners {
   readonly access: Access;
   readonly vault: Vault;
   readonly #options: ListenersOptions;
-  #secure: SecureListener | null = null;
+  readonly #secure: SecureListener[] = [];
   #loopback: LoopbackListener | null = null;
   #plain: { stop(): void } | null = null;
 
@@ -50,7 +50,9 @@ export class Listeners {
     const issuers = issuersOf(config, platform.clock);
     this.access = new Access({ ...platform, issuers, authorities: tls.authorities });
     this.vault = new Vault(tls.authorities);
-    tls.listen(() => this.#secure?.renew());
+    tls.listen(() => {
+      for (const listener of this.#secure) listener.renew();
+    });
   }
 
   /** `http://127.0.0.1:PORT`, or empty if there is none. */
@@ -78,7 +80,7 @@ export class Listeners {
     };
     await this.#openPlainly(deps);
     const loadApp = once(deps);
-    const listening = await listenSecurely(address, {
+    const secure = {
       api,
       tls,
       logger,
@@ -88,9 +90,12 @@ export class Listeners {
       authorities: tls.authorities,
       ownCertificate: this.#ownCertificate(),
       issuers: () => config.issuers,
-    });
-    if (listening.ok) this.#secure = listening.value;
-    else logger.log("warn", listening.error.message);
+    };
+    for (const endpoint of [address, ...ownerEndpoints(httpAddress, config)]) {
+      const listening = await listenSecurely(endpoint, secure);
+      if (listening.ok) this.#secure.push(listening.value);
+      else logger.log("warn", listening.error.message);
+    }
     if (config.webPort === "off") return;
     const port = config.webPort === "beside" ? address.port + WEB_OFFSET : config.webPort;
     this.#loopback = listenOnLoopback(port, loadApp);
@@ -118,7 +123,7 @@ export class Listeners {
 
   stop(): void {
     this.#plain?.stop();
-    this.#secure?.stop();
+    for (const listener of this.#secure) listener.stop();
     this.#loopback?.stop();
   }
 }

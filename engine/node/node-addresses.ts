@@ -2,6 +2,7 @@ import { readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { err, ok, type Result } from "../lib/result.ts";
 import { type NlError, nlError } from "../model/error-code.ts";
+import { isLoopback } from "../model/node/is-loopback.ts";
 import type { NodeConfig } from "../model/node/node-config.ts";
 import { syncPath } from "../storage/node-files.ts";
 
@@ -18,6 +19,19 @@ export const listeningEndpoint = (
   const { host, port } = splitAddress(address);
   return { host: bindHost ?? host, port };
 };
+
+/**
+ * A server with an owner is used from its own machine, so it stays available on loopback when it
+ * is opened to other machines. Empty if `listeningEndpoint` already covers that.
+ */
+export function ownerEndpoints(
+  address: string,
+  config: Pick<NodeConfig, "bindHost" | "permissions">,
+): readonly Endpoint[] {
+  const { host, port } = listeningEndpoint(address, config);
+  const isCovered = isLoopback(host) || host === "0.0.0.0" || host === "::";
+  return config.permissions.owner === null || isCovered ? [] : [{ host: "127.0.0.1", port }];
+}
 
 export const addressOfEndpoint = ({ host, port }: Endpoint): string =>
   host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;

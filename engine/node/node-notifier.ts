@@ -1,4 +1,5 @@
 import type { Api } from "../api/pipeline/api.ts";
+import { isLoopback } from "../model/node/is-loopback.ts";
 import type { NodeConfig } from "../model/node/node-config.ts";
 import { NotificationSender } from "../notifications/notification-sender.ts";
 import type { Clock } from "../platform/clock.ts";
@@ -14,8 +15,6 @@ type NotifierOptions = {
   readonly api: () => Api;
 };
 
-const LOOPBACK = /^(127\.|localhost:|\[::1\])/;
-
 export function createNotifier(options: NotifierOptions): Notifier {
   const { config, httpAddress, listeners, clock, api } = options;
   return new NotificationSender({
@@ -23,7 +22,7 @@ export function createNotifier(options: NotifierOptions): Notifier {
     // A local cluster is used from this machine, where plain HTTP avoids a certificate warning.
     ownDashboard: () =>
       config.proxyUrl ??
-      ((LOOPBACK.test(httpAddress) && listeners.webAddress) || `https://${httpAddress}`),
+      ((isLoopback(httpAddress) && listeners.webAddress) || `https://${httpAddress}`),
     open: ({ name, ...sealed }) => listeners.vault.open(name, sealed),
     readStderr: (request) => api().readStderr(request),
     now: () => clock.now(),

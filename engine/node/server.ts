@@ -47,7 +47,12 @@ import { executorSettings, machineLoad } from "./executor-config.ts";
 import { Listeners } from "./listeners.ts";
 import { localUsageReader } from "./local-usage.ts";
 import { memoryBytes } from "./machine-memory.ts";
-import { addressOfEndpoint, type Endpoint, listeningEndpoint } from "./node-addresses.ts";
+import {
+  addressOfEndpoint,
+  type Endpoint,
+  listeningEndpoint,
+  ownerEndpoints,
+} from "./node-addresses.ts";
 import { type NodeAudit, startAudit } from "./node-audit.ts";
 import { createNodeData, type NodeData } from "./node-data.ts";
 import { holdCertificates, type Links, linksOf, serverFor } from "./node-links.ts";
@@ -101,6 +106,7 @@ const DRAIN_CALLS_MILLIS = 1_000;
 export async function startNode(given: NodeParts): Promise<Result<RunningNode, NlError>> {
   const platform = { clock: bunClock(), timers: bunTimers(), random: bunRandom() };
   const tls = holdCertificates(given, platform.clock);
+  await tls.coverHosts();
   const parts = { ...given, tls };
   const { identity, logger } = parts;
   const { replica, ...peers } = consensus(parts, platform);
@@ -127,6 +133,10 @@ export async function startNode(given: NodeParts): Promise<Result<RunningNode, N
   if (!listening.ok) {
     await new Promise<void>((done) => replica.stop({ handOver: false }, done));
     return err(listenError(endpoint, listening.error.kind));
+  }
+  for (const local of ownerEndpoints(parts.rpcAddress, parts.config)) {
+    const added = await server.listen(local);
+    if (!added.ok) logger.log("warn", listenError(local, added.error.kind).message);
   }
   api.start();
   store.keeper.start();

@@ -33,12 +33,12 @@ export function listenAddresses(invocation: Invocation): NodeAddresses | null {
   return { rpcAddress: listen, httpAddress };
 }
 
-const ANY_ADDRESS = /^(0\.0\.0\.0|\[[0:]+\])$/;
+export const isWildcard = (host: string): boolean => /^(0\.0\.0\.0|\[[0:]+\])$/.test(host);
 
 /** Members dial this address, and a wildcard address would connect each of them to itself. */
 export function reachable(flag: string, text: string): ReturnType<typeof parseAddress> {
   const address = parseAddress(flag, text);
-  if (!ANY_ADDRESS.test(address.host)) return address;
+  if (!isWildcard(address.host)) return address;
   throw new UsageError(
     `--${flag} ${text} is not an address that other nodes can connect to`,
     "use a host name or address of this machine; to listen on all interfaces, add --bind 0.0.0.0",

@@ -1,5 +1,6 @@
 import { err, ok } from "../../lib/result.ts";
 import { failWith } from "../../model/error-code.ts";
+import { isLoopback } from "../../model/node/is-loopback.ts";
 import { credentialOf } from "../../security/presented-credential.ts";
 import { CREDENTIAL } from "../../state/access/credential.ts";
 import type { Handler } from "../operations/handler.ts";
@@ -70,7 +71,11 @@ export const createLogin: Handler<"createLogin"> = (context, caller) => {
   if (!made.ok) return Promise.resolve(made);
   const { code, expiresAt } = made.value;
   const node = context.proxyUrl === null ? "" : `&node=${context.nodeId}`;
-  return Promise.resolve(ok({ url: `${address}/login?code=${code}${node}`, expiresAt }));
+  const path = `/login?code=${code}${node}`;
+  const https = context.replica.view.nodes.get(context.nodeId)?.httpAddress ?? "";
+  const isOpen = context.proxyUrl === null && https !== "" && !isLoopback(https);
+  const remote = isOpen ? { remoteUrl: `https://${https}${path}` } : {};
+  return Promise.resolve(ok({ url: `${address}${path}`, expiresAt, ...remote }));
 };
 
 /** Returns the caller's identity after a linearizable read, so every node gives the same answer. */

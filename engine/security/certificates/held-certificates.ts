@@ -1,4 +1,5 @@
 import { X509Certificate } from "node:crypto";
+import { isIP } from "node:net";
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { NodeId, UnixMillis } from "../../model/ids.ts";
 import type { Clock } from "../../platform/clock.ts";
@@ -136,6 +137,17 @@ export class HeldCertificates implements TlsIdentity {
     if (!saved.ok) return saved;
     this.#show({ ...issued.value, caPem: this.#identity.caPem });
     return ok(datesOf(new X509Certificate(issued.value.certificatePem)));
+  }
+
+  /**
+   * Renews the certificate of a server whose address has changed, because browsers and REST clients
+   * check it. Nodes do not, so a failure is ignored until the next start.
+   */
+  async coverHosts(): Promise<void> {
+    const certificate = new X509Certificate(this.certificatePem);
+    const isCovered = (host: string): boolean =>
+      (isIP(host) === 0 ? certificate.checkHost(host) : certificate.checkIP(host)) !== undefined;
+    if (!this.#options.hosts.every(isCovered)) await this.renew();
   }
 
   /** Replaces the node's CAs, in this order. */

@@ -39,9 +39,9 @@ export class GrpcServer {
   readonly server: Server;
   readonly #timers: Timers;
   readonly #tls: TlsIdentity;
-  readonly #listener: TlsServer;
+  readonly #handshakeMillis: number;
+  readonly #listeners: { readonly listener: TlsServer; readonly guard: HandshakeGuard }[] = [];
   readonly #injector: ConnectionInjector;
-  readonly #guard: HandshakeGuard;
   /** Handlers for node-to-node protocols other than gRPC, by ALPN name. */
   readonly #accept = new Map<string, (socket: TLSSocket) => void>();
   #onDrained: (() => void) | null = null;
@@ -54,6 +54,7 @@ export class GrpcServer {
   }) {
     this.#timers = options.timers;
     this.#tls = options.tls;
+    this.#handshakeMillis = options.handshakeMillis ?? HANDSHAKE_MILLIS;
     this.server = new Server({
       "grpc.max_receive_message_length": RECEIVE_BYTES_MAX,
       "grpc.keepalive_time_ms": KEEPALIVE_MILLIS,
@@ -62,17 +63,6 @@ export class GrpcServer {
     });
     // TLS is done by then: the injected sockets are already encrypted and identified.
     this.#injector = this.server.createConnectionInjector(ServerCredentials.createInsecure());
-    this.#listener = createServer({
-      ...secureOptions(options.tls),
-      requestCert: true,
-      rejectUnauthorized: true,
-      ALPNProtocols: [RAFT_PROTOCOL, SNAPSHOT_PROTOCOL, "h2"],
-      handshakeTimeout: options.handshakeMillis ?? HANDSHAKE_MILLIS,
-    });
-    this.#guard = new HandshakeGuard(this.#listener, {
-      onSecure: (socket) => this.#onSecure(socket),
-      onClosed: () => this.#checkDrained(),
-    });
   }
 
   /**
@@ -80,7 +70,7 @@ export class GrpcServer {
    * callers no longer trusted are closed soon, after their pending responses.
    */
   renew(): void {
-    this.#listener.setSecureContext(secureOptions(this.#tls));
+    for (const { listener } of this.#listeners) listener.setSecureContext(secureOptions(this.#tls));
     const { caPem } = this.#tls;
     const isForgotten = (socket: TLSSocket): boolean => {
       // Despite its type, this is null for a connection that is closing.
@@ -90,7 +80,9 @@ export class GrpcServer {
       // A later change may have added the caller's CA in the meantime.
       return !isTrusted(certificate, caPem) && !isTrusted(certificate, this.#tls.caPem);
     };
-    this.#timers.after(LAST_ANSWER_MILLIS, () => this.#guard.endAll(isForgotten));
+    this.#timers.after(LAST_ANSWER_MILLIS, () => {
+      for (const { guard } of this.#listeners) guard.endAll(isForgotten);
+    });
   }
 
   /** Registers the handler for node connections that use `protocol`. Call it before `listen`. */
@@ -98,23 +90,35 @@ export class GrpcServer {
     this.#accept.set(protocol, accept);
   }
 
-  /** The port that is listened on; port 0 takes a free one. */
+  /** Returns the port; port 0 takes a free one. Each call adds an address. */
   listen(address: {
     readonly host: string;
     readonly port: number;
   }): Promise<Result<number, ListenError>> {
     const { host, port } = address;
+    const listener = createServer({
+      ...secureOptions(this.#tls),
+      requestCert: true,
+      rejectUnauthorized: true,
+      ALPNProtocols: [RAFT_PROTOCOL, SNAPSHOT_PROTOCOL, "h2"],
+      handshakeTimeout: this.#handshakeMillis,
+    });
+    const guard = new HandshakeGuard(listener, {
+      onSecure: (socket) => this.#onSecure(socket),
+      onClosed: () => this.#checkDrained(),
+    });
+    this.#listeners.push({ listener, guard });
     const { promise, resolve } = Promise.withResolvers<Result<number, ListenError>>();
     // Keep the handler: a later error, such as too many open files, must not end the process.
-    this.#listener.on("error", (error: NodeJS.ErrnoException) => {
+    listener.on("error", (error: NodeJS.ErrnoException) => {
       const detail = { address: `${host}:${port}`, detail: error.message };
       const isTaken = error.code === "EADDRINUSE";
       resolve(
         err(isTaken ? { kind: "port-in-use", host, port } : { kind: "not-listening", ...detail }),
       );
     });
-    this.#listener.listen(port, host, () => {
-      const bound = this.#listener.address();
+    listener.listen(port, host, () => {
+      const bound = listener.address();
       resolve(ok(typeof bound === "object" && bound !== null ? bound.port : port));
     });
     return promise;
@@ -127,20 +131,22 @@ export class GrpcServer {
       cancel();
       this.#onDrained = null;
       this.server.forceShutdown();
-      this.#guard.endAll();
+      for (const { guard } of this.#listeners) guard.endAll();
       resolve();
     };
     const cancel = this.#timers.after(timeoutMillis, finish);
     // The callback of `tryShutdown` does not wait for injected connections: we count sockets.
     this.#onDrained = finish;
-    this.#listener.close();
-    this.#guard.endUnfinished();
+    for (const { listener, guard } of this.#listeners) {
+      listener.close();
+      guard.endUnfinished();
+    }
     this.server.tryShutdown(() => this.#checkDrained());
     return promise;
   }
 
   #checkDrained(): void {
-    if (this.#guard.openCount === 0) this.#onDrained?.();
+    if (this.#listeners.every(({ guard }) => guard.openCount === 0)) this.#onDrained?.();
   }
 
   #onSecure(socket: TLSSocket): void {

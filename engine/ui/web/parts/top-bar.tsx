@@ -1,3 +1,4 @@
+import { isLoopback } from "../../../model/node/is-loopback.ts";
 import type { Model } from "../../view/model.ts";
 import { currentPath } from "../base-path.ts";
 import type { Route } from "../route.ts";
@@ -70,8 +71,10 @@ const TIMEOUT_MILLIS = 2_000;
 function Stale({ model, now }: { readonly model: Model; readonly now: number }) {
   const { connection, nodes } = model;
   if (connection.kind !== "reconnecting" || now - connection.since < TIMEOUT_MILLIS) return null;
-  const others = [...nodes.values()].flatMap(({ id, labels }) => {
-    const address = labels["nl.web"] ?? "";
+  const others = [...nodes.values()].flatMap(({ id, labels, roles, httpAddress }) => {
+    const remote =
+      roles.includes("server") && !isLoopback(httpAddress) ? `https://${httpAddress}` : "";
+    const address = isLoopback(location.host) ? (labels["nl.web"] ?? "") : remote;
     return address === "" || address === location.origin ? [] : [{ id, address }];
   });
   const here = currentPath();

@@ -49,6 +49,8 @@ export interface CreateLoginRequest {
 export interface CreateLoginResponse {
   url: string;
   expiresAt: number;
+  /** The same link for other machines, if `url` is on loopback and the node has another address. */
+  remoteUrl?: string | undefined;
 }
 
 export interface WhoAmIRequest {
@@ -407,7 +409,7 @@ export const CreateLoginRequest: MessageFns<CreateLoginRequest> = {
 };
 
 function createBaseCreateLoginResponse(): CreateLoginResponse {
-  return { url: "", expiresAt: 0 };
+  return { url: "", expiresAt: 0, remoteUrl: undefined };
 }
 
 export const CreateLoginResponse: MessageFns<CreateLoginResponse> = {
@@ -417,6 +419,9 @@ export const CreateLoginResponse: MessageFns<CreateLoginResponse> = {
     }
     if (message.expiresAt !== 0) {
       writer.uint32(16).uint64(message.expiresAt);
+    }
+    if (message.remoteUrl !== undefined) {
+      writer.uint32(26).string(message.remoteUrl);
     }
     return writer;
   },
@@ -450,6 +455,14 @@ export const CreateLoginResponse: MessageFns<CreateLoginResponse> = {
             message.expiresAt = longToNumber(reader.uint64());
             continue;
           }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.remoteUrl = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -469,6 +482,7 @@ export const CreateLoginResponse: MessageFns<CreateLoginResponse> = {
     const message = createBaseCreateLoginResponse();
     message.url = object.url ?? "";
     message.expiresAt = object.expiresAt ?? 0;
+    message.remoteUrl = object.remoteUrl ?? undefined;
     return message;
   },
 };

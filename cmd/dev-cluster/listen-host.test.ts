@@ -1,0 +1,32 @@
+import { expect, test } from "bun:test";
+import { Invocation } from "../cli/invocation.ts";
+import { checkHost, splitListenFlag } from "./listen-host.ts";
+
+const given = (flags: Readonly<Record<string, string>>): Invocation =>
+  new Invocation({ flags: new Map(Object.entries(flags)), positionals: [], command: [] });
+
+test.each([
+  ["10.0.0.1", "10.0.0.1", null],
+  ["box.example.com:8171", "box.example.com", "8171"],
+  ["fd00::1", "[fd00::1]", null],
+  ["[fd00::1]:8171", "[fd00::1]", "8171"],
+  ["localhost", "127.0.0.1", null],
+])("--listen %s is host %s and port %s", (listen, host, port) => {
+  const split = splitListenFlag(given({ listen }));
+
+  expect([split.text("listen"), split.text("port-base")]).toEqual([host, port]);
+});
+
+test.each([
+  [{ listen: "0.0.0.0" }, "other machines cannot connect"],
+  [{ listen: "::" }, "other machines cannot connect"],
+  [{ listen: "http://box" }, "is not an address"],
+  [{ listen: "box:8171", "port-base": "9171" }, "different ports"],
+])("rejects %j", (flags, message) => {
+  expect(() => splitListenFlag(given(flags))).toThrow(message);
+});
+
+test("an address of another machine is accepted only behind NAT", async () => {
+  await expect(checkHost("203.0.113.9", {})).rejects.toThrow("not an address of this machine");
+  await expect(checkHost("203.0.113.9", { NL_BIND: "0.0.0.0" })).resolves.toBeUndefined();
+});

@@ -1,0 +1,77 @@
+import { lookup } from "node:dns/promises";
+import { hostOf } from "../../engine/lib/host-of.ts";
+import { isLoopback } from "../../engine/model/node/is-loopback.ts";
+import { isWildcard } from "../agent/settings/listen-addresses.ts";
+import type { Invocation } from "../cli/invocation.ts";
+import { nlFailure } from "../cli/nl-failure.ts";
+import { UsageError } from "../cli/usage-error.ts";
+import { expireMembers } from "../connection/known-members.ts";
+import {
+  LOOPBACK_HOST,
+  type LocalCluster,
+  rememberChoices,
+  type SavedSettings,
+} from "../data-root/cluster-file.ts";
+import { agentPid, stopAgent } from "../data-root/node-process.ts";
+import { isOwnHost, ownHosts } from "../data-root/ports.ts";
+import type { Starting } from "./start-nodes.ts";
+
+const STOP_LIMIT_MILLIS = 8_000;
+
+/** `--listen HOST:PORT` as `--listen HOST --port-base PORT`. An IPv6 host gets its brackets. */
+export function splitListenFlag(invocation: Invocation): Invocation {
+  const text = invocation.text("listen");
+  if (text === null) return invocation;
+  const address = /^[\da-f]*:[\da-f]*:[\da-f:]*$/i.test(text) ? `[${text}]` : text;
+  const [, host = "", port] = /^(\[[\da-f:]+\]|[a-z\d.-]+)(?::(\d+))?$/i.exec(address) ?? [];
+  if (host === "") throw new UsageError(`--listen "${text}" is not an address`, listenHint());
+  if (isWildcard(host)) {
+    throw new UsageError(`other machines cannot connect to --listen ${text}`, listenHint());
+  }
+  if (port !== undefined && (invocation.text("port-base") ?? port) !== port) {
+    throw new UsageError("--listen and --port-base specify different ports", "remove one of them");
+  }
+  const flags = new Map([["listen", isLoopback(host) ? LOOPBACK_HOST : host]]);
+  return invocation.with(port === undefined ? flags : flags.set("port-base", port));
+}
+
+/** Rejects a host on which the nodes could not listen, before any of them is stopped or started. */
+export async function checkHost(host: string, settings: SavedSettings): Promise<void> {
+  // Behind NAT, the advertised address belongs to the router.
+  if (host === LOOPBACK_HOST || "NL_BIND" in settings) return;
+  const bare = hostOf(`${host}:`);
+  const resolved = await lookup(bare).catch(() => null);
+  if (resolved !== null && isLoopback(resolved.address)) {
+    throw nlFailure("refused", `${host} resolves to ${resolved.address} here`, listenHint());
+  }
+  if (await isOwnHost(bare)) return;
+  throw nlFailure(
+    "refused",
+    `cannot listen on ${host}: it is not an address of this machine`,
+    `${listenHint()}; for this machine only: --listen ${LOOPBACK_HOST}; behind NAT, set NL_BIND=0.0.0.0`,
+  );
+}
+
+/** The command that opens the local cluster, with an address that this machine has. */
+export const listenHint = (): string =>
+  `use an address of this machine: nl up --listen ${ownHosts()[0] ?? "ADDRESS"}`;
+
+/**
+ * Saves the new host, and stops the agents so that they start again with it. Their task hosts keep
+ * the jobs running.
+ */
+export async function changeHost(
+  host: string,
+  { root, cluster, steps }: Pick<Starting, "root" | "cluster" | "steps">,
+): Promise<LocalCluster> {
+  const before = cluster.host ?? LOOPBACK_HOST;
+  if (host === before) return cluster;
+  const pids = cluster.nodes.flatMap(({ id }) => agentPid(root, id) ?? []);
+  await Promise.all(pids.map((pid) => stopAgent(pid, STOP_LIMIT_MILLIS)));
+  if (pids.length > 0) steps.line("  ✓ stopped the agents for the new address; jobs keep running");
+  if (before !== LOOPBACK_HOST) {
+    steps.warn(`nodes and clients on other machines can no longer connect to ${before}`);
+  }
+  expireMembers(root);
+  return rememberChoices(root, cluster, { host, hasMoved: true });
+}
