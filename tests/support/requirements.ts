@@ -39,6 +39,7 @@ export const TOOLS = {
   php: debian("php", "php-cli"),
   sqlite: debian("sqlite3", "sqlite3"),
   ip: debian("ip", "iproute2"),
+  nft: debian("nft", "nftables"),
   numpy: python("numpy-config", "numpy==2.4.6"),
   jupyter: python("jupyter-kernel", "ipykernel==7.4.0"),
   "openapi-python-client": python("openapi-python-client", "openapi-python-client==0.29.1"),

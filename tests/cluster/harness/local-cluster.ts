@@ -33,6 +33,8 @@ type CliOptions = {
 export class LocalCluster {
   readonly root: string;
   readonly portBase: number;
+  /** The address at which the nodes listen. */
+  readonly host: string;
   readonly #lab: Lab;
   readonly #program: readonly string[];
   readonly #clients: GrpcClient[] = [];
@@ -41,6 +43,7 @@ export class LocalCluster {
     this.#lab = lab;
     this.root = root;
     this.portBase = how.portBase;
+    this.host = how.host ?? "127.0.0.1";
     this.#program = how.program;
   }
 
@@ -54,8 +57,9 @@ export class LocalCluster {
   }
 
   /** Creates and starts three server-only nodes. */
-  static async serving(lab: Lab, name: string): Promise<LocalCluster> {
-    const cluster = await LocalCluster.allocate(lab, name);
+  static async serving(lab: Lab, name: string, host?: string): Promise<LocalCluster> {
+    const how = { portBase: await freePorts(), program: currentProgram(), host };
+    const cluster = new LocalCluster(lab, lab.path(name), how);
     await cluster.found();
     for (const id of cluster.nodeIds) cluster.serve(id);
     await cluster.leader();
@@ -74,7 +78,7 @@ export class LocalCluster {
   get addresses(): readonly string[] {
     const read = readClusterFile(this.root);
     const nodes = read.ok ? (read.value?.nodes ?? []) : [];
-    return nodes.map(({ rpcPort }) => `127.0.0.1:${rpcPort}`);
+    return nodes.map(({ rpcPort }) => `${this.host}:${rpcPort}`);
   }
 
   addressOf(id: string): string {
@@ -119,8 +123,8 @@ export class LocalCluster {
       user: "tester",
       nodes: nodes.map(({ id, rpcPort, httpPort }) => ({
         id,
-        rpcAddress: `127.0.0.1:${rpcPort}`,
-        httpAddress: `127.0.0.1:${httpPort}`,
+        rpcAddress: `${this.host}:${rpcPort}`,
+        httpAddress: `${this.host}:${httpPort}`,
       })),
       platform: { clock: bunClock(), random: bunRandom() },
       files: (clusterId) => ({
@@ -240,7 +244,11 @@ export class LocalCluster {
   }
 }
 
-type How = { readonly portBase: number; readonly program: readonly string[] };
+type How = {
+  readonly portBase: number;
+  readonly program: readonly string[];
+  readonly host?: string | undefined;
+};
 
 async function freePorts(): Promise<number> {
   // Ports are not reserved until the nodes run, so concurrent files use disjoint ranges.
