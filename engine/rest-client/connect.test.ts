@@ -124,6 +124,26 @@ test("the note of a completed job is in its outcome, and is a warning unless unc
   expect(warning.mock.calls).toEqual([[note, "NlWarning"]] as never);
 });
 
+test("waiting for an array or a flow reports the notes of the elements, grouped", async () => {
+  const array = { id: "abcd", state: "completed", detail: "", elements: { completed: 6 } };
+  const noted = { state: "completed", startedAt: "2026-01-01T00:00:00Z", detail: "a note" };
+  const page = (indexes: readonly number[], nextCursor: string): string =>
+    json({
+      jobs: indexes.map((arrayIndex) => ({ ...noted, array: "abcd", arrayIndex })),
+      nextCursor,
+    });
+  const pages = [page([5, 4, 3], "next"), page([2, 1, 0], "")];
+  const flow = json({ flow: { state: "completed" }, steps: [{ name: "load", job: array }] });
+  responses = [json({ job: array }), ...pages, flow, ...pages];
+
+  const results = [await nl.wait("abcd"), await nl.waitFlow("nightly")];
+
+  const listed = [5, 4, 3].map((index) => `job abcd/${index} completed: a note`);
+  const notes = [...listed, "job abcd/2 completed: a note (and 2 similar)"];
+  expect(results.map((result) => result.notes)).toEqual([notes, notes]);
+  expect(requests.at(-1)).toBe("/v1/jobs?array=abcd&limit=1000&cursor=next");
+});
+
 test("a server's explanation is reported, and not that the last server tried is down", async () => {
   const problem = { type: "urn:nl:error:no_leader", code: "no_leader", detail: "no leader" };
   responses = [Response.json(problem, { status: 503 })];

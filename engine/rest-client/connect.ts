@@ -12,7 +12,7 @@ import {
   waitJob,
 } from "./jobs.ts";
 import { readJobLogs } from "./logs.ts";
-import { flowNotes, noteSentences } from "./notes.ts";
+import { flowNotes, notesWithElements } from "./notes.ts";
 import { callOptions, connectOptions } from "./options.ts";
 import { mapItems, runJob } from "./run.ts";
 import { Servers } from "./servers.ts";
@@ -39,8 +39,9 @@ export function connect(options?: ConnectOptions): Client {
     map: async (items, job, given) => mapItems(servers, { items, job }, callOptions(given)),
     get: async (id, given) => getJob(servers, id, callOptions(given)),
     wait: async (id, given) => {
-      const job = await waitJob(servers, id, callOptions(given));
-      return { ...job, notes: noteSentences(job) };
+      const options = callOptions(given);
+      const job = await waitJob(servers, id, options);
+      return { ...job, notes: await notesWithElements(servers, { job }, options) };
     },
     cancel: async (id, given) => cancelJob(servers, id, callOptions(given)),
     logs: (id, given) => readJobLogs(servers, id, callOptions(given)),
@@ -51,8 +52,9 @@ export function connect(options?: ConnectOptions): Client {
     submitFlow: async (flow, given) => submitFlow(servers, flow, callOptions(given)),
     getFlow: async (name, given) => getFlow(servers, name, callOptions(given)),
     waitFlow: async (name, given) => {
-      const status = await waitFlow(servers, name, callOptions(given));
-      return { ...status, notes: flowNotes(status) };
+      const options = callOptions(given);
+      const status = await waitFlow(servers, name, options);
+      return { ...status, notes: await flowNotes(servers, status, options) };
     },
     cancelFlow: async (name, given) => cancelFlow(servers, name, callOptions(given)),
   };
