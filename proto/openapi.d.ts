@@ -216,6 +216,17 @@ export type JobWithAttempts = {
   readonly flow?: string;
   /** The job that this job reruns */
   readonly rerunOf?: string;
+  /** The latest run of this job, if that is another job */
+  readonly newerRun?: string;
+  /** In an overview, and in events with latestRuns */
+  readonly origin?: {
+    /** The flow that the job's run began with, if any */
+    readonly flowId: string;
+    /** The name of the schedule or flow */
+    readonly name: string;
+    /** The time zone of the schedule, if any */
+    readonly timezone: string;
+  };
   /** The schedule that started the job or its original */
   readonly schedule?: string;
   /** In a list for a past time */
@@ -794,6 +805,14 @@ export type Flow = {
   readonly rerunOf: string;
   readonly by: string;
   readonly submittedAt: string;
+  /** The time that a scheduled run stands for */
+  readonly scheduledAt?: string;
+  /** The time zone of its schedule */
+  readonly timezone?: string;
+  /** The first start of its jobs, while they are stored */
+  readonly startedAt?: string;
+  /** The last end of its jobs */
+  readonly finishedAt?: string;
 };
 
 export type Job = {
@@ -816,6 +835,17 @@ export type Job = {
   readonly flow?: string;
   /** The job that this job reruns */
   readonly rerunOf?: string;
+  /** The latest run of this job, if that is another job */
+  readonly newerRun?: string;
+  /** In an overview, and in events with latestRuns */
+  readonly origin?: {
+    /** The flow that the job's run began with, if any */
+    readonly flowId: string;
+    /** The name of the schedule or flow */
+    readonly name: string;
+    /** The time zone of the schedule, if any */
+    readonly timezone: string;
+  };
   /** The schedule that started the job or its original */
   readonly schedule?: string;
   /** In a list for a past time */

@@ -135,6 +135,12 @@ paths:
           description: jobs in the dead-letter queue
           schema:
             type: boolean
+        - name: latestRuns
+          in: query
+          required: false
+          description: only the latest run of each step and element
+          schema:
+            type: boolean
         - name: limit
           in: query
           required: false
@@ -2418,6 +2424,12 @@ paths:
           schema:
             default: ""
             type: string
+        - name: latestRuns
+          in: query
+          required: false
+          description: "set newerRun; with array, include reruns, whose elements replace earlier ones"
+          schema:
+            type: boolean
         - name: since
           in: query
           required: false
@@ -3101,6 +3113,27 @@ components:
         rerunOf:
           type: string
           description: The job that this job reruns
+        newerRun:
+          type: string
+          description: "The latest run of this job, if that is another job"
+        origin:
+          type: object
+          properties:
+            flowId:
+              type: string
+              description: "The flow that the job's run began with, if any"
+            name:
+              type: string
+              description: The name of the schedule or flow
+            timezone:
+              type: string
+              description: "The time zone of the schedule, if any"
+          required:
+            - flowId
+            - name
+            - timezone
+          additionalProperties: {}
+          description: "In an overview, and in events with latestRuns"
         schedule:
           type: string
           description: The schedule that started the job or its original
@@ -4132,6 +4165,27 @@ components:
         rerunOf:
           type: string
           description: The job that this job reruns
+        newerRun:
+          type: string
+          description: "The latest run of this job, if that is another job"
+        origin:
+          type: object
+          properties:
+            flowId:
+              type: string
+              description: "The flow that the job's run began with, if any"
+            name:
+              type: string
+              description: The name of the schedule or flow
+            timezone:
+              type: string
+              description: "The time zone of the schedule, if any"
+          required:
+            - flowId
+            - name
+            - timezone
+          additionalProperties: {}
+          description: "In an overview, and in events with latestRuns"
         schedule:
           type: string
           description: The schedule that started the job or its original
@@ -5460,6 +5514,24 @@ components:
           type: string
           format: date-time
           pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+        scheduledAt:
+          type: string
+          format: date-time
+          pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+          description: The time that a scheduled run stands for
+        timezone:
+          type: string
+          description: The time zone of its schedule
+        startedAt:
+          type: string
+          format: date-time
+          pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+          description: "The first start of its jobs, while they are stored"
+        finishedAt:
+          type: string
+          format: date-time
+          pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+          description: The last end of its jobs
       required:
         - id
         - name
@@ -6377,6 +6449,19 @@ components:
               flowState:
                 type: string
                 description: "The state of the run's flow, if it has one"
+              flow:
+                type: string
+                description: "The run's newest flow"
+              startedAt:
+                type: string
+                format: date-time
+                pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+                description: "The first start of its jobs, while they are stored"
+              finishedAt:
+                type: string
+                format: date-time
+                pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+                description: The last end of its jobs
             required:
               - at
               - outcome
@@ -6640,6 +6725,19 @@ components:
               flowState:
                 type: string
                 description: "The state of the run's flow, if it has one"
+              flow:
+                type: string
+                description: "The run's newest flow"
+              startedAt:
+                type: string
+                format: date-time
+                pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+                description: "The first start of its jobs, while they are stored"
+              finishedAt:
+                type: string
+                format: date-time
+                pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+                description: The last end of its jobs
             required:
               - at
               - outcome
@@ -7769,6 +7867,24 @@ components:
                     - node
                     - failed
                   additionalProperties: {}
+              slowest:
+                type: object
+                properties:
+                  jobId:
+                    type: string
+                  index:
+                    type: number
+                  item:
+                    type: string
+                  durationMillis:
+                    type: number
+                required:
+                  - jobId
+                  - index
+                  - item
+                  - durationMillis
+                additionalProperties: {}
+                description: "For an array: the element that ran longest"
             required:
               - id
               - name

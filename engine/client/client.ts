@@ -157,6 +157,8 @@ export type WatchOptions = {
   readonly wholeArrays?: boolean;
   /** Only the elements of this array. */
   readonly array?: string;
+  /** Rows name their newer run, and `array` includes the elements of its reruns. */
+  readonly latestRuns?: boolean;
 };
 
 /** A running watch. It reconnects to other nodes automatically and resumes where it left off. */

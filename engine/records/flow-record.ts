@@ -1,11 +1,19 @@
 import type { FlowInfo, FlowStep } from "../../proto/gen/nl/v1/flows.ts";
 import type { FlowRecord, StepRecord } from "./flow-schema.ts";
-import { jobRecord } from "./job-record.ts";
+import { jobRecord, knownTimes } from "./job-record.ts";
 
-export const flowRecord = ({ principal, submittedAt, ...flow }: FlowInfo): FlowRecord => ({
+export const flowRecord = ({
+  principal,
+  submittedAt,
+  scheduledAt,
+  startedAt,
+  finishedAt,
+  ...flow
+}: FlowInfo): FlowRecord => ({
   ...flow,
   by: principal,
   submittedAt: new Date(submittedAt).toISOString(),
+  ...knownTimes({ scheduledAt, startedAt, finishedAt }),
 });
 
 export const stepRecord = ({

@@ -14,6 +14,10 @@ export const flow = z
     rerunOf: text.describe("For a partial rerun, the flow whose other steps it keeps"),
     by: text,
     submittedAt: time,
+    scheduledAt: time.describe("The time that a scheduled run stands for").exactOptional(),
+    timezone: text.describe("The time zone of its schedule").optional(),
+    startedAt: time.describe("The first start of its jobs, while they are stored").exactOptional(),
+    finishedAt: time.describe("The last end of its jobs").exactOptional(),
   })
   .meta({ id: "Flow" });
 

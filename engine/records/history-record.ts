@@ -61,10 +61,11 @@ export const timelineRecord = (timeline: GetTimelineResponse): TimelineRecord =>
   ...timeline,
   since: isoTime(timeline.since),
   until: isoTime(timeline.until),
-  rows: timeline.rows.map(({ jobId, name, state, spans }) => ({
+  rows: timeline.rows.map(({ jobId, name, state, spans, slowest }) => ({
     id: jobId,
     name,
     state,
+    ...(slowest && { slowest }),
     spans: spans.map(({ kind, from, to, nodeId, failed }) => ({
       kind,
       from: isoTime(from),

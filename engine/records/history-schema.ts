@@ -70,13 +70,24 @@ const span = z.strictObject({
   failed: boolean,
 });
 
+const timelineRow = z.strictObject({
+  id: text,
+  name: text,
+  state,
+  spans: z.array(span),
+  slowest: z
+    .strictObject({ jobId: text, index: number, item: text, durationMillis: number })
+    .describe("For an array: the element that ran longest")
+    .exactOptional(),
+});
+
 const load = z.array(number).describe("The average number of jobs in each interval");
 
 export const timeline = z
   .strictObject({
     since: time,
     until: time,
-    rows: z.array(z.strictObject({ id: text, name: text, state, spans: z.array(span) })),
+    rows: z.array(timelineRow),
     total: number.describe("The number of jobs in the period; the longest have a row"),
     nodes: z.array(z.strictObject({ node: text, running: load })),
     waiting: load,

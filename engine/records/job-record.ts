@@ -21,6 +21,8 @@ export function jobRecord(job: Job): JobRecord {
     detail: job.detail,
     waitingFor: job.waitingFor,
     ...linksOf(job),
+    ...(job.newerRun === undefined ? {} : { newerRun: job.newerRun }),
+    ...(job.origin === undefined ? {} : { origin: job.origin }),
     ...scheduleOf(job),
     ...(job.used === undefined ? {} : { used: usedRecord(job.used) }),
     ...pastStateOf(job),
@@ -70,6 +72,16 @@ const usedRecord = (used: MeasuredUse) => ({
   cpuTimeMillis: used.cpuTimeMillis ?? null,
   throttledMillis: used.throttledMillis ?? null,
 });
+
+/** The times that are known, in ISO 8601. */
+export const knownTimes = <Key extends string>(
+  times: Readonly<Record<Key, number | undefined>>,
+): { [One in Key]?: string } =>
+  Object.fromEntries(
+    Object.entries<number | undefined>(times).flatMap(([key, millis]) =>
+      millis === undefined ? [] : [[key, new Date(millis).toISOString()]],
+    ),
+  ) as { [One in Key]?: string };
 
 export const timeOrNull = (millis: number): string | null =>
   millis === 0 ? null : new Date(millis).toISOString();

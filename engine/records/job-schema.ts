@@ -1,5 +1,5 @@
 import { z } from "zod";
-import type { ArrayProgress, Attempt, MeasuredUse } from "../../proto/gen/nl/v1/jobs.ts";
+import type { ArrayProgress, Attempt, JobOrigin, MeasuredUse } from "../../proto/gen/nl/v1/jobs.ts";
 import { jobFileSchema } from "../documents/jobs/job-file-schema.ts";
 import { JOB_STATES } from "../model/run-facts.ts";
 import { jobUsage } from "./live-usage-schema.ts";
@@ -47,6 +47,12 @@ const elements = z.strictObject({
   cancelled: number,
 } satisfies ShapeOf<ArrayProgress>);
 
+const origin = z.strictObject({
+  flowId: text.describe("The flow that the job's run began with, if any"),
+  name: text.describe("The name of the schedule or flow"),
+  timezone: text.describe("The time zone of the schedule, if any"),
+} satisfies ShapeOf<JobOrigin>);
+
 const definition = jobFileSchema("publish").meta({
   id: "JobDefinition",
   description: "The job as a job file, without default values",
@@ -68,6 +74,8 @@ const jobFields = z.strictObject({
   waitingFor: text.describe("Why a pending job is waiting"),
   flow: text.describe("The flow that the job belongs to").exactOptional(),
   rerunOf: text.describe("The job that this job reruns").exactOptional(),
+  newerRun: text.describe("The latest run of this job, if that is another job").exactOptional(),
+  origin: origin.describe("In an overview, and in events with latestRuns").exactOptional(),
   schedule: text.describe("The schedule that started the job or its original").exactOptional(),
   stateThen: oneOf(["pending", "running"]).optional().describe("In a list for a past time"),
   nodeThen: text.optional().describe("Empty if it was pending, or is an array"),

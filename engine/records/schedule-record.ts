@@ -1,5 +1,5 @@
 import type { Backfill, Schedule, ScheduleFiring } from "../../proto/gen/nl/v1/schedules.ts";
-import { timeOrNull } from "./job-record.ts";
+import { knownTimes, timeOrNull } from "./job-record.ts";
 import type { BackfillRecord, FiringRecord, ScheduleRecord } from "./schedule-schema.ts";
 
 /** A schedule. Its jobs' specs are included only when a single schedule is requested. */
@@ -46,6 +46,8 @@ export const firingRecord = (firing: ScheduleFiring): FiringRecord => ({
   detail: firing.detail,
   jobs: firing.jobs.map(({ id, state }) => ({ id, state })),
   flowState: firing.flowState,
+  ...(firing.flowId === undefined ? {} : { flow: firing.flowId }),
+  ...knownTimes({ startedAt: firing.startedAt, finishedAt: firing.finishedAt }),
 });
 
 export const backfillRecord = (backfill: Backfill): BackfillRecord => ({

@@ -8,6 +8,9 @@ const firing = z.strictObject({
   detail: text,
   jobs: z.array(z.strictObject({ id: text, state: text })),
   flowState: text.describe("The state of the run's flow, if it has one"),
+  flow: text.describe("The run's newest flow").exactOptional(),
+  startedAt: time.describe("The first start of its jobs, while they are stored").exactOptional(),
+  finishedAt: time.describe("The last end of its jobs").exactOptional(),
 });
 
 const parameter = z.strictObject({

@@ -14,7 +14,7 @@ import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import { isJobId, type JobId } from "../../model/ids.ts";
 import { mayAccess } from "../../security/ownership.ts";
 import { idsOf, rejectFlowIds } from "../../state/access/id-owners.ts";
-import type { ClusterView, Job } from "../../state/cluster-state.ts";
+import type { ClusterView } from "../../state/cluster-state.ts";
 import type { SubmittedFlow } from "../../state/command.ts";
 import type { DefaultValues } from "../../state/defaults/job-defaults.ts";
 import { bindFlow, type NamedSpec } from "../../state/flows/bind-flow.ts";
@@ -41,12 +41,13 @@ import { authorOf, type Caller, rejectUnlessOwner } from "../pipeline/caller.ts"
 import type { ApiContext } from "../pipeline/context.ts";
 import { proposeOne } from "../pipeline/propose.ts";
 import { readView } from "../pipeline/read.ts";
-import type { CurrentRuns } from "../reruns/current-runs.ts";
+import { mergedProgress } from "../reruns/latest-row.ts";
 import { stepRuns } from "../reruns/latest-runs.ts";
 import { lastContinuations, latestFlowState, latestSteps } from "../reruns/latest-steps.ts";
 import { mayUseAll } from "../secrets/secrets.ts";
 import { rejectJobCount } from "./dependency-error.ts";
 import { flowRejection } from "./flow-rejection.ts";
+import { flowTimes } from "./flow-times.ts";
 import { planRerun, wholeOf } from "./plan-rerun.ts";
 
 type Submitting = Promise<Result<SubmitFlowResponse, NlError>>;
@@ -234,16 +235,10 @@ function stepMessages(context: ApiContext, caller: Caller, flow: Flow): FlowStep
         : specOf(own.spec).after.map(({ job: id }) => flow.jobs[members.get(id) ?? -1]?.name ?? id);
     const message = {
       ...jobMessage(job, view, whyWaiting(context).inWords(job.id)),
-      ...(runs !== null && runs.all.length > 1 && mergedProgress(runs, job)),
+      ...(runs !== null && mergedProgress(runs, job)),
     };
     return { name, job: redactJob(caller, job, message), after, isFinally, allowFailure };
   });
-}
-
-/** A partial rerun of an array is shown with the elements that it keeps. */
-function mergedProgress({ state, progress }: CurrentRuns, job: Job): Partial<JobMessage> {
-  const differs = isJobFinished(job) && state !== job.state;
-  return { elements: progress, ...(differs && { state, reason: "elements", detail: "" }) };
 }
 
 export function infoOf(view: ClusterView, flow: Flow): FlowInfo {
@@ -262,6 +257,7 @@ export function infoOf(view: ClusterView, flow: Flow): FlowInfo {
     principal,
     schedule,
     state: latestFlowState(view, flow, steps),
+    ...flowTimes(view, flow),
     counts,
     failedStep: failedStep(view, flow, steps)?.name ?? "",
     timedOut: progress?.timedOut ?? false,

@@ -29,6 +29,17 @@ export function durationOf({ run }: Job, now: number): number | undefined {
   return Math.max(0, (run.finishedAt ?? now) - run.startedAt);
 }
 
+type RunTimes = { readonly startedAt?: number; readonly finishedAt?: number };
+
+/** The first start of the jobs and, once all have finished, their last end. */
+export function runTimes(jobs: readonly Job[]): RunTimes {
+  const starts = jobs.flatMap(({ run }) => run?.startedAt ?? []);
+  if (starts.length === 0) return {};
+  const startedAt = Math.min(...starts);
+  if (!jobs.every(isJobFinished)) return { startedAt };
+  return { startedAt, finishedAt: Math.max(...jobs.map(({ run }) => run?.finishedAt ?? 0)) };
+}
+
 /** An attempt that its node declined was not a try. */
 export function retriesOf(view: ClusterView, { id, state, run }: Job): number {
   if (run === null || run.attempt <= 1) return 0;

@@ -20,6 +20,8 @@ import { whyWaiting } from "../jobs/why-waiting.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { readView } from "../pipeline/read.ts";
+import { latestRow } from "../reruns/latest-row.ts";
+import { RunFinder } from "../reruns/latest-runs.ts";
 import { history } from "./job-history.ts";
 import { overview } from "./overview.ts";
 import { DAY_MILLIS, periodOf } from "./period.ts";
@@ -90,7 +92,8 @@ export function* getOverview(
     const current = view.jobs.get(job.id);
     if (current === undefined) return undefined;
     const waitingFor = whyWaiting(context).inWords(job.id);
-    return redactJob(caller, job, { ...jobSummaryMessage(current, view), waitingFor });
+    const latest = latestRow(view, current, new RunFinder(view));
+    return redactJob(caller, job, { ...jobSummaryMessage(current, view), ...latest, waitingFor });
   });
   return ok(answer);
 }

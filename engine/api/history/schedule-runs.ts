@@ -43,20 +43,17 @@ function runMessage(
   { schedule, firing }: { readonly schedule: Schedule; readonly firing: ScheduleFiring },
   now: number,
 ): ScheduleRun {
-  const { instant, outcome, detail, flowState } = firing;
+  const { instant, outcome, detail, flowState, flowId = "", startedAt, finishedAt = now } = firing;
   const jobs = firing.jobs.flatMap(({ id }) => view.jobs.get(id as JobId) ?? []);
   const run = runsAt(view, schedule, instant as UnixMillis).at(-1);
   const stateOfJobs = run?.state ?? (firing.jobs.length === 1 ? firing.jobs[0]?.state : "");
-  const starts = jobs.flatMap((job) => job.run?.startedAt ?? []);
-  const ends = jobs.map((job) => job.run?.finishedAt ?? now);
-  const isKnown = starts.length > 0 && jobs.length === firing.jobs.length;
   return {
     scheduledAt: instant,
     outcome,
     detail,
     state: outcome === "started" ? flowState || stateOfJobs || "expired" : "",
-    flowId: jobs.findLast(({ links }) => links?.flow)?.links?.flow ?? "",
-    durationMillis: isKnown ? Math.max(0, Math.max(...ends) - Math.min(...starts)) : undefined,
+    flowId,
+    durationMillis: startedAt === undefined ? undefined : Math.max(0, finishedAt - startedAt),
     steps: jobs.map((job) => ({
       name: stepName(view, schedule, job),
       jobId: job.id,

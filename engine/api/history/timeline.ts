@@ -5,15 +5,17 @@ import {
   type TimeSpan,
 } from "../../../proto/gen/nl/v1/history.ts";
 import { patternTest } from "../../lib/text-pattern.ts";
+import type { JobId } from "../../model/ids.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
-import type { Flow } from "../../state/flows/flow.ts";
+import type { Flow, FlowMember } from "../../state/flows/flow.ts";
 import { type Step, stepDependencies } from "../../state/flows/flow-progress.ts";
-import { stepsOf } from "../../state/flows/flow-state.ts";
-import { isElement } from "../../state/flows/job-relations.ts";
 import { deletedStepOutcome, infoOf } from "../flows/flows.ts";
+import { stepRuns } from "../reruns/latest-runs.ts";
+import { latestSteps } from "../reruns/latest-steps.ts";
+import { ArrayRow, slowestElement } from "./array-row.ts";
 import { displayState, isArray, spansOf } from "./job-times.ts";
 import { Buckets, type Period } from "./period.ts";
-import { mapInSlices, recordCount, type Sliced, scanJobs } from "./slices.ts";
+import { mapInSlices, recordCount, SLICE_RECORDS, type Sliced, scanJobs } from "./slices.ts";
 import { jobName } from "./spec-texts.ts";
 import { TopList } from "./top-list.ts";
 
@@ -24,7 +26,7 @@ const SPANS_MAX = 40;
 
 type Request = Omit<GetTimelineRequest, "flow"> & { readonly now: number };
 
-/** The load of each node in a period, and the jobs that took longest in it. */
+/** The load of each node in a period, and the jobs and arrays that took longest in it. */
 export function* periodTimeline(view: ClusterView, request: Request): Sliced<GetTimelineResponse> {
   const { since, until, now, name, nodeId, buckets } = request;
   const fits = patternTest(name);
@@ -39,25 +41,43 @@ export function* periodTimeline(view: ClusterView, request: Request): Sliced<Get
   };
   const isVisible = (span: TimeSpan): boolean =>
     span.from < until && span.to >= since && (nodeId === "" || span.nodeId === nodeId);
+  const arrays = new Map<JobId, ArrayRow>();
+  const rowFor = (array: JobId): ArrayRow => {
+    const row = arrays.get(array) ?? new ArrayRow();
+    arrays.set(array, row);
+    return row;
+  };
   // A job of any age may have run in the period, so the scan cannot stop early.
   yield* scanJobs(view, (job) => {
     if (!overlaps(job, request) || isArray(job) || (name !== "" && !fits(jobName(job))))
       return true;
-    let millis: number | null = null;
-    for (const span of spansOf(view, job, now)) {
-      if (!isVisible(span)) continue;
-      loadOf(span).cover(span.from, span.to);
-      millis = (millis ?? 0) + Math.min(span.to, until) - Math.max(span.from, since);
-    }
-    if (millis !== null) longest.add(job, millis);
+    const spans = spansOf(view, job, now).filter(isVisible);
+    if (spans.length === 0) return true;
+    for (const span of spans) loadOf(span).cover(span.from, span.to);
+    const array = job.links?.array ?? "";
+    if (array === "") longest.add(job, millisWithin(request, spans));
+    else rowFor(array).add(job, spans, now);
     return true;
   });
-  const rows = yield* mapInSlices(longest.items(), recordCount, (job) => ({
-    jobId: job.id,
-    name: isElement(job) ? `${jobName(job)}/${job.links?.index}` : jobName(job),
-    state: displayState(job),
-    spans: spansOf(view, job, now).filter(isVisible).slice(-SPANS_MAX),
-  }));
+  yield* mapInSlices(
+    arrays,
+    () => 1,
+    ([id, row]) => {
+      const job = view.jobs.get(id);
+      if (job !== undefined) longest.add(job, millisWithin(request, row.spans(false)));
+    },
+  );
+  const rows = yield* mapInSlices(longest.items(), recordCount, (job) => {
+    const array = arrays.get(job.id);
+    const spans = array?.spans(job.state === "failed") ?? spansOf(view, job, now).filter(isVisible);
+    return {
+      jobId: job.id,
+      name: jobName(job),
+      state: displayState(job),
+      spans: spans.slice(-SPANS_MAX),
+      slowest: array?.slowest(),
+    };
+  });
   const loads = yield* mapInSlices(
     [...nodes].sort(([a], [b]) => a.localeCompare(b, "en", { numeric: true })),
     () => buckets || ROWS_DEFAULT,
@@ -75,32 +95,31 @@ export function* periodTimeline(view: ClusterView, request: Request): Sliced<Get
 const overlaps = ({ submittedAt, run }: Job, { since, until }: Period): boolean =>
   submittedAt < until && (run?.finishedAt ?? since) >= since;
 
+const millisWithin = ({ since, until }: Period, spans: readonly TimeSpan[]): number =>
+  spans.reduce((sum, { from, to }) => sum + Math.min(to, until) - Math.max(from, since), 0);
+
 const startOf = ({ spans }: TimelineRow): number =>
   (spans.find(({ kind }) => kind === "running") ?? spans.at(-1))?.from ?? 0;
 
-/** Every step of a flow, over the whole time of the flow. */
+/** The latest run of every step of a flow, over the whole time of the flow. */
 export function* flowTimeline(
   view: ClusterView,
   flow: Flow,
   now: number,
 ): Sliced<GetTimelineResponse> {
   const info = infoOf(view, flow);
-  const steps = stepsOf(view, flow);
-  const members = flow.jobs.map((member, at) => ({
-    ...member,
-    step: steps[at] as Step,
-    job: view.jobs.get(member.jobId),
-  }));
-  const rows = yield* mapInSlices(
-    members,
-    ({ job, step }) => (job === undefined ? 1 : recordCount(job)) + stepDependencies(step).length,
-    ({ name, jobId, job, step }) => {
-      const { state, reason } = deletedStepOutcome(view, jobId, step);
-      // A partial rerun keeps steps that ran in an earlier flow.
-      const spans = job?.links?.flow === flow.id ? spansOf(view, job, now).slice(-SPANS_MAX) : [];
-      return { jobId, name, state: reason || state, spans };
-    },
-  );
+  const steps = latestSteps(view, flow);
+  const rows: TimelineRow[] = [];
+  let records = 0;
+  for (const [at, member] of flow.jobs.entries()) {
+    const step = steps[at] as Step;
+    const job = view.jobs.get(member.jobId);
+    rows.push(yield* stepRow(view, { ...member, flow, step }, now));
+    records += (job === undefined ? 1 : recordCount(job)) + stepDependencies(step).length;
+    if (records < SLICE_RECORDS) continue;
+    records = 0;
+    yield;
+  }
   const end = Math.max(...rows.map(({ spans }) => spans.at(-1)?.to ?? 0), flow.submittedAt + 1);
   return {
     since: flow.submittedAt,
@@ -112,6 +131,27 @@ export function* flowTimeline(
     flow: info,
     criticalPath: criticalPath(steps, rows),
     index: view.appliedIndex,
+  };
+}
+
+function* stepRow(
+  view: ClusterView,
+  { name, jobId, flow, step }: FlowMember & { readonly flow: Flow; readonly step: Step },
+  now: number,
+): Sliced<TimelineRow> {
+  const { state, reason } = deletedStepOutcome(view, jobId, step);
+  const runs = stepRuns(view, flow, jobId);
+  if (runs === null) return { jobId, name, state: reason || state, spans: [] };
+  // A partial rerun keeps steps and elements that ran before it.
+  const own = runs.all.filter(({ links, submittedAt }) =>
+    links?.flow ? links.flow === flow.id : submittedAt >= flow.submittedAt,
+  );
+  return {
+    jobId: runs.latest.id,
+    name,
+    state: runs.latest.id === jobId && runs.all.length === 1 ? reason || state : runs.state,
+    spans: own.flatMap((job) => spansOf(view, job, now)).slice(-SPANS_MAX),
+    slowest: own.length === 0 ? undefined : yield* slowestElement(view, runs, now),
   };
 }
 

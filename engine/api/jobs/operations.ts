@@ -104,6 +104,7 @@ export const JOB_OPERATIONS: readonly Operation[] = [
       flow: z.string().default("").describe("jobs of the flow with this id"),
       array: z.string().default("").describe("elements of the array with this id"),
       deadLetters: flag.default(false).describe("jobs in the dead-letter queue"),
+      latestRuns: flag.default(false).describe("only the latest run of each step and element"),
       limit: count(PAGE_MAX).default(100),
       cursor: z.string().default("").describe("nextCursor of the previous page"),
       stale,
@@ -123,6 +124,7 @@ export const JOB_OPERATIONS: readonly Operation[] = [
       flow: query.flow,
       array: query.array,
       deadLetters: query.deadLetters,
+      latestRuns: query.latestRuns,
     }),
     response: z.looseObject({
       jobs: z.array(job),

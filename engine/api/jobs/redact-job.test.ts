@@ -6,6 +6,7 @@ import { encodeSpec } from "../../state/jobs/spec-codec.ts";
 import { nodeInfo, reportOf, specWith } from "../../state/testing/test-cluster.ts";
 import { FakeNode } from "../testing/fake-node.ts";
 import { jobRow } from "../watch/frames.ts";
+import { WatchedRuns } from "../watch/watched-runs.ts";
 import { getJob } from "./get-job.ts";
 import { submitJob } from "./submit/submit-job.ts";
 import { waitAny } from "./wait-any.ts";
@@ -54,7 +55,9 @@ test.each<[string, Role, boolean]>([
 
 test.each([true, false])("a watch, which users share, has no paths (%#)", async (isDetailed) => {
   const { view } = (await failedWithHint()).context.replica;
-  const source = { view, contacts: new Map(), shows: () => true, waitingFor: () => "", isDetailed };
+  const all = { jobs: true, nodes: false, events: false, jobId: null, array: null };
+  const runs = new WatchedRuns(view, { ...all, wholeArrays: false, latestRuns: true });
+  const source = { view, contacts: new Map(), runs, waitingFor: () => "", isDetailed };
 
   const rows = JSON.stringify([...view.jobs.values()].map((job) => jobRow(source, job)));
 

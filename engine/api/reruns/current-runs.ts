@@ -1,5 +1,6 @@
 import type { ArrayProgress } from "../../../proto/gen/nl/v1/jobs.ts";
 import { expiredElement } from "../../state/arrays/displaced-elements.ts";
+import { indexesOf } from "../../state/arrays/element-id.ts";
 import type { ClusterView, Job, JobState } from "../../state/cluster-state.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
@@ -82,4 +83,21 @@ export class CurrentRuns {
     }
     return { total, created: Math.min(created, total), ...counts };
   }
+}
+
+/** For each index, the element of the newest run that has created one. `runs` is oldest first. */
+export function* newestElements(view: ClusterView, runs: readonly Job[]): Iterable<Job> {
+  const seen = new Set<number>();
+  for (const run of runs.toReversed()) {
+    for (const index of createdIndexes(run)) {
+      const element = seen.has(index) ? undefined : view.element(run.id, index);
+      seen.add(index);
+      if (element !== undefined) yield element;
+    }
+  }
+}
+
+function createdIndexes({ spec, links }: Job): readonly number[] {
+  const array = links?.elements ? specOf(spec).array : null;
+  return array === null ? [] : indexesOf(array).slice(0, links?.elements?.created);
 }

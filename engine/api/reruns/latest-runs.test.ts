@@ -13,9 +13,15 @@ import { job, specWith, TestCluster } from "../../state/testing/test-cluster.ts"
 import { infoOf } from "../flows/flows.ts";
 import { planRerun } from "../flows/plan-rerun.ts";
 import { RunGroup } from "../history/run-group.ts";
+import type { Sliced } from "../history/slices.ts";
+import { flowTimeline, periodTimeline } from "../history/timeline.ts";
 import { jobMatcher } from "../jobs/job-matcher.ts";
 import { rerunSpec } from "../jobs/rerun-job.ts";
-import { newerRun, originalFlow, ownRuns } from "./latest-runs.ts";
+import { lastRevisionAt } from "../watch/revision.ts";
+import { SnapshotWalk } from "../watch/snapshot.ts";
+import { WatchedRuns } from "../watch/watched-runs.ts";
+import { isCurrentFailure } from "./latest-row.ts";
+import { newerRun, originalFlow, ownRuns, RunFinder } from "./latest-runs.ts";
 import { lastContinuations } from "./latest-steps.ts";
 
 const FLOW = job(100);
@@ -41,11 +47,13 @@ class Pipeline extends TestCluster {
   stored = (id: JobId): Job => this.state.jobs.get(id) ?? expect.unreachable();
   flow = (id = FLOW) => flowById(this.state, id) ?? expect.unreachable();
 
-  exit(jobId: JobId, exitCode: number): void {
+  exit(jobId: JobId, exitCode: number, millis = 0): void {
     const assignment = { jobId, number: 1, nodeId: this.node(1).id, cause: "first" } as const;
     this.change({ kind: "assign-attempts", assignments: [assignment] });
     const attempt = this.state.attemptsOf(jobId)[0] ?? expect.unreachable();
-    this.reportAttempt(attempt, { end: "exited", exitCode });
+    const startedAt = this.now;
+    this.wait(millis);
+    this.reportAttempt(attempt, { end: "exited", exitCode, startedAt, finishedAt: this.now });
   }
 
   rerun(rerunOf: JobId, number: number, principal = "user/alice"): void {
@@ -182,5 +190,102 @@ describe("after one of two failed elements is rerun", () => {
     }
 
     expect(group.counts.flaky).toBe(2);
+  });
+});
+
+describe("tables and timelines", () => {
+  const ROWS = { jobs: true, nodes: false, events: false, jobId: null, latestRuns: true };
+  const JOBS = { ...ROWS, wholeArrays: true, array: null };
+
+  function whole<T>(work: Sliced<T>): T {
+    for (let slice = work.next(); ; slice = work.next()) if (slice.done) return slice.value;
+  }
+
+  /** Elements 1 and 2 have failed, and a slow rerun of 1 has completed. */
+  function repaired(): Pipeline {
+    const cluster = new Pipeline(THREE, [0, 1, 1]);
+    cluster.rerun(elementId(LOAD, 1), 1);
+    cluster.exit(elementId(job(1), 1), 0, 9_000);
+    return cluster;
+  }
+
+  test("a rerun changes the row of its original, and counts the elements that it keeps", () => {
+    const { state, stored } = repaired();
+    const runs = new WatchedRuns(state, JOBS);
+    const origin = { flowId: FLOW, name: "etl", timezone: "" };
+
+    expect([...runs.withAffected(new Set([job(1)]))]).toEqual([job(1), LOAD]);
+    expect(runs.fields(stored(LOAD))).toEqual({ origin, newerRun: job(1) });
+    expect(runs.fields(stored(job(1)))).toMatchObject({
+      origin,
+      state: "failed",
+      elements: { total: 3, completed: 2, failed: 1 },
+    });
+    expect(new WatchedRuns(state, { ...JOBS, latestRuns: false }).fields(stored(LOAD))).toEqual({});
+  });
+
+  test("the steps of a partial rerun belong to the run that it continues", () => {
+    const cluster = repaired();
+
+    const [load] = cluster.rerunFailed(job(200));
+
+    const fields = new WatchedRuns(cluster.state, JOBS).fields(cluster.stored(load?.jobId ?? LOAD));
+    expect(fields.origin?.flowId).toBe(FLOW);
+  });
+
+  test("a watch of an array starts with the latest run of each element", () => {
+    const { state: view } = repaired();
+    const filter = { ...ROWS, wholeArrays: false, array: job(1) };
+    const revision = lastRevisionAt(view.appliedIndex);
+    const runs = new WatchedRuns(view, filter);
+    const source = { view, runs, contacts: new Map(), isDetailed: false, waitingFor: () => "" };
+
+    const { kind } = new SnapshotWalk({ view, filter, finishedLimit: 0, revision }).next(
+      source,
+    ).message;
+
+    expect(kind?.$case === "snapshot" && kind.value.jobs.map(({ id }) => id)).toEqual([
+      elementId(LOAD, 2),
+      elementId(job(1), 1),
+      elementId(LOAD, 0),
+    ]);
+  });
+
+  test("a failure counts once, and no longer when all of it has been rerun", () => {
+    const cluster = repaired();
+    const failures = () =>
+      [LOAD, job(1), job(2)].filter((id) => {
+        const found = cluster.state.jobs.get(id);
+        return found && isCurrentFailure(cluster.state, found, new RunFinder(cluster.state));
+      });
+    const before = failures();
+
+    cluster.rerun(LOAD, 2);
+    cluster.exit(elementId(job(2), 2), 0);
+
+    expect([before, failures()]).toEqual([[job(1)], []]);
+  });
+
+  test("the timeline of a flow has the latest run of a step", () => {
+    const cluster = new Pipeline({}, [1]);
+    cluster.rerun(LOAD, 1);
+    cluster.exit(job(1), 0, 9_000);
+
+    const [load] = whole(flowTimeline(cluster.state, cluster.flow(), cluster.now)).rows;
+
+    expect(load).toMatchObject({ jobId: job(1), state: "completed" });
+    expect(load?.spans.at(-1)).toMatchObject({ kind: "running", failed: false });
+  });
+
+  test("an array is one row of a timeline, which names its slowest element", () => {
+    const { state, flow, now } = repaired();
+    const period = { since: 0, until: now + 1, now, limit: 0, buckets: 1, name: "", nodeId: "" };
+
+    const [step] = whole(flowTimeline(state, flow(), now)).rows;
+    const { rows } = whole(periodTimeline(state, period));
+
+    expect(step).toMatchObject({ state: "failed", slowest: { jobId: elementId(job(1), 1) } });
+    expect(rows.map(({ jobId }) => jobId).sort()).toEqual([LOAD, job(1)].sort());
+    expect(rows.find(({ jobId }) => jobId === job(1))?.slowest).toEqual(step?.slowest);
   });
 });

@@ -32,15 +32,40 @@ export function ownRuns(view: ClusterView, job: Job): CurrentRuns {
 }
 
 /** The latest run of a job or an element, if that is another job. */
-export function newerRun(view: ClusterView, job: Job): Job | undefined {
-  const whole = isElement(job) ? view.jobs.get(job.links?.array as JobId) : job;
-  if (whole === undefined) return undefined;
-  const chain = ancestry(view, whole.id, () => true);
-  const runs = descendants(view, chain, (run) => mayAccess(job, run));
-  const index = job.links?.index ?? 0;
-  const run = whole === job ? runs.at(-1) : runs.findLast((one) => hasIndex(one, index));
-  if (run === undefined || run.id === whole.id) return undefined;
-  return whole === job ? run : (view.element(run.id, index) ?? run);
+export const newerRun = (view: ClusterView, job: Job): Job | undefined =>
+  new RunFinder(view).newer(job);
+
+/** Finds the other runs of many jobs in one state of the view, and walks each chain only once. */
+export class RunFinder {
+  readonly #view: ClusterView;
+  readonly #known = new Map<JobId, readonly Job[]>();
+
+  constructor(view: ClusterView) {
+    this.#view = view;
+  }
+
+  /** All stored runs of a job that is not an element, oldest first. */
+  all(job: Job): readonly Job[] {
+    const known = this.#known.get(job.id);
+    if (known !== undefined) return known;
+    const chain = ancestry(this.#view, job.id, () => true);
+    const runs = descendants(this.#view, chain, (run) => mayAccess(job, run));
+    for (const { id } of runs) this.#known.set(id, runs);
+    return runs;
+  }
+
+  /** See `newerRun`. */
+  newer(job: Job): Job | undefined {
+    const whole = isElement(job) ? this.#view.jobs.get(job.links?.array as JobId) : job;
+    if (whole === undefined) return undefined;
+    const runs = this.all(whole);
+    const index = job.links?.index ?? 0;
+    const isCandidate = (run: Job): boolean =>
+      whole === job || run.id === whole.id || hasIndex(run, index);
+    const run = runs.findLast(isCandidate);
+    if (run === undefined || run.id === whole.id) return undefined;
+    return whole === job ? run : (this.#view.element(run.id, index) ?? run);
+  }
 }
 
 /** The flow of a job, or of the step that it reruns; empty if there is none. */

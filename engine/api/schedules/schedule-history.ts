@@ -5,6 +5,7 @@ import { flowById } from "../../state/flows/flow.ts";
 import { runsAt } from "../../state/schedules/runs.ts";
 import type { Firing, Schedule } from "../../state/schedules/schedule.ts";
 import { UNSTARTED_RUN } from "../../state/schedules/unstarted-run.ts";
+import { runTimes } from "../history/job-times.ts";
 import { latestFlowState } from "../reruns/latest-steps.ts";
 
 /** The latest `limit` scheduled times before `before`. */
@@ -57,23 +58,19 @@ export function firingMessage(
     id,
     state: (view.jobs.get(id) ?? view.expired(id))?.state ?? "",
   }));
-  const state = flowStateOf(view, ids);
-  if (isOriginal) return { instant, outcome, detail, jobs, flowState: state };
+  const stored = ids.flatMap((id) => view.jobs.get(id) ?? []);
+  const newestFirst = stored.toSorted((a, b) => b.submittedIndex - a.submittedIndex);
+  const facts = {
+    instant,
+    jobs,
+    flowId: newestFirst.find(({ links }) => links?.flow)?.links?.flow,
+    ...(stored.length === ids.length && runTimes(stored)),
+  };
+  // The states of the jobs do not show it: a flow completes in spite of skipped steps.
+  const flow = flowById(view, newestFirst[0]?.links?.flow ?? "");
+  const state = flow === undefined ? "" : latestFlowState(view, flow);
+  if (isOriginal) return { ...facts, outcome, detail, flowState: state };
   // A step that was rerun by itself is in no flow.
   const hasOwnState = state === "" && ids.length > 1 && run.state !== "expired";
-  return {
-    instant,
-    outcome: "started",
-    detail: "",
-    jobs,
-    flowState: hasOwnState ? run.state : state,
-  };
-}
-
-/** The states of the jobs do not show it: a flow completes in spite of skipped steps. */
-function flowStateOf(view: ClusterView, jobIds: Firing["jobIds"]): string {
-  const jobs = jobIds.flatMap((id) => view.jobs.get(id) ?? []);
-  const [newest] = jobs.sort((a, b) => b.submittedIndex - a.submittedIndex);
-  const flow = flowById(view, newest?.links?.flow ?? "");
-  return flow === undefined ? "" : latestFlowState(view, flow);
+  return { ...facts, outcome: "started", detail: "", flowState: hasOwnState ? run.state : state };
 }

@@ -14,6 +14,7 @@ import { usedBy } from "../usage/used-by.ts";
 import type { Change } from "./change-ring.ts";
 import type { PendingChanges } from "./pending-changes.ts";
 import { formatRevision, parseRevision, type Revision } from "./revision.ts";
+import type { WatchedRuns } from "./watched-runs.ts";
 
 /** Rows of one frame: about 150 KB at most. */
 export const FRAME_ROWS_MAX = 500;
@@ -37,8 +38,7 @@ export class SharedFrame {
 export type RowSource = {
   readonly view: ClusterView;
   readonly contacts: ReadonlyMap<NodeId, NodeContact>;
-  /** Jobs that have no row are left out. */
-  readonly shows: (job: Job) => boolean;
+  readonly runs: WatchedRuns;
   /** True if rows include attempts and the full spec, except values restricted to some readers. */
   readonly isDetailed: boolean;
   readonly waitingFor: (jobId: JobId) => string;
@@ -48,12 +48,16 @@ export function jobRow(source: RowSource, job: Job): WatchDelta["jobs"][number] 
   if (!source.isDetailed) {
     return withoutQuotes({
       ...jobSummaryMessage(job, source.view),
+      ...source.runs.fields(job),
       used: usedBy(job, source.view),
     });
   }
   const isWaiting = job.state === "pending" || job.state === "assigned";
   const waitingFor = isWaiting ? source.waitingFor(job.id) : "";
-  return withoutSecrets(jobMessage(job, source.view, waitingFor));
+  return withoutSecrets({
+    ...jobMessage(job, source.view, waitingFor),
+    ...source.runs.fields(job),
+  });
 }
 
 export function nodeRow(
@@ -87,10 +91,10 @@ export function deltaFrames(source: RowSource, pending: PendingChanges): readonl
     if (row !== undefined) deltaWithCapacity().nodes.push(row);
     else deltaWithCapacity().removedNodes.push(nodeId);
   }
-  for (const jobId of pending.jobs) {
+  for (const jobId of source.runs.withAffected(pending.jobs)) {
     const job = source.view.jobs.get(jobId);
     if (job === undefined) deltaWithCapacity().removedJobs.push(jobId);
-    else if (source.shows(job)) deltaWithCapacity().jobs.push(jobRow(source, job));
+    else if (source.runs.includes(job)) deltaWithCapacity().jobs.push(jobRow(source, job));
   }
   for (const change of pending.events) deltaWithCapacity().events.push(eventMessage(change));
   return deltas.map((value, i) => {

@@ -15,6 +15,8 @@ export type WatchFilter = {
   readonly wholeArrays: boolean;
   /** Watch only the elements of this array; null for any job. */
   readonly array: JobId | null;
+  /** Rows describe their reruns, and `array` includes the elements of its other current runs. */
+  readonly latestRuns?: boolean;
 };
 
 /** Whether a watch over many jobs has a row for this one. */

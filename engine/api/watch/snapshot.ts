@@ -1,11 +1,12 @@
 import type { WatchSnapshot } from "../../../proto/gen/nl/v1/watch.ts";
 import type { JobId, NodeId } from "../../model/ids.ts";
 import type { ClusterView, Job, JobCounts } from "../../state/cluster-state.ts";
-import { specOf } from "../../state/jobs/spec-of.ts";
 import { hasFinished } from "../jobs/get-job.ts";
+import { newestElements } from "../reruns/current-runs.ts";
 import { FRAME_ROWS_MAX, jobRow, nodeRow, type RowSource, SharedFrame } from "./frames.ts";
 import { isVisible, type WatchFilter } from "./pending-changes.ts";
 import type { Revision } from "./revision.ts";
+import { WatchedRuns } from "./watched-runs.ts";
 
 /** Maximum unfinished jobs in a snapshot; a client gets more through ListJobs. */
 const UNFINISHED_MAX = 10_000;
@@ -89,7 +90,7 @@ function chooseJobs(
   const { jobId, array } = filter;
   if (jobId !== null) return [jobId];
   const limit = Math.min(finishedLimit || FINISHED_DEFAULT, FINISHED_MAX);
-  if (array !== null) return firstElementIds(view, array, limit);
+  if (array !== null) return firstElementIds(view, new WatchedRuns(view, filter).arrays, limit);
   const chosen = new Set<JobId>();
   const choose = (job: Job | undefined): void => {
     if (job === undefined) return;
@@ -125,16 +126,11 @@ function* newestFinished(view: ClusterView): Iterable<Job> {
   }
 }
 
-/** If there are too many elements, failed and unfinished ones take priority. */
-function firstElementIds(view: ClusterView, array: JobId, limit: number): readonly JobId[] {
-  const job = view.jobs.get(array);
-  const elements = job?.links?.elements ?? null;
-  if (job === undefined || elements === null) return [];
-  const only = specOf(job.spec).array?.only ?? [];
+/** The newest element of each index. If there are too many, failed and unfinished ones are kept. */
+function firstElementIds(view: ClusterView, arrays: ReadonlySet<JobId>, limit: number): JobId[] {
+  const runs = [...arrays].flatMap((id) => view.jobs.get(id) ?? []);
   const [first, others]: [JobId[], JobId[]] = [[], []];
-  for (let position = 0; position < elements.created; position++) {
-    const element = view.element(array, only[position] ?? position);
-    if (element === undefined) continue;
+  for (const element of newestElements(view, runs)) {
     const isFirst = element.state === "failed" || !hasFinished(element);
     (isFirst ? first : others).push(element.id);
   }

@@ -10,9 +10,10 @@ import type { ApiContext } from "../pipeline/context.ts";
 import { draining } from "../pipeline/errors.ts";
 import { type Change, ChangeRing } from "./change-ring.ts";
 import { deltaFrames, type RowSource, SharedFrame } from "./frames.ts";
-import { isVisible, PendingChanges, type WatchFilter } from "./pending-changes.ts";
+import { PendingChanges, type WatchFilter } from "./pending-changes.ts";
 import { isAfter, lastRevisionAt, type Revision } from "./revision.ts";
 import { Subscriber, type WatchSink } from "./subscriber.ts";
+import { WatchedRuns } from "./watched-runs.ts";
 
 /** The number of changes kept for readers that reconnect. */
 const RING_CAPACITY = 10_000;
@@ -276,7 +277,7 @@ export class WatchHub {
     return {
       view: replica.view,
       contacts: digests.contacts(),
-      shows: (job) => filter.jobId !== null || isVisible(filter, job),
+      runs: new WatchedRuns(replica.view, filter),
       isDetailed: filter.jobId !== null,
       // Omits the queue position, which changes even when the job does not.
       waitingFor: (jobId) => why.of(jobId)?.words ?? "",

@@ -23,6 +23,9 @@ const QUERY = z.strictObject({
     .describe("number of finished jobs to include; default 1000"),
   wholeArrays: flag.default(false).describe("send each array as one row, without its elements"),
   array: z.string().default("").describe("only the elements of this array"),
+  latestRuns: flag
+    .default(false)
+    .describe("set newerRun; with array, include reruns, whose elements replace earlier ones"),
   since: z.string().default("").describe("resume after the event with this id"),
 });
 

@@ -6,6 +6,7 @@ import { resolveJob } from "../jobs/resolve-job.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { readView } from "../pipeline/read.ts";
+import { newerRun } from "../reruns/latest-runs.ts";
 import { parseRevision, type Revision } from "./revision.ts";
 import type { WatchSink } from "./subscriber.ts";
 import type { WatchHub, WatchSession } from "./watch-hub.ts";
@@ -38,6 +39,7 @@ export async function watch(
     wholeArrays,
     jobId: jobId.value,
     array: array.value,
+    latestRuns: request.latestRuns === true && !hasNewerRun(context, array.value),
   };
   return context.hub.subscribe(
     { filter, wantsStatus: status, finishedLimit, since: since.value },
@@ -49,6 +51,12 @@ export async function watch(
 function needsBarrier(context: ApiContext, request: WatchRequest, since: Revision | null): boolean {
   if (request.jobId !== "" || request.array !== "") return true;
   return (since?.index ?? 0) > context.replica.view.appliedIndex;
+}
+
+/** An earlier run can only be selected by its id, which shows its own elements. */
+function hasNewerRun({ replica: { view } }: ApiContext, array: JobId | null): boolean {
+  const job = array === null ? undefined : view.jobs.get(array);
+  return job !== undefined && newerRun(view, job) !== undefined;
 }
 
 function resolveWatchedJob(context: ApiContext, id: string): Result<JobId | null, NlError> {

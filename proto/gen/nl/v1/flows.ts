@@ -79,6 +79,14 @@ export interface FlowInfo {
   timedOut: boolean;
   /** For a partial rerun: the flow whose other steps it keeps. */
   rerunOf: string;
+  /** The time that a scheduled run stands for, and the time zone of its schedule. */
+  scheduledAt?: number | undefined;
+  timezone?:
+    | string
+    | undefined;
+  /** The first start and, once all have finished, the last end of its stored jobs, without kept steps. */
+  startedAt?: number | undefined;
+  finishedAt?: number | undefined;
 }
 
 export interface FlowInfo_CountsEntry {
@@ -571,6 +579,10 @@ function createBaseFlowInfo(): FlowInfo {
     failedStep: "",
     timedOut: false,
     rerunOf: "",
+    scheduledAt: undefined,
+    timezone: undefined,
+    startedAt: undefined,
+    finishedAt: undefined,
   };
 }
 
@@ -605,6 +617,18 @@ export const FlowInfo: MessageFns<FlowInfo> = {
     }
     if (message.rerunOf !== "") {
       writer.uint32(98).string(message.rerunOf);
+    }
+    if (message.scheduledAt !== undefined) {
+      writer.uint32(240).uint64(message.scheduledAt);
+    }
+    if (message.timezone !== undefined) {
+      writer.uint32(250).string(message.timezone);
+    }
+    if (message.startedAt !== undefined) {
+      writer.uint32(256).uint64(message.startedAt);
+    }
+    if (message.finishedAt !== undefined) {
+      writer.uint32(264).uint64(message.finishedAt);
     }
     return writer;
   },
@@ -705,6 +729,38 @@ export const FlowInfo: MessageFns<FlowInfo> = {
             message.rerunOf = reader.string();
             continue;
           }
+          case 30: {
+            if (tag !== 240) {
+              break;
+            }
+
+            message.scheduledAt = longToNumber(reader.uint64());
+            continue;
+          }
+          case 31: {
+            if (tag !== 250) {
+              break;
+            }
+
+            message.timezone = reader.string();
+            continue;
+          }
+          case 32: {
+            if (tag !== 256) {
+              break;
+            }
+
+            message.startedAt = longToNumber(reader.uint64());
+            continue;
+          }
+          case 33: {
+            if (tag !== 264) {
+              break;
+            }
+
+            message.finishedAt = longToNumber(reader.uint64());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -740,6 +796,10 @@ export const FlowInfo: MessageFns<FlowInfo> = {
     message.failedStep = object.failedStep ?? "";
     message.timedOut = object.timedOut ?? false;
     message.rerunOf = object.rerunOf ?? "";
+    message.scheduledAt = object.scheduledAt ?? undefined;
+    message.timezone = object.timezone ?? undefined;
+    message.startedAt = object.startedAt ?? undefined;
+    message.finishedAt = object.finishedAt ?? undefined;
     return message;
   },
 };

@@ -131,7 +131,7 @@ export interface GetTimelineResponse {
   until: number;
   /** The steps of the flow in order, or the jobs that took longest in the period, oldest first. */
   rows: TimelineRow[];
-  /** The number of jobs in the period, including those without a row. */
+  /** The number of jobs in the period, including those without a row. An array counts once. */
   total: number;
   /** Without a flow: the average number of jobs running on each node, and waiting, per interval. */
   nodes: NodeLoad[];
@@ -146,12 +146,22 @@ export interface GetTimelineResponse {
 
 export interface TimelineRow {
   jobId: string;
-  /** The step's name in a flow's timeline; otherwise the job's, with the index of an element. */
+  /** The step's name in a flow's timeline; otherwise the job's. An array is one row. */
   name: string;
   /** A job state, or "skipped". */
   state: string;
   /** Not cut to the period. Time spent waiting for dependencies has no span. */
   spans: TimeSpan[];
+  /** For an array: the element that ran longest. */
+  slowest?: SlowestElement | undefined;
+}
+
+export interface SlowestElement {
+  jobId: string;
+  index: number;
+  /** Empty if the array has no items. */
+  item: string;
+  durationMillis: number;
 }
 
 export interface TimeSpan {
@@ -1301,7 +1311,7 @@ export const GetTimelineResponse: MessageFns<GetTimelineResponse> = {
 };
 
 function createBaseTimelineRow(): TimelineRow {
-  return { jobId: "", name: "", state: "", spans: [] };
+  return { jobId: "", name: "", state: "", spans: [], slowest: undefined };
 }
 
 export const TimelineRow: MessageFns<TimelineRow> = {
@@ -1317,6 +1327,9 @@ export const TimelineRow: MessageFns<TimelineRow> = {
     }
     for (const v of message.spans) {
       TimeSpan.encode(v!, writer.uint32(34).fork()).join();
+    }
+    if (message.slowest !== undefined) {
+      SlowestElement.encode(message.slowest, writer.uint32(42).fork()).join();
     }
     return writer;
   },
@@ -1366,6 +1379,14 @@ export const TimelineRow: MessageFns<TimelineRow> = {
             message.spans.push(TimeSpan.decode(reader, reader.uint32()));
             continue;
           }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.slowest = SlowestElement.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1387,6 +1408,100 @@ export const TimelineRow: MessageFns<TimelineRow> = {
     message.name = object.name ?? "";
     message.state = object.state ?? "";
     message.spans = object.spans?.map((e) => TimeSpan.fromPartial(e)) || [];
+    message.slowest = (object.slowest !== undefined && object.slowest !== null)
+      ? SlowestElement.fromPartial(object.slowest)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseSlowestElement(): SlowestElement {
+  return { jobId: "", index: 0, item: "", durationMillis: 0 };
+}
+
+export const SlowestElement: MessageFns<SlowestElement> = {
+  encode(message: SlowestElement, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.jobId !== "") {
+      writer.uint32(10).string(message.jobId);
+    }
+    if (message.index !== 0) {
+      writer.uint32(16).uint32(message.index);
+    }
+    if (message.item !== "") {
+      writer.uint32(26).string(message.item);
+    }
+    if (message.durationMillis !== 0) {
+      writer.uint32(32).uint64(message.durationMillis);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SlowestElement {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSlowestElement();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.jobId = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.index = reader.uint32();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.item = reader.string();
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.durationMillis = longToNumber(reader.uint64());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<SlowestElement>): SlowestElement {
+    return SlowestElement.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<SlowestElement>): SlowestElement {
+    const message = createBaseSlowestElement();
+    message.jobId = object.jobId ?? "";
+    message.index = object.index ?? 0;
+    message.item = object.item ?? "";
+    message.durationMillis = object.durationMillis ?? 0;
     return message;
   },
 };

@@ -163,8 +163,25 @@ export interface Job {
   attemptNotes?:
     | JobNotes
     | undefined;
-  /** Only from GetJob: the latest run of this job or element, if that is another job. */
-  newerRun?: string | undefined;
+  /**
+   * The latest run of this job or element, if that is another job. From GetJob, ListJobs and a
+   * watch with `latest_runs`.
+   */
+  newerRun?:
+    | string
+    | undefined;
+  /** In an overview and in a watch with `latest_runs`, for a job of a flow or schedule. */
+  origin?: JobOrigin | undefined;
+}
+
+/** The run of a flow or schedule that a job belongs to. */
+export interface JobOrigin {
+  /** The flow that the run began with, which partial reruns continue; empty if it has none. */
+  flowId: string;
+  /** The name of the schedule or flow; the id of a flow that has expired. */
+  name: string;
+  /** The time zone of the schedule; empty without one. */
+  timezone: string;
 }
 
 export interface JobNotes {
@@ -1342,6 +1359,7 @@ function createBaseJob(): Job {
     hadOutputs: undefined,
     attemptNotes: undefined,
     newerRun: undefined,
+    origin: undefined,
   };
 }
 
@@ -1442,6 +1460,9 @@ export const Job: MessageFns<Job> = {
     }
     if (message.newerRun !== undefined) {
       writer.uint32(1578).string(message.newerRun);
+    }
+    if (message.origin !== undefined) {
+      JobOrigin.encode(message.origin, writer.uint32(1682).fork()).join();
     }
     return writer;
   },
@@ -1715,6 +1736,14 @@ export const Job: MessageFns<Job> = {
             message.newerRun = reader.string();
             continue;
           }
+          case 210: {
+            if (tag !== 1682) {
+              break;
+            }
+
+            message.origin = JobOrigin.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1770,6 +1799,88 @@ export const Job: MessageFns<Job> = {
       ? JobNotes.fromPartial(object.attemptNotes)
       : undefined;
     message.newerRun = object.newerRun ?? undefined;
+    message.origin = (object.origin !== undefined && object.origin !== null)
+      ? JobOrigin.fromPartial(object.origin)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseJobOrigin(): JobOrigin {
+  return { flowId: "", name: "", timezone: "" };
+}
+
+export const JobOrigin: MessageFns<JobOrigin> = {
+  encode(message: JobOrigin, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.flowId !== "") {
+      writer.uint32(10).string(message.flowId);
+    }
+    if (message.name !== "") {
+      writer.uint32(18).string(message.name);
+    }
+    if (message.timezone !== "") {
+      writer.uint32(26).string(message.timezone);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): JobOrigin {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseJobOrigin();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.flowId = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.timezone = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<JobOrigin>): JobOrigin {
+    return JobOrigin.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<JobOrigin>): JobOrigin {
+    const message = createBaseJobOrigin();
+    message.flowId = object.flowId ?? "";
+    message.name = object.name ?? "";
+    message.timezone = object.timezone ?? "";
     return message;
   },
 };

@@ -145,6 +145,13 @@ export interface ScheduleFiring {
   jobs: FiredJob[];
   /** The state of the run's flow; empty if it has none, or if that has expired. */
   flowState: string;
+  /** The run's newest flow, if it has one. */
+  flowId?:
+    | string
+    | undefined;
+  /** The first start and, once all have finished, the last end of its jobs, if all are stored. */
+  startedAt?: number | undefined;
+  finishedAt?: number | undefined;
 }
 
 /** An active alert. */
@@ -1263,7 +1270,16 @@ export const Schedule: MessageFns<Schedule> = {
 };
 
 function createBaseScheduleFiring(): ScheduleFiring {
-  return { instant: 0, outcome: "", detail: "", jobs: [], flowState: "" };
+  return {
+    instant: 0,
+    outcome: "",
+    detail: "",
+    jobs: [],
+    flowState: "",
+    flowId: undefined,
+    startedAt: undefined,
+    finishedAt: undefined,
+  };
 }
 
 export const ScheduleFiring: MessageFns<ScheduleFiring> = {
@@ -1282,6 +1298,15 @@ export const ScheduleFiring: MessageFns<ScheduleFiring> = {
     }
     if (message.flowState !== "") {
       writer.uint32(482).string(message.flowState);
+    }
+    if (message.flowId !== undefined) {
+      writer.uint32(562).string(message.flowId);
+    }
+    if (message.startedAt !== undefined) {
+      writer.uint32(568).uint64(message.startedAt);
+    }
+    if (message.finishedAt !== undefined) {
+      writer.uint32(576).uint64(message.finishedAt);
     }
     return writer;
   },
@@ -1339,6 +1364,30 @@ export const ScheduleFiring: MessageFns<ScheduleFiring> = {
             message.flowState = reader.string();
             continue;
           }
+          case 70: {
+            if (tag !== 562) {
+              break;
+            }
+
+            message.flowId = reader.string();
+            continue;
+          }
+          case 71: {
+            if (tag !== 568) {
+              break;
+            }
+
+            message.startedAt = longToNumber(reader.uint64());
+            continue;
+          }
+          case 72: {
+            if (tag !== 576) {
+              break;
+            }
+
+            message.finishedAt = longToNumber(reader.uint64());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1361,6 +1410,9 @@ export const ScheduleFiring: MessageFns<ScheduleFiring> = {
     message.detail = object.detail ?? "";
     message.jobs = object.jobs?.map((e) => FiredJob.fromPartial(e)) || [];
     message.flowState = object.flowState ?? "";
+    message.flowId = object.flowId ?? undefined;
+    message.startedAt = object.startedAt ?? undefined;
+    message.finishedAt = object.finishedAt ?? undefined;
     return message;
   },
 };

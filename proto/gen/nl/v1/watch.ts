@@ -41,6 +41,12 @@ export interface WatchRequest {
   wholeArrays: boolean;
   /** Only the elements of this array. The snapshot prefers failed elements. */
   array: string;
+  /**
+   * Rows name their newer run and origin, and a partial rerun of an array counts the elements that
+   * it keeps. With `array`, unless that has a newer run: also the elements of its other runs, of
+   * which the newest for each index counts.
+   */
+  latestRuns?: boolean | undefined;
 }
 
 export interface WatchFrame {
@@ -113,6 +119,7 @@ function createBaseWatchRequest(): WatchRequest {
     events: false,
     wholeArrays: false,
     array: "",
+    latestRuns: undefined,
   };
 }
 
@@ -144,6 +151,9 @@ export const WatchRequest: MessageFns<WatchRequest> = {
     }
     if (message.array !== "") {
       writer.uint32(74).string(message.array);
+    }
+    if (message.latestRuns !== undefined) {
+      writer.uint32(80).bool(message.latestRuns);
     }
     return writer;
   },
@@ -233,6 +243,14 @@ export const WatchRequest: MessageFns<WatchRequest> = {
             message.array = reader.string();
             continue;
           }
+          case 10: {
+            if (tag !== 80) {
+              break;
+            }
+
+            message.latestRuns = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -259,6 +277,7 @@ export const WatchRequest: MessageFns<WatchRequest> = {
     message.events = object.events ?? false;
     message.wholeArrays = object.wholeArrays ?? false;
     message.array = object.array ?? "";
+    message.latestRuns = object.latestRuns ?? undefined;
     return message;
   },
 };
