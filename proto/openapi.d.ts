@@ -48,6 +48,8 @@ export type JobDocument = {
   };
   /** What to do if the job's node is lost: `rerun`, `fail`, or `wait` for the node */
   readonly on_lost?: "rerun" | "fail" | "wait";
+  /** How long the task keeps running without contact with a leader; 15s if not set */
+  readonly lost_after?: string | 0;
   /** Run at most once; never start a second attempt */
   readonly once?: boolean;
   /** 0 to 100; higher priorities start first (default 50) */
@@ -88,8 +90,11 @@ export type JobDocument = {
   readonly secrets?: ReadonlyArray<string>;
   /** Glob patterns of files to keep when the job finishes */
   readonly artifacts?: ReadonlyArray<string>;
-  /** File with a JSON value of up to 64 KiB to pass to dependent jobs (`nl help flows`) */
-  readonly result?: string;
+  /** Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help flows`) */
+  readonly result?: string | {
+    readonly from: "stdout";
+    readonly format?: "json" | "text" | "lines";
+  };
   /** Devices of the node to expose, such as /dev/fuse */
   readonly devices?: ReadonlyArray<string>;
   /** Number of GPUs to reserve, or `all` */
@@ -127,10 +132,10 @@ export type JobDocument = {
   /** Jobs that must finish first: `[ID]` or `{job: ID, when}`; in a flow, job names */
   readonly after?: string | {
     readonly job: string;
-    readonly when?: "success" | "failure" | "any";
+    readonly when?: "success" | "failure" | "any" | "not_failed";
   } | ReadonlyArray<string | {
     readonly job: string;
-    readonly when?: "success" | "failure" | "any";
+    readonly when?: "success" | "failure" | "any" | "not_failed";
   }>;
   /** Run as an array: a number, or `count`, `items`, `items_file`, `items_from`, `items_hash` or `all_nodes`, with `max_parallel`, `max_failures`, `placeholders`, `columns`, `batch` and `only` */
   readonly array?: number | {
@@ -152,6 +157,8 @@ export type JobDocument = {
     readonly key: string;
     readonly overlap?: "queue" | "replace" | "refuse";
   };
+  /** What the job does, for `nl flow show` */
+  readonly description?: string;
   /** A failure neither fails the flow nor enters the dead-letter queue */
   readonly allow_failure?: boolean;
   /** Template that supplies the fields that are not set here */
@@ -168,6 +175,8 @@ export type JobDocument = {
 export type FlowDocument = {
   /** Flow name; does not have to be unique */
   readonly name?: string;
+  /** What the flow does, for `nl flow show` */
+  readonly description?: string;
   /** Template that supplies the jobs; use instead of `jobs` */
   readonly type?: string;
   /** With `jobs`: a list of declarations, as in a template. With `type`: the values, by name */
@@ -381,6 +390,8 @@ export type StepDocument = {
   };
   /** What to do if the job's node is lost: `rerun`, `fail`, or `wait` for the node */
   readonly on_lost?: "rerun" | "fail" | "wait" | Placeholder;
+  /** How long the task keeps running without contact with a leader; 15s if not set */
+  readonly lost_after?: string | Placeholder | 0;
   /** Run at most once; never start a second attempt */
   readonly once?: boolean | Placeholder;
   /** 0 to 100; higher priorities start first (default 50) */
@@ -421,8 +432,11 @@ export type StepDocument = {
   readonly secrets?: ReadonlyArray<string>;
   /** Glob patterns of files to keep when the job finishes */
   readonly artifacts?: ReadonlyArray<string>;
-  /** File with a JSON value of up to 64 KiB to pass to dependent jobs (`nl help flows`) */
-  readonly result?: string;
+  /** Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help flows`) */
+  readonly result?: string | {
+    readonly from: "stdout" | Placeholder;
+    readonly format?: "json" | "text" | "lines" | Placeholder;
+  };
   /** Devices of the node to expose, such as /dev/fuse */
   readonly devices?: ReadonlyArray<string>;
   /** Number of GPUs to reserve, or `all` */
@@ -460,10 +474,10 @@ export type StepDocument = {
   /** Jobs that must finish first: `[ID]` or `{job: ID, when}`; in a flow, job names */
   readonly after?: string | {
     readonly job: string;
-    readonly when?: "success" | "failure" | "any" | Placeholder;
+    readonly when?: "success" | "failure" | "any" | "not_failed" | Placeholder;
   } | ReadonlyArray<string | {
     readonly job: string;
-    readonly when?: "success" | "failure" | "any" | Placeholder;
+    readonly when?: "success" | "failure" | "any" | "not_failed" | Placeholder;
   }>;
   /** Run as an array: a number, or `count`, `items`, `items_file`, `items_from`, `items_hash` or `all_nodes`, with `max_parallel`, `max_failures`, `placeholders`, `columns`, `batch` and `only` */
   readonly array?: number | Placeholder | {
@@ -485,6 +499,8 @@ export type StepDocument = {
     readonly key: string;
     readonly overlap?: "queue" | "replace" | "refuse" | Placeholder;
   };
+  /** What the job does, for `nl flow show` */
+  readonly description?: string;
   /** A failure neither fails the flow nor enters the dead-letter queue */
   readonly allow_failure?: boolean | Placeholder;
   /** Template that supplies the fields that are not set here */
@@ -521,6 +537,7 @@ export type JobSpec = {
     readonly notOnExit: ReadonlyArray<number>;
   };
   readonly onLost: "rerun" | "fail" | "wait";
+  readonly lostAfterMillis: number;
   readonly once: boolean;
   readonly priority: number;
   readonly labels: { readonly [key: string]: string };
@@ -554,6 +571,7 @@ export type JobSpec = {
   }>;
   readonly artifacts: ReadonlyArray<string>;
   readonly result: string;
+  readonly resultFormat: "" | "text" | "lines";
   readonly devices: ReadonlyArray<string>;
   readonly gpus: string;
   readonly reserve: ReadonlyArray<string>;
@@ -566,6 +584,7 @@ export type JobSpec = {
   readonly unsafePlaceholders: boolean;
   readonly givenLimits: ReadonlyArray<string>;
   readonly explicit: ReadonlyArray<string>;
+  readonly isOnLostExplicit: boolean;
   readonly submittedMemoryBytes: number;
   readonly notify: ReadonlyArray<{
     readonly to: string;
@@ -576,7 +595,7 @@ export type JobSpec = {
   }>;
   readonly after: ReadonlyArray<{
     readonly job: string;
-    readonly when: "success" | "failure" | "any";
+    readonly when: "success" | "failure" | "any" | "not_failed";
   }>;
   readonly array?: {
     readonly count: number;
@@ -595,6 +614,7 @@ export type JobSpec = {
     readonly key: string;
     readonly overlap: "queue" | "replace" | "refuse";
   };
+  readonly description: string;
   readonly allowFailure: boolean;
   readonly isFinally: boolean;
   readonly flowTimeoutMillis: number;
@@ -648,6 +668,8 @@ export type JobDefinition = {
   };
   /** What to do if the job's node is lost: `rerun`, `fail`, or `wait` for the node */
   readonly on_lost?: "rerun" | "fail" | "wait";
+  /** How long the task keeps running without contact with a leader; 15s if not set */
+  readonly lost_after?: string | 0;
   /** Run at most once; never start a second attempt */
   readonly once?: boolean;
   /** 0 to 100; higher priorities start first (default 50) */
@@ -688,8 +710,11 @@ export type JobDefinition = {
   readonly secrets?: ReadonlyArray<string>;
   /** Glob patterns of files to keep when the job finishes */
   readonly artifacts?: ReadonlyArray<string>;
-  /** File with a JSON value of up to 64 KiB to pass to dependent jobs (`nl help flows`) */
-  readonly result?: string;
+  /** Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help flows`) */
+  readonly result?: string | {
+    readonly from: "stdout";
+    readonly format?: "json" | "text" | "lines";
+  };
   /** Devices of the node to expose, such as /dev/fuse */
   readonly devices?: ReadonlyArray<string>;
   /** Number of GPUs to reserve, or `all` */
@@ -727,10 +752,10 @@ export type JobDefinition = {
   /** Jobs that must finish first: `[ID]` or `{job: ID, when}`; in a flow, job names */
   readonly after?: string | {
     readonly job: string;
-    readonly when?: "success" | "failure" | "any";
+    readonly when?: "success" | "failure" | "any" | "not_failed";
   } | ReadonlyArray<string | {
     readonly job: string;
-    readonly when?: "success" | "failure" | "any";
+    readonly when?: "success" | "failure" | "any" | "not_failed";
   }>;
   /** Run as an array: a number, or `count`, `items`, `items_file`, `items_from`, `items_hash` or `all_nodes`, with `max_parallel`, `max_failures`, `placeholders`, `columns`, `batch` and `only` */
   readonly array?: number | {
@@ -752,6 +777,8 @@ export type JobDefinition = {
     readonly key: string;
     readonly overlap?: "queue" | "replace" | "refuse";
   };
+  /** What the job does, for `nl flow show` */
+  readonly description?: string;
   /** A failure neither fails the flow nor enters the dead-letter queue */
   readonly allow_failure?: boolean;
 };
@@ -792,6 +819,7 @@ export type Attempt = {
 export type Flow = {
   readonly id: string;
   readonly name: string;
+  readonly description: string;
   /** The schedule that started the flow, if any */
   readonly schedule: string;
   readonly state: "running" | "completed" | "failed" | "cancelled";

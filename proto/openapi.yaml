@@ -2782,8 +2782,23 @@ components:
           items:
             type: string
         result:
-          description: "File with a JSON value of up to 64 KiB to pass to dependent jobs (`nl help flows`)"
-          type: string
+          description: "Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help flows`)"
+          anyOf:
+            - type: string
+            - type: object
+              properties:
+                from:
+                  type: string
+                  const: stdout
+                format:
+                  type: string
+                  enum:
+                    - json
+                    - text
+                    - lines
+              required:
+                - from
+              additionalProperties: false
         devices:
           description: "Devices of the node to expose, such as /dev/fuse"
           type: array
@@ -2932,6 +2947,7 @@ components:
                     - success
                     - failure
                     - any
+                    - not_failed
               required:
                 - job
               additionalProperties: false
@@ -2949,6 +2965,7 @@ components:
                           - success
                           - failure
                           - any
+                          - not_failed
                     required:
                       - job
                     additionalProperties: false
@@ -3020,6 +3037,9 @@ components:
               required:
                 - key
               additionalProperties: false
+        description:
+          description: "What the job does, for `nl flow show`"
+          type: string
         allow_failure:
           description: A failure neither fails the flow nor enters the dead-letter queue
           type: boolean
@@ -3398,6 +3418,12 @@ components:
             type: string
         result:
           type: string
+        resultFormat:
+          type: string
+          enum:
+            - ""
+            - text
+            - lines
         devices:
           type: array
           items:
@@ -3483,6 +3509,7 @@ components:
                   - success
                   - failure
                   - any
+                  - not_failed
             required:
               - job
               - when
@@ -3537,6 +3564,8 @@ components:
             - key
             - overlap
           additionalProperties: {}
+        description:
+          type: string
         allowFailure:
           type: boolean
         isFinally:
@@ -3580,6 +3609,7 @@ components:
         - secrets
         - artifacts
         - result
+        - resultFormat
         - devices
         - gpus
         - reserve
@@ -3596,6 +3626,7 @@ components:
         - submittedMemoryBytes
         - notify
         - after
+        - description
         - allowFailure
         - isFinally
         - flowTimeoutMillis
@@ -3844,8 +3875,23 @@ components:
           items:
             type: string
         result:
-          description: "File with a JSON value of up to 64 KiB to pass to dependent jobs (`nl help flows`)"
-          type: string
+          description: "Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help flows`)"
+          anyOf:
+            - type: string
+            - type: object
+              properties:
+                from:
+                  type: string
+                  const: stdout
+                format:
+                  type: string
+                  enum:
+                    - json
+                    - text
+                    - lines
+              required:
+                - from
+              additionalProperties: {}
         devices:
           description: "Devices of the node to expose, such as /dev/fuse"
           type: array
@@ -3994,6 +4040,7 @@ components:
                     - success
                     - failure
                     - any
+                    - not_failed
               required:
                 - job
               additionalProperties: {}
@@ -4011,6 +4058,7 @@ components:
                           - success
                           - failure
                           - any
+                          - not_failed
                     required:
                       - job
                     additionalProperties: {}
@@ -4082,6 +4130,9 @@ components:
               required:
                 - key
               additionalProperties: {}
+        description:
+          description: "What the job does, for `nl flow show`"
+          type: string
         allow_failure:
           description: A failure neither fails the flow nor enters the dead-letter queue
           type: boolean
@@ -4723,6 +4774,9 @@ components:
         name:
           description: Flow name; does not have to be unique
           type: string
+        description:
+          description: "What the flow does, for `nl flow show`"
+          type: string
         type:
           description: "Template that supplies the jobs; use instead of `jobs`"
           type: string
@@ -5149,8 +5203,27 @@ components:
           items:
             type: string
         result:
-          description: "File with a JSON value of up to 64 KiB to pass to dependent jobs (`nl help flows`)"
-          type: string
+          description: "Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help flows`)"
+          anyOf:
+            - type: string
+            - type: object
+              properties:
+                from:
+                  anyOf:
+                    - type: string
+                      const: stdout
+                    - $ref: "#/components/schemas/Placeholder"
+                format:
+                  anyOf:
+                    - type: string
+                      enum:
+                        - json
+                        - text
+                        - lines
+                    - $ref: "#/components/schemas/Placeholder"
+              required:
+                - from
+              additionalProperties: false
         devices:
           description: "Devices of the node to expose, such as /dev/fuse"
           type: array
@@ -5315,6 +5388,7 @@ components:
                         - success
                         - failure
                         - any
+                        - not_failed
                     - $ref: "#/components/schemas/Placeholder"
               required:
                 - job
@@ -5334,6 +5408,7 @@ components:
                               - success
                               - failure
                               - any
+                              - not_failed
                           - $ref: "#/components/schemas/Placeholder"
                     required:
                       - job
@@ -5426,6 +5501,9 @@ components:
               required:
                 - key
               additionalProperties: false
+        description:
+          description: "What the job does, for `nl flow show`"
+          type: string
         allow_failure:
           description: A failure neither fails the flow nor enters the dead-letter queue
           anyOf:
@@ -5482,6 +5560,8 @@ components:
           type: string
         name:
           type: string
+        description:
+          type: string
         schedule:
           type: string
           description: "The schedule that started the flow, if any"
@@ -5535,6 +5615,7 @@ components:
       required:
         - id
         - name
+        - description
         - schedule
         - state
         - counts
@@ -6286,6 +6367,8 @@ components:
       properties:
         name:
           type: string
+        description:
+          type: string
         cron:
           type:
             - string
@@ -6473,6 +6556,7 @@ components:
           $ref: "#/components/schemas/Backfill"
       required:
         - name
+        - description
         - cron
         - everyMillis
         - at
@@ -6561,6 +6645,8 @@ components:
       type: object
       properties:
         name:
+          type: string
+        description:
           type: string
         cron:
           type:
@@ -6755,6 +6841,7 @@ components:
             pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
       required:
         - name
+        - description
         - cron
         - everyMillis
         - at
@@ -7023,8 +7110,23 @@ components:
           items:
             type: string
         result:
-          description: "File with a JSON value of up to 64 KiB to pass to dependent jobs (`nl help flows`)"
-          type: string
+          description: "Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help flows`)"
+          anyOf:
+            - type: string
+            - type: object
+              properties:
+                from:
+                  type: string
+                  const: stdout
+                format:
+                  type: string
+                  enum:
+                    - json
+                    - text
+                    - lines
+              required:
+                - from
+              additionalProperties: false
         devices:
           description: "Devices of the node to expose, such as /dev/fuse"
           type: array
@@ -7183,6 +7285,7 @@ components:
                     - success
                     - failure
                     - any
+                    - not_failed
               required:
                 - job
               additionalProperties: false
@@ -7200,6 +7303,7 @@ components:
                           - success
                           - failure
                           - any
+                          - not_failed
                     required:
                       - job
                     additionalProperties: false
@@ -7271,6 +7375,9 @@ components:
               required:
                 - key
               additionalProperties: false
+        description:
+          description: "What the schedule does, for `nl schedule get`"
+          type: string
         allow_failure:
           description: A failure neither fails the flow nor enters the dead-letter queue
           type: boolean
@@ -8722,9 +8829,6 @@ components:
     TemplateDocument:
       type: object
       properties:
-        description:
-          description: "What the template does, for `nl template ls`"
-          type: string
         parameters:
           description: The values that a submission can set
           type: array
@@ -9009,8 +9113,27 @@ components:
           items:
             type: string
         result:
-          description: "File with a JSON value of up to 64 KiB to pass to dependent jobs (`nl help flows`)"
-          type: string
+          description: "Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help flows`)"
+          anyOf:
+            - type: string
+            - type: object
+              properties:
+                from:
+                  anyOf:
+                    - type: string
+                      const: stdout
+                    - $ref: "#/components/schemas/Placeholder"
+                format:
+                  anyOf:
+                    - type: string
+                      enum:
+                        - json
+                        - text
+                        - lines
+                    - $ref: "#/components/schemas/Placeholder"
+              required:
+                - from
+              additionalProperties: false
         devices:
           description: "Devices of the node to expose, such as /dev/fuse"
           type: array
@@ -9175,6 +9298,7 @@ components:
                         - success
                         - failure
                         - any
+                        - not_failed
                     - $ref: "#/components/schemas/Placeholder"
               required:
                 - job
@@ -9194,6 +9318,7 @@ components:
                               - success
                               - failure
                               - any
+                              - not_failed
                           - $ref: "#/components/schemas/Placeholder"
                     required:
                       - job
@@ -9286,6 +9411,9 @@ components:
               required:
                 - key
               additionalProperties: false
+        description:
+          description: "What the template does, for `nl template ls`"
+          type: string
         allow_failure:
           description: A failure neither fails the flow nor enters the dead-letter queue
           anyOf:

@@ -7,6 +7,9 @@ import { flowCounts, scheduledFor, stepRows, stepTexts } from "../../engine/ui/v
 export const flowLine = (flow: FlowInfo): string =>
   `${cleanLine(flow.name)} ${flow.id}: ${flow.state}, ${flowCounts(flow)}`;
 
+export const descriptionLines = ({ description }: FlowInfo): string[] =>
+  description ? [`description: ${cleanLine(description.trim())}`] : [];
+
 export const scheduleLines = ({ schedule }: FlowInfo, steps: readonly FlowStep[]): string[] =>
   schedule === "" ? [] : [`schedule: ${cleanLine(schedule)}${scheduledFor(steps)}`];
 

@@ -21,7 +21,13 @@ import { printData } from "../print/print-data.ts";
 import { TYPE_ARGS, TYPE_REPEAT } from "../templates/type-flags.ts";
 import { Uploads } from "../uploads/uploads.ts";
 import { readFlowFile } from "./flow-file.ts";
-import { flowLine, flowLines, parameterLines, scheduleLines } from "./flow-lines.ts";
+import {
+  descriptionLines,
+  flowLine,
+  flowLines,
+  parameterLines,
+  scheduleLines,
+} from "./flow-lines.ts";
 import { finishedFlow, flowExitCode, waitForFlow } from "./wait-for-flow.ts";
 
 const WAIT = {
@@ -55,11 +61,11 @@ export const flowRun = command({
   positionals: { name: "FILE", min: 0, max: 1 },
   run: async (invocation, world) => {
     const uploads = new Uploads({ invocation, world });
-    const { name, jobs } = await readFlowFile({ invocation, world, uploads });
+    const { name, description, jobs } = await readFlowFile({ invocation, world, uploads });
     return withClient({ invocation, world }, async (client) => {
       const flowId = chosenId(invocation);
       await uploads.send(client);
-      orFail(await client.submitFlow({ flowId, name, jobs }));
+      orFail(await client.submitFlow({ flowId, name, description, jobs }));
       await noteDeletedDependencies({ after: externalDependencies(jobs) }, client, world);
       printId(flowId, outputFormat(invocation), world);
       return invocation.isSet("wait") ? waitForFlow(client, flowId, world) : 0;
@@ -92,7 +98,11 @@ export const flowShow = command({
     const { flow, steps } = orFail(await client.getFlow(invocation.first()));
     if (flow === undefined) return 0;
     if (isForPeople(outputFormat(invocation))) {
-      const about = [...scheduleLines(flow, steps), ...parameterLines(steps)];
+      const about = [
+        ...descriptionLines(flow),
+        ...scheduleLines(flow, steps),
+        ...parameterLines(steps),
+      ];
       const lines = [flowLine(flow), ...about, ...flowLines(steps, world.now())];
       world.out(`${lines.join("\n")}\n`);
       return 0;
@@ -195,6 +205,12 @@ const PRINTING: Printing<FlowInfo> = {
       value: (flow) => flowRecord(flow).submittedAt.slice(0, 16).replace("T", " "),
     },
     { title: "BY", value: ({ principal }) => principal, isWide: true },
+    {
+      title: "DESCRIPTION",
+      value: ({ description = "" }) => description,
+      isWide: true,
+      shrinks: true,
+    },
   ],
   data: flowRecord,
   name: ({ id }) => id,

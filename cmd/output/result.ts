@@ -15,7 +15,7 @@ const BYTES_MAX = 64 * 1024;
 
 export const result = command({
   name: "result",
-  summary: "Print the JSON value that a job wrote to its result file",
+  summary: "Print the result of a job",
   operation: "Jobs.ReadArtifacts",
   examples: ["nl result 01j9xk5a", "nl result 01j9xk5a | jq .rows"],
   positionals: { name: "ID", min: 1, max: 1 },
@@ -25,13 +25,14 @@ export const result = command({
     noteNewerRun(job, world);
     const path = job?.spec === undefined ? "" : resultName(job.spec);
     if (job === undefined || path === "")
-      throw failure("has no result", "set result: FILE in the job file");
+      throw failure("has no result", "set result in the job file: nl help flows");
     if (job.array === "" && job.spec?.array !== undefined) {
       const [index = 0] = job.spec.array.only;
       throw failure("is an array: each element has its own result", `nl result ${job.id}/${index}`);
     }
     if (job.finishedAt > 0) await printNotes(job, { client, world });
-    world.out(await readResult(client, { jobId: job.id, path }, world));
+    const json = await readResult(client, { jobId: job.id, path }, world);
+    world.out(job.spec?.resultFormat === "text" ? `${JSON.parse(json)}\n` : json);
     return 0;
   }),
 });

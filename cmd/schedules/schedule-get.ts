@@ -18,10 +18,11 @@ export const scheduleGet = command({
     const { schedule } = orFail(await client.getSchedule(invocation.first()));
     if (schedule?.definition === undefined) return 0;
     const { definition, principal, nextAt, history, waiting } = schedule;
-    const { name, timezone, overlap, paused, jobs } = definition;
+    const { name, description, timezone, overlap, paused, jobs } = definition;
     const last = history.at(-1);
     const fields = [
       ["name", name],
+      ...(description ? [["description", description.trim()] as const] : []),
       ["when", `${whenText(schedule)} (${timezone})`],
       ["next", paused ? "paused" : nextAt === 0 ? "never" : zonedTime(nextAt, timezone)],
       [

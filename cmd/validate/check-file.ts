@@ -3,6 +3,7 @@ import { dirname, resolve } from "node:path";
 import type { SpecDocument } from "../../engine/documents/document-error.ts";
 import { eachJob, mapping } from "../../engine/documents/flows/each-job.ts";
 import { readSampleFlow } from "../../engine/documents/flows/read-flow.ts";
+import { resultWarnings } from "../../engine/documents/flows/result-warnings.ts";
 import { BUILT_IN_TEMPLATES } from "../../engine/documents/templates/built-in-templates.ts";
 import { templatesBy, withTypes } from "../../engine/documents/templates/typed-jobs.ts";
 import { cleanLine } from "../../engine/lib/clean-text.ts";
@@ -55,6 +56,7 @@ export async function checkFile(
   checkParameters(read, where, context.world);
   const warn = (sentence: string) =>
     context.world.err(`warning: ${cleanLine(`${where}: ${sentence}`)}\n`);
+  for (const warning of resultWarnings(read.value)) warn(warning);
   const withItems = await withItemLists(read.value, {
     file,
     parts: APPLY_PARTS,

@@ -1,13 +1,18 @@
 import type { StoredBlob } from "../model/blobs/blob-sync.ts";
-import type {
-  BlobLocation,
-  Input,
-  InputPart,
-  Manifest,
-  StagedInputs,
+import {
+  type BlobLocation,
+  type Input,
+  type InputPart,
+  isUnpacked,
+  type Manifest,
+  type StagedInputs,
 } from "../model/blobs/manifest.ts";
 import { programSizeError, stringSizes } from "../model/job-fields/program-size.ts";
-import { type JobSpec, RESULT_VARIABLE_BYTES_MAX } from "../model/job-spec.ts";
+import {
+  type JobSpec,
+  RESULT_PARSED_BYTES_MAX,
+  RESULT_VARIABLE_BYTES_MAX,
+} from "../model/job-spec.ts";
 import { resultVariable } from "../model/variable-name.ts";
 import type { Assembled, BlobBytes } from "../platform/blob-store.ts";
 import { packedFiles, packFiles } from "./formats/files-pack.ts";
@@ -17,8 +22,6 @@ import { type PackReader, writePack } from "./formats/pack.ts";
 const LIST_FILE = "results.json";
 /** The list is built in memory. */
 const LIST_BYTES_MAX = 64 * 1024 * 1024;
-/** Each result in the list is parsed at once, which blocks the node. */
-const LISTED_RESULT_BYTES_MAX = 1024 * 1024;
 
 /** Of the kernel's limit, for the variables and arguments that the sandbox adds. */
 const RESERVED_BYTES = 100 * 1024;
@@ -40,7 +43,8 @@ type Found = Buffer | "missing" | "too-large";
 /** Reads the results out of the fetched blobs, and lists what the task host must unpack. */
 export async function assembleInputs(assembly: Assembly, manifest: Manifest): Promise<Assembled> {
   const { bytes, spec } = assembly;
-  const parts = manifest.inputs.flatMap(({ parts, isOptional }) =>
+  const unpacked = manifest.inputs.filter(isUnpacked);
+  const parts = unpacked.flatMap(({ parts, isOptional }) =>
     parts.flatMap(({ directory, files }) =>
       files === null ? [] : { directory, files: files.id, isOptional },
     ),
@@ -49,15 +53,16 @@ export async function assembleInputs(assembly: Assembly, manifest: Manifest): Pr
   const values: Values = new Map();
   for (const input of manifest.inputs) {
     const { directory, isOptional } = input;
-    const value = await jsonOf(assembly, input).catch(nullIfOptional(input));
+    const value = await resultValue(assembly, input).catch(nullIfOptional(input));
     if (value === null) continue;
     values.set(input, Buffer.byteLength(value) > RESULT_VARIABLE_BYTES_MAX ? null : value);
-    if (!input.isList) continue;
+    if (!input.isList || !isUnpacked(input)) continue;
     const list = await bytes.write(packFiles("", [fileOf(LIST_FILE, value)]), "pack");
     created.push(list);
     parts.push({ directory, files: list.id, isOptional });
   }
   const env = variablesOf(spec, values);
+  if (!unpacked.some(hasRun)) return { inputs: null, env, created };
   parts.sort((a, b) => Number(a.isOptional) - Number(b.isOptional));
   const staged: StagedInputs = { upload: manifest.upload?.id ?? null, parts };
   const inputs = await bytes.write(
@@ -66,6 +71,10 @@ export async function assembleInputs(assembly: Assembly, manifest: Manifest): Pr
   );
   return { inputs: inputs.id, env, created: [...created, inputs] };
 }
+
+/** Whether the dependency has anything to pass on, even if that is no file. */
+export const hasRun = ({ isList, parts }: Input): boolean =>
+  isList || parts.some(({ files, isCompleted }) => files !== null || isCompleted);
 
 function variablesOf(spec: JobSpec, values: Values): JobSpec["env"] {
   const env: Record<string, string> = {};
@@ -78,7 +87,8 @@ function variablesOf(spec: JobSpec, values: Values): JobSpec["env"] {
   };
   const sources = new Map<string, string>();
   const requiredFirst = [...values].sort(([a], [b]) => Number(a.isOptional) - Number(b.isOptional));
-  for (const [{ directory, isOptional }, value] of requiredFirst) {
+  for (const [input, value] of requiredFirst) {
+    const { directory, isOptional } = input;
     const variable = resultVariable(directory);
     const other = sources.get(variable);
     if (other !== undefined && isOptional) continue;
@@ -88,13 +98,13 @@ function variablesOf(spec: JobSpec, values: Values): JobSpec["env"] {
     }
     sources.set(variable, directory);
     if (value !== null) add(variable, value, isOptional);
-    else if (!isOptional) rejectIfUsed(spec, directory, LIST_FILE);
+    else if (!isOptional) rejectIfUsed(spec, input);
   }
   return env;
 }
 
-/** The JSON text of a dependency's result, or of the list of an array's results. */
-async function jsonOf(assembly: Assembly, input: Input): Promise<string | null> {
+/** A dependency's result as its variable has it, or the JSON list of an array's results. */
+async function resultValue(assembly: Assembly, input: Input): Promise<string | null> {
   const { directory, parts, isList } = input;
   const results: (string | null)[] = [];
   let listBytes = 0;
@@ -106,7 +116,9 @@ async function jsonOf(assembly: Assembly, input: Input): Promise<string | null> 
       throw new PermanentError(`the results of ${directory} exceed 64 MiB: use artifacts instead`);
     }
   }
-  return isList ? `[${results.map((one) => one ?? "null").join(",")}]` : (results[0] ?? null);
+  if (isList) return `[${results.map((one) => one ?? "null").join(",")}]`;
+  const [json = null] = results;
+  return json !== null && input.stdout?.isText ? String(JSON.parse(json)) : json;
 }
 
 async function partResult(
@@ -114,9 +126,11 @@ async function partResult(
   input: Input,
   part: InputPart,
 ): Promise<string | null> {
-  const found = await resultOf(assembly, part, input.isList);
+  const found = await resultOf(assembly, part, input.isList || input.stdout !== undefined);
   if (input.isRequired) requireResult(part, found);
-  return input.isList ? listedResult(part, found) : singleResult(assembly.spec, part, found);
+  if (input.isList) return listedResult(part, found);
+  if (found === "too-large") rejectIfUsed(assembly.spec, input);
+  return resultText(part, found);
 }
 
 /** A job that did not complete may have left any result, which must not stop its alarm. */
@@ -132,18 +146,13 @@ function requireResult({ directory, isCompleted, result }: InputPart, found: Fou
   throw new PermanentError(`${directory} completed without writing its result file ${result}`);
 }
 
-async function resultOf({ open }: Assembly, part: InputPart, isList: boolean): Promise<Found> {
+async function resultOf({ open }: Assembly, part: InputPart, mayBeLarge: boolean): Promise<Found> {
   if (part.files === null || part.result === "") return "missing";
   const pack = open(part.files);
   const file = (await packedFiles(pack)).find(({ path, kind }) => path === part.result && !kind);
   if (file === undefined) return "missing";
-  const bytesMax = isList ? LISTED_RESULT_BYTES_MAX : RESULT_VARIABLE_BYTES_MAX;
+  const bytesMax = mayBeLarge ? RESULT_PARSED_BYTES_MAX : RESULT_VARIABLE_BYTES_MAX;
   return file.sizeBytes > bytesMax ? "too-large" : pack.read(file.position, file.sizeBytes);
-}
-
-function singleResult(spec: JobSpec, part: InputPart, found: Found): string | null {
-  if (found === "too-large") rejectIfUsed(spec, part.directory, part.result);
-  return resultText(part, found);
 }
 
 /** An element that did not complete may have left a partial file, which is no result. */
@@ -165,15 +174,25 @@ function resultText({ directory }: InputPart, found: Found): string | null {
   }
 }
 
-/** A job that reads a large result from its file runs. One that names the variable would miss it. */
-function rejectIfUsed(spec: JobSpec, directory: string, file: string): void {
+/**
+ * A job that reads a large result from its file, or as its items, runs. One that names the variable,
+ * or has no other way to read the result, would miss it.
+ */
+function rejectIfUsed(spec: JobSpec, input: Input): void {
+  const { directory, stdout, isList, parts } = input;
+  const file = isList ? LIST_FILE : (parts[0]?.result ?? "");
   const variable = resultVariable(directory);
   const files = spec.files.map(({ content }) => Buffer.from(content, "base64").toString());
   const texts = [...spec.entrypoint, ...spec.command, ...Object.values(spec.env), ...files];
-  if (!texts.some((text) => text.split(/\W/).includes(variable))) return;
+  const hasFile = isUnpacked(input) && spec.here === "";
+  const isNamed = texts.some((text) => text.split(/\W/).includes(variable));
+  if (!isNamed && (stdout === undefined || stdout.listsItems || hasFile)) return;
+  const remedy =
+    stdout === undefined || hasFile
+      ? `read it from the file ${directory}/${file.replace(/^\//, "")} instead`
+      : "have that job write it to a file instead";
   throw new PermanentError(
-    `the result of ${directory} exceeds 64 KiB, the limit of ${variable}: ` +
-      `read it from the file ${directory}/${file} instead`,
+    `the result of ${directory} exceeds 64 KiB, the limit of ${variable}: ${remedy}`,
   );
 }
 

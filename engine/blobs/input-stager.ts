@@ -1,8 +1,9 @@
 import { blobHash } from "../model/blobs/blob-id.ts";
 import { blobsOf, type Manifest, withoutOptional } from "../model/blobs/manifest.ts";
-import type { BlobControl, BlobStore } from "../platform/blob-store.ts";
+import type { Assembled, BlobControl, BlobStore } from "../platform/blob-store.ts";
 import type { TaskRequest } from "../platform/task-host.ts";
 import type { Timers } from "../platform/timers.ts";
+import { hasRun } from "./assemble-inputs.ts";
 import type { BlobKeeper } from "./blob-keeper.ts";
 import type { BlobSettings } from "./settings.ts";
 
@@ -91,7 +92,7 @@ export class InputStager {
   #assemble({ request, done }: Staging, manifest: Manifest, releaseFetched: Release): void {
     const { store, keeper } = this.#options;
     const { spec } = request;
-    if (!manifest.inputs.some(({ isList, parts }) => isList || parts.some(hasRun))) {
+    if (!manifest.inputs.some(hasRun)) {
       done({ kind: "ready", request, release: releaseFetched });
       return;
     }
@@ -104,21 +105,22 @@ export class InputStager {
         done({ kind: isPermanent || manifest.isLastTry ? "missing" : "unavailable", detail });
         return;
       }
-      const { inputs, env } = assembled.value;
       const unpin = keeper.inventory.pin(ids);
       const release: Release = (isSuspect) => {
         releaseFetched(isSuspect);
         unpin();
         keeper.inventory.checkLater(ids);
       };
-      // A task with an upload starts in /work, which is where its inputs are.
-      const staged = { ...spec, upload: blobHash(inputs), env: { ...spec.env, ...env } };
-      done({ kind: "ready", request: { ...request, spec: staged, inputs }, release });
+      done({ kind: "ready", request: withInputs(request, assembled.value), release });
     });
   }
 }
 
 const INTERRUPTED = { detail: "staging its inputs was interrupted", isPermanent: false };
 
-const hasRun = ({ files, isCompleted }: Manifest["inputs"][number]["parts"][number]): boolean =>
-  files !== null || isCompleted;
+function withInputs(request: TaskRequest, { inputs, env }: Assembled): TaskRequest {
+  const spec = { ...request.spec, env: { ...request.spec.env, ...env } };
+  if (inputs === null) return { ...request, spec };
+  // A task with an upload starts in /work, which is where its inputs are.
+  return { ...request, spec: { ...spec, upload: blobHash(inputs) }, inputs };
+}

@@ -48,6 +48,7 @@ const stepFields = {
 
 export const flowFile = z.strictObject({
   name: z.string().optional().describe("Flow name; does not have to be unique"),
+  description: z.string().optional().describe("What the flow does, for `nl flow show`"),
   type: z.string().optional().describe("Template that supplies the jobs; use instead of `jobs`"),
   parameters: flowParameters.optional().describe(SCHEDULE_DESCRIPTIONS.parameters),
   ...stepFields,
@@ -61,10 +62,10 @@ export const flowDocument = flowFile.meta({
 });
 
 export const templateFile = z.strictObject({
-  description: z.string().optional().describe("What the template does, for `nl template ls`"),
   parameters: declarations.optional().describe("The values that a submission can set"),
   payload: z.string().optional().describe("Where a payload goes: `stdin`, or the path of a file"),
   ...openFields,
+  description: z.string().optional().describe("What the template does, for `nl template ls`"),
   ...stepFields,
 });
 
@@ -74,6 +75,7 @@ export const templateDocument = templateFile.meta({
 });
 
 const SCHEDULE_TYPES: Readonly<Record<keyof typeof SCHEDULE_DESCRIPTIONS, z.ZodType>> = {
+  description: z.string(),
   cron: z.string(),
   every: duration,
   at: z.string(),

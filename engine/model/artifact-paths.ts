@@ -1,4 +1,4 @@
-import type { JobSpec } from "./job-spec.ts";
+import { type JobSpec, STDOUT_RESULT } from "./job-spec.ts";
 import { plainPath } from "./plain-path.ts";
 
 /** Where a job finds its uploaded directory and leaves its artifacts. */
@@ -45,9 +45,14 @@ export function artifactName(path: string, workdir: string): string {
   return path.startsWith(start) ? path.slice(start.length) : path;
 }
 
+/** A result from standard output is stored as JSON, under a name that no artifact can have. */
+export const STDOUT_RESULT_NAME = "/stdout.json";
+
 /** The name of the result file among the artifacts; empty if the job has no result. */
-export const resultName = ({ result, workdir }: Pick<JobSpec, "result" | "workdir">): string =>
-  result === "" ? "" : artifactName(artifactPattern(result, workdir), workdir);
+export function resultName({ result, workdir }: Pick<JobSpec, "result" | "workdir">): string {
+  if (result === STDOUT_RESULT) return STDOUT_RESULT_NAME;
+  return result === "" ? "" : artifactName(artifactPattern(result, workdir), workdir);
+}
 
 /** Whether the job leaves artifacts or a result. */
 export const leavesFiles = ({ artifacts, result }: JobSpec): boolean =>

@@ -61,8 +61,12 @@ export type JobSpec = {
   readonly gpus: string;
   /** Named resources that each attempt holds: `NAME=AMOUNT`, or `NAME` for one unit. */
   readonly reserve: readonly string[];
-  /** A file with a JSON value that is passed to dependent jobs; empty = none. */
+  /** A file with a JSON value that is passed to dependent jobs, or `STDOUT_RESULT`; empty = none. */
   readonly result: string;
+  /** How a result is read from standard output. */
+  readonly resultFormat: ResultFormat;
+  /** For people; it does not affect what runs. */
+  readonly description: string;
   /** Where to send notifications when the job finishes. */
   readonly notify: readonly Notify[];
   /** Required node labels: `KEY=VALUE`, or `KEY` for any value; `node` matches the node's name. */
@@ -126,8 +130,17 @@ export type Notify = {
   readonly stderr?: number | undefined;
 };
 
+export const CONDITIONS = [...WHENS, "not_failed"] as const;
+export type Condition = (typeof CONDITIONS)[number];
+
+/** The value of `result` for a job whose standard output is its result. */
+export const STDOUT_RESULT = "/dev/stdout";
+
+export const RESULT_FORMATS = ["json", "text", "lines"] as const;
+export type ResultFormat = (typeof RESULT_FORMATS)[number];
+
 /** `job` is an id; in a flow that has not been submitted, the name of another job there. */
-export type Dependency = { readonly job: string; readonly when: NotifyWhen };
+export type Dependency = { readonly job: string; readonly when: Condition };
 
 /** Each element is an ordinary job, with its index in `NL_ARRAY_INDEX`. */
 export type ArraySpec = {
@@ -232,3 +245,5 @@ export const DEPENDENCIES_MAX = 256;
 export const FLOW_JOBS_MAX = 256;
 /** A result up to this size is also passed in the environment. */
 export const RESULT_VARIABLE_BYTES_MAX = 64 * 1024;
+/** A result up to this size can be parsed at once without blocking a node for long. */
+export const RESULT_PARSED_BYTES_MAX = 1024 * 1024;

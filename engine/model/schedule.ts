@@ -33,6 +33,7 @@ export const SCHEDULE_JOBS_MAX = 100;
 /** A schedule as the user defines it. */
 export type ScheduleDefinition = Pick<Timing, "when" | "timezone"> & {
   readonly name: string;
+  readonly description?: string;
   readonly overlap: Overlap;
   readonly catchUpMax: number;
   /** Each firing is delayed by up to this much. */

@@ -21,8 +21,8 @@ export type Transfer = {
 
 /** What the task host needs besides the fetched blobs. */
 export type Assembled = {
-  /** The blob that lists what to unpack. */
-  readonly inputs: BlobId;
+  /** The blob that lists what to unpack; null if the dependencies pass only variables. */
+  readonly inputs: BlobId | null;
   /** The results of dependencies. */
   readonly env: JobSpec["env"];
   /** Every blob that was created for the purpose. */

@@ -11,6 +11,7 @@ import type { CustomKey } from "../model/job-fields/field-list.ts";
 import { formatNumber } from "../model/job-fields/format-value.ts";
 import { isListedAtStart } from "../model/job-fields/items-from.ts";
 import { JOB_FIELDS } from "../model/job-fields/job-fields.ts";
+import { STDOUT_RESULT } from "../model/job-spec.ts";
 import { REDACTED } from "../model/redacted.ts";
 
 /**
@@ -41,7 +42,7 @@ function printField(key: string, field: Field, message: Values): unknown {
     return members && printFields(field.fields, members);
   }
   if (value === undefined) return undefined;
-  if (field.type === "custom") return CUSTOM_PRINTERS[key as CustomKey](value as never);
+  if (field.type === "custom") return CUSTOM_PRINTERS[key as CustomKey](value as never, message);
   if (isNumeric(field)) return printNumber(key, field, message);
   return value === field.default && !isExplicit(field, message) ? undefined : value;
 }
@@ -72,7 +73,7 @@ const withoutEmpty = (values: Values): Values =>
 
 /** How job files write the fields of type `custom`. */
 const CUSTOM_PRINTERS: {
-  readonly [Key in CustomKey]: (value: NonNullable<JobSpec[Key]>) => unknown;
+  readonly [Key in CustomKey]: (value: NonNullable<JobSpec[Key]>, spec: Values) => unknown;
 } = {
   command: (command) => {
     const [shell, flags, script] = command;
@@ -92,6 +93,8 @@ const CUSTOM_PRINTERS: {
     volumes.map(({ source, target, readOnly }) => `${source}:${target}${readOnly ? ":ro" : ""}`),
   secrets: (secrets) =>
     secrets.map(({ name, variable }) => (variable === "" ? name : `${name}:${variable}`)),
+  result: (result, { resultFormat: format }) =>
+    result === STDOUT_RESULT ? withoutEmpty({ from: "stdout", format }) : result,
   notify: (notify) =>
     notify.map(({ to, when, format, stderr, secret }) =>
       when === "failure" && secret === "" && (format ?? stderr) === undefined

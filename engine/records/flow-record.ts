@@ -11,6 +11,7 @@ export const flowRecord = ({
   ...flow
 }: FlowInfo): FlowRecord => ({
   ...flow,
+  description: flow.description ?? "",
   by: principal,
   submittedAt: new Date(submittedAt).toISOString(),
   ...knownTimes({ scheduledAt, startedAt, finishedAt }),

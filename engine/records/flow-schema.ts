@@ -6,6 +6,7 @@ export const flow = z
   .strictObject({
     id: text,
     name: text,
+    description: text,
     schedule: text.describe("The schedule that started the flow, if any"),
     state: oneOf(["running", "completed", "failed", "cancelled"]),
     counts: z.record(text, number).describe("The number of jobs in each state, or skipped"),

@@ -5,8 +5,10 @@ import type { BackfillRecord, FiringRecord, ScheduleRecord } from "./schedule-sc
 /** A schedule. Its jobs' specs are included only when a single schedule is requested. */
 export function scheduleRecord(schedule: Schedule): ScheduleRecord {
   const { definition } = schedule;
+  const { name = "", description = "" } = definition ?? {};
   return {
-    name: definition?.name ?? "",
+    name,
+    description,
     cron: definition?.cron || null,
     everyMillis: definition?.everyMillis || null,
     at: timeOrNull(definition?.at ?? 0),

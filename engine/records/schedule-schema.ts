@@ -41,6 +41,7 @@ export const backfill = z
 
 const scheduleFields = z.strictObject({
   name: text,
+  description: text,
   cron: text.nullable(),
   everyMillis: number.nullable(),
   at: time.nullable(),

@@ -4,7 +4,7 @@ import { unreachable } from "../lib/assert.ts";
 import type { Field, Fields } from "../model/job-fields/field.ts";
 import type { CustomKey } from "../model/job-fields/field-list.ts";
 import { JOB_FIELDS } from "../model/job-fields/job-fields.ts";
-import { OVERLAPS, WHENS } from "../model/job-spec.ts";
+import { CONDITIONS, OVERLAPS, WHENS } from "../model/job-spec.ts";
 import { boolean, number, oneOf, text, texts } from "./schema-parts.ts";
 
 const when = oneOf(WHENS);
@@ -16,6 +16,7 @@ const CUSTOM_SCHEMAS: Readonly<Record<CustomKey, z.ZodType>> = {
   files: z.array(z.strictObject({ path: text, content: base64, executable: boolean })),
   volumes: z.array(z.strictObject({ source: text, target: text, readOnly: boolean })),
   secrets: z.array(z.strictObject({ name: text, variable: text })),
+  result: text,
   notify: z.array(
     z.strictObject({
       to: text,
@@ -25,7 +26,7 @@ const CUSTOM_SCHEMAS: Readonly<Record<CustomKey, z.ZodType>> = {
       stderr: number.optional(),
     }),
   ),
-  after: z.array(z.strictObject({ job: text, when })),
+  after: z.array(z.strictObject({ job: text, when: oneOf(CONDITIONS) })),
   array: z
     .strictObject({
       count: number,

@@ -27,6 +27,17 @@ var hasCode = (error, code) => error instanceof NlError && error.code === code;
 // engine/rest-client/jobs.ts
 import { createHash } from "node:crypto";
 
+// engine/model/job-spec.ts
+var WHENS = ["success", "failure", "any"];
+var CONDITIONS = [...WHENS, "not_failed"];
+var STDOUT_RESULT = "/dev/stdout";
+var COMMAND_BYTES_MAX = 64 * 1024;
+var SPEC_BYTES_MAX = 128 * 1024;
+var SPEC_FILES_BYTES_MAX = 64 * 1024;
+var SECRET_BYTES_MAX = 64 * 1024;
+var RESULT_VARIABLE_BYTES_MAX = 64 * 1024;
+var RESULT_PARSED_BYTES_MAX = 1024 * 1024;
+
 // engine/model/plain-path.ts
 var plainPath = (path) => `/${path.split("/").filter((part) => part !== "" && part !== ".").join("/")}`;
 
@@ -37,7 +48,12 @@ function artifactName(path, workdir) {
   const start = `${plainPath(workdir || WORK_DIRECTORY)}/`;
   return path.startsWith(start) ? path.slice(start.length) : path;
 }
-var resultName = ({ result, workdir }) => result === "" ? "" : artifactName(artifactPattern(result, workdir), workdir);
+var STDOUT_RESULT_NAME = "/stdout.json";
+function resultName({ result, workdir }) {
+  if (result === STDOUT_RESULT)
+    return STDOUT_RESULT_NAME;
+  return result === "" ? "" : artifactName(artifactPattern(result, workdir), workdir);
+}
 
 // engine/rest-client/servers.ts
 import { randomUUID } from "node:crypto";

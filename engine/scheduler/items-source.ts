@@ -24,7 +24,7 @@ export function itemsSource(view: ClusterView, job: Job): Result<ItemsSource, st
   }
   const spec = specOf(source.spec);
   const name = spec.name || id;
-  if (spec.result === "") return err(`${name} has no result: set result: FILE in that job`);
+  if (spec.result === "") return err(`${name} has no result: set result in that job`);
   if (spec.array !== null) return err(`${name} is an array: add a job that lists its results`);
   const attempt = view.attemptsOf(source.id).at(-1);
   if (source.state !== "completed" || attempt === undefined) return err(`${name} did not complete`);

@@ -34,6 +34,7 @@ export type SubmittedJob = {
 export type SubmittedFlow = {
   readonly flowId: string;
   readonly name: string;
+  readonly description?: string | undefined;
   readonly jobs: readonly (SubmittedJob & { readonly name: string })[];
   /** For a partial rerun: the flow whose other steps it keeps. */
   readonly rerunOf?: string;

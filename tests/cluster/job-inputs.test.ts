@@ -260,3 +260,53 @@ test.skipIf(drivers.length === 0)(
   },
   120_000,
 );
+
+const environments = [...drivers.slice(0, isLongRun ? drivers.length : 1), "here"];
+
+describe.each(environments)("a result from standard output, with %s", (driver) => {
+  const location = driver === "here" ? { here: lab.path("shared") } : { driver };
+  const defaults = { ...location, resources: { cpu: 0.1 } };
+  const printed = (format: string) => ({ result: { from: "stdout", format } });
+  const runFlow = (name: string, jobs: object) => {
+    const flow = { name, description: "Counts parts", defaults, jobs };
+    return cluster.nl(["flow", "run", "--wait", "-"], { stdin: JSON.stringify(flow) });
+  };
+
+  test("fans out and reaches later steps, none of which moves to /work", async () => {
+    const name = `printed-${driver}`;
+
+    const flow = await runFlow(name, {
+      list: { run: "echo working >&2; echo 1; echo 2", ...printed("lines") },
+      start: { run: "pwd", ...printed("text") },
+      part: { run: "echo $NL_ARRAY_ITEM", array: { items_from: "list" }, ...printed("json") },
+      sum: {
+        run: 'test "$PWD" = "$NL_RESULT_START"; echo "$NL_RESULT_LIST $NL_RESULT_PART $PWD"',
+        after: ["list", "start", "part"],
+        ...printed("text"),
+      },
+    });
+
+    expect(flow).toMatchObject({ code: 0 });
+    const directory = driver === "here" ? lab.path("shared") : "/tmp";
+    const { steps, description } = JSON.parse(
+      (await cluster.nl(["flow", "show", name, "-o", "json"])).stdout,
+    );
+    const result = await cluster.nl(["result", steps.at(-1).job.id]);
+    expect(result.stdout).toBe(`["1","2"] [1,2] ${directory}\n`);
+    expect(description).toBe("Counts parts");
+  });
+
+  test("fails where it is invalid or too large", async () => {
+    const name = `misprinted-${driver}`;
+
+    await runFlow(name, {
+      chatty: { run: "echo loading; echo 1", ...printed("json") },
+      large: { run: "seq 20000", ...printed("lines") },
+      use: { run: "true", after: "large" },
+    });
+
+    const { stdout } = await cluster.nl(["flow", "show", name]);
+    expect(stdout).toMatch(/chatty .* failed .*its standard output is not one JSON value/);
+    expect(stdout).toMatch(/use .* failed .*the result of large exceeds 64 KiB/);
+  });
+});

@@ -8,11 +8,11 @@ import type { Result } from "../../../engine/lib/result.ts";
 import { nlError } from "../../../engine/model/error-code.ts";
 import {
   ARRAY_COUNT_MAX,
+  CONDITIONS,
   type Dependency,
   type JobSpec,
   SPEC_FILES_BYTES_MAX,
   type SpecFile,
-  WHENS,
 } from "../../../engine/model/job-spec.ts";
 import { describeSystemError } from "../../cli/fs-failure.ts";
 import { decodeLossless } from "../../cli/input/decode-text.ts";
@@ -122,7 +122,7 @@ function arrayFlag(invocation: Invocation): (array: JobSpec["array"]) => JobSpec
 function parseDependency(text: string): Dependency {
   const colon = text.lastIndexOf(":");
   if (colon < 0) return { job: text, when: "success" };
-  return { job: text.slice(0, colon), when: oneOf("after", text.slice(colon + 1), WHENS) };
+  return { job: text.slice(0, colon), when: oneOf("after", text.slice(colon + 1), CONDITIONS) };
 }
 
 /** As in Docker, a name without a value copies the variable from the local environment. */

@@ -89,6 +89,7 @@ export function manifestToWire(answer: ManifestAnswer): wire.GetInputsResponse {
     upload: write(upload),
     inputs: inputs.map((input) => ({
       ...input,
+      stdout: input.stdout,
       parts: input.parts.map((part) => ({ ...part, files: write(part.files) })),
     })),
     isLastTry,

@@ -1,6 +1,6 @@
 import { commandLine } from "../../model/job-fields/item-rules.ts";
 import { SPEC_DEFAULTS } from "../../model/job-fields/spec-defaults.ts";
-import type { JobSpec } from "../../model/job-spec.ts";
+import { type JobSpec, STDOUT_RESULT } from "../../model/job-spec.ts";
 import { RUNTIME_PATH } from "../../model/node/runtime-path.ts";
 import { RESTRICTED_LABEL } from "../../model/restricted.ts";
 import type { Job } from "../../state/cluster-state.ts";
@@ -30,6 +30,8 @@ export function debugSpec(job: Job, spec: JobSpec, withSecrets: boolean): JobSpe
     entrypoint: [""],
     command: ["sh", "-c", "read -r _", ...(runtime ? [RUNTIME_PATH] : [])],
     stdin: "",
+    // It prints nothing, which is no valid result.
+    ...(spec.result === STDOUT_RESULT && { result: "", resultFormat: SPEC_DEFAULTS.resultFormat }),
     interactive: true,
     once: true,
     held: false,

@@ -49,6 +49,7 @@ import { rejectJobCount } from "./dependency-error.ts";
 import { flowRejection } from "./flow-rejection.ts";
 import { flowTimes } from "./flow-times.ts";
 import { planRerun, wholeOf } from "./plan-rerun.ts";
+import { rejectDescription } from "./reject-description.ts";
 
 type Submitting = Promise<Result<SubmitFlowResponse, NlError>>;
 
@@ -59,7 +60,10 @@ export async function submitFlow(
 ): Submitting {
   const { view } = context.replica;
   const { flowId, name } = request;
-  const rejection = needsLevel(view, "submitting a flow") ?? rejectSize(request);
+  const rejection =
+    needsLevel(view, "submitting a flow") ??
+    rejectSize(request) ??
+    rejectDescription(view, request);
   if (rejection !== null) return err(rejection);
   const jobs: NamedSpec[] = [];
   const known = new Map(flowById(view, flowId)?.jobs.map((step) => [step.name, step.jobId]));
@@ -75,8 +79,9 @@ export async function submitFlow(
   }
   const bound = bindFlow({ flowId, name, jobs });
   if (!bound.ok) return err(flowRejection(bound.error));
-  const submitted = await propose(context, { caller, mayUseAll: mayUseAll(caller) }, bound.value);
-  return submitted.ok && submitted.value.existed && !isAsBefore(context.replica.view, bound.value)
+  const flow = { ...bound.value, description: request.description };
+  const submitted = await propose(context, { caller, mayUseAll: mayUseAll(caller) }, flow);
+  return submitted.ok && submitted.value.existed && !isAsBefore(context.replica.view, flow)
     ? err(flowConflict(flowId))
     : submitted;
 }
@@ -175,7 +180,8 @@ export async function rerunFlow(
   const original = { subject: `flow ${flow.name}`, principal: flow.principal, jobs: originals };
   const owner = asOwner(view, caller, original);
   if (!owner.ok) return owner;
-  const submitted = await propose(context, owner.value, bound.value);
+  const { description } = flow;
+  const submitted = await propose(context, owner.value, { description, ...bound.value });
   const what = `rerun flow ${flow.id} as ${request.newFlowId}`;
   if (submitted.ok) auditOnBehalf(context, caller, { owner: flow, what });
   return submitted;
@@ -253,6 +259,7 @@ export function infoOf(view: ClusterView, flow: Flow): FlowInfo {
   return {
     id,
     name,
+    description: flow.description || undefined,
     submittedAt,
     principal,
     schedule,

@@ -118,7 +118,8 @@ async function submit(call: Call): Promise<Response> {
   const flowId = chosenId(call, "");
   if (!flowId.ok) return problemResponse(flowId.error);
   const jobs = parsed.value.jobs.map(({ name, spec }) => ({ name, spec: specToMessage(spec) }));
-  const request = { flowId: flowId.value, name: parsed.value.name, jobs };
+  const { name, description } = parsed.value;
+  const request = { flowId: flowId.value, name, description, jobs };
   const answer = await callApi(call, FlowsService.submitFlow, request);
   if (!answer.ok) return problemResponse(answer.error);
   const { flowId: id, ...rest } = answer.value;

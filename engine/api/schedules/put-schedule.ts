@@ -29,6 +29,7 @@ import { needsLevel } from "../access/errors.ts";
 import { isSameWork, rejectStart, restrictFor } from "../access/node-account.ts";
 import { defaultsFor } from "../defaults/fill-defaults.ts";
 import { flowRejection } from "../flows/flow-rejection.ts";
+import { rejectDescription } from "../flows/reject-description.ts";
 import { badSpec } from "../http/input.ts";
 import { admitSpec } from "../jobs/submit/admit-spec.ts";
 import { ENTRY_SPEC_BYTES_MAX, rejectNotified } from "../jobs/submit/submit-job.ts";
@@ -63,7 +64,10 @@ export const putSchedule: Handler<"putSchedule"> = async (
   const { owner, body } = planned.value;
   // Also for a dry run, which proposes nothing.
   const rejection =
-    rejectSize(body) ?? rejectOverLimit(view, owner, body) ?? rejectTheirSecrets(view, owner, body);
+    rejectDescription(view, body) ??
+    rejectSize(body) ??
+    rejectOverLimit(view, owner, body) ??
+    rejectTheirSecrets(view, owner, body);
   if (rejection !== null) return err(rejection);
   const principal = authorOf(owner.principal);
   const { change, fields } = compared(known, body, principal);
@@ -91,7 +95,8 @@ function rejectTiming(
   caller: Caller,
   { known, principal, fields }: Change,
 ): NlError | null {
-  const isTiming = (field: string): boolean => field !== "paused" && !field.startsWith("alert.");
+  const isTiming = (field: string): boolean =>
+    field !== "paused" && field !== "description" && !field.startsWith("alert.");
   if (known?.principal !== principal || isOwner(caller, known)) return null;
   if (!fields.some(isTiming)) return null;
   const { id, jobs } = known;
@@ -258,7 +263,15 @@ function orderOf(
   const nextAt = isSame ? known.nextAt : nextInstant({ when, timezone, startsAt }, now);
   if (nextAt === null && !isSame) return err(badSpec(specError("at", "is in the past")));
   const order = { when, timezone, startsAt, overlap, catchUpMax, jitterMillis, jobs: jobs.value };
-  return ok({ kind: "put-schedule", name, order, paused, nextAt, alert: alert.value });
+  return ok({
+    kind: "put-schedule",
+    name,
+    order,
+    paused,
+    nextAt,
+    alert: alert.value,
+    description: message.description ?? "",
+  });
 }
 
 export function admitJobs(
@@ -293,10 +306,11 @@ const timingText = (when: Schedule["when"]): string => Object.values(when).join(
 /** The names of the fields that differ, as they are written in a schedule file. */
 function differences(
   known: Schedule,
-  { order, paused, alert = NO_ALERT_RULES }: Omit<PutSchedule, "mayUseAll">,
+  { order, paused, description = "", alert = NO_ALERT_RULES }: Omit<PutSchedule, "mayUseAll">,
 ): readonly string[] {
   const isOther: Readonly<Record<string, boolean>> = {
     [order.when.kind]: timingText(known.when) !== timingText(order.when),
+    description: known.description !== description,
     timezone: known.timezone !== order.timezone,
     overlap: known.overlap !== order.overlap,
     catch_up: known.catchUpMax !== order.catchUpMax,

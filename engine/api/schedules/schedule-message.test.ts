@@ -33,6 +33,7 @@ test("a schedule's runs are listed by due time, including queued runs that start
     createdIndex: 0 as Index,
     parameters: "",
     source: "",
+    description: "",
     noSuccessForMillis: 0,
     runningForMillis: 0,
     alertFailing: false,

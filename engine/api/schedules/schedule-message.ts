@@ -57,6 +57,7 @@ function definitionMessage(schedule: Schedule, detail: Detail): DefinitionMessag
     runningForMillis: schedule.runningForMillis,
     alertFailing: schedule.alertFailing,
     paused,
+    description: schedule.description || undefined,
     source: "",
     ...whenToWire(when),
     jobs: jobs.map((job) => ({ name: job.name, spec: specMessage(job, detail) })),

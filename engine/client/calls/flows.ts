@@ -1,6 +1,7 @@
 import { FlowsService, type RerunFlowRequest } from "../../../proto/gen/nl/v1/flows.ts";
 import { JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
 import { err } from "../../lib/result.ts";
+import { V1_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
 import { type SubmittedSpec, withDefaults } from "../../model/job-fields/spec-defaults.ts";
 import { specToMessage } from "../../model/wire/spec-message.ts";
@@ -37,17 +38,20 @@ export const flowCalls = (calls: UnaryCalls) => ({
   submitFlow: async ({
     flowId,
     name,
+    description,
     jobs,
   }: {
     readonly flowId: JobId;
     readonly name: string;
+    readonly description?: string | undefined;
     readonly jobs: readonly { readonly name: string; readonly spec: SubmittedSpec }[];
   }) => {
-    const tooOld = await requireLevel(calls, levelOfJobs(jobs));
+    const tooOld = await requireLevel(calls, description ? V1_LEVEL : levelOfJobs(jobs));
     if (tooOld !== null) return err(tooOld);
     return calls.call(FlowsService.submitFlow, {
       flowId,
       name,
+      description,
       jobs: jobs.map((job) => ({ ...job, spec: defaultedSpecMessage(job.spec) })),
     });
   },

@@ -34,10 +34,10 @@ export const scheduleCalls = (calls: UnaryCalls) => ({
     const schedule = { ...submitted, jobs };
     const isNewer = takeOver || schedule.source !== undefined || schedule.alert !== undefined;
     const level = isNewer ? PIPELINES_LEVEL : 0;
-    const alertLevel = schedule.alert?.alertFailing ? V1_LEVEL : 0;
+    const latestLevel = schedule.alert?.alertFailing || schedule.description ? V1_LEVEL : 0;
     const tooOld = await requireLevel(
       calls,
-      Math.max(level, alertLevel, levelOfJobs(schedule.jobs)),
+      Math.max(level, latestLevel, levelOfJobs(schedule.jobs)),
     );
     if (tooOld !== null) return err(tooOld);
     const request = { schedule: scheduleToMessage(schedule), dryRun, takeOver };

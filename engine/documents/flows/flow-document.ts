@@ -4,6 +4,7 @@ import { formatNumber } from "../../model/job-fields/format-value.ts";
 import { JOB_FIELDS } from "../../model/job-fields/job-fields.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { resultVariable } from "../../model/variable-name.ts";
+import { parseDescription } from "../description.ts";
 import type { Written } from "../document-error.ts";
 import { parseDuration } from "../durations.ts";
 import { parseJobSpec } from "../jobs/parse-job-spec.ts";
@@ -12,10 +13,11 @@ import { type SpecError, specError } from "../jobs/spec-error.ts";
 /** Jobs by their names, which `after` uses; each is a job spec. */
 export type FlowDocument = {
   readonly name: string;
+  readonly description?: string;
   readonly jobs: readonly { readonly name: string; readonly spec: JobSpec }[];
 };
 
-const FIELDS = ["name", "jobs", "finally", "timeout", "notify"];
+const FIELDS = ["name", "description", "jobs", "finally", "timeout", "notify"];
 const NAME = /^[A-Za-z0-9_][A-Za-z0-9_. -]{0,127}$/;
 /** Unlike the names of its jobs, that of a flow never becomes a directory or a variable. */
 const FLOW_NAME = /^[\p{L}\p{N}_][\p{L}\p{M}\p{N}_. -]{0,127}$/u;
@@ -44,8 +46,10 @@ export function parseFlow(
   if (typeof name !== "string" || !FLOW_NAME.test(name)) {
     return err(specError("name", `must be 1 to 128 letters, ${NAME_RULE}`, "name: nightly"));
   }
+  const described = parseDescription(input["description"]);
+  if (!described.ok) return described;
   const parsed = parseSteps(input, written);
-  return parsed.ok ? ok({ name, jobs: parsed.value }) : parsed;
+  return parsed.ok ? ok({ name, ...described.value, jobs: parsed.value }) : parsed;
 }
 
 /** The fields that flows share with schedules that have `jobs`. */

@@ -2,7 +2,14 @@ import { z } from "zod";
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { Values } from "../../model/job-fields/field.ts";
 import type { CustomKey } from "../../model/job-fields/field-list.ts";
-import { type JobSpec, OVERLAPS, type SpecFile, WHENS } from "../../model/job-spec.ts";
+import {
+  CONDITIONS,
+  type JobSpec,
+  OVERLAPS,
+  RESULT_FORMATS,
+  type SpecFile,
+  WHENS,
+} from "../../model/job-spec.ts";
 import { NOTIFICATION_FORMATS } from "../../model/notifications/notification-format.ts";
 import type { Written } from "../document-error.ts";
 import { parseAfter, parseArray, parseConcurrency, parseNotify } from "./relation-syntax.ts";
@@ -57,6 +64,14 @@ export const CUSTOM_SYNTAX: { readonly [Key in CustomKey]: Syntax<JobSpec[Key]> 
   files: checked(z.record(text, file), (files = {}) => parseEach(Object.entries(files), parseFile)),
   volumes: checked(texts, (volumes = []) => parseEach(volumes, parseVolume)),
   secrets: checked(texts, (secrets = []) => parseEach(secrets, parseSecret)),
+  result: selfChecking(
+    z.union([
+      text,
+      z.strictObject({ from: z.literal("stdout"), format: z.enum(RESULT_FORMATS).optional() }),
+    ]),
+    // It sets two fields of the spec, so `parseJobSpec` reads it.
+    () => ok(""),
+  ),
   notify: selfChecking(
     oneOrMany(
       z.strictObject({
@@ -69,8 +84,9 @@ export const CUSTOM_SYNTAX: { readonly [Key in CustomKey]: Syntax<JobSpec[Key]> 
     ),
     (input) => parseNotify(input ?? []),
   ),
-  after: selfChecking(oneOrMany(z.strictObject({ job: text, when })), (input) =>
-    parseAfter(input ?? []),
+  after: selfChecking(
+    oneOrMany(z.strictObject({ job: text, when: z.enum(CONDITIONS).optional() })),
+    (input) => parseAfter(input ?? []),
   ),
   array: selfChecking(
     z.union([

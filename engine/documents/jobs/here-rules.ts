@@ -1,4 +1,4 @@
-import type { JobSpec } from "../../model/job-spec.ts";
+import { type JobSpec, STDOUT_RESULT } from "../../model/job-spec.ts";
 import { pathError } from "./sandbox-rules.ts";
 import { type SpecError, specError } from "./spec-error.ts";
 
@@ -9,6 +9,8 @@ const conflict = (field: string, hint: string): SpecError =>
 export const HERE_HAS_NETWORK = conflict("network", "remove it: the job has the host's network");
 
 const USE_DIRECTORY = "remove it: the job reads and writes its directory directly";
+
+const PRINT_RESULT = "print the value instead of writing a file: result: {from: stdout}";
 
 /** The fields that need a sandbox, with the alternative. */
 const CONFLICTS: readonly (readonly [string, (spec: JobSpec) => boolean, string])[] = [
@@ -21,7 +23,7 @@ const CONFLICTS: readonly (readonly [string, (spec: JobSpec) => boolean, string]
   ["volumes", ({ volumes }) => volumes.length > 0, USE_DIRECTORY],
   ["files", ({ files }) => files.length > 0, USE_DIRECTORY],
   ["artifacts", ({ artifacts }) => artifacts.length > 0, USE_DIRECTORY],
-  ["result", ({ result }) => result !== "", USE_DIRECTORY],
+  ["result", ({ result }) => result !== "" && result !== STDOUT_RESULT, PRINT_RESULT],
   ["devices", ({ devices }) => devices.length > 0, "remove it: the job has its account's devices"],
   ["shm", ({ shmBytes }) => shmBytes > 0, "remove it: the job uses the host's /dev/shm"],
 ];

@@ -21,6 +21,7 @@ import { HERE_HAS_NETWORK } from "./here-rules.ts";
 import { jobFileSchema } from "./job-file-schema.ts";
 import { NUMBER_PARSERS } from "./number-parsers.ts";
 import { nameOfProgram } from "./plain-spec.ts";
+import { parseResult } from "./relation-syntax.ts";
 import { notOneOf, type SpecError, specError } from "./spec-error.ts";
 import { PLAIN_HAS_NETWORK, validateSpec } from "./spec-rules.ts";
 
@@ -45,7 +46,10 @@ export function parseJobSpec(
   if (!result.success) return err(firstIssue(result.error.issues, written));
   const fields = readFields(JOB_FIELDS, "", { document: result.data, written });
   if (!fields.ok) return fields;
-  const read = withGivenLimits(fields.value as JobSpec, (limit) => hasLimit(result.data, limit));
+  const source = parseResult(result.data["result"]);
+  if (!source.ok) return source;
+  const whole = { ...(fields.value as JobSpec), ...source.value };
+  const read = withGivenLimits(whole, (limit) => hasLimit(result.data, limit));
   const spec = withExplicit(read, (field) => hasField(result.data, field));
   const { name, run } = result.data as { readonly name?: string; readonly run?: string };
   return validateSpec({ ...spec, name: name ?? nameOfProgram(run ?? spec.command[0] ?? "") });

@@ -2,17 +2,21 @@ import { nearest } from "../../lib/nearest.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import {
   type ArraySpec,
+  CONDITIONS,
   type Concurrency,
   type Dependency,
+  type JobSpec,
   type Notify,
   OVERLAPS,
+  RESULT_FORMATS,
+  STDOUT_RESULT,
   WHENS,
 } from "../../model/job-spec.ts";
 import { NOTIFICATION_FORMATS } from "../../model/notifications/notification-format.ts";
 import type { Written } from "../document-error.ts";
 import { notOneOf, type SpecError, specError } from "./spec-error.ts";
 
-/** Parsers for notify, after, array and concurrency, which each have a short and a long form. */
+/** Parsers for the fields that relate a job to others. Each has a short and a long form. */
 
 const STDERR_LINES_DEFAULT = 10;
 const ARRAY_FIELDS = [
@@ -94,10 +98,27 @@ function parseDependency(field: string, item: unknown): Result<Dependency, SpecE
   if (typeof job !== "string" || job === "") {
     return err(specError(field, "needs a job", "after: [build]"));
   }
-  const known = WHENS.find((word) => word === when);
+  const known = CONDITIONS.find((word) => word === when);
   return known === undefined
-    ? err(notOneOf(`${field}.when`, WHENS, when))
+    ? err(notOneOf(`${field}.when`, CONDITIONS, when))
     : ok({ job, when: known });
+}
+
+/** `summary.json`, `{from: stdout, format: lines}`. */
+export function parseResult(
+  input: unknown = "",
+): Result<Pick<JobSpec, "result" | "resultFormat">, SpecError> {
+  if (typeof input === "string") return ok({ result: input, resultFormat: "json" });
+  const read = readFields("result", input, ["from", "format"]);
+  if (!read.ok) return read;
+  const { from, format = "json" } = read.value;
+  if (from !== "stdout") {
+    return err(specError("result.from", "must be stdout", "for a JSON file, write result: FILE"));
+  }
+  const resultFormat = RESULT_FORMATS.find((word) => word === format);
+  return resultFormat === undefined
+    ? err(notOneOf("result.format", RESULT_FORMATS, format))
+    : ok({ result: STDOUT_RESULT, resultFormat });
 }
 
 /** `200`, `{count: 200, max_parallel: 20}`, `{items: [a, b]}`, `{items_from: list}`. */

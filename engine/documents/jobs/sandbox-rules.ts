@@ -1,5 +1,10 @@
 import { artifactPath, artifactPattern } from "../../model/artifact-paths.ts";
-import { type JobSpec, SPEC_FILES_BYTES_MAX, type Volume } from "../../model/job-spec.ts";
+import {
+  type JobSpec,
+  SPEC_FILES_BYTES_MAX,
+  STDOUT_RESULT,
+  type Volume,
+} from "../../model/job-spec.ts";
 import { hasIdOutOfRange, USER_ID_MAX } from "../../model/users/user-ids.ts";
 import { tooMany } from "./field-rules.ts";
 import { type SpecError, specError } from "./spec-error.ts";
@@ -141,7 +146,9 @@ function checkSecrets({ secrets, env }: JobSpec): SpecError | null {
   return null;
 }
 
-function checkResult({ result, workdir }: JobSpec): SpecError | null {
+function checkResult({ result, resultFormat, workdir }: JobSpec): SpecError | null {
+  if (result === STDOUT_RESULT) return null;
+  if (resultFormat !== "json") return specError("result.format", "requires from: stdout");
   if (result === "") return null;
   const isFile =
     !/[*?[\]{}]/.test(result) && !result.endsWith("/") && relativePathError(result) === null;

@@ -1,5 +1,6 @@
 /** Schedule field descriptions for the manual and OpenAPI. All other fields belong to the job. */
 export const SCHEDULE_DESCRIPTIONS = {
+  description: "What the schedule does, for `nl schedule get`",
   cron: "Cron expression (minute, hour, day, month, weekday), or a shortcut such as `@daily`",
   every: "Interval between runs, such as 10m; use instead of `cron`",
   at: "Time of a single run, such as 2026-12-24 18:00; use instead of `cron`",

@@ -11,6 +11,7 @@ import {
   type ScheduleDefinition,
   type When,
 } from "../../model/schedule.ts";
+import { parseDescription } from "../description.ts";
 import type { Written } from "../document-error.ts";
 import { parseDuration } from "../durations.ts";
 import { parseSteps } from "../flows/flow-document.ts";
@@ -41,8 +42,11 @@ export function parseSchedule(
   const timezone = reader.text("timezone") ?? "UTC";
   const alert = parseAlertRules(input["alert"]);
   if (!alert.ok) return alert;
+  const described = parseDescription(input["description"]);
+  if (!described.ok) return described;
   const schedule = {
     name,
+    ...described.value,
     timezone,
     when: reader.when(timezone),
     overlap: reader.overlap(),

@@ -25,7 +25,8 @@ export function parseItems(file: ResultFile): Result<readonly string[], string> 
   } catch {
     return err('is not valid JSON: write a list such as ["a", "b"]');
   }
-  if (!Array.isArray(list)) return err('is not a JSON list: write one such as ["a", "b"]');
+  if (!Array.isArray(list))
+    return err('is not a JSON list: write one such as ["a", "b"], or use format: lines');
   if (list.length > ITEMS_FROM_COUNT_MAX) {
     const size = `has ${list.length} items, and the limit is ${ITEMS_FROM_COUNT_MAX}`;
     return err(`${size}: list fewer, larger parts`);

@@ -143,6 +143,7 @@ describe("a missed firing", () => {
     createdIndex: 0 as Schedule["createdIndex"],
     parameters: "",
     source: "",
+    description: "",
     noSuccessForMillis: 0,
     runningForMillis: 0,
     alertFailing: false,

@@ -26,6 +26,7 @@ const everySecond: Schedule = {
   createdIndex: 0 as Index,
   parameters: "",
   source: "",
+  description: "",
   noSuccessForMillis: 0,
   runningForMillis: 0,
   alertFailing: false,

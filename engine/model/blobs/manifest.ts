@@ -32,7 +32,20 @@ export type Input<Part = InputPart> = {
   readonly isRequired: boolean;
   /** The dependency did not complete, so the job starts without the parts that are unusable. */
   readonly isOptional: boolean;
+  /** Set if the dependency's result is its standard output. */
+  readonly stdout?: StdoutInput | undefined;
 };
+
+export type StdoutInput = {
+  /** The stored JSON is a string, which the variable has without quotes. */
+  readonly isText: boolean;
+  readonly hasArtifacts: boolean;
+  /** The job is an array of the items in this result. */
+  readonly listsItems: boolean;
+};
+
+/** False if the job receives only a variable, and so needs no /work for this input. */
+export const isUnpacked = ({ stdout }: Input): boolean => stdout?.hasArtifacts ?? true;
 
 /** Everything that an attempt starts with. */
 export type Manifest = {

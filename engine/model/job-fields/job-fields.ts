@@ -1,5 +1,15 @@
 // biome-ignore-all lint/style/noExcessiveLinesPerFile: a table is easier to read in one file.
-import { DRIVERS, type JobSpec, NETWORKS, ON_LOST, PLACEMENTS, PULLS } from "../job-spec.ts";
+
+import {
+  DRIVERS,
+  type JobSpec,
+  NETWORKS,
+  ON_LOST,
+  PLACEMENTS,
+  PULLS,
+  RESULT_FORMATS,
+} from "../job-spec.ts";
+import { DESCRIPTION_FORMAT } from "./description-format.ts";
 import type { FieldTable } from "./field.ts";
 
 const SECOND = 1_000;
@@ -435,12 +445,19 @@ export const JOB_FIELDS = {
     flag: { name: "artifact", value: "GLOB", description: "Files to keep after the job finishes" },
   },
   result: {
-    type: "text",
+    type: "custom",
     name: "result",
     default: "",
     level: 3,
     description:
-      "File with a JSON value of up to 64 KiB to pass to dependent jobs (`nl help flows`)",
+      "Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help flows`)",
+  },
+  resultFormat: {
+    type: "choice",
+    choices: RESULT_FORMATS,
+    default: "json",
+    level: 7,
+    description: "How standard output is read if `result` is /dev/stdout",
   },
   devices: {
     type: "list",
@@ -664,6 +681,14 @@ export const JOB_FIELDS = {
         description: "Concurrency key; only one job with the same key runs at a time",
       },
     ],
+  },
+  description: {
+    type: "text",
+    name: "description",
+    default: "",
+    level: 7,
+    format: DESCRIPTION_FORMAT,
+    description: "What the job does, for `nl flow show`",
   },
   allowFailure: {
     type: "boolean",

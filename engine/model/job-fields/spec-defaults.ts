@@ -1,5 +1,5 @@
 import { GPUS_HERE_LEVEL, PIPELINES_LEVEL, STORE_LEVEL, V1_LEVEL } from "../feature-level.ts";
-import type { JobSpec } from "../job-spec.ts";
+import { type JobSpec, STDOUT_RESULT } from "../job-spec.ts";
 import { defaultAmong, type Field, type Fields, type Values } from "./field.ts";
 import { type KeysWith, NEWER_FIELDS, valueIn, withValue } from "./field-list.ts";
 import { hasLayout } from "./item-values.ts";
@@ -46,7 +46,8 @@ const hasMapOptions = ({ array }: Pick<JobSpec, "array">): boolean =>
 
 /** The level of options that are newer than the fields they are in, and of combinations. */
 function optionsLevel(spec: Pick<JobSpec, NewerKey>): number {
-  if (hasLayout(spec.array ?? {})) return V1_LEVEL;
+  if (hasLayout(spec.array ?? {}) || spec.result === STDOUT_RESULT) return V1_LEVEL;
+  if (spec.after.some(({ when }) => when === "not_failed")) return V1_LEVEL;
   if (spec.here !== "" && spec.gpus !== "") return GPUS_HERE_LEVEL;
   if (hasMapOptions(spec)) return STORE_LEVEL;
   return hasNewerOptions(spec) ? PIPELINES_LEVEL : 1;

@@ -18,6 +18,7 @@ export function scheduleToMessage(schedule: ScheduleDefinition) {
     ...schedule.alert,
     ...whenToWire(when),
     paused: paused ?? undefined,
+    description: schedule.description,
     source: schedule.source ?? "",
     jobs: jobs.map((job) => ({ name: job.name, spec: specToMessage(job.spec) })),
   };

@@ -1,7 +1,14 @@
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { Values } from "../job-fields/field.ts";
 import { ALL_FIELDS, NEWER_FIELDS, valueIn } from "../job-fields/field-list.ts";
-import { type JobSpec, OVERLAPS, type Resources, type RetryPolicy, WHENS } from "../job-spec.ts";
+import {
+  CONDITIONS,
+  type JobSpec,
+  OVERLAPS,
+  type Resources,
+  type RetryPolicy,
+  WHENS,
+} from "../job-spec.ts";
 
 /**
  * The shape of the generated `JobSpec` message, which this layer may not import. The compiler compares
@@ -76,14 +83,14 @@ function unknownChoice(spec: Values): string | null {
 }
 
 function unknownNestedChoice({ after, notify, concurrency }: SpecMessage): string | null {
-  const wrong = after.find(hasUnknownWhen) ?? notify.find(hasUnknownWhen);
+  const wrong =
+    after.find(({ when }) => !isOneOf(CONDITIONS, when)) ??
+    notify.find(({ when }) => !isOneOf(WHENS, when));
   if (wrong !== undefined) return unknown("when", wrong.when);
   return concurrency === undefined || isOneOf(OVERLAPS, concurrency.overlap)
     ? null
     : unknown("overlap", concurrency.overlap);
 }
-
-const hasUnknownWhen = ({ when }: { readonly when: string }): boolean => !isOneOf(WHENS, when);
 
 const isOneOf = (choices: readonly unknown[], value: unknown): boolean => choices.includes(value);
 

@@ -1,7 +1,8 @@
 import { leavesFiles, resultName } from "../../model/artifact-paths.ts";
-import type { Input } from "../../model/blobs/manifest.ts";
+import type { Input, StdoutInput } from "../../model/blobs/manifest.ts";
 import type { JobId } from "../../model/ids.ts";
 import { isListedAtStart, lacksItems } from "../../model/job-fields/items-from.ts";
+import { type Dependency, STDOUT_RESULT } from "../../model/job-spec.ts";
 import { mayAccess, type Owned } from "../../security/ownership.ts";
 import { expiredElement } from "../../state/arrays/displaced-elements.ts";
 import { elementId, indexesOf } from "../../state/arrays/element-id.ts";
@@ -35,13 +36,14 @@ type Source = Omit<JobInput, "directory" | "isRequired">;
 
 /** What a job receives from the dependencies that still exist (see `removed-input.ts`). */
 export function jobInputs(view: ClusterView, job: Job): readonly JobInput[] {
-  const { after } = specOf(job.spec);
+  const { after, array } = specOf(job.spec);
   const all = new Set(after.flatMap(({ job: id }) => dependencyRuns(view, job, id as JobId)));
   const withFiles = withElementReruns(view, after, all).filter(({ spec }) =>
     leavesFiles(specOf(spec)),
   );
   const required = requiredDirectories(view, job);
-  const awaited = new Set(after.flatMap(({ job: id, when }) => (when === "success" ? id : [])));
+  const awaited = new Set(after.flatMap((one) => (needsSuccess(view, one) ? one.job : [])));
+  const itemsSource = dependencyRuns(view, job, (array?.itemsFrom ?? "") as JobId).at(-1);
   return [...Map.groupBy(withFiles, inputDirectoryName)].flatMap(([directory, sources]) => {
     const inputs: Source[] = sources
       .filter((source) => !isArray(source))
@@ -56,8 +58,29 @@ export function jobInputs(view: ClusterView, job: Job): readonly JobInput[] {
     const arrays = groupReruns(view, sources.filter(isArray));
     inputs.push(...arrays.map((runs) => elementSource(view, runs)));
     const isAwaited = required.has(directory);
-    return inputs.map((one) => ({ ...one, directory, isRequired: isAwaited && !one.isOptional }));
+    return inputs.map((one) => ({
+      ...one,
+      directory,
+      isRequired: isAwaited && !one.isOptional,
+      stdout: stdoutInput(one, itemsSource),
+    }));
   });
+}
+
+/** A skipped job that meets `not_failed` has nothing to pass on. */
+function needsSuccess(view: ClusterView, { job: id, when }: Dependency): boolean {
+  if (when !== "not_failed") return when === "success";
+  return !isSkipped(view.jobs.get(id as JobId) ?? { reason: "" });
+}
+
+function stdoutInput({ runs }: Source, itemsSource: Job | undefined): StdoutInput | undefined {
+  const specs = runs.map(({ spec }) => specOf(spec));
+  if (specs.some(({ result }) => result !== STDOUT_RESULT)) return undefined;
+  return {
+    isText: specs.at(-1)?.resultFormat === "text",
+    hasArtifacts: specs.some(({ artifacts }) => artifacts.length > 0),
+    listsItems: runs.at(-1) === itemsSource,
+  };
 }
 
 /**
@@ -78,8 +101,8 @@ function requiredDirectories(view: ClusterView, job: Job): ReadonlySet<string> {
   const directories = new Set<string>();
   const seen = new Set([job]);
   for (const { spec, links } of seen) {
-    for (const { job: id, when } of specOf(spec).after) {
-      const runs = when === "success" ? dependencyRuns(view, job, id as JobId) : [];
+    for (const one of specOf(spec).after) {
+      const runs = needsSuccess(view, one) ? dependencyRuns(view, job, one.job as JobId) : [];
       for (const run of runs) directories.add(inputDirectoryName(run));
     }
     const earlier = view.jobs.get((links?.array || links?.rerunOf || "") as JobId);

@@ -64,9 +64,9 @@ function collect(situation: Situation, job: Job, findUnrecorded: FindUnrecorded)
     return { directory, isCompleted, result, files: null };
   };
   const inputs = jobInputs(situation.view, job).map((input) => {
-    const { directory, isList, isRequired, isOptional } = input;
+    const { directory, isList, isRequired, isOptional, stdout } = input;
     const parts = input.parts.map((producer) => partOf(input, producer));
-    return { directory, parts, isList, isRequired, isOptional };
+    return { directory, parts, isList, isRequired, isOptional, ...(stdout && { stdout }) };
   });
   const problem = problems.find(({ status }) => status !== "pending") ?? problems[0];
   const upload = hash === "" ? null : blobLocation(situation, uploadBlob(hash));

@@ -91,7 +91,8 @@ function decide(step: Step, earlier: Earlier): Decision {
   }
   const find = (positions: readonly number[], test: (one: Step) => boolean) =>
     positions.find((position) => test(steps[position] as Step));
-  const failed = find(step.after.success, isUnsuccessful);
+  const failed =
+    find(step.after.success, isUnsuccessful) ?? find(step.after.not_failed, isUnsuccessful);
   if (failed !== undefined) return { status: "upstream-failed", detail: describe(earlier, failed) };
   if (find(stepDependencies(step), (one) => !isStepFinished(one)) !== undefined) {
     return { status: "waiting" };

@@ -1,18 +1,18 @@
 import { expect, test } from "bun:test";
 import fc from "fast-check";
-import { PIPELINES_LEVEL } from "../../model/feature-level.ts";
-import { type NotifyWhen, WHENS } from "../../model/job-spec.ts";
+import { PIPELINES_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
+import { type Condition, WHENS } from "../../model/job-spec.ts";
 import { decodeState } from "../snapshot/state-loader.ts";
 import { encodeState } from "../snapshot/state-walk.ts";
 import { job, TestCluster } from "../testing/test-cluster.ts";
 import { submitSteps, type TestFlow } from "../testing/test-flow.ts";
-import { RUNNING_FLOW } from "./flow.ts";
+import { flowById, RUNNING_FLOW } from "./flow.ts";
 
 type End = "completed" | "failed" | "cancelled" | "not-needed" | "upstream-failed";
 
 type ModelStep = {
   readonly name: string;
-  readonly after: readonly { readonly step: ModelStep; readonly when: NotifyWhen }[];
+  readonly after: readonly { readonly step: ModelStep; readonly when: Condition }[];
   readonly allowFailure: boolean;
   readonly isFinally: boolean;
   end: End | null;
@@ -66,10 +66,14 @@ class Model {
 
   #verdict({ after, isFinally }: ModelStep): End | "wait" | "run" {
     if (isFinally && this.stateOf(this.main) === "running") return "wait";
-    if (after.some(({ step, when }) => when === "success" && isBad(step))) return "upstream-failed";
+    const required = after.filter(({ when }) => when === "success" || when === "not_failed");
+    if (required.some(({ step }) => isBad(step))) return "upstream-failed";
     if (after.some(({ step }) => step.end === null)) return "wait";
     if (!after.every(isMet)) return "not-needed";
     const waitsForAll = after.some(({ when }) => when === "any");
+    const isUnneeded = ({ step, when }: ModelStep["after"][number]): boolean =>
+      when === "not_failed" && step.end === "not-needed";
+    if (after.length > 0 && after.every(isUnneeded)) return "not-needed";
     return waitsForAll && !after.every(({ step }) => hasStopped(step)) ? "wait" : "run";
   }
 }
@@ -78,22 +82,28 @@ const isBad = ({ end }: ModelStep): boolean =>
   end === "failed" || end === "cancelled" || end === "upstream-failed";
 
 const isMet = ({ step, when }: ModelStep["after"][number]): boolean =>
-  when === "any" || (when === "success" ? step.end === "completed" : isBad(step));
+  ({
+    any: true,
+    success: step.end === "completed",
+    failure: isBad(step),
+    not_failed: !isBad(step),
+  })[when];
 
 const hasStopped = ({ end, after }: ModelStep): boolean =>
   end !== null && after.every(({ step }) => hasStopped(step));
 
 const STEPS_MAX = 8;
 
-const randomSteps = fc.array(
-  fc.record({
-    after: fc.array(fc.constantFrom(null, null, null, "success" as const, ...WHENS), {
-      minLength: STEPS_MAX,
+const randomSteps = (conditions: readonly Condition[]) =>
+  fc.array(
+    fc.record({
+      after: fc.array(fc.constantFrom(null, null, null, ...conditions), {
+        minLength: STEPS_MAX,
+      }),
+      allowFailure: fc.constantFrom(false, false, true),
     }),
-    allowFailure: fc.constantFrom(false, false, true),
-  }),
-  { minLength: 1, maxLength: STEPS_MAX },
-);
+    { minLength: 1, maxLength: STEPS_MAX },
+  );
 
 /** Each changes the flow and the model alike. */
 const ACTIONS = {
@@ -145,34 +155,43 @@ function compare({ model, flow, removed }: Pair): void {
   expect<string>(flow.state).toBe(model.stateOf(model.steps));
 }
 
-test("random flows follow the reference model after every event, and finish", () => {
-  const property = fc.property(randomSteps, fc.nat(2), randomEvents, (drawn, finals, events) => {
-    const steps: ModelStep[] = [];
-    for (const [i, { after, allowFailure }] of drawn.entries()) {
-      const edges = steps.flatMap((step, k) => (after[k] ? { step, when: after[k] } : []));
-      const isFinally = i > 0 && i >= drawn.length - finals;
-      steps.push({ name: `s${i}`, after: edges, allowFailure, isFinally, end: null });
-    }
-    const specs = steps.map(({ name, after, allowFailure, isFinally }) => {
-      const named = after.map(({ step, when }) => ({ job: step.name, when }));
-      return [name, { after: named, allowFailure, isFinally, flowTimeoutMillis: 100 }];
-    });
-    const cluster = new TestCluster({ nodes: 1, featureLevel: PIPELINES_LEVEL });
-    const flow = submitSteps(cluster, job(1), Object.fromEntries(specs));
-    const pair = { model: new Model(steps), flow, removed: new Set<string>() };
-    cluster.wait(100);
+test.each<[number, readonly Condition[]]>([
+  [PIPELINES_LEVEL, ["success", ...WHENS]],
+  [V1_LEVEL, ["not_failed", "not_failed", "failure", ...WHENS]],
+])("at level %i, random flows follow the reference model and finish", (featureLevel, whens) => {
+  const property = fc.property(
+    randomSteps(whens),
+    fc.nat(2),
+    randomEvents,
+    (drawn, finals, events) => {
+      const steps: ModelStep[] = [];
+      for (const [i, { after, allowFailure }] of drawn.entries()) {
+        const edges = steps.flatMap((step, k) => (after[k] ? { step, when: after[k] } : []));
+        const isFinally = i > 0 && i >= drawn.length - finals;
+        steps.push({ name: `s${i}`, after: edges, allowFailure, isFinally, end: null });
+      }
+      const specs = steps.map(({ name, after, allowFailure, isFinally }) => {
+        const named = after.map(({ step, when }) => ({ job: step.name, when }));
+        return [name, { after: named, allowFailure, isFinally, flowTimeoutMillis: 100 }];
+      });
+      const cluster = new TestCluster({ nodes: 1, featureLevel });
+      const flow = submitSteps(cluster, job(1), Object.fromEntries(specs));
+      const pair = { model: new Model(steps), flow, removed: new Set<string>() };
+      cluster.wait(100);
 
-    for (const event of events) {
-      act(pair, event);
+      for (const event of events) {
+        act(pair, event);
+        compare(pair);
+      }
+      const loaded = decodeState(encodeState(cluster.state));
+      expect(loaded.ok && loaded.value.stateHash()).toBe(cluster.state.stateHash());
+      expect(loaded.ok && flowById(loaded.value, flow.id)).toEqual(flow.record);
+      for (const _ of steps) act(pair, { action: "complete", pick: 0 });
+
       compare(pair);
-    }
-    const loaded = decodeState(encodeState(cluster.state));
-    expect(loaded.ok && loaded.value.stateHash()).toBe(cluster.state.stateHash());
-    for (const _ of steps) act(pair, { action: "complete", pick: 0 });
-
-    compare(pair);
-    expect(cluster.state.records(RUNNING_FLOW).size).toBe(0);
-  });
+      expect(cluster.state.records(RUNNING_FLOW).size).toBe(0);
+    },
+  );
 
   fc.assert(property, { seed: 1, numRuns: 1_000 });
 });

@@ -1,6 +1,6 @@
 import { PIPELINES_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
-import type { NotifyWhen } from "../../model/job-spec.ts";
+import type { Condition, NotifyWhen } from "../../model/job-spec.ts";
 import {
   choice,
   type Field,
@@ -32,7 +32,7 @@ export type Step = {
   readonly allowFailure: boolean;
   readonly isFinally: boolean;
   /** The positions of the steps that it depends on, by condition. */
-  readonly after: Readonly<Record<NotifyWhen, readonly number[]>>;
+  readonly after: Readonly<Record<Condition, readonly number[]>>;
 };
 
 export type StepStatus =
@@ -50,6 +50,34 @@ export type StepStatus =
 
 const positions = list(number());
 
+type StoredAfter = Readonly<Record<NotifyWhen, readonly number[]>>;
+
+const storedAfter = group<StoredAfter>({ success: positions, failure: positions, any: positions });
+
+/**
+ * The released format has three lists and cannot be extended. A `not_failed` position is therefore
+ * stored in `any`, with this offset, which is beyond the end of every flow.
+ */
+const NOT_FAILED_OFFSET = 1 << 16;
+
+const toStored = ({ not_failed, ...after }: Step["after"]): StoredAfter => ({
+  ...after,
+  any: [...after.any, ...not_failed.map((position) => position + NOT_FAILED_OFFSET)],
+});
+
+const fromStored = (stored: StoredAfter): Step["after"] => ({
+  ...stored,
+  any: stored.any.filter((position) => position < NOT_FAILED_OFFSET),
+  not_failed: stored.any.flatMap((one) => (one < NOT_FAILED_OFFSET ? [] : one - NOT_FAILED_OFFSET)),
+});
+
+const after: Field<Step["after"]> = {
+  write: (writer, value) => storedAfter.write(writer, toStored(value)),
+  read: (reader) => fromStored(storedAfter.read(reader)),
+  feed: (hasher, value) => storedAfter.feed(hasher, toStored(value)),
+  since: null,
+};
+
 const progress = group<FlowProgress>({
   steps: list(
     group<Step>({
@@ -64,7 +92,7 @@ const progress = group<FlowProgress>({
       }),
       allowFailure: flag(),
       isFinally: flag(),
-      after: group<Step["after"]>({ success: positions, failure: positions, any: positions }),
+      after,
     }),
   ),
   rerunOf: text(),
@@ -92,4 +120,5 @@ export const stepDependencies = ({ after }: Step): readonly number[] => [
   ...after.success,
   ...after.failure,
   ...after.any,
+  ...after.not_failed,
 ];

@@ -1,5 +1,5 @@
 import type { JobId } from "../../model/ids.ts";
-import type { JobSpec, NotifyWhen } from "../../model/job-spec.ts";
+import type { Condition, JobSpec } from "../../model/job-spec.ts";
 import type { ClusterView } from "../cluster-state.ts";
 import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
 import { specOf } from "../jobs/spec-of.ts";
@@ -57,7 +57,7 @@ export const positionsOf = (jobs: readonly FlowMember[]): ReadonlyMap<string, nu
 
 /** Dependencies on jobs outside the flow stay in the spec. */
 export function newStep(spec: StepSpec, positions: ReadonlyMap<string, number>): Step {
-  const after: Record<NotifyWhen, number[]> = { success: [], failure: [], any: [] };
+  const after: Record<Condition, number[]> = { success: [], failure: [], any: [], not_failed: [] };
   for (const { job, when } of spec.after) {
     const position = positions.get(job);
     if (position !== undefined) after[when].push(position);

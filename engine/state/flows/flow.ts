@@ -1,8 +1,8 @@
-import { PIPELINES_LEVEL } from "../../model/feature-level.ts";
+import { PIPELINES_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import type { JobId, UnixMillis } from "../../model/ids.ts";
 import type { ClusterView } from "../cluster-state.ts";
 import type { FieldsOf } from "../store/later-fields.ts";
-import { type Field, list, number, text, word } from "../store/record-fields.ts";
+import { type Field, later, list, number, text, word } from "../store/record-fields.ts";
 import { recordKind } from "../store/record-kind.ts";
 import { type FlowProgress, PROGRESS_FIELD } from "./flow-progress.ts";
 
@@ -17,6 +17,7 @@ export type Flow = {
   readonly jobs: readonly FlowMember[];
   /** Null for a flow that was submitted below `PIPELINES_LEVEL`, which keeps the earlier rules. */
   readonly progress: FlowProgress | null;
+  readonly description: string;
 };
 
 export type FlowMember = { readonly name: string; readonly jobId: JobId };
@@ -42,6 +43,7 @@ const fields: FieldsOf<Flow> = {
   schedule: text(),
   jobs: list(member),
   progress: PROGRESS_FIELD,
+  description: later<string>(V1_LEVEL, "", text()),
 };
 
 /** The oldest flows are evicted. Their jobs follow the normal retention rules. */
@@ -66,6 +68,10 @@ export const RUNNING_FLOW = recordKind<Flow>({
   isRestored: true,
   fields,
 });
+
+/** Records below `V1_LEVEL` have no description. */
+export const storedDescription = ({ featureLevel }: ClusterView, description = ""): string =>
+  featureLevel >= V1_LEVEL ? description : "";
 
 export const flowById = (view: Pick<ClusterView, "records">, id: string): Flow | undefined =>
   view.records(RUNNING_FLOW).get(id) ?? view.records(FLOW).get(id);

@@ -16,6 +16,7 @@ import { failStranded } from "./fail-stranded.ts";
 import type { Flow } from "./flow.ts";
 import { type FlowProgress, isStepFinished } from "./flow-progress.ts";
 import { isElement } from "./job-relations.ts";
+import { isInUnneededBranch, wasNotNeeded } from "./not-needed.ts";
 import { isSkipped, skipStep } from "./skip-step.ts";
 
 /**
@@ -84,11 +85,13 @@ export function reconsider(applying: Applying, job: StoredJob): void {
   const running = runningStep(state, job);
   if (running?.step.status === "waiting") return;
   // A released step may still wait for jobs outside its flow.
-  const { after } = spec;
+  const after = spec.after.filter(
+    ({ job: id, when }) => when !== "not_failed" || !wasNotNeeded(state, id as JobId, running),
+  );
   const obstacle = obstacleIn(state, after);
   if (obstacle === "lasting") {
     // A failure outside the flow must fail the step, or the flow would complete without its work.
-    const required = after.filter(({ when }) => when === "success");
+    const required = after.filter(({ when }) => when === "success" || when === "not_failed");
     if (running !== null && obstacleIn(state, required) !== "lasting") {
       skipStep(applying, job, whyNever(state, after));
       return;
@@ -102,8 +105,13 @@ export function reconsider(applying: Applying, job: StoredJob): void {
     });
     return;
   }
+  if (obstacle !== null) return;
+  if (isInUnneededBranch(state, spec.after, running)) {
+    skipStep(applying, job, "all of its dependencies were skipped");
+    return;
+  }
   const key = spec.concurrency?.key;
-  if (obstacle !== null || (key !== undefined && state.relations.holderOf(key) !== null)) return;
+  if (key !== undefined && state.relations.holderOf(key) !== null) return;
   if (spec.array !== null) beginArray(applying, job, spec.array);
   else applying.putJob({ ...job, reason: reasonToWait(job, at), updatedIndex: index });
 }
@@ -145,7 +153,7 @@ function finalState(state: ClusterState, id: JobId): JobState | null {
 }
 
 const suits = ({ when }: Dependency, end: JobState): boolean =>
-  when === "any" || (end === "completed") === (when === "success");
+  when === "any" || (end === "completed") === (when !== "failure");
 
 function whyNever(state: ClusterState, after: readonly Dependency[]): string {
   for (const dependency of after) {
@@ -154,7 +162,8 @@ function whyNever(state: ClusterState, after: readonly Dependency[]): string {
     if (end === null || suits(dependency, end)) continue;
     const job = state.jobs.get(id);
     const name = job === undefined ? id : `${id} (${specOf(job.spec).name})`;
-    return `needs ${dependency.when} of ${name}, which is ${end}`;
+    const needed = dependency.when === "failure" ? "failure" : "success";
+    return `needs ${needed} of ${name}, which is ${end}`;
   }
   return "";
 }

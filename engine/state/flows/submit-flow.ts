@@ -12,7 +12,7 @@ import {
   submittedToWire,
 } from "../jobs/submit-jobs.ts";
 import { type LogCommand, summarize, type WireMessage } from "../log-command.ts";
-import { FLOW, type Flow, flowById, RUNNING_FLOW } from "./flow.ts";
+import { FLOW, type Flow, flowById, RUNNING_FLOW, storedDescription } from "./flow.ts";
 import { type FlowProgress, isUnsuccessful, type Step } from "./flow-progress.ts";
 import { newStep, positionsOf, stepsOf } from "./flow-state.ts";
 import { followFlow } from "./follow-jobs.ts";
@@ -27,16 +27,23 @@ export const SUBMIT_FLOW: LogCommand<SubmitFlow, "submitFlow"> = {
   kind: "submit-flow",
   wireCase: "submitFlow",
   level: 3,
-  encode: ({ flow: { flowId, name, jobs, rerunOf = "" }, mayUseAll }) => ({
+  encode: ({ flow: { flowId, name, description, jobs, rerunOf = "" }, mayUseAll }) => ({
     flowId,
     name,
+    description: description || undefined,
     rerunOf,
     jobs: jobs.map((job) => ({ name: job.name, job: submittedToWire(job) })),
     mayUseAll,
   }),
-  decode: ({ flowId, name, jobs, mayUseAll, rerunOf }) => ({
+  decode: ({ flowId, name, description, jobs, mayUseAll, rerunOf }) => ({
     kind: "submit-flow",
-    flow: { flowId, name, jobs: jobs.map(stepFromWire), ...(rerunOf === "" ? {} : { rerunOf }) },
+    flow: {
+      flowId,
+      name,
+      ...(description && { description }),
+      jobs: jobs.map(stepFromWire),
+      ...(rerunOf === "" ? {} : { rerunOf }),
+    },
     mayUseAll,
   }),
   describe: ({ flow }) => `submit flow ${flow.name}: ${summarize(flow.jobs, ({ name }) => name)}`,
@@ -75,6 +82,7 @@ export function submitFlow(
     schedule,
     jobs: membersOf(flow, original),
     progress,
+    description: storedDescription(state, flow.description),
   };
   applying.put(FLOW, record);
   if (progress !== null) applying.put(RUNNING_FLOW, record);

@@ -2,7 +2,7 @@ import { localDate, localTime } from "../../lib/local-time.ts";
 import { itemVariables, withItem } from "../../model/job-fields/item-placeholders.ts";
 import { itemSizeError, itemValuesError } from "../../model/job-fields/item-rules.ts";
 import { hasLayout } from "../../model/job-fields/item-values.ts";
-import type { JobSpec } from "../../model/job-spec.ts";
+import { type JobSpec, STDOUT_RESULT } from "../../model/job-spec.ts";
 import { isRestricted, restricted } from "../../model/restricted.ts";
 import { ownerRights } from "../access/owner-rights.ts";
 import { itemOf } from "../arrays/element-id.ts";
@@ -65,7 +65,7 @@ function withLinks(job: Job, spec: JobSpec): JobSpec {
   const { links } = job;
   const { result, artifacts } = spec;
   // The result file is stored like any other artifact.
-  if (result !== "" && !artifacts.includes(result)) {
+  if (result !== "" && result !== STDOUT_RESULT && !artifacts.includes(result)) {
     return withLinks(job, { ...spec, artifacts: [...artifacts, result] });
   }
   if (links === null) return withSchedule(job, spec);

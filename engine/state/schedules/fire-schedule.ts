@@ -262,19 +262,19 @@ function submit(
   schedule: Schedule,
   { command, mayUseAll }: { readonly command: NewRun; readonly mayUseAll: boolean },
 ): Outcome {
-  const name = schedule.id;
+  const { id: name, description } = schedule;
   const jobs = command.jobs ?? schedule.jobs;
   const [job] = jobs;
   const [jobId] = command.jobIds;
   if (jobs.length === 1 && job !== undefined && jobId !== undefined) {
     if (!needsFlow(decoded(job))) return submitJob(applying, { ...job, jobId }, { mayUseAll });
-    const flow = { flowId: command.flowId, name, jobs: [{ ...job, jobId }] };
+    const flow = { flowId: command.flowId, name, description, jobs: [{ ...job, jobId }] };
     return submitFlow(applying, flow, { mayUseAll, schedule: name });
   }
   const specs = jobs.map((one) => ({ name: one.name, spec: decoded(one) }));
   const flow = bindFlow({ flowId: command.flowId, name, jobs: specs });
   assert(flow.ok, "the jobs of a schedule were bound before it was stored");
-  return submitFlow(applying, flow.value, { mayUseAll, schedule: name });
+  return submitFlow(applying, { ...flow.value, description }, { mayUseAll, schedule: name });
 }
 
 /** These fields are obeyed by the flow, so even a single job needs one. */

@@ -6,6 +6,7 @@ import { mayAccess } from "../../security/ownership.ts";
 import { noteScheduleChange } from "../alerts/watch-schedule.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
+import { storedDescription } from "../flows/flow.ts";
 import { rejectSecrets } from "../jobs/submit-jobs.ts";
 import type { LogCommand, WireMessage } from "../log-command.ts";
 import { parseEnum } from "../parse-enum.ts";
@@ -14,6 +15,7 @@ import { SCHEDULE, type ScheduledJob, type ScheduleSpec } from "./schedule.ts";
 export type PutSchedule = {
   readonly kind: "put-schedule";
   readonly name: string;
+  readonly description?: string;
   readonly order: ScheduleSpec;
   readonly alert?: AlertRules;
   /** Null leaves it unchanged. */
@@ -76,6 +78,7 @@ function applyPutSchedule(applying: Applying, command: PutSchedule): Outcome {
     ...order,
     ...storedRules(applying, alert),
     id: name,
+    description: storedDescription(state, command.description),
     parameters: command.parameters ?? "",
     source: command.source ?? "",
     paused: command.paused ?? before.paused,
@@ -134,6 +137,7 @@ function putToWire(command: PutSchedule): PutMessage {
     parameters: command.parameters ?? "",
     source: command.source ?? "",
     takeOver: command.takeOver ?? false,
+    description: command.description || undefined,
     paused: paused ?? undefined,
     nextAt: nextAt ?? undefined,
   };
@@ -149,6 +153,7 @@ function putFromWire(value: PutMessage): PutSchedule {
     name,
     mayUseAll,
     ...(value.source !== "" && { parameters: value.parameters, source: value.source }),
+    ...(value.description && { description: value.description }),
     ...(value.takeOver && { takeOver: true }),
     order: {
       timezone,

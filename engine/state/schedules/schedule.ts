@@ -50,6 +50,7 @@ export type Schedule = ScheduleSpec &
   Required<AlertRules> & {
     /** Its name. */
     readonly id: string;
+    readonly description: string;
     readonly paused: boolean;
     /** JSON: the declared parameters, whose defaults `jobs` has. Empty if there are none. */
     readonly parameters: string;
@@ -146,5 +147,6 @@ export const SCHEDULE = recordKind<Schedule>({
     noSuccessForMillis: later<number>(PIPELINES_LEVEL, 0, number()),
     runningForMillis: later<number>(PIPELINES_LEVEL, 0, number()),
     alertFailing: later<boolean>(V1_LEVEL, false, flag()),
+    description: later<string>(V1_LEVEL, "", text()),
   },
 });

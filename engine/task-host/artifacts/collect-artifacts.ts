@@ -1,7 +1,13 @@
 import { isUtf8 } from "node:buffer";
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { artifactName, artifactPattern, resultName } from "../../model/artifact-paths.ts";
+import {
+  artifactName,
+  artifactPattern,
+  leavesFiles,
+  resultName,
+  STDOUT_RESULT_NAME,
+} from "../../model/artifact-paths.ts";
 import { skippedNote, unsavedNote } from "../../model/blobs/omitted-artifacts.ts";
 import { type JobSpec, RESULT_VARIABLE_BYTES_MAX } from "../../model/job-spec.ts";
 import { type FoundEntry, JobDirectory } from "../files/job-directory.ts";
@@ -23,13 +29,17 @@ type Directories = {
 /**
  * Moves a task's artifacts to its output directory after all its processes have exited. Returns a
  * message about missing artifacts, if any. The job's outcome is not affected, but that of the jobs
- * that need them is.
+ * that need them is. `printedResult` is the JSON of a result from standard output.
  */
-export async function collectArtifacts(spec: JobSpec, directories: Directories): Promise<string> {
-  if (spec.artifacts.length === 0) return "";
+export async function collectArtifacts(
+  spec: JobSpec,
+  directories: Directories,
+  printedResult: string | null = null,
+): Promise<string> {
+  if (!leavesFiles(spec)) return "";
   try {
     await mkdir(directories.target, { recursive: true, mode: 0o700 });
-    const missing = await collect(spec, directories);
+    const missing = await collect(spec, directories, printedResult);
     for (const { source } of artifactDirectories(spec, directories.directory)) {
       // The other files here are not needed. What remains is removed with the task.
       await JobDirectory.remove(source).catch(() => undefined);
@@ -40,10 +50,15 @@ export async function collectArtifacts(spec: JobSpec, directories: Directories):
   }
 }
 
-async function collect(spec: JobSpec, { directory, target }: Directories): Promise<string> {
+async function collect(
+  spec: JobSpec,
+  { directory, target }: Directories,
+  printedResult: string | null,
+): Promise<string> {
   const globs = spec.artifacts.map((glob) => ({ glob, ...matcherOf(glob, spec) }));
   let unused = globs;
   const kept: Kept = { files: [], others: [], bytes: 0 };
+  if (printedResult !== null) kept.files.push(await writeResult(target, printedResult));
   let leftOut = 0;
   let unsearched = 0;
   for await (const { entry, path } of entriesIn(spec, directory)) {
@@ -65,6 +80,13 @@ async function collect(spec: JobSpec, { directory, target }: Directories): Promi
 }
 
 type Kept = { readonly files: ArtifactFile[]; readonly others: ArtifactFile[]; bytes: number };
+
+async function writeResult(target: string, json: string): Promise<ArtifactFile> {
+  const file = "artifact-0";
+  await writeFile(join(target, file), json, { mode: 0o600 });
+  const head = { path: STDOUT_RESULT_NAME, executable: false, mode: 0o644, modifiedAt: Date.now() };
+  return { ...head, file, sizeBytes: Buffer.byteLength(json) };
+}
 
 /** Returns false if the entry is left out. A link is kept as a link, and never followed. */
 async function keep(
@@ -103,8 +125,9 @@ function keepOther(
 function largeResult(spec: JobSpec, kept: readonly ArtifactFile[]): readonly string[] {
   const name = resultName(spec);
   const sizeBytes = kept.find(({ path }) => path === name)?.sizeBytes ?? 0;
+  const received = spec.artifacts.length > 0 ? "the file but no" : "no";
   return sizeBytes > RESULT_VARIABLE_BYTES_MAX
-    ? ["result: over 64 KiB, so dependent jobs get the file but no NL_RESULT variable"]
+    ? [`result: over 64 KiB, so dependent jobs get ${received} NL_RESULT variable`]
     : [];
 }
 

@@ -39,7 +39,7 @@ async function unpack(...inputs: Input[]) {
     hasFreeSpace: () => true,
     signal: new AbortController().signal,
   };
-  return unpackInputs(unpacking, assembled.inputs);
+  return unpackInputs(unpacking, assembled.inputs ?? expect.unreachable());
 }
 
 const read = (path: string): string => readFileSync(join(root, "task/upload/build", path), "utf8");

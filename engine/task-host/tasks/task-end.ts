@@ -50,6 +50,13 @@ export function taskOutcome(exit: TaskExit, ending: Ending | null, spec: JobSpec
   return { ...facts, end: signal === "" ? "exited" : "signalled", detail: "" };
 }
 
+/** A command that succeeded without printing a valid result fails, so that its retries apply. */
+export function withoutResult(outcome: Outcome, problem: string): Outcome {
+  if (outcome.end !== "exited" || outcome.exitCode !== 0) return outcome;
+  const detail = `result: the command exited with 0, but its standard output ${problem}`;
+  return { ...outcome, exitCode: 1, detail };
+}
+
 /** Reports the processes that were killed without deciding the outcome. */
 export function killNotes(exit: TaskExit, { end }: Outcome, spec: JobSpec): readonly string[] {
   const { oomKilled, killedProcesses = [] } = exit;

@@ -3,6 +3,7 @@ import { err, ok, type Result } from "../../lib/result.ts";
 import { enforcedLimit } from "../../model/here.ts";
 import type { AttemptId, UnixMillis } from "../../model/ids.ts";
 import { parseAttemptId } from "../../model/ids.ts";
+import { STDOUT_RESULT } from "../../model/job-spec.ts";
 import { NOTHING_RAN } from "../../model/run-facts.ts";
 import type { TaskSignal } from "../../model/task-signals.ts";
 import { TRACE_VARIABLE, traceIdOf, traceParentOf } from "../../model/trace-ids.ts";
@@ -10,6 +11,7 @@ import type { TaskUsage } from "../../model/usage/local-usage.ts";
 import type { StopReason, TaskRequest, TaskStatus } from "../../platform/task-host.ts";
 import { afterMillis } from "../after-millis.ts";
 import { collectArtifacts } from "../artifacts/collect-artifacts.ts";
+import { stdoutResult } from "../artifacts/stdout-result.ts";
 import { watchDisk } from "../artifacts/watch-disk.ts";
 import type { DriverLadder } from "../drivers/driver-ladder.ts";
 import {
@@ -39,6 +41,7 @@ import {
   type Outcome,
   outcomeOfFailure,
   taskOutcome,
+  withoutResult,
 } from "./task-end.ts";
 import { TaskInput } from "./task-input.ts";
 
@@ -310,14 +313,25 @@ export class Task {
       sandbox: this.#sandbox,
     });
     const directories = { directory: this.#directory, target: this.output.directory };
-    const missing = await collectArtifacts(this.request.spec, directories);
+    const printed = await this.#printedResult();
+    const missing = await collectArtifacts(spec, directories, printed?.ok ? printed.value : null);
+    const final = printed?.ok === false ? withoutResult(outcome, printed.error) : outcome;
     const notes = [
-      hint || outcome.detail,
+      hint || final.detail,
       ...this.#notes,
       ...killNotes(exit, outcome, spec),
       missing,
     ];
-    await this.#end({ ...outcome, detail: notes.filter((note) => note !== "").join("; ") });
+    await this.#end({ ...final, detail: notes.filter((note) => note !== "").join("; ") });
+  }
+
+  /** Null unless the job's result is its standard output. */
+  async #printedResult(): Promise<Result<string, string> | null> {
+    const { result, resultFormat } = this.request.spec;
+    if (result !== STDOUT_RESULT) return null;
+    return this.#status.outputAtLeast
+      ? err("may be incomplete, because the task host was restarted: run the job again")
+      : stdoutResult(this.output, resultFormat);
   }
 
   #stop(ending: Ending, graceMillis: number): void {

@@ -1,5 +1,5 @@
 import type { FlowInfo, FlowStep, Job } from "../../client/client.ts";
-import { cleanLine } from "../../lib/clean-text.ts";
+import { cleanLine, clip } from "../../lib/clean-text.ts";
 import { formatDuration } from "../../lib/format-duration.ts";
 import { utcTime } from "../../lib/local-time.ts";
 import { cellWidth, fit, fitRight, type Tone } from "./format.ts";
@@ -74,6 +74,7 @@ export const orderText = (after: readonly string[]): string =>
   after.length === 0 ? "" : `after ${after.join(", ")}`;
 
 const NAME_MAX = 32;
+const DESCRIPTION_MAX = 80;
 /** "running 137/200" */
 const STATE_WIDTH = 15;
 
@@ -90,7 +91,8 @@ function stepFacts(
   const words = reason === "blocked" ? state : stateText(job);
   const allowed = allowFailure && state === "failed" ? "allowed to fail" : "";
   const role = isFinally ? "finally" : "";
-  const notes = [detail, allowed, role].filter((part) => part !== "");
+  const description = clip(cleanLine(job.spec?.description.trim() ?? ""), DESCRIPTION_MAX);
+  const notes = [detail, allowed, role, description].filter((part) => part !== "");
   return { facts: [words, ...[took, nodeId].filter((part) => part !== ""), ...notes], took, notes };
 }
 

@@ -135,6 +135,14 @@ export interface Input {
   isRequired: boolean;
   /** The dependency did not complete, so the job starts without the parts that are unusable. */
   isOptional: boolean;
+  /** Set if the dependency's result is its standard output. */
+  stdout: StdoutInput | undefined;
+}
+
+export interface StdoutInput {
+  isText: boolean;
+  hasArtifacts: boolean;
+  listsItems: boolean;
 }
 
 export interface InputPart {
@@ -1160,7 +1168,7 @@ export const GetInputsResponse: MessageFns<GetInputsResponse> = {
 };
 
 function createBaseInput(): Input {
-  return { directory: "", parts: [], isList: false, isRequired: false, isOptional: false };
+  return { directory: "", parts: [], isList: false, isRequired: false, isOptional: false, stdout: undefined };
 }
 
 export const Input: MessageFns<Input> = {
@@ -1179,6 +1187,9 @@ export const Input: MessageFns<Input> = {
     }
     if (message.isOptional !== false) {
       writer.uint32(40).bool(message.isOptional);
+    }
+    if (message.stdout !== undefined) {
+      StdoutInput.encode(message.stdout, writer.uint32(50).fork()).join();
     }
     return writer;
   },
@@ -1236,6 +1247,14 @@ export const Input: MessageFns<Input> = {
             message.isOptional = reader.bool();
             continue;
           }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.stdout = StdoutInput.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1258,6 +1277,88 @@ export const Input: MessageFns<Input> = {
     message.isList = object.isList ?? false;
     message.isRequired = object.isRequired ?? false;
     message.isOptional = object.isOptional ?? false;
+    message.stdout = (object.stdout !== undefined && object.stdout !== null)
+      ? StdoutInput.fromPartial(object.stdout)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseStdoutInput(): StdoutInput {
+  return { isText: false, hasArtifacts: false, listsItems: false };
+}
+
+export const StdoutInput: MessageFns<StdoutInput> = {
+  encode(message: StdoutInput, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.isText !== false) {
+      writer.uint32(8).bool(message.isText);
+    }
+    if (message.hasArtifacts !== false) {
+      writer.uint32(16).bool(message.hasArtifacts);
+    }
+    if (message.listsItems !== false) {
+      writer.uint32(24).bool(message.listsItems);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): StdoutInput {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseStdoutInput();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.isText = reader.bool();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.hasArtifacts = reader.bool();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.listsItems = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<StdoutInput>): StdoutInput {
+    return StdoutInput.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<StdoutInput>): StdoutInput {
+    const message = createBaseStdoutInput();
+    message.isText = object.isText ?? false;
+    message.hasArtifacts = object.hasArtifacts ?? false;
+    message.listsItems = object.listsItems ?? false;
     return message;
   },
 };

@@ -185,6 +185,8 @@ export interface SubmitFlow {
   flowId: string;
   name: string;
   jobs: FlowJob[];
+  /** Since feature level 7. */
+  description?: string | undefined;
   mayUseAll: boolean;
   /** For a partial rerun: the flow whose other steps it keeps. Since feature level 5. */
   rerunOf: string;
@@ -2313,7 +2315,7 @@ export const SetResource_Change: MessageFns<SetResource_Change> = {
 };
 
 function createBaseSubmitFlow(): SubmitFlow {
-  return { flowId: "", name: "", jobs: [], mayUseAll: false, rerunOf: "" };
+  return { flowId: "", name: "", jobs: [], description: undefined, mayUseAll: false, rerunOf: "" };
 }
 
 export const SubmitFlow: MessageFns<SubmitFlow> = {
@@ -2326,6 +2328,9 @@ export const SubmitFlow: MessageFns<SubmitFlow> = {
     }
     for (const v of message.jobs) {
       FlowJob.encode(v!, writer.uint32(26).fork()).join();
+    }
+    if (message.description !== undefined) {
+      writer.uint32(42).string(message.description);
     }
     if (message.mayUseAll !== false) {
       writer.uint32(32).bool(message.mayUseAll);
@@ -2373,6 +2378,14 @@ export const SubmitFlow: MessageFns<SubmitFlow> = {
             message.jobs.push(FlowJob.decode(reader, reader.uint32()));
             continue;
           }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.description = reader.string();
+            continue;
+          }
           case 4: {
             if (tag !== 32) {
               break;
@@ -2409,6 +2422,7 @@ export const SubmitFlow: MessageFns<SubmitFlow> = {
     message.flowId = object.flowId ?? "";
     message.name = object.name ?? "";
     message.jobs = object.jobs?.map((e) => FlowJob.fromPartial(e)) || [];
+    message.description = object.description ?? undefined;
     message.mayUseAll = object.mayUseAll ?? false;
     message.rerunOf = object.rerunOf ?? "";
     return message;

@@ -30,6 +30,8 @@ export interface SubmitFlowRequest {
   flowId: string;
   name: string;
   jobs: NamedSpec[];
+  /** Requires feature level 7. */
+  description?: string | undefined;
 }
 
 export interface NamedSpec {
@@ -65,6 +67,7 @@ export interface ListFlowsResponse {
 export interface FlowInfo {
   id: string;
   name: string;
+  description?: string | undefined;
   submittedAt: number;
   principal: string;
   /** The schedule that submitted it; empty if a user did. */
@@ -130,7 +133,7 @@ export interface RerunFlowRequest {
 }
 
 function createBaseSubmitFlowRequest(): SubmitFlowRequest {
-  return { flowId: "", name: "", jobs: [] };
+  return { flowId: "", name: "", jobs: [], description: undefined };
 }
 
 export const SubmitFlowRequest: MessageFns<SubmitFlowRequest> = {
@@ -143,6 +146,9 @@ export const SubmitFlowRequest: MessageFns<SubmitFlowRequest> = {
     }
     for (const v of message.jobs) {
       NamedSpec.encode(v!, writer.uint32(26).fork()).join();
+    }
+    if (message.description !== undefined) {
+      writer.uint32(34).string(message.description);
     }
     return writer;
   },
@@ -184,6 +190,14 @@ export const SubmitFlowRequest: MessageFns<SubmitFlowRequest> = {
             message.jobs.push(NamedSpec.decode(reader, reader.uint32()));
             continue;
           }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.description = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -204,6 +218,7 @@ export const SubmitFlowRequest: MessageFns<SubmitFlowRequest> = {
     message.flowId = object.flowId ?? "";
     message.name = object.name ?? "";
     message.jobs = object.jobs?.map((e) => NamedSpec.fromPartial(e)) || [];
+    message.description = object.description ?? undefined;
     return message;
   },
 };
@@ -571,6 +586,7 @@ function createBaseFlowInfo(): FlowInfo {
   return {
     id: "",
     name: "",
+    description: undefined,
     submittedAt: 0,
     principal: "",
     schedule: "",
@@ -593,6 +609,9 @@ export const FlowInfo: MessageFns<FlowInfo> = {
     }
     if (message.name !== "") {
       writer.uint32(18).string(message.name);
+    }
+    if (message.description !== undefined) {
+      writer.uint32(66).string(message.description);
     }
     if (message.submittedAt !== 0) {
       writer.uint32(24).uint64(message.submittedAt);
@@ -660,6 +679,14 @@ export const FlowInfo: MessageFns<FlowInfo> = {
             }
 
             message.name = reader.string();
+            continue;
+          }
+          case 8: {
+            if (tag !== 66) {
+              break;
+            }
+
+            message.description = reader.string();
             continue;
           }
           case 3: {
@@ -780,6 +807,7 @@ export const FlowInfo: MessageFns<FlowInfo> = {
     const message = createBaseFlowInfo();
     message.id = object.id ?? "";
     message.name = object.name ?? "";
+    message.description = object.description ?? undefined;
     message.submittedAt = object.submittedAt ?? 0;
     message.principal = object.principal ?? "";
     message.schedule = object.schedule ?? "";

@@ -46,6 +46,8 @@ export interface PutSchedule {
   source: string;
   /** The caller replaces another user's schedule and becomes its owner. */
   takeOver: boolean;
+  /** Since feature level 7. */
+  description?: string | undefined;
 }
 
 export interface ScheduledSpec {
@@ -157,6 +159,7 @@ function createBasePutSchedule(): PutSchedule {
     parameters: "",
     source: "",
     takeOver: false,
+    description: undefined,
   };
 }
 
@@ -218,6 +221,9 @@ export const PutSchedule: MessageFns<PutSchedule> = {
     }
     if (message.takeOver !== false) {
       writer.uint32(176).bool(message.takeOver);
+    }
+    if (message.description !== undefined) {
+      writer.uint32(186).string(message.description);
     }
     return writer;
   },
@@ -387,6 +393,14 @@ export const PutSchedule: MessageFns<PutSchedule> = {
             message.takeOver = reader.bool();
             continue;
           }
+          case 23: {
+            if (tag !== 186) {
+              break;
+            }
+
+            message.description = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -423,6 +437,7 @@ export const PutSchedule: MessageFns<PutSchedule> = {
     message.parameters = object.parameters ?? "";
     message.source = object.source ?? "";
     message.takeOver = object.takeOver ?? false;
+    message.description = object.description ?? undefined;
     return message;
   },
 };

@@ -55,6 +55,8 @@ export interface ScheduleDefinition {
    * `jobs`. Empty in responses. Requires feature level 5.
    */
   source: string;
+  /** Requires feature level 7. */
+  description?: string | undefined;
 }
 
 export interface ScheduledJob {
@@ -282,6 +284,7 @@ function createBaseScheduleDefinition(): ScheduleDefinition {
     alertFailing: false,
     jobs: [],
     source: "",
+    description: undefined,
   };
 }
 
@@ -328,6 +331,9 @@ export const ScheduleDefinition: MessageFns<ScheduleDefinition> = {
     }
     if (message.source !== "") {
       writer.uint32(162).string(message.source);
+    }
+    if (message.description !== undefined) {
+      writer.uint32(170).string(message.description);
     }
     return writer;
   },
@@ -457,6 +463,14 @@ export const ScheduleDefinition: MessageFns<ScheduleDefinition> = {
             message.source = reader.string();
             continue;
           }
+          case 21: {
+            if (tag !== 170) {
+              break;
+            }
+
+            message.description = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -488,6 +502,7 @@ export const ScheduleDefinition: MessageFns<ScheduleDefinition> = {
     message.alertFailing = object.alertFailing ?? false;
     message.jobs = object.jobs?.map((e) => ScheduledJob.fromPartial(e)) || [];
     message.source = object.source ?? "";
+    message.description = object.description ?? undefined;
     return message;
   },
 };

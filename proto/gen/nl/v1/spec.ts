@@ -110,6 +110,12 @@ export interface JobSpec {
   lostAfterMillis: number;
   /** Like an entry in `explicit`, where earlier servers would reject it. */
   isOnLostExplicit: boolean;
+  /**
+   * The following fields require feature level 7. If `result` is /dev/stdout, how the output is
+   * read: "text", "lines"; empty = JSON.
+   */
+  resultFormat: string;
+  description: string;
 }
 
 export interface JobSpec_EnvEntry {
@@ -138,7 +144,7 @@ export interface Notify {
 
 export interface Dependency {
   job: string;
-  /** "success", "failure", "any" */
+  /** "success", "failure", "any"; since feature level 7 also "not_failed" */
   when: string;
 }
 
@@ -273,6 +279,8 @@ function createBaseJobSpec(): JobSpec {
     flowTimeoutMillis: 0,
     lostAfterMillis: 0,
     isOnLostExplicit: false,
+    resultFormat: "",
+    description: "",
   };
 }
 
@@ -448,6 +456,12 @@ export const JobSpec: MessageFns<JobSpec> = {
     }
     if (message.isOnLostExplicit !== false) {
       writer.uint32(808).bool(message.isOnLostExplicit);
+    }
+    if (message.resultFormat !== "") {
+      writer.uint32(882).string(message.resultFormat);
+    }
+    if (message.description !== "") {
+      writer.uint32(890).string(message.description);
     }
     return writer;
   },
@@ -927,6 +941,22 @@ export const JobSpec: MessageFns<JobSpec> = {
             message.isOnLostExplicit = reader.bool();
             continue;
           }
+          case 110: {
+            if (tag !== 882) {
+              break;
+            }
+
+            message.resultFormat = reader.string();
+            continue;
+          }
+          case 111: {
+            if (tag !== 890) {
+              break;
+            }
+
+            message.description = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1023,6 +1053,8 @@ export const JobSpec: MessageFns<JobSpec> = {
     message.flowTimeoutMillis = object.flowTimeoutMillis ?? 0;
     message.lostAfterMillis = object.lostAfterMillis ?? 0;
     message.isOnLostExplicit = object.isOnLostExplicit ?? false;
+    message.resultFormat = object.resultFormat ?? "";
+    message.description = object.description ?? "";
     return message;
   },
 };
