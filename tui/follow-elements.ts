@@ -10,7 +10,7 @@ const ELEMENTS_MAX = 10_000;
 export function followElements(client: Client, store: TopStore): StreamFollower {
   const open = (array: string, signal: AbortSignal): void => {
     const elements = createModel(Date.now(), ELEMENTS_MAX);
-    const rows = { jobs: true, nodes: false, status: false, jobId: "", array };
+    const rows = { jobs: true, nodes: false, status: false, jobId: "", array, latestRuns: true };
     const watching = client.watch({ ...rows, finishedLimit: ELEMENTS_MAX }, (event) => {
       reduce(elements, event, Date.now());
       if (!signal.aborted) store.setElements(elements);

@@ -7,7 +7,7 @@ import { StreamFollower } from "./stream-follower.ts";
 export function followJob(client: Client, store: TopStore): StreamFollower {
   const open = (jobId: string, signal: AbortSignal): void => {
     const request = { jobs: true, nodes: false, status: false, jobId, finishedLimit: 1 };
-    const watching = client.watch(request, (event) => {
+    const watching = client.watch({ ...request, latestRuns: true }, (event) => {
       if (event.kind !== "snapshot" && event.kind !== "delta") return;
       const job = event.jobs.findLast(({ id }) => id === jobId);
       if (job !== undefined && !signal.aborted) store.setDetail(job);

@@ -1,5 +1,4 @@
 import type { CallResult, Client } from "../engine/client/client.ts";
-import { findJob, jobChoices, selectedJob } from "../engine/ui/view/selection.ts";
 import type { View } from "../engine/ui/view/ui-state.ts";
 import type { Poll } from "./poller.ts";
 import type { TopStore } from "./store.ts";
@@ -9,8 +8,7 @@ const PAUSE_MILLIS = 1_500;
 const [FLOWS_PAUSE_MILLIS, OVERVIEW_PAUSE_MILLIS] = [4_000, 30_000];
 const ROWS_MAX = 500;
 const OVERVIEW_ROWS = 100;
-/** Names requested at once, and names cached; the oldest are dropped. */
-const [NAME_REQUESTS_MAX, NAMES_MAX] = [16, 5_000];
+const RUNS_MAX = 100;
 
 /** Everything that `nl top` polls. Nothing is requested while it is disconnected. */
 export const createPolls = (client: Client, store: TopStore): readonly Poll[] =>
@@ -18,7 +16,7 @@ export const createPolls = (client: Client, store: TopStore): readonly Poll[] =>
     usagePoll(client, store),
     overviewPoll(client, store),
     queuePoll(client, store),
-    flowNamesPoll(client, store),
+    runsPoll(client, store),
     ...pagePolls(client, store),
   ].map((poll) => ({
     ...poll,
@@ -30,7 +28,7 @@ const isOpen = ({ ui }: TopStore, ...views: readonly View[]): boolean => views.i
 /** An older server rejects the call. Usage is then unknown, which is not an error. */
 const usagePoll = (client: Client, store: TopStore): Poll => ({
   pauseMillis: PAUSE_MILLIS,
-  isWanted: () => !isOpen(store, "schedules", "flows"),
+  isWanted: () => !isOpen(store, "schedules", "runs", "flows"),
   async read() {
     const answer = await client.getLiveUsage();
     if (!answer.ok) return store.setPolled({ usage: null });
@@ -56,7 +54,7 @@ const queuePoll = (client: Client, store: TopStore): Poll => ({
   isWanted: () =>
     isOpen(store, "queue") ||
     ((store.model.status?.counts?.pending ?? 0) > 0 &&
-      !isOpen(store, "schedules", "flows", "dead-letters")),
+      !isOpen(store, "schedules", "runs", "flows", "dead-letters")),
   async read() {
     const answer = await client.listQueue(ROWS_MAX);
     const rows = answer.ok ? answer.value.jobs : [];
@@ -67,41 +65,23 @@ const queuePoll = (client: Client, store: TopStore): Poll => ({
   },
 });
 
-/** Rows carry only the ID of their flow. A flow that cannot be read keeps its ID as its name. */
-const flowNamesPoll = (client: Client, store: TopStore): Poll => ({
-  pauseMillis: 0,
-  isWanted: () => unnamedFlows(store).length > 0,
-  async read() {
-    const names = await Promise.all(
-      unnamedFlows(store)
-        .slice(0, NAME_REQUESTS_MAX)
-        .map(async (id) => {
-          const answer = await client.getFlow(id);
-          return [id, (answer.ok && answer.value.flow?.name) || id] as const;
-        }),
-    );
-    const all = [...store.model.polled.flowNames, ...names];
-    store.setPolled({ flowNames: new Map(all.slice(-NAMES_MAX)) });
-  },
-});
-
-/** The flows of the rows that can be on screen. */
-function unnamedFlows({ ui, model }: TopStore): readonly string[] {
-  const rows = jobChoices(ui, model);
-  const selected = selectedJob(ui, model) ?? "";
-  const at = rows.findIndex(({ id }) => id === selected);
-  const near = rows.slice(Math.max(0, at - ui.size.rows), at + ui.size.rows).map(({ id }) => id);
-  const flows = [selected, ...near].flatMap((id) => {
-    const job = findJob(ui, model, id);
-    return job === undefined || job.flow === "" || job.schedule ? [] : [job.flow];
-  });
-  return [...new Set(flows)].filter((id) => !model.polled.flowNames.has(id));
+function runsPoll(client: Client, store: TopStore): Poll {
+  return {
+    pauseMillis: PAUSE_MILLIS,
+    isWanted: () => isOpen(store, "runs"),
+    async read() {
+      const { scheduleName } = store.ui;
+      const answer = await client.listScheduleRuns({ name: scheduleName, limit: RUNS_MAX });
+      if (!answer.ok) return store.showMessage({ text: answer.error.message, tone: "error" });
+      store.setLists({ runs: { scheduleName, rows: answer.value.runs.toReversed() } });
+    },
+  };
 }
 
 function pagePolls(client: Client, store: TopStore): readonly Poll[] {
   const page = <T>(view: View, call: () => CallResult<T>, apply: (value: T) => void): Poll => ({
     pauseMillis: view === "flows" ? FLOWS_PAUSE_MILLIS : PAUSE_MILLIS,
-    isWanted: () => isOpen(store, view),
+    isWanted: () => isOpen(store, view) || (view === "schedules" && isOpen(store, "runs")),
     async read() {
       const answer = await call();
       if (answer.ok) apply(answer.value);

@@ -57,9 +57,9 @@ export async function runTop(
   const unsubscribe = store.subscribe(() => {
     for (const follower of followers) follower.sync();
   });
-  host.watching = client.watch(
-    { jobs: true, nodes: true, status: true, jobId: "", finishedLimit: 1_000, wholeArrays: true },
-    (event) => store.onWatch(event),
+  const rows = { jobs: true, nodes: true, status: true, wholeArrays: true, latestRuns: true };
+  host.watching = client.watch({ ...rows, jobId: "", finishedLimit: 1_000 }, (event) =>
+    store.onWatch(event),
   );
   try {
     await display.closed;

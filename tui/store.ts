@@ -91,7 +91,7 @@ export class TopStore {
     this.#notifySoon();
   }
 
-  setLists(lists: Partial<Pick<UiState, "flows" | "queue" | "deadLetters">>): void {
+  setLists(lists: Partial<Pick<UiState, "flows" | "runs" | "queue" | "deadLetters">>): void {
     this.ui = { ...this.ui, ...lists };
     this.#notifySoon();
   }

@@ -1,7 +1,8 @@
 import type { Client, ClusterStatus, Node } from "../../engine/client/client.ts";
 import { formatDuration } from "../../engine/lib/format-duration.ts";
 import { type JobCounts, totalJobCount, wholeJobs } from "../../engine/ui/view/job-counts.ts";
-import { nodeNotes } from "../../engine/ui/view/node-notes.ts";
+import { NODE_NOTES_MAX, nodeNotes } from "../../engine/ui/view/node-notes.ts";
+import { nodeNames } from "../../engine/ui/view/node-order.ts";
 import { alertText } from "../../engine/ui/view/schedule-text.ts";
 import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
@@ -75,13 +76,18 @@ type More = {
 
 function printNotes({ found, down, notes, here, world }: More): void {
   const nl = programName(world.env);
-  for (const warning of found.warnings) world.err(`! ${found.nodeId}: ${warning}\n`);
-  for (const alert of found.alerts) world.err(`! ${alertText(alert)}\n`);
-  for (const note of notes) world.err(`! ${note}\n`);
-  for (const id of down) {
-    world.err(`! ${id} is down: ${asTyped(restartHint(id, here), world.env)}\n`);
-  }
-  if (found.leaderId === "") world.err("! no leader: reads with --stale work, writes wait\n");
+  const downNotes =
+    down.length > NODE_NOTES_MAX
+      ? [`${nodeNames(down)} are down: ${nl} node ls lists them first`]
+      : down.map((id) => `${id} is down: ${asTyped(restartHint(id, here), world.env)}`);
+  const worstFirst = [
+    ...(found.leaderId === "" ? ["no leader: reads with --stale work, writes wait"] : []),
+    ...downNotes,
+    ...found.warnings.map((warning) => `${found.nodeId}: ${warning}`),
+    ...found.alerts.map(alertText),
+    ...notes,
+  ];
+  for (const note of worstFirst) world.err(`! ${note}\n`);
   const isMissing = down.some((id) => here.includes(id));
   const next = isMissing
     ? `${nl} up starts the stopped nodes`

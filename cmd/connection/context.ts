@@ -1,5 +1,6 @@
 import { resolve } from "node:path";
 import { command } from "../cli/command.ts";
+import { asTyped } from "../cli/program-name.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import { dataRoot, forPeople } from "../data-root/data-root.ts";
 import { printRows } from "../print/print.ts";
@@ -107,6 +108,9 @@ export const contextAdd = command({
       ...known,
       contexts: { ...known.contexts, [name]: context },
     }));
+    if (readContexts(world.env).current !== name) {
+      world.err(`added ${name}; to select it: ${asTyped(`nl context use ${name}`, world.env)}\n`);
+    }
     return 0;
   },
 });

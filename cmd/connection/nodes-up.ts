@@ -1,4 +1,5 @@
 import type { ClusterStatus, Node } from "../../engine/client/client.ts";
+import { compareNaturally } from "../../engine/model/node/compare-naturally.ts";
 
 type Known = {
   readonly found: ClusterStatus;
@@ -22,7 +23,7 @@ export function nodesUp({ found, nodes, ended, isLocal }: Known): {
       !roles.includes("server") && !(liveness === "lost" && eligibility === "drained"),
   );
   const lost = workers.filter(({ liveness }) => liveness === "lost").map(({ id }) => id);
-  const down = [...servers.map(({ nodeId }) => nodeId), ...lost].sort();
+  const down = [...servers.map(({ nodeId }) => nodeId), ...lost].sort(compareNaturally);
   const unknown = isLocal ? 0 : peers.filter(({ role }) => role === "unknown").length;
   const all = peers.length + workers.length;
   const others = unknown === 0 ? "" : `, ${unknown} unknown`;

@@ -1,7 +1,7 @@
 import type { Job } from "../../engine/client/client.ts";
 import { formatDuration } from "../../engine/lib/format-duration.ts";
 import { jobRecord } from "../../engine/records/job-record.ts";
-import { failureExitCode, jobDisplayName } from "../../engine/ui/view/job-rows.ts";
+import { failureExitCode, jobDisplayName, progressText } from "../../engine/ui/view/job-rows.ts";
 import { detailText } from "../../engine/ui/view/wait-reasons.ts";
 import type { Column, Printing } from "../print/print.ts";
 import { type UsageLookup, usageColumns } from "./usage/usage-columns.ts";
@@ -57,12 +57,7 @@ const cut = (text: string): string =>
 
 function stateText(job: Job): string {
   if (job.reason === "skipped") return job.reason;
-  const { elements } = job;
-  if (elements !== undefined) {
-    const { completed, failed, cancelled, total } = elements;
-    if (job.state === "failed") return `failed ${failed} of ${total}`;
-    return `${job.state} ${completed + failed + cancelled}/${total}`;
-  }
+  if (job.elements !== undefined) return progressText(job);
   const { state, reason } = job;
   const code = failureExitCode(job);
   if (code !== null) return `failed ${code}`;

@@ -165,7 +165,11 @@ function record(jobs: readonly Job[], waiting: Waiting): void {
   const format = outputFormat(waiting.invocation);
   const lines = jobs.map(({ id, state, reason, exitCode = null, signal, detail }) => {
     const data = { id, state, exitCode, reason, signal, detail };
-    return listLine(data, `${id} ${state} ${exitCode ?? "-"}`, format);
+    return listLine(
+      data,
+      `${id} ${reason === "skipped" ? reason : state} ${exitCode ?? "-"}`,
+      format,
+    );
   });
   waiting.world.out(lines.join(""));
 }

@@ -1,6 +1,8 @@
 import type { Node } from "../../engine/client/client.ts";
+import { compareNaturally } from "../../engine/model/node/compare-naturally.ts";
 import { hostNameOf } from "../../engine/model/node/node-labels.ts";
 import { nodeNotes } from "../../engine/ui/view/node-notes.ts";
+import { problemsFirst } from "../../engine/ui/view/node-order.ts";
 import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { usingClient } from "../connection/with-client.ts";
@@ -8,14 +10,18 @@ import { isForPeople, outputFormat, type Printing, printRows } from "../print/pr
 
 export const nodeLs = command({
   name: "ls",
-  summary: "List nodes and their capacity",
+  summary: "List nodes and their capacity, those with problems first",
   operation: "Nodes.ListNodes",
   examples: ["nl node ls", "nl node ls -o wide"],
   run: usingClient(async (client, { invocation, world }) => {
     const { nodes } = orFail(await client.listNodes());
-    const sorted = [...nodes].sort((a, b) => (a.id < b.id ? -1 : 1));
+    const isTable = isForPeople(outputFormat(invocation));
+    // Programs get an order that does not change with the nodes' health.
+    const sorted = isTable
+      ? problemsFirst(nodes)
+      : nodes.toSorted((a, b) => compareNaturally(a.id, b.id));
     printRows(sorted, printingFor(sorted), { invocation, world });
-    if (isForPeople(outputFormat(invocation))) {
+    if (isTable) {
       for (const note of nodeNotes(sorted, world.now())) world.err(`! ${note}\n`);
     }
     return 0;

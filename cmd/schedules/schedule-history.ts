@@ -1,6 +1,7 @@
 import type { ScheduleFiring } from "../../engine/client/client.ts";
 import { HISTORY_PAGE_MAX } from "../../engine/model/schedule.ts";
 import { firingRecord } from "../../engine/records/schedule-record.ts";
+import { runDuration } from "../../engine/ui/view/runs/run-text.ts";
 import { firingText } from "../../engine/ui/view/schedule-text.ts";
 import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
@@ -10,7 +11,7 @@ import { zonedTime } from "../print/zoned-time.ts";
 
 export const scheduleHistory = command({
   name: "history",
-  summary: "Show a schedule's runs, their jobs, and why any did not start",
+  summary: "Show a schedule's runs, their flows or jobs, and why any did not start",
   operation: "Schedules.GetSchedule",
   examples: ["nl schedule history nightly", "nl schedule history nightly -o json"],
   args: {
@@ -31,18 +32,20 @@ export const scheduleHistory = command({
       hasMore = history.length === limit && newest.length < wanted;
     }
     // An older server ignores the limit.
-    printRows(newest.slice(0, wanted), printing(timezone), { invocation, world });
+    printRows(newest.slice(0, wanted), printing(timezone, world.now()), { invocation, world });
     return 0;
   }),
 });
 
 const jobIds = ({ jobs }: ScheduleFiring): readonly string[] => jobs.map(({ id }) => id);
 
-const printing = (timezone: string): Printing<ScheduleFiring> => ({
+const printing = (timezone: string, now: number): Printing<ScheduleFiring> => ({
   columns: [
     { title: "TIME", value: ({ instant }) => zonedTime(instant, timezone) },
-    { title: "JOBS", value: (firing) => jobIds(firing).join(" ") || "-" },
+    { title: "ID", value: (firing) => firing.flowId ?? (jobIds(firing).join(" ") || "-") },
+    { title: "TOOK", value: (firing) => runDuration(firing, now), alignRight: true },
     { title: "WHAT", value: firingText },
+    { title: "JOBS", value: (firing) => jobIds(firing).join(" ") || "-", isWide: true },
   ],
   data: firingRecord,
   name: (firing) => jobIds(firing).join(" "),

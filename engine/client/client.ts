@@ -48,6 +48,7 @@ export type {
   GetTimelineResponse,
   JobHistory,
   PastRun,
+  ScheduleRun,
   TimelineRow,
   TimeSpan,
 } from "../../proto/gen/nl/v1/history.ts";

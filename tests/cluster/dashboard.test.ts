@@ -177,7 +177,7 @@ describe.skipIf(isMissing("chromium"))("the dashboard", () => {
     await page.getByRole("link", { name: "Schedules", exact: true }).click();
 
     await page.getByRole("button", { name: "Run now: nightly" }).click();
-    await page.getByText("ago: started (completed)").waitFor();
+    await page.getByText("ago: completed").waitFor();
     await page.getByRole("button", { name: "Pause nightly" }).click();
     await page.getByText("Paused", { exact: true }).waitFor();
     await page.getByRole("button", { name: "Resume nightly" }).click();

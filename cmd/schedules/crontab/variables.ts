@@ -11,7 +11,7 @@ type Variable = { readonly name: string; readonly value: string };
 
 /** Variables with a special meaning to cron, and nl's alternative to each. */
 const INSTEAD: Readonly<Record<string, string>> = {
-  MAILTO: "nl does not send mail: use `notify:` for failure notifications (nl help flows)",
+  MAILTO: "nl does not send mail: use `notify:` for failure notifications (nl help notifications)",
   HOME: "a job starts in its own directory: set another with `workdir:`, mount it with `volumes:`",
   RANDOM_DELAY: "use `jitter:` to randomize a schedule's start times",
 };

@@ -4,6 +4,7 @@ import {
   type TimelineRow,
   type TimeSpan,
 } from "../../../proto/gen/nl/v1/history.ts";
+import { compareNaturally } from "../../model/node/compare-naturally.ts";
 import { patternTest } from "../../lib/text-pattern.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
@@ -79,7 +80,7 @@ export function* periodTimeline(view: ClusterView, request: Request): Sliced<Get
     };
   });
   const loads = yield* mapInSlices(
-    [...nodes].sort(([a], [b]) => a.localeCompare(b, "en", { numeric: true })),
+    [...nodes].sort(([a], [b]) => compareNaturally(a, b)),
     () => buckets || ROWS_DEFAULT,
     ([id, load]) => ({ nodeId: id, running: load.values() }),
   );

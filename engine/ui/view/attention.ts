@@ -2,6 +2,7 @@ import type { Job } from "../../client/client.ts";
 import { formatDuration } from "../../lib/format-duration.ts";
 import { jobDisplayName } from "./job-rows.ts";
 import type { Model } from "./model.ts";
+import { isForPastTime } from "./runs/run-text.ts";
 import { alertText } from "./schedule-text.ts";
 
 /** What a user should see first. */
@@ -61,7 +62,8 @@ function findAttention({ jobs, polled: { overview }, status, updatedAt }: Model)
 
 /**
  * The latest failure of each recurring job, unless it was rerun or has succeeded since. A job that
- * failed because of a dependency would only repeat that failure.
+ * failed because of a dependency would only repeat that failure. The success of one day of a
+ * backfill does not resolve another. Schedules and flows come before jobs that a user watched fail.
  */
 function unresolved(failures: readonly Job[], all: readonly Job[]): readonly Job[] {
   if (failures.length === 0) return [];
@@ -69,10 +71,13 @@ function unresolved(failures: readonly Job[], all: readonly Job[]): readonly Job
   const finished = [...failures, ...all.filter(({ state }) => state === "completed")];
   const latest = new Map<string, Job>();
   for (const job of finished.sort((a, b) => b.finishedAt - a.finishedAt)) {
-    const key = `${job.principal} ${job.schedule ?? ""} ${jobDisplayName(job)}`;
+    const time = isForPastTime(job) ? job.scheduledAt : "";
+    const key = `${job.principal} ${job.schedule ?? ""} ${time} ${jobDisplayName(job)}`;
     if (!latest.has(key)) latest.set(key, job);
   }
-  return [...latest.values()].filter(
-    ({ id, state, reason }) => state === "failed" && reason !== "dependency" && !rerun.has(id),
-  );
+  const isAdHoc = ({ schedule, flow }: Job): number => Number(!schedule && flow === "");
+  return [...latest.values()]
+    .filter(({ state, reason }) => state === "failed" && reason !== "dependency")
+    .filter(({ id, newerRun }) => !rerun.has(id) && newerRun === undefined)
+    .sort((a, b) => isAdHoc(a) - isAdHoc(b));
 }

@@ -4,8 +4,8 @@ import { JOB_STATES } from "../../model/run-facts.ts";
 
 /**
  * The filter grammar shared by all interfaces: space-separated terms that must all match, such as
- * `state:running,failed node:n3 name:train id:01j9 label:team=ml word`. A bare word searches the ID
- * and name. A label can be matched by its key alone.
+ * `state:running,failed node:n3 name:train id:01j9 label:team=ml word`. A bare word searches the ID,
+ * the name, and the flow or schedule. A label can be matched by its key alone.
  */
 export type JobFilter = {
   readonly states: readonly string[];
@@ -19,6 +19,8 @@ export type JobFilter = {
 export type Filterable = {
   readonly id: string;
   readonly name: string;
+  /** The name of the flow or schedule. */
+  readonly origin?: string;
   readonly state: string;
   readonly nodeId: string;
   readonly labels: Readonly<Record<string, string>>;
@@ -72,13 +74,14 @@ export function parseFilter(text: string): Result<JobFilter, string> {
 
 export function matches(filter: JobFilter, job: Filterable): boolean {
   const name = job.name.toLowerCase();
+  const origin = job.origin?.toLowerCase() ?? "";
   return (
     isAny(filter.states, (state) => job.state === state) &&
     isAny(filter.nodes, (node) => job.nodeId === node) &&
     isAny(filter.names, (part) => name.includes(part)) &&
     isAny(filter.ids, (prefix) => job.id.startsWith(prefix)) &&
     isAny(filter.labels, (label) => hasLabel(job, label)) &&
-    filter.words.every((word) => name.includes(word) || job.id.includes(word))
+    filter.words.every((word) => [name, job.id, origin].some((text) => text.includes(word)))
   );
 }
 

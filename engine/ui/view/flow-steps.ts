@@ -110,6 +110,6 @@ export const flowMark = (
   steps
     .map(({ job }) => {
       const row = job && jobs.get(job.id);
-      return row && `${stateText(row)} ${row.nodeId} ${row.startedAt}`;
+      return row && `${stateText(row)} ${row.nodeId} ${row.startedAt} ${row.newerRun}`;
     })
     .join();

@@ -73,6 +73,10 @@ export function fit(text: string, cells: number): string {
   return `${kept}…${" ".repeat(cells - used - 1)}`;
 }
 
+/** Like `fit`, but keeps the end of an ASCII name, where numbered names differ. */
+export const fitEnd = (name: string, cells: number): string =>
+  fit(name.length <= cells ? name : `…${name.slice(name.length - cells + 1)}`, cells);
+
 export const fitRight = (text: string, cells: number): string => {
   const width = cellWidth(text);
   return width <= cells ? " ".repeat(cells - width) + text : fit(text, cells);

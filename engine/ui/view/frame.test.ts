@@ -97,7 +97,7 @@ test("schedules match their golden frame, and keys run, pause and open them", as
   expect(keys("3", "down", "p").effects).toEqual([
     { kind: "pause", name: "report", paused: false },
   ]);
-  expect(keys("3", "return").ui).toMatchObject({ view: "job", jobId: "01j9xk4tcccc" });
+  expect(keys("3", "return").ui).toMatchObject({ view: "runs", scheduleName: "backup" });
   expect(keys("3", "return", "escape").ui.view).toBe("schedules");
 });
 
@@ -122,7 +122,7 @@ test("a wide screen shows full schedule names and the last result", () => {
 
   expect(draw(model, ui, { columns: 200, rows: 60 }).join("\n")).toContain(`> ${name} `);
   for (const columns of [100, 120]) {
-    expect(draw(model, ui, { columns, rows: 40 }).join("\n")).toContain("started (failed)");
+    expect(draw(model, ui, { columns, rows: 40 }).join("\n")).toMatch(/✓✗ +failed/);
   }
 });
 
@@ -172,7 +172,7 @@ test("the node screen shows why the node accepts no new jobs", () => {
   const drain = { startedAt: NOW - 300_000, principal: "user/alice", message: "new kernel" };
   model.nodes.set("n3", sampleNode("n3", { eligibility: "drained", drain, lowDisk: true }));
 
-  const text = draw(model, pressed(model, "down", "down", "return")).join("\n");
+  const text = draw(model, pressed(model, "return")).join("\n");
 
   expect(text).toContain("n3 is drained (requested by alice 5m00s ago): new kernel");
   expect(text).toContain("n3 accepts no new jobs: its disk is almost full");
@@ -186,7 +186,7 @@ test("a member that is down shows no RTT and no progress from before this leader
   );
   reduce(model, { kind: "status", status: { ...status, peers } }, NOW);
 
-  const line = draw(model, INITIAL_UI).find((text) => text.startsWith("   n3"));
+  const line = draw(model, INITIAL_UI).find((text) => text.startsWith(" > n3"));
 
   expect(line).toMatch(/down( +-){3} +0\/4 +-$/);
 });
@@ -202,7 +202,7 @@ test.each([
 
   const lines = draw(model, INITIAL_UI);
 
-  expect(lines.find((line) => line.startsWith("   n3"))).toMatch(new RegExp(`\\${words} +- `));
+  expect(lines.find((line) => line.startsWith("n3", 3))).toMatch(new RegExp(`\\${words} +- `));
   expect(lines.join("\n")).toContain("quorum 2/3  can lose 0");
 });
 
@@ -239,7 +239,7 @@ test("a narrow screen still shows names, and its tables end at the same column",
   const wide = draw(sampleModel(), INITIAL_UI).map((line) => line.trimEnd());
 
   expect(narrow.join("\n")).toContain("echo hello");
-  const edges = wide.filter((line) => /(MATCH|TIME)$/.test(line)).map(cellWidth);
+  const edges = wide.filter((line) => /(MATCH|AGE)$/.test(line)).map(cellWidth);
   expect(edges).toEqual([79, 79]);
 });
 

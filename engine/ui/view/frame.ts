@@ -29,6 +29,7 @@ import { jobScreen } from "./screens/job-screen.ts";
 import { jobsScreen } from "./screens/jobs-screen.ts";
 import { nodeScreen } from "./screens/node-screen.ts";
 import { queueScreen } from "./screens/queue-screen.ts";
+import { runsScreen } from "./screens/runs-screen.ts";
 import { scheduleScreen } from "./screens/schedule-screen.ts";
 import { withPane } from "./screens/side-pane.ts";
 import { findJob, selectedJob } from "./selection.ts";
@@ -99,6 +100,8 @@ function screenBody(scene: Scene, rows: number): readonly Line[] {
       return list(deadLetterScreen);
     case "schedules":
       return scheduleScreen(scene, rows);
+    case "runs":
+      return runsScreen(scene, rows);
     default:
       return scene.ui.view satisfies never;
   }
@@ -227,7 +230,7 @@ function noteLine(model: Model, ui: UiState): Line {
 }
 
 function jobAtCursor(model: Model, ui: UiState): Job | undefined {
-  if (["cluster", "job", "flows", "schedules"].includes(ui.view)) return undefined;
+  if (["cluster", "job", "flows", "schedules", "runs"].includes(ui.view)) return undefined;
   return findJob(ui, model, selectedJob(ui, model) ?? "");
 }
 

@@ -1,10 +1,12 @@
 import type { Job, Node } from "../../client/client.ts";
 import { cleanLine } from "../../lib/clean-text.ts";
-import { cellWidth, fit, fitRight, formatAge, formatBytes, type Tone } from "./format.ts";
+import { cellWidth, fit, fitEnd, fitRight, formatAge, formatBytes, type Tone } from "./format.ts";
 import type { JobSort } from "./job-order.ts";
-import { jobDisplayName, jobOrigin, jobTimeText, stateText, stateTone } from "./job-rows.ts";
-import { type Line, span } from "./line.ts";
+import { jobDisplayName, jobTimeText, shortStateText, stateTone } from "./job-rows.ts";
+import { bold, type Line, span } from "./line.ts";
 import type { Polled } from "./model.ts";
+import { headingFacts, type ListRow } from "./runs/run-groups.ts";
+import { originName, originText } from "./runs/run-text.ts";
 import { formatCores, jobResources } from "./usage/usage-lines.ts";
 import { waitReason } from "./wait-reasons.ts";
 
@@ -53,6 +55,8 @@ export const formatLabels = ({ spec }: Job): string =>
 
 export const commandText = ({ spec }: Job): string => cleanLine((spec?.command ?? []).join(" "));
 
+const ID_CELLS = 13;
+
 /** Row widths from which the table shows reasons, then usage, then everything else. */
 const [WIDE, WIDER, WIDEST] = [97, 127, 177];
 
@@ -75,10 +79,10 @@ const SORTED_COLUMNS: Readonly<Record<string, string>> = {
 };
 
 export const JOB_COLUMNS: readonly JobColumn[] = [
-  column("id", ({ id }) => id, { width: 13 }),
+  column("id", ({ id }) => id, { width: ID_CELLS }),
   column("name", jobDisplayName, { width: 5, grows: 4 }),
   // On a narrow screen the state column shrinks, so that names stay distinguishable.
-  column("state", (job) => `${stateTone(job).glyph} ${stateText(job)}`, {
+  column("state", (job) => `${stateTone(job).glyph} ${shortStateText(job)}`, {
     width: (row) => Math.min(21, Math.max(17, row - 40)),
   }),
   column("node", ({ nodeId }) => nodeId || "-", {
@@ -86,9 +90,9 @@ export const JOB_COLUMNS: readonly JobColumn[] = [
   }),
   column("time", (job, { now }) => jobTimeText(job, now), { width: 9, isNumber: true }),
   column("age", ({ submittedAt }, { now }) => formatAge(now - submittedAt), {
-    width: 6,
+    width: 5,
     isNumber: true,
-    from: 147,
+    from: 70,
   }),
   column("cpu-used", amountCell("cpu", "used"), { width: 6, isNumber: true, from: WIDER }),
   column("cpu", amountCell("cpu", "reserved"), { width: 6, isNumber: true, from: WIDER }),
@@ -121,8 +125,10 @@ function layoutIn(row: number): readonly ColumnLayout[] {
   });
 }
 
-const cell = ({ column, width, gap }: ColumnLayout, text: string): string =>
-  column.isNumber ? fitRight(text, width) : `${gap}${fit(text, width - gap.length - 1)} `;
+function cell({ column, width, gap }: ColumnLayout, text: string): string {
+  if (column.isNumber) return fitRight(text, width);
+  return `${gap}${(column.key === "node" ? fitEnd : fit)(text, width - gap.length - 1)} `;
+}
 
 export function jobHeader(row: number, { by, isReversed }: JobSort): Line {
   const sorted = SORTED_COLUMNS[by] ?? by;
@@ -134,19 +140,32 @@ export function jobHeader(row: number, { by, isReversed }: JobSort): Line {
   return [span(`   ${titles.join("")}`, "muted")];
 }
 
-export const jobLine = (job: Job, row: number, facts: RowFacts): Line =>
+export const jobLine = ({ job, run }: ListRow, row: number, facts: RowFacts): Line =>
   layoutIn(row).flatMap((slot) =>
     slot.column.key === "name"
-      ? nameCell(job, slot.width - 1, facts.polled)
+      ? (run === null ? nameCell : stepCell)(job, slot.width - 1)
       : span(cell(slot, slot.column.text(job, facts)), columnTone(slot.column, job)),
   );
+
+/** The name of a job below the heading of its run. */
+const stepCell = (job: Job, cells: number): Line => [
+  span("│ ", "muted"),
+  span(`${fit(jobDisplayName(job), cells - 2)} `),
+];
+
+/** The heading starts in the name column. */
+export const headingLine = (row: ListRow): Line => [
+  span(`${" ".repeat(ID_CELLS)}┌ `, "muted"),
+  bold(originName(row.job)),
+  span(`  ${headingFacts(row).join("  ")}`, "muted"),
+];
 
 const ORIGIN_SEPARATOR = " › ";
 
 /** `nightly › extract`. If both are too long, the flow or schedule gets half of the cells. */
-export function nameCell(job: Job, cells: number, polled: Polled | undefined): Line {
+export function nameCell(job: Job, cells: number): Line {
   const name = jobDisplayName(job);
-  const origin = job.array === "" ? jobOrigin(job, polled?.flowNames) : "";
+  const origin = job.array === "" ? originText(job) : "";
   const free = cells - ORIGIN_SEPARATOR.length;
   const kept = Math.min(cellWidth(origin), Math.max(free - cellWidth(name), Math.floor(free / 2)));
   const prefix = kept <= 0 ? "" : fit(origin, kept) + ORIGIN_SEPARATOR;

@@ -1,10 +1,10 @@
-import type { Job } from "../../client/client.ts";
 import { cachedAttention } from "./attention.ts";
 import type { Scene } from "./frame.ts";
-import { jobHeader, jobLine } from "./job-columns.ts";
+import { headingLine, jobHeader, jobLine } from "./job-columns.ts";
 import { EMPTY_LINE, inverted, type Line, plainLine, span } from "./line.ts";
 import type { Model } from "./model.ts";
-import { activeSort, listedJobs, selectedJob } from "./selection.ts";
+import { type ListRow, withHeadings, withoutHeadings } from "./runs/run-groups.ts";
+import { activeSort, isGrouped, listedJobs, selectedJob } from "./selection.ts";
 
 /** Cells before each row, for the selection cursor and the mark. */
 const GUTTER = 3;
@@ -27,19 +27,26 @@ export function jobWindow(scene: Scene, rows: number): JobWindow {
   }
   const chosen = ui.view === "cluster" ? null : selectedJob(ui, model);
   const urgent = cachedAttention(model).jobs;
-  const at = jobs.findIndex(({ id }) => id === chosen);
-  const maxRows = Math.max(1, rows - 1);
-  const { from, to } = windowAround(at, { length: jobs.length, maxRows });
-  const visible = jobs.slice(from, to);
-  const lines = visible.map((job): Line => {
+  const all = isGrouped(ui) ? withHeadings(jobs) : withoutHeadings(jobs);
+  const at = all.findIndex(({ job, isHeading }) => job.id === chosen && !isHeading);
+  const range = windowAround(at, { length: all.length, maxRows: Math.max(1, rows - 1) });
+  const visible = all.slice(range.from, range.to).map((row, offset) => {
+    // A run that starts above the window keeps its heading.
+    const isCut = offset === 0 && row.run !== null && row.job.id !== chosen;
+    return isCut ? { ...row, isHeading: true } : row;
+  });
+  const lines = visible.map((row): Line => {
+    const { job } = row;
+    if (row.isHeading) return [span(" ".repeat(GUTTER)), ...headingLine(row)];
     const gutter = [
       span(urgent.has(job.id) ? "!" : " ", "warn"),
       span(`${job.id === chosen ? ">" : " "}${ui.marked.has(job.id) ? "▌" : " "}`),
     ];
-    const line = [...gutter, ...jobRow(job, scene)];
+    const line = [...gutter, ...jobRow(row, scene)];
     return job.id === chosen ? inverted(line) : line;
   });
-  return { lines: [header, ...lines], from, to };
+  const positions = visible.flatMap((row) => (row.isHeading ? [] : row.at));
+  return { lines: [header, ...lines], from: positions[0] ?? 0, to: (positions.at(-1) ?? 0) + 1 };
 }
 
 /** A window into a list, centred on the given index where possible. */
@@ -51,8 +58,8 @@ export function windowAround(
   return { from, to: Math.min(length, from + Math.max(0, maxRows)) };
 }
 
-const jobRow = (job: Job, { model, size, now }: Scene): Line =>
-  jobLine(job, size.columns - GUTTER, {
+const jobRow = (row: ListRow, { model, size, now }: Scene): Line =>
+  jobLine(row, size.columns - GUTTER, {
     now,
     nodes: model.nodes,
     jobs: model.jobs,

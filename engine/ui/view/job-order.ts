@@ -1,8 +1,11 @@
 import type { Job } from "../../client/client.ts";
+import { compareNaturally } from "../../model/node/compare-naturally.ts";
 import { cachedAttention } from "./attention.ts";
 import { EVERYTHING, type JobFilter, matches } from "./filter.ts";
 import { jobDisplayName } from "./job-rows.ts";
 import type { Model } from "./model.ts";
+import { replacedTest } from "./runs/latest-jobs.ts";
+import { groupedByRun } from "./runs/run-groups.ts";
 
 /** Sort keys. `attention` has no column. */
 export const SORT_KEYS = [
@@ -40,44 +43,67 @@ const WORDS: Readonly<Record<SortKey, readonly [string, string]>> = {
 
 export const sortText = ({ by, isReversed }: JobSort): string => WORDS[by][isReversed ? 1 : 0];
 
-export type Wanted = { readonly filter: JobFilter; readonly sort: JobSort };
+/** The other orders compare single jobs. */
+export const isGroupedByRun = ({ by }: JobSort): boolean =>
+  by === "submitted" || by === "attention";
+
+export type Wanted = {
+  readonly filter: JobFilter;
+  readonly sort: JobSort;
+  /** Keeps the jobs of a run together. */
+  readonly byRun?: boolean;
+};
 
 type Kept = {
   readonly version: number;
   readonly sort: JobSort;
   readonly all: readonly Job[];
-  filter: JobFilter;
+  filter: JobFilter | null;
+  byRun: boolean;
   rows: readonly Job[];
 };
 
 const kept = new WeakMap<Model, Kept>();
 
 /**
- * The filtered jobs in sort order; jobs of one submission are ordered as in `nl ps`. Both the key
- * handler and the next frame call this, so the sorted list is cached and only filtered again.
+ * The filtered jobs in sort order; jobs of one submission are ordered as in `nl ps`. A job that has
+ * been rerun is listed only if the filter names its ID. Both the key handler and the next frame call
+ * this, so the sorted list is cached and only filtered again.
  */
-export function jobRows(model: Model, { filter, sort }: Wanted): readonly Job[] {
+export function jobRows(model: Model, { filter, sort, byRun = false }: Wanted): readonly Job[] {
   let known = kept.get(model);
   if (known?.version !== model.version || known.sort !== sort) {
     const all = inOrder(model, sort);
-    known = { version: model.version, sort, all, filter: EVERYTHING, rows: all };
+    known = { version: model.version, sort, all, filter: null, byRun, rows: all };
     kept.set(model, known);
   }
-  if (known.filter !== filter) {
-    known.filter = filter;
-    known.rows = known.all.filter((job) => passes(job, filter));
+  if (known.filter !== filter || known.byRun !== byRun) {
+    const isReplaced = replacedTest(model.jobs);
+    const rows = known.all.filter(
+      (job) => (!isReplaced(job) || namesId(filter, job)) && passes(job, filter),
+    );
+    Object.assign(known, { filter, byRun, rows: byRun ? groupedByRun(rows) : rows });
   }
   return known.rows;
 }
 
+/** A shorter word is more likely part of a name. */
+const ID_PREFIX_MIN = 4;
+
+const namesId = ({ ids, words }: JobFilter, { id }: Job): boolean =>
+  ids.length > 0 || words.some((word) => word.length >= ID_PREFIX_MIN && id.startsWith(word));
+
 const NO_LABELS = {};
 
 function passes(job: Job, filter: JobFilter): boolean {
-  const { id, state, nodeId, spec } = job;
+  if (filter === EVERYTHING) return true;
+  const { id, nodeId, spec, origin, schedule = "", elements } = job;
+  const hasFailures = (elements?.failed ?? 0) > 0 && filter.states.includes("failed");
   return matches(filter, {
     id,
     name: jobDisplayName(job),
-    state,
+    origin: origin?.name ?? schedule,
+    state: hasFailures ? "failed" : job.state,
     nodeId,
     labels: spec?.labels ?? NO_LABELS,
   });
@@ -93,6 +119,7 @@ function inOrder(model: Model, { by, isReversed }: JobSort): readonly Job[] {
   const sign = isReversed ? -1 : 1;
   rows.sort((a, b) => {
     if (a.key === b.key) return sign * bySubmission(a.job, b.job);
+    if (by === "node") return sign * compareNaturally(a.job.nodeId, b.job.nodeId);
     return a.key < b.key ? -sign : sign;
   });
   return rows.map(({ job }) => job);

@@ -2,6 +2,8 @@ import type { Job } from "../../client/client.ts";
 import { cleanLine } from "../../lib/clean-text.ts";
 import { formatClock, type Tone } from "./format.ts";
 
+type Count = (count: number) => string;
+
 const GLYPHS: Readonly<Record<string, { readonly glyph: string; readonly tone: Tone }>> = {
   pending: { glyph: "○", tone: "muted" },
   assigned: { glyph: "◌", tone: "muted" },
@@ -29,12 +31,6 @@ export function jobDisplayName(job: Job): string {
   return name;
 }
 
-/** The name of the job's schedule or flow; empty if it has neither. The ID stands in until loaded. */
-export const jobOrigin = (
-  { schedule, flow }: Job,
-  flowNames: ReadonlyMap<string, string> | undefined,
-): string => cleanLine(schedule || flowNames?.get(flow) || flow);
-
 /** The job's image, or its driver if it runs without one. */
 export function runtimeText({ spec, attempts }: Job): string {
   if (spec?.image) return cleanLine(spec.image);
@@ -45,7 +41,7 @@ export function runtimeText({ spec, attempts }: Job): string {
 const ITEM_LENGTH_MAX = 60;
 
 /** The end of a long item is kept, because paths and URLs differ there. */
-const shortItem = (item: string): string =>
+export const shortItem = (item: string): string =>
   item.length <= ITEM_LENGTH_MAX ? item : `…${item.slice(1 - ITEM_LENGTH_MAX).toWellFormed()}`;
 
 export const stateTone = ({
@@ -66,19 +62,25 @@ export const failureExitCode = ({ state, reason, exitCode }: Job): number | null
 /** "failed exit 137", "failed timeout", "running cancelling", "pending backoff", "running 37/200". */
 export function stateText(job: Job): string {
   if (job.reason === "skipped") return job.reason;
-  if (job.elements !== undefined) return progressWords(job, job.elements);
+  if (job.elements !== undefined) return progressText(job, shortCount);
   const code = failureExitCode(job);
   if (code !== null) return `failed exit ${code}`;
   const isPlain = job.reason === "" || job.reason === "queued" || job.reason === job.state;
   return isPlain ? job.state : `${job.state} ${job.reason}`;
 }
 
-function progressWords({ state, reason }: Job, elements: NonNullable<Job["elements"]>): string {
-  const { total, completed, failed, cancelled } = elements;
-  if (state === "failed") return `failed ${shortCount(failed)} of ${shortCount(total)}`;
+/** The state of an array. Its progress counts the elements that ran to their end. */
+export function progressText({ state, reason, elements }: Job, format: Count = String): string {
+  const { total = 0, completed = 0, failed = 0 } = elements ?? {};
+  if (state === "failed") return `failed ${format(failed)} of ${format(total)}`;
   const word = reason === "cancelling" ? reason : state;
-  return `${word} ${shortCount(completed + failed + cancelled)}/${shortCount(total)}`;
+  const failures = failed === 0 ? "" : `, ${format(failed)} failed`;
+  return `${word} ${format(completed + failed)}/${format(total)}${failures}`;
 }
+
+/** `stateText` for a narrow column: `running 37/200 ✗3`. */
+export const shortStateText = (job: Job): string =>
+  stateText(job).replace(/, (\w+) failed$/, " ✗$1");
 
 /** Abbreviates a count for a narrow column. */
 const shortCount = (count: number): string =>

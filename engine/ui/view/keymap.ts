@@ -66,13 +66,13 @@ const JOB_VIEWS: readonly View[] = [...JOB_LISTS, "job"];
 const except = (views: readonly View[], ...others: readonly View[]): readonly View[] =>
   views.filter((view) => !others.includes(view));
 const ACTIVE_JOB_VIEWS = except(JOB_VIEWS, "dead-letters");
-const PAGES: readonly View[] = ["node", "job", "array", "flow"];
+const PAGES: readonly View[] = ["node", "job", "array", "flow", "runs"];
 const ALL: readonly View[] = [...TABLES, ...PAGES];
 
 export const BINDINGS: readonly Binding[] = [
-  bind("open", ["return"], ["cluster", ...JOB_LISTS, "schedules", "flows"], "open", true),
-  bind("run-schedule", ["r"], ["schedules"], "run now", true),
-  bind("pause-schedule", ["p"], ["schedules"], "pause/resume", true),
+  bind("open", ["return"], ["cluster", ...JOB_LISTS, "schedules", "runs", "flows"], "open", true),
+  bind("run-schedule", ["r"], ["schedules", "runs"], "run now", true),
+  bind("pause-schedule", ["p"], ["schedules", "runs"], "pause/resume", true),
   bind("drain", ["d"], ["cluster", "node"], "drain", true),
   bind("undrain", ["u"], ["cluster", "node"], "undrain", true),
   bind("transfer", ["t"], ["cluster", "node"], "transfer leader", true),

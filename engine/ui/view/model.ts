@@ -36,8 +36,6 @@ export type Polled = {
   readonly overview: GetOverviewResponse | null;
   /** The scheduler's wait reasons, by job ID. */
   readonly queueReasons: ReadonlyMap<string, string>;
-  /** By flow ID. */
-  readonly flowNames: ReadonlyMap<string, string>;
 };
 
 /**
@@ -77,7 +75,7 @@ export const createModel = (now: number, finishedMax = FINISHED_MAX): Model => (
   updatedAt: now,
   elements: null,
   finishedMax,
-  polled: { usage: null, overview: null, queueReasons: new Map(), flowNames: new Map() },
+  polled: { usage: null, overview: null, queueReasons: new Map() },
 });
 
 /** Why actions are unavailable, or empty if they are available. */

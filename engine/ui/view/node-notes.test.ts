@@ -11,7 +11,7 @@ test("notes show the user, age and message of a drain, and low disk space", () =
   ];
 
   expect(nodeNotes(nodes, 301_000)).toEqual([
-    "n2 is drained (requested by alice 5m00s ago): new kernel",
     "n3 accepts no new jobs: its disk is almost full",
+    "n2 is drained (requested by alice 5m00s ago): new kernel",
   ]);
 });

@@ -1,15 +1,26 @@
 import type { Node } from "../../client/client.ts";
 import { cleanLine } from "../../lib/clean-text.ts";
 import { formatDuration } from "../../lib/format-duration.ts";
+import { nodeNames, problemsFirst } from "./node-order.ts";
 
-/** Explains why nodes accept no new jobs: one sentence per drain or full disk. */
-export const nodeNotes = (nodes: readonly Node[], now: number): readonly string[] =>
-  nodes.flatMap((node) => {
-    const notes = [];
-    if (node.drain !== undefined) notes.push(drainNote(node, node.drain, now));
-    if (node.lowDisk) notes.push(`${node.id} accepts no new jobs: its disk is almost full`);
-    return notes;
-  });
+/** With more affected nodes than this, one sentence names them. */
+export const NODE_NOTES_MAX = 3;
+
+/** Explains why nodes accept no new jobs: their full disks, then their drains. */
+export function nodeNotes(nodes: readonly Node[], now: number): readonly string[] {
+  const sorted = problemsFirst(nodes);
+  const full = sorted.filter(({ lowDisk }) => lowDisk);
+  const drained = sorted.filter(({ drain }) => drain !== undefined);
+  const names = (some: readonly Node[]): string => nodeNames(some.map(({ id }) => id));
+  return [
+    ...(full.length > NODE_NOTES_MAX
+      ? [`${names(full)} accept no new jobs: their disks are almost full`]
+      : full.map(({ id }) => `${id} accepts no new jobs: its disk is almost full`)),
+    ...(drained.length > NODE_NOTES_MAX
+      ? [`${names(drained)} are draining or drained`]
+      : drained.flatMap((node) => (node.drain ? drainNote(node, node.drain, now) : []))),
+  ];
+}
 
 function drainNote(
   { id, eligibility }: Node,

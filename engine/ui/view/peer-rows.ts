@@ -2,27 +2,35 @@ import type { Node, PeerStatus } from "../../client/client.ts";
 import { formatLatency } from "../../lib/format-duration.ts";
 import type { Tone } from "./format.ts";
 import type { Model } from "./model.ts";
+import { byCondition, type Listed, nodeCondition } from "./node-order.ts";
 
 /** A row of the node table: the node's Raft status and its worker status. */
-export type PeerRow = {
-  readonly id: string;
+export type PeerRow = Listed & {
   readonly peer: PeerStatus | null;
   readonly node: Node | null;
   readonly isLeader: boolean;
   readonly isAttached: boolean;
 };
 
+/** Problems first, then servers, then workers. */
 export function peerRows(model: Model): readonly PeerRow[] {
   const peers = new Map((model.status?.peers ?? []).map((peer) => [peer.nodeId, peer]));
-  const ids = [...new Set([...peers.keys(), ...model.nodes.keys()])].sort();
+  const ids = [...new Set([...peers.keys(), ...model.nodes.keys()])];
   const attached = "nodeId" in model.connection ? model.connection.nodeId : "";
-  return ids.map((id) => ({
-    id,
-    peer: peers.get(id) ?? null,
-    node: model.nodes.get(id) ?? null,
-    isLeader: model.status?.leaderId === id,
-    isAttached: attached === id,
-  }));
+  const rows = ids.map((id): PeerRow => {
+    const [peer = null, node = null] = [peers.get(id), model.nodes.get(id)];
+    const ofNode = node === null ? "ready" : nodeCondition(node);
+    return {
+      id,
+      peer,
+      node,
+      condition: peer?.role === "down" ? "down" : ofNode,
+      isServer: peer !== null,
+      isLeader: model.status?.leaderId === id,
+      isAttached: attached === id,
+    };
+  });
+  return rows.sort(byCondition);
 }
 
 /** Median latency of Raft log writes. */

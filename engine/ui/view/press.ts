@@ -159,9 +159,11 @@ function act(ui: UiState, action: Action, model: Model): Pressed {
   if (action === "pause-schedule") return { ui, effects: scheduleEffects(ui, "pause") };
   const nodeId = selectedNode(ui, model);
   if (nodeId === null) return only(ui);
-  if (action === "undrain") return { ui, effects: [{ kind: "undrain", nodeId }] };
+  // The action moves the node in the list, and the cursor follows it.
+  if (action === "undrain")
+    return { ui: { ...ui, nodeId }, effects: [{ kind: "undrain", nodeId }] };
   const dialog = action === "drain" ? drainDialog : transferDialog;
-  return only({ ...ui, dialog: dialog(nodeId, model) });
+  return only({ ...ui, nodeId, dialog: dialog(nodeId, model) });
 }
 
 function openShell(ui: UiState, model: Model): Pressed {

@@ -21,18 +21,27 @@ type Started = {
   readonly flowState: string;
 };
 
-/** A finished flow has one state. While it runs, the states of its jobs are more current. */
-const statesOf = ({ jobs, flowState }: Started): readonly string[] =>
-  flowState === "" || flowState === "running" ? jobs.map(({ state }) => state) : [flowState];
+type Firing = Pick<ScheduleFiring, "outcome" | "detail"> & Started;
+
+/** The state of the run's flow, or else of its most significant job. Empty if it has no jobs. */
+function runState({ jobs, flowState }: Started): string {
+  const states = jobs.map(({ state }) => state);
+  const state = SIGNIFICANT_FIRST.find((one) => states.includes(one));
+  return flowState || state || (jobs.length === 0 ? "" : "deleted");
+}
+
+const SIGNIFICANT_FIRST = ["running", "assigned", "pending", "failed", "cancelled", "completed"];
+
+/** `completed`, or why the run did not start. */
+export const runText = (firing: Firing): string =>
+  firing.outcome === "started" ? runState(firing) : firingText(firing);
 
 /** `started (completed)`, `skipped: 4yjcfsa39vcn was still active` */
-export function firingText(firing: Pick<ScheduleFiring, "outcome" | "detail"> & Started): string {
+export function firingText(firing: Firing): string {
   const { outcome, detail } = firing;
   switch (outcome) {
-    case "started": {
-      const states = [...new Set(statesOf(firing).map((state) => state || "deleted"))];
-      return `started (${states.join(", ")})`;
-    }
+    case "started":
+      return `started (${runState(firing)})`;
     case "skipped":
       return `skipped: ${detail} was still active`;
     case "waiting":
@@ -58,13 +67,11 @@ export function backfillText(backfill: Omit<Backfill, "from" | "to">): string {
   ].join("");
 }
 
-/** The glyph and tone of the worst state among a run's jobs. */
+/** The glyph and tone of a run's state. */
 export function firingMark(firing: Started): { readonly glyph: string; readonly tone: Tone } {
-  const state = WORST_FIRST.find((one) => statesOf(firing).includes(one));
-  return state === undefined ? { glyph: "–", tone: "warn" } : stateTone({ state });
+  const state = runState(firing);
+  return SIGNIFICANT_FIRST.includes(state) ? stateTone({ state }) : { glyph: "–", tone: "warn" };
 }
-
-const WORST_FIRST = ["failed", "cancelled", "running", "assigned", "pending", "completed"] as const;
 
 export const alertText = (alert: { readonly schedule: string; readonly detail: string }): string =>
   cleanLine(`schedule ${alert.schedule}: ${alert.detail}`);

@@ -1,11 +1,23 @@
-import type { FlowInfo, Job, Schedule } from "../../client/client.ts";
+import type { FlowInfo, Job } from "../../client/client.ts";
 import { cachedAttention } from "./attention.ts";
 import { EVERYTHING } from "./filter.ts";
-import { ATTENTION_FIRST, type JobSort, jobRows, NEWEST_FIRST } from "./job-order.ts";
+import {
+  ATTENTION_FIRST,
+  isGroupedByRun,
+  type JobSort,
+  jobRows,
+  NEWEST_FIRST,
+} from "./job-order.ts";
 import type { Action } from "./keymap.ts";
 import type { Model } from "./model.ts";
 import { peerRows } from "./peer-rows.ts";
-import { chosenSchedule, nameOfSchedule } from "./schedule-selection.ts";
+import {
+  chosenSchedule,
+  listedRuns,
+  nameOfSchedule,
+  runKey,
+  selectedRun,
+} from "./schedule-selection.ts";
 import { CHROME_ROWS, type OpenFlow, type Stop, type UiState } from "./ui-state.ts";
 
 /** Rows excluded from a page step: the header, the footer and one row of overlap. */
@@ -21,10 +33,16 @@ export function listedJobs(ui: UiState, model: Model): readonly Job[] {
       return ui.deadLetters?.rows ?? [];
     case "array":
       return model.elements === null ? [] : jobRows(model.elements, { filter: EVERYTHING, sort });
+    case "node":
+      return jobRows(model, { filter: ui.nodeFilter, sort });
     default:
-      return jobRows(model, { filter: ui.view === "node" ? ui.nodeFilter : ui.filter, sort });
+      return jobRows(model, { filter: ui.filter, sort, byRun: isGrouped(ui) });
   }
 }
+
+/** Other lists are too short for headings, and name the run in each row. */
+export const isGrouped = ({ view, sort }: UiState): boolean =>
+  view === "jobs" && isGroupedByRun(sort);
 
 export function activeSort({ view, sort, elementSort }: UiState): JobSort {
   if (view === "cluster" || view === "activity") return ATTENTION_FIRST;
@@ -91,7 +109,7 @@ export function move(ui: UiState, action: Action, model: Model): UiState {
 type Choice = {
   readonly ids: readonly string[];
   /** The UI state field that stores the selection. */
-  readonly field: "nodeId" | "jobId" | "scheduleName" | "selectedFlowId";
+  readonly field: "nodeId" | "jobId" | "scheduleName" | "selectedFlowId" | "selectedRunKey";
 };
 
 function currentChoice(ui: UiState, model: Model): Choice {
@@ -100,6 +118,8 @@ function currentChoice(ui: UiState, model: Model): Choice {
       return { ids: peerRows(model).map(({ id }) => id), field: "nodeId" };
     case "schedules":
       return { ids: (ui.schedules ?? []).map(nameOfSchedule), field: "scheduleName" };
+    case "runs":
+      return { ids: (listedRuns(ui) ?? []).map(runKey), field: "selectedRunKey" };
     case "flows":
       return { ids: listedFlows(ui).map(({ id }) => id), field: "selectedFlowId" };
     default:
@@ -158,8 +178,13 @@ export function open(ui: UiState, model: Model): UiState {
     if (flowId === undefined) return ui;
     return { ...ui, view: "flow", flowId, selectedFlowId: flowId, trail: [stopAt(ui, ui.jobId)] };
   }
-  const jobId = ui.view === "schedules" ? newestJobOf(chosenSchedule(ui)) : selectedJob(ui, model);
-  if (jobId === null || ui.view === "job") return ui;
+  if (ui.view === "schedules") return openSchedule(ui);
+  if (ui.view === "runs") return openRun(ui, model);
+  const jobId = selectedJob(ui, model);
+  return jobId === null || ui.view === "job" ? ui : openJob(ui, model, jobId);
+}
+
+function openJob(ui: UiState, model: Model, jobId: string): UiState {
   const trail = [...ui.trail, stopAt(ui, jobId)];
   if (findJob(ui, model, jobId)?.elements !== undefined) {
     return { ...ui, view: "array", arrayId: jobId, jobId: "", trail, marked: new Set() };
@@ -167,8 +192,25 @@ export function open(ui: UiState, model: Model): UiState {
   return { ...ui, view: "job", jobId, trail, logScroll: 0, search: null, isLogAlone: false };
 }
 
-const newestJobOf = (schedule: Schedule | undefined): string | null =>
-  schedule?.history.findLast(({ jobs }) => jobs.length > 0)?.jobs[0]?.id ?? null;
+function openSchedule(ui: UiState): UiState {
+  const schedule = chosenSchedule(ui);
+  if (schedule === undefined) return ui;
+  const scheduleName = nameOfSchedule(schedule);
+  return { ...ui, view: "runs", scheduleName, selectedRunKey: "", trail: [stopAt(ui, ui.jobId)] };
+}
+
+/** Opens the run's flow, on its failed step, or its only job. */
+function openRun(before: UiState, model: Model): UiState {
+  const run = selectedRun(before);
+  const step = run?.steps.find(({ state }) => state === "failed") ?? run?.steps[0];
+  if (run === undefined || step === undefined) {
+    return { ...before, message: { text: "this run has no stored jobs", tone: "warn" } };
+  }
+  const ui = { ...before, selectedRunKey: runKey(run) };
+  if (run.flowId === "") return openJob(ui, model, step.jobId);
+  const trail = [...ui.trail, stopAt(ui, ui.jobId)];
+  return { ...ui, view: "flow", flowId: run.flowId, jobId: step.jobId, trail };
+}
 
 /** Opens the flow that the selected job belongs to. */
 export function openSelectedFlow(ui: UiState, model: Model): UiState {

@@ -1,4 +1,11 @@
-import type { FlowInfo, FlowStep, Job, QueuedJob, Schedule } from "../../client/client.ts";
+import type {
+  FlowInfo,
+  FlowStep,
+  Job,
+  QueuedJob,
+  Schedule,
+  ScheduleRun,
+} from "../../client/client.ts";
 import { EVERYTHING, type JobFilter } from "./filter.ts";
 import { ATTENTION_FIRST, type JobSort } from "./job-order.ts";
 import type { Size } from "./line.ts";
@@ -11,7 +18,7 @@ export const TABS = ["cluster", "jobs", "schedules", "flows", "queue", "dead-let
 export type Tab = (typeof TABS)[number];
 
 /** `activity` is the first page with the cursor on a job; `cluster` has it on a node. */
-export type View = Tab | "activity" | "node" | "job" | "array" | "flow";
+export type View = Tab | "activity" | "node" | "job" | "array" | "flow" | "runs";
 
 /** The start of a list that may be longer. */
 export type Listing<T> = { readonly rows: readonly T[]; readonly total: number };
@@ -109,6 +116,9 @@ export type UiState = {
   /** Null until loaded. */
   readonly schedules: readonly Schedule[] | null;
   readonly scheduleName: string;
+  /** The runs of the schedule that was opened last. */
+  readonly runs: { readonly scheduleName: string; readonly rows: readonly ScheduleRun[] } | null;
+  readonly selectedRunKey: string;
   /** The lists of their pages. Null until loaded. */
   readonly flows: readonly FlowInfo[] | null;
   readonly queue: Listing<QueuedJob> | null;
@@ -147,6 +157,8 @@ export const INITIAL_UI: UiState = {
   flow: null,
   schedules: null,
   scheduleName: "",
+  runs: null,
+  selectedRunKey: "",
   flows: null,
   queue: null,
   deadLetters: null,

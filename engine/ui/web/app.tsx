@@ -1,7 +1,13 @@
 import { useCallback, useEffect, useState, useSyncExternalStore } from "react";
 import type { Job } from "../../client/client.ts";
 import { EVERYTHING, parseFilter } from "../view/filter.ts";
-import { type JobSort, jobRows, NEWEST_FIRST, type SortKey } from "../view/job-order.ts";
+import {
+  isGroupedByRun,
+  type JobSort,
+  jobRows,
+  NEWEST_FIRST,
+  type SortKey,
+} from "../view/job-order.ts";
 import { jobDisplayName } from "../view/job-rows.ts";
 import type { Action } from "../view/keymap.ts";
 import type { Model } from "../view/model.ts";
@@ -169,7 +175,11 @@ function sortedBy(by: SortKey, before: JobSort): JobSort {
 
 function visibleJobs(live: Live, route: Route, sort: JobSort): readonly Job[] {
   const parsed = route.view === "jobs" ? parseFilter(route.filter) : null;
-  return jobRows(live.model, { filter: parsed?.ok ? parsed.value : EVERYTHING, sort });
+  return jobRows(live.model, {
+    filter: parsed?.ok ? parsed.value : EVERYTHING,
+    sort,
+    byRun: isGroupedByRun(sort),
+  });
 }
 
 function nextJob(rows: readonly Job[], before: string, step: number): string {

@@ -86,7 +86,12 @@ export class Live {
     this.#stopReading = readStream({
       path: () => {
         if (this.#isLoading) this.#startOver();
-        const query = { ...this.#wanted, finished: String(FINISHED_MAX), since: this.#lastId };
+        const query = {
+          ...this.#wanted,
+          latestRuns: "true",
+          finished: String(FINISHED_MAX),
+          since: this.#lastId,
+        };
         return `/v1/watch?${new URLSearchParams(query)}`;
       },
       onOpen: (source) => this.#listenTo(source),

@@ -1,5 +1,7 @@
 import type { Attempt, Job } from "../../client/client.ts";
+import type { FlowRecord } from "../../records/flow-schema.ts";
 import type { AttemptRecord, JobDetail, JobRecord } from "../../records/job-schema.ts";
+import { runDate, runDuration } from "../view/runs/run-text.ts";
 
 /** Events add the position in the order of submission. */
 export type JobRow = JobRecord & Partial<Pick<Job, "submittedOrder">>;
@@ -49,5 +51,13 @@ const usageFromRecord = (used: NonNullable<JobRecord["used"]>) => ({
   cpuTimeMillis: used.cpuTimeMillis ?? undefined,
   throttledMillis: used.throttledMillis ?? undefined,
 });
+
+/** The scheduled time and the duration of a flow. */
+export function flowTimeTexts(flow: FlowRecord, now: number): { date: string; took: string } {
+  const millis = (time?: string): number | undefined =>
+    time === undefined ? undefined : Date.parse(time);
+  const times = { startedAt: millis(flow.startedAt), finishedAt: millis(flow.finishedAt) };
+  return { date: runDate(millis(flow.scheduledAt), flow.timezone), took: runDuration(times, now) };
+}
 
 const parseMillis = (time: string | null): number => (time === null ? 0 : Date.parse(time));

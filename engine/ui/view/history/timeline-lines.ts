@@ -1,8 +1,9 @@
 import type { GetTimelineResponse, TimelineRow, TimeSpan } from "../../../client/client.ts";
 import { cleanLine } from "../../../lib/clean-text.ts";
+import { compareNaturally } from "../../../model/node/compare-naturally.ts";
 import { formatDuration } from "../../../lib/format-duration.ts";
 import { cellWidth, counted, fit, fitRight, type Tone } from "../format.ts";
-import { stateTone } from "../job-rows.ts";
+import { shortItem, stateTone } from "../job-rows.ts";
 import { bold, EMPTY_LINE, type Line, plainLine, type Span, span } from "../line.ts";
 import { sparkCell } from "./sparkline.ts";
 import { axisPosition, axisTicks, periodText, type Scale, type Tick } from "./time-axis.ts";
@@ -52,7 +53,9 @@ export function timelineLines(timeline: GetTimelineResponse, options: TimelineOp
       ]
     : [];
   const body =
-    options.by === "node" ? nodeLines(timeline, layout) : rows.map((row) => rowLine(row, layout));
+    options.by === "node"
+      ? nodeLines(timeline, layout)
+      : rows.flatMap((row) => rowLines(row, layout));
   return [
     ...headLines(timeline, layout),
     EMPTY_LINE,
@@ -111,17 +114,17 @@ function axisLines({ ticks, width, labelWidth, isWide }: Layout): Line[] {
   ];
 }
 
-/** A job with attempts on several nodes has a row under each. */
+/** A job with attempts on several nodes has a row under each. An array on several is under "other". */
 function nodeLines({ rows, nodes }: GetTimelineResponse, layout: Layout): Line[] {
   const used = rows.flatMap(({ spans }) =>
     spans.length === 0 ? "" : spans.map((one) => one.nodeId),
   );
   const ids = [...new Set([...nodes.map(({ nodeId }) => nodeId), ...used])].sort(
-    (a, b) => Number(a === "") - Number(b === "") || a.localeCompare(b, "en", { numeric: true }),
+    (a, b) => Number(a === "") - Number(b === "") || compareNaturally(a, b),
   );
   const highest = nodes.reduce((most, { running }) => Math.max(most, ...running), 1);
   return ids.flatMap((id) => {
-    const label = id === "" ? "no node" : id;
+    const label = id === "" ? "other" : id;
     const load = nodes.find(({ nodeId }) => nodeId === id)?.running;
     const own = rows.flatMap((row) => {
       const spans = row.spans.filter(({ nodeId }) => nodeId === id);
@@ -131,7 +134,7 @@ function nodeLines({ rows, nodes }: GetTimelineResponse, layout: Layout): Line[]
       load === undefined
         ? [bold(fit(label, layout.labelWidth)), ...gridCells(layout)]
         : loadLine(layout, { label, load, highest }, "accent"),
-      ...own.map((row) => rowLine(row, layout)),
+      ...own.flatMap((row) => rowLines(row, layout)),
     ];
   });
 }
@@ -155,6 +158,23 @@ function gridCells({ ticks, width }: Layout): Span[] {
   const cells = Array.from({ length: width }, () => span(" "));
   for (const { cell } of ticks) cells[cell] = span("┊", "muted");
   return cells;
+}
+
+/** `slowest: part/7 data/7.csv, 4m10s` */
+export function slowestText({ name, slowest }: Pick<TimelineRow, "name" | "slowest">): string {
+  if (slowest === undefined) return "";
+  const { index, item, durationMillis } = slowest;
+  const element = `${name}/${index} ${shortItem(item)}`.trimEnd();
+  return cleanLine(`slowest: ${element}, ${formatDuration(durationMillis)}`);
+}
+
+function rowLines(row: TimelineRow, layout: Layout): Line[] {
+  const slowest = fit(
+    `    ${slowestText(row)}`,
+    layout.labelWidth + layout.width + 2 * NUMBER_WIDTH,
+  );
+  const note = row.slowest === undefined ? [] : [plainLine(slowest.trimEnd(), "muted")];
+  return [rowLine(row, layout), ...note];
 }
 
 function rowLine(row: TimelineRow, layout: Layout): Line {

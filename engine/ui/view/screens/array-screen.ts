@@ -6,6 +6,7 @@ import { jobWindow } from "../job-list.ts";
 import { jobDisplayName, jobTimeText, stateText, stateTone } from "../job-rows.ts";
 import { bold, EMPTY_LINE, type Line, plainLine, span } from "../line.ts";
 import { findJob } from "../selection.ts";
+import { newerRunLines } from "./job-screen.ts";
 
 /** The array screen: progress, then the elements with failed ones first. */
 export function arrayScreen(scene: Scene, rows: number): readonly Line[] {
@@ -29,6 +30,7 @@ function facts(job: Job, now: number): readonly Line[] {
       span(`  ${jobTimeText(job, now)}   by ${cleanLine(job.principal)}${limit}`),
     ],
     plainLine(` ${elementSummary(job)}`, "muted"),
+    ...newerRunLines(job),
   ];
 }
 

@@ -1,8 +1,9 @@
 import { cleanLine } from "../../../lib/clean-text.ts";
-import { flowCounts, type StepRow, scheduledFor, stepRows, stepTexts } from "../flow-steps.ts";
+import { flowCounts, type StepRow, stepRows, stepTexts } from "../flow-steps.ts";
 import type { Scene } from "../frame.ts";
 import { windowAround } from "../job-list.ts";
 import { bold, EMPTY_LINE, inverted, type Line, plainLine, span } from "../line.ts";
+import { runDate, runDuration } from "../runs/run-text.ts";
 import { selectedJob } from "../selection.ts";
 import type { OpenFlow } from "../ui-state.ts";
 
@@ -10,7 +11,7 @@ import type { OpenFlow } from "../ui-state.ts";
 export function flowScreen(scene: Scene, rows: number): readonly Line[] {
   const { ui, model, size, now } = scene;
   if (ui.flow?.info.id !== ui.flowId) return [EMPTY_LINE, plainLine("   …", "muted")];
-  const top = [...facts(ui.flow), plainLine("─".repeat(size.columns), "muted")];
+  const top = [...facts(ui.flow, now), plainLine("─".repeat(size.columns), "muted")];
   const steps = stepRows(ui.flow.steps, now);
   const texts = stepTexts(steps);
   const chosen = selectedJob(ui, model);
@@ -23,11 +24,13 @@ export function flowScreen(scene: Scene, rows: number): readonly Line[] {
   return [...top, ...lines];
 }
 
-function facts({ info, steps }: OpenFlow): readonly Line[] {
+function facts({ info }: OpenFlow, now: number): readonly Line[] {
   const from = info.schedule === "" ? info.principal : `schedule ${info.schedule}`;
+  const date =
+    info.scheduledAt === undefined ? "" : `  ${runDate(info.scheduledAt, info.timezone)}`;
   return [
-    [bold(` flow ${cleanLine(info.name)}`), span(`  ${info.id}`)],
-    plainLine(` ${info.state}   ${flowCounts(info)}   by ${cleanLine(from)}${scheduledFor(steps)}`),
+    [bold(` flow ${cleanLine(info.name)}${date}`), span(`  ${info.id}  by ${cleanLine(from)}`)],
+    plainLine(` ${info.state}   ${runDuration(info, now)}   ${flowCounts(info)}`),
   ];
 }
 

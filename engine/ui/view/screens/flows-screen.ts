@@ -6,10 +6,12 @@ import type { Scene } from "../frame.ts";
 import { selectableLines } from "../job-list.ts";
 import { stateTone } from "../job-rows.ts";
 import { type Line, plainLine, span } from "../line.ts";
+import { runDate, runDuration } from "../runs/run-text.ts";
 import { listedFlows, selectedFlow } from "../selection.ts";
 
-const [ID, STATE, AGE, ORIGIN] = [13, 12, 4, 24];
-const ORIGIN_FROM = 120;
+const [ID, STATE, TOOK, AGE, ORIGIN] = [13, 12, 6, 5, 24];
+/** Screen widths from which these columns are shown. */
+const [DATE_FROM, ORIGIN_FROM] = [76, 140];
 
 /** The list of flows: running ones first, then the newest. */
 export function flowsScreen(scene: Scene, rows: number): readonly Line[] {
@@ -17,24 +19,29 @@ export function flowsScreen(scene: Scene, rows: number): readonly Line[] {
   if (ui.flows === null) return [plainLine("   …", "muted")];
   const chosen = selectedFlow(ui);
   if (chosen === undefined) return [plainLine("   No flows yet. See: nl help flows", "muted")];
-  const name = Math.min(40, Math.floor(size.columns / 5));
+  const name = Math.min(40, Math.floor(size.columns / 7));
   const origin = size.columns < ORIGIN_FROM ? 0 : ORIGIN;
+  const flows = listedFlows(ui);
+  const times = flows.flatMap(({ scheduledAt }) => scheduledAt ?? []);
+  const hasSeconds = times.some((at) => at % 60_000 >= 1_000);
+  const date = times.length === 0 || size.columns < DATE_FROM ? 0 : hasSeconds ? 20 : 17;
   const header =
-    `   ${fit("ID", ID)}${fit("NAME", name)} ${fit("STATE", STATE)}${fitRight("AGE", AGE)}` +
-    `  ${fit("STARTED BY", origin)}STEPS`;
+    `   ${fit("ID", ID)}${fit("NAME", name)} ${fit("SCHEDULED", date)}${fit("STATE", STATE)}` +
+    `${fitRight("TOOK", TOOK)}${fitRight("AGE", AGE)}  ${fit("STARTED BY", origin)}STEPS`;
   const lineOf = (flow: FlowInfo): Line => {
     const { glyph, tone } = stateTone(flow);
     const by = flow.schedule === "" ? flow.principal : `schedule ${flow.schedule}`;
     return [
       span(`${fit(flow.id, ID)}${fit(cleanLine(flow.name), name)} `),
+      span(fit(runDate(flow.scheduledAt, flow.timezone), date)),
       span(fit(`${glyph} ${flow.state}`, STATE), tone),
+      span(fitRight(runDuration(flow, now), TOOK), "muted"),
       span(`${fitRight(formatAge(now - flow.submittedAt), AGE)}  `, "muted"),
       span(fit(`${cleanLine(by)} `, origin)),
-      span(flow.failedStep === "" ? "" : `at ${cleanLine(flow.failedStep)}: `, "error"),
+      span(flow.failedStep === "" ? "" : `${cleanLine(flow.failedStep)}: `, "error"),
       span(flowCounts(flow), "muted"),
     ];
   };
-  const flows = listedFlows(ui);
   const window = { at: flows.indexOf(chosen), maxRows: rows - 1 };
   return [plainLine(header, "muted"), ...selectableLines(flows, window, lineOf)];
 }

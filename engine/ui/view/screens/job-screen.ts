@@ -4,17 +4,11 @@ import { formatDuration } from "../../../lib/format-duration.ts";
 import { fit, fitRight, formatBytes, formatClock, formatTimeOfDay } from "../format.ts";
 import type { Scene } from "../frame.ts";
 import { commandText, formatLabels } from "../job-columns.ts";
-import {
-  jobDisplayName,
-  jobOrigin,
-  jobTimeText,
-  runtimeText,
-  stateText,
-  stateTone,
-} from "../job-rows.ts";
+import { jobDisplayName, jobTimeText, runtimeText, stateText, stateTone } from "../job-rows.ts";
 import { bold, EMPTY_LINE, type Line, plainLine, span } from "../line.ts";
 import { logLines } from "../logs/log-lines.ts";
 import type { Model } from "../model.ts";
+import { originText } from "../runs/run-text.ts";
 import { findJob } from "../selection.ts";
 import { CHROME_ROWS, type UiState } from "../ui-state.ts";
 import { jobUsageLines } from "../usage/usage-lines.ts";
@@ -49,8 +43,8 @@ export function logRows(scene: Scene): number {
 export function detailedJob(ui: UiState, model: Model, id: string): Job | undefined {
   const [row, detail] = [findJob(ui, model, id), ui.detail];
   if (row === undefined || detail?.id !== row.id) return row;
-  const { attempts, waitingFor, spec } = detail;
-  return { ...row, attempts, waitingFor, spec: spec ?? row.spec };
+  const { attempts, waitingFor, spec, origin = row.origin, newerRun = row.newerRun } = detail;
+  return { ...row, attempts, waitingFor, origin, newerRun, spec: spec ?? row.spec };
 }
 
 export function stateLine(job: Job, { now }: Scene): Line {
@@ -63,7 +57,7 @@ export function stateLine(job: Job, { now }: Scene): Line {
 function facts(job: Job, scene: Scene): readonly Line[] {
   const { model } = scene;
   const { spec, flow } = job;
-  const origin = jobOrigin(job, model.polled.flowNames);
+  const origin = originText(job);
   const from = origin === "" ? "" : `   ${flow === "" ? "schedule" : "f: flow"} ${origin}`;
   const why = waitReason(job, model);
   return [
@@ -73,8 +67,12 @@ function facts(job: Job, scene: Scene): readonly Line[] {
     ...commandLine(job),
     ...jobUsageLines(job, model.polled.usage),
     ...(why === "" ? [] : [plainLine(` ${why}`, "warn")]),
+    ...newerRunLines(job),
   ];
 }
+
+export const newerRunLines = ({ newerRun }: Job): readonly Line[] =>
+  newerRun === undefined ? [] : [plainLine(` this job has a newer run: ${newerRun}`, "warn")];
 
 /** The command, shown below the name. An unnamed job shows it as the title instead. */
 function commandLine(job: Job): readonly Line[] {

@@ -1,9 +1,10 @@
 import { cleanLine } from "../../../lib/clean-text.ts";
 import { hostNameOf } from "../../../model/node/node-labels.ts";
-import { fit, fitRight, formatBytes, formatCount } from "../format.ts";
+import { fit, fitEnd, fitRight, formatBytes, formatCount } from "../format.ts";
 import type { Scene } from "../frame.ts";
 import { windowAround } from "../job-list.ts";
 import { inverted, type Line, plainLine, span } from "../line.ts";
+import { conditionCounts } from "../node-order.ts";
 import {
   diskText,
   type PeerRow,
@@ -66,7 +67,7 @@ const COLUMNS: readonly Column[] = [
 ];
 
 const [CURSOR, ROLE, STATUS, PERCENT, MARGIN] = [3, 12, 10, 5, 1];
-const ID_CELLS_NARROW = 9;
+const [ID_CELLS_NARROW, ID_CELLS_WIDE, HOST_FROM] = [9, 20, 120];
 const AMOUNTS_FROM = 145;
 const BAR_CELLS_MAX = 30;
 /** Follower lag, in entries, above which it is highlighted. */
@@ -74,8 +75,8 @@ const LAG_WARN = 1_000;
 
 /** A header and at most `rows` nodes, with their used and reserved CPU and memory. */
 export function nodeTable({ model, ui, size }: Scene, rows: number): readonly Line[] {
-  const layout = tableLayout(size.columns);
   const peers = peerRows(model);
+  const layout = tableLayout(size.columns, Math.max(0, ...peers.map(({ id }) => id.length)));
   const chosen = selectedNode(ui, model);
   const at = peers.findIndex(({ id }) => id === chosen);
   const { from, to } = windowAround(at, { length: peers.length, maxRows: rows });
@@ -91,15 +92,19 @@ export function nodeTable({ model, ui, size }: Scene, rows: number): readonly Li
       ...layout.columns.map(({ text, cells }) => span(fitRight(text(row), cells), tone)),
     ];
   });
-  const hidden = peers.length - lines.length;
-  const more = hidden === 0 ? [] : [plainLine(`   ${hidden} more: scroll to see them`, "muted")];
+  const counts = conditionCounts(peers.map(({ condition }) => condition));
+  const range = `   ${from + 1}–${to} of ${formatCount(peers.length)} nodes: ${counts}`;
+  const more = lines.length === peers.length ? [] : [plainLine(range, "muted")];
   return [header(layout), ...lines, ...more];
 }
 
-function tableLayout(width: number): Layout {
-  const idCells = width < 120 ? ID_CELLS_NARROW : 20;
-  const hasAmounts = width >= AMOUNTS_FROM;
-  const columns = COLUMNS.filter(({ from }) => width >= from);
+/** Long node names take the space of the last columns. */
+function tableLayout(width: number, longestId: number): Layout {
+  const usual = width < HOST_FROM ? ID_CELLS_NARROW : ID_CELLS_WIDE;
+  const idCells = Math.max(usual, Math.min(longestId + 1, Math.floor(width / 4)));
+  const left = width - (idCells - usual);
+  const hasAmounts = left >= AMOUNTS_FROM;
+  const columns = COLUMNS.filter(({ from }) => left >= from);
   const fixed = [
     CURSOR + idCells + ROLE + STATUS + MARGIN,
     ...RESOURCES.map(({ numberCells }) => (hasAmounts ? 3 * numberCells + 2 : PERCENT) + 1),
@@ -124,15 +129,18 @@ function header({ idCells, barCells, hasAmounts, columns }: Layout): Line {
 function nameCells(row: PeerRow, { idCells }: Layout): Line {
   const { glyph, word, tone } = peerRole(row);
   return [
-    span(`${fit(nodeLabel(row, idCells > ID_CELLS_NARROW), idCells - 1)} `),
+    span(`${nodeLabel(row, idCells - 1)} `),
     span(fit(`${glyph} ${word}`, ROLE), tone),
     span(fit(workloadText(row), STATUS), workTone(row.node)),
   ];
 }
 
-function nodeLabel({ id, node, isAttached }: PeerRow, hasHost: boolean): string {
+function nodeLabel({ id, node, isAttached }: PeerRow, cells: number): string {
+  if (id.length >= cells - 1) return fitEnd(id, cells);
+  const hasHost = cells >= ID_CELLS_WIDE - 1;
   const [host = ""] = node === null || !hasHost ? [] : cleanLine(hostNameOf(node)).split(".");
-  return [id, isAttached ? "◂you" : "", host === id ? "" : host].filter(Boolean).join(" ");
+  const parts = [id, isAttached ? "◂you" : "", host === id ? "" : host];
+  return fit(parts.filter(Boolean).join(" "), cells);
 }
 
 function resourceCells(

@@ -23,9 +23,7 @@ export function queueScreen({ ui, model, size, now }: Scene, rows: number): read
     const job = model.jobs.get(id);
     return [
       span(`${fitRight(position === 0 ? "-" : String(position), POSITION)} ${fit(id, ID)}`),
-      ...(job
-        ? nameCell(job, name, model.polled)
-        : [span(`${fit(cleanLine(queued.name), name)} `)]),
+      ...(job ? nameCell(job, name) : [span(`${fit(cleanLine(queued.name), name)} `)]),
       span(fitRight(String(priority), PRIORITY)),
       span(`${fitRight(formatAge(now - submittedAt), AGE)}  `, "muted"),
       span(cleanLine(waitingFor)),

@@ -5,13 +5,7 @@ import type { Scene } from "../frame.ts";
 import { selectableLines } from "../job-list.ts";
 import { type Line, plainLine, span } from "../line.ts";
 import { chosenSchedule, nameOfSchedule } from "../schedule-selection.ts";
-import {
-  alertKinds,
-  backfillText,
-  firingMark,
-  firingText,
-  shortestSpan,
-} from "../schedule-text.ts";
+import { alertKinds, backfillText, firingMark, runText, shortestSpan } from "../schedule-text.ts";
 
 const [NEXT, MARKS] = [12, 11];
 /** Widths of the name and schedule columns. Like the result column, they grow with the screen. */
@@ -47,7 +41,7 @@ function scheduleLine(schedule: Schedule, { model: { jobs }, size, now }: Scene)
   }));
   const last = history.at(-1);
   const { backfill } = schedule;
-  const latest = last === undefined ? "" : firingText(last);
+  const latest = last === undefined ? "" : runText(last);
   const status = backfill?.state === "running" ? `backfill ${backfillText(backfill)}` : latest;
   return [
     span(`${fit(nameOfSchedule(schedule), name - 1)} ${fit(timingText(schedule), when - 1)} `),
@@ -71,7 +65,7 @@ function nextWords({ definition, nextAt }: Schedule, now: number): readonly [str
   return nextAt === 0 ? ["-", "muted"] : [`in ${formatClock(nextAt - now)}`, "plain"];
 }
 
-function timingText({ definition }: Schedule): string {
+export function timingText({ definition }: Schedule): string {
   if (definition === undefined) return "";
   if (definition.cron !== "") return cleanLine(definition.cron);
   return definition.everyMillis > 0 ? `every ${shortestSpan(definition.everyMillis)}` : "once";

@@ -1,21 +1,30 @@
 import { expect, test } from "bun:test";
-import { GetOverviewResponse } from "../../../../proto/gen/nl/v1/history.ts";
+import { GetOverviewResponse, ScheduleRun } from "../../../../proto/gen/nl/v1/history.ts";
 import { JobSpec } from "../../../../proto/gen/nl/v1/spec.ts";
 import type { Job } from "../../../client/client.ts";
+import { EVERYTHING } from "../filter.ts";
 import { cellWidth } from "../format.ts";
 import { frame } from "../frame.ts";
+import { jobRows, NEWEST_FIRST } from "../job-order.ts";
 import { lineText, type Size } from "../line.ts";
 import type { Model, Polled } from "../model.ts";
+import { createModel } from "../model.ts";
+import { nodeNotes } from "../node-notes.ts";
 import { type Pressed, press } from "../press.ts";
+import { firingText } from "../schedule-text.ts";
 import { expectGolden } from "../testing/expect-golden.ts";
+import { largeModel } from "../testing/large-model.ts";
 import { orderModel } from "../testing/order-model.ts";
 import { NOW, sampleJob, sampleModel, sampleNode } from "../testing/sample-model.ts";
+import { sampleSchedules } from "../testing/sample-schedules.ts";
 import { INITIAL_UI, type UiState } from "../ui-state.ts";
 import { usageBar } from "../usage/usage-bar.ts";
 
 const SMALL = { columns: 80, rows: 24 };
 const WIDE = { columns: 200, rows: 55 };
 const [GIB, HOUR] = [2 ** 30, 3_600_000];
+
+const DAY = Date.UTC(2026, 10, 20, 2, 15);
 
 const job = (name: string, change: Partial<Job>, spec: Partial<JobSpec> = {}): Job =>
   sampleJob(name.padEnd(12, "0"), {
@@ -40,7 +49,13 @@ const failed = (ago: number) => ({ ...ran("failed", ago), reason: "exit-code", e
 
 const TRAIN = job(
   "train",
-  { state: "running", nodeId: "n1", startedAt: NOW - HOUR, flow: "f1" },
+  {
+    state: "running",
+    nodeId: "n1",
+    startedAt: NOW - HOUR,
+    flow: "f1",
+    origin: { flowId: "f1", name: "nightly", timezone: "" },
+  },
   { driver: "process" },
 );
 const BACKUP = job("backup", { ...failed(5 * HOUR), detail: "artifacts: nothing matches *.gz" });
@@ -84,16 +99,41 @@ function morning(jobs: readonly Job[] = [], polled: Partial<Polled> = {}): Model
     },
     overview: GetOverviewResponse.fromPartial({ until: NOW, failed: [BACKUP], failedTotal: 1 }),
     queueReasons: new Map([[GPU.id, GPU_REASON]]),
-    flowNames: new Map([["f1", "nightly"]]),
     ...polled,
   };
   return model;
 }
 
+const RUNS = [
+  { scheduledAt: DAY + 24 * HOUR, outcome: "skipped", detail: "01k0flowaaaa" },
+  {
+    scheduledAt: DAY,
+    outcome: "started",
+    state: "failed",
+    flowId: "01k0flowaaaa",
+    durationMillis: 754_000,
+    steps: [
+      { name: "load", jobId: "load00000000", state: "completed" },
+      { name: "merge", jobId: "merge0000000", state: "failed" },
+    ],
+  },
+].map((run) => ScheduleRun.fromPartial(run));
+
 const LOADED: UiState = {
   ...INITIAL_UI,
+  schedules: sampleSchedules(),
+  runs: { scheduleName: "backup", rows: RUNS },
   flows: [
-    { ...orderModel().flow.info, id: "01k0flowbbbb", state: "failed", failedStep: "compile" },
+    {
+      ...orderModel().flow.info,
+      id: "01k0flowbbbb",
+      state: "failed",
+      failedStep: "compile",
+      scheduledAt: DAY,
+      timezone: "Asia/Tokyo",
+      startedAt: 1_000,
+      finishedAt: 8_000,
+    },
     orderModel().flow.info,
   ],
   queue: {
@@ -139,6 +179,7 @@ const PAGES = [
   ["morning", [], SMALL],
   ["morning-wide", ["G", "down", "down"], WIDE],
   ["flows", ["4"], SMALL],
+  ["runs", ["3", "return"], SMALL],
   ["queue", ["5"], SMALL],
   ["dead-letters", ["6"], SMALL],
 ] as const;
@@ -153,10 +194,11 @@ test.each(PAGES)("%p matches its golden frame, and fits every size", async (name
   }
 });
 
-test.each(["1", "2"])("page %s lists failed, running and pending jobs before newer ones", (key) => {
-  expect(text(morning(), [key])).toMatch(
-    /backup.*\n.*nightly › train.*\n.*gpu.*\n.*heartbeat › ping/,
-  );
+test.each([
+  ["1", /backup.*\n.*nightly › train.*\n.*gpu.*\n.*heartbeat › ping/],
+  ["2", /backup.*\n.*┌ nightly.*\n.*│ train.*\n.*gpu.*\n.*heartbeat › ping/],
+])("page %s lists failed, running and pending jobs before newer ones", (key, order) => {
+  expect(text(morning(), [key])).toMatch(order);
 });
 
 test("a failure needs no attention after a rerun or a later success", () => {
@@ -221,7 +263,7 @@ test("the cursor moves from the nodes to the jobs and back, and keys follow it",
 test("the side pane shows only the selected job's output, and can be closed", () => {
   expect(text(morning(), ["2", "down"], WIDE)).toMatch(/│ flow nightly.*0.42 used.*│ epoch 2/s);
   expect(text(morning(), ["2"], WIDE)).not.toContain("epoch");
-  expect(text(morning(), ["2", "down", "p"], WIDE)).not.toContain("│");
+  expect(text(morning(), ["2", "down", "p"], WIDE)).not.toContain("epoch");
 });
 
 test("the pages for flows, the queue and dead letters act on their rows", () => {
@@ -263,4 +305,102 @@ test("the node screen omits internal labels", () => {
 
 test.each(["1", "2", "5", "6"])("the help of page %s fits 80×24", (key) => {
   expect(text(morning(), [key, "?"])).toMatch(/ctrl-c +quit/);
+});
+
+test("a schedule opens its runs, and a run opens its flow on the failed step", () => {
+  const toRun = ["3", "return", "down", "return"];
+
+  expect(after(morning(), toRun).ui).toMatchObject({ view: "flow", jobId: "merge0000000" });
+  expect(text(morning(), [...toRun, "q"])).toMatch(/> 2026-11-20 02:15 +✗ failed +12m34s/);
+  expect(text(morning(), ["3", "return", "return"])).toContain("this run has no stored jobs");
+  expect(text(morning(), ["3", "down", "return"])).not.toContain("failed");
+});
+
+test("a run has one state", () => {
+  const jobs = ["completed", "running", "pending"].map((state) => ({ state }));
+  const firing = { outcome: "started", detail: "", jobs };
+
+  expect(firingText({ ...firing, flowState: "running" })).toBe("started (running)");
+  expect(firingText({ ...firing, flowState: "" })).toBe("started (running)");
+});
+
+const step = (name: string, day: number, change: Partial<Job>): Job =>
+  job(name, {
+    id: `${name}${day}`.padEnd(12, "x"),
+    flow: `flow${day}`,
+    schedule: "etl",
+    scheduledAt: DAY + day * 24 * HOUR,
+    origin: { flowId: `flow${day}`, name: "etl", timezone: "UTC" },
+    ...change,
+  });
+
+test("the job list groups interleaved runs, and a heading stays above its jobs", () => {
+  const steps = Array.from({ length: 60 }, (_, at) =>
+    step(`s${at}d`, at % 2, ran("completed", -1_000 - at)),
+  );
+  const model = morning(steps);
+  const keys = ["2", "/", ..."etl", "return"];
+
+  expect(text(model, keys)).toMatch(
+    /┌ etl {2}2026-11-21 02:15 {2}flow1 {2}30 jobs\n.*s59d.*\n.*s57d/,
+  );
+  expect(draw(model, [...keys, "G"])[4]).toContain("┌ etl  2026-11-20 02:15");
+});
+
+test("the failed day of a backfill needs attention after later days have succeeded", () => {
+  const typos = Array.from({ length: 5 }, (_, at) => job(`typo${at}x`, failed(at)));
+  const days = [step("load", 0, failed(HOUR)), step("load", 1, ran("completed", 1_000))];
+
+  expect(text(morning([...typos, ...days]))).toMatch(/TIME +AGE *\n! +load0x+ etl 11-20 › load/);
+});
+
+test("a job that has been rerun is listed only by its ID, with a note", () => {
+  const again = job("again", { ...ran("completed", 0), rerunOf: "first0000000" });
+  const first = job("first", { ...failed(1_000), newerRun: again.id });
+  const byId = ["2", "/", ..."id:first", "return", "return"];
+
+  expect(text(morning([first, again]), ["2"])).not.toContain("first0");
+  expect(text(morning([first]), ["2"])).toContain("first0");
+  expect(text(morning([first, again]), byId)).toContain(`has a newer run: ${again.id}`);
+});
+
+test("the table of elements has the latest run of each", () => {
+  const model = createModel(NOW);
+  const runs = [
+    job("old", { ...failed(9), array: "a", arrayIndex: 1, submittedOrder: 2 }),
+    job("kept", { ...ran("completed", 9), array: "a", arrayIndex: 0, submittedOrder: 1 }),
+    job("new", { array: "b", arrayIndex: 1, submittedOrder: 3 }),
+  ];
+  for (const one of runs) model.jobs.set(one.id, one);
+
+  const rows = jobRows(model, { filter: EVERYTHING, sort: NEWEST_FIRST });
+
+  expect(rows.map(({ spec }) => spec?.name)).toEqual(["kept", "new"]);
+});
+
+test("an array shows its failures while it runs, and its progress when cancelled", () => {
+  const elements = { total: 200, created: 30, completed: 9, failed: 3, cancelled: 0 };
+  const running = job("map", { state: "running", elements });
+  const cancelled = job("cut", {
+    ...ran("cancelled", -1),
+    elements: { ...elements, failed: 0, cancelled: 191 },
+  });
+  const model = morning([running, cancelled]);
+
+  expect(text(model, ["2", "/", ..."state:failed", "return"])).toContain("running 12/200 ✗3");
+  expect(text(model, ["2"])).toContain("cancelled 9/200");
+});
+
+test("200 nodes are listed with problems first, in natural order, and with whole names", async () => {
+  const model = largeModel();
+
+  await expectGolden("many-nodes", draw(model, [], { columns: 80, rows: 40 }));
+  expect(draw(model, [], { columns: 60, rows: 16 }).join("\n")).toMatch(/-9 .*\n.*-120 .*log 48/s);
+  expect(text(model, ["G"])).toMatch(/worker-197 .*\n > gpu-worker-150 /);
+});
+
+test("one note names many affected nodes", () => {
+  const nodes = [...largeModel().nodes.values()].map((node) => ({ ...node, lowDisk: true }));
+
+  expect(nodeNotes(nodes, NOW)).toEqual([expect.stringContaining("gpu-worker-8 and 192 more")]);
 });

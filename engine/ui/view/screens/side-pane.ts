@@ -2,11 +2,12 @@ import type { Job } from "../../../client/client.ts";
 import { cleanLine } from "../../../lib/clean-text.ts";
 import type { Scene } from "../frame.ts";
 import { commandText, formatLabels } from "../job-columns.ts";
-import { jobDisplayName, jobOrigin, runtimeText } from "../job-rows.ts";
+import { jobDisplayName, runtimeText } from "../job-rows.ts";
 import { bold, EMPTY_LINE, type Line, plainLine, span, spread } from "../line.ts";
 import { logLines } from "../logs/log-lines.ts";
 import { wrapped } from "../logs/log-text.ts";
 import type { Model } from "../model.ts";
+import { originText } from "../runs/run-text.ts";
 import { findJob, selectedJob } from "../selection.ts";
 import type { UiState, View } from "../ui-state.ts";
 import { jobUsageLines } from "../usage/usage-lines.ts";
@@ -65,7 +66,7 @@ function pane(scene: Scene, job: Job): readonly Line[] {
     [bold(` ${job.id}  ${jobDisplayName(job)}`)],
     [span(" "), ...stateLine(job, scene)],
     ...paragraph(waitReason(job, model), "warn"),
-    ...paragraph(factsText(job, model), "muted"),
+    ...paragraph(factsText(job), "muted"),
     ...paragraph(`$ ${commandText(job)}`, "muted"),
     ...jobUsageLines(job, model.polled.usage),
   ];
@@ -75,8 +76,8 @@ function pane(scene: Scene, job: Job): readonly Line[] {
   return [...top, ...logLines(tail, job, size.rows - top.length)];
 }
 
-function factsText(job: Job, { polled }: Model): string {
-  const origin = jobOrigin(job, polled.flowNames);
+function factsText(job: Job): string {
+  const origin = originText(job);
   const attempt = job.attempts.at(-1)?.number ?? 1;
   const facts = [
     origin === "" ? "" : `${job.schedule ? "schedule" : "flow"} ${origin}`,

@@ -55,6 +55,7 @@ function job(id = "", change: Partial<Job> = {}, after: readonly (string | undef
   const links = after.map((before = "") => ({ job: before, when: "success" }));
   return sampleJob(id, {
     flow: FLOW,
+    origin: id === DEPLOY ? undefined : { flowId: FLOW, name: "nightly", timezone: "" },
     submittedIndex: 48_300,
     submittedOrder: id.charCodeAt(4),
     ...change,

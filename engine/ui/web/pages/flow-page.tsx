@@ -1,7 +1,7 @@
 import type { FlowStep, Job } from "../../../client/client.ts";
 import type { FlowDetail, FlowRecord } from "../../../records/flow-schema.ts";
 import type { TimelineRecord } from "../../../records/history-schema.ts";
-import { flowCounts, flowMark, scheduledFor, stepRows } from "../../view/flow-steps.ts";
+import { flowCounts, flowMark, stepRows } from "../../view/flow-steps.ts";
 import { jobDisplayName, stateTone } from "../../view/job-rows.ts";
 import type { Model } from "../../view/model.ts";
 import { waitReason } from "../../view/wait-reasons.ts";
@@ -12,7 +12,7 @@ import { Gantt } from "../parts/gantt.tsx";
 import { JobLog } from "../parts/job-log.tsx";
 import { JobState } from "../parts/job-table.tsx";
 import { Link } from "../parts/link.tsx";
-import { jobFromRecord } from "../records.ts";
+import { flowTimeTexts, jobFromRecord } from "../records.ts";
 import { relativeTime } from "../times.ts";
 import { every, placeholderOf, useRequest } from "../use-request.ts";
 import type { DetailPageProps } from "./job-page.tsx";
@@ -26,10 +26,10 @@ const TIMELINE_MILLIS = 2_000;
 
 /** A flow's graph, the output of one step next to it, and its timeline. */
 export function FlowPage({ model, id, step, now, onPrompt }: FlowPageProps) {
-  const { flow, steps, problem } = useFlow(id, model);
+  const { flow, steps, problem, mark } = useFlow(id, model);
   const { value: timeline } = useRequest<TimelineRecord>(
     flow && `/v1/timeline?flow=${encodeURIComponent(flow.id)}`,
-    flow?.state === "running" ? every(TIMELINE_MILLIS, now) : "finished",
+    steps.some(({ job }) => job?.finishedAt === 0 && job.spec) ? every(TIMELINE_MILLIS, now) : mark,
   );
   if (flow === null) {
     return (
@@ -45,13 +45,16 @@ export function FlowPage({ model, id, step, now, onPrompt }: FlowPageProps) {
   }));
   const selected = rows.find(({ name }) => name === step) ?? defaultStep(rows);
   const { glyph, tone } = stateTone(flow);
+  const { date, took } = flowTimeTexts(flow, now);
   return (
     <>
       <header className="title">
         <h1>{flow.name}</h1>
+        {flow.scheduledAt === undefined ? null : <b title={flow.timezone}>{date}</b>}
         <span className={`tone-${tone}`}>
           <span aria-hidden="true">{glyph}</span> {flow.state}
         </span>
+        <span>{took}</span>
         <span className="muted">{flowCounts(flow)}</span>
         <span className="actions">
           <FlowActions flow={flow} steps={steps} onPrompt={onPrompt} />
@@ -64,7 +67,6 @@ export function FlowPage({ model, id, step, now, onPrompt }: FlowPageProps) {
         ) : (
           <Link to={{ view: "schedule", name: flow.schedule }}>schedule {flow.schedule}</Link>
         )}
-        {scheduledFor(steps)}
       </p>
       <div className="graph-and-log">
         <FlowGraph flowId={flow.id} steps={rows} selected={selected?.name ?? ""} />
@@ -166,5 +168,5 @@ function useFlow(id: string, { jobs }: Model) {
     after: [...step.after],
     job: job === null ? undefined : jobFromRecord(job),
   }));
-  return { flow: value?.flow ?? null, steps, problem };
+  return { flow: value?.flow ?? null, steps, problem, mark };
 }

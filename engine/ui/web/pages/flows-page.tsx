@@ -5,16 +5,27 @@ import { formatCount } from "../../view/format.ts";
 import { stateTone } from "../../view/job-rows.ts";
 import type { Model } from "../../view/model.ts";
 import { Link } from "../parts/link.tsx";
+import { flowTimeTexts } from "../records.ts";
 import { go } from "../route.ts";
 import { clockTime, relativeTime } from "../times.ts";
 import { every, placeholderOf, useRequest } from "../use-request.ts";
 
+const TITLES = [
+  "Name",
+  "Scheduled",
+  "State",
+  "Took",
+  "Steps",
+  "Failed step",
+  "Started by",
+  "Submitted",
+];
 const PAGE_ROWS = 100;
 const RELOAD_MILLIS_MIN = 3_000;
 
 type FlowsPageProps = { readonly model: Model; readonly filter: string; readonly now: number };
 
-/** All flows, newest first. Each word of the filter must match a name, state, schedule or ID. */
+/** All flows, newest first. Each word of the filter must match a name, state, schedule, ID or date. */
 export function FlowsPage({ model, filter, now }: FlowsPageProps) {
   const id = useId();
   const [limit, setLimit] = useState(PAGE_ROWS);
@@ -26,7 +37,8 @@ export function FlowsPage({ model, filter, now }: FlowsPageProps) {
   );
   const words = filter.toLowerCase().split(/\s+/);
   const flows = (value?.flows ?? []).filter((flow) => {
-    const text = `${flow.name} ${flow.state} ${flow.schedule} ${flow.id}`.toLowerCase();
+    const date = filter === "" ? "" : flowTimeTexts(flow, now).date;
+    const text = `${flow.name} ${flow.state} ${flow.schedule} ${flow.id} ${date}`.toLowerCase();
     return words.every((word) => text.includes(word));
   });
   return (
@@ -38,7 +50,7 @@ export function FlowsPage({ model, filter, now }: FlowsPageProps) {
           id={id}
           type="search"
           value={filter}
-          placeholder="A name or a state, such as nightly failed"
+          placeholder="A name, state or date, such as nightly failed"
           onChange={({ target }) => go({ view: "flows", filter: target.value }, true)}
         />
       </search>
@@ -77,7 +89,7 @@ function FlowTable({
         <caption className="hidden">Flows</caption>
         <thead>
           <tr>
-            {["Name", "State", "Steps", "Failed step", "Started by", "Submitted"].map((title) => (
+            {TITLES.map((title) => (
               <th key={title} scope="col">
                 {title}
               </th>
@@ -97,15 +109,18 @@ function FlowTable({
 function FlowLine({ flow, now }: { readonly flow: FlowRecord; readonly now: number }) {
   const { id, name, state, failedStep, schedule, by } = flow;
   const { glyph, tone } = stateTone(flow);
+  const { date, took } = flowTimeTexts(flow, now);
   const submittedAt = Date.parse(flow.submittedAt);
   return (
     <tr>
       <th scope="row">
         <Link to={{ view: "flow", id }}>{name}</Link> <span className="id muted">{id}</span>
       </th>
+      <td title={flow.timezone}>{date}</td>
       <td className={`tone-${tone}`}>
         <span aria-hidden="true">{glyph}</span> {state}
       </td>
+      <td>{took}</td>
       <td className="muted">{flowCounts(flow)}</td>
       <td>{failedStep && <Link to={{ view: "flow", id, step: failedStep }}>{failedStep}</Link>}</td>
       <td className="muted">

@@ -59,6 +59,12 @@ export function JobPage({ model, id, now, onPrompt }: DetailPageProps) {
         </span>
       </header>
       {why === "" ? null : <p className="why">{why}</p>}
+      {job.newerRun === undefined ? null : (
+        <p className="why">
+          This job has a newer run:{" "}
+          <Link to={{ view: "job", id: job.newerRun }}>{job.newerRun}</Link>
+        </p>
+      )}
       <WhyWaiting job={job} nodes={model.nodes} />
       <pre className="command">{commandText(job, definition)}</pre>
       <Facts job={job} now={now} />
@@ -99,12 +105,14 @@ function Run({ job, now }: RunProps) {
 
 /** Loads the full job, which list rows omit, and reloads it whenever the row changes. */
 function useWhole(id: string, row: Job | undefined) {
-  const change = `${row?.state} ${row?.reason} ${row?.nodeId} ${row?.startedAt}`;
+  const change = `${row?.state} ${row?.reason} ${row?.nodeId} ${row?.startedAt} ${row?.newerRun}`;
   const path = `/v1/jobs/${encodeURIComponent(id)}`;
   const { value, problem } = useRequest<{ readonly job: JobDetail }>(path, change);
   const job = value === null ? null : jobFromRecord(value.job);
+  // The row of a partial rerun also counts the elements that it keeps.
+  const progress = row?.elements && { elements: row.elements, state: row.state };
   return {
-    job: job && { ...job, elements: row?.elements ?? job.elements },
+    job: job && { ...job, ...progress },
     definition: value?.job.definition ?? null,
     problem,
   };

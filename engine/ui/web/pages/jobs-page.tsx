@@ -2,7 +2,7 @@ import { useId, useState } from "react";
 import { JOB_STATES } from "../../../model/run-facts.ts";
 import { EVERYTHING, parseFilter } from "../../view/filter.ts";
 import { formatCount } from "../../view/format.ts";
-import { jobRows } from "../../view/job-order.ts";
+import { isGroupedByRun, jobRows } from "../../view/job-order.ts";
 import type { Model } from "../../view/model.ts";
 import { JobTable, type Sorting } from "../parts/job-table.tsx";
 import { Link } from "../parts/link.tsx";
@@ -21,7 +21,8 @@ type JobsPageProps = {
 export function JobsPage({ model, filter, selected, now, sorting }: JobsPageProps) {
   const parsed = parseFilter(filter);
   const { sort } = sorting;
-  const jobs = jobRows(model, { filter: parsed.ok ? parsed.value : EVERYTHING, sort });
+  const byRun = isGroupedByRun(sort);
+  const jobs = jobRows(model, { filter: parsed.ok ? parsed.value : EVERYTHING, sort, byRun });
   return (
     <>
       <h1>Jobs</h1>
@@ -41,6 +42,7 @@ export function JobsPage({ model, filter, selected, now, sorting }: JobsPageProp
           facts={{ now, nodes: model.nodes, jobs: model.jobs }}
           selected={selected}
           sorting={sorting}
+          byRun={byRun}
           label="Jobs"
         />
       )}

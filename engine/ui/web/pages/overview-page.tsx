@@ -1,13 +1,16 @@
+import { useState } from "react";
 import type { OverviewRecord } from "../../../records/history-schema.ts";
 import { formatCount } from "../../view/format.ts";
 import type { Model } from "../../view/model.ts";
-import { isUp, peerRows, workloadText, workTone } from "../../view/peer-rows.ts";
+import { conditionCounts, nodeNames } from "../../view/node-order.ts";
+import { isUp, type PeerRow, peerRows, workloadText, workTone } from "../../view/peer-rows.ts";
 import { Chart } from "../parts/chart.tsx";
 import type { Question } from "../parts/confirm.tsx";
 import { Link } from "../parts/link.tsx";
 import { NodeUsage } from "../parts/node-usage.tsx";
 import { LIST_LENGTH, OverviewLists } from "../parts/overview-lists.tsx";
 import { PeerTable } from "../parts/peer-table.tsx";
+import { useFirstRows } from "../parts/use-first-rows.tsx";
 import type { Samples } from "../samples.ts";
 import { every, placeholderOf, REPORT_MILLIS, useRequest } from "../use-request.ts";
 
@@ -19,24 +22,38 @@ type OverviewPageProps = {
   readonly onPrompt: (question: Question) => void;
 };
 
+const NODES_LISTED = 10;
+
 /** The home page: what failed, what is late and what is running, then the nodes, then Raft. */
 export function OverviewPage({ model, samples, version, now, onPrompt }: OverviewPageProps) {
   const path = `/v1/overview?limit=${LIST_LENGTH}`;
   const { value, problem } = useRequest<OverviewRecord>(path, every(REPORT_MILLIS, now));
+  const [filter, setFilter] = useState("");
+  const all = peerRows(model);
+  const matching = all.filter((row) => isMatch(row, filter));
+  const { rows, toggle } = useFirstRows(matching, NODES_LISTED, "nodes");
   return (
     <>
       <h1>Overview</h1>
-      <Attention model={model} />
+      <Attention model={model} rows={all} />
       {model.status !== null && model.totalJobs === 0 ? <NoJobs model={model} /> : null}
       {value !== null && problem === null ? null : (
         <p className="muted">{placeholderOf(problem)}</p>
       )}
       {value === null ? null : <OverviewLists overview={value} model={model} now={now} />}
-      <Nodes model={model} />
+      <section aria-labelledby="usage">
+        <h2 id="usage">Node usage</h2>
+        {all.length <= NODES_LISTED ? null : (
+          <NodeFilter rows={matching} filter={filter} onChange={setFilter} />
+        )}
+        <Nodes rows={rows} />
+        {toggle}
+      </section>
       {value === null ? null : <DayCharts overview={value} />}
       <section aria-labelledby="cluster">
         <h2 id="cluster">Cluster</h2>
-        <PeerTable model={model} onPrompt={onPrompt} />
+        <PeerTable rows={rows} onPrompt={onPrompt} />
+        {toggle}
         <LogLine model={model} />
       </section>
       <section className="charts" aria-label="Raft metrics since this page was opened">
@@ -62,27 +79,55 @@ export function OverviewPage({ model, samples, version, now, onPrompt }: Overvie
   );
 }
 
-function Nodes({ model }: { readonly model: Model }) {
+function isMatch(row: PeerRow, filter: string): boolean {
+  const labels = Object.entries(row.node?.labels ?? {}).map(([key, value]) => `${key}=${value}`);
+  const text = [row.id, row.condition, row.isServer ? "server" : "", ...labels].join(" ");
+  return filter.split(/\s+/).every((word) => text.toLowerCase().includes(word.toLowerCase()));
+}
+
+type NodesProps = { readonly rows: readonly PeerRow[] };
+
+type FilterProps = NodesProps & {
+  readonly filter: string;
+  readonly onChange: (filter: string) => void;
+};
+
+function NodeFilter({ rows, filter, onChange }: FilterProps) {
   return (
-    <section aria-labelledby="usage">
-      <h2 id="usage">Node usage</h2>
-      <ul className="node-usage card">
-        {peerRows(model).map((row) =>
-          row.node === null ? null : (
-            <li key={row.id} className="meters">
-              <div>
-                <Link to={{ view: "node", id: row.id }}>{row.id}</Link>{" "}
-                <span className={`tone-${workTone(row.node)}`}>{workloadText(row)}</span>
-                <small className="muted">
-                  {row.node.running + row.node.assigned} of {row.node.slots} slots
-                </small>
-              </div>
-              <NodeUsage node={row.node} />
-            </li>
-          ),
-        )}
-      </ul>
-    </section>
+    <search className="filter nodes">
+      <label htmlFor="node-filter">Filter</label>
+      <input
+        id="node-filter"
+        type="search"
+        value={filter}
+        placeholder="A name, label or condition, such as down"
+        onChange={({ target }) => onChange(target.value)}
+      />
+      <span className="muted" role="status">
+        {conditionCounts(rows.map(({ condition }) => condition)) || "No node matches"}
+      </span>
+    </search>
+  );
+}
+
+function Nodes({ rows }: NodesProps) {
+  return (
+    <ul className="node-usage card">
+      {rows.map((row) =>
+        row.node === null ? null : (
+          <li key={row.id} className="meters">
+            <div>
+              <Link to={{ view: "node", id: row.id }}>{row.id}</Link>{" "}
+              <span className={`tone-${workTone(row.node)}`}>{workloadText(row)}</span>
+              <small className="muted">
+                {row.node.running + row.node.assigned} of {row.node.slots} slots
+              </small>
+            </div>
+            <NodeUsage node={row.node} />
+          </li>
+        ),
+      )}
+    </ul>
   );
 }
 
@@ -129,13 +174,13 @@ export function NoJobs({ model }: { readonly model: Model }) {
 }
 
 /** Warnings at the top of the page. Renders nothing when the cluster is healthy. */
-function Attention({ model }: { readonly model: Model }) {
+function Attention({ model, rows }: NodesProps & { readonly model: Model }) {
   const { status } = model;
   if (status === null) return null;
-  const down = status.peers.filter((peer) => peer.role === "down").map(({ nodeId }) => nodeId);
+  const down = rows.filter(({ condition }) => condition === "down").map(({ id }) => id);
   const found = [
     ...(status.leaderId === "" ? ["The cluster has no leader. Jobs cannot be submitted."] : []),
-    ...(down.length === 0 ? [] : [`Unreachable nodes: ${down.join(", ")}.`]),
+    ...(down.length === 0 ? [] : [`Unreachable nodes: ${nodeNames(down)}.`]),
     ...status.warnings.map((warning) => `${status.nodeId}: ${warning}`),
   ];
   if (found.length === 0) return null;

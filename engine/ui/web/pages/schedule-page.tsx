@@ -3,7 +3,7 @@ import type { ScheduleRunsRecord } from "../../../records/history-schema.ts";
 import type { ScheduleRecord } from "../../../records/schedule-schema.ts";
 import { changeSchedule } from "../actions.ts";
 import { Chart, type Curve } from "../parts/chart.tsx";
-import { RunGrid } from "../parts/run-grid.tsx";
+import { RunGrid, RunList } from "../parts/run-grid.tsx";
 import { RunSchedule } from "../parts/run-schedule.tsx";
 import { every, placeholderOf, useRequest } from "../use-request.ts";
 import { ScheduleActions, ScheduleStatus, timingText } from "./schedules-page.tsx";
@@ -13,7 +13,7 @@ const RUNS = 36;
 
 type SchedulePageProps = { readonly name: string; readonly now: number };
 
-/** One schedule: a grid of its runs and steps, and their durations over time. */
+/** One schedule: its runs, a grid of their steps, their durations over time, and its definition. */
 export function SchedulePage({ name, now }: SchedulePageProps) {
   const [acts, setActs] = useState(0);
   const [isFormOpen, setFormOpen] = useState(false);
@@ -49,15 +49,19 @@ export function SchedulePage({ name, now }: SchedulePageProps) {
       <div className="status">
         <ScheduleStatus schedule={schedule} last={schedule.history.at(-1)} now={now} />
       </div>
-      <h2>Runs, oldest first</h2>
+      <h2>Runs</h2>
       {runs.value === null || runs.value.runs.length === 0 ? (
         <p className="empty">
           {runs.value === null ? placeholderOf(runs.problem) : "No runs yet."}
         </p>
       ) : (
         <>
-          <RunGrid grid={runs.value} timezone={schedule.timezone} />
-          <Durations grid={runs.value} />
+          <RunList grid={runs.value} timezone={schedule.timezone} now={now} />
+          <h2>Steps and durations, oldest first</h2>
+          <div className="grid-and-chart">
+            <RunGrid grid={runs.value} timezone={schedule.timezone} />
+            <Durations grid={runs.value} />
+          </div>
         </>
       )}
       {isFormOpen ? <RunSchedule name={name} onClose={() => setFormOpen(false)} /> : null}

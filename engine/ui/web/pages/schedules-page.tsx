@@ -6,7 +6,7 @@ import {
   alertKinds,
   backfillText,
   firingMark,
-  firingText,
+  runText,
   shortestSpan,
 } from "../../view/schedule-text.ts";
 import { changeSchedule } from "../actions.ts";
@@ -142,7 +142,7 @@ export function ScheduleStatus({ schedule, last, now }: StatusProps) {
       <Next schedule={schedule} now={now} />
       {last === undefined ? null : (
         <p className="muted">
-          Last run {relativeTime(Date.parse(last.at), now)}: {firingText(last)}
+          Last run {relativeTime(Date.parse(last.at), now)}: {runText(last)}
         </p>
       )}
       {schedule.lastSuccessAt === null ? null : (
@@ -193,7 +193,7 @@ function Next({
   );
 }
 
-/** A marker for one run. It links to the run's first job and describes the result in text. */
+/** A marker for one run. It links to the run's flow or job, and describes the result in text. */
 function Firing({
   firing,
   timezone,
@@ -201,8 +201,10 @@ function Firing({
   readonly firing: FiringRecord;
   readonly timezone: string;
 }) {
-  const { jobs, at } = firing;
-  const words = `${timeIn(timezone, at)}: ${firingText(firing)}`;
+  const { jobs, at, flow } = firing;
+  const [view, id] =
+    flow === undefined ? (["job", jobs[0]?.id] as const) : (["flow", flow] as const);
+  const words = `${timeIn(timezone, at)}: ${runText(firing)}`;
   const { glyph, tone } = firingMark(firing);
   const mark = (
     <>
@@ -212,7 +214,7 @@ function Firing({
   );
   return (
     <li title={words} className={`tone-${tone}`}>
-      {jobs[0] === undefined ? mark : <Link to={{ view: "job", id: jobs[0].id }}>{mark}</Link>}
+      {id === undefined ? mark : <Link to={{ view, id }}>{mark}</Link>}
     </li>
   );
 }

@@ -2,9 +2,11 @@ import type { ReactNode } from "react";
 import { formatDuration } from "../../../lib/format-duration.ts";
 import type { TimelineRecord } from "../../../records/history-schema.ts";
 import { axisPosition, axisTicks, periodText, type Scale } from "../../view/history/time-axis.ts";
+import { slowestText } from "../../view/history/timeline-lines.ts";
 import { stateTone } from "../../view/job-rows.ts";
 import { clockTime } from "../times.ts";
 import { Link } from "./link.tsx";
+import { useFirstRows } from "./use-first-rows.tsx";
 
 type Row = TimelineRecord["rows"][number];
 
@@ -12,6 +14,7 @@ type Row = TimelineRecord["rows"][number];
 const CELLS = 80;
 /** A tick closer to the right edge has no space for its label. */
 const LABEL_CELLS = 5;
+const NODES_LISTED = 8;
 
 /** A Gantt chart: the load of each node, and when each job waited and ran. */
 export function Gantt({ timeline }: { readonly timeline: TimelineRecord }) {
@@ -22,6 +25,7 @@ export function Gantt({ timeline }: { readonly timeline: TimelineRecord }) {
     width: CELLS,
     timezone: Intl.DateTimeFormat().resolvedOptions().timeZone,
   };
+  const loads = useFirstRows(nodes, NODES_LISTED, "nodes");
   if (rows.length === 0) return <p className="empty">No jobs in {periodText(scale)}.</p>;
   const ticks = axisTicks(scale).filter(({ cell }) => cell < CELLS - LABEL_CELLS);
   const highest = Math.max(...nodes.flatMap(({ running }) => running));
@@ -50,7 +54,7 @@ export function Gantt({ timeline }: { readonly timeline: TimelineRecord }) {
             </tr>
           </thead>
           <tbody>
-            {nodes.map(({ node, running }) => (
+            {loads.rows.map(({ node, running }) => (
               <Load key={node} values={running} highest={highest} kind="running">
                 Node <Link to={{ view: "node", id: node }}>{node}</Link>
               </Load>
@@ -71,6 +75,7 @@ export function Gantt({ timeline }: { readonly timeline: TimelineRecord }) {
           </tbody>
         </table>
       </section>
+      {loads.toggle}
       <p className="legend muted">
         {["waiting", "running", "failed"].map((kind) => (
           <span key={kind}>
@@ -120,7 +125,8 @@ function Load({ values, highest, kind, children }: LoadProps) {
 
 type JobLineProps = { readonly row: Row; readonly scale: Scale; readonly isCritical: boolean };
 
-function JobLine({ row: { id, name, state, spans }, scale, isCritical }: JobLineProps) {
+function JobLine({ row, scale, isCritical }: JobLineProps) {
+  const { id, name, state, spans, slowest } = row;
   const { glyph, tone } = stateTone({ state });
   const parts = spans.map((span) => ({
     ...span,
@@ -144,6 +150,11 @@ function JobLine({ row: { id, name, state, spans }, scale, isCritical }: JobLine
           {isCritical ? ", on the critical path" : ""}
         </span>
         {isCritical ? <span aria-hidden="true"> ◆</span> : null}
+        {slowest === undefined ? null : (
+          <small title={slowestText(row)}>
+            <Link to={{ view: "job", id: slowest.jobId }}>{slowestText(row)}</Link>
+          </small>
+        )}
       </th>
       <td className="track">
         {parts

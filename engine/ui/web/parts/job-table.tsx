@@ -3,6 +3,14 @@ import type { Job } from "../../../client/client.ts";
 import { JOB_COLUMNS, type JobColumn, type RowFacts } from "../../view/job-columns.ts";
 import { isSortKey, type JobSort, type SortKey } from "../../view/job-order.ts";
 import { stateText, stateTone } from "../../view/job-rows.ts";
+import {
+  headingFacts,
+  type ListRow,
+  newestFlow,
+  withHeadings,
+  withoutHeadings,
+} from "../../view/runs/run-groups.ts";
+import { originName, originText } from "../../view/runs/run-text.ts";
 import { waitReason } from "../../view/wait-reasons.ts";
 import { ROWS, rowsBefore } from "../route.ts";
 import { relativeTime } from "../times.ts";
@@ -37,17 +45,20 @@ type TableProps = {
   readonly selected?: string;
   readonly label: string;
   readonly sorting?: Sorting;
+  /** The jobs are grouped by run, and each run gets a heading. */
+  readonly byRun?: boolean;
 };
 
 export type Sorting = { readonly sort: JobSort; readonly onSort: (by: SortKey) => void };
 
 /** A virtualised `<table>`: only the visible rows are rendered. */
-export function JobTable({ jobs, facts, selected = "", label, sorting }: TableProps) {
+export function JobTable({ jobs, facts, selected = "", label, sorting, byRun }: TableProps) {
   const box = useRef<HTMLElement>(null);
   const height = useMedia(NARROW) ? CARD_PIXELS : ROW_PIXELS;
-  const rows = useRows(box, jobs.length, height);
+  const all = byRun ? withHeadings(jobs) : withoutHeadings(jobs);
+  const rows = useRows(box, all.length, height);
   const keys = useMedia(WIDE) ? IF_WIDE : ALWAYS;
-  const visible = useQueueReasons(jobs.slice(rows.first, rows.end), facts.now);
+  const visible = useQueueReasons(all.slice(rows.first, rows.end), facts.now);
   const usage = useContext(Usage);
   const withUsage = (column: Column): Column => {
     const { key } = column;
@@ -61,11 +72,12 @@ export function JobTable({ jobs, facts, selected = "", label, sorting }: TablePr
   useEffect(() => {
     if (box.current !== null) box.current.scrollTop = rowsBefore();
   }, []);
-  useKeepInView(box, { at: jobs.findIndex(({ id }) => id === selected), height });
+  const at = all.findIndex(({ job, isHeading }) => job.id === selected && !isHeading);
+  useKeepInView(box, { at, height });
   return (
     // biome-ignore lint/a11y/noNoninteractiveTabindex: what scrolls must be reached by keyboard
     <section ref={box} className={`${ROWS} card`} aria-label={label} tabIndex={0}>
-      <table className="jobs" aria-rowcount={jobs.length + 1}>
+      <table className="jobs" aria-rowcount={all.length + 1}>
         <thead>
           <tr>
             {columns.map((column) => (
@@ -75,16 +87,19 @@ export function JobTable({ jobs, facts, selected = "", label, sorting }: TablePr
         </thead>
         <tbody>
           <Gap pixels={rows.above} />
-          {visible.map((job, at) => (
-            <JobRow
-              key={job.id}
-              job={job}
-              facts={facts}
-              columns={columns}
-              isSelected={job.id === selected}
-              position={rows.first + at + 2}
-            />
-          ))}
+          {visible.map((row, offset) => {
+            const Row = row.isHeading ? RunHeading : JobRow;
+            return (
+              <Row
+                key={`${row.job.id} ${row.isHeading}`}
+                row={row}
+                facts={facts}
+                columns={columns}
+                isSelected={row.job.id === selected}
+                position={rows.first + offset + 2}
+              />
+            );
+          })}
           <Gap pixels={rows.below} />
         </tbody>
       </table>
@@ -97,13 +112,14 @@ const QUEUE_MILLIS = 5_000;
 type Queue = { readonly jobs: readonly Pick<Job, "id" | "waitingFor">[] };
 
 /** Adds the scheduler's wait reasons, which events lack, for the start of the queue. */
-function useQueueReasons(jobs: readonly Job[], now: number): readonly Job[] {
+function useQueueReasons(rows: readonly ListRow[], now: number): readonly ListRow[] {
   const isQueued = ({ state, reason }: Job): boolean => state === "pending" && reason === "queued";
-  const path = jobs.some(isQueued) ? "/v1/queue" : null;
+  const path = rows.some(({ job }) => isQueued(job)) ? "/v1/queue" : null;
   const { value } = useRequest<Queue>(path, every(QUEUE_MILLIS, now));
-  return jobs.map((job) => {
+  return rows.map((row) => {
+    const { job } = row;
     const queued = isQueued(job) ? value?.jobs.find(({ id }) => id === job.id) : undefined;
-    return queued === undefined ? job : { ...job, waitingFor: queued.waitingFor };
+    return queued === undefined ? row : { ...row, job: { ...job, waitingFor: queued.waitingFor } };
   });
 }
 
@@ -143,24 +159,37 @@ function Gap({ pixels }: { readonly pixels: number }) {
 }
 
 type RowProps = {
-  readonly job: Job;
+  readonly row: ListRow;
   readonly facts: RowFacts;
   readonly columns: readonly Column[];
   readonly isSelected: boolean;
   readonly position: number;
 };
 
-function JobRow({ job, facts, columns, isSelected, position }: RowProps) {
+function RunHeading({ row, columns, position }: RowProps) {
+  return (
+    <tr aria-rowindex={position} className="run">
+      <th scope="rowgroup" colSpan={columns.length}>
+        <Link to={{ view: "flow", id: newestFlow(row) }}>{originName(row.job)}</Link>{" "}
+        <span className="muted">{headingFacts(row).join(" · ")}</span>
+      </th>
+    </tr>
+  );
+}
+
+function JobRow({ row, facts, columns, isSelected, position }: RowProps) {
+  const { job, run } = row;
+  const classes = [isSelected && "selected", run !== null && "step"].filter(Boolean).join(" ");
   const hasWhy = columns.some(({ key }) => key === "why");
   return (
-    <tr aria-rowindex={position} className={isSelected ? "selected" : undefined}>
+    <tr aria-rowindex={position} className={classes || undefined}>
       {columns.map((column) => (
         <td
           key={column.key}
           className={column.isNumber ? `${column.key} number` : column.key}
           title={CUT.has(column.key) ? column.text(job, facts) : undefined}
         >
-          <Cell column={column} job={job} facts={facts} hasWhy={hasWhy} />
+          <Cell column={column} row={row} facts={facts} hasWhy={hasWhy} />
         </td>
       ))}
     </tr>
@@ -170,19 +199,26 @@ function JobRow({ job, facts, columns, isSelected, position }: RowProps) {
 /** Columns whose text is often truncated. */
 const CUT: ReadonlySet<string> = new Set(["name", "why"]);
 
-type CellProps = Pick<RowProps, "job" | "facts"> & {
+type CellProps = Pick<RowProps, "row" | "facts"> & {
   readonly column: Column;
   /** Whether the table has a reason column. */
   readonly hasWhy: boolean;
 };
 
-function Cell({ column, job, facts, hasWhy }: CellProps) {
+function Cell({ column, row: { job, run }, facts, hasWhy }: CellProps) {
   if (column.key === "state") {
     const why = hasWhy || job.state !== "pending" ? "" : waitReason(job, facts);
     return why === "" ? <JobState job={job} /> : <Waiting why={why} />;
   }
   const text = column.text(job, facts);
-  return column.key === "name" ? <Link to={{ view: "job", id: job.id }}>{text}</Link> : text;
+  if (column.key !== "name") return text;
+  const origin = run === null && job.array === "" ? originText(job) : "";
+  return (
+    <>
+      {origin === "" || origin === text ? null : <span className="muted">{origin} › </span>}
+      <Link to={{ view: "job", id: job.id }}>{text}</Link>
+    </>
+  );
 }
 
 /** In a narrow table, the wait reason is more useful than the word "pending". */

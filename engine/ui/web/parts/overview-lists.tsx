@@ -1,18 +1,17 @@
 import { type ReactNode, useContext } from "react";
 import type { Job } from "../../../client/client.ts";
 import { formatDuration } from "../../../lib/format-duration.ts";
-import type { FlowDetail } from "../../../records/flow-schema.ts";
 import type { OverviewRecord } from "../../../records/history-schema.ts";
 import { formatCount } from "../../view/format.ts";
 import { wholeJobs } from "../../view/job-counts.ts";
 import { jobDisplayName, stateText } from "../../view/job-rows.ts";
 import type { Model } from "../../view/model.ts";
+import { originText } from "../../view/runs/run-text.ts";
 import { waitReason } from "../../view/wait-reasons.ts";
 import { jobFromRecord } from "../records.ts";
 import type { Route } from "../route.ts";
 import { relativeTime } from "../times.ts";
 import { Usage, usageTexts } from "../usage.ts";
-import { useRequest } from "../use-request.ts";
 import { Link } from "./link.tsx";
 
 export const LIST_LENGTH = 6;
@@ -145,7 +144,7 @@ function JobItem({ job, time, children }: JobItemProps) {
   return (
     <li>
       <span>
-        {job.flow === "" && job.schedule === jobDisplayName(job) ? null : <Origin job={job} />}
+        {job.flow === "" && originText(job) === jobDisplayName(job) ? null : <Origin job={job} />}
         <Link to={{ view: "job", id: job.id }}>{jobDisplayName(job)}</Link>
       </span>
       <span className="muted">{time}</span>
@@ -157,16 +156,15 @@ function JobItem({ job, time, children }: JobItemProps) {
 }
 
 /** The flow or schedule that a job belongs to. */
-function Origin({ job: { flow, schedule = "" } }: Pick<JobItemProps, "job">) {
-  // A job carries only the ID of its flow.
-  const path = flow === "" || schedule !== "" ? null : `/v1/flows/${encodeURIComponent(flow)}`;
-  const { value } = useRequest<FlowDetail>(path, "");
+function Origin({ job }: Pick<JobItemProps, "job">) {
+  const { schedule = "" } = job;
+  const flow = job.flow || job.origin?.flowId || "";
   if (flow === "" && schedule === "") return null;
   const to: Route = flow === "" ? { view: "schedule", name: schedule } : { view: "flow", id: flow };
   return (
     <>
       <Link to={to} className="origin">
-        {value?.flow?.name ?? (schedule || "flow")}
+        {originText(job)}
       </Link>
       {" › "}
     </>

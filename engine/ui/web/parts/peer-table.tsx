@@ -1,11 +1,9 @@
 import type { Node } from "../../../client/client.ts";
 import { hostNameOf } from "../../../model/node/node-labels.ts";
 import { formatBytes, formatCount } from "../../view/format.ts";
-import type { Model } from "../../view/model.ts";
 import {
   type PeerRow,
   peerRole,
-  peerRows,
   roundTripText,
   workloadText,
   workTone,
@@ -15,7 +13,7 @@ import type { Question } from "./confirm.tsx";
 import { Link } from "./link.tsx";
 
 type PeerTableProps = {
-  readonly model: Model;
+  readonly rows: readonly PeerRow[];
   readonly onPrompt: (question: Question) => void;
 };
 
@@ -34,7 +32,7 @@ const COLUMNS = {
 };
 
 /** The node table: each node's Raft role, replication progress and worker capacity. */
-export function PeerTable({ model, onPrompt }: PeerTableProps) {
+export function PeerTable({ rows, onPrompt }: PeerTableProps) {
   return (
     <div className="wide card">
       <table className="peers">
@@ -49,7 +47,7 @@ export function PeerTable({ model, onPrompt }: PeerTableProps) {
           </tr>
         </thead>
         <tbody>
-          {peerRows(model).map((row) => (
+          {rows.map((row) => (
             <PeerLine key={row.id} row={row} onPrompt={onPrompt} />
           ))}
         </tbody>

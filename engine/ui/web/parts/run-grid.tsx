@@ -3,9 +3,12 @@ import { formatDuration } from "../../../lib/format-duration.ts";
 import { localTime } from "../../../lib/local-time.ts";
 import type { ScheduleRunsRecord } from "../../../records/history-schema.ts";
 import { stateTone } from "../../view/job-rows.ts";
+import { runDate, runTone } from "../../view/runs/run-text.ts";
+import { firingText } from "../../view/schedule-text.ts";
 import type { Route } from "../route.ts";
-import { timeIn } from "../times.ts";
+import { relativeTime, timeIn } from "../times.ts";
 import { Link } from "./link.tsx";
+import { useFirstRows } from "./use-first-rows.tsx";
 
 type Run = ScheduleRunsRecord["runs"][number];
 
@@ -57,6 +60,62 @@ export function RunGrid({ grid: { steps, runs }, timezone }: RunGridProps) {
   );
 }
 
+const RUNS_LISTED = 10;
+
+type RunListProps = RunGridProps & { readonly now: number };
+
+/** The same runs as a list, latest first. */
+export function RunList({ grid, timezone, now }: RunListProps) {
+  const { rows, toggle } = useFirstRows(grid.runs.toReversed(), RUNS_LISTED, "runs");
+  return (
+    <>
+      <div className="wide card">
+        <table className="named">
+          <caption className="hidden">Runs</caption>
+          <thead>
+            <tr>
+              {[`Scheduled (${timezone})`, "State", "Took", "Age", "Details"].map((title) => (
+                <th key={title} scope="col">
+                  {title}
+                </th>
+              ))}
+            </tr>
+          </thead>
+          <tbody>
+            {rows.map((run) => (
+              <RunLine key={runKey(run)} run={run} timezone={timezone} now={now} />
+            ))}
+          </tbody>
+        </table>
+      </div>
+      {toggle}
+    </>
+  );
+}
+
+function RunLine({ run, timezone, now }: RunProps & { readonly now: number }) {
+  const { state, outcome, durationMillis, steps } = run;
+  const at = Date.parse(run.scheduledAt);
+  const { glyph, tone } = runTone(run);
+  const to = routeTo(run);
+  const date = runDate(at, timezone);
+  const step = state === "completed" ? undefined : steps.find((one) => one.state === state);
+  const details = step === undefined || steps.length === 1 ? "" : `at ${step.name}`;
+  return (
+    <tr>
+      <th scope="row">{to === null ? date : <Link to={to}>{date}</Link>}</th>
+      <td className={`tone-${tone}`}>
+        <span aria-hidden="true">{glyph}</span> {state || outcome}
+      </td>
+      <td>{durationMillis === null ? "-" : formatDuration(durationMillis)}</td>
+      <td className="muted">{relativeTime(at, now)}</td>
+      <td className="muted">
+        {state === "" ? firingText({ ...run, jobs: [], flowState: "" }) : details}
+      </td>
+    </tr>
+  );
+}
+
 const runKey = ({ scheduledAt, flow, steps }: Run): string =>
   `${scheduledAt} ${flow ?? steps[0]?.id}`;
 
@@ -73,8 +132,7 @@ type RunProps = { readonly run: Run; readonly timezone: string };
 function RunHeading({ run, longest, timezone }: RunProps & { readonly longest: number }) {
   const { scheduledAt, state, outcome, durationMillis } = run;
   const words = `${timeIn(timezone, scheduledAt)}: ${state || outcome}${tookText(durationMillis)}`;
-  const isKnown = state !== "" && state !== "expired";
-  const { glyph, tone } = stateTone({ state: isKnown ? state : "skipped" });
+  const { glyph, tone } = runTone(run);
   const to = routeTo(run);
   const bar = (
     <span className="run">

@@ -1,0 +1,42 @@
+import type { FlowInfo, Job } from "../../../client/client.ts";
+import { cleanLine } from "../../../lib/clean-text.ts";
+import { formatDuration } from "../../../lib/format-duration.ts";
+import { localTime } from "../../../lib/local-time.ts";
+import { stateTone } from "../job-rows.ts";
+
+type Times = Pick<FlowInfo, "startedAt" | "finishedAt">;
+
+/** Later than this after its scheduled time, a job is a backfill, a catch-up or a rerun. */
+const LATE_MILLIS = 3_600_000;
+
+/** `2026-12-24 02:15` in the schedule's time zone, with seconds if it has any; `-` if unknown. */
+export function runDate(at: number | undefined, timezone = ""): string {
+  if (at === undefined) return "-";
+  const length = at % 60_000 < 1_000 ? "YYYY-MM-DD hh:mm".length : "YYYY-MM-DD hh:mm:ss".length;
+  return localTime(at, timezone || "UTC")
+    .slice(0, length)
+    .replace("T", " ");
+}
+
+/** The time that a run took, or has taken so far; `-` if unknown. */
+export const runDuration = ({ startedAt, finishedAt }: Times, now: number): string =>
+  startedAt === undefined ? "-" : formatDuration(Math.max(0, (finishedAt ?? now) - startedAt));
+
+/** Whether a job does the work of an earlier time, which its age does not show. */
+export const isForPastTime = ({ scheduledAt, submittedAt }: Job): boolean =>
+  submittedAt - (scheduledAt ?? submittedAt) > LATE_MILLIS;
+
+/** The name of a job's schedule or flow. An older server sends only the ID of a flow. */
+export const originName = ({ origin, schedule, flow }: Job): string =>
+  cleanLine(origin?.name || schedule || flow);
+
+/** `nightly`, or `nightly 12-24` if the job is for a past time; empty without a flow or schedule. */
+export function originText(job: Job): string {
+  if (!isForPastTime(job)) return originName(job);
+  const date = runDate(job.scheduledAt, job.origin?.timezone);
+  return `${originName(job)} ${date.slice("YYYY-".length, "YYYY-MM-DD".length)}`;
+}
+
+/** A run that did not start, or whose jobs have expired, has a dash. */
+export const runTone = ({ state }: { readonly state: string }): ReturnType<typeof stateTone> =>
+  stateTone({ state: state === "" || state === "expired" ? "skipped" : state });

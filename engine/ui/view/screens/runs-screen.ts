@@ -1,0 +1,61 @@
+import type { ScheduleRun } from "../../../client/client.ts";
+import { cleanLine } from "../../../lib/clean-text.ts";
+import { formatDuration } from "../../../lib/format-duration.ts";
+import { fit, fitRight, formatAge } from "../format.ts";
+import type { Scene } from "../frame.ts";
+import { selectableLines } from "../job-list.ts";
+import { stateTone } from "../job-rows.ts";
+import { bold, type Line, plainLine, span } from "../line.ts";
+import { runDate, runTone } from "../runs/run-text.ts";
+import { chosenSchedule, listedRuns, selectedRun } from "../schedule-selection.ts";
+import { backfillText, firingText } from "../schedule-text.ts";
+import { timingText } from "./schedule-screen.ts";
+
+const [STATE, TOOK, AGE, ID] = [12, 7, 5, 13];
+const STEP_MARKS_MAX = 12;
+
+/** The runs of one schedule, latest scheduled time first. */
+export function runsScreen({ ui, size, now }: Scene, rows: number): readonly Line[] {
+  const schedule = chosenSchedule(ui);
+  const runs = listedRuns(ui);
+  if (schedule === undefined || runs === null) return [plainLine("   …", "muted")];
+  const { definition, backfill } = schedule;
+  const timezone = definition?.timezone ?? "";
+  const top = [
+    [bold(` schedule ${ui.scheduleName}`), span(`  ${timingText(schedule)}  ${timezone}`)],
+    ...(backfill === undefined ? [] : [plainLine(` backfill ${backfillText(backfill)}`, "muted")]),
+    plainLine("─".repeat(size.columns), "muted"),
+  ];
+  const chosen = selectedRun(ui);
+  if (chosen === undefined) return [...top, plainLine("   No runs yet", "muted")];
+  const hasSeconds = runs.some(({ scheduledAt }) => scheduledAt % 60_000 >= 1_000);
+  const date = hasSeconds ? 21 : 18;
+  const header =
+    `   ${fit("SCHEDULED", date)}${fit("STATE", STATE)}${fitRight("TOOK", TOOK)}` +
+    `${fitRight("AGE", AGE)}  ${fit("ID", ID)}STEPS`;
+  const lineOf = (run: ScheduleRun): Line => {
+    const { scheduledAt, state, outcome, durationMillis, flowId, steps } = run;
+    const { glyph, tone } = runTone(run);
+    const took = durationMillis === undefined ? "-" : formatDuration(durationMillis);
+    return [
+      span(fit(runDate(scheduledAt, timezone), date)),
+      span(fit(`${glyph} ${state || outcome}`, STATE), tone),
+      span(`${fitRight(took, TOOK)}${fitRight(formatAge(now - scheduledAt), AGE)}  `, "muted"),
+      ...(state === ""
+        ? [span(firingText({ ...run, jobs: [], flowState: "" }), "muted")]
+        : [span(fit(flowId || steps[0]?.jobId || "-", ID)), ...stepMarks(run)]),
+    ];
+  };
+  const window = { at: runs.indexOf(chosen), maxRows: rows - top.length - 1 };
+  return [...top, plainLine(header, "muted"), ...selectableLines(runs, window, lineOf)];
+}
+
+/** A glyph for each step, and the name of the one that failed or is running. */
+function stepMarks({ steps, state }: ScheduleRun): Line {
+  const marks = steps.length > STEP_MARKS_MAX ? [] : steps.map(stateTone);
+  const decisive = state === "completed" ? undefined : steps.find((step) => step.state === state);
+  return [
+    ...marks.map(({ glyph, tone }) => span(glyph, tone)),
+    span(decisive === undefined || steps.length === 1 ? "" : ` ${cleanLine(decisive.name)}`),
+  ];
+}
