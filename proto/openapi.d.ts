@@ -804,6 +804,8 @@ export type Attempt = {
   /** The byte counts are lower bounds */
   readonly outputAtLeast: boolean;
   readonly driver: string;
+  /** The ID of the container image that ran */
+  readonly imageDigest: string | null;
   /** Null if it was not measured */
   readonly peakMemoryBytes: number | null;
   /** Null if it was not measured */

@@ -2477,6 +2477,40 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+  /v1/changes:
+    get:
+      operationId: getChanges
+      tags:
+        - changes
+      summary: Get what changed between a failed job or flow and its last success
+      parameters:
+        - name: job
+          in: query
+          required: false
+          description: a job id
+          schema:
+            default: ""
+            type: string
+        - name: flow
+          in: query
+          required: false
+          description: "instead of a job: a flow id or name"
+          schema:
+            default: ""
+            type: string
+      responses:
+        2XX:
+          description: done
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Changes"
+        default:
+          description: error
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
 components:
   securitySchemes:
     token:
@@ -4484,6 +4518,11 @@ components:
           description: The byte counts are lower bounds
         driver:
           type: string
+        imageDigest:
+          description: The ID of the container image that ran
+          type:
+            - string
+            - "null"
         peakMemoryBytes:
           description: Null if it was not measured
           type:
@@ -4531,6 +4570,7 @@ components:
         - stderrBytes
         - outputAtLeast
         - driver
+        - imageDigest
         - peakMemoryBytes
         - cpuTimeMillis
         - throttledMillis
@@ -7893,6 +7933,11 @@ components:
               - peakMemoryBytes
             additionalProperties: {}
           description: "The newest 60 runs, oldest first"
+        failedId:
+          description: "The newest finished job or array, if it failed"
+          type:
+            - string
+            - "null"
       required:
         - name
         - by
@@ -7919,6 +7964,7 @@ components:
         - suggestedMemoryBytes
         - suggestedCpuMillis
         - recent
+        - failedId
       additionalProperties: {}
     Timeline:
       type: object
@@ -9736,4 +9782,54 @@ components:
         - shownId
         - shownRole
         - expiresAt
+      additionalProperties: {}
+    Changes:
+      type: object
+      properties:
+        comparisons:
+          type: array
+          items:
+            type: object
+            properties:
+              id:
+                type: string
+              name:
+                type: string
+              successId:
+                type: string
+              successAt:
+                type: string
+                format: date-time
+                pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+              changes:
+                type: array
+                items:
+                  type: object
+                  properties:
+                    kind:
+                      type: string
+                      description: "command, image, image-digest, upload, variables, secrets, fields, dependencies, node"
+                    count:
+                      type: number
+                      description: "0 if there is nothing to count, or an upload could not be read"
+                    names:
+                      type: array
+                      items:
+                        type: string
+                      description: "The first 10, for a caller that may read the job's output"
+                  required:
+                    - kind
+                    - count
+                    - names
+                  additionalProperties: {}
+            required:
+              - id
+              - name
+              - successId
+              - successAt
+              - changes
+            additionalProperties: {}
+          description: The failed jobs that have an earlier success
+      required:
+        - comparisons
       additionalProperties: {}

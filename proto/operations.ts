@@ -35,6 +35,7 @@ export const OPERATIONS = {
   "Flows.RerunFlow": {"roles":{"admin":"all","operator":"all","submitter":"own"},"runsOn":"leader","retry":"idempotent"},
   "Flows.SubmitFlow": {"roles":{"admin":"all","operator":"all","submitter":"all"},"runsOn":"leader","retry":"idempotent"},
   "Forward.Call": {"roles":{"server":"all"},"runsOn":"any","retry":"never"},
+  "History.GetChanges": {"roles":{"admin":"all","operator":"all","submitter":"all","viewer":"all"},"runsOn":"any","retry":"safe"},
   "History.GetHistory": {"roles":{"admin":"all","operator":"all","submitter":"all","viewer":"all"},"runsOn":"any","retry":"safe"},
   "History.GetOverview": {"roles":{"admin":"all","operator":"all","submitter":"all","viewer":"all"},"runsOn":"any","retry":"safe"},
   "History.GetTimeline": {"roles":{"admin":"all","operator":"all","submitter":"all","viewer":"all"},"runsOn":"any","retry":"safe"},

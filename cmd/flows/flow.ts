@@ -1,6 +1,7 @@
 import type { Client, FlowInfo, FlowStep } from "../../engine/client/client.ts";
 import { cleanLine } from "../../engine/lib/clean-text.ts";
 import { flowRecord, stepRecord } from "../../engine/records/flow-record.ts";
+import { changesRecord } from "../../engine/records/history-record.ts";
 import { versioned } from "../../engine/records/versioned.ts";
 import { flowCounts } from "../../engine/ui/view/flow-steps.ts";
 import { command } from "../cli/command.ts";
@@ -9,6 +10,7 @@ import { orFail } from "../cli/nl-failure.ts";
 import { EXIT_NOT_MET } from "../cli/report-error.ts";
 import type { World } from "../cli/world.ts";
 import { usingClient, withClient } from "../connection/with-client.ts";
+import { fetchChanges, printChanges } from "../history/changes.ts";
 import { newId } from "../jobs/rerun.ts";
 import { LIVE_STATES } from "../jobs/select/job-states.ts";
 import {
@@ -97,6 +99,8 @@ export const flowShow = command({
   run: usingClient(async (client, { invocation, world }) => {
     const { flow, steps } = orFail(await client.getFlow(invocation.first()));
     if (flow === undefined) return 0;
+    const hasFailure = steps.some(({ job }) => job?.state === "failed");
+    const changes = hasFailure ? await fetchChanges(client, { flow: flow.id }, world) : [];
     if (isForPeople(outputFormat(invocation))) {
       const about = [
         ...descriptionLines(flow),
@@ -105,9 +109,14 @@ export const flowShow = command({
       ];
       const lines = [flowLine(flow), ...about, ...flowLines(steps, world.now())];
       world.out(`${lines.join("\n")}\n`);
+      printChanges(changes, world);
       return 0;
     }
-    const data = versioned({ ...flowRecord(flow), steps: steps.map(stepRecord) });
+    const data = versioned({
+      ...flowRecord(flow),
+      steps: steps.map(stepRecord),
+      ...changesRecord(changes),
+    });
     printData(
       data,
       steps.map(({ job }) => job?.id ?? ""),

@@ -1,6 +1,6 @@
-import type { GetHistoryResponse } from "../../engine/client/client.ts";
+import type { Client, Comparison, GetHistoryResponse } from "../../engine/client/client.ts";
 import { cleanLine } from "../../engine/lib/clean-text.ts";
-import { historyRecord } from "../../engine/records/history-record.ts";
+import { changesRecord, historyRecord } from "../../engine/records/history-record.ts";
 import { versioned } from "../../engine/records/versioned.ts";
 import { namedLines, rankingLines } from "../../engine/ui/view/history/history-lines.ts";
 import { command } from "../cli/command.ts";
@@ -11,9 +11,11 @@ import { withClient } from "../connection/with-client.ts";
 import { isForPeople, outputFormat } from "../print/print.ts";
 import { printData } from "../print/print-data.ts";
 import { printLines } from "../print/print-lines.ts";
+import { fetchChanges, printChanges } from "./changes.ts";
 
 const LIMIT_MAX = 50;
 const RANKING_LIMIT_DEFAULT = 5;
+const COMPARISONS_MAX = 10;
 /** Every column fits in this width. */
 const FULL_WIDTH = 200;
 
@@ -45,15 +47,30 @@ export const history = command({
         throw noRuns(name, request.since + request.until > 0);
       }
       const width = world.outIsTerminal && format !== "wide" ? world.columns : FULL_WIDTH;
-      if (!isForPeople(format)) {
-        printData(versioned(historyRecord(answer)), jobAndFlowNames(answer), { invocation, world });
-      } else if (name === "") printLines(rankingLines(answer, width), world);
-      else printLines(namedLines(answer, width, world.now()), world);
+      const changes = await latestChanges(client, answer, world);
+      if (isForPeople(format)) {
+        const lines =
+          name === "" ? rankingLines(answer, width) : namedLines(answer, width, world.now());
+        printLines(lines, world);
+        printChanges(changes, world);
+      } else {
+        const data = versioned({ ...historyRecord(answer), ...changesRecord(changes) });
+        printData(data, jobAndFlowNames(answer), { invocation, world });
+      }
       reportOmissions(answer, name, world);
       return 0;
     });
   },
 });
+
+async function latestChanges(
+  client: Client,
+  { jobs }: GetHistoryResponse,
+  world: World,
+): Promise<readonly Comparison[]> {
+  const jobIds = jobs.flatMap(({ failedId }) => failedId ?? []).slice(0, COMPARISONS_MAX);
+  return jobIds.length === 0 ? [] : fetchChanges(client, { jobIds }, world);
+}
 
 function reportOmissions(answer: GetHistoryResponse, name: string, world: World): void {
   const { jobs, names, omittedRuns } = answer;

@@ -43,6 +43,7 @@ export type {
 } from "../../proto/gen/nl/v1/cluster.ts";
 export type { FlowInfo, FlowStep } from "../../proto/gen/nl/v1/flows.ts";
 export type {
+  Comparison,
   GetHistoryResponse,
   GetOverviewResponse,
   GetTimelineResponse,

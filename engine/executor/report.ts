@@ -40,7 +40,7 @@ export function taskReport(nodeId: NodeId, attempt: Attempt, task: TaskStatus): 
 
 function factsOf(task: TaskStatus): RunFacts {
   const { startedAt, finishedAt, end, exitCode, signal, stdoutBytes, stderrBytes } = task;
-  const { outputAtLeast, driver } = task;
+  const { outputAtLeast, driver, imageDigest } = task;
   return {
     startedAt,
     finishedAt,
@@ -52,6 +52,7 @@ function factsOf(task: TaskStatus): RunFacts {
     stderrBytes,
     outputAtLeast,
     driver,
+    imageDigest,
     ...measuredUseOf(task),
   };
 }

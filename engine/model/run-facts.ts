@@ -46,6 +46,8 @@ export type RunFacts = MeasuredUse & {
   readonly outputAtLeast: boolean;
   /** docker, bubblewrap, unshare, plain; empty before one was chosen. */
   readonly driver: string;
+  /** The ID of the container image, as `sha256:HEX`; absent = none, or unknown. */
+  readonly imageDigest?: string | undefined;
 };
 
 export const NOTHING_RAN: RunFacts = {

@@ -25,6 +25,7 @@ export function createNotifier(options: NotifierOptions): Notifier {
       ((isLoopback(httpAddress) && listeners.webAddress) || `https://${httpAddress}`),
     open: ({ name, ...sealed }) => listeners.vault.open(name, sealed),
     readStderr: (request) => api().readStderr(request),
+    readChanges: (owner, ids) => api().readChanges(owner, ids),
     now: () => clock.now(),
   });
 }

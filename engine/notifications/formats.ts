@@ -59,7 +59,7 @@ function plainJson(summary: Summary, report: Report): object {
   };
 }
 
-function jobJson(job: ReportedJob, { dashboard, stderrByJob }: Report): object {
+function jobJson(job: ReportedJob, { dashboard, stderrByJob, changesByJob }: Report): object {
   const { scheduled, flow, flowState, secrets: _, ...fields } = job;
   return {
     ...fields,
@@ -71,6 +71,7 @@ function jobJson(job: ReportedJob, { dashboard, stderrByJob }: Report): object {
     step: flow?.step ?? null,
     url: `${dashboard}/jobs/${job.id}`,
     stderr: stderrByJob.get(job.id) ?? null,
+    changes: changesByJob.get(job.id)?.map(({ kind, count }) => ({ kind, count })) ?? null,
   };
 }
 

@@ -30,6 +30,7 @@ const sender = new NotificationSender({
   open: async ({ name }) =>
     name === "gone" ? err("the secret gone cannot be opened") : ok(Buffer.from(`key of ${name}`)),
   ownDashboard: () => "https://n1:7181",
+  readChanges: async () => new Map(),
   readStderr: async ({ mask }) => mask("denied: key of db"),
   now: () => 1_000 as UnixMillis,
 });

@@ -17,7 +17,7 @@ import {
 } from "../platform/notifier.ts";
 import { bodyOf } from "./formats.ts";
 import { maskJob } from "./mask-job.ts";
-import { failedFirst } from "./report.ts";
+import { failedFirst, type Report } from "./report.ts";
 
 const TIMEOUT_MILLIS = 10_000;
 /** A client waits only 7 seconds for the result of a test. */
@@ -45,6 +45,8 @@ type NotificationOptions = {
   readonly open: (secret: SealedSecret) => Promise<Result<Uint8Array, string>>;
   /** Empty if there is no output, or it cannot be read in time. */
   readonly readStderr: (request: StderrRequest) => Promise<string>;
+  /** Without names. A job is left out if it has no earlier success, or none is found in time. */
+  readonly readChanges: (owner: string, ids: readonly string[]) => Promise<Report["changesByJob"]>;
   readonly now: () => UnixMillis;
 };
 
@@ -70,8 +72,11 @@ export class NotificationSender implements Notifier {
     const masks = new Map<string, Mask | null>();
     for (const job of message.jobs) masks.set(job.id, await this.#createMask(job));
     const jobs = message.jobs.map((job) => maskJob(job, masks.get(job.id) ?? null));
-    const stderrByJob = await this.#readStderr(message, masks);
-    const body = bodyOf({ ...message, jobs, dashboard, stderrByJob });
+    const [stderrByJob, changesByJob] = await Promise.all([
+      this.#readStderr(message, masks),
+      this.#readChanges(message),
+    ]);
+    const body = bodyOf({ ...message, jobs, dashboard, stderrByJob, changesByJob });
     const timeout = message.event === "test" ? TEST_TIMEOUT_MILLIS : TIMEOUT_MILLIS;
     if (url.value === null) return runCommand(settings.command ?? "", body, timeout);
     const signature = await this.#sign(message, body);
@@ -118,6 +123,13 @@ export class NotificationSender implements Notifier {
       return [id, text] as const;
     });
     return new Map((await Promise.all(read)).filter(([, text]) => text !== ""));
+  }
+
+  /** All jobs of a message have one owner. */
+  async #readChanges({ jobs }: Message): Promise<Report["changesByJob"]> {
+    const failed = jobs.filter(({ state }) => state === "failed");
+    const ids = failed.map(({ id }) => id);
+    return failed[0] === undefined ? new Map() : this.#options.readChanges(failed[0].by, ids);
   }
 
   async #sign({ secret }: Message, body: string): Promise<Result<Signature, string>> {

@@ -1,4 +1,5 @@
 import { localTime } from "../lib/local-time.ts";
+import { type Change, changeText, NO_CHANGES } from "../model/notes/change-text.ts";
 import type { FailedElement, Message, ReportedJob } from "../platform/notifier.ts";
 
 /** A message with what only the sending node can add. */
@@ -7,6 +8,8 @@ export type Report = Message & {
   readonly dashboard: string;
   /** The last lines of standard error, by the id of the job or array. */
   readonly stderrByJob: ReadonlyMap<string, string>;
+  /** What changed since the last success, for the failed jobs that have one. */
+  readonly changesByJob: ReadonlyMap<string, readonly Change[]>;
 };
 
 /** A report for people. No part of it is escaped. */
@@ -32,7 +35,7 @@ export function summaryOf(report: Report): Summary {
     return `${cluster}: schedule ${schedule}: ${what} (${kind}): ${detail}`;
   });
   for (const steps of Map.groupBy(jobs, ({ id, flow }) => flow?.id ?? id).values()) {
-    lines.push(...steps.flatMap((job) => jobLines(cluster, job)), ...contextLines(steps));
+    lines.push(...steps.flatMap((job) => jobLines(report, job)), ...contextLines(steps));
   }
   const more = Math.max(report.jobs.length, alerts.length) - SUBJECTS_MAX;
   if (more > 0) lines.push(`${cluster}: and ${more} more`);
@@ -62,14 +65,24 @@ function pathOf({ event, jobs }: Message): string {
   return jobs.length === 1 ? `/jobs/${first.id}` : "/jobs";
 }
 
-function jobLines(cluster: string, job: ReportedJob): readonly string[] {
+function jobLines({ cluster, changesByJob }: Report, job: ReportedJob): readonly string[] {
   const { id, name, state, flow } = job;
   const why = state === "cancelled" && flow?.timedOut ? ": the flow timed out" : causeOf(job);
   const elements = job.failedElements.map((element) => {
     const item = element.item === null ? "" : ` (${element.item})`;
     return `element ${element.index}${item} failed${causeOf(element)}`;
   });
-  return [`${cluster}: ${name || "job"} (${id}) ${state}${why}`, ...elements];
+  return [
+    `${cluster}: ${name || "job"} (${id}) ${state}${why}`,
+    ...elements,
+    ...changeLines(changesByJob.get(id)),
+  ];
+}
+
+function changeLines(changes: readonly Change[] | undefined): readonly string[] {
+  if (changes === undefined) return [];
+  if (changes.length === 0) return [`${NO_CHANGES} since the last success`];
+  return [`changed since the last success: ${changes.map(changeText).join(", ")}`];
 }
 
 function causeOf(job: Pick<FailedElement, "detail" | "exitCode" | "reason">): string {

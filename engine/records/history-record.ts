@@ -1,4 +1,5 @@
 import type {
+  Comparison,
   GetHistoryResponse,
   GetOverviewResponse,
   GetTimelineResponse,
@@ -8,6 +9,7 @@ import type {
 } from "../../proto/gen/nl/v1/history.ts";
 import { flowRecord } from "./flow-record.ts";
 import type {
+  ChangesRecord,
   HistoryRecord,
   JobHistoryRecord,
   OverviewRecord,
@@ -37,6 +39,7 @@ function jobHistoryRecord({ principal, ...history }: JobHistory): JobHistoryReco
     usualMillis: orNull(history.usualMillis),
     worstMillis: orNull(history.worstMillis),
     worstId: history.worstId || null,
+    failedId: history.failedId ?? null,
     usualWaitMillis: orNull(history.usualWaitMillis),
     worstWaitMillis: orNull(history.worstWaitMillis),
     usualMemoryBytes: orNull(history.usualMemoryBytes),
@@ -56,6 +59,14 @@ function jobHistoryRecord({ principal, ...history }: JobHistory): JobHistoryReco
     })),
   };
 }
+
+export const changesRecord = (comparisons: readonly Comparison[]): ChangesRecord => ({
+  comparisons: comparisons.map(({ jobId, ...comparison }) => ({
+    id: jobId,
+    ...comparison,
+    successAt: isoTime(comparison.successAt),
+  })),
+});
 
 export const timelineRecord = (timeline: GetTimelineResponse): TimelineRecord => ({
   ...timeline,

@@ -1,4 +1,5 @@
 import { z } from "zod";
+import { CHANGE_KINDS } from "../model/notes/change-text.ts";
 import { flow } from "./flow-schema.ts";
 import { job } from "./job-schema.ts";
 import { boolean, number, oneOf, text, texts, time } from "./schema-parts.ts";
@@ -43,6 +44,7 @@ const jobHistory = z
     suggestedMemoryBytes: measured,
     suggestedCpuMillis: measured,
     recent: z.array(pastRun).describe("The newest 60 runs, oldest first"),
+    failedId: text.nullable().describe("The newest finished job or array, if it failed"),
   })
   .meta({ id: "JobHistory" });
 
@@ -61,6 +63,26 @@ export const history = z
     index: number,
   })
   .meta({ id: "History" });
+
+const change = z.strictObject({
+  kind: text.describe(CHANGE_KINDS.join(", ")),
+  count: number.describe("0 if there is nothing to count, or an upload could not be read"),
+  names: texts.describe("The first 10, for a caller that may read the job's output"),
+});
+
+const comparison = z.strictObject({
+  id: text,
+  name: text,
+  successId: text,
+  successAt: time,
+  changes: z.array(change),
+});
+
+export const changes = z
+  .strictObject({
+    comparisons: z.array(comparison).describe("The failed jobs that have an earlier success"),
+  })
+  .meta({ id: "Changes" });
 
 const span = z.strictObject({
   kind: oneOf(["waiting", "running"]),
@@ -157,3 +179,4 @@ export type HistoryRecord = z.infer<typeof history>;
 export type TimelineRecord = z.infer<typeof timeline>;
 export type OverviewRecord = z.infer<typeof overview>;
 export type ScheduleRunsRecord = z.infer<typeof scheduleRuns>;
+export type ChangesRecord = z.infer<typeof changes>;

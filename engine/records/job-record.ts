@@ -60,6 +60,7 @@ const attemptRecord = (attempt: Attempt): AttemptRecord => ({
   ...attempt,
   ...usedRecord(attempt),
   memoryBytes: attempt.memoryBytes ?? null,
+  imageDigest: attempt.imageDigest ?? null,
   reserved: Object.fromEntries(attempt.reserved?.units.map(({ name, ids }) => [name, ids]) ?? []),
   exitCode: attempt.exitCode ?? null,
   assignedAt: timeOrNull(attempt.assignedAt),

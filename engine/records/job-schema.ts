@@ -31,6 +31,7 @@ const attempt = z
     stderrBytes: number,
     outputAtLeast: boolean.describe("The byte counts are lower bounds"),
     driver: text,
+    imageDigest: text.nullable().describe("The ID of the container image that ran"),
     ...used.shape,
     memoryBytes: number.nullable().describe("The memory reserved, if the job has memory_max"),
     reserved: z

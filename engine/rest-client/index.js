@@ -586,8 +586,32 @@ class NoteGroups {
 }
 
 // engine/rest-client/notes.ts
+var PAGE_LENGTH = 1000;
 var noteSentences = (job) => recordNotes(job).map((note) => noteSentence(jobLabel(job), note));
-var flowNotes = ({ steps }) => steps.flatMap(({ name, job }) => (job ? recordNotes(job) : []).map((note) => noteSentence(name, note)));
+async function notesWithElements(servers, { job, label = jobLabel(job) }, options) {
+  const sentences = recordNotes(job).map((note) => noteSentence(label, note));
+  if (job.elements === undefined)
+    return sentences;
+  const groups = new NoteGroups;
+  let cursor = "";
+  do {
+    const query = new URLSearchParams({ array: job.id, limit: `${PAGE_LENGTH}`, cursor });
+    const page = await servers.get(`/v1/jobs?${query}`, options);
+    for (const element of page.jobs.filter(({ startedAt, state }) => startedAt || state === "failed")) {
+      sentences.push(...groups.add(jobLabel(element), recordNotes(element)));
+    }
+    cursor = page.nextCursor;
+  } while (cursor !== "");
+  return [...sentences, ...groups.remainder()];
+}
+async function flowNotes(servers, { steps }, options) {
+  const sentences = [];
+  for (const { name: label, job } of steps) {
+    if (job)
+      sentences.push(...await notesWithElements(servers, { job, label }, options));
+  }
+  return sentences;
+}
 
 class NoteWarnings {
   #groups = new NoteGroups;
@@ -822,8 +846,9 @@ function connect(options) {
     map: async (items, job, given) => mapItems(servers, { items, job }, callOptions(given)),
     get: async (id, given) => getJob(servers, id, callOptions(given)),
     wait: async (id, given) => {
-      const job = await waitJob(servers, id, callOptions(given));
-      return { ...job, notes: noteSentences(job) };
+      const options = callOptions(given);
+      const job = await waitJob(servers, id, options);
+      return { ...job, notes: await notesWithElements(servers, { job }, options) };
     },
     cancel: async (id, given) => cancelJob(servers, id, callOptions(given)),
     logs: (id, given) => readJobLogs(servers, id, callOptions(given)),
@@ -834,8 +859,9 @@ function connect(options) {
     submitFlow: async (flow, given) => submitFlow(servers, flow, callOptions(given)),
     getFlow: async (name, given) => getFlow(servers, name, callOptions(given)),
     waitFlow: async (name, given) => {
-      const status = await waitFlow(servers, name, callOptions(given));
-      return { ...status, notes: flowNotes(status) };
+      const options = callOptions(given);
+      const status = await waitFlow(servers, name, options);
+      return { ...status, notes: await flowNotes(servers, status, options) };
     },
     cancelFlow: async (name, given) => cancelFlow(servers, name, callOptions(given))
   };

@@ -5,6 +5,7 @@ import { isLongRun } from "../support/long-run.ts";
 import { isMissing } from "../support/requirements.ts";
 import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
+import { until } from "./harness/until.ts";
 
 /** Runs the example of `nl help flows`, with an image name and a webhook address of its own. */
 
@@ -61,7 +62,7 @@ describe.skipIf(isMissing("docker"))("the pipeline of the manual", () => {
   }, LIMIT_MILLIS);
 
   afterAll(async () => {
-    await Bun.$`docker rmi --force ${IMAGE}`.quiet().nothrow();
+    await Bun.$`docker rmi --force ${IMAGE} ${IMAGE}-old`.quiet().nothrow();
   });
 
   test.each([
@@ -84,6 +85,30 @@ describe.skipIf(isMissing("docker"))("the pipeline of the manual", () => {
       expect(logs).toContain("merged us");
       expect(logs).toContain("cleaned completed");
       expect(notifications).toEqual([]);
+    },
+    LIMIT_MILLIS,
+  );
+
+  test(
+    "reports that a rebuilt image and a changed upload preceded a failure",
+    async () => {
+      const notify = `http://127.0.0.1:${webhook.port}`;
+      const jobs = { check: { run: "sh merge.sh", image: IMAGE, upload: ".", notify } };
+      writeFileSync(lab.path("pipeline", "check.json"), JSON.stringify({ name: "checks", jobs }));
+      await nl("flow", "run", "--wait", "check.json");
+      writeFileSync(join(directory, "merge.sh"), "exit 1\n");
+      // The second tag lets `afterAll` remove the first image.
+      await Bun.$`docker tag ${IMAGE} ${IMAGE}-old`.quiet();
+      await Bun.$`docker build -q -t ${IMAGE} ${directory}`.quiet();
+
+      await nl("flow", "run", "check.json");
+      const message = await until("a message arrives", () => notifications[0] ?? null);
+
+      expect(message).toContain("changed since the last success: 1 uploaded file, image digest");
+      expect(message).not.toContain("merge.sh");
+      const changes = /of check \(.*\):\n- 1 uploaded file: merge.sh\n- image digest\n$/;
+      expect(await nl("flow", "show", "checks")).toMatch(changes);
+      expect(await nl("history", "checks")).toMatch(changes);
     },
     LIMIT_MILLIS,
   );

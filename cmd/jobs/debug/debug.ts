@@ -70,6 +70,11 @@ async function runInJob(
   { jobId, original }: { readonly jobId: string; readonly original: Job },
   { invocation, world }: CommandContext,
 ): Promise<number> {
+  const before = imageDigest(original);
+  const now = before && imageDigest(orFail(await client.getJob(jobId)).job);
+  if (now !== undefined && now !== before) {
+    world.err("nl: the image has changed since the job ran\n");
+  }
   const isShell = invocation.command.length === 0;
   return orFail(
     await runExecSession(client, world, {
@@ -81,6 +86,8 @@ async function runInJob(
     }),
   );
 }
+
+const imageDigest = (job: Job | undefined): string | undefined => job?.attempts.at(-1)?.imageDigest;
 
 async function reportFailedStart(
   client: Client,

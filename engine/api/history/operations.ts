@@ -1,12 +1,20 @@
 import { z } from "zod";
 import { HistoryService } from "../../../proto/gen/nl/v1/history.ts";
 import {
+  changesRecord,
   historyRecord,
   overviewRecord,
   scheduleRunsRecord,
   timelineRecord,
 } from "../../records/history-record.ts";
-import { history, overview, scheduleRuns, timeline } from "../../records/history-schema.ts";
+import {
+  changes,
+  history,
+  overview,
+  scheduleRuns,
+  timeline,
+} from "../../records/history-schema.ts";
+import { getChanges } from "../changes/get-changes.ts";
 import { count, since } from "../http/input.ts";
 import { type Operation, read } from "../operations/declare.ts";
 import { USERS } from "../operations/grants.ts";
@@ -36,6 +44,18 @@ export const HISTORY_OPERATIONS: readonly Operation[] = [
     request: ({ query }) => query,
     response: history,
     toJson: historyRecord,
+  }),
+  read(HistoryService.getChanges, getChanges, {
+    roles: USERS,
+    route: "GET /v1/changes",
+    summary: "Get what changed between a failed job or flow and its last success",
+    query: z.strictObject({
+      job: text.describe("a job id"),
+      flow: text.describe("instead of a job: a flow id or name"),
+    }),
+    request: ({ query: { job, flow } }) => ({ jobIds: job === "" ? [] : [job], flow }),
+    response: changes,
+    toJson: ({ comparisons }) => changesRecord(comparisons),
   }),
   read(HistoryService.getTimeline, inSlices(getTimeline), {
     roles: USERS,

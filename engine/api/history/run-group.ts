@@ -102,7 +102,12 @@ export function* jobHistory(view: ClusterView, group: RunGroup): Sliced<JobHisto
     retries,
     peakMemoryBytes: peakMemoryOf(attempts),
   }));
-  return { ...group.summary(runs), ...resourceFit(details) };
+  return { ...group.summary(runs), ...resourceFit(details), failedId: failedId(view, group) };
+}
+
+function failedId(view: ClusterView, { sample: [newest] }: RunGroup): string | undefined {
+  const job = newest?.links?.array ? view.jobs.get(newest.links.array as JobId) : newest;
+  return job?.state === "failed" ? job.id : undefined;
 }
 
 function waitOf(view: ClusterView, job: Job): number | undefined {

@@ -9,6 +9,8 @@ import { draining } from "../pipeline/errors.ts";
 /** A long computation that yields wherever the event loop should get a turn. */
 export type Sliced<T> = Generator<void, T>;
 
+export type SliceCaller = Pick<Caller, "principal" | "deadlineMillis">;
+
 /** The job and attempt records read between two pauses: a few milliseconds of work. */
 export const SLICE_RECORDS = 2_000;
 
@@ -62,7 +64,7 @@ export function* mapInSlices<T, R>(
  */
 export function runInSlices<T>(
   context: ApiContext,
-  caller: Caller,
+  caller: SliceCaller,
   work: Sliced<T>,
 ): Promise<Result<T, NlError>> {
   const { turns, platform, stopping, nodeId } = context;

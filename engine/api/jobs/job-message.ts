@@ -193,6 +193,7 @@ function attemptMessage(attempt: Attempt, view: ClusterView): AttemptMessage {
     stderrBytes: attempt.stderrBytes,
     outputAtLeast: attempt.outputAtLeast,
     driver: attempt.driver,
+    imageDigest: attempt.imageDigest,
     peakMemoryBytes: attempt.peakMemoryBytes,
     cpuTimeMillis: attempt.cpuTimeMillis ?? undefined,
     throttledMillis: attempt.throttledMillis ?? undefined,

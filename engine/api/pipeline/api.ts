@@ -17,6 +17,7 @@ import { WorkerService } from "../../../proto/gen/nl/v1/worker.ts";
 import { assert } from "../../lib/assert.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
+import type { Change } from "../../model/notes/change-text.ts";
 import { POLICIES } from "../../model/operations.ts";
 import { USER_LIMITS } from "../../model/users/user-limits.ts";
 import type {
@@ -27,6 +28,7 @@ import type {
 } from "../../platform/result-reader.ts";
 import type { TaskRequest, TaskSecret } from "../../platform/task-host.ts";
 import { FollowBlobs } from "../blobs/follow-blobs.ts";
+import { readChanges } from "../changes/get-changes.ts";
 import { DigestCache } from "../cluster/digest-cache.ts";
 import { saveBackup, saveTimedBackup } from "../cluster/save-backup.ts";
 import { saveSnapshot } from "../cluster/save-snapshot.ts";
@@ -107,6 +109,11 @@ export interface Api {
   openSecrets(request: TaskRequest): Promise<readonly TaskSecret[]>;
   /** The end of a job's standard error, for a notification that its owner configured. */
   readStderr(request: StderrRequest): Promise<string>;
+  /** What changed since the last success of failed jobs, for the same purpose. */
+  readChanges(
+    owner: string,
+    ids: readonly string[],
+  ): Promise<ReadonlyMap<string, readonly Change[]>>;
   submitStream(caller: Caller, channel: SubmitChannel): Result<SubmitPipe, NlError>;
 }
 
@@ -210,6 +217,7 @@ function operations(
     readBlob: (request) => readBlob(context, request),
     openSecrets: (request) => openSecrets(context, request),
     readStderr: (request) => readStderr(context, request),
+    readChanges: (owner, ids) => readChanges(context, owner, ids),
     submitStream: (original, channel) => {
       const admitted = admit(original, JobsService.submitStream.path);
       if (!admitted.ok) return admitted;

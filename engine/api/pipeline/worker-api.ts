@@ -83,6 +83,7 @@ export function createWorkerApi(options: WorkerApiOptions): Api {
     readBlob: async () => err(elsewhere.message),
     openSecrets: async () => [],
     readStderr: () => Promise.resolve(""),
+    readChanges: () => Promise.resolve(new Map()),
     submitStream: () => err(elsewhere),
   };
 }

@@ -206,6 +206,8 @@ const JOB_ROWS: readonly Row[] = [
     jobId: await named.job(),
     signal: "SIGHUP",
   })),
+  row(HistoryService.getChanges, "job_ids", "viewer", jobs),
+  row(HistoryService.getChanges, "flow", "viewer", async (named) => ({ flow: await named.flow() })),
   row(JobsService.debugJob, "job_id", "nobody", async (named) => ({
     jobId: await named.job(),
     newJobId: newJobId(),

@@ -1,4 +1,5 @@
 import {
+  GetChangesRequest,
   GetHistoryRequest,
   GetOverviewRequest,
   GetTimelineRequest,
@@ -13,6 +14,8 @@ export type HistoryCalls = ReturnType<typeof historyCalls>;
 export const historyCalls = (calls: UnaryCalls) => ({
   getHistory: (request: Partial<GetHistoryRequest> = {}) =>
     calls.call(HistoryService.getHistory, GetHistoryRequest.fromPartial(request)),
+  getChanges: (request: Partial<GetChangesRequest>) =>
+    calls.call(HistoryService.getChanges, GetChangesRequest.fromPartial(request)),
   getTimeline: (request: Partial<GetTimelineRequest> = {}) =>
     calls.call(HistoryService.getTimeline, GetTimelineRequest.fromPartial(request)),
   getOverview: (request: Partial<GetOverviewRequest> = {}) =>

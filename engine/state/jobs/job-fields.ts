@@ -1,4 +1,4 @@
-import { STORE_LEVEL } from "../../model/feature-level.ts";
+import { STORE_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { Attempt } from "../cluster-state.ts";
 import { SCHEDULE_LINK, type ScheduleLink } from "../schedules/schedule-link.ts";
@@ -65,6 +65,13 @@ const item: Field<string | undefined> = {
   since: { level: STORE_LEVEL, absent: undefined },
 };
 
+const imageDigest: Field<string | undefined> = {
+  write: (writer, value) => writer.word(value ?? ""),
+  read: (reader) => reader.word(),
+  feed: item.feed,
+  since: { level: V1_LEVEL, absent: undefined },
+};
+
 const countsOf = (elements: Elements | null): readonly number[] =>
   elements === null
     ? []
@@ -87,6 +94,7 @@ export type AttemptFields = {
   readonly memoryBytes: number | null;
   readonly ahead: Attempt["ahead"];
   readonly isRecalled: boolean;
+  readonly imageDigest?: string | undefined;
 };
 
 export const JOB_FIELDS = new LaterFields<JobFields>({ links, scheduled: SCHEDULE_LINK, item });
@@ -97,4 +105,5 @@ export const ATTEMPT_FIELDS = new LaterFields<AttemptFields>({
   memoryBytes: later(STORE_LEVEL, null, optional()),
   ahead: later(STORE_LEVEL, "", choice({ "": 0, queued: 1, promoted: 2 })),
   isRecalled: later(STORE_LEVEL, false, flag()),
+  imageDigest,
 });

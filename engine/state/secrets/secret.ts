@@ -1,5 +1,6 @@
+import { V1_LEVEL } from "../../model/feature-level.ts";
 import type { Index, UnixMillis } from "../../model/ids.ts";
-import { list, number, text, word } from "../store/record-fields.ts";
+import { type Field, list, number, text, word } from "../store/record-fields.ts";
 import { recordKind } from "../store/record-kind.ts";
 
 /** An encrypted value for jobs. Nothing in `engine/state` can decrypt it. */
@@ -17,6 +18,17 @@ export type Secret = {
   readonly updatedAt: UnixMillis;
   /** The owner: the principal that set it last. */
   readonly principal: string;
+  /** The last few values of `updatedAt` before the current one, oldest first. */
+  readonly earlierUpdates?: readonly UnixMillis[] | undefined;
+};
+
+const TIMES = list(number<UnixMillis>());
+
+const earlierUpdates: Field<Secret["earlierUpdates"]> = {
+  write: (writer, times = []) => TIMES.write(writer, times),
+  read: TIMES.read,
+  feed: (hasher, times = []) => TIMES.feed(hasher, times),
+  since: { level: V1_LEVEL, absent: undefined },
 };
 
 export const SECRET = recordKind<Secret>({
@@ -33,8 +45,13 @@ export const SECRET = recordKind<Secret>({
     usersSince: number(),
     updatedAt: number(),
     principal: word(),
+    earlierUpdates,
   },
 });
 
 export const isUserOf = ({ users }: Secret, principal: string): boolean =>
   users.some((name) => principal === `user/${name}`);
+
+/** Whether it is known to have been set after `from`, and not after `to`. */
+export const wasSetBetween = (secret: Secret, from: number, to: number): boolean =>
+  [...(secret.earlierUpdates ?? []), secret.updatedAt].some((at) => at > from && at <= to);

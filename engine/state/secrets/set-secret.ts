@@ -1,3 +1,4 @@
+import { V1_LEVEL } from "../../model/feature-level.ts";
 import { mayAccess } from "../../security/ownership.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
@@ -26,6 +27,7 @@ export const SET_SECRET: LogCommand<SetSecret, "setSecret"> = {
 };
 
 const SECRETS_MAX = 1_000;
+const EARLIER_UPDATES_MAX = 16;
 
 /** A new value keeps the current users, unless the command lists others. */
 function applySetSecret(applying: Applying, command: SetSecret): Outcome {
@@ -42,6 +44,8 @@ function applySetSecret(applying: Applying, command: SetSecret): Outcome {
   const before = known?.users ?? [principal.replace(/^user\//, "")];
   const users = command.users.length > 0 ? command.users : before;
   const isSame = known !== undefined && users.join(" ") === known.users.join(" ");
+  const hasHistory = known !== undefined && state.featureLevel >= V1_LEVEL;
+  const updates = hasHistory ? [...(known.earlierUpdates ?? []), known.updatedAt] : undefined;
   applying.put(SECRET, {
     id: name,
     sealed,
@@ -50,6 +54,7 @@ function applySetSecret(applying: Applying, command: SetSecret): Outcome {
     principal,
     usersSince: isSame ? known.usersSince : index,
     updatedAt: at,
+    earlierUpdates: updates?.slice(-EARLIER_UPDATES_MAX),
   });
   return applying.done(known !== undefined);
 }

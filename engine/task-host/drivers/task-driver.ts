@@ -106,6 +106,8 @@ export interface RunningTask {
   readonly exited: Promise<TaskExit>;
   /** True when the totals are a lower bound: the task was adopted. */
   readonly outputAtLeast: boolean;
+  /** The ID of its container image, unless it was adopted. */
+  readonly imageDigest?: string;
   /** What the task uses now, and has used so far. */
   usage(): LiveUse;
   /**

@@ -12,12 +12,12 @@ import { dirname, join } from "node:path";
 import { pipeline } from "node:stream";
 import { setImmediate } from "node:timers/promises";
 import { createGunzip } from "node:zlib";
+import { readTar, TarError, type TarMember } from "../../blobs/formats/read-tar.ts";
 import { unreachable } from "../../lib/assert.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { isGzip, isZlibError } from "../../lib/tar-header.ts";
 import { UPLOADS_DIRECTORY } from "../../model/node/host-directories.ts";
 import { type Creation, type Ids, JobDirectory, JobPathError, pathError } from "./job-directory.ts";
-import { readTar, type TarMember } from "./read-tar.ts";
 
 /** Relative to the task's directory. */
 export const UPLOAD_DIRECTORY = "upload";
@@ -115,6 +115,7 @@ async function extractAll(
     }
     return null;
   } catch (error) {
+    if (error instanceof TarError) return `cannot unpack ${subject}: ${error.message}`;
     const why = isZlibError(error) ? `invalid gzip data (${error.message})` : pathError(error);
     if (why === null) throw error;
     return `cannot unpack ${subject}: ${why}`;

@@ -276,7 +276,7 @@ export class Task {
   async #supervise(running: RunningTask, began: Began): Promise<void> {
     this.#running = running;
     this.#began = began;
-    const { outputAtLeast } = running;
+    const { outputAtLeast, imageDigest } = running;
     const { spec } = this.request;
     const { killGraceMillis } = spec;
     const timeoutMillis = enforcedLimit(spec, "timeoutMillis", spec.timeoutMillis);
@@ -284,7 +284,7 @@ export class Task {
     // host had started to stop may still exit gracefully.
     const graceMillis = this.#ending === null ? killGraceMillis : 0;
     this.#ending = began.ending ?? this.#ending;
-    this.#change({ phase: "running", startedAt: began.at, outputAtLeast, detail: "" });
+    this.#change({ phase: "running", startedAt: began.at, outputAtLeast, imageDigest, detail: "" });
     const left = timeoutMillis - Math.max(0, bootMillis() - began.atBootMillis);
     const cancelTimeout = afterMillis(left, () => {
       const detail = `still running after ${timeoutMillis / 1000} s`;

@@ -39,6 +39,7 @@ const attemptFromRecord = (record: AttemptRecord): Attempt => ({
   ...record,
   ...usageFromRecord(record),
   memoryBytes: record.memoryBytes ?? undefined,
+  imageDigest: record.imageDigest ?? undefined,
   reserved: { units: Object.entries(record.reserved).map(([name, ids]) => ({ name, ids })) },
   exitCode: record.exitCode ?? undefined,
   assignedAt: parseMillis(record.assignedAt),

@@ -1,5 +1,10 @@
 import { assert, unreachable } from "../../../lib/assert.ts";
-import { PROGRESS_LEVEL, STORE_LEVEL, UNSTARTED_LEVEL } from "../../../model/feature-level.ts";
+import {
+  PROGRESS_LEVEL,
+  STORE_LEVEL,
+  UNSTARTED_LEVEL,
+  V1_LEVEL,
+} from "../../../model/feature-level.ts";
 import type { AttemptId, Index, NodeId, UnixMillis } from "../../../model/ids.ts";
 import { ATTEMPT_ENDS, neverStarted } from "../../../model/run-facts.ts";
 import { NOT_MEASURED } from "../../../model/usage/measured-use.ts";
@@ -138,7 +143,19 @@ function merged(before: Attempt, report: AttemptReport, level: number): Attempt 
     peakMemoryBytes: report.peakMemoryBytes,
     cpuTimeMillis: times.cpuTimeMillis,
     throttledMillis: times.throttledMillis,
+    ...(level >= V1_LEVEL && report.imageDigest && { imageDigest: interned(report.imageDigest) }),
   };
+}
+
+/** Emptied when it is full. */
+const DIGESTS_MAX = 1_024;
+const digests = new Map<string, string>();
+
+/** A million attempts have few images, and share their strings. */
+function interned(digest: string): string {
+  if (digests.size >= DIGESTS_MAX) digests.clear();
+  if (!digests.has(digest)) digests.set(digest, digest);
+  return digests.get(digest) ?? digest;
 }
 
 function showRunning(applying: Applying, attempt: Attempt): void {
@@ -192,6 +209,7 @@ export const reportToWire = (report: AttemptReport): WireReport => ({
   peakMemoryBytes: report.peakMemoryBytes,
   cpuTimeMillis: report.cpuTimeMillis ?? undefined,
   throttledMillis: report.throttledMillis ?? undefined,
+  imageDigest: report.imageDigest,
   memoryAvailableBytes: report.memoryAvailableBytes,
 });
 
@@ -213,6 +231,7 @@ export const reportFromWire = (report: WireReport): AttemptReport => ({
   peakMemoryBytes: report.peakMemoryBytes,
   cpuTimeMillis: report.cpuTimeMillis ?? null,
   throttledMillis: report.throttledMillis ?? null,
+  imageDigest: report.imageDigest,
   memoryAvailableBytes: report.memoryAvailableBytes,
 });
 

@@ -194,7 +194,7 @@ export class DockerDriver implements TaskDriver {
         wasDaemonDown: false,
       });
       void started.value.feed(task);
-      return ok(task);
+      return ok({ ...task, imageDigest: image.id });
     } catch (error) {
       // On a name conflict, the container was not created by this call.
       if (httpStatus(error) !== CONFLICT) await discardQuietly(docker.getContainer(name));

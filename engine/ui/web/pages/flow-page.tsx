@@ -6,6 +6,7 @@ import { jobDisplayName, stateTone } from "../../view/job-rows.ts";
 import type { Model } from "../../view/model.ts";
 import { waitReason } from "../../view/wait-reasons.ts";
 import { cancelFlow, rerunFlow } from "../actions.ts";
+import { Changes } from "../parts/changes.tsx";
 import { useElements } from "../parts/element-table.tsx";
 import { FlowGraph, type GraphRow } from "../parts/flow-graph.tsx";
 import { Gantt } from "../parts/gantt.tsx";
@@ -68,6 +69,7 @@ export function FlowPage({ model, id, step, now, onPrompt }: FlowPageProps) {
           <Link to={{ view: "schedule", name: flow.schedule }}>schedule {flow.schedule}</Link>
         )}
       </p>
+      {selected?.job && <Changes job={selected.job} now={now} />}
       <div className="graph-and-log">
         <FlowGraph flowId={flow.id} steps={rows} selected={selected?.name ?? ""} />
         <section aria-label="Selected step">

@@ -12,6 +12,7 @@ import { waitReason } from "../../view/wait-reasons.ts";
 import { cancelJob, hold, release, rerun } from "../actions.ts";
 import { copy } from "../copy.ts";
 import { type JobDocument, quoted, toYaml } from "../job-draft.ts";
+import { Changes } from "../parts/changes.tsx";
 import type { Question } from "../parts/confirm.tsx";
 import { Copied } from "../parts/copied.tsx";
 import { ElementTable } from "../parts/element-table.tsx";
@@ -66,6 +67,7 @@ export function JobPage({ model, id, now, onPrompt }: DetailPageProps) {
         </p>
       )}
       <WhyWaiting job={job} nodes={model.nodes} />
+      <Changes job={job} now={now} />
       <pre className="command">{commandText(job, definition)}</pre>
       <Facts job={job} now={now} />
       {job.elements === undefined ? (

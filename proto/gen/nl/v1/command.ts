@@ -302,7 +302,11 @@ export interface AttemptReport {
     | number
     | undefined;
   /** Added by the leader to an out-of-memory kill: the most memory that a node can give the job. */
-  memoryAvailableBytes?: number | undefined;
+  memoryAvailableBytes?:
+    | number
+    | undefined;
+  /** Recorded from feature level 7 on. */
+  imageDigest?: string | undefined;
 }
 
 export interface RegisterNode {
@@ -3363,6 +3367,7 @@ function createBaseAttemptReport(): AttemptReport {
     cpuTimeMillis: undefined,
     throttledMillis: undefined,
     memoryAvailableBytes: undefined,
+    imageDigest: undefined,
   };
 }
 
@@ -3421,6 +3426,9 @@ export const AttemptReport: MessageFns<AttemptReport> = {
     }
     if (message.memoryAvailableBytes !== undefined) {
       writer.uint32(144).uint64(message.memoryAvailableBytes);
+    }
+    if (message.imageDigest !== undefined) {
+      writer.uint32(154).string(message.imageDigest);
     }
     return writer;
   },
@@ -3582,6 +3590,14 @@ export const AttemptReport: MessageFns<AttemptReport> = {
             message.memoryAvailableBytes = longToNumber(reader.uint64());
             continue;
           }
+          case 19: {
+            if (tag !== 154) {
+              break;
+            }
+
+            message.imageDigest = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -3617,6 +3633,7 @@ export const AttemptReport: MessageFns<AttemptReport> = {
     message.cpuTimeMillis = object.cpuTimeMillis ?? undefined;
     message.throttledMillis = object.throttledMillis ?? undefined;
     message.memoryAvailableBytes = object.memoryAvailableBytes ?? undefined;
+    message.imageDigest = object.imageDigest ?? undefined;
     return message;
   },
 };

@@ -99,6 +99,8 @@ export interface JobHistory {
     | undefined;
   /** The newest 60 runs, oldest first. */
   recent: PastRun[];
+  /** Of a job name: the newest finished job, or its array, if that failed. */
+  failedId?: string | undefined;
 }
 
 export interface PastRun {
@@ -273,6 +275,36 @@ export interface RunStep {
   state: string;
   durationMillis?: number | undefined;
   retries: number;
+}
+
+export interface GetChangesRequest {
+  /** Either at most 10 jobs, or a flow as in GetFlowRequest. */
+  jobIds: string[];
+  flow: string;
+}
+
+export interface GetChangesResponse {
+  /** Of the first 10 jobs or steps that failed, those that have an earlier success. */
+  comparisons: Comparison[];
+}
+
+export interface Comparison {
+  jobId: string;
+  name: string;
+  /** The last success, and when it finished. */
+  successId: string;
+  successAt: number;
+  changes: JobChange[];
+}
+
+/** It never has a value. */
+export interface JobChange {
+  /** upload, command, image, image-digest, variables, secrets, fields, node, dependencies */
+  kind: string;
+  /** 0 = nothing to count, or an upload that could not be read. */
+  count: number;
+  /** The first 10, for a caller that may read the job's output. For a node: before, and after. */
+  names: string[];
 }
 
 function createBaseGetHistoryRequest(): GetHistoryRequest {
@@ -543,6 +575,7 @@ function createBaseJobHistory(): JobHistory {
     suggestedMemoryBytes: undefined,
     suggestedCpuMillis: undefined,
     recent: [],
+    failedId: undefined,
   };
 }
 
@@ -619,6 +652,9 @@ export const JobHistory: MessageFns<JobHistory> = {
     }
     for (const v of message.recent) {
       PastRun.encode(v!, writer.uint32(194).fork()).join();
+    }
+    if (message.failedId !== undefined) {
+      writer.uint32(242).string(message.failedId);
     }
     return writer;
   },
@@ -828,6 +864,14 @@ export const JobHistory: MessageFns<JobHistory> = {
             message.recent.push(PastRun.decode(reader, reader.uint32()));
             continue;
           }
+          case 30: {
+            if (tag !== 242) {
+              break;
+            }
+
+            message.failedId = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -869,6 +913,7 @@ export const JobHistory: MessageFns<JobHistory> = {
     message.suggestedMemoryBytes = object.suggestedMemoryBytes ?? undefined;
     message.suggestedCpuMillis = object.suggestedCpuMillis ?? undefined;
     message.recent = object.recent?.map((e) => PastRun.fromPartial(e)) || [];
+    message.failedId = object.failedId ?? undefined;
     return message;
   },
 };
@@ -2589,6 +2634,310 @@ export const RunStep: MessageFns<RunStep> = {
   },
 };
 
+function createBaseGetChangesRequest(): GetChangesRequest {
+  return { jobIds: [], flow: "" };
+}
+
+export const GetChangesRequest: MessageFns<GetChangesRequest> = {
+  encode(message: GetChangesRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.jobIds) {
+      writer.uint32(10).string(v!);
+    }
+    if (message.flow !== "") {
+      writer.uint32(18).string(message.flow);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): GetChangesRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseGetChangesRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.jobIds.push(reader.string());
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.flow = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<GetChangesRequest>): GetChangesRequest {
+    return GetChangesRequest.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<GetChangesRequest>): GetChangesRequest {
+    const message = createBaseGetChangesRequest();
+    message.jobIds = object.jobIds?.map((e) => e) || [];
+    message.flow = object.flow ?? "";
+    return message;
+  },
+};
+
+function createBaseGetChangesResponse(): GetChangesResponse {
+  return { comparisons: [] };
+}
+
+export const GetChangesResponse: MessageFns<GetChangesResponse> = {
+  encode(message: GetChangesResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.comparisons) {
+      Comparison.encode(v!, writer.uint32(10).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): GetChangesResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseGetChangesResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.comparisons.push(Comparison.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<GetChangesResponse>): GetChangesResponse {
+    return GetChangesResponse.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<GetChangesResponse>): GetChangesResponse {
+    const message = createBaseGetChangesResponse();
+    message.comparisons = object.comparisons?.map((e) => Comparison.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBaseComparison(): Comparison {
+  return { jobId: "", name: "", successId: "", successAt: 0, changes: [] };
+}
+
+export const Comparison: MessageFns<Comparison> = {
+  encode(message: Comparison, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.jobId !== "") {
+      writer.uint32(10).string(message.jobId);
+    }
+    if (message.name !== "") {
+      writer.uint32(18).string(message.name);
+    }
+    if (message.successId !== "") {
+      writer.uint32(26).string(message.successId);
+    }
+    if (message.successAt !== 0) {
+      writer.uint32(32).uint64(message.successAt);
+    }
+    for (const v of message.changes) {
+      JobChange.encode(v!, writer.uint32(42).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): Comparison {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseComparison();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.jobId = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.successId = reader.string();
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.successAt = longToNumber(reader.uint64());
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.changes.push(JobChange.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<Comparison>): Comparison {
+    return Comparison.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<Comparison>): Comparison {
+    const message = createBaseComparison();
+    message.jobId = object.jobId ?? "";
+    message.name = object.name ?? "";
+    message.successId = object.successId ?? "";
+    message.successAt = object.successAt ?? 0;
+    message.changes = object.changes?.map((e) => JobChange.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBaseJobChange(): JobChange {
+  return { kind: "", count: 0, names: [] };
+}
+
+export const JobChange: MessageFns<JobChange> = {
+  encode(message: JobChange, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.kind !== "") {
+      writer.uint32(10).string(message.kind);
+    }
+    if (message.count !== 0) {
+      writer.uint32(16).uint32(message.count);
+    }
+    for (const v of message.names) {
+      writer.uint32(26).string(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): JobChange {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseJobChange();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.kind = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.count = reader.uint32();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.names.push(reader.string());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<JobChange>): JobChange {
+    return JobChange.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<JobChange>): JobChange {
+    const message = createBaseJobChange();
+    message.kind = object.kind ?? "";
+    message.count = object.count ?? 0;
+    message.names = object.names?.map((e) => e) || [];
+    return message;
+  },
+};
+
 /** Summaries of the stored jobs. Times are Unix milliseconds; an absent value is unknown. */
 export type HistoryService = typeof HistoryService;
 export const HistoryService = {
@@ -2634,6 +2983,16 @@ export const HistoryService = {
       Buffer.from(ListScheduleRunsResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): ListScheduleRunsResponse => ListScheduleRunsResponse.decode(value),
   },
+  /** What differs between failed jobs and the last success of the same name and owner. */
+  getChanges: {
+    path: "/nl.v1.History/GetChanges" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: GetChangesRequest): Buffer => Buffer.from(GetChangesRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): GetChangesRequest => GetChangesRequest.decode(value),
+    responseSerialize: (value: GetChangesResponse): Buffer => Buffer.from(GetChangesResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): GetChangesResponse => GetChangesResponse.decode(value),
+  },
 } as const;
 
 export interface HistoryServer extends UntypedServiceImplementation {
@@ -2645,6 +3004,8 @@ export interface HistoryServer extends UntypedServiceImplementation {
   getOverview: handleUnaryCall<GetOverviewRequest, GetOverviewResponse>;
   /** The latest runs of a schedule, with the state and duration of each step. */
   listScheduleRuns: handleUnaryCall<ListScheduleRunsRequest, ListScheduleRunsResponse>;
+  /** What differs between failed jobs and the last success of the same name and owner. */
+  getChanges: handleUnaryCall<GetChangesRequest, GetChangesResponse>;
 }
 
 export interface HistoryClient extends Client {
@@ -2711,6 +3072,22 @@ export interface HistoryClient extends Client {
     metadata: Metadata,
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: ListScheduleRunsResponse) => void,
+  ): ClientUnaryCall;
+  /** What differs between failed jobs and the last success of the same name and owner. */
+  getChanges(
+    request: GetChangesRequest,
+    callback: (error: ServiceError | null, response: GetChangesResponse) => void,
+  ): ClientUnaryCall;
+  getChanges(
+    request: GetChangesRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: GetChangesResponse) => void,
+  ): ClientUnaryCall;
+  getChanges(
+    request: GetChangesRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: GetChangesResponse) => void,
   ): ClientUnaryCall;
 }
 

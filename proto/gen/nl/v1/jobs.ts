@@ -260,7 +260,11 @@ export interface Attempt {
     | number
     | undefined;
   /** Absent unless the attempt is live and holds GPUs or named resources. */
-  reserved: ReservedUnits | undefined;
+  reserved:
+    | ReservedUnits
+    | undefined;
+  /** The ID of the container image that ran, as sha256:HEX. Absent = none, or not recorded. */
+  imageDigest?: string | undefined;
 }
 
 export interface ListJobsRequest {
@@ -2383,6 +2387,7 @@ function createBaseAttempt(): Attempt {
     throttledMillis: undefined,
     memoryBytes: undefined,
     reserved: undefined,
+    imageDigest: undefined,
   };
 }
 
@@ -2453,6 +2458,9 @@ export const Attempt: MessageFns<Attempt> = {
     }
     if (message.reserved !== undefined) {
       ReservedUnits.encode(message.reserved, writer.uint32(1002).fork()).join();
+    }
+    if (message.imageDigest !== undefined) {
+      writer.uint32(1010).string(message.imageDigest);
     }
     return writer;
   },
@@ -2646,6 +2654,14 @@ export const Attempt: MessageFns<Attempt> = {
             message.reserved = ReservedUnits.decode(reader, reader.uint32());
             continue;
           }
+          case 126: {
+            if (tag !== 1010) {
+              break;
+            }
+
+            message.imageDigest = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2687,6 +2703,7 @@ export const Attempt: MessageFns<Attempt> = {
     message.reserved = (object.reserved !== undefined && object.reserved !== null)
       ? ReservedUnits.fromPartial(object.reserved)
       : undefined;
+    message.imageDigest = object.imageDigest ?? undefined;
     return message;
   },
 };

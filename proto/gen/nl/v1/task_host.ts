@@ -183,6 +183,7 @@ export interface TaskStatus {
   snapshotDone: boolean;
   cpuTimeMillis?: number | undefined;
   throttledMillis?: number | undefined;
+  imageDigest?: string | undefined;
 }
 
 export interface RenewLeaseRequest {
@@ -1758,6 +1759,7 @@ function createBaseTaskStatus(): TaskStatus {
     snapshotDone: false,
     cpuTimeMillis: undefined,
     throttledMillis: undefined,
+    imageDigest: undefined,
   };
 }
 
@@ -1813,6 +1815,9 @@ export const TaskStatus: MessageFns<TaskStatus> = {
     }
     if (message.throttledMillis !== undefined) {
       writer.uint32(968).uint64(message.throttledMillis);
+    }
+    if (message.imageDigest !== undefined) {
+      writer.uint32(978).string(message.imageDigest);
     }
     return writer;
   },
@@ -1966,6 +1971,14 @@ export const TaskStatus: MessageFns<TaskStatus> = {
             message.throttledMillis = longToNumber(reader.uint64());
             continue;
           }
+          case 122: {
+            if (tag !== 978) {
+              break;
+            }
+
+            message.imageDigest = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2000,6 +2013,7 @@ export const TaskStatus: MessageFns<TaskStatus> = {
     message.snapshotDone = object.snapshotDone ?? false;
     message.cpuTimeMillis = object.cpuTimeMillis ?? undefined;
     message.throttledMillis = object.throttledMillis ?? undefined;
+    message.imageDigest = object.imageDigest ?? undefined;
     return message;
   },
 };

@@ -1,5 +1,3 @@
-import { JobPathError } from "./job-directory.ts";
-
 export type TarMember = {
   readonly kind: "file" | "directory" | "symlink" | "hard-link" | "special";
   readonly name: Buffer;
@@ -11,6 +9,9 @@ export type TarMember = {
   /** Must be read to its end before the next member, or not at all. */
   readonly content: () => AsyncGenerator<Buffer>;
 };
+
+/** The message says what is wrong with the archive. */
+export class TarError extends Error {}
 
 const BLOCK_BYTES = 512;
 const ZEROS = Buffer.alloc(BLOCK_BYTES);
@@ -31,7 +32,7 @@ type Overrides = Map<string, string>;
 
 /**
  * Reads the members of a ustar, pax or GNU archive. Continues after an end-of-archive marker,
- * because an earlier leader appends the inputs from other jobs to an upload. Throws `JobPathError` if the archive
+ * because an earlier leader appends the inputs from other jobs to an upload. Throws `TarError` if the archive
  * is malformed.
  */
 export async function* readTar(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<TarMember> {
@@ -44,7 +45,7 @@ export async function* readTar(chunks: AsyncIterable<Uint8Array>): AsyncGenerato
       // What follows the marker is only padding, whatever it holds.
       isAfterEnd ||= header.equals(ZEROS);
       if (isAfterEnd) continue;
-      throw new JobPathError("it is not a tar or tar.gz archive, or it is damaged");
+      throw new TarError("it is not a tar or tar.gz archive, or it is damaged");
     }
     isAfterEnd = false;
     const type = header.toString("latin1", 156, 157);
@@ -69,7 +70,7 @@ function isHeader(block: Buffer): boolean {
 
 async function readMetadata(input: Input, header: Buffer, overrides: Overrides): Promise<void> {
   const size = checkedSize(numberAt(header, 124, 12));
-  if (size > METADATA_BYTES_MAX) throw new JobPathError("an extended header is too large");
+  if (size > METADATA_BYTES_MAX) throw new TarError("an extended header is too large");
   const data = Buffer.concat(await Array.fromAsync(input.chunks(padded(size)))).subarray(0, size);
   const type = header.toString("latin1", 156, 157);
   if (type === "L") overrides.set("path", textAt(data, 0, size));
@@ -82,7 +83,7 @@ function readPaxRecords(text: string, overrides: Overrides): void {
   for (let start = 0; start < text.length; ) {
     const length = Number.parseInt(text.slice(start, start + 20), 10);
     const record = /^\d+ ([^=]+)=(.*)\n$/s.exec(text.slice(start, start + length));
-    if (record === null) throw new JobPathError("an extended header is damaged");
+    if (record === null) throw new TarError("an extended header is damaged");
     const [, keyword = "", value = ""] = record;
     if (keyword.startsWith("GNU.sparse.")) overrides.set("sparse", "");
     if (["path", "linkpath", "size", "mtime"].includes(keyword)) overrides.set(keyword, value);
@@ -114,7 +115,7 @@ function entryName(header: Buffer): string {
 
 function checkedSize(size: number): number {
   if (Number.isSafeInteger(size) && size >= 0) return size;
-  throw new JobPathError("the size of an entry is invalid");
+  throw new TarError("the size of an entry is invalid");
 }
 
 const textAt = (bytes: Buffer, start: number, length: number): string =>
@@ -159,7 +160,7 @@ class Input {
   async *chunks(bytes: number): AsyncGenerator<Buffer> {
     const end = this.position + bytes;
     while (this.position < end) {
-      if (!(await this.hasMore())) throw new JobPathError("the archive is truncated");
+      if (!(await this.hasMore())) throw new TarError("the archive is truncated");
       yield this.#take(end);
     }
   }

@@ -1,0 +1,33 @@
+import type { Client, Comparison } from "../../engine/client/client.ts";
+import { cleanLine } from "../../engine/lib/clean-text.ts";
+import { changeText, NO_CHANGES } from "../../engine/model/notes/change-text.ts";
+import { formatAge } from "../../engine/ui/view/format.ts";
+import type { World } from "../cli/world.ts";
+
+/** The changes only add to a report, so an error does not fail the command. */
+export async function fetchChanges(
+  client: Pick<Client, "getChanges">,
+  request: Parameters<Client["getChanges"]>[0],
+  world: World,
+): Promise<readonly Comparison[]> {
+  const response = await client.getChanges(request);
+  if (response.ok) return response.value.comparisons;
+  // An older server does not have this call.
+  if (response.error.code !== "refused") {
+    world.err(`nl: cannot compare with the last success: ${cleanLine(response.error.message)}\n`);
+  }
+  return [];
+}
+
+/** A paragraph for each failed job, after an empty line. */
+export function printChanges(comparisons: readonly Comparison[], world: World): void {
+  for (const { name, successId, successAt, changes } of comparisons) {
+    const age = formatAge(Math.max(0, world.now() - successAt));
+    const since = `since the last success of ${name} (${successId}, ${age} ago)`;
+    const lines =
+      changes.length === 0
+        ? [`${NO_CHANGES} ${since}`]
+        : [`changed ${since}:`, ...changes.map((change) => `- ${changeText(change)}`)];
+    world.out(`\n${lines.map(cleanLine).join("\n")}\n`);
+  }
+}
