@@ -1,4 +1,5 @@
 import type { Client, FlowInfo, FlowStep, Job } from "../../engine/client/client.ts";
+import { exitText } from "../../engine/model/notes/job-notes.ts";
 import { createWaitLimit, type WaitLimit } from "../cli/input/wait-timeout.ts";
 import { Interrupted } from "../cli/interrupted.ts";
 import { orFail } from "../cli/nl-failure.ts";
@@ -69,6 +70,6 @@ async function followSteps(
 function stepLine({ name, allowFailure }: FlowStep, job: Job): string {
   if (job.reason === "skipped") return `${name} skipped: ${job.detail}`;
   const allowed = allowFailure && job.state === "failed" ? " (allowed)" : "";
-  const why = endSentence(job);
+  const why = endSentence(job) || (job.reason === "exit-code" ? exitText(job.exitCode) : "");
   return `${name} ${job.state}${allowed}${why === "" ? "" : `: ${why}`}`;
 }

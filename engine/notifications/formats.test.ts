@@ -160,6 +160,14 @@ test("the exit code is reported although a failed job wrote no result file", () 
   );
 });
 
+test("a signal is reported before the notes about a job's files", () => {
+  const job = sampleJob({ reason: "signal", detail: "artifacts: no files match out" });
+
+  expect(jsonOf(sampleMessage("command", { jobs: [job] }))).toMatchObject({
+    text: expect.stringContaining("failed: signal; artifacts"),
+  });
+});
+
 test("the text of the plain JSON contains no mention or markup", () => {
   const message = sampleMessage("command", { jobs: [sampleJob({ name: MARKUP })] });
 

@@ -91,6 +91,8 @@ function causeOf(job: Pick<FailedElement, "detail" | "exitCode" | "reason">): st
   if (reason === "exit-code" && exitCode !== null && detail !== "") {
     return `: exit code ${exitCode}; ${detail}`;
   }
+  if ((reason === "signal" || reason === "killed") && detail !== "")
+    return `: ${reason}; ${detail}`;
   if (detail !== "") return `: ${detail}`;
   if (reason !== "" && reason !== "exit-code") return `: ${reason}`;
   return exitCode === null ? "" : `: exit code ${exitCode}`;

@@ -87,16 +87,19 @@ describe.each(drivers)("a job in %s", (driver) => {
 
   test("is debugged with the upload, inputs and variables that it failed with", async () => {
     const [file, name] = [lab.path("broken.yaml"), `broken-${driver}`];
+    const merge = { run: "./missing.sh", env: { STAGE: "test" }, artifacts: ["out"] };
     const jobs = {
       count: { run: "echo 7 >n.json", driver, result: "n.json" },
-      merge: { run: "exit 1", driver, upload: "source", after: "count", env: { STAGE: "test" } },
+      merge: { ...merge, driver, upload: "source", after: "count" },
     };
     writeFileSync(file, JSON.stringify({ name, jobs }));
-    const flowId = (await cluster.nl(["flow", "run", "--wait", file])).stdout.trim();
+    const flow = await cluster.nl(["flow", "run", "--wait", file]);
+    const flowId = flow.stdout.trim();
     const stdin = "cat a.txt count/n.json; echo $NL_RESULT_COUNT $STAGE $NL_FLOW_ID; exit 3";
 
     const shell = await cluster.nl(["debug", "--flow", name], { stdin });
 
+    expect(flow.stderr).toContain("merge failed: exit code 127 (command not found)\n");
     expect(shell).toMatchObject({ code: 3, stdout: `uploaded\n7\n7 test ${flowId}\n` });
     expect((await cluster.nl(["ps", "--all", "-q", "-l", "nl.debug"])).stdout).toBe("");
   });

@@ -79,7 +79,7 @@ const SHELL_EXITS: ReadonlyMap<NotedJob["exitCode"], string> = new Map([
   [127, " (command not found)"],
 ]);
 
-const exitText = (code: NotedJob["exitCode"]): string =>
+export const exitText = (code: NotedJob["exitCode"]): string =>
   `exit code ${code ?? "unknown"}${SHELL_EXITS.get(code) ?? ""}`;
 
 /** The note as a sentence about `subject`. */

@@ -19,11 +19,13 @@ const FILES_MAX = 10_000;
 /** Limit on the entries scanned, so that a task cannot keep its host busy. */
 const SCANNED_MAX = 1_000_000;
 
-type Directories = {
+type FinishedTask = {
   /** The task's directory. */
   readonly directory: string;
   /** The task's output directory. Artifacts count towards the output quota. */
   readonly target: string;
+  /** Files that a failed task did not write are a consequence, and would be read as the cause. */
+  readonly hasFailed?: boolean;
 };
 
 /**
@@ -33,14 +35,14 @@ type Directories = {
  */
 export async function collectArtifacts(
   spec: JobSpec,
-  directories: Directories,
+  task: FinishedTask,
   printedResult: string | null = null,
 ): Promise<string> {
   if (!leavesFiles(spec)) return "";
   try {
-    await mkdir(directories.target, { recursive: true, mode: 0o700 });
-    const missing = await collect(spec, directories, printedResult);
-    for (const { source } of artifactDirectories(spec, directories.directory)) {
+    await mkdir(task.target, { recursive: true, mode: 0o700 });
+    const missing = await collect(spec, task, printedResult);
+    for (const { source } of artifactDirectories(spec, task.directory)) {
       // The other files here are not needed. What remains is removed with the task.
       await JobDirectory.remove(source).catch(() => undefined);
     }
@@ -52,7 +54,7 @@ export async function collectArtifacts(
 
 async function collect(
   spec: JobSpec,
-  { directory, target }: Directories,
+  { directory, target, hasFailed }: FinishedTask,
   printedResult: string | null,
 ): Promise<string> {
   const globs = spec.artifacts.map((glob) => ({ glob, ...matcherOf(glob, spec) }));
@@ -74,7 +76,7 @@ async function collect(
   }
   await writeFile(join(target, ENTRIES_INDEX), JSON.stringify(kept.others), { mode: 0o600 });
   await writeFile(join(target, ARTIFACTS_INDEX), JSON.stringify(kept.files), { mode: 0o600 });
-  const unmatched = unused.map(({ glob }) => glob);
+  const unmatched = hasFailed ? [] : unused.map(({ glob }) => glob);
   const missing = whatIsMissing(unmatched, { leftOut, unsearched });
   return [...missing, ...largeResult(spec, kept.files)].join("; ");
 }

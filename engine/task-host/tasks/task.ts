@@ -312,9 +312,10 @@ export class Task {
       output: this.output,
       sandbox: this.#sandbox,
     });
-    const directories = { directory: this.#directory, target: this.output.directory };
+    const hasFailed = outcome.end !== "exited" || outcome.exitCode !== 0;
+    const files = { directory: this.#directory, target: this.output.directory, hasFailed };
     const printed = await this.#printedResult();
-    const missing = await collectArtifacts(spec, directories, printed?.ok ? printed.value : null);
+    const missing = await collectArtifacts(spec, files, printed?.ok ? printed.value : null);
     const final = printed?.ok === false ? withoutResult(outcome, printed.error) : outcome;
     const notes = [
       hint || final.detail,
