@@ -47,7 +47,11 @@ export async function ephemeralDirectory(
     nodeDirectory: join(root, node.id),
     async remove() {
       // Task hosts normally outlive their agent, but here all task records are lost with the agent.
-      await stopCluster(root, { graceMillis: 0, except: new Set([process.pid]) });
+      await stopCluster(root, {
+        graceMillis: 0,
+        except: new Set([process.pid]),
+        report: world.err,
+      });
       await rm(join(root, ".."), { recursive: true, force: true });
     },
   };

@@ -5,6 +5,7 @@ import { answered, TIMEOUT_ARG, waitLimit } from "../cli/input/wait-timeout.ts";
 import { asTyped, programName } from "../cli/program-name.ts";
 import { withClient } from "../connection/with-client.ts";
 import { forgetLocalNode } from "../dev-cluster/forget-local-node.ts";
+import { reportRunningJobs } from "../nodes/report-running-jobs.ts";
 import { awaitMembers } from "./await-members.ts";
 import { describeTolerance } from "./cluster-members.ts";
 
@@ -37,6 +38,7 @@ export const clusterLeave = command({
     const limit = waitLimit(invocation, world);
     return withClient({ invocation, world }, async (client) => {
       await answered(client.removeMember({ nodeId, deadlineMillis }), { limit, world });
+      await limit.within(reportRunningJobs(client, { nodeId, deadlineMillis }, world));
       if (invocation.isSet("detach")) {
         world.err(
           `${nodeId} is leaving; check progress with: ${programName(world.env)} cluster members\n`,

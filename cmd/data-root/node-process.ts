@@ -14,11 +14,17 @@ export const agentPid = (root: string, id: string): number | null =>
   livingProcess(agentFile(root, id));
 
 /** Task hosts of older versions run next to the current one until their last task finishes. */
-export function taskHostPids(root: string, id: string): readonly number[] {
-  const directory = nodeDirectory(root, id);
-  const directories = existsSync(directory) ? readdirSync(directory).filter(isHostDirectory) : [];
-  const pids = directories.map((name) => livingProcess(join(directory, name, "task-host.pid")));
-  return pids.filter((pid) => pid !== null);
+export function taskHosts(
+  root: string,
+  id: string,
+): readonly { readonly pid: number; readonly directory: string }[] {
+  const node = nodeDirectory(root, id);
+  const names = existsSync(node) ? readdirSync(node).filter(isHostDirectory) : [];
+  return names.flatMap((name) => {
+    const directory = join(node, name);
+    const pid = livingProcess(join(directory, "task-host.pid"));
+    return pid === null ? [] : [{ pid, directory }];
+  });
 }
 
 type Start = {

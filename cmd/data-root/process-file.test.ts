@@ -62,3 +62,15 @@ test("takes over a file from an earlier process with the same pid that died acqu
 
   expect(tryHoldProcessFile(path)).toBe(true);
 });
+
+test("a process of an earlier boot is dead, although another has its pid and start time", () => {
+  const path = join(directory, "booted.json");
+  writeProcessFile(path, process.pid);
+  const { pid, startedTicks } = JSON.parse(readFileSync(path, "utf8"));
+
+  writeFileSync(path, JSON.stringify({ pid, startedTicks, bootId: "earlier" }));
+  const earlier = livingProcess(path);
+  writeFileSync(path, JSON.stringify({ pid, startedTicks }));
+
+  expect([earlier, livingProcess(path)]).toEqual([null, process.pid]);
+});

@@ -1,18 +1,24 @@
 import { linkSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { replaceFile } from "../../engine/storage/small-files/replace-file.ts";
+import { tryReadFile } from "../../engine/storage/small-files/try-read-file.ts";
 
 /**
  * A process that nl started, recorded across runs. The start time guards against pid reuse, so
  * that only nl's own processes are signalled.
  */
-export type ProcessRecord = { readonly pid: number; readonly startedTicks: string };
+export type ProcessRecord = {
+  readonly pid: number;
+  readonly startedTicks: string;
+  /** A process that starts at boot may have the same pid and time after the next. Absent = unknown. */
+  readonly bootId?: string;
+};
 
 /**
  * Writes atomically, so that a concurrent reader does not take the process for dead. On a full
  * disk it overwrites in place; the node then frees its reserved space at startup.
  */
 export function writeProcessFile(path: string, pid: number): void {
-  const record: ProcessRecord = { pid, startedTicks: startTicks(pid) ?? "" };
+  const record: ProcessRecord = { pid, startedTicks: startTicks(pid) ?? "", bootId: bootId() };
   const text = `${JSON.stringify(record)}\n`;
   const suffix = `new-${process.pid}`;
   try {
@@ -71,7 +77,7 @@ function tryLink(from: string, to: string): boolean {
 /** The recorded process when it is still alive, else null. */
 export function livingProcess(path: string): number | null {
   const record = readRecord(path);
-  if (record === null) return null;
+  if (record === null || (record.bootId && record.bootId !== bootId())) return null;
   const ticks = startTicks(record.pid);
   return ticks !== null && ticks === record.startedTicks ? record.pid : null;
 }
@@ -80,14 +86,16 @@ function readRecord(path: string): ProcessRecord | null {
   try {
     const parsed: unknown = JSON.parse(readFileSync(path, "utf8"));
     if (typeof parsed !== "object" || parsed === null) return null;
-    const { pid, startedTicks } = parsed as Partial<ProcessRecord>;
+    const { pid, startedTicks, bootId = "" } = parsed as Partial<ProcessRecord>;
     return typeof pid === "number" && typeof startedTicks === "string"
-      ? { pid, startedTicks }
+      ? { pid, startedTicks, bootId }
       : null;
   } catch {
     return null; // Missing or partly written: no process is recorded.
   }
 }
+
+const bootId = (): string => tryReadFile("/proc/sys/kernel/random/boot_id")?.trim() ?? "";
 
 /** Field 22 of /proc/PID/stat; null when the process is gone or a zombie. */
 function startTicks(pid: number): string | null {

@@ -1,4 +1,4 @@
-import { counted } from "../../engine/ui/view/format.ts";
+import { SHUTDOWN_MILLIS_MAX } from "../../engine/model/node/shutdown.ts";
 import { command } from "../cli/command.ts";
 import { createWaitLimit } from "../cli/input/wait-timeout.ts";
 import { Interrupted } from "../cli/interrupted.ts";
@@ -10,10 +10,7 @@ import type { World } from "../cli/world.ts";
 import { type LocalCluster, readClusterFile } from "../data-root/cluster-file.ts";
 import { dataRoot } from "../data-root/data-root.ts";
 import { withRootLock } from "../data-root/root-lock.ts";
-import { runningJobs } from "./running-jobs.ts";
 import { type Stopped, stopCluster } from "./stop-cluster.ts";
-
-const GRACE_MILLIS = 10_000;
 
 export const down = command({
   name: "down",
@@ -34,15 +31,13 @@ async function runDown(invocation: Invocation, world: World): Promise<number> {
   // Stop the processes even if the file is unreadable: they can be found without it.
   const cluster = read.ok ? read.value : null;
   if (only !== undefined) checkNode(cluster, only);
-  const stopping = withRootLock(root, world, async () => {
-    const jobs = only === undefined ? await runningJobs(root, cluster) : [];
-    if (jobs.length > 0)
-      world.err(`stopping ${counted(jobs.length, "running job")}: ${jobs.join(" ")}\n`);
-    return stopCluster(root, {
-      graceMillis: invocation.isSet("now") ? 0 : GRACE_MILLIS,
+  const stopping = withRootLock(root, world, () =>
+    stopCluster(root, {
+      graceMillis: invocation.isSet("now") ? 0 : SHUTDOWN_MILLIS_MAX,
+      report: world.err,
       ...(only === undefined ? {} : { only: [only] }),
-    });
-  });
+    }),
+  );
   const stopped = await createWaitLimit(world.interrupted).within(stopping);
   if (stopped === null)
     throw new Interrupted(

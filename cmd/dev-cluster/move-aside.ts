@@ -17,7 +17,7 @@ export async function moveAside(root: string, world: World): Promise<void> {
       "use another directory: --data DIR",
     );
   }
-  const { stuck } = await stopCluster(root, { graceMillis: 0 });
+  const { stuck } = await stopCluster(root, { graceMillis: 0, report: world.err });
   if (stuck.length > 0) {
     throw nlFailure(
       "refused",

@@ -1,5 +1,6 @@
+import { counted } from "../../engine/ui/view/format.ts";
 import { readClusterFile } from "../data-root/cluster-file.ts";
-import { agentPid, signal, stopAgent, taskHostPids } from "../data-root/node-process.ts";
+import { agentPid, signal, stopAgent, taskHosts } from "../data-root/node-process.ts";
 import { waitForExit } from "../data-root/process-file.ts";
 import { type NodeProcess, processesUnder } from "../data-root/process-scan.ts";
 
@@ -17,6 +18,8 @@ export type Stopped = {
 type Stopping = {
   /** The maximum time that tasks get between TERM and KILL. */
   readonly graceMillis: number;
+  /** Receives a line that names the jobs that are stopped. */
+  readonly report?: (line: string) => void;
   /** Only these nodes; default all. */
   readonly only?: readonly string[];
   /** Processes to leave running. */
@@ -32,9 +35,12 @@ export async function stopCluster(root: string, options: Stopping): Promise<Stop
   const agents = await stopAll(running(root, "agent", options), (pid) =>
     stopAgent(pid, AGENT_LIMIT_MILLIS),
   );
-  const hosts = await stopAll(running(root, "task-host", options), (pid) =>
-    stopTaskHost(pid, options.graceMillis),
-  );
+  const living = running(root, "task-host", options);
+  const jobs = await runningJobs(root, living);
+  if (jobs.length > 0) {
+    options.report?.(`stopping ${counted(jobs.length, "running job")}: ${jobs.join(" ")}\n`);
+  }
+  const hosts = await stopAll(living, (pid) => stopTaskHost(pid, options.graceMillis));
   const nodes = new Set([...agents, ...hosts].map(({ nodeId }) => nodeId));
   const stuck = new Set([...agents, ...hosts].filter(({ ok }) => !ok).map(({ nodeId }) => nodeId));
   return { nodes: [...nodes].sort(), stuck: [...stuck].sort() };
@@ -42,6 +48,17 @@ export async function stopCluster(root: string, options: Stopping): Promise<Stop
 
 function stopAll(processes: readonly NodeProcess[], stop: (pid: number) => Promise<boolean>) {
   return Promise.all(processes.map(async ({ pid, nodeId }) => ({ nodeId, ok: await stop(pid) })));
+}
+
+async function runningJobs(
+  root: string,
+  hosts: readonly NodeProcess[],
+): Promise<readonly string[]> {
+  const { startedJobs } = await import("../../engine/task-host/tasks/started-jobs.ts");
+  const directories = hosts.flatMap(({ pid, nodeId }) =>
+    taskHosts(root, nodeId).flatMap((host) => (host.pid === pid ? [host.directory] : [])),
+  );
+  return (await Promise.all(directories.map(startedJobs))).flat().sort();
 }
 
 function running(
@@ -62,7 +79,7 @@ function running(
 }
 
 function pidsOf(root: string, kind: NodeProcess["kind"], nodeId: string): readonly number[] {
-  if (kind === "task-host") return taskHostPids(root, nodeId);
+  if (kind === "task-host") return taskHosts(root, nodeId).map(({ pid }) => pid);
   const pid = agentPid(root, nodeId);
   return pid === null ? [] : [pid];
 }

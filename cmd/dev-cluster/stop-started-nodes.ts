@@ -17,7 +17,7 @@ export function stopStartedNodes(root: string, world: World) {
     forget,
     async now(only: readonly string[]): Promise<void> {
       world.err("stopping the started nodes… (press Ctrl-C again to kill them) ");
-      await stopCluster(root, { graceMillis: 0, only, except: before });
+      await stopCluster(root, { graceMillis: 0, only, except: before, report: world.err });
       world.err(`done; to resume: ${programName(world.env)} up\n`);
     },
   };

@@ -7,6 +7,7 @@ import { programName } from "../cli/program-name.ts";
 import { EXIT_INTERRUPTED, EXIT_NOT_MET } from "../cli/report-error.ts";
 import type { World } from "../cli/world.ts";
 import { withClient } from "../connection/with-client.ts";
+import { reportRunningJobs } from "./report-running-jobs.ts";
 
 const DEADLINE_DEFAULT = "1h";
 const POLL_MILLIS = 500;
@@ -46,6 +47,7 @@ export const drain = command({
     const limit = waitLimit(invocation, world);
     return withClient({ invocation, world }, async (client) => {
       await answered(client.drainNode(request), { limit, world });
+      await limit.within(reportRunningJobs(client, request, world));
       if (invocation.isSet("detach")) {
         world.err(`${nodeId} is draining; ${undoing(nodeId, world)}\n`);
         return 0;

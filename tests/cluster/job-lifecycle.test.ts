@@ -171,7 +171,8 @@ describe("a drain", () => {
     await until("it says what is left", async () => {
       const early = await cluster.nl(["drain", leader, "--timeout", "1s"]);
       expect(early.code).toBe(9);
-      return early.stderr.includes("not drained yet (1 left)");
+      const named = `1 job on ${leader} will be stopped unless finished within 1h00m: ${id}\n`;
+      return early.stderr.includes(named) && early.stderr.includes("not drained yet (1 left)");
     });
 
     expect(await cluster.leader()).not.toBe(leader);

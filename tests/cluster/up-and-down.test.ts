@@ -177,6 +177,7 @@ describe("nl up and nl down", () => {
     expect(await followed.child.exited).toBe(125);
     expect(followed.output()).toMatch(/^hint: .* nl wait \w{12}$/m);
     expect(down.code).toBe(0);
+    expect(down.stderr).toMatch(new RegExp(`^stopping 2 running jobs: .*${jobId}`));
     expect(down.stderr).toContain("stopped n1 n2 n3");
     expect(living.filter(isAlive)).toEqual([]);
     expect(lab.processes()).toEqual([]);

@@ -2,8 +2,7 @@ import { closeSync, mkdirSync, openSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { taskHostEnvironment } from "../../model/node/runtime-environment.ts";
-import { isRoot } from "../drivers/process/sandbox.ts";
-import { inUserScope } from "../drivers/process/user-scope.ts";
+import { inScope } from "../drivers/process/host-scope.ts";
 
 /** Enough for normal logging. A larger log is truncated when the next host starts. */
 const LOG_BYTES_MAX = 1024 * 1024;
@@ -22,7 +21,7 @@ export function spawnTaskHost(
     const isLong = (statSync(path, { throwIfNoEntry: false })?.size ?? 0) > LOG_BYTES_MAX;
     const log = openSync(path, isLong ? "w" : "a", 0o600);
     const env = taskHostEnvironment(process.env);
-    const child = Bun.spawn([...(isRoot() ? command : inUserScope(command))], {
+    const child = Bun.spawn([...inScope(command)], {
       cwd: "/",
       env,
       stdio: ["ignore", log, log],

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import type { NodeId } from "../../model/ids.ts";
 import { DEFAULT_IMAGE, type DriverChoice } from "../../model/job-spec.ts";
 import type { PlainAccess } from "../../model/node/plain-access.ts";
+import { SHUTDOWN_GRACE_MILLIS_MAX } from "../../model/node/shutdown.ts";
 import type { HostLink } from "../../platform/host-link.ts";
 import type { LinkedNode } from "../../platform/leader-link.ts";
 import type { DriverStatus } from "../../platform/task-host.ts";
@@ -12,12 +13,12 @@ import { DockerDriver } from "../drivers/docker/docker-driver.ts";
 import { DriverLadder } from "../drivers/driver-ladder.ts";
 import { bubblewrapSandbox } from "../drivers/process/bubblewrap.ts";
 import { Cgroups } from "../drivers/process/cgroups.ts";
+import { isInScope, SCOPE_STOP_SIGNAL, userScope } from "../drivers/process/host-scope.ts";
 import { leaveParentCgroup, removeOwnCgroup } from "../drivers/process/own-cgroup.ts";
 import { plainSandbox } from "../drivers/process/plain.ts";
 import { ProcessDriver } from "../drivers/process/process-driver.ts";
 import { isInstalled, isRoot } from "../drivers/process/sandbox.ts";
 import { unshareSandbox } from "../drivers/process/unshare.ts";
-import { userScope } from "../drivers/process/user-scope.ts";
 import { bootMillis } from "../lease/boot-clock.ts";
 import { LeaseFile } from "../lease/lease-file.ts";
 import { LeaseProxy } from "../lease/lease-proxy.ts";
@@ -49,8 +50,6 @@ export type TaskHostOptions = {
 };
 
 const IDLE_MILLIS = 60_000;
-/** The longest grace period that running tasks get when the host receives SIGTERM. */
-const SIGNAL_GRACE_MILLIS = 10_000;
 
 const COLLECT_AFTER_MILLIS = 1000;
 
@@ -85,8 +84,10 @@ type Serving = {
 async function serve({ options, directory, lock, journal }: Serving): Promise<number> {
   const hostKey = hostKeyOf(directory);
   const cgroupRoot = isRoot() ? "/sys/fs/cgroup" : userScope();
+  // Root's tasks are outside the scope, which must keep the host to signal it at shutdown.
+  const movesItself = cgroupRoot !== null && !(isRoot() && isInScope());
   // Do this first: a cgroup that contains processes cannot delegate controllers.
-  if (cgroupRoot !== null) leaveParentCgroup(hostKey, cgroupRoot);
+  if (movesItself) leaveParentCgroup(hostKey, cgroupRoot);
   const cgroups = cgroupRoot === null ? null : Cgroups.open(hostKey, cgroupRoot);
   const settings = currentSettings(directory, { ...options, choice: options.driver });
   const ladder = ladderOf(settings, { directory, hostKey, cgroups });
@@ -123,7 +124,8 @@ async function serve({ options, directory, lock, journal }: Serving): Promise<nu
   rmSync(socketFile(directory), { force: true });
   removeHostFile(directory);
   await journal.close();
-  if (cgroupRoot !== null) removeOwnCgroup(hostKey, cgroupRoot);
+  if (movesItself) removeOwnCgroup(hostKey, cgroupRoot);
+  else await cgroups?.removeAll();
   lock.release();
   return EXIT_DONE;
 }
@@ -205,13 +207,14 @@ function ending(): { readonly ended: Promise<void>; readonly end: () => void } {
 
 /**
  * The host has no terminal and ignores its signals. A stop signal terminates the tasks first; a
- * second one ends their grace period.
+ * second SIGTERM ends their grace period.
  */
 function onSignals(stop: (graceMillis: number) => void): void {
   process.on("SIGHUP", () => undefined);
   process.on("SIGINT", () => undefined);
   process.on("SIGPIPE", () => undefined);
-  let graceMillis = SIGNAL_GRACE_MILLIS;
+  process.on(SCOPE_STOP_SIGNAL, () => stop(SHUTDOWN_GRACE_MILLIS_MAX));
+  let graceMillis = SHUTDOWN_GRACE_MILLIS_MAX;
   process.on("SIGTERM", () => {
     stop(graceMillis);
     graceMillis = 0;

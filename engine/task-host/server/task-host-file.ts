@@ -1,5 +1,6 @@
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { bootId } from "../lease/boot-clock.ts";
 
 const NAME = "task-host.pid";
 
@@ -7,7 +8,7 @@ const NAME = "task-host.pid";
 export function writeHostFile(directory: string): void {
   const stat = readFileSync("/proc/self/stat", "latin1");
   const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
-  const record = { pid: process.pid, startedTicks: fields[19] ?? "" };
+  const record = { pid: process.pid, startedTicks: fields[19] ?? "", bootId: bootId() };
   writeFileSync(join(directory, NAME), `${JSON.stringify(record)}\n`, { mode: 0o600 });
 }
 

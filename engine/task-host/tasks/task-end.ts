@@ -3,6 +3,7 @@ import { cleanLine } from "../../lib/clean-text.ts";
 import { EXIT_KILLED } from "../../model/failure-exit-code.ts";
 import { enforcedLimit } from "../../model/here.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
+import { SHUTDOWN_DETAIL } from "../../model/node/shutdown.ts";
 import { type MeasuredUse, measuredUseOf, NOT_MEASURED } from "../../model/usage/measured-use.ts";
 import type { StopReason, TaskStatus } from "../../platform/task-host.ts";
 import type { StartFailure, TaskExit } from "../drivers/task-driver.ts";
@@ -25,7 +26,7 @@ export function endingOf(reason: StopReason): Ending {
     case "drain":
       return { end: "drained", detail: "the node is being drained" };
     case "shutdown":
-      return { end: "drained", detail: "the node was shut down" };
+      return { end: "drained", detail: SHUTDOWN_DETAIL };
     case "lease":
       return { end: "lease-lost", detail: "the node lost contact with the cluster" };
     case "unknown":

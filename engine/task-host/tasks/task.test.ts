@@ -222,6 +222,27 @@ test("an exit during a machine shutdown is not the task's own", async () => {
   expect(task.status).toMatchObject({ end: "drained", signal: "SIGTERM" });
 });
 
+test("a task that a shutdown kills before the host is signalled does not fail", async () => {
+  const { task, running, run } = await started();
+
+  running.exit({ exitCode: 129, signal: "SIGHUP" });
+  await new Promise(setImmediate);
+  task.stop("shutdown", 1000);
+
+  await run;
+  expect(task.status).toMatchObject({ end: "drained", detail: "the node was shut down" });
+});
+
+test("a task that exits with 0 in the turn of the host's signal is not completed", async () => {
+  const { task, running, run } = await started();
+
+  setImmediate(() => task.stop("shutdown", 1000));
+  running.exit({ exitCode: 0 });
+
+  await run;
+  expect(task.status).toMatchObject({ end: "drained", exitCode: 0 });
+});
+
 test("an exit after the signal is attributed to nl, whatever the code", async () => {
   const { task, running, run } = await started();
 

@@ -1,4 +1,5 @@
 import { join } from "node:path";
+import { setImmediate } from "node:timers/promises";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { enforcedLimit } from "../../model/here.ts";
 import type { AttemptId, UnixMillis } from "../../model/ids.ts";
@@ -22,6 +23,7 @@ import {
   type StartFailure,
   type StartGate,
   type TaskDriver,
+  type TaskExit,
   type TaskLaunch,
 } from "../drivers/task-driver.ts";
 import { JobDirectory } from "../files/job-directory.ts";
@@ -50,6 +52,13 @@ import { TaskInput } from "./task-input.ts";
  * would use up their retries immediately, one after another through the whole queue.
  */
 const SHORTAGE_MILLIS = 5000;
+
+/**
+ * Without a systemd scope, a shutdown sends these to every process, in no particular order. The
+ * outcome of a task that died of one waits this long for the host's own signal.
+ */
+const SHUTDOWN_SIGNALS: readonly string[] = ["SIGTERM", "SIGHUP"];
+const SHUTDOWN_SIGNAL_MILLIS = 1000;
 
 /** A process that survives KILL is blocked in the kernel. The signal is repeated. */
 const KILL_AGAIN_MILLIS = 2000;
@@ -146,7 +155,7 @@ export class Task {
     const started = await this.#start();
     cancelTimer();
     if (!started.ok) {
-      if (started.error.kind === "aborted") await this.#pause();
+      if (started.error.kind === "aborted") await this.#pause(SHORTAGE_MILLIS);
       return this.#end(outcomeOfFailure(started.error, this.#ending));
     }
     const began = beganNow(this.#world.now());
@@ -250,13 +259,18 @@ export class Task {
   }
 
   /** A task that is being stopped does not pause. */
-  async #pause(): Promise<void> {
+  async #pause(millis: number): Promise<void> {
     if (this.#ending !== null) return;
     const { signal } = this.#abort;
     const stopped = new Promise<void>((resolve) => {
       signal.addEventListener("abort", () => resolve(), { once: true });
     });
-    await Promise.race([Bun.sleep(SHORTAGE_MILLIS), stopped]);
+    await Promise.race([Bun.sleep(millis), stopped]);
+  }
+
+  /** The host handles a signal later than an exit that it learns of in the same turn. */
+  #awaitShutdown({ signal }: TaskExit): Promise<void> {
+    return SHUTDOWN_SIGNALS.includes(signal) ? this.#pause(SHUTDOWN_SIGNAL_MILLIS) : setImmediate();
   }
 
   #mayStart(): boolean {
@@ -301,6 +315,7 @@ export class Task {
     const exit = await running.exited;
     cancelWatch();
     cancelTimeout();
+    await this.#awaitShutdown(exit);
     this.#cancelKill();
     const wasStopped = began.ending !== null || ((await this.#firstSignal) ?? false);
     const outcome = taskOutcome(exit, wasStopped ? this.#ending : null, this.request.spec);

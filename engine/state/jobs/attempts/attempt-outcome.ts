@@ -34,6 +34,8 @@ export type Charges = {
   readonly isCancelling: boolean;
   /** At feature level 1, a drain or shutdown is charged as a loss. */
   readonly drainsCount: boolean;
+  /** From feature level 7: the task was stopped because its node shut down. */
+  readonly wasShutDown: boolean;
   /** From feature level 4: the full backoff applies, and every failure has an exit code. */
   readonly hasExactRetries: boolean;
   /** The attempt ran out of memory, and the next one can have more. */
@@ -136,7 +138,8 @@ function lossOutcome(spec: JobSpec, charges: Charges, cause: LossCause): Verdict
   const isCharged = cause !== "drain" || charges.drainsCount;
   const losses = charges.losses + (isCharged ? 1 : 0);
   // A drain moves the job deliberately, so `on_lost: fail` does not apply to it; `once` does.
-  const staysEnded = spec.once || (spec.onLost === "fail" && cause !== "drain");
+  const isMoved = cause === "drain" && !charges.wasShutDown;
+  const staysEnded = spec.once || (spec.onLost === "fail" && !isMoved);
   if (staysEnded) {
     const reason = cause === "agent-fault" ? "agent-fault" : "node-lost";
     return { kind: "failed", reason, failures, losses };

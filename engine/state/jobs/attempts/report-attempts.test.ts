@@ -345,6 +345,19 @@ describe("report-attempts: failures not caused by the program", () => {
 
     expect(cluster.job(1).state).toBe(state);
   });
+
+  test.each([
+    [6, "fail", { state: "pending" }],
+    [7, "fail", { state: "failed", reason: "node-lost" }],
+    [7, "rerun", { state: "pending", run: { losses: 0 } }],
+  ] as const)("a shutdown at level %d with on_lost %s: %j", (featureLevel, onLost, job) => {
+    const cluster = new TestCluster({ nodes: 1, featureLevel });
+    cluster.start(1, { onLost });
+
+    cluster.report(1, { end: "drained", exitCode: 0, detail: "the node was shut down" });
+
+    expect(cluster.job(1)).toMatchObject(job);
+  });
 });
 
 describe("report-attempts: declined", () => {

@@ -1,6 +1,7 @@
 import { assert, unreachable } from "../../../lib/assert.ts";
-import { ACCESS_LEVEL, RETENTION_LEVEL } from "../../../model/feature-level.ts";
+import { ACCESS_LEVEL, RETENTION_LEVEL, V1_LEVEL } from "../../../model/feature-level.ts";
 import type { UnixMillis } from "../../../model/ids.ts";
+import { SHUTDOWN_DETAIL } from "../../../model/node/shutdown.ts";
 import type { Applying } from "../../applying.ts";
 import type { Attempt, JobRun, JobState } from "../../cluster-state.ts";
 import { addUsage } from "../../quotas/add-usage.ts";
@@ -28,6 +29,7 @@ export function settleJob(applying: Applying, attempt: Attempt, ending: Ending):
     losses: job.state === "pending" ? run.losses - 1 : run.losses,
     isCancelling: run.cancelRequestedAt !== null,
     drainsCount: applying.state.featureLevel < RETENTION_LEVEL,
+    wasShutDown: applying.state.featureLevel >= V1_LEVEL && wasShutDown(attempt),
     hasExactRetries: applying.state.featureLevel >= ACCESS_LEVEL,
     getsMoreMemory: grown !== null,
   };
@@ -41,6 +43,9 @@ export function settleJob(applying: Applying, attempt: Attempt, ending: Ending):
       : finished({ applying, job, run: { ...run, losses: charges.losses }, attempt }, verdict),
   );
 }
+
+const wasShutDown = ({ startedAt, detail }: Attempt): boolean =>
+  startedAt !== null && detail.startsWith(SHUTDOWN_DETAIL);
 
 type Settled = {
   readonly applying: Applying;

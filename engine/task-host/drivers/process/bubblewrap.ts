@@ -150,6 +150,7 @@ function enter(launch: TaskLaunch, role: Role): SandboxEntry {
       ...files(launch, copies(Object.keys(own), FIRST_SANDBOX_FD + role.contents.length)),
       ...role.flags,
       "--",
+      ...(canRestoreSignals() ? RESTORE_SIGNALS : []),
       ...role.programs,
       ...mainProgram(launch, HOME, role.firstStep),
     ],
@@ -160,6 +161,7 @@ function enter(launch: TaskLaunch, role: Role): SandboxEntry {
     cwd: "/",
     env: entryEnvironment(launch),
     logFile: network?.logFile ?? "",
+    ignoresStopSignals: canRestoreSignals(),
   };
 }
 
@@ -252,6 +254,22 @@ const directoryInMemory = (path: string, bytes: number): readonly string[] => [
  */
 const openDirectories = (): readonly string[] =>
   knowsSizes() ? [] : ["/bin/sh", "-c", 'chmod 1777 /tmp /dev/shm && exec "$@"', "nl"];
+
+/**
+ * A shutdown may signal every process, and the sandbox dies with bubblewrap. So bubblewrap ignores
+ * these signals, and this restores them for the task, which a shell cannot do.
+ */
+const RESTORE_SIGNALS = ["/usr/bin/env", "--default-signal=TERM,HUP"];
+
+let hasDefaultSignal: boolean | null = null;
+
+/** Supported since coreutils 8.31, and not by BusyBox. */
+function canRestoreSignals(): boolean {
+  hasDefaultSignal ??= Bun.spawnSync(["/bin/sh", "-c", `${RESTORE_SIGNALS.join(" ")} true`], {
+    env: { PATH: SYSTEM_PATH },
+  }).success;
+  return hasDefaultSignal;
+}
 
 let help: string | null = null;
 

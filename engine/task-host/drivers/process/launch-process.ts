@@ -146,7 +146,7 @@ function spawn(entry: SandboxEntry, start: Start): Result<Spawned, StartFailure>
   const own = [input.readFd, stdout.writeFd, stderr.writeFd] as const;
   const given = [...own, status.writeFd, ...entry.fds] as const;
   try {
-    const child = Bun.spawn([...limited(entry.argv, start)], {
+    const child = Bun.spawn([...limited(entry, start)], {
       cwd: entry.cwd,
       env: entry.env,
       stdio: [...given],
@@ -178,7 +178,7 @@ function spawnOn(
   let bytes = 0;
   const given = [status.writeFd, ...entry.fds];
   try {
-    const child = Bun.spawn([...limited(entry.argv, start)], {
+    const child = Bun.spawn([...limited(entry, start)], {
       cwd: entry.cwd,
       env: entry.env,
       stdio: [null, null, null, ...given],
@@ -260,7 +260,7 @@ function taskPipe(launch: TaskLaunch): ReturnType<typeof createPipe> {
 }
 
 /** Joins the cgroups first, so that everything the task does happens inside them. */
-function limited(argv: readonly string[], { sandbox, cgroup, launch }: Start): readonly string[] {
+function limited(entry: SandboxEntry, { sandbox, cgroup, launch }: Start): readonly string[] {
   const join = 'while [ "$1" != -- ]; do echo $$ >"$1" || exit 1; shift; done; shift; ';
   // When memory is short, the kernel should kill tasks before nl.
   const first = "echo 500 >/proc/self/oom_score_adj 2>/dev/null; ";
@@ -271,8 +271,9 @@ function limited(argv: readonly string[], { sandbox, cgroup, launch }: Start): r
   // A probe has no marks, so all probes would get the same value.
   const needsMark = !isContained && "NL_JOB_ID" in launch.env;
   const mark = needsMark ? markProcesses(limitMark(marksOf(launch.env))) : "";
-  const script = `${join}${first}${umask}ulimit -c 0; ${files}${mark}exec "$@"`;
-  return ["/bin/sh", "-c", script, "nl", ...(cgroup?.joinFiles ?? []), "--", ...argv];
+  const trap = entry.ignoresStopSignals ? "trap '' TERM HUP; " : "";
+  const script = `${trap}${join}${first}${umask}ulimit -c 0; ${files}${mark}exec "$@"`;
+  return ["/bin/sh", "-c", script, "nl", ...(cgroup?.joinFiles ?? []), "--", ...entry.argv];
 }
 
 /** Sets the soft limit of file locks. The option differs between shells. */

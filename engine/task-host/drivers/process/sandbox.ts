@@ -68,6 +68,8 @@ export type Joined = {
 };
 
 export type SandboxEntry = {
+  /** Start with SIGTERM and SIGHUP ignored. `argv` restores them for the command. */
+  readonly ignoresStopSignals?: boolean;
   /** Sets up the sandbox and then runs `main` in it. */
   readonly argv: readonly string[];
   /** Open files that the argv refers to as 4, 5, …; closed after the start. */
