@@ -1,5 +1,6 @@
 import { expect, test } from "bun:test";
 import { shortageWarnings } from "../../api/blobs/shortage-warnings.ts";
+import { OBJECT_STORE } from "../../model/blobs/blob-id.ts";
 import { type BlobOrders, type BlobReport, noChanges } from "../../model/blobs/blob-sync.ts";
 import { FEATURE_LEVEL, STORE_LEVEL } from "../../model/feature-level.ts";
 import { attemptId, type Index, type UnixMillis } from "../../model/ids.ts";
@@ -143,6 +144,17 @@ test("spares a last copy through a brief failure of object storage, but not a lo
   cluster.world.advance(20_000);
 
   expect([early.remove, sync(1, { excessBytes: MIB }).remove]).toEqual([[], [blobId(1)]]);
+});
+
+test("spares the copy of an object that was not found", () => {
+  const { run, sync, produce } = startCluster();
+  const state = { ...UNUSED_OBJECT_STORE, location: "s3://b/c" };
+  run({ kind: "set-object-store", state });
+  sync(1, { changes: produce(1, LARGE) });
+  run({ kind: "record-blobs", ...noChanges(OBJECT_STORE), added: [blobId(1)] });
+  run({ kind: "set-object-store", state: { ...state, missingCount: 1, missingIds: blobId(1) } });
+
+  expect(sync(1, { excessBytes: MIB }).remove).toEqual([]);
 });
 
 test("deletes nothing for cached inputs, or for a disk that has only just become low", () => {

@@ -6,7 +6,7 @@ import { V1_LEVEL } from "../../model/feature-level.ts";
 import type { AttemptId, NodeId } from "../../model/ids.ts";
 import { locationOf } from "../../scheduler/inputs/blob-holders.ts";
 import { BLOB, type BlobRecord } from "../../state/blobs/blob.ts";
-import { isObjectStoreWritable } from "../../state/blobs/object-store.ts";
+import { isObjectMissing, isObjectStoreWritable } from "../../state/blobs/object-store.ts";
 import { otherCopies } from "../../state/blobs/other-copies.ts";
 import { storeShortage } from "../../state/blobs/store-shortage.ts";
 import type { CommandBody } from "../../state/command.ts";
@@ -214,6 +214,9 @@ export class TrimStores {
   #isCopyDue(blob: BlobRecord, servers: readonly NodeId[]): boolean {
     const { view } = this.#leadership.options.replica;
     if (this.#isBriefOutage && !blob.holders.includes(OBJECT_STORE)) return true;
+    // Object storage is still its holder, until its next report makes the copy due.
+    if (isObjectMissing(view, blob.id) && blob.holders.includes(OBJECT_STORE))
+      return isObjectStoreWritable(view) || this.#isBriefOutage;
     if (this.#repairs.need(blob) === null) return false;
     if (this.#failureCount(blob.id) >= FAILURES_MAX) return false;
     return isObjectStoreWritable(view) || servers.some((id) => !blob.holders.includes(id));
