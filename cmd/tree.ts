@@ -94,6 +94,8 @@ export const tree: NlGroup = group(
       rm: async () => (await import("./jobs/rm.ts")).rm,
       rerun: async () => (await import("./jobs/rerun.ts")).rerun,
       hold: async () => (await import("./jobs/hold.ts")).hold,
+      approve: async () => (await import("./approvals/approve.ts")).approve,
+      reject: async () => (await import("./approvals/approve.ts")).reject,
       release: async () => (await import("./jobs/hold.ts")).release,
       flow: () =>
         group({

@@ -159,6 +159,8 @@ export type JobDocument = {
   };
   /** What the job does, for `nl flow show` */
   readonly description?: string;
+  /** Question that a user must answer with `nl approve` before the job starts */
+  readonly approve?: string;
   /** A failure neither fails the flow nor enters the dead-letter queue */
   readonly allow_failure?: boolean;
   /** Template that supplies the fields that are not set here */
@@ -221,6 +223,15 @@ export type JobWithAttempts = {
   readonly detail: string;
   /** Why a pending job is waiting */
   readonly waitingFor: string;
+  /** For a job with approve, once its dependencies are met */
+  readonly approval?: {
+    readonly requestedAt: string;
+    /** approved or rejected; empty until a user has decided */
+    readonly decision: string;
+    /** The user who decided, such as user/alice */
+    readonly decidedBy: string;
+    readonly decidedAt: string | null;
+  };
   /** The flow that the job belongs to */
   readonly flow?: string;
   /** The job that this job reruns */
@@ -501,6 +512,8 @@ export type StepDocument = {
   };
   /** What the job does, for `nl flow show` */
   readonly description?: string;
+  /** Question that a user must answer with `nl approve` before the job starts */
+  readonly approve?: string;
   /** A failure neither fails the flow nor enters the dead-letter queue */
   readonly allow_failure?: boolean | Placeholder;
   /** Template that supplies the fields that are not set here */
@@ -615,6 +628,7 @@ export type JobSpec = {
     readonly overlap: "queue" | "replace" | "refuse";
   };
   readonly description: string;
+  readonly approve: string;
   readonly allowFailure: boolean;
   readonly isFinally: boolean;
   readonly flowTimeoutMillis: number;
@@ -779,6 +793,8 @@ export type JobDefinition = {
   };
   /** What the job does, for `nl flow show` */
   readonly description?: string;
+  /** Question that a user must answer with `nl approve` before the job starts */
+  readonly approve?: string;
   /** A failure neither fails the flow nor enters the dead-letter queue */
   readonly allow_failure?: boolean;
 };
@@ -861,6 +877,15 @@ export type Job = {
   readonly detail: string;
   /** Why a pending job is waiting */
   readonly waitingFor: string;
+  /** For a job with approve, once its dependencies are met */
+  readonly approval?: {
+    readonly requestedAt: string;
+    /** approved or rejected; empty until a user has decided */
+    readonly decision: string;
+    /** The user who decided, such as user/alice */
+    readonly decidedBy: string;
+    readonly decidedAt: string | null;
+  };
   /** The flow that the job belongs to */
   readonly flow?: string;
   /** The job that this job reruns */

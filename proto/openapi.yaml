@@ -2511,6 +2511,56 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+  "/v1/jobs/{id}/approve":
+    post:
+      operationId: approveJob
+      tags:
+        - jobs
+      summary: Approve a job that waits for approval
+      parameters:
+        - name: id
+          in: path
+          required: true
+          schema:
+            type: string
+      responses:
+        2XX:
+          description: done
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/ApproveJobResponse"
+        default:
+          description: error
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+  "/v1/jobs/{id}/reject":
+    post:
+      operationId: rejectJob
+      tags:
+        - jobs
+      summary: "Reject a job that waits for approval, which cancels it"
+      parameters:
+        - name: id
+          in: path
+          required: true
+          schema:
+            type: string
+      responses:
+        2XX:
+          description: done
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/RejectJobResponse"
+        default:
+          description: error
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
 components:
   securitySchemes:
     token:
@@ -3074,6 +3124,9 @@ components:
         description:
           description: "What the job does, for `nl flow show`"
           type: string
+        approve:
+          description: "Question that a user must answer with `nl approve` before the job starts"
+          type: string
         allow_failure:
           description: A failure neither fails the flow nor enters the dead-letter queue
           type: boolean
@@ -3161,6 +3214,32 @@ components:
         waitingFor:
           type: string
           description: Why a pending job is waiting
+        approval:
+          type: object
+          properties:
+            requestedAt:
+              type: string
+              format: date-time
+              pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+            decision:
+              type: string
+              description: approved or rejected; empty until a user has decided
+            decidedBy:
+              type: string
+              description: "The user who decided, such as user/alice"
+            decidedAt:
+              anyOf:
+                - type: string
+                  format: date-time
+                  pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+                - type: "null"
+          required:
+            - requestedAt
+            - decision
+            - decidedBy
+            - decidedAt
+          additionalProperties: {}
+          description: "For a job with approve, once its dependencies are met"
         flow:
           type: string
           description: The flow that the job belongs to
@@ -3600,6 +3679,8 @@ components:
           additionalProperties: {}
         description:
           type: string
+        approve:
+          type: string
         allowFailure:
           type: boolean
         isFinally:
@@ -3661,6 +3742,7 @@ components:
         - notify
         - after
         - description
+        - approve
         - allowFailure
         - isFinally
         - flowTimeoutMillis
@@ -4167,6 +4249,9 @@ components:
         description:
           description: "What the job does, for `nl flow show`"
           type: string
+        approve:
+          description: "Question that a user must answer with `nl approve` before the job starts"
+          type: string
         allow_failure:
           description: A failure neither fails the flow nor enters the dead-letter queue
           type: boolean
@@ -4244,6 +4329,32 @@ components:
         waitingFor:
           type: string
           description: Why a pending job is waiting
+        approval:
+          type: object
+          properties:
+            requestedAt:
+              type: string
+              format: date-time
+              pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+            decision:
+              type: string
+              description: approved or rejected; empty until a user has decided
+            decidedBy:
+              type: string
+              description: "The user who decided, such as user/alice"
+            decidedAt:
+              anyOf:
+                - type: string
+                  format: date-time
+                  pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+                - type: "null"
+          required:
+            - requestedAt
+            - decision
+            - decidedBy
+            - decidedAt
+          additionalProperties: {}
+          description: "For a job with approve, once its dependencies are met"
         flow:
           type: string
           description: The flow that the job belongs to
@@ -5543,6 +5654,9 @@ components:
               additionalProperties: false
         description:
           description: "What the job does, for `nl flow show`"
+          type: string
+        approve:
+          description: "Question that a user must answer with `nl approve` before the job starts"
           type: string
         allow_failure:
           description: A failure neither fails the flow nor enters the dead-letter queue
@@ -7417,6 +7531,9 @@ components:
               additionalProperties: false
         description:
           description: "What the schedule does, for `nl schedule get`"
+          type: string
+        approve:
+          description: "Question that a user must answer with `nl approve` before the job starts"
           type: string
         allow_failure:
           description: A failure neither fails the flow nor enters the dead-letter queue
@@ -9460,6 +9577,9 @@ components:
         description:
           description: "What the template does, for `nl template ls`"
           type: string
+        approve:
+          description: "Question that a user must answer with `nl approve` before the job starts"
+          type: string
         allow_failure:
           description: A failure neither fails the flow nor enters the dead-letter queue
           anyOf:
@@ -9832,4 +9952,46 @@ components:
           description: The failed jobs that have an earlier success
       required:
         - comparisons
+      additionalProperties: {}
+    ApproveJobResponse:
+      type: object
+      properties:
+        id:
+          type: string
+        state:
+          type: string
+          enum:
+            - pending
+            - assigned
+            - running
+            - completed
+            - failed
+            - cancelled
+        reason:
+          type: string
+      required:
+        - id
+        - state
+        - reason
+      additionalProperties: {}
+    RejectJobResponse:
+      type: object
+      properties:
+        id:
+          type: string
+        state:
+          type: string
+          enum:
+            - pending
+            - assigned
+            - running
+            - completed
+            - failed
+            - cancelled
+        reason:
+          type: string
+      required:
+        - id
+        - state
+        - reason
       additionalProperties: {}

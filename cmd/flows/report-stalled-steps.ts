@@ -1,6 +1,7 @@
 import type { Client, FlowStep, Job } from "../../engine/client/client.ts";
 import { pause } from "../../engine/client/pause.ts";
 import { cleanLine } from "../../engine/lib/clean-text.ts";
+import { awaitsApproval } from "../../engine/model/approval.ts";
 import type { World } from "../cli/world.ts";
 import { withHint } from "../jobs/submit/report-waiting.ts";
 
@@ -33,11 +34,12 @@ export async function reportStalledSteps(client: Reader, reporting: Reporting): 
   }
 }
 
-/** An array has no reason of its own, and is checked once. */
+/** An array has no reason of its own, and is checked once. So is each request for approval. */
 function isNewReason(job: Job | undefined, checked: Set<string>): boolean {
   const isArray = job?.state === "running" && job.elements !== undefined;
-  if (!isArray && job?.reason !== "queued") return false;
-  const reason = isArray ? job.id : job.waitingFor.replace(/\d+/g, "");
+  const isOwn = isArray || (job !== undefined && awaitsApproval(job));
+  if (job === undefined || (!isOwn && job.reason !== "queued")) return false;
+  const reason = isOwn ? `${job.id} ${job.state}` : job.waitingFor.replace(/\d+/g, "");
   if (checked.has(reason)) return false;
   checked.add(reason);
   return true;

@@ -25,5 +25,8 @@ export const release = changeCommand({
   movedOn: "wrong_state",
   call: (client, id) => client.releaseJob(id),
   record: ({ jobId: id, state, reason }) => ({ id, state, reason }),
-  word: ({ reason }) => (reason === "blocked" ? "waits for others" : "released"),
+  word: ({ jobId, reason, awaitsApproval }) => {
+    if (awaitsApproval) return `still waits for approval: nl approve ${jobId}`;
+    return reason === "blocked" ? "waits for others" : "released";
+  },
 });

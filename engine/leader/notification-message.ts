@@ -18,6 +18,12 @@ const FAILED_ELEMENTS_MAX = 3;
 const LOOKUPS_MAX = 10_000;
 const ITEM_LENGTH_MAX = 200;
 
+const EVENTS = {
+  job: "jobs.ended",
+  alert: "schedules.alerted",
+  approval: "approvals.requested",
+} as const;
+
 type Contents = readonly [NotificationContent, ...NotificationContent[]];
 
 /** One message for notifications with the same owner, target and kind of subject. */
@@ -29,7 +35,7 @@ export function buildMessage(view: ClusterView, contents: Contents): Result<Mess
   const budget = { lookups: LOOKUPS_MAX };
   return ok({
     ...target,
-    event: subject.kind === "job" ? "jobs.ended" : "schedules.alerted",
+    event: EVENTS[subject.kind],
     secret: secret.value,
     cluster: view.clusterName,
     jobs: subjects.flatMap(({ job }) => (job === undefined ? [] : reported(view, job, budget))),

@@ -97,6 +97,8 @@ export type JobSpec = {
   readonly array: ArraySpec | null;
   /** Only one job with the same key runs at a time; null = no key. */
   readonly concurrency: Concurrency | null;
+  /** The question that a user must approve before the job starts; empty = none. */
+  readonly approve: string;
   /** A failure neither fails the job's flow nor becomes a dead letter. */
   readonly allowFailure: boolean;
   /** A step under `finally`: it runs after all other steps of its flow, whatever their outcome. */

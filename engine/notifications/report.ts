@@ -66,7 +66,11 @@ function pathOf({ event, jobs }: Message): string {
 }
 
 function jobLines({ cluster, changesByJob }: Report, job: ReportedJob): readonly string[] {
-  const { id, name, state, flow } = job;
+  const { id, name, state, flow, question } = job;
+  if (question !== undefined) {
+    const request = `${cluster}: ${name || "job"} (${id}) waits for approval: ${question}`;
+    return [request, `to decide: nl approve ${id}, or nl reject ${id}`];
+  }
   const why = state === "cancelled" && flow?.timedOut ? ": the flow timed out" : causeOf(job);
   const elements = job.failedElements.map((element) => {
     const item = element.item === null ? "" : ` (${element.item})`;

@@ -3,7 +3,7 @@ import type { EndedJob, ScheduleAlert } from "../model/notifications/notificatio
 
 /** One request to a receiver. */
 export type Message = Pick<Notify, "to" | "format" | "stderr"> & {
-  readonly event: "jobs.ended" | "schedules.alerted" | "test";
+  readonly event: "jobs.ended" | "schedules.alerted" | "approvals.requested" | "test";
   /** The signing secret, as the cluster stores it; null = the target has none. */
   readonly secret: SealedSecret | null;
   readonly cluster: string;

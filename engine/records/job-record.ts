@@ -1,4 +1,4 @@
-import type { Attempt, Job, MeasuredUse } from "../../proto/gen/nl/v1/jobs.ts";
+import type { Approval, Attempt, Job, MeasuredUse } from "../../proto/gen/nl/v1/jobs.ts";
 import { definitionOf } from "./definition.ts";
 import { elementSpec } from "./element-spec.ts";
 import type { AttemptRecord, JobDetail, JobRecord } from "./job-schema.ts";
@@ -23,6 +23,7 @@ export function jobRecord(job: Job): JobRecord {
     ...linksOf(job),
     ...(job.newerRun === undefined ? {} : { newerRun: job.newerRun }),
     ...(job.origin === undefined ? {} : { origin: job.origin }),
+    ...(job.approval === undefined ? {} : { approval: approvalRecord(job.approval) }),
     ...scheduleOf(job),
     ...(job.used === undefined ? {} : { used: usedRecord(job.used) }),
     ...pastStateOf(job),
@@ -38,6 +39,12 @@ const linksOf = ({ flow, rerunOf, array, arrayIndex, arrayItem, elements }: Job)
   ...(array === "" ? {} : { array, arrayIndex }),
   ...(arrayItem === undefined ? {} : { arrayItem }),
   ...(elements === undefined ? {} : { elements }),
+});
+
+const approvalRecord = ({ requestedAt, decidedAt, ...approval }: Approval) => ({
+  ...approval,
+  requestedAt: new Date(requestedAt).toISOString(),
+  decidedAt: timeOrNull(decidedAt),
 });
 
 const scheduleOf = ({ schedule, scheduledAt = 0 }: Job) =>

@@ -1,5 +1,11 @@
 import { z } from "zod";
-import type { ArrayProgress, Attempt, JobOrigin, MeasuredUse } from "../../proto/gen/nl/v1/jobs.ts";
+import type {
+  Approval,
+  ArrayProgress,
+  Attempt,
+  JobOrigin,
+  MeasuredUse,
+} from "../../proto/gen/nl/v1/jobs.ts";
 import { jobFileSchema } from "../documents/jobs/job-file-schema.ts";
 import { JOB_STATES } from "../model/run-facts.ts";
 import { jobUsage } from "./live-usage-schema.ts";
@@ -54,6 +60,13 @@ const origin = z.strictObject({
   timezone: text.describe("The time zone of the schedule, if any"),
 } satisfies ShapeOf<JobOrigin>);
 
+const approval = z.strictObject({
+  requestedAt: time,
+  decision: text.describe("approved or rejected; empty until a user has decided"),
+  decidedBy: text.describe("The user who decided, such as user/alice"),
+  decidedAt: time.nullable(),
+} satisfies ShapeOf<Approval>);
+
 const definition = jobFileSchema("publish").meta({
   id: "JobDefinition",
   description: "The job as a job file, without default values",
@@ -73,6 +86,9 @@ const jobFields = z.strictObject({
   finishedAt: time.nullable(),
   detail: text,
   waitingFor: text.describe("Why a pending job is waiting"),
+  approval: approval
+    .describe("For a job with approve, once its dependencies are met")
+    .exactOptional(),
   flow: text.describe("The flow that the job belongs to").exactOptional(),
   rerunOf: text.describe("The job that this job reruns").exactOptional(),
   newerRun: text.describe("The latest run of this job, if that is another job").exactOptional(),

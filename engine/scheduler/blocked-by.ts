@@ -1,3 +1,4 @@
+import { awaitsApproval } from "../model/approval.ts";
 import type { JobId } from "../model/ids.ts";
 import type { ClusterView, Job } from "../state/cluster-state.ts";
 import { runningStep } from "../state/flows/advance-flow.ts";
@@ -5,9 +6,10 @@ import { isStepFinished, type Step, stepDependencies } from "../state/flows/flow
 import { isJobFinished } from "../state/jobs/attempts/attempt-lifecycle.ts";
 import { specOf } from "../state/jobs/spec-of.ts";
 
-/** What a blocked job waits for: first its dependencies, then the job that holds its key. */
+/** What a blocked job waits for: its dependencies, then approval, then the job that holds its key. */
 export function blockedBy(view: ClusterView, job: Job): string {
-  const { after, concurrency } = specOf(job.spec);
+  const { after, concurrency, approve } = specOf(job.spec);
+  if (awaitsApproval(job)) return `waits for approval (nl approve ${job.id}): ${approve}`;
   const open = after.flatMap(({ job: id }) => {
     const before = view.jobs.get(id as JobId);
     return before === undefined || isJobFinished(before) ? [] : [before];

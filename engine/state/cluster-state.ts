@@ -1,3 +1,4 @@
+import type { Approval } from "../model/approval.ts";
 import type { AttemptId, Index, JobId, NodeId, PeerId, UnixMillis } from "../model/ids.ts";
 import type { JOB_STATES, RunFacts } from "../model/run-facts.ts";
 import type { BlobIndex } from "./blobs/blob-index.ts";
@@ -24,7 +25,7 @@ export type JobReason =
   | "backoff"
   /** A user put it on hold. */
   | "held"
-  /** It waits for other jobs. */
+  /** It waits for other jobs, or for approval. */
   | "blocked"
   | "cancelling"
   | "exit-code"
@@ -70,6 +71,8 @@ export type Job = {
   readonly scheduled: ScheduleLink | null;
   /** The item of an element whose array has `items_hash`. Other items are in the spec (`itemOf`). */
   readonly item?: string | undefined;
+  /** Set for a job with `approve` once its dependencies are met. */
+  readonly approval?: Approval | undefined;
 };
 
 /** The fields that a job has after its first assignment, or once it has finished. */

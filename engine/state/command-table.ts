@@ -3,6 +3,7 @@ import { REMOVE_USER } from "./access/remove-user.ts";
 import { REVOKE_CREDENTIAL } from "./access/revoke-credential.ts";
 import { SET_USER } from "./access/set-user.ts";
 import { REVIEW_ALERTS } from "./alerts/review-alerts.ts";
+import { DECIDE_APPROVAL } from "./approvals/decide-approval.ts";
 import { FAN_OUT } from "./arrays/fan-out.ts";
 import { FEED_ITEMS } from "./arrays/feed-items.ts";
 import { FINISH_EVACUATION } from "./blobs/evacuation.ts";
@@ -59,6 +60,7 @@ export const COMMANDS = {
   cancelJob: CANCEL_JOB,
   holdJob: HOLD_JOB,
   releaseJob: RELEASE_JOB,
+  decideApproval: DECIDE_APPROVAL,
   timeOutPending: TIME_OUT_PENDING,
   fanOut: FAN_OUT,
   feedItems: FEED_ITEMS,

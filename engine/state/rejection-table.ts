@@ -1,5 +1,6 @@
 import type { NlError } from "../model/error-code.ts";
 import { ACCESS_REJECTIONS } from "./access/rejection.ts";
+import { APPROVAL_REJECTIONS } from "./approvals/rejection.ts";
 import { CLUSTER_REJECTIONS } from "./cluster/rejection.ts";
 import type { Rejection } from "./command.ts";
 import { JOB_REJECTIONS } from "./jobs/rejection.ts";
@@ -13,6 +14,7 @@ import { TEMPLATE_REJECTIONS } from "./templates/rejection.ts";
 /** Every kind of rejection, as a function from its fields to the error that the caller gets. */
 export const REJECTIONS = {
   ...JOB_REJECTIONS,
+  ...APPROVAL_REJECTIONS,
   ...NODE_REJECTIONS,
   ...CLUSTER_REJECTIONS,
   ...ACCESS_REJECTIONS,

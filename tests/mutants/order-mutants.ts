@@ -82,6 +82,16 @@ export const ORDER_MUTANTS: readonly Mutant[] = [
     find: "steps.every((one) => one.isFinally || isStepFinished(one))",
     replace: "steps.some(isStepFinished)",
   }),
+  order("F30", "a release passes a request for approval", {
+    file: "engine/state/approvals/request-approval.ts",
+    find: 'approval?.decision !== "approved"',
+    replace: "approval === undefined",
+  }),
+  order("F31", "a second decision replaces the first", {
+    file: "engine/state/approvals/decide-approval.ts",
+    find: "open === undefined || !awaitsApproval(job)",
+    replace: 'open === undefined || job.state === "cancelled"',
+  }),
   inUnits("F8", "a plan from before a hold starts the job", {
     file: "engine/state/jobs/attempts/assign-attempts.ts",
     find: "  !isParked(job) &&\n",

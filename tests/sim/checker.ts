@@ -74,6 +74,8 @@ export type Checker = {
   readonly onAcked?: (index: Index, what: Acked) => void;
   /** A client is about to release a job that it holds. */
   readonly onReleasing?: (jobId: JobId) => void;
+  /** A client is about to approve a job. */
+  readonly onApproving?: (jobId: JobId) => void;
   /** The node that proposed this entry reports that another entry was committed at its index. */
   readonly onDropped?: (index: Index, term: Term) => void;
   /** A linearizable read that began at `begun` acked was answered as of `index`. */
@@ -84,6 +86,7 @@ export type Acked =
   | { readonly kind: "entry" }
   | { readonly kind: "submitted"; readonly jobId: JobId }
   | { readonly kind: "cancelled"; readonly jobId: JobId }
+  | { readonly kind: "approved" | "rejected"; readonly jobId: JobId }
   | { readonly kind: "held"; readonly jobId: JobId };
 
 type Hook = Exclude<keyof Checker, "name">;

@@ -18,6 +18,7 @@ import { prioritiesComeFirst } from "./checkers/jobs/priorities-come-first.ts";
 import { queuesKeepOrder } from "./checkers/jobs/queues-keep-order.ts";
 import { resultsFinal } from "./checkers/jobs/results-final.ts";
 import { schedulesFireOnce } from "./checkers/jobs/schedules-fire-once.ts";
+import { stepsNeedApproval } from "./checkers/jobs/steps-need-approval.ts";
 import { tasksEndFirst } from "./checkers/jobs/tasks-end-first.ts";
 import { tasksFitTheirNode } from "./checkers/jobs/tasks-fit-their-node.ts";
 import { tasksKeepLimits } from "./checkers/jobs/tasks-keep-limits.ts";
@@ -81,6 +82,7 @@ export const jobCheckers = (now: () => UnixMillis, coverage: Coverage): readonly
   attemptsDoNotOverlap(),
   resultsFinal(),
   jobsWaitForOthers(),
+  stepsNeedApproval(),
   finallyRunsLast(),
   arraysKeepTheirLimit(),
   fanOutHappensOnce(),

@@ -187,6 +187,10 @@ export class Observer {
     this.#call.onAcked(index, what);
   }
 
+  approving(jobId: JobId): void {
+    this.#call.onApproving(jobId);
+  }
+
   releasing(jobId: JobId): void {
     this.#call.onReleasing(jobId);
   }
@@ -400,6 +404,7 @@ function callsOf(checkers: readonly Checker[]) {
     onTaskStarted: broadcast(checkers, "onTaskStarted"),
     onTaskEnded: broadcast(checkers, "onTaskEnded"),
     onAcked: broadcast(checkers, "onAcked"),
+    onApproving: broadcast(checkers, "onApproving"),
     onReleasing: broadcast(checkers, "onReleasing"),
     onDropped: broadcast(checkers, "onDropped"),
     onRead: broadcast(checkers, "onRead"),

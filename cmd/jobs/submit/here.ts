@@ -68,7 +68,7 @@ export function withHere(
   const isFlagged = context.invocation.isSet("here");
   return eachJob(document, (job, path) => {
     const defaults = mappingAt(document, [...path.slice(0, -2), "defaults"]);
-    const isJob = ["run", "command", "type"].some((field) => field in job);
+    const isJob = ["run", "command", "type", "approve"].some((field) => field in job);
     const wantsFlag = isFlagged && isJob && !("here" in defaults);
     const written = job["here"] ?? (wantsFlag ? process.cwd() : "");
     const { env = {} } = job;

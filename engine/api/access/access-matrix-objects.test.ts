@@ -26,7 +26,9 @@ const PLAIN_FIELDS =
   `command cron cursor driver entrypoint gpus image items labels message network node_id note
   on_lost overlap path placement prefer pull request_pem require result role signal since_revision
   states stdin timezone variable when workdir artifacts devices content source target to
-  format here machine umask given_limits explicit reserve result_format description`.split(/\s+/);
+  format here machine umask given_limits explicit reserve result_format description approve`.split(
+    /\s+/,
+  );
 
 /** The same, for field names that do name an object in other places. */
 const PLAIN_PATHS = [
@@ -79,7 +81,9 @@ describe.each([ACCESS_LEVEL - 1, FEATURE_LEVEL])("at feature level %d", (holdLev
 
   // Below its level, a field is rejected before any access check.
   const rows = ROWS.filter(
-    ({ field }) => holdLevel === FEATURE_LEVEL || !/items_(from|hash)$/.test(field),
+    ({ rpc, field }) =>
+      holdLevel === FEATURE_LEVEL ||
+      !(/items_(from|hash)$/.test(field) || /(Approve|Reject)Job$/.test(rpc.path)),
   );
 
   const objectsOf = async (user: string, role: Role) =>

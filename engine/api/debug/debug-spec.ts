@@ -48,6 +48,7 @@ export function debugSpec(job: Job, spec: JobSpec, withSecrets: boolean): JobSpe
     retries: SPEC_DEFAULTS.retries,
     onLost: "fail",
     notify: [],
+    approve: "",
     // Keeps it out of the dead-letter queue.
     allowFailure: true,
     after: spec.after.map(({ job: id }) => ({ job: id, when: "any" })),

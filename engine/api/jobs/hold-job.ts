@@ -4,7 +4,11 @@ import {
   JobsService,
 } from "../../../proto/gen/nl/v1/jobs.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
+import { awaitsApproval } from "../../model/approval.ts";
 import type { NlError } from "../../model/error-code.ts";
+import { FLOWS_LEVEL } from "../../model/feature-level.ts";
+import type { JobId } from "../../model/ids.ts";
+import type { CommandBody } from "../../state/command.ts";
 import { unknownJob } from "../../state/jobs/rejection.ts";
 import { needsLevel } from "../access/errors.ts";
 import type { Handler } from "../operations/handler.ts";
@@ -16,17 +20,36 @@ import { resolveJob } from "./resolve-job.ts";
 
 type Holding = Promise<Result<HoldJobResponse, NlError>>;
 
+type Change = {
+  readonly path: string;
+  /** For the error at a feature level that lacks the command. */
+  readonly what: string;
+  readonly level: number;
+  readonly body: (jobId: JobId) => CommandBody;
+};
+
+const holding = (kind: "hold-job" | "release-job", { path }: { readonly path: string }) =>
+  changeWaitingJob({
+    path,
+    what: "holding jobs",
+    level: FLOWS_LEVEL,
+    body: (jobId) => ({ kind, jobId }),
+  });
+
 /** Runs on the leader. Idempotent: a held job stays held. */
-export const holdJob = (context: ApiContext, caller: Caller, request: HoldJobRequest): Holding =>
-  change(context, caller, { ...request, kind: "hold-job", path: JobsService.holdJob.path });
+export const holdJob = holding("hold-job", JobsService.holdJob);
 
-export const releaseJob = (context: ApiContext, caller: Caller, request: HoldJobRequest): Holding =>
-  change(context, caller, { ...request, kind: "release-job", path: JobsService.releaseJob.path });
+export const releaseJob = holding("release-job", JobsService.releaseJob);
 
-async function change(
+/** The handler of an operation that proposes one command about a pending job. */
+export function changeWaitingJob(change: Change): Handler<"holdJob"> {
+  return (context, caller, { jobId }) => propose(context, caller, { ...change, jobId });
+}
+
+async function propose(
   context: ApiContext,
   caller: Caller,
-  request: HoldJobRequest & { readonly kind: "hold-job" | "release-job"; readonly path: string },
+  request: HoldJobRequest & Change,
 ): Holding {
   const reading = await readView(context, caller, false);
   if (!reading.ok) return reading;
@@ -35,17 +58,18 @@ async function change(
   if (!found.ok) return found;
   const { id } = found.value;
   const rejection =
-    needsLevel(view, "holding jobs") ?? rejectUnlessOwner(caller, request.path, found.value);
+    needsLevel(view, request.what, request) ?? rejectUnlessOwner(caller, request.path, found.value);
   if (rejection !== null) return err(rejection);
   const changed = await proposeOne(context, caller, {
-    body: { kind: request.kind, jobId: id },
+    body: request.body(id),
     subject: `updating job ${id}`,
   });
   if (!changed.ok) return changed;
   const job = context.replica.view.jobs.get(id);
   if (job === undefined) return err(unknownJob(id));
   const { state, reason } = job;
-  return ok({ jobId: id, state, reason, index: changed.value.index });
+  const waits = awaitsApproval(job) && { awaitsApproval: true };
+  return ok({ jobId: id, state, reason, index: changed.value.index, ...waits });
 }
 
 /**

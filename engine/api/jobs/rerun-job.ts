@@ -116,6 +116,8 @@ function changedSpec(
   const layout = keptLayout(spec, specOf(job.spec));
   return SpecMessage.encode({
     ...spec,
+    // Released clients drop the field, and a rerun must not start without approval.
+    approve: spec.approve || again.approve,
     after: isSame ? [...again.after] : spec.after,
     array: spec.array && {
       ...spec.array,

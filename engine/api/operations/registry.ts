@@ -4,6 +4,7 @@ import { TaskHostService } from "../../../proto/gen/nl/v1/task_host.ts";
 import { assert } from "../../lib/assert.ts";
 import type { OperationPolicy } from "../../model/operations.ts";
 import { ACCESS_OPERATIONS } from "../access/operations.ts";
+import { APPROVAL_OPERATIONS } from "../approvals/operations.ts";
 import { BLOB_OPERATIONS } from "../blobs/operations.ts";
 import { CLUSTER_OPERATIONS } from "../cluster/operations.ts";
 import { DEFAULTS_OPERATIONS } from "../defaults/operations.ts";
@@ -31,6 +32,7 @@ const FEATURE_OPERATIONS: readonly Operation[] = [
   ...OUTPUT_OPERATIONS,
   ...UPLOAD_OPERATIONS,
   ...FLOW_OPERATIONS,
+  ...APPROVAL_OPERATIONS,
   ...SCHEDULE_OPERATIONS,
   ...TEMPLATE_OPERATIONS,
   ...SECRET_OPERATIONS,

@@ -197,6 +197,8 @@ const JOB_ROWS: readonly Row[] = [
   row(JobsService.cancelJob, "job_id", "operator", job),
   row(JobsService.holdJob, "job_id", "operator", job),
   row(JobsService.releaseJob, "job_id", "operator", job),
+  row(JobsService.approveJob, "job_id", "operator", job),
+  row(JobsService.rejectJob, "job_id", "operator", job),
   row(JobsService.removeJob, "job_id", "operator", job),
   row(JobsService.readOutput, "job_id", "operator", job),
   row(JobsService.readArtifacts, "job_id", "operator", job),

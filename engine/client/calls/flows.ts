@@ -14,6 +14,10 @@ export type FlowCalls = ReturnType<typeof flowCalls>;
 export const flowCalls = (calls: UnaryCalls) => ({
   /** Prevents a pending job from starting until it is released. */
   holdJob: (jobId: string) => calls.call(JobsService.holdJob, { jobId }, { isOneOfMany: true }),
+  approveJob: (jobId: string) =>
+    calls.call(JobsService.approveJob, { jobId }, { isOneOfMany: true }),
+  /** Cancels a job that waits for approval. */
+  rejectJob: (jobId: string) => calls.call(JobsService.rejectJob, { jobId }, { isOneOfMany: true }),
   releaseJob: (jobId: string) =>
     calls.call(JobsService.releaseJob, { jobId }, { isOneOfMany: true }),
   /** Reruns a job, optionally with a new spec. `newJobId` makes the call idempotent. */

@@ -56,7 +56,10 @@ const oneOrMany = (item: z.ZodType) => z.union([text, item, z.array(z.union([tex
 /** How job files write the fields of type `custom`. */
 export const CUSTOM_SYNTAX: { readonly [Key in CustomKey]: Syntax<JobSpec[Key]> } = {
   command: checked(texts, (command, { document }) =>
-    parseCommand(command, document["run"] as string | undefined),
+    // A step may consist of an approval alone.
+    document["approve"] && (command ?? document["run"]) === undefined
+      ? ok(["true"])
+      : parseCommand(command, document["run"] as string | undefined),
   ),
   stdin: checked(z.union([text, z.strictObject({ base64: text })]), (input = "") =>
     ok(typeof input === "string" ? toBase64(input) : input.base64),

@@ -690,6 +690,14 @@ export const JOB_FIELDS = {
     format: DESCRIPTION_FORMAT,
     description: "What the job does, for `nl flow show`",
   },
+  approve: {
+    type: "text",
+    name: "approve",
+    default: "",
+    level: 7,
+    format: { ...DESCRIPTION_FORMAT, hint: "approve: Deploy to production?" },
+    description: "Question that a user must answer with `nl approve` before the job starts",
+  },
   allowFailure: {
     type: "boolean",
     name: "allow_failure",

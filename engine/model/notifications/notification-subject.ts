@@ -3,6 +3,8 @@ import type { UnixMillis } from "../ids.ts";
 /** What a notification reports. */
 export type Subject =
   | { readonly kind: "job"; readonly job: EndedJob }
+  /** `job` has not started: it waits for approval. */
+  | { readonly kind: "approval"; readonly job: EndedJob }
   /** `job` is the failed job that began the alert `failing`. */
   | { readonly kind: "alert"; readonly alert: ScheduleAlert; readonly job?: EndedJob };
 
@@ -31,6 +33,8 @@ export type EndedJob = {
     readonly timedOut: boolean;
   } | null;
   readonly parameters: Readonly<Record<string, string>>;
+  /** Only in a request for approval. */
+  readonly question?: string;
 };
 
 /** An alert of a schedule that has begun or ended. */

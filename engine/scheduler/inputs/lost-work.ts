@@ -35,8 +35,8 @@ export function lostWork(view: ClusterView, { waiting, lost }: Losses): readonly
   return [...awaited].flatMap((job) => lostOf(view, job, lostJobs));
 }
 
-export const mayRecompute = ({ once, interactive, onLost }: JobSpec): boolean =>
-  !once && !interactive && onLost === "rerun";
+export const mayRecompute = ({ once, interactive, onLost, approve }: JobSpec): boolean =>
+  !once && !interactive && approve === "" && onLost === "rerun";
 
 function dependencyJobs(view: ClusterView, job: Job): readonly Job[] {
   return specOf(job.spec).after.flatMap(({ job: id }) => {

@@ -2,6 +2,7 @@ import type { JobId, UnixMillis } from "../../model/ids.ts";
 import type { Dependency } from "../../model/job-spec.ts";
 import { noteJobEnd } from "../alerts/watch-schedule.ts";
 import type { Applying } from "../applying.ts";
+import { lacksApproval, requestApproval } from "../approvals/request-approval.ts";
 import { beginArray, noteElementBegin, noteElementEnd } from "../arrays/arrays.ts";
 import type { JobState } from "../cluster-state.ts";
 import type { ClusterState } from "../create-state.ts";
@@ -108,8 +109,14 @@ export function reconsider(applying: Applying, job: StoredJob): void {
   if (obstacle !== null) return;
   if (isInUnneededBranch(state, spec.after, running)) {
     skipStep(applying, job, "all of its dependencies were skipped");
-    return;
-  }
+  } else if (lacksApproval(job)) requestApproval(applying, job);
+  else unblock(applying, job);
+}
+
+/** The job stays blocked while another holds its concurrency key. */
+function unblock(applying: Applying, job: StoredJob): void {
+  const { state, index, at } = applying;
+  const spec = specOf(job.spec);
   const key = spec.concurrency?.key;
   if (key !== undefined && state.relations.holderOf(key) !== null) return;
   if (spec.array !== null) beginArray(applying, job, spec.array);

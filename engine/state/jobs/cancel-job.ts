@@ -68,7 +68,7 @@ function cancel(applying: Applying, jobId: JobId): Outcome {
   }
 }
 
-function cancelPending(applying: Applying, job: StoredJob): Outcome {
+export function cancelPending(applying: Applying, job: StoredJob): Outcome {
   const { at, index } = applying;
   applying.putJob({
     ...job,

@@ -1,5 +1,7 @@
+import type { Approval } from "../../model/approval.ts";
 import { STORE_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
+import { APPROVAL_FIELD } from "../approvals/approval-field.ts";
 import type { Attempt } from "../cluster-state.ts";
 import { SCHEDULE_LINK, type ScheduleLink } from "../schedules/schedule-link.ts";
 import { LaterFields } from "../store/later-fields.ts";
@@ -86,6 +88,7 @@ type JobFields = {
   readonly links: JobLinks | null;
   readonly scheduled: ScheduleLink | null;
   readonly item?: string | undefined;
+  readonly approval?: Approval | undefined;
 };
 
 export type AttemptFields = {
@@ -97,7 +100,12 @@ export type AttemptFields = {
   readonly imageDigest?: string | undefined;
 };
 
-export const JOB_FIELDS = new LaterFields<JobFields>({ links, scheduled: SCHEDULE_LINK, item });
+export const JOB_FIELDS = new LaterFields<JobFields>({
+  links,
+  scheduled: SCHEDULE_LINK,
+  item,
+  approval: APPROVAL_FIELD,
+});
 
 export const ATTEMPT_FIELDS = new LaterFields<AttemptFields>({
   cpuTimeMillis: later(STORE_LEVEL, null, optional()),

@@ -87,6 +87,17 @@ export function addAlertNotifications(
   }
 }
 
+/** Queues one notification for each receiver of the job, except those that want only successes. */
+export function addApprovalNotifications(applying: Applying, job: Job): void {
+  const { state, at: endedAt } = applying;
+  const { notify, approve: question } = specOf(job.spec);
+  const subject = { kind: "approval", job: { ...endedJob(state, job), question } } as const;
+  for (const [i, { stderr: _, ...target }] of distinctReceivers(notify).entries()) {
+    const content = JSON.stringify({ ...contentOfJob(state, job, target), subject });
+    add(applying, { id: `${job.id}/approval/${i}`, jobId: job.id, endedAt, content });
+  }
+}
+
 /** A receiver of another step gets neither the job's parameters nor its output. */
 const reportsFailureTo = (job: Job, { to, stderr }: Notify): boolean =>
   specOf(job.spec).notify.some(
@@ -94,14 +105,13 @@ const reportsFailureTo = (job: Job, { to, stderr }: Notify): boolean =>
   );
 
 function alertTargets({ jobs }: Schedule): readonly Notify[] {
-  const targets = new Map<string, Notify>();
-  for (const job of jobs) {
-    const spec = decodeSpec(job.spec);
-    for (const target of spec.ok ? spec.value.notify : []) {
-      if (target.when !== "success") targets.set(`${target.to} ${target.secret}`, target);
-    }
-  }
-  return [...targets.values()];
+  const specs = jobs.map(({ spec }) => decodeSpec(spec));
+  return distinctReceivers(specs.flatMap((spec) => (spec.ok ? spec.value.notify : [])));
+}
+
+function distinctReceivers(targets: readonly Notify[]): readonly Notify[] {
+  const wanted = targets.filter(({ when }) => when !== "success");
+  return [...new Map(wanted.map((target) => [`${target.to} ${target.secret}`, target])).values()];
 }
 
 function add(applying: Applying, notification: Notification): void {

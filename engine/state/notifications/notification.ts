@@ -7,7 +7,7 @@ import { recordKind } from "../store/record-kind.ts";
 
 /** A notification that has not been delivered yet. */
 export type Notification = {
-  /** `JOB/N` or `SCHEDULE/INDEX/ALERT/N`, where N is the position in the `notify` list. */
+  /** `JOB/N`, `JOB/approval/N` or `SCHEDULE/INDEX/ALERT/N`, where N counts the receivers. */
   readonly id: string;
   /** Empty for an alert. */
   readonly jobId: JobId;

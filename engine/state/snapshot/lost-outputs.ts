@@ -98,6 +98,7 @@ function isRepeatable(view: ClusterView, job: Job, uploads: ReadonlySet<string>)
     spec.array === null &&
     !spec.once &&
     !spec.interactive &&
+    spec.approve === "" &&
     spec.onLost === "rerun" &&
     // Dependents read the outputs of the newest rerun instead.
     view.rerunsOf(job.id).length === 0 &&

@@ -398,7 +398,7 @@ export class StateStore implements ClusterView {
       queueKey: queueKey(job.spec.priority, ordinal),
     };
     // One more field would make the record of every job larger.
-    const stored = job.item === undefined ? fields : { ...fields, item: job.item };
+    const stored = (job.item ?? job.approval) === undefined ? fields : { ...job, ...fields };
     this.#nextOrdinal = ordinal + 1;
     this.#specs.count(job.spec, 1, job.item);
     this.#prefixes.add(job.id, this.#writeJob(null, stored));

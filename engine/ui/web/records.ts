@@ -19,6 +19,11 @@ export function jobFromRecord(record: JobRow & Partial<JobDetail>): Job {
     ...record,
     spec: record.spec ?? undefined,
     data: record.data && { locations: record.data },
+    approval: record.approval && {
+      ...record.approval,
+      requestedAt: parseMillis(record.approval.requestedAt),
+      decidedAt: parseMillis(record.approval.decidedAt),
+    },
     used: record.used && usageFromRecord(record.used),
     submittedOrder: record.submittedOrder ?? 0,
     nodeId: record.node ?? "",

@@ -1,5 +1,5 @@
 import { assert } from "../../../engine/lib/assert.ts";
-import { FEATURE_LEVEL_FIRST, STORE_LEVEL } from "../../../engine/model/feature-level.ts";
+import { FEATURE_LEVEL_FIRST, STORE_LEVEL, V1_LEVEL } from "../../../engine/model/feature-level.ts";
 import type { Index, NodeId, PeerId, UnixMillis } from "../../../engine/model/ids.ts";
 import type { HostLink } from "../../../engine/platform/host-link.ts";
 import type { Logger } from "../../../engine/platform/logger.ts";
@@ -23,6 +23,7 @@ import { EPOCH_MILLIS, type SimProcess } from "../world/sim-process.ts";
 import { SimRandom } from "../world/sim-random.ts";
 import { VirtualTime } from "../world/virtual-time.ts";
 import { AlertReceiver } from "./alert-receiver.ts";
+import { Approvers } from "./approvers.ts";
 import { Machine } from "./machine.ts";
 import { CLOCK_JUMP_MILLIS_MAX, nodeFaults } from "./node-faults.ts";
 import { NodeOperator } from "./node-operator.ts";
@@ -190,6 +191,9 @@ export class NodeSimulation implements World {
     workload.schedule(jobs);
     workload.backfill();
     workload.growMemory();
+    const approvals = new SimRandom(this.#seed, "approvals");
+    if (featureLevel >= V1_LEVEL && approvals.chance(0.4))
+      new Approvers(this.#cluster, approvals).start();
     workload.contendForUnits();
     workload.shortJobs();
     this.#store?.start(workload);

@@ -133,9 +133,9 @@ function alone(random: SimRandom, spec: JobSpec): Submission {
   return { body: { kind: "submit-jobs", jobs }, jobIds: [jobId] };
 }
 
-const mint = (random: SimRandom): JobId => mintJobId((n) => random.below(n));
+export const mint = (random: SimRandom): JobId => mintJobId((n) => random.below(n));
 
-const elements = (random: SimRandom): Pick<JobSpec, "array"> => ({
+export const elements = (random: SimRandom): Pick<JobSpec, "array"> => ({
   array: { count: 2 + random.below(4), maxParallel: random.below(4), items: [], only: [] },
 });
 
@@ -146,7 +146,7 @@ const outlastingSpec = (random: SimRandom): JobSpec => ({
   once: random.chance(0.2),
 });
 
-function shortSpec(random: SimRandom): JobSpec {
+export function shortSpec(random: SimRandom): JobSpec {
   const script = {
     runMillis: random.pick([5, 50, 400]),
     exitCode: random.chance(0.75) ? 0 : 1,

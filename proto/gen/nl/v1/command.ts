@@ -72,6 +72,7 @@ export interface Command {
     | { $case: "submitFlow"; value: SubmitFlow }
     | { $case: "holdJob"; value: HoldJob }
     | { $case: "releaseJob"; value: ReleaseJob }
+    | { $case: "decideApproval"; value: DecideApproval }
     | { $case: "dropDeadLetters"; value: DropDeadLetters }
     | { $case: "dropNotices"; value: DropNotices }
     | { $case: "recordDelivery"; value: RecordDelivery }
@@ -205,6 +206,12 @@ export interface FlowJob {
 /** Prevents a pending job from starting until it is released. */
 export interface HoldJob {
   jobId: string;
+}
+
+/** Since feature level 7. */
+export interface DecideApproval {
+  jobId: string;
+  isApproved: boolean;
 }
 
 export interface ReleaseJob {
@@ -576,6 +583,9 @@ export const Command: MessageFns<Command> = {
       case "releaseJob":
         ReleaseJob.encode(message.kind.value, writer.uint32(338).fork()).join();
         break;
+      case "decideApproval":
+        DecideApproval.encode(message.kind.value, writer.uint32(1362).fork()).join();
+        break;
       case "dropDeadLetters":
         DropDeadLetters.encode(message.kind.value, writer.uint32(346).fork()).join();
         break;
@@ -935,6 +945,14 @@ export const Command: MessageFns<Command> = {
             }
 
             message.kind = { $case: "releaseJob", value: ReleaseJob.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 170: {
+            if (tag !== 1362) {
+              break;
+            }
+
+            message.kind = { $case: "decideApproval", value: DecideApproval.decode(reader, reader.uint32()) };
             continue;
           }
           case 43: {
@@ -1333,6 +1351,12 @@ export const Command: MessageFns<Command> = {
       case "releaseJob": {
         if (object.kind?.value !== undefined && object.kind?.value !== null) {
           message.kind = { $case: "releaseJob", value: ReleaseJob.fromPartial(object.kind.value) };
+        }
+        break;
+      }
+      case "decideApproval": {
+        if (object.kind?.value !== undefined && object.kind?.value !== null) {
+          message.kind = { $case: "decideApproval", value: DecideApproval.fromPartial(object.kind.value) };
         }
         break;
       }
@@ -2606,6 +2630,73 @@ export const HoldJob: MessageFns<HoldJob> = {
   fromPartial(object: DeepPartial<HoldJob>): HoldJob {
     const message = createBaseHoldJob();
     message.jobId = object.jobId ?? "";
+    return message;
+  },
+};
+
+function createBaseDecideApproval(): DecideApproval {
+  return { jobId: "", isApproved: false };
+}
+
+export const DecideApproval: MessageFns<DecideApproval> = {
+  encode(message: DecideApproval, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.jobId !== "") {
+      writer.uint32(10).string(message.jobId);
+    }
+    if (message.isApproved !== false) {
+      writer.uint32(16).bool(message.isApproved);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): DecideApproval {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseDecideApproval();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.jobId = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.isApproved = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<DecideApproval>): DecideApproval {
+    return DecideApproval.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<DecideApproval>): DecideApproval {
+    const message = createBaseDecideApproval();
+    message.jobId = object.jobId ?? "";
+    message.isApproved = object.isApproved ?? false;
     return message;
   },
 };

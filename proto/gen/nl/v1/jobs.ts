@@ -171,7 +171,19 @@ export interface Job {
     | string
     | undefined;
   /** In an overview and in a watch with `latest_runs`, for a job of a flow or schedule. */
-  origin?: JobOrigin | undefined;
+  origin?:
+    | JobOrigin
+    | undefined;
+  /** For a job with `approve`, once its dependencies are met. */
+  approval?: Approval | undefined;
+}
+
+export interface Approval {
+  requestedAt: number;
+  /** "approved", "rejected"; empty until a user has decided, as are the next fields. */
+  decision: string;
+  decidedBy: string;
+  decidedAt: number;
 }
 
 /** The run of a flow or schedule that a job belongs to. */
@@ -337,6 +349,7 @@ export interface HoldJobResponse {
   state: string;
   reason: string;
   index: number;
+  awaitsApproval?: boolean | undefined;
 }
 
 export interface RerunJobRequest {
@@ -1364,6 +1377,7 @@ function createBaseJob(): Job {
     attemptNotes: undefined,
     newerRun: undefined,
     origin: undefined,
+    approval: undefined,
   };
 }
 
@@ -1467,6 +1481,9 @@ export const Job: MessageFns<Job> = {
     }
     if (message.origin !== undefined) {
       JobOrigin.encode(message.origin, writer.uint32(1682).fork()).join();
+    }
+    if (message.approval !== undefined) {
+      Approval.encode(message.approval, writer.uint32(1842).fork()).join();
     }
     return writer;
   },
@@ -1748,6 +1765,14 @@ export const Job: MessageFns<Job> = {
             message.origin = JobOrigin.decode(reader, reader.uint32());
             continue;
           }
+          case 230: {
+            if (tag !== 1842) {
+              break;
+            }
+
+            message.approval = Approval.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1806,6 +1831,100 @@ export const Job: MessageFns<Job> = {
     message.origin = (object.origin !== undefined && object.origin !== null)
       ? JobOrigin.fromPartial(object.origin)
       : undefined;
+    message.approval = (object.approval !== undefined && object.approval !== null)
+      ? Approval.fromPartial(object.approval)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseApproval(): Approval {
+  return { requestedAt: 0, decision: "", decidedBy: "", decidedAt: 0 };
+}
+
+export const Approval: MessageFns<Approval> = {
+  encode(message: Approval, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.requestedAt !== 0) {
+      writer.uint32(8).uint64(message.requestedAt);
+    }
+    if (message.decision !== "") {
+      writer.uint32(18).string(message.decision);
+    }
+    if (message.decidedBy !== "") {
+      writer.uint32(26).string(message.decidedBy);
+    }
+    if (message.decidedAt !== 0) {
+      writer.uint32(32).uint64(message.decidedAt);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): Approval {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseApproval();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.requestedAt = longToNumber(reader.uint64());
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.decision = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.decidedBy = reader.string();
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.decidedAt = longToNumber(reader.uint64());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<Approval>): Approval {
+    return Approval.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<Approval>): Approval {
+    const message = createBaseApproval();
+    message.requestedAt = object.requestedAt ?? 0;
+    message.decision = object.decision ?? "";
+    message.decidedBy = object.decidedBy ?? "";
+    message.decidedAt = object.decidedAt ?? 0;
     return message;
   },
 };
@@ -3264,7 +3383,7 @@ export const HoldJobRequest: MessageFns<HoldJobRequest> = {
 };
 
 function createBaseHoldJobResponse(): HoldJobResponse {
-  return { jobId: "", state: "", reason: "", index: 0 };
+  return { jobId: "", state: "", reason: "", index: 0, awaitsApproval: undefined };
 }
 
 export const HoldJobResponse: MessageFns<HoldJobResponse> = {
@@ -3280,6 +3399,9 @@ export const HoldJobResponse: MessageFns<HoldJobResponse> = {
     }
     if (message.index !== 0) {
       writer.uint32(32).uint64(message.index);
+    }
+    if (message.awaitsApproval !== undefined) {
+      writer.uint32(40).bool(message.awaitsApproval);
     }
     return writer;
   },
@@ -3329,6 +3451,14 @@ export const HoldJobResponse: MessageFns<HoldJobResponse> = {
             message.index = longToNumber(reader.uint64());
             continue;
           }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.awaitsApproval = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -3350,6 +3480,7 @@ export const HoldJobResponse: MessageFns<HoldJobResponse> = {
     message.state = object.state ?? "";
     message.reason = object.reason ?? "";
     message.index = object.index ?? 0;
+    message.awaitsApproval = object.awaitsApproval ?? undefined;
     return message;
   },
 };
@@ -5064,6 +5195,25 @@ export const JobsService = {
     responseSerialize: (value: HoldJobResponse): Buffer => Buffer.from(HoldJobResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): HoldJobResponse => HoldJobResponse.decode(value),
   },
+  /** Decide on a job that waits for approval. A rejected job is cancelled. Require feature level 7. */
+  approveJob: {
+    path: "/nl.v1.Jobs/ApproveJob" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: HoldJobRequest): Buffer => Buffer.from(HoldJobRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): HoldJobRequest => HoldJobRequest.decode(value),
+    responseSerialize: (value: HoldJobResponse): Buffer => Buffer.from(HoldJobResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): HoldJobResponse => HoldJobResponse.decode(value),
+  },
+  rejectJob: {
+    path: "/nl.v1.Jobs/RejectJob" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: HoldJobRequest): Buffer => Buffer.from(HoldJobRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): HoldJobRequest => HoldJobRequest.decode(value),
+    responseSerialize: (value: HoldJobResponse): Buffer => Buffer.from(HoldJobResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): HoldJobResponse => HoldJobResponse.decode(value),
+  },
   /** Runs a job again under a new id, optionally with changes. Its failure counts start from zero. */
   rerunJob: {
     path: "/nl.v1.Jobs/RerunJob" as const,
@@ -5181,6 +5331,9 @@ export interface JobsServer extends UntypedServiceImplementation {
   /** Prevents a pending job from starting until it is released. */
   holdJob: handleUnaryCall<HoldJobRequest, HoldJobResponse>;
   releaseJob: handleUnaryCall<HoldJobRequest, HoldJobResponse>;
+  /** Decide on a job that waits for approval. A rejected job is cancelled. Require feature level 7. */
+  approveJob: handleUnaryCall<HoldJobRequest, HoldJobResponse>;
+  rejectJob: handleUnaryCall<HoldJobRequest, HoldJobResponse>;
   /** Runs a job again under a new id, optionally with changes. Its failure counts start from zero. */
   rerunJob: handleUnaryCall<RerunJobRequest, SubmitJobResponse>;
   /**
@@ -5372,6 +5525,37 @@ export interface JobsClient extends Client {
     callback: (error: ServiceError | null, response: HoldJobResponse) => void,
   ): ClientUnaryCall;
   releaseJob(
+    request: HoldJobRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: HoldJobResponse) => void,
+  ): ClientUnaryCall;
+  /** Decide on a job that waits for approval. A rejected job is cancelled. Require feature level 7. */
+  approveJob(
+    request: HoldJobRequest,
+    callback: (error: ServiceError | null, response: HoldJobResponse) => void,
+  ): ClientUnaryCall;
+  approveJob(
+    request: HoldJobRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: HoldJobResponse) => void,
+  ): ClientUnaryCall;
+  approveJob(
+    request: HoldJobRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: HoldJobResponse) => void,
+  ): ClientUnaryCall;
+  rejectJob(
+    request: HoldJobRequest,
+    callback: (error: ServiceError | null, response: HoldJobResponse) => void,
+  ): ClientUnaryCall;
+  rejectJob(
+    request: HoldJobRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: HoldJobResponse) => void,
+  ): ClientUnaryCall;
+  rejectJob(
     request: HoldJobRequest,
     metadata: Metadata,
     options: Partial<CallOptions>,

@@ -103,6 +103,8 @@ export interface JobSpec {
   isFinally: boolean;
   /** 0 = none. The flow times out after the shortest value among its jobs. */
   flowTimeoutMillis: number;
+  /** The question that a user must approve before the job starts. Requires feature level 7. */
+  approve: string;
   /**
    * How long the task keeps running without contact with a leader; 0 = the node's lease. Requires
    * feature level 7.
@@ -277,6 +279,7 @@ function createBaseJobSpec(): JobSpec {
     allowFailure: false,
     isFinally: false,
     flowTimeoutMillis: 0,
+    approve: "",
     lostAfterMillis: 0,
     isOnLostExplicit: false,
     resultFormat: "",
@@ -450,6 +453,9 @@ export const JobSpec: MessageFns<JobSpec> = {
     }
     if (message.flowTimeoutMillis !== 0) {
       writer.uint32(496).uint64(message.flowTimeoutMillis);
+    }
+    if (message.approve !== "") {
+      writer.uint32(506).string(message.approve);
     }
     if (message.lostAfterMillis !== 0) {
       writer.uint32(800).uint64(message.lostAfterMillis);
@@ -925,6 +931,14 @@ export const JobSpec: MessageFns<JobSpec> = {
             message.flowTimeoutMillis = longToNumber(reader.uint64());
             continue;
           }
+          case 63: {
+            if (tag !== 506) {
+              break;
+            }
+
+            message.approve = reader.string();
+            continue;
+          }
           case 100: {
             if (tag !== 800) {
               break;
@@ -1051,6 +1065,7 @@ export const JobSpec: MessageFns<JobSpec> = {
     message.allowFailure = object.allowFailure ?? false;
     message.isFinally = object.isFinally ?? false;
     message.flowTimeoutMillis = object.flowTimeoutMillis ?? 0;
+    message.approve = object.approve ?? "";
     message.lostAfterMillis = object.lostAfterMillis ?? 0;
     message.isOnLostExplicit = object.isOnLostExplicit ?? false;
     message.resultFormat = object.resultFormat ?? "";
