@@ -849,6 +849,8 @@ export type Flow = {
   readonly timedOut: boolean;
   /** For a partial rerun, the flow whose other steps it keeps */
   readonly rerunOf: string;
+  /** The last of the partial reruns that continue it */
+  readonly newerRun?: string;
   readonly by: string;
   readonly submittedAt: string;
   /** The time that a scheduled run stands for */

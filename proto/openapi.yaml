@@ -5742,6 +5742,9 @@ components:
         rerunOf:
           type: string
           description: "For a partial rerun, the flow whose other steps it keeps"
+        newerRun:
+          type: string
+          description: The last of the partial reruns that continue it
         by:
           type: string
         submittedAt:
@@ -6657,6 +6660,14 @@ components:
               - name
               - spec
             additionalProperties: {}
+        definition:
+          anyOf:
+            - type: object
+              propertyNames:
+                type: string
+              additionalProperties: {}
+            - type: "null"
+          description: "In the fields of a schedule file, with default parameter values; null in a list"
         history:
           type: array
           items:
@@ -6699,6 +6710,9 @@ components:
                 format: date-time
                 pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
                 description: The last end of its jobs
+              idleMillis:
+                type: number
+                description: The part of that time that passed until a rerun
             required:
               - at
               - outcome
@@ -6732,6 +6746,7 @@ components:
         - waiting
         - parameters
         - jobs
+        - definition
         - history
       additionalProperties: {}
     Backfill:
@@ -6936,6 +6951,14 @@ components:
               - name
               - spec
             additionalProperties: {}
+        definition:
+          anyOf:
+            - type: object
+              propertyNames:
+                type: string
+              additionalProperties: {}
+            - type: "null"
+          description: "In the fields of a schedule file, with default parameter values; null in a list"
         history:
           type: array
           items:
@@ -6978,6 +7001,9 @@ components:
                 format: date-time
                 pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
                 description: The last end of its jobs
+              idleMillis:
+                type: number
+                description: The part of that time that passed until a rerun
             required:
               - at
               - outcome
@@ -7017,6 +7043,7 @@ components:
         - waiting
         - parameters
         - jobs
+        - definition
         - history
         - next
       additionalProperties: {}
@@ -8137,6 +8164,9 @@ components:
                     - node
                     - failed
                   additionalProperties: {}
+              origin:
+                type: string
+                description: "In a period: the name of the job's flow or schedule"
               slowest:
                 type: object
                 properties:

@@ -2,7 +2,7 @@ import type { User } from "../../engine/client/client.ts";
 import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { usingClient } from "../connection/with-client.ts";
-import { type Printing, printRows } from "../print/print.ts";
+import { isForPeople, outputFormat, type Printing, printRows } from "../print/print.ts";
 
 export const userLs = command({
   name: "ls",
@@ -12,6 +12,9 @@ export const userLs = command({
   run: usingClient(async (client, { invocation, world }) => {
     const { users } = orFail(await client.listUsers());
     printRows(users, PRINTING, { invocation, world });
+    if (users.length === 0 && isForPeople(outputFormat(invocation))) {
+      world.err("no user has a stored role; each has the role in their certificate or token\n");
+    }
     return 0;
   }),
 });

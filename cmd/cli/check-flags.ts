@@ -79,7 +79,7 @@ function takeFlag(words: string[], spellings: Spellings, leaf: NlCommand): Given
   if (alone !== undefined && !HAS_PORT.test(words[0] ?? "")) return { name: alone, value: true };
   const [written = "", inline] = word.split(/=(.*)/s);
   const flag = spellings.get(written);
-  if (flag === undefined) throw unknownFlag(written, spellings, leaf);
+  if (flag === undefined) throw unknownFlag(written, spellings, leaf, words.includes("--"));
   const { name, sets } = flag;
   if (sets !== null) {
     if (inline !== undefined) throw new UsageError(`${written} takes no value`);
@@ -122,14 +122,24 @@ function forCitty({ name, value }: Given): string {
 export const missingValue = (written: string, name: string, hint = ""): UsageError =>
   new UsageError(`${isLong(written) ? written : `${written} (--${name})`} needs a value`, hint);
 
-function unknownFlag(written: string, spellings: Spellings, { strict }: NlCommand): UsageError {
+/** One letter from `--data`, which every command has, but never a typing error for it. */
+const DATE_HINT = "to run for a date: nl flow run --date DATE FILE, or nl schedule backfill";
+
+function unknownFlag(
+  written: string,
+  spellings: Spellings,
+  { strict }: NlCommand,
+  hasSeparator: boolean,
+): UsageError {
+  if (written === "--date") return new UsageError(`unknown flag ${written}`, DATE_HINT);
   const known = [...spellings].filter(([word, { sets }]) => isLong(word) && sets !== false);
   // No suggestions for short flags: every letter is one edit away from every other.
   const words = isLong(written) ? known.map(([word]) => word) : [];
   // Two edits turn a name of two letters into an unrelated one, so it can only be incomplete.
   const isTiny = written.length <= "--at".length;
   const guess = nearest(written, isTiny ? words.filter((word) => word.startsWith(written)) : words);
-  const hint = strict.takesCommand ? "flags of your command go after --" : "see --help";
+  const hint =
+    strict.takesCommand && !hasSeparator ? "flags of your command go after --" : "see --help";
   const instead = guess === null ? hint : `did you mean ${guess}?`;
   // A short flag may have its value attached: `-I{}`.
   const foreign = strict.foreign[isLong(written) ? written : written.slice(0, 2)];

@@ -138,6 +138,8 @@ test.each([
   [["logs", "--image=a", "--image=b"], "--image is given twice, with different values", ""],
   [["run", "--imgae", "x", "--", "ls"], "unknown flag --imgae", "did you mean --image?"],
   [["run", "-n", "x"], "unknown flag -n", "flags of your command go after --"],
+  [["run", "--progress", "--", "x"], "unknown flag --progress", "see --help"],
+  [["run", "--date", "x"], "unknown flag --date", expect.stringContaining("schedule backfill")],
   [["run", "--rm", "x"], "unknown flag --rm", "leave it out"],
   [["help", "jbos"], 'unknown help page "jbos"', "nl help jobs"],
   [["help", "lgos"], 'unknown command "lgos"', 'did you mean "logs"?'],

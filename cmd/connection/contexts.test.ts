@@ -56,7 +56,7 @@ test("a command uses its context's cluster unless its flags specify another", as
   const local = { at: "", data: null, cert: "/local/client/client.pem" };
   expect(await target()).toEqual(local);
   await nl(`context add prod --addr 10.0.0.1:7171 ${certificate()}`);
-  await nl(`context add lab --data ${directory}/lab`);
+  expect(await nl(`context add lab --data ${directory}/lab`)).toContain("context use lab");
   expect(await target()).toEqual(local);
   await nl("context use prod");
   const prod = { at: "10.0.0.1:7171", data: null, cert: join(directory, "me.pem") };

@@ -4,6 +4,7 @@ import { flowRecord, stepRecord } from "../../engine/records/flow-record.ts";
 import { changesRecord } from "../../engine/records/history-record.ts";
 import { versioned } from "../../engine/records/versioned.ts";
 import { flowCounts } from "../../engine/ui/view/flow-steps.ts";
+import { runDate, runDuration } from "../../engine/ui/view/runs/run-text.ts";
 import { command } from "../cli/command.ts";
 import { TIMEOUT_ARG, waitLimit } from "../cli/input/wait-timeout.ts";
 import { orFail } from "../cli/nl-failure.ts";
@@ -27,6 +28,7 @@ import {
   descriptionLines,
   flowLine,
   flowLines,
+  laterRunNote,
   parameterLines,
   scheduleLines,
 } from "./flow-lines.ts";
@@ -85,7 +87,7 @@ export const flowLs = command({
   },
   run: usingClient(async (client, { invocation, world }) => {
     const { flows } = orFail(await client.listFlows(invocation.text("name") ?? ""));
-    printRows(flows, PRINTING, { invocation, world });
+    printRows(flows, printing(world.now()), { invocation, world });
     return 0;
   }),
 });
@@ -110,6 +112,8 @@ export const flowShow = command({
       const lines = [flowLine(flow), ...about, ...flowLines(steps, world.now())];
       world.out(`${lines.join("\n")}\n`);
       printChanges(changes, world);
+      if (flow.newerRun) world.err(`nl: flow ${flow.id} has a newer run: ${flow.newerRun}\n`);
+      if (invocation.first() === flow.name) world.err(await laterRunNote(client, flow));
       return 0;
     }
     const data = versioned({
@@ -203,16 +207,18 @@ export const flowRerun = command({
   }),
 });
 
-const PRINTING: Printing<FlowInfo> = {
+const printing = (now: number): Printing<FlowInfo> => ({
   columns: [
     { title: "ID", value: ({ id }) => id },
     { title: "NAME", value: ({ name }) => name, shrinks: true },
     { title: "STATE", value: ({ state }) => state },
-    { title: "JOBS", value: flowCounts },
+    { title: "JOBS", value: flowCounts, shrinks: true },
     {
       title: "SUBMITTED",
       value: (flow) => flowRecord(flow).submittedAt.slice(0, 16).replace("T", " "),
     },
+    { title: "SCHEDULED", value: ({ scheduledAt, timezone }) => runDate(scheduledAt, timezone) },
+    { title: "TOOK", value: (flow) => runDuration(flow, now), alignRight: true },
     { title: "BY", value: ({ principal }) => principal, isWide: true },
     {
       title: "DESCRIPTION",
@@ -223,4 +229,4 @@ const PRINTING: Printing<FlowInfo> = {
   ],
   data: flowRecord,
   name: ({ id }) => id,
-};
+});

@@ -98,6 +98,20 @@ test("each finished job is printed as a record in the requested format", async (
   expect(await wait([ONE, THREE], {})).toEqual({ code: 0, out, stderr: "" });
 });
 
+test("a skipped step is not called cancelled", async () => {
+  const { out } = await wait(
+    [ONE, TWO],
+    {},
+    {
+      async *waitJobs(ids) {
+        yield ok(ids.map((id) => ({ ...end(id, 1), state: "cancelled", reason: "skipped" })));
+      },
+    },
+  );
+
+  expect(out).toStartWith(`${ONE} skipped `);
+});
+
 test("--any waits for the first job to finish, names it and returns its exit code", async () => {
   expect(await wait([ONE, TWO], { any: true })).toMatchObject({
     code: 7,

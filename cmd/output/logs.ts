@@ -72,7 +72,7 @@ export const logs = command({
     const options = readLogOptions(invocation, world);
     const context = { invocation: invocation.without("since"), world };
     const states = options.follow ? LIVE_STATES : ["running", ...FINISHED_STATES];
-    const jobs: Selected[] = [];
+    const groups: (readonly Selected[])[] = [];
     const {
       flow = "",
       name,
@@ -88,8 +88,10 @@ export const logs = command({
           if (!latestRuns) noteNewerRun(job, world);
         });
       });
-      jobs.push(...(await Promise.all(writers)).flat());
+      groups.push(...(await Promise.all(writers)));
     }
+    // Lists start with the newest job, but a flow is read from its first step.
+    const jobs = (flow === "" ? groups : groups.toReversed()).flat();
     if (jobs.length === 0) world.err("no jobs match\n");
     if (options.follow && jobs.some(({ job }) => (job?.array ?? "") !== "")) {
       world.err("nl: array elements that start later are not followed\n");

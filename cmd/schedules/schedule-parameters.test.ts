@@ -143,6 +143,47 @@ test("flow show names the schedule and the time of a run", async () => {
   );
 });
 
+test("after a backfill, lists have each run's local date, and flow show names the latest", async () => {
+  const timing = { every: undefined, cron: "0 0 * * *", timezone: "Asia/Tokyo", paused: true };
+  await sam("apply -", file("filled", { ...FLOW, ...timing }));
+  const latest = await firstJob((await sam("schedule run filled")).out);
+
+  await sam("schedule backfill filled --from 2024-02-29 --to 2024-02-29");
+  const submitted = Promise.withResolvers<void>();
+  const all = { jobs: true, nodes: false, status: false, jobId: "", finishedLimit: 0 };
+  const watching = admin.watch(all, (event) => {
+    const jobs = "jobs" in event ? event.jobs : [];
+    if (jobs.some((job) => job.schedule === "filled" && job.flow !== latest?.flow))
+      submitted.resolve();
+  });
+  await submitted.promise;
+  watching.stop();
+
+  const shown = await sam("flow show filled");
+  expect(shown.out).toContain("scheduled for 2024-02-29T00:00:00+09:00");
+  expect(shown.err).toContain(` is ${latest?.flow}\n`);
+  expect((await sam("flow ls --name filled")).out).toContain(" 2024-02-29 00:00 ");
+  expect((await sam("schedule history filled")).out).toContain(` ${latest?.flow} `);
+});
+
+test("a schedule's definition has the fields of its file", async () => {
+  const fields = {
+    overlap: "queue",
+    catch_up: "none",
+    alert: { running_for: "1h" },
+    timeout: "2h",
+    jobs: { a: { run: "x", env: { TOKEN: "s3cret" } }, b: { run: "y", after: ["a"] } },
+    finally: { c: { run: "z" } },
+  };
+  await sam("apply -", file("defined", fields));
+
+  const { definition } = JSON.parse((await sam("schedule get defined -o json")).out);
+
+  expect(definition).toEqual({ every: "1d", ...fields });
+  const viewer = await login("vera", "viewer");
+  expect((await viewer("schedule get defined -o json")).out).not.toContain("s3cret");
+});
+
 test("a template with jobs runs as a flow, and hides its values from viewers", async () => {
   const template = { ...FLOW, defaults: { env: { TOKEN: "s3cret" } } };
   await olga("template apply --name report -", template);

@@ -68,7 +68,7 @@ const isEmpty = (value: unknown): boolean =>
     ? Object.keys(value).length === 0
     : value === undefined || value === "";
 
-const withoutEmpty = (values: Values): Values =>
+export const withoutEmpty = (values: Values): Values =>
   Object.fromEntries(Object.entries(values).filter(([, value]) => !isEmpty(value)));
 
 /** How job files write the fields of type `custom`. */

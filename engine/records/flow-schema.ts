@@ -13,6 +13,7 @@ export const flow = z
     failedStep: text.describe("The first step that failed without allow_failure, if any"),
     timedOut: z.boolean().describe("The flow was stopped by its timeout"),
     rerunOf: text.describe("For a partial rerun, the flow whose other steps it keeps"),
+    newerRun: text.describe("The last of the partial reruns that continue it").optional(),
     by: text,
     submittedAt: time,
     scheduledAt: time.describe("The time that a scheduled run stands for").exactOptional(),

@@ -72,11 +72,12 @@ export const timelineRecord = (timeline: GetTimelineResponse): TimelineRecord =>
   ...timeline,
   since: isoTime(timeline.since),
   until: isoTime(timeline.until),
-  rows: timeline.rows.map(({ jobId, name, state, spans, slowest }) => ({
+  rows: timeline.rows.map(({ jobId, name, state, spans, slowest, origin }) => ({
     id: jobId,
     name,
     state,
     ...(slowest && { slowest }),
+    ...(origin && { origin }),
     spans: spans.map(({ kind, from, to, nodeId, failed }) => ({
       kind,
       from: isoTime(from),

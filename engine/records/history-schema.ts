@@ -97,6 +97,7 @@ const timelineRow = z.strictObject({
   name: text,
   state,
   spans: z.array(span),
+  origin: text.describe("In a period: the name of the job's flow or schedule").exactOptional(),
   slowest: z
     .strictObject({ jobId: text, index: number, item: text, durationMillis: number })
     .describe("For an array: the element that ran longest")

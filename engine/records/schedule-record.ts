@@ -1,5 +1,6 @@
 import type { Backfill, Schedule, ScheduleFiring } from "../../proto/gen/nl/v1/schedules.ts";
 import { knownTimes, timeOrNull } from "./job-record.ts";
+import { scheduleDefinition } from "./schedule-definition.ts";
 import type { BackfillRecord, FiringRecord, ScheduleRecord } from "./schedule-schema.ts";
 
 /** A schedule. Its jobs' specs are included only when a single schedule is requested. */
@@ -34,6 +35,7 @@ export function scheduleRecord(schedule: Schedule): ScheduleRecord {
     waiting: schedule.waiting.map(timeOrNull),
     parameters: schedule.parameters.map((one) => ({ ...one })),
     jobs: (definition?.jobs ?? []).map(({ name, spec }) => ({ name, spec: spec ?? null })),
+    definition: scheduleDefinition(schedule),
     history: schedule.history.map(firingRecord),
     ...backfillOf(schedule),
   };
@@ -49,6 +51,7 @@ export const firingRecord = (firing: ScheduleFiring): FiringRecord => ({
   jobs: firing.jobs.map(({ id, state }) => ({ id, state })),
   flowState: firing.flowState,
   ...(firing.flowId === undefined ? {} : { flow: firing.flowId }),
+  ...(firing.idleMillis ? { idleMillis: firing.idleMillis } : {}),
   ...knownTimes({ startedAt: firing.startedAt, finishedAt: firing.finishedAt }),
 });
 

@@ -11,6 +11,7 @@ const firing = z.strictObject({
   flow: text.describe("The run's newest flow").exactOptional(),
   startedAt: time.describe("The first start of its jobs, while they are stored").exactOptional(),
   finishedAt: time.describe("The last end of its jobs").exactOptional(),
+  idleMillis: number.describe("The part of that time that passed until a rerun").exactOptional(),
 });
 
 const parameter = z.strictObject({
@@ -63,6 +64,10 @@ const scheduleFields = z.strictObject({
   waiting: z.array(time.nullable()).describe("Runs that are queued behind an unfinished run"),
   parameters: z.array(parameter).describe("The parameters that a run can set"),
   jobs: z.array(z.strictObject({ name: text, spec: spec.nullable() })),
+  definition: z
+    .record(text, z.unknown())
+    .nullable()
+    .describe("In the fields of a schedule file, with default parameter values; null in a list"),
   history: z.array(firing),
   backfill: backfill.exactOptional(),
 });

@@ -82,8 +82,7 @@ describe.skipIf(isMissing("docker"))("the pipeline of the manual", () => {
       const logs = await nl("logs", "--flow", "etl");
 
       expect(logs.match(/loaded us-\d{4}-\d\d-\d\d-[ab]/g)).toHaveLength(2);
-      expect(logs).toContain("merged us");
-      expect(logs).toContain("cleaned completed");
+      expect(logs).toMatch(/loaded us.*merged us.*cleaned completed/s);
       expect(notifications).toEqual([]);
     },
     LIMIT_MILLIS,

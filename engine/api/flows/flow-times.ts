@@ -2,7 +2,6 @@ import type { FlowInfo } from "../../../proto/gen/nl/v1/flows.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import type { Flow } from "../../state/flows/flow.ts";
 import { runTimes } from "../history/job-times.ts";
-import { scheduleTimezone } from "../reruns/latest-row.ts";
 
 type FlowTimes = Pick<FlowInfo, "scheduledAt" | "timezone" | "startedAt" | "finishedAt">;
 
@@ -13,9 +12,6 @@ export function flowTimes(view: ClusterView, flow: Flow): FlowTimes {
   const scheduled = jobs.find((job) => job.scheduled !== null)?.scheduled;
   return {
     ...(jobs.length === flow.jobs.length && runTimes(own)),
-    ...(scheduled && {
-      scheduledAt: scheduled.at,
-      timezone: scheduleTimezone(view, scheduled.schedule),
-    }),
+    ...(scheduled && { scheduledAt: scheduled.at, timezone: scheduled.timezone }),
   };
 }

@@ -43,7 +43,12 @@ import { proposeOne } from "../pipeline/propose.ts";
 import { readView } from "../pipeline/read.ts";
 import { mergedProgress } from "../reruns/latest-row.ts";
 import { stepRuns } from "../reruns/latest-runs.ts";
-import { lastContinuations, latestFlowState, latestSteps } from "../reruns/latest-steps.ts";
+import {
+  lastContinuations,
+  latestFlowState,
+  latestSteps,
+  newerFlow,
+} from "../reruns/latest-steps.ts";
 import { mayUseAll } from "../secrets/secrets.ts";
 import { rejectJobCount } from "./dependency-error.ts";
 import { flowRejection } from "./flow-rejection.ts";
@@ -265,6 +270,7 @@ export function infoOf(view: ClusterView, flow: Flow): FlowInfo {
     schedule,
     state: latestFlowState(view, flow, steps),
     ...flowTimes(view, flow),
+    newerRun: newerFlow(view, flow),
     counts,
     failedStep: failedStep(view, flow, steps)?.name ?? "",
     timedOut: progress?.timedOut ?? false,

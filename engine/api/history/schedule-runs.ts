@@ -53,7 +53,10 @@ function runMessage(
     detail,
     state: outcome === "started" ? flowState || stateOfJobs || "expired" : "",
     flowId,
-    durationMillis: startedAt === undefined ? undefined : Math.max(0, finishedAt - startedAt),
+    durationMillis:
+      startedAt === undefined
+        ? undefined
+        : Math.max(0, finishedAt - startedAt - (firing.idleMillis ?? 0)),
     steps: jobs.map((job) => ({
       name: stepName(view, schedule, job),
       jobId: job.id,

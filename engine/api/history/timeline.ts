@@ -4,13 +4,14 @@ import {
   type TimelineRow,
   type TimeSpan,
 } from "../../../proto/gen/nl/v1/history.ts";
-import { compareNaturally } from "../../model/node/compare-naturally.ts";
 import { patternTest } from "../../lib/text-pattern.ts";
 import type { JobId } from "../../model/ids.ts";
+import { compareNaturally } from "../../model/node/compare-naturally.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import type { Flow, FlowMember } from "../../state/flows/flow.ts";
 import { type Step, stepDependencies } from "../../state/flows/flow-progress.ts";
 import { deletedStepOutcome, infoOf } from "../flows/flows.ts";
+import { jobOrigin } from "../reruns/latest-row.ts";
 import { stepRuns } from "../reruns/latest-runs.ts";
 import { latestSteps } from "../reruns/latest-steps.ts";
 import { ArrayRow, slowestElement } from "./array-row.ts";
@@ -77,6 +78,7 @@ export function* periodTimeline(view: ClusterView, request: Request): Sliced<Get
       state: displayState(job),
       spans: spans.slice(-SPANS_MAX),
       slowest: array?.slowest(),
+      origin: jobOrigin(view, job)?.name,
     };
   });
   const loads = yield* mapInSlices(

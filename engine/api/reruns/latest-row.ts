@@ -3,7 +3,6 @@ import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { flowById } from "../../state/flows/flow.ts";
 import { isElement } from "../../state/flows/job-relations.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
-import { SCHEDULE } from "../../state/schedules/schedule.ts";
 import type { CurrentRuns } from "./current-runs.ts";
 import { originalFlow, ownRuns, type RunFinder } from "./latest-runs.ts";
 
@@ -30,12 +29,8 @@ export function isCurrentFailure(view: ClusterView, job: Job, finder: RunFinder)
   return finder.newer(job) === undefined && ownRuns(view, job).state === "failed";
 }
 
-/** A deleted schedule's times are shown in UTC. */
-export const scheduleTimezone = (view: ClusterView, name: string): string =>
-  view.records(SCHEDULE).get(name)?.timezone ?? "UTC";
-
-function jobOrigin(view: ClusterView, job: Job): JobOrigin | undefined {
-  const schedule = job.scheduled?.schedule ?? "";
+export function jobOrigin(view: ClusterView, job: Job): JobOrigin | undefined {
+  const { schedule = "", timezone = "" } = job.scheduled ?? {};
   const chain = new Set([originalFlow(view, job)]);
   let [flowId, name] = ["", ""];
   for (const id of chain) {
@@ -43,6 +38,5 @@ function jobOrigin(view: ClusterView, job: Job): JobOrigin | undefined {
     [flowId, name] = [id, flow?.name ?? (name || id)];
     if (flow?.progress?.rerunOf) chain.add(flow.progress.rerunOf);
   }
-  if (schedule === "") return flowId === "" ? undefined : { flowId, name, timezone: "" };
-  return { flowId, name: schedule, timezone: scheduleTimezone(view, schedule) };
+  return name + schedule === "" ? undefined : { flowId, name: schedule || name, timezone };
 }

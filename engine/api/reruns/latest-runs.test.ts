@@ -12,6 +12,7 @@ import { specOf } from "../../state/jobs/spec-of.ts";
 import { job, specWith, TestCluster } from "../../state/testing/test-cluster.ts";
 import { infoOf } from "../flows/flows.ts";
 import { planRerun } from "../flows/plan-rerun.ts";
+import { idleMillis } from "../history/job-times.ts";
 import { RunGroup } from "../history/run-group.ts";
 import type { Sliced } from "../history/slices.ts";
 import { flowTimeline, periodTimeline } from "../history/timeline.ts";
@@ -231,6 +232,7 @@ describe("tables and timelines", () => {
 
     const fields = new WatchedRuns(cluster.state, JOBS).fields(cluster.stored(load?.jobId ?? LOAD));
     expect(fields.origin?.flowId).toBe(FLOW);
+    expect(infoOf(cluster.state, cluster.flow()).newerRun).toBe(job(200));
   });
 
   test("a watch of an array starts with the latest run of each element", () => {
@@ -275,6 +277,15 @@ describe("tables and timelines", () => {
 
     expect(load).toMatchObject({ jobId: job(1), state: "completed" });
     expect(load?.spans.at(-1)).toMatchObject({ kind: "running", failed: false });
+  });
+
+  test("the time until a rerun is no part of a run's duration", () => {
+    const cluster = new Pipeline({}, [1]);
+    cluster.wait(60_000);
+    cluster.rerun(LOAD, 1);
+    cluster.exit(job(1), 0, 9_000);
+
+    expect(idleMillis([job(1), LOAD].map(cluster.stored))).toBe(60_000);
   });
 
   test("an array is one row of a timeline, which names its slowest element", () => {

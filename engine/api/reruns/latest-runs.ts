@@ -50,7 +50,7 @@ export class RunFinder {
     if (known !== undefined) return known;
     const chain = ancestry(this.#view, job.id, () => true);
     const runs = descendants(this.#view, chain, (run) => mayAccess(job, run));
-    for (const { id } of runs) this.#known.set(id, runs);
+    if (runs.length > 1) for (const { id } of runs) this.#known.set(id, runs);
     return runs;
   }
 

@@ -30,6 +30,20 @@ export function latestFlowState(
   return outcome === "completed" && isHeldBack ? recorded : outcome;
 }
 
+type Continuations = { readonly appliedIndex: number; readonly last: (flow: Flow) => Flow };
+
+const continuations = new WeakMap<ClusterView, Continuations>();
+
+/** The id of the last partial rerun of a flow. Indexed once per state, because lists need many. */
+export function newerFlow(view: ClusterView, flow: Flow): string | undefined {
+  const { appliedIndex } = view;
+  if (continuations.get(view)?.appliedIndex !== appliedIndex) {
+    continuations.set(view, { appliedIndex, last: lastContinuations(view) });
+  }
+  const id = continuations.get(view)?.last(flow).id;
+  return id === flow.id ? undefined : id;
+}
+
 /** Returns a function from a flow to the last of the partial reruns that continue it, or itself. */
 export function lastContinuations(view: ClusterView): (flow: Flow) => Flow {
   const newestFirst = allFlows(view);

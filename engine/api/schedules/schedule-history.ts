@@ -5,7 +5,7 @@ import { flowById } from "../../state/flows/flow.ts";
 import { runsAt } from "../../state/schedules/runs.ts";
 import type { Firing, Schedule } from "../../state/schedules/schedule.ts";
 import { UNSTARTED_RUN } from "../../state/schedules/unstarted-run.ts";
-import { runTimes } from "../history/job-times.ts";
+import { idleMillis, runTimes } from "../history/job-times.ts";
 import { latestFlowState } from "../reruns/latest-steps.ts";
 
 /** The latest `limit` scheduled times before `before`. */
@@ -64,7 +64,7 @@ export function firingMessage(
     instant,
     jobs,
     flowId: newestFirst.find(({ links }) => links?.flow)?.links?.flow,
-    ...(stored.length === ids.length && runTimes(stored)),
+    ...(stored.length === ids.length && { ...runTimes(stored), idleMillis: idleMillis(stored) }),
   };
   // The states of the jobs do not show it: a flow completes in spite of skipped steps.
   const flow = flowById(view, newestFirst[0]?.links?.flow ?? "");

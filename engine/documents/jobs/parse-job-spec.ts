@@ -221,10 +221,15 @@ function unknownKey(path: readonly string[], key: string): SpecError {
 
 type Input = { readonly value: unknown; readonly text: string | null };
 
+/** Fields in which `false` or `null` may be meant as text. In the others they mean "not set". */
+const FREE_TEXT = /^(?:run|command|entrypoint|name|description|stdin|env|labels|files|array)\b/;
+
 function wrongType(field: string, expected: string, input: Input): SpecError {
   const { value } = input;
   const message = `must be a ${TYPE_NAMES[expected] ?? expected}, not ${typeName(value)}`;
-  return specError(field, message, suggestionFor(expected, input));
+  const isUnset = (value === null || value === false) && !FREE_TEXT.test(field);
+  const hint = expected === "string" && isUnset && input.text !== "" ? "leave it out" : "";
+  return specError(field, message, hint || suggestionFor(expected, input));
 }
 
 /** Suggests what was probably meant; empty if there is no good guess. */

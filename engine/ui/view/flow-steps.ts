@@ -1,7 +1,6 @@
 import type { FlowInfo, FlowStep, Job } from "../../client/client.ts";
 import { cleanLine, clip } from "../../lib/clean-text.ts";
 import { formatDuration } from "../../lib/format-duration.ts";
-import { utcTime } from "../../lib/local-time.ts";
 import { cellWidth, fit, fitRight, type Tone } from "./format.ts";
 import { stateText, stateTone } from "./job-rows.ts";
 
@@ -20,12 +19,6 @@ export type StepRow = {
   readonly notes: readonly string[];
   readonly after: readonly string[];
 };
-
-/** `, scheduled for TIME` to follow a schedule's name: the runs of a backfill differ only in this. */
-export function scheduledFor(steps: readonly FlowStep[]): string {
-  const at = steps.find(({ job }) => job?.scheduledAt !== undefined)?.job?.scheduledAt;
-  return at === undefined ? "" : `, scheduled for ${utcTime(at)}`;
-}
 
 export function stepRows(steps: readonly FlowStep[], now: number): readonly StepRow[] {
   const depths = new Map<string, number>();

@@ -6,7 +6,7 @@ import { jobDisplayName, jobTimeText, shortStateText, stateTone } from "./job-ro
 import { bold, type Line, span } from "./line.ts";
 import type { Polled } from "./model.ts";
 import { headingFacts, type ListRow } from "./runs/run-groups.ts";
-import { originName, originText } from "./runs/run-text.ts";
+import { originName, originPrefix } from "./runs/run-text.ts";
 import { formatCores, jobResources } from "./usage/usage-lines.ts";
 import { waitReason } from "./wait-reasons.ts";
 
@@ -165,7 +165,7 @@ const ORIGIN_SEPARATOR = " › ";
 /** `nightly › extract`. If both are too long, the flow or schedule gets half of the cells. */
 export function nameCell(job: Job, cells: number): Line {
   const name = jobDisplayName(job);
-  const origin = job.array === "" ? originText(job) : "";
+  const origin = originPrefix(job);
   const free = cells - ORIGIN_SEPARATOR.length;
   const kept = Math.min(cellWidth(origin), Math.max(free - cellWidth(name), Math.floor(free / 2)));
   const prefix = kept <= 0 ? "" : fit(origin, kept) + ORIGIN_SEPARATOR;

@@ -84,9 +84,10 @@ const nameIn = (name: string): string => (/^\w[\w./-]*$/.test(name) ? name : JSO
 
 /** Uses a block scalar for multi-line text when YAML would preserve it exactly. */
 function yamlScalar(value: unknown, indent: string): string {
-  const isPlain = typeof value === "string" && /^[!-~][ -~\n]*[!-~]$/.test(value);
+  const isPlain = typeof value === "string" && /^[!-~][ -~\n]*[!-~]\n?$/.test(value);
   if (!isPlain || !value.includes("\n")) return JSON.stringify(value);
-  return `|-\n${value.replace(/^(?=.)/gm, `${indent}  `)}`;
+  const header = value.endsWith("\n") ? "|" : "|-";
+  return `${header}\n${value.trimEnd().replace(/^(?=.)/gm, `${indent}  `)}`;
 }
 
 export function draftCommandLine(draft: JobDraft): string {

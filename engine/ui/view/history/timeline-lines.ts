@@ -1,7 +1,7 @@
 import type { GetTimelineResponse, TimelineRow, TimeSpan } from "../../../client/client.ts";
 import { cleanLine } from "../../../lib/clean-text.ts";
-import { compareNaturally } from "../../../model/node/compare-naturally.ts";
 import { formatDuration } from "../../../lib/format-duration.ts";
+import { compareNaturally } from "../../../model/node/compare-naturally.ts";
 import { cellWidth, counted, fit, fitRight, type Tone } from "../format.ts";
 import { shortItem, stateTone } from "../job-rows.ts";
 import { bold, EMPTY_LINE, type Line, plainLine, type Span, span } from "../line.ts";

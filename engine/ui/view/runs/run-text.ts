@@ -1,10 +1,10 @@
-import type { FlowInfo, Job } from "../../../client/client.ts";
+import type { Job, ScheduleFiring } from "../../../client/client.ts";
 import { cleanLine } from "../../../lib/clean-text.ts";
 import { formatDuration } from "../../../lib/format-duration.ts";
 import { localTime } from "../../../lib/local-time.ts";
-import { stateTone } from "../job-rows.ts";
+import { jobDisplayName, stateTone } from "../job-rows.ts";
 
-type Times = Pick<FlowInfo, "startedAt" | "finishedAt">;
+type Times = Pick<ScheduleFiring, "startedAt" | "finishedAt" | "idleMillis">;
 
 /** Later than this after its scheduled time, a job is a backfill, a catch-up or a rerun. */
 const LATE_MILLIS = 3_600_000;
@@ -19,8 +19,13 @@ export function runDate(at: number | undefined, timezone = ""): string {
 }
 
 /** The time that a run took, or has taken so far; `-` if unknown. */
-export const runDuration = ({ startedAt, finishedAt }: Times, now: number): string =>
-  startedAt === undefined ? "-" : formatDuration(Math.max(0, (finishedAt ?? now) - startedAt));
+export const runDuration = (
+  { startedAt, finishedAt, idleMillis = 0 }: Times,
+  now: number,
+): string =>
+  startedAt === undefined
+    ? "-"
+    : formatDuration(Math.max(0, (finishedAt ?? now) - startedAt - idleMillis));
 
 /** Whether a job does the work of an earlier time, which its age does not show. */
 export const isForPastTime = ({ scheduledAt, submittedAt }: Job): boolean =>
@@ -40,3 +45,7 @@ export function originText(job: Job): string {
 /** A run that did not start, or whose jobs have expired, has a dash. */
 export const runTone = ({ state }: { readonly state: string }): ReturnType<typeof stateTone> =>
   stateTone({ state: state === "" || state === "expired" ? "skipped" : state });
+
+/** What precedes the name of a job in a list without headings; empty if it adds nothing. */
+export const originPrefix = (job: Job): string =>
+  job.array !== "" || originText(job) === jobDisplayName(job) ? "" : originText(job);

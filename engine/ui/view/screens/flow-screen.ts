@@ -6,6 +6,7 @@ import { bold, EMPTY_LINE, inverted, type Line, plainLine, span } from "../line.
 import { runDate, runDuration } from "../runs/run-text.ts";
 import { selectedJob } from "../selection.ts";
 import type { OpenFlow } from "../ui-state.ts";
+import { newerRunLines } from "./job-screen.ts";
 
 /** The flow screen: each job is listed below its dependencies. */
 export function flowScreen(scene: Scene, rows: number): readonly Line[] {
@@ -31,6 +32,7 @@ function facts({ info }: OpenFlow, now: number): readonly Line[] {
   return [
     [bold(` flow ${cleanLine(info.name)}${date}`), span(`  ${info.id}  by ${cleanLine(from)}`)],
     plainLine(` ${info.state}   ${runDuration(info, now)}   ${flowCounts(info)}`),
+    ...newerRunLines(info),
   ];
 }
 

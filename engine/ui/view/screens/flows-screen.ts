@@ -38,6 +38,7 @@ export function flowsScreen(scene: Scene, rows: number): readonly Line[] {
       span(fitRight(runDuration(flow, now), TOOK), "muted"),
       span(`${fitRight(formatAge(now - flow.submittedAt), AGE)}  `, "muted"),
       span(fit(`${cleanLine(by)} `, origin)),
+      span(flow.newerRun === undefined ? "" : "rerun; ", "warn"),
       span(flow.failedStep === "" ? "" : `${cleanLine(flow.failedStep)}: `, "error"),
       span(flowCounts(flow), "muted"),
     ];

@@ -71,8 +71,8 @@ function facts(job: Job, scene: Scene): readonly Line[] {
   ];
 }
 
-export const newerRunLines = ({ newerRun }: Job): readonly Line[] =>
-  newerRun === undefined ? [] : [plainLine(` this job has a newer run: ${newerRun}`, "warn")];
+export const newerRunLines = ({ newerRun }: Pick<Job, "newerRun">): readonly Line[] =>
+  newerRun === undefined ? [] : [plainLine(` it has a newer run: ${newerRun}`, "warn")];
 
 /** The command, shown below the name. An unnamed job shows it as the title instead. */
 function commandLine(job: Job): readonly Line[] {

@@ -23,6 +23,7 @@ export function runsScreen({ ui, size, now }: Scene, rows: number): readonly Lin
   const timezone = definition?.timezone ?? "";
   const top = [
     [bold(` schedule ${ui.scheduleName}`), span(`  ${timingText(schedule)}  ${timezone}`)],
+    ...(definition?.description ? [plainLine(` ${definition.description}`, "muted")] : []),
     ...(backfill === undefined ? [] : [plainLine(` backfill ${backfillText(backfill)}`, "muted")]),
     plainLine("─".repeat(size.columns), "muted"),
   ];

@@ -118,7 +118,8 @@ function FlowLine({ flow, now }: { readonly flow: FlowRecord; readonly now: numb
       </th>
       <td title={flow.timezone}>{date}</td>
       <td className={`tone-${tone}`}>
-        <span aria-hidden="true">{glyph}</span> {state}
+        <span aria-hidden="true">{glyph}</span> {state}{" "}
+        {flow.newerRun && <Link to={{ view: "flow", id: flow.newerRun }}>(rerun)</Link>}
       </td>
       <td>{took}</td>
       <td className="muted">{flowCounts(flow)}</td>

@@ -4,7 +4,7 @@ import type { ScheduleRecord } from "../../../records/schedule-schema.ts";
 import { changeSchedule } from "../actions.ts";
 import { Chart, type Curve } from "../parts/chart.tsx";
 import { RunGrid, RunList } from "../parts/run-grid.tsx";
-import { RunSchedule } from "../parts/run-schedule.tsx";
+import { RunSchedule } from "../forms/run-schedule.tsx";
 import { every, placeholderOf, useRequest } from "../use-request.ts";
 import { ScheduleActions, ScheduleStatus, timingText } from "./schedules-page.tsx";
 

@@ -10,8 +10,8 @@ import {
   shortestSpan,
 } from "../../view/schedule-text.ts";
 import { changeSchedule } from "../actions.ts";
+import { RunSchedule } from "../forms/run-schedule.tsx";
 import { Link } from "../parts/link.tsx";
-import { RunSchedule } from "../parts/run-schedule.tsx";
 import { problemMessage } from "../request.ts";
 import { relativeTime, timeIn } from "../times.ts";
 import { useRequest } from "../use-request.ts";

@@ -1,9 +1,9 @@
 import { useState } from "react";
 import type { Template } from "../../../client/client.ts";
+import { ParameterForm, type Values } from "../forms/parameter-form.tsx";
 import { problemMessage, request } from "../request.ts";
 import { go } from "../route.ts";
 import { useRequest } from "../use-request.ts";
-import { ParameterForm, type Values } from "./parameter-form.tsx";
 
 /** The templates that hold a flow, each with a form to run it. */
 export function FlowTemplates() {

@@ -126,7 +126,7 @@ function Load({ values, highest, kind, children }: LoadProps) {
 type JobLineProps = { readonly row: Row; readonly scale: Scale; readonly isCritical: boolean };
 
 function JobLine({ row, scale, isCritical }: JobLineProps) {
-  const { id, name, state, spans, slowest } = row;
+  const { id, name, state, spans, slowest, origin = name } = row;
   const { glyph, tone } = stateTone({ state });
   const parts = spans.map((span) => ({
     ...span,
@@ -144,6 +144,7 @@ function JobLine({ row, scale, isCritical }: JobLineProps) {
         <span className={`tone-${tone}`} aria-hidden="true">
           {glyph}
         </span>{" "}
+        {origin === name ? null : <span className="muted">{origin} › </span>}
         {id === "" ? name : <Link to={{ view: "job", id }}>{name}</Link>}
         <span className="hidden">
           {state}

@@ -10,7 +10,7 @@ import {
   withHeadings,
   withoutHeadings,
 } from "../../view/runs/run-groups.ts";
-import { originName, originText } from "../../view/runs/run-text.ts";
+import { originName, originPrefix } from "../../view/runs/run-text.ts";
 import { waitReason } from "../../view/wait-reasons.ts";
 import { ROWS, rowsBefore } from "../route.ts";
 import { relativeTime } from "../times.ts";
@@ -212,10 +212,10 @@ function Cell({ column, row: { job, run }, facts, hasWhy }: CellProps) {
   }
   const text = column.text(job, facts);
   if (column.key !== "name") return text;
-  const origin = run === null && job.array === "" ? originText(job) : "";
+  const origin = run === null ? originPrefix(job) : "";
   return (
     <>
-      {origin === "" || origin === text ? null : <span className="muted">{origin} › </span>}
+      {origin === "" ? null : <span className="muted">{origin} › </span>}
       <Link to={{ view: "job", id: job.id }}>{text}</Link>
     </>
   );

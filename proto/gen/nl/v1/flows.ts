@@ -89,7 +89,11 @@ export interface FlowInfo {
     | undefined;
   /** The first start and, once all have finished, the last end of its stored jobs, without kept steps. */
   startedAt?: number | undefined;
-  finishedAt?: number | undefined;
+  finishedAt?:
+    | number
+    | undefined;
+  /** The last of the partial reruns that continue it. */
+  newerRun?: string | undefined;
 }
 
 export interface FlowInfo_CountsEntry {
@@ -599,6 +603,7 @@ function createBaseFlowInfo(): FlowInfo {
     timezone: undefined,
     startedAt: undefined,
     finishedAt: undefined,
+    newerRun: undefined,
   };
 }
 
@@ -648,6 +653,9 @@ export const FlowInfo: MessageFns<FlowInfo> = {
     }
     if (message.finishedAt !== undefined) {
       writer.uint32(264).uint64(message.finishedAt);
+    }
+    if (message.newerRun !== undefined) {
+      writer.uint32(274).string(message.newerRun);
     }
     return writer;
   },
@@ -788,6 +796,14 @@ export const FlowInfo: MessageFns<FlowInfo> = {
             message.finishedAt = longToNumber(reader.uint64());
             continue;
           }
+          case 34: {
+            if (tag !== 274) {
+              break;
+            }
+
+            message.newerRun = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -828,6 +844,7 @@ export const FlowInfo: MessageFns<FlowInfo> = {
     message.timezone = object.timezone ?? undefined;
     message.startedAt = object.startedAt ?? undefined;
     message.finishedAt = object.finishedAt ?? undefined;
+    message.newerRun = object.newerRun ?? undefined;
     return message;
   },
 };

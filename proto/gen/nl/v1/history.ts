@@ -155,7 +155,11 @@ export interface TimelineRow {
   /** Not cut to the period. Time spent waiting for dependencies has no span. */
   spans: TimeSpan[];
   /** For an array: the element that ran longest. */
-  slowest?: SlowestElement | undefined;
+  slowest?:
+    | SlowestElement
+    | undefined;
+  /** In the timeline of a period: the name of the job's flow or schedule. */
+  origin?: string | undefined;
 }
 
 export interface SlowestElement {
@@ -260,7 +264,7 @@ export interface ScheduleRun {
   /** running, completed, failed, cancelled, expired; empty if it did not start. */
   state: string;
   flowId: string;
-  /** From the first start to the last end, or to now. */
+  /** From the first start to the last end, or to now, without the time until a rerun. */
   durationMillis?:
     | number
     | undefined;
@@ -1356,7 +1360,7 @@ export const GetTimelineResponse: MessageFns<GetTimelineResponse> = {
 };
 
 function createBaseTimelineRow(): TimelineRow {
-  return { jobId: "", name: "", state: "", spans: [], slowest: undefined };
+  return { jobId: "", name: "", state: "", spans: [], slowest: undefined, origin: undefined };
 }
 
 export const TimelineRow: MessageFns<TimelineRow> = {
@@ -1375,6 +1379,9 @@ export const TimelineRow: MessageFns<TimelineRow> = {
     }
     if (message.slowest !== undefined) {
       SlowestElement.encode(message.slowest, writer.uint32(42).fork()).join();
+    }
+    if (message.origin !== undefined) {
+      writer.uint32(50).string(message.origin);
     }
     return writer;
   },
@@ -1432,6 +1439,14 @@ export const TimelineRow: MessageFns<TimelineRow> = {
             message.slowest = SlowestElement.decode(reader, reader.uint32());
             continue;
           }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.origin = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1456,6 +1471,7 @@ export const TimelineRow: MessageFns<TimelineRow> = {
     message.slowest = (object.slowest !== undefined && object.slowest !== null)
       ? SlowestElement.fromPartial(object.slowest)
       : undefined;
+    message.origin = object.origin ?? undefined;
     return message;
   },
 };

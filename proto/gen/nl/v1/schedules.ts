@@ -153,7 +153,11 @@ export interface ScheduleFiring {
     | undefined;
   /** The first start and, once all have finished, the last end of its jobs, if all are stored. */
   startedAt?: number | undefined;
-  finishedAt?: number | undefined;
+  finishedAt?:
+    | number
+    | undefined;
+  /** The part of that time in which the run had finished and had not yet been rerun. */
+  idleMillis?: number | undefined;
 }
 
 /** An active alert. */
@@ -1294,6 +1298,7 @@ function createBaseScheduleFiring(): ScheduleFiring {
     flowId: undefined,
     startedAt: undefined,
     finishedAt: undefined,
+    idleMillis: undefined,
   };
 }
 
@@ -1322,6 +1327,9 @@ export const ScheduleFiring: MessageFns<ScheduleFiring> = {
     }
     if (message.finishedAt !== undefined) {
       writer.uint32(576).uint64(message.finishedAt);
+    }
+    if (message.idleMillis !== undefined) {
+      writer.uint32(584).uint64(message.idleMillis);
     }
     return writer;
   },
@@ -1403,6 +1411,14 @@ export const ScheduleFiring: MessageFns<ScheduleFiring> = {
             message.finishedAt = longToNumber(reader.uint64());
             continue;
           }
+          case 73: {
+            if (tag !== 584) {
+              break;
+            }
+
+            message.idleMillis = longToNumber(reader.uint64());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1428,6 +1444,7 @@ export const ScheduleFiring: MessageFns<ScheduleFiring> = {
     message.flowId = object.flowId ?? undefined;
     message.startedAt = object.startedAt ?? undefined;
     message.finishedAt = object.finishedAt ?? undefined;
+    message.idleMillis = object.idleMillis ?? undefined;
     return message;
   },
 };

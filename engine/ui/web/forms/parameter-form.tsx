@@ -16,8 +16,8 @@ export type Values = Readonly<Record<string, string>>;
 type FormProps = {
   readonly title: string;
   readonly parameters: readonly Parameter[];
-  /** The equivalent CLI command, without its `-p` flags. */
-  readonly command: string;
+  /** The equivalent CLI command, without its `-p` flags, or all of it for the changed values. */
+  readonly command: string | ((values: Values) => string);
   /** Gets the changed values and an idempotency key. Resolves to an error, or to "" on success. */
   readonly onRun: (values: Values, key: string) => Promise<string>;
   readonly onClose: () => void;
@@ -37,9 +37,10 @@ export function ParameterForm({ title, parameters, command, onRun, onClose }: Fo
     return value === initial ? [] : [[name, value] as const];
   });
   const flags = changed.map(([name, value]) => ` -p ${quoted(`${name}=${value}`)}`);
+  const values = Object.fromEntries(changed);
   const submit = async (event: SubmitEvent): Promise<void> => {
     event.preventDefault();
-    const problem = await onRun(Object.fromEntries(changed), key);
+    const problem = await onRun(values, key);
     if (problem === "") dialog.current?.close();
     else setError(problem);
   };
@@ -56,7 +57,7 @@ export function ParameterForm({ title, parameters, command, onRun, onClose }: Fo
           />
         ))}
         <p>
-          <code>{command + flags.join("")}</code>
+          <code>{typeof command === "string" ? command + flags.join("") : command(values)}</code>
         </p>
         <p className="tone-error" role="alert">
           {error}
@@ -73,6 +74,17 @@ export function ParameterForm({ title, parameters, command, onRun, onClose }: Fo
     </dialog>
   );
 }
+
+/** A field of a form that is not about a schedule's own parameters. */
+export const formField = (name: string, more: Partial<Parameter>): Parameter => ({
+  name,
+  type: "string",
+  required: false,
+  default: more.choices?.[0] ?? "",
+  choices: [],
+  description: "",
+  ...more,
+});
 
 type FieldProps = {
   readonly parameter: Parameter;
