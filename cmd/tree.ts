@@ -6,7 +6,7 @@ const SCHEDULE_WORDS: Synonyms = {
 };
 const NODE_WORDS: Synonyms = {
   guesses: {
-    add: "nl cluster join",
+    add: "nl cluster add",
     join: "nl cluster join",
     drain: "nl drain",
     undrain: "nl undrain",
@@ -154,6 +154,7 @@ export const tree: NlGroup = group(
             status: async () => (await import("./cluster/cluster-status.ts")).clusterStatus,
             members: async () => (await import("./cluster/cluster-members.ts")).clusterMembers,
             init: async () => (await import("./cluster/cluster-init.ts")).clusterInit,
+            add: async () => (await import("./cluster/add/cluster-add.ts")).clusterAdd,
             join: async () => (await import("./cluster/cluster-join.ts")).clusterJoin,
             leave: async () => (await import("./cluster/cluster-leave.ts")).clusterLeave,
             promote: async () => (await import("./cluster/cluster-promote.ts")).clusterPromote,
@@ -301,6 +302,7 @@ export const tree: NlGroup = group(
         }),
       agent: async () => (await import("./agent/agent.ts")).agent,
       "task-host": async () => (await import("./agent/task-host.ts")).taskHost,
+      "install-node": async () => (await import("./cluster/add/install-node.ts")).installNode,
       completion: async () => (await import("./cli/completion.ts")).completion,
       complete: async () => (await import("./cli/complete.ts")).completeIn(tree),
       version: async () => (await import("./cli/version-command.ts")).version,

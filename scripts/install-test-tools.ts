@@ -8,7 +8,7 @@ import { ENVIRONMENTS, findTool, TOOLS, type Tool } from "../tests/support/requi
 const DEBIAN_BASE = ["curl", "etcd-server", "procps", "python3-venv"];
 
 const tools: readonly Tool[] = Object.values(TOOLS);
-const results = [installDebian(), installPython(), installConda()];
+const results = [installDebian(), unpackDebian(), installPython(), installConda()];
 process.exit(results.includes(false) ? 1 : 0);
 
 function installDebian(): boolean {
@@ -25,6 +25,19 @@ function installDebian(): boolean {
     run("apt-get", "update", "-qq") &&
     run("apt-get", "install", "-y", "-qq", "--no-install-recommends", ...lacking)
   );
+}
+
+function unpackDebian(): boolean {
+  if (tools.every((tool) => tool.from !== "unpacked" || findTool(tool) !== null)) return true;
+  const packages = packagesFrom("unpacked");
+  if (Bun.which("apt-get") === null) {
+    console.log(`not unpacked (needs apt-get): ${packages.join(" ")}`);
+    return true;
+  }
+  console.log(`unpacking ${packages.join(" ")} in ${ENVIRONMENTS.unpacked}`);
+  const script = `mkdir -p "$0" && cd "$0" && apt-get download -qq "$@" &&
+    for file in *.deb; do dpkg-deb --extract "$file" . && rm "$file" || exit; done`;
+  return run("sh", "-c", script, ENVIRONMENTS.unpacked, ...packages);
 }
 
 function installPython(): boolean {

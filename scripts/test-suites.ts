@@ -33,7 +33,11 @@ const LONG_CLUSTER_TESTS = [
   ...["up-and-down", "upgrade"],
 ].map((name) => `tests/cluster/${name}.test.ts`);
 
-const ONLY_LONG = [...LONG_CLUSTER_TESTS, "tests/integrations/real-programs.test.ts"];
+const ONLY_LONG = [
+  ...LONG_CLUSTER_TESTS,
+  "tests/integrations/openssh.test.ts",
+  "tests/integrations/real-programs.test.ts",
+];
 
 /** Each is a suite. All other test files are divided by their `TestKind`. */
 const SUITE_DIRECTORY = /^tests\/(sim|scenarios|contracts|cluster|integrations)\//;

@@ -78,7 +78,7 @@ const stopTimeout = (drainMillis: number): string =>
   `TimeoutStopSec=${Math.ceil(drainMillis / 1_000) + STOP_SECONDS}\n`;
 
 /** Quotes a word for a systemd command line, where a literal % or $ is doubled. */
-function quoted(word: string): string {
+export function quoted(word: string): string {
   const plain = word.replaceAll("%", "%%").replaceAll("$", "$$$$");
   if (/^[\w%$@:,./=+-]+$/.test(plain)) return plain;
   return `"${plain.replaceAll("\\", "\\\\").replaceAll('"', '\\"').replaceAll("\n", "\\n")}"`;

@@ -53,8 +53,8 @@ export async function checkHost(host: string, settings: SavedSettings): Promise<
 }
 
 /** The command that opens the local cluster, with an address that this machine has. */
-export const listenHint = (): string =>
-  `use an address of this machine: nl up --listen ${ownHosts()[0] ?? "ADDRESS"}`;
+export const listenHint = (host = ownHosts()[0] ?? "ADDRESS"): string =>
+  `use an address of this machine: nl up --listen ${host}`;
 
 /**
  * Saves the new host, and stops the agents so that they start again with it. Their task hosts keep
@@ -70,7 +70,8 @@ export async function changeHost(
   await Promise.all(pids.map((pid) => stopAgent(pid, STOP_LIMIT_MILLIS)));
   if (pids.length > 0) steps.line("  ✓ stopped the agents for the new address; jobs keep running");
   if (before !== LOOPBACK_HOST) {
-    steps.warn(`nodes and clients on other machines can no longer connect to ${before}`);
+    const remedy = host === LOOPBACK_HOST ? "" : "; to reconnect a worker, repeat nl cluster add";
+    steps.warn(`other machines can no longer connect to ${before}${remedy}`);
   }
   expireMembers(root);
   return rememberChoices(root, cluster, { host, hasMoved: true });

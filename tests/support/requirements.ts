@@ -5,7 +5,8 @@ import { join } from "node:path";
 /** An outside program that tests run, and where `scripts/install-test-tools.ts` gets it. */
 export type Tool = {
   readonly program: string;
-  readonly from: "debian" | "python" | "conda";
+  /** `unpacked` is a Debian package that is not installed, because that would add a service. */
+  readonly from: "debian" | "unpacked" | "python" | "conda";
   /** Python and conda packages are pinned to a version. */
   readonly packages: readonly string[];
 };
@@ -40,6 +41,9 @@ export const TOOLS = {
   sqlite: debian("sqlite3", "sqlite3"),
   ip: debian("ip", "iproute2"),
   nft: debian("nft", "nftables"),
+  ssh: debian("ssh", "openssh-client"),
+  sshd: { program: "usr/sbin/sshd", from: "unpacked", packages: ["openssh-server", "libwrap0"] },
+  crontab: { program: "usr/bin/crontab", from: "unpacked", packages: ["cron"] },
   numpy: python("numpy-config", "numpy==2.4.6"),
   jupyter: python("jupyter-kernel", "ipykernel==7.4.0"),
   "openapi-python-client": python("openapi-python-client", "openapi-python-client==0.29.1"),
@@ -55,7 +59,11 @@ export const TOOLS = {
 const cache = join(process.env["XDG_CACHE_HOME"] || join(homedir(), ".cache"), "nl", "test-tools");
 
 /** Outside the repository, so that all checkouts share them and no tool scans them. */
-export const ENVIRONMENTS = { python: join(cache, "python"), conda: join(cache, "conda") } as const;
+export const ENVIRONMENTS = {
+  python: join(cache, "python"),
+  conda: join(cache, "conda"),
+  unpacked: join(cache, "unpacked"),
+} as const;
 
 const missing = new Set((process.env["NL_TEST_MISSING"] ?? "").split(",").filter(Boolean));
 
@@ -72,7 +80,7 @@ export const toolPath = (name: keyof typeof TOOLS): string =>
 
 export function findTool({ program, from }: Tool): string | null {
   if (from === "debian") return Bun.which(program, { PATH: `${process.env["PATH"]}:/usr/sbin` });
-  const pinned = join(ENVIRONMENTS[from], "bin", program);
+  const pinned = join(ENVIRONMENTS[from], from === "unpacked" ? "" : "bin", program);
   if (existsSync(pinned)) return pinned;
   // Python tools need their plugins and libraries, which only the pinned environment is sure to have.
   return from === "conda" ? Bun.which(program) : null;

@@ -1,0 +1,48 @@
+import { expect, test } from "bun:test";
+import { readNodeBinary, requireSystem } from "./node-binary.ts";
+import { checkDestination } from "./ssh-session.ts";
+import { Turns } from "./turns.ts";
+
+test.each(["box", "me@box.example.com", "me@corp.com@box", "fd00::1", "ssh://me@[fd00::1]:2222"])(
+  "accepts the host %s",
+  (host) => {
+    expect(() => checkDestination(host)).not.toThrow();
+  },
+);
+
+test.each([
+  "",
+  "-v",
+  "-oProxyCommand=id",
+  "me@-v",
+  "ssh://-v",
+  "a b",
+  "a;id",
+  "$(id)",
+  "`id`@a",
+  "a\nb",
+])("rejects the host %j", (host) => {
+  expect(() => checkDestination(host)).toThrow("is not a host");
+});
+
+test("a binary must be a Linux program for the architecture of the host", async () => {
+  await expect(readNodeBinary(import.meta.path)).rejects.toThrow("is not a Linux binary");
+  expect(() => requireSystem({ system: "Linux x86_64" }, "Linux aarch64")).toThrow(
+    "the host is Linux aarch64, but the binary is for Linux x86_64",
+  );
+});
+
+test("a turn starts when an earlier one has ended, even with an error", async () => {
+  const turns = new Turns(1);
+  const first = Promise.withResolvers<void>();
+  const events: string[] = [];
+  const failing = turns.take(() => first.promise).catch(() => {});
+  const waiting = turns.take(async () => void events.push("second"));
+
+  await Promise.resolve();
+  events.push("first");
+  first.reject(new Error("failed"));
+  await Promise.all([failing, waiting]);
+
+  expect(events).toEqual(["first", "second"]);
+});

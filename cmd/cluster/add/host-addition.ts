@@ -1,0 +1,298 @@
+import type { Client, Member } from "../../../engine/client/client.ts";
+import type { NlError } from "../../../engine/model/error-code.ts";
+import type { JobId, NodeId } from "../../../engine/model/ids.ts";
+import { isLoopback } from "../../../engine/model/node/is-loopback.ts";
+import { createWaitLimit } from "../../cli/input/wait-timeout.ts";
+import { NlFailure, nlFailure, orFail } from "../../cli/nl-failure.ts";
+import type { World } from "../../cli/world.ts";
+import { listenHint } from "../../dev-cluster/listen-host.ts";
+import { awaitMembers } from "../await-members.ts";
+import { joinAddresses, LOOPBACK_ONLY } from "../join-addresses.ts";
+import type { HostProgress } from "./host-progress.ts";
+import type { NodeFlags, Replies } from "./messages.ts";
+import { type NodeBinary, requireSystem } from "./node-binary.ts";
+import { REMOTE_SCRIPT } from "./remote-script.ts";
+import { awaitTestJob, submitTestJob } from "./run-test-job.ts";
+import { SshSession } from "./ssh-session.ts";
+import type { Turns } from "./turns.ts";
+
+/** What all hosts of one command share. */
+export type AddPlan = {
+  readonly client: Client;
+  readonly world: World;
+  readonly binary: NodeBinary;
+  readonly flags: NodeFlags;
+  readonly isServer: boolean;
+  /** The limit of each wait for the cluster. */
+  readonly timeoutMillis: number;
+  readonly progress: HostProgress;
+  /** ssh may prompt for a password or about a host key. */
+  readonly logins: Turns;
+  /** Servers restart one by one, to keep the quorum. */
+  readonly serverRestarts: Turns;
+  /** The nodes that hosts have reported as theirs. */
+  readonly claimed: Set<string>;
+};
+
+export type AddResult = {
+  readonly host: string;
+  readonly node: string | null;
+  readonly result: "added" | "upgraded" | "unchanged" | "failed";
+  readonly error?: NlError & { readonly step: string };
+};
+
+const TOKEN_MILLIS = 10 * 60_000;
+const CHUNK_BYTES = 2 ** 20;
+const REMOVAL_MILLIS = 60_000;
+
+/** Adds or upgrades the node of one host. */
+export class HostAddition {
+  readonly #host: string;
+  readonly #plan: AddPlan;
+  #step = "connect";
+  #session: SshSession | null = null;
+  #nodeId: string | null = null;
+  #jobId: JobId | null = null;
+  /** Set while a failure must be undone: from the creation of the token until the job has run. */
+  #joining: { tokenId: string; earlier: readonly string[]; rpcAddress: string } | null = null;
+
+  constructor(host: string, plan: AddPlan) {
+    this.#host = host;
+    this.#plan = plan;
+  }
+
+  async run(): Promise<AddResult> {
+    const host = this.#host;
+    const { world, client, progress } = this.#plan;
+    const disconnect = (): void => void this.#session?.close();
+    world.interrupted.addEventListener("abort", disconnect);
+    try {
+      const result = await this.#add();
+      return { host, node: this.#nodeId, result };
+    } catch (cause) {
+      const step = this.#step;
+      await this.#undo();
+      if (!(cause instanceof NlFailure)) throw cause;
+      const reason = world.interrupted.aborted ? "interrupted" : cause.error.message;
+      const error = { ...cause.error, step, message: `${host}: cannot ${step}: ${reason}` };
+      return { host, node: this.#nodeId, result: "failed", error };
+    } finally {
+      world.interrupted.removeEventListener("abort", disconnect);
+      if (this.#jobId !== null) await client.cancelJob(this.#jobId);
+      await this.#session?.close();
+      progress.end(host);
+    }
+  }
+
+  async #add(): Promise<AddResult["result"]> {
+    const { client, flags, isServer, logins, serverRestarts } = this.#plan;
+    const { session, host } = await logins.take(() => this.#connect());
+    this.#begin("check the host");
+    requireSystem(this.#plan.binary, host.system);
+    requireRoute(orFail(await client.listMembers()).members, host.connection);
+    await this.#copy(session, host.sha256);
+    this.#begin("check the host");
+    await session.send("inspect", { flags });
+    const member = await this.#existingMember(await session.receive("inspected"));
+    const nodeId = member?.nodeId ?? (await this.#join(session));
+    this.#nodeId = nodeId;
+    const isChanged = await (member?.seat === "voter"
+      ? serverRestarts.take(() => this.#restartVoter(session, nodeId))
+      : this.#start(session, nodeId));
+    this.#joining = null;
+    if (isServer) await this.#promote(nodeId);
+    if (member === null) return "added";
+    return isChanged ? "upgraded" : "unchanged";
+  }
+
+  async #connect(): Promise<{ readonly session: SshSession; readonly host: Replies["host"] }> {
+    this.#begin("connect");
+    const session = new SshSession(this.#host, this.#plan.world);
+    this.#session = session;
+    const host = await this.#plan.progress.whilePaused(async () => {
+      await session.write(REMOTE_SCRIPT);
+      return session.receive("host");
+    });
+    this.#done(`connected, ${host.system}`);
+    return { session, host };
+  }
+
+  async #copy(session: SshSession, installedSha256: string): Promise<void> {
+    const { binary, progress } = this.#plan;
+    const bytes = binary.sha256 === installedSha256 ? new Uint8Array() : binary.bytes;
+    this.#begin("copy the binary");
+    let isOpen = await session.write(`${bytes.length}\n`);
+    for (let at = 0; isOpen && at < bytes.length; at += CHUNK_BYTES) {
+      progress.show(this.#host, `copy ${Math.floor((100 * at) / bytes.length)} %`);
+      isOpen = await session.write(bytes.subarray(at, at + CHUNK_BYTES));
+    }
+    await session.receive("copied");
+    if (bytes.length > 0) this.#done(`copied ${Math.ceil(bytes.length / CHUNK_BYTES)} MiB`);
+    this.#begin("run the binary");
+    await session.receive("ready");
+  }
+
+  /** Null if the host has no node, or one that the cluster has removed. */
+  async #existingMember({ node, directory }: Replies["inspected"]): Promise<Member | null> {
+    if (node === null) return null;
+    const { client, isServer } = this.#plan;
+    const { nodeId, clusterId } = node;
+    const reject = (problem: string, hint: string): NlFailure =>
+      nlFailure("wrong_state", `${directory} contains node ${nodeId}, ${problem}`, hint);
+    if (clusterId !== orFail(await client.getStatus()).clusterId) {
+      throw reject(`of another cluster (${clusterId})`, "use another directory: --dir DIR");
+    }
+    const member = orFail(await client.listMembers()).members.find((one) => one.nodeId === nodeId);
+    if (member === undefined) return null;
+    const replace = `to replace it, first run: nl cluster leave ${nodeId}`;
+    if (member.seat === "leaving") throw reject("which is leaving", "try again when it has left");
+    if (!node.isManaged) throw reject("which nl cluster add did not install", replace);
+    if (isServer && member.peerId === 0) throw reject("which is a worker", replace);
+    return member;
+  }
+
+  async #join(session: SshSession): Promise<string> {
+    const { client, isServer, claimed } = this.#plan;
+    this.#begin("join the cluster");
+    const earlier = orFail(await client.listMembers()).members.map(({ nodeId }) => nodeId);
+    const role = isServer ? "server" : "worker";
+    const { token, tokenId, addresses } = orFail(
+      await client.createJoinToken({ role, uses: 1, lifetimeMillis: TOKEN_MILLIS }),
+    );
+    const joining = { tokenId, earlier, rpcAddress: "" };
+    this.#joining = joining;
+    await session.send("join", { token, addresses: joinAddresses(addresses), isServer });
+    joining.rpcAddress = (await session.receive("joining")).rpcAddress;
+    const { nodeId } = await session.receive("joined");
+    // A failure removes this node, so a host must not be able to name another.
+    if (earlier.includes(nodeId) || claimed.has(nodeId)) {
+      throw nlFailure("wrong_state", `node ${nodeId} already exists`, "see: nl cluster members");
+    }
+    claimed.add(nodeId);
+    this.#done(`joined as ${role} ${nodeId}, at ${joining.rpcAddress}`);
+    return nodeId;
+  }
+
+  /** Returns whether the binary or the settings have changed. */
+  async #start(session: SshSession, nodeId: string): Promise<boolean> {
+    const { client, progress } = this.#plan;
+    this.#begin("start the node");
+    // A new node gets its job before waiting ones can fill it. An old agent must not run it.
+    if (this.#joining !== null) this.#jobId = await submitTestJob(client, nodeId);
+    const servers = orFail(await client.listMembers())
+      .members.filter(({ peerId }) => peerId !== 0)
+      .map((member) => ({ nodeId: member.nodeId as NodeId, address: member.rpcAddress }));
+    await session.send("start", { servers });
+    const { how, warning, isChanged } = await session.receive("started");
+    this.#done(`running as a ${how}`);
+    if (warning !== "") progress.warn(this.#host, warning);
+    this.#begin("run a job");
+    this.#jobId ??= await submitTestJob(client, nodeId);
+    const outcome = await awaitTestJob(client, {
+      jobId: this.#jobId,
+      nodeId,
+      signal: this.#limit(),
+    });
+    this.#done(`${nodeId} ${outcome}`);
+    return isChanged;
+  }
+
+  /** A drained server runs no job, so that alone does not show that it is back. */
+  async #restartVoter(session: SshSession, nodeId: string): Promise<boolean> {
+    const isChanged = await this.#start(session, nodeId);
+    this.#begin("reach the server");
+    await this.#awaitMember(nodeId, this.#limit(), (member) => member?.active === true);
+    return isChanged;
+  }
+
+  async #promote(nodeId: string): Promise<void> {
+    this.#begin("promote the node to a voter");
+    orFail(await this.#plan.client.promoteMember(nodeId));
+    await this.#awaitMember(
+      nodeId,
+      this.#limit(),
+      (member) => member?.role === "voter" || member?.role === "leader",
+    );
+    this.#done(`${nodeId} is a voter`);
+  }
+
+  /** Removes what a failed join has left in the cluster, and on the host if it is still connected. */
+  async #undo(): Promise<void> {
+    if (this.#joining === null) return;
+    const { client, progress } = this.#plan;
+    progress.show(this.#host, "undo the join");
+    try {
+      // Revoke first, so that no join can follow the search for its node.
+      await client.revokeJoinToken(this.#joining.tokenId);
+      const { members } = orFail(await client.listMembers());
+      const nodeId = members.find((member) => this.#isOwn(member))?.nodeId;
+      if (nodeId === undefined) return;
+      orFail(await client.removeMember({ nodeId, deadlineMillis: 1 }));
+      await this.#awaitMember(
+        nodeId,
+        AbortSignal.timeout(REMOVAL_MILLIS),
+        (member) => member === undefined,
+      );
+      this.#nodeId = null;
+      progress.warn(this.#host, `removed ${nodeId} from the cluster again`);
+      await this.#session?.send("undo", {});
+    } catch (cause) {
+      if (!(cause instanceof NlFailure)) throw cause;
+      progress.warn(
+        this.#host,
+        `its node may still be listed (${cause.message}): nl cluster members`,
+      );
+    }
+  }
+
+  /** A node whose name was never reported has not started, so it has no store id yet. */
+  #isOwn({ nodeId, storeId, rpcAddress }: Member): boolean {
+    if (this.#nodeId !== null) return nodeId === this.#nodeId;
+    const isUnclaimed = !this.#joining?.earlier.includes(nodeId) && !this.#plan.claimed.has(nodeId);
+    return isUnclaimed && storeId === "" && rpcAddress === this.#joining?.rpcAddress;
+  }
+
+  async #awaitMember(
+    nodeId: string,
+    signal: AbortSignal,
+    isDone: (member: Member | undefined) => boolean,
+  ): Promise<void> {
+    const { client } = this.#plan;
+    // This command shows its own progress, and undoes a join after an interrupt too.
+    const world = {
+      ...this.#plan.world,
+      errIsTerminal: false,
+      interrupted: new AbortController().signal,
+    };
+    await awaitMembers({ client, world, limit: createWaitLimit(signal) }, ({ members, joint }) =>
+      !joint && isDone(members.find((one) => one.nodeId === nodeId))
+        ? null
+        : `waiting for ${nodeId}`,
+    );
+  }
+
+  #limit(): AbortSignal {
+    const { world, timeoutMillis } = this.#plan;
+    return AbortSignal.any([world.interrupted, AbortSignal.timeout(timeoutMillis)]);
+  }
+
+  #begin(step: string): void {
+    this.#step = step;
+    if (this.#plan.world.interrupted.aborted) throw nlFailure("refused", "interrupted");
+    this.#plan.progress.show(this.#host, step);
+  }
+
+  #done(text: string): void {
+    this.#plan.progress.done(this.#host, text);
+  }
+}
+
+/** `connection` is SSH_CONNECTION: the address and port of the client, then of the host. */
+function requireRoute(members: readonly Member[], connection: string): void {
+  const [client = "", , host = ""] = connection.split(" ");
+  const isOpen = members.some(
+    ({ peerId, httpAddress }) => peerId !== 0 && !isLoopback(httpAddress),
+  );
+  if (isOpen || client === host || isLoopback(host)) return;
+  throw nlFailure("wrong_state", LOOPBACK_ONLY, listenHint(client));
+}

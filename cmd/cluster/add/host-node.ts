@@ -1,0 +1,180 @@
+import { existsSync, linkSync, readdirSync, renameSync, rmSync, statfsSync } from "node:fs";
+import { hostname } from "node:os";
+import { join, resolve } from "node:path";
+import { tryParseJson } from "../../../engine/lib/try-parse-json.ts";
+import { isWorkerOnly, KnownServers } from "../../../engine/node/known-servers.ts";
+import { directoryOwner } from "../../../engine/node/open-node.ts";
+import { replaceFile } from "../../../engine/storage/small-files/replace-file.ts";
+import { tryReadFile } from "../../../engine/storage/small-files/try-read-file.ts";
+import { joinedDirectory, ownAddresses } from "../../agent/join-defaults.ts";
+import { joinOrMove } from "../../agent/join-or-move.ts";
+import { listenAddresses } from "../../agent/settings/listen-addresses.ts";
+import { nodeSettings } from "../../agent/settings/node-settings.ts";
+import { Invocation } from "../../cli/invocation.ts";
+import { nlFailure, orFail } from "../../cli/nl-failure.ts";
+import type { World } from "../../cli/world.ts";
+import { nearestExisting, withoutLinks } from "../../data-root/data-root.ts";
+import type { FoundNode, NodeFlags, Replies, Requests } from "./messages.ts";
+import { NodeService } from "./node-service.ts";
+
+/** `added.json` in the directory of a node that `nl cluster add` installed. */
+type Installation = Pick<Replies["started"], "how" | "warning"> & {
+  /** Hosts may share their home directories, but never a node. */
+  readonly machine: string;
+  readonly flags: NodeFlags;
+};
+
+const MIB = 2 ** 20;
+
+/** The node that `nl cluster add` creates or upgrades on this machine. */
+export class HostNode {
+  readonly directory: string;
+  readonly #program: string;
+  readonly #service: NodeService;
+  readonly #world: World;
+  readonly #identity: NodeFlags;
+  readonly #given: NodeFlags;
+  readonly #hadProgram: boolean;
+
+  /** `program` is where the running binary is to be installed. */
+  constructor(program: string, flags: NodeFlags, world: World) {
+    const { dir = joinedDirectory(world.env), name = "", listen = "", ...given } = flags;
+    this.directory = withoutLinks(resolve(String(dir)));
+    this.#program = program;
+    this.#service = new NodeService(program, this.directory);
+    this.#world = world;
+    this.#identity = withoutEmpty({ name, listen });
+    this.#given = given;
+    this.#hadProgram = existsSync(program);
+  }
+
+  /** Changes nothing. Throws if no node can be installed here. */
+  async inspect(): Promise<FoundNode | null> {
+    this.#service.requireOwnUnit();
+    const installed = this.#installation();
+    if (installed !== null && installed.machine !== machineName()) {
+      throw nlFailure(
+        "wrong_state",
+        `${this.directory} belongs to a node on another machine`,
+        "use a directory that the hosts do not share: --dir DIR",
+      );
+    }
+    await nodeSettings(invocationWith(this.#flags()), this.#world);
+    if (!existsSync(this.directory) || readdirSync(this.directory).length === 0) return null;
+    const { clusterId, nodeId } = orFail(directoryOwner(this.directory));
+    return { clusterId, nodeId, isManaged: installed !== null };
+  }
+
+  /** A server joins as a learner, so that a failure cannot cost the cluster its quorum. */
+  async join(
+    { token, addresses, isServer }: Requests["join"],
+    onAddress: (rpcAddress: string) => void,
+  ): Promise<string> {
+    const flags = {
+      ...this.#flags(),
+      roles: this.#given["roles"] ?? (isServer ? "server,worker" : "worker"),
+    };
+    await this.#requireFreeSpace(flags);
+    const own = listenAddresses(invocationWith(this.#identity)) ?? (await ownAddresses(addresses));
+    await this.#moveAside();
+    onAddress(own.rpcAddress);
+    const joining = {
+      join: token,
+      addr: addresses.join(),
+      listen: own.rpcAddress,
+      learner: isServer,
+    };
+    const invocation = invocationWith({ ...flags, ...this.#identity, ...joining });
+    await joinOrMove(this.directory, invocation, { ...this.#world, err: () => {} });
+    this.#save({ machine: machineName(), flags, how: "", warning: "" });
+    return orFail(directoryOwner(this.directory)).nodeId;
+  }
+
+  /** Starts the node with this binary. If an upgraded node does not start, the old one returns. */
+  async start({ servers }: Requests["start"]): Promise<Replies["started"]> {
+    const before = this.#installation();
+    const flags = this.#flags();
+    const isChanged =
+      this.#learnServers(servers) ||
+      !this.#service.runs(process.execPath) ||
+      !Bun.deepEquals(flags, before?.flags);
+    // After a warning, the host may have been given a service manager.
+    if (!isChanged && before?.warning === "") return { how: before.how, warning: "", isChanged };
+    const previous = `${this.#program}.previous`;
+    rmSync(previous, { force: true });
+    if (this.#hadProgram) linkSync(this.#program, previous);
+    renameSync(process.execPath, this.#program);
+    try {
+      const started = await this.#service.start(flags);
+      this.#save({ machine: machineName(), flags, ...started });
+      return { ...started, isChanged };
+    } catch (error) {
+      if (this.#hadProgram) renameSync(previous, this.#program);
+      if (before !== null && before.how !== "") await this.#service.start(before.flags);
+      throw error;
+    } finally {
+      rmSync(previous, { force: true });
+    }
+  }
+
+  /** Deletes the node that `join` created. */
+  async remove(): Promise<void> {
+    await this.#service.remove();
+    rmSync(this.directory, { recursive: true, force: true });
+    if (!this.#hadProgram) rmSync(this.#program, { force: true });
+  }
+
+  /** Returns whether the node had lost all servers. Otherwise it learns the others by itself. */
+  #learnServers(servers: Requests["start"]["servers"]): boolean {
+    if (!isWorkerOnly(this.directory)) return false;
+    const known = new KnownServers(this.directory);
+    const addresses = servers.map(({ address }) => address);
+    if (known.list.some(({ address }) => addresses.includes(address))) return false;
+    known.learn(servers);
+    return true;
+  }
+
+  /** A flag replaces its saved value, and an empty value removes that. */
+  #flags(): NodeFlags {
+    return withoutEmpty({ ...this.#installation()?.flags, ...this.#given });
+  }
+
+  /** A node below its limit would join, but never run a job. */
+  async #requireFreeSpace(flags: NodeFlags): Promise<void> {
+    const { minFreeBytes } = (await nodeSettings(invocationWith(flags), this.#world)).config;
+    const { bavail, bsize } = statfsSync(nearestExisting(this.directory));
+    if (bavail * bsize > minFreeBytes) return;
+    const [free, needed] = [bavail * bsize, minFreeBytes].map((bytes) => Math.floor(bytes / MIB));
+    throw nlFailure(
+      "refused",
+      `the disk of ${this.directory} has ${free} MiB free, but a node needs ${needed} MiB`,
+      "free disk space, or use another disk: --dir DIR",
+    );
+  }
+
+  /** The directory of a removed node is kept, because it may have the only copy of job data. */
+  async #moveAside(): Promise<void> {
+    const former = directoryOwner(this.directory);
+    if (!former.ok) return;
+    await this.#service.remove();
+    renameSync(this.directory, `${this.directory}.${former.value.nodeId}`);
+  }
+
+  #installation(): Installation | null {
+    const text = tryReadFile(join(this.directory, "added.json"));
+    const read: Partial<Installation> = Object(tryParseJson(text ?? ""));
+    return read.flags === undefined ? null : (read as Installation);
+  }
+
+  #save(installation: Installation): void {
+    replaceFile(join(this.directory, "added.json"), `${JSON.stringify(installation, null, 2)}\n`);
+  }
+}
+
+const machineName = (): string => tryReadFile("/etc/machine-id")?.trim() || hostname();
+
+const withoutEmpty = (flags: NodeFlags): NodeFlags =>
+  Object.fromEntries(Object.entries(flags).filter(([, value]) => String(value) !== ""));
+
+const invocationWith = (flags: NodeFlags): Invocation =>
+  new Invocation({ flags: new Map(Object.entries(flags)), positionals: [], command: [] });

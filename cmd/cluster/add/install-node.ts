@@ -1,0 +1,66 @@
+import { writeSync } from "node:fs";
+import { tryParseJson } from "../../../engine/lib/try-parse-json.ts";
+import { command } from "../../cli/command.ts";
+import { createWaitLimit } from "../../cli/input/wait-timeout.ts";
+import { EXIT_FAILED } from "../../cli/report-error.ts";
+import { withRootLock } from "../../data-root/root-lock.ts";
+import { HostNode } from "./host-node.ts";
+import { MESSAGE_PREFIX, type Replies, type Requests } from "./messages.ts";
+
+/** A connection can vanish without being closed, and must not hold the node's lock for ever. */
+const SILENCE_MILLIS = 300_000;
+
+type Request = { [K in keyof Requests]: Requests[K] & { readonly kind: K } }[keyof Requests];
+type NextRequest = () => Promise<Request | null>;
+
+export const installNode = command({
+  name: "install-node",
+  ignoresContext: true,
+  summary: "Install a node on this machine (started by nl cluster add)",
+  operation: "local",
+  examples: [],
+  positionals: { name: "PROGRAM", min: 1, max: 1 },
+  hidden: true,
+  async run(invocation, world) {
+    const lines = world.inputLines()[Symbol.asyncIterator]();
+    const next: NextRequest = async () => {
+      const line = await createWaitLimit(AbortSignal.timeout(SILENCE_MILLIS)).within(lines.next());
+      return line?.done === false ? Object(tryParseJson(line.value)) : null;
+    };
+    reply("ready", {});
+    const first = await next();
+    if (first?.kind !== "inspect") return EXIT_FAILED;
+    const node = new HostNode(invocation.first(), first.flags, world);
+    if (!(await withRootLock(node.directory, world, () => install(node, next)))) return 0;
+    // The node may be a member by now, so silence is no reason to delete it.
+    if ((await next())?.kind === "undo") await node.remove();
+    return 0;
+  },
+});
+
+/** Returns whether a new node is running. One that was not reported as started is deleted. */
+async function install(node: HostNode, next: NextRequest): Promise<boolean> {
+  reply("inspected", { node: await node.inspect(), directory: node.directory });
+  const request = await next();
+  if (request?.kind === "start") reply("started", await node.start(request));
+  if (request?.kind !== "join") return false;
+  const nodeId = await node.join(request, (rpcAddress) => reply("joining", { rpcAddress }));
+  let isStarted = false;
+  try {
+    const start = reply("joined", { nodeId }) ? await next() : null;
+    isStarted = start?.kind === "start" && reply("started", await node.start(start));
+    return isStarted;
+  } finally {
+    if (!isStarted) await node.remove();
+  }
+}
+
+/** Returns false if the connection has ended. */
+function reply<K extends keyof Replies>(kind: K, message: Replies[K]): boolean {
+  try {
+    writeSync(1, `\n${MESSAGE_PREFIX}${JSON.stringify({ kind, ...message })}\n`);
+    return true;
+  } catch {
+    return false;
+  }
+}

@@ -1,0 +1,171 @@
+import { existsSync, rmSync, statSync } from "node:fs";
+import { basename, dirname, join } from "node:path";
+import { tryReadFile } from "../../../engine/storage/small-files/try-read-file.ts";
+import { setBootLine } from "../../agent/boot-line.ts";
+import { type Manager, quoted, unitDirectory } from "../../agent/service-unit.ts";
+import { nlFailure } from "../../cli/nl-failure.ts";
+import { shellWord } from "../../cli/program-name.ts";
+import { nodeLog } from "../../data-root/cluster-file.ts";
+import { agentPid, logBytes, logSince, stopAgent } from "../../data-root/node-process.ts";
+import { exitReason } from "../../dev-cluster/start-report.ts";
+import { stopCluster } from "../../dev-cluster/stop-cluster.ts";
+import type { NodeFlags, Replies } from "./messages.ts";
+
+const START_LIMIT_MILLIS = 60_000;
+const STOP_LIMIT_MILLIS = 30_000;
+const POLL_MILLIS = 100;
+const UNIT = "nl.service";
+
+type Started = Pick<Replies["started"], "how" | "warning">;
+
+/**
+ * Keeps the node in a directory of this machine running: with systemd where it can, otherwise as a
+ * background process that cron starts again at boot.
+ */
+export class NodeService {
+  readonly #program: string;
+  readonly #directory: string;
+  readonly #manager: Manager = process.getuid?.() === 0 ? "system" : "user";
+  readonly #unit = join(unitDirectory(this.#manager, process.env), UNIT);
+
+  constructor(program: string, directory: string) {
+    this.#program = program;
+    this.#directory = directory;
+  }
+
+  get #agentPid(): number | null {
+    return agentPid(dirname(this.#directory), basename(this.#directory));
+  }
+
+  /** Whether the agent is running from this file, which may have been replaced since. */
+  runs(binary: string): boolean {
+    const running = statSync(`/proc/${this.#agentPid}/exe`, { throwIfNoEntry: false });
+    return running?.ino === statSync(binary).ino;
+  }
+
+  /** A machine has one unit of this name, which must not be taken from another node. */
+  requireOwnUnit(): void {
+    if (this.#hasOwnUnit()) return;
+    // The unit of the Debian package is in another directory.
+    if (!existsSync(this.#unit) && !this.#systemctl("is-enabled", UNIT).ok) return;
+    throw nlFailure(
+      "wrong_state",
+      `the service ${UNIT} belongs to another node`,
+      "to upgrade that node: nl help upgrades; to replace it, remove it and its unit",
+    );
+  }
+
+  /** Installs the service and starts the agent, in place of a running one. Tasks keep running. */
+  async start(flags: NodeFlags): Promise<Started> {
+    const words = ["--dir", this.#directory, ...flagWords(flags)];
+    const pid = this.#agentPid;
+    const hasSystemd = this.#hasSystemd();
+    if (hasSystemd && this.#hasOwnUnit()) this.#systemctl("stop", UNIT);
+    if (pid !== null && this.#agentPid === pid) await stopAgent(pid, STOP_LIMIT_MILLIS);
+    return hasSystemd ? this.#startUnit(words) : this.#startInBackground(words);
+  }
+
+  /** Stops the node with its tasks, and removes what `start` installed. */
+  async remove(): Promise<void> {
+    if (this.#hasOwnUnit()) {
+      this.#systemctl("disable", "--now", UNIT);
+      rmSync(this.#unit);
+      this.#systemctl("daemon-reload");
+    }
+    setBootLine(this.#directory, null);
+    const only = [basename(this.#directory)];
+    await stopCluster(dirname(this.#directory), { graceMillis: 0, only });
+  }
+
+  #hasOwnUnit(): boolean {
+    const unit = tryReadFile(this.#unit)?.replaceAll("\n", " ") ?? "";
+    return unit.includes(` agent --dir ${quoted(this.#directory)} `);
+  }
+
+  /** Without lingering, a user's manager would stop the node when this SSH session ends. */
+  #hasSystemd(): boolean {
+    if (!existsSync("/run/systemd/system")) return false;
+    if (this.#manager === "system") return true;
+    run(["loginctl", "--no-ask-password", "enable-linger"]);
+    const linger = run(["loginctl", "show-user", `${process.getuid?.()}`, "--property=Linger"]);
+    return linger.output === "Linger=yes" && this.#systemctl("show-environment").ok;
+  }
+
+  async #startUnit(words: readonly string[]): Promise<Started> {
+    requireSuccess(run([this.#program, "service", "install", ...words]));
+    requireSuccess(this.#systemctl("daemon-reload"));
+    this.#systemctl("reset-failed", UNIT);
+    requireSuccess(this.#systemctl("enable", "--now", UNIT));
+    setBootLine(this.#directory, null);
+    const journal = ["journalctl", `--${this.#manager}`, "--unit", UNIT, "-o", "cat", "-n", "20"];
+    await this.#untilServing({
+      isRunning: () => this.#systemctl("is-active", UNIT).ok,
+      log: () => run(journal).output.split("\n"),
+    });
+    return { how: `systemd ${this.#manager} service`, warning: "" };
+  }
+
+  async #startInBackground(words: readonly string[]): Promise<Started> {
+    const [root, id] = [dirname(this.#directory), basename(this.#directory)];
+    const command = [this.#program, "agent", ...words].map(shellWord).join(" ");
+    const line = `exec ${command} >>${shellWord(nodeLog(root, id))} 2>&1`;
+    const logFrom = logBytes(root, id);
+    const agent = Bun.spawn(["sh", "-c", line], {
+      detached: true,
+      stdio: ["ignore", "ignore", "ignore"],
+    });
+    agent.unref();
+    await this.#untilServing({
+      isRunning: () => agent.exitCode === null && agent.signalCode === null,
+      log: () => logSince(root, id, logFrom),
+    }).catch((error: unknown) => {
+      agent.kill("SIGKILL");
+      throw error;
+    });
+    const cause = existsSync("/run/systemd/system")
+      ? "this user's services end at logout (as root: loginctl enable-linger USER)"
+      : "no service manager is running";
+    return setBootLine(this.#directory, line)
+      ? {
+          how: "background process, @reboot in the crontab",
+          warning: `${cause}, so nothing restarts the node after a crash`,
+        }
+      : {
+          how: "background process",
+          warning: `${cause} and there is no crontab, so run nl cluster add again after a crash or reboot`,
+        };
+  }
+
+  /** An agent writes its pid file once it serves. */
+  async #untilServing(agent: { isRunning(): boolean; log(): readonly string[] }): Promise<void> {
+    const deadline = performance.now() + START_LIMIT_MILLIS;
+    while (this.#agentPid === null) {
+      if (!agent.isRunning() || performance.now() > deadline) {
+        throw nlFailure("refused", `the agent did not start: ${exitReason(agent.log())}`);
+      }
+      await Bun.sleep(POLL_MILLIS);
+    }
+  }
+
+  #systemctl(...words: readonly string[]): Outcome {
+    return run(["systemctl", `--${this.#manager}`, ...words]);
+  }
+}
+
+/** With `=`, a value that starts with a dash stays a value. */
+const flagWords = (flags: NodeFlags): readonly string[] =>
+  Object.entries(flags).flatMap(([name, value]) =>
+    typeof value === "boolean" ? [`--${name}`] : [value].flat().map((one) => `--${name}=${one}`),
+  );
+
+type Outcome = { readonly ok: boolean; readonly output: string };
+
+function run(command: readonly string[]): Outcome {
+  if (Bun.which(command[0] ?? "") === null) return { ok: false, output: `no ${command[0]}` };
+  const { success, stdout, stderr } = Bun.spawnSync([...command]);
+  return { ok: success, output: `${success ? stdout : stderr}`.trim() };
+}
+
+function requireSuccess({ ok, output }: Outcome): void {
+  if (!ok) throw nlFailure("refused", `cannot install the service: ${output}`);
+}

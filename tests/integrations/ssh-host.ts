@@ -1,0 +1,153 @@
+import {
+  chownSync,
+  copyFileSync,
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  writeFileSync,
+} from "node:fs";
+import { join } from "node:path";
+import type { Lab } from "../cluster/harness/lab.ts";
+import type { Machine } from "../cluster/harness/network.ts";
+import { until } from "../cluster/harness/until.ts";
+import { ENVIRONMENTS, toolPath } from "../support/requirements.ts";
+
+export type HostOptions = {
+  readonly name: string;
+  readonly machine: Machine;
+  /** Authorized for `root` and `ann`. */
+  readonly publicKey: string;
+  /** `systemd` is a script that logs its calls and starts the command of the unit. */
+  readonly manager: "systemd" | "cron" | "none";
+};
+
+const ANN = 61_234;
+
+const SYSTEMCTL = `#!/bin/sh
+echo "$*" >>"$HOME/systemctl.log"
+unit=/etc/systemd/system/nl.service
+[ "$1" = --system ] || unit=$HOME/.config/systemd/user/nl.service
+pid=$(cat "$HOME/unit.pid" 2>/dev/null)
+case $2 in
+  enable) setsid $(sed -n 's/^ExecStart=//p' "$unit") </dev/null >>"$HOME/journal" 2>&1 &
+    echo $! >"$HOME/unit.pid" ;;
+  stop | disable) kill "$pid"; while kill -0 "$pid"; do sleep 0.1; done 2>/dev/null ;;
+  is-active) kill -0 "$pid" ;;
+  is-enabled) [ -e "$unit" ] ;;
+esac
+`;
+
+/**
+ * A machine with OpenSSH's server. It has its own mounts and processes, so its accounts, units and
+ * crontabs never reach the machine that runs the test.
+ */
+export class SshHost {
+  readonly name: string;
+  readonly address: string;
+  readonly #directory: string;
+  readonly #pid: number;
+
+  private constructor({ name, machine }: HostOptions, directory: string, pid: number) {
+    this.name = name;
+    this.address = machine.address;
+    this.#directory = directory;
+    this.#pid = pid;
+  }
+
+  static async start(lab: Lab, options: HostOptions): Promise<SshHost> {
+    const directory = lab.path(options.name);
+    writeFiles(directory, options);
+    const namespaces = ["--mount", "--uts", "--pid", "--fork", "--mount-proc", "--kill-child"];
+    const words = ["unshare", ...namespaces, "sh", "-ec", bootScript(options)];
+    const init = Bun.spawn(options.machine.namespace.command(...words), {
+      cwd: directory,
+      env: lab.env,
+    });
+    init.unref();
+    await until(`sshd of ${options.name} listens`, () => existsSync(join(directory, "sshd.pid")));
+    return new SshHost(options, directory, init.pid);
+  }
+
+  /** The homes are `root` and `ann`; `lib` is /usr/local/lib, and `units` /etc/systemd/system. */
+  path(...names: readonly string[]): string {
+    return join(this.#directory, ...names);
+  }
+
+  read(...names: readonly string[]): string {
+    return readFileSync(this.path(...names), "utf8");
+  }
+
+  /** Runs a script among the host's mounts, and throws if it fails. */
+  run(script: string): string {
+    const processes = `--pid=/proc/${this.#pid}/ns/pid_for_children`;
+    const words = [
+      "nsenter",
+      "--target",
+      `${this.#pid}`,
+      "--mount",
+      processes,
+      "sh",
+      "-ec",
+      script,
+    ];
+    const { success, stdout, stderr } = Bun.spawnSync(words);
+    if (!success) throw new Error(`${script}\n${stderr}`);
+    return stdout.toString();
+  }
+}
+
+/** Returns the public key. */
+export function createKey(path: string): string {
+  Bun.spawnSync(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", path]);
+  return readFileSync(`${path}.pub`, "utf8");
+}
+
+function writeFiles(directory: string, { name, publicKey, manager }: HostOptions): void {
+  for (const one of ["root", "ann", "lib", "units", "bin"]) {
+    mkdirSync(join(directory, one), { recursive: true });
+  }
+  chownSync(join(directory, "ann"), ANN, ANN);
+  createKey(join(directory, "host-key"));
+  const session = join(ENVIRONMENTS.unpacked, "usr/lib/openssh/sshd-session");
+  const files: Record<string, string> = {
+    passwd: `root:*:0:0::${directory}/root:/bin/sh
+ann:*:${ANN}:${ANN}::${directory}/ann:/bin/sh
+sshd:*:101:65534::/run/sshd:/bin/false
+nobody:*:65534:65534::/:/bin/false\n`,
+    "machine-id": `${name}\n`,
+    authorized_keys: publicKey,
+    sshd_config: `HostKey ${directory}/host-key
+PidFile ${directory}/sshd.pid
+AuthorizedKeysFile ${directory}/authorized_keys
+StrictModes no
+PasswordAuthentication no
+KbdInteractiveAuthentication no
+SetEnv PATH=${directory}/bin:/usr/bin:/bin
+${existsSync(session) ? `SshdSessionPath ${session}` : ""}\n`,
+  };
+  if (manager === "systemd") {
+    Object.assign(files, {
+      "bin/systemctl": SYSTEMCTL,
+      "bin/loginctl": "#!/bin/sh\necho Linger=yes\n",
+    });
+  }
+  if (manager === "cron") copyFileSync(toolPath("crontab"), join(directory, "bin/crontab"));
+  for (const [file, text] of Object.entries(files)) {
+    writeFileSync(join(directory, file), text, { mode: 0o755 });
+  }
+}
+
+/** The shell stays, as the process that reaps orphans. */
+const bootScript = ({ name, manager }: HostOptions): string => `
+  hostname ${name}
+  mount --bind passwd /etc/passwd
+  [ ! -e /etc/machine-id ] || mount --bind machine-id /etc/machine-id
+  mount --bind lib /usr/local/lib
+  for path in /run /var/spool /etc/systemd; do mount -t tmpfs -o mode=755 none $path; done
+  mkdir /run/sshd /etc/systemd/system
+  mount --bind units /etc/systemd/system
+  ${manager === "systemd" ? "mkdir -p /run/systemd/system" : ""}
+  ${manager === "cron" ? "mkdir -p /var/spool/cron/crontabs" : ""}
+  export LD_LIBRARY_PATH=$(dirname ${ENVIRONMENTS.unpacked}/usr/lib/*/libwrap.so.0)
+  ${toolPath("sshd")} -D -f "$PWD/sshd_config" -E "$PWD/sshd.log" &
+  wait`;
