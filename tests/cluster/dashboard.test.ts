@@ -83,6 +83,21 @@ describe.skipIf(isMissing("chromium"))("the dashboard", () => {
     expect(await accessibilityViolations("Job")).toEqual([]);
   });
 
+  test("a failed job lists what changed since its last success", async () => {
+    const submit = ["submit", "--wait", "--name", "export"];
+    await cluster.nl([...submit, "--", "true"]);
+    const { stdout } = await cluster.nl([...submit, "-e", "MODE=delta", "--", "false"]);
+
+    await page.goto(new URL(`/jobs/${stdout.trim()}`, page.url()).href);
+
+    const changes = page.getByRole("region", { name: "Changes" });
+    await changes.getByText("1 variable: MODE").waitFor();
+    expect(await changes.textContent()).not.toContain("delta");
+    await page.goto(new URL("/", page.url()).href);
+    // Later tests count the jobs.
+    expect((await cluster.nl(["rm", "--yes", "--name", "export"])).code).toBe(0);
+  });
+
   test("an array is one row, and links to its elements and its flow", async () => {
     const jobs = {
       parts: {

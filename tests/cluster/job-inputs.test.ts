@@ -100,6 +100,7 @@ describe.each(drivers)("a job in %s", (driver) => {
     const shell = await cluster.nl(["debug", "--flow", name], { stdin });
 
     expect(flow.stderr).toContain("merge failed: exit code 127 (command not found)\n");
+    expect(shell.stderr).toContain("its command was: ./missing.sh\n");
     expect(shell).toMatchObject({ code: 3, stdout: `uploaded\n7\n7 test ${flowId}\n` });
     expect((await cluster.nl(["ps", "--all", "-q", "-l", "nl.debug"])).stdout).toBe("");
   });

@@ -1,5 +1,6 @@
 import type { Client, Job } from "../../../engine/client/client.ts";
 import { cleanLine, clip } from "../../../engine/lib/clean-text.ts";
+import { quoteWord } from "../../../engine/model/job-fields/item-values.ts";
 import { command } from "../../cli/command.ts";
 import { orFail } from "../../cli/nl-failure.ts";
 import { EXIT_INTERRUPTED } from "../../cli/report-error.ts";
@@ -57,12 +58,19 @@ function introduction(
   const element = array === "" ? "" : `, element ${arrayIndex}`;
   const lines = [`debugging ${spec?.name || "job"} (${id}${element})`];
   if (invocation.command.length === 0) {
-    lines.push(`its command was: ${clip(words.join(" "), COMMAND_LENGTH_MAX)}`);
+    lines.push(`its command was: ${clip(shellLine(words), COMMAND_LENGTH_MAX)}`);
   }
   if (spec?.secrets.length && !invocation.isSet("secrets")) {
     lines.push("its secrets are left out; to provide them, use --secrets");
   }
   return lines.map(cleanLine);
+}
+
+/** As the user would type it: a script by itself, and other arguments quoted where needed. */
+function shellLine(words: readonly string[]): string {
+  const [program, flags, script = ""] = words;
+  if (program === "sh" && flags === "-ec" && words.length === 3) return script.trim();
+  return words.map(quoteWord).join(" ");
 }
 
 async function runInJob(
