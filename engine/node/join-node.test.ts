@@ -132,6 +132,17 @@ test("a rejected token does not discard the request of another one", async () =>
   rmSync(parent, { recursive: true });
 });
 
+test("a member that has too many join requests is tried again", async () => {
+  const parent = mkdtempSync(join(tmpdir(), "nl-joined-"));
+  const member = await startMember(["overloaded", "server"]);
+
+  const joined = await joinNode(member.planWith("1", join(parent, "n4")));
+
+  expect(joined).toMatchObject({ ok: true });
+  member.stop();
+  rmSync(parent, { recursive: true });
+});
+
 test("after a worker token, a server token starts a new request", async () => {
   const parent = mkdtempSync(join(tmpdir(), "nl-joined-"));
   const member = await startMember(["worker", "server"]);

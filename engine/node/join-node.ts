@@ -1,6 +1,7 @@
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { type Joined, joinCluster } from "../client/join-cluster.ts";
+import { backoffMillis } from "../lib/backoff.ts";
 import { err, ok, type Result } from "../lib/result.ts";
 import { failWith, type NlError, nlError } from "../model/error-code.ts";
 import { FEATURE_LEVEL } from "../model/feature-level.ts";
@@ -145,11 +146,28 @@ async function requestJoin(
   };
   let joined: Result<Joined, NlError> = err(NO_MEMBER);
   for (const member of plan.members) {
-    joined = await joinCluster(member, token.caFingerprint, pending);
+    joined = await whileOverloaded(plan.random, () =>
+      joinCluster(member, token.caFingerprint, pending),
+    );
     if (joined.ok || joined.error.code !== "unreachable") return joined;
   }
   return joined;
 }
+
+/** A member admits only a few joins at a time, and hundreds of machines may start together. */
+async function whileOverloaded(
+  random: Random,
+  join: () => Promise<Result<Joined, NlError>>,
+): Promise<Result<Joined, NlError>> {
+  for (let attempt = 0; ; attempt++) {
+    const joined = await join();
+    if (joined.ok || joined.error.code !== "overloaded" || attempt === RETRIES_MAX) return joined;
+    const fraction = random.below(1 << 20) / (1 << 20);
+    await Bun.sleep(backoffMillis({ attempt, baseMillis: 500, maxMillis: 10_000, fraction }));
+  }
+}
+
+const RETRIES_MAX = 30;
 
 const NO_MEMBER = nlError("invalid_argument", "no member address specified", "--addr HOST:PORT");
 

@@ -1,6 +1,6 @@
-/** Limits on connections that are not authenticated yet. */
-const UNFINISHED_PER_ADDRESS_MAX = 100;
-const UNFINISHED_MAX = 1000;
+/** Limits on connections that are not authenticated yet. Hundreds of workers may share a NAT. */
+const UNFINISHED_PER_ADDRESS_MAX = 400;
+const UNFINISHED_MAX = 4000;
 
 /** Counts unfinished TLS handshakes, in total and per remote address. */
 export class HandshakeLimits {

@@ -57,7 +57,7 @@ describe("the join listener", () => {
     }
   });
 
-  test("accepts 100 pending handshakes from one address, and recovers when they end", async () => {
+  test("accepts 400 pending handshakes from one address, and recovers when they end", async () => {
     const port = await start({ handshakeMillis: 60_000 });
     const rejected = Promise.withResolvers<void>();
     let rejectedCount = 0;
@@ -66,7 +66,7 @@ describe("the join listener", () => {
       if (rejectedCount === 30) rejected.resolve();
     };
     const sockets = await Promise.all(
-      Array.from({ length: 130 }, () => silentSocket(port, onClosed)),
+      Array.from({ length: 430 }, () => silentSocket(port, onClosed)),
     );
 
     await rejected.promise;
@@ -122,7 +122,7 @@ describe("the join listener", () => {
       await new Promise((done) => socket.once("secureConnect", done));
     };
 
-    for (let i = 0; i < 4; i++) await Promise.all(Array.from({ length: 25 }, holdOne));
+    for (let i = 0; i < 16; i++) await Promise.all(Array.from({ length: 25 }, holdOne));
     const rejected = await callApi(port, "/v1/ca").catch(() => "refused");
     const other = await callApi(port, "/v1/ca", undefined, "127.0.0.2");
 

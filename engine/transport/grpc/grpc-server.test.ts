@@ -49,11 +49,11 @@ describe("a node's gRPC server", () => {
     expect(drained).toEqual(["n1"]);
   });
 
-  test("allows 100 pending handshakes per address and still serves connected clients", async () => {
+  test("allows 400 pending handshakes per address and still serves connected clients", async () => {
     const { client, port } = await start({ handshakeMillis: 60_000 });
     expect(await drain(client, "n1")).toBe(status.OK);
 
-    const sockets = await Promise.all(Array.from({ length: 130 }, () => silentSocket(port)));
+    const sockets = await Promise.all(Array.from({ length: 430 }, () => silentSocket(port)));
     const rejected = Promise.withResolvers<void>();
     let closedCount = 0;
     for (const { closed } of sockets) {
@@ -197,10 +197,10 @@ describe("handshake limits", () => {
       return count;
     };
 
-    expect(begun("a")).toBe(100);
+    expect(begun("a")).toBe(400);
     limits.end("a");
     expect(begun("a")).toBe(1);
-    for (const address of "bcdefghij") expect(begun(address)).toBe(100);
+    for (const address of "bcdefghij") expect(begun(address)).toBe(400);
     expect(begun("k")).toBe(0);
     limits.end("b");
     expect(begun("k")).toBe(1);
