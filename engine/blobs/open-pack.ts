@@ -1,6 +1,7 @@
-import { err, ok, type Result } from "../lib/result.ts";
+import { ok, type Result } from "../lib/result.ts";
 import { type BlobId, type Holder, OBJECT_STORE } from "../model/blobs/blob-id.ts";
 import type { BlobLocation, BlobSource } from "../model/blobs/manifest.ts";
+import type { NlError } from "../model/error-code.ts";
 import type { BlobBytes, BlobLink, BlobRange } from "../platform/blob-store.ts";
 import { PackReader } from "./formats/pack.ts";
 
@@ -12,28 +13,45 @@ export type BlobAccess = {
   readonly onBadCopy: (id: BlobId, holder: Holder) => void;
 };
 
-/** Reads a pack from this node, or else from any holder. A source that fails is not asked again. */
-export function openPack(access: BlobAccess, { id, sizeBytes, sources }: BlobLocation): PackReader {
+/**
+ * Called when every source of one read has failed, with the number of such rounds so far. Returns
+ * the sources to try next, or none to give up. `excluded` failed for another reason than slowness.
+ */
+export type NextSources = (excluded: ReadonlySet<Holder>, round: number) => Promise<BlobSource[]>;
+
+/** Reads a pack from this node, or else from any holder. */
+export function openPack(
+  access: BlobAccess,
+  { id, sizeBytes, sources }: BlobLocation,
+  nextSources: NextSources = () => Promise.resolve([]),
+): PackReader {
   const others = sources.filter(({ nodeId }) => nodeId !== access.nodeId);
   const isLocal = others.length < sources.length || access.bytes.sizeOf(id) !== null;
   const remaining = isLocal ? [{ nodeId: access.nodeId, address: "" }, ...others] : others;
+  const excluded = new Set<Holder>();
   let failure = "no node has it";
+  const onFailure = ({ nodeId }: BlobSource, read: Result<Uint8Array | null, NlError>): void => {
+    failure = read.ok ? describeBadCopy(nodeId, read.value) : read.error.message;
+    if (read.ok) access.onBadCopy(id, nodeId);
+    if (read.ok || read.error.code !== "overloaded") excluded.add(nodeId);
+  };
   return new PackReader({
     sizeBytes,
     async read(offset, length, isIntact) {
+      let round = 0;
       for (let source = remaining[0]; source !== undefined; source = remaining[0]) {
         const read = await readFrom(access, source, { id, offset, length });
         if (read.ok && read.value !== null && isIntact(read.value)) return read.value;
-        failure = read.ok ? describeBadCopy(source, read.value) : read.error;
-        if (read.ok) access.onBadCopy(id, source.nodeId);
+        onFailure(source, read);
         remaining.shift();
+        if (remaining.length === 0) remaining.push(...(await nextSources(excluded, round++)));
       }
       throw new Error(failure);
     },
   });
 }
 
-function describeBadCopy({ nodeId }: BlobSource, data: Uint8Array | null): string {
+function describeBadCopy(nodeId: Holder, data: Uint8Array | null): string {
   const location = nodeId === OBJECT_STORE ? "in object storage" : `on node ${nodeId}`;
   return `the copy ${location} is ${data === null ? "missing" : "damaged"}`;
 }
@@ -43,10 +61,10 @@ async function readFrom(
   { nodeId, bytes, link }: BlobAccess,
   source: BlobSource,
   range: BlobRange,
-): Promise<Result<Uint8Array | null, string>> {
+): Promise<Result<Uint8Array | null, NlError>> {
   const read =
     source.nodeId === nodeId
       ? ok([await bytes.read(range).catch(() => null)])
       : await link.read(source, { ranges: [range], attemptId: "", mayRelay: false });
-  return read.ok ? ok(read.value[0]?.data ?? null) : err(read.error.message);
+  return read.ok ? ok(read.value[0]?.data ?? null) : read;
 }

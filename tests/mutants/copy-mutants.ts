@@ -23,7 +23,7 @@ export const COPY_MUTANTS: readonly Mutant[] = [
   }),
   inStore("CP2", "a reader does not report a bad copy", {
     file: "engine/blobs/open-pack.ts",
-    find: "if (read.ok) access.onBadCopy(id, source.nodeId);",
+    find: "if (read.ok) access.onBadCopy(id, nodeId);",
     replace: "",
   }),
   inKeeper("CP3", "an unreadable copy is reported as lost", {

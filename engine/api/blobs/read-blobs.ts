@@ -31,8 +31,12 @@ export const readBlobs: Handler<"readBlobs"> = async (context, caller, request) 
     if (!areInputs(context, job.value, ranges.value)) return err(notAnInput(nodeId));
   }
   if (request.reader !== "") return ok({ slices: [] });
-  const relay = request.mayRelay ? (range: BlobRange) => readElsewhere(context, range) : null;
-  return ok(await readSlices(context.data, ranges.value, relay));
+  const failures: NlError[] = [];
+  const relay = (range: BlobRange) => readElsewhere(context, range, failures);
+  const read = await readSlices(context.data, ranges.value, request.mayRelay ? relay : null);
+  // An empty slice means that the data is missing, which a holder's silence does not show.
+  const [failure] = read.slices.some(({ sizeBytes }) => sizeBytes > 0) ? [] : failures;
+  return failure === undefined ? ok(read) : err(failure);
 };
 
 export function rangesOf({ ranges }: ReadBlobsRequest): Result<readonly BlobRange[], NlError> {
@@ -66,7 +70,12 @@ function areInputs(context: ApiContext, job: Job, ranges: readonly BlobRange[]):
   return areKnown();
 }
 
-async function readElsewhere(context: ApiContext, range: BlobRange): Promise<BlobSlice | null> {
+/** Adds the error of each holder that does not respond to `failures`. */
+async function readElsewhere(
+  context: ApiContext,
+  range: BlobRange,
+  failures: NlError[],
+): Promise<BlobSlice | null> {
   for (const source of blobLocation(situationOf(context), range.id).sources) {
     if (source.nodeId === context.nodeId) {
       context.data.onBadCopy(range.id, source.nodeId);
@@ -74,9 +83,9 @@ async function readElsewhere(context: ApiContext, range: BlobRange): Promise<Blo
     }
     const request = { ranges: [range], attemptId: "", mayRelay: false } as const;
     const read = await context.data.link.read(source, request);
-    if (!read.ok) continue;
-    if (read.value[0]) return read.value[0];
-    context.data.onBadCopy(range.id, source.nodeId);
+    if (!read.ok) failures.push(read.error);
+    else if (read.value[0]) return read.value[0];
+    else context.data.onBadCopy(range.id, source.nodeId);
   }
   return null;
 }

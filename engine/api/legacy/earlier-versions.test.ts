@@ -49,8 +49,11 @@ function server() {
   const stager = { stage: (_: TaskRequest, done: (staged: Staged) => void) => stagings.push(done) };
   const context = {
     nodeId: node(1),
-    replica: { view: cluster.state },
-    platform: { timers: { after } },
+    replica: {
+      view: cluster.state,
+      readBarrier: (done: (failed: unknown) => void) => done(err("no-leader")),
+    },
+    platform: { timers: { after }, clock: { monotonicMillis: () => 0 } },
     stopping: new AbortController().signal,
     data: { ...noData(), bytes, keeper: { inventory }, stager },
   } as unknown as ApiContext;

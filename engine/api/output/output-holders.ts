@@ -1,13 +1,23 @@
 import type { PackReader } from "../../blobs/formats/pack.ts";
-import { openPack } from "../../blobs/open-pack.ts";
+import { type NextSources, openPack } from "../../blobs/open-pack.ts";
 import { InvariantError } from "../../lib/assert.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
+import type { BlobLocation, BlobSource } from "../../model/blobs/manifest.ts";
 import { failWith, type NlError, nlError } from "../../model/error-code.ts";
+import type { NodeId } from "../../model/ids.ts";
 import { locationOf, holdersOf as membersHolding } from "../../scheduler/inputs/blob-holders.ts";
-import type { BlobRecord } from "../../state/blobs/blob.ts";
-import type { Attempt, NodeRecord } from "../../state/cluster-state.ts";
+import { BLOB, type BlobRecord } from "../../state/blobs/blob.ts";
+import type { Attempt, ClusterView, NodeRecord } from "../../state/cluster-state.ts";
 import { membersAfter } from "../cluster/members-after.ts";
 import type { ApiContext } from "../pipeline/context.ts";
+import { barrier } from "../pipeline/read.ts";
+
+/**
+ * Consecutive tries at a node that is slow. It outlasts the time after which the cluster declares a
+ * silent node lost, which makes it unreachable.
+ */
+const SLOW_TRIES_MAX = 30;
+const SLOW_PAUSE_MILLIS = 250;
 
 /** Null = this node. */
 type Source = { readonly nodeId: string; readonly address: string } | null;
@@ -22,22 +32,50 @@ export async function* fromStore<T>(
   blob: BlobRecord,
   read: (pack: PackReader) => AsyncIterable<T>,
 ): AsyncGenerator<Result<T, NlError>> {
+  const { replica } = context;
+  let isSlow = false;
+  // The data may have moved since the read began, or since this node's state was current.
+  const nextSources: NextSources = async (excluded, round) => {
+    if (round > 0) await pause(context);
+    await barrier(context);
+    const { sources } = serversFirst(replica.view, replica.view.records(BLOB).get(blob.id) ?? blob);
+    const left = sources.filter(({ nodeId }) => !excluded.has(nodeId));
+    isSlow = left.length > 0 && !mayRetry(context, round);
+    return isSlow ? [] : left;
+  };
   try {
-    const pack = openPack(context.data, locationOf(context.replica.view, blob));
+    const pack = openPack(context.data, serversFirst(replica.view, blob), nextSources);
     for await (const item of read(pack)) yield ok(item);
   } catch (error) {
     if (error instanceof InvariantError) throw error;
     const what = `the ${blob.content === "files" ? "artifacts" : "output"} of attempt ${blob.attemptId}`;
     const sentence = `cannot read ${what}: ${(error as Error).message}; no other reachable node has a copy`;
-    yield failWith("unreachable", sentence, COPY_HINT, 1_000);
+    yield failWith(isSlow ? "overloaded" : "unreachable", sentence, COPY_HINT, 1_000);
   }
 }
+
+/** A worker node is more often behind a slow link, and its silence takes longer to detect. */
+function serversFirst(view: ClusterView, blob: BlobRecord): BlobLocation {
+  const location = locationOf(view, blob);
+  const rank = ({ nodeId }: BlobSource): number => {
+    const node = view.nodes.get(nodeId as NodeId);
+    return node?.liveness === "alive" && node.roles.includes("server") ? 0 : 1;
+  };
+  return { ...location, sources: location.sources.toSorted((a, b) => rank(a) - rank(b)) };
+}
+
+const mayRetry = ({ stopping }: ApiContext, tries: number): boolean =>
+  tries < SLOW_TRIES_MAX && !stopping.aborted;
+
+const pause = ({ platform }: ApiContext): Promise<void> =>
+  new Promise((resolve) => platform.timers.after(SLOW_PAUSE_MILLIS, resolve));
 
 const COPY_HINT = "data up to the copy-limit setting gets a second copy after its job finishes";
 
 /**
  * Reads what is not in the store: from the task host of the attempt's node, or else from a copy that
  * an earlier version made. `read` is called for each source, and resumes where the previous one stopped.
+ * After an error, this node's state shows whether the data has moved to the store.
  */
 export async function* fromTaskHost<T>(
   context: ApiContext,
@@ -47,10 +85,11 @@ export async function* fromTaskHost<T>(
   let failure = noSource(attempt);
   for (const { id, rpcAddress } of holdersOf(context, attempt)) {
     const source = id === context.nodeId ? null : { nodeId: id, address: rpcAddress };
-    const failed = yield* untilFailure(read(source));
+    const failed = yield* untilFailure(context, () => read(source), id === attempt.nodeId);
     if (failed === null) return;
     if (id === attempt.nodeId) failure = failed;
   }
+  await barrier(context);
   yield err(attempt.state === "exited" ? withoutCopy(failure) : failure);
 }
 
@@ -65,13 +104,23 @@ function holdersOf({ replica }: ApiContext, attempt: Attempt): readonly NodeReco
 }
 
 async function* untilFailure<T>(
-  items: AsyncIterable<Result<T, NlError>>,
+  context: ApiContext,
+  read: () => AsyncIterable<Result<T, NlError>>,
+  waitsIfSlow: boolean,
 ): AsyncGenerator<Result<T, NlError>, NlError | null> {
-  for await (const item of items) {
-    if (!item.ok) return item.error;
-    yield item;
+  for (let tries = 1; ; tries++) {
+    let failure: NlError | null = null;
+    for await (const item of read()) {
+      if (!item.ok) {
+        failure = item.error;
+        break;
+      }
+      tries = 0;
+      yield item;
+    }
+    if (!waitsIfSlow || failure?.code !== "overloaded" || !mayRetry(context, tries)) return failure;
+    await pause(context);
   }
-  return null;
 }
 
 const withoutCopy = (error: NlError): NlError => ({

@@ -54,26 +54,43 @@ export async function* artifactsOf(
   attempt: Attempt,
   { signal, ...wanted }: Omit<ArtifactRequest, "attemptId"> & { readonly signal: AbortSignal },
 ): AsyncGenerator<Result<ArtifactChunk, NlError>> {
-  const { view } = context.replica;
-  const blob = view.blobs.of(attempt.id, "files");
-  if (!hasCollectedFiles(view, attempt) || blob?.sizeBytes === 0) return;
-  if (isHeld(context, blob))
-    return yield* fromStore(context, blob, (pack) => unpackFiles(pack, wanted));
-  if (view.blobs.of(attempt.id, "files") !== undefined) return yield err(noCopy(view, attempt));
+  if (!hasCollectedFiles(context.replica.view, attempt)) return;
+  const stored = storedArtifacts(context, attempt, wanted);
+  if (stored !== null) return yield* stored;
   const request = { ...wanted, attemptId: attempt.id };
-  let sent = 0;
+  let last: ArtifactChunk | null = null;
   const chunks = fromTaskHost(context, attempt, (source) =>
-    from(
-      sent,
+    after(
+      last,
       source === null
         ? here(context, request)
         : context.outputLink.readArtifacts({ ...request, source, signal }),
     ),
   );
   for await (const chunk of chunks) {
-    sent += 1;
+    // The files may have reached the store meanwhile.
+    if (!chunk.ok) return yield* after(last, storedArtifacts(context, attempt, wanted) ?? [chunk]);
+    last = chunk.value;
     yield chunk;
   }
+}
+
+type Source =
+  | Iterable<Result<ArtifactChunk, NlError>>
+  | AsyncIterable<Result<ArtifactChunk, NlError>>;
+
+/** Null if the state knows nothing about the files yet. */
+function storedArtifacts(
+  context: ApiContext,
+  attempt: Attempt,
+  wanted: Omit<ArtifactRequest, "attemptId">,
+): Source | null {
+  const { view } = context.replica;
+  const blob = view.blobs.of(attempt.id, "files");
+  if (blob === undefined) return null;
+  if (blob.sizeBytes === 0) return [];
+  if (!isHeld(context, blob)) return [err(noCopy(view, attempt))];
+  return fromStore(context, blob, (pack) => unpackFiles(pack, wanted));
 }
 
 /** `Worker.ReadLocalArtifacts`: serves artifacts stored on this machine to another node. */
@@ -105,12 +122,24 @@ async function* here(
   }
 }
 
-/** A copy has the same chunks in the same order, so reading resumes where the first node failed. */
-async function* from<T>(position: number, chunks: AsyncIterable<Result<T, NlError>>) {
-  let count = 0;
+/** Every source has the files in the same order, but may cut them into other chunks. */
+async function* after(
+  last: ArtifactChunk | null,
+  chunks: Source,
+): AsyncGenerator<Result<ArtifactChunk, NlError>> {
+  if (last === null) return yield* chunks;
+  const end = last.offset + last.data.length;
+  let isReached = false;
   for await (const chunk of chunks) {
-    count += 1;
-    if (count > position || !chunk.ok) yield chunk;
+    if (!chunk.ok) return yield chunk;
+    const { path, offset, data } = chunk.value;
+    if (path !== last.path) {
+      if (isReached) yield chunk;
+      continue;
+    }
+    isReached = true;
+    const rest = data.subarray(Math.max(0, end - offset));
+    if (rest.length > 0) yield ok({ ...chunk.value, offset: Math.max(offset, end), data: rest });
   }
 }
 

@@ -63,7 +63,10 @@ async function ageOfState(context: ApiContext): Promise<number> {
   return context.digests.ageMillis() ?? UNKNOWN_AGE_MILLIS;
 }
 
-function barrier(context: ApiContext): Promise<"no-leader" | "timed-out" | "stopped" | null> {
+/** Waits until this node has applied everything that was committed before the call. */
+export function barrier(
+  context: ApiContext,
+): Promise<"no-leader" | "timed-out" | "stopped" | null> {
   const requestedAtMillis = context.platform.clock.monotonicMillis();
   return new Promise((resolve) => {
     context.replica.readBarrier((done) => {
