@@ -2,19 +2,22 @@ import { type ChannelCredentials, credentials } from "@grpc/grpc-js";
 import type { NodeId } from "../model/ids.ts";
 import type { Clock } from "../platform/clock.ts";
 import type { Timers } from "../platform/timers.ts";
+import type { Replica } from "../replica/replica.ts";
 import {
   certificateDirectory,
   type TlsIdentity,
 } from "../security/certificates/certificate-files.ts";
 import { HeldCertificates } from "../security/certificates/held-certificates.ts";
-import { RAFT_PROTOCOL, SNAPSHOT_PROTOCOL } from "../transport/frame-socket.ts";
+import { RAFT_PROTOCOL, SNAPSHOT_PROTOCOL, TUNNEL_PROTOCOL } from "../transport/frame-socket.ts";
 import { GrpcBlobLink } from "../transport/grpc/grpc-blob-link.ts";
 import { GrpcLeaderLink } from "../transport/grpc/grpc-leader-link.ts";
 import { GrpcOutputLink } from "../transport/grpc/grpc-output-link.ts";
 import { GrpcServer } from "../transport/grpc/grpc-server.ts";
+import { Tunnels } from "../transport/grpc/tunnels.ts";
 import type { TlsSnapshotLink } from "../transport/snapshots/tls-snapshot-link.ts";
 import type { TlsTransport } from "../transport/tls-transport.ts";
 import { splitAddress } from "./node-addresses.ts";
+import { UnreachableWorkers } from "./unreachable-workers.ts";
 
 /** Connects a node's certificates to the links and listeners that present them. */
 
@@ -22,20 +25,42 @@ export type Links = {
   readonly leader: GrpcLeaderLink;
   readonly output: GrpcOutputLink;
   readonly blobs: GrpcBlobLink;
+  readonly tunnels: Tunnels;
+  readonly unreachableWorkers: UnreachableWorkers;
 };
 
-/** Links to other nodes, which use this node's current certificate. */
-export function linksOf(nodeId: NodeId, tls: HeldCertificates, clock: Clock): Links {
+type Linking = {
+  readonly identity: { readonly clusterId: string; readonly nodeId: NodeId };
+  readonly tls: HeldCertificates;
+  readonly replica: Pick<Replica, "view">;
+  readonly server: GrpcServer;
+  readonly clock: Clock;
+  readonly timers: Timers;
+};
+
+/** A server's links to other nodes, which use its current certificate. */
+export function linksOf({ identity, tls, replica, server, clock, timers }: Linking): Links {
+  const { clusterId, nodeId } = identity;
+  const tunnels = new Tunnels({ clusterId, timers, member: (id) => replica.view.nodes.get(id) });
+  server.serve(TUNNEL_PROTOCOL, (socket) => tunnels.accept(socket));
+  const options = { credentials: channelOf(tls), tunnels };
   const links = {
-    leader: new GrpcLeaderLink({ nodeId, credentials: channelOf(tls), clock }),
-    output: new GrpcOutputLink({ credentials: channelOf(tls) }),
-    blobs: new GrpcBlobLink({ credentials: channelOf(tls) }),
+    leader: new GrpcLeaderLink({ ...options, nodeId, clock }),
+    output: new GrpcOutputLink(options),
+    blobs: new GrpcBlobLink(options),
   };
   tls.listen(() => {
     const renewed = channelOf(tls);
     for (const link of Object.values(links)) link.renew(renewed);
   });
-  return links;
+  const unreachableWorkers = new UnreachableWorkers({
+    nodeId,
+    timers,
+    nodes: () => replica.view.nodes.values(),
+    isUnreachable: ({ id, rpcAddress }) =>
+      links.output.isUnreachable({ nodeId: id, address: rpcAddress }),
+  });
+  return { ...links, tunnels, unreachableWorkers };
 }
 
 export const channelOf = ({ caPem, keyPem, certificatePem }: TlsIdentity): ChannelCredentials =>

@@ -121,7 +121,7 @@ export async function startNode(given: NodeParts): Promise<Result<RunningNode, N
   }
   for (const message of damageOf(replica)) logger.log("warn", message);
   const server = serverFor(peers, tls, platform.timers);
-  const links = linksOf(identity.nodeId, tls, platform.clock);
+  const links = linksOf({ identity, tls, replica, server, ...platform });
   const listeners = new Listeners({ ...parts, platform });
   const metrics = startMetrics(replica, { ...parts, ...platform, certificates: tls, links });
   const tracing = { nodeId: identity.nodeId, replica, ...platform, logger, env: process.env };
@@ -166,6 +166,7 @@ export async function startNode(given: NodeParts): Promise<Result<RunningNode, N
       api.stop();
       await new Promise<void>((done) => replica.stop({ handOver: true }, done));
       duties.stop();
+      links.tunnels.close();
       await server.stop(DRAIN_CALLS_MILLIS);
       for (const link of Object.values(links)) link.close();
       parts.worker?.stop();
@@ -330,6 +331,7 @@ function serve({ parts, platform, replica, links, server, listeners, metrics, au
     duties,
     leaderLink: links.leader,
     outputLink: links.output,
+    describeUnreachable: (node) => links.unreachableWorkers.describe(node),
     outputReader: store.outputReader,
     tasks: working,
     readLocalUsage: localUsageReader(working),

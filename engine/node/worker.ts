@@ -6,17 +6,22 @@ import { type CallServer, createControlLink, createHostLink } from "../api/nodes
 import type { Api } from "../api/pipeline/api.ts";
 import { CallLog } from "../api/pipeline/call-log.ts";
 import { createWorkerApi, type WorkerApiOptions } from "../api/pipeline/worker-api.ts";
+import { preferRelay } from "../blobs/prefer-relay.ts";
 import { RemoteExecutor } from "../executor/remote-executor.ts";
 import { err, ok, type Result } from "../lib/result.ts";
 import type { NlError } from "../model/error-code.ts";
 import { FEATURE_LEVEL } from "../model/feature-level.ts";
 import { NOBODY } from "../model/ids.ts";
 import { nodeLabels } from "../model/node/node-labels.ts";
+import type { Clock } from "../platform/clock.ts";
+import type { Random } from "../platform/random.ts";
+import type { Timers } from "../platform/timers.ts";
 import type { TaskHosts } from "../task-host/client/task-hosts.ts";
 import { machineLabels } from "../task-host/lease/machine-labels.ts";
 import { AnyServer } from "../transport/grpc/any-server.ts";
 import { GrpcBlobLink } from "../transport/grpc/grpc-blob-link.ts";
 import { GrpcServer } from "../transport/grpc/grpc-server.ts";
+import { TunnelDialler } from "../transport/grpc/tunnel-dialler.ts";
 import { bunClock, bunRandom, bunTimers } from "./bun-platform.ts";
 import { executorSettings, machineLoad } from "./executor-config.ts";
 import { KnownServers } from "./known-servers.ts";
@@ -34,13 +39,15 @@ export type WorkerParts = Omit<NodeParts, "logStore" | "snapshots" | "worker"> &
   readonly worker: TaskHosts;
 };
 
+type Platform = { readonly clock: Clock; readonly timers: Timers; readonly random: Random };
+
 /** Longer than the leader's long-poll timeout. */
 const CALL_MILLIS = 5_000;
 const DRAIN_CALLS_MILLIS = 1_000;
 
 export async function startWorker(parts: WorkerParts): Promise<Result<RunningNode, NlError>> {
-  const { identity, config, directory, disk } = parts;
-  const platform = { clock: bunClock(), timers: bunTimers() };
+  const { config, directory, disk } = parts;
+  const platform = { clock: bunClock(), timers: bunTimers(), random: bunRandom() };
   const tls = holdCertificates(parts, platform.clock);
   const servers = new KnownServers(directory);
   const anyServer = new AnyServer({
@@ -51,18 +58,28 @@ export async function startWorker(parts: WorkerParts): Promise<Result<RunningNod
   const failed = Promise.withResolvers<Awaited<RunningNode["failed"]>>();
   const call: CallServer = (path, request) => anyServer.call(path, request);
   const link = new GrpcBlobLink({ credentials: channelOf(tls) });
-  const storing = { tasks: parts.worker, link, call, servers: () => servers.list };
+  const storing = {
+    tasks: parts.worker,
+    link: preferRelay(link, platform.clock),
+    call,
+    servers: () => servers.list,
+  };
   const store = createNodeData({
     ...parts,
     ...platform,
     ...storing,
     neededUploads: () => new Set(),
   });
+  const server = new GrpcServer({ tls, timers: platform.timers });
+  const tunnels = new TunnelDialler({ ...platform, tls, serve: (one) => server.serveDialled(one) });
   const executor = new RemoteExecutor({
     ...executing(parts, call),
     taskHost: store.withJobData(parts.worker),
     ...platform,
-    onServers: (list) => servers.learn(list),
+    onServers: (list) => {
+      servers.learn(list);
+      tunnels.setServers(servers.list);
+    },
     onRejected: ({ message, hint }) =>
       failed.resolve({ reason: `${message} (${hint})`, error: null }),
   });
@@ -76,29 +93,14 @@ export async function startWorker(parts: WorkerParts): Promise<Result<RunningNod
     store,
     callServer: call,
   });
-  const server = new GrpcServer({ tls, timers: platform.timers });
   tls.listen(() => {
     for (const client of [anyServer, link]) client.renew(channelOf(tls));
     server.renew();
+    tunnels.renew();
   });
-  const onBug = (bug: unknown) =>
-    parts.logger.log("error", "a call failed with an internal error", { bug: String(bug) });
-  const callLog = new CallLog({
-    ...platform,
-    random: bunRandom(),
-    logger: parts.logger,
-    replica: null,
-  });
-  registerApi(server.server, {
-    api: callLog.wrap(api),
-    clusterId: identity.clusterId,
-    clock: platform.clock,
-    onBug,
-    onDenied: (denial) => callLog.onAnonymousDenial(denial),
-  });
-  const endpoint = listeningEndpoint(parts.rpcAddress, config);
-  const listening = await server.listen(endpoint);
-  if (!listening.ok) return err(listenError(endpoint, listening.error.kind));
+  const listening = await serve(server, api, { ...parts, platform });
+  if (!listening.ok) return listening;
+  tunnels.setServers(servers.list);
   const health = openHealth(parts, () => executor.isLed);
   // The disk status is sent with the next heartbeat.
   disk.start(() => {});
@@ -112,11 +114,38 @@ export async function startWorker(parts: WorkerParts): Promise<Result<RunningNod
       health?.stop();
       disk.stop();
       stopping.abort();
+      tunnels.stop();
       await server.stop(DRAIN_CALLS_MILLIS);
       anyServer.close();
       link.close();
     },
   });
+}
+
+/** The port only serves other workers and older servers, so the node also runs without it. */
+async function serve(
+  server: GrpcServer,
+  api: Api,
+  parts: WorkerParts & { readonly platform: Platform },
+): Promise<Result<void, NlError>> {
+  const { identity, logger, platform } = parts;
+  const callLog = new CallLog({ ...platform, logger, replica: null });
+  registerApi(server.server, {
+    api: callLog.wrap(api),
+    clusterId: identity.clusterId,
+    clock: platform.clock,
+    onBug: (bug) =>
+      logger.log("error", "a call failed with an internal error", { bug: String(bug) }),
+    onDenied: (denial) => callLog.onAnonymousDenial(denial),
+  });
+  const endpoint = listeningEndpoint(parts.rpcAddress, parts.config);
+  const listening = await server.listen(endpoint);
+  if (listening.ok) return ok(undefined);
+  const error = listenError(endpoint, listening.error.kind);
+  if (listening.error.kind === "port-in-use") return err(error);
+  // The machine's address may have changed since the node joined.
+  logger.log("warn", `${error.message}; using only outbound connections`);
+  return ok(undefined);
 }
 
 /** Serves health checks on the port where a server has its dashboard. */

@@ -17,6 +17,8 @@ export type ForwardedCall = {
   readonly method: string;
   readonly request: Uint8Array;
   readonly timeoutMillis: number;
+  /** No other node can answer, so connecting may take the whole timeout, and fail as `overloaded`. */
+  readonly isForOneNode?: boolean;
 };
 
 export type LinkedNode = { readonly nodeId: NodeId; readonly address: string };

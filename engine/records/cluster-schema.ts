@@ -89,6 +89,9 @@ export const node = z.strictObject({
     .optional()
     .describe("For a drained node: the data that no other node could take"),
   resources: z.array(resourcePool),
+  unreachable: text
+    .optional()
+    .describe("For a worker node that the responding server cannot connect to: the remedy"),
 } satisfies ShapeOf<Node>);
 
 export const status = z.strictObject({

@@ -5,7 +5,7 @@ import type { NodeProtocol } from "./frame-socket.ts";
 
 /** Opens a TLS connection to a peer and negotiates `protocol`. */
 export function dialPeer(
-  peer: PeerAddress,
+  peer: Pick<PeerAddress, "nodeId" | "address">,
   protocol: NodeProtocol,
   secureContext: SecureContext,
 ): TLSSocket {

@@ -5,7 +5,9 @@ import { FrameSplitter, LENGTH_BYTES } from "./frame-splitter.ts";
 /** The ALPN protocol that distinguishes Raft from gRPC (`h2`) on a node's single port. */
 export const RAFT_PROTOCOL = "nl-raft/1";
 export const SNAPSHOT_PROTOCOL = "nl-snapshot/1";
-export type NodeProtocol = typeof RAFT_PROTOCOL | typeof SNAPSHOT_PROTOCOL;
+/** gRPC with the roles reversed: the worker node that dialled answers the server's calls. */
+export const TUNNEL_PROTOCOL = "nl-tunnel/1";
+export type NodeProtocol = typeof RAFT_PROTOCOL | typeof SNAPSHOT_PROTOCOL | typeof TUNNEL_PROTOCOL;
 
 /** An empty frame serves as both ping and pong. */
 export const PING = new Uint8Array(0);

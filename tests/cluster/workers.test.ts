@@ -3,10 +3,11 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import type { GrpcClient } from "../../engine/client/grpc-client.ts";
 import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
+import { HUB_ADDRESS, isIsolated, type Machine, Network } from "./harness/network.ts";
 import { program } from "./harness/program.ts";
 import { until } from "./harness/until.ts";
 
-/** Three server-only nodes and one worker node. */
+/** Three server-only nodes and one worker node. `nat.test.ts` repeats it with the worker behind NAT. */
 
 const HTTP_OFFSET = 10;
 const WORKER_OFFSET = 5;
@@ -14,12 +15,14 @@ const WORKER_OFFSET = 5;
 const lab = new Lab();
 let cluster: LocalCluster;
 let client: GrpcClient;
+let machine: Machine | null = null;
 let worker: Bun.Subprocess;
 /** The worker's command line is the same at every start, even after a CA rotation. */
 let joining: readonly string[];
 
 beforeAll(async () => {
-  cluster = await LocalCluster.serving(lab, "dev");
+  if (isIsolated) machine = await (await Network.create(lab)).addMachineBehindNat();
+  cluster = await LocalCluster.serving(lab, "dev", isIsolated ? HUB_ADDRESS : undefined);
   client = cluster.client();
   const ports = { web: cluster.portBase + HTTP_OFFSET, own: cluster.portBase + WORKER_OFFSET };
   const request = { lifetimeMillis: 0, uses: 0, role: "worker" } as const;
@@ -27,7 +30,8 @@ beforeAll(async () => {
     const made = await client.createJoinToken(request);
     return made.ok && made.value.token;
   });
-  const addressFlags = ["--addr", `127.0.0.1:${ports.web}`, "--listen", `127.0.0.1:${ports.own}`];
+  const listen = `${machine?.address ?? cluster.host}:${ports.own}`;
+  const addressFlags = ["--addr", `${cluster.host}:${ports.web}`, "--listen", listen];
   joining = ["--roles", "worker", "--join", token, ...addressFlags];
   worker = startWorker();
   await until("the worker has registered", async () => {
@@ -200,7 +204,8 @@ test("it may drain and leave, and both name the data that no server could take",
 
 function startWorker(): Bun.Subprocess {
   const what = ["--driver", "process", "--label", "disk=ssd", "--drain-on-exit", "10m"];
-  return Bun.spawn([...program("agent", "--dir", lab.path("w1"), ...what, ...joining)], {
+  const command = program("agent", "--dir", lab.path("w1"), ...what, ...joining);
+  return Bun.spawn(machine?.namespace.command(...command) ?? [...command], {
     env: lab.env,
     stdio: ["ignore", "ignore", Bun.file(lab.path("w1.log"))],
   });

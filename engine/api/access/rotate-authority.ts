@@ -150,7 +150,7 @@ function answer(context: ApiContext, [signing]: Authorities): RotateAuthorityRes
   return { fingerprint: caFingerprint(certificatePem), expiresAt, ending };
 }
 
-/** Fewer than the number of channels to other nodes. */
+/** Limits the signing and the handshakes that compete with the cluster's other work. */
 const CONCURRENT_CALLS = 16;
 
 /** This server is updated last, so its files show what remains to do if another server fails. */

@@ -27,6 +27,7 @@ export const listNodes: Handler<"listNodes"> = async (context, caller, request) 
     .map((node) => ({
       ...nodeMessage(node, view, contacts.get(node.id)),
       resources: nodePools(view, ledger, node),
+      unreachable: context.describeUnreachable(node),
     }));
   return ok({ nodes, index: view.appliedIndex });
 };

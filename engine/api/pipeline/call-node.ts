@@ -76,7 +76,13 @@ function callNode<Req, Res>(
 ): Promise<Result<Res, NlError>> {
   const { node, rpc, timeoutMillis } = nodeCall;
   const request = rpc.requestSerialize(nodeCall.request);
-  const call = { ...forwardedAs(caller), method: rpc.path, request, timeoutMillis };
+  const call = {
+    ...forwardedAs(caller),
+    method: rpc.path,
+    request,
+    timeoutMillis,
+    isForOneNode: true,
+  };
   return new Promise((resolve) => {
     context.leaderLink.call({ nodeId: node.id, address: node.rpcAddress }, call, (answer) =>
       resolve(answer.ok ? ok(rpc.responseDeserialize(Buffer.from(answer.value))) : answer),

@@ -21,6 +21,7 @@ import type { Denial } from "../../security/audit/denial-counts.ts";
 import type { HeldCertificates } from "../../security/certificates/held-certificates.ts";
 import type { Vault } from "../../security/secrets/vault.ts";
 import type { Access } from "../../security/tokens/access.ts";
+import type { NodeRecord } from "../../state/cluster-state.ts";
 import type { DigestCache } from "../cluster/digest-cache.ts";
 import type { JobChanges } from "../jobs/job-changes.ts";
 import type { LegacyImports } from "../legacy/legacy-imports.ts";
@@ -40,6 +41,8 @@ export type ApiDeps = {
   readonly leaderLink: LeaderLink;
   /** Output of attempts that ran elsewhere. */
   readonly outputLink: OutputLink;
+  /** For a worker node that this server cannot connect to: the problem and its remedy. */
+  readonly describeUnreachable: (node: NodeRecord) => string | undefined;
   /** Output of attempts that ran on this machine. */
   readonly outputReader: OutputReader;
   /** The tasks on this machine, and their artifacts. */

@@ -108,6 +108,7 @@ export class FakeNode {
       proxyUrl: null,
       diskShortage: () => null,
       warnings: () => [],
+      describeUnreachable: () => undefined,
       callsPerSecond: () => 100_000,
       givenSettings: () => ({}),
       reloadSettings: async () => ok({ changed: [], waiting: [] }),

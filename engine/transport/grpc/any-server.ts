@@ -32,7 +32,10 @@ export class AnyServer {
 
   constructor(options: AnyServerOptions) {
     this.#options = options;
-    this.#channels = new NodeChannels(options.credentials, IDLE_MILLIS);
+    this.#channels = new NodeChannels({
+      credentials: options.credentials,
+      idleMillis: IDLE_MILLIS,
+    });
   }
 
   async call(path: string, request: Buffer): Promise<Result<Uint8Array, NlError>> {
@@ -44,9 +47,9 @@ export class AnyServer {
     ];
     let failure = nlError("unreachable", "no server of the cluster is reachable");
     for (const server of inOrder) {
-      const client = await this.#connected(server);
-      if (client === null) continue;
-      const answer = await this.#call(client, { path, request, server });
+      const client = await this.#channels.connect(server, CONNECT_MILLIS_MAX);
+      if (!client.ok) continue;
+      const answer = await this.#call(client.value, { path, request, server });
       if (answer.ok) {
         this.#preferred = server.nodeId;
         return answer;
@@ -63,12 +66,6 @@ export class AnyServer {
 
   close(): void {
     this.#channels.close();
-  }
-
-  #connected(server: LinkedNode): Promise<Client | null> {
-    return new Promise((resolve) =>
-      this.#channels.connected(server, Date.now() + CONNECT_MILLIS_MAX, resolve),
-    );
   }
 
   #call(

@@ -8,8 +8,13 @@ import { type NlError, nlError } from "../../model/error-code.ts";
 import type { NodeId } from "../../model/ids.ts";
 import type { Rpc } from "../../model/wire/rpc.ts";
 import type { BlobLink, BlobRead, BlobSlice } from "../../platform/blob-store.ts";
-import { errorOfCall } from "./grpc-failure.ts";
-import { NodeChannels } from "./node-channels.ts";
+import { errorOfCall, slowNode } from "./grpc-failure.ts";
+import {
+  type ChannelOptions,
+  type ConnectFailure,
+  NodeChannels,
+  READ_PING_TIMEOUT_MILLIS,
+} from "./node-channels.ts";
 
 /** A frozen node accepts the connection and then says nothing. */
 const CONNECT_MILLIS = 2_000;
@@ -17,21 +22,23 @@ const CONNECT_MILLIS = 2_000;
 const CALL_MILLIS = 20_000;
 const IDLE_MILLIS = 60_000;
 
+type Failure = ServiceError | ConnectFailure;
 type Slices = Result<readonly (BlobSlice | null)[], NlError>;
 
 /** Reads blobs from other nodes. Every step has a deadline, so that another holder gets its turn. */
 export class GrpcBlobLink implements BlobLink {
   readonly #channels: NodeChannels;
 
-  constructor(options: { readonly credentials: ChannelCredentials }) {
-    this.#channels = new NodeChannels(options.credentials, IDLE_MILLIS);
+  constructor(options: ChannelOptions) {
+    const timeouts = { idleMillis: IDLE_MILLIS, pingTimeoutMillis: READ_PING_TIMEOUT_MILLIS };
+    this.#channels = new NodeChannels({ ...options, ...timeouts });
   }
 
   async read(source: BlobSource, { ranges, attemptId, mayRelay }: BlobRead): Promise<Slices> {
     const request = { ranges: [...ranges], attemptId, mayRelay, reader: "" };
     const answer = await this.#call(source, BlobsService.readBlobs, request);
     if (answer.ok) return ok(answer.value.slices.map((one) => (one.sizeBytes > 0 ? one : null)));
-    if (answer.error?.code === status.UNIMPLEMENTED) return this.#readUploads(source, ranges);
+    if (hasStatus(answer.error, status.UNIMPLEMENTED)) return this.#readUploads(source, ranges);
     return err(toBlobError(source, answer.error));
   }
 
@@ -51,7 +58,7 @@ export class GrpcBlobLink implements BlobLink {
       const read = isUpload(id)
         ? await this.#call(source, WorkerService.readUpload, request)
         : null;
-      if (read?.ok === false && read.error?.code !== status.NOT_FOUND) {
+      if (read?.ok === false && !hasStatus(read.error, status.NOT_FOUND)) {
         return err(toBlobError(source, read.error));
       }
       const { totalBytes: sizeBytes = 0, data = null } = read?.ok ? read.value : {};
@@ -60,18 +67,17 @@ export class GrpcBlobLink implements BlobLink {
     return ok(slices);
   }
 
-  /** The error is null if there was no connection. */
   #call<Req, Res>(source: BlobSource, rpc: Rpc<Req, Res>, request: Req) {
     const node = { nodeId: source.nodeId as NodeId, address: source.address };
-    return new Promise<Result<Res, ServiceError | null>>((resolve) => {
-      if (node.address === "") return resolve(err(null));
-      this.#channels.connected(node, Date.now() + CONNECT_MILLIS, (client) => {
-        if (client === null) return resolve(err(null));
+    return new Promise<Result<Res, Failure>>((resolve) => {
+      if (node.address === "") return resolve(err("unreachable"));
+      this.#channels.connected(node, CONNECT_MILLIS, (client) => {
+        if (!client.ok) return resolve(client);
         const { path, requestSerialize, responseDeserialize } = rpc;
         const options = { deadline: Date.now() + CALL_MILLIS };
         const done = (error: ServiceError | null, response?: Res): void =>
-          resolve(response === undefined ? err(error) : ok(response));
-        client.makeUnaryRequest(
+          resolve(response === undefined ? err(error ?? "slow") : ok(response));
+        client.value.makeUnaryRequest(
           path,
           requestSerialize,
           responseDeserialize,
@@ -84,8 +90,14 @@ export class GrpcBlobLink implements BlobLink {
   }
 }
 
-function toBlobError({ nodeId }: BlobSource, error: ServiceError | null): NlError {
-  const known = error && errorOfCall(error, `job data on node ${nodeId}`);
-  if (known !== null && known.code !== "indefinite") return known;
-  return nlError("unreachable", `node ${nodeId}, which has the data, is unreachable`, "", 1_000);
+const hasStatus = (failure: Failure, code: status): boolean =>
+  typeof failure !== "string" && failure.code === code;
+
+/** After a broken call, only the next connection shows whether the node is down. */
+function toBlobError({ nodeId }: BlobSource, failure: Failure): NlError {
+  if (failure === "unreachable") {
+    return nlError("unreachable", `node ${nodeId}, which has the data, is unreachable`, "", 1_000);
+  }
+  const known = failure === "slow" ? null : errorOfCall(failure, `job data on node ${nodeId}`);
+  return known === null || known.code === "indefinite" ? slowNode(nodeId) : known;
 }

@@ -21,6 +21,10 @@ export function errorOfCall(error: ServiceError, subject: string): NlError {
   }
 }
 
+/** Nothing shows that the node is down, so the call is worth repeating. */
+export const slowNode = (nodeId: string): NlError =>
+  nlError("overloaded", `node ${nodeId} is slow to respond`, "try again", 1_000);
+
 /** The call may have taken effect before the connection broke. */
 const broken = (subject: string): NlError =>
   nlError(

@@ -8,8 +8,8 @@ import type { Clock } from "../../platform/clock.ts";
 import type { Done } from "../../platform/completion.ts";
 import type { ForwardedCall, LeaderLink, LinkedNode } from "../../platform/leader-link.ts";
 import { formatPrincipal } from "../../security/identity.ts";
-import { errorOfCall } from "./grpc-failure.ts";
-import { NodeChannels } from "./node-channels.ts";
+import { errorOfCall, slowNode } from "./grpc-failure.ts";
+import { type ChannelOptions, NodeChannels } from "./node-channels.ts";
 
 /** If the leader cannot be reached in this time, the caller looks for another. */
 const CONNECT_MILLIS_MAX = 1_000;
@@ -27,23 +27,27 @@ export class GrpcLeaderLink implements LeaderLink {
   readonly #clock: Clock;
   readonly #nodeId: NodeId;
 
-  constructor(options: {
-    readonly nodeId: NodeId;
-    readonly credentials: ChannelCredentials;
-    readonly clock: Clock;
-  }) {
+  constructor(
+    options: ChannelOptions & {
+      readonly nodeId: NodeId;
+      readonly clock: Clock;
+    },
+  ) {
     this.#nodeId = options.nodeId;
-    this.#channels = new NodeChannels(options.credentials);
+    this.#channels = new NodeChannels(options);
     this.#clock = options.clock;
   }
 
   call(leader: LinkedNode, call: ForwardedCall, done: Done<Uint8Array, NlError>): void {
-    const now = this.#clock.now();
-    const deadline = now + call.timeoutMillis;
-    const connectBy = Math.min(deadline, now + CONNECT_MILLIS_MAX);
-    this.#channels.connected(leader, connectBy, (client) => {
-      if (client === null) queueMicrotask(() => done(err(notReached(leader))));
-      else send(client, { leader, call, deadline }, done);
+    const { timeoutMillis, isForOneNode = false } = call;
+    const deadline = this.#clock.now() + timeoutMillis;
+    const connectMillis = isForOneNode
+      ? timeoutMillis
+      : Math.min(timeoutMillis, CONNECT_MILLIS_MAX);
+    this.#channels.connected(leader, connectMillis, (client) => {
+      if (client.ok) return send(client.value, { leader, call, deadline }, done);
+      const isSlow = isForOneNode && client.error === "slow";
+      queueMicrotask(() => done(err(isSlow ? slowNode(leader.nodeId) : notReached(leader))));
     });
   }
 

@@ -1,4 +1,4 @@
-import { type ChannelCredentials, type Client, Metadata, type ServiceError } from "@grpc/grpc-js";
+import { type ChannelCredentials, Metadata, type ServiceError } from "@grpc/grpc-js";
 import type { OutputChunk as ChunkMessage } from "../../../proto/gen/nl/v1/jobs.ts";
 import { WorkerService } from "../../../proto/gen/nl/v1/worker.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
@@ -6,10 +6,11 @@ import { type NlError, nlError } from "../../model/error-code.ts";
 import { type NodeId, parseAttemptId } from "../../model/ids.ts";
 import type { Rpc } from "../../model/wire/rpc.ts";
 import type { ArtifactChunk } from "../../platform/artifact-reader.ts";
+import type { LinkedNode } from "../../platform/leader-link.ts";
 import type { OutputLink } from "../../platform/output-link.ts";
 import { type OutputChunk, skipCauseOf } from "../../platform/output-reader.ts";
-import { errorOfCall } from "./grpc-failure.ts";
-import { NodeChannels } from "./node-channels.ts";
+import { errorOfCall, slowNode } from "./grpc-failure.ts";
+import { type ChannelOptions, NodeChannels, READ_PING_TIMEOUT_MILLIS } from "./node-channels.ts";
 
 /** A frozen node accepts the connection and then says nothing. */
 const CONNECT_MILLIS = 5_000;
@@ -20,8 +21,14 @@ const STREAMS = ["none", "stdout", "stderr"] as const;
 export class GrpcOutputLink implements OutputLink {
   readonly #channels: NodeChannels;
 
-  constructor(options: { readonly credentials: ChannelCredentials }) {
-    this.#channels = new NodeChannels(options.credentials);
+  constructor(options: ChannelOptions) {
+    this.#channels = new NodeChannels({ ...options, pingTimeoutMillis: READ_PING_TIMEOUT_MILLIS });
+  }
+
+  /** Connects to the node, unless it is connected. False for a node that is only slow. */
+  async isUnreachable(node: LinkedNode): Promise<boolean> {
+    const client = await this.#channels.connect(node, CONNECT_MILLIS);
+    return !client.ok && client.error === "unreachable";
   }
 
   async *read(
@@ -54,16 +61,12 @@ export class GrpcOutputLink implements OutputLink {
     { source, signal }: Pick<Parameters<OutputLink["read"]>[0], "source" | "signal">,
   ): AsyncGenerator<Result<Res, NlError>> {
     const { nodeId, address } = source;
-    const client = await new Promise<Client | null>((resolve) =>
-      this.#channels.connected(
-        { nodeId: nodeId as NodeId, address },
-        Date.now() + CONNECT_MILLIS,
-        resolve,
-      ),
-    );
-    if (client === null) return yield err(unreachable(nodeId));
+    const node = { nodeId: nodeId as NodeId, address };
+    const client = await this.#channels.connect(node, CONNECT_MILLIS);
+    if (!client.ok)
+      return yield err(client.error === "slow" ? slowNode(nodeId) : unreachable(nodeId));
     const { path, requestSerialize, responseDeserialize } = rpc;
-    const call = client.makeServerStreamRequest(
+    const call = client.value.makeServerStreamRequest(
       path,
       requestSerialize,
       responseDeserialize,
@@ -99,9 +102,10 @@ function decode(chunk: ChunkMessage): OutputChunk {
   return { offset, stream, data, skippedBytes, skippedCause, complete, written };
 }
 
+/** After a broken stream, only the next connection shows whether the node is down. */
 function lost(error: ServiceError, nodeId: string): NlError {
   const known = errorOfCall(error, `output on node ${nodeId}`);
-  return known.code === "indefinite" ? unreachable(nodeId) : known;
+  return known.code === "indefinite" ? slowNode(nodeId) : known;
 }
 
 function unreachable(nodeId: string): NlError {

@@ -10,7 +10,12 @@ import { err, ok, type Result } from "../../lib/result.ts";
 import type { Timers } from "../../platform/timers.ts";
 import { isTrusted, type TlsIdentity } from "../../security/certificates/certificate-files.ts";
 import { HANDSHAKE_MILLIS, HandshakeGuard } from "../../security/handshake-guard.ts";
-import { type NodeProtocol, RAFT_PROTOCOL, SNAPSHOT_PROTOCOL } from "../frame-socket.ts";
+import {
+  type NodeProtocol,
+  RAFT_PROTOCOL,
+  SNAPSHOT_PROTOCOL,
+  TUNNEL_PROTOCOL,
+} from "../frame-socket.ts";
 import { gatherWrites } from "../gather-writes.ts";
 import { secureOptions } from "../secure-options.ts";
 
@@ -21,7 +26,7 @@ import { secureOptions } from "../secure-options.ts";
 const RECEIVE_BYTES_MAX = (4 * 1024 + 64) * 1024;
 /** Clients manage their own connections; this only closes those of clients that vanished. */
 const KEEPALIVE_MILLIS = 15_000;
-const KEEPALIVE_TIMEOUT_MILLIS = 5000;
+const KEEPALIVE_TIMEOUT_MILLIS = 30_000;
 
 /** A grace period, because one of the callers may have requested the change that excludes it. */
 const LAST_ANSWER_MILLIS = 1_000;
@@ -41,6 +46,7 @@ export class GrpcServer {
   readonly #tls: TlsIdentity;
   readonly #handshakeMillis: number;
   readonly #listeners: { readonly listener: TlsServer; readonly guard: HandshakeGuard }[] = [];
+  readonly #dialled = new Set<TLSSocket>();
   readonly #injector: ConnectionInjector;
   /** Handlers for node-to-node protocols other than gRPC, by ALPN name. */
   readonly #accept = new Map<string, (socket: TLSSocket) => void>();
@@ -80,14 +86,22 @@ export class GrpcServer {
       // A later change may have added the caller's CA in the meantime.
       return !isTrusted(certificate, caPem) && !isTrusted(certificate, this.#tls.caPem);
     };
-    this.#timers.after(LAST_ANSWER_MILLIS, () => {
-      for (const { guard } of this.#listeners) guard.endAll(isForgotten);
-    });
+    this.#timers.after(LAST_ANSWER_MILLIS, () => this.#endAll(isForgotten));
   }
 
   /** Registers the handler for node connections that use `protocol`. Call it before `listen`. */
   serve(protocol: NodeProtocol, accept: (socket: TLSSocket) => void): void {
     this.#accept.set(protocol, accept);
+  }
+
+  /** Serves gRPC on a connection that this node opened, to the node that TLS has verified. */
+  serveDialled(socket: TLSSocket): void {
+    this.#dialled.add(socket);
+    socket.once("close", () => {
+      this.#dialled.delete(socket);
+      this.#checkDrained();
+    });
+    this.#inject(socket);
   }
 
   /** Returns the port; port 0 takes a free one. Each call adds an address. */
@@ -100,7 +114,7 @@ export class GrpcServer {
       ...secureOptions(this.#tls),
       requestCert: true,
       rejectUnauthorized: true,
-      ALPNProtocols: [RAFT_PROTOCOL, SNAPSHOT_PROTOCOL, "h2"],
+      ALPNProtocols: [RAFT_PROTOCOL, SNAPSHOT_PROTOCOL, TUNNEL_PROTOCOL, "h2"],
       handshakeTimeout: this.#handshakeMillis,
     });
     const guard = new HandshakeGuard(listener, {
@@ -131,7 +145,7 @@ export class GrpcServer {
       cancel();
       this.#onDrained = null;
       this.server.forceShutdown();
-      for (const { guard } of this.#listeners) guard.endAll();
+      this.#endAll(() => true);
       resolve();
     };
     const cancel = this.#timers.after(timeoutMillis, finish);
@@ -145,7 +159,13 @@ export class GrpcServer {
     return promise;
   }
 
+  #endAll(matches: (socket: TLSSocket) => boolean): void {
+    for (const { guard } of this.#listeners) guard.endAll(matches);
+    for (const socket of this.#dialled) if (matches(socket)) socket.destroy();
+  }
+
   #checkDrained(): void {
+    if (this.#dialled.size > 0) return;
     if (this.#listeners.every(({ guard }) => guard.openCount === 0)) this.#onDrained?.();
   }
 
@@ -155,7 +175,11 @@ export class GrpcServer {
     if (!socket.authorized) socket.destroy();
     else if (accept !== undefined) accept(socket);
     else if (socket.alpnProtocol !== "h2") socket.destroy();
-    else this.#injector.injectConnection(gatherWrites(rememberCertificate(socket), this.#timers));
+    else this.#inject(socket);
+  }
+
+  #inject(socket: TLSSocket): void {
+    this.#injector.injectConnection(gatherWrites(rememberCertificate(socket), this.#timers));
   }
 }
 

@@ -1,106 +1,160 @@
-import {
-  type ChannelCredentials,
-  Client,
-  type ClientOptions,
-  connectivityState,
-} from "@grpc/grpc-js";
-import { DIRECT_CHANNEL } from "../../lib/direct-channel.ts";
+import type { ChannelCredentials, Client } from "@grpc/grpc-js";
+import { err, ok, type Result } from "../../lib/result.ts";
 import type { LinkedNode } from "../../platform/leader-link.ts";
-import { nodeServerName } from "../../security/certificates/server-name.ts";
+import { connectOnce } from "./connect-once.ts";
+import { observingAccept } from "./socket-credentials.ts";
+import type { Tunnels } from "./tunnels.ts";
 
-/** Limit on open channels: enough for a cluster's current and recent members. */
-const CHANNELS_MAX = 32;
-const KEEPALIVE_MILLIS = 2_000;
-const KEEPALIVE_TIMEOUT_MILLIS = 2_000;
-const RECEIVE_BYTES_MAX = 16 * 1024 * 1024;
+/**
+ * `unreachable`: the connection was rejected, or not even the node's kernel responded. `slow`: there
+ * is no connection yet, and nothing shows that the node is down.
+ */
+export type ConnectFailure = "unreachable" | "slow";
 
-const OPTIONS: ClientOptions = {
-  // Stream resets count against a connection, so do not share this one.
-  "grpc.use_local_subchannel_pool": 1,
-  "grpc.keepalive_time_ms": KEEPALIVE_MILLIS,
-  "grpc.keepalive_timeout_ms": KEEPALIVE_TIMEOUT_MILLIS,
-  "grpc.max_receive_message_length": RECEIVE_BYTES_MAX,
-  ...DIRECT_CHANNEL,
-  "grpc.initial_reconnect_backoff_ms": 50,
-  "grpc.min_reconnect_backoff_ms": 50,
-  "grpc.max_reconnect_backoff_ms": 1_000,
+type Done = (connected: Result<Client, ConnectFailure>) => void;
+
+export type ChannelOptions = {
+  readonly credentials: ChannelCredentials;
+  /** On a server, the connections that worker nodes have opened. They are preferred to dialling. */
+  readonly tunnels?: Tunnels;
+  /** A connection that is unused for this long is closed. */
+  readonly idleMillis?: number;
+  /** A connection is closed if a ping takes longer. The default suits calls that can go elsewhere. */
+  readonly pingTimeoutMillis?: number;
 };
 
-/** One open channel per other node, for calls from node to node. */
-export class NodeChannels {
-  #credentials: ChannelCredentials;
-  readonly #idle: ClientOptions;
-  /** By name and address, oldest first. */
-  readonly #clients = new Map<string, Client>();
+/** Reading stored data often has no other node to turn to, and a ping queues behind the data. */
+export const READ_PING_TIMEOUT_MILLIS = 8_000;
 
-  /** A connection that is unused for `idleMillis` is closed. */
-  constructor(credentials: ChannelCredentials, idleMillis: number | null = null) {
-    this.#credentials = credentials;
-    this.#idle = idleMillis === null ? {} : { "grpc.client_idle_timeout_ms": idleMillis };
+const PING_MILLIS = 2_000;
+const PING_TIMEOUT_MILLIS = 2_000;
+/** The time for TCP to connect, or for a tunnel to arrive. A busy node's kernel accepts at once. */
+const ACCEPT_MILLIS = 4_000;
+const HANDSHAKE_MILLIS = 20_000;
+
+/** At most one connection per other node, for calls from node to node. An ended one is forgotten. */
+export class NodeChannels {
+  #options: ChannelOptions;
+  /** By name and address. */
+  readonly #channels = new Map<string, NodeChannel>();
+
+  constructor(options: ChannelOptions) {
+    this.#options = options;
   }
 
   /** Calls in progress continue; later ones open channels with the new certificate. */
   renew(credentials: ChannelCredentials): void {
-    this.#credentials = credentials;
+    this.#options = { ...this.#options, credentials };
     this.close();
   }
 
-  to(target: LinkedNode): Client {
-    const key = `${target.nodeId} ${target.address}`;
-    const known = this.#clients.get(key);
-    if (known !== undefined) return known;
-    if (this.#clients.size >= CHANNELS_MAX) this.#closeOldest();
-    const client = new Client(target.address, this.#credentials, {
-      ...OPTIONS,
-      ...this.#idle,
-      "grpc.ssl_target_name_override": nodeServerName(target.nodeId),
-      "grpc.default_authority": nodeServerName(target.nodeId),
-    });
-    this.#clients.set(key, client);
-    return client;
-  }
-
   /**
-   * Provides a connected channel, or null if none is ready by `deadline` (wall clock). Calls back
-   * synchronously if the channel is already connected.
+   * Provides a connected client, synchronously if there is one. A connection that is still opening
+   * after `timeoutMillis` goes on opening for the next caller.
    */
-  connected(target: LinkedNode, deadline: number, done: (client: Client | null) => void): void {
-    const client = this.to(target);
-    const channel = client.getChannel();
-    const check = (): void => {
-      const state = channel.getConnectivityState(true);
-      if (state === connectivityState.READY) done(client);
-      else if (state === connectivityState.TRANSIENT_FAILURE) this.#drop(client, done);
-      else if (state === connectivityState.SHUTDOWN) done(null);
-      else {
-        channel.watchConnectivityState(state, deadline, (late) => {
-          if (late) this.#drop(client, done);
-          else check();
-        });
-      }
-    };
-    check();
+  connected(target: LinkedNode, timeoutMillis: number, done: Done): void {
+    const { tunnels } = this.#options;
+    const tunnel = tunnels?.client(target.nodeId);
+    if (tunnel !== undefined) {
+      done(ok(tunnel));
+      return;
+    }
+    const key = `${target.nodeId} ${target.address}`;
+    const channel =
+      this.#channels.get(key) ??
+      new NodeChannel(target, this.#options, () => this.#channels.delete(key));
+    this.#channels.set(key, channel);
+    channel.wait(timeoutMillis, (connected) =>
+      done(!connected.ok && tunnels?.isLost(target.nodeId) ? err("unreachable") : connected),
+    );
   }
 
-  /** A fresh channel dials at once next time, instead of waiting for its backoff. */
-  #drop(client: Client, done: (client: null) => void): void {
-    for (const [key, known] of this.#clients) {
-      if (known === client) this.#clients.delete(key);
-    }
-    client.close();
-    done(null);
+  connect(target: LinkedNode, timeoutMillis: number): Promise<Result<Client, ConnectFailure>> {
+    return new Promise((resolve) => this.connected(target, timeoutMillis, resolve));
   }
 
   close(): void {
-    for (const client of this.#clients.values()) client.close();
-    this.#clients.clear();
+    for (const channel of [...this.#channels.values()]) channel.end(err("slow"));
+  }
+}
+
+/** One dialled connection, and the callers that wait for it. */
+class NodeChannel {
+  readonly #client: Client;
+  readonly #waiters = new Map<Done, Timer>();
+  readonly #onEnded: () => void;
+  readonly #stopListening: (() => void) | undefined;
+  #timer: Timer;
+  #phase: "dialling" | "accepted" | "overdue" | "open" | "ended" = "dialling";
+
+  constructor(target: LinkedNode, options: ChannelOptions, onEnded: () => void) {
+    const { tunnels, idleMillis, pingTimeoutMillis = PING_TIMEOUT_MILLIS } = options;
+    this.#onEnded = onEnded;
+    this.#timer = setTimeout(() => this.#onAcceptTimeout(), ACCEPT_MILLIS);
+    this.#stopListening = tunnels?.onOpen(target.nodeId, (tunnel) => this.end(ok(tunnel)));
+    this.#client = connectOnce(target, {
+      credentials: observingAccept(options.credentials, () => {
+        if (this.#phase === "dialling") this.#phase = "accepted";
+      }),
+      settings: {
+        "grpc.keepalive_time_ms": PING_MILLIS,
+        "grpc.keepalive_timeout_ms": pingTimeoutMillis,
+        ...(idleMillis === undefined ? {} : { "grpc.client_idle_timeout_ms": idleMillis }),
+      },
+      onOpen: () => this.#onOpen(),
+      onEnd: () => this.#onEnd(tunnels?.isExpected(target.nodeId) ?? false),
+    });
   }
 
-  #closeOldest(): void {
-    for (const [key, client] of this.#clients) {
-      client.close();
-      this.#clients.delete(key);
+  wait(timeoutMillis: number, done: Done): void {
+    if (this.#phase === "open") {
+      done(ok(this.#client));
       return;
+    }
+    const giveUp = (): void => {
+      this.#waiters.delete(done);
+      done(err("slow"));
+    };
+    this.#waiters.set(done, setTimeout(giveUp, timeoutMillis));
+  }
+
+  end(result: Result<Client, ConnectFailure>): void {
+    if (this.#phase === "ended") return;
+    this.#phase = "ended";
+    this.#stopListening?.();
+    this.#client.close();
+    this.#onEnded();
+    this.#settle(result);
+  }
+
+  #onOpen(): void {
+    this.#phase = "open";
+    this.#settle(ok(this.#client));
+  }
+
+  #onEnd(isTunnelExpected: boolean): void {
+    const isEarly = this.#phase === "dialling" || this.#phase === "accepted";
+    // A firewall may have rejected the dial, so the tunnel gets the remaining time.
+    if (isEarly && isTunnelExpected) this.#phase = "dialling";
+    else this.end(err(isEarly ? "unreachable" : "slow"));
+  }
+
+  #onAcceptTimeout(): void {
+    if (this.#phase === "dialling") {
+      this.end(err("unreachable"));
+      return;
+    }
+    this.#phase = "overdue";
+    this.#timer = setTimeout(() => this.end(err("slow")), HANDSHAKE_MILLIS);
+  }
+
+  #settle(result: Result<Client, ConnectFailure>): void {
+    clearTimeout(this.#timer);
+    const waiters = [...this.#waiters];
+    this.#waiters.clear();
+    for (const [done, timer] of waiters) {
+      clearTimeout(timer);
+      done(result);
     }
   }
 }

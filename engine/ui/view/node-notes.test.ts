@@ -15,3 +15,12 @@ test("notes show the user, age and message of a drain, and low disk space", () =
     "n2 is drained (requested by alice 5m00s ago): new kernel",
   ]);
 });
+
+test("notes give the remedy for a few live nodes that cannot be reached, and name the rest", () => {
+  const nodes = ["w1", "w2", "w3", "w4"].map((id) => sampleNode(id, { unreachable: `fix ${id}` }));
+  const lost = sampleNode("w0", { unreachable: "fix w0", liveness: "lost" });
+
+  const notes = nodeNotes([lost, ...nodes], 0);
+
+  expect(notes).toEqual(["fix w1", "fix w2", "fix w3", "w4 cannot be reached either"]);
+});

@@ -6,13 +6,17 @@ import { nodeNames, problemsFirst } from "./node-order.ts";
 /** With more affected nodes than this, one sentence names them. */
 export const NODE_NOTES_MAX = 3;
 
-/** Explains why nodes accept no new jobs: their full disks, then their drains. */
+/** Explains live nodes that cannot be reached, then those with a full disk, then drains. */
 export function nodeNotes(nodes: readonly Node[], now: number): readonly string[] {
   const sorted = problemsFirst(nodes);
+  const unreachable = sorted.filter((node) => node.unreachable && node.liveness === "alive");
   const full = sorted.filter(({ lowDisk }) => lowDisk);
   const drained = sorted.filter(({ drain }) => drain !== undefined);
   const names = (some: readonly Node[]): string => nodeNames(some.map(({ id }) => id));
+  const others = unreachable.slice(NODE_NOTES_MAX);
   return [
+    ...unreachable.slice(0, NODE_NOTES_MAX).map((node) => cleanLine(node.unreachable ?? "")),
+    ...(others.length > 0 ? [`${names(others)} cannot be reached either`] : []),
     ...(full.length > NODE_NOTES_MAX
       ? [`${names(full)} accept no new jobs: their disks are almost full`]
       : full.map(({ id }) => `${id} accepts no new jobs: its disk is almost full`)),

@@ -13,6 +13,7 @@ import { program as currentProgram } from "./program.ts";
 import { type Outcome, runNl } from "./run-nl.ts";
 import { until } from "./until.ts";
 
+const LOOPBACK = "127.0.0.1";
 const PORTS_FROM = 10_000;
 const PORTS_SPAN = 20_000;
 /** Ten each for gRPC, HTTPS and loopback HTTP, including those of nodes that join or move. */
@@ -43,7 +44,7 @@ export class LocalCluster {
     this.#lab = lab;
     this.root = root;
     this.portBase = how.portBase;
-    this.host = how.host ?? "127.0.0.1";
+    this.host = how.host ?? LOOPBACK;
     this.#program = how.program;
   }
 
@@ -87,7 +88,8 @@ export class LocalCluster {
 
   /** The shell environment of a user of this cluster. */
   get env(): Readonly<Record<string, string>> {
-    return { ...this.#lab.env, NL_DATA_DIR: this.root };
+    const remote = this.host === LOOPBACK ? {} : { NL_ADDR: this.addresses.join() };
+    return { ...this.#lab.env, NL_DATA_DIR: this.root, ...remote };
   }
 
   /** The line a person would type. */

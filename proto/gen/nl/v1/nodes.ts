@@ -67,6 +67,11 @@ export interface Node {
     | undefined;
   /** Its GPUs and its amounts of named resources. Only `ListNodes` sets them. */
   resources: ResourcePool[];
+  /**
+   * For a worker node that the responding server cannot connect to: the problem and its remedy, in
+   * words. Only `ListNodes` sets it.
+   */
+  unreachable?: string | undefined;
 }
 
 export interface Node_LabelsEntry {
@@ -244,6 +249,7 @@ function createBaseNode(): Node {
     drain: undefined,
     uncopiedData: undefined,
     resources: [],
+    unreachable: undefined,
   };
 }
 
@@ -311,6 +317,9 @@ export const Node: MessageFns<Node> = {
     }
     for (const v of message.resources) {
       ResourcePool.encode(v!, writer.uint32(1002).fork()).join();
+    }
+    if (message.unreachable !== undefined) {
+      writer.uint32(1178).string(message.unreachable);
     }
     return writer;
   },
@@ -499,6 +508,14 @@ export const Node: MessageFns<Node> = {
             message.resources.push(ResourcePool.decode(reader, reader.uint32()));
             continue;
           }
+          case 147: {
+            if (tag !== 1178) {
+              break;
+            }
+
+            message.unreachable = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -545,6 +562,7 @@ export const Node: MessageFns<Node> = {
     message.drain = (object.drain !== undefined && object.drain !== null) ? Drain.fromPartial(object.drain) : undefined;
     message.uncopiedData = object.uncopiedData ?? undefined;
     message.resources = object.resources?.map((e) => ResourcePool.fromPartial(e)) || [];
+    message.unreachable = object.unreachable ?? undefined;
     return message;
   },
 };

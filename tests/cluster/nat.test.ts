@@ -1,0 +1,184 @@
+import { afterAll, beforeAll, describe, expect, test } from "bun:test";
+import { readFileSync, rmSync, statSync } from "node:fs";
+import { join } from "node:path";
+import type { GrpcClient } from "../../engine/client/grpc-client.ts";
+import { LEADER_DEFAULTS } from "../../engine/leader/settings.ts";
+import { isMissing } from "../support/requirements.ts";
+import { Lab } from "./harness/lab.ts";
+import { LocalCluster } from "./harness/local-cluster.ts";
+import {
+  HUB_ADDRESS,
+  isIsolated,
+  type MachineBehindNat,
+  Network,
+  runIsolated,
+} from "./harness/network.ts";
+import { program } from "./harness/program.ts";
+import { until } from "./harness/until.ts";
+
+/** Worker nodes behind routers that masquerade them and drop inbound connections. */
+
+const MIB = 1024 * 1024;
+const HTTP_OFFSET = 10;
+/** Half of the artifact. The garbage collector lets about 350 MB pile up, whatever the size. */
+const GROWTH_BYTES_MAX = 512 * MIB;
+
+type Worker = { readonly machine: MachineBehindNat; agent: Bun.Subprocess };
+
+const lab = new Lab();
+let cluster: LocalCluster;
+let client: GrpcClient;
+let w1: Worker;
+let w2: Worker;
+
+afterAll(() => lab.close());
+
+if (isIsolated) describe("two workers, each behind its own NAT", twoWorkers);
+else if (!isMissing("root", "ip", "nft")) {
+  test.each(["workers.test.ts", "nat.test.ts"])(
+    "%s passes behind NAT",
+    async (file) => {
+      const { code, output } = await runIsolated(lab, join(import.meta.dir, file));
+
+      expect(code, output).toBe(0);
+    },
+    600_000,
+  );
+}
+
+function twoWorkers(): void {
+  beforeAll(async () => {
+    const network = await Network.create(lab);
+    cluster = await LocalCluster.serving(lab, "dev", HUB_ADDRESS);
+    client = cluster.client();
+    [w1, w2] = await Promise.all([joinWorker(network, "w1"), joinWorker(network, "w2")]);
+    // Drained servers take no copies, so all data has to come from a worker.
+    for (const server of cluster.nodeIds) await cluster.nl(["drain", server]);
+  });
+
+  test("one reads the artifacts of the other", async () => {
+    const id = await makeArtifact("echo made >made");
+
+    const ran = await runOn("w2", ["--after", id], "cat /work/make/made");
+
+    expect(ran).toMatchObject({ code: 0, stdout: "made\n" });
+  });
+
+  test("an artifact of 1 GiB passes with flat memory, and delays no heartbeat", async () => {
+    const id = await makeArtifact("head -c 1G /dev/zero >made");
+    const pids = [w1.agent.pid, ...cluster.nodeIds.map((server) => cluster.agentPid(server))];
+    const before = pids.map(peakBytes);
+
+    const copying = cluster.nl(["cp", `${id}:made`, lab.path("large")], { limitMillis: 200_000 });
+    const silenceMillis = await longestSilence("w1", copying);
+
+    expect([(await copying).code, statSync(lab.path("large")).size]).toEqual([0, 1024 * MIB]);
+    const growth = pids.map((pid, at) => peakBytes(pid) - (before[at] ?? 0));
+    expect(Math.max(...growth)).toBeLessThan(GROWTH_BYTES_MAX);
+    expect(silenceMillis).toBeLessThan(LEADER_DEFAULTS.suspectMillis / 2);
+    rmSync(lab.path("large"));
+  });
+
+  test("followed output is complete across a new public address and a leader change", async () => {
+    const script = "echo before; until test -e /tmp/go; do sleep 0.1; done; echo after";
+    const id = (await cluster.nl(["submit", ...on("w1", script)])).stdout.trim();
+    const following = Bun.spawn([...program("logs", "-f", id)], { env: cluster.env });
+    const lines = following.stdout.getReader();
+    const first = await lines.read();
+
+    w1.machine.changePublicAddress();
+    await cluster.kill(await cluster.leader());
+    await until("exec reaches the job", async () => {
+      await cluster.nl(["exec", id, "--", "touch", "/tmp/go"]);
+      // The exec ends the job, so its own exit code may be lost.
+      return (await cluster.nl(["status", id])).stdout.trim() !== "running";
+    });
+
+    const text = [first, await lines.read()].map(({ value }) =>
+      Buffer.from(value ?? []).toString(),
+    );
+    expect([text, await following.exited]).toEqual([["before\n", "after\n"], 0]);
+    const found = await client.getJob(id);
+    expect(found.ok && found.value.job?.attempts.length).toBe(1);
+  });
+
+  test("the new leader renews a worker's certificate, and reads its output afterwards", async () => {
+    const certificate = lab.path("w1", "certs", "node.pem");
+    const before = readFileSync(certificate, "utf8");
+
+    const renewed = await cluster.nl(["certs", "rotate", "--node", "w1"]);
+
+    expect(renewed).toMatchObject({ code: 0 });
+    expect(readFileSync(certificate, "utf8")).not.toBe(before);
+    expect(await runOn("w1", [], "echo renewed")).toMatchObject({ code: 0, stdout: "renewed\n" });
+  });
+
+  test("a worker restarts on a machine that no longer has its address", async () => {
+    const { address, namespace } = w2.machine;
+    w2.agent.kill();
+    await w2.agent.exited;
+    const subnet = address.replace(/\.\d+$/, "");
+    namespace.run(`ip -4 address flush dev uplink; ip address add ${subnet}.9/24 dev uplink
+      ip route add default via ${subnet}.1`);
+
+    w2.agent = startWorker(w2.machine, "w2");
+
+    expect(await runOn("w2", [], "echo moved")).toMatchObject({ code: 0, stdout: "moved\n" });
+  });
+}
+
+async function joinWorker(network: Network, name: string): Promise<Worker> {
+  const machine = await network.addMachineBehindNat();
+  const token = await until("the cluster takes worker nodes", async () => {
+    const made = await client.createJoinToken({ lifetimeMillis: 0, uses: 0, role: "worker" });
+    return made.ok && made.value.token;
+  });
+  const member = `${HUB_ADDRESS}:${cluster.portBase + HTTP_OFFSET}`;
+  const agent = startWorker(machine, name, "--name", name, "--join", token, "--addr", member);
+  await until(`${name} has registered`, async () => (await listed(name))?.drivers[0] ?? null);
+  return { machine, agent };
+}
+
+function startWorker({ namespace }: MachineBehindNat, name: string, ...flags: readonly string[]) {
+  const words = ["--dir", lab.path(name), "--roles", "worker", "--driver", "process", ...flags];
+  return Bun.spawn(namespace.command(...program("agent", ...words)), {
+    env: lab.env,
+    stdio: ["ignore", "ignore", Bun.file(lab.path(`${name}.log`))],
+  });
+}
+
+function on(node: string, script: string): readonly string[] {
+  return ["--require", `node=${node}`, "--", "sh", "-c", script];
+}
+
+function runOn(node: string, flags: readonly string[], script: string) {
+  return cluster.nl(["run", ...flags, ...on(node, script)]);
+}
+
+/** Runs a job on w1 that leaves the file `made`, and returns its id. */
+async function makeArtifact(script: string): Promise<string> {
+  const flags = ["--name", "make", "--artifact", "made"];
+  const id = (await cluster.nl(["submit", ...flags, ...on("w1", script)])).stdout.trim();
+  expect(await cluster.nl(["wait", id])).toMatchObject({ code: 0 });
+  return id;
+}
+
+async function listed(name: string) {
+  const nodes = await client.listNodes();
+  return nodes.ok ? nodes.value.nodes.find(({ id }) => id === name) : undefined;
+}
+
+/** The longest time for which the leader did not hear from the node while `work` ran. */
+async function longestSilence(name: string, work: Promise<unknown>): Promise<number> {
+  let longestMillis = 0;
+  const sample = async (): Promise<boolean> => {
+    longestMillis = Math.max(longestMillis, (await listed(name))?.lastHeardMillis ?? 0);
+    return Bun.peek.status(work) !== "pending";
+  };
+  await until("the work has ended", sample, 200_000);
+  return longestMillis;
+}
+
+function peakBytes(pid: number): number {
+  return Number(/VmHWM:\s*(\d+)/.exec(readFileSync(`/proc/${pid}/status`, "utf8"))?.[1]) * 1024;
+}
