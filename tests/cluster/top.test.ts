@@ -46,7 +46,7 @@ describe.skipIf(isMissing("tmux"))("nl top at 80×24", () => {
   test("lists the running job first, below bars of measured use", async () => {
     await terminal.untilShows(/[█▀][█▀▄·]* +\d+%/);
 
-    expect(await terminal.screen()).toMatch(new RegExp(`TIME *\\n +${running} slow`));
+    expect(await terminal.screen()).toMatch(new RegExp(`AGE *\\n +${running} slow`));
   });
 
   test("filters the jobs", async () => {
