@@ -141,6 +141,7 @@ export const tree: NlGroup = group(
               ls: async () => (await import("./nodes/node-ls.ts")).nodeLs,
               kill: async () => (await import("./dev-cluster/node-kill.ts")).nodeKill,
               start: async () => (await import("./dev-cluster/node-start.ts")).nodeStart,
+              run: async () => (await import("./dev-cluster/at-boot/node-run.ts")).nodeRun,
             },
           },
           NODE_WORDS,

@@ -40,7 +40,7 @@ const ONLY_LONG = [
 ];
 
 /** Each is a suite. All other test files are divided by their `TestKind`. */
-const SUITE_DIRECTORY = /^tests\/(sim|scenarios|contracts|cluster|integrations)\//;
+const SUITE_DIRECTORY = /^tests\/(sim|scenarios|contracts|cluster|integrations|vm)\//;
 
 const root = join(import.meta.dir, "..");
 const files = ["cmd", "engine", "tests", "tui"].flatMap((directory) => [
@@ -93,4 +93,5 @@ export const SUITES: readonly Suite[] = [
     env: { NL_TEST_LONG: "1" },
     isOptional: true,
   },
+  { name: "vm", paths: filesIn("vm"), limit: 5400, lanes: 1, usesBinary: true, isOptional: true },
 ];

@@ -2,6 +2,7 @@ import type { Client } from "../../engine/client/client.ts";
 import { command } from "../cli/command.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import { withClient } from "../connection/with-client.ts";
+import { warnUnlessAtBoot } from "../dev-cluster/at-boot/boot-state.ts";
 import { isForPeople, outputFormat, type Printing, printRows } from "../print/print.ts";
 import type { ApplyOptions, Change } from "./desired-resource.ts";
 import { type NamedResource, readDesiredResources } from "./read-file.ts";
@@ -62,6 +63,8 @@ export const apply = command({
       const changes = steps.filter(({ change }) => change !== "same");
       const done = changes.length === 0 ? "nothing to change" : `${changes.length} changed`;
       if (isForPeople(format)) world.err(`${done}\n`);
+      const isNewSchedule = ({ kind, change }: Step) => kind === "schedule" && change === "created";
+      if (steps.some(isNewSchedule)) warnUnlessAtBoot({ invocation, world });
       return 0;
     });
   },

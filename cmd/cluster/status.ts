@@ -15,6 +15,7 @@ import { usingClient } from "../connection/with-client.ts";
 import { readClusterFile } from "../data-root/cluster-file.ts";
 import { dataRoot, forPeople } from "../data-root/data-root.ts";
 import { agentPid } from "../data-root/node-process.ts";
+import { bootFields } from "../dev-cluster/at-boot/boot-state.ts";
 import { localNodeIds, restartHint } from "../dev-cluster/restart-hint.ts";
 import { printStatusWord } from "../jobs/status-word.ts";
 import { outputFormat, printRecord } from "../print/print.ts";
@@ -38,7 +39,12 @@ export const status = command({
     const where = isLocal ? ([["data", forPeople(root, world.env)]] as const) : [];
     printRecord(
       {
-        fields: [...statusFields(found, up), ...storeFields(found, world.now()), ...where],
+        fields: [
+          ...statusFields(found, up),
+          ...storeFields(found, world.now()),
+          ...where,
+          ...bootFields({ invocation, world }),
+        ],
         data: found,
         name: found.clusterName,
       },

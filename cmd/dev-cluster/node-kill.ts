@@ -4,6 +4,8 @@ import { programName } from "../cli/program-name.ts";
 import { dataRoot } from "../data-root/data-root.ts";
 import { agentPid, signal } from "../data-root/node-process.ts";
 import { waitForExit } from "../data-root/process-file.ts";
+import { stopUnits } from "./at-boot/managed-nodes.ts";
+import { NodeUnits } from "./at-boot/node-units.ts";
 import { requireLocalNode } from "./local-node.ts";
 
 export const nodeKill = command({
@@ -21,6 +23,7 @@ export const nodeKill = command({
     }
     signal(pid, "SIGKILL");
     await waitForExit(pid, 5_000);
+    stopUnits(new NodeUnits(root, world.env), [id]);
     const again = `${programName(world.env)} node start ${id}`;
     // The tasks' lease is renewed through the other servers.
     const span = cluster.nodes.length > 1 ? "" : " for 15 s";

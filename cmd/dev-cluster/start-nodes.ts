@@ -1,11 +1,19 @@
 import { existsSync } from "node:fs";
-import { nlError } from "../../engine/model/error-code.ts";
+import { type NlError, nlError } from "../../engine/model/error-code.ts";
 import { NlFailure, nlFailure } from "../cli/nl-failure.ts";
 import { asTyped } from "../cli/program-name.ts";
-import { type LocalCluster, type LocalNode, nodeDirectory } from "../data-root/cluster-file.ts";
+import {
+  type LocalCluster,
+  type LocalNode,
+  nodeDirectory,
+  type SavedSettings,
+} from "../data-root/cluster-file.ts";
 import { agentPid, logBytes, startAgent } from "../data-root/node-process.ts";
 import { PORT_STEP, reserveFreePorts, reservePorts } from "../data-root/ports.ts";
 import type { Steps } from "../print/steps.ts";
+import { readBootFile } from "./at-boot/boot-file.ts";
+import { startUnits } from "./at-boot/managed-nodes.ts";
+import { NodeUnits } from "./at-boot/node-units.ts";
 import { movedFlags } from "./move-cluster.ts";
 import { ownerFlag } from "./owner-flag.ts";
 import { savedSettings, settingsOfNode } from "./saved-settings.ts";
@@ -50,22 +58,32 @@ function start(
   nodes: readonly LocalNode[],
 ): readonly StartedNode[] {
   const started = nodes.map((node) => ({ node, logFrom: logBytes(root, node.id) }));
-  const { driver, allow = [] } = cluster;
-  const settings = savedSettings(process.env, cluster.settings);
-  // A hand-edited file may have a single string instead of a list.
-  const allowed = allow.length === 0 ? [] : ["--allow", String(allow)];
-  const chosen = driver === undefined ? [] : ["--driver", driver];
-  const flags = [...chosen, ...allowed, ...ownerFlag(root, cluster)];
-  const pids = nodes.map((node) =>
-    startAgent(root, node.id, {
-      flags: [...flags, ...movedFlags(root, cluster, node)],
-      settings: settingsOfNode(settings, cluster.nodes.indexOf(node)),
-    }),
-  );
   const names = nodes.map(({ id }) => id);
+  const managed = startUnits(new NodeUnits(root, process.env), names, steps);
+  const pids = nodes.map(
+    (node) => managed.get(node.id) ?? startAgent(root, node.id, agentOptions(root, cluster, node)),
+  );
   const label = pids.length === 1 ? "pid" : "pids";
   if (pids.length > 0) steps.line(`  ✓ started ${names.join(" ")}  (${label} ${pids.join(" ")})`);
   return started;
+}
+
+/** The flags and variables of a node's agent. */
+export function agentOptions(
+  root: string,
+  cluster: LocalCluster,
+  node: LocalNode,
+): { readonly flags: readonly string[]; readonly settings: SavedSettings } {
+  const { driver, allow = [] } = cluster;
+  // A hand-edited file may have a single string instead of a list.
+  const allowed = allow.length === 0 ? [] : ["--allow", String(allow)];
+  const chosen = driver === undefined ? [] : ["--driver", driver];
+  const position = cluster.nodes.findIndex(({ id }) => id === node.id);
+  const settings = settingsOfNode(savedSettings(process.env, cluster.settings), position);
+  return {
+    flags: [...chosen, ...allowed, ...ownerFlag(root, cluster), ...movedFlags(root, cluster, node)],
+    settings: { ...readBootFile(root)?.env, ...settings },
+  };
 }
 
 /** Members identify each other by port, so ports can only be changed for all nodes together. */
@@ -84,7 +102,10 @@ async function checkPorts(nodes: readonly LocalNode[], isWhole: boolean): Promis
 }
 
 /** Why this node must not be started from its directory, or null. */
-async function rejectionOf({ root, cluster, isNew }: Starting, id: string) {
+export async function rejectionOf(
+  { root, cluster, isNew }: Omit<Starting, "steps">,
+  id: string,
+): Promise<NlError | null> {
   const directory = nodeDirectory(root, id);
   if (!existsSync(directory)) {
     return nlError(

@@ -3,6 +3,8 @@ import { readClusterFile } from "../data-root/cluster-file.ts";
 import { agentPid, signal, stopAgent, taskHosts } from "../data-root/node-process.ts";
 import { waitForExit } from "../data-root/process-file.ts";
 import { type NodeProcess, processesUnder } from "../data-root/process-scan.ts";
+import { stopUnits } from "./at-boot/managed-nodes.ts";
+import { NodeUnits } from "./at-boot/node-units.ts";
 
 const AGENT_LIMIT_MILLIS = 8_000;
 /** After a second SIGTERM, a task host kills its tasks and exits within this time. */
@@ -35,6 +37,7 @@ export async function stopCluster(root: string, options: Stopping): Promise<Stop
   const agents = await stopAll(running(root, "agent", options), (pid) =>
     stopAgent(pid, AGENT_LIMIT_MILLIS),
   );
+  stopUnits(new NodeUnits(root, process.env), options.only);
   const living = running(root, "task-host", options);
   const jobs = await runningJobs(root, living);
   if (jobs.length > 0) {

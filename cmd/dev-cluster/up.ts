@@ -25,6 +25,9 @@ import { dataRoot, forPeople } from "../data-root/data-root.ts";
 import { agentPid } from "../data-root/node-process.ts";
 import { withRootLock } from "../data-root/root-lock.ts";
 import { Steps } from "../print/steps.ts";
+import { readBootFile } from "./at-boot/boot-file.ts";
+import { NodeUnits } from "./at-boot/node-units.ts";
+import { disableAtBoot, enableAtBoot } from "./at-boot/set-at-boot.ts";
 import { bringUp } from "./bring-up.ts";
 import { createLocalCluster, portBase } from "./create-cluster.ts";
 import { changeHost, checkHost, splitListenFlag } from "./listen-host.ts";
@@ -38,7 +41,12 @@ export const up = command({
   name: "up",
   summary: "Start a local cluster, and optionally run a command as its first job",
   operation: "local",
-  examples: ["nl up", "nl up -- echo hello", "nl up --nodes 1", "nl up --listen 10.0.0.1"],
+  examples: [
+    "nl up",
+    "nl up -- echo hello",
+    "nl up --nodes 1 --at-boot",
+    "nl up --listen 10.0.0.1",
+  ],
   args: {
     nodes: { type: "string", valueHint: "1|3|5", description: "Number of nodes (default 3)" },
     "port-base": {
@@ -57,6 +65,10 @@ export const up = command({
       description: "Task driver: auto, docker, process or plain (default auto)",
     },
     ...settingArgs(["allow", "gpu"]),
+    "at-boot": {
+      type: "boolean",
+      description: "Also start at boot and keep running after logout; --no-at-boot undoes this",
+    },
     fresh: { type: "boolean", description: "Move existing data aside and start a new cluster" },
   },
   repeat: ["allow", "gpu"],
@@ -75,10 +87,15 @@ async function runUp(typed: Invocation, world: World): Promise<number> {
   const root = dataRoot(invocation.text("data"), world.env);
   const starting = ignoringClosedPipe(world);
   await withRootLock(root, starting, async () => {
-    if (invocation.isSet("fresh")) await moveAside(root, starting);
+    const isFresh = invocation.isSet("fresh");
+    // A fresh cluster takes the old one's setup.
+    const isAtBoot = invocation.toggle("at-boot") ?? (isFresh && readBootFile(root) !== null);
+    if (invocation.toggle("at-boot") === false)
+      disableAtBoot(new NodeUnits(root, world.env), starting);
+    if (isFresh) await moveAside(root, starting);
     const known = orFail(readClusterFile(root));
     if (known?.nodes.length === 0) return starting.err(asTyped(MOVED_AWAY, world.env));
-    return start({ invocation, world: starting, root, known });
+    return start({ invocation, world: starting, root, known, isAtBoot });
   });
   return invocation.command.length === 0 ? 0 : runFirst(invocation, world);
 }
@@ -100,6 +117,7 @@ async function start(options: {
   readonly world: World;
   readonly root: string;
   readonly known: LocalCluster | null;
+  readonly isAtBoot: boolean;
 }): Promise<void> {
   const { invocation, world, root, known } = options;
   const { interrupted } = world;
@@ -125,6 +143,7 @@ async function start(options: {
     cluster: rememberChoices(root, found, chosen),
     steps,
   });
+  if (options.isAtBoot) await enableAtBoot(new NodeUnits(root, world.env), cluster, steps);
   const isNew = known === null;
   const flags = (["driver", "allow"] as const)
     .filter((name) => String(cluster[name]) !== String(known?.[name]))

@@ -5,8 +5,9 @@ import { counted } from "../../engine/ui/view/format.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { NlFailure } from "../cli/nl-failure.ts";
 import { asTyped } from "../cli/program-name.ts";
-import type { World } from "../cli/world.ts";
+import type { CommandContext, World } from "../cli/world.ts";
 import { openClient } from "../connection/connect.ts";
+import { atBootCommand, localBootState } from "../dev-cluster/at-boot/boot-state.ts";
 import { restartHint } from "../dev-cluster/restart-hint.ts";
 import { type Finding, fine, warning } from "./finding.ts";
 
@@ -26,6 +27,15 @@ export async function queryCluster(
     if (!(error instanceof NlFailure)) throw error;
     return err({ ...error.error, hint: asTyped(error.error.hint, world.env) });
   }
+}
+
+/** Whether the local cluster returns after a reboot. */
+export function findBoot(context: CommandContext): readonly Finding[] {
+  const state = localBootState(context);
+  if (state === null) return [];
+  if (state.ok) return [fine("boot", `the cluster starts at boot: ${state.value}`)];
+  const detail = `the cluster and its schedules do not start at boot: ${state.error}`;
+  return [warning("boot", detail, atBootCommand(context))];
 }
 
 /** A missing cluster is not a problem of the machine. `here`: nodes that can be started locally. */

@@ -8,7 +8,7 @@ import { readClusterFile } from "../data-root/cluster-file.ts";
 import { dataRoot } from "../data-root/data-root.ts";
 import { localNodeIds } from "../dev-cluster/restart-hint.ts";
 import { isForPeople, outputFormat, printRecord } from "../print/print.ts";
-import { findCluster, queryCluster } from "./check-cluster.ts";
+import { findBoot, findCluster, queryCluster } from "./check-cluster.ts";
 import { findDrivers } from "./check-drivers.ts";
 import { findMachine } from "./check-machine.ts";
 import { type Finding, failure } from "./finding.ts";
@@ -33,6 +33,7 @@ export const doctor = command({
     const findings = [
       ...(await findHere(root, cluster.ok && cluster.value !== null)),
       ...findCluster(answer, localNodeIds(invocation, world)),
+      ...findBoot({ invocation, world }),
     ];
     const canRunJobs = findings.every(({ state }) => state !== "failure");
     print({ canRunJobs, findings }, { invocation, world });

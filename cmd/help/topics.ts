@@ -32,6 +32,7 @@ export const TOPICS: ReadonlyMap<string, Page> = new Map([
   ["arrays", page(() => import("./arrays.md", { with: { type: "text" } }))],
   ["map", page(() => import("./map.md", { with: { type: "text" } }))],
   ["schedules", page(() => import("./schedules.md", { with: { type: "text" } }), scheduleFields)],
+  ["replace-cron", page(() => import("./replace-cron.md", { with: { type: "text" } }))],
   ["notifications", page(() => import("./notifications.md", { with: { type: "text" } }))],
   ["templates", page(() => import("./templates.md", { with: { type: "text" } }))],
   ["scripting", page(() => import("./scripting.md", { with: { type: "text" } }))],

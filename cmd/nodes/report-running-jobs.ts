@@ -3,27 +3,22 @@ import { formatDuration } from "../../engine/lib/format-duration.ts";
 import { counted } from "../../engine/ui/view/format.ts";
 import type { World } from "../cli/world.ts";
 
-const NAMED_MAX = 100;
-
 type Drain = { readonly nodeId: string; readonly deadlineMillis: number };
 
 /** Names the jobs that a drain stops unless they finish in time. The drain does not depend on it. */
 export async function reportRunningJobs(
-  client: Pick<Client, "listJobs">,
+  client: Pick<Client, "getLiveUsage">,
   { nodeId, deadlineMillis }: Drain,
   world: Pick<World, "err">,
 ): Promise<void> {
-  const listed = await client.listJobs({
-    nodeId,
-    states: ["running"],
-    limit: NAMED_MAX,
-    stale: true,
-  });
-  if (!listed.ok || listed.value.jobs.length === 0) return;
-  const { jobs, total } = listed.value;
-  const names = [...jobs.map(({ id }) => id), ...(total > jobs.length ? ["…"] : [])].join(" ");
+  // Unlike the list of jobs, this has the elements of arrays.
+  const usage = await client.getLiveUsage();
+  const ids = usage.ok
+    ? usage.value.jobs.filter((job) => job.nodeId === nodeId).map(({ jobId }) => jobId)
+    : [];
+  if (ids.length === 0) return;
   const deadline = formatDuration(deadlineMillis);
   world.err(
-    `${counted(total, "job")} on ${nodeId} will be stopped unless finished within ${deadline}: ${names}\n`,
+    `${counted(ids.length, "job")} on ${nodeId} will be stopped unless finished within ${deadline}: ${ids.join(" ")}\n`,
   );
 }

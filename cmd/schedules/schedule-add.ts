@@ -9,6 +9,7 @@ import type { Invocation } from "../cli/invocation.ts";
 import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import { withClient } from "../connection/with-client.ts";
+import { warnUnlessAtBoot } from "../dev-cluster/at-boot/boot-state.ts";
 import { completeSpec } from "../jobs/submit/run-job.ts";
 import { FIELD_ARGS, SPEC_REPEAT } from "../jobs/submit/spec-flags.ts";
 import { rejection } from "../jobs/submit/spec-values.ts";
@@ -91,6 +92,7 @@ export const scheduleAdd = command({
       ];
       const data = { name, change, nextAt: nextAt === 0 ? null : new Date(nextAt).toISOString() };
       printRows([data], { columns, data: () => data, name: () => name }, { invocation, world });
+      if (change === "created") warnUnlessAtBoot({ invocation, world });
       return 0;
     });
   },

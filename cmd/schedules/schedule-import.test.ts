@@ -277,3 +277,10 @@ test("a crontab without entries is reported", async () => {
     err: "standard input: has no cron entries\n",
   });
 });
+
+test("the line that starts nl at boot is neither converted nor an error", async () => {
+  const { code, out } = await imported("@reboot /opt/nl up # added by nl up --at-boot\n@daily d");
+
+  expect(code).toBe(0);
+  expect(out).toContain("# stays in the crontab: @reboot /opt/nl up");
+});

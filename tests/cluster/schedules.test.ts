@@ -38,6 +38,7 @@ describe(`a schedule whose leader is killed ${KILLS} times when it is due`, () =
     await cluster.up("--driver", "plain");
     const applied = await cluster.nl(["apply", "-f", "-"], { stdin: FILE });
     expect(applied.stderr).toContain("1 changed");
+    expect(applied.stderr).toContain("unless the cluster starts at boot: nl up --at-boot");
     const client = cluster.client();
     for (let kill = 0; kill < KILLS; kill++) await killWhenDue(client);
     await cluster.nl(["schedule", "pause", "tick"]);

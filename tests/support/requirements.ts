@@ -56,13 +56,15 @@ export const TOOLS = {
   seaweedfs: { program: "weed", from: "conda", packages: ["seaweedfs=4.18"] },
 } as const satisfies Record<string, Tool>;
 
-const cache = join(process.env["XDG_CACHE_HOME"] || join(homedir(), ".cache"), "nl", "test-tools");
+const cache = process.env["XDG_CACHE_HOME"] || join(homedir(), ".cache");
 
-/** Outside the repository, so that all checkouts share them and no tool scans them. */
+/** Outside the repository, so that all checkouts share it and no tool scans it. */
+export const TOOL_CACHE = join(cache, "nl", "test-tools");
+
 export const ENVIRONMENTS = {
-  python: join(cache, "python"),
-  conda: join(cache, "conda"),
-  unpacked: join(cache, "unpacked"),
+  python: join(TOOL_CACHE, "python"),
+  conda: join(TOOL_CACHE, "conda"),
+  unpacked: join(TOOL_CACHE, "unpacked"),
 } as const;
 
 const missing = new Set((process.env["NL_TEST_MISSING"] ?? "").split(",").filter(Boolean));

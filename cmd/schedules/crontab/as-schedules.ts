@@ -1,6 +1,7 @@
 import type { SpecError } from "../../../engine/documents/jobs/spec-error.ts";
 import { parseSchedule } from "../../../engine/documents/schedules/schedule-document.ts";
 import { cleanLine, escapeControls } from "../../../engine/lib/clean-text.ts";
+import { CRON_MARK } from "../../dev-cluster/at-boot/cron-line.ts";
 import type { Fields, Item, SourceLine } from "./read-crontab.ts";
 import { scheduleName } from "./schedule-name.ts";
 
@@ -37,6 +38,8 @@ export function asSchedules(
     if (item.kind === "comment") return trailingComment(item.text);
     if (item.kind === "warning") return warn(item.where, item.message);
     if (item.kind === "error") return leaveOut(item, item.message);
+    if (item.written.endsWith(CRON_MARK))
+      return trailingComment(`stays in the crontab: ${item.written}`);
     const name = scheduleName(item.command, schedules);
     const fields = complete(item.fields);
     const error = validationError(name, fields);

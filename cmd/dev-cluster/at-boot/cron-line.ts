@@ -1,0 +1,47 @@
+import { join } from "node:path";
+import { ok, type Result } from "../../../engine/lib/result.ts";
+import { selfCommand } from "../../cli/process/self-command.ts";
+import { shellWord } from "../../cli/program-name.ts";
+import type { World } from "../../cli/world.ts";
+import { runTool } from "./run-tool.ts";
+
+/** Ends the crontab line that starts a local cluster. */
+export const CRON_MARK = "# added by nl up --at-boot";
+
+/** The lines of the user's crontab. Fails unless cron confirms that there is none. */
+export function readCronLines(env: World["env"]): Result<readonly string[], string> {
+  const listed = runTool(["crontab", "-l"], env);
+  if (listed.ok) return ok(listed.value === "" ? [] : listed.value.replace(/\n$/, "").split("\n"));
+  // The second message is BusyBox's.
+  return /no crontab for|can't open '[^']*': No such file/.test(listed.error) ? ok([]) : listed;
+}
+
+export function hasCronLine(root: string, env: World["env"]): boolean {
+  const lines = readCronLines(env);
+  return lines.ok && lines.value.some((line) => line.startsWith("@reboot") && isFor(root, line));
+}
+
+/** Adds or removes the cluster's `@reboot` line, and keeps every other byte of the crontab. */
+export function setCronLine(
+  root: string,
+  isWanted: boolean,
+  env: World["env"],
+): Result<unknown, string> {
+  const lines = readCronLines(env);
+  if (!lines.ok) return lines;
+  const others = lines.value.filter((line) => !isFor(root, line));
+  if (!isWanted && others.length === lines.value.length) return lines;
+  // coreutils has an `nl` on cron's PATH, so the program's path is absolute.
+  const own = `@reboot ${selfCommand("up").map(cronWord).join(" ")}${ending(root)}`;
+  const text = [...others, ...(isWanted ? [own] : [])].map((line) => `${line}\n`).join("");
+  return runTool(["crontab", "-"], env, text);
+}
+
+const isFor = (root: string, line: string): boolean => line.endsWith(ending(root));
+
+const ending = (root: string): string =>
+  ` --data ${cronWord(root)} >${cronWord(join(root, "at-boot.log"))} 2>&1 ${CRON_MARK}`;
+
+/** cron ends a command at `%`. It removes the backslash before one, but not inside quotes everywhere. */
+const cronWord = (word: string): string =>
+  Buffer.from(word.split("%").map(shellWord).join("\\%")).toString("latin1");
