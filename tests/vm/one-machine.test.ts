@@ -59,7 +59,7 @@ describe("an ordinary user", () => {
     const { stdout, stderr } = await guest.run(
       "ada",
       `${UP}
-      nl submit --name long --here -- ${SLEEPING}
+      nl submit --name long --on-lost wait --here -- ${SLEEPING}
       ${untilSleeping(1)}
       nl schedule add tick --every 1m --here -- sh -c 'cat /proc/sys/kernel/random/boot_id >>ticks'
       nl up --at-boot
