@@ -30,10 +30,15 @@ describe.skipIf(isMissing("root", "ip", "ssh", "sshd", "crontab"))("a local clus
   let systemd: SshHost;
   let outside: Machine;
 
+  const env = (): Record<string, string> => ({
+    ...lab.env,
+    PATH: `${lab.path("bin")}:${lab.env["PATH"]}`,
+  });
+
   const run = (words: readonly string[], namespace = network.hub): Promise<Outcome> =>
     runNl(words, {
       program: namespace.command(lab.path("nl")),
-      env: { ...lab.env, PATH: `${lab.path("bin")}:${lab.env["PATH"]}` },
+      env: env(),
       cwd: lab.directory,
       limitMillis: 200_000,
     });
@@ -195,6 +200,23 @@ Host *-dropping\nProxyCommand ${SHORT_PROXY}\n`,
     await until("the host has deleted the binary", () => !existsSync(systemd.path("lib/nl/nl")));
     expect(existsSync(systemd.path("root", NODE))).toBe(false);
     expect(readdirSync(systemd.path("units"))).toEqual([]);
+  });
+
+  test("an interrupt undoes a join that is not complete", async () => {
+    const words = [lab.path("nl"), "cluster", "add", "--driver", "docker", "root@systemd"];
+    const adding = Bun.spawn(network.hub.command(...words), {
+      env: env(),
+      stderr: "pipe",
+      detached: true,
+    });
+    await until("the node has joined", () => existsSync(systemd.path("units/nl.service")));
+
+    // As on a terminal, the whole process group gets the signal.
+    process.kill(-adding.pid, "SIGINT");
+
+    expect(await adding.stderr.text()).toMatch(/root@systemd: cannot [\w ]+: interrupted/);
+    expect(await members()).toEqual(["n1", "n2", "n3"]);
+    await until("the host has deleted the binary", () => !existsSync(systemd.path("lib/nl/nl")));
   });
 
   let worker = "";

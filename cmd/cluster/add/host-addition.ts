@@ -64,7 +64,8 @@ export class HostAddition {
   async run(): Promise<AddResult> {
     const host = this.#host;
     const { world, client, progress } = this.#plan;
-    const disconnect = (): void => void this.#session?.close();
+    // A join is undone over the same session.
+    const disconnect = (): void => void (this.#joining === null && this.#session?.close());
     world.interrupted.addEventListener("abort", disconnect);
     try {
       const result = await this.#add();

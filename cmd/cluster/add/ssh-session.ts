@@ -13,6 +13,9 @@ const EXIT_WAIT_MILLIS = 5_000;
 /** The exit code with which ssh reports its own errors. */
 const SSH_FAILED = 255;
 
+/** Ctrl-C reaches ssh too, but the session is needed to undo a join. */
+const SSH = ["-c", 'trap "" INT; exec ssh "$@"', "ssh"];
+
 /** As for scp, settings that are meant for interactive logins are off. */
 const OPTIONS = [
   "RemoteCommand=none",
@@ -39,7 +42,7 @@ export class SshSession {
   #errors = "";
 
   constructor(destination: string, { env }: Pick<World, "env">) {
-    this.#child = spawn("ssh", ["-T", ...OPTIONS, "--", destination, "sh"], { env });
+    this.#child = spawn("sh", [...SSH, "-T", ...OPTIONS, "--", destination, "sh"], { env });
     const { stdin, stdout, stderr } = this.#child;
     this.#lines = createInterface({ input: stdout })[Symbol.asyncIterator]();
     // A failed write is reported by the `receive` that follows, which knows the reason.
