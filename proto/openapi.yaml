@@ -6001,6 +6001,9 @@ components:
                     - used
                     - holders
                   additionalProperties: {}
+              unreachable:
+                description: "For a worker node that the responding server cannot connect to: the remedy"
+                type: string
             required:
               - id
               - peerId
