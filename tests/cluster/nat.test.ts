@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
-import { readFileSync, rmSync, statSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { GrpcClient } from "../../engine/client/grpc-client.ts";
 import { LEADER_DEFAULTS } from "../../engine/leader/settings.ts";
@@ -69,14 +69,14 @@ function twoWorkers(): void {
     const pids = [w1.agent.pid, ...cluster.nodeIds.map((server) => cluster.agentPid(server))];
     const before = pids.map(peakBytes);
 
-    const copying = cluster.nl(["cp", `${id}:made`, lab.path("large")], { limitMillis: 200_000 });
+    const line = `${cluster.shellCommand("cp", `${id}:made`, "-")} | wc -c`;
+    const copying = Bun.spawn(["sh", "-c", line], { env: cluster.env }).stdout.text();
     const silenceMillis = await longestSilence("w1", copying);
 
-    expect([(await copying).code, statSync(lab.path("large")).size]).toEqual([0, 1024 * MIB]);
+    expect(Number(await copying)).toBe(1024 * MIB);
     const growth = pids.map((pid, at) => peakBytes(pid) - (before[at] ?? 0));
     expect(Math.max(...growth)).toBeLessThan(GROWTH_BYTES_MAX);
     expect(silenceMillis).toBeLessThan(LEADER_DEFAULTS.suspectMillis / 2);
-    rmSync(lab.path("large"));
   });
 
   test("followed output is complete across a new public address and a leader change", async () => {
