@@ -40,7 +40,8 @@ export function openPack(
     async read(offset, length, isIntact) {
       let round = 0;
       for (let source = remaining[0]; source !== undefined; source = remaining[0]) {
-        const read = await readFrom(access, source, { id, offset, length });
+        const hasAlternative = remaining.length > 1;
+        const read = await readFrom(access, source, { id, offset, length, hasAlternative });
         if (read.ok && read.value !== null && isIntact(read.value)) return read.value;
         onFailure(source, read);
         remaining.shift();
@@ -60,11 +61,16 @@ function describeBadCopy(nodeId: Holder, data: Uint8Array | null): string {
 async function readFrom(
   { nodeId, bytes, link }: BlobAccess,
   source: BlobSource,
-  range: BlobRange,
+  { hasAlternative, ...range }: BlobRange & { readonly hasAlternative: boolean },
 ): Promise<Result<Uint8Array | null, NlError>> {
   const read =
     source.nodeId === nodeId
       ? ok([await bytes.read(range).catch(() => null)])
-      : await link.read(source, { ranges: [range], attemptId: "", mayRelay: false });
+      : await link.read(source, {
+          ranges: [range],
+          attemptId: "",
+          mayRelay: false,
+          hasAlternative,
+        });
   return read.ok ? ok(read.value[0]?.data ?? null) : read;
 }

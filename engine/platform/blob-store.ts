@@ -114,6 +114,8 @@ export interface BlobBytes extends Pick<BlobStore, "sizeOf" | "remove" | "excess
 
 export type BlobRead = Pick<Transfer, "attemptId" | "mayRelay"> & {
   readonly ranges: readonly BlobRange[];
+  /** Another holder can be tried next, so this one gets less time. */
+  readonly hasAlternative?: boolean;
 };
 
 /** Reads from another holder, with a deadline. A slice is null if that holder lacks the blob. */

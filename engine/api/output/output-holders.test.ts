@@ -31,8 +31,10 @@ type Live = readonly (ArtifactChunk | ErrorCode)[];
 function reader(replies: Record<string, Reply[]>, live: Live[] = []) {
   const cluster = new StoredData();
   const hooks = { onBarrier: (): void => {} };
+  const tries: string[] = [];
   const link: BlobLink = {
-    async read({ nodeId }, { ranges }) {
+    async read({ nodeId }, { ranges, hasAlternative }) {
+      tries.push(hasAlternative ? `${nodeId} briefly` : nodeId);
       const reply = replies[nodeId]?.shift();
       if (reply === "missing") return ok([null]);
       if (reply !== undefined) return err(nlError(reply, `${nodeId} is ${reply}`));
@@ -69,7 +71,7 @@ function reader(replies: Record<string, Reply[]>, live: Live[] = []) {
       .map(text)
       .join("");
   };
-  return { cluster, context, hooks, read };
+  return { cluster, context, hooks, tries, read };
 }
 
 const text = (chunk: Result<ArtifactChunk, NlError>): string =>
@@ -90,6 +92,14 @@ test.each([
   cluster.store(1, PACK.length);
 
   expect(await read()).toBe(expected);
+});
+
+test("slow holders take turns, and only the last one gets the full time", async () => {
+  const { cluster, tries, read } = reader({ n1: ["overloaded"], n2: ["overloaded"] });
+  cluster.store(1, PACK.length, { copies: [node(2)] });
+
+  expect(await read()).toBe("1234567890ab");
+  expect(tries.slice(0, 3)).toEqual(["n1 briefly", "n2", "n1 briefly"]);
 });
 
 test("data that has moved to another holder is read there", async () => {

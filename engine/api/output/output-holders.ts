@@ -2,12 +2,10 @@ import type { PackReader } from "../../blobs/formats/pack.ts";
 import { type NextSources, openPack } from "../../blobs/open-pack.ts";
 import { InvariantError } from "../../lib/assert.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
-import type { BlobLocation, BlobSource } from "../../model/blobs/manifest.ts";
 import { failWith, type NlError, nlError } from "../../model/error-code.ts";
-import type { NodeId } from "../../model/ids.ts";
 import { locationOf, holdersOf as membersHolding } from "../../scheduler/inputs/blob-holders.ts";
 import { BLOB, type BlobRecord } from "../../state/blobs/blob.ts";
-import type { Attempt, ClusterView, NodeRecord } from "../../state/cluster-state.ts";
+import type { Attempt, NodeRecord } from "../../state/cluster-state.ts";
 import { membersAfter } from "../cluster/members-after.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { barrier } from "../pipeline/read.ts";
@@ -38,13 +36,13 @@ export async function* fromStore<T>(
   const nextSources: NextSources = async (excluded, round) => {
     if (round > 0) await pause(context);
     await barrier(context);
-    const { sources } = serversFirst(replica.view, replica.view.records(BLOB).get(blob.id) ?? blob);
+    const { sources } = locationOf(replica.view, replica.view.records(BLOB).get(blob.id) ?? blob);
     const left = sources.filter(({ nodeId }) => !excluded.has(nodeId));
     isSlow = left.length > 0 && !mayRetry(context, round);
     return isSlow ? [] : left;
   };
   try {
-    const pack = openPack(context.data, serversFirst(replica.view, blob), nextSources);
+    const pack = openPack(context.data, locationOf(replica.view, blob), nextSources);
     for await (const item of read(pack)) yield ok(item);
   } catch (error) {
     if (error instanceof InvariantError) throw error;
@@ -52,16 +50,6 @@ export async function* fromStore<T>(
     const sentence = `cannot read ${what}: ${(error as Error).message}; no other reachable node has a copy`;
     yield failWith(isSlow ? "overloaded" : "unreachable", sentence, COPY_HINT, 1_000);
   }
-}
-
-/** A worker node is more often behind a slow link, and its silence takes longer to detect. */
-function serversFirst(view: ClusterView, blob: BlobRecord): BlobLocation {
-  const location = locationOf(view, blob);
-  const rank = ({ nodeId }: BlobSource): number => {
-    const node = view.nodes.get(nodeId as NodeId);
-    return node?.liveness === "alive" && node.roles.includes("server") ? 0 : 1;
-  };
-  return { ...location, sources: location.sources.toSorted((a, b) => rank(a) - rank(b)) };
 }
 
 const mayRetry = ({ stopping }: ApiContext, tries: number): boolean =>

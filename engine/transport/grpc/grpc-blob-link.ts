@@ -20,6 +20,7 @@ import {
 const CONNECT_MILLIS = 2_000;
 /** For one response. Keepalives detect a dead peer sooner. */
 const CALL_MILLIS = 20_000;
+const CALL_WITH_ALTERNATIVE_MILLIS = 4_000;
 const IDLE_MILLIS = 60_000;
 
 type Failure = ServiceError | ConnectFailure;
@@ -34,9 +35,11 @@ export class GrpcBlobLink implements BlobLink {
     this.#channels = new NodeChannels({ ...options, ...timeouts });
   }
 
-  async read(source: BlobSource, { ranges, attemptId, mayRelay }: BlobRead): Promise<Slices> {
+  async read(source: BlobSource, read: BlobRead): Promise<Slices> {
+    const { ranges, attemptId, mayRelay, hasAlternative } = read;
+    const callMillis = hasAlternative ? CALL_WITH_ALTERNATIVE_MILLIS : CALL_MILLIS;
     const request = { ranges: [...ranges], attemptId, mayRelay, reader: "" };
-    const answer = await this.#call(source, BlobsService.readBlobs, request);
+    const answer = await this.#call(source, BlobsService.readBlobs, { request, callMillis });
     if (answer.ok) return ok(answer.value.slices.map((one) => (one.sizeBytes > 0 ? one : null)));
     if (hasStatus(answer.error, status.UNIMPLEMENTED)) return this.#readUploads(source, ranges);
     return err(toBlobError(source, answer.error));
@@ -56,7 +59,7 @@ export class GrpcBlobLink implements BlobLink {
     for (const { id, offset, length } of ranges) {
       const request = { hash: blobHash(id), offset };
       const read = isUpload(id)
-        ? await this.#call(source, WorkerService.readUpload, request)
+        ? await this.#call(source, WorkerService.readUpload, { request, callMillis: CALL_MILLIS })
         : null;
       if (read?.ok === false && !hasStatus(read.error, status.NOT_FOUND)) {
         return err(toBlobError(source, read.error));
@@ -67,14 +70,18 @@ export class GrpcBlobLink implements BlobLink {
     return ok(slices);
   }
 
-  #call<Req, Res>(source: BlobSource, rpc: Rpc<Req, Res>, request: Req) {
+  #call<Req, Res>(
+    source: BlobSource,
+    rpc: Rpc<Req, Res>,
+    { request, callMillis }: { readonly request: Req; readonly callMillis: number },
+  ) {
     const node = { nodeId: source.nodeId as NodeId, address: source.address };
     return new Promise<Result<Res, Failure>>((resolve) => {
       if (node.address === "") return resolve(err("unreachable"));
       this.#channels.connected(node, CONNECT_MILLIS, (client) => {
         if (!client.ok) return resolve(client);
         const { path, requestSerialize, responseDeserialize } = rpc;
-        const options = { deadline: Date.now() + CALL_MILLIS };
+        const options = { deadline: Date.now() + callMillis };
         const done = (error: ServiceError | null, response?: Res): void =>
           resolve(response === undefined ? err(error ?? "slow") : ok(response));
         client.value.makeUnaryRequest(
