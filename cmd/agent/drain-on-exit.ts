@@ -22,7 +22,7 @@ const EXIT_MESSAGE = "its agent was told to end (--drain-on-exit)";
 const ENDING_MILLIS = 15_000;
 /** Longer than an election: a cluster that has no leader for this long cannot drain a node. */
 const TIMEOUT_MILLIS = 15_000;
-/** After this long without a leader, the node's tasks have lost their lease and stopped. */
+/** After this long without a leader, the lease has expired, and the drain cannot complete. */
 const LEADERLESS_MILLIS = 30_000;
 const AGAIN_MILLIS = 500;
 

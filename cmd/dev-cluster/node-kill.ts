@@ -16,7 +16,7 @@ export const nodeKill = command({
   positionals: { name: "NODE", min: 1, max: 1 },
   async run(invocation, world) {
     const root = dataRoot(invocation.text("data"), world.env);
-    const { id, cluster } = requireLocalNode(root, invocation.first());
+    const { id } = requireLocalNode(root, invocation.first());
     const pid = agentPid(root, id);
     if (pid === null) {
       throw nlFailure("wrong_state", `${id} is not running`, `start it: nl node start ${id}`);
@@ -25,11 +25,7 @@ export const nodeKill = command({
     await waitForExit(pid, 5_000);
     stopUnits(new NodeUnits(root, world.env), [id]);
     const again = `${programName(world.env)} node start ${id}`;
-    // The tasks' lease is renewed through the other servers.
-    const span = cluster.nodes.length > 1 ? "" : " for 15 s";
-    world.err(
-      `killed ${id} (pid ${pid}); its tasks keep running${span}. Start it again: ${again}\n`,
-    );
+    world.err(`killed ${id} (pid ${pid}); its tasks keep running. Start it again: ${again}\n`);
     return 0;
   },
 });

@@ -12,6 +12,7 @@ import type { Timers } from "../platform/timers.ts";
 import type { Attempt, SpecRecord } from "../state/cluster-state.ts";
 import type { AttemptReport, RegisterNode } from "../state/command.ts";
 import type { Fact } from "../state/fact.ts";
+import { changesExemption } from "../state/nodes/lease-exemption.ts";
 import type { ClusterFeed } from "./cluster-feed.ts";
 import { EarlyStarts } from "./early-starts.ts";
 import { HeartbeatSender } from "./heartbeat-sender.ts";
@@ -146,6 +147,7 @@ class RunningExecutor implements Executor {
     for (const fact of facts) {
       if (fact.kind === "job-removed") this.#tasks.release(fact.jobId, fact.attempts);
     }
+    if (facts.some(changesExemption)) this.#heartbeats.beatNow();
     if (this.#lease.isAhead || facts.some((fact) => this.#concerns(fact))) this.#wake();
   }
 

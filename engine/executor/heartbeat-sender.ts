@@ -4,6 +4,7 @@ import type { NodeId } from "../model/ids.ts";
 import type { HeartbeatAnswer } from "../platform/control-link.ts";
 import type { LinkedNode } from "../platform/leader-link.ts";
 import type { ExecutorOptions } from "./executor.ts";
+import { HostLease } from "./host-lease.ts";
 import type { Lease } from "./lease.ts";
 import { RepeatedCall } from "./repeated-call.ts";
 import type { TaskTable } from "./task-table.ts";
@@ -22,6 +23,7 @@ export class HeartbeatSender {
   readonly #options: ExecutorOptions;
   readonly #nodeId: NodeId;
   readonly #lease: Lease;
+  readonly #hostLease: HostLease;
   readonly #tasks: TaskTable;
   readonly #onGranted: () => void;
   readonly #call: RepeatedCall;
@@ -34,6 +36,7 @@ export class HeartbeatSender {
     this.#options = options;
     this.#nodeId = options.nodeId;
     this.#lease = lease;
+    this.#hostLease = new HostLease(options);
     this.#tasks = tasks;
     this.#onGranted = onGranted;
     this.#call = new RepeatedCall({
@@ -81,6 +84,7 @@ export class HeartbeatSender {
       running: this.#tasks.runningCount(),
       stateMark: feed.view.newestMark,
       version: registration.version,
+      leaseBoundIndex: this.#hostLease.boundIndex,
       ...stats(),
     };
     controlLink.heartbeat(beat, (answer) => this.#onAnswer(sentAtMillis, answer));
@@ -95,7 +99,8 @@ export class HeartbeatSender {
     this.#call.succeeded();
     this.#lease.grant({ sentAtMillis, commitIndex: answer.value.commitIndex });
     this.#renewedAtMillis = Math.max(this.#renewedAtMillis, sentAtMillis);
-    if (this.#isHostDue()) this.renewHost();
+    if (this.#hostLease.observe(answer.value.exemption)) this.#forwardLease();
+    else if (this.#isHostDue()) this.renewHost();
     this.#onGranted();
   }
 
@@ -108,13 +113,7 @@ export class HeartbeatSender {
 
   #forwardLease(): void {
     this.#hostRenewedAtMillis = this.#renewedAtMillis;
-    const { termAfterMillis, killAfterMillis } = this.#options.settings;
-    this.#options.taskHost.renewLease({
-      sentAtBootMillis: this.#renewedAtMillis,
-      termAfterMillis,
-      killAfterMillis,
-      servers: this.#otherServers(),
-    });
+    this.#hostLease.renew(this.#renewedAtMillis, this.#otherServers());
   }
 
   #otherServers(): readonly LinkedNode[] {

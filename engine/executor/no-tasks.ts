@@ -10,6 +10,6 @@ export const noTasks = (soon: (callback: () => void) => void): TaskHost => ({
   stopTask: (_stop, done) => soon(() => done({ ok: true, value: undefined })),
   decline: (_declined, done) => soon(() => done({ ok: false, error: NONE })),
   removeTask: (_attemptId, done) => soon(() => done({ ok: true, value: undefined })),
-  renewLease: () => {},
+  renewLease: (_lease, onApplied) => onApplied?.(),
   stop: () => {},
 });

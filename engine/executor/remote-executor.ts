@@ -10,6 +10,7 @@ import type { TaskHost, TaskHostEvent, TaskStatus } from "../platform/task-host.
 import type { Timers } from "../platform/timers.ts";
 import type { RegisterNode } from "../state/command.ts";
 import { EarlyStarts } from "./early-starts.ts";
+import { HostLease } from "./host-lease.ts";
 import { PendingStarts } from "./pending-starts.ts";
 import { QueuedStarts } from "./queued-starts.ts";
 import { ReportDelay } from "./report-delay.ts";
@@ -52,6 +53,7 @@ export class RemoteExecutor {
   readonly #queued = new QueuedStarts(this.#tasks);
   readonly #earlyStarts: EarlyStarts;
   readonly #reportDelay: ReportDelay;
+  readonly #hostLease: HostLease;
   #isRunning = false;
   #isRegistered = false;
   #isRegistering = false;
@@ -69,6 +71,7 @@ export class RemoteExecutor {
 
   constructor(options: RemoteExecutorOptions) {
     this.#options = options;
+    this.#hostLease = new HostLease(options);
     this.#pendingStarts = new PendingStarts(options, this.#tasks);
     this.#earlyStarts = new EarlyStarts(this.#tasks, this.#pendingStarts);
     this.#reportDelay = new ReportDelay(options, "worker", () => {
@@ -190,6 +193,7 @@ export class RemoteExecutor {
       version: registration.version,
       waitMillis,
       queued: this.#queued.attemptIds(),
+      leaseBoundIndex: this.#hostLease.boundIndex,
     };
     link.holdTasks({ nodeId, tasks, agent }, (answer) => {
       if (!this.#isRunning) return;
@@ -218,15 +222,11 @@ export class RemoteExecutor {
   /** Returns true if any order was not already in progress. */
   #applyOrders(orders: HostOrders, sentAtMillis: number): boolean {
     const { taskHost, settings, onServers, clock } = this.#options;
-    const { termAfterMillis, killAfterMillis } = settings;
+    const { termAfterMillis } = settings;
     const { servers, stops, declines, settled, starts } = orders;
     onServers(servers);
-    taskHost.renewLease({
-      sentAtBootMillis: sentAtMillis,
-      termAfterMillis,
-      killAfterMillis,
-      servers,
-    });
+    this.#hostLease.observe(orders.exemption);
+    this.#hostLease.renew(sentAtMillis, servers);
     for (const stop of stops) taskHost.stopTask(stop, () => {});
     this.#rejected = reportRejected(orders, this.#tasks.givenUp);
     for (const declined of declines) {

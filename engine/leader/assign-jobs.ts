@@ -4,6 +4,7 @@ import { PLAN_LIMITS, type PlanInput, plan } from "../scheduler/plan.ts";
 import { STORE_SHORTAGE } from "../state/blobs/store-shortage.ts";
 import type { Assignment, CommandBody } from "../state/command.ts";
 import type { Fact } from "../state/fact.ts";
+import { LEASE_EXEMPTION } from "../state/nodes/lease-exemption.ts";
 import { QUOTA } from "../state/quotas/quota.ts";
 import { RESOURCE } from "../state/resources/resource.ts";
 import type { Leadership } from "./leadership.ts";
@@ -131,7 +132,9 @@ function concernsPlacement(fact: Fact): boolean {
     case "stale-ignored":
       return true;
     case "record-changed":
-      return [QUOTA, RESOURCE, STORE_SHORTAGE].some(({ name }) => name === fact.recordKind);
+      return [QUOTA, RESOURCE, STORE_SHORTAGE, LEASE_EXEMPTION].some(
+        ({ name }) => name === fact.recordKind,
+      );
     case "attempt-recalled":
     case "job-removed":
     case "members-changed":

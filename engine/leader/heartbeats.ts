@@ -5,6 +5,7 @@ import type { Done } from "../platform/completion.ts";
 import type { Heartbeat, HeartbeatAnswer } from "../platform/control-link.ts";
 import type { HostBeat, WorkerBeat } from "../platform/host-link.ts";
 import type { NodeRecord } from "../state/cluster-state.ts";
+import { confirmsEnd, exemptionFor } from "../state/nodes/lease-exemption.ts";
 import { CompareStates } from "./compare-states.ts";
 import type { Leadership } from "./leadership.ts";
 import type { WatchNodes } from "./watch-nodes.ts";
@@ -45,6 +46,7 @@ export class Heartbeats {
     if (this.#nodeOf(beat.nodeId)?.registered) {
       this.#nodes.hear(beat);
       this.#states.hear(beat);
+      this.#endExemption(beat.nodeId, beat.leaseBoundIndex);
     }
     this.#take({ nodeId: beat.nodeId, done, isUrgent: false });
   }
@@ -55,6 +57,7 @@ export class Heartbeats {
     if (this.#nodeOf(nodeId)?.registered) {
       if (agent === null) this.#nodes.hearHost(nodeId);
       else this.#nodes.hear(heartbeatOf(beat, agent));
+      this.#endExemption(nodeId, agent?.leaseBoundIndex);
     }
     this.#take({ nodeId, done, isUrgent });
   }
@@ -65,6 +68,12 @@ export class Heartbeats {
     this.#waiting = [];
     this.#reviving.clear();
     for (const { done } of all) done(err(noLeader()));
+  }
+
+  /** The node repeats its confirmation in every heartbeat. */
+  #endExemption(nodeId: NodeId, index = 0): void {
+    if (!confirmsEnd(this.#leadership.options.replica.view, nodeId, index)) return;
+    this.#leadership.propose({ kind: "end-exemption", nodeId, index: index as Index }, () => {});
   }
 
   #take(waiting: Waiting): void {
@@ -134,7 +143,8 @@ export class Heartbeats {
     const granted = isKept && !outvoted && !this.#nodes.isBeingLost(waiting.nodeId);
     if (granted) this.#granted.add(waiting.nodeId);
     else this.#granted.delete(waiting.nodeId);
-    waiting.done(ok({ term: this.#leadership.term, commitIndex, granted, outvoted }));
+    const exemption = exemptionFor(this.#leadership.options.replica.view, waiting.nodeId);
+    waiting.done(ok({ term: this.#leadership.term, commitIndex, granted, outvoted, exemption }));
   }
 }
 

@@ -17,6 +17,7 @@ import { CollectJobs } from "./collect-jobs.ts";
 import { HandOver } from "./hand-over.ts";
 import { Heartbeats, noLeader } from "./heartbeats.ts";
 import { type LeaderDutiesOptions, Leadership } from "./leadership.ts";
+import { SleepLog } from "./leases/sleep-log.ts";
 import { NodeDisks } from "./node-disks.ts";
 import { NotifyDuty } from "./notify.ts";
 import { proposeError, registrationError } from "./propose-error.ts";
@@ -79,10 +80,12 @@ type Duties = {
 class RunningDuties implements LeaderDuties {
   readonly #options: LeaderDutiesOptions;
   readonly #unlisten: () => void;
+  readonly #sleeps: SleepLog;
   #duties: Duties | null = null;
 
   constructor(options: LeaderDutiesOptions) {
     this.#options = options;
+    this.#sleeps = new SleepLog(options);
     this.#unlisten = options.replica.listen({
       onLeading: (term) => this.#begin(term),
       onRole: ({ role, term }) => {
@@ -95,6 +98,7 @@ class RunningDuties implements LeaderDuties {
 
   stop(): void {
     this.#unlisten();
+    this.#sleeps.stop();
     this.#end();
   }
 
@@ -185,7 +189,7 @@ class RunningDuties implements LeaderDuties {
     const feed = new FeedArrays(leadership);
     feed.checkSoon();
     const health = () => ({ suspects: nodes.suspects, lowOnDisk: lowOnDisk() });
-    new TimeOutPendingJobs(leadership, health).start();
+    new TimeOutPendingJobs(leadership, health, this.#sleeps).start();
     const heartbeats = new Heartbeats(leadership, nodes);
     const reports = new ReportBatcher(leadership);
     const handOver = new HandOver(leadership, nodes, disks);
@@ -194,7 +198,7 @@ class RunningDuties implements LeaderDuties {
     const schedules = new FireSchedules(leadership);
     const backfills = new RunBackfills(leadership);
     new CollectJobs(leadership).start();
-    startFlowTimeouts(leadership);
+    startFlowTimeouts(leadership, this.#sleeps);
     inputs.start();
     blobs.start();
     const notifying = new NotifyDuty(leadership);

@@ -2,6 +2,7 @@ import type { NodeId, Term } from "../model/ids.ts";
 import type { Placement } from "../model/job-spec.ts";
 import type { Clock } from "../platform/clock.ts";
 import type { LeaderLink } from "../platform/leader-link.ts";
+import type { LocalTasks } from "../platform/local-tasks.ts";
 import type { Logger } from "../platform/logger.ts";
 import type { Notifier } from "../platform/notifier.ts";
 import type { Random } from "../platform/random.ts";
@@ -22,6 +23,8 @@ export type LeaderDutiesOptions = {
   readonly random: Random;
   readonly logger: Logger;
   readonly leaderLink: Pick<LeaderLink, "greet">;
+  /** If absent, the attempts of an exempt node wait for its return. */
+  readonly localTasks?: LocalTasks;
   readonly settings: LeaderSettings;
   readonly notifier: Notifier;
   readonly results: ResultReader;

@@ -20,6 +20,7 @@ export type MembersNow = {
   readonly liveAttemptCount: (nodeId: NodeId) => number;
   /** Whether a node has data that must be copied before it leaves. */
   readonly hasDataToCopy?: (node: NodeRecord) => boolean;
+  readonly awaitsExemptionEnd?: (nodeId: NodeId) => boolean;
 };
 
 /** `wait`: a change is needed but is not possible yet. */
@@ -66,6 +67,7 @@ function dueFor(node: NodeRecord, now: MembersNow): Due {
   if (now.conf.voters.includes(id)) return null;
   if (!now.conf.learners.includes(id)) return { op: "learner", id };
   if (seat === "learner") return null;
+  if (now.awaitsExemptionEnd?.(node.id)) return "wait";
   return isCaughtUp(id, now) ? { op: "voter", id } : "wait";
 }
 

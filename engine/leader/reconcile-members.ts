@@ -2,6 +2,7 @@ import type { Index, NodeId } from "../model/ids.ts";
 import type { ConfOp } from "../replica/replica.ts";
 import { isEvacuated } from "../state/blobs/evacuation.ts";
 import type { Fact } from "../state/fact.ts";
+import { awaitsExemptionEnd } from "../state/nodes/lease-exemption.ts";
 import type { Leadership } from "./leadership.ts";
 import { planMembers } from "./plan-members.ts";
 
@@ -63,6 +64,7 @@ export class ReconcileMembers {
       nodes: view.nodes.values(),
       liveAttemptCount: (nodeId) => view.liveAttempts(nodeId).length,
       hasDataToCopy: (node) => !isEvacuated(view, node),
+      awaitsExemptionEnd: (nodeId) => awaitsExemptionEnd(view, nodeId),
     });
   }
 

@@ -1,7 +1,9 @@
 import { pollDelayMillis } from "../lib/poll-delay.ts";
 import type { Index, NodeId } from "../model/ids.ts";
 import type { Heartbeat } from "../platform/control-link.ts";
+import type { NodeRecord } from "../state/cluster-state.ts";
 import type { Leadership } from "./leadership.ts";
+import { StoppedAttempts } from "./leases/stopped-attempts.ts";
 
 type Heard = {
   atMillis: number;
@@ -22,6 +24,7 @@ export class WatchNodes {
   readonly #heard = new Map<NodeId, Heard>();
   /** The index up to which a proposed `lost` may still be applied; null if not known yet. */
   readonly #lostProposed = new Map<NodeId, Index | null>();
+  readonly #stopped: StoppedAttempts;
   #suspects: ReadonlySet<NodeId> = new Set();
   #checkedAtMillis: number;
 
@@ -29,6 +32,7 @@ export class WatchNodes {
   constructor(leadership: Leadership, onChange: () => void) {
     this.#leadership = leadership;
     this.#onChange = onChange;
+    this.#stopped = new StoppedAttempts(leadership);
     this.#checkedAtMillis = this.#now();
     this.#check();
   }
@@ -92,8 +96,7 @@ export class WatchNodes {
     this.#leadership.after(pollDelayMillis(this.#now(), watchMillis), () => this.#check());
     this.#discountOwnStall();
     for (const node of this.#leadership.options.replica.view.nodes.values()) {
-      if (!node.registered || node.liveness !== "alive") continue;
-      if (this.#silentMillis(node.id) >= lostMillis) this.#proposeLost(node.id);
+      if (node.registered && this.#silentMillis(node.id) >= lostMillis) this.#lose(node);
     }
     this.#refreshSuspects();
   }
@@ -105,7 +108,12 @@ export class WatchNodes {
     const lateMillis = now - this.#checkedAtMillis - watchMillis;
     this.#checkedAtMillis = now;
     if (lateMillis < ownStallMillis) return;
-    for (const heard of this.#heard.values()) heard.atMillis = now;
+    const { nodes } = this.#leadership.options.replica.view;
+    for (const [nodeId, heard] of this.#heard) {
+      // The wait for a long `lost_after` would never end if each stall restarted it.
+      const isLost = nodes.get(nodeId)?.liveness === "lost";
+      heard.atMillis = isLost ? Math.min(now, heard.atMillis + lateMillis) : now;
+    }
   }
 
   /** The first check of a node starts its timer. */
@@ -114,6 +122,19 @@ export class WatchNodes {
     if (heard !== undefined) return this.#now() - heard.atMillis;
     this.#heard.set(nodeId, { atMillis: this.#now(), beat: null, isAgentDown: false });
     return 0;
+  }
+
+  /** Both entries are proposed together, so that the node is not removed between them. */
+  #lose(node: NodeRecord): void {
+    const { id: nodeId } = node;
+    const heard = this.#heard.get(nodeId);
+    this.#stopped.find(node, this.#silentMillis(nodeId), (attemptIds) => {
+      // The node may have a new lease, under which it starts what it has not started yet.
+      if (this.#heard.get(nodeId) !== heard) return;
+      if (node.liveness === "alive") this.#proposeLost(nodeId);
+      if (attemptIds.length === 0) return;
+      this.#leadership.propose({ kind: "lose-attempts", nodeId, attemptIds }, () => {});
+    });
   }
 
   #proposeLost(nodeId: NodeId): void {

@@ -5,6 +5,7 @@ import type { Done } from "../platform/completion.ts";
 import type { HostBeat } from "../platform/host-link.ts";
 import type { Orders } from "../platform/leader-calls.ts";
 import type { Fact } from "../state/fact.ts";
+import { changesExemption } from "../state/nodes/lease-exemption.ts";
 import { decideForHost } from "./decide-for-host.ts";
 import { type Heartbeats, noLeader } from "./heartbeats.ts";
 import type { Leadership } from "./leadership.ts";
@@ -53,8 +54,9 @@ export class WorkerSessions {
   onFacts(facts: readonly Fact[]): void {
     if (this.#waiting.size === 0) return;
     const changed = new Set(facts.map((fact) => this.#nodeOf(fact)));
+    const concernsAll = facts.some(changesExemption);
     for (const waiting of [...this.#waiting]) {
-      if (changed.has(waiting.beat.nodeId)) waiting.finish();
+      if (concernsAll || changed.has(waiting.beat.nodeId)) waiting.finish();
     }
   }
 
@@ -79,7 +81,7 @@ export class WorkerSessions {
       for (let from = 0; from < reports.length; from += REPORTS_AT_ONCE) {
         this.#reports.receive(reports.slice(from, from + REPORTS_AT_ONCE), () => {});
       }
-      done(ok({ ...orders, granted: true }));
+      done(ok({ ...orders, granted: true, exemption: answer.value.exemption }));
     });
   }
 

@@ -33,7 +33,7 @@ export function serverTaskHost(host: TaskHost, { api, choice, warnings }: Option
     stopTask: (stop, done) => host.stopTask(stop, done),
     decline: (declined, done) => host.decline(declined, done),
     removeTask: (attemptId, done) => host.removeTask(attemptId, done),
-    renewLease: (lease) => host.renewLease(lease),
+    renewLease: (lease, onApplied) => host.renewLease(lease, onApplied),
     stop: () => host.stop(),
   };
 }

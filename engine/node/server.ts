@@ -37,6 +37,7 @@ import { specOf } from "../state/jobs/spec-of.ts";
 import { neededUploads } from "../state/uploads/pinned-uploads.ts";
 import { LastInputs } from "../storage/recording/last-inputs.ts";
 import { RecordingFile } from "../storage/recording/recording-file.ts";
+import { localTasks } from "../task-host/lease/local-tasks.ts";
 import { machineLabels } from "../task-host/lease/machine-labels.ts";
 import type { Metrics } from "../telemetry/metrics.ts";
 import type { GrpcServer } from "../transport/grpc/grpc-server.ts";
@@ -266,7 +267,7 @@ function dutiesOf(
   notifier: Notifier,
 ) {
   const { identity, logger, config } = parts;
-  const { suspectMillis, lostMillis } = config;
+  const { suspectMillis, lostMillis, leaseMillis } = config;
   return createLeaderDuties({
     nodeId: identity.nodeId,
     version: parts.version,
@@ -277,6 +278,7 @@ function dutiesOf(
       ...LEADER_DEFAULTS,
       suspectMillis,
       lostMillis,
+      leaseMillis,
       get jobsKeptMillis() {
         return config.keepJobsMillis;
       },
@@ -289,6 +291,7 @@ function dutiesOf(
     },
     results,
     leaderLink: links.leader,
+    localTasks: localTasks(identity.clusterId),
     onPlanned: ({ assignments }) => metrics.jobs.onPlanned(assignments.length),
     isDiskLow: () => parts.disk.shortage() !== null,
     onDelivery: metrics.onDelivery,
@@ -423,6 +426,7 @@ const OUTVOTED =
 function startExecutor(executing: Executing): Executor {
   const { parts, platform, replica, link, warnings, onOutvoted, webAddress } = executing;
   const { identity, config, logger, worker } = parts;
+  const machine = machineLabels(parts.directory);
   const executor = createExecutor({
     nodeId: identity.nodeId,
     clusterId: identity.clusterId,
@@ -440,7 +444,7 @@ function startExecutor(executing: Executing): Executor {
       get labels() {
         return {
           ...nodeLabels(config),
-          ...machineLabels(),
+          ...machine,
           ...executing.objects.labels,
           "nl.web": webAddress,
         };

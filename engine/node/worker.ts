@@ -194,7 +194,7 @@ const workerApi = (
     isServer: (nodeId) => servers.list.some((server) => server.nodeId === nodeId),
   });
 
-const registrationOf = ({ identity, config, rpcAddress, version }: WorkerParts) => ({
+const registrationOf = ({ identity, config, rpcAddress, version, directory }: WorkerParts) => ({
   peerId: NOBODY,
   storeId: identity.storeId,
   roles: ["worker"] as const,
@@ -207,7 +207,7 @@ const registrationOf = ({ identity, config, rpcAddress, version }: WorkerParts) 
     return config.slots;
   },
   get labels() {
-    return { ...nodeLabels(config), ...machineLabels() };
+    return { ...nodeLabels(config), ...machineLabels(directory) };
   },
   featureLevel: FEATURE_LEVEL,
   version,

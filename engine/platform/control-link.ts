@@ -1,5 +1,6 @@
 import type { NlError } from "../model/error-code.ts";
 import type { AttemptId, Index, NodeId, Term } from "../model/ids.ts";
+import type { Exemption } from "../model/node/exemption-watch.ts";
 import type { AttemptReport, RegisterNode } from "../state/command.ts";
 import type { StateMark } from "../state/snapshot/state-marks.ts";
 import type { Done } from "./completion.ts";
@@ -14,6 +15,8 @@ export type Heartbeat = {
   readonly stateMark: StateMark;
   /** The version of this process; the node table may still show the previous one. */
   readonly version: string;
+  /** The index of the newest lease without an exemption that the task hosts have applied. */
+  readonly leaseBoundIndex?: number;
 };
 
 export type HeartbeatAnswer = {
@@ -22,6 +25,7 @@ export type HeartbeatAnswer = {
   readonly granted: boolean;
   /** This node's state differs from that of a majority of servers, so it must stop. */
   readonly outvoted: boolean;
+  readonly exemption?: Exemption | undefined;
 };
 
 /** How a node's executor reaches the leader: heartbeats, reports, registration. May be lost. */

@@ -1,5 +1,6 @@
 import type { NlError } from "../model/error-code.ts";
 import type { AttemptId, NodeId } from "../model/ids.ts";
+import type { Exemption } from "../model/node/exemption-watch.ts";
 import type { Done } from "./completion.ts";
 import type { LinkedNode } from "./leader-link.ts";
 import type { Declined, TaskRequest, TaskSecret, TaskStatus, TaskStop } from "./task-host.ts";
@@ -24,6 +25,8 @@ export type WorkerBeat = {
   readonly waitMillis: number;
   /** Attempts whose start it has received, and that wait for a slot. */
   readonly queued: readonly AttemptId[];
+  /** The index of the newest lease without an exemption that the task hosts have applied. */
+  readonly leaseBoundIndex?: number;
 };
 
 export type TaskStart = { readonly request: TaskRequest; readonly secrets: readonly TaskSecret[] };
@@ -38,6 +41,7 @@ export type QueueOrder = {
 export type HostOrders = {
   /** False when this leader does not renew the node's lease now, so it will expire. */
   readonly granted: boolean;
+  readonly exemption?: Exemption | undefined;
   readonly starts: readonly TaskStart[];
   /** A start that is queued in one of these must wait for its turn. */
   readonly queues: readonly QueueOrder[];

@@ -1,6 +1,7 @@
 import type { BlobId } from "../model/blobs/blob-id.ts";
 import type { AttemptId } from "../model/ids.ts";
 import type { JobSpec } from "../model/job-spec.ts";
+import type { Exemption } from "../model/node/exemption-watch.ts";
 import type { RunFacts } from "../model/run-facts.ts";
 import type { Done } from "./completion.ts";
 import type { LinkedNode } from "./leader-link.ts";
@@ -58,6 +59,7 @@ export type Lease = {
   readonly killAfterMillis: number;
   /** The other servers, where the task host renews the lease while its agent is down. */
   readonly servers: readonly LinkedNode[];
+  readonly exemption?: Exemption | undefined;
 };
 
 export type TaskStop = {
@@ -114,7 +116,8 @@ export interface TaskHost {
   decline(declined: Declined, done: Done<void, TaskHostError>): void;
   /** Forgets a finished task and its files: only after its result is committed. */
   removeTask(attemptId: AttemptId, done: Done<void, TaskHostError>): void;
-  renewLease(lease: Lease): void;
+  /** May be lost. `onApplied` is called only if every task is now subject to this lease. */
+  renewLease(lease: Lease, onApplied?: () => void): void;
   /** Disconnects; the tasks keep running. */
   stop(): void;
 }

@@ -1,6 +1,7 @@
 import type { NodeId } from "../model/ids.ts";
 import type { ClusterView, Job, NodeRecord } from "../state/cluster-state.ts";
 import type { Assignment } from "../state/command.ts";
+import { awaitsExemptionEnd } from "../state/nodes/lease-exemption.ts";
 import type { Demand } from "../state/store/demand.ts";
 
 /** A node's free capacity. Mutable and private to one plan, which reduces it as it assigns jobs. */
@@ -8,6 +9,7 @@ export type Capacity = {
   readonly node: NodeRecord;
   readonly isSuspect: boolean;
   readonly isLowOnDisk: boolean;
+  readonly awaitsExemptionEnd: boolean;
   freeSlots: number;
   freeCpuMillis: number;
   freeMemoryBytes: number;
@@ -34,6 +36,7 @@ export function capacitiesOf(input: {
       node,
       isSuspect: suspects.has(node.id),
       isLowOnDisk: lowOnDisk.has(node.id),
+      awaitsExemptionEnd: awaitsExemptionEnd(view, node.id),
       freeSlots: node.slots - held.slots,
       freeCpuMillis: node.cpuMillis - held.cpuMillis,
       freeMemoryBytes: node.memoryBytes - held.memoryBytes,

@@ -10,6 +10,7 @@ export type Obstacle =
   | {
       readonly kind: "unregistered" | "lost" | "suspect" | "draining" | "not-a-worker" | "low-disk";
     }
+  | { readonly kind: "joining" }
   | { readonly kind: "no-driver"; readonly drivers: readonly string[] }
   | { readonly kind: "lacks"; readonly need: Need }
   | { readonly kind: "unlabelled"; readonly label: string }
@@ -72,12 +73,14 @@ export function hasLabel(node: NodeRecord, label: string): boolean {
 export const NAME_LABEL = "node";
 
 /** An obstacle that keeps all new jobs off a node. */
-export function closedTo({ node, isSuspect, isLowOnDisk }: Capacity): Obstacle | null {
+export function closedTo(capacity: Capacity): Obstacle | null {
+  const { node, isSuspect, isLowOnDisk, awaitsExemptionEnd } = capacity;
   if (!node.registered) return { kind: "unregistered" };
   if (!node.roles.includes("worker")) return { kind: "not-a-worker" };
   if (node.liveness === "lost") return { kind: "lost" };
   if (isSuspect) return { kind: "suspect" };
   if (node.drain !== null) return { kind: "draining" };
+  if (awaitsExemptionEnd) return { kind: "joining" };
   return isLowOnDisk ? { kind: "low-disk" } : null;
 }
 

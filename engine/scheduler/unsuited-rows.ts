@@ -33,6 +33,7 @@ const isAsBefore = (before: readonly Capacity[], capacities: readonly Capacity[]
     return (
       capacity.node === other?.node &&
       capacity.isSuspect === other.isSuspect &&
+      capacity.awaitsExemptionEnd === other.awaitsExemptionEnd &&
       capacity.isLowOnDisk === other.isLowOnDisk
     );
   });

@@ -274,6 +274,8 @@ export function reasonFor(obstacle: Obstacle): string {
       return "is not responding";
     case "low-disk":
       return "is low on disk space";
+    case "joining":
+      return "waits until every node of the first machine is running or removed";
     case "draining":
       return "is draining";
     case "no-driver":

@@ -36,7 +36,8 @@ import { SUBMIT_JOBS } from "./jobs/submit-jobs.ts";
 import { TIME_OUT_PENDING } from "./jobs/time-out-pending.ts";
 import type { LogCommand, WireCase } from "./log-command.ts";
 import { DRAIN_NODE } from "./nodes/drain-node.ts";
-import { MARK_NODE } from "./nodes/mark-node.ts";
+import { END_EXEMPTION } from "./nodes/lease-exemption.ts";
+import { LOSE_ATTEMPTS, MARK_NODE } from "./nodes/mark-node.ts";
 import { REGISTER_NODE } from "./nodes/register-node.ts";
 import { UNDRAIN_NODE } from "./nodes/undrain-node.ts";
 import { DROP_NOTIFICATIONS } from "./notifications/drop-notifications.ts";
@@ -111,6 +112,8 @@ export const COMMANDS = {
 
   registerNode: REGISTER_NODE,
   markNode: MARK_NODE,
+  loseAttempts: LOSE_ATTEMPTS,
+  endExemption: END_EXEMPTION,
   drainNode: DRAIN_NODE,
   undrainNode: UNDRAIN_NODE,
 

@@ -90,6 +90,7 @@ const beat = (nodeId: string): Buffer =>
     cpuUsedMillis: 0,
     stateIndex: 0,
     stateHash: "",
+    leaseBoundIndex: 0,
     version: "",
   });
 

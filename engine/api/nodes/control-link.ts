@@ -43,7 +43,13 @@ export function createControlLink(call: CallServer): ControlLink {
     heartbeat: (beat, done) => {
       const { index: stateIndex, hash: stateHash } = beat.stateMark;
       const attemptIds = [...beat.attemptIds];
-      const request = heartbeat.requestSerialize({ ...beat, attemptIds, stateIndex, stateHash });
+      const request = heartbeat.requestSerialize({
+        leaseBoundIndex: 0,
+        ...beat,
+        attemptIds,
+        stateIndex,
+        stateHash,
+      });
       answer(call(heartbeat.path, request), done, (bytes) => {
         const { term, commitIndex, ...rest } = heartbeat.responseDeserialize(bytes);
         return { term: term as Term, commitIndex: commitIndex as Index, ...rest };
@@ -76,7 +82,8 @@ export function createHostLink(call: CallServer): HostLink {
       const request = {
         nodeId,
         tasks: reports,
-        agent: agent === null ? undefined : { ...agent, queued: [...agent.queued] },
+        agent:
+          agent === null ? undefined : { leaseBoundIndex: 0, ...agent, queued: [...agent.queued] },
       };
       answer(call(path, requestSerialize(request)), done, (bytes) =>
         ordersFromWire(responseDeserialize(bytes)),
@@ -92,6 +99,7 @@ function ordersFromWire(wire: HoldTasksResponse): HostOrders {
   });
   return {
     granted: wire.granted,
+    exemption: wire.exemption,
     starts,
     queues: wire.queues.map(({ holders, queued }) => ({
       holders: holders as AttemptId[],

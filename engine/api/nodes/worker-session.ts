@@ -25,11 +25,12 @@ export const holdTasks: Handler<"holdTasks"> = async (context, caller, request) 
     context.duties.holdTasks(beat, resolve),
   );
   if (!ordered.ok) return ordered;
-  const { granted, starts, stops, declines, settled, queues } = ordered.value;
+  const { granted, exemption, starts, stops, declines, settled, queues } = ordered.value;
   context.olderWorkers.prune(context);
   const ready = await Promise.all(starts.map((start) => withInputs(context, nodeId, start)));
   return ok({
     granted,
+    exemption,
     stops: [...stops],
     declines: [...declines],
     settled: [...settled],

@@ -22,8 +22,13 @@ export const heartbeat: Handler<"heartbeat"> = (context, caller, request) => {
     cpuUsedMillis: request.cpuUsedMillis,
     stateMark: { index: request.stateIndex as Index, hash: request.stateHash },
     version: request.version,
+    leaseBoundIndex: request.leaseBoundIndex,
   };
-  return new Promise((resolve) => context.duties.heartbeat(beat, resolve));
+  return new Promise((resolve) =>
+    context.duties.heartbeat(beat, (done) =>
+      resolve(done.ok ? ok({ exemption: undefined, ...done.value }) : done),
+    ),
+  );
 };
 
 export const report: Handler<"report"> = (context, caller, request) => {

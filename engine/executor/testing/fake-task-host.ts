@@ -155,8 +155,9 @@ export class FakeTaskHost implements TaskHost, TaskAccess {
     this.#later(done);
   }
 
-  renewLease(lease: Lease): void {
+  renewLease(lease: Lease, onApplied?: () => void): void {
     this.leases.push(lease);
+    onApplied?.();
   }
 
   stop(): void {

@@ -1,4 +1,5 @@
 import type { JobId, NodeId } from "../../model/ids.ts";
+import type { LocalTasks } from "../../platform/local-tasks.ts";
 import type { ResultReader } from "../../platform/result-reader.ts";
 import { FakeCluster, type FakeNode } from "../../replica/testing/fake-cluster.ts";
 import type { RegisterNode } from "../../state/command.ts";
@@ -13,6 +14,8 @@ export class LedCluster extends FakeCluster {
   readonly lowOnDisk = new Set<NodeId>();
   /** Never answers unless a test replaces `read`. */
   readonly results: ResultReader = { read: () => {}, readBlob: () => {} };
+  /** Never completes a call by itself. */
+  readonly localStops: Parameters<LocalTasks["stop"]>[] = [];
   readonly greeted: NodeId[] = [];
   /** The level and message of each line. */
   readonly logged: string[] = [];
@@ -39,6 +42,9 @@ export class LedCluster extends FakeCluster {
         notifier: { send: () => {} },
         isDiskLow,
         results: this.results,
+        localTasks: {
+          stop: (...call: Parameters<LocalTasks["stop"]>) => this.localStops.push(call),
+        },
         leaderLink: {
           greet: (to: { readonly nodeId: NodeId }, done: () => void) => {
             this.greeted.push(to.nodeId);

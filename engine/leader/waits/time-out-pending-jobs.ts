@@ -1,6 +1,8 @@
-import type { NodeId } from "../../model/ids.ts";
+import type { JobId, NodeId, UnixMillis } from "../../model/ids.ts";
 import { WhyWaiting } from "../../scheduler/why-waiting.ts";
+import { specOf } from "../../state/jobs/spec-of.ts";
 import type { Leadership } from "../leadership.ts";
+import type { SleepLog } from "../leases/sleep-log.ts";
 
 const JOBS_PER_ENTRY_MAX = 250;
 /** The reason may quote labels, and the entry must stay within its size limit. */
@@ -15,8 +17,10 @@ type NodeHealth = {
 export class TimeOutPendingJobs {
   readonly #leadership: Leadership;
   readonly #health: () => NodeHealth;
+  readonly #sleeps: SleepLog;
 
-  constructor(leadership: Leadership, health: () => NodeHealth) {
+  constructor(leadership: Leadership, health: () => NodeHealth, sleeps: SleepLog) {
+    this.#sleeps = sleeps;
     this.#leadership = leadership;
     this.#health = health;
   }
@@ -30,7 +34,12 @@ export class TimeOutPendingJobs {
     const { replica } = this.#leadership.options;
     const { view } = replica;
     const now = replica.time();
-    const overdue = [...view.waits.overdue(now).take(JOBS_PER_ENTRY_MAX)];
+    const overdue = [
+      ...view.waits
+        .overdue(now)
+        .filter((id) => this.#hasWaitedAwake(id, now))
+        .take(JOBS_PER_ENTRY_MAX),
+    ];
     if (overdue.length === 0 || replica.status().strayClocks.length > 0) {
       this.start();
       return;
@@ -46,5 +55,15 @@ export class TimeOutPendingJobs {
       if (isMore) this.#leadership.soon(() => this.#check());
       else this.start();
     });
+  }
+
+  #hasWaitedAwake(jobId: JobId, now: UnixMillis): boolean {
+    const job = this.#leadership.options.replica.view.jobs.get(jobId);
+    if (job === undefined) return false;
+    const waitedMillis = now - (job.run?.notBefore ?? job.submittedAt);
+    return (
+      waitedMillis - this.#sleeps.asleepMillis(waitedMillis) >=
+      specOf(job.spec).pendingTimeoutMillis
+    );
   }
 }

@@ -1,12 +1,35 @@
 import type { NodeLabels } from "../constraints.ts";
 
 const MACHINE_ID = "nl.machine-id";
+const ACCOUNT = "nl.machine-id/account";
+const DIRECTORY = "nl.machine-id/directory";
 
-export const machineIdLabel = (id: string): NodeLabels => (id === "" ? {} : { [MACHINE_ID]: id });
+type Labelled = { readonly labels: NodeLabels };
+
+/** What another node on the same machine needs to stop a node's tasks. */
+export type MachineAccess = {
+  /** Equal for nodes that have the same Unix account and Docker daemon. */
+  readonly account: string;
+  /** The real path of the node's data directory. */
+  readonly directory: string;
+};
+
+export const machineIdLabels = (id: string, { account, directory }: MachineAccess): NodeLabels => ({
+  [MACHINE_ID]: id,
+  [ACCOUNT]: account,
+  [DIRECTORY]: directory,
+});
 
 /**
  * Equal for nodes that share a boot, a process namespace and a network namespace, whatever their
  * host names. Empty if unknown, as for a node of an earlier version: such a node shares nothing.
  */
-export const machineId = ({ labels }: { readonly labels: NodeLabels }): string =>
-  labels[MACHINE_ID] ?? "";
+export const machineId = ({ labels }: Labelled): string => labels[MACHINE_ID] ?? "";
+
+export const nodeDirectory = ({ labels }: Labelled): string => labels[DIRECTORY] ?? "";
+
+/** Whether each of two nodes can see and stop the processes and containers of the other. */
+export const canStopEachOther = (one: Labelled, other: Labelled): boolean =>
+  machineId(one) !== "" &&
+  machineId(one) === machineId(other) &&
+  one.labels[ACCOUNT] === other.labels[ACCOUNT];

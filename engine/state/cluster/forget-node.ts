@@ -4,6 +4,7 @@ import type { NodeRecord } from "../cluster-state.ts";
 import type { Outcome } from "../command.ts";
 import { settleJob } from "../jobs/attempts/settle-job.ts";
 import type { LogCommand } from "../log-command.ts";
+import { reviewExemption } from "../nodes/lease-exemption.ts";
 
 type ForgetNode = { readonly kind: "forget-node"; readonly nodeId: NodeId };
 
@@ -18,8 +19,8 @@ export const FORGET_NODE: LogCommand<ForgetNode, "forgetNode"> = {
 };
 
 /**
- * The last step of leaving: deletes the node's record. Only a lost node can still have attempts
- * (`on_lost: wait`). They end here, because the node never returns.
+ * The last step of leaving: deletes the node's record. Only a lost node can still have attempts:
+ * those that outlive its lease. They end here, because the node never returns.
  */
 function applyForgetNode(applying: Applying, command: ForgetNode): Outcome {
   const { state } = applying;
@@ -34,6 +35,7 @@ function applyForgetNode(applying: Applying, command: ForgetNode): Outcome {
   }
   endAttempts(applying, node);
   applying.removeNode(node);
+  reviewExemption(applying);
   return applying.done();
 }
 

@@ -1,6 +1,7 @@
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
 import type { LogCommand } from "../log-command.ts";
+import { reviewExemption } from "../nodes/lease-exemption.ts";
 import { countsResources, reserveUncountedGpus } from "../resources/reserve-units.ts";
 
 type RaiseFeatureLevel = { readonly kind: "raise-feature-level"; readonly featureLevel: number };
@@ -29,5 +30,6 @@ function applyRaiseFeatureLevel(applying: Applying, command: RaiseFeatureLevel):
   const wasCounting = countsResources(state);
   applying.raiseFeatureLevel(featureLevel);
   if (!wasCounting && countsResources(state)) reserveUncountedGpus(applying);
+  reviewExemption(applying);
   return applying.done();
 }

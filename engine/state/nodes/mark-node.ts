@@ -1,12 +1,15 @@
 import { assert } from "../../lib/assert.ts";
-import type { NodeId } from "../../model/ids.ts";
+import { V1_LEVEL } from "../../model/feature-level.ts";
+import type { AttemptId, NodeId } from "../../model/ids.ts";
+import type { JobSpec } from "../../model/job-spec.ts";
 import type { Applying } from "../applying.ts";
-import type { Attempt, NodeRecord } from "../cluster-state.ts";
+import type { Attempt, ClusterView } from "../cluster-state.ts";
 import type { Outcome } from "../command.ts";
 import { settleJob } from "../jobs/attempts/settle-job.ts";
 import { specOf } from "../jobs/spec-of.ts";
-import type { LogCommand } from "../log-command.ts";
+import { type LogCommand, summarize } from "../log-command.ts";
 import { parseEnum } from "../parse-enum.ts";
+import { mayBeExempt, reviewExemption } from "./lease-exemption.ts";
 
 type MarkNode = {
   readonly kind: "mark-node";
@@ -28,40 +31,75 @@ export const MARK_NODE: LogCommand<MarkNode, "markNode"> = {
   apply: applyMarkNode,
 };
 
+type LoseAttempts = {
+  readonly kind: "lose-attempts";
+  readonly nodeId: NodeId;
+  readonly attemptIds: readonly AttemptId[];
+};
+
+export const LOSE_ATTEMPTS: LogCommand<LoseAttempts, "loseAttempts"> = {
+  kind: "lose-attempts",
+  wireCase: "loseAttempts",
+  level: V1_LEVEL,
+  encode: ({ nodeId, attemptIds }) => ({ nodeId, attemptIds: [...attemptIds] }),
+  decode: ({ nodeId, attemptIds }) => ({
+    kind: "lose-attempts",
+    nodeId: nodeId as NodeId,
+    attemptIds: attemptIds as AttemptId[],
+  }),
+  describe: ({ nodeId, attemptIds }) => `lose ${summarize(attemptIds, String)} on ${nodeId}`,
+  apply: applyLoseAttempts,
+};
+
 /**
- * Records the leader's liveness decision. `lost` ends the node's live attempts, whose tasks fencing
- * has already stopped. `alive` makes the node eligible again and restores no attempt.
+ * Whether the attempt's task may still run when its node is marked as lost. With `on_lost: wait`,
+ * only the node's own report ends it, even if the job is being cancelled.
+ */
+export function outlivesLease(view: ClusterView, attempt: Attempt): boolean {
+  const { onLost, lostAfterMillis } = attemptSpec(view, attempt);
+  return onLost === "wait" || lostAfterMillis > 0 || mayBeExempt(view, attempt.nodeId);
+}
+
+export function attemptSpec(view: ClusterView, attempt: Attempt): JobSpec {
+  const job = view.jobs.get(attempt.jobId);
+  assert(job !== undefined, "an attempt belongs to a job");
+  return specOf(job.spec);
+}
+
+/**
+ * Records the leader's liveness decision. `lost` ends the live attempts whose tasks the lease has
+ * already stopped. `alive` makes the node eligible again and restores no attempt.
  */
 function applyMarkNode(applying: Applying, command: MarkNode): Outcome {
+  const { state } = applying;
   const { nodeId, liveness } = command;
-  const node = applying.state.nodes.get(nodeId);
+  const node = state.nodes.get(nodeId);
   if (node === undefined) return { kind: "refused", rejection: { kind: "unknown-node", nodeId } };
   if (node.liveness === liveness) return applying.done(true);
   applying.putNode({ ...node, liveness });
-  if (liveness === "lost") loseAttempts(applying, node);
+  if (liveness === "lost") lose(applying, nodeId, (attempt) => !outlivesLease(state, attempt));
   return applying.done();
 }
 
-function loseAttempts(applying: Applying, node: NodeRecord): void {
-  for (const attempt of applying.state.liveAttempts(node.id)) {
-    if (waitsForNode(applying, attempt)) continue;
+/** Ends attempts that outlived the loss of their node. A node that is back reports them itself. */
+function applyLoseAttempts(applying: Applying, { nodeId, attemptIds }: LoseAttempts): Outcome {
+  if (applying.state.nodes.get(nodeId)?.liveness !== "lost") return applying.done(true);
+  const stopped = new Set(attemptIds);
+  lose(applying, nodeId, ({ id }) => stopped.has(id));
+  return applying.done();
+}
+
+function lose(applying: Applying, nodeId: NodeId, hasStopped: (attempt: Attempt) => boolean): void {
+  for (const attempt of applying.state.liveAttempts(nodeId)) {
+    if (!hasStopped(attempt)) continue;
     const lost: Attempt = {
       ...attempt,
       state: "lost",
       finishedAt: applying.at,
-      detail: `node ${node.id} was lost`,
+      detail: `node ${nodeId} was lost`,
     };
     applying.putAttempt(lost);
     settleJob(applying, lost, { kind: "node-lost" });
   }
-}
-
-/**
- * With `on_lost: wait`, the attempt and job are unchanged. Only the node's own report ends them,
- * even if the job is being cancelled.
- */
-function waitsForNode(applying: Applying, attempt: Attempt): boolean {
-  const job = applying.state.jobs.get(attempt.jobId);
-  assert(job !== undefined, "an attempt belongs to a job");
-  return specOf(job.spec).onLost === "wait";
+  reviewExemption(applying);
 }

@@ -4,6 +4,7 @@ import type { Outcome, RegisterNode, Rejection } from "../command.ts";
 import type { ClusterState } from "../create-state.ts";
 import type { LogCommand, WireMessage } from "../log-command.ts";
 import { parseEnum } from "../parse-enum.ts";
+import { reviewExemption } from "./lease-exemption.ts";
 import { NODE_ROLES } from "./node-role.ts";
 
 type RegisterNodeBody = { readonly kind: "register-node"; readonly node: RegisterNode };
@@ -47,6 +48,7 @@ function applyRegisterNode(applying: Applying, command: RegisterNodeBody): Outco
     version: node.version,
     registered: true,
   });
+  reviewExemption(applying);
   return applying.done(known?.registered ?? false);
 }
 

@@ -12,7 +12,7 @@ import { RUNNING_FLOW } from "../flows/flow.ts";
 import { followFlow, followJobs, reconsider } from "../flows/follow-jobs.ts";
 import { NEVER_RUN } from "../jobs/attempts/never-run.ts";
 import { settleJob } from "../jobs/attempts/settle-job.ts";
-import { specOf } from "../jobs/spec-of.ts";
+import { attemptSpec } from "../nodes/mark-node.ts";
 import { ordinalOf } from "../store/pending-queue.ts";
 import type { RecordKind } from "../store/record-kind.ts";
 import { StateStore, type StoredJob } from "../store/state-store.ts";
@@ -145,14 +145,16 @@ function endAttempts(saved: ClusterState, bootstrap: Bootstrap): void {
       const detail = `node ${node.id} is not in the restored cluster`;
       const lost: Attempt = { ...attempt, state: "lost", finishedAt: at, detail };
       applying.putAttempt(lost);
-      settleJob(applying, lost, { kind: waits(saved, attempt) ? "node-removed" : "node-lost" });
+      settleJob(applying, lost, {
+        kind: mayStillRun(saved, attempt) ? "node-removed" : "node-lost",
+      });
     }
   }
   followJobs(applying);
 }
 
-/** `on_lost: wait`: the task may still run on its old node, so it must not run elsewhere. */
-function waits(state: ClusterState, attempt: Attempt): boolean {
-  const job = state.jobs.get(attempt.jobId);
-  return job !== undefined && specOf(job.spec).onLost === "wait";
+/** Whether the task goes on without a leader on its old node, so that it must not run elsewhere. */
+function mayStillRun(state: ClusterState, attempt: Attempt): boolean {
+  const { onLost, lostAfterMillis } = attemptSpec(state, attempt);
+  return onLost === "wait" || lostAfterMillis > 0;
 }

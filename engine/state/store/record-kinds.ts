@@ -11,6 +11,7 @@ import { JOIN_TOKEN } from "../cluster/join-token.ts";
 import { JOB_DEFAULTS } from "../defaults/job-defaults.ts";
 import { FLOW, RUNNING_FLOW } from "../flows/flow.ts";
 import { DEAD_LETTER } from "../jobs/dead-letter.ts";
+import { LEASE_EXEMPTION } from "../nodes/lease-exemption.ts";
 import { NODE } from "../nodes/node.ts";
 import { FAILING_RECEIVER } from "../notifications/failing-receiver.ts";
 import { NOTIFICATION } from "../notifications/notification.ts";
@@ -55,4 +56,5 @@ export const RECORD_KINDS: readonly RecordKind[] = [
   EVACUATION,
   OBJECT_STORE_STATE,
   STORE_SHORTAGE,
+  LEASE_EXEMPTION,
 ];

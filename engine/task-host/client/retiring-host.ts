@@ -88,8 +88,9 @@ export class RetiringHost {
     return this.#wake().client.exchange(call);
   }
 
-  renewLease(lease: Lease): void {
-    this.#life?.client.renewLease(lease);
+  renewLease(lease: Lease, onApplied: () => void): void {
+    if (this.#life === null) onApplied();
+    else this.#life.client.renewLease(lease, onApplied);
   }
 
   async *read(request: Parameters<OutputReader["read"]>[0]): AsyncGenerator<OutputChunk> {

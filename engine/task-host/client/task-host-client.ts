@@ -245,11 +245,13 @@ export class TaskHostClient implements TaskHost, OutputReader, TaskControl {
   }
 
   /** Not retried: the next acknowledged heartbeat renews the lease again. */
-  renewLease(lease: Lease): void {
+  renewLease(lease: Lease, onApplied?: () => void): void {
     // The protocol carries whole milliseconds. Rounding down is safe.
     const sentAtBootMillis = Math.floor(lease.sentAtBootMillis);
-    const whole = { ...lease, sentAtBootMillis, servers: [...lease.servers] };
-    this.#connection?.wire.renewLease(whole, NO_METADATA, deadline(CALL_MILLIS), () => undefined);
+    const whole = { exemption: undefined, ...lease, sentAtBootMillis, servers: [...lease.servers] };
+    this.#connection?.wire.renewLease(whole, NO_METADATA, deadline(CALL_MILLIS), (error) => {
+      if (error === null) onApplied?.();
+    });
   }
 
   /** Shuts the host down. Rejected while tasks are running, unless `killTasks` is set. */

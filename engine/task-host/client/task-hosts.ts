@@ -133,8 +133,14 @@ export class TaskHosts implements TaskHost, TaskAccess {
     return this.#own.readUsage();
   }
 
-  renewLease(lease: Lease): void {
-    for (const host of [this.#own, ...this.#ending]) host.renewLease(lease);
+  renewLease(lease: Lease, onApplied?: () => void): void {
+    const waiting = new Set([this.#own, ...this.#ending]);
+    for (const host of [...waiting]) {
+      host.renewLease(lease, () => {
+        waiting.delete(host);
+        if (waiting.size === 0) onApplied?.();
+      });
+    }
   }
 
   stop(): void {

@@ -1,5 +1,5 @@
 import type { ExecCall, ExecUpdate } from "../../platform/task-access.ts";
-import { afterMillis } from "../after-millis.ts";
+import { afterAwakeMillis } from "../after-millis.ts";
 import type {
   ExecLaunch,
   OutputStream,
@@ -186,7 +186,7 @@ export class ExecSession {
 
   #heard(): void {
     this.#cancelSilence();
-    this.#cancelSilence = afterMillis(this.#silenceMillis, () => {
+    this.#cancelSilence = afterAwakeMillis(this.#silenceMillis, () => {
       this.close();
       this.#onForgotten();
     });

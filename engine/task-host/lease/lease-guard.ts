@@ -36,6 +36,10 @@ export class LeaseGuard {
     return this.#watch.holdsAt(this.#check());
   }
 
+  mayRun({ request }: Task): boolean {
+    return this.#watch.mayRunAt(this.#check(), request.spec.lostAfterMillis);
+  }
+
   renew(lease: Lease): void {
     // After a suspend, the new lease can arrive before the old one is checked. Tasks under the old
     // lease may be running elsewhere by now.
@@ -50,20 +54,21 @@ export class LeaseGuard {
   enforce(): void {
     this.#cancelPoll();
     const now = this.#check();
-    const fenced = this.#options.fenced();
-    if (fenced.length === 0) return;
-    const state = this.#watch.stateAt(now);
-    if (state.kind === "kill") {
-      for (const task of fenced) task.stop("lease", 0);
-      return;
-    }
-    const left = state.untilBootMillis - now;
-    if (state.kind === "term") {
-      for (const task of fenced) {
-        task.stop("lease", Math.min(left, task.request.spec.killGraceMillis));
+    let nextAt = Number.POSITIVE_INFINITY;
+    for (const task of this.#options.fenced()) {
+      const { lostAfterMillis, killGraceMillis } = task.request.spec;
+      const state = this.#watch.stateAt(now, lostAfterMillis);
+      if (state.kind === "kill") {
+        task.stop("lease", 0);
+        continue;
       }
+      if (state.kind === "term") {
+        task.stop("lease", Math.min(state.untilBootMillis - now, killGraceMillis));
+      }
+      nextAt = Math.min(nextAt, state.untilBootMillis);
     }
-    this.#cancelPoll = afterMillis(Math.min(left, POLL_MILLIS_MAX), () => this.enforce());
+    if (nextAt === Number.POSITIVE_INFINITY) return;
+    this.#cancelPoll = afterMillis(Math.min(nextAt - now, POLL_MILLIS_MAX), () => this.enforce());
   }
 
   #check(): number {

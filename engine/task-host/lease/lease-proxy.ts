@@ -101,9 +101,9 @@ export class LeaseProxy {
     });
   }
 
-  #applyOrders({ stops, declines, settled }: HostOrders, lease: Lease): void {
+  #applyOrders({ stops, declines, settled, exemption }: HostOrders, lease: Lease): void {
     const { tasks } = this.#options;
-    tasks.renew(lease);
+    tasks.renew({ ...lease, exemption });
     for (const stop of stops) tasks.stop(stop);
     for (const declined of declines) tasks.decline(declined);
     for (const attemptId of settled) this.#settled.add(attemptId);

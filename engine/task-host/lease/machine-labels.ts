@@ -1,24 +1,25 @@
 import { createHash } from "node:crypto";
-import { readlinkSync } from "node:fs";
+import { readlinkSync, realpathSync } from "node:fs";
 import type { NodeLabels } from "../../model/constraints.ts";
-import { machineIdLabel } from "../../model/node/machine-id.ts";
+import { machineIdLabels } from "../../model/node/machine-id.ts";
 import { bootId } from "./boot-clock.ts";
 
-let ownId: string | null = null;
-
-/** The labels by which nodes recognize that they share a machine. */
-export function machineLabels(): NodeLabels {
-  ownId ??= readMachineId();
-  return machineIdLabel(ownId);
-}
-
-/** Empty if /proc does not show the namespaces. */
-function readMachineId(): string {
+/**
+ * The labels by which nodes recognize that they share a machine. None if /proc does not show the
+ * namespaces.
+ */
+export function machineLabels(directory: string): NodeLabels {
+  const { DOCKER_HOST = "", DOCKER_CONTEXT = "" } = process.env;
   try {
     const namespaces = ["pid", "net"].map((kind) => readlinkSync(`/proc/self/ns/${kind}`));
-    const identity = [bootId(), ...namespaces].join(" ");
-    return createHash("sha256").update(identity).digest("hex").slice(0, 32);
+    return machineIdLabels(digest([bootId(), ...namespaces]), {
+      account: digest([`${process.getuid?.()}`, DOCKER_HOST, DOCKER_CONTEXT]),
+      directory: realpathSync(directory),
+    });
   } catch {
-    return "";
+    return {};
   }
 }
+
+const digest = (parts: readonly string[]): string =>
+  createHash("sha256").update(parts.join("\0")).digest("hex").slice(0, 32);

@@ -1,4 +1,4 @@
-import { afterMillis } from "../after-millis.ts";
+import { afterAwakeMillis } from "../after-millis.ts";
 
 /** How far the reader can lag before the task is blocked. */
 const UNREAD_BYTES_MAX = 64 * 1024 * 1024;
@@ -79,7 +79,7 @@ export class ReaderHold {
 
   #releaseSoon(): void {
     if (this.#isReleased) return;
-    this.#cancelRelease = afterMillis(this.#limits.timeoutMillis, () => this.release());
+    this.#cancelRelease = afterAwakeMillis(this.#limits.timeoutMillis, () => this.release());
   }
 
   #moveTo(position: number): void {

@@ -1,5 +1,5 @@
 import type { InputChunk, InputTaken } from "../../platform/task-access.ts";
-import { afterMillis } from "../after-millis.ts";
+import { afterAwakeMillis } from "../after-millis.ts";
 import { Changes } from "./changes.ts";
 
 /** Input buffered for a slow task, in addition to the latest chunk. */
@@ -94,6 +94,6 @@ export class TaskInput implements AsyncIterable<Uint8Array> {
   #heard(): void {
     this.#cancelSilence();
     if (this.#onSilence === null || this.#isWhole || this.#isClosed) return;
-    this.#cancelSilence = afterMillis(this.#silenceMillis, this.#onSilence);
+    this.#cancelSilence = afterAwakeMillis(this.#silenceMillis, this.#onSilence);
   }
 }

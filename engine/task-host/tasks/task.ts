@@ -10,7 +10,7 @@ import type { TaskSignal } from "../../model/task-signals.ts";
 import { TRACE_VARIABLE, traceIdOf, traceParentOf } from "../../model/trace-ids.ts";
 import type { TaskUsage } from "../../model/usage/local-usage.ts";
 import type { StopReason, TaskRequest, TaskStatus } from "../../platform/task-host.ts";
-import { afterMillis } from "../after-millis.ts";
+import { afterAwakeMillis, afterMillis } from "../after-millis.ts";
 import { collectArtifacts } from "../artifacts/collect-artifacts.ts";
 import { stdoutResult } from "../artifacts/stdout-result.ts";
 import { watchDisk } from "../artifacts/watch-disk.ts";
@@ -151,7 +151,7 @@ export class Task {
 
   async run(): Promise<void> {
     const { startTimeoutMillis } = this.request.spec;
-    const cancelTimer = afterMillis(startTimeoutMillis, () => this.#giveUpStarting());
+    const cancelTimer = afterAwakeMillis(startTimeoutMillis, () => this.#giveUpStarting());
     const started = await this.#start();
     cancelTimer();
     if (!started.ok) {
@@ -300,7 +300,7 @@ export class Task {
     this.#ending = began.ending ?? this.#ending;
     this.#change({ phase: "running", startedAt: began.at, outputAtLeast, imageDigest, detail: "" });
     const left = timeoutMillis - Math.max(0, bootMillis() - began.atBootMillis);
-    const cancelTimeout = afterMillis(left, () => {
+    const cancelTimeout = afterAwakeMillis(left, () => {
       const detail = `still running after ${timeoutMillis / 1000} s`;
       this.#stop({ end: "timeout", detail }, killGraceMillis);
     });

@@ -340,7 +340,7 @@ export class Tasks {
     return {
       ladder,
       now: () => Date.now() as UnixMillis,
-      leaseHolds: () => this.#lease.holds(),
+      leaseHolds: () => this.#lease.mayRun(task()),
       hasFreeSpace: this.#options.outputRetention.hasFreeSpace,
       prepare: (...args) => this.#prepare(...args),
       onStarted: (attemptId, driver, began) => {

@@ -7,6 +7,7 @@ import type { Attempt, JobRun, NodeRecord } from "../../cluster-state.ts";
 import { ATTEMPT_CAUSES } from "../../cluster-state.ts";
 import type { Assignment, Outcome } from "../../command.ts";
 import { type LogCommand, summarize, type WireMessage } from "../../log-command.ts";
+import { awaitsExemptionEnd } from "../../nodes/lease-exemption.ts";
 import { parseEnum } from "../../parse-enum.ts";
 import { UnitReserver } from "../../resources/reserve-units.ts";
 import { isParked } from "../../store/pending-queue.ts";
@@ -44,7 +45,8 @@ function applyAssignAttempts(applying: Applying, command: AssignAttempts): Outco
     const job = applying.state.jobs.get(assignment.jobId);
     const node = applying.state.nodes.get(assignment.nodeId);
     const id = attemptId(assignment.jobId, assignment.number);
-    const isValid = job !== undefined && node !== undefined && holds(job, node, assignment);
+    const isOpen = node !== undefined && !awaitsExemptionEnd(applying.state, node.id);
+    const isValid = job !== undefined && isOpen && holds(job, node, assignment);
     if (isValid && hasSlot(applying, job, assignment) && units.reserve(id, job, node)) {
       assign(applying, { job, node, assignment });
     } else {

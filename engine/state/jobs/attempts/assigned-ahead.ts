@@ -18,6 +18,7 @@ const SHORT_RUN_MILLIS = 500;
 export const mayAssignAhead = (spec: JobSpec): boolean =>
   !spec.once &&
   spec.onLost === "rerun" &&
+  spec.lostAfterMillis === 0 &&
   spec.concurrency === null &&
   spec.gpus === "" &&
   spec.reserve.length === 0 &&

@@ -23,7 +23,7 @@ export type Ending =
     }
   | { readonly kind: "declined"; readonly declinesInARow: number }
   | { readonly kind: "node-lost" }
-  /** The node was removed. A waiting task may still run there, so it never runs elsewhere (S5). */
+  /** The node was removed. The task may still run there, so the job never runs elsewhere (S5). */
   | { readonly kind: "node-removed" };
 
 /** What was charged to the job so far, and whether cancellation was requested. */
@@ -76,7 +76,7 @@ export function attemptOutcome(spec: JobSpec, charges: Charges, ending: Ending):
     case "node-lost":
       return lossOutcome(spec, charges, "node-lost");
     case "node-removed":
-      return removalOutcome(spec, charges);
+      return removalOutcome(charges);
     case "exited":
       return exitOutcome(spec, charges, ending);
     default:
@@ -84,8 +84,7 @@ export function attemptOutcome(spec: JobSpec, charges: Charges, ending: Ending):
   }
 }
 
-function removalOutcome(spec: JobSpec, charges: Charges): Verdict {
-  if (spec.onLost !== "wait") return lossOutcome(spec, charges, "node-lost");
+function removalOutcome(charges: Charges): Verdict {
   const { failures } = charges;
   return { kind: "failed", reason: "node-lost", failures, losses: charges.losses + 1 };
 }

@@ -38,7 +38,10 @@ const TMPFS_BYTES = 64 * 1024 * 1024;
 const BYTES_PER_INODE = 4096;
 
 /** The daemon rejects a duplicate container name, so an attempt starts at most once. */
-export const containerName = ({ clusterId, attemptId }: TaskLaunch): string =>
+export const containerName = ({
+  clusterId,
+  attemptId,
+}: Pick<TaskLaunch, "clusterId" | "attemptId">): string =>
   `nl-${clusterId.replace(/[^a-zA-Z0-9_.-]/g, "_")}-${attemptId}`;
 
 export const labelsOf = (hostKey: string, launch: TaskLaunch): Record<string, string> => ({

@@ -129,6 +129,18 @@ export class DockerDriver implements TaskDriver {
     this.#names.delete(attemptId);
   }
 
+  /** Kills and removes the container of any host's task. Throws unless it is certain to be deleted. */
+  async destroy(task: Pick<TaskLaunch, "clusterId" | "attemptId">): Promise<void> {
+    const connected = await this.#connect();
+    if (!connected.ok) throw new Error(connected.error);
+    const removal = connected.value
+      .getContainer(containerName(task))
+      .remove({ force: true, v: true });
+    await unlessAborted(AbortSignal.timeout(TRIAL_MILLIS), removal).catch((error: unknown) => {
+      if (httpStatus(error) !== 404) throw error;
+    });
+  }
+
   async sweep(isKnown: (attemptId: AttemptId) => boolean): Promise<void> {
     const connected = await this.#connect();
     if (!connected.ok) return;

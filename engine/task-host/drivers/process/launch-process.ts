@@ -2,7 +2,7 @@ import { closeSync, existsSync, fstatSync, openSync, readFileSync } from "node:f
 import { err, ok, type Result } from "../../../lib/result.ts";
 import { DEFAULT_UMASK } from "../../../model/here.ts";
 import type { MeasuredUse } from "../../../model/usage/measured-use.ts";
-import { afterMillis } from "../../after-millis.ts";
+import { afterAwakeMillis } from "../../after-millis.ts";
 import { watchTmp } from "../../hints/watch-tmp.ts";
 import { createPipe, createSocketPair, widenPipe } from "../../libc.ts";
 import { Changes } from "../../tasks/changes.ts";
@@ -116,7 +116,7 @@ async function entered(start: Start, { child, mainPid }: Spawned): Promise<numbe
   });
   let cancelKill = (): void => undefined;
   const giveUp = (): void => {
-    cancelKill = afterMillis(ENTRY_MILLIS, () => void tree.kill());
+    cancelKill = afterAwakeMillis(ENTRY_MILLIS, () => void tree.kill());
   };
   signal.addEventListener("abort", giveUp, { once: true });
   try {

@@ -82,14 +82,14 @@ export function mayHaveOpen(pid: number, files: readonly string[]): boolean {
   }
 }
 
-/** Processes that started with all of `marks` in their environment, or have their `limitMark`. */
-export function markedProcesses(marks: readonly string[]): readonly number[] {
-  const limit = new RegExp(`^Max file locks +${limitMark(marks)} `, "m");
+/** Processes that started with all marks of a task in their environment, or have its `limitMark`. */
+export function markedProcesses(...tasks: readonly (readonly string[])[]): readonly number[] {
+  const limit = new RegExp(`^Max file locks +(?:${tasks.map(limitMark).join("|")}) `, "m");
   return readProcesses()
     .filter(({ pid, isZombie }) => {
       if (isZombie) return false;
       const environment = tryReadFile(`/proc/${pid}/environ`, "latin1")?.split("\0") ?? [];
-      if (marks.every((mark) => environment.includes(mark))) return true;
+      if (tasks.some((marks) => marks.every((mark) => environment.includes(mark)))) return true;
       return limit.test(tryReadFile(`/proc/${pid}/limits`, "latin1") ?? "");
     })
     .map(({ pid }) => pid);

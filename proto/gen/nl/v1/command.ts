@@ -47,6 +47,8 @@ export interface Command {
     | { $case: "reportAttempts"; value: ReportAttempts }
     | { $case: "registerNode"; value: RegisterNode }
     | { $case: "markNode"; value: MarkNode }
+    | { $case: "loseAttempts"; value: LoseAttempts }
+    | { $case: "endExemption"; value: EndExemption }
     | { $case: "drainNode"; value: DrainNode }
     | { $case: "undrainNode"; value: UndrainNode }
     | { $case: "raiseFeatureLevel"; value: RaiseFeatureLevel }
@@ -343,6 +345,18 @@ export interface MarkNode {
   liveness: string;
 }
 
+/** Attempts of a lost node whose tasks are known to have stopped. Requires feature level 7. */
+export interface LoseAttempts {
+  nodeId: string;
+  attemptIds: string[];
+}
+
+/** The node's task hosts enforce a lease that was granted at `index`. Requires feature level 7. */
+export interface EndExemption {
+  nodeId: string;
+  index: number;
+}
+
 export interface DrainNode {
   nodeId: string;
   deadlineMillis: number;
@@ -507,6 +521,12 @@ export const Command: MessageFns<Command> = {
         break;
       case "markNode":
         MarkNode.encode(message.kind.value, writer.uint32(74).fork()).join();
+        break;
+      case "loseAttempts":
+        LoseAttempts.encode(message.kind.value, writer.uint32(1442).fork()).join();
+        break;
+      case "endExemption":
+        EndExemption.encode(message.kind.value, writer.uint32(1450).fork()).join();
         break;
       case "drainNode":
         DrainNode.encode(message.kind.value, writer.uint32(82).fork()).join();
@@ -745,6 +765,22 @@ export const Command: MessageFns<Command> = {
             }
 
             message.kind = { $case: "markNode", value: MarkNode.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 180: {
+            if (tag !== 1442) {
+              break;
+            }
+
+            message.kind = { $case: "loseAttempts", value: LoseAttempts.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 181: {
+            if (tag !== 1450) {
+              break;
+            }
+
+            message.kind = { $case: "endExemption", value: EndExemption.decode(reader, reader.uint32()) };
             continue;
           }
           case 10: {
@@ -1201,6 +1237,18 @@ export const Command: MessageFns<Command> = {
       case "markNode": {
         if (object.kind?.value !== undefined && object.kind?.value !== null) {
           message.kind = { $case: "markNode", value: MarkNode.fromPartial(object.kind.value) };
+        }
+        break;
+      }
+      case "loseAttempts": {
+        if (object.kind?.value !== undefined && object.kind?.value !== null) {
+          message.kind = { $case: "loseAttempts", value: LoseAttempts.fromPartial(object.kind.value) };
+        }
+        break;
+      }
+      case "endExemption": {
+        if (object.kind?.value !== undefined && object.kind?.value !== null) {
+          message.kind = { $case: "endExemption", value: EndExemption.fromPartial(object.kind.value) };
         }
         break;
       }
@@ -4083,6 +4131,140 @@ export const MarkNode: MessageFns<MarkNode> = {
     const message = createBaseMarkNode();
     message.nodeId = object.nodeId ?? "";
     message.liveness = object.liveness ?? "";
+    return message;
+  },
+};
+
+function createBaseLoseAttempts(): LoseAttempts {
+  return { nodeId: "", attemptIds: [] };
+}
+
+export const LoseAttempts: MessageFns<LoseAttempts> = {
+  encode(message: LoseAttempts, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.nodeId !== "") {
+      writer.uint32(10).string(message.nodeId);
+    }
+    for (const v of message.attemptIds) {
+      writer.uint32(18).string(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): LoseAttempts {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseLoseAttempts();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.nodeId = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.attemptIds.push(reader.string());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<LoseAttempts>): LoseAttempts {
+    return LoseAttempts.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<LoseAttempts>): LoseAttempts {
+    const message = createBaseLoseAttempts();
+    message.nodeId = object.nodeId ?? "";
+    message.attemptIds = object.attemptIds?.map((e) => e) || [];
+    return message;
+  },
+};
+
+function createBaseEndExemption(): EndExemption {
+  return { nodeId: "", index: 0 };
+}
+
+export const EndExemption: MessageFns<EndExemption> = {
+  encode(message: EndExemption, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.nodeId !== "") {
+      writer.uint32(10).string(message.nodeId);
+    }
+    if (message.index !== 0) {
+      writer.uint32(16).uint64(message.index);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): EndExemption {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseEndExemption();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.nodeId = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.index = longToNumber(reader.uint64());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<EndExemption>): EndExemption {
+    return EndExemption.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<EndExemption>): EndExemption {
+    const message = createBaseEndExemption();
+    message.nodeId = object.nodeId ?? "";
+    message.index = object.index ?? 0;
     return message;
   },
 };

@@ -19,7 +19,7 @@ import {
   type UntypedServiceImplementation,
 } from "@grpc/grpc-js";
 import { AttemptReport } from "./command.ts";
-import { LeaseServer, StartTaskRequest } from "./task_host.ts";
+import { LeaseExemption, LeaseServer, StartTaskRequest } from "./task_host.ts";
 
 export const protobufPackage = "nl.v1";
 
@@ -43,6 +43,8 @@ export interface WorkerBeat {
   lowDisk: boolean;
   /** Attempts whose start the node has received, and that wait for a slot. */
   queued: string[];
+  /** The log index of the newest lease without an exemption that the task hosts have applied. */
+  leaseBoundIndex: number;
 }
 
 export interface HoldTasksResponse {
@@ -59,6 +61,7 @@ export interface HoldTasksResponse {
   servers: LeaseServer[];
   /** An attempt that is queued in one of these must wait for its turn. */
   queues: QueueOrder[];
+  exemption: LeaseExemption | undefined;
 }
 
 /** Attempts that hold slots, and those that take over these slots, in order. */
@@ -163,7 +166,15 @@ export const HoldTasksRequest: MessageFns<HoldTasksRequest> = {
 };
 
 function createBaseWorkerBeat(): WorkerBeat {
-  return { memoryUsedBytes: 0, cpuUsedMillis: 0, version: "", waitMillis: 0, lowDisk: false, queued: [] };
+  return {
+    memoryUsedBytes: 0,
+    cpuUsedMillis: 0,
+    version: "",
+    waitMillis: 0,
+    lowDisk: false,
+    queued: [],
+    leaseBoundIndex: 0,
+  };
 }
 
 export const WorkerBeat: MessageFns<WorkerBeat> = {
@@ -185,6 +196,9 @@ export const WorkerBeat: MessageFns<WorkerBeat> = {
     }
     for (const v of message.queued) {
       writer.uint32(882).string(v!);
+    }
+    if (message.leaseBoundIndex !== 0) {
+      writer.uint32(1440).uint64(message.leaseBoundIndex);
     }
     return writer;
   },
@@ -250,6 +264,14 @@ export const WorkerBeat: MessageFns<WorkerBeat> = {
             message.queued.push(reader.string());
             continue;
           }
+          case 180: {
+            if (tag !== 1440) {
+              break;
+            }
+
+            message.leaseBoundIndex = longToNumber(reader.uint64());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -273,12 +295,22 @@ export const WorkerBeat: MessageFns<WorkerBeat> = {
     message.waitMillis = object.waitMillis ?? 0;
     message.lowDisk = object.lowDisk ?? false;
     message.queued = object.queued?.map((e) => e) || [];
+    message.leaseBoundIndex = object.leaseBoundIndex ?? 0;
     return message;
   },
 };
 
 function createBaseHoldTasksResponse(): HoldTasksResponse {
-  return { granted: false, stops: [], declines: [], settled: [], starts: [], servers: [], queues: [] };
+  return {
+    granted: false,
+    stops: [],
+    declines: [],
+    settled: [],
+    starts: [],
+    servers: [],
+    queues: [],
+    exemption: undefined,
+  };
 }
 
 export const HoldTasksResponse: MessageFns<HoldTasksResponse> = {
@@ -303,6 +335,9 @@ export const HoldTasksResponse: MessageFns<HoldTasksResponse> = {
     }
     for (const v of message.queues) {
       QueueOrder.encode(v!, writer.uint32(882).fork()).join();
+    }
+    if (message.exemption !== undefined) {
+      LeaseExemption.encode(message.exemption, writer.uint32(1442).fork()).join();
     }
     return writer;
   },
@@ -376,6 +411,14 @@ export const HoldTasksResponse: MessageFns<HoldTasksResponse> = {
             message.queues.push(QueueOrder.decode(reader, reader.uint32()));
             continue;
           }
+          case 180: {
+            if (tag !== 1442) {
+              break;
+            }
+
+            message.exemption = LeaseExemption.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -400,6 +443,9 @@ export const HoldTasksResponse: MessageFns<HoldTasksResponse> = {
     message.starts = object.starts?.map((e) => StartTaskRequest.fromPartial(e)) || [];
     message.servers = object.servers?.map((e) => LeaseServer.fromPartial(e)) || [];
     message.queues = object.queues?.map((e) => QueueOrder.fromPartial(e)) || [];
+    message.exemption = (object.exemption !== undefined && object.exemption !== null)
+      ? LeaseExemption.fromPartial(object.exemption)
+      : undefined;
     return message;
   },
 };

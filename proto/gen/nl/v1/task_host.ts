@@ -193,6 +193,13 @@ export interface RenewLeaseRequest {
   killAfterMillis: number;
   /** The servers with which the host renews the lease while its agent is down. */
   servers: LeaseServer[];
+  exemption: LeaseExemption | undefined;
+}
+
+/** Whether the node's tasks outlive its lease, according to the state at a log index. */
+export interface LeaseExemption {
+  isExempt: boolean;
+  index: number;
 }
 
 export interface LeaseServer {
@@ -2019,7 +2026,7 @@ export const TaskStatus: MessageFns<TaskStatus> = {
 };
 
 function createBaseRenewLeaseRequest(): RenewLeaseRequest {
-  return { sentAtBootMillis: 0, termAfterMillis: 0, killAfterMillis: 0, servers: [] };
+  return { sentAtBootMillis: 0, termAfterMillis: 0, killAfterMillis: 0, servers: [], exemption: undefined };
 }
 
 export const RenewLeaseRequest: MessageFns<RenewLeaseRequest> = {
@@ -2035,6 +2042,9 @@ export const RenewLeaseRequest: MessageFns<RenewLeaseRequest> = {
     }
     for (const v of message.servers) {
       LeaseServer.encode(v!, writer.uint32(34).fork()).join();
+    }
+    if (message.exemption !== undefined) {
+      LeaseExemption.encode(message.exemption, writer.uint32(42).fork()).join();
     }
     return writer;
   },
@@ -2084,6 +2094,14 @@ export const RenewLeaseRequest: MessageFns<RenewLeaseRequest> = {
             message.servers.push(LeaseServer.decode(reader, reader.uint32()));
             continue;
           }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.exemption = LeaseExemption.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2105,6 +2123,76 @@ export const RenewLeaseRequest: MessageFns<RenewLeaseRequest> = {
     message.termAfterMillis = object.termAfterMillis ?? 0;
     message.killAfterMillis = object.killAfterMillis ?? 0;
     message.servers = object.servers?.map((e) => LeaseServer.fromPartial(e)) || [];
+    message.exemption = (object.exemption !== undefined && object.exemption !== null)
+      ? LeaseExemption.fromPartial(object.exemption)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseLeaseExemption(): LeaseExemption {
+  return { isExempt: false, index: 0 };
+}
+
+export const LeaseExemption: MessageFns<LeaseExemption> = {
+  encode(message: LeaseExemption, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.isExempt !== false) {
+      writer.uint32(8).bool(message.isExempt);
+    }
+    if (message.index !== 0) {
+      writer.uint32(16).uint64(message.index);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): LeaseExemption {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseLeaseExemption();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.isExempt = reader.bool();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.index = longToNumber(reader.uint64());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<LeaseExemption>): LeaseExemption {
+    return LeaseExemption.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<LeaseExemption>): LeaseExemption {
+    const message = createBaseLeaseExemption();
+    message.isExempt = object.isExempt ?? false;
+    message.index = object.index ?? 0;
     return message;
   },
 };

@@ -22,6 +22,7 @@ import {
 } from "@grpc/grpc-js";
 import { AttemptReport, RegisterNode } from "./command.ts";
 import { ArtifactPiece, OutputChunk, ReadArtifactsRequest, ReadOutputRequest } from "./jobs.ts";
+import { LeaseExemption } from "./task_host.ts";
 
 export const protobufPackage = "nl.v1";
 
@@ -39,6 +40,8 @@ export interface HeartbeatRequest {
   stateHash: string;
   /** The version of this process: another version may hash the same state differently. */
   version: string;
+  /** The log index of the newest lease without an exemption that the task hosts have applied. */
+  leaseBoundIndex: number;
 }
 
 export interface HeartbeatResponse {
@@ -49,6 +52,7 @@ export interface HeartbeatResponse {
   granted: boolean;
   /** This node's state differs from that of a majority of the servers, so it must stop. */
   outvoted: boolean;
+  exemption: LeaseExemption | undefined;
 }
 
 export interface ReadUploadRequest {
@@ -83,6 +87,7 @@ function createBaseHeartbeatRequest(): HeartbeatRequest {
     stateIndex: 0,
     stateHash: "",
     version: "",
+    leaseBoundIndex: 0,
   };
 }
 
@@ -111,6 +116,9 @@ export const HeartbeatRequest: MessageFns<HeartbeatRequest> = {
     }
     if (message.version !== "") {
       writer.uint32(74).string(message.version);
+    }
+    if (message.leaseBoundIndex !== 0) {
+      writer.uint32(160).uint64(message.leaseBoundIndex);
     }
     return writer;
   },
@@ -192,6 +200,14 @@ export const HeartbeatRequest: MessageFns<HeartbeatRequest> = {
             message.version = reader.string();
             continue;
           }
+          case 20: {
+            if (tag !== 160) {
+              break;
+            }
+
+            message.leaseBoundIndex = longToNumber(reader.uint64());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -217,12 +233,13 @@ export const HeartbeatRequest: MessageFns<HeartbeatRequest> = {
     message.stateIndex = object.stateIndex ?? 0;
     message.stateHash = object.stateHash ?? "";
     message.version = object.version ?? "";
+    message.leaseBoundIndex = object.leaseBoundIndex ?? 0;
     return message;
   },
 };
 
 function createBaseHeartbeatResponse(): HeartbeatResponse {
-  return { term: 0, commitIndex: 0, granted: false, outvoted: false };
+  return { term: 0, commitIndex: 0, granted: false, outvoted: false, exemption: undefined };
 }
 
 export const HeartbeatResponse: MessageFns<HeartbeatResponse> = {
@@ -238,6 +255,9 @@ export const HeartbeatResponse: MessageFns<HeartbeatResponse> = {
     }
     if (message.outvoted !== false) {
       writer.uint32(32).bool(message.outvoted);
+    }
+    if (message.exemption !== undefined) {
+      LeaseExemption.encode(message.exemption, writer.uint32(162).fork()).join();
     }
     return writer;
   },
@@ -287,6 +307,14 @@ export const HeartbeatResponse: MessageFns<HeartbeatResponse> = {
             message.outvoted = reader.bool();
             continue;
           }
+          case 20: {
+            if (tag !== 162) {
+              break;
+            }
+
+            message.exemption = LeaseExemption.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -308,6 +336,9 @@ export const HeartbeatResponse: MessageFns<HeartbeatResponse> = {
     message.commitIndex = object.commitIndex ?? 0;
     message.granted = object.granted ?? false;
     message.outvoted = object.outvoted ?? false;
+    message.exemption = (object.exemption !== undefined && object.exemption !== null)
+      ? LeaseExemption.fromPartial(object.exemption)
+      : undefined;
     return message;
   },
 };

@@ -1,0 +1,126 @@
+import { describe, expect, test } from "bun:test";
+import { STORE_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
+import { type Index, NOBODY } from "../../model/ids.ts";
+import { machineIdLabels } from "../../model/node/machine-id.ts";
+import { node, nodeInfo, TestCluster } from "../testing/test-cluster.ts";
+import { awaitsExemptionEnd, exemptionFor, mayBeExempt } from "./lease-exemption.ts";
+
+function register(cluster: TestCluster, number: number, machine: string, account = "alice"): void {
+  const labels = machineIdLabels(machine, { account, directory: `/n${number}` });
+  const worker = number > 2 && { peerId: NOBODY, roles: ["worker"] as const };
+  const info = nodeInfo(number, { featureLevel: V1_LEVEL, labels, ...worker });
+  cluster.run({ kind: "register-node", node: info });
+}
+
+function oneMachine(featureLevel = V1_LEVEL): TestCluster {
+  const cluster = new TestCluster({ nodes: 2, featureLevel });
+  for (const number of [1, 2]) register(cluster, number, "laptop");
+  return cluster;
+}
+
+const isExempt = ({ state }: TestCluster): boolean => exemptionFor(state, node(1)).isExempt;
+
+const confirm = (cluster: TestCluster, number: number, index = cluster.state.appliedIndex) =>
+  cluster.run({ kind: "end-exemption", nodeId: node(number), index });
+
+const loseAttempt = (cluster: TestCluster) =>
+  cluster.run({ kind: "lose-attempts", nodeId: node(1), attemptIds: [cluster.newest(1).id] });
+
+describe("the exemption from the lease", () => {
+  test("begins with feature level 7", () => {
+    const cluster = oneMachine(STORE_LEVEL);
+    const before = isExempt(cluster);
+
+    cluster.run({ kind: "raise-feature-level", featureLevel: V1_LEVEL });
+
+    expect([before, isExempt(cluster)]).toEqual([false, true]);
+  });
+
+  test.each([
+    ["laptop", "alice", true],
+    ["laptop", "bob", false],
+    ["server", "alice", false],
+    ["", "alice", false],
+  ])("with a new node on the machine '%s' of %s: %p", (machine, account, holds) => {
+    const cluster = oneMachine();
+
+    register(cluster, 3, machine, account);
+
+    expect(isExempt(cluster)).toBe(holds);
+    expect(awaitsExemptionEnd(cluster.state, node(3))).toBe(!holds);
+  });
+
+  test("keeps jobs off a node elsewhere until every local node has confirmed its end", () => {
+    const cluster = oneMachine();
+    cluster.submit(1);
+    register(cluster, 3, "server");
+
+    confirm(cluster, 1);
+    cluster.assign(1, 3);
+    const before = cluster.job(1).state;
+    confirm(cluster, 2);
+    cluster.assign(1, 3);
+
+    expect([before, cluster.job(1).state]).toEqual(["pending", "assigned"]);
+  });
+
+  test("is not ended by a lease from before it was revoked", () => {
+    const cluster = oneMachine();
+    register(cluster, 3, "server");
+
+    confirm(cluster, 1, (cluster.state.appliedIndex - 1) as Index);
+
+    expect(mayBeExempt(cluster.state, node(1))).toBe(true);
+  });
+
+  test("ends for a lost node only when its attempts have ended", () => {
+    const cluster = oneMachine();
+    cluster.start(1);
+    register(cluster, 3, "server");
+
+    cluster.mark(1, "lost");
+    const before = [cluster.job(1).state, mayBeExempt(cluster.state, node(1))];
+    loseAttempt(cluster);
+
+    expect(before).toEqual(["running", true]);
+    expect([cluster.job(1).state, mayBeExempt(cluster.state, node(1))]).toEqual(["pending", false]);
+  });
+
+  test("returns when all nodes have registered after a reboot", () => {
+    const cluster = oneMachine();
+
+    register(cluster, 1, "rebooted");
+    const between = [isExempt(cluster), awaitsExemptionEnd(cluster.state, node(1))];
+    register(cluster, 2, "rebooted");
+
+    expect(between).toEqual([false, false]);
+    expect(isExempt(cluster)).toBe(true);
+  });
+});
+
+describe("an attempt with lost_after", () => {
+  function onLostNode(): TestCluster {
+    const cluster = new TestCluster({ nodes: 2, featureLevel: V1_LEVEL });
+    cluster.start(1, { lostAfterMillis: 600_000 });
+    cluster.mark(1, "lost");
+    return cluster;
+  }
+
+  test("stays live if its node returns before it is lost", () => {
+    const cluster = onLostNode();
+
+    cluster.mark(1, "alive");
+    loseAttempt(cluster);
+
+    expect(cluster.job(1).state).toBe("running");
+  });
+
+  test("fails its job if its node is removed, because the task may still run", () => {
+    const cluster = onLostNode();
+
+    cluster.run({ kind: "leave-node", nodeId: node(1), deadlineMillis: 0 });
+    cluster.run({ kind: "forget-node", nodeId: node(1) });
+
+    expect(cluster.job(1)).toMatchObject({ state: "failed", reason: "node-lost" });
+  });
+});

@@ -1,0 +1,107 @@
+import { existsSync, readdirSync, readlinkSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { err, ok, type Result } from "../../lib/result.ts";
+import { hostDirectory } from "../../model/node/host-directories.ts";
+import { nodeDirectory } from "../../model/node/machine-id.ts";
+import type { LocalStop, LocalTasks } from "../../platform/local-tasks.ts";
+import { tryReadFile } from "../../storage/small-files/try-read-file.ts";
+import { HOST_CGROUP } from "../drivers/process/cgroups.ts";
+import {
+  markedProcesses,
+  readProcess,
+  readProcesses,
+  sendSignal,
+} from "../drivers/process/process-table.ts";
+import { marksOf } from "../drivers/process/sandbox.ts";
+import { hostKeyOf } from "../server/host-key.ts";
+
+/** How long processes get to exit after each signal. A host uses it to terminate its tasks. */
+const SIGNAL_MILLIS = 5_000;
+const POLL_MILLIS = 100;
+
+/**
+ * Stops the tasks of another node on this machine without its help (ADR 58): first its task hosts,
+ * which could still start a task, then what they leave behind. It needs none of the node's files.
+ */
+export const localTasks = (clusterId: string): LocalTasks => ({
+  stop: (stop, done) => {
+    stopTasks(clusterId, stop).then(done, (error: unknown) => done(err(String(error))));
+  },
+});
+
+async function stopTasks(clusterId: string, stop: LocalStop): Promise<Result<void, string>> {
+  const { node, attempts, mayStopHost } = stop;
+  const directory = nodeDirectory(node);
+  const hosts = taskHosts(node.id, directory);
+  if (hosts.length > 0 && !mayStopHost) {
+    return err("its task host does not respond, and has other tasks that must keep running");
+  }
+  const living = (): number[] => hosts.filter((pid) => readProcess(pid)?.isZombie === false);
+  for (const pid of hosts) sendSignal(pid, "SIGTERM");
+  await awaitExit(living);
+  if (!(await awaitExit(living, "SIGKILL"))) return err("its task host survived SIGKILL");
+  const marks = attempts.map(({ jobId, number, fence }) =>
+    marksOf({ NL_JOB_ID: jobId, NL_ATTEMPT: `${number}`, NL_FENCE: `${fence}` }),
+  );
+  const left = (): number[] => [...cgroupMembers(directory), ...markedProcesses(...marks)];
+  if (!(await awaitExit(left, "SIGKILL"))) return err("a process of a task survived SIGKILL");
+  // Until an attempt's node has reported it, its driver is unknown.
+  const containers = attempts.filter(({ driver }) =>
+    driver === "" ? node.drivers.includes("docker") : driver === "docker",
+  );
+  if (containers.length === 0) return ok(undefined);
+  const { DockerDriver } = await import("../drivers/docker/docker-driver.ts");
+  const docker = new DockerDriver({ hostKey: "", directory });
+  for (const { id: attemptId } of containers) await docker.destroy({ clusterId, attemptId });
+  return ok(undefined);
+}
+
+/** A host is recognized by its open lock file, which also works after its directory is deleted. */
+function taskHosts(nodeId: string, directory: string): readonly number[] {
+  return readProcesses()
+    .map(({ pid }) => pid)
+    .filter((pid) => {
+      const words = tryReadFile(`/proc/${pid}/cmdline`, "utf8")?.split("\0") ?? [];
+      if (!words.includes("task-host") || !words.includes(nodeId)) return false;
+      return openFiles(pid).some(
+        (path) => path.includes("/task-host.lock") && dirname(dirname(path)) === directory,
+      );
+    });
+}
+
+/** Empty for a process that has exited, or that belongs to another user. */
+function openFiles(pid: number): readonly string[] {
+  const read = <T>(get: () => readonly T[]): readonly T[] => {
+    try {
+      return get();
+    } catch (error) {
+      const { code } = error as NodeJS.ErrnoException;
+      if (code === "ENOENT" || code === "EACCES" || code === "ESRCH") return [];
+      throw error;
+    }
+  };
+  const fds = `/proc/${pid}/fd`;
+  return read(() => readdirSync(fds)).flatMap((fd) => read(() => [readlinkSync(join(fds, fd))]));
+}
+
+/** The processes in the cgroups of the node's tasks, wherever these are mounted. */
+function cgroupMembers(directory: string): readonly number[] {
+  const names = [hostDirectory(), ...(existsSync(directory) ? readdirSync(directory) : [])];
+  const keys = names.map((name) => hostKeyOf(join(directory, name)));
+  const pattern = new RegExp(`/nl/(?:${keys.join("|")})/(?!${HOST_CGROUP}$)`, "m");
+  return readProcesses()
+    .filter(({ isZombie }) => !isZombie)
+    .map(({ pid }) => pid)
+    .filter((pid) => pattern.test(tryReadFile(`/proc/${pid}/cgroup`, "latin1") ?? ""));
+}
+
+/** Repeats the signal. Returns false if a process is still listed after `SIGNAL_MILLIS`. */
+async function awaitExit(list: () => number[], signal?: NodeJS.Signals): Promise<boolean> {
+  for (let waited = 0; waited < SIGNAL_MILLIS; waited += POLL_MILLIS) {
+    const pids = list();
+    if (pids.length === 0) return true;
+    if (signal !== undefined) for (const pid of pids) sendSignal(pid, signal);
+    await Bun.sleep(POLL_MILLIS);
+  }
+  return false;
+}
