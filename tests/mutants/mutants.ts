@@ -2,6 +2,7 @@ import { AHEAD_MUTANTS } from "./ahead-mutants.ts";
 import { BUCKET_MUTANTS } from "./bucket-mutants.ts";
 import { COPY_MUTANTS } from "./copy-mutants.ts";
 import { DATA_MUTANTS } from "./data-mutants.ts";
+import { LEASE_MUTANTS } from "./lease-mutants.ts";
 import { MEMORY_MUTANTS } from "./memory-mutants.ts";
 import type { Mutant } from "./mutant.ts";
 import { NODE_MUTANTS } from "./node-mutants.ts";
@@ -29,4 +30,5 @@ export const MUTANTS: readonly Mutant[] = [
   ...STORE_MUTANTS,
   ...COPY_MUTANTS,
   ...BUCKET_MUTANTS,
+  ...LEASE_MUTANTS,
 ];

@@ -1,9 +1,10 @@
 import { BUCKET_MINIMA, type BucketCounter } from "./bucket/bucket-coverage.ts";
 import { FAULTS, type Fault } from "./fault.ts";
+import { LEASE_MINIMA, type LeaseCounter } from "./lease/lease-coverage.ts";
 import { STORE_MINIMA, type StoreCounter } from "./store/store-coverage.ts";
 
 /** How often each fault and situation occurred in one run. Too little coverage fails a batch. */
-export type Coverage = Record<Fault | StoreCounter | BucketCounter, number> & {
+export type Coverage = Record<Fault | StoreCounter | BucketCounter | LeaseCounter, number> & {
   elections: number;
   crashes: number;
   torn: number;
@@ -86,6 +87,7 @@ export const noCoverage = (): Coverage => ({
   ...zeros(FAULTS),
   ...zeros(Object.keys(STORE_MINIMA) as StoreCounter[]),
   ...zeros(Object.keys(BUCKET_MINIMA) as BucketCounter[]),
+  ...zeros(Object.keys(LEASE_MINIMA) as LeaseCounter[]),
   elections: 0,
   crashes: 0,
   torn: 0,

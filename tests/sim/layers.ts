@@ -1,4 +1,5 @@
 import { CoreSimulation } from "./core/core-simulation.ts";
+import { leaseProfile } from "./lease/lease-profile.ts";
 import { bucketProfile, storeProfile } from "./node/node-profile.ts";
 import { NodeSimulation } from "./node/node-simulation.ts";
 import { type CreateWorld, type Limits, NO_LIMITS, type Trace, type World } from "./run.ts";
@@ -11,6 +12,7 @@ const LAYERS: Readonly<Record<string, CreateWorld>> = {
   node: (seed, trace, limits) => new NodeSimulation(seed, trace, limits),
   store: (seed, trace, limits) => new NodeSimulation(seed, trace, limits, storeProfile),
   bucket: (seed, trace, limits) => new NodeSimulation(seed, trace, limits, bucketProfile),
+  lease: (seed, trace, limits) => new NodeSimulation(seed, trace, limits, leaseProfile),
   // Must fail: it shows that the checkers detect lost fsyncs.
   lying: (seed, trace, limits) => new CoreSimulation(seed, trace, { ...limits, ...LYING_DISKS }),
   sqlite: (seed, trace, limits) => new SqliteSimulation(seed, trace, limits),

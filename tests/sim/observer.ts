@@ -317,7 +317,7 @@ export class Observer {
     this.#call.onSchedule(schedule);
   }
 
-  /** An `on_lost: wait` task may outlive the removal of its node: the operator vouches for its end. */
+  /** A task that outlives the lease may outlive the removal of its node: the operator vouches for it. */
   #abandon(attemptId: AttemptId): void {
     const task = this.#running.get(attemptId);
     if (task !== undefined) this.taskEnded(task);

@@ -2,6 +2,7 @@ import { BUCKET_MINIMA } from "./bucket/bucket-coverage.ts";
 import { MODEL_FAULTS } from "./core/core-faults.ts";
 import type { Coverage } from "./coverage.ts";
 import { FAULTS, type Fault } from "./fault.ts";
+import { LEASE_MINIMA } from "./lease/lease-coverage.ts";
 import { median, type RunReport, total } from "./run.ts";
 import { STORE_MINIMA } from "./store/store-coverage.ts";
 
@@ -131,6 +132,7 @@ const MINIMA: Readonly<Record<string, Minima>> = {
     totals: { ...STORE_MINIMA, collected: 2_000, damagedBlobs: 300, lostNodes: 2, expulsions: 30 },
   },
   bucket: { seedMillis: 10_000, medians: { storedObjects: 5 }, totals: BUCKET_MINIMA },
+  lease: { seedMillis: 10_000, medians: { finished: 8 }, totals: LEASE_MINIMA },
   sqlite: {
     seedMillis: 7_000,
     medians: { elections: 2, crashes: 2, acked: 30, reads: 5 },

@@ -36,6 +36,13 @@ describe("whole nodes", () => {
     expect(shortfalls("bucket", reports)).toEqual([]);
   });
 
+  test("never overlap attempts that outlive the lease, and lose none in a pause", async () => {
+    const { reports, failures } = await runInParallel({ layer: "lease", from: 0, count: 15 });
+
+    expect(failures).toEqual([]);
+    expect(shortfalls("lease", reports)).toEqual([]);
+  });
+
   test("a nondeterministic seed fails its batch", () => {
     const report = { seed: 1, hash: 1, millis: 10_000, coverage: noCoverage() };
 

@@ -17,6 +17,7 @@ type Theme = {
   readonly menuShare: number;
   readonly ticksMillis: readonly number[];
   readonly firstFaultMillis: readonly [number, number];
+  readonly longOutageMillis?: readonly [number, number];
   readonly jobs: Omit<JobMix, "count" | "relatedShare">;
 };
 
@@ -48,6 +49,11 @@ export type NodeProfile = Pick<CoreProfile, "disk" | "network"> & {
   readonly isAboutData: boolean;
   readonly hasBucket: boolean;
   readonly jobsKeptMillis: number;
+  /**
+   * Whether the first nodes share a machine, which `growing` adds others to and `asleep` only
+   * pauses. If absent, nodes do not know their machines.
+   */
+  readonly machines?: "separate" | "one" | "growing" | "asleep";
 };
 
 const EVERYTHING: Theme = {

@@ -13,6 +13,7 @@ import { unfinishedBackfill } from "../checkers/jobs/backfills-run-once.ts";
 import { whatStays } from "../checkers/jobs/jobs-end.ts";
 import { jobCheckers, raftCheckers } from "../checkers.ts";
 import { SimCluster } from "../cluster.ts";
+import { SharedMachine } from "../lease/shared-machine.ts";
 import { Nemesis } from "../nemesis.ts";
 import { Observer } from "../observer.ts";
 import { Quorums } from "../quorums.ts";
@@ -73,6 +74,7 @@ export class NodeSimulation implements World {
   readonly #workers: readonly SimWorker[];
   readonly #queueFaults: QueueFaults;
   readonly #alerts: AlertReceiver;
+  readonly #shared: SharedMachine;
   readonly #nemesis: Nemesis;
   readonly #stopFaults: () => void;
   readonly #onHalted: (peer: PeerId) => void;
@@ -100,6 +102,13 @@ export class NodeSimulation implements World {
         count: (what) => this.observer.met(what),
       }),
       boot: (member, process) => this.#boot(member, process),
+    });
+    this.#shared = new SharedMachine({
+      cluster: this.#cluster,
+      profile: this.#profile,
+      servers: this.#machines,
+      workers: () => this.#workers,
+      random: new SimRandom(seed, "shared machine"),
     });
     this.#snapshotNetwork = this.#snapshots(new SimRandom(seed, "snapshots"));
     this.#workload = new Workload(this.#cluster, new SimRandom(seed, "workload"));
@@ -132,7 +141,7 @@ export class NodeSimulation implements World {
       firstFaultMillis: this.#profile.theme.firstFaultMillis,
       pauseMillisMax: this.#profile.faultPauseMillisMax,
       longOutageChance: 0.35,
-      longOutageMillis: [2_900, 4_800],
+      longOutageMillis: this.#profile.theme.longOutageMillis ?? [2_900, 4_800],
       // A majority of damaged disks waits for its operator, and rightly so.
       canLose: (victims) => this.#quorums.canLose(victims, this.#operator?.leaving),
       act,
@@ -150,6 +159,7 @@ export class NodeSimulation implements World {
     this.#startWorkload();
     this.#operator?.start();
     this.#nemesis.start();
+    this.#shared.start();
     if (this.#profile.isUpgraded) this.#raiseLater();
     this.#time.runUntil(this.#faultyMillis);
     this.#nemesis.stop();
@@ -176,7 +186,7 @@ export class NodeSimulation implements World {
     const workload = this.#workload;
     const jobs = { ...this.#profile.theme.jobs, count, relatedShare };
     workload.start({ jobs, withinMillis: FAULTY_MILLIS - 1_000 });
-    if (featureLevel < STORE_LEVEL) return;
+    if (featureLevel < STORE_LEVEL || this.#profile.machines !== undefined) return;
     if (this.#profile.isAboutData) {
       this.#store?.startUsersAndFaults(workload, this.#workers);
       return;
@@ -251,7 +261,8 @@ export class NodeSimulation implements World {
     return Array.from({ length: this.#profile.workerCount }, (_, index) => {
       const ids = workerIds(index);
       const [machine, logger] = [this.#machine(ids, null), this.#logger(ids.nodeId)];
-      return new SimWorker({ cluster, peerId: ids.peerId, machine, store, random, logger });
+      const labels = this.#shared.labels(ids.nodeId);
+      return new SimWorker({ cluster, peerId: ids.peerId, machine, store, random, logger, labels });
     });
   }
 
@@ -298,7 +309,8 @@ export class NodeSimulation implements World {
       runsJobs: this.#profile.serversRunJobs,
       featureLevel: this.#levelOf(peerId, life),
       jobsKeptMillis: this.#profile.jobsKeptMillis,
-      labels: gpuLabelsOf(nodeId, life),
+      labels: { ...gpuLabelsOf(nodeId, life), ...this.#shared.labels(nodeId) },
+      localTasks: this.#shared.localTasks(nodeId, process),
       clock: machine.clock,
       timers: machine.clock.timersOf(process),
       random: new SimRandom(this.#seed, `node ${peerId} life ${life}`),
@@ -359,6 +371,7 @@ export class NodeSimulation implements World {
     for (const fact of facts) if (fact.kind === "node-removed") this.#onRemoved(fact.nodeId);
     this.observer.facts(peer, facts, view);
     this.#alerts.onFacts(facts, view);
+    this.#shared.onFacts(facts, view);
     this.#store?.onFacts(facts, view);
     this.#queueFaults.onApplied(view);
     const aheadMillis = view.appliedAt - EPOCH_MILLIS - this.#time.now;

@@ -7,6 +7,7 @@ import type { NodeLabels } from "../../../engine/model/constraints.ts";
 import type { NodeId, PeerId } from "../../../engine/model/ids.ts";
 import type { Clock } from "../../../engine/platform/clock.ts";
 import type { ControlLink } from "../../../engine/platform/control-link.ts";
+import type { LocalTasks } from "../../../engine/platform/local-tasks.ts";
 import type { LogStore, StorageError } from "../../../engine/platform/log-store.ts";
 import type { Logger } from "../../../engine/platform/logger.ts";
 import type { Notifier } from "../../../engine/platform/notifier.ts";
@@ -60,6 +61,7 @@ export type SimNodeOptions = {
   /** Null if the cluster stays below the feature level of the data store. */
   readonly storePorts: StorePorts | null;
   readonly notifier: Notifier;
+  readonly localTasks: LocalTasks;
   readonly controlLink: ControlLink;
   readonly onFacts: (facts: readonly Fact[], view: ClusterView) => void;
   readonly onPlan: (plan: Plan, view: ClusterView, suspects: ReadonlySet<NodeId>) => void;
@@ -121,6 +123,7 @@ export class SimNode implements Driver {
       settings: { ...tenth(LEADER_DEFAULTS), ...BATCHING, ...SHORT_RETENTION, jobsKeptMillis },
       leaderLink: { greet: (_node, done) => timers.soon(done) },
       notifier: options.notifier,
+      localTasks: options.localTasks,
       onPlanned: (plan) => options.onPlan(plan, this.replica.view, this.suspects()),
       isDiskLow: () => false,
       results: simResults(timers, random),

@@ -14,6 +14,7 @@ import type {
   TaskStatus,
 } from "../../../engine/platform/task-host.ts";
 import { LeaseProxy } from "../../../engine/task-host/lease/lease-proxy.ts";
+import { LeaseWatch } from "../../../engine/task-host/lease/lease-watch.ts";
 import { WaitingStarts } from "../../../engine/task-host/tasks/waiting-starts.ts";
 import type { TaskEvent } from "../checker.ts";
 import type { SimClock, SimProcess } from "../world/sim-process.ts";
@@ -39,6 +40,8 @@ export type SimTaskHostOptions = {
 type Agent = { readonly process: SimProcess; readonly onEvent: (event: TaskHostEvent) => void };
 
 const CALL_MILLIS_MAX = 2;
+/** Makes sure that the clock has passed a deadline when its timer fires. */
+const ROUNDING_MILLIS = 1e-6;
 /** Longer than a node takes to learn that its lease has expired. */
 const RECOVERY_PROGRAM_MILLIS = 1_000;
 
@@ -59,7 +62,10 @@ export class SimTaskHost {
   readonly #declined = new Map<AttemptId, TaskStatus>();
   readonly #leaseProxy: LeaseProxy | null;
   readonly #waiting: WaitingStarts;
-  #lease: Lease | null = null;
+  /** The lease proxy makes no calls. */
+  isPaused = false;
+  #lease = new LeaseWatch();
+  #cancelEnforce: () => void = () => {};
   #agent: Agent | null = null;
   #isUp = true;
   #isCrashing = false;
@@ -129,10 +135,11 @@ export class SimTaskHost {
           this.#declined.delete(attemptId);
           return null;
         }),
-      renewLease: (lease) => {
+      renewLease: (lease, onApplied = () => {}) => {
         this.#options.time.after(this.#delayMillis(), () => {
           if (this.#isUp) this.#leaseProxy?.onLease(lease);
           this.#renew(lease);
+          if (this.#isUp) process.arrive(onApplied);
         });
       },
       stop: () => {
@@ -145,6 +152,14 @@ export class SimTaskHost {
     return this.#tasks.get(attemptId);
   }
 
+  get isUp(): boolean {
+    return this.#isUp;
+  }
+
+  get isExempt(): boolean {
+    return this.#lease.isExempt;
+  }
+
   get runningCount(): number {
     return [...this.#tasks.values()].filter((task) => task.isRunning).length;
   }
@@ -152,7 +167,7 @@ export class SimTaskHost {
   /** The host is killed, or its machine loses power: every task dies with it. */
   crash(): void {
     this.#isUp = false;
-    this.#lease = null;
+    this.#lease = new LeaseWatch();
     for (const task of this.#tasks.values()) task.loseHost();
     this.#isCrashing = true;
     this.#waiting.dropAll();
@@ -211,7 +226,7 @@ export class SimTaskHost {
       },
       lease: null,
       hasAgent: () => this.#agent !== null && !this.#agent.process.isDead,
-      mayProxy: () => this.#isUp,
+      mayProxy: () => this.#isUp && !this.isPaused,
       bootMillis: () => clock.monotonicMillis(),
       after: (millis, callback) => time.after(clock.trueMillis(millis), callback),
     });
@@ -236,8 +251,9 @@ export class SimTaskHost {
 
   #start(request: TaskRequest): TaskHostError | null {
     if (this.#knows(request.attemptId)) return null;
-    if (!this.#holdsLease()) return { kind: "refused", detail: "the lease does not hold" };
-    const task = new SimTask(request, this.#taskWorld(), this.#options.nodeId);
+    const isValid = this.#lease.holdsAt(this.#options.clock.monotonicMillis());
+    if (!isValid) return { kind: "refused", detail: "the lease does not hold" };
+    const task = new SimTask(request, this.#taskWorld(request), this.#options.nodeId);
     this.#begin(task);
     if (!request.missing && !this.#options.unpack(request)) task.abort();
     return null;
@@ -247,6 +263,7 @@ export class SimTaskHost {
     this.#tasks.set(task.request.attemptId, task);
     this.#emit({ kind: "task", task: task.status });
     task.begin();
+    this.#enforce();
   }
 
   #answer(
@@ -264,38 +281,44 @@ export class SimTaskHost {
 
   #renew(lease: Lease): void {
     if (!this.#isUp) return;
-    if (this.#lease !== null && lease.sentAtBootMillis <= this.#lease.sentAtBootMillis) return;
-    this.#lease = lease;
+    this.#lease.renew(lease);
+    this.#enforce();
+  }
+
+  /** Like `LeaseGuard`, with the real rules on this machine's clock. */
+  #enforce(): void {
     const { time, clock } = this.#options;
-    const age = clock.monotonicMillis() - lease.sentAtBootMillis;
-    const grace = lease.killAfterMillis - lease.termAfterMillis;
-    time.after(clock.trueMillis(lease.termAfterMillis - age), () => {
-      if (this.#lease !== lease) return;
-      for (const task of this.#fenced())
-        task.stop("lease", Math.min(grace, task.request.spec.killGraceMillis));
-    });
-    time.after(clock.trueMillis(lease.killAfterMillis - age), () => {
-      if (this.#lease === lease) for (const task of this.#fenced()) task.kill("lease");
-    });
+    const now = clock.monotonicMillis();
+    let nextAt = Number.POSITIVE_INFINITY;
+    for (const task of this.#fenced()) {
+      const { lostAfterMillis, killGraceMillis } = task.request.spec;
+      const state = this.#lease.stateAt(now, lostAfterMillis);
+      if (state.kind === "kill") task.kill("lease");
+      else nextAt = Math.min(nextAt, state.untilBootMillis);
+      if (state.kind === "term") {
+        task.stop("lease", Math.min(state.untilBootMillis - now, killGraceMillis));
+      }
+    }
+    this.#cancelEnforce();
+    if (nextAt === Number.POSITIVE_INFINITY) return;
+    const millis = clock.trueMillis(nextAt - now) + ROUNDING_MILLIS;
+    this.#cancelEnforce = time.after(millis, () => this.#enforce());
   }
 
   /** Only tasks that the cluster may rerun elsewhere are bound to the lease. */
   #fenced(): readonly SimTask[] {
-    return [...this.#tasks.values()].filter((task) => task.request.spec.onLost === "rerun");
+    return [...this.#tasks.values()].filter(
+      (task) => !task.hasEnded && task.request.spec.onLost === "rerun",
+    );
   }
 
-  #holdsLease(): boolean {
-    if (this.#lease === null) return false;
-    const age = this.#options.clock.monotonicMillis() - this.#lease.sentAtBootMillis;
-    return age < this.#lease.termAfterMillis;
-  }
-
-  #taskWorld() {
+  #taskWorld({ spec }: TaskRequest) {
     const { time, clock, onStarted, onEnded } = this.#options;
     return {
       time,
       now: () => clock.now(),
-      mayStart: () => this.#isUp && this.#holdsLease(),
+      mayStart: () =>
+        this.#isUp && this.#lease.mayRunAt(clock.monotonicMillis(), spec.lostAfterMillis),
       runMillisOf: (millis: number) =>
         Math.min(Math.max(millis, this.#stalledUntilMillis - time.now), this.#programMillisMax),
       onStarted,

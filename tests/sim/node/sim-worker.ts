@@ -1,5 +1,6 @@
 import { RemoteExecutor } from "../../../engine/executor/remote-executor.ts";
 import { ok } from "../../../engine/lib/result.ts";
+import type { NodeLabels } from "../../../engine/model/constraints.ts";
 import type { NlError } from "../../../engine/model/error-code.ts";
 import { FEATURE_LEVEL } from "../../../engine/model/feature-level.ts";
 import { type AttemptId, NOBODY, type NodeId, type PeerId } from "../../../engine/model/ids.ts";
@@ -32,6 +33,7 @@ type Options = {
   readonly store: SimStore;
   readonly random: SimRandom;
   readonly logger: Logger;
+  readonly labels: NodeLabels;
 };
 
 /** The leader's orders, and what a checker expects the node to learn from them. */
@@ -103,7 +105,7 @@ export class SimWorker {
       registration: {
         ...registrationOf(nodeId, NOBODY),
         roles: ["worker"],
-        labels: {},
+        labels: this.#options.labels,
         featureLevel: FEATURE_LEVEL,
       },
       taskHost: withoutWithdrawnStarts(data.taskHost, () => withdrawn),

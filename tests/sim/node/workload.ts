@@ -27,6 +27,7 @@ export type JobMix = {
   /** The share that ignores TERM. */
   readonly stubbornShare: number;
   readonly gracesMillis: readonly number[];
+  readonly lostAftersMillis?: readonly number[];
   /** The share that comes as a flow, as an array, or with a key. */
   readonly relatedShare: number;
 };
@@ -305,6 +306,7 @@ function randomSpec(random: SimRandom, mayBeLong: boolean, mix: JobMix): JobSpec
       notOnExit: [],
     },
     onLost: random.pick(["rerun", "rerun", "rerun", "rerun", "rerun", "rerun", "fail", "wait"]),
+    lostAfterMillis: mix.lostAftersMillis === undefined ? 0 : random.pick(mix.lostAftersMillis),
     once: random.chance(0.05),
     priority: random.below(101),
   };

@@ -28,7 +28,8 @@ export function queuesKeepOrder(): Checker {
 }
 
 function mayWaitOnNode({ spec }: Job): boolean {
-  const { once, onLost, concurrency, gpus, reserve } = specOf(spec);
+  const { once, onLost, lostAfterMillis, concurrency, gpus, reserve } = specOf(spec);
+  if (lostAfterMillis > 0) return false;
   return !once && onLost === "rerun" && concurrency === null && gpus === "" && reserve.length === 0;
 }
 
