@@ -38,7 +38,8 @@ describe("heartbeats", () => {
     cluster.world.advance(20);
 
     const { term, commit } = node.replica.status().raft;
-    const value = { term, commitIndex: commit, granted: true, outvoted: false };
+    const exemption = { isExempt: false, index: commit };
+    const value = { term, commitIndex: commit, granted: true, outvoted: false, exemption };
     expect(answers).toEqual([{ ok: true, value }]);
   });
 
