@@ -127,6 +127,12 @@ function perform(host: Host, effect: Effect, store: TopStore): void {
     case "release":
       changeAll(store, effect.jobIds, "released", (id) => client.releaseJob(id));
       return;
+    case "approve":
+      changeAll(store, effect.jobIds, "approved", (id) => client.approveJob(id));
+      return;
+    case "reject":
+      changeAll(store, effect.jobIds, "rejected", (id) => client.rejectJob(id));
+      return;
     case "drop":
       changeAll(store, effect.jobIds, "dropped", (id) => client.dropDeadLetters([id]));
       return;

@@ -1,5 +1,6 @@
 import type { Job } from "../../client/client.ts";
 import { formatDuration } from "../../lib/format-duration.ts";
+import { awaitsApproval } from "../../model/approval.ts";
 import { jobDisplayName } from "./job-rows.ts";
 import type { Model } from "./model.ts";
 import { isForPastTime } from "./runs/run-text.ts";
@@ -7,7 +8,7 @@ import { alertText } from "./schedule-text.ts";
 
 /** What a user should see first. */
 export type Attention = {
-  /** The jobs to list first, by ID: unresolved failures, then late jobs. */
+  /** The jobs to list first, by ID: requests for approval, unresolved failures, then late jobs. */
   readonly jobs: ReadonlyMap<string, Job>;
   readonly alerts: readonly string[];
   /** Totals, including what is not listed. Failures are those of the last day. */
@@ -17,7 +18,7 @@ export type Attention = {
 
 const DAY_MILLIS = 86_400_000;
 /** Few enough that running jobs stay visible at 80×24. */
-const [FAILED_MAX, LATE_MAX] = [4, 3];
+const [UNDECIDED_MAX, FAILED_MAX, LATE_MAX] = [2, 4, 3];
 
 const cache = new WeakMap<Model, { readonly version: number; readonly attention: Attention }>();
 
@@ -51,7 +52,12 @@ function findAttention({ jobs, polled: { overview }, status, updatedAt }: Model)
   const lateTotal = (overview?.overdueTotal ?? 0) + (overview?.waitingTotal ?? 0);
   const overdueRuns = (overview?.lateSchedules ?? []).filter(({ kind }) => kind === "overdue");
   const alerts = [...(status?.alerts ?? []), ...overdueRuns].map(alertText);
-  const first = [...unresolved(recent, all).slice(0, FAILED_MAX), ...late.slice(0, LATE_MAX)];
+  const undecided = all.filter(awaitsApproval).slice(0, UNDECIDED_MAX);
+  const first = [
+    ...undecided,
+    ...unresolved(recent, all).slice(0, FAILED_MAX),
+    ...late.slice(0, LATE_MAX),
+  ];
   return {
     jobs: new Map(first.map((job) => [job.id, job])),
     alerts,

@@ -1,6 +1,7 @@
 import type { Job } from "../../client/client.ts";
+import { awaitsApproval } from "../../model/approval.ts";
 import { formatCount } from "./format.ts";
-import { jobDisplayName } from "./job-rows.ts";
+import { approvalText, jobDisplayName } from "./job-rows.ts";
 import type { Model } from "./model.ts";
 import type { Dialog, Effect } from "./ui-state.ts";
 
@@ -46,7 +47,25 @@ export const dropDialog = (jobs: readonly Job[]): Dialog | null =>
     ? null
     : jobsDialog("drop", jobs, ["removed from the dead-letter queue, not deleted"]);
 
-const VERBS = { cancel: "Cancel", rerun: "Rerun", drop: "Drop" } as const;
+/** Decides one job at a time, so that the dialog can show its question. */
+export function approvalDialog(kind: "approve" | "reject", jobs: readonly Job[]): Dialog | string {
+  const [job, ...others] = jobs;
+  if (job === undefined || others.length > 0 || !awaitsApproval(job)) {
+    return "select one job that needs approval";
+  }
+  return jobsDialog(kind, jobs, [
+    `${jobDisplayName(job)}: ${approvalText(job)}`,
+    `the job ${kind === "approve" ? "starts" : "is cancelled"}; the audit log names you`,
+  ]);
+}
+
+const VERBS = {
+  cancel: "Cancel",
+  rerun: "Rerun",
+  drop: "Drop",
+  approve: "Approve",
+  reject: "Reject",
+} as const;
 
 function jobsDialog(
   kind: keyof typeof VERBS,

@@ -1,8 +1,9 @@
 import type { FlowInfo, FlowStep, Job } from "../../client/client.ts";
 import { cleanLine, clip } from "../../lib/clean-text.ts";
 import { formatDuration } from "../../lib/format-duration.ts";
+import { awaitsApproval } from "../../model/approval.ts";
 import { cellWidth, fit, fitRight, type Tone } from "./format.ts";
-import { stateText, stateTone } from "./job-rows.ts";
+import { approvalText, stateText, stateTone } from "./job-rows.ts";
 
 /** A flow step as all interfaces display it. */
 export type StepRow = {
@@ -81,11 +82,13 @@ function stepFacts(
   const isRedundant = (elements !== undefined && reason !== "skipped") || reason === "dependency";
   const detail = isRedundant ? "" : cleanLine(job.detail);
   const took = startedAt === 0 ? "" : formatDuration((finishedAt || now) - startedAt);
-  const words = reason === "blocked" ? state : stateText(job);
+  const words = reason === "blocked" && !awaitsApproval(job) ? state : stateText(job);
   const allowed = allowFailure && state === "failed" ? "allowed to fail" : "";
   const role = isFinally ? "finally" : "";
   const description = clip(cleanLine(job.spec?.description.trim() ?? ""), DESCRIPTION_MAX);
-  const notes = [detail, allowed, role, description].filter((part) => part !== "");
+  const notes = [detail, approvalText(job), allowed, role, description].filter(
+    (part) => part !== "",
+  );
   return { facts: [words, ...[took, nodeId].filter((part) => part !== ""), ...notes], took, notes };
 }
 

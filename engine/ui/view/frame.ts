@@ -1,5 +1,6 @@
 import type { ClusterStatus, Job } from "../../client/client.ts";
 import { cleanLine } from "../../lib/clean-text.ts";
+import { awaitsApproval } from "../../model/approval.ts";
 import { formatCount } from "./format.ts";
 import { wholeJobs } from "./job-counts.ts";
 import { BINDINGS, keyName } from "./keymap.ts";
@@ -253,11 +254,16 @@ function filterHint(ui: UiState): Line {
 }
 
 /** The view's shortcuts, dropped from the right on narrow screens. Help and quit always remain. */
-function footer({ ui, size }: Scene): Line {
+function footer({ ui, size, model }: Scene): Line {
   if (ui.dialog !== null) return plainLine(" ←→ select  ↵ confirm  y yes  n no", "muted");
-  const visible = BINDINGS.filter(
-    ({ footer: isInFooter, views }) => isInFooter && views.includes(ui.view),
-  );
+  const own = BINDINGS.filter(({ views }) => views.includes(ui.view));
+  const decisions = own.filter(({ action }) => action === "approve" || action === "reject");
+  const jobId = decisions.length === 0 ? null : selectedJob(ui, model);
+  const job = jobId === null ? undefined : findJob(ui, model, jobId);
+  const visible = [
+    ...(job && awaitsApproval(job) ? decisions : []),
+    ...own.filter((one) => one.footer),
+  ];
   const word = ({ keys, label }: (typeof visible)[number]) => `${keyName(keys[0] ?? "")} ${label}`;
   const last = visible.filter(({ action }) => action === "help" || action === "quit").map(word);
   const first = visible.filter(({ action }) => action !== "help" && action !== "quit").map(word);

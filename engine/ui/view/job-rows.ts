@@ -1,5 +1,6 @@
 import type { Job } from "../../client/client.ts";
 import { cleanLine } from "../../lib/clean-text.ts";
+import { awaitsApproval } from "../../model/approval.ts";
 import { formatClock, type Tone } from "./format.ts";
 
 type Count = (count: number) => string;
@@ -62,6 +63,7 @@ export const failureExitCode = ({ state, reason, exitCode }: Job): number | null
 /** "failed exit 137", "failed timeout", "running cancelling", "pending backoff", "running 37/200". */
 export function stateText(job: Job): string {
   if (job.reason === "skipped") return job.reason;
+  if (job.reason === "blocked" && awaitsApproval(job)) return "needs approval";
   if (job.elements !== undefined) return progressText(job, shortCount);
   const code = failureExitCode(job);
   if (code !== null) return `failed exit ${code}`;
@@ -91,4 +93,13 @@ export function jobTimeText(job: Job, now: number): string {
   const from = job.startedAt > 0 ? job.startedAt : job.submittedAt;
   const until = job.finishedAt > 0 ? job.finishedAt : now;
   return formatClock(Math.max(0, until - from));
+}
+
+/** The question while it is open, then the user who approved it. A rejection is in the job's detail. */
+export function approvalText(job: Job): string {
+  if (awaitsApproval(job)) return cleanLine(job.spec?.approve.trim() ?? "");
+  const { decision = "", decidedBy = "" } = job.approval ?? {};
+  return decision === "approved"
+    ? cleanLine(`approved by ${decidedBy.replace(/^user\//, "")}`)
+    : "";
 }

@@ -38,6 +38,8 @@ export type Action =
   | "rerun"
   | "hold"
   | "release"
+  | "approve"
+  | "reject"
   | "flow"
   | "shell"
   | "run-schedule"
@@ -90,6 +92,8 @@ export const BINDINGS: readonly Binding[] = [
   bind("release", ["H"], except(ACTIVE_JOB_VIEWS, "queue"), "release", false),
   bind("hold", ["h"], ["queue"], "hold", true),
   bind("release", ["H"], ["queue"], "release", true),
+  bind("approve", ["a"], except(ACTIVE_JOB_VIEWS, "array"), "approve", false),
+  bind("reject", ["X"], except(ACTIVE_JOB_VIEWS, "array"), "reject", false),
   bind("mark", [" "], JOB_TABLES, "mark", true),
   bind("mark-all", ["A"], JOB_TABLES, "mark/unmark all", false),
   bind("sort", ["o"], SORTABLE, "sort", true),

@@ -243,3 +243,20 @@ test("the selection follows the job when rows move", () => {
 
   expect(press(ui, "x", model).ui.dialog?.title).toBe("Cancel 01j9xk58bbbb?");
 });
+
+test("a job that needs approval offers both decisions, and each needs confirmation", () => {
+  const model = sampleModel();
+  const approval = { requestedAt: NOW, decision: "", decidedBy: "", decidedAt: 0 };
+  const waiting = { state: "pending", reason: "blocked", approval, submittedIndex: 999 };
+  const jobIds = ["01k0deployaa"];
+  const ordinary = run(model, "2", "a");
+  model.jobs.set("01k0deployaa", sampleJob("01k0deployaa", waiting));
+  const ui = { ...INITIAL_UI, view: "job", jobId: "01k0deployaa" } as const;
+  const effects = (key: string, answer: string) =>
+    press(press(ui, key, model).ui, answer, model).effects;
+
+  expect(ordinary.ui.message?.text).toBe("select one job that needs approval");
+  expect(effects("a", "return")).toEqual([]);
+  expect(effects("a", "y")).toEqual([{ kind: "approve", jobIds }]);
+  expect(effects("X", "y")).toEqual([{ kind: "reject", jobIds }]);
+});

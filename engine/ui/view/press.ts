@@ -1,4 +1,11 @@
-import { cancelDialog, drainDialog, dropDialog, rerunDialog, transferDialog } from "./dialogs.ts";
+import {
+  approvalDialog,
+  cancelDialog,
+  drainDialog,
+  dropDialog,
+  rerunDialog,
+  transferDialog,
+} from "./dialogs.ts";
 import { type JobSort, SORT_KEYS } from "./job-order.ts";
 import { type Action, actionForKey } from "./keymap.ts";
 import { scrollLog } from "./logs/log-scroll.ts";
@@ -53,6 +60,8 @@ function perform(ui: UiState, action: Action, model: Model): Pressed {
     case "drop":
     case "hold":
     case "release":
+    case "approve":
+    case "reject":
     case "shell":
     case "run-schedule":
     case "pause-schedule":
@@ -147,12 +156,19 @@ function nextSort({ by }: JobSort): JobSort {
   return { by: SORT_KEYS[at % SORT_KEYS.length] ?? "submitted", isReversed: false };
 }
 
+const JOB_DIALOGS: Partial<Record<Action, typeof cancelDialog>> = {
+  "cancel-job": cancelDialog,
+  rerun: rerunDialog,
+  drop: dropDialog,
+  approve: (jobs) => approvalDialog("approve", jobs),
+  reject: (jobs) => approvalDialog("reject", jobs),
+};
+
 function act(ui: UiState, action: Action, model: Model): Pressed {
   const text = whyActionsWait(model);
   if (text !== "") return only({ ...ui, message: { text, tone: "warn", isOfWaiting: true } });
-  if (action === "cancel-job") return only(withDialog(ui, cancelDialog(actedOn(ui, model))));
-  if (action === "rerun") return only(withDialog(ui, rerunDialog(actedOn(ui, model))));
-  if (action === "drop") return only(withDialog(ui, dropDialog(actedOn(ui, model))));
+  const jobDialog = JOB_DIALOGS[action];
+  if (jobDialog !== undefined) return only(withDialog(ui, jobDialog(actedOn(ui, model))));
   if (action === "hold" || action === "release") return keep(ui, action, model);
   if (action === "shell") return openShell(ui, model);
   if (action === "run-schedule") return { ui, effects: scheduleEffects(ui, "run") };

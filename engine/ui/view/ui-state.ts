@@ -41,6 +41,7 @@ export type Effect =
   | { readonly kind: "cancel"; readonly jobIds: readonly string[] }
   | { readonly kind: "rerun"; readonly jobIds: readonly string[] }
   | { readonly kind: "hold" | "release" | "drop"; readonly jobIds: readonly string[] }
+  | { readonly kind: "approve" | "reject"; readonly jobIds: readonly string[] }
   | { readonly kind: "run"; readonly name: string }
   | { readonly kind: "pause"; readonly name: string; readonly paused: boolean }
   | { readonly kind: "shell"; readonly jobId: string }

@@ -1,7 +1,8 @@
 import type { Job, Node } from "../../client/client.ts";
 import { cleanLine } from "../../lib/clean-text.ts";
+import { awaitsApproval } from "../../model/approval.ts";
 import { overdueText } from "./attention.ts";
-import { jobDisplayName } from "./job-rows.ts";
+import { approvalText, jobDisplayName } from "./job-rows.ts";
 import type { Polled } from "./model.ts";
 
 type Known = {
@@ -25,7 +26,8 @@ export function waitReason(job: Job, { nodes, jobs, polled }: Known): string {
   if (job.state !== "pending") {
     return cleanLine(job.waitingFor) || overdueText(job, polled?.overview ?? null);
   }
-  if (job.reason === "blocked") return blockedBy(job, jobs);
+  if (job.reason === "blocked")
+    return awaitsApproval(job) ? approvalText(job) : blockedBy(job, jobs);
   if (job.waitingFor !== "") return cleanLine(job.waitingFor);
   const reported = cleanLine(polled?.queueReasons.get(job.id) ?? "");
   return REASONS[job.reason] ?? (reported || inTheWay(job, nodes));

@@ -44,6 +44,24 @@ export const hold = (id: string): void => void post(`/v1/jobs/${id}/hold`, `Held
 
 export const release = (id: string): void => void post(`/v1/jobs/${id}/release`, `Released ${id}`);
 
+const DECISIONS = {
+  approve: { verb: "Approve", done: "Approved", effect: "The job starts." },
+  reject: { verb: "Reject", done: "Rejected", effect: "The job is cancelled." },
+} as const;
+
+type Undecided = { readonly id: string; readonly name: string; readonly question: string };
+
+export function decide(kind: keyof typeof DECISIONS, { id, name, question }: Undecided): Question {
+  const { verb, done, effect } = DECISIONS[kind];
+  return {
+    title: `${verb} ${name}?`,
+    facts: [question, `${effect} Its record and the audit log name you.`],
+    command: `nl ${kind} ${id}`,
+    verb,
+    onYes: () => void post(`/v1/jobs/${id}/${kind}`, `${done} ${name}`),
+  };
+}
+
 const newId = (): string =>
   mintJobId((n) => (crypto.getRandomValues(new Uint32Array(1))[0] ?? 0) % n);
 

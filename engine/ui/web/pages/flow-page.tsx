@@ -6,6 +6,7 @@ import { jobDisplayName, stateTone } from "../../view/job-rows.ts";
 import type { Model } from "../../view/model.ts";
 import { waitReason } from "../../view/wait-reasons.ts";
 import { cancelFlow, rerunFlow } from "../actions.ts";
+import { ApprovalRequest } from "../parts/approval-request.tsx";
 import { Changes } from "../parts/changes.tsx";
 import { useElements } from "../parts/element-table.tsx";
 import { FlowGraph, type GraphRow } from "../parts/flow-graph.tsx";
@@ -70,6 +71,9 @@ export function FlowPage({ model, id, step, now, onPrompt }: FlowPageProps) {
         )}
       </p>
       {selected?.job && <Changes job={selected.job} now={now} />}
+      {steps.map(({ name, job }) => (
+        <ApprovalRequest key={name} job={job} onPrompt={onPrompt} />
+      ))}
       <div className="graph-and-log">
         <FlowGraph flowId={flow.id} steps={rows} selected={selected?.name ?? ""} />
         <section aria-label="Selected step">

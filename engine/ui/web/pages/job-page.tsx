@@ -1,17 +1,19 @@
 import { useContext } from "react";
 import type { Attempt, Job } from "../../../client/client.ts";
 import { formatDuration } from "../../../lib/format-duration.ts";
+import { awaitsApproval } from "../../../model/approval.ts";
 import { enforcedLimit } from "../../../model/here.ts";
 import type { JobDetail } from "../../../records/job-schema.ts";
 import { formatClock } from "../../view/format.ts";
 import { formatLabels } from "../../view/job-columns.ts";
-import { jobDisplayName, jobTimeText } from "../../view/job-rows.ts";
+import { approvalText, jobDisplayName, jobTimeText } from "../../view/job-rows.ts";
 import type { Model } from "../../view/model.ts";
 import { shortestSpan } from "../../view/schedule-text.ts";
 import { waitReason } from "../../view/wait-reasons.ts";
 import { cancelJob, hold, release, rerun } from "../actions.ts";
 import { copy } from "../copy.ts";
 import { type JobDocument, quoted, toYaml } from "../job-draft.ts";
+import { ApprovalRequest } from "../parts/approval-request.tsx";
 import { Changes } from "../parts/changes.tsx";
 import type { Question } from "../parts/confirm.tsx";
 import { Copied } from "../parts/copied.tsx";
@@ -48,7 +50,10 @@ export function JobPage({ model, id, now, onPrompt }: DetailPageProps) {
     );
   }
   // An array's result is already shown next to its name.
-  const why = job.elements !== undefined && job.finishedAt > 0 ? "" : waitReason(job, model);
+  const why =
+    job.elements !== undefined && job.finishedAt > 0
+      ? ""
+      : waitReason(job, model) || approvalText(job);
   return (
     <>
       <header className="title">
@@ -59,7 +64,8 @@ export function JobPage({ model, id, now, onPrompt }: DetailPageProps) {
           <Actions job={job} onPrompt={onPrompt} />
         </span>
       </header>
-      {why === "" ? null : <p className="why">{why}</p>}
+      <ApprovalRequest job={job} onPrompt={onPrompt} />
+      {why === "" || awaitsApproval(job) ? null : <p className="why">{why}</p>}
       {job.newerRun === undefined ? null : (
         <p className="why">
           This job has a newer run:{" "}
@@ -107,7 +113,7 @@ function Run({ job, now }: RunProps) {
 
 /** Loads the full job, which list rows omit, and reloads it whenever the row changes. */
 function useWhole(id: string, row: Job | undefined) {
-  const change = `${row?.state} ${row?.reason} ${row?.nodeId} ${row?.startedAt} ${row?.newerRun}`;
+  const change = `${row?.state} ${row?.reason} ${row?.approval?.decision} ${row?.nodeId} ${row?.startedAt} ${row?.newerRun}`;
   const path = `/v1/jobs/${encodeURIComponent(id)}`;
   const { value, problem } = useRequest<{ readonly job: JobDetail }>(path, change);
   const job = value === null ? null : jobFromRecord(value.job);

@@ -1,0 +1,35 @@
+import type { Job } from "../../../client/client.ts";
+import { awaitsApproval } from "../../../model/approval.ts";
+import { approvalText, jobDisplayName } from "../../view/job-rows.ts";
+import { decide } from "../actions.ts";
+import type { Question } from "./confirm.tsx";
+
+type RequestProps = {
+  readonly job: Job | undefined;
+  readonly onPrompt: (question: Question) => void;
+};
+
+/** The question of a job that waits for approval, with its two answers. Otherwise nothing. */
+export function ApprovalRequest({ job, onPrompt }: RequestProps) {
+  if (job === undefined || !awaitsApproval(job)) return null;
+  const request = { id: job.id, name: jobDisplayName(job), question: approvalText(job) };
+  return (
+    <section className="title card approval" aria-label={`Approval of ${request.name}`}>
+      <span>
+        <b>{request.name}</b> needs approval: {request.question}
+      </span>
+      <span className="actions">
+        <button type="button" onClick={() => onPrompt(decide("reject", request))}>
+          Reject
+        </button>
+        <button
+          type="button"
+          className="strong"
+          onClick={() => onPrompt(decide("approve", request))}
+        >
+          Approve
+        </button>
+      </span>
+    </section>
+  );
+}
