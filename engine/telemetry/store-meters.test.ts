@@ -13,6 +13,7 @@ test("last copies are counted from 0 for each node, however often the metrics ar
     redundant: [],
     copied: [],
     heldCount: 0,
+    replicatedCount: 0,
     trimmed: [blobId(1)],
     heldBack: ["user/bob"],
   };

@@ -1,7 +1,8 @@
-import { type BlobId, OBJECT_STORE, SEALED_CONTENTS } from "../../model/blobs/blob-id.ts";
+import { type BlobId, SEALED_CONTENTS } from "../../model/blobs/blob-id.ts";
 import { bytesOnDisk } from "../../model/blobs/store-limits.ts";
 import { type AttemptId, type NodeId, parseAttemptId } from "../../model/ids.ts";
 import { BLOB, type BlobRecord } from "../../state/blobs/blob.ts";
+import { isReplicated } from "../../state/blobs/blob-index.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { BlobsByAge } from "./blobs-by-age.ts";
 
@@ -75,7 +76,7 @@ export class Holdings {
   }
 
   #put(view: ClusterView, blob: BlobRecord): void {
-    const { id, holders } = blob;
+    const { id } = blob;
     const principal = ownerPrincipal(view, blob);
     if (this.owner(id) !== principal) this.#remove(id);
     const user = this.#users.get(principal) ?? {
@@ -89,7 +90,7 @@ export class Holdings {
     if (!user.blobs.has(id)) user.bytes += bytesOnDisk(blob.sizeBytes);
     user.blobs.put(view, blob);
     if (isLargeOutput(blob)) user.largeOutputs.put(view, blob);
-    if (holders.length > 2 || holders.includes(OBJECT_STORE)) this.#replicated.set(id, blob);
+    if (isReplicated(blob)) this.#replicated.set(id, blob);
     else this.#replicated.delete(id);
   }
 

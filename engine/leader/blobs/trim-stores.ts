@@ -258,6 +258,7 @@ export class TrimStores {
       copied: ids(trimmed.filter(hasCopy)),
       trimmed: ids(trimmed.filter((blob) => !hasCopy(blob))),
       heldCount: view.blobs.heldCount(nodeId),
+      replicatedCount: view.blobs.replicatedCount(nodeId),
       heldBack,
     };
   }

@@ -23,6 +23,7 @@ beforeEach(() => {
     copied: [],
     trimmed: [],
     heldCount: 0,
+    replicatedCount: 0,
     heldBack,
   });
 });

@@ -1,9 +1,18 @@
-import type { BlobId, Holder, SealedContent } from "../../model/blobs/blob-id.ts";
+import {
+  type BlobId,
+  type Holder,
+  OBJECT_STORE,
+  type SealedContent,
+} from "../../model/blobs/blob-id.ts";
 import type { AttemptId } from "../../model/ids.ts";
 import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
 import type { StoredJob } from "../store/state-store.ts";
 import type { BlobRecord } from "./blob.ts";
 import { uploadsOfRecord } from "./upload-references.ts";
+
+/** Whether each node that holds the blob shares it with object storage or two other nodes. */
+export const isReplicated = ({ holders }: BlobRecord): boolean =>
+  holders.length > 2 || holders.includes(OBJECT_STORE);
 
 /** Which blobs belong to which attempt, holder and jobs. Derived and mutable; owned by the store. */
 export class BlobIndex {
@@ -14,6 +23,7 @@ export class BlobIndex {
   };
   readonly #uploads = new Map<BlobId, BlobRecord>();
   readonly #heldCounts = new Map<Holder, number>();
+  readonly #replicatedCounts = new Map<Holder, number>();
   readonly #keptJobs = new Map<BlobId, number>();
   readonly #unfinishedJobs = new Map<BlobId, number>();
   readonly #uploadOwners = new Map<BlobId, string>();
@@ -28,6 +38,10 @@ export class BlobIndex {
 
   heldCount(holder: Holder): number {
     return this.#heldCounts.get(holder) ?? 0;
+  }
+
+  replicatedCount(holder: Holder): number {
+    return this.#replicatedCounts.get(holder) ?? 0;
   }
 
   /** Whether a stored job names this upload. */
@@ -46,8 +60,8 @@ export class BlobIndex {
 
   /** Null stands for a record that is new, or deleted. */
   noteBlob(before: BlobRecord | null, after: BlobRecord | null): void {
-    for (const holder of before?.holders ?? []) count(this.#heldCounts, holder, -1);
-    for (const holder of after?.holders ?? []) count(this.#heldCounts, holder, 1);
+    if (before !== null) this.#countCopies(before, -1);
+    if (after !== null) this.#countCopies(after, 1);
     if (after !== null) this.#tableOf(after).set(after.attemptId || after.id, after);
     else if (before !== null) this.#tableOf(before).delete(before.attemptId || before.id);
   }
@@ -55,6 +69,13 @@ export class BlobIndex {
   noteJob(before: StoredJob | null, after: StoredJob | null): void {
     if (before?.spec.hasUploads) this.#countJob(before, -1);
     if (after?.spec.hasUploads) this.#countJob(after, 1);
+  }
+
+  #countCopies(blob: BlobRecord, by: 1 | -1): void {
+    for (const holder of blob.holders) {
+      count(this.#heldCounts, holder, by);
+      if (isReplicated(blob)) count(this.#replicatedCounts, holder, by);
+    }
   }
 
   #countJob(job: StoredJob, by: 1 | -1): void {

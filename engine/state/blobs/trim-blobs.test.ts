@@ -11,6 +11,7 @@ const NOTHING = {
   copied: [],
   trimmed: [],
   heldCount: 0,
+  replicatedCount: 0,
   heldBack: [],
 } as const;
 
@@ -68,6 +69,19 @@ test("keeps a last copy if other data has left the node since the decision", () 
   cluster.run({ ...decided, trimmed: [blobId(2)] });
 
   expect([cluster.blob(1).holders, cluster.blob(2).holders]).toEqual([[], [node(1)]]);
+});
+
+test("keeps a last copy if another blob has become redundant since the decision", () => {
+  const cluster = new StoredData();
+  cluster.store(1, MIB);
+  cluster.store(2, MIB, { copies: [node(2), node(3)] });
+  const trim = { ...NOTHING, nodeId: node(1), trimmed: [blobId(1)] };
+
+  cluster.run(trim);
+  const whenOutdated = cluster.blob(1).holders;
+  cluster.run({ ...trim, replicatedCount: 1 });
+
+  expect([whenOutdated, cluster.blob(1).holders]).toEqual([[node(1)], []]);
 });
 
 test("counts nothing below feature level 7", () => {

@@ -18,8 +18,9 @@ type TrimBlobs = {
   readonly copied: readonly BlobId[];
   /** Chosen as last copies. */
   readonly trimmed: readonly BlobId[];
-  /** How many blobs the node held at the decision. */
+  /** How many blobs the node held at the decision, and how many of them were replicated. */
   readonly heldCount: number;
+  readonly replicatedCount: number;
   /** Replaces the node's list. */
   readonly heldBack: readonly string[];
 };
@@ -28,21 +29,23 @@ export const TRIM_BLOBS: LogCommand<TrimBlobs, "trimBlobs"> = {
   kind: "trim-blobs",
   wireCase: "trimBlobs",
   level: V1_LEVEL,
-  encode: ({ nodeId, redundant, copied, trimmed, heldCount, heldBack }) => ({
+  encode: ({ nodeId, redundant, copied, trimmed, heldCount, replicatedCount, heldBack }) => ({
     nodeId,
     heldCount,
+    replicatedCount,
     copied: [...copied],
     redundant: [...redundant],
     trimmed: [...trimmed],
     heldBack: [...heldBack],
   }),
-  decode: ({ nodeId, redundant, copied, trimmed, heldCount, heldBack }) => ({
+  decode: ({ nodeId, redundant, copied, trimmed, heldCount, replicatedCount, heldBack }) => ({
     kind: "trim-blobs",
     nodeId: nodeId as NodeId,
     redundant: redundant as BlobId[],
     copied: copied as BlobId[],
     trimmed: trimmed as BlobId[],
     heldCount,
+    replicatedCount,
     heldBack,
   }),
   describe: ({ nodeId, redundant, copied, trimmed }) =>
@@ -54,8 +57,10 @@ function applyTrimBlobs(applying: Applying, command: TrimBlobs): Outcome {
   const { state } = applying;
   const { nodeId: holder, heldBack } = command;
   if (!state.nodes.has(holder)) return applying.done(true);
-  // What has been removed meanwhile may be enough. If not, the leader decides again.
-  const isOutdated = state.blobs.heldCount(holder) < command.heldCount;
+  // What has been removed or has become redundant meanwhile may be enough. If not, the leader decides again.
+  const isOutdated =
+    state.blobs.heldCount(holder) < command.heldCount ||
+    state.blobs.replicatedCount(holder) > command.replicatedCount;
   for (const blob of heldBy(applying, holder, command.redundant)) {
     // Checked here, because another holder may have dropped its copy since the leader chose this one.
     if (otherCopies(state, blob, { holder }) !== "enough") continue;

@@ -55,6 +55,8 @@ export interface TrimBlobs {
   copied: string[];
   /** How many blobs the node held at the decision. With fewer, only redundant copies are deleted. */
   heldCount: number;
+  /** How many of them object storage or two other nodes had. With more, the same applies. */
+  replicatedCount: number;
 }
 
 /** Deletes the records of uploads that nothing refers to. */
@@ -433,7 +435,7 @@ export const StoredBlob: MessageFns<StoredBlob> = {
 };
 
 function createBaseTrimBlobs(): TrimBlobs {
-  return { nodeId: "", redundant: [], trimmed: [], heldBack: [], copied: [], heldCount: 0 };
+  return { nodeId: "", redundant: [], trimmed: [], heldBack: [], copied: [], heldCount: 0, replicatedCount: 0 };
 }
 
 export const TrimBlobs: MessageFns<TrimBlobs> = {
@@ -455,6 +457,9 @@ export const TrimBlobs: MessageFns<TrimBlobs> = {
     }
     if (message.heldCount !== 0) {
       writer.uint32(48).uint32(message.heldCount);
+    }
+    if (message.replicatedCount !== 0) {
+      writer.uint32(56).uint32(message.replicatedCount);
     }
     return writer;
   },
@@ -520,6 +525,14 @@ export const TrimBlobs: MessageFns<TrimBlobs> = {
             message.heldCount = reader.uint32();
             continue;
           }
+          case 7: {
+            if (tag !== 56) {
+              break;
+            }
+
+            message.replicatedCount = reader.uint32();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -543,6 +556,7 @@ export const TrimBlobs: MessageFns<TrimBlobs> = {
     message.heldBack = object.heldBack?.map((e) => e) || [];
     message.copied = object.copied?.map((e) => e) || [];
     message.heldCount = object.heldCount ?? 0;
+    message.replicatedCount = object.replicatedCount ?? 0;
     return message;
   },
 };
