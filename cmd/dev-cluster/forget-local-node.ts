@@ -5,6 +5,7 @@ import { expireMembers } from "../connection/known-members.ts";
 import { readClusterFile, rememberChoices } from "../data-root/cluster-file.ts";
 import { dataRoot } from "../data-root/data-root.ts";
 import { withRootLock } from "../data-root/root-lock.ts";
+import { NodeUnits } from "./at-boot/node-units.ts";
 import { stopCluster } from "./stop-cluster.ts";
 
 /**
@@ -22,6 +23,8 @@ export async function forgetLocalNode(
     const cluster = orFail(readClusterFile(root));
     if (cluster?.host === undefined || !cluster.nodes.some(({ id }) => id === nodeId)) return;
     await stopCluster(root, { graceMillis: 0, only: [nodeId] });
+    const units = new NodeUnits(root, world.env);
+    units.remove(units.ids.filter((id) => id === nodeId));
     rememberChoices(root, cluster, { nodes: cluster.nodes.filter(({ id }) => id !== nodeId) });
   });
 }

@@ -245,11 +245,9 @@ Host *-dropping\nProxyCommand ${SHORT_PROXY}\n`,
     await until("the job runs", async () => (await inspect()).state === "running");
 
     const upgraded = await nl("cluster", "add", "--binary", "newer", "ann@plain");
-    const broken = await run(["cluster", "add", "--bind", "203.0.113.9", "ann@plain"]);
     const same = await nl("cluster", "add", "--binary", "newer", "ann@plain");
 
     expect(upgraded.stdout).toMatch(new RegExp(`ann@plain +${worker} +upgraded`));
-    expect(broken.stderr).toContain("ann@plain: cannot start the node: ");
     expect(same.stdout).toContain("unchanged");
     expect(same.stderr).not.toContain("copied");
     expect((await inspect()).attempts).toMatchObject([{ state: "running" }]);
@@ -288,7 +286,7 @@ Host *-dropping\nProxyCommand ${SHORT_PROXY}\n`,
       "hi\n",
     );
     expect(cron.run("cat /var/spool/cron/crontabs/root")).toContain(
-      "@reboot exec /usr/local/lib/nl/nl agent",
+      "@reboot /usr/local/lib/nl/nl agent",
     );
     expect(systemd.read("units/nl.service")).toContain("ExecStart=/usr/local/lib/nl/nl agent");
   });
@@ -299,5 +297,13 @@ Host *-dropping\nProxyCommand ${SHORT_PROXY}\n`,
     expect(stdout.match(/upgraded/g)).toHaveLength(2);
     expect(systemd.read("units/nl.service")).toContain("--slots 3");
     expect(cron.run("grep -c @reboot /var/spool/cron/crontabs/root")).toBe("1\n");
+  });
+
+  test("a server that does not start with new settings gets its old ones back", async () => {
+    const broken = await run(["cluster", "add", "--bind", "203.0.113.9", "root@cron"]);
+    const repeated = await nl("cluster", "add", "root@cron");
+
+    expect(broken.stderr).toContain("root@cron: cannot start the node: ");
+    expect(repeated.stdout).toContain("unchanged");
   });
 });

@@ -128,7 +128,7 @@ ${existsSync(session) ? `SshdSessionPath ${session}` : ""}\n`,
   if (manager === "systemd") {
     Object.assign(files, {
       "bin/systemctl": SYSTEMCTL,
-      "bin/loginctl": "#!/bin/sh\necho Linger=yes\n",
+      "bin/loginctl": "#!/bin/sh\necho yes\n",
     });
   }
   if (manager === "cron") copyFileSync(toolPath("crontab"), join(directory, "bin/crontab"));

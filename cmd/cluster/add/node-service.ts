@@ -1,12 +1,14 @@
-import { existsSync, rmSync, statSync } from "node:fs";
+import { closeSync, existsSync, openSync, rmSync, statSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
+import type { Result } from "../../../engine/lib/result.ts";
 import { tryReadFile } from "../../../engine/storage/small-files/try-read-file.ts";
-import { setBootLine } from "../../agent/boot-line.ts";
 import { type Manager, quoted, unitDirectory } from "../../agent/service-unit.ts";
 import { nlFailure } from "../../cli/nl-failure.ts";
-import { shellWord } from "../../cli/program-name.ts";
 import { nodeLog } from "../../data-root/cluster-file.ts";
 import { agentPid, logBytes, logSince, stopAgent } from "../../data-root/node-process.ts";
+import { cronWord, setRebootLine } from "../../dev-cluster/at-boot/cron-line.ts";
+import { enableLingering, isLingering } from "../../dev-cluster/at-boot/lingering.ts";
+import { runTool } from "../../dev-cluster/at-boot/run-tool.ts";
 import { exitReason } from "../../dev-cluster/start-report.ts";
 import { stopCluster } from "../../dev-cluster/stop-cluster.ts";
 import type { NodeFlags, Replies } from "./messages.ts";
@@ -72,7 +74,7 @@ export class NodeService {
       rmSync(this.#unit);
       this.#systemctl("daemon-reload");
     }
-    setBootLine(this.#directory, null);
+    this.#setRebootLine(null);
     const only = [basename(this.#directory)];
     await stopCluster(dirname(this.#directory), { graceMillis: 0, only });
   }
@@ -86,9 +88,8 @@ export class NodeService {
   #hasSystemd(): boolean {
     if (!existsSync("/run/systemd/system")) return false;
     if (this.#manager === "system") return true;
-    run(["loginctl", "--no-ask-password", "enable-linger"]);
-    const linger = run(["loginctl", "show-user", `${process.getuid?.()}`, "--property=Linger"]);
-    return linger.output === "Linger=yes" && this.#systemctl("show-environment").ok;
+    const lingers = isLingering(process.env) || enableLingering(process.env).ok;
+    return lingers && this.#systemctl("show-environment").ok;
   }
 
   async #startUnit(words: readonly string[]): Promise<Started> {
@@ -96,24 +97,25 @@ export class NodeService {
     requireSuccess(this.#systemctl("daemon-reload"));
     this.#systemctl("reset-failed", UNIT);
     requireSuccess(this.#systemctl("enable", "--now", UNIT));
-    setBootLine(this.#directory, null);
+    this.#setRebootLine(null);
     const journal = ["journalctl", `--${this.#manager}`, "--unit", UNIT, "-o", "cat", "-n", "20"];
     await this.#untilServing({
       isRunning: () => this.#systemctl("is-active", UNIT).ok,
-      log: () => run(journal).output.split("\n"),
+      log: () => {
+        const read = run(journal);
+        return read.ok ? read.value.trimEnd().split("\n") : [];
+      },
     });
     return { how: `systemd ${this.#manager} service`, warning: "" };
   }
 
   async #startInBackground(words: readonly string[]): Promise<Started> {
     const [root, id] = [dirname(this.#directory), basename(this.#directory)];
-    const command = [this.#program, "agent", ...words].map(shellWord).join(" ");
-    const line = `exec ${command} >>${shellWord(nodeLog(root, id))} 2>&1`;
+    const command = [this.#program, "agent", ...words];
     const logFrom = logBytes(root, id);
-    const agent = Bun.spawn(["sh", "-c", line], {
-      detached: true,
-      stdio: ["ignore", "ignore", "ignore"],
-    });
+    const log = openSync(nodeLog(root, id), "a", 0o600);
+    const agent = Bun.spawn(command, { detached: true, stdio: ["ignore", log, log] });
+    closeSync(log);
     agent.unref();
     await this.#untilServing({
       isRunning: () => agent.exitCode === null && agent.signalCode === null,
@@ -125,7 +127,7 @@ export class NodeService {
     const cause = existsSync("/run/systemd/system")
       ? "this user's services end at logout (as root: loginctl enable-linger USER)"
       : "no service manager is running";
-    return setBootLine(this.#directory, line)
+    return this.#setRebootLine(command)
       ? {
           how: "background process, @reboot in the crontab",
           warning: `${cause}, so nothing restarts the node after a crash`,
@@ -147,7 +149,13 @@ export class NodeService {
     }
   }
 
-  #systemctl(...words: readonly string[]): Outcome {
+  #setRebootLine(command: readonly string[] | null): boolean {
+    const log = nodeLog(dirname(this.#directory), basename(this.#directory));
+    const end = ` >>${cronWord(log)} 2>&1 # added by nl cluster add`;
+    return setRebootLine(command, end, process.env).ok;
+  }
+
+  #systemctl(...words: readonly string[]): Result<string, string> {
     return run(["systemctl", `--${this.#manager}`, ...words]);
   }
 }
@@ -158,14 +166,8 @@ const flagWords = (flags: NodeFlags): readonly string[] =>
     typeof value === "boolean" ? [`--${name}`] : [value].flat().map((one) => `--${name}=${one}`),
   );
 
-type Outcome = { readonly ok: boolean; readonly output: string };
+const run = (command: readonly string[]): Result<string, string> => runTool(command, process.env);
 
-function run(command: readonly string[]): Outcome {
-  if (Bun.which(command[0] ?? "") === null) return { ok: false, output: `no ${command[0]}` };
-  const { success, stdout, stderr } = Bun.spawnSync([...command]);
-  return { ok: success, output: `${success ? stdout : stderr}`.trim() };
-}
-
-function requireSuccess({ ok, output }: Outcome): void {
-  if (!ok) throw nlFailure("refused", `cannot install the service: ${output}`);
+function requireSuccess(result: Result<unknown, string>): void {
+  if (!result.ok) throw nlFailure("refused", `cannot install the service: ${result.error}`);
 }

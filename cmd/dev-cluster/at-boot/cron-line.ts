@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { ok, type Result } from "../../../engine/lib/result.ts";
+import { err, ok, type Result } from "../../../engine/lib/result.ts";
 import { selfCommand } from "../../cli/process/self-command.ts";
 import { shellWord } from "../../cli/program-name.ts";
 import type { World } from "../../cli/world.ts";
@@ -21,20 +21,32 @@ export function hasCronLine(root: string, env: World["env"]): boolean {
   return lines.ok && lines.value.some((line) => line.startsWith("@reboot") && isFor(root, line));
 }
 
-/** Adds or removes the cluster's `@reboot` line, and keeps every other byte of the crontab. */
+/** Adds or removes the cluster's `@reboot` line. */
 export function setCronLine(
   root: string,
   isWanted: boolean,
   env: World["env"],
 ): Result<unknown, string> {
+  return setRebootLine(isWanted ? selfCommand("up") : null, ending(root), env);
+}
+
+/**
+ * Replaces the `@reboot` line that ends with `end`, and keeps every other byte of the crontab. A
+ * null command removes the line. Its program needs an absolute path, because coreutils has an `nl`
+ * on cron's PATH.
+ */
+export function setRebootLine(
+  command: readonly string[] | null,
+  end: string,
+  env: World["env"],
+): Result<unknown, string> {
   const lines = readCronLines(env);
   if (!lines.ok) return lines;
-  const others = lines.value.filter((line) => !isFor(root, line));
-  if (!isWanted && others.length === lines.value.length) return lines;
-  // coreutils has an `nl` on cron's PATH, so the program's path is absolute.
-  const own = `@reboot ${selfCommand("up").map(cronWord).join(" ")}${ending(root)}`;
-  const text = [...others, ...(isWanted ? [own] : [])].map((line) => `${line}\n`).join("");
-  return runTool(["crontab", "-"], env, text);
+  const others = lines.value.filter((line) => !line.endsWith(end));
+  if (command === null && others.length === lines.value.length) return lines;
+  const own = command === null ? [] : [`@reboot ${command.map(cronWord).join(" ")}${end}`];
+  if (own.join().includes("\n")) return err("a crontab line cannot contain a line break");
+  return runTool(["crontab", "-"], env, [...others, ...own].map((line) => `${line}\n`).join(""));
 }
 
 const isFor = (root: string, line: string): boolean => line.endsWith(ending(root));
@@ -43,5 +55,5 @@ const ending = (root: string): string =>
   ` --data ${cronWord(root)} >${cronWord(join(root, "at-boot.log"))} 2>&1 ${CRON_MARK}`;
 
 /** cron ends a command at `%`. It removes the backslash before one, but not inside quotes everywhere. */
-const cronWord = (word: string): string =>
+export const cronWord = (word: string): string =>
   Buffer.from(word.split("%").map(shellWord).join("\\%")).toString("latin1");
