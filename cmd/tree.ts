@@ -101,12 +101,12 @@ export const tree: NlGroup = group(
         group({
           meta: { name: "flow", description: "Run and manage flows of dependent jobs" },
           subCommands: {
-            run: async () => (await import("./flows/flow.ts")).flowRun,
+            run: async () => (await import("./flows/flow-run.ts")).flowRun,
             ls: async () => (await import("./flows/flow.ts")).flowLs,
             show: async () => (await import("./flows/flow.ts")).flowShow,
             wait: async () => (await import("./flows/flow.ts")).flowWait,
             cancel: async () => (await import("./flows/flow.ts")).flowCancel,
-            rerun: async () => (await import("./flows/flow.ts")).flowRerun,
+            rerun: async () => (await import("./flows/flow-rerun.ts")).flowRerun,
           },
         }),
       dlq: () =>

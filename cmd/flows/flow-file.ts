@@ -1,43 +1,90 @@
 import type { SpecDocument } from "../../engine/documents/document-error.ts";
-import type { FlowDocument } from "../../engine/documents/flows/flow-document.ts";
+import { JOB_PARTS } from "../../engine/documents/flows/each-job.ts";
+import type { RunDocument } from "../../engine/documents/flows/read-run.ts";
 import { UsageError } from "../cli/usage-error.ts";
+import type { CommandContext } from "../cli/world.ts";
 import { inputName, readDocumentFile, rejectOtherKind } from "../jobs/submit/spec-file.ts";
 import { checkParameters } from "../templates/check-parameters.ts";
 import { readParameters } from "../templates/type-flags.ts";
 import { clusterTemplates, orLocate } from "../templates/typed-jobs.ts";
-import type { UploadContext } from "../uploads/uploads.ts";
+import { Uploads } from "../uploads/uploads.ts";
+
+/** `uploads` must be sent before the steps are submitted. */
+export type FlowFile = RunDocument & { readonly uploads: Uploads };
+
+type Source = {
+  readonly document: SpecDocument;
+  readonly where: string;
+  readonly uploads: Uploads;
+};
+
+/** The flow that a file is read for again. */
+type Earlier = { readonly name: string; readonly parameters: Readonly<Record<string, string>> };
 
 /** Reads a flow from its file, standard input or `--type`, with the values of `-p`. */
-export async function readFlowFile(context: UploadContext): Promise<FlowDocument> {
+export async function readFlowFile(context: CommandContext): Promise<FlowFile> {
   const given = readParameters(context.invocation.list("param"));
-  const { document, where } = await readFlowDocument(context);
-  const { readFlow } = await import("../../engine/documents/flows/read-flow.ts");
-  const { value, written } = document;
-  const flow = await readFlow(value, { written, given, find: clusterTemplates(context) });
-  return orLocate(flow, document, { where });
+  const [file] = context.invocation.positionals;
+  if (file !== undefined && context.invocation.text("type") !== null) {
+    throw new UsageError("--type cannot be used with a file", "use one of them");
+  }
+  const source = file === undefined ? templateSource(context) : await fileSource(file, context, "");
+  return readSource(source, context, { given });
 }
 
-async function readFlowDocument({
-  invocation,
-  world,
-  uploads,
-}: UploadContext): Promise<{ readonly document: SpecDocument; readonly where: string }> {
-  const [file] = invocation.positionals;
-  const type = invocation.text("type");
-  if (file === undefined) {
-    if (type === null)
-      throw new UsageError("no flow specified", "nl flow run FILE, or --type NAME");
-    if (invocation.isSet("here")) {
-      const hint = `review it first: nl template render ${type} >flow.yaml`;
-      throw new UsageError("--here cannot be used with --type", hint);
-    }
-    const document = { value: { type }, written: () => null, lineOf: () => 0 };
-    return { document, where: `template ${type}` };
+/** Reads a new definition of a flow, with the parameter values that the flow has. */
+export async function readNewDefinition(
+  file: string,
+  context: CommandContext,
+  { name, parameters }: Earlier,
+): Promise<FlowFile> {
+  return readSource(await fileSource(file, context, name), context, {
+    given: {},
+    kept: parameters,
+  });
+}
+
+async function readSource(
+  { document, where, uploads }: Source,
+  context: CommandContext,
+  values: { readonly given: Earlier["parameters"]; readonly kept?: Earlier["parameters"] },
+): Promise<FlowFile> {
+  const { readRun } = await import("../../engine/documents/flows/read-run.ts");
+  const { value, written } = document;
+  const run = await readRun(value, { ...values, written, find: clusterTemplates(context) });
+  return { ...orLocate(run, document, { where }), uploads };
+}
+
+function templateSource(context: CommandContext): Source {
+  const type = context.invocation.text("type");
+  if (type === null) throw new UsageError("no flow specified", "nl flow run FILE, or --type NAME");
+  if (context.invocation.isSet("here")) {
+    const hint = `review it first: nl template render ${type} >flow.yaml`;
+    throw new UsageError("--here cannot be used with --type", hint);
   }
-  if (type !== null) throw new UsageError("--type cannot be used with a file", "use one of them");
-  const read = await readDocumentFile(file, world);
-  rejectOtherKind(read.value, file, ["schedules", "templates", "run", "command"]);
-  checkParameters(read, inputName(file), world);
-  // Before templates and values are applied: neither may name a directory of this machine.
-  return { document: await uploads.packDocument(read, file), where: inputName(file) };
+  const document = { value: { type }, written: () => null, lineOf: () => 0 };
+  return { document, where: `template ${type}`, uploads: new Uploads(context) };
+}
+
+/** Of several schedules, the one that `--schedule` names is read, or else the one named `flow`. */
+async function fileSource(file: string, context: CommandContext, flow: string): Promise<Source> {
+  const { hasSchedules, selectSchedule } = await import("../../engine/documents/flows/read-run.ts");
+  const where = inputName(file);
+  const read = await readDocumentFile(file, context.world);
+  const schedule = context.invocation.text("schedule");
+  if (!hasSchedules(read.value)) {
+    if (schedule !== null) throw new UsageError(`${where} has no schedules`, "omit --schedule");
+    rejectOtherKind(read.value, file, ["templates", "run", "command"]);
+    checkParameters(read, where, context.world);
+    const uploads = new Uploads(context);
+    // Before templates and values are applied: neither may name a directory of this machine.
+    return { document: await uploads.packDocument(read, file), where, uploads };
+  }
+  const choice = { name: schedule ?? flow, isRequired: schedule !== null };
+  const one = { ...read, value: orLocate(selectSchedule(read.value, choice), read, { where }) };
+  checkParameters(one, where, context.world);
+  // As for `nl apply`, so that an unchanged directory has the hash that the schedule has.
+  const uploads = new Uploads(context, "fixed-times");
+  const document = await uploads.packDocument(one, file, ["templates", ...JOB_PARTS]);
+  return { document, where, uploads };
 }

@@ -12,18 +12,9 @@ import { EXIT_NOT_MET } from "../cli/report-error.ts";
 import type { World } from "../cli/world.ts";
 import { usingClient, withClient } from "../connection/with-client.ts";
 import { fetchChanges, printChanges } from "../history/changes.ts";
-import { newId } from "../jobs/rerun.ts";
 import { LIVE_STATES } from "../jobs/select/job-states.ts";
-import {
-  externalDependencies,
-  noteDeletedDependencies,
-} from "../jobs/submit/note-deleted-dependencies.ts";
-import { chosenId, printId } from "../jobs/submit/run-job.ts";
 import { isForPeople, outputFormat, type Printing, printRows } from "../print/print.ts";
 import { printData } from "../print/print-data.ts";
-import { TYPE_ARGS, TYPE_REPEAT } from "../templates/type-flags.ts";
-import { Uploads } from "../uploads/uploads.ts";
-import { readFlowFile } from "./flow-file.ts";
 import {
   descriptionLines,
   flowLine,
@@ -32,50 +23,7 @@ import {
   parameterLines,
   scheduleLines,
 } from "./flow-lines.ts";
-import { finishedFlow, flowExitCode, waitForFlow } from "./wait-for-flow.ts";
-
-const WAIT = {
-  wait: { type: "boolean", description: "Wait for the flow to finish; exit 0 if it completed" },
-} as const;
-
-export const flowRun = command({
-  name: "run",
-  summary: "Submit a flow from a file or template and print its id",
-  operation: "Flows.SubmitFlow",
-  examples: [
-    "nl flow run build.yaml",
-    "nl flow run --wait etl.yaml -p region=us",
-    "nl flow run --type etl -p region=us",
-  ],
-  args: {
-    ...WAIT,
-    type: { ...TYPE_ARGS.type, description: "Run this template instead of a file" },
-    param: { ...TYPE_ARGS.param, description: "Set a parameter; may be repeated" },
-    here: {
-      type: "boolean",
-      description: "Run the steps in the current directory as your Unix account, without a sandbox",
-    },
-    id: {
-      type: "string",
-      valueHint: "ID",
-      description: "Flow id; reuse it to retry the same submission safely",
-    },
-  },
-  repeat: TYPE_REPEAT,
-  positionals: { name: "FILE", min: 0, max: 1 },
-  run: async (invocation, world) => {
-    const uploads = new Uploads({ invocation, world });
-    const { name, description, jobs } = await readFlowFile({ invocation, world, uploads });
-    return withClient({ invocation, world }, async (client) => {
-      const flowId = chosenId(invocation);
-      await uploads.send(client);
-      orFail(await client.submitFlow({ flowId, name, description, jobs }));
-      await noteDeletedDependencies({ after: externalDependencies(jobs) }, client, world);
-      printId(flowId, outputFormat(invocation), world);
-      return invocation.isSet("wait") ? waitForFlow(client, flowId, world) : 0;
-    });
-  },
-});
+import { finishedFlow, flowExitCode } from "./wait-for-flow.ts";
 
 export const flowLs = command({
   name: "ls",
@@ -180,32 +128,6 @@ async function cancelStep(client: Client, { name, job }: FlowStep, world: World)
   if (cancelled.ok) world.out(`${job.id} ${name} ${cancelled.value.state}\n`);
   else if (cancelled.error.code !== "already_over") orFail(cancelled);
 }
-
-const UNCHANGED_NOTE =
-  "the rerun uses the definition and upload of the earlier run; to use changes, start a new run";
-
-export const flowRerun = command({
-  name: "rerun",
-  summary: "Rerun all or part of a flow",
-  operation: "Flows.RerunFlow",
-  examples: ["nl flow rerun nightly", "nl flow rerun --failed --wait nightly"],
-  args: {
-    ...WAIT,
-    failed: {
-      type: "boolean",
-      description: "Rerun only unsuccessful steps, the steps after them and finally steps",
-    },
-  },
-  positionals: { name: "FLOW", min: 1, max: 1 },
-  run: usingClient(async (client, { invocation, world }) => {
-    const newFlowId = newId();
-    const onlyFailed = invocation.isSet("failed");
-    orFail(await client.rerunFlow({ flow: invocation.first(), newFlowId, onlyFailed }));
-    printId(newFlowId, outputFormat(invocation), world);
-    if (isForPeople(outputFormat(invocation))) world.err(`nl: ${UNCHANGED_NOTE}\n`);
-    return invocation.isSet("wait") ? waitForFlow(client, newFlowId, world) : 0;
-  }),
-});
 
 const printing = (now: number): Printing<FlowInfo> => ({
   columns: [

@@ -15,7 +15,8 @@ type Waiting = { readonly world: World; readonly limit: WaitLimit };
 
 const EXIT_OF: Readonly<Record<string, number>> = { completed: 0, cancelled: 143 };
 
-export const flowExitCode = (flow: FlowInfo | null): number => EXIT_OF[flow?.state ?? ""] ?? 1;
+export const flowExitCode = (flow: Pick<FlowInfo, "state"> | null): number =>
+  EXIT_OF[flow?.state ?? ""] ?? 1;
 
 /** Waits without a time limit, and returns the exit code. */
 export async function waitForFlow(client: Client, id: string, world: World): Promise<number> {

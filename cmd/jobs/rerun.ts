@@ -1,17 +1,25 @@
 import type { Client } from "../../engine/client/client.ts";
+import type { Result } from "../../engine/lib/result.ts";
 import { tryParseJson } from "../../engine/lib/try-parse-json.ts";
+import { failWith, type NlError } from "../../engine/model/error-code.ts";
 import { type JobId, mintJobId } from "../../engine/model/ids.ts";
-import type { JobSpec } from "../../engine/model/job-spec.ts";
+import { ARRAY_COUNT_MAX } from "../../engine/model/job-spec.ts";
 import { bunRandom } from "../../engine/node/bun-platform.ts";
 import { definitionOf } from "../../engine/records/definition.ts";
+import { createWaitLimit } from "../cli/input/wait-timeout.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
-import { changeCommand } from "./select/change-jobs.ts";
+import type { CommandContext } from "../cli/world.ts";
+import { Uploads } from "../uploads/uploads.ts";
+import { changeJobs, selectingCommand } from "./select/change-jobs.ts";
 import { FINISHED_STATES } from "./select/job-states.ts";
+import { withOwnValue } from "./submit/custom-flags.ts";
 import { parseSpec } from "./submit/spec-file.ts";
+import { pairs } from "./submit/spec-values.ts";
+import { waitForIds } from "./wait.ts";
 
-export const rerun = changeCommand({
+const RERUN = {
   name: "rerun",
   summary: "Rerun jobs, optionally with changes, and print the new ids",
   operation: "Jobs.RerunJob",
@@ -20,6 +28,7 @@ export const rerun = changeCommand({
     "nl rerun --failed --since 1d",
     "nl rerun --failed -l batch=7 --set resources.memory=2Gi --set retries=3",
     "nl rerun 01j9xk5a --failed",
+    "nl rerun 01j9xk5a --failed --upload . -e DEBUG=1 -j 4 --wait",
   ],
   args: {
     set: {
@@ -32,42 +41,104 @@ export const rerun = changeCommand({
       description:
         "Rerun only failed jobs not yet rerun; in an array, elements that did not complete",
     },
+    upload: {
+      type: "string",
+      valueHint: "DIR",
+      description: "Upload this directory in place of the earlier upload",
+    },
+    env: {
+      type: "string",
+      alias: "e",
+      valueHint: "KEY=VALUE",
+      description: "Set an environment variable; KEY alone copies your value; may be repeated",
+    },
+    "max-parallel": {
+      type: "string",
+      alias: "j",
+      valueHint: "N",
+      description: "For an array, run at most N elements at a time; 0 = no limit",
+    },
+    wait: { type: "boolean", description: "Wait for the new jobs, and exit as nl wait does" },
   },
-  repeat: ["set"],
+  repeat: ["set", "env"],
   selecting: ["failed"],
-  selects: (invocation) => (invocation.isSet("failed") ? { deadLetters: true } : {}),
+  selects: (invocation: Invocation) => (invocation.isSet("failed") ? { deadLetters: true } : {}),
   states: FINISHED_STATES,
   inOrder: true,
-  call: async (client, jobId, { invocation }) =>
-    client.rerunJob({
-      jobId,
-      newJobId: newId(),
-      onlyFailed: invocation.isSet("failed"),
-      spec: await changed(client, jobId, invocation),
-    }),
-  record: ({ jobId: id }) => ({ id }),
+  record: ({ jobId: id }: Rerun) => ({ id }),
   word: () => "submitted",
+} as const;
+
+type Rerun = { readonly jobId: string };
+
+export const rerun = selectingCommand(RERUN, async (client, context) => {
+  const { invocation, world } = context;
+  const changes = await readChanges(client, context);
+  const ids: string[] = [];
+  const call = async (_: Client, jobId: string) => {
+    const submitted = await rerunOne(client, jobId, { invocation, changes });
+    if (submitted.ok) ids.push(submitted.value.jobId);
+    return submitted;
+  };
+  const code = await changeJobs(client, context, { ...RERUN, call });
+  if (!invocation.isSet("wait") || ids.length === 0) return code;
+  // Standard output has only the new ids.
+  const waited = await waitForIds(client, ids, {
+    invocation: invocation.without("output").without("quiet"),
+    world: { ...world, out: world.err },
+    limit: createWaitLimit(world.interrupted),
+  });
+  return code || waited;
 });
 
 export const newId = (): JobId => mintJobId((n) => bunRandom().below(n));
 
-/** Returns null if the job is unchanged. */
-async function changed(
+/** All changes in the form of `--set`. Sends the upload. */
+async function readChanges(client: Client, context: CommandContext): Promise<readonly string[]> {
+  const { invocation, world } = context;
+  const given = invocation.list("env").map((one) => withOwnValue(one, world.env));
+  const variables = Object.entries(pairs("env", given));
+  const changes = [
+    ...invocation.list("set"),
+    ...variables.map(([key, value]) => `env.${key}=${value}`),
+  ];
+  const maxParallel = invocation.integer("max-parallel", 0, ARRAY_COUNT_MAX);
+  if (maxParallel !== null) changes.push(`array.max_parallel=${maxParallel}`);
+  const directory = invocation.text("upload");
+  if (directory === null) return changes;
+  const uploads = new Uploads(context);
+  const hash = await uploads.pack(directory);
+  await uploads.send(client);
+  return [...changes, `upload=${hash}`];
+}
+
+async function rerunOne(
   client: Client,
   jobId: string,
-  invocation: Invocation,
-): Promise<JobSpec | null> {
-  const changes = invocation.list("set");
-  if (changes.length === 0) return null;
+  { invocation, changes }: { readonly invocation: Invocation; readonly changes: readonly string[] },
+): Promise<Result<Rerun, NlError>> {
+  const request = { jobId, newJobId: newId(), onlyFailed: invocation.isSet("failed") };
+  if (changes.length === 0) return client.rerunJob({ ...request, spec: null });
   const { job } = orFail(await client.getJob(jobId));
+  if (invocation.isGiven("max-parallel") && job?.spec?.array === undefined) {
+    return failWith("invalid_argument", `job ${jobId} is not an array`, "omit -j");
+  }
   const fields = job?.spec === undefined ? {} : definitionOf(job.spec);
-  return parseSpec(changes.reduce(withChange, fields), () => null);
+  const spec = await parseSpec(changes.reduce(withChange, fields), () => null);
+  return client.rerunJob({ ...request, spec });
 }
 
 type Fields = Readonly<Record<string, unknown>>;
 
 /** Fields whose values are always strings, also when nested: `env.N=1` acts like `-e N=1`. */
-const TEXTS: ReadonlySet<string> = new Set(["name", "image", "user", "concurrency", "umask"]);
+const TEXTS: ReadonlySet<string> = new Set([
+  "name",
+  "image",
+  "user",
+  "concurrency",
+  "umask",
+  "upload",
+]);
 const NAMED_TEXTS: ReadonlySet<string> = new Set(["env", "labels", "require", "prefer", "reserve"]);
 
 /** `resources.memory=2Gi`: values are read as in a job file. */

@@ -65,8 +65,16 @@ type Waiting = {
 
 /** The timeout also applies while ids are still being read. */
 export async function waitForJobs(client: Waiter, waiting: Waiting): Promise<number> {
-  const { invocation, world, limit } = waiting;
-  const ids = await limit.within(idsToWaitFor(client, waiting));
+  return waitForIds(client, await waiting.limit.within(idsToWaitFor(client, waiting)), waiting);
+}
+
+/** `ids` is null if the time limit has already passed. */
+export async function waitForIds(
+  client: Waiter,
+  ids: readonly string[] | null,
+  waiting: Waiting,
+): Promise<number> {
+  const { invocation, world } = waiting;
   const [only] = ids ?? [];
   let code: number | null = null;
   if (ids !== null) {

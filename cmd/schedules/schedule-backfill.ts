@@ -11,6 +11,7 @@ import { asTyped } from "../cli/program-name.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { CommandContext } from "../cli/world.ts";
 import { withClient } from "../connection/with-client.ts";
+import { stepFlag } from "../flows/step-flag.ts";
 import { type Printing, printRecord, printRows } from "../print/print.ts";
 import { zonedTime } from "../print/zoned-time.ts";
 
@@ -23,6 +24,7 @@ export const scheduleBackfill = command({
   examples: [
     "nl schedule backfill etl --from 2026-12-01 --to 2026-12-07 --max-parallel 3 --wait",
     "nl schedule backfill etl --from 2026-12-01 --to 2026-12-07 --dry-run",
+    "nl schedule backfill etl --from 2026-12-01 --to 2026-12-07 --only merge",
     "nl schedule backfill etl",
     "nl schedule backfill etl --cancel",
   ],
@@ -39,6 +41,16 @@ export const scheduleBackfill = command({
       description: "Maximum number of runs at a time (default 1)",
     },
     rerun: { type: "boolean", description: "Also run the times that have already succeeded" },
+    "from-step": {
+      type: "string",
+      valueHint: "STEP",
+      description: "In the latest run of each time, rerun this step and all steps after it",
+    },
+    only: {
+      type: "string",
+      valueHint: "STEP",
+      description: "In the latest run of each time, rerun only this step",
+    },
     "dry-run": { type: "boolean", description: "List the times without starting anything" },
     wait: {
       type: "boolean",
@@ -73,14 +85,17 @@ function readBackfillOptions(invocation: Invocation) {
   const maxParallel = invocation.integer("max-parallel", 1, BACKFILL_PARALLEL_MAX);
   const rerun = invocation.toggle("rerun") === true;
   const dryRun = invocation.toggle("dry-run") === true;
-  if (from === null && to === null && maxParallel === null && !rerun && !dryRun) return null;
+  const [fromStep] = stepFlag(invocation, "from-step");
+  const [onlyStep] = stepFlag(invocation, "only");
+  const isPlain = maxParallel === null && !rerun && !dryRun && !fromStep && !onlyStep;
+  if (from === null && to === null && isPlain) return null;
   if (invocation.toggle("cancel")) {
     throw new UsageError("--cancel cannot be combined with the options of a new backfill");
   }
   if (from === null || to === null) {
     throw new UsageError("a backfill needs --from and --to", "--from 2026-12-01 --to 2026-12-07");
   }
-  return { from, to, maxParallel: maxParallel ?? 1, rerun, dryRun };
+  return { from, to, maxParallel: maxParallel ?? 1, rerun, dryRun, fromStep, onlyStep };
 }
 
 async function fetchBackfill(client: Client, name: string): Promise<Backfill> {

@@ -41,7 +41,7 @@ export type {
   SavedPiece,
   SavedSnapshot,
 } from "../../proto/gen/nl/v1/cluster.ts";
-export type { FlowInfo, FlowStep } from "../../proto/gen/nl/v1/flows.ts";
+export type { FlowInfo, FlowStep, RerunPlan } from "../../proto/gen/nl/v1/flows.ts";
 export type {
   Comparison,
   GetHistoryResponse,

@@ -11,6 +11,7 @@ import type { Timers } from "../platform/timers.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { Plan } from "../scheduler/plan.ts";
 import type { CommandBody } from "../state/command.ts";
+import type { PlanBackfillRun } from "../state/schedules/backfill-steps.ts";
 import type { LeaderSettings } from "./settings.ts";
 
 export type LeaderDutiesOptions = {
@@ -28,6 +29,8 @@ export type LeaderDutiesOptions = {
   readonly settings: LeaderSettings;
   readonly notifier: Notifier;
   readonly results: ResultReader;
+  /** Plans the next run of a backfill that reruns steps. If absent, such a backfill waits. */
+  readonly planBackfillRun?: PlanBackfillRun;
   /** The default strategy for choosing among nodes with capacity. If absent, the least loaded. */
   readonly placement?: Placement;
   /** Whether this node is low on disk space, so that it leads only if no other node can. */

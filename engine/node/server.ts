@@ -7,6 +7,7 @@ import { type Api, createApi } from "../api/pipeline/api.ts";
 import { CallLog } from "../api/pipeline/call-log.ts";
 import { type AnonymousDenial, NOBODY_NAME, operationName } from "../api/pipeline/caller.ts";
 import { metered } from "../api/pipeline/metered.ts";
+import { planBackfillRun } from "../api/reruns/plan-backfill-run.ts";
 import { createExecutor, type Executor } from "../executor/executor.ts";
 import { noTasks } from "../executor/no-tasks.ts";
 import { createLeaderDuties } from "../leader/leader-duties.ts";
@@ -274,6 +275,7 @@ function dutiesOf(
     replica,
     ...platform,
     logger,
+    planBackfillRun,
     settings: {
       ...LEADER_DEFAULTS,
       suspectMillis,

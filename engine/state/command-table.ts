@@ -45,6 +45,7 @@ import { RECORD_DELIVERY } from "./notifications/record-delivery.ts";
 import { SET_QUOTA } from "./quotas/set-quota.ts";
 import { SET_RESOURCE } from "./resources/set-resource.ts";
 import { ADVANCE_BACKFILL } from "./schedules/advance-backfill.ts";
+import { BACKFILL_STEPS } from "./schedules/backfill-steps.ts";
 import { CANCEL_BACKFILL, START_BACKFILL } from "./schedules/change-backfill.ts";
 import { PAUSE_SCHEDULE, REMOVE_SCHEDULE } from "./schedules/change-schedule.ts";
 import { FIRE_SCHEDULE } from "./schedules/fire-schedule.ts";
@@ -91,6 +92,7 @@ export const COMMANDS = {
   fireSchedule: FIRE_SCHEDULE,
   startBackfill: START_BACKFILL,
   advanceBackfill: ADVANCE_BACKFILL,
+  backfillSteps: BACKFILL_STEPS,
   cancelBackfill: CANCEL_BACKFILL,
   reviewAlerts: REVIEW_ALERTS,
 

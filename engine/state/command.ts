@@ -2,7 +2,9 @@ import type { AttemptId, Index, JobId, NodeId, PeerId, UnixMillis } from "../mod
 import type { RunFacts } from "../model/run-facts.ts";
 import type { AttemptCause, NodeRole, RaftRole } from "./cluster-state.ts";
 import type { COMMANDS } from "./command-table.ts";
+import type { GraphStep } from "./flows/flow-graph.ts";
 import type { REJECTIONS } from "./rejection-table.ts";
+import type { FlowRun } from "./schedules/schedule-link.ts";
 
 /**
  * One log entry. Every value that is not a function of the state (ids, times, the caller) is chosen
@@ -38,6 +40,10 @@ export type SubmittedFlow = {
   readonly jobs: readonly (SubmittedJob & { readonly name: string })[];
   /** For a partial rerun: the flow whose other steps it keeps. */
   readonly rerunOf?: string;
+  /** Every step, if some are kept. Below `V1_LEVEL` the graph is that of `rerunOf`. */
+  readonly graph?: readonly GraphStep[];
+  /** The run of a schedule that the jobs belong to. Below `V1_LEVEL` a job inherits its own. */
+  readonly run?: FlowRun;
 };
 
 export type Assignment = {

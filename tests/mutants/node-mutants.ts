@@ -106,7 +106,7 @@ export const NODE_MUTANTS: readonly Mutant[] = [
       },
       {
         file: "engine/state/schedules/advance-backfill.ts",
-        find: " && instant === counted.nextAt",
+        find: " && instant === backfill.nextAt",
         replace: "",
       },
     ],

@@ -57,8 +57,14 @@ type ChangeOptions<T> = {
 
 type Change<T> = Omit<ChangeOptions<T>, "summary" | "operation" | "examples">;
 
+type Run = (client: Client, context: CommandContext) => Promise<number>;
+
 /** Defines a command that changes each job of a set: ids, names, `-`, or a selection. */
-export function changeCommand<T>(options: ChangeOptions<T>): NlCommand {
+export const changeCommand = <T>(options: ChangeOptions<T>): NlCommand =>
+  selectingCommand(options, (client, context) => changeJobs(client, context, options));
+
+/** Like `changeCommand`, for a command that has work to do before or after `changeJobs`. */
+export function selectingCommand<T>(options: Omit<ChangeOptions<T>, "call">, run: Run): NlCommand {
   const { name, summary, examples, args = {}, repeat = [], selecting = [] } = options;
   const { positionals } = SOME_JOBS;
   return command({
@@ -71,7 +77,7 @@ export function changeCommand<T>(options: ChangeOptions<T>): NlCommand {
     repeat: [...repeat, ...SELECT_REPEAT],
     run: (invocation, world) =>
       withClient({ invocation, world }, (client) =>
-        interruptible(changeJobs(client, { invocation, world }, options), world),
+        interruptible(run(client, { invocation, world }), world),
       ),
   });
 }

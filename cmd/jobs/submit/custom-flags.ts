@@ -126,7 +126,7 @@ function parseDependency(text: string): Dependency {
 }
 
 /** As in Docker, a name without a value copies the variable from the local environment. */
-function withOwnValue(text: string, own: World["env"]): string {
+export function withOwnValue(text: string, own: World["env"]): string {
   if (text.includes("=")) return text;
   const value = inheritedValue(text, own);
   if (value !== undefined) return `${text}=${value}`;

@@ -26,7 +26,7 @@ test.each([
     "jobs:\n  a:\n    run: echo\n    comand: b\n",
     "standard input, line 4: jobs.a.comand: is",
   ],
-  [flow, "schedules: {a: {run: echo}}\n", "a file with the field schedules needs another command"],
+  [flow, "templates: {a: {run: echo}}\n", "a file with the field templates needs another command"],
   [flow, "run: echo\n", "a file with the field run needs another command"],
 ])("%p rejects %j with its line, or names the right command", async (read, text, sentence) => {
   const rejection: unknown = await read(text).catch((error: unknown) => error);

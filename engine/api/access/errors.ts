@@ -4,7 +4,7 @@ import type { ClusterView } from "../../state/cluster-state.ts";
 
 /** Null if the cluster has reached the feature level that `what` requires. */
 export function needsLevel(
-  { featureLevel }: ClusterView,
+  { featureLevel }: Pick<ClusterView, "featureLevel">,
   what: string,
   { level }: { readonly level: number } = { level: FLOWS_LEVEL },
 ): NlError | null {

@@ -11,7 +11,7 @@ import { specOf } from "../../state/jobs/spec-of.ts";
 import { taskSpec } from "../../state/jobs/task-spec.ts";
 import { SCHEDULE } from "../../state/schedules/schedule.ts";
 import { nodeInfo, reportOf, specWith } from "../../state/testing/test-cluster.ts";
-import { submitFlow } from "../flows/flows.ts";
+import { submitFlow } from "../flows/submit-flow.ts";
 import { exec } from "../jobs/exec.ts";
 import { jobMessage } from "../jobs/job-message.ts";
 import { rerunJob } from "../jobs/rerun-job.ts";

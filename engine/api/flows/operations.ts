@@ -1,37 +1,16 @@
 import { z } from "zod";
 import { FlowsService } from "../../../proto/gen/nl/v1/flows.ts";
 import { JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
-import { readFlow } from "../../documents/flows/read-flow.ts";
-import { flowDocument } from "../../documents/published-schemas.ts";
-import { specToMessage } from "../../model/wire/spec-message.ts";
 import { flowRecord, stepRecord } from "../../records/flow-record.ts";
 import { type FlowDetail, flow, flowWithSteps } from "../../records/flow-schema.ts";
-import { chosenId } from "../http/chosen-id.ts";
-import { flag, ownId, queryOf, readSpecDocument } from "../http/input.ts";
 import { problemResponse } from "../http/problem.ts";
-import { type Call, callApi, IDEMPOTENCY_KEY, json, type RouteDeclaration } from "../http/route.ts";
+import { type Call, callApi, json, type RouteDeclaration } from "../http/route.ts";
 import { BATCH_BYTES, idempotentWrite, type Operation, read } from "../operations/declare.ts";
 import { OWNERS, SUBMITTERS, USERS } from "../operations/grants.ts";
-import { documentWarnings, WARNINGS_SHAPE } from "../templates/document-warnings.ts";
-import { documentError, templatesFor } from "../templates/typed-document.ts";
-import { getFlow, listFlows, rerunFlow, submitFlow } from "./flows.ts";
-
-const FLOW_BYTES_MAX = 1024 * 1024;
-
-const made = z.looseObject({
-  id: z.string(),
-  jobs: z.array(z.looseObject({ name: z.string(), jobId: z.string() })),
-});
-
-const submitRoute: RouteDeclaration = {
-  route: "POST /v1/flows",
-  summary: "Submit a flow of jobs with dependencies",
-  header: IDEMPOTENCY_KEY,
-  query: z.looseObject({}).describe("parameter values, by name"),
-  body: { "application/json": flowDocument },
-  response: { "application/json": made.extend(WARNINGS_SHAPE) },
-  handle: submit,
-};
+import { made, rerunRoute, submitRoute } from "./flow-routes.ts";
+import { getFlow, listFlows } from "./flows.ts";
+import { rerunFlow } from "./rerun-flow.ts";
+import { submitFlow } from "./submit-flow.ts";
 
 const cancelRoute: RouteDeclaration = {
   route: "POST /v1/flows/{id}/cancel",
@@ -72,24 +51,8 @@ export const FLOW_OPERATIONS: readonly Operation[] = [
   }),
   idempotentWrite(FlowsService.rerunFlow, rerunFlow, {
     roles: OWNERS,
-    route: "POST /v1/flows/{id}/rerun",
-    summary: "Rerun a flow",
-    header: IDEMPOTENCY_KEY,
-    body: z.strictObject({
-      id: ownId
-        .optional()
-        .describe("id of the new flow; reuse it, or an idempotency key, to retry safely"),
-      onlyFailed: flag
-        .default(false)
-        .describe("rerun only unsuccessful steps, the steps after them and finally steps"),
-    }),
-    request: ({ id, body, newId }) => ({
-      flow: id,
-      newFlowId: body.id ?? newId,
-      onlyFailed: body.onlyFailed,
-    }),
-    response: made,
-    toJson: ({ flowId: id, jobs, index }) => ({ id, jobs, index }),
+    limitBytes: BATCH_BYTES,
+    routes: [rerunRoute],
   }),
 ];
 
@@ -106,22 +69,4 @@ async function cancel(call: Call): Promise<Response> {
     else if (cancelled.error.code !== "already_over") return problemResponse(cancelled.error);
   }
   return json({ id: found.value.flow?.id ?? call.id, jobs });
-}
-
-async function submit(call: Call): Promise<Response> {
-  const document = await readSpecDocument(call.request, FLOW_BYTES_MAX);
-  if (!document.ok) return problemResponse(document.error);
-  const { value, written } = document.value;
-  const given = queryOf(call.request.url);
-  const parsed = await readFlow(value, { written, given, find: templatesFor(call) });
-  if (!parsed.ok) return problemResponse(documentError(parsed.error));
-  const flowId = chosenId(call, "");
-  if (!flowId.ok) return problemResponse(flowId.error);
-  const jobs = parsed.value.jobs.map(({ name, spec }) => ({ name, spec: specToMessage(spec) }));
-  const { name, description } = parsed.value;
-  const request = { flowId: flowId.value, name, description, jobs };
-  const answer = await callApi(call, FlowsService.submitFlow, request);
-  if (!answer.ok) return problemResponse(answer.error);
-  const { flowId: id, ...rest } = answer.value;
-  return json({ id, ...rest, ...documentWarnings(value) }, 201);
 }

@@ -7,7 +7,7 @@ import { bindFlow } from "../../state/flows/bind-flow.ts";
 import { flowById } from "../../state/flows/flow.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";
 import { job, specWith, TestCluster } from "../../state/testing/test-cluster.ts";
-import { planRerun } from "./plan-rerun.ts";
+import { planRerun } from "../reruns/plan-rerun.ts";
 import { rerunDependencies } from "./rerun-dependencies.ts";
 
 test("a rerun element is found without scanning a large array", () => {
@@ -80,8 +80,9 @@ test.each([
   }
   cluster.run({ kind: "remove-job", jobId: elementId(job(1), 0) });
   const flow = flowById(cluster.state, job(1)) ?? expect.unreachable();
+  const request = { onlyFailed: true, fromSteps: [], onlyStep: "", definition: null };
 
-  const plan = planRerun(cluster.state, flow, { flow: "f", newFlowId: job(2), onlyFailed: true });
+  const plan = planRerun(cluster.state, flow, { ...request, flowId: job(2) });
 
   expect(plan).toMatchObject(expected);
 });

@@ -1,4 +1,5 @@
 import { z } from "zod";
+import { ClusterService } from "../../../proto/gen/nl/v1/cluster.ts";
 import type { SpecDocument } from "../../documents/document-error.ts";
 import { asBuffer } from "../../lib/as-buffer.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
@@ -6,6 +7,7 @@ import type { NlError } from "../../model/error-code.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { Rpc } from "../../model/wire/rpc.ts";
 import { versioned } from "../../records/versioned.ts";
+import { needsLevel } from "../access/errors.ts";
 import { chosenId } from "./chosen-id.ts";
 import { DEADLINE_MILLIS, type WebCaller } from "./identify.ts";
 import { invalid, knownFields, queryOf, readSpecDocument, validate } from "./input.ts";
@@ -66,6 +68,8 @@ export type Translation<Req, Res, Query, Body> = Pick<
     /** The id of the object to create: derived from `Idempotency-Key`, or random. */
     readonly newId: JobId;
   }) => Req;
+  /** The feature level without which a server would ignore a field of this request. */
+  readonly level?: (request: Req) => number;
   /** The schema of the JSON response. */
   readonly response: z.ZodType;
   /** By default, the response message is sent as it is. */
@@ -97,6 +101,13 @@ export async function callApi<Req, Res>(
   const timedCaller = { ...caller, deadlineMillis };
   const answer = await deps.api.call(rpc.path, timedCaller, rpc.requestSerialize(request));
   return answer.ok ? ok(rpc.responseDeserialize(asBuffer(answer.value))) : answer;
+}
+
+/** The call may be forwarded to an older leader, which drops the fields that it does not know. */
+export async function requireLevel(call: Call, level: number): Promise<NlError | null> {
+  if (level === 0) return null;
+  const status = await callApi(call, ClusterService.getStatus, {});
+  return status.ok ? needsLevel(status.value, "this request", { level }) : status.error;
 }
 
 /** Completes a route of the RPC with the gRPC path `rpcPath`. */
@@ -142,6 +153,8 @@ export function translated<
       body: body.value.value as z.output<Body>,
     };
     const message = row.request?.({ id, newId: newId.value, ...input }) ?? ({} as Req);
+    const tooOld = await requireLevel(call, row.level?.(message) ?? 0);
+    if (tooOld !== null) return problemResponse(tooOld);
     const response = await callApi(call, rpc, message);
     return response.ok ? json(toJson(response.value)) : problemResponse(response.error);
   };
@@ -161,10 +174,11 @@ export function translated<
 export async function readBody(
   request: Request,
   schema: z.ZodObject | undefined,
+  maxBytes = SMALL_BODY_BYTES,
 ): Promise<Result<Pick<SpecDocument, "value" | "written">, NlError>> {
   const isEmpty = request.body === null || request.headers.get("content-length") === "0";
   if (schema === undefined) return ok(NO_BODY);
-  const document = isEmpty ? ok(NO_BODY) : await readSpecDocument(request, SMALL_BODY_BYTES);
+  const document = isEmpty ? ok(NO_BODY) : await readSpecDocument(request, maxBytes);
   if (!document.ok) {
     const { code, message } = document.error;
     return code === "invalid_spec" ? err(invalid(message, knownFields(schema))) : document;

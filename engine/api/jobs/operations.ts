@@ -9,8 +9,7 @@ import { done } from "../../records/cluster-schema.ts";
 import { jobDetail, jobRecord } from "../../records/job-record.ts";
 import { job, jobWithAttempts } from "../../records/job-schema.ts";
 import { debugJob } from "../debug/debug-job.ts";
-import { count, flag, ownId, since } from "../http/input.ts";
-import { IDEMPOTENCY_KEY } from "../http/route.ts";
+import { count, flag, since } from "../http/input.ts";
 import {
   BATCH_BYTES,
   CHUNK_BYTES,
@@ -21,6 +20,7 @@ import {
   write,
 } from "../operations/declare.ts";
 import { OWNERS, OWNERS_ONLY, OWNERS_OR_ADMINS, SUBMITTERS, USERS } from "../operations/grants.ts";
+import { rerunRoute } from "../reruns/job-rerun-route.ts";
 import { cancelJob } from "./cancel-job.ts";
 import { exec } from "./exec.ts";
 import { execRoute } from "./exec-route.ts";
@@ -181,25 +181,7 @@ export const JOB_OPERATIONS: readonly Operation[] = [
   }),
   idempotentWrite(JobsService.rerunJob, rerunJob, {
     roles: OWNERS,
-    route: "POST /v1/jobs/{id}/rerun",
-    summary: "Rerun a job under a new id",
-    header: IDEMPOTENCY_KEY,
-    body: z.strictObject({
-      id: ownId
-        .optional()
-        .describe("id of the new job; reuse it, or an idempotency key, to retry safely"),
-      onlyFailed: flag
-        .default(false)
-        .describe("for an array, rerun only the elements that did not complete"),
-    }),
-    request: ({ id, body, newId }) => ({
-      jobId: id,
-      newJobId: body.id ?? newId,
-      onlyFailed: body.onlyFailed,
-      spec: undefined,
-    }),
-    response: z.looseObject({ id: z.string(), existed: z.boolean() }),
-    toJson: ({ jobId: id, ...rest }) => ({ id, ...rest }),
+    routes: [rerunRoute],
   }),
   idempotentWrite(JobsService.debugJob, debugJob, { roles: OWNERS_ONLY }),
   idempotentWrite(JobsService.dropDeadLetters, dropDeadLetters, {

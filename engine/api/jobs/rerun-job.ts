@@ -26,7 +26,7 @@ import { type Caller, rejectUnlessOwner } from "../pipeline/caller.ts";
 import { proposeOne } from "../pipeline/propose.ts";
 import { readView } from "../pipeline/read.ts";
 import type { CurrentRuns } from "../reruns/current-runs.ts";
-import { newerRun, ownRuns, stepRuns } from "../reruns/latest-runs.ts";
+import { newerRun, ownRuns } from "../reruns/latest-runs.ts";
 import { mayUseAll } from "../secrets/secrets.ts";
 import { hasFinished } from "./get-job.ts";
 import { resolveJob } from "./resolve-job.ts";
@@ -153,30 +153,16 @@ const sameItems = ({ array }: JobSpec) =>
     allNodes: array.allNodes,
   };
 
-type Rerunning = {
-  readonly onlyFailed: boolean;
-  readonly after: JobSpec["after"];
-  /** The steps that are rerun with this job, by the id of their last run. */
-  readonly steps?: ReadonlyMap<string, { readonly name: string }>;
-};
+type Rerunning = { readonly onlyFailed: boolean; readonly after: JobSpec["after"] };
 
 /** The spec of a rerun, with its updated dependencies. */
-export function rerunSpec(
-  view: ClusterView,
-  job: Job,
-  { onlyFailed, after, steps }: Rerunning,
-): JobSpec {
+export function rerunSpec(view: ClusterView, job: Job, { onlyFailed, after }: Rerunning): JobSpec {
   const spec = specOf(job.spec);
-  const runs = () => (steps && stepRuns(view, job, job.id)) ?? ownRuns(view, job);
-  const part = arrayAgain(view, job, spec.array, onlyFailed ? runs() : null);
-  // A part keeps the items that its indexes refer to, unless they are listed anew.
-  const isWhole = part?.only.length === 0 && !onlyFailed;
-  const readsAgain = isWhole || steps?.has(part?.itemsFrom ?? "") === true;
-  const array = part !== null && readsAgain ? withoutItems(part) : part;
+  const part = arrayAgain(view, job, spec.array, onlyFailed ? ownRuns(view, job) : null);
+  // A part keeps the items that its indexes refer to.
+  const array = part?.only.length === 0 && !onlyFailed ? withoutItems(part) : part;
   const latestRun = (id: string): string =>
-    steps?.get(id)?.name ??
-    rerunDependencies(view, [{ job: id, when: "any" }], job.principal).at(-1)?.job ??
-    id;
+    rerunDependencies(view, [{ job: id, when: "any" }], job.principal).at(-1)?.job ?? id;
   return renameItemsSource({ ...spec, held: false, after, array }, latestRun);
 }
 
@@ -187,7 +173,7 @@ const isRepaired = (view: ClusterView, job: Job): boolean =>
     : ownRuns(view, job).state === "completed";
 
 /** With `runs`, only the elements whose latest run among them did not complete. */
-function arrayAgain(
+export function arrayAgain(
   view: ClusterView,
   job: Job,
   array: ArraySpec | null,

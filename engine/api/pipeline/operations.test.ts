@@ -13,7 +13,7 @@ import { UNKNOWN_AGE_MILLIS } from "../../model/unknown-age.ts";
 import { decodeSpec, encodeSpec } from "../../state/jobs/spec-codec.ts";
 import { nodeInfo } from "../../state/testing/test-cluster.ts";
 import { getDigest } from "../cluster/status.ts";
-import { submitFlow } from "../flows/flows.ts";
+import { submitFlow } from "../flows/submit-flow.ts";
 import { cancelJob } from "../jobs/cancel-job.ts";
 import { getJob, waitJob } from "../jobs/get-job.ts";
 import { listJobs } from "../jobs/list-jobs.ts";

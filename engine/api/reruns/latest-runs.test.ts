@@ -11,7 +11,6 @@ import { encodeSpec } from "../../state/jobs/spec-codec.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { job, specWith, TestCluster } from "../../state/testing/test-cluster.ts";
 import { infoOf } from "../flows/flows.ts";
-import { planRerun } from "../flows/plan-rerun.ts";
 import { idleMillis } from "../history/job-times.ts";
 import { RunGroup } from "../history/run-group.ts";
 import type { Sliced } from "../history/slices.ts";
@@ -24,6 +23,7 @@ import { WatchedRuns } from "../watch/watched-runs.ts";
 import { isCurrentFailure } from "./latest-row.ts";
 import { newerRun, originalFlow, ownRuns, RunFinder } from "./latest-runs.ts";
 import { lastContinuations } from "./latest-steps.ts";
+import { planRerun } from "./plan-rerun.ts";
 
 const FLOW = job(100);
 const [LOAD, MERGE] = [elementId(FLOW, 0), elementId(FLOW, 1)];
@@ -64,10 +64,11 @@ class Pipeline extends TestCluster {
   }
 
   rerunFailed(newFlowId: JobId) {
-    const plan = planRerun(this.state, this.flow(), { flow: "etl", newFlowId, onlyFailed: true });
+    const request = { onlyFailed: true, fromSteps: [], onlyStep: "", definition: null };
+    const plan = planRerun(this.state, this.flow(), { ...request, flowId: newFlowId });
     if (!plan.ok) throw new Error(plan.error.message);
-    this.run({ kind: "submit-flow", flow: plan.value, mayUseAll: false });
-    return plan.value.jobs;
+    this.run({ kind: "submit-flow", flow: plan.value.flow, mayUseAll: false });
+    return plan.value.flow.jobs;
   }
 
   latest(selection: Partial<ListJobsRequest>): readonly JobId[] {

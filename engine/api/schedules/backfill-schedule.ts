@@ -22,12 +22,13 @@ import type { Handler } from "../operations/handler.ts";
 import { actorOf, type Caller } from "../pipeline/caller.ts";
 import { proposeOne } from "../pipeline/propose.ts";
 import { backfillTimes } from "./backfill-times.ts";
+import { backfilledSteps } from "./backfilled-steps.ts";
 import { backfillMessage } from "./schedule-message.ts";
 
 /** Runs on the leader. Returns when the backfill is stored; the leader then starts its runs. */
 export const backfillSchedule: Handler<"backfillSchedule"> = async (context, caller, request) => {
   const { replica, platform } = context;
-  const { name, backfillId, rerun, dryRun } = request;
+  const { name, backfillId, dryRun } = request;
   const schedule = replica.view.records(SCHEDULE).get(name);
   if (schedule === undefined) return err(unknownSchedule(name));
   const rejection = rejectCaller(replica.view, caller, schedule) ?? rejectOptions(request);
@@ -39,6 +40,9 @@ export const backfillSchedule: Handler<"backfillSchedule"> = async (context, cal
   if (!found.ok) return found;
   const { timing, times } = found.value;
   const { timezone, revision } = schedule;
+  const steps = await backfilledSteps(context, caller, { schedule, request, times });
+  if (!steps.ok) return steps;
+  const rerun = request.rerun || Boolean(request.fromStep || request.onlyStep);
   if (dryRun) {
     const { view } = replica;
     const planned = times.map((at) => ({ at, skip: !rerun && hasSucceeded(view, schedule, at) }));
@@ -51,7 +55,7 @@ export const backfillSchedule: Handler<"backfillSchedule"> = async (context, cal
   const maxParallel = request.maxParallel || 1;
   const plan = { ...timing, backfillId, from, to, total: times.length, maxParallel, rerun };
   const started = await proposeOne(context, caller, {
-    body: { kind: "start-backfill", name, revision, plan },
+    body: { kind: "start-backfill", name, revision, plan: { ...plan, ...steps.value } },
     subject: `backfilling schedule ${name}`,
   });
   if (!started.ok) return started;

@@ -8,6 +8,7 @@ import { readSchedule } from "../../documents/schedules/read-schedule.ts";
 import { givenTexts } from "../../documents/templates/typed-jobs.ts";
 import { ok, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
+import { V1_LEVEL } from "../../model/feature-level.ts";
 import { BACKFILL_PARALLEL_MAX, HISTORY_PAGE_MAX } from "../../model/schedule.ts";
 import { scheduleToMessage } from "../../model/wire/schedule-message.ts";
 import { done } from "../../records/cluster-schema.ts";
@@ -160,8 +161,15 @@ export const SCHEDULE_OPERATIONS: readonly Operation[] = [
       maxParallel: z.int().min(1).max(BACKFILL_PARALLEL_MAX).default(1),
       rerun: z.boolean().describe("also run the times that have succeeded").default(false),
       dryRun: z.boolean().describe("only list the times").default(false),
+      fromStep: z
+        .string()
+        .min(1)
+        .optional()
+        .describe("rerun this step and those after it in the latest run of each time"),
+      onlyStep: z.string().min(1).optional().describe("like fromStep, for this step alone"),
     }),
     request: ({ id, body, newId }) => ({ name: id, backfillId: newId, ...body }),
+    level: ({ fromStep, onlyStep }) => (fromStep || onlyStep ? V1_LEVEL : 0),
     response: backfillAnswer.extend({ times: z.array(z.object({ at: time, skip: z.boolean() })) }),
     toJson: (response) => ({
       ...showBackfill(response),

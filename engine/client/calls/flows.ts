@@ -1,14 +1,30 @@
-import { FlowsService, type RerunFlowRequest } from "../../../proto/gen/nl/v1/flows.ts";
+import {
+  FlowsService,
+  type RerunFlowRequest,
+  type SubmitFlowRequest,
+} from "../../../proto/gen/nl/v1/flows.ts";
 import { JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
 import { err } from "../../lib/result.ts";
 import { V1_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
 import { type SubmittedSpec, withDefaults } from "../../model/job-fields/spec-defaults.ts";
+import { rerunLevel } from "../../model/wire/rerun-level.ts";
 import { specToMessage } from "../../model/wire/spec-message.ts";
 import type { UnaryCalls } from "../unary-calls.ts";
 import { levelOfJobs, requireLevel } from "./require-level.ts";
 
 export type FlowCalls = ReturnType<typeof flowCalls>;
+
+type Steps = readonly { readonly name: string; readonly spec: SubmittedSpec }[];
+
+type Rerun = Omit<RerunFlowRequest, "options"> & {
+  readonly fromSteps?: readonly string[];
+  readonly onlyStep?: string | undefined;
+  readonly jobs?: Steps;
+  readonly description?: string | undefined;
+  readonly current?: boolean;
+  readonly dryRun?: boolean;
+};
 
 /** Flows, holds, reruns and the dead-letter queue. */
 export const flowCalls = (calls: UnaryCalls) => ({
@@ -40,29 +56,33 @@ export const flowCalls = (calls: UnaryCalls) => ({
     calls.call(JobsService.dropDeadLetters, { jobIds: [...jobIds] }),
   /** Atomically submits jobs that refer to each other in `after`. */
   submitFlow: async ({
-    flowId,
-    name,
-    description,
     jobs,
-  }: {
+    ...request
+  }: Omit<SubmitFlowRequest, "flowId" | "jobs"> & {
     readonly flowId: JobId;
-    readonly name: string;
-    readonly description?: string | undefined;
-    readonly jobs: readonly { readonly name: string; readonly spec: SubmittedSpec }[];
+    readonly jobs: Steps;
   }) => {
-    const tooOld = await requireLevel(calls, description ? V1_LEVEL : levelOfJobs(jobs));
+    const { description, scheduled, onlyStep } = request;
+    const level = description || scheduled || onlyStep ? V1_LEVEL : levelOfJobs(jobs);
+    const tooOld = await requireLevel(calls, level);
     if (tooOld !== null) return err(tooOld);
-    return calls.call(FlowsService.submitFlow, {
-      flowId,
-      name,
-      description,
-      jobs: jobs.map((job) => ({ ...job, spec: defaultedSpecMessage(job.spec) })),
-    });
+    return calls.call(FlowsService.submitFlow, { ...request, jobs: stepMessages(jobs) });
   },
   listFlows: (name: string) => calls.call(FlowsService.listFlows, { name, stale: false }),
   /** `flow` is an id, an id prefix or a name. */
   getFlow: (flow: string) => calls.call(FlowsService.getFlow, { flow, stale: false }),
-  rerunFlow: (request: RerunFlowRequest) => calls.call(FlowsService.rerunFlow, request),
+  /** Reruns all steps or some. `jobs` is a new definition of the flow. */
+  rerunFlow: async ({ flow, newFlowId, onlyFailed, ...rest }: Rerun) => {
+    const { fromSteps = [], onlyStep = "", jobs = [], current = false, dryRun = false } = rest;
+    const steps = { fromSteps: [...fromSteps], onlyStep, jobs: stepMessages(jobs) };
+    const options = { ...steps, description: rest.description, current, dryRun };
+    const tooOld = await requireLevel(calls, rerunLevel(options));
+    if (tooOld !== null) return err(tooOld);
+    return calls.call(FlowsService.rerunFlow, { flow, newFlowId, onlyFailed, options });
+  },
 });
 
 const defaultedSpecMessage = (spec: SubmittedSpec) => specToMessage(withDefaults(spec));
+
+const stepMessages = (jobs: Steps) =>
+  jobs.map(({ name, spec }) => ({ name, spec: defaultedSpecMessage(spec) }));

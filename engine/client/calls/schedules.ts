@@ -62,7 +62,8 @@ export const scheduleCalls = (calls: UnaryCalls) => ({
   },
   /** Runs a range of past times. `backfillId` makes it idempotent; `getSchedule` has the progress. */
   backfillSchedule: async (request: BackfillScheduleRequest) => {
-    const tooOld = await requireLevel(calls, PIPELINES_LEVEL);
+    const level = request.fromStep || request.onlyStep ? V1_LEVEL : PIPELINES_LEVEL;
+    const tooOld = await requireLevel(calls, level);
     return tooOld === null ? calls.call(SchedulesService.backfillSchedule, request) : err(tooOld);
   },
   /** Stops a backfill and cancels its unfinished runs. */

@@ -1,9 +1,14 @@
 import { nextInstant } from "../../calendar/instants.ts";
 import { mintJobId } from "../../model/ids.ts";
+import type { CommandBody } from "../../state/command.ts";
 import type { Fact } from "../../state/fact.ts";
-import { canAdvance } from "../../state/schedules/advance-backfill.ts";
-import { BACKFILL, type Backfill } from "../../state/schedules/backfill.ts";
-import { SCHEDULE } from "../../state/schedules/schedule.ts";
+import {
+  canAdvance,
+  countFinishedRuns,
+  mayTakeNext,
+} from "../../state/schedules/advance-backfill.ts";
+import { BACKFILL, type Backfill, rerunsSteps } from "../../state/schedules/backfill.ts";
+import { SCHEDULE, type Schedule } from "../../state/schedules/schedule.ts";
 import type { Leadership } from "../leadership.ts";
 
 const RETRY_MILLIS = 500;
@@ -48,17 +53,31 @@ export class RunBackfills {
       this.#hasRunning = true;
       const schedule = view.records(SCHEDULE).get(backfill.id);
       if (schedule === undefined || this.#busy.has(backfill.id)) continue;
-      if (canAdvance(view, schedule, backfill)) this.#advance(backfill);
+      if (canAdvance(view, schedule, backfill))
+        this.#advance(backfill.id, this.#command(schedule, backfill));
     }
   }
 
-  #advance(backfill: Backfill): void {
-    const { replica, random } = this.#leadership.options;
+  #command(schedule: Schedule, backfill: Backfill): CommandBody {
+    const { replica, random, planBackfillRun } = this.#leadership.options;
+    const { view } = replica;
     const { id: name, backfillId, nextAt: instant, to } = backfill;
     const following = instant === null ? null : nextInstant(backfill, instant);
     const nextAt = following !== null && following <= to ? following : null;
     const runId = mintJobId((n) => random.below(n));
-    const body = { kind: "advance-backfill", name, backfillId, instant, nextAt, runId } as const;
+    const cursor = { name, backfillId, nextAt };
+    const isRerunDue =
+      rerunsSteps(backfill) &&
+      mayTakeNext(view, schedule, countFinishedRuns(view, schedule, backfill));
+    if (!isRerunDue || instant === null || planBackfillRun === undefined) {
+      return { kind: "advance-backfill", ...cursor, instant, runId };
+    }
+    const rerun = planBackfillRun(view, schedule, { ...backfill, at: instant, flowId: runId });
+    return { kind: "backfill-steps", ...cursor, instant, rerun };
+  }
+
+  #advance(name: string, body: CommandBody): void {
+    const { replica } = this.#leadership.options;
     this.#busy.add(name);
     this.#leadership.propose(body, (proposed) => {
       if (this.#leadership.hasEnded) return;

@@ -65,13 +65,17 @@ function afterFinally(jobs: readonly NamedSpec[]): FlowError | null {
   return null;
 }
 
+type Ordered = { readonly name: string; readonly spec: Pick<JobSpec, "after" | "isFinally"> };
+
 /** Keeps the given order, except that a job moves after its dependencies and `finally` last. */
-function inOrder(jobs: readonly NamedSpec[]): Result<readonly NamedSpec[], FlowError> {
+export function inOrder<Node extends Ordered>(
+  jobs: readonly Node[],
+): Result<readonly Node[], FlowError> {
   const byName = new Map(jobs.map((job) => [job.name, job]));
   const done = new Set<string>();
   const path: string[] = [];
-  const ordered: NamedSpec[] = [];
-  const visit = (job: NamedSpec): FlowError | null => {
+  const ordered: Node[] = [];
+  const visit = (job: Node): FlowError | null => {
     if (done.has(job.name)) return null;
     const start = path.indexOf(job.name);
     if (start >= 0) return { kind: "cycle", path: [...path.slice(start), job.name] };

@@ -109,11 +109,11 @@ export const PROGRESS_FIELD: Field<FlowProgress | null> = {
   since: { level: PIPELINES_LEVEL, absent: null },
 };
 
-export const isStepFinished = ({ status }: Step): boolean =>
+export const isStepFinished = ({ status }: Pick<Step, "status">): boolean =>
   status !== "waiting" && status !== "released";
 
 /** Whether the step triggers `when: failure`. */
-export const isUnsuccessful = ({ status }: Step): boolean =>
+export const isUnsuccessful = ({ status }: Pick<Step, "status">): boolean =>
   status === "failed" || status === "cancelled" || status === "upstream-failed";
 
 export const stepDependencies = ({ after }: Step): readonly number[] => [

@@ -1,10 +1,17 @@
+import { V1_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { Condition, JobSpec } from "../../model/job-spec.ts";
 import type { ClusterView } from "../cluster-state.ts";
 import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
 import { specOf } from "../jobs/spec-of.ts";
 import type { Flow, FlowMember } from "./flow.ts";
-import { isStepFinished, type Step, type StepStatus } from "./flow-progress.ts";
+import {
+  isStepFinished,
+  isUnsuccessful,
+  type Step,
+  type StepStatus,
+  stepDependencies,
+} from "./flow-progress.ts";
 import { isSkipped } from "./skip-step.ts";
 
 export type FlowState = "running" | "completed" | "failed" | "cancelled";
@@ -12,7 +19,20 @@ export type FlowState = "running" | "completed" | "failed" | "cancelled";
 /** A flow runs until its last step has finished, including the `finally` steps. */
 export function flowState(view: ClusterView, flow: Flow): FlowState {
   const steps = stepsOf(view, flow);
-  return steps.every(isStepFinished) ? flowOutcome(flow, steps) : "running";
+  if (!steps.every(isStepFinished)) return "running";
+  const outcome = flowOutcome(flow, steps);
+  const isUnfinished =
+    view.featureLevel >= V1_LEVEL && steps.some((step) => isLeftOut(step, steps));
+  return outcome === "completed" && isUnfinished ? "failed" : outcome;
+}
+
+/** A failure held the step back, and a rerun has fixed that failure without running the step. */
+export function isLeftOut(step: Step, steps: readonly Step[]): boolean {
+  if (step.status !== "upstream-failed") return false;
+  const tolerant = new Set([...step.after.failure, ...step.after.any]);
+  return stepDependencies(step).every(
+    (position) => tolerant.has(position) || !isUnsuccessful(steps[position] as Step),
+  );
 }
 
 /** `NL_FLOW_STATE`: the outcome of the flow without its `finally` steps. */

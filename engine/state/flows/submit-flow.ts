@@ -1,5 +1,5 @@
 import { ACCESS_LEVEL, PIPELINES_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
-import type { JobId, UnixMillis } from "../../model/ids.ts";
+import type { Index, JobId, UnixMillis } from "../../model/ids.ts";
 import { idsOf, rejectFlowIds } from "../access/id-owners.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome, Rejection, SubmittedFlow } from "../command.ts";
@@ -12,7 +12,9 @@ import {
   submittedToWire,
 } from "../jobs/submit-jobs.ts";
 import { type LogCommand, summarize, type WireMessage } from "../log-command.ts";
+import { parseEnum } from "../parse-enum.ts";
 import { FLOW, type Flow, flowById, RUNNING_FLOW, storedDescription } from "./flow.ts";
+import { GRAPH_STATUSES, type GraphStep, rejectMissingDependency } from "./flow-graph.ts";
 import { type FlowProgress, isUnsuccessful, type Step } from "./flow-progress.ts";
 import { newStep, positionsOf, stepsOf } from "./flow-state.ts";
 import { followFlow } from "./follow-jobs.ts";
@@ -27,24 +29,11 @@ export const SUBMIT_FLOW: LogCommand<SubmitFlow, "submitFlow"> = {
   kind: "submit-flow",
   wireCase: "submitFlow",
   level: 3,
-  encode: ({ flow: { flowId, name, description, jobs, rerunOf = "" }, mayUseAll }) => ({
-    flowId,
-    name,
-    description: description || undefined,
-    rerunOf,
-    jobs: jobs.map((job) => ({ name: job.name, job: submittedToWire(job) })),
-    mayUseAll,
-  }),
-  decode: ({ flowId, name, description, jobs, mayUseAll, rerunOf }) => ({
+  encode: ({ flow, mayUseAll }) => ({ ...flowToWire(flow), mayUseAll }),
+  decode: (message) => ({
     kind: "submit-flow",
-    flow: {
-      flowId,
-      name,
-      ...(description && { description }),
-      jobs: jobs.map(stepFromWire),
-      ...(rerunOf === "" ? {} : { rerunOf }),
-    },
-    mayUseAll,
+    flow: flowFromWire(message),
+    mayUseAll: message.mayUseAll,
   }),
   describe: ({ flow }) => `submit flow ${flow.name}: ${summarize(flow.jobs, ({ name }) => name)}`,
   apply: applySubmitFlow,
@@ -59,18 +48,19 @@ function applySubmitFlow(applying: Applying, command: SubmitFlow): Outcome {
  * submitted the flow.
  */
 export function submitFlow(
-  applying: Applying,
+  entry: Applying,
   flow: SubmittedFlow,
-  { mayUseAll, schedule = "" }: { readonly mayUseAll: boolean; readonly schedule?: string },
+  { schedule = flow.run?.schedule ?? "", ...rights }: Submitting & { readonly schedule?: string },
 ): Outcome {
   const { flowId, name, jobs } = flow;
-  const { state, principal } = applying;
+  const { state, principal } = entry;
+  const applying = inRun(entry, flow);
   const taken =
     state.featureLevel >= ACCESS_LEVEL ? rejectFlowIds(state, principal, idsOf(flow)) : null;
   if (taken !== null) return { kind: "refused", rejection: taken };
   if (flowById(applying.state, flowId) !== undefined) return applying.done(true);
   const original = flowById(applying.state, flow.rerunOf ?? "");
-  const submitting: Submitting = { mayUseAll, flow: flowId };
+  const submitting: Submitting = { ...rights, flow: flowId };
   const rejection = rejectSteps(applying, flow, original) ?? rejectJobs(applying, flow, submitting);
   if (rejection !== null) return { kind: "refused", rejection };
   const progress = firstProgress(applying, flow, original);
@@ -84,13 +74,25 @@ export function submitFlow(
     progress,
     description: storedDescription(state, flow.description),
   };
+  const missing = rejectMissingDependency(state, record, flow);
+  if (missing !== null) return { kind: "refused", rejection: missing };
+  startFlow(applying, record, jobs);
+  return applying.done();
+}
+
+function startFlow(applying: Applying, record: Flow, jobs: SubmittedFlow["jobs"]): void {
+  const { id, progress } = record;
   applying.put(FLOW, record);
   if (progress !== null) applying.put(RUNNING_FLOW, record);
   // Not checked again: an earlier job may now hold a shared key, or an array the last capacity.
-  for (const job of jobs) if (!isKnown(applying, job)) admitJob(applying, job, submitting);
+  for (const job of jobs) if (!isKnown(applying, job)) admitJob(applying, job, { flow: id });
   if (progress !== null) followFlow(applying, record, progress);
-  return applying.done();
 }
+
+const inRun = (applying: Applying, { run, graph, jobs }: SubmittedFlow): Applying =>
+  run === undefined
+    ? applying
+    : applying.inNameOf(applying.principal, { ...run, jobCount: (graph ?? jobs).length });
 
 function rejectJobs(
   applying: Applying,
@@ -125,23 +127,23 @@ function rejectSteps(
 
 function membersOf(flow: SubmittedFlow, original: Flow | undefined): Flow["jobs"] {
   const ids = new Map(flow.jobs.map(({ name, jobId }) => [name, jobId]));
-  return (original ?? flow).jobs.map(({ name, jobId }) => ({
+  return (flow.graph ?? (original ?? flow).jobs).map(({ name, jobId }) => ({
     name,
     jobId: ids.get(name) ?? jobId,
   }));
 }
 
-/** A partial rerun has the graph of its original, and the outcomes of the steps that it keeps. */
+/** A partial rerun has its own graph or that of its original, and the outcomes of the steps that it keeps. */
 function firstProgress(
   { state, at }: Applying,
-  { jobs }: SubmittedFlow,
+  { jobs, graph }: SubmittedFlow,
   original: Flow | undefined,
 ): FlowProgress | null {
   if (state.featureLevel < PIPELINES_LEVEL) return null;
   const specs = jobs.map(({ spec }) => specOf(state.internSpec(spec)));
   const positions = positionsOf(jobs);
   const names = new Set(jobs.map(({ name }) => name));
-  const steps =
+  const inherited = (): readonly Step[] =>
     original === undefined
       ? specs.map((spec) => newStep(spec, positions))
       : stepsOf(state, original).map((step, i): Step => {
@@ -150,6 +152,7 @@ function firstProgress(
           const isRepaired = state.featureLevel >= V1_LEVEL && isUnsuccessful(step);
           return isRepaired ? { ...step, status: "completed" } : step;
         });
+  const steps = graph?.map(({ name: _name, jobId: _jobId, ...step }) => step) ?? inherited();
   const timeouts = specs.flatMap(({ flowTimeoutMillis }) => flowTimeoutMillis || []);
   const deadline = timeouts.length === 0 ? null : ((at + Math.min(...timeouts)) as UnixMillis);
   return { steps, rerunOf: original?.id ?? "", deadline, timedOut: false, finishedAt: null };
@@ -159,7 +162,53 @@ function firstProgress(
 const isKnown = ({ state }: Applying, { jobId }: SubmittedFlow["jobs"][number]): boolean =>
   state.jobs.has(jobId) || state.expired(jobId) !== undefined;
 
-type WireStep = WireMessage<"submitFlow">["jobs"][number];
+type WireFlow = Omit<WireMessage<"submitFlow">, "mayUseAll">;
+type WireStep = WireFlow["jobs"][number];
+
+export const flowToWire = (flow: SubmittedFlow): WireFlow => ({
+  flowId: flow.flowId,
+  name: flow.name,
+  description: flow.description || undefined,
+  rerunOf: flow.rerunOf ?? "",
+  jobs: flow.jobs.map((job) => ({ name: job.name, job: submittedToWire(job) })),
+  graph: (flow.graph ?? []).map(graphStepToWire),
+  run: flow.run,
+});
+
+export function flowFromWire(message: WireFlow): SubmittedFlow {
+  const { flowId, name, description, jobs, rerunOf, graph, run } = message;
+  return {
+    flowId,
+    name,
+    ...(description && { description }),
+    jobs: jobs.map(stepFromWire),
+    ...(rerunOf !== "" && { rerunOf }),
+    ...(graph.length > 0 && { graph: graph.map(graphStepFromWire) }),
+    ...(run && {
+      run: { ...run, createdIndex: run.createdIndex as Index, at: run.at as UnixMillis },
+    }),
+  };
+}
+
+type WireGraphStep = WireFlow["graph"][number];
+
+const graphStepToWire = ({ after, ...step }: GraphStep): WireGraphStep => ({
+  ...step,
+  onSuccess: [...after.success],
+  onFailure: [...after.failure],
+  onAny: [...after.any],
+  onNotFailed: [...after.not_failed],
+});
+
+function graphStepFromWire(message: WireGraphStep): GraphStep {
+  const { onSuccess, onFailure, onAny, onNotFailed, ...step } = message;
+  return {
+    ...step,
+    jobId: step.jobId as JobId,
+    status: parseEnum(GRAPH_STATUSES, step.status),
+    after: { success: onSuccess, failure: onFailure, any: onAny, not_failed: onNotFailed },
+  };
+}
 
 function stepFromWire({ name, job }: WireStep): SubmittedFlow["jobs"][number] {
   if (job === undefined) throw new Error("a flow step has no job");

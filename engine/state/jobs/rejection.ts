@@ -33,6 +33,12 @@ export const JOB_REJECTIONS = {
       `nl inspect ${jobId}`,
     );
   },
+  "missing-dependency": ({ name, after }: { readonly name: string; readonly after: string }) =>
+    nlError(
+      "wrong_state",
+      `step ${name} would start without its dependency ${after}`,
+      "the earlier run may have changed meanwhile; try again",
+    ),
   "not-waiting": ({ jobId, state }: InState) =>
     nlError(
       "wrong_state",

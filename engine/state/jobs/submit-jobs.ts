@@ -59,6 +59,8 @@ export type Submitting = {
   readonly mayUseAll: boolean;
   /** The flow that the job belongs to, if any. */
   readonly flow?: string;
+  /** Set for a backfill, which limits its parallel runs itself. */
+  readonly mayOverlap?: boolean;
 };
 
 /**
@@ -104,14 +106,16 @@ export function admitJob(
 export function rejectionOf(
   applying: Applying,
   submitted: SubmittedJob,
-  { mayUseAll }: Submitting,
+  { mayUseAll, mayOverlap }: Submitting,
   others: ReadonlySet<JobId> = new Set(),
 ): Rejection | null {
   const { state } = applying;
   const limit = state.limits.jobsMax;
   if (state.jobs.size + others.size >= limit) return { kind: "queue-full", limit };
   const original = submitted.rerunOf === undefined ? undefined : state.jobs.get(submitted.rerunOf);
-  const rejection = rejectSecrets(applying, submitted, mayUseAll) ?? rejectOverlap(state, original);
+  const rejection =
+    rejectSecrets(applying, submitted, mayUseAll) ??
+    (mayOverlap ? null : rejectOverlap(state, original));
   if (rejection !== null) return rejection;
   const spec = state.internSpec(submitted.spec);
   const excess = rejectExcess(applying, spec, others.size);
@@ -167,8 +171,8 @@ function addJob(applying: Applying, submitted: SubmittedJob, links: JobLinks | n
 }
 
 function scheduleLinkOf({ run, state }: Applying, job: SubmittedJob): ScheduleLink | null {
-  if (run !== null) return { ...run, step: job.jobId };
-  return job.rerunOf === undefined ? null : (state.jobs.get(job.rerunOf)?.scheduled ?? null);
+  const earlier = job.rerunOf === undefined ? undefined : state.jobs.get(job.rerunOf)?.scheduled;
+  return run === null ? (earlier ?? null) : { ...run, step: earlier?.step ?? job.jobId };
 }
 
 /** Applies the concurrency policy, then unblocks the job if nothing blocks it. */

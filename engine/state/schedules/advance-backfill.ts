@@ -5,8 +5,8 @@ import type { Applying } from "../applying.ts";
 import type { ClusterView } from "../cluster-state.ts";
 import type { Outcome } from "../command.ts";
 import type { LogCommand } from "../log-command.ts";
-import { BACKFILL, type Backfill } from "./backfill.ts";
-import { firingIds, submitRun } from "./fire-schedule.ts";
+import { BACKFILL, type Backfill, rerunsSteps } from "./backfill.ts";
+import { firingIds, type RunRejection, submitRun } from "./fire-schedule.ts";
 import { activeJobs } from "./overlap.ts";
 import { runsAt } from "./runs.ts";
 import { SCHEDULE, type Schedule } from "./schedule.ts";
@@ -64,19 +64,37 @@ export function countFinishedRuns(
 }
 
 function applyAdvanceBackfill(applying: Applying, command: AdvanceBackfill): Outcome {
+  return advanceBackfill(applying, command, (schedule, backfill, instant) => {
+    // The leader proposes `backfill-steps` for this time.
+    if (rerunsSteps(backfill)) return backfill;
+    const { nextAt, runId } = command;
+    if (!backfill.rerun && hasSucceeded(applying.state, schedule, instant)) {
+      return { ...backfill, nextAt, skipped: backfill.skipped + 1, detail: "" };
+    }
+    const jobIds = firingIds(runId, schedule.jobs.length);
+    const rejection = submitRun(applying, schedule, { instant, flowId: runId, jobIds });
+    return withRun(backfill, { at: instant, runId, nextAt }, rejection);
+  });
+}
+
+/** Counts the finished runs, and calls `takeNext` if `instant` is the next time and may start. */
+export function advanceBackfill(
+  applying: Applying,
+  { name, backfillId, instant }: Pick<AdvanceBackfill, "name" | "backfillId" | "instant">,
+  takeNext: (schedule: Schedule, backfill: Backfill, instant: UnixMillis) => Backfill,
+): Outcome {
   const { state } = applying;
-  const { name, backfillId, instant } = command;
   const schedule = state.records(SCHEDULE).get(name);
   const known = state.records(BACKFILL).get(name);
   if (schedule === undefined || known?.backfillId !== backfillId || known.state !== "running") {
     return applying.done(true);
   }
-  const counted = countFinishedRuns(state, schedule, known);
-  const isNext = instant !== null && instant === counted.nextAt;
-  const backfill =
-    isNext && mayTakeNext(state, schedule, counted)
-      ? takeNext(applying, { schedule, backfill: counted }, { ...command, instant })
-      : counted;
+  let backfill = countFinishedRuns(state, schedule, known);
+  if (instant !== null && instant === backfill.nextAt && mayTakeNext(state, schedule, backfill)) {
+    backfill = mayAccess(backfill, schedule)
+      ? takeNext(schedule, backfill, instant)
+      : stopped(backfill, "the schedule has a new owner");
+  }
   const isFinished = backfill.nextAt === null && backfill.running.length === 0;
   const result = backfill.failed === 0 ? "completed" : "failed";
   applying.put(BACKFILL, isFinished ? { ...backfill, state: result } : backfill);
@@ -84,7 +102,7 @@ function applyAdvanceBackfill(applying: Applying, command: AdvanceBackfill): Out
 }
 
 /** Regular runs go first, unless the schedule allows overlap. No time ever overlaps itself. */
-function mayTakeNext(view: ClusterView, schedule: Schedule, backfill: Backfill): boolean {
+export function mayTakeNext(view: ClusterView, schedule: Schedule, backfill: Backfill): boolean {
   const { nextAt, running, maxParallel } = backfill;
   if (nextAt === null || running.length >= maxParallel) return false;
   if (runsAt(view, schedule, nextAt).some(({ state }) => state === "running")) return false;
@@ -93,20 +111,14 @@ function mayTakeNext(view: ClusterView, schedule: Schedule, backfill: Backfill):
   return !hasQueue && activeJobs(view, schedule).regular.length === 0;
 }
 
-function takeNext(
-  applying: Applying,
-  { schedule, backfill }: { readonly schedule: Schedule; readonly backfill: Backfill },
-  { instant, nextAt, runId }: AdvanceBackfill & { readonly instant: UnixMillis },
+/** The backfill after its next run was submitted, or rejected. */
+export function withRun(
+  backfill: Backfill,
+  { nextAt, ...run }: Backfill["running"][number] & Pick<Backfill, "nextAt">,
+  rejection: RunRejection | null,
 ): Backfill {
-  if (!mayAccess(backfill, schedule)) return stopped(backfill, "the schedule has a new owner");
-  if (!backfill.rerun && hasSucceeded(applying.state, schedule, instant)) {
-    return { ...backfill, nextAt, skipped: backfill.skipped + 1, detail: "" };
-  }
-  const jobIds = firingIds(runId, schedule.jobs.length);
-  const rejection = submitRun(applying, schedule, { instant, flowId: runId, jobIds });
   if (rejection === null) {
-    const running = [...backfill.running, { at: instant, runId }];
-    return { ...backfill, nextAt, running, detail: "" };
+    return { ...backfill, nextAt, running: [...backfill.running, run], detail: "" };
   }
   const { detail, isTemporary } = rejection;
   return isTemporary ? { ...backfill, detail } : stopped(backfill, detail);

@@ -4,7 +4,7 @@ import { specOf } from "../jobs/spec-of.ts";
 import { taskSpec } from "../jobs/task-spec.ts";
 import { job } from "../testing/test-cluster.ts";
 import { minute, putNightly, TestSchedule } from "../testing/test-schedule.ts";
-import { BACKFILL, type BackfillPlan } from "./backfill.ts";
+import { BACKFILL, type BackfillPlan, WHOLE_RUNS } from "./backfill.ts";
 
 /** A backfill of minutes 1 to 3. Its run for minute N has job number 100 + N. */
 class Backfilling extends TestSchedule {
@@ -15,7 +15,7 @@ class Backfilling extends TestSchedule {
   begin(change: Partial<BackfillPlan> = {}) {
     const { when, timezone, startsAt, revision } = this.schedule;
     const range = { from: minute(1), to: minute(3), total: 3, maxParallel: 1, rerun: false };
-    const plan = { when, timezone, startsAt, backfillId: "b1", ...range, ...change };
+    const plan = { when, timezone, startsAt, backfillId: "b1", ...range, ...WHOLE_RUNS, ...change };
     return this.run({ kind: "start-backfill", name: "nightly", revision, plan });
   }
 

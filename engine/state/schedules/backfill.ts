@@ -1,7 +1,17 @@
-import { PIPELINES_LEVEL } from "../../model/feature-level.ts";
+import { PIPELINES_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import type { Timing } from "../../model/schedule.ts";
-import { choice, flag, group, list, number, optional, text, word } from "../store/record-fields.ts";
+import {
+  choice,
+  flag,
+  group,
+  later,
+  list,
+  number,
+  optional,
+  text,
+  word,
+} from "../store/record-fields.ts";
 import { recordKind } from "../store/record-kind.ts";
 import { WHEN_FIELD } from "./schedule.ts";
 
@@ -16,7 +26,15 @@ export type BackfillPlan = Timing & {
   readonly maxParallel: number;
   /** Also runs the times that have already succeeded. */
   readonly rerun: boolean;
+  /** If one is set, the latest run of each time is rerun from that step, or that step alone. */
+  readonly fromStep: string;
+  readonly onlyStep: string;
 };
+
+export const WHOLE_RUNS = { fromStep: "", onlyStep: "" } as const;
+
+export const rerunsSteps = ({ fromStep, onlyStep }: BackfillPlan): boolean =>
+  fromStep !== "" || onlyStep !== "";
 
 /** `failed`: a run did not succeed. `stopped`: no more runs can be submitted. */
 type BackfillState = "running" | "completed" | "failed" | "cancelled" | "stopped";
@@ -65,5 +83,7 @@ export const BACKFILL = recordKind<Backfill>({
     failed: number(),
     skipped: number(),
     detail: text(),
+    fromStep: later<string>(V1_LEVEL, "", text()),
+    onlyStep: later<string>(V1_LEVEL, "", text()),
   },
 });

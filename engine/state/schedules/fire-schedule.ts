@@ -10,7 +10,7 @@ import { noteFiring } from "../alerts/watch-schedule.ts";
 import type { Applying } from "../applying.ts";
 import { elementId } from "../arrays/element-id.ts";
 import type { Outcome, Rejection } from "../command.ts";
-import { bindFlow } from "../flows/bind-flow.ts";
+import { bindFlow, type NamedSpec } from "../flows/bind-flow.ts";
 import { submitFlow } from "../flows/submit-flow.ts";
 import { applyCancelJob } from "../jobs/cancel-job.ts";
 import { decodeSpec } from "../jobs/spec-codec.ts";
@@ -228,20 +228,31 @@ type NewRun = Pick<FireSchedule, "instant" | "flowId" | "jobIds" | "jobs">;
 /** These rejections end when other jobs finish. */
 const TEMPORARY: readonly Rejection["kind"][] = ["over-quota", "queue-full", "key-taken"];
 
-/** Submits the jobs of one run with the owner's current rights. Returns null, or why it could not. */
+export type RunRejection = { readonly detail: string; readonly isTemporary: boolean };
+
+/** Submits the jobs of one run. Returns null, or why it could not. */
 export function submitRun(
   applying: Applying,
   schedule: Schedule,
   command: NewRun,
-): { readonly detail: string; readonly isTemporary: boolean } | null {
+): RunRejection | null {
+  const run = applying.state.featureLevel >= PIPELINES_LEVEL ? runLink(schedule, command) : null;
+  return withOwnerRights(applying, schedule, (mayUseAll) =>
+    submit(applying.inNameOf(schedule.principal, run), schedule, { command, mayUseAll }),
+  );
+}
+
+/** Calls `submitJobs` with the current rights of the schedule's owner. */
+export function withOwnerRights(
+  applying: Applying,
+  schedule: Schedule,
+  submitJobs: (mayUseAll: boolean) => Outcome,
+): RunRejection | null {
   const { maySubmit, mayBeAdmin } = ownerRights(applying.state, schedule.principal);
   if (!maySubmit) {
     return { detail: `${schedule.principal} may not submit jobs any more`, isTemporary: false };
   }
-  const mayUseAll = schedule.mayUseAll && mayBeAdmin;
-  const run = applying.state.featureLevel >= PIPELINES_LEVEL ? runLink(schedule, command) : null;
-  const asOwner = applying.inNameOf(schedule.principal, run);
-  const outcome = submit(asOwner, schedule, { command, mayUseAll });
+  const outcome = submitJobs(schedule.mayUseAll && mayBeAdmin);
   if (outcome.kind !== "refused") return null;
   const { rejection } = outcome;
   return { detail: describeRejection(rejection), isTemporary: TEMPORARY.includes(rejection.kind) };
@@ -271,8 +282,7 @@ function submit(
     const flow = { flowId: command.flowId, name, description, jobs: [{ ...job, jobId }] };
     return submitFlow(applying, flow, { mayUseAll, schedule: name });
   }
-  const specs = jobs.map((one) => ({ name: one.name, spec: decoded(one) }));
-  const flow = bindFlow({ flowId: command.flowId, name, jobs: specs });
+  const flow = bindFlow({ flowId: command.flowId, name, jobs: scheduledSpecs(jobs) });
   assert(flow.ok, "the jobs of a schedule were bound before it was stored");
   return submitFlow(applying, { ...flow.value, description }, { mayUseAll, schedule: name });
 }
@@ -280,6 +290,9 @@ function submit(
 /** These fields are obeyed by the flow, so even a single job needs one. */
 const needsFlow = ({ flowTimeoutMillis, allowFailure }: JobSpec): boolean =>
   flowTimeoutMillis > 0 || allowFailure;
+
+export const scheduledSpecs = (jobs: readonly ScheduledJob[]): readonly NamedSpec[] =>
+  jobs.map((job) => ({ name: job.name, spec: decoded(job) }));
 
 function decoded({ spec }: ScheduledJob): JobSpec {
   const read = decodeSpec(spec);

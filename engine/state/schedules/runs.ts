@@ -1,7 +1,8 @@
+import { V1_LEVEL } from "../../model/feature-level.ts";
 import type { JobId, UnixMillis } from "../../model/ids.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
-import { flowById } from "../flows/flow.ts";
-import { flowState } from "../flows/flow-state.ts";
+import { type Flow, flowById } from "../flows/flow.ts";
+import { flowState, isLeftOut, stepsOf } from "../flows/flow-state.ts";
 import { isSkipped } from "../flows/skip-step.ts";
 import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
 import { specOf } from "../jobs/spec-of.ts";
@@ -28,20 +29,39 @@ export function runsAt(view: ClusterView, schedule: Named, at: UnixMillis): read
   return [...Map.groupBy(jobs, ({ scheduled }) => scheduled?.runId ?? "")].map(([id, all]) => {
     const steps = new Map<JobId, Job>();
     for (const job of all) if (job.scheduled?.step) steps.set(job.scheduled.step, job);
-    const newest = [...steps.values()];
+    const rerun = lastRerun(view, id, all);
+    // A rerun may have removed steps.
+    const present =
+      rerun &&
+      new Set(rerun.jobs.map(({ jobId }) => view.jobs.get(jobId)?.scheduled?.step ?? jobId));
+    const newest = [...steps].flatMap(([step, job]) => (present?.has(step) === false ? [] : job));
     return {
       id,
       at,
-      state: all.every(isJobFinished) ? resultOf(view, newest) : "running",
+      state: all.every(isJobFinished) ? resultOf(view, newest, rerun) : "running",
       jobs: newest,
     };
   });
 }
 
-function resultOf(view: ClusterView, jobs: readonly Job[]): RunState {
+/** The newest flow of a run, unless that is its first. From `V1_LEVEL` on it may have other steps. */
+function lastRerun(view: ClusterView, runId: string, jobs: readonly Job[]): Flow | undefined {
+  const id = jobs.findLast(({ links }) => links?.flow)?.links?.flow ?? runId;
+  return id === runId || view.featureLevel < V1_LEVEL ? undefined : flowById(view, id);
+}
+
+function resultOf(view: ClusterView, jobs: readonly Job[], rerun: Flow | undefined): RunState {
   if (jobs.some((job) => job.state === "failed" && !specOf(job.spec).allowFailure)) return "failed";
   if (jobs.some((job) => job.state === "cancelled" && !isSkipped(job))) return "cancelled";
-  if (jobs.length === jobs[0]?.scheduled?.jobCount) return "completed";
-  const flow = flowById(view, jobs.at(-1)?.links?.flow ?? "");
+  if (rerun !== undefined && hasLeftOutStep(view, rerun, jobs)) return "failed";
+  if (jobs.length === (rerun?.jobs.length ?? jobs[0]?.scheduled?.jobCount)) return "completed";
+  const flow = rerun ?? flowById(view, jobs.at(-1)?.links?.flow ?? "");
   return flow !== undefined && flowState(view, flow) === "completed" ? "completed" : "expired";
+}
+
+function hasLeftOutStep(view: ClusterView, flow: Flow, jobs: readonly Job[]): boolean {
+  const steps = stepsOf(view, flow);
+  return steps.some(
+    (step, i) => isLeftOut(step, steps) && jobs.some(({ id }) => id === flow.jobs[i]?.jobId),
+  );
 }

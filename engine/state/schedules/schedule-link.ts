@@ -18,6 +18,14 @@ export type RunLink = {
   readonly jobCount: number;
 };
 
+export type FlowRun = Omit<RunLink, "jobCount">;
+
+/**
+ * The `createdIndex` of a trial run: a flow that a user submitted with a scheduled time. Index 1 is
+ * the initial snapshot, so no schedule has it, and none counts the flow as its run.
+ */
+export const TRIAL_RUN_INDEX = 1 as Index;
+
 /** Links a job to its run. Array elements and reruns inherit it. */
 export type ScheduleLink = RunLink & {
   /** The original job that this one is or replaces. Empty for an element and for its reruns. */

@@ -3,7 +3,7 @@ import type { UnixMillis } from "../../../engine/model/ids.ts";
 import { bindFlow } from "../../../engine/state/flows/bind-flow.ts";
 import { FLOW, RUNNING_FLOW } from "../../../engine/state/flows/flow.ts";
 import { specOf } from "../../../engine/state/jobs/spec-of.ts";
-import { BACKFILL } from "../../../engine/state/schedules/backfill.ts";
+import { BACKFILL, WHOLE_RUNS } from "../../../engine/state/schedules/backfill.ts";
 import { SCHEDULE } from "../../../engine/state/schedules/schedule.ts";
 import { USERS } from "./random-cluster-commands.ts";
 import { type Generator, mint, recentJob, SCHEDULE_NAMES } from "./random-job-commands.ts";
@@ -55,7 +55,15 @@ const startBackfill: Generator = (random, { state, now }) => {
   const from = random.pick([now, ...history.map(({ instant }) => instant)]);
   const range = { from, to: (from + 2 * MINUTE) as UnixMillis, total: 3 };
   const options = { maxParallel: 1 + random.below(2), rerun: random.chance(0.3) };
-  const plan = { backfillId: mint(random), when, timezone, startsAt, ...range, ...options };
+  const plan = {
+    backfillId: mint(random),
+    when,
+    timezone,
+    startsAt,
+    ...range,
+    ...options,
+    ...WHOLE_RUNS,
+  };
   return { kind: "start-backfill", name, revision, plan };
 };
 

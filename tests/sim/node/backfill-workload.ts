@@ -1,6 +1,7 @@
 import type { UnixMillis } from "../../../engine/model/ids.ts";
 import { OVERLAPS } from "../../../engine/model/schedule.ts";
 import { encodeSpec } from "../../../engine/state/jobs/spec-codec.ts";
+import { WHOLE_RUNS } from "../../../engine/state/schedules/backfill.ts";
 import { specWith } from "../../../engine/state/testing/test-cluster.ts";
 import { BACKFILLED } from "../checkers/jobs/backfills-run-once.ts";
 import type { SimRandom } from "../world/sim-random.ts";
@@ -20,6 +21,7 @@ export function startBackfill(commands: RepeatedCommands, random: SimRandom): vo
   const plan = {
     ...timing,
     ...range,
+    ...WHOLE_RUNS,
     backfillId: "b",
     maxParallel: 1 + random.below(3),
     rerun: true,

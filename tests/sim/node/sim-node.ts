@@ -1,3 +1,4 @@
+import { planBackfillRun } from "../../../engine/api/reruns/plan-backfill-run.ts";
 import type { BlobKeeper } from "../../../engine/blobs/blob-keeper.ts";
 import { createExecutor, type Executor } from "../../../engine/executor/executor.ts";
 import { EXECUTOR_DEFAULTS } from "../../../engine/executor/settings.ts";
@@ -127,6 +128,7 @@ export class SimNode implements Driver {
       onPlanned: (plan) => options.onPlan(plan, this.replica.view, this.suspects()),
       isDiskLow: () => false,
       results: simResults(timers, random),
+      planBackfillRun,
     });
     this.replica.start((started) => {
       if (!started.ok) throw new Error(started.error.detail);

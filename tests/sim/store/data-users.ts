@@ -1,6 +1,6 @@
-import { planRerun } from "../../../engine/api/flows/plan-rerun.ts";
 import { rerunDependencies } from "../../../engine/api/flows/rerun-dependencies.ts";
 import { rerunSpec } from "../../../engine/api/jobs/rerun-job.ts";
+import { planRerun } from "../../../engine/api/reruns/plan-rerun.ts";
 import { type JobId, mintJobId } from "../../../engine/model/ids.ts";
 import type { JobSpec } from "../../../engine/model/job-spec.ts";
 import type { ClusterView } from "../../../engine/state/cluster-state.ts";
@@ -143,10 +143,16 @@ export class DataUsers {
   /** As `nl flow rerun --failed`. */
   #rerunFlow(view: ClusterView): void {
     const flows = [...view.records(FLOW).values()];
-    const request = { flow: "", newFlowId: this.#newId(), onlyFailed: true };
+    const request = {
+      flowId: this.#newId(),
+      onlyFailed: true,
+      fromSteps: [],
+      onlyStep: "",
+      definition: null,
+    };
     const plans = flows.flatMap((flow) => {
       const plan = planRerun(view, flow, request);
-      return plan.ok ? { owner: flow.principal, flow: plan.value } : [];
+      return plan.ok ? { owner: flow.principal, flow: plan.value.flow } : [];
     });
     if (plans.length === 0) return;
     const { owner, flow } = this.#random.pick(plans);

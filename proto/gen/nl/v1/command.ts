@@ -90,6 +90,7 @@ export interface Command {
     | { $case: "startBackfill"; value: StartBackfill }
     | { $case: "advanceBackfill"; value: AdvanceBackfill }
     | { $case: "cancelBackfill"; value: CancelBackfill }
+    | { $case: "backfillSteps"; value: BackfillSteps }
     | { $case: "reviewAlerts"; value: ReviewAlerts }
     | { $case: "feedItems"; value: FeedItems }
     | { $case: "recallAttempts"; value: RecallAttempts }
@@ -193,6 +194,45 @@ export interface SubmitFlow {
   mayUseAll: boolean;
   /** For a partial rerun: the flow whose other steps it keeps. Since feature level 5. */
   rerunOf: string;
+  /** Every step of a flow that keeps some, each after its dependencies. Since feature level 7. */
+  graph: GraphStep[];
+  /** The run of a schedule that the jobs belong to. Since feature level 7. */
+  run?: FlowRun | undefined;
+}
+
+export interface GraphStep {
+  name: string;
+  jobId: string;
+  /** "waiting" if its job is in this command; otherwise the outcome that it keeps. */
+  status: string;
+  allowFailure: boolean;
+  isFinally: boolean;
+  /** The positions of the steps that it depends on, by condition. */
+  onSuccess: number[];
+  onFailure: number[];
+  onAny: number[];
+  onNotFailed: number[];
+}
+
+export interface FlowRun {
+  schedule: string;
+  createdIndex: number;
+  at: number;
+  timezone: string;
+  runId: string;
+}
+
+/** Reruns some steps of the run for the next time of a backfill. Since feature level 7. */
+export interface BackfillSteps {
+  name: string;
+  backfillId: string;
+  instant: number;
+  nextAt?:
+    | number
+    | undefined;
+  /** Absent if the run cannot be rerun; `error` then gives the cause. */
+  flow?: SubmitFlow | undefined;
+  error: string;
 }
 
 /** Stops a flow whose deadline has passed. */
@@ -650,6 +690,9 @@ export const Command: MessageFns<Command> = {
         break;
       case "cancelBackfill":
         CancelBackfill.encode(message.kind.value, writer.uint32(450).fork()).join();
+        break;
+      case "backfillSteps":
+        BackfillSteps.encode(message.kind.value, writer.uint32(458).fork()).join();
         break;
       case "reviewAlerts":
         ReviewAlerts.encode(message.kind.value, writer.uint32(602).fork()).join();
@@ -1111,6 +1154,14 @@ export const Command: MessageFns<Command> = {
             message.kind = { $case: "cancelBackfill", value: CancelBackfill.decode(reader, reader.uint32()) };
             continue;
           }
+          case 57: {
+            if (tag !== 458) {
+              break;
+            }
+
+            message.kind = { $case: "backfillSteps", value: BackfillSteps.decode(reader, reader.uint32()) };
+            continue;
+          }
           case 75: {
             if (tag !== 602) {
               break;
@@ -1495,6 +1546,12 @@ export const Command: MessageFns<Command> = {
       case "cancelBackfill": {
         if (object.kind?.value !== undefined && object.kind?.value !== null) {
           message.kind = { $case: "cancelBackfill", value: CancelBackfill.fromPartial(object.kind.value) };
+        }
+        break;
+      }
+      case "backfillSteps": {
+        if (object.kind?.value !== undefined && object.kind?.value !== null) {
+          message.kind = { $case: "backfillSteps", value: BackfillSteps.fromPartial(object.kind.value) };
         }
         break;
       }
@@ -2391,7 +2448,16 @@ export const SetResource_Change: MessageFns<SetResource_Change> = {
 };
 
 function createBaseSubmitFlow(): SubmitFlow {
-  return { flowId: "", name: "", jobs: [], description: undefined, mayUseAll: false, rerunOf: "" };
+  return {
+    flowId: "",
+    name: "",
+    jobs: [],
+    description: undefined,
+    mayUseAll: false,
+    rerunOf: "",
+    graph: [],
+    run: undefined,
+  };
 }
 
 export const SubmitFlow: MessageFns<SubmitFlow> = {
@@ -2413,6 +2479,12 @@ export const SubmitFlow: MessageFns<SubmitFlow> = {
     }
     if (message.rerunOf !== "") {
       writer.uint32(82).string(message.rerunOf);
+    }
+    for (const v of message.graph) {
+      GraphStep.encode(v!, writer.uint32(90).fork()).join();
+    }
+    if (message.run !== undefined) {
+      FlowRun.encode(message.run, writer.uint32(98).fork()).join();
     }
     return writer;
   },
@@ -2478,6 +2550,22 @@ export const SubmitFlow: MessageFns<SubmitFlow> = {
             message.rerunOf = reader.string();
             continue;
           }
+          case 11: {
+            if (tag !== 90) {
+              break;
+            }
+
+            message.graph.push(GraphStep.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 12: {
+            if (tag !== 98) {
+              break;
+            }
+
+            message.run = FlowRun.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2501,6 +2589,445 @@ export const SubmitFlow: MessageFns<SubmitFlow> = {
     message.description = object.description ?? undefined;
     message.mayUseAll = object.mayUseAll ?? false;
     message.rerunOf = object.rerunOf ?? "";
+    message.graph = object.graph?.map((e) => GraphStep.fromPartial(e)) || [];
+    message.run = (object.run !== undefined && object.run !== null) ? FlowRun.fromPartial(object.run) : undefined;
+    return message;
+  },
+};
+
+function createBaseGraphStep(): GraphStep {
+  return {
+    name: "",
+    jobId: "",
+    status: "",
+    allowFailure: false,
+    isFinally: false,
+    onSuccess: [],
+    onFailure: [],
+    onAny: [],
+    onNotFailed: [],
+  };
+}
+
+export const GraphStep: MessageFns<GraphStep> = {
+  encode(message: GraphStep, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.name !== "") {
+      writer.uint32(10).string(message.name);
+    }
+    if (message.jobId !== "") {
+      writer.uint32(18).string(message.jobId);
+    }
+    if (message.status !== "") {
+      writer.uint32(26).string(message.status);
+    }
+    if (message.allowFailure !== false) {
+      writer.uint32(32).bool(message.allowFailure);
+    }
+    if (message.isFinally !== false) {
+      writer.uint32(40).bool(message.isFinally);
+    }
+    if (message.onSuccess.length !== 0) {
+      writer.uint32(50).fork();
+      for (const v of message.onSuccess) {
+        writer.uint32(v);
+      }
+      writer.join();
+    }
+    if (message.onFailure.length !== 0) {
+      writer.uint32(58).fork();
+      for (const v of message.onFailure) {
+        writer.uint32(v);
+      }
+      writer.join();
+    }
+    if (message.onAny.length !== 0) {
+      writer.uint32(66).fork();
+      for (const v of message.onAny) {
+        writer.uint32(v);
+      }
+      writer.join();
+    }
+    if (message.onNotFailed.length !== 0) {
+      writer.uint32(74).fork();
+      for (const v of message.onNotFailed) {
+        writer.uint32(v);
+      }
+      writer.join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): GraphStep {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseGraphStep();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.jobId = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.status = reader.string();
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.allowFailure = reader.bool();
+            continue;
+          }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.isFinally = reader.bool();
+            continue;
+          }
+          case 6: {
+            if (tag === 48) {
+              message.onSuccess.push(reader.uint32());
+
+              continue;
+            }
+
+            if (tag === 50) {
+              const end2 = reader.uint32() + reader.pos;
+              while (reader.pos < end2) {
+                message.onSuccess.push(reader.uint32());
+              }
+
+              continue;
+            }
+
+            break;
+          }
+          case 7: {
+            if (tag === 56) {
+              message.onFailure.push(reader.uint32());
+
+              continue;
+            }
+
+            if (tag === 58) {
+              const end2 = reader.uint32() + reader.pos;
+              while (reader.pos < end2) {
+                message.onFailure.push(reader.uint32());
+              }
+
+              continue;
+            }
+
+            break;
+          }
+          case 8: {
+            if (tag === 64) {
+              message.onAny.push(reader.uint32());
+
+              continue;
+            }
+
+            if (tag === 66) {
+              const end2 = reader.uint32() + reader.pos;
+              while (reader.pos < end2) {
+                message.onAny.push(reader.uint32());
+              }
+
+              continue;
+            }
+
+            break;
+          }
+          case 9: {
+            if (tag === 72) {
+              message.onNotFailed.push(reader.uint32());
+
+              continue;
+            }
+
+            if (tag === 74) {
+              const end2 = reader.uint32() + reader.pos;
+              while (reader.pos < end2) {
+                message.onNotFailed.push(reader.uint32());
+              }
+
+              continue;
+            }
+
+            break;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<GraphStep>): GraphStep {
+    return GraphStep.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<GraphStep>): GraphStep {
+    const message = createBaseGraphStep();
+    message.name = object.name ?? "";
+    message.jobId = object.jobId ?? "";
+    message.status = object.status ?? "";
+    message.allowFailure = object.allowFailure ?? false;
+    message.isFinally = object.isFinally ?? false;
+    message.onSuccess = object.onSuccess?.map((e) => e) || [];
+    message.onFailure = object.onFailure?.map((e) => e) || [];
+    message.onAny = object.onAny?.map((e) => e) || [];
+    message.onNotFailed = object.onNotFailed?.map((e) => e) || [];
+    return message;
+  },
+};
+
+function createBaseFlowRun(): FlowRun {
+  return { schedule: "", createdIndex: 0, at: 0, timezone: "", runId: "" };
+}
+
+export const FlowRun: MessageFns<FlowRun> = {
+  encode(message: FlowRun, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.schedule !== "") {
+      writer.uint32(10).string(message.schedule);
+    }
+    if (message.createdIndex !== 0) {
+      writer.uint32(16).uint64(message.createdIndex);
+    }
+    if (message.at !== 0) {
+      writer.uint32(24).uint64(message.at);
+    }
+    if (message.timezone !== "") {
+      writer.uint32(34).string(message.timezone);
+    }
+    if (message.runId !== "") {
+      writer.uint32(42).string(message.runId);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): FlowRun {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseFlowRun();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.schedule = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.createdIndex = longToNumber(reader.uint64());
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.at = longToNumber(reader.uint64());
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.timezone = reader.string();
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.runId = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<FlowRun>): FlowRun {
+    return FlowRun.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<FlowRun>): FlowRun {
+    const message = createBaseFlowRun();
+    message.schedule = object.schedule ?? "";
+    message.createdIndex = object.createdIndex ?? 0;
+    message.at = object.at ?? 0;
+    message.timezone = object.timezone ?? "";
+    message.runId = object.runId ?? "";
+    return message;
+  },
+};
+
+function createBaseBackfillSteps(): BackfillSteps {
+  return { name: "", backfillId: "", instant: 0, nextAt: undefined, flow: undefined, error: "" };
+}
+
+export const BackfillSteps: MessageFns<BackfillSteps> = {
+  encode(message: BackfillSteps, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.name !== "") {
+      writer.uint32(10).string(message.name);
+    }
+    if (message.backfillId !== "") {
+      writer.uint32(18).string(message.backfillId);
+    }
+    if (message.instant !== 0) {
+      writer.uint32(24).uint64(message.instant);
+    }
+    if (message.nextAt !== undefined) {
+      writer.uint32(32).uint64(message.nextAt);
+    }
+    if (message.flow !== undefined) {
+      SubmitFlow.encode(message.flow, writer.uint32(42).fork()).join();
+    }
+    if (message.error !== "") {
+      writer.uint32(50).string(message.error);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): BackfillSteps {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseBackfillSteps();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.backfillId = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.instant = longToNumber(reader.uint64());
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.nextAt = longToNumber(reader.uint64());
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.flow = SubmitFlow.decode(reader, reader.uint32());
+            continue;
+          }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.error = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<BackfillSteps>): BackfillSteps {
+    return BackfillSteps.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<BackfillSteps>): BackfillSteps {
+    const message = createBaseBackfillSteps();
+    message.name = object.name ?? "";
+    message.backfillId = object.backfillId ?? "";
+    message.instant = object.instant ?? 0;
+    message.nextAt = object.nextAt ?? undefined;
+    message.flow = (object.flow !== undefined && object.flow !== null)
+      ? SubmitFlow.fromPartial(object.flow)
+      : undefined;
+    message.error = object.error ?? "";
     return message;
   },
 };

@@ -30,8 +30,28 @@ export interface SubmitFlowRequest {
   flowId: string;
   name: string;
   jobs: NamedSpec[];
-  /** Requires feature level 7. */
-  description?: string | undefined;
+  /** The following fields require feature level 7. */
+  description?:
+    | string
+    | undefined;
+  /** The jobs get this time as those of a schedule do, but the flow is no run of that schedule. */
+  scheduled?:
+    | ScheduledTime
+    | undefined;
+  /**
+   * Run this step alone. Its inputs come from the caller's latest flow with the same name,
+   * parameters and scheduled time.
+   */
+  onlyStep?: string | undefined;
+}
+
+export interface ScheduledTime {
+  schedule: string;
+  /** Unix milliseconds. */
+  at: number;
+  timezone: string;
+  /** With `only_step`: a run for any time of that date matches, and its time is used. */
+  anyTimeOfDay: boolean;
 }
 
 export interface NamedSpec {
@@ -45,6 +65,24 @@ export interface SubmitFlowResponse {
   index: number;
   existed: boolean;
   jobs: FlowJobId[];
+  /** For a rerun or `only_step`, unless the flow existed. */
+  plan?: RerunPlan | undefined;
+}
+
+export interface RerunPlan {
+  /** The flow that is repeated or continued; empty if there is none. */
+  earlierFlowId: string;
+  steps: PlannedStep[];
+}
+
+export interface PlannedStep {
+  name: string;
+  /** "run", "keep" or "remove" */
+  action: string;
+  /** Why it runs. For a kept step, why its work may be out of date; usually empty. */
+  reason: string;
+  /** It keeps work that was done with another upload than the new definition has. */
+  olderUpload: boolean;
 }
 
 export interface FlowJobId {
@@ -134,10 +172,35 @@ export interface RerunFlowRequest {
   newFlowId: string;
   /** Rerun only the unsuccessful steps, the steps after them, and the `finally` steps. */
   onlyFailed: boolean;
+  /** Requires feature level 7, unless it is empty. */
+  options?: RerunOptions | undefined;
+}
+
+export interface RerunOptions {
+  /**
+   * Rerun these steps, the steps after them, and the `finally` steps. May be combined with
+   * `only_failed`.
+   */
+  fromSteps: string[];
+  /** Rerun this step and no other. */
+  onlyStep: string;
+  /**
+   * A new definition, as in SubmitFlowRequest. Steps that it adds or changes run too, except with
+   * `only_step`. Only the flow's owner can give one.
+   */
+  jobs: NamedSpec[];
+  /** The description of the new flow; absent = unchanged. */
+  description?:
+    | string
+    | undefined;
+  /** Instead of `jobs`: the present definition of the flow's schedule or template. */
+  current: boolean;
+  /** Only return the plan. */
+  dryRun: boolean;
 }
 
 function createBaseSubmitFlowRequest(): SubmitFlowRequest {
-  return { flowId: "", name: "", jobs: [], description: undefined };
+  return { flowId: "", name: "", jobs: [], description: undefined, scheduled: undefined, onlyStep: undefined };
 }
 
 export const SubmitFlowRequest: MessageFns<SubmitFlowRequest> = {
@@ -153,6 +216,12 @@ export const SubmitFlowRequest: MessageFns<SubmitFlowRequest> = {
     }
     if (message.description !== undefined) {
       writer.uint32(34).string(message.description);
+    }
+    if (message.scheduled !== undefined) {
+      ScheduledTime.encode(message.scheduled, writer.uint32(42).fork()).join();
+    }
+    if (message.onlyStep !== undefined) {
+      writer.uint32(50).string(message.onlyStep);
     }
     return writer;
   },
@@ -202,6 +271,22 @@ export const SubmitFlowRequest: MessageFns<SubmitFlowRequest> = {
             message.description = reader.string();
             continue;
           }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.scheduled = ScheduledTime.decode(reader, reader.uint32());
+            continue;
+          }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.onlyStep = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -223,6 +308,101 @@ export const SubmitFlowRequest: MessageFns<SubmitFlowRequest> = {
     message.name = object.name ?? "";
     message.jobs = object.jobs?.map((e) => NamedSpec.fromPartial(e)) || [];
     message.description = object.description ?? undefined;
+    message.scheduled = (object.scheduled !== undefined && object.scheduled !== null)
+      ? ScheduledTime.fromPartial(object.scheduled)
+      : undefined;
+    message.onlyStep = object.onlyStep ?? undefined;
+    return message;
+  },
+};
+
+function createBaseScheduledTime(): ScheduledTime {
+  return { schedule: "", at: 0, timezone: "", anyTimeOfDay: false };
+}
+
+export const ScheduledTime: MessageFns<ScheduledTime> = {
+  encode(message: ScheduledTime, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.schedule !== "") {
+      writer.uint32(10).string(message.schedule);
+    }
+    if (message.at !== 0) {
+      writer.uint32(16).uint64(message.at);
+    }
+    if (message.timezone !== "") {
+      writer.uint32(26).string(message.timezone);
+    }
+    if (message.anyTimeOfDay !== false) {
+      writer.uint32(32).bool(message.anyTimeOfDay);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ScheduledTime {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseScheduledTime();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.schedule = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.at = longToNumber(reader.uint64());
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.timezone = reader.string();
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.anyTimeOfDay = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ScheduledTime>): ScheduledTime {
+    return ScheduledTime.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ScheduledTime>): ScheduledTime {
+    const message = createBaseScheduledTime();
+    message.schedule = object.schedule ?? "";
+    message.at = object.at ?? 0;
+    message.timezone = object.timezone ?? "";
+    message.anyTimeOfDay = object.anyTimeOfDay ?? false;
     return message;
   },
 };
@@ -295,7 +475,7 @@ export const NamedSpec: MessageFns<NamedSpec> = {
 };
 
 function createBaseSubmitFlowResponse(): SubmitFlowResponse {
-  return { flowId: "", index: 0, existed: false, jobs: [] };
+  return { flowId: "", index: 0, existed: false, jobs: [], plan: undefined };
 }
 
 export const SubmitFlowResponse: MessageFns<SubmitFlowResponse> = {
@@ -311,6 +491,9 @@ export const SubmitFlowResponse: MessageFns<SubmitFlowResponse> = {
     }
     for (const v of message.jobs) {
       FlowJobId.encode(v!, writer.uint32(34).fork()).join();
+    }
+    if (message.plan !== undefined) {
+      RerunPlan.encode(message.plan, writer.uint32(42).fork()).join();
     }
     return writer;
   },
@@ -360,6 +543,14 @@ export const SubmitFlowResponse: MessageFns<SubmitFlowResponse> = {
             message.jobs.push(FlowJobId.decode(reader, reader.uint32()));
             continue;
           }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.plan = RerunPlan.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -381,6 +572,165 @@ export const SubmitFlowResponse: MessageFns<SubmitFlowResponse> = {
     message.index = object.index ?? 0;
     message.existed = object.existed ?? false;
     message.jobs = object.jobs?.map((e) => FlowJobId.fromPartial(e)) || [];
+    message.plan = (object.plan !== undefined && object.plan !== null) ? RerunPlan.fromPartial(object.plan) : undefined;
+    return message;
+  },
+};
+
+function createBaseRerunPlan(): RerunPlan {
+  return { earlierFlowId: "", steps: [] };
+}
+
+export const RerunPlan: MessageFns<RerunPlan> = {
+  encode(message: RerunPlan, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.earlierFlowId !== "") {
+      writer.uint32(10).string(message.earlierFlowId);
+    }
+    for (const v of message.steps) {
+      PlannedStep.encode(v!, writer.uint32(18).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): RerunPlan {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseRerunPlan();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.earlierFlowId = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.steps.push(PlannedStep.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<RerunPlan>): RerunPlan {
+    return RerunPlan.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<RerunPlan>): RerunPlan {
+    const message = createBaseRerunPlan();
+    message.earlierFlowId = object.earlierFlowId ?? "";
+    message.steps = object.steps?.map((e) => PlannedStep.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBasePlannedStep(): PlannedStep {
+  return { name: "", action: "", reason: "", olderUpload: false };
+}
+
+export const PlannedStep: MessageFns<PlannedStep> = {
+  encode(message: PlannedStep, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.name !== "") {
+      writer.uint32(10).string(message.name);
+    }
+    if (message.action !== "") {
+      writer.uint32(18).string(message.action);
+    }
+    if (message.reason !== "") {
+      writer.uint32(26).string(message.reason);
+    }
+    if (message.olderUpload !== false) {
+      writer.uint32(32).bool(message.olderUpload);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): PlannedStep {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBasePlannedStep();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.action = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.reason = reader.string();
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.olderUpload = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<PlannedStep>): PlannedStep {
+    return PlannedStep.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<PlannedStep>): PlannedStep {
+    const message = createBasePlannedStep();
+    message.name = object.name ?? "";
+    message.action = object.action ?? "";
+    message.reason = object.reason ?? "";
+    message.olderUpload = object.olderUpload ?? false;
     return message;
   },
 };
@@ -1166,7 +1516,7 @@ export const FlowStep: MessageFns<FlowStep> = {
 };
 
 function createBaseRerunFlowRequest(): RerunFlowRequest {
-  return { flow: "", newFlowId: "", onlyFailed: false };
+  return { flow: "", newFlowId: "", onlyFailed: false, options: undefined };
 }
 
 export const RerunFlowRequest: MessageFns<RerunFlowRequest> = {
@@ -1179,6 +1529,9 @@ export const RerunFlowRequest: MessageFns<RerunFlowRequest> = {
     }
     if (message.onlyFailed !== false) {
       writer.uint32(24).bool(message.onlyFailed);
+    }
+    if (message.options !== undefined) {
+      RerunOptions.encode(message.options, writer.uint32(34).fork()).join();
     }
     return writer;
   },
@@ -1220,6 +1573,14 @@ export const RerunFlowRequest: MessageFns<RerunFlowRequest> = {
             message.onlyFailed = reader.bool();
             continue;
           }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.options = RerunOptions.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1240,6 +1601,124 @@ export const RerunFlowRequest: MessageFns<RerunFlowRequest> = {
     message.flow = object.flow ?? "";
     message.newFlowId = object.newFlowId ?? "";
     message.onlyFailed = object.onlyFailed ?? false;
+    message.options = (object.options !== undefined && object.options !== null)
+      ? RerunOptions.fromPartial(object.options)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseRerunOptions(): RerunOptions {
+  return { fromSteps: [], onlyStep: "", jobs: [], description: undefined, current: false, dryRun: false };
+}
+
+export const RerunOptions: MessageFns<RerunOptions> = {
+  encode(message: RerunOptions, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.fromSteps) {
+      writer.uint32(10).string(v!);
+    }
+    if (message.onlyStep !== "") {
+      writer.uint32(18).string(message.onlyStep);
+    }
+    for (const v of message.jobs) {
+      NamedSpec.encode(v!, writer.uint32(26).fork()).join();
+    }
+    if (message.description !== undefined) {
+      writer.uint32(34).string(message.description);
+    }
+    if (message.current !== false) {
+      writer.uint32(40).bool(message.current);
+    }
+    if (message.dryRun !== false) {
+      writer.uint32(48).bool(message.dryRun);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): RerunOptions {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseRerunOptions();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.fromSteps.push(reader.string());
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.onlyStep = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.jobs.push(NamedSpec.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.description = reader.string();
+            continue;
+          }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.current = reader.bool();
+            continue;
+          }
+          case 6: {
+            if (tag !== 48) {
+              break;
+            }
+
+            message.dryRun = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<RerunOptions>): RerunOptions {
+    return RerunOptions.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<RerunOptions>): RerunOptions {
+    const message = createBaseRerunOptions();
+    message.fromSteps = object.fromSteps?.map((e) => e) || [];
+    message.onlyStep = object.onlyStep ?? "";
+    message.jobs = object.jobs?.map((e) => NamedSpec.fromPartial(e)) || [];
+    message.description = object.description ?? undefined;
+    message.current = object.current ?? false;
+    message.dryRun = object.dryRun ?? false;
     return message;
   },
 };

@@ -118,6 +118,9 @@ export interface StartBackfill {
   total: number;
   maxParallel: number;
   rerun: boolean;
+  /** The steps to rerun in each existing run; empty = new runs. Since feature level 7. */
+  fromStep: string;
+  onlyStep: string;
 }
 
 /** Counts the finished runs of a backfill, and starts or skips `instant` if it is the next time. */
@@ -924,6 +927,8 @@ function createBaseStartBackfill(): StartBackfill {
     total: 0,
     maxParallel: 0,
     rerun: false,
+    fromStep: "",
+    onlyStep: "",
   };
 }
 
@@ -967,6 +972,12 @@ export const StartBackfill: MessageFns<StartBackfill> = {
     }
     if (message.rerun !== false) {
       writer.uint32(104).bool(message.rerun);
+    }
+    if (message.fromStep !== "") {
+      writer.uint32(114).string(message.fromStep);
+    }
+    if (message.onlyStep !== "") {
+      writer.uint32(122).string(message.onlyStep);
     }
     return writer;
   },
@@ -1088,6 +1099,22 @@ export const StartBackfill: MessageFns<StartBackfill> = {
             message.rerun = reader.bool();
             continue;
           }
+          case 14: {
+            if (tag !== 114) {
+              break;
+            }
+
+            message.fromStep = reader.string();
+            continue;
+          }
+          case 15: {
+            if (tag !== 122) {
+              break;
+            }
+
+            message.onlyStep = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1118,6 +1145,8 @@ export const StartBackfill: MessageFns<StartBackfill> = {
     message.total = object.total ?? 0;
     message.maxParallel = object.maxParallel ?? 0;
     message.rerun = object.rerun ?? false;
+    message.fromStep = object.fromStep ?? "";
+    message.onlyStep = object.onlyStep ?? "";
     return message;
   },
 };

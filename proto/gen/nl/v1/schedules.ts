@@ -227,6 +227,15 @@ export interface BackfillScheduleRequest {
   rerun: boolean;
   /** Only list the times. */
   dryRun: boolean;
+  /**
+   * Instead of new runs, rerun this step and those after it in the latest run of each time, with
+   * the schedule's present definition. Requires feature level 7.
+   */
+  fromStep?:
+    | string
+    | undefined;
+  /** Like `from_step`, for this step alone. */
+  onlyStep?: string | undefined;
 }
 
 export interface BackfillScheduleResponse {
@@ -2076,7 +2085,17 @@ export const RunScheduleResponse: MessageFns<RunScheduleResponse> = {
 };
 
 function createBaseBackfillScheduleRequest(): BackfillScheduleRequest {
-  return { name: "", backfillId: "", from: "", to: "", maxParallel: 0, rerun: false, dryRun: false };
+  return {
+    name: "",
+    backfillId: "",
+    from: "",
+    to: "",
+    maxParallel: 0,
+    rerun: false,
+    dryRun: false,
+    fromStep: undefined,
+    onlyStep: undefined,
+  };
 }
 
 export const BackfillScheduleRequest: MessageFns<BackfillScheduleRequest> = {
@@ -2101,6 +2120,12 @@ export const BackfillScheduleRequest: MessageFns<BackfillScheduleRequest> = {
     }
     if (message.dryRun !== false) {
       writer.uint32(56).bool(message.dryRun);
+    }
+    if (message.fromStep !== undefined) {
+      writer.uint32(66).string(message.fromStep);
+    }
+    if (message.onlyStep !== undefined) {
+      writer.uint32(74).string(message.onlyStep);
     }
     return writer;
   },
@@ -2174,6 +2199,22 @@ export const BackfillScheduleRequest: MessageFns<BackfillScheduleRequest> = {
             message.dryRun = reader.bool();
             continue;
           }
+          case 8: {
+            if (tag !== 66) {
+              break;
+            }
+
+            message.fromStep = reader.string();
+            continue;
+          }
+          case 9: {
+            if (tag !== 74) {
+              break;
+            }
+
+            message.onlyStep = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2198,6 +2239,8 @@ export const BackfillScheduleRequest: MessageFns<BackfillScheduleRequest> = {
     message.maxParallel = object.maxParallel ?? 0;
     message.rerun = object.rerun ?? false;
     message.dryRun = object.dryRun ?? false;
+    message.fromStep = object.fromStep ?? undefined;
+    message.onlyStep = object.onlyStep ?? undefined;
     return message;
   },
 };

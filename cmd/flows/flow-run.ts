@@ -1,0 +1,72 @@
+import type { UnixMillis } from "../../engine/model/ids.ts";
+import { command } from "../cli/command.ts";
+import { orFail } from "../cli/nl-failure.ts";
+import { withClient } from "../connection/with-client.ts";
+import {
+  externalDependencies,
+  noteDeletedDependencies,
+} from "../jobs/submit/note-deleted-dependencies.ts";
+import { chosenId, printId } from "../jobs/submit/run-job.ts";
+import { outputFormat } from "../print/print.ts";
+import { TYPE_ARGS, TYPE_REPEAT } from "../templates/type-flags.ts";
+import { readFlowFile } from "./flow-file.ts";
+import { noteKeptSteps } from "./plan-lines.ts";
+import { awaitStarted, START_ARGS } from "./started-flow.ts";
+import { stepFlag } from "./step-flag.ts";
+
+export const flowRun = command({
+  name: "run",
+  summary: "Submit a flow from a file, a schedule's file or a template, and print its id",
+  operation: "Flows.SubmitFlow",
+  examples: [
+    "nl flow run build.yaml",
+    "nl flow run --wait etl.yaml -p region=us",
+    "nl flow run --type etl -p region=us",
+    "nl flow run nightly.yaml --date 2026-12-01 --only merge --follow",
+  ],
+  args: {
+    ...START_ARGS,
+    type: { ...TYPE_ARGS.type, description: "Run this template instead of a file" },
+    param: { ...TYPE_ARGS.param, description: "Set a parameter; may be repeated" },
+    date: {
+      type: "string",
+      valueHint: "DATE",
+      description: "Scheduled date or time, in the schedule's time zone (default: now)",
+    },
+    only: {
+      type: "string",
+      valueHint: "STEP",
+      description:
+        "Run only this step, with inputs from your latest run of the same date and parameters",
+    },
+    id: {
+      type: "string",
+      valueHint: "ID",
+      description: "Flow id; reuse it to retry the same submission safely",
+    },
+  },
+  repeat: TYPE_REPEAT,
+  positionals: { name: "FILE", min: 0, max: 1 },
+  run: async (invocation, world) => {
+    const context = { invocation, world };
+    const [onlyStep] = stepFlag(invocation, "only");
+    const file = await readFlowFile(context);
+    const { name, description, jobs, uploads } = file;
+    const { scheduledTime } = await import("../../engine/documents/flows/read-run.ts");
+    const time = { date: invocation.text("date"), now: world.now() as UnixMillis };
+    const scheduled = orFail(scheduledTime(file, time));
+    return withClient(context, async (client) => {
+      const flowId = chosenId(invocation);
+      await uploads.send(client);
+      const request = { flowId, name, description, jobs, scheduled, onlyStep };
+      const { plan } = orFail(await client.submitFlow(request));
+      await noteDeletedDependencies({ after: externalDependencies(jobs) }, client, world);
+      printId(flowId, outputFormat(invocation), world);
+      if (plan !== undefined) {
+        world.err(`nl: the inputs come from flow ${plan.earlierFlowId}\n`);
+        noteKeptSteps(plan, world);
+      }
+      return awaitStarted(client, { flowId, onlyStep }, context);
+    });
+  },
+});

@@ -1,0 +1,43 @@
+import type { Client } from "../../engine/client/client.ts";
+import { orFail } from "../cli/nl-failure.ts";
+import type { CommandContext } from "../cli/world.ts";
+import { followFlow } from "./follow-flow.ts";
+import { flowExitCode, waitForFlow } from "./wait-for-flow.ts";
+
+/** The flags of the commands that start a flow. */
+export const START_ARGS = {
+  wait: { type: "boolean", description: "Wait for the flow to finish; exit 0 if it completed" },
+  follow: {
+    type: "boolean",
+    description: "Like --wait, and print the output of the steps in order of time",
+  },
+  here: {
+    type: "boolean",
+    description: "Run the steps in the current directory as your Unix account, without a sandbox",
+  },
+  schedule: {
+    type: "string",
+    valueHint: "NAME",
+    description: "The schedule to use, if the file has several",
+  },
+} as const;
+
+type Started = { readonly flowId: string; readonly onlyStep: string | undefined };
+
+/** Obeys `--wait` and `--follow`. With `onlyStep`, the exit code is about that step alone. */
+export async function awaitStarted(
+  client: Client,
+  { flowId, onlyStep }: Started,
+  { invocation, world }: CommandContext,
+): Promise<number> {
+  if (!invocation.isSet("wait") && !invocation.isSet("follow")) return 0;
+  if (invocation.isSet("follow")) await followFlow(client, flowId, world);
+  const code = await waitForFlow(client, flowId, world);
+  if (onlyStep === undefined) return code;
+  const { flow, steps } = orFail(await client.getFlow(flowId));
+  const job = steps.find(({ name }) => name === onlyStep)?.job;
+  if (job?.state === "completed" && code !== 0) {
+    world.err(`nl: to run the remaining steps: nl flow rerun --failed ${flowId}\n`);
+  }
+  return job === undefined || flow?.timedOut ? code : flowExitCode(job);
+}

@@ -1,0 +1,205 @@
+import { z } from "zod";
+import {
+  FlowsService,
+  type NamedSpec,
+  type RerunOptions,
+  type SubmitFlowResponse,
+} from "../../../proto/gen/nl/v1/flows.ts";
+import type { SpecDocument } from "../../documents/document-error.ts";
+import {
+  hasSchedules,
+  type RunDocument,
+  readRun,
+  scheduledTime,
+  selectSchedule,
+} from "../../documents/flows/read-run.ts";
+import { flowDocument } from "../../documents/published-schemas.ts";
+import { err, ok, type Result } from "../../lib/result.ts";
+import type { NlError } from "../../model/error-code.ts";
+import { V1_LEVEL } from "../../model/feature-level.ts";
+import { flowParameters, parametersUnknown } from "../../model/run-parameters.ts";
+import { rerunLevel } from "../../model/wire/rerun-level.ts";
+import { specToMessage } from "../../model/wire/spec-message.ts";
+import { chosenId } from "../http/chosen-id.ts";
+import { flag, invalid, ownId, queryOf, readSpecDocument } from "../http/input.ts";
+import { problemResponse } from "../http/problem.ts";
+import {
+  type Call,
+  callApi,
+  IDEMPOTENCY_KEY,
+  json,
+  type RouteDeclaration,
+  readBody,
+  requireLevel,
+} from "../http/route.ts";
+import { documentWarnings, WARNINGS_SHAPE } from "../templates/document-warnings.ts";
+import { documentError, templatesFor } from "../templates/typed-document.ts";
+
+const FLOW_BYTES_MAX = 1024 * 1024;
+
+export const made = z.looseObject({
+  id: z.string(),
+  jobs: z.array(z.looseObject({ name: z.string(), jobId: z.string() })),
+});
+
+const planned = made.extend({
+  plan: z
+    .looseObject({
+      earlierFlowId: z.string(),
+      steps: z.array(
+        z.looseObject({
+          name: z.string(),
+          action: z.enum(["run", "keep", "remove"]),
+          reason: z.string().describe("why it runs, or why its kept work may be out of date"),
+          olderUpload: z.boolean().describe("it keeps work from another upload"),
+        }),
+      ),
+    })
+    .optional(),
+});
+
+const step = z.string().min(1);
+
+/** The name of a parameter has no hyphen, so these cannot clash with one. */
+const submitQuery = z
+  .looseObject({
+    "only-step": step.optional().describe("run this step alone, with the inputs of the latest run"),
+    "scheduled-date": z.string().optional().describe("the scheduled date or time of the run"),
+    "schedule-name": z.string().optional().describe("the schedule to run, if the body has several"),
+  })
+  .describe("parameter values, by name");
+
+export const submitRoute: RouteDeclaration = {
+  route: "POST /v1/flows",
+  summary: "Submit a flow of jobs with dependencies",
+  header: IDEMPOTENCY_KEY,
+  query: submitQuery,
+  body: { "application/json": flowDocument },
+  response: { "application/json": planned.extend(WARNINGS_SHAPE) },
+  handle: (call) => respond(submit(call), 201),
+};
+
+const rerunBody = z.strictObject({
+  id: ownId
+    .optional()
+    .describe("id of the new flow; reuse it, or an idempotency key, to retry safely"),
+  onlyFailed: flag
+    .default(false)
+    .describe("rerun only unsuccessful steps, the steps after them and finally steps"),
+  fromStep: step
+    .or(z.array(step).min(1))
+    .optional()
+    .describe("rerun these steps, the steps after them and finally steps"),
+  onlyStep: step.optional().describe("rerun this step and no other"),
+  definition: z
+    .record(z.string(), z.unknown())
+    .optional()
+    .describe("a flow file, or a file with schedules; steps that it adds or changes run too"),
+  current: flag.default(false).describe("use the present definition of the schedule or template"),
+  dryRun: flag.default(false).describe("only return the plan"),
+});
+
+export const rerunRoute: RouteDeclaration = {
+  route: "POST /v1/flows/{id}/rerun",
+  summary: "Rerun a flow",
+  header: IDEMPOTENCY_KEY,
+  body: { "application/json": rerunBody },
+  response: { "application/json": planned },
+  handle: (call) => respond(rerun(call), 200),
+};
+
+type Responding = Promise<Result<object, NlError>>;
+
+async function respond(responding: Responding, status: number): Promise<Response> {
+  const result = await responding;
+  return result.ok ? json(result.value, status) : problemResponse(result.error);
+}
+
+async function submit(call: Call): Responding {
+  const document = await readSpecDocument(call.request, FLOW_BYTES_MAX);
+  if (!document.ok) return document;
+  const {
+    "only-step": onlyStep,
+    "scheduled-date": date = null,
+    "schedule-name": schedule = "",
+    ...given
+  } = queryOf(call.request.url);
+  if (onlyStep === "") return err(invalid("only-step: must be the name of a step"));
+  const choice = { name: schedule, isRequired: schedule !== "" };
+  const run = await readSteps(call, document.value, { given, choice });
+  if (!run.ok) return run;
+  const scheduled = scheduledTime(run.value, { date, now: call.deps.platform.clock.now() });
+  if (!scheduled.ok) return scheduled;
+  const flowId = chosenId(call, "");
+  if (!flowId.ok) return flowId;
+  const tooOld = await requireLevel(call, scheduled.value || onlyStep ? V1_LEVEL : 0);
+  if (tooOld !== null) return err(tooOld);
+  const response = await callApi(call, FlowsService.submitFlow, {
+    flowId: flowId.value,
+    name: run.value.name,
+    description: run.value.description,
+    jobs: stepMessages(run.value),
+    scheduled: scheduled.value,
+    onlyStep,
+  });
+  if (!response.ok) return response;
+  return ok({ ...responseRecord(response.value), ...documentWarnings(document.value.value) });
+}
+
+async function rerun(call: Call): Responding {
+  const read = await readBody(call.request, rerunBody, FLOW_BYTES_MAX);
+  if (!read.ok) return read;
+  // `readBody` has validated it.
+  const body = read.value.value as z.output<typeof rerunBody>;
+  const { id, onlyFailed, fromStep = [], onlyStep = "", definition, current, dryRun } = body;
+  const newId = chosenId(call, `/v1/flows/{id}/rerun/${call.id}`);
+  if (!newId.ok) return newId;
+  const written: SpecDocument["written"] = (path) => read.value.written(["definition", ...path]);
+  const target =
+    definition === undefined
+      ? ok({ flow: call.id, jobs: [] })
+      : await withDefinition(call, { value: definition, written });
+  if (!target.ok) return target;
+  const { flow, ...steps } = target.value;
+  const options = { ...steps, fromSteps: [fromStep].flat(), onlyStep, current, dryRun };
+  const tooOld = await requireLevel(call, rerunLevel(options));
+  if (tooOld !== null) return err(tooOld);
+  const request = { flow, newFlowId: id ?? newId.value, onlyFailed, options };
+  const response = await callApi(call, FlowsService.rerunFlow, request);
+  return response.ok ? ok(responseRecord(response.value)) : response;
+}
+
+type Target = Pick<RerunOptions, "jobs" | "description"> & { readonly flow: string };
+type Document = Pick<SpecDocument, "value" | "written">;
+
+/** The flow is named by its id from here on, because the steps have its parameter values. */
+async function withDefinition(call: Call, document: Document): Promise<Result<Target, NlError>> {
+  const found = await callApi(call, FlowsService.getFlow, { flow: call.id, stale: false });
+  if (!found.ok) return found;
+  const { id = call.id, name = "" } = found.value.flow ?? {};
+  const specs = found.value.steps.flatMap(({ job }) => job?.spec ?? []);
+  if (specs.length === 0) return err(parametersUnknown({ name }));
+  const choice = { name, isRequired: false };
+  const run = await readSteps(call, document, { given: {}, kept: flowParameters(specs), choice });
+  if (!run.ok) return run;
+  return ok({ flow: id, jobs: stepMessages(run.value), description: run.value.description ?? "" });
+}
+
+type Values = Pick<Parameters<typeof readRun>[1], "given" | "kept">;
+
+async function readSteps(
+  call: Call,
+  { value, written }: Document,
+  { choice, ...values }: Values & { readonly choice: Parameters<typeof selectSchedule>[1] },
+): Promise<Result<RunDocument, NlError>> {
+  const one = hasSchedules(value) ? selectSchedule(value, choice) : ok(value);
+  const run = one.ok
+    ? await readRun(one.value, { ...values, written, find: templatesFor(call) })
+    : one;
+  return run.ok ? run : err(documentError(run.error));
+}
+
+const stepMessages = ({ jobs }: RunDocument): NamedSpec[] =>
+  jobs.map(({ name, spec }) => ({ name, spec: specToMessage(spec) }));
+
+const responseRecord = ({ flowId: id, ...rest }: SubmitFlowResponse): object => ({ id, ...rest });

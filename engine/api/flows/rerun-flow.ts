@@ -1,0 +1,178 @@
+import {
+  FlowsService,
+  type RerunFlowRequest,
+  RerunOptions,
+  type RerunPlan,
+  type SubmitFlowResponse,
+} from "../../../proto/gen/nl/v1/flows.ts";
+import { err, ok, type Result } from "../../lib/result.ts";
+import { type NlError, nlError } from "../../model/error-code.ts";
+import { isJobId } from "../../model/ids.ts";
+import { rerunLevel } from "../../model/wire/rerun-level.ts";
+import { mayAccess } from "../../security/ownership.ts";
+import type { ClusterView } from "../../state/cluster-state.ts";
+import { bindFlow, type NamedSpec } from "../../state/flows/bind-flow.ts";
+import { type Flow, flowById } from "../../state/flows/flow.ts";
+import { asOwner, auditOnBehalf, isOwner, ownerName, type Submitter } from "../access/as-owner.ts";
+import { needsLevel } from "../access/errors.ts";
+import { runInSlices } from "../history/slices.ts";
+import { notAnId } from "../jobs/resolve-job.ts";
+import { type Caller, rejectUnlessOwner } from "../pipeline/caller.ts";
+import type { ApiContext } from "../pipeline/context.ts";
+import { readView } from "../pipeline/read.ts";
+import { currentDefinition } from "../reruns/current-definition.ts";
+import { rejectGoneFiles } from "../reruns/kept-files.ts";
+import { flowToRerun, type Plan, planRerun, type RerunRequest } from "../reruns/plan-rerun.ts";
+import { mayUseAll } from "../secrets/secrets.ts";
+import { flowRejection } from "./flow-rejection.ts";
+import { findFlow } from "./flows.ts";
+import { admitSteps, proposeFlow, rejectEntrySize, type Submitting } from "./propose-flow.ts";
+import { rejectDescription } from "./reject-description.ts";
+
+/** A dry run creates nothing, so it needs no id. */
+const DRY_RUN_ID = "000000000000";
+
+type Request = Omit<RerunFlowRequest, "options"> & RerunOptions & { readonly hasChanges: boolean };
+
+/** When a client retries after a lost response, the name may already refer to the new flow. */
+export async function rerunFlow(
+  context: ApiContext,
+  caller: Caller,
+  { options = RerunOptions.fromPartial({}), ...message }: RerunFlowRequest,
+): Submitting {
+  const reading = await readView(context, caller, false);
+  if (!reading.ok) return reading;
+  const { view } = reading.value;
+  const request = {
+    ...message,
+    ...options,
+    newFlowId: options.dryRun ? DRY_RUN_ID : message.newFlowId,
+    hasChanges: options.jobs.length > 0 || options.current,
+  };
+  const found = findFlow(view, request.flow);
+  const made = request.dryRun ? undefined : flowById(view, request.newFlowId);
+  if (made !== undefined && isRepeat(caller, made, found.ok ? found.value : null)) {
+    return ok(existingFlow(view, made));
+  }
+  if (!found.ok) return found;
+  const flow = flowToRerun(view, found.value, request);
+  const rejection =
+    rejectUnlessOwner(caller, FlowsService.rerunFlow.path, flow) ??
+    rejectChanges(caller, flow, request) ??
+    rejectOptions(view, request);
+  return rejection === null ? submitRerun(context, caller, flow, request) : err(rejection);
+}
+
+async function submitRerun(
+  context: ApiContext,
+  caller: Caller,
+  flow: Flow,
+  request: Request,
+): Submitting {
+  const { view } = context.replica;
+  const { newFlowId: flowId, hasChanges } = request;
+  if (!isJobId(flowId)) return err(notAnId(flowId));
+  const steps = hasChanges ? await newDefinition(context, caller, { flow, request }) : ok(null);
+  if (!steps.ok) return steps;
+  const rerun = { ...request, flowId, definition: steps.value };
+  const plan = await checkedPlan(context, caller, flow, rerun);
+  if (!plan.ok) return plan;
+  const owner = hasChanges
+    ? ok({ caller, mayUseAll: mayUseAll(caller) })
+    : unchangedSubmitter(view, caller, plan.value);
+  if (!owner.ok) return owner;
+  const planned = { plan: planMessage(plan.value) };
+  if (request.dryRun) {
+    return ok({ flowId: "", index: view.appliedIndex, existed: false, jobs: [], ...planned });
+  }
+  const submitted = await proposeFlow(context, owner.value, plan.value.flow);
+  if (!submitted.ok) return submitted;
+  auditOnBehalf(context, caller, { owner: flow, what: `rerun flow ${flow.id} as ${flowId}` });
+  return ok({ ...submitted.value, ...planned });
+}
+
+/** Plans a rerun, and checks that it can be submitted and that its inputs exist. */
+export async function checkedPlan(
+  context: ApiContext,
+  caller: Caller,
+  flow: Flow,
+  request: RerunRequest,
+): Promise<Result<Plan, NlError>> {
+  const { replica } = context;
+  const plan = planRerun(replica.view, flow, request);
+  if (!plan.ok) return plan;
+  const situation = { view: replica.view, now: replica.time(), suspects: new Set<never>() };
+  const gone = await runInSlices(context, caller, rejectGoneFiles(situation, plan.value));
+  if (!gone.ok) return gone;
+  const rejection = gone.value ?? rejectEntrySize(plan.value.flow);
+  return rejection === null ? plan : err(rejection);
+}
+
+export const planMessage = ({ earlier, steps }: Plan): RerunPlan => ({
+  earlierFlowId: earlier.id,
+  steps: [...steps],
+});
+
+/** The response to a repeated request. */
+export function existingFlow(view: ClusterView, { id, jobs }: Flow): SubmitFlowResponse {
+  const own = jobs.filter(({ jobId }) => (view.jobs.get(jobId)?.links?.flow ?? id) === id);
+  return { flowId: id, index: view.appliedIndex, existed: true, jobs: own };
+}
+
+/** The flow under the new id answers only if this request could have created it. */
+function isRepeat(caller: Caller, made: Flow, original: Flow | null): boolean {
+  if (isOwner(caller, made)) return true;
+  const mayRerun = rejectUnlessOwner(caller, FlowsService.rerunFlow.path, made) === null;
+  return mayRerun && original !== null && mayAccess(original, made) && original.name === made.name;
+}
+
+/** It would run one user's commands with another user's rights and files. */
+const rejectChanges = (caller: Caller, flow: Flow, request: Request): NlError | null =>
+  isOwner(caller, flow) || (!request.hasChanges && request.description === undefined)
+    ? null
+    : nlError(
+        "forbidden",
+        `flow ${flow.name} belongs to ${ownerName(flow)}: only its owner can rerun it with changes`,
+        "rerun it unchanged, or submit a copy under your own name",
+      );
+
+function rejectOptions(view: ClusterView, request: Request): NlError | null {
+  const { onlyStep, onlyFailed, fromSteps, jobs, current } = request;
+  if (onlyStep && (onlyFailed || fromSteps.length > 0)) {
+    const message = "--only cannot be combined with --failed or --from-step";
+    return nlError("invalid_argument", message, "use one of them");
+  }
+  if (current && jobs.length > 0) {
+    const message = "--current cannot be combined with a file";
+    return nlError("invalid_argument", message, "use one of them");
+  }
+  const tooOld = needsLevel(view, "this kind of rerun", { level: rerunLevel(request) });
+  return tooOld ?? rejectDescription(view, request);
+}
+
+async function newDefinition(
+  context: ApiContext,
+  caller: Caller,
+  { flow, request }: { readonly flow: Flow; readonly request: Request },
+): Promise<Result<readonly NamedSpec[], NlError>> {
+  const steps = request.current
+    ? await currentDefinition(context, caller, flow)
+    : admitSteps(context, "", request.jobs);
+  if (!steps.ok) return steps;
+  // Errors in the graph are reported also if they are in steps that will be kept.
+  const bound = bindFlow({ flowId: DRY_RUN_ID, name: flow.name, jobs: steps.value });
+  return bound.ok ? steps : err(flowRejection(bound.error));
+}
+
+function unchangedSubmitter(
+  view: ClusterView,
+  caller: Caller,
+  { earlier, wanted, chosen }: Plan,
+): Result<Submitter, NlError> {
+  const jobs = wanted.flatMap((step) => (chosen.has(step.name) && step.earlier?.job) || []);
+  return asOwner(view, caller, {
+    subject: `flow ${earlier.name}`,
+    principal: earlier.principal,
+    jobs,
+  });
+}

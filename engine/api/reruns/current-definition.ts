@@ -1,0 +1,86 @@
+import { keptValues, readRun } from "../../documents/flows/read-run.ts";
+import { isFlowTemplate } from "../../documents/templates/template.ts";
+import { templatesBy } from "../../documents/templates/typed-jobs.ts";
+import { err, ok, type Result } from "../../lib/result.ts";
+import { failWith, type NlError } from "../../model/error-code.ts";
+import type { JobSpec } from "../../model/job-spec.ts";
+import { flowParameters, parametersUnknown } from "../../model/run-parameters.ts";
+import { TYPE_LABEL } from "../../model/template-labels.ts";
+import { specToMessage } from "../../model/wire/spec-message.ts";
+import { mayAccess } from "../../security/ownership.ts";
+import type { ClusterView } from "../../state/cluster-state.ts";
+import type { NamedSpec } from "../../state/flows/bind-flow.ts";
+import type { Flow } from "../../state/flows/flow.ts";
+import { specOf } from "../../state/jobs/spec-of.ts";
+import { scheduledSpecs } from "../../state/schedules/fire-schedule.ts";
+import { unknownSchedule } from "../../state/schedules/rejection.ts";
+import { SCHEDULE } from "../../state/schedules/schedule.ts";
+import { ownerName } from "../access/as-owner.ts";
+import { admitSteps } from "../flows/propose-flow.ts";
+import type { Caller } from "../pipeline/caller.ts";
+import type { ApiContext } from "../pipeline/context.ts";
+import { jobsWithValues } from "../schedules/jobs-with-values.ts";
+import { declaredParameters } from "../schedules/schedule-parameters.ts";
+import { getTemplate } from "../templates/templates.ts";
+import { documentError } from "../templates/typed-document.ts";
+import { scheduledRun } from "./plan-rerun.ts";
+
+type Definition = Promise<Result<readonly NamedSpec[], NlError>>;
+
+/** The steps that the flow's schedule or template has now, with the flow's parameter values. */
+export async function currentDefinition(
+  context: ApiContext,
+  caller: Caller,
+  flow: Flow,
+): Definition {
+  const { view } = context.replica;
+  const run = scheduledRun(view, flow);
+  if (!run.ok) return run;
+  const kept = keptParameters(view, flow);
+  if (kept === null) return err(parametersUnknown(flow));
+  const name = run.value?.schedule ?? flow.schedule;
+  if (name === "") return fromTemplate(context, caller, { flow, kept });
+  const schedule = view.records(SCHEDULE).get(name);
+  if (schedule === undefined) return err(unknownSchedule(name));
+  if (!mayAccess(flow, schedule)) {
+    const message = `schedule ${name} now belongs to ${ownerName(schedule)}, and flow ${flow.id} to ${ownerName(flow)}`;
+    return failWith("forbidden", message, "give the definition with -f FILE");
+  }
+  const given = keptValues(declaredParameters(schedule), kept);
+  const jobs = await jobsWithValues(context, caller, { schedule, given });
+  return jobs.ok ? ok(scheduledSpecs(jobs.value ?? schedule.jobs)) : jobs;
+}
+
+/** Null if they are unknown, because all jobs have been deleted. */
+export function keptParameters(view: ClusterView, flow: Flow): Values | null {
+  const specs = storedSpecs(view, flow);
+  return specs.length === 0 ? null : flowParameters(specs);
+}
+
+type Values = Readonly<Record<string, string>>;
+
+async function fromTemplate(
+  context: ApiContext,
+  caller: Caller,
+  { flow, kept }: { readonly flow: Flow; readonly kept: Values },
+): Definition {
+  const find = templatesBy((name) => getTemplate(context, caller, { name }));
+  // A step that has a template of its own is labelled with that one.
+  const types = storedSpecs(context.replica.view, flow).flatMap(
+    ({ labels }) => labels[TYPE_LABEL] ?? [],
+  );
+  for (const type of new Set(types)) {
+    const found = await find(type);
+    if (!found.ok) return err(documentError(found.error));
+    if (!isFlowTemplate(found.value.template)) continue;
+    const read = await readRun({ type }, { written: () => null, find, given: {}, kept });
+    if (!read.ok) return err(documentError(read.error));
+    const steps = read.value.jobs.map(({ name, spec }) => ({ name, spec: specToMessage(spec) }));
+    return admitSteps(context, "", steps);
+  }
+  const message = `flow ${flow.name} was not started by a schedule or from a template`;
+  return failWith("invalid_argument", message, "give the definition with -f FILE");
+}
+
+const storedSpecs = (view: ClusterView, { jobs }: Flow): readonly JobSpec[] =>
+  jobs.flatMap(({ jobId }) => view.jobs.get(jobId) ?? []).map(({ spec }) => specOf(spec));

@@ -1,0 +1,83 @@
+import { leavesFiles } from "../../model/artifact-paths.ts";
+import type { NlError } from "../../model/error-code.ts";
+import type { ArraySpec } from "../../model/job-spec.ts";
+import { filesAvailability, type Situation } from "../../scheduler/inputs/availability.ts";
+import { mayRecompute } from "../../scheduler/inputs/lost-work.ts";
+import type { Owned } from "../../security/ownership.ts";
+import { expiredElement } from "../../state/arrays/displaced-elements.ts";
+import { indexesOf } from "../../state/arrays/element-id.ts";
+import type { Job } from "../../state/cluster-state.ts";
+import { removedOutputs } from "../../state/jobs/removed-outputs.ts";
+import { specOf } from "../../state/jobs/spec-of.ts";
+import { SLICE_RECORDS, type Sliced } from "../history/slices.ts";
+import type { WantedStep } from "./choose-steps.ts";
+import type { CurrentRuns } from "./current-runs.ts";
+import { type EarlierStep, sourceRuns } from "./earlier-steps.ts";
+import type { Plan } from "./plan-rerun.ts";
+import { filesGone } from "./rerun-errors.ts";
+
+/**
+ * Rejects a rerun whose steps would fail for lack of kept files, and names the steps to start from.
+ * Files can still disappear afterwards; the step that needs them then fails without starting.
+ */
+export function* rejectGoneFiles(situation: Situation, plan: Plan): Sliced<NlError | null> {
+  const { earlier: flow, wanted, chosen } = plan;
+  const needed = new Set<string>();
+  const gone = new Set<string>();
+  // In reverse, because a step that must run again needs the files of the steps before it.
+  for (const step of wanted.toReversed()) {
+    const { name, spec } = step;
+    const kept = needed.has(name) ? keptWork(step, plan) : undefined;
+    if (kept !== undefined && (yield* lacksFiles(situation, flow, kept))) gone.add(name);
+    if (!chosen.has(name) && !gone.has(name)) continue;
+    for (const { job } of spec.after) needed.add(job);
+  }
+  const lost = wanted.filter(({ name }) => gone.has(name));
+  if (lost.length === 0) return null;
+  const starts = lost.filter(({ spec }) => !spec.after.some(({ job }) => gone.has(job)));
+  const names = (steps: typeof lost) => steps.map(({ name }) => name);
+  return filesGone(flow, names(lost), names(starts));
+}
+
+/** The earlier step, if all of it or some of its elements are kept. */
+function keptWork({ name, earlier }: WantedStep, { chosen }: Plan): EarlierStep | undefined {
+  const keepsWork = chosen.get(name)?.keepsElements ?? earlier?.status === "completed";
+  return keepsWork ? earlier : undefined;
+}
+
+function* lacksFiles(situation: Situation, owner: Owned, step: EarlierStep): Sliced<boolean> {
+  const { view } = situation;
+  const { runs } = step;
+  if (runs === null) return removedOutputs(view, owner, step.jobId) === "some";
+  const spec = specOf(runs.full.spec);
+  if (!leavesFiles(spec)) return false;
+  if (spec.array === null) return isBeyondRecovery(situation, runs.full);
+  const lacksFirstRun = sourceRuns(view, step).length > runs.all.length;
+  return lacksFirstRun || (yield* lacksElementFiles(situation, runs, spec.array));
+}
+
+function* lacksElementFiles(
+  situation: Situation,
+  runs: CurrentRuns,
+  array: ArraySpec,
+): Sliced<boolean> {
+  const { view } = situation;
+  for (const [position, index] of indexesOf(array).entries()) {
+    if (position % SLICE_RECORDS === 0) yield;
+    if (runs.elementState(index) !== "completed") continue;
+    const run = runs.runWith(index);
+    const element = view.element(run.id, index);
+    const isGone = element
+      ? isBeyondRecovery(situation, element)
+      : expiredElement(view, run, index)?.outputs !== "none";
+    if (isGone) return true;
+  }
+  return false;
+}
+
+/** The leader recomputes lost files by itself where the job allows that. */
+function isBeyondRecovery(situation: Situation, job: Job): boolean {
+  const attempt = situation.view.attemptsOf(job.id).findLast(({ state }) => state === "exited");
+  const kind = attempt && filesAvailability(situation, attempt).kind;
+  return kind === "trimmed" || (kind === "lost" && !mayRecompute(specOf(job.spec)));
+}

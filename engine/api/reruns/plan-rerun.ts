@@ -1,0 +1,293 @@
+import type { PlannedStep } from "../../../proto/gen/nl/v1/flows.ts";
+import { err, ok, type Result } from "../../lib/result.ts";
+import type { NlError } from "../../model/error-code.ts";
+import { PIPELINES_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
+import type { JobId } from "../../model/ids.ts";
+import type { Dependency } from "../../model/job-spec.ts";
+import { mayAccess } from "../../security/ownership.ts";
+import type { ClusterView } from "../../state/cluster-state.ts";
+import type { SubmittedFlow } from "../../state/command.ts";
+import { bindFlow, inOrder, type NamedSpec } from "../../state/flows/bind-flow.ts";
+import { type Flow, flowById } from "../../state/flows/flow.ts";
+import type { GraphStep } from "../../state/flows/flow-graph.ts";
+import { isStepFinished, isUnsuccessful } from "../../state/flows/flow-progress.ts";
+import { flowState, newStep, stepsOf } from "../../state/flows/flow-state.ts";
+import { specOf } from "../../state/jobs/spec-of.ts";
+import { rejectionError } from "../../state/rejection-table.ts";
+import type { FlowRun } from "../../state/schedules/schedule-link.ts";
+import { flowRejection } from "../flows/flow-rejection.ts";
+import { rerunDependencies } from "../flows/rerun-dependencies.ts";
+import {
+  type Choice,
+  changeText,
+  chooseSteps,
+  meets,
+  type StepSelection,
+  selectsAll,
+  type WantedStep,
+} from "./choose-steps.ts";
+import { continuedFlows, type EarlierStep, earlierSteps } from "./earlier-steps.ts";
+import { lastContinuations, latestSteps } from "./latest-steps.ts";
+import {
+  lacksStep,
+  nothingToRun,
+  stillRuns,
+  timeUnknown,
+  unknownStep,
+  unmetCondition,
+} from "./rerun-errors.ts";
+import { rerunJobs } from "./rerun-jobs.ts";
+import { stepChanges } from "./step-changes.ts";
+
+export type RerunRequest = StepSelection & {
+  readonly flowId: JobId;
+  /** Null = the earlier definition. */
+  readonly definition: readonly NamedSpec[] | null;
+  /** Absent = the earlier one. */
+  readonly description?: string | undefined;
+  /** Set for a trial of `onlyStep`: a flow of its own that changes nothing about the earlier one. */
+  readonly trial?: { readonly run: FlowRun | undefined };
+};
+
+export type Plan = {
+  readonly earlier: Flow;
+  readonly flow: SubmittedFlow;
+  /** Every step of the new flow, in topological order. */
+  readonly wanted: readonly WantedStep[];
+  readonly chosen: ReadonlyMap<string, Choice>;
+  readonly steps: readonly PlannedStep[];
+};
+
+/** The flow that a rerun of the named one starts from. */
+export function flowToRerun(
+  view: ClusterView,
+  flow: Flow,
+  request: StepSelection & { readonly hasChanges: boolean },
+): Flow {
+  if (!selectsAll(request)) return lastContinuations(view)(flow);
+  // The last full run may still have the jobs that this one lacks.
+  const hasJobs = flow.progress !== null && flow.jobs.every(({ jobId }) => view.jobs.has(jobId));
+  return hasJobs || request.hasChanges ? flow : lastFullRun(view, flow);
+}
+
+/** Decides which steps run, and builds their jobs. */
+export function planRerun(
+  view: ClusterView,
+  flow: Flow,
+  request: RerunRequest,
+): Result<Plan, NlError> {
+  const { trial } = request;
+  if (!selectsAll(request) && !trial && flowState(view, flow) === "running") {
+    return err(stillRuns(flow));
+  }
+  const outcomes = view.featureLevel >= V1_LEVEL ? latestSteps(view, flow) : stepsOf(view, flow);
+  const earlier = earlierSteps(view, flow, outcomes);
+  const steps = wantedSteps(view, flow, { ...request, earlier });
+  if (!steps.ok) return steps;
+  const wanted = trial ? trialSteps(steps.value, request.onlyStep) : steps.value;
+  const chosen = chooseSteps(wanted, request);
+  const choice = { wanted, chosen, request };
+  const rejection = rejectChoice(flow, choice) ?? rejectForeignJob(flow, choice);
+  const submitted = rejection === null ? newFlow(view, flow, choice) : err(rejection);
+  if (!submitted.ok) return submitted;
+  const names = new Set(steps.value.map(({ name }) => name));
+  const removed = earlier
+    .filter(({ name }) => !names.has(name))
+    .map(({ name }) => ({ name, action: "remove", reason: "", olderUpload: false }));
+  const listed = wanted.map((step) => plannedStep(step, chosen.get(step.name), request));
+  return ok({
+    earlier: flow,
+    flow: submitted.value,
+    wanted,
+    chosen,
+    steps: [...listed, ...removed],
+  });
+}
+
+type Chosen = Pick<Plan, "wanted" | "chosen"> & { readonly request: RerunRequest };
+
+function newFlow(view: ClusterView, flow: Flow, choice: Chosen): Result<SubmittedFlow, NlError> {
+  const { flowId, trial, description = flow.description } = choice.request;
+  const run = trial ? ok(trial.run) : scheduledRun(view, flow);
+  if (!run.ok) return run;
+  const jobs = rerunJobs(view, flow, { ...choice, run: run.value, isTrial: trial !== undefined });
+  if (!jobs.ok) return jobs;
+  const bound = bindFlow({ flowId, name: flow.name, jobs: jobs.value });
+  if (!bound.ok) return err(flowRejection(bound.error));
+  const keepsSteps = !selectsAll(choice.request) && view.featureLevel >= PIPELINES_LEVEL;
+  const submitted = { ...bound.value, ...(keepsSteps && !trial && { rerunOf: flow.id }) };
+  if (view.featureLevel < V1_LEVEL) return ok(submitted);
+  return ok({
+    ...submitted,
+    description,
+    ...(keepsSteps && { graph: graphFor(choice.wanted, submitted) }),
+    ...(run.value && { run: run.value }),
+  });
+}
+
+type WithEarlier = RerunRequest & { readonly earlier: readonly EarlierStep[] };
+
+/** The steps of the new flow, in topological order. */
+function wantedSteps(
+  view: ClusterView,
+  flow: Flow,
+  request: WithEarlier,
+): Result<readonly WantedStep[], NlError> {
+  const { earlier, definition, onlyStep, fromSteps } = request;
+  const names = (definition ?? earlier).map(({ name }) => name);
+  const named = onlyStep === "" ? fromSteps : [onlyStep];
+  const unknown = named.find((name) => !names.includes(name));
+  if (unknown !== undefined) return err(unknownStep(flow.name, unknown, names));
+  const unchanged = earlier.map((step): WantedStep => {
+    return { name: step.name, spec: step, definition: step.definition, earlier: step, changes: [] };
+  });
+  if (definition === null) return ok(unchanged);
+  const defined = definedSteps(view, flow, request);
+  const steps = onlyStep === "" ? defined : withOneStep(unchanged, defined, onlyStep);
+  const present = new Set(steps.map(({ name }) => name));
+  const absent = steps.flatMap(({ spec }) => spec.after).find(({ job }) => !present.has(job));
+  if (absent !== undefined) return err(lacksStep(flow, onlyStep, absent.job));
+  const ordered = inOrder(steps);
+  return ordered.ok ? ordered : err(flowRejection(ordered.error));
+}
+
+function definedSteps(view: ClusterView, flow: Flow, request: WithEarlier): readonly WantedStep[] {
+  const names = new Set(request.definition?.map(({ name }) => name));
+  const byName = new Map(request.earlier.map((step) => [step.name, step]));
+  const resolve = (outside: readonly Dependency[]) =>
+    rerunDependencies(view, outside, flow.principal);
+  return (request.definition ?? []).map(({ name, spec }) => {
+    const earlier = byName.get(name);
+    return {
+      name,
+      spec: { ...spec, after: spec.after.filter(({ job }) => names.has(job)) },
+      definition: spec,
+      earlier,
+      changes: earlier === undefined ? [] : stepChanges(earlier, spec, resolve),
+    };
+  });
+}
+
+/** No other step runs, so the others keep their position in the graph. */
+function withOneStep(
+  unchanged: readonly WantedStep[],
+  defined: readonly WantedStep[],
+  onlyStep: string,
+): readonly WantedStep[] {
+  const steps = new Map(unchanged.map((step) => [step.name, step]));
+  for (const step of defined) {
+    const spec = step.name === onlyStep ? step.spec : steps.get(step.name)?.spec;
+    if (spec !== undefined) steps.set(step.name, { ...step, spec });
+  }
+  return [...steps.values()];
+}
+
+/** A flow from below `ACCESS_LEVEL` may list another user's job that took the id of a step. */
+function rejectForeignJob(flow: Flow, { wanted, chosen }: Chosen): NlError | null {
+  const jobs = wanted.flatMap(({ name, earlier }) => (chosen.has(name) && earlier?.job) || []);
+  const foreign = jobs.find((job) => !mayAccess(flow, job));
+  return foreign === undefined ? null : rejectionError({ kind: "id-taken", id: foreign.id });
+}
+
+/** The step, those before it, and the completed steps that a trial of another step may need. */
+function trialSteps(steps: readonly WantedStep[], onlyStep: string): readonly WantedStep[] {
+  const names = new Set([onlyStep]);
+  for (const { name, spec } of steps.toReversed()) {
+    if (names.has(name)) for (const { job } of spec.after) names.add(job);
+  }
+  for (const { name, spec, earlier } of steps) {
+    const isCurrent = spec.after.every(({ job }) => job !== onlyStep && names.has(job));
+    if (isCurrent && !spec.isFinally && earlier?.status === "completed") names.add(name);
+  }
+  return steps.filter(({ name }) => names.has(name));
+}
+
+/** A step that the user named would otherwise be skipped, and the flow might still complete. */
+function rejectChoice(flow: Flow, { wanted, chosen, request }: Chosen): NlError | null {
+  if (chosen.size === 0) return nothingToRun(flow, request.definition !== null);
+  const kept = new Map(
+    wanted.map(({ name, earlier }) => [name, chosen.has(name) ? null : earlier]),
+  );
+  if (kept.values().some((step) => step && !isStepFinished(step))) return stillRuns(flow);
+  for (const { name, spec } of wanted) {
+    if (name !== request.onlyStep && !request.fromSteps.includes(name)) continue;
+    for (const dependency of spec.after) {
+      const step = kept.get(dependency.job);
+      if (step && !meets(dependency, step)) return unmetCondition(flow, { name, dependency, step });
+    }
+  }
+  return null;
+}
+
+/** The run of a schedule that the flow is or continues. Its jobs record it. */
+export function scheduledRun(view: ClusterView, flow: Flow): Result<FlowRun | undefined, NlError> {
+  const flows = continuedFlows(view, flow);
+  const ids = new Set(flows.map(({ id }) => id));
+  // A trial also lists jobs of another run.
+  const job = flows
+    .values()
+    .flatMap(({ jobs }) => jobs)
+    .map(({ jobId }) => view.jobs.get(jobId))
+    .find((one) => ids.has(one?.links?.flow ?? ""));
+  if (job?.scheduled) {
+    const { schedule, createdIndex, at, timezone, runId } = job.scheduled;
+    return ok({ schedule, createdIndex, at, timezone, runId });
+  }
+  const isLost = job === undefined && flows.some(({ schedule }) => schedule !== "");
+  return isLost ? err(timeUnknown(flow)) : ok(undefined);
+}
+
+function graphFor(wanted: readonly WantedStep[], { jobs }: SubmittedFlow): readonly GraphStep[] {
+  const ids = new Map(jobs.map(({ name, jobId }) => [name, jobId]));
+  const positions = new Map(wanted.map(({ name }, position) => [name, position]));
+  return wanted.map(({ name, spec, earlier }) => {
+    const kept = ids.has(name) ? undefined : earlier;
+    const jobId = (kept?.jobId ?? ids.get(name)) as JobId;
+    return { ...newStep(spec, positions), name, jobId, status: kept?.status ?? "waiting" };
+  });
+}
+
+function plannedStep(
+  step: WantedStep,
+  choice: Choice | undefined,
+  request: RerunRequest,
+): PlannedStep {
+  const { name, earlier, definition } = step;
+  const runs = earlier?.runs?.all ?? [];
+  const keepsWork =
+    choice === undefined
+      ? earlier?.status === "completed"
+      : choice.keepsElements && runs.some(({ links }) => links?.elements?.completed);
+  const olderUpload =
+    keepsWork &&
+    request.definition !== null &&
+    runs.some(({ spec }) => specOf(spec).upload !== definition?.upload);
+  if (choice === undefined) {
+    return { name, action: "keep", reason: caveat(step, request), olderUpload };
+  }
+  const reason = keepsWork ? "elements that did not complete" : choice.reason;
+  return { name, action: "run", reason, olderUpload };
+}
+
+function caveat(step: WantedStep, { definition }: RerunRequest): string {
+  const { earlier, changes } = step;
+  if (earlier === undefined) return "";
+  if (changes.length > 0) return changeText(step);
+  if (isUnsuccessful(earlier)) return "did not complete";
+  return definition !== null && earlier.runs === null ? "deleted, so changes are not detected" : "";
+}
+
+/** The specs of a partial rerun may cover only part of an array. */
+function lastFullRun(view: ClusterView, flow: Flow): Flow {
+  const original = flowById(view, flow.progress?.rerunOf ?? "") ?? largerFlow(view, flow);
+  return original !== undefined && mayAccess(flow, original) ? lastFullRun(view, original) : flow;
+}
+
+/** Below `PIPELINES_LEVEL` a partial rerun contains only the rerun jobs. */
+function largerFlow(view: ClusterView, flow: Flow): Flow | undefined {
+  const [first] = flow.jobs;
+  const rerunOf = view.jobs.get(first?.jobId ?? ("" as JobId))?.links?.rerunOf ?? "";
+  const before = rerunOf === "" ? undefined : view.jobs.get(rerunOf)?.links?.flow;
+  const larger = flowById(view, before ?? "");
+  return larger !== undefined && larger.jobs.length > flow.jobs.length ? larger : undefined;
+}

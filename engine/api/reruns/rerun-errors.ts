@@ -1,0 +1,99 @@
+import type { SubmitFlowRequest } from "../../../proto/gen/nl/v1/flows.ts";
+import { localDate, localTime } from "../../lib/local-time.ts";
+import { nearest } from "../../lib/nearest.ts";
+import { type NlError, nlError } from "../../model/error-code.ts";
+import type { Dependency } from "../../model/job-spec.ts";
+import type { Flow } from "../../state/flows/flow.ts";
+import type { EarlierStep } from "./earlier-steps.ts";
+
+const LISTED_STEPS_MAX = 20;
+
+export function unknownStep(flow: string, step: string, names: readonly string[]): NlError {
+  const close = nearest(step, names);
+  const more = names.length > LISTED_STEPS_MAX ? ", …" : "";
+  const all = `its steps: ${names.slice(0, LISTED_STEPS_MAX).join(", ")}${more}`;
+  const hint = close === null ? all : `did you mean ${close}?`;
+  return nlError("invalid_argument", `flow ${flow} has no step ${step}`, hint);
+}
+
+export const stepDeleted = (flow: Flow, step: string): NlError =>
+  nlError(
+    "expired",
+    `${step} of flow ${flow.name} has expired`,
+    "give its definition with -f FILE or --current, or submit the flow again",
+  );
+
+export const timeUnknown = ({ name }: Flow): NlError =>
+  nlError(
+    "expired",
+    `the jobs of flow ${name} have expired, and with them its scheduled time`,
+    "start a new run with nl schedule backfill",
+  );
+
+/** Jobs that have not finished yet would run twice. */
+export const stillRuns = ({ id, name }: Flow): NlError =>
+  nlError(
+    "wrong_state",
+    `flow ${name} is still running`,
+    `wait for it to finish, or cancel it: nl flow cancel ${id}`,
+  );
+
+export const nothingToRun = ({ name }: Flow, hasDefinition: boolean): NlError =>
+  hasDefinition
+    ? nlError(
+        "wrong_state",
+        `no step of flow ${name} has failed or changed; a new upload alone changes none`,
+        "name the first step to rerun with --from-step",
+      )
+    : nlError(
+        "wrong_state",
+        `every job of flow ${name} has completed`,
+        `to rerun all jobs: nl flow rerun ${name}`,
+      );
+
+export const lacksStep = ({ id }: Flow, step: string, dependency: string): NlError =>
+  nlError(
+    "wrong_state",
+    `step ${step} depends on ${dependency}, which has not run in flow ${id}`,
+    `run it first: --only ${dependency}`,
+  );
+
+type Unmet = { readonly name: string; readonly dependency: Dependency; readonly step: EarlierStep };
+
+export function unmetCondition({ id }: Flow, { name, dependency, step }: Unmet): NlError {
+  const needs = dependency.when === "failure" ? "failure" : "success";
+  const hasRun = step.status === "completed" || step.status === "failed";
+  const outcome = hasRun
+    ? step.status
+    : `was ${step.status === "cancelled" ? step.status : "skipped"}`;
+  return nlError(
+    "wrong_state",
+    `step ${name} needs the ${needs} of ${step.name}, which ${outcome} in flow ${id}`,
+    `start from that step: nl flow rerun ${id} --from-step ${step.name}`,
+  );
+}
+
+/** `lost` are the kept steps whose files are needed; `starts` are those to start from. */
+export const filesGone = (
+  { id }: Flow,
+  lost: readonly string[],
+  starts: readonly string[],
+): NlError =>
+  nlError(
+    "expired",
+    `the files of ${lost.length === 1 ? "step" : "steps"} ${lost.join(", ")} in flow ${id} have been deleted or lost`,
+    `to create them again, rerun the flow with ${starts.map((name) => `--from-step ${name}`).join(" ")}`,
+  );
+
+export function noEarlierRun(
+  { name, onlyStep, scheduled }: SubmitFlowRequest,
+  dependency: string,
+): NlError {
+  const format = scheduled?.anyTimeOfDay ? localDate : localTime;
+  const time = scheduled === undefined ? "" : ` for ${format(scheduled.at, scheduled.timezone)}`;
+  return nlError(
+    "not_found",
+    `step ${onlyStep} depends on ${dependency}, but you have no run of ${name}${time} with these parameters`,
+    "run the flow once without --only",
+  );
+}

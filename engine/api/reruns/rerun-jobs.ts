@@ -1,0 +1,129 @@
+import { err, ok, type Result } from "../../lib/result.ts";
+import type { NlError } from "../../model/error-code.ts";
+import type { JobId } from "../../model/ids.ts";
+import { renameItemsSource } from "../../model/job-fields/items-from.ts";
+import type { ArraySpec, Dependency, JobSpec } from "../../model/job-spec.ts";
+import type { ClusterView } from "../../state/cluster-state.ts";
+import type { NamedSpec } from "../../state/flows/bind-flow.ts";
+import type { Flow } from "../../state/flows/flow.ts";
+import { specOf } from "../../state/jobs/spec-of.ts";
+import type { FlowRun } from "../../state/schedules/schedule-link.ts";
+import { rejectUncertainInputs, rerunDependencies } from "../flows/rerun-dependencies.ts";
+import { arrayAgain } from "../jobs/rerun-job.ts";
+import type { Choice, WantedStep } from "./choose-steps.ts";
+import { type EarlierStep, sourceRuns } from "./earlier-steps.ts";
+import { stepDeleted } from "./rerun-errors.ts";
+
+type Rerun = {
+  readonly wanted: readonly WantedStep[];
+  readonly chosen: ReadonlyMap<string, Choice>;
+  readonly run: FlowRun | undefined;
+  readonly isTrial: boolean;
+};
+
+/** The jobs of the chosen steps. In `after`, they name each other, and kept steps by job id. */
+export function rerunJobs(
+  view: ClusterView,
+  flow: Flow,
+  rerun: Rerun,
+): Result<readonly NamedSpec[], NlError> {
+  const { wanted, chosen } = rerun;
+  const kept = wanted.flatMap(({ name, earlier }) => (chosen.has(name) ? [] : (earlier ?? [])));
+  const dependencies = new Dependencies(view, flow, kept);
+  const jobs: NamedSpec[] = [];
+  for (const step of wanted.filter(({ name }) => chosen.has(name))) {
+    const { name } = step;
+    const original = replacedStep(step, rerun);
+    const work = remainingWork(view, step, chosen.get(name)?.keepsElements ? original : undefined);
+    if (work === null) return err(stepDeleted(flow, name));
+    const spec = dependencies.resolve(work.spec);
+    dependencies.run(name, work.keptRuns);
+    jobs.push({ name, spec, ...(original && { rerunOf: original.jobId }) });
+  }
+  const outside = jobs.flatMap(({ spec }) => spec.after).filter(({ job }) => !chosen.has(job));
+  const uncertain = rejectUncertainInputs(view, flow, outside);
+  return uncertain === null ? ok(jobs) : err(uncertain);
+}
+
+/** The earlier step, if the new job counts as a rerun of its job. */
+function replacedStep(step: WantedStep, { run, isTrial }: Rerun): EarlierStep | undefined {
+  const { earlier, definition, changes } = step;
+  const isSameRun = !isTrial && earlier?.job?.scheduled?.runId === run?.runId;
+  // With `only`, a changed array would pass for a part of the earlier one.
+  const isAmbiguous = changes.length > 0 && (definition?.array?.only.length ?? 0) > 0;
+  return isSameRun && !isAmbiguous ? earlier : undefined;
+}
+
+/** The completed elements of `continued` are kept. Null if the definition has been deleted. */
+function remainingWork(
+  view: ClusterView,
+  { definition, earlier }: WantedStep,
+  continued: EarlierStep | undefined,
+): { readonly spec: JobSpec; readonly keptRuns: readonly JobId[] } | null {
+  if (definition === null) return null;
+  const array = continued && failedPart(view, continued, definition);
+  if (array) return { spec: { ...definition, array }, keptRuns: sourceRuns(view, continued) };
+  const isPart = definition === earlier?.definition && !earlier.isWhole;
+  return isPart ? null : { spec: definition, keptRuns: [] };
+}
+
+/** The elements that did not complete, with the items that their indexes refer to. */
+function failedPart(view: ClusterView, step: EarlierStep, { array }: JobSpec): ArraySpec | null {
+  const { job, runs } = step;
+  const part = job && arrayAgain(view, job, specOf(job.spec).array, runs);
+  if (array === null || !part || part.only.length === 0) return null;
+  return { ...array, count: part.count, items: part.items, only: part.only };
+}
+
+/** Translates the dependencies of a step, once the steps before it are known. */
+class Dependencies {
+  readonly #view: ClusterView;
+  readonly #flow: Flow;
+  readonly #kept: ReadonlyMap<string, EarlierStep>;
+  /** For each step that runs, the earlier runs whose completed elements it keeps. */
+  readonly #running = new Map<string, readonly JobId[]>();
+  /** Hundreds of steps may share a dependency. */
+  readonly #known = new Map<string, readonly Dependency[]>();
+
+  constructor(view: ClusterView, flow: Flow, kept: readonly EarlierStep[]) {
+    this.#view = view;
+    this.#flow = flow;
+    this.#kept = new Map(kept.map((step) => [step.name, step]));
+  }
+
+  run(name: string, keptRuns: readonly JobId[]): void {
+    this.#running.set(name, keptRuns);
+  }
+
+  resolve(spec: JobSpec): JobSpec {
+    const all = spec.after.flatMap((dependency) => this.#translate(dependency));
+    const after = [...new Map(all.map((one) => [one.job, one])).values()];
+    const latest = (job: string): string =>
+      this.#translate({ job, when: "any" }).at(-1)?.job ?? job;
+    return renameItemsSource({ ...spec, after }, latest);
+  }
+
+  #translate(dependency: Dependency): readonly Dependency[] {
+    const keptRuns = this.#running.get(dependency.job);
+    if (keptRuns !== undefined) {
+      return [...keptRuns.map((job) => ({ job, when: "any" as const })), dependency];
+    }
+    const key = `${dependency.when} ${dependency.job}`;
+    const runs = this.#known.get(key) ?? this.#earlierRuns(dependency);
+    this.#known.set(key, runs);
+    return runs;
+  }
+
+  #earlierRuns({ job, when }: Dependency): readonly Dependency[] {
+    const view = this.#view;
+    const step = this.#kept.get(job);
+    const ids = step === undefined ? [job] : sourceRuns(view, step);
+    const after = ids.map((id) => ({ job: id, when }));
+    // The condition also makes a missing result an error, so it stays where it is already met.
+    const isMet = (id: string): boolean =>
+      when === "success" && view.jobs.get(id as JobId)?.state === "completed";
+    return rerunDependencies(view, after, this.#flow.principal).map((one) =>
+      step !== undefined && isMet(one.job) ? { ...one, when } : one,
+    );
+  }
+}

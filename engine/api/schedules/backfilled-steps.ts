@@ -1,0 +1,67 @@
+import type { BackfillScheduleRequest } from "../../../proto/gen/nl/v1/schedules.ts";
+import { localTime } from "../../lib/local-time.ts";
+import { err, ok, type Result } from "../../lib/result.ts";
+import { failWith, type NlError } from "../../model/error-code.ts";
+import { V1_LEVEL } from "../../model/feature-level.ts";
+import type { JobId, UnixMillis } from "../../model/ids.ts";
+import type { Situation } from "../../scheduler/inputs/availability.ts";
+import { BACKFILL, type BackfillPlan, WHOLE_RUNS } from "../../state/schedules/backfill.ts";
+import { runsAt } from "../../state/schedules/runs.ts";
+import type { Schedule } from "../../state/schedules/schedule.ts";
+import { needsLevel } from "../access/errors.ts";
+import { runInSlices, type Sliced } from "../history/slices.ts";
+import type { Caller } from "../pipeline/caller.ts";
+import type { ApiContext } from "../pipeline/context.ts";
+import { rejectGoneFiles } from "../reruns/kept-files.ts";
+import { backfillPlan, inRun } from "../reruns/plan-backfill-run.ts";
+import { unknownStep } from "../reruns/rerun-errors.ts";
+
+type Steps = Pick<BackfillPlan, "fromStep" | "onlyStep">;
+
+type Range = { readonly schedule: Schedule; readonly times: readonly UnixMillis[] };
+
+/** The steps that a backfill reruns. It is rejected as a whole if one of its runs cannot be rerun. */
+export async function backfilledSteps(
+  context: ApiContext,
+  caller: Caller,
+  { request, ...range }: Range & { readonly request: BackfillScheduleRequest },
+): Promise<Result<Steps, NlError>> {
+  const { view } = context.replica;
+  const { fromStep = "", onlyStep = "", name, backfillId } = request;
+  if (fromStep === "" && onlyStep === "") return ok(WHOLE_RUNS);
+  const tooOld = needsLevel(view, "a backfill of steps", { level: V1_LEVEL });
+  if (tooOld !== null) return err(tooOld);
+  if (fromStep !== "" && onlyStep !== "") {
+    const message = "--only cannot be combined with --from-step";
+    return failWith("invalid_argument", message, "use one of them");
+  }
+  const names = range.schedule.jobs.map((job) => job.name);
+  const step = fromStep || onlyStep;
+  if (!names.includes(step)) return err(unknownStep(name, step, names));
+  // The run of a single job has no flow to continue.
+  if (names.length === 1) return ok(WHOLE_RUNS);
+  const steps = { fromStep, onlyStep };
+  if (view.records(BACKFILL).get(name)?.backfillId === backfillId) return ok(steps);
+  const situation = { view, now: context.replica.time(), suspects: new Set<never>() };
+  const checked = await runInSlices(context, caller, rejectRuns(situation, range, steps));
+  if (!checked.ok) return checked;
+  return checked.value === null ? ok(steps) : err(checked.value);
+}
+
+function* rejectRuns(
+  situation: Situation,
+  { schedule, times }: Range,
+  steps: Steps,
+): Sliced<NlError | null> {
+  const { view } = situation;
+  for (const at of times) {
+    yield;
+    // The backfill waits for such a run, and plans its rerun then.
+    if (runsAt(view, schedule, at).at(-1)?.state === "running") continue;
+    const plan = backfillPlan(view, schedule, { ...steps, at, flowId: "" as JobId });
+    if (!plan.ok) return plan.error;
+    const gone = yield* rejectGoneFiles(situation, plan.value);
+    if (gone !== null) return inRun(gone, localTime(at, schedule.timezone));
+  }
+  return null;
+}
