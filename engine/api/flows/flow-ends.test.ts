@@ -130,3 +130,64 @@ test("the preview of a schedule names a changed timeout and a changed finally st
 
   expect(fields).toEqual(["timeout", "finally.cleanup.run"]);
 });
+
+describe("a rerun with a new definition", () => {
+  const fixed = [{ name: "work", spec: { ...SUCCEEDS, name: "work" } }];
+
+  test("is rejected for an unknown step or another user, and a dry run starts nothing", async () => {
+    const flow = await submit({ work: FAILS });
+    await finished(flow);
+    const request = { flow, newFlowId: newJobId(), onlyFailed: true, jobs: fixed };
+    const admin = await cluster.client({ user: "bob" });
+
+    const foreign = await admin.rerunFlow(request);
+    const unknown = await client.rerunFlow({ ...request, fromSteps: ["wrok"] });
+    const dryRun = await client.rerunFlow({ ...request, dryRun: true });
+
+    expect(foreign).toMatchObject({ error: { code: "forbidden" } });
+    expect(unknown).toMatchObject({ error: { message: "flow test has no step wrok" } });
+    expect(value(dryRun).plan?.steps).toMatchObject([{ reason: "changed: command" }]);
+    expect(value(await client.getFlow("test")).flow?.id).toBe(flow);
+  });
+
+  test("is rejected if the schedule has a new owner", async () => {
+    const jobs = { a: { command: ["echo"] }, b: { command: ["echo"] } };
+    const schedule = value(parseSchedule("owned", { every: "1d", jobs }));
+    const admin = await cluster.client({ user: "bob" });
+    const flow = newJobId();
+    const scheduled = { schedule: "owned", at: 1, timezone: "UTC", anyTimeOfDay: false };
+    value(await client.submitFlow({ flowId: flow, name: "owned", jobs: fixed, scheduled }));
+    value(await admin.putSchedule(schedule, false));
+
+    const request = { flow, newFlowId: newJobId(), onlyFailed: false, current: true };
+
+    expect(await client.rerunFlow(request)).toMatchObject({
+      error: { code: "forbidden", message: expect.stringContaining("now belongs to bob") },
+    });
+  });
+});
+
+test("a single step takes its inputs from the latest run with its date and parameters", async () => {
+  const run = async (at: number, region: string, onlyStep?: string) => {
+    const env = { NL_PARAM_region: region };
+    const jobs = [
+      { name: "a", spec: { ...SUCCEEDS, env } },
+      { name: "b", spec: { ...after({ a: "success" }), env } },
+    ];
+    const scheduled = { schedule: "trial", at, timezone: "UTC", anyTimeOfDay: true };
+    const flowId = newJobId();
+    const response = await client.submitFlow({ flowId, name: "trial", jobs, scheduled, onlyStep });
+    if (response.ok) await finished(flowId);
+    return response;
+  };
+  const wanted = value(await run(1_000, "eu"));
+  await run(1_000, "us");
+  await run(86_400_000, "eu");
+
+  const { plan, jobs } = value(await run(2_000, "eu", "b"));
+
+  expect(plan?.earlierFlowId).toBe(wanted.flowId);
+  expect(jobs.map(({ name }) => name)).toEqual(["b"]);
+  expect(value(await client.getJob(wanted.jobs[1]?.jobId ?? "")).job?.state).toBe("completed");
+  expect(await run(1_000, "asia", "b")).toMatchObject({ error: { code: "not_found" } });
+});

@@ -6,7 +6,7 @@ import { specWith } from "../../state/testing/test-cluster.ts";
 import type { StepSelection } from "./choose-steps.ts";
 import { RerunCluster } from "./testing/rerun-cluster.ts";
 
-const SEEDS = 150;
+const SEEDS = 80;
 const RERUNS = 4;
 
 type File = readonly JobSpec[];

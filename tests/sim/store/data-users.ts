@@ -11,6 +11,7 @@ import type { SimCluster } from "../cluster.ts";
 import { RepeatedCommands } from "../node/repeated-commands.ts";
 import type { SimNode } from "../node/sim-node.ts";
 import type { SimRandom } from "../world/sim-random.ts";
+import { changedRerun, FAILED_STEPS } from "./changed-rerun.ts";
 import { hasFinished, isArray, type JobHistory, type PastJob } from "./job-history.ts";
 import type { StoreCounter } from "./store-coverage.ts";
 import { type DataMix, dataSpec, unreliableFlow } from "./store-workload.ts";
@@ -28,7 +29,8 @@ const MIXES: Readonly<Record<string, Omit<DataMix, "upload">>> = {
 };
 const ACTIONS = [
   ...(["flow", "flow", "single", "single", "remove", "remove", "remove"] as const),
-  ...(["follow", "follow", "follow", "rerun", "rerun", "rerun-flow", "rerun-flow"] as const),
+  ...(["follow", "follow", "follow", "rerun", "rerun"] as const),
+  ...(["rerun-flow", "rerun-flow", "rerun-flow"] as const),
 ];
 const FIRST_FLOWS = 3;
 const PAUSE_MILLIS = [30, 350] as const;
@@ -140,23 +142,19 @@ export class DataUsers {
     this.#send(owner, this.#submission(again, id), isPartial ? "partialReruns" : "jobReruns");
   }
 
-  /** As `nl flow rerun --failed`. */
+  /** As `nl flow rerun`, mostly with `--failed`, and often with an edited file. */
   #rerunFlow(view: ClusterView): void {
-    const flows = [...view.records(FLOW).values()];
-    const request = {
-      flowId: this.#newId(),
-      onlyFailed: true,
-      fromSteps: [],
-      onlyStep: "",
-      definition: null,
-    };
-    const plans = flows.flatMap((flow) => {
-      const plan = planRerun(view, flow, request);
+    const flowId = this.#newId();
+    const isChanged = this.#random.chance(1 / 3);
+    const plans = [...view.records(FLOW).values()].flatMap((flow) => {
+      const request = isChanged ? changedRerun(this.#random, view, flow) : FAILED_STEPS;
+      const plan = planRerun(view, flow, { ...request, flowId });
       return plan.ok ? { owner: flow.principal, flow: plan.value.flow } : [];
     });
     if (plans.length === 0) return;
     const { owner, flow } = this.#random.pick(plans);
-    this.#send(owner, { kind: "submit-flow", flow, mayUseAll: false }, "flowReruns");
+    const counter = isChanged ? "changedReruns" : "flowReruns";
+    this.#send(owner, { kind: "submit-flow", flow, mayUseAll: false }, counter);
   }
 
   #send(owner: string, body: CommandBody, counter: StoreCounter): void {

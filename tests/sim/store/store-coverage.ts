@@ -9,6 +9,8 @@ export const STORE_MINIMA = {
   jobReruns: 150,
   partialReruns: 70,
   flowReruns: 150,
+  /** With an edited definition, from a step, or of one step. */
+  changedReruns: 100,
   /** Copies that a node gave up for lack of space. */
   lastCopiesDeleted: 700,
   otherCopiesDeleted: 1_500,

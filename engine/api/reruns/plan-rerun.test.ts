@@ -1,0 +1,153 @@
+import { describe, expect, test } from "bun:test";
+import { V1_LEVEL } from "../../model/feature-level.ts";
+import type { JobSpec } from "../../model/job-spec.ts";
+import { BACKFILL } from "../../state/schedules/backfill.ts";
+import { flowState } from "../../state/flows/flow-state.ts";
+import { encodeSpec } from "../../state/jobs/spec-codec.ts";
+import { specOf } from "../../state/jobs/spec-of.ts";
+import { runsAt } from "../../state/schedules/runs.ts";
+import { SCHEDULE } from "../../state/schedules/schedule.ts";
+import { job, specWith } from "../../state/testing/test-cluster.ts";
+import { minute, putNightly, scheduledJob } from "../../state/testing/test-schedule.ts";
+import { firingIds } from "../../state/schedules/fire-schedule.ts";
+import { value } from "../testing/live-cluster.ts";
+import { rejectGoneFiles } from "./kept-files.ts";
+import { planBackfillRun } from "./plan-backfill-run.ts";
+import { RerunCluster } from "./testing/rerun-cluster.ts";
+
+const step = (name: string, after = "", change: Partial<JobSpec> = {}): JobSpec =>
+  specWith({
+    name,
+    artifacts: ["out"],
+    after: after === "" ? [] : [{ job: after, when: "success" }],
+    ...change,
+  });
+
+const [A, B, C] = [step("a"), step("b", "a"), step("c", "b")];
+
+function failedAt(name: string, file = [A, B, C]): RerunCluster {
+  const cluster = new RerunCluster(V1_LEVEL);
+  cluster.submitFile(file);
+  cluster.runJobs((one) => one === `${name}/0`);
+  return cluster;
+}
+
+test("a new upload changes no step, and the plan marks the work that it keeps", () => {
+  const uploaded = (hash: string) => [A, B, C].map((one) => ({ ...one, upload: hash.repeat(64) }));
+
+  const plan = failedAt("b", uploaded("1")).plan({ onlyFailed: true, file: uploaded("2") });
+
+  expect(value(plan).steps).toEqual([
+    { name: "a", action: "keep", reason: "", olderUpload: true },
+    { name: "b", action: "run", reason: "failed", olderUpload: false },
+    { name: "c", action: "run", reason: "after b", olderUpload: false },
+  ]);
+});
+
+test("a full rerun after a fix runs the fixed definition", () => {
+  const cluster = failedAt("b");
+  cluster.rerun({ onlyFailed: true, file: [A, { ...B, command: ["fixed"] }, C] });
+  cluster.runJobs();
+
+  cluster.rerun({});
+
+  const jobs = cluster.flow.jobs.flatMap(({ jobId }) => cluster.state.jobs.get(jobId) ?? []);
+  expect(jobs.map(({ spec }) => specOf(spec).command[0])).toEqual(["true", "fixed", "true"]);
+});
+
+test("a flow stays failed until the steps after a step that ran alone have run", () => {
+  const cluster = failedAt("b");
+  cluster.rerun({ onlyStep: "b" });
+  cluster.runJobs();
+  expect(flowState(cluster.state, cluster.flow)).toBe("failed");
+
+  expect([...value(cluster.rerun({ onlyFailed: true })).keys()]).toEqual(["c"]);
+  cluster.runJobs();
+
+  expect(flowState(cluster.state, cluster.flow)).toBe("completed");
+});
+
+test.each([
+  [{ onlyStep: "d" }, "flow etl has no step d"],
+  [{ fromSteps: ["b"], file: [A] }, "flow etl has no step b"],
+  [{ fromSteps: ["c"] }, "step c needs the success of b, which failed"],
+  [{ onlyStep: "e", file: [step("d"), step("e", "d")] }, "step e depends on d, which has not run"],
+])("rejects %j with its cause", (request, cause) => {
+  expect(failedAt("b").plan(request)).toMatchObject({
+    error: { message: expect.stringContaining(cause) },
+  });
+});
+
+test("names the first step whose files must be created again", () => {
+  const cluster = failedAt("c", [A, B, C].map((one) => ({ ...one, result: "r.json" })));
+  for (const { jobId } of cluster.flow.jobs.slice(0, 2)) cluster.run({ kind: "remove-job", jobId });
+  const situation = { view: cluster.state, now: cluster.now, suspects: new Set<never>() };
+
+  const check = rejectGoneFiles(situation, value(cluster.plan({ onlyFailed: true })));
+
+  expect(check.next().value).toMatchObject({
+    message: expect.stringContaining("steps a, b"),
+    hint: expect.stringMatching(/with --from-step a$/),
+  });
+});
+
+test("apply rejects a partial rerun whose spec lacks an edge of its graph", () => {
+  const cluster = failedAt("c");
+  const { flow } = value(cluster.plan({ onlyFailed: true }));
+  const jobs = flow.jobs.map((one) => ({ ...one, spec: encodeSpec(step("c")) }));
+
+  const outcome = cluster.run({ kind: "submit-flow", flow: { ...flow, jobs }, mayUseAll: false });
+
+  expect(outcome).toMatchObject({ rejection: { kind: "missing-dependency", after: "b" } });
+  expect(cluster.state.jobs.size).toBe(3);
+});
+
+describe("the run of a schedule", () => {
+  function scheduled(times: readonly number[], fails = "") {
+    const cluster = new RerunCluster(V1_LEVEL);
+    cluster.run(putNightly({ jobs: [A, B, C].map(scheduledJob) }));
+    const schedule = cluster.state.records(SCHEDULE).get("nightly") ?? expect.unreachable();
+    const { id: name, revision } = schedule;
+    for (const time of times) {
+      const flowId = job(100 + time);
+      const ids = { flowId, jobIds: firingIds(flowId, 3), mayChangeAny: false };
+      const instant = { instant: minute(time), nextAt: minute(time + 1), missedAt: null };
+      cluster.run({ kind: "fire-schedule", name, revision, cause: "due", ...instant, ...ids });
+      cluster.runJobs((one) => one === fails);
+      cluster.flowId = flowId;
+    }
+    return { cluster, schedule };
+  }
+
+  test("completes with the steps that a rerun adds, and without those that it removes", () => {
+    const { cluster, schedule } = scheduled([1], "b/0");
+
+    cluster.rerun({ onlyFailed: true, file: [A, step("d", "a")] });
+    cluster.runJobs();
+
+    const runs = runsAt(cluster.state, schedule, minute(1));
+    expect(runs.map(({ state }) => state)).toEqual(["completed"]);
+    expect(runs[0]?.jobs.map(({ spec }) => specOf(spec).name)).toEqual(["a", "d"]);
+  });
+
+  test("has a step rerun once by a backfill, next to the runs of other times", () => {
+    const { cluster, schedule } = scheduled([1, 2]);
+    const { id: name, revision, when, timezone, startsAt } = schedule;
+    const range = { from: minute(1), to: minute(2), total: 2, maxParallel: 2, rerun: true };
+    const steps = { backfillId: "b1", fromStep: "", onlyStep: "b" };
+    const plan = { when, timezone, startsAt, ...range, ...steps };
+    cluster.run({ kind: "start-backfill", name, revision, plan });
+    const commands = [1, 1, 2].map((time, i) => {
+      const at = minute(time);
+      const rerun = planBackfillRun(cluster.state, schedule, { ...steps, at, flowId: job(200 + i) });
+      const nextAt = time === 1 ? minute(2) : null;
+      return { kind: "backfill-steps", name, backfillId: "b1", instant: at, nextAt, rerun } as const;
+    });
+
+    for (const command of commands) cluster.run(command);
+
+    expect(cluster.state.jobs.size).toBe(8);
+    expect(cluster.state.records(BACKFILL).get(name)?.running).toHaveLength(2);
+    expect([...cluster.runJobs()]).toEqual(["b/0"]);
+  });
+});
