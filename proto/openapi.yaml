@@ -682,6 +682,25 @@ paths:
         - flows
       summary: Submit a flow of jobs with dependencies
       parameters:
+        - name: only-step
+          in: query
+          required: false
+          description: "run this step alone, with the inputs of the latest run"
+          schema:
+            type: string
+            minLength: 1
+        - name: scheduled-date
+          in: query
+          required: false
+          description: the scheduled date or time of the run
+          schema:
+            type: string
+        - name: schedule-name
+          in: query
+          required: false
+          description: "the schedule to run, if the body has several"
+          schema:
+            type: string
         - name: parameters
           in: query
           required: false
@@ -4812,6 +4831,22 @@ components:
         onlyFailed:
           description: "for an array, rerun only the elements that did not complete"
           type: boolean
+        upload:
+          description: "the hash of an upload that replaces the job's"
+          type: string
+          minLength: 1
+        env:
+          description: variables to set
+          type: object
+          propertyNames:
+            type: string
+          additionalProperties:
+            type: string
+        maxParallel:
+          description: "for an array, the most elements at a time; 0 = no limit"
+          type: integer
+          minimum: 0
+          maximum: 100000
       additionalProperties: false
     RerunJobResponse:
       type: object
@@ -5698,6 +5733,40 @@ components:
               - name
               - jobId
             additionalProperties: {}
+        plan:
+          type: object
+          properties:
+            earlierFlowId:
+              type: string
+            steps:
+              type: array
+              items:
+                type: object
+                properties:
+                  name:
+                    type: string
+                  action:
+                    type: string
+                    enum:
+                      - run
+                      - keep
+                      - remove
+                  reason:
+                    type: string
+                    description: "why it runs, or why its kept work may be out of date"
+                  olderUpload:
+                    type: boolean
+                    description: it keeps work from another upload
+                required:
+                  - name
+                  - action
+                  - reason
+                  - olderUpload
+                additionalProperties: {}
+          required:
+            - earlierFlowId
+            - steps
+          additionalProperties: {}
         warnings:
           description: "text that looks like a placeholder but does not get a parameter's value"
           type: array
@@ -5864,6 +5933,32 @@ components:
         onlyFailed:
           description: "rerun only unsuccessful steps, the steps after them and finally steps"
           type: boolean
+        fromStep:
+          description: "rerun these steps, the steps after them and finally steps"
+          anyOf:
+            - type: string
+              minLength: 1
+            - minItems: 1
+              type: array
+              items:
+                type: string
+                minLength: 1
+        onlyStep:
+          description: rerun this step and no other
+          type: string
+          minLength: 1
+        definition:
+          description: "a flow file, or a file with schedules; steps that it adds or changes run too"
+          type: object
+          propertyNames:
+            type: string
+          additionalProperties: {}
+        current:
+          description: use the present definition of the schedule or template
+          type: boolean
+        dryRun:
+          description: only return the plan
+          type: boolean
       additionalProperties: false
     RerunFlowResponse:
       type: object
@@ -5883,6 +5978,40 @@ components:
               - name
               - jobId
             additionalProperties: {}
+        plan:
+          type: object
+          properties:
+            earlierFlowId:
+              type: string
+            steps:
+              type: array
+              items:
+                type: object
+                properties:
+                  name:
+                    type: string
+                  action:
+                    type: string
+                    enum:
+                      - run
+                      - keep
+                      - remove
+                  reason:
+                    type: string
+                    description: "why it runs, or why its kept work may be out of date"
+                  olderUpload:
+                    type: boolean
+                    description: it keeps work from another upload
+                required:
+                  - name
+                  - action
+                  - reason
+                  - olderUpload
+                additionalProperties: {}
+          required:
+            - earlierFlowId
+            - steps
+          additionalProperties: {}
       required:
         - id
         - jobs
@@ -7770,6 +7899,14 @@ components:
           default: false
           type: boolean
           description: only list the times
+        fromStep:
+          description: rerun this step and those after it in the latest run of each time
+          type: string
+          minLength: 1
+        onlyStep:
+          description: "like fromStep, for this step alone"
+          type: string
+          minLength: 1
       required:
         - from
         - to

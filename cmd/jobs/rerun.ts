@@ -44,7 +44,7 @@ const RERUN = {
     upload: {
       type: "string",
       valueHint: "DIR",
-      description: "Upload this directory in place of the earlier upload",
+      description: "Upload this directory instead of using the earlier upload",
     },
     env: {
       type: "string",

@@ -43,6 +43,10 @@ const PLAIN_PATHS = [
   /^Cluster\.ListMembers former_node_id$/,
   // Dates, and an id that is compared only with the last backfill of the same schedule.
   /^Schedules\.BackfillSchedule (from|backfill_id)$/,
+  // Steps of the flow or schedule that another field names.
+  /[. ](from_steps?|only_step)$/,
+  // A value for the jobs' variables: the flow is no run of a schedule with that name.
+  /^Flows\.SubmitFlow scheduled\.schedule$/,
   // Only within the job that `job_id` names.
   /^Programs\.Exchange program_id$/,
   // They give something to a user, and reach nothing of theirs.
@@ -83,7 +87,7 @@ describe.each([ACCESS_LEVEL - 1, FEATURE_LEVEL])("at feature level %d", (holdLev
   const rows = ROWS.filter(
     ({ rpc, field }) =>
       holdLevel === FEATURE_LEVEL ||
-      !(/items_(from|hash)$/.test(field) || /(Approve|Reject)Job$/.test(rpc.path)),
+      !(/^options\.|items_(from|hash)$/.test(field) || /(Approve|Reject)Job$/.test(rpc.path)),
   );
 
   const objectsOf = async (user: string, role: Role) =>

@@ -15,14 +15,14 @@ import { bindFlow, type NamedSpec } from "../../state/flows/bind-flow.ts";
 import { type Flow, flowById } from "../../state/flows/flow.ts";
 import { asOwner, auditOnBehalf, isOwner, ownerName, type Submitter } from "../access/as-owner.ts";
 import { needsLevel } from "../access/errors.ts";
-import { runInSlices } from "../history/slices.ts";
+import { runInSlices, type Sliced } from "../history/slices.ts";
 import { notAnId } from "../jobs/resolve-job.ts";
 import { type Caller, rejectUnlessOwner } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { readView } from "../pipeline/read.ts";
 import { currentDefinition } from "../reruns/current-definition.ts";
 import { rejectGoneFiles } from "../reruns/kept-files.ts";
-import { flowToRerun, type Plan, planRerun, type RerunRequest } from "../reruns/plan-rerun.ts";
+import { flowToRerun, type Plan, planInSlices, type RerunRequest } from "../reruns/plan-rerun.ts";
 import { mayUseAll } from "../secrets/secrets.ts";
 import { flowRejection } from "./flow-rejection.ts";
 import { findFlow } from "./flows.ts";
@@ -99,13 +99,17 @@ export async function checkedPlan(
   request: RerunRequest,
 ): Promise<Result<Plan, NlError>> {
   const { replica } = context;
-  const plan = planRerun(replica.view, flow, request);
-  if (!plan.ok) return plan;
-  const situation = { view: replica.view, now: replica.time(), suspects: new Set<never>() };
-  const gone = await runInSlices(context, caller, rejectGoneFiles(situation, plan.value));
-  if (!gone.ok) return gone;
-  const rejection = gone.value ?? rejectEntrySize(plan.value.flow);
-  return rejection === null ? plan : err(rejection);
+  function* work(): Sliced<Result<Plan, NlError>> {
+    const plan = yield* planInSlices(replica.view, flow, request);
+    if (!plan.ok) return plan;
+    yield;
+    const situation = { view: replica.view, now: replica.time(), suspects: new Set<never>() };
+    const gone = yield* rejectGoneFiles(situation, plan.value);
+    const rejection = gone ?? rejectEntrySize(plan.value.flow);
+    return rejection === null ? plan : err(rejection);
+  }
+  const checked = await runInSlices(context, caller, work());
+  return checked.ok ? checked.value : checked;
 }
 
 export const planMessage = ({ earlier, steps }: Plan): RerunPlan => ({

@@ -173,7 +173,7 @@ const isRepaired = (view: ClusterView, job: Job): boolean =>
     : ownRuns(view, job).state === "completed";
 
 /** With `runs`, only the elements whose latest run among them did not complete. */
-export function arrayAgain(
+function arrayAgain(
   view: ClusterView,
   job: Job,
   array: ArraySpec | null,
@@ -183,9 +183,20 @@ export function arrayAgain(
   // An element that is rerun alone keeps its index.
   if (job.links !== null && isElement(job)) return { ...array, only: [job.links.index] };
   if (runs === null) return array;
+  const isDone = doneElements(view, job, runs);
+  return { ...array, only: indexesOf(array).filter((index) => !isDone(index)) };
+}
+
+/** Returns whether the element of an array with a given index needs no rerun. */
+export function doneElements(
+  view: ClusterView,
+  job: Job,
+  runs: CurrentRuns,
+): (index: number) => boolean {
+  const { items } = specOf(job.spec).array ?? {};
   // A later full run may have other items, and an index then means another element.
-  const hasSameItems = Bun.deepEquals(specOf(runs.full.spec).array?.items, array.items);
-  const isDone = (index: number): boolean => {
+  const hasSameItems = Bun.deepEquals(specOf(runs.full.spec).array?.items, items);
+  return (index) => {
     const isRerun = hasSameItems && runs.runWith(index).id !== job.id;
     if (isRerun && runs.elementState(index) === "completed") return true;
     const element = view.element(job.id, index) ?? expiredElement(view, job, index);
@@ -193,7 +204,6 @@ export function arrayAgain(
     // It may still complete.
     return !isJobFinished(job) && (element === undefined || !isJobFinished(element));
   };
-  return { ...array, only: indexesOf(array).filter((index) => !isDone(index)) };
 }
 
 function rejectStreamed(job: Job, request: RerunJobRequest): NlError | null {

@@ -15,6 +15,7 @@ import { flowState, newStep, stepsOf } from "../../state/flows/flow-state.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { rejectionError } from "../../state/rejection-table.ts";
 import type { FlowRun } from "../../state/schedules/schedule-link.ts";
+import type { Sliced } from "../history/slices.ts";
 import { flowRejection } from "../flows/flow-rejection.ts";
 import { rerunDependencies } from "../flows/rerun-dependencies.ts";
 import {
@@ -70,12 +71,21 @@ export function flowToRerun(
   return hasJobs || request.hasChanges ? flow : lastFullRun(view, flow);
 }
 
+/** `planInSlices` without pauses, for a caller that must act on the same state. */
+export function planRerun(view: ClusterView, flow: Flow, request: RerunRequest): Result<Plan, NlError> {
+  const work = planInSlices(view, flow, request);
+  for (;;) {
+    const slice = work.next();
+    if (slice.done === true) return slice.value;
+  }
+}
+
 /** Decides which steps run, and builds their jobs. */
-export function planRerun(
+export function* planInSlices(
   view: ClusterView,
   flow: Flow,
   request: RerunRequest,
-): Result<Plan, NlError> {
+): Sliced<Result<Plan, NlError>> {
   const { trial } = request;
   if (!selectsAll(request) && !trial && flowState(view, flow) === "running") {
     return err(stillRuns(flow));
@@ -88,7 +98,9 @@ export function planRerun(
   const chosen = chooseSteps(wanted, request);
   const choice = { wanted, chosen, request };
   const rejection = rejectChoice(flow, choice) ?? rejectForeignJob(flow, choice);
-  const submitted = rejection === null ? newFlow(view, flow, choice) : err(rejection);
+  if (rejection !== null) return err(rejection);
+  yield;
+  const submitted = yield* newFlow(view, flow, choice);
   if (!submitted.ok) return submitted;
   const names = new Set(steps.value.map(({ name }) => name));
   const removed = earlier
@@ -106,11 +118,11 @@ export function planRerun(
 
 type Chosen = Pick<Plan, "wanted" | "chosen"> & { readonly request: RerunRequest };
 
-function newFlow(view: ClusterView, flow: Flow, choice: Chosen): Result<SubmittedFlow, NlError> {
+function* newFlow(view: ClusterView, flow: Flow, choice: Chosen): Sliced<Result<SubmittedFlow, NlError>> {
   const { flowId, trial, description = flow.description } = choice.request;
   const run = trial ? ok(trial.run) : scheduledRun(view, flow);
   if (!run.ok) return run;
-  const jobs = rerunJobs(view, flow, { ...choice, run: run.value, isTrial: trial !== undefined });
+  const jobs = yield* rerunJobs(view, flow, { ...choice, run: run.value, isTrial: trial !== undefined });
   if (!jobs.ok) return jobs;
   const bound = bindFlow({ flowId, name: flow.name, jobs: jobs.value });
   if (!bound.ok) return err(flowRejection(bound.error));

@@ -9,7 +9,9 @@ import type { Flow } from "../../state/flows/flow.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import type { FlowRun } from "../../state/schedules/schedule-link.ts";
 import { rejectUncertainInputs, rerunDependencies } from "../flows/rerun-dependencies.ts";
-import { arrayAgain } from "../jobs/rerun-job.ts";
+import { indexesOf } from "../../state/arrays/element-id.ts";
+import { mapInSlices, type Sliced } from "../history/slices.ts";
+import { doneElements } from "../jobs/rerun-job.ts";
 import type { Choice, WantedStep } from "./choose-steps.ts";
 import { type EarlierStep, sourceRuns } from "./earlier-steps.ts";
 import { stepDeleted } from "./rerun-errors.ts";
@@ -22,11 +24,11 @@ type Rerun = {
 };
 
 /** The jobs of the chosen steps. In `after`, they name each other, and kept steps by job id. */
-export function rerunJobs(
+export function* rerunJobs(
   view: ClusterView,
   flow: Flow,
   rerun: Rerun,
-): Result<readonly NamedSpec[], NlError> {
+): Sliced<Result<readonly NamedSpec[], NlError>> {
   const { wanted, chosen } = rerun;
   const kept = wanted.flatMap(({ name, earlier }) => (chosen.has(name) ? [] : (earlier ?? [])));
   const dependencies = new Dependencies(view, flow, kept);
@@ -34,7 +36,7 @@ export function rerunJobs(
   for (const step of wanted.filter(({ name }) => chosen.has(name))) {
     const { name } = step;
     const original = replacedStep(step, rerun);
-    const work = remainingWork(view, step, chosen.get(name)?.keepsElements ? original : undefined);
+    const work = yield* remainingWork(view, step, chosen.get(name)?.keepsElements ? original : undefined);
     if (work === null) return err(stepDeleted(flow, name));
     const spec = dependencies.resolve(work.spec);
     dependencies.run(name, work.keptRuns);
@@ -55,24 +57,30 @@ function replacedStep(step: WantedStep, { run, isTrial }: Rerun): EarlierStep | 
 }
 
 /** The completed elements of `continued` are kept. Null if the definition has been deleted. */
-function remainingWork(
+function* remainingWork(
   view: ClusterView,
   { definition, earlier }: WantedStep,
   continued: EarlierStep | undefined,
-): { readonly spec: JobSpec; readonly keptRuns: readonly JobId[] } | null {
+): Sliced<{ readonly spec: JobSpec; readonly keptRuns: readonly JobId[] } | null> {
   if (definition === null) return null;
-  const array = continued && failedPart(view, continued, definition);
+  const array = continued && (yield* failedPart(view, continued, definition));
   if (array) return { spec: { ...definition, array }, keptRuns: sourceRuns(view, continued) };
   const isPart = definition === earlier?.definition && !earlier.isWhole;
   return isPart ? null : { spec: definition, keptRuns: [] };
 }
 
 /** The elements that did not complete, with the items that their indexes refer to. */
-function failedPart(view: ClusterView, step: EarlierStep, { array }: JobSpec): ArraySpec | null {
-  const { job, runs } = step;
-  const part = job && arrayAgain(view, job, specOf(job.spec).array, runs);
-  if (array === null || !part || part.only.length === 0) return null;
-  return { ...array, count: part.count, items: part.items, only: part.only };
+function* failedPart(
+  view: ClusterView,
+  { job, runs }: EarlierStep,
+  { array }: JobSpec,
+): Sliced<ArraySpec | null> {
+  const before = job && specOf(job.spec).array;
+  if (array === null || !before || runs === null) return null;
+  const indexes = indexesOf(before);
+  const isDone = yield* mapInSlices(indexes, () => 1, doneElements(view, job, runs));
+  const only = indexes.filter((_, position) => !isDone[position]);
+  return only.length === 0 ? null : { ...array, count: before.count, items: before.items, only };
 }
 
 /** Translates the dependencies of a step, once the steps before it are known. */

@@ -124,7 +124,11 @@ function rerunBoth({ cluster, model, random }: Trial, file: File, isLast: boolea
   expect(rerun.ok ? rerun.value : new Map()).toEqual(expected);
   if (!rerun.ok) return null;
   if (selection.onlyStep === "") model.forgetAllBut(file);
-  model.record(file, expected, cluster.runJobs(() => !isLast && random.chance(0.2)));
+  model.record(
+    file,
+    expected,
+    cluster.runJobs(() => !isLast && random.chance(0.2)),
+  );
   return expected;
 }
 
@@ -135,14 +139,20 @@ function runHistory(seed: number): readonly [number, number] {
   for (let count = 2 + random.below(6); count > 0; count--) file = withNewStep(random, file);
   const [cluster, model] = [new RerunCluster(V1_LEVEL), new Model()];
   cluster.submitFile(file);
-  model.record(file, model.rerun(file, FAILED, new Set()), cluster.runJobs(() => random.chance(0.2)));
+  model.record(
+    file,
+    model.rerun(file, FAILED, new Set()),
+    cluster.runJobs(() => random.chance(0.2)),
+  );
   let [kept, partial] = [0, 0];
   for (let round = 1; round <= RERUNS; round++) {
     file = edited(random, edited(random, file));
     const runs = rerunBoth({ cluster, model, random }, file, round === RERUNS);
     if (runs === null) continue;
     kept += file.length - runs.size;
-    partial += file.filter(({ name, array }) => (runs.get(name)?.length ?? 9) < (array?.count ?? 0)).length;
+    partial += file.filter(
+      ({ name, array }) => (runs.get(name)?.length ?? 9) < (array?.count ?? 0),
+    ).length;
   }
   const fresh = new RerunCluster(V1_LEVEL);
   fresh.submitFile(file);

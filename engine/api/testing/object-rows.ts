@@ -87,6 +87,15 @@ const SPEC_CALLS: readonly {
     around: (spec) => ({ flowId: newJobId(), ...flowWith(spec) }),
   },
   {
+    rpc: FlowsService.rerunFlow,
+    at: "options.jobs.spec",
+    around: async (spec, mine) => ({
+      flow: await mine.flow(),
+      newFlowId: newJobId(),
+      options: { jobs: flowWith(spec).jobs },
+    }),
+  },
+  {
     rpc: SchedulesService.putSchedule,
     at: "schedule.jobs.spec",
     around: (spec) => ({ schedule: scheduleToMessage(scheduleOf(newJobId(), spec)) }),
