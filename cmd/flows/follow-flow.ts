@@ -34,11 +34,11 @@ type Following = {
   readonly signal: AbortSignal;
 };
 
-export async function printFlowOutput(client: Reader, following: Following): Promise<void> {
+async function printFlowOutput(client: Reader, following: Following): Promise<void> {
   const { flowId, world, signal } = following;
-  const { steps } = orFail(await client.getFlow(flowId));
+  const { flow, steps } = orFail(await client.getFlow(flowId));
   const names = new Map(steps.map(({ name, job }) => [job?.id ?? "", cleanLine(name)]));
-  const output = new FlowOutput(client, following, names);
+  const output = new FlowOutput(client, following, { names, submittedAt: flow?.submittedAt ?? 0 });
   for (let isFinished = false; !isFinished && !signal.aborted; ) {
     isFinished = await output.poll();
     if (!isFinished) await Bun.sleep(POLL_MILLIS);
@@ -46,6 +46,8 @@ export async function printFlowOutput(client: Reader, following: Following): Pro
   await output.lines.flush(Number.POSITIVE_INFINITY);
   if (output.unread > 0) world.err(`nl: for the missing output: nl logs --flow ${flowId}\n`);
 }
+
+type Steps = { readonly names: ReadonlyMap<string, string>; readonly submittedAt: number };
 
 /** Finds the jobs of a flow as they start. Elements are created only shortly before that. */
 class FlowOutput {
@@ -59,13 +61,18 @@ class FlowOutput {
   /** The label of each job whose output has not been read to its end. */
   readonly #open = new Map<string, string>();
   readonly #streams = new Map<string, Promise<void>>();
-  #newestId = "";
+  /** The arrays that may still have unread elements. */
+  readonly #arrays = new Set<string>();
+  /** The newest job that has been found, by array. */
+  readonly #newestIds = new Map<string, string>();
+  readonly #submittedAt: number;
 
-  constructor(client: Reader, following: Following, names: ReadonlyMap<string, string>) {
+  constructor(client: Reader, following: Following, { names, submittedAt }: Steps) {
     this.lines = new TimedLines(following.world);
     this.#client = client;
     this.#following = following;
     this.#names = names;
+    this.#submittedAt = submittedAt;
     this.#width = Math.max(...names.values().map((name) => Bun.stringWidth(name)));
   }
 
@@ -73,12 +80,12 @@ class FlowOutput {
   async poll(): Promise<boolean> {
     // Whatever was written before the lines that have arrived by now is found in this round.
     const settledAt = this.lines.latestAt;
-    const states = await this.#liveStates();
-    const isFinished = states.size === 0;
-    for (const job of await this.#newJobs()) {
-      states.set(job.id, job.state);
-      const isArray = job.spec?.array !== undefined && job.array === "";
-      if (job.flow === this.#following.flowId && !isArray) this.#open.set(job.id, this.#label(job));
+    const states = new Map<string, string>();
+    const isFinished = (await this.#scan("", states)) === 0;
+    for (const array of this.#arrays) {
+      const state = states.get(array) ?? "";
+      if (state !== "pending") await this.#scan(array, states);
+      if (!LIVE_STATES.includes(state)) this.#arrays.delete(array);
     }
     const finished = [...this.#open.keys()].filter(
       (id) => !LIVE_STATES.includes(states.get(id) ?? ""),
@@ -99,27 +106,39 @@ class FlowOutput {
     return isFinished;
   }
 
-  async #liveStates(): Promise<Map<string, string>> {
+  /**
+   * Lists the steps, or the elements of an array. Adds the states of unfinished and of new jobs to
+   * `states`, and returns how many were unfinished.
+   */
+  async #scan(array: string, states: Map<string, string>): Promise<number> {
     const { flowId: flow } = this.#following;
-    const states = new Map<string, string>();
-    for await (const { jobs } of jobPages(this.#client, { flow, states: [...LIVE_STATES] })) {
-      for (const job of jobs) if (job.flow === flow) states.set(job.id, job.state);
+    const selection = { flow, array, submittedSince: this.#submittedAt };
+    const before = states.size;
+    for await (const { jobs } of jobPages(this.#client, { ...selection, states: [...LIVE_STATES] })) {
+      for (const job of jobs.filter((one) => one.flow === flow)) states.set(job.id, job.state);
     }
-    return states;
+    const unfinished = states.size - before;
+    for (const job of (await this.#newJobs(selection)).filter((one) => one.flow === flow)) {
+      states.set(job.id, job.state);
+      if (array === "" && job.spec?.array !== undefined) this.#arrays.add(job.id);
+      else this.#open.set(job.id, this.#label(job));
+    }
+    return unfinished;
   }
 
   /** Oldest first. */
-  async #newJobs(): Promise<readonly Job[]> {
+  async #newJobs(selection: JobSelection & { readonly array: string }): Promise<readonly Job[]> {
     const found: Job[] = [];
-    const selection: JobSelection = { flow: this.#following.flowId, limit: NEW_JOBS_PAGE };
+    const newestId = this.#newestIds.get(selection.array);
     for (let cursor = ""; ; ) {
-      const { jobs, nextCursor } = orFail(await this.#client.listJobs({ ...selection, cursor }));
-      const known = jobs.findIndex(({ id }) => id === this.#newestId);
+      const request = { ...selection, limit: NEW_JOBS_PAGE, cursor };
+      const { jobs, nextCursor } = orFail(await this.#client.listJobs(request));
+      const known = jobs.findIndex(({ id }) => id === newestId);
       found.push(...(known < 0 ? jobs : jobs.slice(0, known)));
       if (known >= 0 || nextCursor === "") break;
       cursor = nextCursor;
     }
-    this.#newestId = found[0]?.id ?? this.#newestId;
+    if (found[0] !== undefined) this.#newestIds.set(selection.array, found[0].id);
     return found.reverse();
   }
 

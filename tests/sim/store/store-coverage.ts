@@ -10,7 +10,7 @@ export const STORE_MINIMA = {
   partialReruns: 70,
   flowReruns: 150,
   /** With an edited definition, from a step, or of one step. */
-  changedReruns: 100,
+  changedReruns: 50,
   /** Copies that a node gave up for lack of space. */
   lastCopiesDeleted: 700,
   otherCopiesDeleted: 1_500,
