@@ -114,7 +114,10 @@ class FlowOutput {
     const { flowId: flow } = this.#following;
     const selection = { flow, array, submittedSince: this.#submittedAt };
     const before = states.size;
-    for await (const { jobs } of jobPages(this.#client, { ...selection, states: [...LIVE_STATES] })) {
+    for await (const { jobs } of jobPages(this.#client, {
+      ...selection,
+      states: [...LIVE_STATES],
+    })) {
       for (const job of jobs.filter((one) => one.flow === flow)) states.set(job.id, job.state);
     }
     const unfinished = states.size - before;

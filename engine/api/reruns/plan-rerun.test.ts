@@ -1,15 +1,15 @@
 import { describe, expect, test } from "bun:test";
 import { V1_LEVEL } from "../../model/feature-level.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
-import { BACKFILL } from "../../state/schedules/backfill.ts";
 import { flowState } from "../../state/flows/flow-state.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
+import { BACKFILL } from "../../state/schedules/backfill.ts";
+import { firingIds } from "../../state/schedules/fire-schedule.ts";
 import { runsAt } from "../../state/schedules/runs.ts";
 import { SCHEDULE } from "../../state/schedules/schedule.ts";
 import { job, specWith } from "../../state/testing/test-cluster.ts";
 import { minute, putNightly, scheduledJob } from "../../state/testing/test-schedule.ts";
-import { firingIds } from "../../state/schedules/fire-schedule.ts";
 import { value } from "../testing/live-cluster.ts";
 import { rejectGoneFiles } from "./kept-files.ts";
 import { planBackfillRun } from "./plan-backfill-run.ts";
@@ -79,7 +79,10 @@ test.each([
 });
 
 test("names the first step whose files must be created again", () => {
-  const cluster = failedAt("c", [A, B, C].map((one) => ({ ...one, result: "r.json" })));
+  const cluster = failedAt(
+    "c",
+    [A, B, C].map((one) => ({ ...one, result: "r.json" })),
+  );
   for (const { jobId } of cluster.flow.jobs.slice(0, 2)) cluster.run({ kind: "remove-job", jobId });
   const situation = { view: cluster.state, now: cluster.now, suspects: new Set<never>() };
 
@@ -139,9 +142,20 @@ describe("the run of a schedule", () => {
     cluster.run({ kind: "start-backfill", name, revision, plan });
     const commands = [1, 1, 2].map((time, i) => {
       const at = minute(time);
-      const rerun = planBackfillRun(cluster.state, schedule, { ...steps, at, flowId: job(200 + i) });
+      const rerun = planBackfillRun(cluster.state, schedule, {
+        ...steps,
+        at,
+        flowId: job(200 + i),
+      });
       const nextAt = time === 1 ? minute(2) : null;
-      return { kind: "backfill-steps", name, backfillId: "b1", instant: at, nextAt, rerun } as const;
+      return {
+        kind: "backfill-steps",
+        name,
+        backfillId: "b1",
+        instant: at,
+        nextAt,
+        rerun,
+      } as const;
     });
 
     for (const command of commands) cluster.run(command);

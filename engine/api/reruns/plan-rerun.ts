@@ -15,9 +15,9 @@ import { flowState, newStep, stepsOf } from "../../state/flows/flow-state.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { rejectionError } from "../../state/rejection-table.ts";
 import type { FlowRun } from "../../state/schedules/schedule-link.ts";
-import type { Sliced } from "../history/slices.ts";
 import { flowRejection } from "../flows/flow-rejection.ts";
 import { rerunDependencies } from "../flows/rerun-dependencies.ts";
+import type { Sliced } from "../history/slices.ts";
 import {
   type Choice,
   changeText,
@@ -72,7 +72,11 @@ export function flowToRerun(
 }
 
 /** `planInSlices` without pauses, for a caller that must act on the same state. */
-export function planRerun(view: ClusterView, flow: Flow, request: RerunRequest): Result<Plan, NlError> {
+export function planRerun(
+  view: ClusterView,
+  flow: Flow,
+  request: RerunRequest,
+): Result<Plan, NlError> {
   const work = planInSlices(view, flow, request);
   for (;;) {
     const slice = work.next();
@@ -118,11 +122,19 @@ export function* planInSlices(
 
 type Chosen = Pick<Plan, "wanted" | "chosen"> & { readonly request: RerunRequest };
 
-function* newFlow(view: ClusterView, flow: Flow, choice: Chosen): Sliced<Result<SubmittedFlow, NlError>> {
+function* newFlow(
+  view: ClusterView,
+  flow: Flow,
+  choice: Chosen,
+): Sliced<Result<SubmittedFlow, NlError>> {
   const { flowId, trial, description = flow.description } = choice.request;
   const run = trial ? ok(trial.run) : scheduledRun(view, flow);
   if (!run.ok) return run;
-  const jobs = yield* rerunJobs(view, flow, { ...choice, run: run.value, isTrial: trial !== undefined });
+  const jobs = yield* rerunJobs(view, flow, {
+    ...choice,
+    run: run.value,
+    isTrial: trial !== undefined,
+  });
   if (!jobs.ok) return jobs;
   const bound = bindFlow({ flowId, name: flow.name, jobs: jobs.value });
   if (!bound.ok) return err(flowRejection(bound.error));

@@ -3,13 +3,13 @@ import type { NlError } from "../../model/error-code.ts";
 import type { JobId } from "../../model/ids.ts";
 import { renameItemsSource } from "../../model/job-fields/items-from.ts";
 import type { ArraySpec, Dependency, JobSpec } from "../../model/job-spec.ts";
+import { indexesOf } from "../../state/arrays/element-id.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import type { NamedSpec } from "../../state/flows/bind-flow.ts";
 import type { Flow } from "../../state/flows/flow.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import type { FlowRun } from "../../state/schedules/schedule-link.ts";
 import { rejectUncertainInputs, rerunDependencies } from "../flows/rerun-dependencies.ts";
-import { indexesOf } from "../../state/arrays/element-id.ts";
 import { mapInSlices, type Sliced } from "../history/slices.ts";
 import { doneElements } from "../jobs/rerun-job.ts";
 import type { Choice, WantedStep } from "./choose-steps.ts";
@@ -36,7 +36,11 @@ export function* rerunJobs(
   for (const step of wanted.filter(({ name }) => chosen.has(name))) {
     const { name } = step;
     const original = replacedStep(step, rerun);
-    const work = yield* remainingWork(view, step, chosen.get(name)?.keepsElements ? original : undefined);
+    const work = yield* remainingWork(
+      view,
+      step,
+      chosen.get(name)?.keepsElements ? original : undefined,
+    );
     if (work === null) return err(stepDeleted(flow, name));
     const spec = dependencies.resolve(work.spec);
     dependencies.run(name, work.keptRuns);

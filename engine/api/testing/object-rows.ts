@@ -1,6 +1,6 @@
 import { AccessService } from "../../../proto/gen/nl/v1/access.ts";
 import { CallsService } from "../../../proto/gen/nl/v1/calls.ts";
-import { FlowsService } from "../../../proto/gen/nl/v1/flows.ts";
+import { FlowsService, RerunOptions } from "../../../proto/gen/nl/v1/flows.ts";
 import { HistoryService } from "../../../proto/gen/nl/v1/history.ts";
 import { CancelJobRequest, JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
 import { NotificationsService } from "../../../proto/gen/nl/v1/notifications.ts";
@@ -92,7 +92,7 @@ const SPEC_CALLS: readonly {
     around: async (spec, mine) => ({
       flow: await mine.flow(),
       newFlowId: newJobId(),
-      options: { jobs: flowWith(spec).jobs },
+      options: RerunOptions.fromPartial({ jobs: flowWith(spec).jobs }),
     }),
   },
   {
