@@ -1,6 +1,8 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
+import { RerunOptions } from "../../../proto/gen/nl/v1/flows.ts";
 import type { Client, Job } from "../../client/client.ts";
 import { awaitsApproval } from "../../model/approval.ts";
+import { specToMessage } from "../../model/wire/spec-message.ts";
 import { LiveCluster, newJobId, specOf, value } from "../testing/live-cluster.ts";
 
 let cluster: LiveCluster;
@@ -12,6 +14,7 @@ beforeAll(async () => {
 afterAll(() => cluster.stop());
 
 const DEPLOY = { ...specOf("exit", "1"), name: "deploy", approve: "Deploy?" };
+const FIXED = specToMessage({ ...DEPLOY, command: specOf("echo").command });
 
 const jobById = async (id: string): Promise<Job> =>
   value(await alice.getJob(id)).job ?? expect.unreachable();
@@ -49,9 +52,18 @@ test("an operator can approve another user's step, and the record names the oper
 
 type Ids = Awaited<ReturnType<typeof submitted>>;
 
-async function rerunFlow({ flowId: flow }: Ids, onlyFailed: boolean): Promise<Job> {
-  const { flowId } = value(await alice.rerunFlow({ flow, newFlowId: newJobId(), onlyFailed }));
-  return firstStep(flowId);
+async function rerunFlow(
+  { flowId: flow }: Ids,
+  onlyFailed: boolean,
+  options: Partial<RerunOptions> = {},
+): Promise<Job> {
+  const request = {
+    flow,
+    newFlowId: newJobId(),
+    onlyFailed,
+    options: RerunOptions.create(options),
+  };
+  return firstStep(value(await alice.rerunFlow(request)).flowId);
 }
 
 async function rerunJob({ jobId }: Ids, spec: typeof DEPLOY | null): Promise<Job> {
@@ -62,6 +74,9 @@ async function rerunJob({ jobId }: Ids, spec: typeof DEPLOY | null): Promise<Job
 test.each<[string, (ids: Ids) => Promise<Job>]>([
   ["the flow", (ids) => rerunFlow(ids, false)],
   ["the failed steps", (ids) => rerunFlow(ids, true)],
+  ["the flow from a step", (ids) => rerunFlow(ids, false, { fromSteps: ["deploy"] })],
+  ["one step", (ids) => rerunFlow(ids, false, { onlyStep: "deploy" })],
+  ["a changed flow", (ids) => rerunFlow(ids, true, { jobs: [{ name: "deploy", spec: FIXED }] })],
   ["the job", (ids) => rerunJob(ids, null)],
   [
     "the job, by a client that drops the field,",
