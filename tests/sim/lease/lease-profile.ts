@@ -18,8 +18,9 @@ const OUTAGES: NodeProfile["theme"] = {
   ],
   menuShare: 1,
   ticksMillis: [50, 100],
-  firstFaultMillis: [600, 1_500],
-  longOutageMillis: [3_300, 6_500],
+  firstFaultMillis: [1_200, 2_000],
+  submitMillis: 1_500,
+  longOutageMillis: [3_600, 6_500],
   jobs: JOBS,
 };
 
@@ -44,7 +45,8 @@ export function leaseProfile(random: SimRandom): NodeProfile {
     featureLevel: FEATURE_LEVEL,
     isUpgraded: false,
     faultPauseMillisMax: random.pick([1_200, 4_000]),
-    jobCount: 14,
+    hasLeaseProxies: random.chance(0.3),
+    jobCount: 9,
     relatedShare: 0.1,
     changeMillisMax: machines === "growing" ? 3_000 : null,
     workerCount: random.pick([0, 1]),

@@ -17,6 +17,8 @@ type Theme = {
   readonly menuShare: number;
   readonly ticksMillis: readonly number[];
   readonly firstFaultMillis: readonly [number, number];
+  /** All jobs are submitted within this time. */
+  readonly submitMillis?: number;
   readonly longOutageMillis?: readonly [number, number];
   readonly jobs: Omit<JobMix, "count" | "relatedShare">;
 };

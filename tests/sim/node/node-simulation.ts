@@ -185,7 +185,8 @@ export class NodeSimulation implements World {
     const { jobCount: count, relatedShare, featureLevel, isAboutQueues } = this.#profile;
     const workload = this.#workload;
     const jobs = { ...this.#profile.theme.jobs, count, relatedShare };
-    workload.start({ jobs, withinMillis: FAULTY_MILLIS - 1_000 });
+    const { submitMillis = FAULTY_MILLIS - 1_000 } = this.#profile.theme;
+    workload.start({ jobs, withinMillis: submitMillis });
     if (featureLevel < STORE_LEVEL || this.#profile.machines !== undefined) return;
     if (this.#profile.isAboutData) {
       this.#store?.startUsersAndFaults(workload, this.#workers);
