@@ -277,6 +277,29 @@ describe.skipIf(isMissing("chromium"))("the dashboard", () => {
     expect(stdout).toMatch(/"NL_PARAM_region": ?"us"/);
   });
 
+  test("a schedule shows its definition, is backfilled, and a run is rerun from a step", async () => {
+    const jobs = { load: { run: "true" }, report: { run: "echo reported", after: "load" } };
+    const file = JSON.stringify({ schedules: { daily: { cron: "@daily", paused: true, jobs } } });
+    await cluster.nl(["apply", "-f", "-"], { stdin: file });
+    await page.goto(new URL("/schedules/daily", page.url()).href);
+    await page.getByRole("region", { name: "Definition" }).getByText("echo reported").waitFor();
+
+    await page.getByRole("button", { name: "Backfill" }).click();
+    await page.getByLabel("From", { exact: true }).fill("2024-02-29");
+    await page.getByLabel("To", { exact: true }).fill("2024-02-29");
+    await page.getByRole("button", { name: "Run", exact: true }).click();
+    await page.getByRole("row", { name: "2024-02-29 00:00 completed" }).getByRole("link").click();
+    await page.getByRole("button", { name: "Rerun from report" }).click();
+    const first = page.url();
+    await page.getByRole("button", { name: "Run", exact: true }).click();
+    await page.waitForURL((url) => url.href !== first);
+
+    const { stdout } = await cluster.nl(["ps", "--all", "--name", "report", "-o", "json"]);
+    expect(stdout).toMatch(/"newerRun": ?"\w+"/);
+    await page.goto(first);
+    await page.getByText("This flow has a newer run").waitFor();
+  });
+
   test("reports an unreachable node and links to another one", async () => {
     await page.getByRole("link", { name: "Overview", exact: true }).click();
     const serving =

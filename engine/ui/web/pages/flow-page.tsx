@@ -1,3 +1,4 @@
+import { useState } from "react";
 import type { FlowStep, Job } from "../../../client/client.ts";
 import type { FlowDetail, FlowRecord } from "../../../records/flow-schema.ts";
 import type { TimelineRecord } from "../../../records/history-schema.ts";
@@ -6,6 +7,7 @@ import { jobDisplayName, stateTone } from "../../view/job-rows.ts";
 import type { Model } from "../../view/model.ts";
 import { waitReason } from "../../view/wait-reasons.ts";
 import { cancelFlow, rerunFlow } from "../actions.ts";
+import { RerunFromStep } from "../forms/repeat-forms.tsx";
 import { ApprovalRequest } from "../parts/approval-request.tsx";
 import { Changes } from "../parts/changes.tsx";
 import { useElements } from "../parts/element-table.tsx";
@@ -59,9 +61,10 @@ export function FlowPage({ model, id, step, now, onPrompt }: FlowPageProps) {
         <span>{took}</span>
         <span className="muted">{flowCounts(flow)}</span>
         <span className="actions">
-          <FlowActions flow={flow} steps={steps} onPrompt={onPrompt} />
+          <FlowActions flow={flow} steps={steps} step={selected?.name} onPrompt={onPrompt} />
         </span>
       </header>
+      {flow.description === "" ? null : <p>{flow.description}</p>}
       <p className="muted">
         <span className="id">{flow.id}</span> {relativeTime(Date.parse(flow.submittedAt), now)} by{" "}
         {flow.schedule === "" ? (
@@ -74,6 +77,12 @@ export function FlowPage({ model, id, step, now, onPrompt }: FlowPageProps) {
       {steps.map(({ name, job }) => (
         <ApprovalRequest key={name} job={job} onPrompt={onPrompt} />
       ))}
+      {flow.newerRun === undefined ? null : (
+        <p className="why">
+          This flow has a newer run:{" "}
+          <Link to={{ view: "flow", id: flow.newerRun }}>{flow.newerRun}</Link>
+        </p>
+      )}
       <div className="graph-and-log">
         <FlowGraph flowId={flow.id} steps={rows} selected={selected?.name ?? ""} />
         <section aria-label="Selected step">
@@ -129,9 +138,13 @@ function ElementOutput({ job, model }: OutputProps) {
 type ActionsProps = Pick<FlowPageProps, "onPrompt"> & {
   readonly flow: FlowRecord;
   readonly steps: readonly FlowStep[];
+  /** The selected step. */
+  readonly step: string | undefined;
 };
 
-function FlowActions({ flow: { id, name, state }, steps, onPrompt }: ActionsProps) {
+function FlowActions({ flow, steps, step, onPrompt }: ActionsProps) {
+  const { id, name, state } = flow;
+  const [isFormOpen, setFormOpen] = useState(false);
   const open = steps.flatMap(({ job, isFinally }) =>
     job === undefined || job.finishedAt > 0 || isFinally ? [] : [job.id],
   );
@@ -150,9 +163,17 @@ function FlowActions({ flow: { id, name, state }, steps, onPrompt }: ActionsProp
           Rerun failed jobs
         </button>
       )}
+      {step === undefined ? null : (
+        <button type="button" onClick={() => setFormOpen(true)}>
+          Rerun from {step}
+        </button>
+      )}
       <button type="button" onClick={() => void rerunFlow(id, false)}>
         Rerun
       </button>
+      {isFormOpen && step !== undefined && (
+        <RerunFromStep flow={flow} step={step} onClose={() => setFormOpen(false)} />
+      )}
     </>
   );
 }

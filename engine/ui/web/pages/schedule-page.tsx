@@ -2,9 +2,13 @@ import { useState } from "react";
 import type { ScheduleRunsRecord } from "../../../records/history-schema.ts";
 import type { ScheduleRecord } from "../../../records/schedule-schema.ts";
 import { changeSchedule } from "../actions.ts";
-import { Chart, type Curve } from "../parts/chart.tsx";
-import { RunGrid, RunList } from "../parts/run-grid.tsx";
+import { Backfill } from "../forms/repeat-forms.tsx";
 import { RunSchedule } from "../forms/run-schedule.tsx";
+import { toYaml } from "../job-draft.ts";
+import { Chart, type Curve } from "../parts/chart.tsx";
+import { Copied } from "../parts/copied.tsx";
+import { RunGrid, RunList } from "../parts/run-grid.tsx";
+import { clockTime } from "../times.ts";
 import { every, placeholderOf, useRequest } from "../use-request.ts";
 import { ScheduleActions, ScheduleStatus, timingText } from "./schedules-page.tsx";
 
@@ -16,7 +20,7 @@ type SchedulePageProps = { readonly name: string; readonly now: number };
 /** One schedule: its runs, a grid of their steps, their durations over time, and its definition. */
 export function SchedulePage({ name, now }: SchedulePageProps) {
   const [acts, setActs] = useState(0);
-  const [isFormOpen, setFormOpen] = useState(false);
+  const [form, setForm] = useState<"run" | "backfill" | null>(null);
   const refresh = (): void => setActs((count) => count + 1);
   const path = `/v1/schedules/${encodeURIComponent(name)}`;
   const change = `${acts} ${every(POLL_MILLIS, now)}`;
@@ -40,13 +44,17 @@ export function SchedulePage({ name, now }: SchedulePageProps) {
             schedule={schedule}
             onChange={(action) =>
               action === "run" && schedule.parameters.length > 0
-                ? setFormOpen(true)
+                ? setForm("run")
                 : void changeSchedule(name, action).then(refresh)
             }
           />
+          <button type="button" onClick={() => setForm("backfill")}>
+            Backfill
+          </button>
         </span>
       </header>
       <div className="status">
+        <p>{schedule.description}</p>
         <ScheduleStatus schedule={schedule} last={schedule.history.at(-1)} now={now} />
       </div>
       <h2>Runs</h2>
@@ -64,8 +72,23 @@ export function SchedulePage({ name, now }: SchedulePageProps) {
           </div>
         </>
       )}
-      {isFormOpen ? <RunSchedule name={name} onClose={() => setFormOpen(false)} /> : null}
+      <Definition schedule={schedule} />
+      {form === "run" && <RunSchedule name={name} onClose={() => setForm(null)} />}
+      {form === "backfill" && <Backfill schedule={schedule} onClose={() => setForm(null)} />}
     </>
+  );
+}
+
+function Definition({ schedule }: { readonly schedule: ScheduleRecord }) {
+  const { name, definition, parameters, updatedAt } = schedule;
+  if (definition === null) return null;
+  const applied = `Applied ${clockTime(Date.parse(updatedAt ?? ""))}`;
+  const title = parameters.length === 0 ? applied : `${applied}; jobs have the default parameters`;
+  return (
+    <section aria-labelledby="definition">
+      <h2 id="definition">Definition</h2>
+      <Copied title={title} text={toYaml({ schedules: { [name]: definition } })} />
+    </section>
   );
 }
 

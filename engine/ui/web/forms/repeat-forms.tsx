@@ -1,0 +1,94 @@
+import type { FlowRecord } from "../../../records/flow-schema.ts";
+import type { ScheduleRecord } from "../../../records/schedule-schema.ts";
+import { quoted } from "../job-draft.ts";
+import { problemMessage, request } from "../request.ts";
+import { go } from "../route.ts";
+import { toasts } from "../toasts.ts";
+import { formField, ParameterForm, type Values } from "./parameter-form.tsx";
+
+type Option = readonly [flag: string, value: string | boolean | undefined];
+
+const commandLine = (start: string, options: readonly Option[]): string =>
+  [
+    start,
+    ...options.flatMap(([flag, value]) => {
+      if (!value) return [];
+      return value === true ? `--${flag}` : `--${flag} ${quoted(value)}`;
+    }),
+  ].join(" ");
+
+const SCOPE = formField("Scope", { choices: ["the step and those after it", "only the step"] });
+
+/** The step as the value of `--from-step` or of `--only`. A form omits unchanged values. */
+const selection = (step: string | undefined, values: Values) =>
+  values["Scope"] === undefined ? { from: step } : { only: step };
+
+type RerunProps = {
+  readonly flow: FlowRecord;
+  readonly step: string;
+  readonly onClose: () => void;
+};
+
+/** Reruns part of a flow, and opens the new flow. */
+export function RerunFromStep({ flow: { id, schedule }, step, onClose }: RerunProps) {
+  const definition = formField("Definition", {
+    choices: ["as in this run", ...(schedule === "" ? [] : ["as in the schedule now"])],
+    description: "To use an edited file or upload, run nl flow rerun with -f FILE.",
+  });
+  const command = (values: Values): string => {
+    const { from, only } = selection(step, values);
+    const current = "Definition" in values;
+    return commandLine(`nl flow rerun ${id}`, Object.entries({ "from-step": from, only, current }));
+  };
+  const run = async (values: Values, key: string): Promise<string> => {
+    const { from, only } = selection(step, values);
+    const body = { fromStep: from, onlyStep: only, current: "Definition" in values };
+    const answer = await request<{ id: string }>("POST", `/v1/flows/${id}/rerun`, { body, key });
+    if (!answer.ok) return problemMessage(answer.error);
+    go({ view: "flow", id: answer.value.id });
+    return "";
+  };
+  const form = { parameters: [SCOPE, definition], command, onClose };
+  return <ParameterForm title={`Rerun from ${step}`} onRun={run} {...form} />;
+}
+
+type BackfillProps = { readonly schedule: ScheduleRecord; readonly onClose: () => void };
+
+/** Starts a backfill of whole runs, or of some steps of the existing runs. */
+export function Backfill({ schedule: { name, timezone, jobs }, onClose }: BackfillProps) {
+  const date = { type: "YYYY-MM-DD", required: true };
+  // The first choice must differ from every step, and a step's name has no spaces.
+  const step = formField("Step", { choices: ["whole runs", ...jobs.map((job) => job.name)] });
+  const parameters = [
+    formField("From", { ...date, description: `A date or time in ${timezone}` }),
+    formField("To", { ...date, description: "Inclusive" }),
+    formField("Runs at a time", { type: "number", default: "1" }),
+    formField("Successful runs", { choices: ["skip", "run again"] }),
+    ...(jobs.length > 1 ? [step, SCOPE] : []),
+  ];
+  const command = (values: Values): string => {
+    const { from, only } = selection(values["Step"], values);
+    return commandLine(`nl schedule backfill ${name}`, [
+      ["from", values["From"]],
+      ["to", values["To"]],
+      ["max-parallel", values["Runs at a time"]],
+      ["rerun", "Successful runs" in values],
+      ["from-step", from],
+      ["only", only],
+    ]);
+  };
+  const run = async (values: Values, key: string): Promise<string> => {
+    const { from: fromStep, only: onlyStep } = selection(values["Step"], values);
+    const maxParallel = Number(values["Runs at a time"] ?? 1);
+    if (!Number.isInteger(maxParallel)) return "Runs at a time must be a whole number";
+    const rerun = "Successful runs" in values;
+    const body = { from: values["From"], to: values["To"], maxParallel, rerun, fromStep, onlyStep };
+    const path = `/v1/schedules/${encodeURIComponent(name)}/backfill`;
+    const answer = await request("POST", path, { body, key });
+    if (!answer.ok) return problemMessage(answer.error);
+    toasts.show(`Backfill of ${name} started`, "ok");
+    return "";
+  };
+  const form = { parameters, command, onClose };
+  return <ParameterForm title={`Backfill ${name}`} onRun={run} {...form} />;
+}
