@@ -59,7 +59,7 @@ describe("an ordinary user", () => {
     const { stdout, stderr } = await guest.run(
       "ada",
       `${UP}
-      nl submit --name long --on-lost wait --here -- ${SLEEPING}
+      nl submit --name long --here -- ${SLEEPING}
       ${untilSleeping(1)}
       nl schedule add tick --every 1m --here -- sh -c 'cat /proc/sys/kernel/random/boot_id >>ticks'
       nl up --at-boot
@@ -114,7 +114,9 @@ describe("an ordinary user", () => {
       kinds.map((command, kind) => ({ flag, command, count: kind < 2 ? 3 : 2 })),
     );
     const lines = submits.flatMap(({ flag, command, count }) =>
-      Array<string>(count).fill(`nl submit --name twenty --grace 40s ${flag} -- ${command}`),
+      Array<string>(count).fill(
+        `nl submit --name twenty --cpu 0.08 --grace 40s ${flag} -- ${command}`,
+      ),
     );
     await guest.run("ada", [...lines, untilSleeping(20)].join("\n"));
 

@@ -8,6 +8,9 @@ import { runTool } from "./run-tool.ts";
 
 const ownUid = (): string => `${process.getuid?.()}`;
 
+export const hasLoginManager = (env: World["env"]): boolean =>
+  runTool(["loginctl", "list-users"], env).ok;
+
 export function isLingering(env: World["env"]): boolean {
   const output = runTool(["loginctl", "show-user", ownUid(), "--property=Linger", "--value"], env);
   return output.ok && output.value.trim() === "yes";

@@ -120,7 +120,11 @@ describe("with systemd", () => {
 });
 
 describe("with cron", () => {
-  const TOOLS = { systemctl: SYSTEMCTL, loginctl: DENIED, crontab: CRONTAB };
+  const TOOLS = {
+    systemctl: SYSTEMCTL,
+    loginctl: `[ "$1" = list-users ] || { ${DENIED}; }`,
+    crontab: CRONTAB,
+  };
 
   test("one line is added and removed, and the user's own bytes are kept", async () => {
     const units = machine(TOOLS);

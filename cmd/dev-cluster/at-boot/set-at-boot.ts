@@ -18,7 +18,7 @@ import {
 } from "./boot-file.ts";
 import { installedService } from "./boot-state.ts";
 import { readCronLines, setCronLine } from "./cron-line.ts";
-import { enableLingering, isLingering, releaseLingering } from "./lingering.ts";
+import { enableLingering, hasLoginManager, isLingering, releaseLingering } from "./lingering.ts";
 import type { NodeUnits } from "./node-units.ts";
 
 const STOP_LIMIT_MILLIS = 8_000;
@@ -97,7 +97,7 @@ async function chooseMethod(
       : await reachManager(units, needsLinger ? MANAGER_LIMIT_MILLIS : 0);
   const hasEnabledLinger = lingering?.ok === true;
   if (systemd.ok) return { method: "systemd", hasEnabledLinger };
-  const isDenied = lingering?.ok === false && /denied|authentication/i.test(lingering.error);
+  const isDenied = lingering?.ok === false && hasLoginManager(env);
   const allow = `sudo loginctl enable-linger ${ownUser().name}, then nl up --at-boot`;
   const cron = readCronLines(env);
   if (!cron.ok) {
