@@ -21,7 +21,7 @@ import { type Caller, rejectUnlessOwner } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { readView } from "../pipeline/read.ts";
 import { currentDefinition } from "../reruns/current-definition.ts";
-import { rejectGoneFiles } from "../reruns/kept-files.ts";
+import { rejectMissingFiles } from "../reruns/kept-files.ts";
 import { flowToRerun, type Plan, planInSlices, type RerunRequest } from "../reruns/plan-rerun.ts";
 import { mayUseAll } from "../secrets/secrets.ts";
 import { flowRejection } from "./flow-rejection.ts";
@@ -104,8 +104,8 @@ export async function checkedPlan(
     if (!plan.ok) return plan;
     yield;
     const situation = { view: replica.view, now: replica.time(), suspects: new Set<never>() };
-    const gone = yield* rejectGoneFiles(situation, plan.value);
-    const rejection = gone ?? rejectEntrySize(plan.value.flow);
+    const missing = yield* rejectMissingFiles(situation, plan.value);
+    const rejection = missing ?? rejectEntrySize(plan.value.flow);
     return rejection === null ? plan : err(rejection);
   }
   const checked = await runInSlices(context, caller, work());

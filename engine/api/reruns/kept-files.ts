@@ -14,29 +14,29 @@ import type { WantedStep } from "./choose-steps.ts";
 import type { CurrentRuns } from "./current-runs.ts";
 import { type EarlierStep, sourceRuns } from "./earlier-steps.ts";
 import type { Plan } from "./plan-rerun.ts";
-import { filesGone } from "./rerun-errors.ts";
+import { missingFilesError } from "./rerun-errors.ts";
 
 /**
  * Rejects a rerun whose steps would fail for lack of kept files, and names the steps to start from.
  * Files can still disappear afterwards; the step that needs them then fails without starting.
  */
-export function* rejectGoneFiles(situation: Situation, plan: Plan): Sliced<NlError | null> {
+export function* rejectMissingFiles(situation: Situation, plan: Plan): Sliced<NlError | null> {
   const { earlier: flow, wanted, chosen } = plan;
   const needed = new Set<string>();
-  const gone = new Set<string>();
+  const missing = new Set<string>();
   // In reverse, because a step that must run again needs the files of the steps before it.
   for (const step of wanted.toReversed()) {
     const { name, spec } = step;
     const kept = needed.has(name) ? keptWork(step, plan) : undefined;
-    if (kept !== undefined && (yield* lacksFiles(situation, flow, kept))) gone.add(name);
-    if (!chosen.has(name) && !gone.has(name)) continue;
+    if (kept !== undefined && (yield* lacksFiles(situation, flow, kept))) missing.add(name);
+    if (!chosen.has(name) && !missing.has(name)) continue;
     for (const { job } of spec.after) needed.add(job);
   }
-  const lost = wanted.filter(({ name }) => gone.has(name));
+  const lost = wanted.filter(({ name }) => missing.has(name));
   if (lost.length === 0) return null;
-  const starts = lost.filter(({ spec }) => !spec.after.some(({ job }) => gone.has(job)));
+  const starts = lost.filter(({ spec }) => !spec.after.some(({ job }) => missing.has(job)));
   const names = (steps: typeof lost) => steps.map(({ name }) => name);
-  return filesGone(flow, names(lost), names(starts));
+  return missingFilesError(flow, names(lost), names(starts));
 }
 
 /** The earlier step, if all of it or some of its elements are kept. */
@@ -67,10 +67,10 @@ function* lacksElementFiles(
     if (runs.elementState(index) !== "completed") continue;
     const run = runs.runWith(index);
     const element = view.element(run.id, index);
-    const isGone = element
+    const isMissing = element
       ? isBeyondRecovery(situation, element)
       : expiredElement(view, run, index)?.outputs !== "none";
-    if (isGone) return true;
+    if (isMissing) return true;
   }
   return false;
 }

@@ -11,7 +11,7 @@ import { SCHEDULE } from "../../state/schedules/schedule.ts";
 import { job, specWith } from "../../state/testing/test-cluster.ts";
 import { minute, putNightly, scheduledJob } from "../../state/testing/test-schedule.ts";
 import { value } from "../testing/live-cluster.ts";
-import { rejectGoneFiles } from "./kept-files.ts";
+import { rejectMissingFiles } from "./kept-files.ts";
 import { planBackfillRun } from "./plan-backfill-run.ts";
 import { RerunCluster } from "./testing/rerun-cluster.ts";
 
@@ -86,7 +86,7 @@ test("names the first step whose files must be created again", () => {
   for (const { jobId } of cluster.flow.jobs.slice(0, 2)) cluster.run({ kind: "remove-job", jobId });
   const situation = { view: cluster.state, now: cluster.now, suspects: new Set<never>() };
 
-  const check = rejectGoneFiles(situation, value(cluster.plan({ onlyFailed: true })));
+  const check = rejectMissingFiles(situation, value(cluster.plan({ onlyFailed: true })));
 
   expect(check.next().value).toMatchObject({
     message: expect.stringContaining("steps a, b"),

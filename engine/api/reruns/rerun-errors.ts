@@ -74,7 +74,7 @@ export function unmetCondition({ id }: Flow, { name, dependency, step }: Unmet):
 }
 
 /** `lost` are the kept steps whose files are needed; `starts` are those to start from. */
-export const filesGone = (
+export const missingFilesError = (
   { id }: Flow,
   lost: readonly string[],
   starts: readonly string[],

@@ -12,7 +12,7 @@ import { needsLevel } from "../access/errors.ts";
 import { runInSlices, type Sliced } from "../history/slices.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
-import { rejectGoneFiles } from "../reruns/kept-files.ts";
+import { rejectMissingFiles } from "../reruns/kept-files.ts";
 import { backfillPlan, inRun } from "../reruns/plan-backfill-run.ts";
 import { unknownStep } from "../reruns/rerun-errors.ts";
 
@@ -60,8 +60,8 @@ function* rejectRuns(
     if (runsAt(view, schedule, at).at(-1)?.state === "running") continue;
     const plan = backfillPlan(view, schedule, { ...steps, at, flowId: "" as JobId });
     if (!plan.ok) return plan.error;
-    const gone = yield* rejectGoneFiles(situation, plan.value);
-    if (gone !== null) return inRun(gone, localTime(at, schedule.timezone));
+    const missing = yield* rejectMissingFiles(situation, plan.value);
+    if (missing !== null) return inRun(missing, localTime(at, schedule.timezone));
   }
   return null;
 }

@@ -41,7 +41,7 @@ describe("reading spec bytes without decoding them", () => {
     expect(numbers).toEqual(numbers.toSorted((a, b) => a - b));
   });
 
-  test("finds a relation to other jobs only in dependencies, arrays, keys and flow roles", () => {
+  test("finds a relation to other jobs only in dependencies, arrays, keys, flow roles and approvals", () => {
     const relating = SAMPLES.filter((sample) => relatesToOthers(bytesOf([sample])));
 
     expect(relating.map(([key]) => key)).toEqual([
@@ -51,6 +51,7 @@ describe("reading spec bytes without decoding them", () => {
       "allowFailure",
       "isFinally",
       "flowTimeoutMillis",
+      "approve",
     ]);
   });
 
