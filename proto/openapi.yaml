@@ -3298,6 +3298,9 @@ components:
         nodeThen:
           description: "Empty if it was pending, or is an array"
           type: string
+        runCause:
+          type: string
+          description: "Why the run of a schedule started, such as time, manual or backfill"
         scheduledAt:
           type: string
           format: date-time
@@ -4413,6 +4416,9 @@ components:
         nodeThen:
           description: "Empty if it was pending, or is an array"
           type: string
+        runCause:
+          type: string
+          description: "Why the run of a schedule started, such as time, manual or backfill"
         scheduledAt:
           type: string
           format: date-time
@@ -6811,6 +6817,9 @@ components:
                 pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
               outcome:
                 type: string
+              cause:
+                type: string
+                description: "Why the run of a schedule started, such as time, manual or backfill"
               detail:
                 type: string
               jobs:
@@ -7102,6 +7111,9 @@ components:
                 pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
               outcome:
                 type: string
+              cause:
+                type: string
+                description: "Why the run of a schedule started, such as time, manual or backfill"
               detail:
                 type: string
               jobs:
@@ -8542,6 +8554,9 @@ components:
                 pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
               outcome:
                 type: string
+              cause:
+                type: string
+                description: "Why the run of a schedule started, such as time, manual or backfill"
               detail:
                 type: string
               state:

@@ -44,6 +44,7 @@ const printing = (timezone: string, now: number): Printing<ScheduleFiring> => ({
     { title: "TIME", value: ({ instant }) => zonedTime(instant, timezone) },
     { title: "ID", value: (firing) => firing.flowId ?? (jobIds(firing).join(" ") || "-") },
     { title: "TOOK", value: (firing) => runDuration(firing, now), alignRight: true },
+    { title: "CAUSE", value: ({ cause }) => cause ?? "-" },
     { title: "WHAT", value: firingText },
     { title: "JOBS", value: (firing) => jobIds(firing).join(" ") || "-", isWide: true },
   ],

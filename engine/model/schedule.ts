@@ -17,6 +17,9 @@ export type Timing = {
   readonly startsAt: UnixMillis;
 };
 
+/** Why a run started. A rerun keeps the cause of its run. */
+export type RunCause = "time" | "manual" | "backfill";
+
 export const OVERLAPS = ["skip", "queue", "replace", "allow"] as const;
 
 /** What happens to a firing while the jobs of an earlier one are unfinished. */

@@ -110,8 +110,9 @@ const lateJobRecord = ({ job, since, usualMillis }: LateJob) => ({
 
 export const scheduleRunsRecord = (grid: ListScheduleRunsResponse): ScheduleRunsRecord => ({
   ...grid,
-  runs: grid.runs.map(({ flowId, ...run }) => ({
+  runs: grid.runs.map(({ flowId, cause, ...run }) => ({
     ...run,
+    ...(cause && { cause }),
     scheduledAt: isoTime(run.scheduledAt),
     flow: flowId || null,
     durationMillis: orNull(run.durationMillis),

@@ -2,7 +2,7 @@ import { z } from "zod";
 import { CHANGE_KINDS } from "../model/notes/change-text.ts";
 import { flow } from "./flow-schema.ts";
 import { job } from "./job-schema.ts";
-import { boolean, number, oneOf, text, texts, time } from "./schema-parts.ts";
+import { boolean, number, oneOf, runCause, text, texts, time } from "./schema-parts.ts";
 
 const measured = number.nullable().describe("Null if unknown");
 const state = text.describe("A job state, or skipped");
@@ -158,6 +158,7 @@ export const overview = z
 const scheduleRun = z.strictObject({
   scheduledAt: time,
   outcome: text,
+  cause: runCause,
   detail: text,
   state: text.describe("Empty if the run did not start"),
   flow: text.nullable(),

@@ -23,6 +23,7 @@ export function jobRecord(job: Job): JobRecord {
     ...linksOf(job),
     ...(job.newerRun === undefined ? {} : { newerRun: job.newerRun }),
     ...(job.origin === undefined ? {} : { origin: job.origin }),
+    ...(job.runCause && { runCause: job.runCause }),
     ...(job.approval === undefined ? {} : { approval: approvalRecord(job.approval) }),
     ...scheduleOf(job),
     ...(job.used === undefined ? {} : { used: usedRecord(job.used) }),

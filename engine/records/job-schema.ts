@@ -9,7 +9,16 @@ import type {
 import { jobFileSchema } from "../documents/jobs/job-file-schema.ts";
 import { JOB_STATES } from "../model/run-facts.ts";
 import { jobUsage } from "./live-usage-schema.ts";
-import { boolean, measured, number, oneOf, type ShapeOf, text, time } from "./schema-parts.ts";
+import {
+  boolean,
+  measured,
+  number,
+  oneOf,
+  runCause,
+  type ShapeOf,
+  text,
+  time,
+} from "./schema-parts.ts";
 import { spec } from "./spec-schema.ts";
 
 const used = z.strictObject({
@@ -96,6 +105,7 @@ const jobFields = z.strictObject({
   schedule: text.describe("The schedule that started the job or its original").exactOptional(),
   stateThen: oneOf(["pending", "running"]).optional().describe("In a list for a past time"),
   nodeThen: text.optional().describe("Empty if it was pending, or is an array"),
+  runCause,
   scheduledAt: time.describe("The time that the scheduled run stands for").exactOptional(),
   array: text.describe("The array that the job is an element of").exactOptional(),
   arrayIndex: number.exactOptional(),

@@ -47,6 +47,7 @@ const backfillOf = ({ backfill }: Schedule) =>
 export const firingRecord = (firing: ScheduleFiring): FiringRecord => ({
   at: new Date(firing.instant).toISOString(),
   outcome: firing.outcome,
+  ...(firing.cause && { cause: firing.cause }),
   detail: firing.detail,
   jobs: firing.jobs.map(({ id, state }) => ({ id, state })),
   flowState: firing.flowState,

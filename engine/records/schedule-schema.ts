@@ -1,10 +1,11 @@
 import { z } from "zod";
-import { boolean, number, text, time } from "./schema-parts.ts";
+import { boolean, number, runCause, text, time } from "./schema-parts.ts";
 import { spec } from "./spec-schema.ts";
 
 const firing = z.strictObject({
   at: time,
   outcome: text,
+  cause: runCause,
   detail: text,
   jobs: z.array(z.strictObject({ id: text, state: text })),
   flowState: text.describe("The state of the run's flow, if it has one"),

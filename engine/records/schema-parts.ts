@@ -12,3 +12,7 @@ export const oneOf = (values: readonly string[]): z.ZodType<string> => z.enum(va
 
 /** One schema for each field of a protobuf message, so that a new field cannot be left out. */
 export type ShapeOf<Message> = Record<keyof Message, z.ZodType>;
+
+export const runCause = text
+  .describe("Why the run of a schedule started, such as time, manual or backfill")
+  .exactOptional();

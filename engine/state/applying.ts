@@ -18,7 +18,7 @@ import { outputsToRecord } from "./jobs/removed-outputs.ts";
 import { submittedSpec } from "./jobs/submitted-spec.ts";
 import { NODE } from "./nodes/node.ts";
 import { RESERVATION } from "./resources/reservation.ts";
-import type { RunLink } from "./schedules/schedule-link.ts";
+import type { StartingRun } from "./schedules/schedule-link.ts";
 import { hashBytes } from "./snapshot/record-hash.ts";
 import type { ExpiryRule } from "./store/expired-jobs.ts";
 import { ordinalOf } from "./store/pending-queue.ts";
@@ -36,7 +36,7 @@ export class Applying {
   readonly at: UnixMillis;
   readonly principal: string;
   /** The run of a schedule that new jobs belong to, if any. */
-  readonly run: RunLink | null;
+  readonly run: StartingRun | null;
   readonly facts: Fact[];
   /** Changed jobs that may affect other jobs: see `flows/follow-jobs.ts`. */
   readonly toFollow: StoredJob[];
@@ -47,7 +47,7 @@ export class Applying {
       readonly index: Index;
       readonly at: UnixMillis;
       readonly principal: string;
-      readonly run?: RunLink | null;
+      readonly run?: StartingRun | null;
     },
     whole: Applying | null = null,
   ) {
@@ -61,7 +61,7 @@ export class Applying {
   }
 
   /** The same entry, acting on behalf of another principal, such as the owner of a schedule. */
-  inNameOf(principal: string, run: RunLink | null = null): Applying {
+  inNameOf(principal: string, run: StartingRun | null = null): Applying {
     const { state, index, at } = this;
     return new Applying({ state, index, at, principal, run }, this);
   }

@@ -1,6 +1,7 @@
 import type { Approval } from "../model/approval.ts";
 import type { AttemptId, Index, JobId, NodeId, PeerId, UnixMillis } from "../model/ids.ts";
 import type { JOB_STATES, RunFacts } from "../model/run-facts.ts";
+import type { RunCause } from "../model/schedule.ts";
 import type { BlobIndex } from "./blobs/blob-index.ts";
 import type { JobLinks } from "./jobs/job-fields.ts";
 import type { JobWaits } from "./jobs/job-waits.ts";
@@ -73,6 +74,8 @@ export type Job = {
   readonly item?: string | undefined;
   /** Set for a job with `approve` once its dependencies are met. */
   readonly approval?: Approval | undefined;
+  /** Why its run of a schedule started. Absent below `V1_LEVEL`, and for array elements. */
+  readonly runCause?: RunCause | undefined;
 };
 
 /** The fields that a job has after its first assignment, or once it has finished. */

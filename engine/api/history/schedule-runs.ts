@@ -51,6 +51,7 @@ function runMessage(
     scheduledAt: instant,
     outcome,
     detail,
+    cause: firing.cause,
     state: outcome === "started" ? flowState || stateOfJobs || "expired" : "",
     flowId,
     durationMillis:

@@ -5,9 +5,9 @@ import { mayAccess } from "../../security/ownership.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { flowById } from "../../state/flows/flow.ts";
 import type { BackfillRun, PlanBackfillRun } from "../../state/schedules/backfill-steps.ts";
-import { scheduledSpecs } from "../../state/schedules/fire-schedule.ts";
 import { runsAt } from "../../state/schedules/runs.ts";
 import type { Schedule } from "../../state/schedules/schedule.ts";
+import { scheduledSpecs } from "../../state/schedules/start-run.ts";
 import { rejectEntrySize } from "../flows/propose-flow.ts";
 import { type Plan, planRerun } from "./plan-rerun.ts";
 

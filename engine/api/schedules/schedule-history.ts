@@ -63,6 +63,7 @@ export function firingMessage(
   const facts = {
     instant,
     jobs,
+    cause: run?.cause,
     flowId: newestFirst.find(({ links }) => links?.flow)?.links?.flow,
     ...(stored.length === ids.length && { ...runTimes(stored), idleMillis: idleMillis(stored) }),
   };

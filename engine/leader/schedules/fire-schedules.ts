@@ -1,9 +1,9 @@
 import { mintJobId } from "../../model/ids.ts";
 import { SCHEDULE_HEALTH } from "../../state/alerts/schedule-health.ts";
 import type { Fact } from "../../state/fact.ts";
-import { firingIds } from "../../state/schedules/fire-schedule.ts";
 import { isIdle } from "../../state/schedules/overlap.ts";
 import { SCHEDULE, type Schedule } from "../../state/schedules/schedule.ts";
+import { firingIds } from "../../state/schedules/start-run.ts";
 import type { Leadership } from "../leadership.ts";
 import { type NextFiring, nextFiring } from "./next-firing.ts";
 

@@ -1,11 +1,20 @@
 import type { Approval } from "../../model/approval.ts";
 import { STORE_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
+import type { RunCause } from "../../model/schedule.ts";
 import { APPROVAL_FIELD } from "../approvals/approval-field.ts";
 import type { Attempt } from "../cluster-state.ts";
 import { SCHEDULE_LINK, type ScheduleLink } from "../schedules/schedule-link.ts";
 import { LaterFields } from "../store/later-fields.ts";
-import { choice, type Field, flag, later, optional } from "../store/record-fields.ts";
+import {
+  choice,
+  type Field,
+  flag,
+  later,
+  omittable,
+  optional,
+  word,
+} from "../store/record-fields.ts";
 
 /** Links to other jobs that are not part of the spec. */
 export type JobLinks = {
@@ -89,6 +98,7 @@ type JobFields = {
   readonly scheduled: ScheduleLink | null;
   readonly item?: string | undefined;
   readonly approval?: Approval | undefined;
+  readonly runCause?: RunCause | undefined;
 };
 
 export type AttemptFields = {
@@ -105,6 +115,7 @@ export const JOB_FIELDS = new LaterFields<JobFields>({
   scheduled: SCHEDULE_LINK,
   item,
   approval: APPROVAL_FIELD,
+  runCause: omittable(V1_LEVEL, word<RunCause>()),
 });
 
 export const ATTEMPT_FIELDS = new LaterFields<AttemptFields>({

@@ -11,7 +11,6 @@ import { reconsider } from "../flows/follow-jobs.ts";
 import { type LogCommand, summarize, type WireMessage } from "../log-command.ts";
 import { QUOTA, quotaOf, quotaSubjectsOf } from "../quotas/quota.ts";
 import { rejectOverlap } from "../schedules/overlap.ts";
-import type { ScheduleLink } from "../schedules/schedule-link.ts";
 import { isUserOf, SECRET } from "../secrets/secret.ts";
 import { hashBytes } from "../snapshot/record-hash.ts";
 import type { ExpiredJob } from "../store/expired-jobs.ts";
@@ -165,14 +164,21 @@ function addJob(applying: Applying, submitted: SubmittedJob, links: JobLinks | n
     principal,
     run: null,
     links,
-    scheduled: scheduleLinkOf(applying, submitted),
+    ...runFields(applying, submitted),
   });
   if (spec.relates) enqueue(applying, job, specOf(spec));
 }
 
-function scheduleLinkOf({ run, state }: Applying, job: SubmittedJob): ScheduleLink | null {
-  const earlier = job.rerunOf === undefined ? undefined : state.jobs.get(job.rerunOf)?.scheduled;
-  return run === null ? (earlier ?? null) : { ...run, step: earlier?.step ?? job.jobId };
+function runFields(
+  { run, state }: Applying,
+  { jobId, rerunOf }: SubmittedJob,
+): Pick<StoredJob, "scheduled" | "runCause"> {
+  const earlier = rerunOf === undefined ? undefined : state.jobs.get(rerunOf);
+  const runCause = run?.cause ?? earlier?.runCause;
+  if (run === null) return { scheduled: earlier?.scheduled ?? null, ...(runCause && { runCause }) };
+  const { cause: _, ...link } = run;
+  const step = earlier?.scheduled?.step ?? jobId;
+  return { scheduled: { ...link, step }, ...(runCause && { runCause }) };
 }
 
 /** Applies the concurrency policy, then unblocks the job if nothing blocks it. */

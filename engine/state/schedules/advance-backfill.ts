@@ -6,10 +6,10 @@ import type { ClusterView } from "../cluster-state.ts";
 import type { Outcome } from "../command.ts";
 import type { LogCommand } from "../log-command.ts";
 import { BACKFILL, type Backfill, rerunsSteps } from "./backfill.ts";
-import { firingIds, type RunRejection, submitRun } from "./fire-schedule.ts";
 import { activeJobs } from "./overlap.ts";
 import { runsAt } from "./runs.ts";
 import { SCHEDULE, type Schedule } from "./schedule.ts";
+import { firingIds, type RunRejection, startRun } from "./start-run.ts";
 
 /** Counts the finished runs, and starts or skips one time if the backfill's cursor is still there. */
 export type AdvanceBackfill = {
@@ -72,7 +72,8 @@ function applyAdvanceBackfill(applying: Applying, command: AdvanceBackfill): Out
       return { ...backfill, nextAt, skipped: backfill.skipped + 1, detail: "" };
     }
     const jobIds = firingIds(runId, schedule.jobs.length);
-    const rejection = submitRun(applying, schedule, { instant, flowId: runId, jobIds });
+    const key = { at: instant, runId, jobIds };
+    const rejection = startRun(applying, { definition: schedule, cause: "backfill", key });
     return withRun(backfill, { at: instant, runId, nextAt }, rejection);
   });
 }

@@ -8,8 +8,8 @@ import { flowFromWire, flowToWire, submitFlow } from "../flows/submit-flow.ts";
 import type { LogCommand } from "../log-command.ts";
 import { advanceBackfill, withRun } from "./advance-backfill.ts";
 import type { BackfillPlan } from "./backfill.ts";
-import { withOwnerRights } from "./fire-schedule.ts";
 import type { Schedule } from "./schedule.ts";
+import { withOwnerRights } from "./start-run.ts";
 
 /** Like `advance-backfill`, for a backfill that reruns steps. The leader planned the rerun. */
 export type BackfillSteps = {

@@ -1,27 +1,20 @@
-import { assert } from "../../lib/assert.ts";
-import { ACCESS_LEVEL, PIPELINES_LEVEL } from "../../model/feature-level.ts";
+import { ACCESS_LEVEL, PIPELINES_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import type { Index, JobId, UnixMillis } from "../../model/ids.ts";
-import type { JobSpec } from "../../model/job-spec.ts";
-import type { Overlap } from "../../model/schedule.ts";
+import type { Overlap, RunCause } from "../../model/schedule.ts";
 import { mayAccess } from "../../security/ownership.ts";
 import { rejectFlowIds } from "../access/id-owners.ts";
-import { ownerRights } from "../access/owner-rights.ts";
 import { noteFiring } from "../alerts/watch-schedule.ts";
 import type { Applying } from "../applying.ts";
-import { elementId } from "../arrays/element-id.ts";
 import type { Outcome, Rejection } from "../command.ts";
-import { bindFlow, type NamedSpec } from "../flows/bind-flow.ts";
-import { submitFlow } from "../flows/submit-flow.ts";
 import { applyCancelJob } from "../jobs/cancel-job.ts";
-import { decodeSpec } from "../jobs/spec-codec.ts";
-import { submitJob } from "../jobs/submit-jobs.ts";
 import { type LogCommand, summarize } from "../log-command.ts";
 import { parseEnum } from "../parse-enum.ts";
 import { activeJobs, isLive } from "./overlap.ts";
 import { scheduledToWire } from "./put-schedule.ts";
+import { recorded, withStartedRun } from "./recent-firings.ts";
 import { runsAt } from "./runs.ts";
 import { type Firing, SCHEDULE, type Schedule, type ScheduledJob } from "./schedule.ts";
-import type { RunLink } from "./schedule-link.ts";
+import { startRun } from "./start-run.ts";
 import { keepUnstartedRuns } from "./unstarted-run.ts";
 
 /** Decides one scheduled time. The leader chose the job ids and the next time. */
@@ -75,10 +68,7 @@ export const FIRE_SCHEDULE: LogCommand<FireSchedule, "fireSchedule"> = {
   apply: applyFireSchedule,
 };
 
-const HISTORY_MAX = 20;
 export const WAITING_MAX = 100;
-/** Limit on tracked jobs of a schedule that allows overlap. The oldest are no longer tracked. */
-const RUNNING_MAX = 100;
 
 /**
  * Decides each scheduled time once, even if it is proposed twice. Overlap is checked here, where
@@ -101,7 +91,8 @@ function applyFireSchedule(applying: Applying, command: FireSchedule): Outcome {
   if (rejection !== null) return rejected(rejection);
   const schedule = { ...advance(known, command), running: regular };
   const decided = jobIds.length === 0 ? schedule : decide(applying, schedule, request);
-  applying.put(SCHEDULE, decided);
+  const hasCauses = applying.state.featureLevel >= V1_LEVEL;
+  applying.put(SCHEDULE, hasCauses ? withManualWaiting(decided, command) : decided);
   keepUnstartedRuns(applying, known, decided);
   noteFiring(applying, known, command);
   return applying.done();
@@ -213,104 +204,23 @@ function replace(applying: Applying, schedule: Schedule, request: FireRequest): 
 }
 
 function start(applying: Applying, schedule: Schedule, command: FireSchedule): Schedule {
-  const { instant, jobIds } = command;
-  const rejection = submitRun(applying, schedule, command);
-  if (rejection !== null) {
-    const { detail } = rejection;
-    return recorded(schedule, { instant, outcome: "refused", jobIds: [], detail });
-  }
-  const running = [...schedule.running, ...jobIds].slice(-RUNNING_MAX);
-  return recorded({ ...schedule, running }, { instant, outcome: "started", jobIds, detail: "" });
+  const { instant, flowId, jobIds, jobs } = command;
+  const rejection = startRun(applying, {
+    definition: schedule,
+    cause: runCause(schedule, command),
+    key: { at: instant, runId: flowId, jobIds },
+    parameters: { jobs },
+  });
+  if (rejection === null) return withStartedRun(schedule, instant, jobIds);
+  return recorded(schedule, { instant, outcome: "refused", jobIds: [], detail: rejection.detail });
 }
 
-type NewRun = Pick<FireSchedule, "instant" | "flowId" | "jobIds" | "jobs">;
+const runCause = ({ manualWaiting }: Schedule, { cause, instant }: FireSchedule): RunCause =>
+  cause === "asked" || manualWaiting?.includes(instant) ? "manual" : "time";
 
-/** These rejections end when other jobs finish. */
-const TEMPORARY: readonly Rejection["kind"][] = ["over-quota", "queue-full", "key-taken"];
-
-export type RunRejection = { readonly detail: string; readonly isTemporary: boolean };
-
-/** Submits the jobs of one run. Returns null, or why it could not. */
-export function submitRun(
-  applying: Applying,
-  schedule: Schedule,
-  command: NewRun,
-): RunRejection | null {
-  const run = applying.state.featureLevel >= PIPELINES_LEVEL ? runLink(schedule, command) : null;
-  return withOwnerRights(applying, schedule, (mayUseAll) =>
-    submit(applying.inNameOf(schedule.principal, run), schedule, { command, mayUseAll }),
-  );
+/** The queue holds only times, so the manual runs among them are listed separately. */
+function withManualWaiting(schedule: Schedule, { cause, instant }: FireSchedule): Schedule {
+  const manual = [...(schedule.manualWaiting ?? []), ...(cause === "asked" ? [instant] : [])];
+  const queued = manual.filter((at) => schedule.waiting.includes(at));
+  return { ...schedule, manualWaiting: queued.length === 0 ? undefined : queued };
 }
-
-/** Calls `submitJobs` with the current rights of the schedule's owner. */
-export function withOwnerRights(
-  applying: Applying,
-  schedule: Schedule,
-  submitJobs: (mayUseAll: boolean) => Outcome,
-): RunRejection | null {
-  const { maySubmit, mayBeAdmin } = ownerRights(applying.state, schedule.principal);
-  if (!maySubmit) {
-    return { detail: `${schedule.principal} may not submit jobs any more`, isTemporary: false };
-  }
-  const outcome = submitJobs(schedule.mayUseAll && mayBeAdmin);
-  if (outcome.kind !== "refused") return null;
-  const { rejection } = outcome;
-  return { detail: describeRejection(rejection), isTemporary: TEMPORARY.includes(rejection.kind) };
-}
-
-const runLink = (schedule: Schedule, { instant, flowId, jobIds }: NewRun): RunLink => ({
-  schedule: schedule.id,
-  createdIndex: schedule.createdIndex,
-  at: instant,
-  timezone: schedule.timezone,
-  runId: flowId,
-  jobCount: jobIds.length,
-});
-
-/** Several jobs are submitted as a flow: atomically, with their dependencies. */
-function submit(
-  applying: Applying,
-  schedule: Schedule,
-  { command, mayUseAll }: { readonly command: NewRun; readonly mayUseAll: boolean },
-): Outcome {
-  const { id: name, description } = schedule;
-  const jobs = command.jobs ?? schedule.jobs;
-  const [job] = jobs;
-  const [jobId] = command.jobIds;
-  if (jobs.length === 1 && job !== undefined && jobId !== undefined) {
-    if (!needsFlow(decoded(job))) return submitJob(applying, { ...job, jobId }, { mayUseAll });
-    const flow = { flowId: command.flowId, name, description, jobs: [{ ...job, jobId }] };
-    return submitFlow(applying, flow, { mayUseAll, schedule: name });
-  }
-  const flow = bindFlow({ flowId: command.flowId, name, jobs: scheduledSpecs(jobs) });
-  assert(flow.ok, "the jobs of a schedule were bound before it was stored");
-  return submitFlow(applying, { ...flow.value, description }, { mayUseAll, schedule: name });
-}
-
-/** These fields are obeyed by the flow, so even a single job needs one. */
-const needsFlow = ({ flowTimeoutMillis, allowFailure }: JobSpec): boolean =>
-  flowTimeoutMillis > 0 || allowFailure;
-
-export const scheduledSpecs = (jobs: readonly ScheduledJob[]): readonly NamedSpec[] =>
-  jobs.map((job) => ({ name: job.name, spec: decoded(job) }));
-
-function decoded({ spec }: ScheduledJob): JobSpec {
-  const read = decodeSpec(spec);
-  assert(read.ok, "the specs of a schedule were validated before it was stored");
-  return read.value;
-}
-
-const describeRejection = (rejection: Rejection): string =>
-  "name" in rejection ? `${rejection.kind} ${rejection.name}` : rejection.kind;
-
-/** A firing that waited and then started has one entry in the history. */
-const recorded = (schedule: Schedule, firing: Firing): Schedule => ({
-  ...schedule,
-  history: [...schedule.history.filter(({ instant }) => instant !== firing.instant), firing].slice(
-    -HISTORY_MAX,
-  ),
-});
-
-/** The ids of the jobs that start together. */
-export const firingIds = (id: JobId, count: number): readonly JobId[] =>
-  count === 1 ? [id] : Array.from({ length: count }, (_, i) => elementId(id, i));

@@ -1,5 +1,6 @@
 import { V1_LEVEL } from "../../model/feature-level.ts";
 import type { JobId, UnixMillis } from "../../model/ids.ts";
+import type { RunCause } from "../../model/schedule.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
 import { type Flow, flowById } from "../flows/flow.ts";
 import { flowState, isLeftOut, stepsOf } from "../flows/flow-state.ts";
@@ -16,6 +17,8 @@ export type Run = {
   readonly id: string;
   readonly at: UnixMillis;
   readonly state: RunState;
+  /** Unknown for a run that started below `V1_LEVEL`. */
+  readonly cause: RunCause | undefined;
   /** The newest job of each step: a rerun replaces its original. */
   readonly jobs: readonly Job[];
 };
@@ -38,6 +41,7 @@ export function runsAt(view: ClusterView, schedule: Named, at: UnixMillis): read
     return {
       id,
       at,
+      cause: all.find(({ runCause }) => runCause)?.runCause,
       state: all.every(isJobFinished) ? resultOf(view, newest, rerun) : "running",
       jobs: newest,
     };

@@ -5,9 +5,10 @@ import { FLOW } from "../flows/flow.ts";
 import { encodeSpec } from "../jobs/spec-codec.ts";
 import { encodeState } from "../snapshot/state-walk.ts";
 import { job, START, specWith, TestCluster } from "../testing/test-cluster.ts";
-import { type FireSchedule, firingIds } from "./fire-schedule.ts";
+import type { FireSchedule } from "./fire-schedule.ts";
 import type { PutSchedule } from "./put-schedule.ts";
 import { type Firing, SCHEDULE, type Schedule } from "./schedule.ts";
+import { firingIds } from "./start-run.ts";
 
 const MINUTE = 60_000;
 const minute = (number: number): UnixMillis => (START + number * MINUTE) as UnixMillis;

@@ -1,9 +1,10 @@
 import { PIPELINES_LEVEL } from "../../model/feature-level.ts";
 import type { Index, JobId, UnixMillis } from "../../model/ids.ts";
+import type { RunCause } from "../../model/schedule.ts";
 import { type Field, group, number, text, word } from "../store/record-fields.ts";
 
 /** One run of a schedule. */
-export type RunLink = {
+type RunLink = {
   /** The name of the schedule. */
   readonly schedule: string;
   /** Distinguishes the schedule from an earlier one with the same name. */
@@ -17,6 +18,9 @@ export type RunLink = {
   /** The number of jobs that the run started with. */
   readonly jobCount: number;
 };
+
+/** The cause is stored in a field of its own, because the encoding of the link is released. */
+export type StartingRun = RunLink & { readonly cause?: RunCause };
 
 export type FlowRun = Omit<RunLink, "jobCount">;
 

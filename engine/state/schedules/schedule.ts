@@ -10,6 +10,7 @@ import {
   later,
   list,
   number,
+  omittable,
   optional,
   text,
   word,
@@ -69,6 +70,8 @@ export type Schedule = ScheduleSpec &
     readonly lastAt: UnixMillis;
     /** Scheduled times that are queued until the running jobs finish. */
     readonly waiting: readonly UnixMillis[];
+    /** Those of `waiting` that are manual runs. */
+    readonly manualWaiting?: readonly UnixMillis[] | undefined;
     /** Its jobs that were unfinished at the last firing. */
     readonly running: readonly JobId[];
     /** The most recent firings, oldest first. Older ones are in its jobs and in `UNSTARTED_RUN`. */
@@ -148,5 +151,6 @@ export const SCHEDULE = recordKind<Schedule>({
     runningForMillis: later<number>(PIPELINES_LEVEL, 0, number()),
     alertFailing: later<boolean>(V1_LEVEL, false, flag()),
     description: later<string>(V1_LEVEL, "", text()),
+    manualWaiting: omittable(V1_LEVEL, list(at)),
   },
 });

@@ -23,6 +23,14 @@ export const later = <V extends string | number | boolean | null>(
   field: Field<V>,
 ): Field<V> => ({ ...field, since: { level, absent } });
 
+/** Like `later`, for a field that records omit unless it has a value. */
+export const omittable = <V>(level: number, field: Field<V>): Field<V | undefined> => ({
+  write: (writer, value) => value === undefined || field.write(writer, value),
+  read: field.read,
+  feed: (hasher, value) => value === undefined || field.feed(hasher, value),
+  since: { level, absent: undefined },
+});
+
 export const text = <V extends string>(): Field<V> => ({
   write: (writer, value) => writer.text(value),
   read: (reader) => reader.text() as V,

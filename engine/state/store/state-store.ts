@@ -397,8 +397,8 @@ export class StateStore implements ClusterView {
       scheduled: job.scheduled,
       queueKey: queueKey(job.spec.priority, ordinal),
     };
-    // One more field would make the record of every job larger.
-    const stored = (job.item ?? job.approval) === undefined ? fields : { ...job, ...fields };
+    const rare = job.item ?? job.approval ?? job.runCause; // More fields would enlarge every job.
+    const stored = rare === undefined ? fields : { ...job, ...fields };
     this.#nextOrdinal = ordinal + 1;
     this.#specs.count(job.spec, 1, job.item);
     this.#prefixes.add(job.id, this.#writeJob(null, stored));

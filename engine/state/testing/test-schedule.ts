@@ -4,9 +4,10 @@ import type { JobId, UnixMillis } from "../../model/ids.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import type { Outcome } from "../command.ts";
 import { encodeSpec } from "../jobs/spec-codec.ts";
-import { firingIds } from "../schedules/fire-schedule.ts";
+import type { FireSchedule } from "../schedules/fire-schedule.ts";
 import type { PutSchedule } from "../schedules/put-schedule.ts";
 import { SCHEDULE, type Schedule, type ScheduleSpec } from "../schedules/schedule.ts";
+import { firingIds } from "../schedules/start-run.ts";
 import { job, START, specWith, TestCluster } from "./test-cluster.ts";
 
 const MINUTE = 60_000;
@@ -52,7 +53,7 @@ export class TestSchedule extends TestCluster {
   }
 
   /** Fires minute `number`. By default the run's id is the job id of the same number. */
-  fire(number: number, cause: "due" | "waiting" = "due", flowId: JobId = job(number)): Outcome {
+  fire(number: number, cause: FireSchedule["cause"] = "due", flowId: JobId = job(number)): Outcome {
     const { id: name, revision, jobs } = this.schedule;
     return this.run({
       kind: "fire-schedule",

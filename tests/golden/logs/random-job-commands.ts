@@ -8,8 +8,8 @@ import { bindFlow, type NamedSpec } from "../../../engine/state/flows/bind-flow.
 import { grownMemoryOf } from "../../../engine/state/jobs/attempts/grow-memory.ts";
 import { encodeSpec } from "../../../engine/state/jobs/spec-codec.ts";
 import { NOTIFICATION } from "../../../engine/state/notifications/notification.ts";
-import { firingIds } from "../../../engine/state/schedules/fire-schedule.ts";
 import { SCHEDULE } from "../../../engine/state/schedules/schedule.ts";
+import { firingIds } from "../../../engine/state/schedules/start-run.ts";
 import { node, reportOf, type TestCluster } from "../../../engine/state/testing/test-cluster.ts";
 import type { SimRandom } from "../../sim/world/sim-random.ts";
 import { pickOrOmit, randomSpec } from "./random-spec.ts";

@@ -11,7 +11,7 @@ import { chosenSchedule, listedRuns, selectedRun } from "../schedule-selection.t
 import { backfillText, firingText } from "../schedule-text.ts";
 import { timingText } from "./schedule-screen.ts";
 
-const [STATE, TOOK, AGE, ID] = [12, 7, 5, 13];
+const [STATE, TOOK, AGE, CAUSE, ID] = [12, 7, 5, 9, 13];
 const STEP_MARKS_MAX = 12;
 
 /** The runs of one schedule, latest scheduled time first. */
@@ -33,7 +33,7 @@ export function runsScreen({ ui, size, now }: Scene, rows: number): readonly Lin
   const date = hasSeconds ? 21 : 18;
   const header =
     `   ${fit("SCHEDULED", date)}${fit("STATE", STATE)}${fitRight("TOOK", TOOK)}` +
-    `${fitRight("AGE", AGE)}  ${fit("ID", ID)}STEPS`;
+    `${fitRight("AGE", AGE)}  ${fit("CAUSE", CAUSE)}${fit("ID", ID)}STEPS`;
   const lineOf = (run: ScheduleRun): Line => {
     const { scheduledAt, state, outcome, durationMillis, flowId, steps } = run;
     const { glyph, tone } = runTone(run);
@@ -44,7 +44,11 @@ export function runsScreen({ ui, size, now }: Scene, rows: number): readonly Lin
       span(`${fitRight(took, TOOK)}${fitRight(formatAge(now - scheduledAt), AGE)}  `, "muted"),
       ...(state === ""
         ? [span(firingText({ ...run, jobs: [], flowState: "" }), "muted")]
-        : [span(fit(flowId || steps[0]?.jobId || "-", ID)), ...stepMarks(run)]),
+        : [
+            span(fit(run.cause ?? "-", CAUSE), "muted"),
+            span(fit(flowId || steps[0]?.jobId || "-", ID)),
+            ...stepMarks(run),
+          ]),
     ];
   };
   const window = { at: runs.indexOf(chosen), maxRows: rows - top.length - 1 };

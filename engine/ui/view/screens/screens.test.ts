@@ -111,6 +111,7 @@ const RUNS = [
     outcome: "started",
     state: "failed",
     flowId: "01k0flowaaaa",
+    cause: "time",
     durationMillis: 754_000,
     steps: [
       { name: "load", jobId: "load00000000", state: "completed" },

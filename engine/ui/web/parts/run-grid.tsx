@@ -74,11 +74,13 @@ export function RunList({ grid, timezone, now }: RunListProps) {
           <caption className="hidden">Runs</caption>
           <thead>
             <tr>
-              {[`Scheduled (${timezone})`, "State", "Took", "Age", "Details"].map((title) => (
-                <th key={title} scope="col">
-                  {title}
-                </th>
-              ))}
+              {[`Scheduled (${timezone})`, "State", "Took", "Age", "Cause", "Details"].map(
+                (title) => (
+                  <th key={title} scope="col">
+                    {title}
+                  </th>
+                ),
+              )}
             </tr>
           </thead>
           <tbody>
@@ -109,6 +111,7 @@ function RunLine({ run, timezone, now }: RunProps & { readonly now: number }) {
       </td>
       <td>{durationMillis === null ? "-" : formatDuration(durationMillis)}</td>
       <td className="muted">{relativeTime(at, now)}</td>
+      <td className="muted">{run.cause ?? "-"}</td>
       <td className="muted">
         {state === "" ? firingText({ ...run, jobs: [], flowState: "" }) : details}
       </td>

@@ -270,6 +270,8 @@ export interface ScheduleRun {
     | undefined;
   /** The steps whose jobs are still stored. */
   steps: RunStep[];
+  /** As in ScheduleFiring. */
+  cause?: string | undefined;
 }
 
 export interface RunStep {
@@ -2421,7 +2423,16 @@ export const ListScheduleRunsResponse: MessageFns<ListScheduleRunsResponse> = {
 };
 
 function createBaseScheduleRun(): ScheduleRun {
-  return { scheduledAt: 0, outcome: "", detail: "", state: "", flowId: "", durationMillis: undefined, steps: [] };
+  return {
+    scheduledAt: 0,
+    outcome: "",
+    detail: "",
+    state: "",
+    flowId: "",
+    durationMillis: undefined,
+    steps: [],
+    cause: undefined,
+  };
 }
 
 export const ScheduleRun: MessageFns<ScheduleRun> = {
@@ -2446,6 +2457,9 @@ export const ScheduleRun: MessageFns<ScheduleRun> = {
     }
     for (const v of message.steps) {
       RunStep.encode(v!, writer.uint32(58).fork()).join();
+    }
+    if (message.cause !== undefined) {
+      writer.uint32(66).string(message.cause);
     }
     return writer;
   },
@@ -2519,6 +2533,14 @@ export const ScheduleRun: MessageFns<ScheduleRun> = {
             message.steps.push(RunStep.decode(reader, reader.uint32()));
             continue;
           }
+          case 8: {
+            if (tag !== 66) {
+              break;
+            }
+
+            message.cause = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2543,6 +2565,7 @@ export const ScheduleRun: MessageFns<ScheduleRun> = {
     message.flowId = object.flowId ?? "";
     message.durationMillis = object.durationMillis ?? undefined;
     message.steps = object.steps?.map((e) => RunStep.fromPartial(e)) || [];
+    message.cause = object.cause ?? undefined;
     return message;
   },
 };

@@ -138,6 +138,10 @@ export interface Job {
   scheduledAt?:
     | number
     | undefined;
+  /** Why that run started, as in ScheduleFiring. */
+  runCause?:
+    | string
+    | undefined;
   /** For an element of an array with items: its item. */
   arrayItem?:
     | string
@@ -1368,6 +1372,7 @@ function createBaseJob(): Job {
     elements: undefined,
     schedule: undefined,
     scheduledAt: undefined,
+    runCause: undefined,
     arrayItem: undefined,
     used: undefined,
     stateThen: undefined,
@@ -1454,6 +1459,9 @@ export const Job: MessageFns<Job> = {
     }
     if (message.scheduledAt !== undefined) {
       writer.uint32(328).uint64(message.scheduledAt);
+    }
+    if (message.runCause !== undefined) {
+      writer.uint32(1922).string(message.runCause);
     }
     if (message.arrayItem !== undefined) {
       writer.uint32(922).string(message.arrayItem);
@@ -1693,6 +1701,14 @@ export const Job: MessageFns<Job> = {
             message.scheduledAt = longToNumber(reader.uint64());
             continue;
           }
+          case 240: {
+            if (tag !== 1922) {
+              break;
+            }
+
+            message.runCause = reader.string();
+            continue;
+          }
           case 115: {
             if (tag !== 922) {
               break;
@@ -1816,6 +1832,7 @@ export const Job: MessageFns<Job> = {
       : undefined;
     message.schedule = object.schedule ?? undefined;
     message.scheduledAt = object.scheduledAt ?? undefined;
+    message.runCause = object.runCause ?? undefined;
     message.arrayItem = object.arrayItem ?? undefined;
     message.used = (object.used !== undefined && object.used !== null)
       ? MeasuredUse.fromPartial(object.used)

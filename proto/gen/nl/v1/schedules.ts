@@ -157,7 +157,11 @@ export interface ScheduleFiring {
     | number
     | undefined;
   /** The part of that time in which the run had finished and had not yet been rerun. */
-  idleMillis?: number | undefined;
+  idleMillis?:
+    | number
+    | undefined;
+  /** Why the run started, such as "time", "manual" or "backfill". Since feature level 7. */
+  cause?: string | undefined;
 }
 
 /** An active alert. */
@@ -1308,6 +1312,7 @@ function createBaseScheduleFiring(): ScheduleFiring {
     startedAt: undefined,
     finishedAt: undefined,
     idleMillis: undefined,
+    cause: undefined,
   };
 }
 
@@ -1339,6 +1344,9 @@ export const ScheduleFiring: MessageFns<ScheduleFiring> = {
     }
     if (message.idleMillis !== undefined) {
       writer.uint32(584).uint64(message.idleMillis);
+    }
+    if (message.cause !== undefined) {
+      writer.uint32(594).string(message.cause);
     }
     return writer;
   },
@@ -1428,6 +1436,14 @@ export const ScheduleFiring: MessageFns<ScheduleFiring> = {
             message.idleMillis = longToNumber(reader.uint64());
             continue;
           }
+          case 74: {
+            if (tag !== 594) {
+              break;
+            }
+
+            message.cause = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1454,6 +1470,7 @@ export const ScheduleFiring: MessageFns<ScheduleFiring> = {
     message.startedAt = object.startedAt ?? undefined;
     message.finishedAt = object.finishedAt ?? undefined;
     message.idleMillis = object.idleMillis ?? undefined;
+    message.cause = object.cause ?? undefined;
     return message;
   },
 };

@@ -1,0 +1,110 @@
+import { assert } from "../../lib/assert.ts";
+import { PIPELINES_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
+import type { JobId, UnixMillis } from "../../model/ids.ts";
+import type { JobSpec } from "../../model/job-spec.ts";
+import type { RunCause } from "../../model/schedule.ts";
+import { ownerRights } from "../access/owner-rights.ts";
+import type { Applying } from "../applying.ts";
+import { elementId } from "../arrays/element-id.ts";
+import type { Outcome, Rejection } from "../command.ts";
+import { bindFlow, type NamedSpec } from "../flows/bind-flow.ts";
+import { submitFlow } from "../flows/submit-flow.ts";
+import { decodeSpec } from "../jobs/spec-codec.ts";
+import { submitJob } from "../jobs/submit-jobs.ts";
+import type { Schedule, ScheduledJob } from "./schedule.ts";
+import type { StartingRun } from "./schedule-link.ts";
+
+type NewRun = {
+  /** What runs, and with whose rights. */
+  readonly definition: Schedule;
+  readonly cause: RunCause;
+  /** The time that the run stands for, and its ids (`firingIds`). No id is ever used twice. */
+  readonly key: {
+    readonly at: UnixMillis;
+    readonly runId: string;
+    readonly jobIds: readonly JobId[];
+  };
+  /** The jobs with this run's own values. By default, those of the definition. */
+  readonly parameters?: { readonly jobs: readonly ScheduledJob[] | undefined };
+};
+
+/** These rejections end when other jobs finish. */
+const TEMPORARY: readonly Rejection["kind"][] = ["over-quota", "queue-full", "key-taken"];
+
+export type RunRejection = { readonly detail: string; readonly isTemporary: boolean };
+
+/**
+ * Submits the jobs of one run. Returns null, or why it could not. Every trigger starts its runs
+ * here, after it has decided that the run is due and is no repetition.
+ */
+export function startRun(applying: Applying, run: NewRun): RunRejection | null {
+  const { definition } = run;
+  const owner = applying.inNameOf(definition.principal, runLink(applying, run));
+  return withOwnerRights(applying, definition, (mayUseAll) => submit(owner, run, mayUseAll));
+}
+
+/** The ids of the jobs that start together. */
+export const firingIds = (id: JobId, count: number): readonly JobId[] =>
+  count === 1 ? [id] : Array.from({ length: count }, (_, i) => elementId(id, i));
+
+/** Calls `submitJobs` with the current rights of the schedule's owner. */
+export function withOwnerRights(
+  applying: Applying,
+  schedule: Schedule,
+  submitJobs: (mayUseAll: boolean) => Outcome,
+): RunRejection | null {
+  const { maySubmit, mayBeAdmin } = ownerRights(applying.state, schedule.principal);
+  if (!maySubmit) {
+    return { detail: `${schedule.principal} may not submit jobs any more`, isTemporary: false };
+  }
+  const outcome = submitJobs(schedule.mayUseAll && mayBeAdmin);
+  if (outcome.kind !== "refused") return null;
+  const { rejection } = outcome;
+  return { detail: describeRejection(rejection), isTemporary: TEMPORARY.includes(rejection.kind) };
+}
+
+function runLink({ state }: Applying, { definition, cause, key }: NewRun): StartingRun | null {
+  if (state.featureLevel < PIPELINES_LEVEL) return null;
+  return {
+    schedule: definition.id,
+    createdIndex: definition.createdIndex,
+    at: key.at,
+    timezone: definition.timezone,
+    runId: key.runId,
+    jobCount: key.jobIds.length,
+    ...(state.featureLevel >= V1_LEVEL && { cause }),
+  };
+}
+
+/** Several jobs are submitted as a flow: atomically, with their dependencies. */
+function submit(applying: Applying, run: NewRun, mayUseAll: boolean): Outcome {
+  const { id: name, description } = run.definition;
+  const { runId: flowId, jobIds } = run.key;
+  const jobs = run.parameters?.jobs ?? run.definition.jobs;
+  const [job] = jobs;
+  const [jobId] = jobIds;
+  if (jobs.length === 1 && job !== undefined && jobId !== undefined) {
+    if (!needsFlow(decoded(job))) return submitJob(applying, { ...job, jobId }, { mayUseAll });
+    const flow = { flowId, name, description, jobs: [{ ...job, jobId }] };
+    return submitFlow(applying, flow, { mayUseAll, schedule: name });
+  }
+  const flow = bindFlow({ flowId, name, jobs: scheduledSpecs(jobs) });
+  assert(flow.ok, "the jobs of a schedule were bound before it was stored");
+  return submitFlow(applying, { ...flow.value, description }, { mayUseAll, schedule: name });
+}
+
+/** These fields are obeyed by the flow, so even a single job needs one. */
+const needsFlow = ({ flowTimeoutMillis, allowFailure }: JobSpec): boolean =>
+  flowTimeoutMillis > 0 || allowFailure;
+
+export const scheduledSpecs = (jobs: readonly ScheduledJob[]): readonly NamedSpec[] =>
+  jobs.map((job) => ({ name: job.name, spec: decoded(job) }));
+
+function decoded({ spec }: ScheduledJob): JobSpec {
+  const read = decodeSpec(spec);
+  assert(read.ok, "the specs of a schedule were validated before it was stored");
+  return read.value;
+}
+
+const describeRejection = (rejection: Rejection): string =>
+  "name" in rejection ? `${rejection.kind} ${rejection.name}` : rejection.kind;
