@@ -18,7 +18,7 @@ function limitOf(cgroup: string, files: Readonly<Record<string, string>>): numbe
     mkdirSync(dirname(join(root, name)), { recursive: true });
     writeFileSync(join(root, name), `${text}\n`);
   }
-  return cgroupLimit(root, join(root, "own"));
+  return cgroupLimit(root, join(root, "own")).bytes;
 }
 
 test("a container's limit applies with both cgroup versions", () => {
@@ -32,6 +32,7 @@ test("the smallest limit above a process applies, or else the machine's memory",
   const files = { "system.slice/memory.max": `${64 * MIB}`, "system.slice/nl/memory.max": "max" };
 
   expect(limitOf("0::/system.slice/nl", files)).toBe(64 * MIB);
+  expect(cgroupLimit(root, join(root, "own")).cgroup).toBe("/system.slice");
   expect(limitOf("0::/", {})).toBe(Number.POSITIVE_INFINITY);
-  expect(cgroupLimit(root, join(root, "missing"))).toBe(Number.POSITIVE_INFINITY);
+  expect(cgroupLimit(root, join(root, "missing")).bytes).toBe(Number.POSITIVE_INFINITY);
 });

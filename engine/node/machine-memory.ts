@@ -1,29 +1,40 @@
 import { freemem, totalmem } from "node:os";
 import { dirname, join } from "node:path";
+import type { NodeLabels } from "../model/constraints.ts";
+import { memoryCgroupLabels } from "../model/node/machine-id.ts";
 import { tryReadFile } from "../storage/small-files/try-read-file.ts";
 
+type Limit = { readonly bytes: number; readonly cgroup: string };
+
+const NO_LIMIT: Limit = { bytes: Number.POSITIVE_INFINITY, cgroup: "" };
+
 /** The memory available to this node: the machine's, or a lower container or unit limit. */
-export const memoryBytes = (): number => Math.min(totalmem(), cgroupLimit());
+export const memoryBytes = (): number => Math.min(totalmem(), cgroupLimit().bytes);
 
 export const memoryUsedBytes = (): number => Math.min(totalmem() - freemem(), memoryBytes());
 
-/** The smallest limit from this process's cgroup up to the visible root, or infinity. */
-export function cgroupLimit(root = "/sys/fs/cgroup", own = "/proc/self/cgroup"): number {
-  let limit = Number.POSITIVE_INFINITY;
-  for (const line of (tryReadFile(own) ?? "").split("\n")) {
+/** Nodes with limits of their own do not share their memory, even on one machine. */
+export function memoryLabels(): NodeLabels {
+  const { bytes, cgroup } = cgroupLimit();
+  return memoryCgroupLabels(bytes < totalmem() ? Bun.hash(cgroup).toString(36) : null);
+}
+
+/** The smallest limit from this process's cgroup up to the visible root; the outermost of equals. */
+export function cgroupLimit(root = "/sys/fs/cgroup", own = "/proc/self/cgroup"): Limit {
+  const limits = (tryReadFile(own) ?? "").split("\n").flatMap((line) => {
     const [, controllers = "", ...rest] = line.split(":");
     const path = rest.join(":");
     // cgroup v2 has a single, unnamed hierarchy.
-    if (controllers === "") limit = Math.min(limit, smallest(root, path, "memory.max"));
-    if (!controllers.split(",").includes("memory")) continue;
-    limit = Math.min(limit, smallest(join(root, "memory"), path, "memory.limit_in_bytes"));
-  }
-  return limit;
+    if (controllers === "") return limitsAlong(root, path, "memory.max");
+    if (!controllers.split(",").includes("memory")) return [];
+    return limitsAlong(join(root, "memory"), path, "memory.limit_in_bytes");
+  });
+  return limits.reduce((least, limit) => (limit.bytes < least.bytes ? limit : least), NO_LIMIT);
 }
 
 /** A container sees its own cgroup as the root, so parts of the path may not exist. */
-function smallest(root: string, path: string, file: string): number {
-  const here = Number.parseInt(tryReadFile(join(root, path, file)) ?? "", 10);
-  const above = path === "/" || path === "" ? here : smallest(root, dirname(path), file);
-  return Math.min(...[here, above].filter(Number.isFinite));
+function limitsAlong(root: string, cgroup: string, file: string): readonly Limit[] {
+  const bytes = Number.parseInt(tryReadFile(join(root, cgroup, file)) ?? "", 10);
+  const above = cgroup === "/" || cgroup === "" ? [] : limitsAlong(root, dirname(cgroup), file);
+  return Number.isFinite(bytes) ? [...above, { bytes, cgroup }] : above;
 }

@@ -48,7 +48,7 @@ import { bunClock, bunRandom, bunTimers } from "./bun-platform.ts";
 import { executorSettings, machineLoad } from "./executor-config.ts";
 import { Listeners } from "./listeners.ts";
 import { localUsageReader } from "./local-usage.ts";
-import { memoryBytes } from "./machine-memory.ts";
+import { memoryBytes, memoryLabels } from "./machine-memory.ts";
 import {
   addressOfEndpoint,
   type Endpoint,
@@ -428,7 +428,7 @@ const OUTVOTED =
 function startExecutor(executing: Executing): Executor {
   const { parts, platform, replica, link, warnings, onOutvoted, webAddress } = executing;
   const { identity, config, logger, worker } = parts;
-  const machine = machineLabels(parts.directory);
+  const machine = { ...machineLabels(parts.directory), ...memoryLabels() };
   const executor = createExecutor({
     nodeId: identity.nodeId,
     clusterId: identity.clusterId,

@@ -27,7 +27,7 @@ import { executorSettings, machineLoad } from "./executor-config.ts";
 import { KnownServers } from "./known-servers.ts";
 import { WEB_OFFSET } from "./listeners.ts";
 import { localUsageReader } from "./local-usage.ts";
-import { memoryBytes } from "./machine-memory.ts";
+import { memoryBytes, memoryLabels } from "./machine-memory.ts";
 import { listeningEndpoint, splitAddress } from "./node-addresses.ts";
 import { createNodeData, type NodeData } from "./node-data.ts";
 import { channelOf, holdCertificates } from "./node-links.ts";
@@ -207,7 +207,7 @@ const registrationOf = ({ identity, config, rpcAddress, version, directory }: Wo
     return config.slots;
   },
   get labels() {
-    return { ...nodeLabels(config), ...machineLabels(directory) };
+    return { ...nodeLabels(config), ...machineLabels(directory), ...memoryLabels() };
   },
   featureLevel: FEATURE_LEVEL,
   version,

@@ -92,7 +92,7 @@ export class CandidateNodes {
 const fits = (capacity: Capacity, { cpuMillis, memoryBytes }: Demand): boolean =>
   capacity.freeSlots > 0 &&
   capacity.freeCpuMillis >= cpuMillis &&
-  capacity.freeMemoryBytes >= memoryBytes;
+  capacity.memory.freeBytes >= memoryBytes;
 
 const isWithin = (demand: Size, most: Size): boolean =>
   demand.cpuMillis <= most.cpuMillis && demand.memoryBytes <= most.memoryBytes;
@@ -106,7 +106,7 @@ const mostFree = (capacities: readonly Capacity[]): Size =>
       .filter(({ freeSlots }) => freeSlots > 0)
       .map((capacity) => ({
         cpuMillis: capacity.freeCpuMillis,
-        memoryBytes: capacity.freeMemoryBytes,
+        memoryBytes: capacity.memory.freeBytes,
       })),
   );
 

@@ -1,4 +1,5 @@
 import type { NodeId } from "../model/ids.ts";
+import { memoryPoolId } from "../model/node/machine-id.ts";
 import type { ClusterView, Job, NodeRecord } from "../state/cluster-state.ts";
 import type { Assignment } from "../state/command.ts";
 import { awaitsExemptionEnd } from "../state/nodes/lease-exemption.ts";
@@ -12,12 +13,17 @@ export type Capacity = {
   readonly awaitsExemptionEnd: boolean;
   freeSlots: number;
   freeCpuMillis: number;
+  /** As if the node were alone on its machine. It ranks nodes; `memory` decides what fits. */
   freeMemoryBytes: number;
+  readonly memory: MemoryPool;
   /** Higher than the value of every node whose last job was assigned earlier. */
   turn: number;
   /** Reserved for a job further ahead in the queue that fits nowhere yet. */
   isReserved: boolean;
 };
+
+/** The memory that the nodes of one machine share. */
+type MemoryPool = { freeBytes: number; readonly members: Capacity[] };
 
 export const demandOf = ({ spec, principal }: Job): Demand => spec.demandOf(principal);
 
@@ -30,9 +36,13 @@ export function capacitiesOf(input: {
 }): readonly Capacity[] {
   const { view, suspects, lowOnDisk, inFlight } = input;
   const nodes = [...view.nodes.values()].sort((a, b) => (a.id < b.id ? -1 : 1));
+  const pools = new Map<string, MemoryPool>();
   const capacities = nodes.map((node): Capacity => {
     const held = view.heldOn(node.id);
-    return {
+    const poolId = memoryPoolId(node);
+    const memory = pools.get(poolId) ?? { freeBytes: node.memoryBytes, members: [] };
+    if (poolId !== "") pools.set(poolId, memory);
+    const capacity: Capacity = {
       node,
       isSuspect: suspects.has(node.id),
       isLowOnDisk: lowOnDisk.has(node.id),
@@ -40,9 +50,13 @@ export function capacitiesOf(input: {
       freeSlots: node.slots - held.slots,
       freeCpuMillis: node.cpuMillis - held.cpuMillis,
       freeMemoryBytes: node.memoryBytes - held.memoryBytes,
+      memory,
       turn: held.turn,
       isReserved: false,
     };
+    memory.freeBytes -= held.memoryBytes;
+    memory.members.push(capacity);
+    return capacity;
   });
   for (const { jobId, nodeId } of inFlight) {
     const capacity = capacities.find(({ node }) => node.id === nodeId);
@@ -57,4 +71,5 @@ export function take(capacity: Capacity, demand: Demand): void {
   capacity.freeSlots -= 1;
   capacity.freeCpuMillis -= demand.cpuMillis;
   capacity.freeMemoryBytes -= demand.memoryBytes;
+  capacity.memory.freeBytes -= demand.memoryBytes;
 }

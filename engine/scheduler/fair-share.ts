@@ -135,7 +135,7 @@ function jobsWhenFull(capacity: Capacity): number {
   const taken = Math.max(
     held / slots,
     1 - capacity.freeCpuMillis / cpuMillis,
-    1 - capacity.freeMemoryBytes / memoryBytes,
+    1 - capacity.memory.freeBytes / memoryBytes,
   );
   return held / taken;
 }

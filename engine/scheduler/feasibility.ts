@@ -38,7 +38,7 @@ const missingNow = (capacity: Capacity, demand: Demand): Missing | null =>
   missingFrom(demand, {
     slots: capacity.freeSlots,
     cpuMillis: capacity.freeCpuMillis,
-    memoryBytes: capacity.freeMemoryBytes,
+    memoryBytes: capacity.memory.freeBytes,
   });
 
 /** An obstacle that would remain even if the node were idle. */

@@ -57,14 +57,21 @@ export class FreeCapacity {
     this.#turn += 1;
     capacity.turn = this.#turn;
     if (capacity.freeSlots === 0) this.#openCount -= 1;
-    this.#onLess(capacity);
+    for (const member of capacity.memory.members) this.#onLess(member);
   }
 
-  /** Reserves a node for a job that fits nowhere yet. */
-  keep(capacity: Capacity): void {
-    capacity.isReserved = true;
-    if (capacity.freeSlots > 0) this.#openCount -= 1;
-    this.#onLess(capacity);
+  /**
+   * Reserves a node for a job that fits nowhere yet. If the job lacks memory, that includes the
+   * nodes that share it, where later jobs would take whatever becomes free.
+   */
+  keep(capacity: Capacity, demand: Demand): void {
+    const { freeBytes, members } = capacity.memory;
+    for (const member of freeBytes < demand.memoryBytes ? members : [capacity]) {
+      if (member.isReserved || closedTo(member) !== null) continue;
+      member.isReserved = true;
+      if (member.freeSlots > 0) this.#openCount -= 1;
+      this.#onLess(member);
+    }
   }
 
   #onLess(capacity: Capacity): void {

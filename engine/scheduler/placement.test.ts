@@ -1,5 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import type { JobSpec, Placement } from "../model/job-spec.ts";
+import { machineIdLabels, memoryCgroupLabels } from "../model/node/machine-id.ts";
 import type { RegisterNode } from "../state/command.ts";
 import { job, nodeInfo, TestCluster } from "../state/testing/test-cluster.ts";
 import { PLAN_LIMITS, type PlanInput, plan } from "./plan.ts";
@@ -124,6 +125,50 @@ describe("node labels", () => {
     expect(placedNodes(cluster, "least-loaded", [{ require: ["gpu=h100"] }, {}])).toBe("n1");
     expect(new WhyWaiting(inputOf(cluster)).of(job(1))?.words).toBe(
       "waits for a node with label gpu=h100",
+    );
+  });
+});
+
+describe("nodes on one machine", () => {
+  const onMachine = (id: string, cgroup: string | null = null): Partial<RegisterNode> => ({
+    slots: 4,
+    cpuMillis: 4000,
+    memoryBytes: 10 * GIB,
+    labels: {
+      ...machineIdLabels(id, { account: "ada", directory: "/nl" }),
+      ...memoryCgroupLabels(cgroup),
+    },
+  });
+  const sized = (gib: number): Partial<JobSpec> => ({
+    resources: { cpuMillis: 100, memoryBytes: gib * GIB, pids: 0 },
+  });
+  const local = (): TestCluster => clusterOf(onMachine("a"), onMachine("a"), onMachine("a"));
+
+  test.each(["least-loaded", "random"] as const)("share its memory under %s", (policy) => {
+    const cluster = local();
+
+    expect(placedNodes(cluster, policy, times(3, sized(6)))).toMatch(/^n\d$/);
+    expect(placedNodes(cluster, policy, [])).toBe("");
+    expect(new WhyWaiting(inputOf(cluster)).of(job(2))?.nodes.map(({ reason }) => reason)).toEqual(
+      Array(3).fill("is full: it lacks 2048 MiB of memory"),
+    );
+  });
+
+  test("run a job that needs all of its memory, and still spread small jobs", () => {
+    expect(placedNodes(local(), "least-loaded", [sized(10)])).toBe("n1");
+    expect(placedNodes(local(), "least-loaded", times(4, sized(3)))).toBe("n1 n2 n3");
+  });
+
+  test("keep its memory for a large job that waits", () => {
+    expect(placedNodes(local(), "least-loaded", [sized(6), sized(6), sized(1)])).toBe("n1");
+  });
+
+  test("share nothing with other machines, other cgroups or nodes of an earlier version", () => {
+    const earlier = { ...onMachine("a"), labels: {} };
+    const nodes = [onMachine("a"), onMachine("b"), onMachine("a", "unit"), earlier, earlier];
+
+    expect(placedNodes(clusterOf(...nodes), "least-loaded", times(6, sized(6)))).toBe(
+      "n1 n2 n3 n4 n5",
     );
   });
 });

@@ -247,7 +247,7 @@ function keep(draft: Draft, job: QueuedJob, demand: Demand): boolean {
   const capacity = closestTo(draft.units.fitting(holding, demand.requirements), demand);
   if (capacity === undefined) return false;
   draft.units.setAside(capacity.node, demand.requirements);
-  draft.freeCapacity.keep(capacity);
+  draft.freeCapacity.keep(capacity, demand);
   draft.keptCount += 1;
   return true;
 }

@@ -3,6 +3,7 @@ import type { NodeLabels } from "../constraints.ts";
 const MACHINE_ID = "nl.machine-id";
 const ACCOUNT = "nl.machine-id/account";
 const DIRECTORY = "nl.machine-id/directory";
+const MEMORY_CGROUP = "nl.machine-id/memory-cgroup";
 
 type Labelled = { readonly labels: NodeLabels };
 
@@ -25,6 +26,16 @@ export const machineIdLabels = (id: string, { account, directory }: MachineAcces
  * host names. Empty if unknown, as for a node of an earlier version: such a node shares nothing.
  */
 export const machineId = ({ labels }: Labelled): string => labels[MACHINE_ID] ?? "";
+
+/** The cgroup that limits a node to less than its machine's memory; null if there is none. */
+export const memoryCgroupLabels = (cgroup: string | null): NodeLabels =>
+  cgroup === null ? {} : { [MEMORY_CGROUP]: cgroup };
+
+/** Equal for nodes that offer the same memory: one machine's, or one cgroup's. Empty if unknown. */
+export function memoryPoolId(node: Labelled & { readonly memoryBytes: number }): string {
+  const id = machineId(node);
+  return id === "" ? "" : `${id} ${node.memoryBytes} ${node.labels[MEMORY_CGROUP] ?? ""}`;
+}
 
 export const nodeDirectory = ({ labels }: Labelled): string => labels[DIRECTORY] ?? "";
 

@@ -111,7 +111,7 @@ class AheadDraft {
     const { capacity, job, queued, turnover } = queue;
     const { shares } = this.#filled;
     const isOverfull =
-      Math.min(capacity.freeSlots, capacity.freeCpuMillis, capacity.freeMemoryBytes) < 0;
+      Math.min(capacity.freeSlots, capacity.freeCpuMillis, capacity.memory.freeBytes) < 0;
     if (isOverfull || shares.isAboveQuota(job)) this.#recall(queue, queued);
     // These would wait behind a long job, while other slots may become free sooner.
     const isLate = ({ id }: QueueMember): boolean =>
@@ -227,12 +227,14 @@ class AheadDraft {
     const { shares, units } = this.#filled;
     if (units.areExhaustedFor(demand.requirements)) return [];
     const reached = shares.limitsReached(job);
-    return this.#openTo(job, queues).filter((queue) =>
-      reached.length > 0
-        ? reached.every((limit) => shares.countsAgainst(queue.job, limit))
-        : permanentObstacle(queue.capacity, demand) === null &&
-          units.fitting([queue.capacity], demand.requirements).length > 0,
-    );
+    const isSuited = (capacity: Capacity): boolean =>
+      permanentObstacle(capacity, demand) === null &&
+      units.fitting([capacity], demand.requirements).length > 0;
+    return this.#openTo(job, queues).filter(({ capacity, job: holder }) => {
+      if (reached.length > 0) return reached.every((limit) => shares.countsAgainst(holder, limit));
+      const { freeBytes, members } = capacity.memory;
+      return freeBytes < demand.memoryBytes ? members.some(isSuited) : isSuited(capacity);
+    });
   }
 
   #recall(queue: Queue, members: readonly QueueMember[]): void {
