@@ -91,13 +91,16 @@ export class HostLab implements TaskHostWorld {
     await this.until(() => !isProcessRunning(pid));
   }
 
-  async tearDown(): Promise<void> {
+  async stopHost(): Promise<void> {
     for (const client of this.#clients) client.stop();
     const pid = this.hostPid();
-    if (pid !== null) {
-      process.kill(pid, "SIGTERM");
-      await this.until(() => !isProcessRunning(pid));
-    }
+    if (pid === null) return;
+    process.kill(pid, "SIGTERM");
+    await this.until(() => !isProcessRunning(pid));
+  }
+
+  async tearDown(): Promise<void> {
+    await this.stopHost();
     rmSync(join(this.directory, ".."), { recursive: true, force: true });
   }
 }

@@ -1,7 +1,10 @@
 import { expect, setDefaultTimeout, test } from "bun:test";
+import { existsSync } from "node:fs";
+import { ok, type Result } from "../../engine/lib/result.ts";
 import type { AttemptId } from "../../engine/model/ids.ts";
 import type { TaskHosts } from "../../engine/task-host/client/task-hosts.ts";
 import { Agent, taskRequest } from "./task-host.ts";
+import { isProcessRunning } from "./task-host-lab.ts";
 import { UpgradedNode } from "./upgraded-node.ts";
 
 // These tests start real processes, which is slow on a busy machine.
@@ -44,6 +47,44 @@ test("a task of an older host runs to completion and never starts twice", async 
   const next = new Agent(node);
   await next.listed();
   expect([...next.tasks.keys()]).toEqual([fresh.attemptId]);
+  await node.tearDown();
+});
+
+test("a host that missed its scope is replaced once that is available, and its task runs on", async () => {
+  const node = new UpgradedNode();
+  const scope = Promise.withResolvers<Result<void, string>>();
+  const hasMissedScope = (pid: number): boolean => pid === node.own.hostPid();
+  node.checks = { ...node.checks, hasMissedScope, tryScope: () => scope.promise };
+  const agent = new Agent(node);
+  const old = taskRequest(["sh", "-c", "exec sleep 600"]);
+  await agent.listed();
+  agent.renew();
+  await agent.start(old);
+  await agent.phase(old.attemptId, "running");
+
+  const replaced = node.own.hostPid() ?? 0;
+  agent.events.length = 0;
+  agent.tasks.clear();
+  scope.resolve(ok(undefined));
+  await agent.listed();
+  const listed = agent.tasks.get(old.attemptId)?.phase;
+  agent.renew();
+  const fresh = taskRequest(node.exits(3));
+  await Promise.all([agent.start(old), agent.start(fresh)]);
+  await agent.phase(fresh.attemptId, "exited");
+  const atSuccessor = new Agent(node.successor);
+  await atSuccessor.listed();
+  atSuccessor.disconnect();
+
+  expect(listed).toBe("running");
+  expect([...atSuccessor.tasks.keys()]).toEqual([fresh.attemptId]);
+
+  await agent.stop(old.attemptId, "cancelled");
+  await agent.phase(old.attemptId, "exited");
+  await agent.remove(old.attemptId);
+  await node.until(() => !isProcessRunning(replaced));
+  await new Agent(node).listed();
+  expect(existsSync(node.own.directory)).toBe(false);
   await node.tearDown();
 });
 

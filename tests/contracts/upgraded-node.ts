@@ -1,7 +1,9 @@
 import { dirname } from "node:path";
-import { hostDirectory } from "../../engine/model/node/host-directories.ts";
+import { ok } from "../../engine/lib/result.ts";
+import { hostDirectory, nextHostDirectory } from "../../engine/model/node/host-directories.ts";
 import { NO_PERMISSIONS } from "../../engine/model/permissions.ts";
 import { TaskHosts } from "../../engine/task-host/client/task-hosts.ts";
+import type { HostChecks } from "../../engine/task-host/client/watch-host.ts";
 import { Agent, type TaskHostWorld } from "./task-host.ts";
 import { HostLab } from "./task-host-lab.ts";
 
@@ -10,11 +12,21 @@ export class UpgradedNode implements TaskHostWorld {
   readonly older = new HostLab("process", { directoryName: hostDirectory(1) });
   readonly runsOn = this.older.runsOn;
   readonly #directory = dirname(this.older.directory);
-  readonly #own = new HostLab("process", {
+  readonly own = new HostLab("process", {
     parent: this.#directory,
     directoryName: hostDirectory(),
   });
+  readonly successor = new HostLab("process", {
+    parent: this.#directory,
+    directoryName: nextHostDirectory(hostDirectory()) ?? "",
+  });
   readonly #hosts: TaskHosts[] = [];
+  /** What agents that connect from now on learn about their host's process. */
+  checks: HostChecks = {
+    runsAnotherExecutable: () => false,
+    hasMissedScope: () => false,
+    tryScope: async () => ok(undefined),
+  };
 
   /** The state after the older nl has run, followed by the agent of this version. */
   static async create(): Promise<UpgradedNode> {
@@ -30,6 +42,7 @@ export class UpgradedNode implements TaskHostWorld {
       permissions: NO_PERMISSIONS,
       logger: { log: () => undefined },
       restMillis: 300,
+      checks: this.checks,
     });
     this.#hosts.push(hosts);
     return hosts;
@@ -45,7 +58,7 @@ export class UpgradedNode implements TaskHostWorld {
 
   async tearDown(): Promise<void> {
     for (const hosts of this.#hosts) hosts.stop();
-    await this.#own.tearDown();
+    await Promise.all([this.own, this.successor, this.older].map((lab) => lab.stopHost()));
     await this.older.tearDown();
   }
 }

@@ -1,4 +1,5 @@
 import { join } from "node:path";
+import { EXECUTABLE_PATH } from "../../../engine/task-host/executable.ts";
 
 /** True inside the compiled binary, where the program is its own runtime. */
 const isCompiled = import.meta.path.startsWith("/$bunfs/");
@@ -8,10 +9,10 @@ const isCompiled = import.meta.path.startsWith("/$bunfs/");
  * nothing in the current directory is loaded.
  */
 export function selfCommand(...words: readonly string[]): readonly string[] {
-  if (isCompiled) return [process.execPath, ...words];
+  if (isCompiled) return [EXECUTABLE_PATH, ...words];
   const root = join(import.meta.dir, "../../..");
   return [
-    process.execPath,
+    EXECUTABLE_PATH,
     `--config=${join(root, "bunfig.toml")}`,
     "--no-env-file",
     join(root, "cmd", "nl.ts"),
@@ -25,5 +26,5 @@ export function reexec(
   rewrite = (word: string): string => word,
 ): void {
   const words = process.argv.slice(isCompiled ? 2 : 1).map((word) => rewrite(word));
-  process.execve?.(process.execPath, [process.execPath, ...process.execArgv, ...words], env);
+  process.execve?.(EXECUTABLE_PATH, [EXECUTABLE_PATH, ...process.execArgv, ...words], env);
 }

@@ -1,4 +1,5 @@
 import { nodeEnvironment } from "../../../engine/model/node/runtime-environment.ts";
+import { EXECUTABLE_PATH } from "../../../engine/task-host/executable.ts";
 import { command } from "../../cli/command.ts";
 import { NlFailure } from "../../cli/nl-failure.ts";
 import { selfCommand } from "../../cli/process/self-command.ts";
@@ -32,7 +33,7 @@ export const nodeRun = command({
     if (rejection !== null) throw new NlFailure(rejection);
     const { flags, settings } = agentOptions(root, cluster, node);
     const argv = selfCommand("agent", "--dir", nodeDirectory(root, node.id), ...flags);
-    process.execve?.(process.execPath, argv, nodeEnvironment({ ...world.env, ...settings }));
+    process.execve?.(EXECUTABLE_PATH, argv, nodeEnvironment({ ...world.env, ...settings }));
     return EXIT_FAILED;
   },
 });

@@ -9,16 +9,40 @@ export const HOST_PROTOCOL = 6;
 /** The first protocol version whose hosts renew the lease while their agent is down. */
 export const LEASE_PROXY_SINCE = 3;
 
+/**
+ * A host that replaces another of its version has the next generation. That is appended to the
+ * version as four digits, so that every release recognizes the directory as a host's.
+ */
+const GENERATIONS = 10_000;
+
 /** Relative to the node's directory. The first version had no number. */
 export const hostDirectory = (protocol = HOST_PROTOCOL): string =>
   protocol === 1 ? "tasks" : `tasks-${protocol}`;
+
+/** The directory that gets new tasks: the latest generation of this version. */
+export const currentHostDirectory = (names: readonly string[]): string =>
+  names
+    .filter((name) => hostProtocolOf(name) === HOST_PROTOCOL)
+    .reduce((latest, name) => (hostRank(name) > hostRank(latest) ? name : latest), hostDirectory());
+
+/** Null after the last generation. */
+export function nextHostDirectory(name: string): string | null {
+  const rank = hostRank(name) + 1;
+  return rank % GENERATIONS === 0 ? null : `tasks-${rank}`;
+}
 
 export const isHostDirectory = (name: string): boolean => hostProtocolOf(name) !== null;
 
 /** Returns null if the name is not that of a host directory. */
 export function hostProtocolOf(name: string): number | null {
+  return Math.floor(hostRank(name) / GENERATIONS) || null;
+}
+
+/** Orders host directories by version, then generation. 0 for any other name. */
+export function hostRank(name: string): number {
   const found = /^tasks(?:-(\d+))?$/.exec(name);
-  return found === null ? null : Number(found[1] ?? 1);
+  const number = found === null ? 0 : Number(found[1] ?? 1);
+  return number < GENERATIONS ? number * GENERATIONS : number;
 }
 
 /** Where a host stores an attempt's output and artifacts. */

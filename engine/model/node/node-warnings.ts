@@ -1,9 +1,6 @@
-import { hostDirectory } from "./host-directories.ts";
-
 /**
  * The warning of a node without a connected task host: it accepts no jobs, and its drivers are
- * unknown. Released clients compare this text, so it must not change.
+ * unknown. `nl up` compares this text for the nodes that it has started.
  */
 export const TASK_HOST_DISCONNECTED =
-  "its task host is not connected: no job starts there " +
-  `(see ${hostDirectory()}/task-host.log in its directory)`;
+  "its task host is not connected: no job starts there (see the node's log)";

@@ -1,5 +1,6 @@
 import { ok, type Result } from "../../lib/result.ts";
 import type { AttemptId } from "../../model/ids.ts";
+import type { TaskUsage } from "../../model/usage/local-usage.ts";
 import type { Done } from "../../platform/completion.ts";
 import type { OutputChunk, OutputReader } from "../../platform/output-reader.ts";
 import type {
@@ -27,7 +28,7 @@ type Options = {
 type Life = { readonly client: TaskHostClient; readonly listed: Promise<void> };
 
 /**
- * The task host of another version. It gets no new tasks and exits after its last one. Its task
+ * A task host that was replaced. It gets no new tasks and exits after its last one. Its task
  * statuses stay cached here; to read or remove output later, a host is restarted in its directory.
  */
 export class RetiringHost {
@@ -86,6 +87,10 @@ export class RetiringHost {
 
   exchange(call: ExecCall): Promise<Result<ExecUpdate, TaskHostError>> {
     return this.#wake().client.exchange(call);
+  }
+
+  async readUsage(): Promise<readonly TaskUsage[]> {
+    return this.#life?.client.readUsage() ?? [];
   }
 
   renewLease(lease: Lease, onApplied: () => void): void {

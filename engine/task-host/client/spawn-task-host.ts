@@ -1,8 +1,9 @@
 import { closeSync, mkdirSync, openSync, statSync } from "node:fs";
-import { join } from "node:path";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { taskHostEnvironment } from "../../model/node/runtime-environment.ts";
 import { inScope } from "../drivers/process/host-scope.ts";
+import { EXECUTABLE_PATH, ownExecutable } from "../executable.ts";
+import { hostLogPath } from "./host-log.ts";
 
 /** Enough for normal logging. A larger log is truncated when the next host starts. */
 const LOG_BYTES_MAX = 1024 * 1024;
@@ -13,14 +14,16 @@ const LOG_BYTES_MAX = 1024 * 1024;
  */
 export function spawnTaskHost(
   directory: string,
-  command: readonly string[],
+  [program = "", ...words]: readonly string[],
 ): Result<Bun.Subprocess, string> {
   try {
     mkdirSync(directory, { recursive: true, mode: 0o700 });
-    const path = join(directory, "task-host.log");
+    const path = hostLogPath(directory);
     const isLong = (statSync(path, { throwIfNoEntry: false })?.size ?? 0) > LOG_BYTES_MAX;
     const log = openSync(path, isLong ? "w" : "a", 0o600);
     const env = taskHostEnvironment(process.env);
+    // The build that has replaced this one on disk may have another protocol version.
+    const command = [program === EXECUTABLE_PATH ? ownExecutable() : program, ...words];
     const child = Bun.spawn([...inScope(command)], {
       cwd: "/",
       env,

@@ -61,6 +61,7 @@ import {
   encodeRequest,
 } from "../wire.ts";
 import { hello, watchDrivers } from "./hello.ts";
+import { HostLog } from "./host-log.ts";
 import { SESSION_START_BYTES_MAX, SessionCalls } from "./session-calls.ts";
 import { spawnTaskHost } from "./spawn-task-host.ts";
 import { startMessage } from "./start-message.ts";
@@ -76,11 +77,14 @@ export type TaskHostClientOptions = {
   readonly logger: Logger;
   /** Interval between checks of the host's drivers. */
   readonly driversMillis?: number;
+  /** Called with the host's pid before each connection is reported. It may stop this client. */
+  readonly onHost?: (pid: number) => void;
 };
 
 /** Docker is often started after nl, and jobs that name an image wait for it. */
 const DRIVERS_MILLIS = 15_000;
 
+const LOG_MILLIS = 5_000;
 const CALL_MILLIS = 10_000;
 /** Shorter than the time for which a server waits for the usage of a node. */
 const USAGE_MILLIS = 1_000;
@@ -313,7 +317,7 @@ export class TaskHostClient implements TaskHost, OutputReader, TaskControl {
   /** Waits briefly for the connection, because the agent may have only just started. */
   #connected(signal: AbortSignal): Promise<WireClient | null> {
     const known = this.#connection?.wire;
-    if (known !== undefined) return Promise.resolve(known);
+    if (known !== undefined || this.#stopped.signal.aborted) return Promise.resolve(known ?? null);
     const { promise, resolve } = Promise.withResolvers<WireClient | null>();
     const give = (wire: WireClient | null): void => {
       clearTimeout(limit);
@@ -329,12 +333,16 @@ export class TaskHostClient implements TaskHost, OutputReader, TaskControl {
   }
 
   async #stayConnected(): Promise<void> {
+    const log = new HostLog(this.#options.directory, this.#options.logger);
+    const forwarding = setInterval(() => log.forward(), LOG_MILLIS).unref();
     let attempt = 0;
     while (!this.#stopped.signal.aborted) {
+      log.forward();
       const connected = await this.#connect();
       if (connected !== null) {
         attempt = 0;
         this.#spawnedAt = Number.NEGATIVE_INFINITY;
+        this.#options.onHost?.(connected.pid);
         const why = await this.#watch(connected);
         this.#disconnect();
         this.#onEvent({ kind: "disconnected", detail: why });
@@ -343,6 +351,7 @@ export class TaskHostClient implements TaskHost, OutputReader, TaskControl {
       await Bun.sleep(REDIAL_BASE_MILLIS + backoffMillis({ ...wait, fraction: Math.random() }));
       attempt += 1;
     }
+    clearInterval(forwarding);
   }
 
   /** Returns null if no host responded, after starting one if none was running. */
@@ -380,6 +389,8 @@ export class TaskHostClient implements TaskHost, OutputReader, TaskControl {
     if (now - this.#spawnedAt < SPAWN_PAUSE_MILLIS) return null;
     this.#spawnedAt = now;
     const { directory, command, logger } = this.#options;
+    const status = this.#host?.signalCode ?? this.#host?.exitCode ?? 0;
+    if (status !== 0) logger.log("error", "the task host failed", { status });
     const started = spawnTaskHost(directory, command);
     if (started.ok) {
       this.#host = started.value;

@@ -1,10 +1,14 @@
-import { existsSync, readdirSync } from "node:fs";
+import { existsSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { AttemptId } from "../../model/ids.ts";
 import {
-  hostDirectory,
+  ATTEMPTS_DIRECTORY,
+  currentHostDirectory,
+  HOST_PROTOCOL,
+  hostProtocolOf,
   isHostDirectory,
+  nextHostDirectory,
   outputDirectory,
 } from "../../model/node/host-directories.ts";
 import type { Permissions } from "../../model/permissions.ts";
@@ -40,31 +44,41 @@ import type { HostSettings } from "../server/host-settings.ts";
 import { Journal } from "../tasks/journal.ts";
 import { RetiringHost } from "./retiring-host.ts";
 import { TaskHostClient } from "./task-host-client.ts";
+import { type HostChecks, watchHost } from "./watch-host.ts";
 
 export type TaskHostsOptions = {
-  /** The node's directory, which contains one directory for each host version. */
+  /** The node's directory, which contains one directory for each host. */
   readonly directory: string;
   /** The argv that starts a host of this version for `directory`. */
   readonly command: (directory: string) => readonly string[];
   readonly permissions: Permissions;
   readonly settings?: HostSettings;
   readonly logger: Logger;
-  /** Idle time after which the host of another version is shut down. */
+  /** Idle time after which a host that was replaced is shut down. */
   readonly restMillis?: number;
+  readonly checks?: HostChecks;
 };
 
 const REST_MILLIS = 5_000;
+
+/** If every new host is outdated too, the agent keeps the last one. */
+const REPLACEMENTS_MAX = 5;
 
 /** How long a reader waits to learn which host has the attempt. */
 const READ_TIMEOUT_MILLIS = 5_000;
 
 /**
- * Presents the task hosts of all versions on this node as one. New tasks go to the host of this
- * version, but only after the attempts of all other hosts are known, so none starts twice.
+ * Presents the task hosts on this node as one. New tasks go to the latest host of this version, but
+ * only after the attempts of all other hosts are known, so none starts twice (ADR 61).
  */
 export class TaskHosts implements TaskHost, TaskAccess {
   readonly #options: TaskHostsOptions;
-  readonly #own: TaskHostClient;
+  /** Starts that the current host has not responded to. */
+  readonly #starts = new Set<Promise<void>>();
+  #ownName: string;
+  #own: TaskHostClient;
+  #replacementCount = 0;
+  #stopWatching: () => void = () => undefined;
   #ending: readonly RetiringHost[] = [];
   #ready: Promise<void> = Promise.resolve();
   #directories: readonly string[] | null = null;
@@ -74,7 +88,8 @@ export class TaskHosts implements TaskHost, TaskAccess {
 
   constructor(options: TaskHostsOptions) {
     this.#options = options;
-    this.#own = this.#connect(join(options.directory, hostDirectory()));
+    this.#ownName = currentHostDirectory(hostDirectories(options.directory));
+    this.#own = this.#connectOwn();
   }
 
   start(onEvent: (event: TaskHostEvent) => void): void {
@@ -89,7 +104,14 @@ export class TaskHosts implements TaskHost, TaskAccess {
   ): void {
     const known = this.#holderOf(request.attemptId)?.tasks.get(request.attemptId);
     if (known === undefined) {
-      this.#own.startTask(request, done, secrets);
+      const { promise, resolve } = Promise.withResolvers<void>();
+      const onResponse: typeof done = (result) => {
+        this.#starts.delete(promise);
+        resolve();
+        done(result);
+      };
+      this.#starts.add(promise);
+      this.#own.startTask(request, onResponse, secrets);
       return;
     }
     const detail = `this attempt was started with fence ${known.fence}, not ${request.fence}`;
@@ -128,9 +150,8 @@ export class TaskHosts implements TaskHost, TaskAccess {
     return (this.#holderOf(call.attemptId) ?? this.#own).exchange(call);
   }
 
-  /** The hosts of earlier versions do not measure live usage. */
-  readUsage(): Promise<readonly TaskUsage[]> {
-    return this.#own.readUsage();
+  async readUsage(): Promise<readonly TaskUsage[]> {
+    return (await Promise.all([this.#own, ...this.#ending].map((host) => host.readUsage()))).flat();
   }
 
   renewLease(lease: Lease, onApplied?: () => void): void {
@@ -145,12 +166,24 @@ export class TaskHosts implements TaskHost, TaskAccess {
 
   stop(): void {
     this.#isStopped = true;
+    this.#stopWatching();
     for (const host of [this.#own, ...this.#ending]) host.stop();
   }
 
+  /** Resumes if the attempt's host is replaced during the call. */
   async *read(request: Parameters<OutputReader["read"]>[0]): AsyncGenerator<OutputChunk> {
     await Promise.race([this.#ready, Bun.sleep(READ_TIMEOUT_MILLIS)]);
-    yield* (this.#holderOf(request.attemptId) ?? this.#own).read(request);
+    const own = this.#own;
+    let rest = request;
+    try {
+      for await (const chunk of (this.#holderOf(request.attemptId) ?? own).read(request)) {
+        rest = { ...request, offset: chunk.offset + chunk.data.length, tailBytes: 0 };
+        yield chunk;
+      }
+    } catch (error) {
+      if (own === this.#own) throw error;
+      yield* this.read(rest);
+    }
   }
 
   /** Reads directly from disk, because its host no longer touches the files of a finished task. */
@@ -187,33 +220,65 @@ export class TaskHosts implements TaskHost, TaskAccess {
     return directory;
   }
 
-  /** Undefined for an attempt that left nothing. Hosts of other versions get no new attempts. */
+  /** Undefined for an attempt that left nothing. Only the current host gets new attempts. */
   #outputOf(attemptId: AttemptId): string | undefined {
     const { directory } = this.#options;
-    this.#directories ??= [
-      ...new Set([hostDirectory(), ...readdirSync(directory).filter(isHostDirectory)]),
-    ];
+    this.#directories ??= [...new Set([this.#ownName, ...hostDirectories(directory)])];
     return this.#directories
       .map((name) => outputDirectory(join(directory, name), attemptId))
       .find((path) => existsSync(path));
   }
 
   async #start(): Promise<void> {
-    const directories = await directoriesInUse(this.#options.directory);
+    await this.#retire(await directoriesInUse(this.#options.directory, this.#ownName));
+  }
+
+  /** Lists the attempts of the hosts in these directories, then connects to the current host. */
+  async #retire(directories: readonly string[]): Promise<void> {
     if (this.#isStopped) return;
     const { restMillis = REST_MILLIS } = this.#options;
     const onTask = (task: TaskStatus): void => this.#emit(task);
-    this.#ending = directories.map(
+    const hosts = directories.map(
       (directory) =>
         new RetiringHost({ connect: () => this.#connect(directory), onTask, restMillis }),
     );
-    await Promise.all(this.#ending.map((host) => host.start()));
+    this.#ending = [...this.#ending, ...hosts];
+    await Promise.all(hosts.map((host) => host.start()));
     this.#own.start((event) => this.#pass(event));
   }
 
-  #connect(directory: string): TaskHostClient {
+  #connectOwn(): TaskHostClient {
+    const { directory, checks, logger } = this.#options;
+    return this.#connect(join(directory, this.#ownName), (pid) => {
+      this.#stopWatching();
+      const onOutdated = (why: string): void => this.#replace(why);
+      this.#stopWatching = watchHost(pid, { checks, logger, onOutdated });
+    });
+  }
+
+  /** To the executor, this is a lost connection followed by a new one that has the same tasks. */
+  #replace(why: string): void {
+    const { directory, logger } = this.#options;
+    const next = nextHostDirectory(this.#ownName);
+    if (next === null || this.#replacementCount === REPLACEMENTS_MAX) {
+      logger.log("warn", "keeping the task host: it was replaced too often", { why });
+      return;
+    }
+    this.#replacementCount += 1;
+    logger.log("info", "replacing the task host; its tasks keep running", { why });
+    const retired = join(directory, this.#ownName);
+    this.#own.stop();
+    this.#ownName = next;
+    this.#own = this.#connectOwn();
+    this.#directories = null;
+    if (this.#isConnected) this.#pass({ kind: "disconnected", detail: "it is being replaced" });
+    // A start that is still on its way must be in the list of the retired host.
+    this.#ready = Promise.all(this.#starts).then(() => this.#retire([retired]));
+  }
+
+  #connect(directory: string, onHost: (pid: number) => void = () => undefined): TaskHostClient {
     const { command, ...options } = this.#options;
-    return new TaskHostClient({ ...options, directory: directory, command: command(directory) });
+    return new TaskHostClient({ ...options, directory, command: command(directory), onHost });
   }
 
   #holderOf(attemptId: AttemptId): RetiringHost | undefined {
@@ -233,15 +298,31 @@ export class TaskHosts implements TaskHost, TaskAccess {
   }
 }
 
-/** Directories of other versions that have a running host or remaining attempts. */
-async function directoriesInUse(directory: string): Promise<readonly string[]> {
-  if (!existsSync(directory)) return [];
-  const names = readdirSync(directory).filter(
-    (name) => isHostDirectory(name) && name !== hostDirectory(),
-  );
-  const directories = names.map((name) => join(directory, name));
-  const inUse = await Promise.all(directories.map(isInUse));
-  return directories.filter((_, position) => inUse[position]);
+const hostDirectories = (directory: string): readonly string[] =>
+  existsSync(directory) ? readdirSync(directory).filter(isHostDirectory) : [];
+
+/**
+ * The other directories that have a running host or remaining attempts. Earlier generations that
+ * have neither are deleted, because each upgrade leaves one.
+ */
+async function directoriesInUse(parent: string, ownName: string): Promise<readonly string[]> {
+  const inUse: string[] = [];
+  for (const name of hostDirectories(parent).filter((one) => one !== ownName)) {
+    const directory = join(parent, name);
+    if (await isInUse(directory)) inUse.push(directory);
+    else if (hostProtocolOf(name) === HOST_PROTOCOL) removeIfEmpty(directory);
+  }
+  return inUse;
+}
+
+function removeIfEmpty(directory: string): void {
+  const attempts = join(directory, ATTEMPTS_DIRECTORY);
+  try {
+    if (existsSync(attempts) && readdirSync(attempts).length > 0) return;
+    rmSync(directory, { recursive: true });
+  } catch {
+    // The next agent tries again.
+  }
 }
 
 async function isInUse(directory: string): Promise<boolean> {

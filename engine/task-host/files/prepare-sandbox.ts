@@ -19,6 +19,7 @@ import {
   type StartFailure,
   type TaskLaunch,
 } from "../drivers/task-driver.ts";
+import { mountableExecutable } from "../executable.ts";
 import { withOwnGpus } from "../gpus/assigned-gpus.ts";
 import { hasLinkBelow } from "./job-directory.ts";
 import { sealedWithin } from "./sealed.ts";
@@ -92,15 +93,14 @@ async function prepare(preparing: Preparing): Promise<Result<PreparedSandbox, St
   const written = writeFiles(spec.files, { ...sources, directory: preparing.directory, user: ids });
   if (!written.ok) return err({ kind: "not-started", detail: `files: ${written.error}` });
   const files = [...written.value, ...secrets.value.mounts];
+  const runtime = await runtimeMounts(spec, preparing.hostDirectory);
   return ok({
     ...ids,
     mayBeRoot: permissions.rootUser,
     etcPaths: etcPaths.value,
     allowedIds: allowedIds(request, permissions, ownUser(spec)),
     spec: { ...spec, user: name, workdir: startDirectory(spec) },
-    mounts: [...mounts.value, ...upload.value, ...artifacts, ...files, ...runtimeOf(spec)].sort(
-      byDepth,
-    ),
+    mounts: [...mounts.value, ...upload.value, ...artifacts, ...files, ...runtime].sort(byDepth),
     variables: secrets.value.variables,
     stdin: stdinOf(spec),
   });
@@ -137,10 +137,11 @@ const stdinOf = ({ stdin }: JobSpec): TaskLaunch["stdin"] =>
   stdin === "" ? null : once(Buffer.from(stdin, "base64"));
 
 /** The nl executable itself, as the runtime of a script that needs no image. */
-const runtimeOf = ({ entrypoint, command }: JobSpec): readonly Mount[] =>
-  [...entrypoint, ...command].some((word) => word.includes(RUNTIME_PATH))
-    ? [{ source: process.execPath, target: RUNTIME_PATH, readOnly: true }]
-    : [];
+async function runtimeMounts(spec: JobSpec, hostDirectory: string): Promise<readonly Mount[]> {
+  if (![...spec.entrypoint, ...spec.command].some((word) => word.includes(RUNTIME_PATH))) return [];
+  const source = await mountableExecutable(hostDirectory);
+  return [{ source, target: RUNTIME_PATH, readOnly: true }];
+}
 
 /** Orders a nested mount after the mount that contains it. */
 const byDepth = (left: Mount, right: Mount): number => depthOf(left) - depthOf(right);

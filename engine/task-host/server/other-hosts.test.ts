@@ -3,7 +3,11 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { AttemptId } from "../../model/ids.ts";
-import { attemptDirectory, hostDirectory } from "../../model/node/host-directories.ts";
+import {
+  attemptDirectory,
+  hostDirectory,
+  nextHostDirectory,
+} from "../../model/node/host-directories.ts";
 import { JOURNAL_FILE } from "../tasks/journal.ts";
 import { lockDirectory } from "./host-lock.ts";
 import { beginsOnlyHere, olderHostLives } from "./other-hosts.ts";
@@ -35,6 +39,14 @@ test("an attempt may have started in another host, or start in a newer one", () 
   mkdirSync(attemptDirectory(directoryOf(1), ATTEMPT), { recursive: true });
 
   expect(beginsOnlyHere(directoryOf(), ATTEMPT)).toBe(false);
+});
+
+test("a host that was replaced within its version leaves new attempts to its successor", () => {
+  const successor = join(node, nextHostDirectory(hostDirectory()) ?? "");
+  mkdirSync(successor);
+
+  expect(beginsOnlyHere(directoryOf(), ATTEMPT)).toBe(false);
+  expect(beginsOnlyHere(successor, ATTEMPT)).toBe(true);
 });
 
 test("an attempt that left only a journal record may have started", () => {

@@ -4,6 +4,7 @@ import type { AttemptId } from "../../model/ids.ts";
 import {
   attemptDirectory,
   hostProtocolOf,
+  hostRank,
   LEASE_PROXY_SINCE,
 } from "../../model/node/host-directories.ts";
 import { JOURNAL_FILE } from "../tasks/journal.ts";
@@ -21,9 +22,9 @@ export const olderHostLives = (directory: string): boolean =>
  * host, and an attempt that an older host started has left a directory or a journal record.
  */
 export function beginsOnlyHere(directory: string, attemptId: AttemptId): boolean {
-  const own = hostProtocolOf(basename(directory)) ?? 0;
+  const own = hostRank(basename(directory));
   return othersOf(directory).every(
-    ({ protocol, path }) => protocol < own && !hasTrace(path, attemptId),
+    ({ path }) => hostRank(basename(path)) < own && !hasTrace(path, attemptId),
   );
 }
 

@@ -19,6 +19,7 @@ import { plainSandbox } from "../drivers/process/plain.ts";
 import { ProcessDriver } from "../drivers/process/process-driver.ts";
 import { isInstalled, isRoot } from "../drivers/process/sandbox.ts";
 import { unshareSandbox } from "../drivers/process/unshare.ts";
+import { executableCopy } from "../executable.ts";
 import { bootMillis } from "../lease/boot-clock.ts";
 import { LeaseFile } from "../lease/lease-file.ts";
 import { LeaseProxy } from "../lease/lease-proxy.ts";
@@ -122,6 +123,7 @@ async function serve({ options, directory, lock, journal }: Serving): Promise<nu
   server.stop();
   address.close();
   rmSync(socketFile(directory), { force: true });
+  rmSync(executableCopy(directory), { force: true });
   removeHostFile(directory);
   await journal.close();
   if (movesItself) removeOwnCgroup(hostKey, cgroupRoot);
