@@ -38,3 +38,17 @@ test("suggests one command when Docker lacks the default image", () => {
   expect(findings[0]).toMatchObject({ check: "jobs", detail: "run in bubblewrap" });
   expect(findings[1]).toMatchObject({ state: "warning", fix: "docker pull alpine:latest" });
 });
+
+test("reports the limits that the task hosts have, not those of its own process", () => {
+  const [limited, unlimited] = [[status("bubblewrap")], [status("bubblewrap", { limits: [] })]];
+  const withoutDocker = [status("docker", { usable: false }), ...unlimited];
+
+  expect(findDrivers(unlimited, [limited]).slice(1)).toMatchObject([
+    { detail: "works, limits memory, cpu, pids" },
+    { check: "limits", state: "ok" },
+  ]);
+  expect(findDrivers(limited, [limited, unlimited]).at(-1)?.state).toBe("warning");
+  expect(findDrivers([status("docker"), ...limited], [withoutDocker]).at(-1)?.state).toBe(
+    "warning",
+  );
+});

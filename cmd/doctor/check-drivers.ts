@@ -6,11 +6,25 @@ import { userNamespaceFix } from "./user-namespace-fix.ts";
 
 const LIMITS = ["memory", "cpu", "pids"] as const;
 
-/** Reports each driver, whether any of them works, and which limits it enforces. */
-export function findDrivers(drivers: readonly DriverStatus[]): readonly Finding[] {
+type Drivers = readonly DriverStatus[];
+
+/**
+ * Reports each driver, whether any of them works, and which limits it enforces. The limits are those
+ * that all of the `hosts` report, because a task host has other cgroups than this process.
+ */
+export function findDrivers(probed: Drivers, hosts: readonly Drivers[] = []): readonly Finding[] {
+  const drivers = probed.map((driver) => {
+    const real = hosts.flat().filter(({ name, usable }) => usable && name === driver.name);
+    return real.length === 0 ? driver : { ...driver, limits: commonLimits(real) };
+  });
   const first = drivers.find(runsUnnamed);
-  return [jobsFinding(first), ...drivers.map(driverFinding), limitsFinding(first)];
+  const used = hosts.flatMap((host) => host.find(runsUnnamed) ?? []);
+  const limits = used.length === 0 ? (first?.limits ?? []) : commonLimits(used);
+  return [jobsFinding(first), ...drivers.map(driverFinding), limitsFinding(limits)];
 }
+
+const commonLimits = (drivers: Drivers): readonly string[] =>
+  drivers.map(({ limits }) => limits).reduce((all, one) => all.filter((it) => one.includes(it)));
 
 /** A usable Docker with a `detail` lacks the default image for jobs that specify none. */
 const runsUnnamed = ({ name, usable, detail }: DriverStatus): boolean =>
@@ -62,12 +76,13 @@ function sandboxFix(name: keyof typeof PROGRAM_OF): string {
   return userNamespaceFix(name === "bubblewrap" ? program : null);
 }
 
-function limitsFinding(first: DriverStatus | undefined): Finding {
-  const holding = first?.limits ?? [];
+function limitsFinding(holding: readonly string[]): Finding {
   const missing = LIMITS.filter((limit) => !holding.includes(limit));
   if (missing.length === 0) return fine("limits", `${LIMITS.join(", ")} limits are enforced`);
   const isRoot = process.getuid?.() === 0;
-  const why = isRoot ? "nl cannot create cgroups on this machine" : "nl does not run as root";
+  const why = isRoot
+    ? "nl cannot create cgroups on this machine"
+    : "nl does not run as root, systemd gives it no cgroups for them";
   return warning(
     "limits",
     `${missing.join(", ")} limits are not enforced: ${why}, and Docker is not used`,

@@ -12,6 +12,7 @@ import { findBoot, findCluster, queryCluster } from "./check-cluster.ts";
 import { findDrivers } from "./check-drivers.ts";
 import { findMachine } from "./check-machine.ts";
 import { type Finding, failure } from "./finding.ts";
+import { realDrivers } from "./real-drivers.ts";
 import { writeBundle } from "./write-bundle.ts";
 
 export const doctor = command({
@@ -57,7 +58,8 @@ async function findHere(root: string, hasCluster: boolean): Promise<readonly Fin
       failure("jobs", "run on Linux only: on this system nl works as a client of remote clusters"),
     ];
   }
-  return [...findDrivers(await tryDrivers()), ...(await findMachine(root, hasCluster))];
+  const drivers = findDrivers(await tryDrivers(), await realDrivers(root));
+  return [...drivers, ...(await findMachine(root, hasCluster))];
 }
 
 type Report = { readonly canRunJobs: boolean; readonly findings: readonly Finding[] };
