@@ -22,10 +22,15 @@ const POLL_MILLIS = 25;
 /** A node can serve without its task host. This long after the election, that is only a warning. */
 const HOST_TIMEOUT_MILLIS = 12_000;
 
-export type BringUp = Starting & { readonly world: World };
+export type BringUp = Starting & {
+  readonly world: World;
+  /** Fail, rather than warn, if a started node does not connect to its task host. */
+  readonly requiresHost?: boolean;
+};
 
 export type Up = {
   readonly leaderId: string;
+  readonly featureLevel: number;
   /** Nodes that are not running. */
   readonly missing: readonly string[];
   /** Taken from the first started node, so that it is stable; empty if it has none. */
@@ -53,8 +58,8 @@ export async function bringUp(options: BringUp): Promise<Up> {
     const leading = cluster.nodes.find(({ id }) => id === leader.leaderId);
     if (leading !== undefined) rememberLeader(root, localRpcAddress(leading));
     const missing = cluster.nodes.filter(({ id }) => agentPid(root, id) === null);
-    const { leaderId, webAddress } = leader;
-    return { leaderId, webAddress, missing: missing.map(({ id }) => id) };
+    const { leaderId, featureLevel, webAddress } = leader;
+    return { leaderId, featureLevel, webAddress, missing: missing.map(({ id }) => id) };
   } catch (error) {
     if (!interrupted.aborted) throw error;
     await undo.now(started.map(({ node }) => node.id));
@@ -177,7 +182,8 @@ class Waiting {
     const requests = ids.flatMap((id) => clients.get(id)?.getStatus() ?? []);
     const [listed, ...answers] = await Promise.all([this.client.listNodes(), ...requests]);
     const statuses = answers.flatMap((answer) => (answer.ok ? [answer.value] : []));
-    const canWait = performance.now() - this.#ledSince < HOST_TIMEOUT_MILLIS;
+    const canWait =
+      this.options.requiresHost || performance.now() - this.#ledSince < HOST_TIMEOUT_MILLIS;
     const isInSync = ({ ready, appliedIndex, warnings }: ClusterStatus) =>
       ready &&
       appliedIndex >= leader.commitIndex &&

@@ -10,7 +10,7 @@ import { Interrupted, ignoringClosedPipe } from "../cli/interrupted.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import { requireLinux } from "../cli/process/require-linux.ts";
-import { asTyped } from "../cli/program-name.ts";
+import { asTyped, shellWord } from "../cli/program-name.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import { VERSION } from "../cli/version.ts";
 import type { World } from "../cli/world.ts";
@@ -36,6 +36,7 @@ import { moveCluster } from "./move-cluster.ts";
 import { printEndpoints } from "./print-endpoints.ts";
 import { changedSettings, requireFile, savedSettings } from "./saved-settings.ts";
 import type { Starting } from "./start-nodes.ts";
+import { reportOtherBuilds, upgradeNodes } from "./upgrade-nodes.ts";
 
 export const up = command({
   name: "up",
@@ -45,6 +46,7 @@ export const up = command({
     "nl up",
     "nl up -- echo hello",
     "nl up --nodes 1 --at-boot",
+    "nl up --upgrade",
     "nl up --listen 10.0.0.1",
   ],
   args: {
@@ -68,6 +70,10 @@ export const up = command({
     "at-boot": {
       type: "boolean",
       description: "Also start at boot and keep running after logout; --no-at-boot undoes this",
+    },
+    upgrade: {
+      type: "boolean",
+      description: "Restart running nodes one by one with this binary; jobs keep running",
     },
     fresh: { type: "boolean", description: "Move existing data aside and start a new cluster" },
   },
@@ -106,6 +112,9 @@ function checkFlags(invocation: Invocation): void {
   const driver = invocation.text("driver") ?? "auto";
   if (!DRIVERS.some((known) => known === driver)) {
     throw new UsageError(`unknown driver "${driver}"`, `one of: ${DRIVERS.join(", ")}`);
+  }
+  if (invocation.isSet("upgrade") && invocation.isSet("fresh")) {
+    throw new UsageError("--upgrade cannot be used with --fresh", "remove one of the two flags");
   }
   portBase(invocation);
   allowFlag(invocation);
@@ -149,8 +158,12 @@ async function start(options: {
     .filter((name) => String(cluster[name]) !== String(known?.[name]))
     .map((name) => `--${name}`);
   warnOfRunning([...flags, ...changed], { root, cluster, steps, world });
-  const result = await bringUp({ root, cluster, isNew, steps, world });
+  const starting = { root, cluster, isNew, steps, world };
+  const running = await bringUp(starting);
+  const result = invocation.isSet("upgrade") ? await upgradeNodes(starting, running) : running;
   const isNamed = invocation.text("data") !== null;
+  const data = isNamed ? ` --data ${shellWord(root)}` : "";
+  reportOtherBuilds(starting, result, `nl up --upgrade${data}`);
   printEndpoints({ root, isNamed, cluster, up: result, world });
 }
 

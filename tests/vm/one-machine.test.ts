@@ -87,8 +87,19 @@ describe("an ordinary user", () => {
     const before = await guest.run("ada", "pgrep -fx 'sleep 9999'");
 
     await guest.run("root", "dpkg -i /opt/nl.deb");
-    await guest.run("ada", "systemctl --user restart 'nl-dev-*'; nl up");
+    const { stdout, stderr } = await guest.run(
+      "ada",
+      `printf 'a,b\\n1,2\\n' >data.csv; nl run --type data_analysis --payload data.csv >&2
+      nl up --upgrade
+      unit=$(basename ~/.config/systemd/user/nl-*.service)
+      readlink /proc/$(systemctl --user show -p MainPID --value $unit)/exe
+      nl run -m 48Mi -- tail /dev/zero || true
+      nl doctor | grep '✓ limits' >&2`,
+    );
 
+    expect(stderr).toContain("✓ upgraded n1");
+    expect(stdout).toBe("/usr/lib/nl/nl\n");
+    expect(stderr).toContain("exceeded its memory limit of 48 MiB");
     expect(await guest.run("ada", "pgrep -fx 'sleep 9999'")).toEqual(before);
   });
 
