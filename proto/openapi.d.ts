@@ -253,6 +253,8 @@ export type JobWithAttempts = {
   readonly stateThen?: "pending" | "running";
   /** Empty if it was pending, or is an array */
   readonly nodeThen?: string;
+  /** Why the run of a schedule started, such as time, manual or backfill */
+  readonly runCause?: string;
   /** The time that the scheduled run stands for */
   readonly scheduledAt?: string;
   /** The array that the job is an element of */
@@ -909,6 +911,8 @@ export type Job = {
   readonly stateThen?: "pending" | "running";
   /** Empty if it was pending, or is an array */
   readonly nodeThen?: string;
+  /** Why the run of a schedule started, such as time, manual or backfill */
+  readonly runCause?: string;
   /** The time that the scheduled run stands for */
   readonly scheduledAt?: string;
   /** The array that the job is an element of */

@@ -68,6 +68,21 @@ export const NOTHING_RAN: RunFacts = {
 export const neverStarted = ({ end, driver, startedAt }: RunFacts): boolean =>
   end === "drained" && driver === "" && startedAt === null;
 
+/** The fields that a stored attempt, its gRPC message and its REST record have in common. */
+export type AttemptEnding = {
+  readonly state: string;
+  readonly end: string | null;
+  readonly driver: string;
+  readonly startedAt: number | string | null;
+};
+
+/**
+ * Whether the node returned the attempt without starting it. The log has the state `declined` only
+ * for a drain; a recall is recorded as an exit.
+ */
+export const wasDeclined = ({ state, end, driver, startedAt }: AttemptEnding): boolean =>
+  state === "declined" || (end === "drained" && driver === "" && !startedAt);
+
 export const JOB_STATES = [
   "pending",
   "assigned",

@@ -469,6 +469,35 @@ function visible(character) {
   return "�";
 }
 
+// engine/model/usage/measured-use.ts
+var NOT_MEASURED = {
+  peakMemoryBytes: 0,
+  cpuTimeMillis: null,
+  throttledMillis: null
+};
+
+// engine/model/run-facts.ts
+var ABANDONED_ENDS = new Set([
+  "cancelled",
+  "lease-lost",
+  "drained",
+  "agent-fault"
+]);
+var NOTHING_RAN = {
+  startedAt: null,
+  finishedAt: null,
+  end: null,
+  exitCode: null,
+  signal: "",
+  detail: "",
+  stdoutBytes: 0,
+  stderrBytes: 0,
+  outputAtLeast: false,
+  driver: "",
+  ...NOT_MEASURED
+};
+var wasDeclined = ({ state, end, driver, startedAt }) => state === "declined" || end === "drained" && driver === "" && !startedAt;
+
 // engine/model/notes/not-found-hints.ts
 var EXIT_NOT_FOUND = 127;
 function notFoundHints(ended) {
@@ -509,7 +538,7 @@ function jobNotes(job, hasLocalFile = () => false) {
 }
 function attemptNotes(job) {
   const { attempts, spec, reason } = job;
-  const tries = attempts.filter(({ state }) => state !== "declined");
+  const tries = attempts.filter((attempt) => !wasDeclined(attempt));
   const last = tries.at(-1);
   if (last === undefined)
     return [];

@@ -3,6 +3,7 @@ import { isListedAtStart } from "../../model/job-fields/items-from.ts";
 import { JOB_FIELDS } from "../../model/job-fields/job-fields.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import type { Change, ChangeKind } from "../../model/notes/change-text.ts";
+import { wasDeclined } from "../../model/run-facts.ts";
 import { TRACE_VARIABLE } from "../../model/trace-ids.ts";
 import type { Attempt, ClusterView, Job } from "../../state/cluster-state.ts";
 import { isArray } from "../../state/flows/job-relations.ts";
@@ -55,7 +56,7 @@ const changeIf = (kind: ChangeKind, differs: boolean, names: readonly string[] =
 function lastAttempt(view: ClusterView, job: Job): Attempt | undefined {
   const [index = 0] = specOf(job.spec).array?.only ?? [];
   const run = isArray(job) ? view.element(job.id, index) : job;
-  return run && view.attemptsOf(run.id).findLast(({ state }) => state !== "declined");
+  return run && view.attemptsOf(run.id).findLast((one) => !wasDeclined(one));
 }
 
 type Values = Readonly<Record<string, unknown>>;

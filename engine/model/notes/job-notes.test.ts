@@ -8,6 +8,8 @@ const attempt = (number: number, driver = "docker", state = "exited") => ({
   number,
   driver,
   state,
+  end: driver === "" ? "drained" : "exited",
+  startedAt: driver === "" ? 0 : 1,
 });
 const COMPLETED: NotedJob = {
   state: "completed",
@@ -32,6 +34,7 @@ test.each<[Partial<NotedJob>, string]>([
   [{ detail: "a child was killed" }, "a completed: a child was killed"],
   [{ state: "failed", reason: "signal", signal: "SIGBUS" }, "a was terminated by SIGBUS"],
   [{ attempts: [attempt(1), attempt(2)] }, "a was restarted, and ended with attempt 2"],
+  [{ attempts: [{ ...attempt(1), end: "drained" }, attempt(2)] }, "a was restarted"],
   [{ attempts: [attempt(1, "plain")] }, "a ran as a plain process, without isolation"],
   [notFound(["ls -l | wc"]), "nl run -- sh -c LINE"],
   [notFound(["job.yaml"]), "-f FILE"],
@@ -50,7 +53,8 @@ test.each<[Partial<NotedJob>, string]>([
 test.each<[string, Partial<NotedJob>]>([
   ["a plain success", {}],
   ["a plain exit code", { ...NOT_FOUND, exitCode: 2 }],
-  ["a recalled attempt", { attempts: [attempt(1, "", "declined"), attempt(2)] }],
+  ["a recalled attempt", { attempts: [attempt(1, ""), attempt(2)] }],
+  ["an attempt that a drain declined", { attempts: [attempt(1, "", "declined"), attempt(2)] }],
   ["a job with here", { attempts: [attempt(1, "plain")], spec: { ...SPEC, here: "/a" } }],
   ["a program that a named image lacks", notFound(["python3"], { image: "busybox" })],
   ["a program that the node lacks", { ...NOT_FOUND, attempts: [attempt(1, "bubblewrap")] }],

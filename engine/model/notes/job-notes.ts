@@ -1,3 +1,4 @@
+import { type AttemptEnding, wasDeclined } from "../run-facts.ts";
 import { type HintSpec, notFoundHints } from "./not-found-hints.ts";
 
 /** Something that the owner of a finished job should know, and that its exit code does not show. */
@@ -24,7 +25,7 @@ export type NotedJob = {
   readonly attemptNotes?: { readonly notes: readonly Note[] } | undefined;
 };
 
-type NotedAttempt = { readonly number: number; readonly state: string; readonly driver: string };
+type NotedAttempt = AttemptEnding & { readonly number: number };
 
 /** All notes of a finished job. Every command and client that reports on a job calls this. */
 export function jobNotes(
@@ -45,8 +46,7 @@ export function jobNotes(
 /** The notes that depend on the spec and the attempts. Hints are alternatives, best first. */
 export function attemptNotes(job: NotedJob): Note[] {
   const { attempts, spec, reason } = job;
-  // A declined attempt never started.
-  const tries = attempts.filter(({ state }) => state !== "declined");
+  const tries = attempts.filter((attempt) => !wasDeclined(attempt));
   const last = tries.at(-1);
   if (last === undefined) return [];
   const notes: Note[] = [];
