@@ -16,6 +16,8 @@ export type Permissions = {
   readonly folders: readonly { readonly path: string; readonly readOnly: boolean }[];
   /** Directories that jobs mount by name. */
   readonly volumes: Readonly<Record<string, string>>;
+  /** The names of those volumes in which each user has a directory that no other user's job sees. */
+  readonly perUserVolumes: readonly string[];
   /** Files and directories in /etc that every process sandbox gets, in addition to the usual ones. */
   readonly etcPaths: readonly string[];
   /** Jobs may run without a sandbox. */
@@ -63,6 +65,7 @@ export const NO_PERMISSIONS: Permissions = {
   devices: [],
   folders: [],
   volumes: {},
+  perUserVolumes: [],
   etcPaths: [],
   plain: false,
   plainAsRoot: false,

@@ -10,6 +10,10 @@ import { UsageError } from "../../cli/usage-error.ts";
 import { clientDirectory } from "../../data-root/cluster-file.ts";
 import { gpuFlag } from "./gpu-flags.ts";
 
+type NodeVolume = { readonly name: string; readonly path: string; readonly isPerUser: boolean };
+
+const PER_USER = ":per-user";
+
 /** The user `nobody`: jobs must not get root's privileges on this machine. */
 const NOBODY_ID = 65534;
 
@@ -22,9 +26,11 @@ export function allowFlag(invocation: Invocation): readonly string[] {
 
 export function permissionFlags(invocation: Invocation): Permissions {
   const declared = { ...NO_PERMISSIONS, gpus: gpuFlag(invocation).length > 0 };
+  const volumes = invocation.list("volume").map(parseVolume);
   return {
     ...allowFlag(invocation).reduce(allow, declared),
-    volumes: Object.fromEntries(invocation.list("volume").map(parseVolume)),
+    volumes: Object.fromEntries(volumes.map(({ name, path }) => [name, path])),
+    perUserVolumes: volumes.filter(({ isPerUser }) => isPerUser).map(({ name }) => name),
     folders: invocation.list("folder").map((text) => {
       const readOnly = text.endsWith(":ro");
       return { path: absolute("folder", readOnly ? text.slice(0, -3) : text), readOnly };
@@ -75,12 +81,13 @@ function parseId(text: string): number {
   throw new UsageError(`--allow: "${text}" needs a number from 1 to ${USER_ID_MAX}`, hint);
 }
 
-function parseVolume(text: string): readonly [string, string] {
-  const [name = "", ...rest] = text.split("=");
+function parseVolume(text: string): NodeVolume {
+  const isPerUser = text.endsWith(PER_USER);
+  const [name = "", ...rest] = (isPerUser ? text.slice(0, -PER_USER.length) : text).split("=");
   if (!/^[A-Za-z0-9][A-Za-z0-9_.-]{0,62}$/.test(name) || rest.length === 0) {
     throw new UsageError(`"${text}" is not NAME=DIR`, "--volume cache=/srv/cache");
   }
-  return [name, absolute("volume", rest.join("="))];
+  return { name, path: absolute("volume", rest.join("=")), isPerUser };
 }
 
 function parseEtcPath(text: string): string {

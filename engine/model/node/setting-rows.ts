@@ -264,7 +264,8 @@ export const SETTING_ROWS = {
       },
       volume: {
         valueHint: "NAME=DIR",
-        description: "Named directory that jobs may mount; may be repeated",
+        description:
+          "Named directory that jobs may mount, or one for each user with DIR:per-user; may be repeated",
         repeats: true,
       },
       folder: {

@@ -15,6 +15,7 @@ import type { AttemptId } from "../../model/ids.ts";
 import { SPEC_DEFAULTS } from "../../model/job-fields/spec-defaults.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { NO_PERMISSIONS, type Permissions } from "../../model/permissions.ts";
+import type { TaskRequest } from "../../platform/task-host.ts";
 import { prepareSandbox } from "./prepare-sandbox.ts";
 import { sealedPaths } from "./sealed.ts";
 import { SecretFiles } from "./secret-files.ts";
@@ -34,7 +35,7 @@ const ALICE = { owner: { principal: "user/alice", uid: 1000, gid: 1001 } } as co
 async function prepare(
   wanted: Partial<JobSpec>,
   permissions: Partial<Permissions> = ALICE,
-  missing = "",
+  request: Partial<TaskRequest> = {},
 ) {
   const spec = { ...SPEC_DEFAULTS, name: "", command: ["x"], image: "", env: {}, labels: {} };
   return prepareSandbox({
@@ -44,7 +45,7 @@ async function prepare(
       clusterId: "c",
       principal: "user/alice",
       spec: { ...spec, ...wanted },
-      missing,
+      ...request,
     },
     directory: at("task"),
     hostDirectory: at("nl/n1"),
@@ -101,7 +102,7 @@ describe("the sandbox of a task", () => {
   });
 
   test("is not created if a requirement is not met", async () => {
-    const sandbox = await prepare({}, ALICE, "after: what build left is gone");
+    const sandbox = await prepare({}, ALICE, { missing: "after: what build left is gone" });
 
     expect(sandbox).toEqual({
       ok: false,
@@ -187,6 +188,22 @@ describe("the sandbox of a task", () => {
       await rejection({ volumes: [volume("cache")] }, { volumes: { cache: at("nl") } }),
     ).toContain("let the job take over");
     expect(await rejection({ volumes: [volume(at("data"))] })).toBe("");
+  });
+
+  test("mounts its owner's directory of a per-user volume, which other accounts cannot reach", async () => {
+    const permissions = { volumes: { cache: at("cache") }, perUserVolumes: ["cache"] };
+    const wanted = { volumes: [volume("cache")] };
+
+    for (const user of ["alice", "bob", "alice"]) {
+      expect(await prepare(wanted, permissions, { principal: `user/${user}` })).toMatchObject({
+        value: { mounts: [{ source: at("cache/users", `user-${user}`) }] },
+      });
+    }
+    expect(statSync(at("cache/users")).mode & 0o777).toBe(0o700);
+    symlinkSync(at("data"), at("cache/users/user-eve"));
+    expect(await prepare(wanted, permissions, { principal: "user/eve" })).toMatchObject({
+      error: { detail: expect.stringContaining("cannot create") },
+    });
   });
 
   test("on a node without an owner gets only what the node allows", async () => {

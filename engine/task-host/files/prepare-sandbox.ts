@@ -26,6 +26,7 @@ import { sealedWithin } from "./sealed.ts";
 import type { GivenSecrets, SecretFiles } from "./secret-files.ts";
 import { unpackInputs } from "./unpack-inputs.ts";
 import { unpackUpload } from "./unpack-upload.ts";
+import { createUserVolume } from "./user-volume.ts";
 import { writeFiles } from "./write-files.ts";
 
 /** The part of a task launch that describes the sandbox. */
@@ -216,20 +217,24 @@ function mountsOf(preparing: Preparing): Result<readonly Mount[], StartFailure> 
 /** The real path of a volume. */
 function volumeSource(
   volume: Volume,
-  { permissions, sealed }: Preparing,
+  { permissions, sealed, request }: Preparing,
 ): Result<string, StartFailure> {
   const path = isDirectory(volume) ? volume.source : (permissions.volumes[volume.source] ?? "");
-  const real = realPath(path);
+  const isPerUser = permissions.perUserVolumes.includes(volume.source);
+  if (isRedirected(plainPath(path), permissions)) {
+    const why = `${path} passes through a symbolic link in a directory that jobs can write to`;
+    return rejected("volumes", why, "remove the link");
+  }
+  const created = isPerUser ? createUserVolume(path, request.principal) : ok(path);
+  if (!created.ok)
+    return rejected("volumes", created.error, "choose a directory that nl can write to");
+  const real = realPath(created.value);
   if (real === null) {
     return rejected(
       "volumes",
       `${path} does not exist on this node`,
       "create the directory on the node first",
     );
-  }
-  if (isRedirected(plainPath(path), permissions)) {
-    const why = `${path} passes through a symbolic link in a directory that jobs can write to`;
-    return rejected("volumes", why, "remove the link");
   }
   const secret = sealedWithin(real, sealed);
   if (secret === null) return ok(real);
