@@ -36,6 +36,7 @@ export const TOPICS: ReadonlyMap<string, Page> = new Map([
   ["notifications", page(() => import("./notifications.md", { with: { type: "text" } }))],
   ["templates", page(() => import("./templates.md", { with: { type: "text" } }))],
   ["scripting", page(() => import("./scripting.md", { with: { type: "text" } }))],
+  ["python", page(() => import("./python.md", { with: { type: "text" } }))],
   ["integrations", page(() => import("./integrations.md", { with: { type: "text" } }))],
   ["rest-api", page(() => import("./rest-api.md", { with: { type: "text" } }))],
   ["typescript", page(() => import("./typescript.md", { with: { type: "text" } }))],

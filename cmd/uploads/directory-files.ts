@@ -12,7 +12,7 @@ export type Listing = {
   /** Files, links and empty directories (with a trailing slash), relative and sorted. */
   readonly names: readonly string[];
   /** Entries that an ignore rule or being `.git` excludes; a directory counts once. */
-  readonly ignoredCount: number;
+  readonly ignored: readonly string[];
   /** What is left out for any other reason. */
   readonly omitted: readonly Omission[];
 };
@@ -93,11 +93,11 @@ function enter(directory: string, outer: Scope | null, env: World["env"]): Scope
 
 class Walk {
   readonly #names: string[] = [];
+  readonly #ignored: string[] = [];
   readonly #links = new Set<string>();
   readonly #omitted: Omission[] = [];
   readonly #top: string;
   readonly #env: World["env"];
-  #ignoredCount = 0;
 
   constructor(top: string, env: World["env"]) {
     this.#top = top;
@@ -109,7 +109,7 @@ class Walk {
     const own = ownFiles(this.#top, files, certificates);
     return {
       names: this.#names.filter((name) => !own.has(name)).sort(),
-      ignoredCount: this.#ignoredCount,
+      ignored: this.#ignored,
       omitted: [...this.#omitted, ...[...own].sort().map((name) => ({ name, reason: OWN_DATA }))],
     };
   }
@@ -129,7 +129,7 @@ class Walk {
     if (stats === undefined) return; // Deleted a moment ago.
     const matches = isInIgnored || isIgnored(scope.rules, path, stats.isDirectory());
     const isTracked = scope.repository.tracked.has(path);
-    if (path.endsWith("/.git") || (matches && !isTracked)) this.#ignoredCount += 1;
+    if (path.endsWith("/.git") || (matches && !isTracked)) this.#ignored.push(this.#nameOf(path));
     else if (!isUtf8(bytes)) this.#omit(path, "the name is not UTF-8");
     else if (stats.isDirectory()) this.#subdirectory(path, scope, matches);
     else if (stats.isSymbolicLink()) this.#link(path);

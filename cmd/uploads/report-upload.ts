@@ -23,6 +23,6 @@ const fileCountOf = ({ names }: Listing): number =>
 function countsOf(listing: Listing): readonly string[] {
   const count = fileCountOf(listing);
   const files = counted(count, "file");
-  const { ignoredCount } = listing;
+  const ignoredCount = listing.ignored.length;
   return ignoredCount === 0 ? [files] : [files, `${formatCount(ignoredCount)} ignored`];
 }

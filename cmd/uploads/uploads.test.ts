@@ -17,6 +17,7 @@ import {
 import { tmpdir } from "node:os";
 import { join, relative } from "node:path";
 import type { Client } from "../../engine/client/client.ts";
+import type { SpecDocument } from "../../engine/documents/document-error.ts";
 import type { NodeId, UnixMillis } from "../../engine/model/ids.ts";
 import { UploadFiles } from "../../engine/storage/job-data/upload-files.ts";
 import { Invocation } from "../cli/invocation.ts";
@@ -280,4 +281,48 @@ test("an archive is sent as it is, unless it is damaged or holds a key of nl", a
   await expect(sent(at("source/cut.tgz"))).rejects.toThrow("is damaged");
   await expect(sent(at("source/k.tgz"))).rejects.toThrow("an nl key or certificate");
   await expect(sent(at("source/a"))).rejects.toThrow("is not a directory, .tar or .tar.gz");
+});
+
+describe("the hint for an ignored path", () => {
+  async function hints(value: unknown): Promise<string> {
+    write(".gitignore", ".venv\ntarget\nout.csv\n");
+    const names = [".venv/pyvenv.cfg", "api/env/pyvenv.cfg", "api/env/bin/python", "target/app"];
+    for (const name of [...names, "out.csv"]) write(name, "");
+    write("api/env/.gitignore", "*\n");
+    const invocation = new Invocation({ flags: new Map(), positionals: [], command: [] });
+    const err = (text: string | Uint8Array) => {
+      printed += text;
+    };
+    const world = { ...realWorld(), env: { HOME: root, NL_DATA_DIR: at("data") }, err };
+    const document = { value } as SpecDocument;
+    await new Uploads({ invocation, world }).packDocument(document, at("source", "job.yaml"));
+    return printed;
+  }
+
+  test.each<[object, string]>([
+    [{ command: [".venv/bin/python", "a.py"] }, "virtual environment .venv: "],
+    [{ run: "date; . ./.venv/bin/activate && python a.py" }, "virtual environment .venv: "],
+    [{ run: "python a.py", env: { PATH: "/work/.venv/bin:/bin" } }, "virtual environment .venv: "],
+    [{ run: "api/env/bin/python a.py" }, "virtual environment api/env: "],
+    [{ run: "./target/app --fast" }, "the ignored target: "],
+  ])("is printed for %j", async (job, hint) => {
+    expect(await hints({ upload: ".", ...job })).toContain(hint);
+  });
+
+  test.each([
+    "python3 -m venv .venv && .venv/bin/python a.py",
+    "uv sync && .venv/bin/python a.py",
+    "make && target/app >out.csv",
+    "/opt/.venv/bin/python a.py",
+  ])("is not printed for %p", async (run) => {
+    expect(await hints({ upload: ".", run })).toBe("");
+  });
+
+  test("is printed once for the steps that inherit an upload", async () => {
+    const step = { run: ".venv/bin/python a.py" };
+
+    const text = await hints({ defaults: { upload: "." }, jobs: { a: step, b: step } });
+
+    expect(text).toMatch(/^hint: .*\n$/);
+  });
 });

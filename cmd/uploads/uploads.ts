@@ -1,13 +1,14 @@
 import { dirname, isAbsolute } from "node:path";
 import type { Client } from "../../engine/client/client.ts";
 import type { SpecDocument } from "../../engine/documents/document-error.ts";
-import { eachJob, JOB_PARTS } from "../../engine/documents/flows/each-job.ts";
+import { eachJob, JOB_PARTS, mapping } from "../../engine/documents/flows/each-job.ts";
 import { specBlobs } from "../../engine/model/job-fields/spec-blobs.ts";
 import type { ArraySpec, JobSpec } from "../../engine/model/job-spec.ts";
 import type { CommandContext } from "../cli/world.ts";
 import { credentialPaths } from "../connection/connect.ts";
 import { dataRoot } from "../data-root/data-root.ts";
 import { withHere } from "../jobs/submit/here.ts";
+import { ignoredHint, type UploadedDirectory } from "./ignored-hint.ts";
 import type { ItemList } from "./item-list.ts";
 import { withItemLists } from "./items-file.ts";
 import type { PackedUpload } from "./pack-upload.ts";
@@ -35,6 +36,9 @@ export class Uploads {
   readonly #context: CommandContext;
   readonly #times: { readonly modifiedMillis?: number };
   readonly #hashes = new Map<string, string>();
+  /** By hash: the directories, with what their ignore rules exclude. */
+  readonly #directories = new Map<string, UploadedDirectory>();
+  readonly #hints = new Set<string>();
   readonly #unsent = new Map<string, PackedUpload>();
 
   constructor(context: CommandContext, times: "own-times" | "fixed-times" = "own-times") {
@@ -53,8 +57,18 @@ export class Uploads {
     const options = { ...this.#times, env: world.env, certificates: [ca, cert] };
     const packed = await packUpload(path, options);
     this.#hashes.set(path, packed.hash);
+    this.#directories.set(packed.hash, { path, ignored: packed.listing?.ignored ?? [] });
     this.add(packed);
     return packed.hash;
+  }
+
+  /** Prints a hint, once, if a job needs something that an ignore rule keeps out of its upload. */
+  noteIgnored(job: Readonly<Record<string, unknown>>): void {
+    const directory = this.#directories.get(String(job["upload"]));
+    const hint = directory === undefined ? null : ignoredHint(directory, job);
+    if (hint === null || this.#hints.has(hint)) return;
+    this.#hints.add(hint);
+    this.#context.world.err(`hint: ${hint}\n`);
   }
 
   add(packed: PackedUpload): void {
@@ -94,7 +108,13 @@ export class Uploads {
     };
     const withItems = await withItemLists(document.value, { file, parts, uploads: this });
     const located = await withHere(withItems, file, this.#context);
-    return { ...document, value: await eachJob(located, withHash, { parts }) };
+    const value = await eachJob(located, withHash, { parts });
+    const noteStep = (job: Readonly<Record<string, unknown>>, path: readonly string[]): void => {
+      const flow = path.slice(0, -2).reduce((outer, name) => mapping(outer)[name], value);
+      this.noteIgnored({ ...mapping(mapping(flow)["defaults"]), ...job });
+    };
+    if (this.#directories.size > 0) await eachJob(value, noteStep, { parts });
+    return { ...document, value };
   }
 
   /** Sends what was packed, each once; with `only`, just the blobs that this spec names. */

@@ -45,6 +45,7 @@ export const TOOLS = {
   sshd: { program: "usr/sbin/sshd", from: "unpacked", packages: ["openssh-server", "libwrap0"] },
   crontab: { program: "usr/bin/crontab", from: "unpacked", packages: ["cron"] },
   numpy: python("numpy-config", "numpy==2.4.6"),
+  uv: python("uv", "uv==0.13.15"),
   jupyter: python("jupyter-kernel", "ipykernel==7.4.0"),
   "openapi-python-client": python("openapi-python-client", "openapi-python-client==0.29.1"),
   schemathesis: python("schemathesis", "schemathesis==4.32.5"),

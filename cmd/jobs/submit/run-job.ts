@@ -113,7 +113,9 @@ export async function completeSpec(
   const whole = await withFullIds(spec, client);
   await noteDeletedDependencies(whole, client, world);
   if (path === null) return whole;
-  return orReject(validateSpec({ ...whole, upload: await uploads.pack(path) }));
+  const packed = orReject(validateSpec({ ...whole, upload: await uploads.pack(path) }));
+  uploads.noteIgnored(packed);
+  return packed;
 }
 
 /** Older clusters reject `held` (backpressure from the reader), so retry without it. */
