@@ -6680,6 +6680,16 @@ components:
             - type: "null"
         timezone:
           type: string
+        needs:
+          type: array
+          items:
+            type: string
+          description: The schedules whose latest runs must succeed first
+        except:
+          type: array
+          items:
+            type: string
+          description: Dates without a run
         overlap:
           type: string
         catchUpMax:
@@ -6870,6 +6880,8 @@ components:
         - everyMillis
         - at
         - timezone
+        - needs
+        - except
         - overlap
         - catchUpMax
         - jitterMillis
@@ -6974,6 +6986,16 @@ components:
             - type: "null"
         timezone:
           type: string
+        needs:
+          type: array
+          items:
+            type: string
+          description: The schedules whose latest runs must succeed first
+        except:
+          type: array
+          items:
+            type: string
+          description: Dates without a run
         overlap:
           type: string
         catchUpMax:
@@ -7170,6 +7192,8 @@ components:
         - everyMillis
         - at
         - timezone
+        - needs
+        - except
         - overlap
         - catchUpMax
         - jitterMillis
@@ -7740,6 +7764,20 @@ components:
         timezone:
           description: "Time zone of `cron` and `at`, such as Europe/Paris (default UTC)"
           type: string
+        needs:
+          description: "Your schedules whose latest runs must succeed first; without `cron`, the first sets the times"
+          maxItems: 20
+          type: array
+          items:
+            type: string
+            minLength: 1
+            maxLength: 63
+        except:
+          description: "Dates without a run, such as `[2026-12-25]`"
+          maxItems: 400
+          type: array
+          items:
+            type: string
         overlap:
           description: "What to do if the previous run is unfinished: `skip` the new run, `queue` it (up to 100), `replace` the previous run, or `allow` both"
           type: string

@@ -109,7 +109,7 @@ async function hunt(directory: string, range: readonly string[]): Promise<readon
 /** A kill counts only if the unmodified source passes the same seed. */
 async function failingWithout(all: readonly Outcome[]): Promise<readonly Catch[]> {
   const found: Catch[] = [];
-  for (const layer of ["core", "node", "store", "bucket", "lease"]) {
+  for (const layer of ["core", "node", "store", "bucket", "lease", "triggers"]) {
     const seeds = all
       .filter(({ mutant }) => mutant.detectedBy === layer)
       .flatMap(({ catches }) => catches.flatMap(({ seed }) => seed ?? []));

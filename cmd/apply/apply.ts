@@ -97,8 +97,9 @@ async function planned(
 ): Promise<readonly Step[]> {
   const steps: Step[] = [];
   for (const { section, name, resource } of resources) {
+    const earlier = steps.filter(({ kind }) => kind === section.noun).map((step) => step.name);
     steps.push({
-      ...(await resource.plan(client, options)),
+      ...(await resource.plan(client, { ...options, planned: earlier })),
       kind: section.noun,
       name,
       take: () => resource.apply(client, options),

@@ -16,10 +16,16 @@ export type Change = {
   readonly previousOwner?: string;
 };
 
-export type ApplyOptions = { readonly takeOver: boolean };
+export type ApplyOptions = {
+  readonly takeOver: boolean;
+  /** For a plan: the resources of the same section that are applied first. */
+  readonly planned?: readonly string[];
+};
 
 /** One desired resource from a file. */
 export type DesiredResource = {
+  /** The resources of the same section that must exist first. */
+  readonly needs?: readonly string[] | undefined;
   /** Computes the change without applying it. */
   readonly plan: (client: Client, options: ApplyOptions) => Promise<Change>;
   readonly apply: (client: Client, options: ApplyOptions) => Promise<void>;
@@ -34,7 +40,7 @@ export type Section = {
     value: unknown,
     reading: { readonly written: Written; readonly find: FindTemplate },
   ) => Promise<Result<DesiredResource, TemplateTypeError>>;
-  /** Names of the caller's own resources in the cluster: the candidates for `--prune`. */
+  /** Names of the caller's own resources in the cluster: the candidates for `--prune`, in order. */
   readonly ownNames: (client: Client) => Promise<readonly string[]>;
   readonly remove: (client: Client, name: string) => Promise<void>;
 };

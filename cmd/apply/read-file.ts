@@ -6,6 +6,7 @@ import { isMapping } from "../../engine/lib/is-mapping.ts";
 import { nearest } from "../../engine/lib/nearest.ts";
 import { ok } from "../../engine/lib/result.ts";
 import { type NlError, nlError } from "../../engine/model/error-code.ts";
+import { orderByNeeds } from "../../engine/model/triggers/order-by-needs.ts";
 import { NlFailure, nlFailure } from "../cli/nl-failure.ts";
 import type { CommandContext } from "../cli/world.ts";
 import { inputName, readDocumentFile } from "../jobs/submit/spec-file.ts";
@@ -70,14 +71,23 @@ export async function resourcesIn(
       `${where}: ${part}`,
       `use the name of each ${section.noun} as its key`,
     );
+    const named = new Map<string, NamedResource>();
     for (const [name, value] of things) {
       const written = (path: readonly string[]) => document.written([part, name, ...path]);
       const read = await section.read(name, value, { written, find });
       const resource = orLocate(read, document, { where, keyPath: [part, name] });
-      resources.push({ section, name, resource });
+      named.set(name, { section, name, resource });
     }
+    resources.push(...inOrder(named, `${where}: ${part}`));
   }
   return resources;
+}
+
+function inOrder(named: ReadonlyMap<string, NamedResource>, where: string): NamedResource[] {
+  const order = orderByNeeds(named.keys(), (name) => named.get(name)?.resource.needs);
+  if (order.ok) return order.value.flatMap((name) => named.get(name) ?? []);
+  const message = `${where}: needs form a cycle: ${order.error.join(" -> ")}`;
+  throw nlFailure("invalid_spec", message, "remove one of them from needs");
 }
 
 function mappingEntries(value: unknown, where: string, example: string): [string, unknown][] {

@@ -1,5 +1,7 @@
 import { ok } from "../../engine/lib/result.ts";
 import type { ScheduleDefinition } from "../../engine/model/schedule.ts";
+import { orderByNeeds } from "../../engine/model/triggers/order-by-needs.ts";
+import { withTriggers } from "../../engine/ui/view/schedule-text.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { rejectDependencies } from "../flows/reject-dependencies.ts";
 import { zonedTime } from "../print/zoned-time.ts";
@@ -18,9 +20,13 @@ export const schedules: Section = {
       orFail(await client.whoAmI()),
       orFail(await client.listSchedules()),
     ];
-    return known
-      .filter(({ principal }) => principal === `user/${me.user}`)
-      .map(({ definition }) => definition?.name ?? "");
+    const own = known.filter(({ principal }) => principal === `user/${me.user}`);
+    const names = own.map(({ definition }) => definition?.name ?? "");
+    // A schedule can be removed only after those that need it.
+    const dependents = (name: string): readonly string[] =>
+      names.filter((_, i) => own[i]?.definition?.triggers?.needs.includes(name));
+    const order = orderByNeeds(names, dependents);
+    return order.ok ? order.value : names;
   },
   remove: async (client, name) => {
     orFail(await client.removeSchedule(name));
@@ -28,11 +34,13 @@ export const schedules: Section = {
 };
 
 const desiredFor = (schedule: ScheduleDefinition): DesiredResource => ({
+  needs: schedule.needs,
   plan: async (client, options) => {
     const planned = orFail(await client.putSchedule(schedule, true, options));
     const { fields, nextAt, previousOwner } = planned;
     const change = planned.change as Change["change"];
-    const next = nextAt === 0 ? "no future runs" : `next ${zonedTime(nextAt, schedule.timezone)}`;
+    const time = nextAt === 0 ? "no future runs" : `next ${zonedTime(nextAt, schedule.timezone)}`;
+    const next = withTriggers(schedule.when.kind === "none" ? "" : time, schedule);
     if (change === "same" || previousOwner === "") return { change, fields, note: next };
     const { user } = orFail(await client.whoAmI());
     const note = `from ${previousOwner.replace(/^user\//, "")} to ${user}; ${next}`;

@@ -1,10 +1,12 @@
 import type { Client } from "../../engine/client/client.ts";
+import { isJobId } from "../../engine/model/ids.ts";
 import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { programName } from "../cli/program-name.ts";
 import type { CommandContext } from "../cli/world.ts";
 import { usingClient } from "../connection/with-client.ts";
 import { printRecord } from "../print/print.ts";
+import { explainSchedule } from "../schedules/explain-schedule.ts";
 import { changeJobs } from "./select/change-jobs.ts";
 import { isOneWord, SOME_JOBS } from "./select/selection.ts";
 import { resolveJobId } from "./submit/resolve-job-id.ts";
@@ -17,9 +19,9 @@ export const explain = command({
   ...SOME_JOBS,
   run: usingClient(async (client, { invocation, world }) => {
     if (!isOneWord(invocation)) return explainEach(client, { invocation, world });
-    const explained = orFail(
-      await client.explainJob(await resolveJobId(client, invocation.first())),
-    );
+    const word = invocation.first();
+    if (!isJobId(word) && (await explainSchedule(client, word, { invocation, world }))) return 0;
+    const explained = orFail(await client.explainJob(await resolveJobId(client, word)));
     const { id, state, waitingFor, nodes } = explained;
     const isWaiting = waitingFor !== "";
     const more = `for details: ${programName(world.env)} inspect ${id}`;

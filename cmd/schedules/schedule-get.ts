@@ -19,11 +19,13 @@ export const scheduleGet = command({
     if (schedule?.definition === undefined) return 0;
     const { definition, principal, nextAt, history, waiting } = schedule;
     const { name, description, timezone, overlap, paused, jobs } = definition;
+    const except = definition.triggers?.except ?? [];
     const last = history.at(-1);
     const fields = [
       ["name", name],
       ...(description ? [["description", description.trim()] as const] : []),
       ["when", `${whenText(schedule)} (${timezone})`],
+      ...(except.length > 0 ? [["except", except.join(", ")] as const] : []),
       ["next", paused ? "paused" : nextAt === 0 ? "never" : zonedTime(nextAt, timezone)],
       [
         "last",

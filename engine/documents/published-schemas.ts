@@ -3,6 +3,7 @@ import { OVERLAPS } from "../model/schedule.ts";
 import { jobFileSchema, NUMBER_SCHEMAS } from "./jobs/job-file-schema.ts";
 import { SCHEDULE_DESCRIPTIONS } from "./schedules/field-descriptions.ts";
 import { CATCH_UPS } from "./schedules/schedule-document.ts";
+import { TRIGGER_SCHEMAS } from "./schedules/trigger-fields.ts";
 import { parameterSchema } from "./templates/template.ts";
 import { shapeWithPlaceholders } from "./with-placeholders.ts";
 
@@ -80,6 +81,7 @@ const SCHEDULE_TYPES: Readonly<Record<keyof typeof SCHEDULE_DESCRIPTIONS, z.ZodT
   every: duration,
   at: z.string(),
   timezone: z.string(),
+  ...TRIGGER_SCHEMAS,
   overlap: z.enum(OVERLAPS),
   catch_up: z.union([z.enum([...CATCH_UPS.keys()]), z.int().min(0)]),
   jitter: duration,

@@ -1,5 +1,6 @@
 import type { UnixMillis } from "./ids.ts";
 import type { JobSpec } from "./job-spec.ts";
+import type { Triggers } from "./triggers/triggers.ts";
 
 /** When a schedule is due. */
 export type When =
@@ -7,7 +8,9 @@ export type When =
   | { readonly kind: "cron"; readonly cron: string }
   | { readonly kind: "every"; readonly everyMillis: number }
   /** Once. */
-  | { readonly kind: "at"; readonly at: UnixMillis };
+  | { readonly kind: "at"; readonly at: UnixMillis }
+  /** No times of its own: it depends on its triggers. */
+  | { readonly kind: "none" };
 
 export type Timing = {
   readonly when: When;
@@ -16,9 +19,6 @@ export type Timing = {
   /** `every` counts from here. */
   readonly startsAt: UnixMillis;
 };
-
-/** Why a run started. A rerun keeps the cause of its run. */
-export type RunCause = "time" | "manual" | "backfill";
 
 export const OVERLAPS = ["skip", "queue", "replace", "allow"] as const;
 
@@ -34,20 +34,21 @@ export const BACKFILL_PARALLEL_MAX = 100;
 export const SCHEDULE_JOBS_MAX = 100;
 
 /** A schedule as the user defines it. */
-export type ScheduleDefinition = Pick<Timing, "when" | "timezone"> & {
-  readonly name: string;
-  readonly description?: string;
-  readonly overlap: Overlap;
-  readonly catchUpMax: number;
-  /** Each firing is delayed by up to this much. */
-  readonly jitterMillis: number;
-  readonly alert?: AlertRules;
-  /** Null leaves it unchanged. */
-  readonly paused: boolean | null;
-  readonly jobs: readonly { readonly name: string; readonly spec: JobSpec }[];
-  /** With parameters: what the server renders the jobs from (`readSchedule`). */
-  readonly source?: string;
-};
+export type ScheduleDefinition = Pick<Timing, "when" | "timezone"> &
+  Triggers & {
+    readonly name: string;
+    readonly description?: string;
+    readonly overlap: Overlap;
+    readonly catchUpMax: number;
+    /** Each firing is delayed by up to this much. */
+    readonly jitterMillis: number;
+    readonly alert?: AlertRules;
+    /** Null leaves it unchanged. */
+    readonly paused: boolean | null;
+    readonly jobs: readonly { readonly name: string; readonly spec: JobSpec }[];
+    /** With parameters: what the server renders the jobs from (`readSchedule`). */
+    readonly source?: string;
+  };
 
 export const SCHEDULE_DEFAULTS = {
   timezone: "UTC",

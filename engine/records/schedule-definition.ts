@@ -3,6 +3,7 @@ import type { Values } from "../model/job-fields/field.ts";
 import { formatNumber } from "../model/job-fields/format-value.ts";
 import { PARAMETER_PREFIX } from "../model/run-parameters.ts";
 import { CATCH_UP_ALL, SCHEDULE_DEFAULTS } from "../model/schedule.ts";
+import { triggersToWire } from "../model/triggers/triggers.ts";
 import { definitionOf, withoutEmpty } from "./definition.ts";
 
 const CATCH_UPS: Readonly<Record<number, string>> = { 0: "none", 1: "", [CATCH_UP_ALL]: "all" };
@@ -15,12 +16,15 @@ export function scheduleDefinition({ definition, parameters }: Schedule): Values
   const [first] = definition?.jobs ?? [];
   if (definition === undefined || first?.spec === undefined) return null;
   const { description, cron, everyMillis, at, timezone, overlap, catchUpMax = 1 } = definition;
+  const triggers = triggersToWire(definition.triggers);
+  const inheritsTimes = cron === "" && everyMillis === 0 && at === 0 && triggers.needs.length > 0;
   return withoutEmpty({
     description,
     cron,
     every: duration(everyMillis),
     at: at === 0 ? "" : new Date(at).toISOString(),
-    timezone: timezone === SCHEDULE_DEFAULTS.timezone ? "" : timezone,
+    timezone: inheritsTimes || timezone === SCHEDULE_DEFAULTS.timezone ? "" : timezone,
+    ...triggers,
     overlap: overlap === SCHEDULE_DEFAULTS.overlap ? "" : overlap,
     catch_up: CATCH_UPS[catchUpMax] ?? catchUpMax,
     jitter: duration(definition.jitterMillis),

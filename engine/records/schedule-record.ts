@@ -1,4 +1,5 @@
 import type { Backfill, Schedule, ScheduleFiring } from "../../proto/gen/nl/v1/schedules.ts";
+import { triggersToWire } from "../model/triggers/triggers.ts";
 import { knownTimes, timeOrNull } from "./job-record.ts";
 import { scheduleDefinition } from "./schedule-definition.ts";
 import type { BackfillRecord, FiringRecord, ScheduleRecord } from "./schedule-schema.ts";
@@ -14,6 +15,7 @@ export function scheduleRecord(schedule: Schedule): ScheduleRecord {
     everyMillis: definition?.everyMillis || null,
     at: timeOrNull(definition?.at ?? 0),
     timezone: definition?.timezone ?? "",
+    ...triggersToWire(definition?.triggers),
     overlap: definition?.overlap ?? "",
     catchUpMax: definition?.catchUpMax ?? 0,
     jitterMillis: definition?.jitterMillis ?? 0,

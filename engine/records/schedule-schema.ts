@@ -48,6 +48,8 @@ const scheduleFields = z.strictObject({
   everyMillis: number.nullable(),
   at: time.nullable(),
   timezone: text,
+  needs: z.array(text).describe("The schedules whose latest runs must succeed first"),
+  except: z.array(text).describe("Dates without a run"),
   overlap: text,
   catchUpMax: number,
   jitterMillis: number,

@@ -1,7 +1,7 @@
 import type { Approval } from "../model/approval.ts";
 import type { AttemptId, Index, JobId, NodeId, PeerId, UnixMillis } from "../model/ids.ts";
 import type { JOB_STATES, RunFacts } from "../model/run-facts.ts";
-import type { RunCause } from "../model/schedule.ts";
+import type { RunCause } from "../model/triggers/triggers.ts";
 import type { BlobIndex } from "./blobs/blob-index.ts";
 import type { JobLinks } from "./jobs/job-fields.ts";
 import type { JobWaits } from "./jobs/job-waits.ts";

@@ -8,7 +8,14 @@ export type Edit = { readonly file: string; readonly find: string; readonly repl
 export type Mutant = {
   readonly id: string;
   readonly what: string;
-  readonly detectedBy: "core" | "node" | "store" | "bucket" | "lease" | { readonly tests: string };
+  readonly detectedBy:
+    | "core"
+    | "node"
+    | "store"
+    | "bucket"
+    | "lease"
+    | "triggers"
+    | { readonly tests: string };
   readonly edits: readonly Edit[];
 };
 

@@ -12,6 +12,7 @@ import { OWN_MUTANTS } from "./own-mutants.ts";
 import { RESOURCE_MUTANTS } from "./resource-mutants.ts";
 import { STORE_MUTANTS } from "./store-mutants.ts";
 import { TABLE_MUTANTS } from "./table-mutants.ts";
+import { TRIGGER_MUTANTS } from "./trigger-mutants.ts";
 
 /**
  * Deliberate bugs, as text replacements. A mutant that no longer matches the source fails a test,
@@ -31,4 +32,5 @@ export const MUTANTS: readonly Mutant[] = [
   ...COPY_MUTANTS,
   ...BUCKET_MUTANTS,
   ...LEASE_MUTANTS,
+  ...TRIGGER_MUTANTS,
 ];

@@ -43,6 +43,13 @@ describe("whole nodes", () => {
     expect(shortfalls("lease", reports)).toEqual([]);
   });
 
+  test("start one run for each trigger while leaders change", async () => {
+    const { reports, failures } = await runInParallel({ layer: "triggers", from: 0, count: 6 });
+
+    expect(failures).toEqual([]);
+    expect(reports.reduce((sum, { coverage }) => sum + coverage.fired, 0)).toBeGreaterThan(60);
+  });
+
   test("a nondeterministic seed fails its batch", () => {
     const report = { seed: 1, hash: 1, millis: 10_000, coverage: noCoverage() };
 

@@ -43,6 +43,8 @@ const PLAIN_PATHS = [
   /^Cluster\.ListMembers former_node_id$/,
   // Dates, and an id that is compared only with the last backfill of the same schedule.
   /^Schedules\.BackfillSchedule (from|backfill_id)$/,
+  // Dates, and names that only make a dry run skip a check.
+  /^Schedules\.PutSchedule (schedule\.triggers\.except|planned\.names)$/,
   // Steps of the flow or schedule that another field names.
   /[. ](from_steps?|only_step)$/,
   // A value for the jobs' variables: the flow is no run of a schedule with that name.
@@ -87,7 +89,10 @@ describe.each([ACCESS_LEVEL - 1, FEATURE_LEVEL])("at feature level %d", (holdLev
   const rows = ROWS.filter(
     ({ rpc, field }) =>
       holdLevel === FEATURE_LEVEL ||
-      !(/^options\.|items_(from|hash)$/.test(field) || /(Approve|Reject)Job$/.test(rpc.path)),
+      !(
+        /^options\.|\.triggers\.|items_(from|hash)$/.test(field) ||
+        /(Approve|Reject)Job$/.test(rpc.path)
+      ),
   );
 
   const objectsOf = async (user: string, role: Role) =>

@@ -1,4 +1,4 @@
-import { nextInstant } from "../../calendar/instants.ts";
+import { type Calendar, nextInstant } from "../../calendar/instants.ts";
 import { instantOf } from "../../calendar/time-zones.ts";
 import { expandTimeWords } from "../../documents/time-words.ts";
 import { localTime } from "../../lib/local-time.ts";
@@ -26,7 +26,7 @@ export type BackfillTimes = {
 
 /** The scheduled times in an inclusive range of the schedule's time zone, up to `now`. */
 export async function backfillTimes(
-  schedule: Timing,
+  schedule: Calendar,
   range: Range,
   { now, timers }: { readonly now: UnixMillis; readonly timers: Pick<Timers, "after"> },
 ): Promise<Result<BackfillTimes, NlError>> {
@@ -41,8 +41,9 @@ export async function backfillTimes(
   const until = Math.min(bounds.value.to, now);
   const timing = extendedTo(schedule, before);
   const times: UnixMillis[] = [];
-  let at = nextInstant(timing, before);
-  for (; at !== null && at <= until; at = nextInstant(timing, at)) {
+  const calendar = { ...timing, except: schedule.except };
+  let at = nextInstant(calendar, before);
+  for (; at !== null && at <= until; at = nextInstant(calendar, at)) {
     if (times.push(at) > TIMES_MAX) {
       return invalid(`the range has more than ${TIMES_MAX} scheduled times`, "use a shorter range");
     }

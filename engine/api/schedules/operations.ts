@@ -10,6 +10,7 @@ import { ok, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
 import { V1_LEVEL } from "../../model/feature-level.ts";
 import { BACKFILL_PARALLEL_MAX, HISTORY_PAGE_MAX } from "../../model/schedule.ts";
+import { hasTriggers } from "../../model/triggers/triggers.ts";
 import { scheduleToMessage } from "../../model/wire/schedule-message.ts";
 import { done } from "../../records/cluster-schema.ts";
 import { backfillRecord, scheduleRecord } from "../../records/schedule-record.ts";
@@ -26,6 +27,7 @@ import {
   NOTHING,
   type RouteDeclaration,
   readBody,
+  requireLevel,
   translated,
 } from "../http/route.ts";
 import { idempotentWrite, type Operation, read, write } from "../operations/declare.ts";
@@ -194,6 +196,8 @@ async function handlePut(call: Call): Promise<Response> {
   const { value, written } = document.value;
   const parsed = await readSchedule(call.id, value, { written, find: templatesFor(call) });
   if (!parsed.ok) return problemResponse(documentError(parsed.error));
+  const tooOld = await requireLevel(call, hasTriggers(parsed.value) ? V1_LEVEL : 0);
+  if (tooOld !== null) return problemResponse(tooOld);
   const request = { schedule: scheduleToMessage(parsed.value), ...query.value };
   const answer = await callApi(call, SchedulesService.putSchedule, request);
   if (!answer.ok) return problemResponse(answer.error);

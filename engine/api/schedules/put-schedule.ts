@@ -1,17 +1,21 @@
 import {
   type ScheduleDefinition as DefinitionMessage,
+  type PutScheduleRequest,
   type PutScheduleResponse,
   SchedulesService,
 } from "../../../proto/gen/nl/v1/schedules.ts";
 import { JobSpec as SpecMessage } from "../../../proto/gen/nl/v1/spec.ts";
-import { nextInstant } from "../../calendar/instants.ts";
+import { type Calendar, nextInstant } from "../../calendar/instants.ts";
 import { notOneOf, specError } from "../../documents/jobs/spec-error.ts";
 import { rejectSchedule } from "../../documents/schedules/schedule-rules.ts";
+import { parseTriggers } from "../../documents/schedules/trigger-fields.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError, nlError } from "../../model/error-code.ts";
-import { PIPELINES_LEVEL } from "../../model/feature-level.ts";
+import { PIPELINES_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
+import type { UnixMillis } from "../../model/ids.ts";
 import { withoutRestriction } from "../../model/restricted.ts";
 import { NO_ALERT_RULES, OVERLAPS } from "../../model/schedule.ts";
+import { changedTriggers, hasTriggers, pickTriggers } from "../../model/triggers/triggers.ts";
 import { whenFromWire } from "../../model/wire/schedule-message.ts";
 import { definitionOf } from "../../records/definition.ts";
 import { mayAccess } from "../../security/ownership.ts";
@@ -22,6 +26,7 @@ import { bindFlow, type NamedSpec } from "../../state/flows/bind-flow.ts";
 import { decodeSpec } from "../../state/jobs/spec-codec.ts";
 import { rejectSecrets } from "../../state/jobs/submit-jobs.ts";
 import { rejectionError } from "../../state/rejection-table.ts";
+import { declaredTiming, rejectNeeds } from "../../state/schedules/needs-graph.ts";
 import type { PutSchedule } from "../../state/schedules/put-schedule.ts";
 import { SCHEDULE, type Schedule, type ScheduledJob } from "../../state/schedules/schedule.ts";
 import { auditOnBehalf, inNameOf, isOwner, ownerName } from "../access/as-owner.ts";
@@ -49,7 +54,7 @@ import { renderJobs } from "./schedule-parameters.ts";
 export const putSchedule: Handler<"putSchedule"> = async (
   context,
   caller,
-  { schedule, dryRun, takeOver },
+  { schedule, dryRun, takeOver, planned: others },
 ) => {
   const { view } = context.replica;
   const tooOld = needsLevel(view, "scheduling jobs");
@@ -67,14 +72,15 @@ export const putSchedule: Handler<"putSchedule"> = async (
     rejectDescription(view, body) ??
     rejectSize(body) ??
     rejectOverLimit(view, owner, body) ??
-    rejectTheirSecrets(view, owner, body);
+    rejectTheirSecrets(view, owner, body) ??
+    rejectTriggers(view, owner, { body, dryRun, planned: others });
   if (rejection !== null) return err(rejection);
   const principal = authorOf(owner.principal);
   const { change, fields } = compared(known, body, principal);
   const foreign = rejectTiming(view, caller, { known, principal, fields });
   if (foreign !== null) return err(foreign);
   const previousOwner = change === "same" ? "" : previousOwnerOf(known, principal);
-  const answer = { change, fields, previousOwner, nextAt: body.nextAt ?? 0 };
+  const answer = { change, fields, previousOwner, nextAt: firstTime(context, body) };
   if (answer.change === "same" || dryRun) return ok({ index: view.appliedIndex, ...answer });
   const subject = `setting schedule ${body.name}`;
   const put = await proposeOne(context, owner, { body, subject });
@@ -82,6 +88,31 @@ export const putSchedule: Handler<"putSchedule"> = async (
   auditOnBehalf(context, caller, { owner: { principal }, what: `change schedule ${body.name}` });
   return ok({ index: put.value.index, ...answer });
 };
+
+/** Apply finds the times of a schedule that inherits them, so its command has none. */
+function firstTime({ replica }: ApiContext, { order, nextAt }: PutSchedule): number {
+  const first = replica.view.records(SCHEDULE).get(order.needs?.[0] ?? "");
+  if (order.when.kind !== "none" || first === undefined) return nextAt ?? 0;
+  return nextInstant({ ...first, except: order.except }, replica.time()) ?? 0;
+}
+
+function rejectTriggers(
+  view: ClusterView,
+  owner: Caller,
+  {
+    body,
+    dryRun,
+    planned,
+  }: Pick<PutScheduleRequest, "dryRun" | "planned"> & { readonly body: PutSchedule },
+): NlError | null {
+  const { name: id, order } = body;
+  const fields = changedTriggers({}, order).join(" and ");
+  const tooOld = hasTriggers(order) ? needsLevel(view, fields, { level: V1_LEVEL }) : null;
+  if (tooOld !== null) return tooOld;
+  const wanted = { ...order, id, principal: authorOf(owner.principal) };
+  const rejection = rejectNeeds(view, wanted, new Set(dryRun ? planned?.names : []));
+  return rejection === null ? null : rejectionError(rejection);
+}
 
 /** `principal` owns the schedule after the change. */
 type Change = Pick<Wanted, "known"> & {
@@ -240,7 +271,6 @@ function compared(
   return { change: fields.length > 0 ? "changed" : "same", fields };
 }
 
-/** The run times continue unchanged unless the timing itself has changed. */
 function orderOf(
   context: ApiContext,
   message: DefinitionMessage,
@@ -254,15 +284,24 @@ function orderOf(
   if (!alert.ok) return alert;
   const jobs = admitJobs(context, message);
   if (!jobs.ok) return jobs;
-  const rules = { name, when, timezone, overlap, catchUpMax, jitterMillis, paused };
+  const triggers = parseTriggers(pickTriggers(message.triggers));
+  if (!triggers.ok) return err(badSpec(triggers.error));
+  const rules = {
+    ...triggers.value,
+    name,
+    when,
+    timezone,
+    overlap,
+    catchUpMax,
+    jitterMillis,
+    paused,
+  };
   const error = rejectSchedule({ ...rules, jobs: jobs.value });
   if (error !== null) return err(badSpec(error));
-  const now = context.replica.time();
-  const isSame = known !== undefined && isSameTime(known, { when, timezone });
-  const startsAt = isSame ? known.startsAt : now;
-  const nextAt = isSame ? known.nextAt : nextInstant({ when, timezone, startsAt }, now);
-  if (nextAt === null && !isSame) return err(badSpec(specError("at", "is in the past")));
-  const order = { when, timezone, startsAt, overlap, catchUpMax, jitterMillis, jobs: jobs.value };
+  const times = timesAfter(known, { ...triggers.value, when, timezone }, context.replica.time());
+  if (!times.ok) return times;
+  const { nextAt, ...calendar } = times.value;
+  const order = { ...calendar, overlap, catchUpMax, jitterMillis, jobs: jobs.value };
   return ok({
     kind: "put-schedule",
     name,
@@ -272,6 +311,26 @@ function orderOf(
     alert: alert.value,
     description: message.description ?? "",
   });
+}
+
+/** The run times continue unchanged unless the timing itself has changed. */
+function timesAfter(
+  known: Schedule | undefined,
+  wanted: Omit<Calendar, "startsAt">,
+  now: UnixMillis,
+): Result<Calendar & Pick<Schedule, "nextAt">, NlError> {
+  if (known === undefined || !isSameTime(declaredTiming(known), wanted)) {
+    const nextAt = nextInstant({ ...wanted, startsAt: now }, now);
+    const isPast = nextAt === null && wanted.when.kind !== "none";
+    return isPast
+      ? err(badSpec(specError("at", "is in the past")))
+      : ok({ ...wanted, startsAt: now, nextAt });
+  }
+  const calendar = { ...wanted, startsAt: known.startsAt };
+  const keepsNext = !changedTriggers(known, wanted).includes("except");
+  // A time that is overdue stays due when only the excepted dates change.
+  const after = Math.min(now, (known.nextAt ?? now) - 1) as UnixMillis;
+  return ok({ ...calendar, nextAt: keepsNext ? known.nextAt : nextInstant(calendar, after) });
 }
 
 export function admitJobs(
@@ -308,10 +367,12 @@ function differences(
   known: Schedule,
   { order, paused, description = "", alert = NO_ALERT_RULES }: Omit<PutSchedule, "mayUseAll">,
 ): readonly string[] {
+  const { when, timezone } = declaredTiming(known);
   const isOther: Readonly<Record<string, boolean>> = {
-    [order.when.kind]: timingText(known.when) !== timingText(order.when),
+    [order.when.kind === "none" ? when.kind : order.when.kind]:
+      timingText(when) !== timingText(order.when),
     description: known.description !== description,
-    timezone: known.timezone !== order.timezone,
+    timezone: timezone !== order.timezone,
     overlap: known.overlap !== order.overlap,
     catch_up: known.catchUpMax !== order.catchUpMax,
     jitter: known.jitterMillis !== order.jitterMillis,
@@ -328,6 +389,7 @@ function differences(
   };
   return [
     ...Object.keys(isOther).filter((field) => isOther[field]),
+    ...changedTriggers(known, order),
     ...[...names].flatMap((name) => {
       const [before, after] = [specOf(known.jobs, name), specOf(order.jobs, name)];
       const section = (after ?? before)?.isFinally ? "finally" : "jobs";

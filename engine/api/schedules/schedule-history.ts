@@ -2,6 +2,8 @@ import type { ScheduleFiring } from "../../../proto/gen/nl/v1/schedules.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { flowById } from "../../state/flows/flow.ts";
+import { blockedRun } from "../../state/schedules/blocked-runs.ts";
+import { needsStatus } from "../../state/schedules/needs-status.ts";
 import { runsAt } from "../../state/schedules/runs.ts";
 import type { Firing, Schedule } from "../../state/schedules/schedule.ts";
 import { UNSTARTED_RUN } from "../../state/schedules/unstarted-run.ts";
@@ -22,7 +24,7 @@ export function scheduleHistory(
     if (name !== schedule.id || createdIndex !== schedule.createdIndex) continue;
     firings.set(firing.instant, firing);
   }
-  for (const instant of schedule.waiting) {
+  for (const instant of [...schedule.waiting, ...(schedule.blocked ?? []).map(({ at }) => at)]) {
     firings.set(instant, { instant, outcome: "waiting", jobIds: [], detail: "earlier runs" });
   }
   for (const firing of schedule.history) firings.set(firing.instant, firing);
@@ -50,7 +52,9 @@ export function firingMessage(
   schedule: Schedule,
   firing: Firing,
 ): ScheduleFiring {
-  const { instant, outcome, detail, jobIds } = firing;
+  const { instant, outcome, jobIds } = firing;
+  const blocked = blockedRun(schedule, instant);
+  const detail = (blocked && needsStatus(view, schedule, blocked).detail) || firing.detail;
   const run = runsAt(view, schedule, instant).at(-1);
   const isOriginal = run === undefined || (run.state === "expired" && jobIds.length > 0);
   const ids = isOriginal ? jobIds : run.jobs.map(({ id }) => id);

@@ -4,11 +4,14 @@ import type {
   Schedule as ScheduleMessage,
 } from "../../../proto/gen/nl/v1/schedules.ts";
 import { JobSpec as SpecMessage } from "../../../proto/gen/nl/v1/spec.ts";
+import { undecidedInstant } from "../../calendar/instants.ts";
 import { withoutRestriction } from "../../model/restricted.ts";
 import { SCHEDULE_DEFAULTS } from "../../model/schedule.ts";
+import { hasTriggers, triggersToWire } from "../../model/triggers/triggers.ts";
 import { whenToWire } from "../../model/wire/schedule-message.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { BACKFILL } from "../../state/schedules/backfill.ts";
+import { declaredTiming } from "../../state/schedules/needs-graph.ts";
 import type { Schedule, ScheduledJob } from "../../state/schedules/schedule.ts";
 import { specWithoutSecrets } from "../jobs/job-message.ts";
 import { withoutDefault } from "../templates/template-values.ts";
@@ -30,7 +33,7 @@ export const scheduleMessage = (
   definition: definitionMessage(schedule, detail),
   principal: schedule.principal,
   updatedAt: schedule.updatedAt,
-  nextAt: schedule.nextAt ?? 0,
+  nextAt: undecidedInstant(schedule) ?? 0,
   lastAt: schedule.lastAt,
   ...healthMessage(view, schedule.id),
   // A queued run is recorded when it starts, so it may follow runs that were due later.
@@ -46,7 +49,7 @@ export const scheduleMessage = (
 });
 
 function definitionMessage(schedule: Schedule, detail: Detail): DefinitionMessage {
-  const { id: name, when, timezone, overlap, catchUpMax, jitterMillis, paused, jobs } = schedule;
+  const { id: name, timezone, overlap, catchUpMax, jitterMillis, paused, jobs } = schedule;
   return {
     name,
     timezone,
@@ -59,7 +62,8 @@ function definitionMessage(schedule: Schedule, detail: Detail): DefinitionMessag
     paused,
     description: schedule.description || undefined,
     source: "",
-    ...whenToWire(when),
+    ...whenToWire(declaredTiming(schedule).when),
+    ...(hasTriggers(schedule) && { triggers: triggersToWire(schedule) }),
     jobs: jobs.map((job) => ({ name: job.name, spec: specMessage(job, detail) })),
   };
 }

@@ -262,6 +262,9 @@ const RECORD_ROWS: readonly Row[] = [
     to: "2020-12-31",
     dryRun: true,
   })),
+  row(SchedulesService.putSchedule, "schedule.triggers.needs", "nobody", async (named) => ({
+    schedule: scheduleToMessage({ ...scheduleOf(newJobId()), needs: [await named.schedule()] }),
+  })),
   row(SchedulesService.cancelBackfill, "name", "operator", schedule),
   row(SchedulesService.putSchedule, "schedule.name", "admin", async (named) => ({
     schedule: scheduleToMessage({ ...scheduleOf(await named.schedule()), paused: true }),

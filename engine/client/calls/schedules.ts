@@ -7,6 +7,7 @@ import { PIPELINES_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
 import { type SubmittedSpec, withDefaults } from "../../model/job-fields/spec-defaults.ts";
 import type { ScheduleDefinition } from "../../model/schedule.ts";
+import { hasTriggers } from "../../model/triggers/triggers.ts";
 import { scheduleToMessage } from "../../model/wire/schedule-message.ts";
 import type { UnaryCalls } from "../unary-calls.ts";
 import { levelOfJobs, requireLevel } from "./require-level.ts";
@@ -25,23 +26,28 @@ export const scheduleCalls = (calls: UnaryCalls) => ({
     dryRun: boolean,
     {
       takeOver = false,
+      planned = [],
     }: {
       /** Replaces another user's schedule and makes the caller its owner. */
       readonly takeOver?: boolean;
+      /** For a dry run: the schedules that will be put first, so that this one may need them. */
+      readonly planned?: readonly string[];
     } = {},
   ) => {
     const jobs = submitted.jobs.map((job) => ({ ...job, spec: withDefaults(job.spec) }));
     const schedule = { ...submitted, jobs };
     const isNewer = takeOver || schedule.source !== undefined || schedule.alert !== undefined;
     const level = isNewer ? PIPELINES_LEVEL : 0;
-    const latestLevel = schedule.alert?.alertFailing || schedule.description ? V1_LEVEL : 0;
+    const isLatest = schedule.alert?.alertFailing || schedule.description || hasTriggers(schedule);
+    const latestLevel = isLatest ? V1_LEVEL : 0;
     const tooOld = await requireLevel(
       calls,
       Math.max(level, latestLevel, levelOfJobs(schedule.jobs)),
     );
     if (tooOld !== null) return err(tooOld);
     const request = { schedule: scheduleToMessage(schedule), dryRun, takeOver };
-    return calls.call(SchedulesService.putSchedule, request);
+    const others = schedule.needs && { planned: { names: [...planned] } };
+    return calls.call(SchedulesService.putSchedule, { ...request, ...others });
   },
   listSchedules: () => calls.call(SchedulesService.listSchedules, {}),
   /** Includes the next `nextCount` run times after `after` (Unix milliseconds; 0 means now). */

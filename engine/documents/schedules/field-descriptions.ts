@@ -5,6 +5,9 @@ export const SCHEDULE_DESCRIPTIONS = {
   every: "Interval between runs, such as 10m; use instead of `cron`",
   at: "Time of a single run, such as 2026-12-24 18:00; use instead of `cron`",
   timezone: "Time zone of `cron` and `at`, such as Europe/Paris (default UTC)",
+  needs:
+    "Your schedules whose latest runs must succeed first; without `cron`, the first sets the times",
+  except: "Dates without a run, such as `[2026-12-25]`",
   overlap:
     "What to do if the previous run is unfinished: `skip` the new run, `queue` it (up to 100), `replace` the previous run, or `allow` both",
   catch_up: "Which missed runs to start: `latest`, `all`, `none`, or up to 99 of the most recent",

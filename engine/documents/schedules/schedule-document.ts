@@ -20,7 +20,8 @@ import { parseJobSpec } from "../jobs/parse-job-spec.ts";
 import { notOneOf, type SpecError, specError } from "../jobs/spec-error.ts";
 import { parseAlertRules } from "./alert-rules.ts";
 import { SCHEDULE_DESCRIPTIONS } from "./field-descriptions.ts";
-import { rejectSchedule } from "./schedule-rules.ts";
+import { rejectSchedule, rejectTriggers } from "./schedule-rules.ts";
+import { parseTriggers } from "./trigger-fields.ts";
 
 /** `readSchedule` resolves the other two, so here they are unknown fields. */
 const FIELDS = Object.keys(SCHEDULE_DESCRIPTIONS).filter(
@@ -44,9 +45,12 @@ export function parseSchedule(
   if (!alert.ok) return alert;
   const described = parseDescription(input["description"]);
   if (!described.ok) return described;
+  const triggers = parseTriggers(input);
+  if (!triggers.ok) return triggers;
   const schedule = {
     name,
     ...described.value,
+    ...triggers.value,
     timezone,
     when: reader.when(timezone),
     overlap: reader.overlap(),
@@ -55,7 +59,8 @@ export function parseSchedule(
     paused: reader.paused(),
     ...(hasAlertRules(alert.value) && { alert: alert.value }),
   };
-  if (reader.cause !== null) return err(reader.cause);
+  const wrong = reader.cause ?? rejectTriggers(schedule);
+  if (wrong !== null) return err(wrong);
   const jobs = readJobs(name, input, written);
   if (!jobs.ok) return jobs;
   const whole = { ...schedule, jobs: jobs.value };
@@ -125,10 +130,11 @@ class FieldReader {
   when(timezone: string): When {
     const given = ["cron", "every", "at"].filter((field) => this.#fields[field] !== undefined);
     const [cron, everyMillis] = [this.text("cron"), this.duration("every")];
-    if (given.length !== 1) {
-      const message = given.length === 0 ? "is required" : `cannot be combined with ${given[1]}`;
-      const wrong = given.length === 0 ? "cron" : (given[0] ?? "");
-      this.#reject(specError(wrong, message, "set exactly one of cron, every and at"));
+    const [first, second] = given;
+    if (first === undefined) return { kind: "none" };
+    if (second !== undefined) {
+      const message = `cannot be combined with ${second}`;
+      this.#reject(specError(first, message, "set exactly one of cron, every and at"));
     }
     if (cron !== null) return { kind: "cron", cron: cron.trim().replace(/\s+/g, " ") };
     if (everyMillis !== null) return { kind: "every", everyMillis };

@@ -2,7 +2,12 @@ import { cronError } from "../../calendar/cron-error.ts";
 import { nextInstants } from "../../calendar/instants.ts";
 import { timezoneError } from "../../calendar/time-zones.ts";
 import type { UnixMillis } from "../../model/ids.ts";
-import { CATCH_UP_ALL, SCHEDULE_JOBS_MAX, type ScheduleDefinition } from "../../model/schedule.ts";
+import {
+  CATCH_UP_ALL,
+  SCHEDULE_DEFAULTS,
+  SCHEDULE_JOBS_MAX,
+  type ScheduleDefinition,
+} from "../../model/schedule.ts";
 import { type SpecError, specError } from "../jobs/spec-error.ts";
 
 const NAME = /^[A-Za-z0-9][A-Za-z0-9_.-]{0,62}$/;
@@ -26,9 +31,32 @@ export function rejectSchedule(schedule: Ruled): SpecError | null {
   return null;
 }
 
+/** Checks that the times and the triggers fit together. */
+export function rejectTriggers(schedule: Omit<Ruled, "jobs">): SpecError | null {
+  const { when, timezone, needs, except } = schedule;
+  if (when.kind === "at" && except) return specError("except", "cannot be combined with at");
+  if (when.kind !== "none") return null;
+  if (needs === undefined) {
+    return specError("cron", "is required", "set exactly one of cron, every and at");
+  }
+  if (timezone === SCHEDULE_DEFAULTS.timezone) return null;
+  return specError(
+    "timezone",
+    `is taken from ${needs[0]}, with its times`,
+    "remove it, or set cron",
+  );
+}
+
 const isScheduleName = (name: string): boolean => NAME.test(name);
 
-const RULES: readonly Rule[] = [checkNames, checkZone, checkWhen, checkCatchUp, checkJitter];
+const RULES: readonly Rule[] = [
+  checkNames,
+  rejectTriggers,
+  checkZone,
+  checkWhen,
+  checkCatchUp,
+  checkJitter,
+];
 
 function checkNames({ name, jobs }: Ruled): SpecError | null {
   if (jobs.length === 0) return specError("jobs", "must not be empty", "run: echo hello");
@@ -46,7 +74,7 @@ function checkZone({ timezone }: Ruled): SpecError | null {
 }
 
 function checkWhen({ when, timezone }: Ruled): SpecError | null {
-  if (when.kind === "at") return null;
+  if (when.kind === "at" || when.kind === "none") return null;
   if (when.kind === "every") {
     const { everyMillis } = when;
     const isFine =

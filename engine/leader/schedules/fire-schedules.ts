@@ -1,10 +1,11 @@
-import { mintJobId } from "../../model/ids.ts";
+import { mintJobId, type UnixMillis } from "../../model/ids.ts";
 import { SCHEDULE_HEALTH } from "../../state/alerts/schedule-health.ts";
 import type { Fact } from "../../state/fact.ts";
 import { isIdle } from "../../state/schedules/overlap.ts";
 import { SCHEDULE, type Schedule } from "../../state/schedules/schedule.ts";
 import { firingIds } from "../../state/schedules/start-run.ts";
 import type { Leadership } from "../leadership.ts";
+import { neededTimes, nextReview } from "./needed-times.ts";
 import { type NextFiring, nextFiring } from "./next-firing.ts";
 
 /** Wall clocks can be set, so no timer is trusted for longer than this. */
@@ -22,6 +23,8 @@ export class FireSchedules {
   #cancelPoll: (() => void) | null = null;
   /** Whether a firing is waiting for earlier jobs to finish. */
   #isWaiting = false;
+  /** Whether a firing is waiting for the runs of other schedules. */
+  #isBlocked = false;
 
   constructor(leadership: Leadership) {
     this.#leadership = leadership;
@@ -32,9 +35,11 @@ export class FireSchedules {
   }
 
   onFacts(facts: readonly Fact[]): void {
+    const { jobs } = this.#leadership.options.replica.view;
     const isConcerned = facts.some(
       (fact) =>
         (fact.kind === "record-changed" && fact.recordKind === SCHEDULE.name) ||
+        (this.#isBlocked && fact.kind === "job-changed" && jobs.get(fact.jobId)?.scheduled) ||
         (this.#isWaiting && (fact.kind === "job-changed" || fact.kind === "job-removed")),
     );
     if (isConcerned) this.#scheduleIn(0);
@@ -57,26 +62,34 @@ export class FireSchedules {
     const now = replica.time();
     let millis = POLL_MILLIS_MAX;
     this.#isWaiting = false;
+    this.#isBlocked = false;
     for (const schedule of schedules.values()) {
-      if (schedule.waiting.length > 0) this.#isWaiting = true;
+      this.#isWaiting ||= schedule.waiting.length > 0;
+      this.#isBlocked ||= schedule.blocked !== undefined;
       if (this.#proposed.has(schedule.id)) continue;
-      const mayDequeue = schedule.waiting.length > 0 && isIdle(replica.view, schedule);
-      const watchedSince = replica.view.records(SCHEDULE_HEALTH).get(schedule.id)?.watchedSince;
-      const next = nextFiring({ ...schedule, watchedSince }, now, mayDequeue);
+      const next = this.#next(schedule, now);
       if (next.kind === "fire") this.#fire(schedule, next);
       else if (next.until !== null) millis = Math.min(millis, next.until - now);
     }
     this.#scheduleIn(millis);
   }
 
+  #next(schedule: Schedule, now: UnixMillis): NextFiring {
+    const { view } = this.#leadership.options.replica;
+    const mayDequeue = schedule.waiting.length > 0 && isIdle(view, schedule);
+    const watchedSince = view.records(SCHEDULE_HEALTH).get(schedule.id)?.watchedSince;
+    return nextReview(view, schedule) ?? nextFiring({ ...schedule, watchedSince }, now, mayDequeue);
+  }
+
   #fire(schedule: Schedule, next: Extract<NextFiring, { kind: "fire" }>): void {
     const { id: name, revision, jobs } = schedule;
-    const { random } = this.#leadership.options;
+    const { random, replica } = this.#leadership.options;
     const { starts, kind: _, ...instant } = next;
     const flowId = mintJobId((n) => random.below(n));
     const jobIds = starts ? firingIds(flowId, jobs.length) : [];
     this.#proposed.add(name);
-    const chosen = { ...instant, jobIds, flowId, mayChangeAny: false };
+    const needs = next.cause === "due" ? neededTimes(replica.view, schedule, next.instant) : [];
+    const chosen = { ...instant, jobIds, flowId, needs, mayChangeAny: false };
     this.#leadership.propose({ kind: "fire-schedule", name, revision, ...chosen }, (proposed) => {
       this.#proposed.delete(name);
       if (!this.#leadership.hasEnded) this.#scheduleIn(proposed.ok ? 0 : RETRY_MILLIS);

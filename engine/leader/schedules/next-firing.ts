@@ -1,6 +1,12 @@
-import { countInstants, lastInstants, nextInstant } from "../../calendar/instants.ts";
+import {
+  countInstants,
+  lastInstants,
+  nextInstant,
+  undecidedInstant,
+} from "../../calendar/instants.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import { CATCH_UP_ALL } from "../../model/schedule.ts";
+import { BLOCKED_MAX } from "../../state/schedules/blocked-runs.ts";
 import { type FireSchedule, WAITING_MAX } from "../../state/schedules/fire-schedule.ts";
 import { GRACE_MILLIS } from "../../state/schedules/put-schedule.ts";
 import type { Schedule } from "../../state/schedules/schedule.ts";
@@ -29,23 +35,18 @@ export function nextFiring(schedule: Watched, now: UnixMillis, isIdle: boolean):
   const { paused, waiting } = schedule;
   const [waited] = waiting;
   if (paused) return { kind: "wait", until: null };
-  const nextAt = undecided(schedule);
+  const nextAt = undecidedInstant(schedule);
   if (waited !== undefined && isIdle) {
     const instant = { instant: waited, nextAt, missedAt: null } as const;
     return { kind: "fire", starts: true, cause: "waiting", ...instant };
   }
   // A firing that does not fit in the queue would be skipped, so it stays undecided until it fits.
-  const isQueueFull = schedule.catchUpMax === CATCH_UP_ALL && waiting.length >= WAITING_MAX;
+  const isFull = waiting.length >= WAITING_MAX || (schedule.blocked?.length ?? 0) >= BLOCKED_MAX;
+  const isQueueFull = schedule.catchUpMax === CATCH_UP_ALL && isFull;
   if (nextAt === null || isQueueFull) return { kind: "wait", until: null };
   const startsAt = (nextAt + delayOf(schedule, nextAt)) as UnixMillis;
   return startsAt > now ? { kind: "wait", until: startsAt } : due(schedule, nextAt, now);
 }
-
-/** An update of the schedule may have computed its next firing while that one was being decided. */
-const undecided = (schedule: Schedule): UnixMillis | null => {
-  const { nextAt, lastAt } = schedule;
-  return nextAt !== null && nextAt <= lastAt ? nextInstant(schedule, lastAt) : nextAt;
-};
 
 function due(schedule: Watched, nextAt: UnixMillis, now: UnixMillis): NextFiring {
   const { catchUpMax, jitterMillis } = schedule;

@@ -62,7 +62,8 @@ export class RunBackfills {
     const { replica, random, planBackfillRun } = this.#leadership.options;
     const { view } = replica;
     const { id: name, backfillId, nextAt: instant, to } = backfill;
-    const following = instant === null ? null : nextInstant(backfill, instant);
+    const calendar = { ...backfill, except: schedule.except };
+    const following = instant === null ? null : nextInstant(calendar, instant);
     const nextAt = following !== null && following <= to ? following : null;
     const runId = mintJobId((n) => random.below(n));
     const cursor = { name, backfillId, nextAt };

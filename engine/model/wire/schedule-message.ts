@@ -1,6 +1,7 @@
 import type { UnixMillis } from "../ids.ts";
 import type { ScheduleDefinition, When } from "../schedule.ts";
 import { NO_ALERT_RULES } from "../schedule.ts";
+import { hasTriggers, triggersToWire } from "../triggers/triggers.ts";
 import { specToMessage } from "./spec-message.ts";
 
 /**
@@ -17,6 +18,7 @@ export function scheduleToMessage(schedule: ScheduleDefinition) {
     ...NO_ALERT_RULES,
     ...schedule.alert,
     ...whenToWire(when),
+    ...(hasTriggers(schedule) && { triggers: triggersToWire(schedule) }),
     paused: paused ?? undefined,
     description: schedule.description,
     source: schedule.source ?? "",
@@ -35,5 +37,6 @@ export const whenToWire = (when: When): WireWhen => ({
 
 export function whenFromWire({ cron, everyMillis, at }: WireWhen): When {
   if (cron !== "") return { kind: "cron", cron };
-  return everyMillis > 0 ? { kind: "every", everyMillis } : { kind: "at", at: at as UnixMillis };
+  if (everyMillis > 0) return { kind: "every", everyMillis };
+  return at === 0 ? { kind: "none" } : { kind: "at", at: at as UnixMillis };
 }

@@ -1,8 +1,8 @@
-import { PIPELINES_LEVEL } from "../../model/feature-level.ts";
+import { PIPELINES_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import type { Alert, AlertKind, MissKind } from "../../model/schedule.ts";
 import type { ClusterView } from "../cluster-state.ts";
-import { choice, group, list, number, optional, text } from "../store/record-fields.ts";
+import { choice, group, list, number, omittable, optional, text } from "../store/record-fields.ts";
 import { recordKind } from "../store/record-kind.ts";
 
 /** How a schedule is doing. Notifications, the API and the metrics all read this record. */
@@ -12,6 +12,8 @@ export type ScheduleHealth = {
   /** When the schedule was created or last resumed. Nothing before this time raises an alert. */
   readonly watchedSince: UnixMillis;
   readonly lastSuccessAt: UnixMillis | null;
+  /** The time that the latest successful run stood for. For `needs`, it outlives the jobs. */
+  readonly succeededFor?: UnixMillis | undefined;
   /** How many scheduled times did not run, by cause. */
   readonly misses: Readonly<Record<MissKind, number>>;
   /** The active alerts, at most one of each kind, oldest first. */
@@ -39,6 +41,7 @@ export const SCHEDULE_HEALTH = recordKind<ScheduleHealth>({
     lastSuccessAt: optional(),
     misses: group({ missed: number(), refused: number(), stuck: number() }),
     alerts: list(group<Alert>({ kind: ALERT_KIND_FIELD, since: number(), detail: text() })),
+    succeededFor: omittable(V1_LEVEL, number<UnixMillis>()),
   },
 });
 

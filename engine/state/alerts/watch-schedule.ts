@@ -1,5 +1,5 @@
 import { utcTime } from "../../lib/local-time.ts";
-import { PIPELINES_LEVEL } from "../../model/feature-level.ts";
+import { PIPELINES_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import type { MissKind } from "../../model/schedule.ts";
 import type { Applying } from "../applying.ts";
 import type { Job } from "../cluster-state.ts";
@@ -9,6 +9,7 @@ import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
 import type { FireSchedule } from "../schedules/fire-schedule.ts";
 import { runsAt } from "../schedules/runs.ts";
 import { type Firing, SCHEDULE, type Schedule } from "../schedules/schedule.ts";
+import type { ScheduleLink } from "../schedules/schedule-link.ts";
 import { lastStartOf, scheduleJobs } from "./alert-changes.ts";
 import { noteFailure, noteRecovery } from "./failing-alert.ts";
 import { changeAlert, reviewAlerts } from "./review-alerts.ts";
@@ -49,11 +50,20 @@ export function noteJobEnd(applying: Applying, job: Job): boolean {
     flow === undefined
       ? runsAt(state, schedule, scheduled.at).find(({ id }) => id === scheduled.runId)?.state
       : flowState(state, flow);
+  noteLatestResult(applying, scheduled, result === "completed");
   if (result !== "completed") return noteFailure(applying, schedule, job);
   applying.put(SCHEDULE_HEALTH, { ...healthOf(state, schedule.id, at), lastSuccessAt: at });
   noteRecovery(applying, schedule, job);
   reviewAlerts(applying, schedule);
   return false;
+}
+
+function noteLatestResult(applying: Applying, run: ScheduleLink, hasSucceeded: boolean): void {
+  if (applying.state.featureLevel < V1_LEVEL) return;
+  const health = healthOf(applying.state, run.schedule, applying.at);
+  if (hasSucceeded ? run.at > (health.succeededFor ?? 0) : run.at === health.succeededFor) {
+    applying.put(SCHEDULE_HEALTH, { ...health, succeededFor: hasSucceeded ? run.at : undefined });
+  }
 }
 
 type Miss = { readonly kind: MissKind; readonly count: number; readonly detail: string };
@@ -66,12 +76,13 @@ export function noteFiring(applying: Applying, before: Schedule, command: FireSc
   // The firing has dropped the finished jobs from `running`, and one of them may end an alert.
   reviewAlerts(applying, { ...schedule, running: before.running });
   // The caller of a manual run sees its outcome.
-  if (command.cause !== "due" && command.cause !== "waiting") return;
+  if (command.cause === "asked") return;
   const firing = schedule.history.findLast(({ instant }) => instant === command.instant);
   const misses = [
     missedTimes(applying, before, command),
     firing?.outcome === "refused" ? rejectedRun(firing) : null,
     firing !== undefined && command.cause === "due" ? stuckRun(applying, before, firing) : null,
+    command.cause === "needs" ? unmetNeed(schedule, command) : null,
   ];
   for (const { kind, count, detail } of misses.filter((miss) => miss !== null)) {
     const health = healthOf(state, schedule.id, at);
@@ -94,6 +105,13 @@ function missedTimes(
   const later = missedCount > 1 ? ` and ${missedCount - 1} more` : "";
   const detail = `missed the run of ${utcTime(missedAt)}${later}: it could not be started in time`;
   return { kind: "missed", count: missedCount, detail };
+}
+
+function unmetNeed({ blocked }: Schedule, { instant }: FireSchedule): Miss | null {
+  const run = blocked?.find(({ at }) => at === instant);
+  if (run === undefined) return null;
+  const detail = `the run of ${utcTime(instant)} is waiting for ${run.reported}`;
+  return { kind: "stuck", count: 0, detail };
 }
 
 const rejectedRun = ({ instant, detail }: Firing): Miss => ({

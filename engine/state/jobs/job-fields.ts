@@ -1,7 +1,7 @@
 import type { Approval } from "../../model/approval.ts";
 import { STORE_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
-import type { RunCause } from "../../model/schedule.ts";
+import type { RunCause } from "../../model/triggers/triggers.ts";
 import { APPROVAL_FIELD } from "../approvals/approval-field.ts";
 import type { Attempt } from "../cluster-state.ts";
 import { SCHEDULE_LINK, type ScheduleLink } from "../schedules/schedule-link.ts";

@@ -4,6 +4,7 @@ import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
 import type { LogCommand } from "../log-command.ts";
 import { BACKFILL } from "./backfill.ts";
+import { dependents } from "./needs-graph.ts";
 import { SCHEDULE, type Schedule } from "./schedule.ts";
 
 type RemoveSchedule = {
@@ -42,6 +43,10 @@ export const PAUSE_SCHEDULE: LogCommand<PauseSchedule, "pauseSchedule"> = {
 /** Jobs that the schedule already submitted continue. */
 function applyRemoveSchedule(applying: Applying, command: RemoveSchedule): Outcome {
   return change(applying, command, (schedule) => {
+    const by = dependents(applying.state, schedule)[0]?.id;
+    if (by !== undefined) {
+      return { kind: "refused", rejection: { kind: "schedule-needed", name: command.name, by } };
+    }
     applying.remove(SCHEDULE, command.name);
     applying.remove(BACKFILL, command.name);
     noteScheduleChange(applying, command.name, schedule);

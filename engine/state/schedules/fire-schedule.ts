@@ -1,6 +1,7 @@
 import { ACCESS_LEVEL, PIPELINES_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import type { Index, JobId, UnixMillis } from "../../model/ids.ts";
-import type { Overlap, RunCause } from "../../model/schedule.ts";
+import type { Overlap } from "../../model/schedule.ts";
+import type { RunCause } from "../../model/triggers/triggers.ts";
 import { mayAccess } from "../../security/ownership.ts";
 import { rejectFlowIds } from "../access/id-owners.ts";
 import { noteFiring } from "../alerts/watch-schedule.ts";
@@ -9,11 +10,19 @@ import type { Outcome, Rejection } from "../command.ts";
 import { applyCancelJob } from "../jobs/cancel-job.ts";
 import { type LogCommand, summarize } from "../log-command.ts";
 import { parseEnum } from "../parse-enum.ts";
+import { blockedRun, blockRun, unblocked, withheldRun } from "./blocked-runs.ts";
+import { needsReview } from "./needs-status.ts";
 import { activeJobs, isLive } from "./overlap.ts";
 import { scheduledToWire } from "./put-schedule.ts";
 import { recorded, withStartedRun } from "./recent-firings.ts";
 import { runsAt } from "./runs.ts";
-import { type Firing, SCHEDULE, type Schedule, type ScheduledJob } from "./schedule.ts";
+import {
+  type Firing,
+  type NeededTime,
+  SCHEDULE,
+  type Schedule,
+  type ScheduledJob,
+} from "./schedule.ts";
 import { startRun } from "./start-run.ts";
 import { keepUnstartedRuns } from "./unstarted-run.ts";
 
@@ -22,7 +31,7 @@ export type FireSchedule = {
   readonly kind: "fire-schedule";
   readonly name: string;
   readonly revision: Index;
-  /** The time is due, it was queued behind earlier jobs, or a user requested the run. */
+  /** The time is due, it was queued behind earlier jobs or for its needs, or a user requested it. */
   readonly cause: (typeof CAUSES)[number];
   readonly instant: UnixMillis;
   readonly nextAt: UnixMillis | null;
@@ -38,9 +47,11 @@ export type FireSchedule = {
   readonly mayChangeAny: boolean;
   /** Replaces the schedule's jobs in a run that has its own parameter values. */
   readonly jobs?: readonly ScheduledJob[];
+  /** For a time that is due: the latest time of each schedule that it needs. */
+  readonly needs?: readonly NeededTime[];
 };
 
-const CAUSES = ["due", "waiting", "asked"] as const;
+const CAUSES = ["due", "waiting", "asked", "needs"] as const;
 
 export const FIRE_SCHEDULE: LogCommand<FireSchedule, "fireSchedule"> = {
   kind: "fire-schedule",
@@ -52,11 +63,15 @@ export const FIRE_SCHEDULE: LogCommand<FireSchedule, "fireSchedule"> = {
     missedAt: body.missedAt ?? undefined,
     jobIds: [...body.jobIds],
     jobs: (body.jobs ?? []).map(scheduledToWire),
+    needs: (body.needs ?? []).map((one) => ({ ...one, at: one.at ?? undefined })),
   }),
-  decode: ({ jobs, ...message }) => ({
+  decode: ({ jobs, needs, ...message }) => ({
     kind: "fire-schedule",
     ...message,
     ...(jobs.length > 0 && { jobs }),
+    ...(needs.length > 0 && {
+      needs: needs.map((one) => ({ ...one, at: (one.at ?? null) as UnixMillis | null })),
+    }),
     cause: parseEnum(CAUSES, message.cause),
     revision: message.revision as Index,
     instant: message.instant as UnixMillis,
@@ -90,7 +105,7 @@ function applyFireSchedule(applying: Applying, command: FireSchedule): Outcome {
   const rejection = reject(applying, known, request);
   if (rejection !== null) return rejected(rejection);
   const schedule = { ...advance(known, command), running: regular };
-  const decided = jobIds.length === 0 ? schedule : decide(applying, schedule, request);
+  const decided = jobIds.length === 0 ? schedule : applyNeeds(applying, schedule, request);
   const hasCauses = applying.state.featureLevel >= V1_LEVEL;
   applying.put(SCHEDULE, hasCauses ? withManualWaiting(decided, command) : decided);
   keepUnstartedRuns(applying, known, decided);
@@ -112,12 +127,17 @@ function reject(applying: Applying, schedule: Schedule, request: FireRequest): R
   if (revision === schedule.revision) {
     if (cause === "asked") return rejectRun(applying, schedule, request);
     const isNext =
-      cause === "due"
-        ? instant > schedule.lastAt
-        : instant === schedule.waiting[0] && request.running.length === 0;
+      cause === "due" ? instant > schedule.lastAt : mayContinue(applying, schedule, request);
     if (isNext && !schedule.paused) return null;
   }
   return { kind: "firing-outdated", name };
+}
+
+function mayContinue({ state }: Applying, schedule: Schedule, request: FireRequest): boolean {
+  const { cause, instant } = request.command;
+  if (cause === "waiting") return instant === schedule.waiting[0] && request.running.length === 0;
+  const run = blockedRun(schedule, instant);
+  return run !== undefined && needsReview(state, schedule, run);
 }
 
 function rejectRun(
@@ -143,11 +163,21 @@ function rejectRun(
 function advance(schedule: Schedule, command: FireSchedule): Schedule {
   const { cause, instant, nextAt, missedAt } = command;
   if (cause === "waiting") return { ...schedule, waiting: schedule.waiting.slice(1) };
-  if (cause === "asked") return schedule;
+  if (cause !== "due") return schedule;
   const next = { ...schedule, lastAt: instant, nextAt };
   // A leader that had not yet applied the last firing reports that time as missed.
   if (missedAt === null || missedAt <= schedule.lastAt) return next;
   return recorded(next, { instant: missedAt, outcome: "missed", jobIds: [], detail: "" });
+}
+
+/** A time that is due waits for its needs before the overlap policy applies to it. */
+function applyNeeds(applying: Applying, schedule: Schedule, request: FireRequest): Schedule {
+  const { cause, instant: at, needs = [] } = request.command;
+  if (cause === "due" && schedule.needs) return blockRun(applying, schedule, { at, needs });
+  const run = cause === "needs" ? blockedRun(schedule, at) : undefined;
+  if (run === undefined) return decide(applying, schedule, request);
+  const withheld = withheldRun(applying.state, schedule, run);
+  return withheld ?? decide(applying, unblocked(schedule, at), request);
 }
 
 /** Applies the overlap policy: starts the jobs, or records why they did not start. */
@@ -187,7 +217,8 @@ function overlapFor({ state }: Applying, schedule: Schedule, request: FireReques
   const isBehindBackfill = running.length === 0 && request.running.length > 0;
   if (isBehindBackfill && waiting.length === 0) return "queue";
   const submittedAt = running[0] === undefined ? 0 : (state.jobs.get(running[0])?.submittedAt ?? 0);
-  const isCatchingUp = catchUpMax > 1 && request.command.instant < submittedAt;
+  const { cause, instant } = request.command;
+  const isCatchingUp = (catchUpMax > 1 || cause === "needs") && instant < submittedAt;
   return isCatchingUp ? "queue" : overlap;
 }
 
@@ -215,8 +246,10 @@ function start(applying: Applying, schedule: Schedule, command: FireSchedule): S
   return recorded(schedule, { instant, outcome: "refused", jobIds: [], detail: rejection.detail });
 }
 
-const runCause = ({ manualWaiting }: Schedule, { cause, instant }: FireSchedule): RunCause =>
-  cause === "asked" || manualWaiting?.includes(instant) ? "manual" : "time";
+function runCause({ manualWaiting, needs }: Schedule, { cause, instant }: FireSchedule): RunCause {
+  if (cause === "asked" || manualWaiting?.includes(instant)) return "manual";
+  return needs === undefined ? "time" : "needs";
+}
 
 /** The queue holds only times, so the manual runs among them are listed separately. */
 function withManualWaiting(schedule: Schedule, { cause, instant }: FireSchedule): Schedule {

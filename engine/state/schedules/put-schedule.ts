@@ -1,6 +1,7 @@
 import { PIPELINES_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import type { Index, UnixMillis } from "../../model/ids.ts";
 import { type AlertRules, hasAlertRules, NO_ALERT_RULES, OVERLAPS } from "../../model/schedule.ts";
+import { hasTriggers, pickTriggers, triggersToWire } from "../../model/triggers/triggers.ts";
 import { whenFromWire, whenToWire } from "../../model/wire/schedule-message.ts";
 import { mayAccess } from "../../security/ownership.ts";
 import { noteScheduleChange } from "../alerts/watch-schedule.ts";
@@ -10,6 +11,7 @@ import { storedDescription } from "../flows/flow.ts";
 import { rejectSecrets } from "../jobs/submit-jobs.ts";
 import type { LogCommand, WireMessage } from "../log-command.ts";
 import { parseEnum } from "../parse-enum.ts";
+import { putWithTimes, rejectNeeds } from "./needs-graph.ts";
 import { SCHEDULE, type ScheduledJob, type ScheduleSpec } from "./schedule.ts";
 
 export type PutSchedule = {
@@ -64,18 +66,21 @@ function applyPutSchedule(applying: Applying, command: PutSchedule): Outcome {
   if (known !== undefined && !mayAccess({ principal, anyOwner }, known)) {
     return { kind: "refused", rejection: { kind: "not-your-schedule", name } };
   }
-  for (const job of order.jobs) {
-    const rejection = rejectSecrets(applying, job, mayUseAll);
-    if (rejection !== null) return { kind: "refused", rejection };
-  }
+  const triggers = pickTriggers(state.featureLevel >= V1_LEVEL ? order : {});
+  const secrets = order.jobs.flatMap((job) => job.secrets);
+  const rejection =
+    rejectSecrets(applying, { secrets }, mayUseAll) ??
+    rejectNeeds(state, { id: name, principal, when: order.when, ...triggers });
+  if (rejection !== null) return { kind: "refused", rejection };
   const before = known ?? {
     ...NEVER_FIRED,
     lastAt: createdAt(at, order),
     createdIndex: createdIndexOf(applying),
   };
-  applying.put(SCHEDULE, {
+  putWithTimes(applying, {
     ...before,
     ...order,
+    ...triggers,
     ...storedRules(applying, alert),
     id: name,
     description: storedDescription(state, command.description),
@@ -133,6 +138,7 @@ function putToWire(command: PutSchedule): PutMessage {
     ...whenToWire(when),
     ...NO_ALERT_RULES,
     ...command.alert,
+    triggers: hasTriggers(order) ? triggersToWire(order) : undefined,
     jobs: order.jobs.map(scheduledToWire),
     parameters: command.parameters ?? "",
     source: command.source ?? "",
@@ -160,6 +166,7 @@ function putFromWire(value: PutMessage): PutSchedule {
       catchUpMax,
       jitterMillis,
       jobs,
+      ...(value.triggers && pickTriggers(value.triggers)),
       when: whenFromWire(value),
       startsAt: value.startsAt as UnixMillis,
       overlap: parseEnum(OVERLAPS, value.overlap),

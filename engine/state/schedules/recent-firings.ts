@@ -1,7 +1,7 @@
 import type { JobId, UnixMillis } from "../../model/ids.ts";
 import type { Firing, Schedule } from "./schedule.ts";
 
-const HISTORY_MAX = 20;
+export const HISTORY_MAX = 20;
 /** Limit on tracked jobs of a schedule that allows overlap. The oldest are no longer tracked. */
 const RUNNING_MAX = 100;
 

@@ -20,6 +20,36 @@ export const SCHEDULE_REJECTIONS = {
       `schedule ${name} already has a running backfill`,
       `wait for it, or cancel it: nl schedule backfill ${name} --cancel`,
     ),
+  "needs-cycle": ({ cycle }: { readonly cycle: readonly string[] }) =>
+    nlError(
+      "invalid_spec",
+      `needs form a cycle: ${cycle.join(" -> ")}`,
+      "remove one of them from needs",
+    ),
+  "unknown-need": ({ name, needed }: Named & { readonly needed: string }) =>
+    nlError(
+      "not_found",
+      `schedule ${name} needs ${needed}, which does not exist`,
+      "list schedules with nl schedule ls",
+    ),
+  "foreign-need": ({ name, needed }: Named & { readonly needed: string }) =>
+    nlError(
+      "forbidden",
+      `schedule ${name} needs ${needed}, which belongs to another user`,
+      "a schedule can need only those of its owner: nl schedule ls",
+    ),
+  "no-times": ({ name, needed }: Named & { readonly needed: string }) =>
+    nlError(
+      "invalid_spec",
+      `schedule ${name} takes its times from ${needed}, which would have none`,
+      "set cron or every on one of them",
+    ),
+  "schedule-needed": ({ name, by }: Named & { readonly by: string }) =>
+    nlError(
+      "wrong_state",
+      `schedule ${name} is needed by schedule ${by}`,
+      `remove ${by} first, or change its needs`,
+    ),
   "too-many-schedules": limitReached("schedules", "remove a schedule first: nl schedule rm NAME"),
   /** The schedule changed after the leader planned this firing, or it was already decided. */
   "firing-outdated": ({ name }: Named) =>

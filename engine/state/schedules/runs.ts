@@ -1,6 +1,6 @@
 import { V1_LEVEL } from "../../model/feature-level.ts";
 import type { JobId, UnixMillis } from "../../model/ids.ts";
-import type { RunCause } from "../../model/schedule.ts";
+import type { RunCause } from "../../model/triggers/triggers.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
 import { type Flow, flowById } from "../flows/flow.ts";
 import { flowState, isLeftOut, stepsOf } from "../flows/flow-state.ts";

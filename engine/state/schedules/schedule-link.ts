@@ -1,6 +1,6 @@
 import { PIPELINES_LEVEL } from "../../model/feature-level.ts";
 import type { Index, JobId, UnixMillis } from "../../model/ids.ts";
-import type { RunCause } from "../../model/schedule.ts";
+import type { RunCause } from "../../model/triggers/triggers.ts";
 import { type Field, group, number, text, word } from "../store/record-fields.ts";
 
 /** One run of a schedule. */

@@ -1,6 +1,7 @@
 import { PIPELINES_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import type { Index, JobId, UnixMillis } from "../../model/ids.ts";
 import type { AlertRules, Overlap, Timing, When } from "../../model/schedule.ts";
+import type { Triggers } from "../../model/triggers/triggers.ts";
 import {
   bytes,
   choice,
@@ -37,15 +38,34 @@ export type Firing = {
 
 export type FiringOutcome = "started" | "waiting" | "skipped" | "missed" | "refused";
 
-/** The part of a schedule that its owner defines. */
-export type ScheduleSpec = Timing & {
-  readonly overlap: Overlap;
-  /** How many of the most recent missed times are started late. */
-  readonly catchUpMax: number;
-  /** The maximum start delay. The delay is deterministic, so every leader computes the same one. */
-  readonly jitterMillis: number;
-  readonly jobs: readonly ScheduledJob[];
+/** The run of another schedule that a run waits for. */
+export type NeededTime = {
+  readonly schedule: string;
+  /** Null if that schedule had no time yet. */
+  readonly at: UnixMillis | null;
+  readonly isExcepted: boolean;
 };
+
+/** A scheduled time that waits for the schedules in `needs`. It has no jobs yet. */
+export type BlockedRun = {
+  readonly at: UnixMillis;
+  /** When it began to wait. */
+  readonly since: UnixMillis;
+  readonly needs: readonly NeededTime[];
+  /** What the alert `stuck` has reported about it, or empty. */
+  readonly reported: string;
+};
+
+/** The part of a schedule that its owner defines. */
+export type ScheduleSpec = Timing &
+  Triggers & {
+    readonly overlap: Overlap;
+    /** How many of the most recent missed times are started late. */
+    readonly catchUpMax: number;
+    /** The maximum start delay. The delay is deterministic, so every leader computes the same one. */
+    readonly jitterMillis: number;
+    readonly jobs: readonly ScheduledJob[];
+  };
 
 export type Schedule = ScheduleSpec &
   Required<AlertRules> & {
@@ -72,6 +92,10 @@ export type Schedule = ScheduleSpec &
     readonly waiting: readonly UnixMillis[];
     /** Those of `waiting` that are manual runs. */
     readonly manualWaiting?: readonly UnixMillis[] | undefined;
+    /** Oldest first. Each is released by itself, so a failed date does not hold up later ones. */
+    readonly blocked?: readonly BlockedRun[] | undefined;
+    /** Set if its timing is a copy of that of the first schedule in `needs`. */
+    readonly inheritsTimes?: boolean | undefined;
     /** Its jobs that were unfinished at the last firing. */
     readonly running: readonly JobId[];
     /** The most recent firings, oldest first. Older ones are in its jobs and in `UNSTARTED_RUN`. */
@@ -80,17 +104,19 @@ export type Schedule = ScheduleSpec &
     readonly createdIndex: Index;
   };
 
-const WHEN_KINDS = choice<When["kind"]>({ cron: 0, every: 1, at: 2 });
+const WHEN_KINDS = choice<When["kind"]>({ cron: 0, every: 1, at: 2, none: 3 });
 const at = number<UnixMillis>();
 
 export const WHEN_FIELD: Field<When> = {
   write(writer, value) {
     WHEN_KINDS.write(writer, value.kind);
     if (value.kind === "cron") writer.text(value.cron);
-    else writer.number(value.kind === "every" ? value.everyMillis : value.at);
+    else if (value.kind !== "none")
+      writer.number(value.kind === "every" ? value.everyMillis : value.at);
   },
   read(reader) {
     const kind = WHEN_KINDS.read(reader);
+    if (kind === "none") return { kind };
     if (kind === "cron") return { kind, cron: reader.text() };
     return kind === "every"
       ? { kind, everyMillis: reader.number() }
@@ -99,7 +125,8 @@ export const WHEN_FIELD: Field<When> = {
   feed(hasher, value) {
     WHEN_KINDS.feed(hasher, value.kind);
     if (value.kind === "cron") hasher.text(value.cron);
-    else hasher.number(value.kind === "every" ? value.everyMillis : value.at);
+    else if (value.kind !== "none")
+      hasher.number(value.kind === "every" ? value.everyMillis : value.at);
   },
   since: null,
 };
@@ -117,6 +144,13 @@ export const FIRING_FIELD = group<Firing>({
   outcome,
   jobIds: list(text<JobId>()),
   detail: text(),
+});
+
+const BLOCKED_RUN = group<BlockedRun>({
+  at,
+  since: at,
+  needs: list(group<NeededTime>({ schedule: word(), at: optional(), isExcepted: flag() })),
+  reported: text(),
 });
 
 export const SCHEDULE = recordKind<Schedule>({
@@ -152,5 +186,9 @@ export const SCHEDULE = recordKind<Schedule>({
     alertFailing: later<boolean>(V1_LEVEL, false, flag()),
     description: later<string>(V1_LEVEL, "", text()),
     manualWaiting: omittable(V1_LEVEL, list(at)),
+    needs: omittable(V1_LEVEL, list(word())),
+    except: omittable(V1_LEVEL, list(word())),
+    blocked: omittable(V1_LEVEL, list(BLOCKED_RUN)),
+    inheritsTimes: omittable(V1_LEVEL, flag()),
   },
 });

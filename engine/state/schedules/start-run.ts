@@ -2,7 +2,7 @@ import { assert } from "../../lib/assert.ts";
 import { PIPELINES_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import type { JobId, UnixMillis } from "../../model/ids.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
-import type { RunCause } from "../../model/schedule.ts";
+import type { RunCause } from "../../model/triggers/triggers.ts";
 import { ownerRights } from "../access/owner-rights.ts";
 import type { Applying } from "../applying.ts";
 import { elementId } from "../arrays/element-id.ts";

@@ -1,5 +1,6 @@
 import type { Backfill, ScheduleFiring } from "../../client/client.ts";
 import { cleanLine } from "../../lib/clean-text.ts";
+import type { Triggers } from "../../model/triggers/triggers.ts";
 import type { Tone } from "./format.ts";
 import { stateTone } from "./job-rows.ts";
 
@@ -15,6 +16,12 @@ const UNITS = [
   ["m", 60_000],
   ["s", 1_000],
 ] as const;
+
+/** A schedule's times, which may be empty, and its triggers: `0 6 * * *, after etl`. */
+export function withTriggers(times: string, { needs = [] }: Triggers = {}): string {
+  const after = needs.length === 0 ? "" : `after ${needs.join(" and ")}`;
+  return cleanLine([times, after].filter(Boolean).join(", "));
+}
 
 type Started = {
   readonly jobs: readonly { readonly state: string }[];
@@ -43,7 +50,8 @@ export function firingText(firing: Firing): string {
     case "started":
       return `started (${runState(firing)})`;
     case "skipped":
-      return `skipped: ${detail} was still active`;
+      // The detail is the id of a job, or a reason.
+      return detail.includes(" ") ? `skipped: ${detail}` : `skipped: ${detail} was still active`;
     case "waiting":
       return `waiting for ${detail}`;
     case "missed":

@@ -50,6 +50,8 @@ export type NodeProfile = Pick<CoreProfile, "disk" | "network"> & {
   /** Users and faults of the data store replace most others. */
   readonly isAboutData: boolean;
   readonly hasBucket: boolean;
+  /** Schedules with triggers replace most other jobs. */
+  readonly hasTriggers?: boolean;
   readonly jobsKeptMillis: number;
   /**
    * Whether the first nodes share a machine, which `growing` adds others to and `asleep` only

@@ -19,6 +19,7 @@ import { Observer } from "../observer.ts";
 import { Quorums } from "../quorums.ts";
 import type { Limits, RunReport, Trace, World } from "../run.ts";
 import { SimStore } from "../store/sim-store.ts";
+import { TriggeredRuns } from "../triggers/triggered-runs.ts";
 import { latestMillisOf, SimNetwork } from "../world/network.ts";
 import { EPOCH_MILLIS, type SimProcess } from "../world/sim-process.ts";
 import { SimRandom } from "../world/sim-random.ts";
@@ -75,6 +76,7 @@ export class NodeSimulation implements World {
   readonly #queueFaults: QueueFaults;
   readonly #alerts: AlertReceiver;
   readonly #shared: SharedMachine;
+  #triggers: TriggeredRuns | null = null;
   readonly #nemesis: Nemesis;
   readonly #stopFaults: () => void;
   readonly #onHalted: (peer: PeerId) => void;
@@ -168,6 +170,7 @@ export class NodeSimulation implements World {
     for (const worker of this.#workers) worker.stopFaults();
     this.#stopFaults();
     this.#workload.stop();
+    this.#triggers?.stop();
     this.#operator?.stop();
     this.#time.runUntil(this.#faultyMillis + RECOVERY_MILLIS_MIN);
     const recoveryMillis = recoveryMillisMax(this.#profile);
@@ -188,6 +191,11 @@ export class NodeSimulation implements World {
     const { submitMillis = FAULTY_MILLIS - 1_000 } = this.#profile.theme;
     workload.start({ jobs, withinMillis: submitMillis });
     if (featureLevel < STORE_LEVEL || this.#profile.machines !== undefined) return;
+    if (this.#profile.hasTriggers) {
+      this.#triggers = new TriggeredRuns(this.#cluster, new SimRandom(this.#seed, "triggers"));
+      this.#triggers.start();
+      return;
+    }
     if (this.#profile.isAboutData) {
       this.#store?.startUsersAndFaults(workload, this.#workers);
       return;
@@ -222,7 +230,10 @@ export class NodeSimulation implements World {
     const timing = { now, ...ticks, latestMillis };
     observer.use([
       ...raftCheckers(observer.members, bootstrap.conf, timing),
-      ...jobCheckers(clock, observer.coverage),
+      // The checker of schedules follows a single one. `TriggeredRuns` checks its own.
+      ...jobCheckers(clock, observer.coverage).filter(
+        ({ onSchedule }) => !(this.#profile.hasTriggers && onSchedule),
+      ),
     ]);
     return observer;
   }
@@ -373,6 +384,7 @@ export class NodeSimulation implements World {
     this.observer.facts(peer, facts, view);
     this.#alerts.onFacts(facts, view);
     this.#shared.onFacts(facts, view);
+    this.#triggers?.onFacts(facts, view);
     this.#store?.onFacts(facts, view);
     this.#queueFaults.onApplied(view);
     const aheadMillis = view.appliedAt - EPOCH_MILLIS - this.#time.now;
@@ -416,7 +428,9 @@ export class NodeSimulation implements World {
     if (change !== "") return change;
     if (this.#workload.unanswered > 0) return `${this.#workload.unanswered} calls have no answer`;
     const open =
-      whatStays(first) || unfinishedBackfill(first) || this.#alerts.unmetCondition(first);
+      whatStays(first) ||
+      unfinishedBackfill(first) ||
+      (this.#triggers ?? this.#alerts).unmetCondition(first);
     if (open !== "") return open;
     const machines = [...this.#machines, ...this.#workers.map(({ machine }) => machine)];
     const running = machines.find(({ host }) => host.runningCount > 0);

@@ -5,7 +5,14 @@ import type { Scene } from "../frame.ts";
 import { selectableLines } from "../job-list.ts";
 import { type Line, plainLine, span } from "../line.ts";
 import { chosenSchedule, nameOfSchedule } from "../schedule-selection.ts";
-import { alertKinds, backfillText, firingMark, runText, shortestSpan } from "../schedule-text.ts";
+import {
+  alertKinds,
+  backfillText,
+  firingMark,
+  runText,
+  shortestSpan,
+  withTriggers,
+} from "../schedule-text.ts";
 
 const [NEXT, MARKS] = [12, 11];
 /** Widths of the name and schedule columns. Like the result column, they grow with the screen. */
@@ -67,6 +74,7 @@ function nextWords({ definition, nextAt }: Schedule, now: number): readonly [str
 
 export function timingText({ definition }: Schedule): string {
   if (definition === undefined) return "";
-  if (definition.cron !== "") return cleanLine(definition.cron);
-  return definition.everyMillis > 0 ? `every ${shortestSpan(definition.everyMillis)}` : "once";
+  const { cron, everyMillis, at, triggers } = definition;
+  if (everyMillis > 0) return withTriggers(`every ${shortestSpan(everyMillis)}`, triggers);
+  return withTriggers(at === 0 ? cron : "once", triggers);
 }

@@ -8,6 +8,7 @@ import {
   firingMark,
   runText,
   shortestSpan,
+  withTriggers,
 } from "../../view/schedule-text.ts";
 import { changeSchedule } from "../actions.ts";
 import { RunSchedule } from "../forms/run-schedule.tsx";
@@ -219,9 +220,8 @@ function Firing({
   );
 }
 
-export function timingText({ cron, everyMillis, at, timezone }: ScheduleRecord): string {
-  if (cron !== null) return cron;
-  return everyMillis === null
-    ? `at ${timeIn(timezone, at ?? "")}`
-    : `every ${shortestSpan(everyMillis)}`;
+export function timingText(schedule: ScheduleRecord): string {
+  const { cron, everyMillis, at, timezone } = schedule;
+  if (everyMillis !== null) return withTriggers(`every ${shortestSpan(everyMillis)}`, schedule);
+  return withTriggers(at === null ? (cron ?? "") : `at ${timeIn(timezone, at)}`, schedule);
 }

@@ -6,6 +6,7 @@
 
 /* eslint-disable */
 import { BinaryReader, BinaryWriter } from "@bufbuild/protobuf/wire";
+import { Triggers } from "./schedules.ts";
 
 export const protobufPackage = "nl.v1";
 
@@ -13,7 +14,7 @@ export const protobufFileName = "nl/v1/schedule_command.proto";
 
 export interface PutSchedule {
   name: string;
-  /** Exactly one of these three is set. A cron expression: five fields or a name such as "@daily". */
+  /** At most one of these three is set. A cron expression: five fields or a name such as "@daily". */
   cron: string;
   /** The interval between runs. */
   everyMillis: number;
@@ -48,6 +49,7 @@ export interface PutSchedule {
   takeOver: boolean;
   /** Since feature level 7. */
   description?: string | undefined;
+  triggers?: Triggers | undefined;
 }
 
 export interface ScheduledSpec {
@@ -78,7 +80,7 @@ export interface PauseSchedule {
 export interface FireSchedule {
   name: string;
   revision: number;
-  /** "due", "waiting", "asked" */
+  /** "due", "waiting", "asked"; since feature level 7 also "needs" */
   cause: string;
   instant: number;
   nextAt?:
@@ -99,6 +101,15 @@ export interface FireSchedule {
   flowId: string;
   /** The jobs of a run with its own parameter values; empty = the jobs of the schedule. */
   jobs: ScheduledSpec[];
+  /** For a time that is due: the latest time of each schedule that it needs. */
+  needs: NeededTime[];
+}
+
+export interface NeededTime {
+  schedule: string;
+  /** Absent if it has no such time. */
+  at?: number | undefined;
+  isExcepted: boolean;
 }
 
 /** Starts running the past times of a schedule. Since feature level 5. */
@@ -163,6 +174,7 @@ function createBasePutSchedule(): PutSchedule {
     source: "",
     takeOver: false,
     description: undefined,
+    triggers: undefined,
   };
 }
 
@@ -227,6 +239,9 @@ export const PutSchedule: MessageFns<PutSchedule> = {
     }
     if (message.description !== undefined) {
       writer.uint32(186).string(message.description);
+    }
+    if (message.triggers !== undefined) {
+      Triggers.encode(message.triggers, writer.uint32(194).fork()).join();
     }
     return writer;
   },
@@ -404,6 +419,14 @@ export const PutSchedule: MessageFns<PutSchedule> = {
             message.description = reader.string();
             continue;
           }
+          case 24: {
+            if (tag !== 194) {
+              break;
+            }
+
+            message.triggers = Triggers.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -441,6 +464,9 @@ export const PutSchedule: MessageFns<PutSchedule> = {
     message.source = object.source ?? "";
     message.takeOver = object.takeOver ?? false;
     message.description = object.description ?? undefined;
+    message.triggers = (object.triggers !== undefined && object.triggers !== null)
+      ? Triggers.fromPartial(object.triggers)
+      : undefined;
     return message;
   },
 };
@@ -738,6 +764,7 @@ function createBaseFireSchedule(): FireSchedule {
     mayChangeAny: false,
     flowId: "",
     jobs: [],
+    needs: [],
   };
 }
 
@@ -775,6 +802,9 @@ export const FireSchedule: MessageFns<FireSchedule> = {
     }
     for (const v of message.jobs) {
       ScheduledSpec.encode(v!, writer.uint32(162).fork()).join();
+    }
+    for (const v of message.needs) {
+      NeededTime.encode(v!, writer.uint32(170).fork()).join();
     }
     return writer;
   },
@@ -880,6 +910,14 @@ export const FireSchedule: MessageFns<FireSchedule> = {
             message.jobs.push(ScheduledSpec.decode(reader, reader.uint32()));
             continue;
           }
+          case 21: {
+            if (tag !== 170) {
+              break;
+            }
+
+            message.needs.push(NeededTime.decode(reader, reader.uint32()));
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -908,6 +946,86 @@ export const FireSchedule: MessageFns<FireSchedule> = {
     message.mayChangeAny = object.mayChangeAny ?? false;
     message.flowId = object.flowId ?? "";
     message.jobs = object.jobs?.map((e) => ScheduledSpec.fromPartial(e)) || [];
+    message.needs = object.needs?.map((e) => NeededTime.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBaseNeededTime(): NeededTime {
+  return { schedule: "", at: undefined, isExcepted: false };
+}
+
+export const NeededTime: MessageFns<NeededTime> = {
+  encode(message: NeededTime, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.schedule !== "") {
+      writer.uint32(10).string(message.schedule);
+    }
+    if (message.at !== undefined) {
+      writer.uint32(16).uint64(message.at);
+    }
+    if (message.isExcepted !== false) {
+      writer.uint32(24).bool(message.isExcepted);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): NeededTime {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseNeededTime();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.schedule = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.at = longToNumber(reader.uint64());
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.isExcepted = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<NeededTime>): NeededTime {
+    return NeededTime.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<NeededTime>): NeededTime {
+    const message = createBaseNeededTime();
+    message.schedule = object.schedule ?? "";
+    message.at = object.at ?? undefined;
+    message.isExcepted = object.isExcepted ?? false;
     return message;
   },
 };

@@ -27,7 +27,10 @@ export const protobufFileName = "nl/v1/schedules.proto";
 
 export interface ScheduleDefinition {
   name: string;
-  /** Exactly one of these three is set. A cron expression: five fields or a name such as "@daily". */
+  /**
+   * One of these three is set, unless `triggers` start the runs.
+   * A cron expression: five fields or a name such as "@daily".
+   */
   cron: string;
   /** The interval between runs. */
   everyMillis: number;
@@ -56,7 +59,22 @@ export interface ScheduleDefinition {
    */
   source: string;
   /** Requires feature level 7. */
-  description?: string | undefined;
+  description?:
+    | string
+    | undefined;
+  /** Requires feature level 7. */
+  triggers?: Triggers | undefined;
+}
+
+/** What starts or holds back the runs of a schedule, apart from its times. */
+export interface Triggers {
+  /**
+   * The owner's schedules whose latest runs must succeed first. A schedule without times takes
+   * those of the first one.
+   */
+  needs: string[];
+  /** Dates without a run, such as "2026-12-25", in the schedule's time zone. */
+  except: string[];
 }
 
 export interface ScheduledJob {
@@ -72,6 +90,12 @@ export interface PutScheduleRequest {
   dryRun: boolean;
   /** Replace another user's schedule and become its owner. Requires feature level 5. */
   takeOver: boolean;
+  /** For a dry run: the schedules that the caller will put first, so that this one may need them. */
+  planned?: ScheduleNames | undefined;
+}
+
+export interface ScheduleNames {
+  names: string[];
 }
 
 export interface PutScheduleResponse {
@@ -302,6 +326,7 @@ function createBaseScheduleDefinition(): ScheduleDefinition {
     jobs: [],
     source: "",
     description: undefined,
+    triggers: undefined,
   };
 }
 
@@ -351,6 +376,9 @@ export const ScheduleDefinition: MessageFns<ScheduleDefinition> = {
     }
     if (message.description !== undefined) {
       writer.uint32(170).string(message.description);
+    }
+    if (message.triggers !== undefined) {
+      Triggers.encode(message.triggers, writer.uint32(178).fork()).join();
     }
     return writer;
   },
@@ -488,6 +516,14 @@ export const ScheduleDefinition: MessageFns<ScheduleDefinition> = {
             message.description = reader.string();
             continue;
           }
+          case 22: {
+            if (tag !== 178) {
+              break;
+            }
+
+            message.triggers = Triggers.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -520,6 +556,76 @@ export const ScheduleDefinition: MessageFns<ScheduleDefinition> = {
     message.jobs = object.jobs?.map((e) => ScheduledJob.fromPartial(e)) || [];
     message.source = object.source ?? "";
     message.description = object.description ?? undefined;
+    message.triggers = (object.triggers !== undefined && object.triggers !== null)
+      ? Triggers.fromPartial(object.triggers)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseTriggers(): Triggers {
+  return { needs: [], except: [] };
+}
+
+export const Triggers: MessageFns<Triggers> = {
+  encode(message: Triggers, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.needs) {
+      writer.uint32(10).string(v!);
+    }
+    for (const v of message.except) {
+      writer.uint32(18).string(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): Triggers {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseTriggers();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.needs.push(reader.string());
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.except.push(reader.string());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<Triggers>): Triggers {
+    return Triggers.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<Triggers>): Triggers {
+    const message = createBaseTriggers();
+    message.needs = object.needs?.map((e) => e) || [];
+    message.except = object.except?.map((e) => e) || [];
     return message;
   },
 };
@@ -592,7 +698,7 @@ export const ScheduledJob: MessageFns<ScheduledJob> = {
 };
 
 function createBasePutScheduleRequest(): PutScheduleRequest {
-  return { schedule: undefined, dryRun: false, takeOver: false };
+  return { schedule: undefined, dryRun: false, takeOver: false, planned: undefined };
 }
 
 export const PutScheduleRequest: MessageFns<PutScheduleRequest> = {
@@ -605,6 +711,9 @@ export const PutScheduleRequest: MessageFns<PutScheduleRequest> = {
     }
     if (message.takeOver !== false) {
       writer.uint32(24).bool(message.takeOver);
+    }
+    if (message.planned !== undefined) {
+      ScheduleNames.encode(message.planned, writer.uint32(34).fork()).join();
     }
     return writer;
   },
@@ -646,6 +755,14 @@ export const PutScheduleRequest: MessageFns<PutScheduleRequest> = {
             message.takeOver = reader.bool();
             continue;
           }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.planned = ScheduleNames.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -668,6 +785,64 @@ export const PutScheduleRequest: MessageFns<PutScheduleRequest> = {
       : undefined;
     message.dryRun = object.dryRun ?? false;
     message.takeOver = object.takeOver ?? false;
+    message.planned = (object.planned !== undefined && object.planned !== null)
+      ? ScheduleNames.fromPartial(object.planned)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseScheduleNames(): ScheduleNames {
+  return { names: [] };
+}
+
+export const ScheduleNames: MessageFns<ScheduleNames> = {
+  encode(message: ScheduleNames, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.names) {
+      writer.uint32(10).string(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ScheduleNames {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseScheduleNames();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.names.push(reader.string());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ScheduleNames>): ScheduleNames {
+    return ScheduleNames.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ScheduleNames>): ScheduleNames {
+    const message = createBaseScheduleNames();
+    message.names = object.names?.map((e) => e) || [];
     return message;
   },
 };

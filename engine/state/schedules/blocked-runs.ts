@@ -1,0 +1,63 @@
+import type { UnixMillis } from "../../model/ids.ts";
+import type { Applying } from "../applying.ts";
+import type { ClusterView } from "../cluster-state.ts";
+import { needsStatus } from "./needs-status.ts";
+import { recorded } from "./recent-firings.ts";
+import { type BlockedRun, type NeededTime, SCHEDULE, type Schedule } from "./schedule.ts";
+
+export const BLOCKED_MAX = 100;
+
+/** Makes a time that is due wait for its needs. At the limit, the oldest such run is skipped. */
+export function blockRun(
+  { state, at: since }: Applying,
+  schedule: Schedule,
+  { at, needs }: Pick<BlockedRun, "at" | "needs">,
+): Schedule {
+  const run = { at, since, needs: needs.map((one) => latestRun(state, one, at)), reported: "" };
+  const blocked = [...(schedule.blocked ?? []), run];
+  const detail = needs.map((one) => one.schedule).join(", ");
+  const firing = { instant: at, outcome: "waiting", jobIds: [], detail } as const;
+  const next = recorded({ ...schedule, blocked }, firing);
+  const [oldest = run] = blocked;
+  if (blocked.length <= BLOCKED_MAX) return next;
+  return skipped(next, oldest.at, `${BLOCKED_MAX} later runs were waiting too`);
+}
+
+/** Skips or reports a blocked run. Null if it may start. */
+export function withheldRun(
+  view: ClusterView,
+  schedule: Schedule,
+  run: BlockedRun,
+): Schedule | null {
+  const { kind, detail } = needsStatus(view, schedule, run);
+  if (kind === "ready") return null;
+  if (kind === "skipped") return skipped(schedule, run.at, detail);
+  const blocked = schedule.blocked?.map((one) =>
+    one === run ? { ...run, reported: detail } : one,
+  );
+  return { ...schedule, blocked };
+}
+
+export const blockedRun = ({ blocked }: Schedule, instant: UnixMillis): BlockedRun | undefined =>
+  blocked?.find(({ at }) => at === instant);
+
+export function unblocked(schedule: Schedule, instant: UnixMillis): Schedule {
+  const blocked = schedule.blocked?.filter(({ at }) => at !== instant);
+  return { ...schedule, blocked: blocked?.length ? blocked : undefined };
+}
+
+const skipped = (schedule: Schedule, instant: UnixMillis, detail: string): Schedule =>
+  recorded(unblocked(schedule, instant), { instant, outcome: "skipped", jobIds: [], detail });
+
+/** The leader found the latest scheduled time. A run with another cause may be more recent. */
+function latestRun(view: ClusterView, time: NeededTime, until: UnixMillis): NeededTime {
+  const needed = view.records(SCHEDULE).get(time.schedule);
+  if (needed === undefined) return time;
+  const started = needed.history.filter(({ outcome }) => outcome === "started");
+  const stored = view.scheduledJobs(needed).byTime.keys();
+  let latest = time;
+  for (const at of [...started.map(({ instant }) => instant), ...needed.waiting, ...stored]) {
+    if (at <= until && at > (latest.at ?? 0)) latest = { ...time, at, isExcepted: false };
+  }
+  return latest;
+}

@@ -1,0 +1,98 @@
+import { utcTime } from "../../lib/local-time.ts";
+import type { UnixMillis } from "../../model/ids.ts";
+import { SCHEDULE_HEALTH } from "../alerts/schedule-health.ts";
+import type { ClusterView } from "../cluster-state.ts";
+import { hasSucceeded } from "./advance-backfill.ts";
+import { HISTORY_MAX } from "./recent-firings.ts";
+import { runsAt } from "./runs.ts";
+import {
+  type BlockedRun,
+  type FiringOutcome,
+  type NeededTime,
+  SCHEDULE,
+  type Schedule,
+} from "./schedule.ts";
+import { UNSTARTED_RUN } from "./unstarted-run.ts";
+
+/** The first of these that applies to any needed run applies to the run that waits. */
+const KINDS = ["skipped", "stuck", "waiting", "ready"] as const;
+
+/** `detail` is what the run waits for, or why it is skipped. */
+type NeedsStatus = { readonly kind: (typeof KINDS)[number]; readonly detail: string };
+
+const READY: NeedsStatus = { kind: "ready", detail: "" };
+
+/** The leader calls it to learn whether an entry is needed, and apply calls it again to decide. */
+export function needsStatus(view: ClusterView, schedule: Schedule, run: BlockedRun): NeedsStatus {
+  // A backfill has run this time in its place.
+  if (hasSucceeded(view, schedule, run.at)) return READY;
+  const [status = READY] = run.needs
+    .filter((needed) => schedule.needs?.includes(needed.schedule))
+    .map((needed) => neededStatus(view, schedule, needed))
+    .sort((a, b) => KINDS.indexOf(a.kind) - KINDS.indexOf(b.kind));
+  const isOverdue = status.kind === "waiting" && schedule.lastAt > run.since;
+  return isOverdue ? { ...status, kind: "stuck" } : status;
+}
+
+/** Whether the run must be started, skipped or reported now. */
+export function needsReview(view: ClusterView, schedule: Schedule, run: BlockedRun): boolean {
+  const { kind, detail } = needsStatus(view, schedule, run);
+  return kind === "stuck" ? detail !== run.reported : kind !== "waiting";
+}
+
+function neededStatus(view: ClusterView, dependent: Schedule, time: NeededTime): NeedsStatus {
+  const { schedule: name, at } = time;
+  const needed = view.records(SCHEDULE).get(name);
+  if (needed?.principal !== dependent.principal) {
+    return { kind: "stuck", detail: `${name}, which was removed or has another owner` };
+  }
+  if (at === null) return { kind: "skipped", detail: `${name} had not run yet` };
+  if (hasSucceeded(view, needed, at)) return READY;
+  const run = `${name} of ${utcTime(at)}`;
+  const state = runsAt(view, needed, at).at(-1)?.state;
+  if (state === "running") return { kind: "waiting", detail: run };
+  if (state === "failed") return { kind: "stuck", detail: `${run}, which failed` };
+  if (state === "cancelled") return { kind: "stuck", detail: `${run}, which was cancelled` };
+  if (view.records(SCHEDULE_HEALTH).get(name)?.succeededFor === at) return READY;
+  if (time.isExcepted) return { kind: "skipped", detail: `${run} is on an excepted date` };
+  return outcomeStatus(
+    state === undefined ? unstartedOutcome(view, needed, at) : null,
+    needed,
+    run,
+  );
+}
+
+function outcomeStatus(outcome: FiringOutcome | null, needed: Schedule, run: string): NeedsStatus {
+  switch (outcome) {
+    case "waiting":
+      return needed.paused
+        ? { kind: "stuck", detail: `${run}, which is paused` }
+        : { kind: "waiting", detail: run };
+    case "skipped":
+    case "missed":
+      return { kind: "skipped", detail: `${run} did not run` };
+    case "refused":
+      return { kind: "stuck", detail: `${run}, which could not be submitted` };
+    default:
+      return { kind: "stuck", detail: `${run}, which has no success on record` };
+  }
+}
+
+/** What became of a time that has no stored jobs. Null if that is no longer known. */
+function unstartedOutcome(
+  view: ClusterView,
+  schedule: Schedule,
+  at: UnixMillis,
+): FiringOutcome | null {
+  const { id, waiting, blocked, history, lastAt, createdIndex } = schedule;
+  if (waiting.includes(at) || blocked?.some((run) => run.at === at)) return "waiting";
+  const recent = history.find(({ instant }) => instant === at);
+  if (recent !== undefined) return recent.outcome;
+  const older = view.records(UNSTARTED_RUN).get(`${id} ${at}`);
+  if (older?.createdIndex === createdIndex) return older.firing.outcome;
+  if (at > lastAt) return "waiting";
+  // Of consecutive missed times, only the first is recorded.
+  const isCovered =
+    history.length < HISTORY_MAX || history.slice(0, 1).some((one) => one.instant < at);
+  return isCovered ? "missed" : null;
+}

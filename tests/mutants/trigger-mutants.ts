@@ -1,0 +1,29 @@
+import type { Edit, Mutant } from "./mutant.ts";
+
+const STATUS = "engine/state/schedules/needs-status.ts";
+
+const trigger = (id: string, what: string, edit: Edit): Mutant => ({
+  id,
+  what,
+  detectedBy: "triggers",
+  edits: [edit],
+});
+
+/** Bugs of the triggers of schedules. */
+export const TRIGGER_MUTANTS: readonly Mutant[] = [
+  trigger("TR1", "a run starts while the needed run is still running", {
+    file: STATUS,
+    find: 'if (state === "running") return { kind: "waiting", detail: run };',
+    replace: 'if (state === "running") return READY;',
+  }),
+  trigger("TR2", "a failure skips the waiting run, so no rerun releases it", {
+    file: STATUS,
+    find: 'if (state === "failed") return { kind: "stuck"',
+    replace: 'if (state === "failed") return { kind: "skipped"',
+  }),
+  trigger("TR3", "a needed time that is not decided yet counts as missed", {
+    file: STATUS,
+    find: 'if (at > lastAt) return "waiting";',
+    replace: "",
+  }),
+];
