@@ -40,7 +40,8 @@ test("suggests one command when Docker lacks the default image", () => {
 });
 
 test("reports the limits that the task hosts have, not those of its own process", () => {
-  const [limited, unlimited] = [[status("bubblewrap")], [status("bubblewrap", { limits: [] })]];
+  const limited = [status("bubblewrap")];
+  const unlimited = [status("bubblewrap", { limits: [], detail: "limits not enforced" })];
   const withoutDocker = [status("docker", { usable: false }), ...unlimited];
 
   expect(findDrivers(unlimited, [limited]).slice(1)).toMatchObject([

@@ -10,21 +10,21 @@ type Drivers = readonly DriverStatus[];
 
 /**
  * Reports each driver, whether any of them works, and which limits it enforces. The limits are those
- * that all of the `hosts` report, because a task host has other cgroups than this process.
+ * of the weakest of the `hosts`, because a task host has other cgroups than this process.
  */
 export function findDrivers(probed: Drivers, hosts: readonly Drivers[] = []): readonly Finding[] {
   const drivers = probed.map((driver) => {
     const real = hosts.flat().filter(({ name, usable }) => usable && name === driver.name);
-    return real.length === 0 ? driver : { ...driver, limits: commonLimits(real) };
+    return weakest(real) ?? driver;
   });
   const first = drivers.find(runsUnnamed);
   const used = hosts.flatMap((host) => host.find(runsUnnamed) ?? []);
-  const limits = used.length === 0 ? (first?.limits ?? []) : commonLimits(used);
+  const limits = (weakest(used) ?? first)?.limits ?? [];
   return [jobsFinding(first), ...drivers.map(driverFinding), limitsFinding(limits)];
 }
 
-const commonLimits = (drivers: Drivers): readonly string[] =>
-  drivers.map(({ limits }) => limits).reduce((all, one) => all.filter((it) => one.includes(it)));
+const weakest = (drivers: Drivers): DriverStatus | undefined =>
+  drivers.toSorted((a, b) => a.limits.length - b.limits.length)[0];
 
 /** A usable Docker with a `detail` lacks the default image for jobs that specify none. */
 const runsUnnamed = ({ name, usable, detail }: DriverStatus): boolean =>
