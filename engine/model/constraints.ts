@@ -3,6 +3,7 @@ import { gpuLabels } from "./node/gpus.ts";
 import { type PlainAccess, plainLabels } from "./node/plain-access.ts";
 import type { Permissions } from "./permissions.ts";
 import { plainPath } from "./plain-path.ts";
+import { shellWord } from "./script-file.ts";
 
 /**
  * What a job needs from its node besides capacity. Each need is a node label, which the leader
@@ -20,12 +21,19 @@ export type Need = {
   readonly field: string;
   /** Completes the sentence "no node offers …". */
   readonly what: string;
-  /** The command that makes a node offer it. */
-  readonly remedy: string;
+  readonly setting: AgentSetting;
+  /** A clause that precedes the setting, if that is not always the right remedy. */
+  readonly condition?: string;
+  /** For a directory: the host name of the machine that has it; empty if the job names none. */
+  readonly machine?: string;
 };
+
+/** The flag of `nl agent` that makes a node offer something, and its value. */
+export type AgentSetting = readonly [flag: string, value: string];
 
 export type NodeLabels = Readonly<Record<string, string>>;
 
+export const HOST_LABEL = "nl.host";
 const OWNER = "nl.owner";
 const ROOT_USER = "nl.user/root";
 const HOST_NETWORK = "nl.network/host";
@@ -66,13 +74,36 @@ export const firstLack = (
   needs: readonly Need[],
   labels: NodeLabels,
   principal: string,
-): Need | null =>
-  needs.find(({ label, writes, isFreeToOwner, isMet }) => {
-    if (isMet !== undefined) return !isMet(labels);
-    if (isFreeToOwner && isOwnedBy(labels, principal)) return false;
-    const has = labels[label];
-    return has === undefined || (writes && has === "ro");
-  }) ?? null;
+): Need | null => needs.find((need) => isLacking(need, labels, principal)) ?? null;
+
+export const lacks = (
+  needs: readonly Need[],
+  labels: NodeLabels,
+  principal: string,
+): readonly Need[] => needs.filter((need) => isLacking(need, labels, principal));
+
+function isLacking(need: Need, labels: NodeLabels, principal: string): boolean {
+  if (need.isMet !== undefined) return !need.isMet(labels);
+  if (need.isFreeToOwner && isOwnedBy(labels, principal)) return false;
+  const has = labels[need.label];
+  return has === undefined || (need.writes && has === "ro");
+}
+
+export function agentCommand(settings: readonly AgentSetting[]): string {
+  const flags = settings.map(([flag, value]) => `--${flag} ${shellWord(value)}`);
+  return `nl agent ${[...new Set(flags)].join(" ")}`;
+}
+
+/** How to make a node offer it. */
+export const remedyFor = ({ condition, setting }: Need): string =>
+  `${condition === undefined ? "" : `${condition}, `}${agentCommand([setting])}`;
+
+/** Two required values of one label, which no node can have together; otherwise null. */
+export function conflictingLabels(required: readonly string[]): readonly string[] | null {
+  const valued = new Set(required.filter((label) => label.includes("=")));
+  const byName = Map.groupBy(valued, (label) => label.replace(/=.*/, ""));
+  return [...byName.values()].find(({ length }) => length > 1)?.slice(0, 2) ?? null;
+}
 
 /** Whether the machine belongs to this user. */
 export const isOwnedBy = (labels: NodeLabels, principal: string): boolean =>
@@ -85,8 +116,8 @@ export function needsOf(spec: JobSpec): readonly Need[] {
   if (spec.gpus !== "") needs.push(GPUS_NEED);
   for (const path of spec.devices) {
     const what = `the device ${path}`;
-    const remedy = `nl agent --allow device=${path}`;
-    needs.push({ ...NEED, label: deviceLabel(path), field: "devices", what, remedy });
+    const setting = ["allow", `device=${path}`] as const;
+    needs.push({ ...NEED, label: deviceLabel(path), field: "devices", what, setting });
   }
   return needs;
 }
@@ -103,7 +134,7 @@ const HOST_NETWORK_NEED: Need = {
   label: HOST_NETWORK,
   field: "network",
   what: "the host network",
-  remedy: "nl agent --allow host-network",
+  setting: ["allow", "host-network"],
 };
 
 const ROOT_NEED: Need = {
@@ -111,7 +142,7 @@ const ROOT_NEED: Need = {
   label: ROOT_USER,
   field: "user",
   what: "the root user",
-  remedy: "nl agent --allow root-user",
+  setting: ["allow", "root-user"],
 };
 
 export const GPUS_NEED: Need = {
@@ -119,7 +150,7 @@ export const GPUS_NEED: Need = {
   label: GPUS,
   field: "gpus",
   what: "GPUs",
-  remedy: "nl agent --allow gpus",
+  setting: ["allow", "gpus"],
 };
 
 export const isDirectory = ({ source }: Volume): boolean => source.startsWith("/");
@@ -128,11 +159,11 @@ function needOfVolume(volume: Volume): Need {
   const { source, readOnly } = volume;
   const field = "volumes";
   if (!isDirectory(volume)) {
-    const remedy = `nl agent --volume ${source}=/PATH`;
-    return { ...NEED, label: volumeLabel(source), field, what: `the volume ${source}`, remedy };
+    const setting = ["volume", `${source}=/PATH`] as const;
+    return { ...NEED, label: volumeLabel(source), field, what: `the volume ${source}`, setting };
   }
   const what = `the directory ${source}${readOnly ? "" : " for writing"} to this user`;
-  const remedy = `nl agent --folder ${plainPath(source)}`;
+  const setting = ["folder", `${plainPath(source)}${readOnly ? ":ro" : ""}`] as const;
   const label = directoryLabel(source);
-  return { label, writes: !readOnly, isFreeToOwner: true, field, what, remedy };
+  return { label, writes: !readOnly, isFreeToOwner: true, field, what, setting };
 }

@@ -1,4 +1,4 @@
-import { GPUS_NEED, type Need, type NodeLabels } from "./constraints.ts";
+import { GPUS_NEED, HOST_LABEL, type Need, type NodeLabels } from "./constraints.ts";
 import { SPEC_DEFAULTS } from "./job-fields/spec-defaults.ts";
 import type { JobSpec, Resources } from "./job-spec.ts";
 import type { Permissions } from "./permissions.ts";
@@ -12,12 +12,13 @@ export const DEFAULT_UMASK = "022";
 const MACHINE = "nl.machine";
 const SHARED = "nl.shared/";
 const ADMIN_ONLY = "admin";
+const IF_SHARED = "if the directory is on shared storage";
+const NAME_MACHINE = "set the job's field machine to a host name from nl node ls";
 const accountLabel = (principal: string): string => `nl.account/${principal}`;
 
 export function hereLabels({ accounts, machine, shared }: Permissions): NodeLabels {
-  if (accounts.length === 0) return {};
   return Object.fromEntries([
-    [MACHINE, machine],
+    ...(accounts.length === 0 ? [] : [[MACHINE, machine]]),
     ...accounts.map((one) => [accountLabel(one.principal), one.needsAdmin ? ADMIN_ONLY : ""]),
     ...shared.map((path) => [`${SHARED}${plainPath(path)}`, ""]),
   ]);
@@ -36,24 +37,29 @@ export function hereNeeds(spec: JobSpec, principal: string): readonly Need[] {
     ...common,
     label: accountLabel(principal),
     what: `a Unix account for ${user}`,
-    remedy: `nl agent --account ${user}=ACCOUNT`,
+    setting: ["account", `${user}=ACCOUNT`],
   };
   const unprivileged: Need = {
     ...account,
     isMet: (labels) => !accountNeedsAdmin(labels, principal),
     what: `${user} an account other than root or nl's own`,
-    remedy: "those need a credential with the admin role",
+    condition: "submit it with the admin role, or for another account",
   };
   const directory: Need = {
     ...common,
     label: `${MACHINE}=${machine}:${here}`,
-    isMet: (labels) => (machine !== "" && labels[MACHINE] === machine) || isShared(here, labels),
+    isMet: (labels) =>
+      (machine !== "" && machineName(labels) === machine) || isShared(here, labels),
     what: machine === "" ? `the directory ${here}` : `the directory ${here} of ${machine}`,
-    remedy: `if it is on shared storage, nl agent --shared ${here}`,
+    setting: ["shared", here],
+    condition: machine === "" ? `${NAME_MACHINE}, or ${IF_SHARED}` : IF_SHARED,
+    machine,
   };
   const needs = isRestricted(spec) ? [account, unprivileged, directory] : [account, directory];
   return spec.gpus === "" ? needs : [...needs, GPUS_NEED];
 }
+
+const machineName = (labels: NodeLabels): string => labels[MACHINE] ?? labels[HOST_LABEL] ?? "";
 
 function isShared(directory: string, labels: NodeLabels): boolean {
   const label = `${SHARED}${plainPath(directory)}/`;

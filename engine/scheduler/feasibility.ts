@@ -93,7 +93,7 @@ export function hasDriver(
   return node.drivers.some((driver) => driver !== "plain");
 }
 
-function missingFrom(
+export function missingFrom(
   demand: Demand,
   has: { readonly slots: number; readonly cpuMillis: number; readonly memoryBytes: number },
 ): Missing | null {

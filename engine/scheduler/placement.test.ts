@@ -123,8 +123,8 @@ describe("node labels", () => {
     const cluster = labelled();
 
     expect(placedNodes(cluster, "least-loaded", [{ require: ["gpu=h100"] }, {}])).toBe("n1");
-    expect(new WhyWaiting(inputOf(cluster)).of(job(1))?.words).toBe(
-      "waits for a node with label gpu=h100",
+    expect(new WhyWaiting(inputOf(cluster)).of(job(1))?.words).toStartWith(
+      "waits for a node with label gpu=h100: ",
     );
   });
 });

@@ -83,9 +83,9 @@ describe("why a job waits", () => {
     cluster.submit(3, { require: ["disk=nvme"] });
 
     expect([1, 2, 3].map((number) => explain(cluster, number)?.words)).toEqual([
-      "waits for a node with label gpu=h100",
-      "waits for a node with label disk=ssd and gpu",
-      "waits for n3, which is draining",
+      "waits for a node with label gpu=h100: restart n1 with nl agent --label gpu=h100",
+      "waits for a node with label disk=ssd and gpu: restart n1 with nl agent --label gpu=true",
+      "waits for n3, which is draining: nl undrain n3",
     ]);
   });
 

@@ -6,14 +6,20 @@ import { isQueued } from "../state/jobs/attempts/assigned-ahead.ts";
 import { specOf } from "../state/jobs/spec-of.ts";
 import { summarize } from "../state/log-command.ts";
 import { QUOTA, quotaOf, quotaSubjectsOf } from "../state/quotas/quota.ts";
-import type { Demand } from "../state/store/demand.ts";
+import type { Demand, NodeRequirements } from "../state/store/demand.ts";
 import { blockedBy } from "./blocked-by.ts";
 import { type Capacity, capacitiesOf, demandOf } from "./capacity.ts";
 import {
+  closestNode,
+  missingSettings,
+  type NodeGap,
+  needsSettings,
+  nodeGap,
+  reopenCommand,
+} from "./closest-node.ts";
+import {
   closedTo,
-  hasLabel,
   type Missing,
-  NAME_LABEL,
   type Obstacle,
   obstacleFor,
   permanentObstacle,
@@ -27,7 +33,7 @@ import { MissingUnits } from "./missing-units.ts";
 /** Why a job is waiting: a summary, and the obstacle on each node. */
 export type Waiting = {
   readonly words: string;
-  /** How to grant the permission or label that it waits for, if no node has that. */
+  /** How to remove the obstacle, if time alone will not. `words` ends with it. */
   readonly remedy?: string;
   /** Its 1-based position among runnable jobs; 0 if it is waiting for more than capacity. */
   readonly position: number;
@@ -181,14 +187,15 @@ function keptByArray(view: ClusterView, job: Job): string | null {
 function reasonsFor(capacities: readonly Capacity[], demand: Demand, units: MissingUnits): Reasons {
   const obstacles = capacities.map((capacity) => ({
     capacity,
+    gap: nodeGap(capacity, demand),
     obstacle:
       permanentObstacle(capacity, demand) ??
       units.on(capacity.node, demand.requirements.claims) ??
       obstacleFor(capacity, demand),
   }));
-  const nodes = obstacles.map(({ capacity, obstacle }) => ({
-    nodeId: capacity.node.id,
-    reason: obstacle === null ? "has capacity" : reasonFor(obstacle),
+  const nodes = obstacles.map(({ gap, obstacle }) => ({
+    nodeId: gap.node.id,
+    reason: obstacle === null ? "has capacity" : allReasons(obstacle, gap),
   }));
   const open = obstacles.filter(({ capacity }) => closedTo(capacity) === null);
   const isForCapacity = open.some(({ obstacle }) => obstacle === null || obstacle.kind === "full");
@@ -197,69 +204,48 @@ function reasonsFor(capacities: readonly Capacity[], demand: Demand, units: Miss
     const found = open.find(({ obstacle }) => obstacle?.kind === kind)?.obstacle;
     if (found && "summary" in found) return { isForCapacity, words: found.summary, nodes };
   }
-  const every = open.length === capacities.length ? "every node" : "every node that accepts jobs";
-  const missing = open.map(({ obstacle }) => obstacle);
-  const labels = (): Cause => labelsAwaited(capacities, demand.requirements.requires);
-  const awaited = plainAwaited(open, demand) ?? wordsFor(missing, every, labels);
-  return { isForCapacity, ...awaited, nodes };
+  const gaps = obstacles.map(({ gap }) => gap);
+  const { words, remedy } = causeFor(gaps, demand);
+  if (remedy === undefined) return { isForCapacity, words, nodes };
+  return { isForCapacity, words: `${words}: ${remedy}`, remedy, nodes };
 }
 
-/** Null unless every node with the required labels lacks only the permission for the plain driver. */
-function plainAwaited(
-  open: readonly { readonly capacity: Capacity; readonly obstacle: Obstacle | null }[],
-  { requirements }: Demand,
-): Cause | null {
-  const named = open.filter(({ capacity }) =>
-    requirements.requires.every((one) => hasLabel(capacity.node, one)),
-  );
-  if (named.length === 0 || named.some(({ obstacle }) => obstacle?.kind !== "no-driver"))
-    return null;
-  if (requirements.drivers.includes("plain")) {
-    const remedy = "nl agent --allow plain";
-    return { words: `waits for a node that allows jobs without a sandbox: ${remedy}`, remedy };
+/** The first obstacle, and every setting and label that the node also lacks. */
+function allReasons(first: Obstacle, { needs, labels }: NodeGap): string {
+  if (first.kind !== "lacks" && first.kind !== "unlabelled") return reasonFor(first);
+  return [
+    ...needs.map(({ what }) => `does not offer ${what}`),
+    ...labels.map((label) => reasonFor({ kind: "unlabelled", label })),
+  ].join("; ");
+}
+
+/** Why no node that accepts jobs can ever run this one. */
+function causeFor(gaps: readonly NodeGap[], { requirements }: Demand): Cause {
+  const closest = closestNode(gaps, requirements.requires);
+  const workers = gaps.filter(({ node }) => node.roles.includes("worker"));
+  const open = workers.filter(({ closed }) => closed === null);
+  const isSelective = requirements.needs.length + requirements.requires.length > 0;
+  if (closest === undefined || (open.length === 0 && !isSelective))
+    return { words: "no node is accepting jobs" };
+  if (open.length > 0 && workers.every(({ isTooSmall }) => isTooSmall))
+    return { words: "too large for every node" };
+  if (needsSettings(closest)) return missingSettings(closest, gaps, requirements.requires);
+  return remainingCause(closest, requirements);
+}
+
+/** For a node that has all required settings and labels. */
+function remainingCause(closest: NodeGap, requirements: NodeRequirements): Cause {
+  const { node, closed, isTooSmall, lacksDriver } = closest;
+  if (isTooSmall) return { words: "too large for every node that meets its requirements" };
+  if (closed !== null) {
+    const remedy = reopenCommand(closest);
+    const words = `waits for ${node.id}, which ${reasonFor(closed)}`;
+    return remedy === null ? { words } : { words, remedy };
   }
-  const isReserved =
-    requirements.isRestricted && named.some(({ capacity }) => capacity.node.drivers.length > 0);
-  return isReserved
+  const isReserved = requirements.isRestricted && node.drivers.includes("plain");
+  return lacksDriver && isReserved && requirements.drivers.length === 0
     ? { words: "waits for a node with a sandbox: running without one needs the admin role" }
-    : null;
-}
-
-/** The closest match: a node that is merely too small meets all other requirements. */
-function wordsFor(
-  obstacles: readonly (Obstacle | null)[],
-  every: string,
-  labels: () => Cause,
-): Cause {
-  if (obstacles.length === 0) return { words: "no node is accepting jobs" };
-  if (obstacles.some((obstacle) => obstacle?.kind === "too-small"))
-    return { words: `too large for ${every}` };
-  for (const obstacle of obstacles) {
-    if (obstacle?.kind === "unlabelled") return labels();
-    if (obstacle?.kind !== "lacks") continue;
-    const { what, remedy } = obstacle.need;
-    return { words: `waits for a node that offers ${what}: ${remedy}`, remedy };
-  }
-  return { words: "waits for a node with the driver it needs" };
-}
-
-/** An unavailable node may have the labels. Otherwise list those no node has, alone or together. */
-function labelsAwaited(capacities: readonly Capacity[], labels: readonly string[]): Cause {
-  const isOn = (label: string) => (capacity: Capacity) => hasLabel(capacity.node, label);
-  for (const capacity of capacities.filter((one) => labels.every((label) => isOn(label)(one)))) {
-    const closed = closedTo(capacity);
-    if (closed !== null)
-      return { words: `waits for ${capacity.node.id}, which ${reasonFor(closed)}` };
-  }
-  const unknown = labels.filter((label) => !capacities.some(isOn(label)));
-  const names = unknown.length === 0 ? labels : unknown;
-  const words = `waits for a node with label ${names.join(" and ")}`;
-  const isName = (label: string): boolean => label.startsWith(`${NAME_LABEL}=`);
-  if (unknown.some(isName)) return { words, remedy: "check the node's name: nl node ls" };
-  const flags = names
-    .filter((label) => !isName(label))
-    .map((label) => `--label ${label.includes("=") ? label : `${label}=true`}`);
-  return { words, remedy: `nl agent ${flags.join(" ")}` };
+    : { words: "waits for a node with the driver it needs" };
 }
 
 export function reasonFor(obstacle: Obstacle): string {

@@ -59,7 +59,7 @@ function timedOut(job: Job, node: Node | undefined, remedy = ""): NlFailure {
       "the host must reach the servers' gRPC ports, and they a new server's: nl help nodes";
     return nlFailure("timed_out", "the node has no contact with the cluster", hint);
   }
-  const hint = remedy.replace(/^nl agent --/, "repeat the command with --");
+  const hint = remedy.replace(/^(?:restart \S+ with )?nl agent --/, "repeat the command with --");
   return nlFailure("timed_out", describeJob(job.id, job), hint || "to wait longer: --timeout TIME");
 }
 

@@ -1,3 +1,4 @@
+import { shellWord } from "../../../engine/model/script-file.ts";
 import { envVariableName } from "../../agent/settings/settings.ts";
 import type { Invocation } from "../../cli/invocation.ts";
 import type { World } from "../../cli/world.ts";
@@ -12,27 +13,59 @@ export function targetedCluster(invocation: Invocation, world: World): LocalClus
   return cluster.ok ? cluster.value : null;
 }
 
-/**
- * The nodes of `nl up` are not started with `nl agent`, so its flags become those of `nl up`. These
- * replace the saved values, which the command therefore repeats.
- */
+type Named = { readonly id: string };
+type Flag = { readonly name: string; readonly value: string };
+
+/** The end of a remedy that changes a node's settings. Without a name, any node will do. */
+const COMMAND = /(?:restart (\S+) with )?nl agent (--.*)$/;
+/** Earlier servers do not quote values. */
+const FLAG = /--(\S+) (?:'((?:[^']|'\\'')*)'|(.*?))(?= --|$)/g;
+
+/** Adapts the server's remedy to the way in which its node was started. */
 export function remedyHint(
   remedy: string,
-  local: Pick<LocalCluster, "allow" | "settings"> | null,
+  local: (Pick<LocalCluster, "allow" | "settings"> & { readonly nodes: readonly Named[] }) | null,
 ): string {
-  if (!remedy.startsWith("nl agent --")) return remedy;
-  if (local === null) return `start or restart a node with: ${remedy}`;
-  const flags = remedy.split(" --").slice(1);
-  const name = flags[0]?.split(" ")[0] ?? "";
-  const values = flags.map((flag) => flag.slice(name.length + 1));
-  if (name === "allow") {
-    const all = [local.allow ?? [], values].flat().map((value) => `--allow ${quoted(value)}`);
-    return `to grant it: nl down && nl up ${all.join(" ")}`;
+  const found = COMMAND.exec(remedy);
+  if (found === null) return remedy;
+  const [, node, flags = ""] = found;
+  const before = remedy.slice(0, found.index);
+  if (local !== null && (node === undefined || local.nodes.some(({ id }) => id === node))) {
+    return `${before || "to grant it: "}nl down && ${upCommand(parseFlags(flags), local)}`;
   }
-  const variable = envVariableName(name);
-  const all = [local.settings?.[variable] ?? [], values].flat().join(",");
-  return `to grant it: nl down && ${variable}=${quoted(all)} nl up`;
+  if (node === undefined) return `${before}start or restart a node with: nl agent ${flags}`;
+  return `${remedy} (or nl cluster add HOST ${flags}), and keep its other values of these flags`;
 }
 
-const quoted = (word: string): string =>
-  /^[\w=,./:@+-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
+const parseFlags = (text: string): readonly Flag[] =>
+  [...text.matchAll(FLAG)].map(([, name = "", quoted, plain = ""]) => ({
+    name,
+    value: quoted?.replaceAll("'\\''", "'") ?? plain,
+  }));
+
+/** The flags and variables of `nl up` replace the saved values, so the command repeats those. */
+function upCommand(
+  flags: readonly Flag[],
+  local: Pick<LocalCluster, "allow" | "settings">,
+): string {
+  const variables: string[] = [];
+  const allowed: string[] = [];
+  for (const [name, group] of Map.groupBy(flags, (flag) => flag.name)) {
+    const values = group.map(({ value }) => value);
+    if (name === "allow") {
+      allowed.push(
+        ...[...(local.allow ?? []), ...values].map((one) => `--allow ${shellWord(one)}`),
+      );
+      continue;
+    }
+    const variable = envVariableName(name);
+    const saved = local.settings?.[variable]?.split(",") ?? [];
+    const kept = saved.filter((one) => !values.map(settingKey).includes(settingKey(one)));
+    variables.push(`${variable}=${shellWord([...kept, ...values].join(","))}`);
+  }
+  return [...variables, "nl up", ...allowed].join(" ");
+}
+
+/** The user, label, volume or directory, of which a node has only one value. */
+const settingKey = (value: string): string =>
+  value.replace(value.startsWith("/") ? /:ro$/ : /=.*/, "");

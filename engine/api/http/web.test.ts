@@ -58,6 +58,18 @@ describe("REST", () => {
     expect(output).toContain("hello");
   });
 
+  test("gives a waiting job the same reason and remedy as gRPC does", async () => {
+    const id = await submitted([], post({ command: ["true"], here: "/data", require: { a: "b" } }));
+
+    const explained = await (await callApi(`/v1/jobs/${id}/explain`)).json();
+    const { job, remedy } = value(await (await cluster.client()).getJob(id));
+
+    expect(remedy).toStartWith("set the job's field machine");
+    expect(remedy).toEndWith("nl agent --account alice=ACCOUNT --shared /data --label a=b");
+    expect(job?.waitingFor).toEndWith(`: ${remedy}`);
+    expect(explained).toMatchObject({ waitingFor: job?.waitingFor });
+  });
+
   test("serves output as a download that no browser renders", async () => {
     const id = await submitted(["echo", "<script>"]);
     await callApi(`/v1/jobs/${id}/wait`);

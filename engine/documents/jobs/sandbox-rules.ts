@@ -1,4 +1,5 @@
 import { artifactPath, artifactPattern } from "../../model/artifact-paths.ts";
+import { conflictingLabels } from "../../model/constraints.ts";
 import {
   type JobSpec,
   SPEC_FILES_BYTES_MAX,
@@ -35,6 +36,7 @@ export const SANDBOX_RULES: readonly Rule[] = [
   checkResult,
   checkDevices,
   ({ require }) => nodeLabelError("require", require),
+  checkRequiredValues,
   ({ prefer }) => nodeLabelError("prefer", prefer),
 ];
 
@@ -47,6 +49,13 @@ export function nodeLabelError(field: string, labels: readonly string[]): SpecEr
   return wrong === undefined
     ? null
     : specError(field, `"${wrong}" is not a valid node label`, `${field}: {gpu: a100}`);
+}
+
+function checkRequiredValues({ require }: JobSpec): SpecError | null {
+  const conflict = require.length < 2 ? null : conflictingLabels(require);
+  if (conflict === null) return null;
+  const hint = "keep one of them, or give the nodes a common label";
+  return specError("require", `no node can have both ${conflict.join(" and ")}`, hint);
 }
 
 /** Requires an absolute path without `..`. */

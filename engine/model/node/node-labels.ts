@@ -1,4 +1,4 @@
-import { labelsOfNode, type NodeLabels } from "../constraints.ts";
+import { HOST_LABEL, labelsOfNode, type NodeLabels } from "../constraints.ts";
 import { hereLabels } from "../here.ts";
 import type { NodeConfig } from "./node-config.ts";
 
@@ -9,8 +9,6 @@ export const nodeLabels = ({ labels, permissions, drivers }: NodeConfig): NodeLa
   ...labelsOfNode(permissions, drivers.plainFor),
   ...hereLabels(permissions),
 });
-
-const HOST_LABEL = "nl.host";
 
 /** The host name of a node's machine; empty for a node of an earlier version. */
 export const hostNameOf = ({ labels }: { readonly labels: NodeLabels }): string =>

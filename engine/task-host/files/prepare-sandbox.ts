@@ -2,7 +2,13 @@ import { realpathSync } from "node:fs";
 import { assert } from "../../lib/assert.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { startDirectory, WORK_DIRECTORY } from "../../model/artifact-paths.ts";
-import { firstLack, isDirectory, labelsOfNode, needsOf } from "../../model/constraints.ts";
+import {
+  firstLack,
+  isDirectory,
+  labelsOfNode,
+  needsOf,
+  remedyFor,
+} from "../../model/constraints.ts";
 import { hereLabels, hereNeeds } from "../../model/here.ts";
 import type { JobSpec, Volume } from "../../model/job-spec.ts";
 import { RUNTIME_PATH } from "../../model/node/runtime-path.ts";
@@ -76,7 +82,7 @@ async function prepare(preparing: Preparing): Promise<Result<PreparedSandbox, St
   const privileged = privilegedPrincipal(spec, principal);
   const lack = firstLack(needsOf(spec), labelsOfNode(permissions), privileged);
   if (lack !== null) {
-    return rejected(lack.field, `this node does not offer ${lack.what}`, lack.remedy);
+    return rejected(lack.field, `this node does not offer ${lack.what}`, remedyFor(lack));
   }
   const mounts = mountsOf(preparing);
   if (!mounts.ok) return mounts;
@@ -117,7 +123,7 @@ function prepareHere({
   const labels = { ...labelsOfNode(permissions), ...hereLabels(permissions) };
   const lack = firstLack(hereNeeds(spec, principal), labels, "");
   if (lack !== null)
-    return rejected(lack.field, `this node does not offer ${lack.what}`, lack.remedy);
+    return rejected(lack.field, `this node does not offer ${lack.what}`, remedyFor(lack));
   const account = permissions.accounts.find((one) => one.principal === principal);
   assert(account !== undefined, "an account label comes from an account");
   const given = secrets.give(attemptId, spec);
