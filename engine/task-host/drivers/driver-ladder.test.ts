@@ -218,3 +218,21 @@ test("a job without an image uses Docker exactly when the node reports that it d
 
   expect([beforeReport, afterMissedProbe]).toEqual(["bubblewrap", "docker"]);
 });
+
+test("does not repeat a probe that has just timed out, which would delay every response", async () => {
+  const now = spyOn(performance, "now").mockReturnValue(0);
+  let probeCount = 0;
+  const hung = driver("unshare", false);
+  const probe: TaskDriver["probe"] = async () => {
+    probeCount += 1;
+    now.mockReturnValue(probeCount * 20_000);
+    return hung.probe();
+  };
+  const steps = new DriverLadder([{ ...hung, probe }], ALLOWED);
+
+  await steps.statuses();
+  await steps.statuses();
+  now.mockRestore();
+
+  expect(probeCount).toBe(1);
+});

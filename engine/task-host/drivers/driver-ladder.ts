@@ -26,7 +26,8 @@ const DOCKER_POLL_MILLIS = 200;
 
 type Chooser = Pick<TaskRequest, "spec" | "principal">;
 
-type Known = { readonly probe: Promise<DriverProbe>; readonly at: number };
+/** `at` is when the probe ended. */
+type Known = { readonly probe: DriverProbe; readonly at: number };
 
 /**
  * Chooses the driver for a job: Docker if it specifies an image, otherwise the first of Docker,
@@ -35,7 +36,7 @@ type Known = { readonly probe: Promise<DriverProbe>; readonly at: number };
 export class DriverLadder {
   readonly #drivers: ReadonlyMap<DriverName, TaskDriver>;
   readonly #policy: DriverPolicy;
-  readonly #known = new Map<DriverName, Known>();
+  readonly #known = new Map<DriverName, Promise<Known>>();
   #hasDockerWorked = false;
   /** Whether `statuses` last reported that Docker runs jobs without an image; null before that. */
   #isDockerReported: boolean | null = null;
@@ -187,16 +188,18 @@ export class DriverLadder {
 
   async #probe(name: DriverName): Promise<DriverProbe> {
     const known = this.#known.get(name);
-    const now = performance.now();
     if (known !== undefined) {
-      const last = await known.probe;
+      const { probe: last, at } = await known;
+      const ageMillis = performance.now() - at;
       // A working sandbox keeps working, but a daemon can stop at any time.
-      const isValid = last.status.usable ? name !== "docker" : now - known.at < PROBE_VALID_MILLIS;
+      const isValid = last.status.usable ? name !== "docker" : ageMillis < PROBE_VALID_MILLIS;
       if (isValid) return last;
     }
-    const probe = this.#drivers.get(name)?.probe() ?? Promise.resolve(absent(name));
-    this.#known.set(name, { probe, at: now });
-    if (name === "docker" && (await probe).status.usable) this.#hasDockerWorked = true;
+    const probing = this.#drivers.get(name)?.probe() ?? Promise.resolve(absent(name));
+    const next = probing.then((probe) => ({ probe, at: performance.now() }));
+    this.#known.set(name, next);
+    const { probe } = await next;
+    if (name === "docker" && probe.status.usable) this.#hasDockerWorked = true;
     return probe;
   }
 }
