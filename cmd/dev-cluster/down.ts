@@ -11,6 +11,7 @@ import { type LocalCluster, readClusterFile } from "../data-root/cluster-file.ts
 import { dataRoot } from "../data-root/data-root.ts";
 import { withRootLock } from "../data-root/root-lock.ts";
 import { type Stopped, stopCluster } from "./stop-cluster.ts";
+import { reportStrandedJobs } from "./stranded-jobs.ts";
 
 export const down = command({
   name: "down",
@@ -31,13 +32,14 @@ async function runDown(invocation: Invocation, world: World): Promise<number> {
   // Stop the processes even if the file is unreadable: they can be found without it.
   const cluster = read.ok ? read.value : null;
   if (only !== undefined) checkNode(cluster, only);
-  const stopping = withRootLock(root, world, () =>
-    stopCluster(root, {
+  const stopping = withRootLock(root, world, async () => {
+    if (cluster !== null) await reportStrandedJobs({ root, cluster, only, report: world.err });
+    return stopCluster(root, {
       graceMillis: invocation.isSet("now") ? 0 : SHUTDOWN_MILLIS_MAX,
       report: world.err,
       ...(only === undefined ? {} : { only: [only] }),
-    }),
-  );
+    });
+  });
   const stopped = await createWaitLimit(world.interrupted).within(stopping);
   if (stopped === null)
     throw new Interrupted(
