@@ -1,6 +1,6 @@
 import type { NodeId, Term } from "../model/ids.ts";
 import type { Placement } from "../model/job-spec.ts";
-import type { Clock } from "../platform/clock.ts";
+import type { Clock, SleepStore } from "../platform/clock.ts";
 import type { LeaderLink } from "../platform/leader-link.ts";
 import type { LocalTasks } from "../platform/local-tasks.ts";
 import type { Logger } from "../platform/logger.ts";
@@ -26,6 +26,8 @@ export type LeaderDutiesOptions = {
   readonly leaderLink: Pick<LeaderLink, "greet">;
   /** If absent, the attempts of an exempt node wait for its return. */
   readonly localTasks?: LocalTasks;
+  /** If absent, a restart forgets the time asleep. */
+  readonly sleepStore?: SleepStore;
   readonly settings: LeaderSettings;
   readonly notifier: Notifier;
   readonly results: ResultReader;

@@ -38,6 +38,7 @@ import { specOf } from "../state/jobs/spec-of.ts";
 import { neededUploads } from "../state/uploads/pinned-uploads.ts";
 import { LastInputs } from "../storage/recording/last-inputs.ts";
 import { RecordingFile } from "../storage/recording/recording-file.ts";
+import { sleepFile } from "../storage/small-files/sleep-file.ts";
 import { localTasks } from "../task-host/lease/local-tasks.ts";
 import { machineLabels } from "../task-host/lease/machine-labels.ts";
 import type { Metrics } from "../telemetry/metrics.ts";
@@ -294,6 +295,7 @@ function dutiesOf(
     results,
     leaderLink: links.leader,
     localTasks: localTasks(identity.clusterId),
+    sleepStore: sleepFile(parts.directory),
     onPlanned: ({ assignments }) => metrics.jobs.onPlanned(assignments.length),
     isDiskLow: () => parts.disk.shortage() !== null,
     onDelivery: metrics.onDelivery,

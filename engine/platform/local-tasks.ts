@@ -10,6 +10,8 @@ export type LocalStop = {
 
 /** The tasks of the other nodes on this machine. */
 export interface LocalTasks {
+  /** Whether the node last started on this machine before a reboot, which ended its processes. */
+  hasRebooted(node: NodeRecord): boolean;
   /** Succeeds once nothing of these attempts runs or can start. The error is one sentence. */
   stop(stop: LocalStop, done: Done<void, string>): void;
 }

@@ -1,8 +1,12 @@
 import { pollDelayMillis } from "../../lib/poll-delay.ts";
-import { mayBeExempt } from "../../state/nodes/lease-exemption.ts";
+import type { Sleep } from "../../platform/clock.ts";
+import { exemptionFor } from "../../state/nodes/lease-exemption.ts";
 import type { LeaderDutiesOptions } from "../leadership.ts";
 
-type Sleep = { readonly fromMillis: number; readonly untilMillis: number };
+type Options = Pick<
+  LeaderDutiesOptions,
+  "nodeId" | "replica" | "clock" | "timers" | "settings" | "sleepStore"
+>;
 
 /** Older sleeps are forgotten, and count toward timeouts again. */
 const SLEEPS_MAX = 1_000;
@@ -14,22 +18,22 @@ const SLEEP_PERIODS = 4;
  * its own log, because any of them may lead afterwards.
  */
 export class SleepLog {
-  readonly #options: LeaderDutiesOptions;
-  readonly #sleeps: Sleep[] = [];
+  readonly #options: Options;
+  readonly #sleeps: Sleep[];
   #awakeAtMillis: number;
   #cancelPoll: () => void = () => {};
 
-  constructor(options: LeaderDutiesOptions) {
+  constructor(options: Options) {
     this.#options = options;
+    this.#sleeps = [...(options.sleepStore?.read() ?? [])];
     this.#awakeAtMillis = options.clock.monotonicMillis();
     this.#poll();
   }
 
-  /** How much of the last `millis` the cluster has slept. Other machines would have kept running. */
+  /** How much of the last `millis` the cluster has slept. */
   asleepMillis(millis: number): number {
-    const { replica, nodeId } = this.#options;
-    if (!mayBeExempt(replica.view, nodeId)) return 0;
-    const since = this.#update() - millis;
+    this.#update();
+    const since = this.#options.clock.now() - millis;
     return this.#sleeps.reduce(
       (sum, { fromMillis, untilMillis }) =>
         sum + Math.max(0, untilMillis - Math.max(fromMillis, since)),
@@ -47,14 +51,23 @@ export class SleepLog {
     this.#cancelPoll = timers.after(delayMillis, () => this.#poll());
   }
 
-  /** Returns the current time. */
+  /** Returns the current monotonic time. */
   #update(): number {
     const { clock, settings } = this.#options;
-    const sleep = { fromMillis: this.#awakeAtMillis, untilMillis: clock.monotonicMillis() };
-    this.#awakeAtMillis = sleep.untilMillis;
-    const isLong = sleep.untilMillis - sleep.fromMillis >= SLEEP_PERIODS * settings.watchMillis;
-    if (isLong) this.#sleeps.push(sleep);
+    const now = clock.monotonicMillis();
+    const passedMillis = now - this.#awakeAtMillis;
+    this.#awakeAtMillis = now;
+    if (passedMillis >= SLEEP_PERIODS * settings.watchMillis) this.#record(passedMillis);
+    return now;
+  }
+
+  #record(millis: number): void {
+    const { replica, nodeId, clock, sleepStore } = this.#options;
+    // Other machines would have kept running.
+    if (!exemptionFor(replica.view, nodeId).isExempt) return;
+    const untilMillis = clock.now();
+    this.#sleeps.push({ fromMillis: untilMillis - millis, untilMillis });
     if (this.#sleeps.length > SLEEPS_MAX) this.#sleeps.shift();
-    return sleep.untilMillis;
+    sleepStore?.write(this.#sleeps);
   }
 }

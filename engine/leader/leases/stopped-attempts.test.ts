@@ -84,6 +84,22 @@ describe("on one machine", () => {
     expect(stateAfter(cluster, 100)).toBe("pending");
   });
 
+  test.each([
+    ["fails over if the leader's machine has rebooted", ["n2"], "pending"],
+    ["keeps its attempts if the leader has moved to another machine", [], "assigned"],
+  ])("a node that does not return %s", (_, rebooted, state) => {
+    const cluster = local();
+    for (const nodeId of rebooted) cluster.rebooted.add(nodeId);
+    const { nodeId } = cluster.leader();
+    const labels = machineIdLabels("next", { account: "alice", directory: nodeId });
+    cluster.leading().duties.register({ ...registration(nodeId, FEATURE_LEVEL), labels }, () => {});
+
+    cluster.world.advance(32_000);
+    for (const [, done] of cluster.localStops) done(ok(undefined));
+
+    expect(stateAfter(cluster, 100)).toBe(state);
+  });
+
   test("a node that returns while its tasks are being stopped is not lost", () => {
     const cluster = local();
     cluster.world.advance(32_000);

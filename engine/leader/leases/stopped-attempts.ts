@@ -58,8 +58,9 @@ export class StoppedAttempts {
     };
     this.#busy.add(node.id);
     const self = replica.view.nodes.get(nodeId);
-    if (localTasks === undefined || self === undefined || !canStopEachOther(self, node)) {
-      finish(err("it last ran on another machine, or before a reboot: start it, or remove it"));
+    const isLocal = self !== undefined && canStopEachOther(self, node);
+    if (localTasks === undefined || !(isLocal || localTasks.hasRebooted(node))) {
+      finish(err("it may have run on another machine: start it, or remove it"));
       return;
     }
     const mayStopHost = attempts.length === replica.view.liveAttempts(node.id).length;

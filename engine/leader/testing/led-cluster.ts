@@ -16,6 +16,8 @@ export class LedCluster extends FakeCluster {
   readonly results: ResultReader = { read: () => {}, readBlob: () => {} };
   /** Never completes a call by itself. */
   readonly localStops: Parameters<LocalTasks["stop"]>[] = [];
+  /** The nodes that last started before a reboot of the leader's machine. */
+  readonly rebooted = new Set<string>();
   readonly greeted: NodeId[] = [];
   /** The level and message of each line. */
   readonly logged: string[] = [];
@@ -43,6 +45,7 @@ export class LedCluster extends FakeCluster {
         isDiskLow,
         results: this.results,
         localTasks: {
+          hasRebooted: ({ id }: { readonly id: NodeId }) => this.rebooted.has(id),
           stop: (...call: Parameters<LocalTasks["stop"]>) => this.localStops.push(call),
         },
         leaderLink: {

@@ -14,6 +14,7 @@ import {
 } from "../drivers/process/process-table.ts";
 import { marksOf } from "../drivers/process/sandbox.ts";
 import { hostKeyOf } from "../server/host-key.ts";
+import { hasRebooted } from "./machine-labels.ts";
 
 /** How long processes get to exit after each signal. A host uses it to terminate its tasks. */
 const SIGNAL_MILLIS = 5_000;
@@ -24,6 +25,7 @@ const POLL_MILLIS = 100;
  * which could still start a task, then what they leave behind. It needs none of the node's files.
  */
 export const localTasks = (clusterId: string): LocalTasks => ({
+  hasRebooted,
   stop: (stop, done) => {
     stopTasks(clusterId, stop).then(done, (error: unknown) => done(err(String(error))));
   },

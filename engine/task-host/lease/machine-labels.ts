@@ -1,25 +1,51 @@
 import { createHash } from "node:crypto";
-import { readlinkSync, realpathSync } from "node:fs";
+import { readlinkSync, realpathSync, statSync } from "node:fs";
 import type { NodeLabels } from "../../model/constraints.ts";
-import { machineIdLabels } from "../../model/node/machine-id.ts";
+import { machineIdLabels, nodeDirectory } from "../../model/node/machine-id.ts";
+import { tryReadFile } from "../../storage/small-files/try-read-file.ts";
 import { bootId } from "./boot-clock.ts";
+
+type System = {
+  /** Stays the same after a reboot. Empty if the system has none. */
+  readonly installationId: string;
+  readonly bootId: string;
+};
+
+const BOOT = "nl.machine-id/boot";
+/** Cloned machines share an installation id, and others may mount the directory, so it covers both. */
+const INSTALLATION = "nl.machine-id/installation";
 
 /**
  * The labels by which nodes recognize that they share a machine. None if /proc does not show the
  * namespaces.
  */
-export function machineLabels(directory: string): NodeLabels {
+export function machineLabels(directory: string, system?: System): NodeLabels {
   const { DOCKER_HOST = "", DOCKER_CONTEXT = "" } = process.env;
   try {
+    const { installationId, bootId } = system ?? ownSystem();
     const namespaces = ["pid", "net"].map((kind) => readlinkSync(`/proc/self/ns/${kind}`));
-    return machineIdLabels(digest([bootId(), ...namespaces]), {
-      account: digest([`${process.getuid?.()}`, DOCKER_HOST, DOCKER_CONTEXT]),
-      directory: realpathSync(directory),
-    });
+    const account = digest([`${process.getuid?.()}`, DOCKER_HOST, DOCKER_CONTEXT]);
+    const access = { account, directory: realpathSync(directory) };
+    const labels = machineIdLabels(digest([bootId, ...namespaces]), access);
+    if (installationId === "") return labels;
+    const installation = digest([installationId, account, `${statSync(directory).ino}`]);
+    return { ...labels, [BOOT]: digest([bootId]), [INSTALLATION]: installation };
   } catch {
     return {};
   }
 }
+
+/** Whether the node last started on this machine, under this account, in an earlier boot. */
+export function hasRebooted(node: { readonly labels: NodeLabels }, system?: System): boolean {
+  const now = machineLabels(nodeDirectory(node), system);
+  const isHere = INSTALLATION in now && now[INSTALLATION] === node.labels[INSTALLATION];
+  return isHere && now[BOOT] !== node.labels[BOOT];
+}
+
+const ownSystem = (): System => ({
+  installationId: tryReadFile("/etc/machine-id")?.match(/^[0-9a-f]{32}$/m)?.[0] ?? "",
+  bootId: bootId(),
+});
 
 const digest = (parts: readonly string[]): string =>
   createHash("sha256").update(parts.join("\0")).digest("hex").slice(0, 32);

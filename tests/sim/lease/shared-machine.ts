@@ -58,6 +58,7 @@ export class SharedMachine {
     const { cluster, random } = this.#options;
     const { coverage } = cluster.observer;
     return {
+      hasRebooted: () => false,
       stop: ({ node, mayStopHost }, done) => {
         must(this.#isLocal(self), "only local tasks are stopped", () => `${self} stops ${node.id}`);
         const host = this.#local().find(({ nodeId }) => nodeId === node.id)?.host;
