@@ -2580,6 +2580,40 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+  "/v1/hooks/{id}":
+    post:
+      operationId: deliverWebhook
+      tags:
+        - hooks
+      summary: Start a run of a schedule with a signed webhook call
+      security: []
+      parameters:
+        - name: id
+          in: path
+          required: true
+          schema:
+            type: string
+      requestBody:
+        required: false
+        content:
+          application/octet-stream:
+            schema:
+              type: string
+              description: the standard input of the jobs
+              format: binary
+      responses:
+        2XX:
+          description: done
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/DeliverWebhookResponse"
+        default:
+          description: error
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
 components:
   securitySchemes:
     token:
@@ -6690,6 +6724,17 @@ components:
           items:
             type: string
           description: Dates without a run
+        webhook:
+          type: object
+          properties:
+            verify:
+              type: string
+            secret:
+              type: string
+          required:
+            - verify
+            - secret
+          additionalProperties: {}
         overlap:
           type: string
         catchUpMax:
@@ -6996,6 +7041,17 @@ components:
           items:
             type: string
           description: Dates without a run
+        webhook:
+          type: object
+          properties:
+            verify:
+              type: string
+            secret:
+              type: string
+          required:
+            - verify
+            - secret
+          additionalProperties: {}
         overlap:
           type: string
         catchUpMax:
@@ -7778,6 +7834,23 @@ components:
           type: array
           items:
             type: string
+        webhook:
+          description: "Enables `POST /v1/hooks/NAME`: `verify` (`github`, `standard` or `bearer`) and `secret`"
+          type: object
+          properties:
+            verify:
+              type: string
+              enum:
+                - github
+                - standard
+                - bearer
+            secret:
+              type: string
+              minLength: 1
+          required:
+            - verify
+            - secret
+          additionalProperties: false
         overlap:
           description: "What to do if the previous run is unfinished: `skip` the new run, `queue` it (up to 100), `replace` the previous run, or `allow` both"
           type: string
@@ -10217,4 +10290,20 @@ components:
         - id
         - state
         - reason
+      additionalProperties: {}
+    DeliverWebhookResponse:
+      type: object
+      properties:
+        outcome:
+          type: string
+          enum:
+            - started
+            - repeated
+            - ignored
+        runId:
+          type: string
+          description: "the id of the run's job or flow; empty if it was ignored"
+      required:
+        - outcome
+        - runId
       additionalProperties: {}

@@ -73,6 +73,7 @@ export const OPERATIONS = {
   "Queue.ListQueue": {"roles":{"admin":"all","operator":"all","submitter":"all","viewer":"all"},"runsOn":"any","retry":"safe"},
   "Schedules.BackfillSchedule": {"roles":{"admin":"all","operator":"own","submitter":"own"},"runsOn":"leader","retry":"idempotent"},
   "Schedules.CancelBackfill": {"roles":{"admin":"all","operator":"all","submitter":"own"},"runsOn":"leader","retry":"idempotent"},
+  "Schedules.DeliverWebhook": {"roles":{"server":"all"},"runsOn":"any","retry":"never"},
   "Schedules.GetSchedule": {"roles":{"admin":"all","operator":"all","submitter":"all","viewer":"all"},"runsOn":"any","retry":"safe"},
   "Schedules.ListSchedules": {"roles":{"admin":"all","operator":"all","submitter":"all","viewer":"all"},"runsOn":"any","retry":"safe"},
   "Schedules.PauseSchedule": {"roles":{"admin":"all","operator":"all","submitter":"own"},"runsOn":"leader","retry":"idempotent"},

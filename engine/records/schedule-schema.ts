@@ -50,6 +50,7 @@ const scheduleFields = z.strictObject({
   timezone: text,
   needs: z.array(text).describe("The schedules whose latest runs must succeed first"),
   except: z.array(text).describe("Dates without a run"),
+  webhook: z.strictObject({ verify: text, secret: text }).exactOptional(),
   overlap: text,
   catchUpMax: number,
   jitterMillis: number,

@@ -50,6 +50,7 @@ import { CANCEL_BACKFILL, START_BACKFILL } from "./schedules/change-backfill.ts"
 import { PAUSE_SCHEDULE, REMOVE_SCHEDULE } from "./schedules/change-schedule.ts";
 import { FIRE_SCHEDULE } from "./schedules/fire-schedule.ts";
 import { PUT_SCHEDULE } from "./schedules/put-schedule.ts";
+import { START_DELIVERY } from "./schedules/start-delivery.ts";
 import { REMOVE_SECRET } from "./secrets/remove-secret.ts";
 import { RESEAL_SECRET } from "./secrets/reseal-secret.ts";
 import { SET_SECRET } from "./secrets/set-secret.ts";
@@ -90,6 +91,7 @@ export const COMMANDS = {
   removeSchedule: REMOVE_SCHEDULE,
   pauseSchedule: PAUSE_SCHEDULE,
   fireSchedule: FIRE_SCHEDULE,
+  startDelivery: START_DELIVERY,
   startBackfill: START_BACKFILL,
   advanceBackfill: ADVANCE_BACKFILL,
   backfillSteps: BACKFILL_STEPS,

@@ -1,6 +1,7 @@
 import type { Edit, Mutant } from "./mutant.ts";
 
 const STATUS = "engine/state/schedules/needs-status.ts";
+const DELIVERY = "engine/state/schedules/start-delivery.ts";
 
 const trigger = (id: string, what: string, edit: Edit): Mutant => ({
   id,
@@ -25,5 +26,16 @@ export const TRIGGER_MUTANTS: readonly Mutant[] = [
     file: STATUS,
     find: 'if (at > lastAt) return "waiting";',
     replace: "",
+  }),
+  trigger("TR4", "a repeated delivery is another run", {
+    file: DELIVERY,
+    find: "if (isDelivered(state, schedule, runId)) return applying.done(true);",
+    replace: "",
+  }),
+  trigger("TR5", "the overlap policy drops a delivery", {
+    file: DELIVERY,
+    find: "if (isDelivered(state, schedule, runId))",
+    replace:
+      "if (isDelivered(state, schedule, runId) || schedule.running.some((id) => isLive(state, id)))",
   }),
 ];

@@ -55,6 +55,7 @@ function operationOf(route: Route, named: Schemas): object {
     // Generators group the operations into modules or classes by tag.
     tags: [path.split("/")[2]],
     summary,
+    ...(route.isPublic && { security: [] }),
     parameters: routeParameters(route, named),
     ...(Object.keys(body).length === 0 ? {} : { requestBody }),
     responses: {

@@ -36,6 +36,8 @@ export type Route = {
   readonly summary: string;
   /** The gRPC paths that it calls. The caller needs access to all of them. */
   readonly serves: readonly string[];
+  /** It needs no token: `handle` calls the API as this node, and must authenticate the request. */
+  readonly isPublic?: true;
   readonly query: z.ZodObject;
   /** An optional request header that the route reads. */
   readonly header?: RequestHeader;
@@ -46,7 +48,10 @@ export type Route = {
 };
 
 /** A route as its operation declares it. `operationId` defaults to the name of the RPC. */
-export type RouteDeclaration = Pick<Route, "summary" | "header" | "response" | "handle"> &
+export type RouteDeclaration = Pick<
+  Route,
+  "summary" | "isPublic" | "header" | "response" | "handle"
+> &
   Partial<Pick<Route, "operationId" | "query" | "body">> & {
     readonly route: `${"GET" | "POST" | "DELETE"} /v1/${string}`;
     /** The other RPCs that `handle` needs. Their roles are checked before the body is read. */

@@ -7,7 +7,7 @@ import { serveCompat } from "../compat/rest.ts";
 import { internalError } from "../grpc/status.ts";
 import { ROUTES } from "../operations/registry.ts";
 import { health } from "./health.ts";
-import { identify, requestTraceId } from "./identify.ts";
+import { DEADLINE_MILLIS, identify, requestTraceId, type WebCaller } from "./identify.ts";
 import { rejectInvalidUtf8 } from "./input.ts";
 import { openApi } from "./open-api.ts";
 import { servePages } from "./pages.ts";
@@ -120,6 +120,9 @@ async function answer(
   route: Route,
   { req, env }: Context<{ Bindings: Arrival }>,
 ): Promise<Response> {
+  const { id = "", path = "" } = req.param() as Readonly<Record<string, string>>;
+  const call = { deps, id, path, request: req.raw, lastsLong: env.lastsLong };
+  if (route.isPublic) return route.handle({ ...call, caller: thisNode(deps, req.raw) });
   const caller = await identify(deps, req.raw);
   deps.metrics.onIdentified(caller.ok);
   if (!caller.ok) return problemResponse(caller.error);
@@ -129,13 +132,13 @@ async function answer(
     const rejection = await deps.api.reject(caller.value, method);
     if (rejection !== null) return problemResponse(rejection);
   }
-  const { id = "", path = "" } = req.param() as Readonly<Record<string, string>>;
-  return route.handle({
-    deps,
-    id,
-    path,
-    request: req.raw,
-    caller: caller.value,
-    lastsLong: env.lastsLong,
-  });
+  return route.handle({ ...call, caller: caller.value });
 }
+
+const thisNode = ({ nodeId, platform }: WebDeps, { signal }: Request): WebCaller => ({
+  principal: { kind: "node", nodeId },
+  credential: null,
+  deadlineMillis: platform.clock.monotonicMillis() + DEADLINE_MILLIS,
+  signal,
+  forwarded: false,
+});

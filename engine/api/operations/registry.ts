@@ -10,6 +10,7 @@ import { CLUSTER_OPERATIONS } from "../cluster/operations.ts";
 import { DEFAULTS_OPERATIONS } from "../defaults/operations.ts";
 import { FLOW_OPERATIONS } from "../flows/operations.ts";
 import { HISTORY_OPERATIONS } from "../history/operations.ts";
+import { HOOK_OPERATIONS } from "../hooks/operations.ts";
 import type { Route } from "../http/route.ts";
 import { JOB_OPERATIONS } from "../jobs/operations.ts";
 import { NODE_OPERATIONS } from "../nodes/operations.ts";
@@ -34,6 +35,7 @@ const FEATURE_OPERATIONS: readonly Operation[] = [
   ...FLOW_OPERATIONS,
   ...APPROVAL_OPERATIONS,
   ...SCHEDULE_OPERATIONS,
+  ...HOOK_OPERATIONS,
   ...TEMPLATE_OPERATIONS,
   ...SECRET_OPERATIONS,
   ...NOTIFICATION_OPERATIONS,

@@ -68,6 +68,7 @@ const READERS_MAX = 1_000;
 const RELAYS_MAX = 5 * READERS_MAX;
 const SUBMIT_STREAMS_MAX = 1_000;
 const SAVERS_MAX = 4;
+const DELIVERIES_PER_SECOND = 50;
 
 type Reader = Caller & { readonly signal: AbortSignal };
 type Chunks = AsyncIterable<Result<OutputChunk, NlError>>;
@@ -139,6 +140,7 @@ export function createApi(deps: ApiDeps): Api {
     imports: new LegacyImports(),
     olderWorkers: new OlderWorkers(),
     rates: new CallRates(deps.callsPerSecond, deps.platform.clock),
+    webhookRates: new CallRates(() => DELIVERIES_PER_SECOND, deps.platform.clock),
     startedAtMillis: deps.platform.clock.monotonicMillis(),
     stopping: stopping.signal,
   };

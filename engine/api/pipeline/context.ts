@@ -103,6 +103,8 @@ export type ApiContext = ApiDeps & {
   readonly digests: DigestCache;
   readonly liveUsage: LiveUsage;
   readonly rates: CallRates;
+  /** By the name of the schedule. */
+  readonly webhookRates: CallRates;
   readonly startedAtMillis: number;
   /** Aborted when this node stops accepting calls; waiting callers are sent to another node. */
   readonly stopping: AbortSignal;

@@ -20,6 +20,7 @@ const ADDING: ReadonlySet<CommandBody["kind"]> = new Set([
   "submit-jobs",
   "submit-flow",
   "fire-schedule",
+  "start-delivery",
   "create-join-token",
 ]);
 

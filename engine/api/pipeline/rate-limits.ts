@@ -28,20 +28,24 @@ export class CallRates {
   /** Null if the call is allowed. A forwarded call was counted by the node that forwarded it. */
   reject({ principal, forwarded }: Caller): NlError | null {
     if (principal.kind === "node" || forwarded) return null;
-    const bucket = this.#bucketOf(principal.name);
-    if (bucket.calls >= 1) {
-      bucket.calls -= 1;
-      return null;
-    }
+    const waitMillis = this.take(principal.name);
+    if (waitMillis === 0) return null;
     const perSecond = this.#perSecond();
-    const waitMillis = Math.ceil(((1 - bucket.calls) * 1_000) / perSecond);
     return nlError(
       "overloaded",
       `${principal.name} exceeded the rate limit of ${perSecond} calls per second, or made too ` +
         "many denied calls",
       "submit jobs in batches; the limit per node is set with --call-rate",
-      Math.max(waitMillis, 1),
+      waitMillis,
     );
+  }
+
+  /** Counts one call and returns 0, or returns the milliseconds until one is allowed. */
+  take(name: string): number {
+    const bucket = this.#bucketOf(name);
+    if (bucket.calls < 1) return Math.ceil(((1 - bucket.calls) * 1_000) / this.#perSecond());
+    bucket.calls -= 1;
+    return 0;
   }
 
   chargeRejection({ principal, forwarded }: Caller): void {

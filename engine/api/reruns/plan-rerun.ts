@@ -180,7 +180,10 @@ function definedSteps(view: ClusterView, flow: Flow, request: WithEarlier): read
   const byName = new Map(request.earlier.map((step) => [step.name, step]));
   const resolve = (outside: readonly Dependency[]) =>
     rerunDependencies(view, outside, flow.principal);
-  return (request.definition ?? []).map(({ name, spec }) => {
+  // The body of a webhook belongs to the run, like its parameters.
+  const delivered = request.earlier.find(({ job }) => job?.runCause === "webhook");
+  return (request.definition ?? []).map(({ name, spec: own }) => {
+    const spec = { ...own, stdin: own.stdin || (delivered?.definition?.stdin ?? "") };
     const earlier = byName.get(name);
     return {
       name,

@@ -29,6 +29,7 @@ import { rejectionError } from "../../state/rejection-table.ts";
 import { declaredTiming, rejectNeeds } from "../../state/schedules/needs-graph.ts";
 import type { PutSchedule } from "../../state/schedules/put-schedule.ts";
 import { SCHEDULE, type Schedule, type ScheduledJob } from "../../state/schedules/schedule.ts";
+import { scheduledSpecs } from "../../state/schedules/start-run.ts";
 import { auditOnBehalf, inNameOf, isOwner, ownerName } from "../access/as-owner.ts";
 import { needsLevel } from "../access/errors.ts";
 import { isSameWork, rejectStart, restrictFor } from "../access/node-account.ts";
@@ -109,6 +110,13 @@ function rejectTriggers(
   const fields = changedTriggers({}, order).join(" and ");
   const tooOld = hasTriggers(order) ? needsLevel(view, fields, { level: V1_LEVEL }) : null;
   if (tooOld !== null) return tooOld;
+  const reader =
+    order.webhook &&
+    scheduledSpecs(order.jobs).find(({ spec }) => spec.stdin !== "" || spec.interactive);
+  if (reader) {
+    const message = `job ${reader.name} cannot have its own input: it receives the body of the webhook`;
+    return nlError("invalid_spec", message, "use files instead of stdin");
+  }
   const wanted = { ...order, id, principal: authorOf(owner.principal) };
   const rejection = rejectNeeds(view, wanted, new Set(dryRun ? planned?.names : []));
   return rejection === null ? null : rejectionError(rejection);
@@ -217,7 +225,8 @@ function rejectSize({ name, order, source = "", parameters = "" }: PutSchedule):
 
 /** Returns the rejection that apply would produce. */
 function rejectTheirSecrets(view: ClusterView, owner: Caller, body: PutSchedule): NlError | null {
-  const secrets = body.order.jobs.flatMap((job) => job.secrets);
+  const { jobs, webhook } = body.order;
+  const secrets = [...jobs.flatMap((job) => job.secrets), ...(webhook ? [webhook.secret] : [])];
   const author = { state: view, principal: authorOf(owner.principal) };
   const known = view.records(SCHEDULE).get(body.name);
   if (compared(known, body, author.principal).change === "same") return null;

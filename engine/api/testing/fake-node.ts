@@ -132,6 +132,7 @@ export class FakeNode {
       imports: new LegacyImports(),
       olderWorkers: new OlderWorkers(),
       rates: new CallRates(deps.callsPerSecond, clock),
+      webhookRates: new CallRates(deps.callsPerSecond, clock),
       startedAtMillis: clock.monotonicMillis(),
       stopping: this.stopping.signal,
     };

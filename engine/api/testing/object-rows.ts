@@ -265,6 +265,10 @@ const RECORD_ROWS: readonly Row[] = [
   row(SchedulesService.putSchedule, "schedule.triggers.needs", "nobody", async (named) => ({
     schedule: scheduleToMessage({ ...scheduleOf(newJobId()), needs: [await named.schedule()] }),
   })),
+  row(SchedulesService.putSchedule, "schedule.triggers.webhook.secret", "admin", async (named) => {
+    const webhook = { verify: "bearer", secret: await named.secret() };
+    return { schedule: scheduleToMessage({ ...scheduleOf(newJobId()), webhook }) };
+  }),
   row(SchedulesService.cancelBackfill, "name", "operator", schedule),
   row(SchedulesService.putSchedule, "schedule.name", "admin", async (named) => ({
     schedule: scheduleToMessage({ ...scheduleOf(await named.schedule()), paused: true }),

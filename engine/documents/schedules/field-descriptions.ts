@@ -8,6 +8,8 @@ export const SCHEDULE_DESCRIPTIONS = {
   needs:
     "Your schedules whose latest runs must succeed first; without `cron`, the first sets the times",
   except: "Dates without a run, such as `[2026-12-25]`",
+  webhook:
+    "Enables `POST /v1/hooks/NAME`: `verify` (`github`, `standard` or `bearer`) and `secret`",
   overlap:
     "What to do if the previous run is unfinished: `skip` the new run, `queue` it (up to 100), `replace` the previous run, or `allow` both",
   catch_up: "Which missed runs to start: `latest`, `all`, `none`, or up to 99 of the most recent",

@@ -33,9 +33,12 @@ export function rejectSchedule(schedule: Ruled): SpecError | null {
 
 /** Checks that the times and the triggers fit together. */
 export function rejectTriggers(schedule: Omit<Ruled, "jobs">): SpecError | null {
-  const { when, timezone, needs, except } = schedule;
+  const { when, timezone, needs, except, webhook } = schedule;
   if (when.kind === "at" && except) return specError("except", "cannot be combined with at");
   if (when.kind !== "none") return null;
+  if (needs === undefined && webhook !== undefined) {
+    return except ? specError("except", "requires cron or every: it drops no delivery") : null;
+  }
   if (needs === undefined) {
     return specError("cron", "is required", "set exactly one of cron, every and at");
   }

@@ -1,7 +1,12 @@
 import { z } from "zod";
 import { instantOf } from "../../calendar/time-zones.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
-import { hasTriggers, pickTriggers, type Triggers } from "../../model/triggers/triggers.ts";
+import {
+  hasTriggers,
+  pickTriggers,
+  type Triggers,
+  WEBHOOK_SCHEMES,
+} from "../../model/triggers/triggers.ts";
 import { type SpecError, specError } from "../jobs/spec-error.ts";
 
 const NEEDS_MAX = 20;
@@ -19,6 +24,11 @@ const FIELDS = {
     "[etl]",
   ],
   except: [z.array(date).max(EXCEPT_MAX), `a list of up to ${EXCEPT_MAX} dates`, "[2026-12-25]"],
+  webhook: [
+    z.strictObject({ verify: z.enum(WEBHOOK_SCHEMES), secret: z.string().min(1) }),
+    `a mapping with verify (${WEBHOOK_SCHEMES.join(", ")}) and secret`,
+    "{verify: github, secret: NAME}",
+  ],
 } as const satisfies Record<keyof Triggers, readonly [z.ZodType, string, string]>;
 
 export const TRIGGER_SCHEMAS = Object.fromEntries(

@@ -1,5 +1,10 @@
 /** Why a run started. A rerun keeps the cause of its run. */
-export type RunCause = "time" | "manual" | "backfill" | "needs";
+export type RunCause = "time" | "manual" | "backfill" | "needs" | "webhook";
+
+export const WEBHOOK_SCHEMES = ["github", "standard", "bearer"] as const;
+
+/** `verify` is one of `WEBHOOK_SCHEMES`, and `secret` the name of the secret that it uses. */
+export type Webhook = { readonly verify: string; readonly secret: string };
 
 /** What starts or holds back the runs of a schedule, apart from its times. */
 export type Triggers = {
@@ -7,18 +12,21 @@ export type Triggers = {
   readonly needs?: readonly string[] | undefined;
   /** Dates without a run, such as 2026-12-25, in the schedule's time zone. */
   readonly except?: readonly string[] | undefined;
+  readonly webhook?: Webhook | undefined;
 };
 
 /** Has every key, so that it replaces earlier triggers when it is spread. */
-export const pickTriggers = ({ needs, except }: Triggers = {}): Triggers => ({
+export const pickTriggers = ({ needs, except, webhook }: Triggers = {}): Triggers => ({
   needs: needs?.length ? needs : undefined,
   except: except?.length ? except : undefined,
+  webhook: webhook && { verify: webhook.verify, secret: webhook.secret },
 });
 
 /** The form in messages and in JSON. */
-export const triggersToWire = ({ needs = [], except = [] }: Triggers = {}) => ({
+export const triggersToWire = ({ needs = [], except = [], webhook }: Triggers = {}) => ({
   needs: [...needs],
   except: [...except],
+  ...(webhook && { webhook }),
 });
 
 /** The names of the triggers that differ. */

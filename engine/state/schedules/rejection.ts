@@ -50,6 +50,12 @@ export const SCHEDULE_REJECTIONS = {
       `schedule ${name} is needed by schedule ${by}`,
       `remove ${by} first, or change its needs`,
     ),
+  "run-rejected": (run: Named & { readonly detail: string; readonly isTemporary: boolean }) =>
+    nlError(
+      run.isTemporary ? "overloaded" : "refused",
+      `schedule ${run.name} cannot start: ${run.detail}`,
+      "send the delivery again when that is resolved",
+    ),
   "too-many-schedules": limitReached("schedules", "remove a schedule first: nl schedule rm NAME"),
   /** The schedule changed after the leader planned this firing, or it was already decided. */
   "firing-outdated": ({ name }: Named) =>

@@ -1,7 +1,7 @@
 import { PIPELINES_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import type { Index, JobId, UnixMillis } from "../../model/ids.ts";
 import type { AlertRules, Overlap, Timing, When } from "../../model/schedule.ts";
-import type { Triggers } from "../../model/triggers/triggers.ts";
+import type { Triggers, Webhook } from "../../model/triggers/triggers.ts";
 import {
   bytes,
   choice,
@@ -190,5 +190,6 @@ export const SCHEDULE = recordKind<Schedule>({
     except: omittable(V1_LEVEL, list(word())),
     blocked: omittable(V1_LEVEL, list(BLOCKED_RUN)),
     inheritsTimes: omittable(V1_LEVEL, flag()),
+    webhook: omittable(V1_LEVEL, group<Webhook>({ verify: word(), secret: word() })),
   },
 });

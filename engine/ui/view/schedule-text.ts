@@ -18,9 +18,11 @@ const UNITS = [
 ] as const;
 
 /** A schedule's times, which may be empty, and its triggers: `0 6 * * *, after etl`. */
-export function withTriggers(times: string, { needs = [] }: Triggers = {}): string {
+export function withTriggers(times: string, { needs = [], webhook }: Triggers = {}): string {
   const after = needs.length === 0 ? "" : `after ${needs.join(" and ")}`;
-  return cleanLine([times, after].filter(Boolean).join(", "));
+  return cleanLine(
+    [times, after, webhook && `${webhook.verify} webhook`].filter(Boolean).join(", "),
+  );
 }
 
 type Started = {

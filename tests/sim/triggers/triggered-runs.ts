@@ -1,7 +1,8 @@
-import { type JobId, mintJobId, type UnixMillis } from "../../../engine/model/ids.ts";
+import { type Index, type JobId, mintJobId, type UnixMillis } from "../../../engine/model/ids.ts";
 import type { ClusterView, Job } from "../../../engine/state/cluster-state.ts";
 import type { Fact } from "../../../engine/state/fact.ts";
 import { encodeSpec } from "../../../engine/state/jobs/spec-codec.ts";
+import { specOf } from "../../../engine/state/jobs/spec-of.ts";
 import { SCHEDULE, type ScheduleSpec } from "../../../engine/state/schedules/schedule.ts";
 import { specWith } from "../../../engine/state/testing/test-cluster.ts";
 import { must } from "../checker.ts";
@@ -14,8 +15,10 @@ import type { SimRandom } from "../world/sim-random.ts";
 
 const NAME = "triggers start one run";
 const EVERY_MILLIS = 700;
+const DELIVERIES = 8;
+const WEBHOOK = { verify: "bearer", secret: "hook" };
 
-/** The schedule `etl`, whose runs may fail and are then rerun, and `report`, which needs it. */
+/** The schedule `etl`, whose runs may fail and are then rerun, `report`, which needs it, and `hook`, whose deliveries are repeated. */
 export class TriggeredRuns {
   readonly #random: SimRandom;
   readonly #commands: RepeatedCommands;
@@ -24,9 +27,13 @@ export class TriggeredRuns {
   /** The times of `etl` that have succeeded. */
   readonly #succeeded = new Set<UnixMillis>();
   readonly #failed = new Set<JobId>();
+  readonly #delivered = new Set<JobId>();
+  #hookRevision = 0 as Index;
+  readonly #time: SimCluster<SimNode>["time"];
 
   constructor(cluster: SimCluster<SimNode>, random: SimRandom) {
     this.#random = random;
+    this.#time = cluster.time;
     this.#commands = new RepeatedCommands(cluster, random);
   }
 
@@ -36,6 +43,14 @@ export class TriggeredRuns {
     this.#put("etl", { when, jobs, jitterMillis: 300 }, () =>
       this.#put("report", { needs: ["etl"] }, () => {}),
     );
+    this.#put("hook", { webhook: WEBHOOK, overlap: "skip" }, () => {
+      for (let i = 0; i < DELIVERIES; i++) {
+        const [runId, millis] = [this.#mint(), this.#random.pick([0, 1_000, 2_000, 3_000])];
+        for (const delay of [millis, millis + this.#random.between(0, 1_000)]) {
+          this.#time.after(delay, () => this.#deliver(runId));
+        }
+      }
+    });
   }
 
   /** `report` continues, so that its waiting runs are released. */
@@ -54,6 +69,8 @@ export class TriggeredRuns {
     const jobs = facts.flatMap((fact) =>
       fact.kind === "job-changed" ? (view.jobs.get(fact.jobId) ?? []) : [],
     );
+    const revision = view.records(SCHEDULE).get("hook")?.revision ?? this.#hookRevision;
+    if (revision > this.#hookRevision) this.#hookRevision = revision;
     for (const job of jobs) this.#noteResult(job);
     for (const job of jobs) this.#checkStart(job, view);
   }
@@ -61,12 +78,41 @@ export class TriggeredRuns {
   /** Empty when every time of `etl` that `report` has seen has its run. */
   unmetCondition(view: ClusterView): string {
     if (this.#commands.unanswered > 0) return "a call about a trigger has no answer";
+    if (this.#delivered.size < DELIVERIES) return "a delivery is not acknowledged";
+    if ([...this.#delivered].some((id) => !view.jobs.has(id))) return "a delivery has no job";
+    this.#checkDeliveries(view);
     const report = view.records(SCHEDULE).get("report");
     if (report === undefined) return "report does not exist";
     const lacking = [...this.#succeeded].find(
       (at) => at > report.updatedAt && !this.#runs.has(`report ${at}`),
     );
     return lacking === undefined ? "" : `report has no run for ${lacking}`;
+  }
+
+  #deliver(runId: JobId): void {
+    const delivery = {
+      name: "hook",
+      revision: this.#hookRevision,
+      runId,
+      body: Buffer.from(runId),
+    };
+    this.#commands.until({ kind: "start-delivery", ...delivery }, ({ kind }) => {
+      // It is rejected if a repetition of `put-schedule` has changed the revision.
+      if (kind === "ok") this.#delivered.add(runId);
+      else this.#time.after(100, () => this.#deliver(runId));
+    });
+  }
+
+  /** Each acknowledged delivery has one job with its body, and one entry in the history. */
+  #checkDeliveries(view: ClusterView): void {
+    const history = view.records(SCHEDULE).get("hook")?.history ?? [];
+    for (const runId of this.#delivered) {
+      const jobs = [...view.jobs.values()].filter(({ spec }) => specOf(spec).stdin === btoa(runId));
+      const entries = history.filter(({ jobIds }) => jobIds.includes(runId));
+      must(jobs.length === 1 && entries.length === 1, NAME, () => {
+        return `delivery ${runId} has ${jobs.length} jobs and ${entries.length} runs`;
+      });
+    }
   }
 
   #noteResult({ id, state, scheduled }: Job): void {

@@ -23,6 +23,7 @@ import {
   RemoveSchedule,
   ReviewAlerts,
   StartBackfill,
+  StartDelivery,
 } from "./schedule_command.ts";
 
 export const protobufPackage = "nl.v1";
@@ -91,6 +92,7 @@ export interface Command {
     | { $case: "advanceBackfill"; value: AdvanceBackfill }
     | { $case: "cancelBackfill"; value: CancelBackfill }
     | { $case: "backfillSteps"; value: BackfillSteps }
+    | { $case: "startDelivery"; value: StartDelivery }
     | { $case: "reviewAlerts"; value: ReviewAlerts }
     | { $case: "feedItems"; value: FeedItems }
     | { $case: "recallAttempts"; value: RecallAttempts }
@@ -694,6 +696,9 @@ export const Command: MessageFns<Command> = {
       case "backfillSteps":
         BackfillSteps.encode(message.kind.value, writer.uint32(458).fork()).join();
         break;
+      case "startDelivery":
+        StartDelivery.encode(message.kind.value, writer.uint32(466).fork()).join();
+        break;
       case "reviewAlerts":
         ReviewAlerts.encode(message.kind.value, writer.uint32(602).fork()).join();
         break;
@@ -1162,6 +1167,14 @@ export const Command: MessageFns<Command> = {
             message.kind = { $case: "backfillSteps", value: BackfillSteps.decode(reader, reader.uint32()) };
             continue;
           }
+          case 58: {
+            if (tag !== 466) {
+              break;
+            }
+
+            message.kind = { $case: "startDelivery", value: StartDelivery.decode(reader, reader.uint32()) };
+            continue;
+          }
           case 75: {
             if (tag !== 602) {
               break;
@@ -1552,6 +1565,12 @@ export const Command: MessageFns<Command> = {
       case "backfillSteps": {
         if (object.kind?.value !== undefined && object.kind?.value !== null) {
           message.kind = { $case: "backfillSteps", value: BackfillSteps.fromPartial(object.kind.value) };
+        }
+        break;
+      }
+      case "startDelivery": {
+        if (object.kind?.value !== undefined && object.kind?.value !== null) {
+          message.kind = { $case: "startDelivery", value: StartDelivery.fromPartial(object.kind.value) };
         }
         break;
       }

@@ -152,6 +152,15 @@ export interface CancelBackfill {
   mayChangeAny: boolean;
 }
 
+/** Starts the run of a verified webhook call, unless it exists. Since feature level 7. */
+export interface StartDelivery {
+  name: string;
+  revision: number;
+  /** Derived from the key of the delivery. */
+  runId: string;
+  body: Uint8Array;
+}
+
 function createBasePutSchedule(): PutSchedule {
   return {
     name: "",
@@ -1447,6 +1456,97 @@ export const CancelBackfill: MessageFns<CancelBackfill> = {
     message.name = object.name ?? "";
     message.backfillId = object.backfillId ?? "";
     message.mayChangeAny = object.mayChangeAny ?? false;
+    return message;
+  },
+};
+
+function createBaseStartDelivery(): StartDelivery {
+  return { name: "", revision: 0, runId: "", body: new Uint8Array(0) };
+}
+
+export const StartDelivery: MessageFns<StartDelivery> = {
+  encode(message: StartDelivery, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.name !== "") {
+      writer.uint32(10).string(message.name);
+    }
+    if (message.revision !== 0) {
+      writer.uint32(16).uint64(message.revision);
+    }
+    if (message.runId !== "") {
+      writer.uint32(26).string(message.runId);
+    }
+    if (message.body.length !== 0) {
+      writer.uint32(34).bytes(message.body);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): StartDelivery {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseStartDelivery();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.revision = longToNumber(reader.uint64());
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.runId = reader.string();
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.body = reader.bytes();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<StartDelivery>): StartDelivery {
+    return StartDelivery.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<StartDelivery>): StartDelivery {
+    const message = createBaseStartDelivery();
+    message.name = object.name ?? "";
+    message.revision = object.revision ?? 0;
+    message.runId = object.runId ?? "";
+    message.body = object.body ?? new Uint8Array(0);
     return message;
   },
 };

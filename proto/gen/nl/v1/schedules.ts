@@ -75,6 +75,15 @@ export interface Triggers {
   needs: string[];
   /** Dates without a run, such as "2026-12-25", in the schedule's time zone. */
   except: string[];
+  /** Enables `POST /v1/hooks/{id}`. */
+  webhook?: Webhook | undefined;
+}
+
+export interface Webhook {
+  /** "github", "standard", "bearer" */
+  verify: string;
+  /** The name of a secret that the owner may use. */
+  secret: string;
 }
 
 export interface ScheduledJob {
@@ -307,6 +316,25 @@ export interface CancelBackfillRequest {
 export interface CancelBackfillResponse {
   index: number;
   backfill?: Backfill | undefined;
+}
+
+export interface DeliverWebhookRequest {
+  name: string;
+  /** The headers that carry signatures and ids, by their names in lower case. */
+  headers: { [key: string]: string };
+  body: Uint8Array;
+}
+
+export interface DeliverWebhookRequest_HeadersEntry {
+  key: string;
+  value: string;
+}
+
+export interface DeliverWebhookResponse {
+  /** "started", "repeated", "ignored" (a ping), "unverified" */
+  outcome: string;
+  /** The id of the run's job, or of its flow. */
+  runId: string;
 }
 
 function createBaseScheduleDefinition(): ScheduleDefinition {
@@ -564,7 +592,7 @@ export const ScheduleDefinition: MessageFns<ScheduleDefinition> = {
 };
 
 function createBaseTriggers(): Triggers {
-  return { needs: [], except: [] };
+  return { needs: [], except: [], webhook: undefined };
 }
 
 export const Triggers: MessageFns<Triggers> = {
@@ -574,6 +602,9 @@ export const Triggers: MessageFns<Triggers> = {
     }
     for (const v of message.except) {
       writer.uint32(18).string(v!);
+    }
+    if (message.webhook !== undefined) {
+      Webhook.encode(message.webhook, writer.uint32(26).fork()).join();
     }
     return writer;
   },
@@ -607,6 +638,14 @@ export const Triggers: MessageFns<Triggers> = {
             message.except.push(reader.string());
             continue;
           }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.webhook = Webhook.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -626,6 +665,76 @@ export const Triggers: MessageFns<Triggers> = {
     const message = createBaseTriggers();
     message.needs = object.needs?.map((e) => e) || [];
     message.except = object.except?.map((e) => e) || [];
+    message.webhook = (object.webhook !== undefined && object.webhook !== null)
+      ? Webhook.fromPartial(object.webhook)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseWebhook(): Webhook {
+  return { verify: "", secret: "" };
+}
+
+export const Webhook: MessageFns<Webhook> = {
+  encode(message: Webhook, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.verify !== "") {
+      writer.uint32(10).string(message.verify);
+    }
+    if (message.secret !== "") {
+      writer.uint32(18).string(message.secret);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): Webhook {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseWebhook();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.verify = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.secret = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<Webhook>): Webhook {
+    return Webhook.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<Webhook>): Webhook {
+    const message = createBaseWebhook();
+    message.verify = object.verify ?? "";
+    message.secret = object.secret ?? "";
     return message;
   },
 };
@@ -2921,6 +3030,230 @@ export const CancelBackfillResponse: MessageFns<CancelBackfillResponse> = {
   },
 };
 
+function createBaseDeliverWebhookRequest(): DeliverWebhookRequest {
+  return { name: "", headers: {}, body: new Uint8Array(0) };
+}
+
+export const DeliverWebhookRequest: MessageFns<DeliverWebhookRequest> = {
+  encode(message: DeliverWebhookRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.name !== "") {
+      writer.uint32(10).string(message.name);
+    }
+    globalThis.Object.entries(message.headers).forEach(([key, value]: [string, string]) => {
+      DeliverWebhookRequest_HeadersEntry.encode({ key: key as any, value }, writer.uint32(18).fork()).join();
+    });
+    if (message.body.length !== 0) {
+      writer.uint32(26).bytes(message.body);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): DeliverWebhookRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseDeliverWebhookRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            const entry2 = DeliverWebhookRequest_HeadersEntry.decode(reader, reader.uint32());
+            if (entry2.value !== undefined) {
+              message.headers[entry2.key] = entry2.value;
+            }
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.body = reader.bytes();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<DeliverWebhookRequest>): DeliverWebhookRequest {
+    return DeliverWebhookRequest.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<DeliverWebhookRequest>): DeliverWebhookRequest {
+    const message = createBaseDeliverWebhookRequest();
+    message.name = object.name ?? "";
+    message.headers = (globalThis.Object.entries(object.headers ?? {}) as [string, string][]).reduce(
+      (acc: { [key: string]: string }, [key, value]: [string, string]) => {
+        if (value !== undefined) {
+          acc[key] = globalThis.String(value);
+        }
+        return acc;
+      },
+      {},
+    );
+    message.body = object.body ?? new Uint8Array(0);
+    return message;
+  },
+};
+
+function createBaseDeliverWebhookRequest_HeadersEntry(): DeliverWebhookRequest_HeadersEntry {
+  return { key: "", value: "" };
+}
+
+export const DeliverWebhookRequest_HeadersEntry: MessageFns<DeliverWebhookRequest_HeadersEntry> = {
+  encode(message: DeliverWebhookRequest_HeadersEntry, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.key !== "") {
+      writer.uint32(10).string(message.key);
+    }
+    if (message.value !== "") {
+      writer.uint32(18).string(message.value);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): DeliverWebhookRequest_HeadersEntry {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseDeliverWebhookRequest_HeadersEntry();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.key = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.value = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<DeliverWebhookRequest_HeadersEntry>): DeliverWebhookRequest_HeadersEntry {
+    return DeliverWebhookRequest_HeadersEntry.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<DeliverWebhookRequest_HeadersEntry>): DeliverWebhookRequest_HeadersEntry {
+    const message = createBaseDeliverWebhookRequest_HeadersEntry();
+    message.key = object.key ?? "";
+    message.value = object.value ?? "";
+    return message;
+  },
+};
+
+function createBaseDeliverWebhookResponse(): DeliverWebhookResponse {
+  return { outcome: "", runId: "" };
+}
+
+export const DeliverWebhookResponse: MessageFns<DeliverWebhookResponse> = {
+  encode(message: DeliverWebhookResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.outcome !== "") {
+      writer.uint32(10).string(message.outcome);
+    }
+    if (message.runId !== "") {
+      writer.uint32(18).string(message.runId);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): DeliverWebhookResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseDeliverWebhookResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.outcome = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.runId = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<DeliverWebhookResponse>): DeliverWebhookResponse {
+    return DeliverWebhookResponse.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<DeliverWebhookResponse>): DeliverWebhookResponse {
+    const message = createBaseDeliverWebhookResponse();
+    message.outcome = object.outcome ?? "";
+    message.runId = object.runId ?? "";
+    return message;
+  },
+};
+
 /** Schedules: jobs that are submitted at set times. */
 export type SchedulesService = typeof SchedulesService;
 export const SchedulesService = {
@@ -3009,6 +3342,18 @@ export const SchedulesService = {
       Buffer.from(CancelBackfillResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): CancelBackfillResponse => CancelBackfillResponse.decode(value),
   },
+  /** Verifies a call of `POST /v1/hooks/{id}` and starts its run. Only servers may call it. */
+  deliverWebhook: {
+    path: "/nl.v1.Schedules/DeliverWebhook" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: DeliverWebhookRequest): Buffer =>
+      Buffer.from(DeliverWebhookRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): DeliverWebhookRequest => DeliverWebhookRequest.decode(value),
+    responseSerialize: (value: DeliverWebhookResponse): Buffer =>
+      Buffer.from(DeliverWebhookResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): DeliverWebhookResponse => DeliverWebhookResponse.decode(value),
+  },
 } as const;
 
 export interface SchedulesServer extends UntypedServiceImplementation {
@@ -3025,6 +3370,8 @@ export interface SchedulesServer extends UntypedServiceImplementation {
   backfillSchedule: handleUnaryCall<BackfillScheduleRequest, BackfillScheduleResponse>;
   /** Stops a backfill and cancels its unfinished runs. */
   cancelBackfill: handleUnaryCall<CancelBackfillRequest, CancelBackfillResponse>;
+  /** Verifies a call of `POST /v1/hooks/{id}` and starts its run. Only servers may call it. */
+  deliverWebhook: handleUnaryCall<DeliverWebhookRequest, DeliverWebhookResponse>;
 }
 
 export interface SchedulesClient extends Client {
@@ -3152,6 +3499,22 @@ export interface SchedulesClient extends Client {
     metadata: Metadata,
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: CancelBackfillResponse) => void,
+  ): ClientUnaryCall;
+  /** Verifies a call of `POST /v1/hooks/{id}` and starts its run. Only servers may call it. */
+  deliverWebhook(
+    request: DeliverWebhookRequest,
+    callback: (error: ServiceError | null, response: DeliverWebhookResponse) => void,
+  ): ClientUnaryCall;
+  deliverWebhook(
+    request: DeliverWebhookRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: DeliverWebhookResponse) => void,
+  ): ClientUnaryCall;
+  deliverWebhook(
+    request: DeliverWebhookRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: DeliverWebhookResponse) => void,
   ): ClientUnaryCall;
 }
 

@@ -1,0 +1,120 @@
+import {
+  type DeliverWebhookRequest,
+  SchedulesService,
+} from "../../../proto/gen/nl/v1/schedules.ts";
+import { idFromKey } from "../../documents/jobs/id-from-key.ts";
+import { asBuffer } from "../../lib/as-buffer.ts";
+import { err, ok } from "../../lib/result.ts";
+import { failWith, type NlError, nlError } from "../../model/error-code.ts";
+import { mintJobId } from "../../model/ids.ts";
+import { SPEC_FILES_BYTES_MAX } from "../../model/job-spec.ts";
+import { ownerRights } from "../../state/access/owner-rights.ts";
+import { SCHEDULE, type Schedule } from "../../state/schedules/schedule.ts";
+import { isDelivered } from "../../state/schedules/start-delivery.ts";
+import { scheduledSpecs } from "../../state/schedules/start-run.ts";
+import { isUserOf, SECRET } from "../../state/secrets/secret.ts";
+import { DEFAULT_REQUEST_BYTES } from "../operations/declare.ts";
+import type { Handler } from "../operations/handler.ts";
+import { callAtLeader } from "../pipeline/at-leader.ts";
+import type { ApiContext } from "../pipeline/context.ts";
+import { method } from "../pipeline/method.ts";
+import { proposeOne } from "../pipeline/propose.ts";
+import { readView } from "../pipeline/read.ts";
+import { type Verified, verifyDelivery } from "./verify-delivery.ts";
+
+const RPC = SchedulesService.deliverWebhook;
+const UNVERIFIED = { outcome: "unverified", runId: "" };
+/** No schedule has this name, so unverified calls use up only their own rate. */
+const UNVERIFIED_CALLS = "";
+/** Above that rate they wait this long for their rejection, which slows a flood down. */
+const FLOOD_MILLIS = 500;
+
+/** Runs on the server that was called, so that unverified calls are not forwarded to the leader. */
+export const deliverWebhook: Handler<"deliverWebhook"> = async (context, caller, request) => {
+  if ((await verified(context, request)) === null) {
+    if (context.webhookRates.take(UNVERIFIED_CALLS) > 0) {
+      await new Promise<void>((resolve) => context.platform.timers.after(FLOOD_MILLIS, resolve));
+      return ok(UNVERIFIED);
+    }
+    // This server may not have applied a new schedule or secret yet.
+    const reading = await readView(context, caller, false);
+    if (!reading.ok) return reading;
+    if ((await verified(context, request)) === null) return ok(UNVERIFIED);
+  }
+  const options = { runsOn: "leader", limitBytes: DEFAULT_REQUEST_BYTES, waits: false } as const;
+  const call = { caller, request: RPC.requestSerialize(request) };
+  const response = await callAtLeader(context, method(RPC, startDelivery, options), call);
+  return response.ok ? ok(RPC.responseDeserialize(asBuffer(response.value))) : response;
+};
+
+/** Runs on the leader, which verifies the call against the newest schedule and secret. */
+const startDelivery: Handler<"deliverWebhook"> = async (context, caller, request) => {
+  const delivery = await verified(context, request);
+  if (delivery === null) return ok(UNVERIFIED);
+  const { schedule, key, isPing } = delivery;
+  const { id: name, revision, createdIndex } = schedule;
+  if (schedule.paused) {
+    return failWith("wrong_state", `schedule ${name} is paused`, `nl schedule resume ${name}`);
+  }
+  if (isPing) return ok({ outcome: "ignored", runId: "" });
+  const runId =
+    key === null
+      ? mintJobId((n) => context.platform.random.below(n))
+      : idFromKey(`schedule/${name}/${createdIndex}`, key);
+  // Before the rate limit, which a replayed call must not use up.
+  if (isDelivered(context.replica.view, schedule, runId)) return ok({ outcome: "repeated", runId });
+  const rejection = rejectSize(schedule, request.body) ?? rejectRate(context, name);
+  if (rejection !== null) return err(rejection);
+  const started = await proposeOne(context, caller, {
+    body: { kind: "start-delivery", name, revision, runId, body: request.body },
+    subject: `starting schedule ${name}`,
+  });
+  if (!started.ok) return started;
+  return ok({ outcome: started.value.existed ? "repeated" : "started", runId });
+};
+
+/** Null also without such a schedule, webhook or secret: the caller must not learn which. */
+async function verified(
+  { replica, vault, platform }: ApiContext,
+  request: DeliverWebhookRequest,
+): Promise<(Verified & { readonly schedule: Schedule }) | null> {
+  const { view } = replica;
+  const schedule = view.records(SCHEDULE).get(request.name);
+  const secret = view.records(SECRET).get(schedule?.webhook?.secret ?? "");
+  if (schedule?.webhook === undefined || secret === undefined) return null;
+  const { principal, mayUseAll, webhook } = schedule;
+  const isAdmin = mayUseAll && ownerRights(view, principal).mayBeAdmin;
+  if (!isAdmin && !isUserOf(secret, principal)) return null;
+  const opened = await vault.open(secret.id, secret);
+  if (!opened.ok) return null;
+  const check = { ...webhook, secret: withoutLineEnd(opened.value), now: platform.clock.now() };
+  const delivery = verifyDelivery({ ...request, body: asBuffer(request.body) }, check);
+  return delivery && { ...delivery, schedule };
+}
+
+/** `echo` adds one to a secret, and no sender can have it in theirs. */
+const withoutLineEnd = (secret: Uint8Array): Buffer =>
+  Buffer.from(
+    asBuffer(secret)
+      .toString("latin1")
+      .replace(/\r?\n$/, ""),
+    "latin1",
+  );
+
+/** The body becomes `stdin`, which shares its limit with a job's `files`. */
+function rejectSize({ jobs }: Schedule, body: Uint8Array): NlError | null {
+  const used = scheduledSpecs(jobs).map(({ spec }) =>
+    spec.files.reduce((sum, { content }) => sum + Buffer.byteLength(content, "base64"), 0),
+  );
+  const limit = SPEC_FILES_BYTES_MAX - Math.max(...used);
+  if (body.length <= limit) return null;
+  const message = `the request body is larger than ${limit} bytes`;
+  return nlError("too_large", message, "move the files of the schedule's jobs to an upload");
+}
+
+function rejectRate({ webhookRates }: ApiContext, name: string): NlError | null {
+  const waitMillis = webhookRates.take(name);
+  if (waitMillis === 0) return null;
+  const message = `schedule ${name} receives too many deliveries`;
+  return nlError("overloaded", message, "send this one again later", waitMillis);
+}

@@ -1,0 +1,56 @@
+import { z } from "zod";
+import { SchedulesService } from "../../../proto/gen/nl/v1/schedules.ts";
+import { failWith, nlError } from "../../model/error-code.ts";
+import { SPEC_FILES_BYTES_MAX } from "../../model/job-spec.ts";
+import { readBytes } from "../http/input.ts";
+import { problemResponse } from "../http/problem.ts";
+import { type Call, callApi, json, type RouteDeclaration } from "../http/route.ts";
+import { type Operation, write } from "../operations/declare.ts";
+import { SERVERS } from "../operations/grants.ts";
+import { deliverWebhook } from "./deliver-webhook.ts";
+import { DELIVERY_HEADERS } from "./verify-delivery.ts";
+
+const UNVERIFIED = nlError(
+  "unauthenticated",
+  "the webhook call could not be verified",
+  "check the URL, the secret and the sender's clock: nl help schedules",
+);
+
+const hookRoute: RouteDeclaration = {
+  route: "POST /v1/hooks/{id}",
+  summary: "Start a run of a schedule with a signed webhook call",
+  isPublic: true,
+  body: { "application/octet-stream": z.string().describe("the standard input of the jobs") },
+  response: {
+    "application/json": z.looseObject({
+      outcome: z.enum(["started", "repeated", "ignored"]),
+      runId: z.string().describe("the id of the run's job or flow; empty if it was ignored"),
+    }),
+  },
+  handle: handleHook,
+};
+
+export const HOOK_OPERATIONS: readonly Operation[] = [
+  write(SchedulesService.deliverWebhook, deliverWebhook, {
+    roles: SERVERS,
+    runsOn: "any",
+    routes: [hookRoute],
+  }),
+];
+
+async function handleHook(call: Call): Promise<Response> {
+  const { id: name, request } = call;
+  const body = await readBytes(request, SPEC_FILES_BYTES_MAX).catch(() =>
+    failWith("invalid_argument", "the connection closed before the end of the body"),
+  );
+  if (!body.ok) return problemResponse(body.error);
+  const headers = Object.fromEntries(
+    DELIVERY_HEADERS.map((header) => [header, request.headers.get(header) ?? ""]),
+  );
+  const delivery = { name, headers, body: body.value };
+  const response = await callApi(call, SchedulesService.deliverWebhook, delivery);
+  if (!response.ok) return problemResponse(response.error);
+  const { outcome } = response.value;
+  if (outcome === "unverified") return problemResponse(UNVERIFIED);
+  return json(response.value, outcome === "ignored" ? 200 : 202);
+}

@@ -1,0 +1,93 @@
+import { asBuffer } from "../../lib/as-buffer.ts";
+import { V1_LEVEL } from "../../model/feature-level.ts";
+import type { Index, JobId, UnixMillis } from "../../model/ids.ts";
+import { rejectFlowIds } from "../access/id-owners.ts";
+import type { Applying } from "../applying.ts";
+import { elementId } from "../arrays/element-id.ts";
+import type { ClusterView } from "../cluster-state.ts";
+import type { Outcome, Rejection } from "../command.ts";
+import { flowById } from "../flows/flow.ts";
+import { encodeSpec } from "../jobs/spec-codec.ts";
+import type { LogCommand } from "../log-command.ts";
+import { isLive } from "./overlap.ts";
+import { withStartedRun } from "./recent-firings.ts";
+import { SCHEDULE, type Schedule, type ScheduledJob } from "./schedule.ts";
+import { firingIds, scheduledSpecs, startRun } from "./start-run.ts";
+import { keepUnstartedRuns } from "./unstarted-run.ts";
+
+/** Starts the run of a webhook call that the leader verified against this revision. */
+type StartDelivery = {
+  readonly kind: "start-delivery";
+  readonly name: string;
+  readonly revision: Index;
+  /** Derived from the key of the delivery, so a repetition has the same id. */
+  readonly runId: JobId;
+  readonly body: Uint8Array;
+};
+
+export const START_DELIVERY: LogCommand<StartDelivery, "startDelivery"> = {
+  kind: "start-delivery",
+  wireCase: "startDelivery",
+  level: V1_LEVEL,
+  encode: (command) => ({ ...command, body: asBuffer(command.body) }),
+  decode: (message) => ({
+    kind: "start-delivery",
+    ...message,
+    revision: message.revision as Index,
+    runId: message.runId as JobId,
+  }),
+  describe: ({ name, runId }) => `start run ${runId} of schedule ${name} for a webhook`,
+  apply: applyStartDelivery,
+};
+
+/** Whether the owner has this run, whatever number of jobs the schedule had at the time. */
+export const isDelivered = (view: ClusterView, { principal }: Schedule, runId: JobId): boolean =>
+  flowById(view, runId)?.principal === principal ||
+  [runId, elementId(runId, 0)].some(
+    (id) => (view.jobs.get(id) ?? view.expired(id))?.principal === principal,
+  );
+
+/** The overlap policy does not apply: it could drop a delivery that was acknowledged. */
+function applyStartDelivery(applying: Applying, command: StartDelivery): Outcome {
+  const { state } = applying;
+  const { name, revision, runId, body } = command;
+  const schedule = state.records(SCHEDULE).get(name);
+  if (schedule?.revision !== revision) return rejected({ kind: "firing-outdated", name });
+  if (isDelivered(state, schedule, runId)) return applying.done(true);
+  const jobIds = firingIds(runId, schedule.jobs.length);
+  const taken = rejectFlowIds(state, schedule.principal, { flowId: runId, jobIds });
+  if (taken !== null) return rejected(taken);
+  const at = unusedInstant(applying, schedule);
+  const rejection = startRun(applying, {
+    definition: schedule,
+    cause: "webhook",
+    key: { at, runId, jobIds },
+    parameters: { jobs: withInput(schedule.jobs, asBuffer(body).toString("base64")) },
+  });
+  if (rejection !== null) return rejected({ kind: "run-rejected", name, ...rejection });
+  const running = schedule.running.filter((jobId) => isLive(state, jobId));
+  const started = withStartedRun({ ...schedule, running }, at, jobIds);
+  applying.put(SCHEDULE, started);
+  keepUnstartedRuns(applying, schedule, started);
+  return applying.done();
+}
+
+const rejected = (rejection: Rejection): Outcome => ({ kind: "refused", rejection });
+
+/** The history has one run for each time, and whole seconds are left to cron expressions. */
+function unusedInstant({ state, at }: Applying, schedule: Schedule): UnixMillis {
+  const { byTime } = state.scheduledJobs(schedule);
+  const isTaken = (instant: UnixMillis): boolean =>
+    instant % 1_000 === 0 ||
+    instant === schedule.nextAt ||
+    byTime.has(instant) ||
+    schedule.history.some((firing) => firing.instant === instant);
+  let instant = at;
+  while (isTaken(instant)) instant = (instant + 1) as UnixMillis;
+  return instant;
+}
+
+const withInput = (jobs: readonly ScheduledJob[], stdin: string): readonly ScheduledJob[] =>
+  jobs.flatMap((job) =>
+    scheduledSpecs([job]).map(({ spec }) => ({ ...job, spec: encodeSpec({ ...spec, stdin }) })),
+  );
