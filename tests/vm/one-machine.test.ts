@@ -46,7 +46,9 @@ const untilLoggedOut = (user: string): Promise<void> =>
 async function finished(user: string, name: string): Promise<readonly Job[]> {
   await guest.until(user, `ids=$(nl ps -q --name ${name}); test -z "$ids"`);
   const script = `for id in $(nl ps --all -q --name ${name}); do nl inspect $id -o jsonl; done`;
-  const jobs = Bun.JSONL.parse((await guest.login(user, script)).stdout) as readonly Job[];
+  const { code, stdout, stderr } = await guest.login(user, script);
+  expect({ code, stderr }).toMatchObject({ code: 0 });
+  const jobs = Bun.JSONL.parse(stdout) as readonly Job[];
   for (const { id, state, attempts } of jobs) {
     const ends = attempts.map(({ end, exitCode, detail }) => `${end} ${exitCode} ${detail}`.trim());
     console.log(`${id} ${state}: ${ends.join("; then ")}`);
