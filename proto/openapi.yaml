@@ -6173,6 +6173,12 @@ components:
               unreachable:
                 description: "For a worker node that the responding server cannot connect to: the remedy"
                 type: string
+              temporary:
+                description: Set for a temporary worker
+                type: boolean
+              endsAt:
+                description: "When a temporary worker's lifetime ends, if it has one"
+                type: number
             required:
               - id
               - peerId
@@ -6612,6 +6618,10 @@ components:
           enum:
             - server
             - worker
+        temporary:
+          default: false
+          description: for workers that come and go
+          type: boolean
       additionalProperties: false
     CreateJoinTokenResponse:
       type: object

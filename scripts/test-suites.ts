@@ -30,10 +30,11 @@ const LONG_CLUSTER_TESTS = [
   ...["backup", "broken-invariant", "dashboard", "state-divergence", "failing-disk", "failover"],
   ...["corrupted-node", "install", "joining", "leader-kills", "low-disk", "members", "overload"],
   ...["recover", "recovered-by-mistake", "rolling-restart", "saved-snapshot", "snapshots"],
-  ...["nat", "up-and-down", "upgrade"],
+  ...["nat", "temporary-workers", "up-and-down", "upgrade"],
 ].map((name) => `tests/cluster/${name}.test.ts`);
 
 const ONLY_LONG = [
+  "tests/sim/temporary/temporary-workers.test.ts",
   ...LONG_CLUSTER_TESTS,
   "tests/integrations/openssh.test.ts",
   "tests/integrations/real-programs.test.ts",
@@ -67,7 +68,11 @@ const WITH_BINARY = { lanes: 3, rerunsFailures: true, usesBinary: true } as cons
 export const SUITES: readonly Suite[] = [
   { name: "units", paths: filesOfKind("pure"), ...CPU_BOUND, env: BRIEF_RUN_SETTINGS },
   { name: "scenarios", paths: filesIn("scenarios"), ...CPU_BOUND },
-  { name: "simulator", paths: filesIn("sim"), ...CPU_BOUND },
+  {
+    name: "simulator",
+    paths: filesIn("sim").filter((path) => !ONLY_LONG.includes(path)),
+    ...CPU_BOUND,
+  },
   { name: "io", paths: filesOfKind("timed"), ...IN_PROCESS },
   { name: "nodes", paths: filesOfKind("cluster"), ...IN_PROCESS },
   { name: "contracts", paths: filesIn("contracts"), limit: 600, lanes: 3, rerunsFailures: true },

@@ -4,6 +4,7 @@ import type { NodeConfig } from "../../engine/model/node/node-config.ts";
 import { isNodeEnvironment, nodeEnvironment } from "../../engine/model/node/runtime-environment.ts";
 import { bunLogger, type NodeLogger } from "../../engine/node/bun-platform.ts";
 import { isWorkerOnly } from "../../engine/node/known-servers.ts";
+import type { RunningNode } from "../../engine/node/server.ts";
 import { command } from "../cli/command.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { orFail } from "../cli/nl-failure.ts";
@@ -23,6 +24,7 @@ import { nodeSettings } from "./settings/node-settings.ts";
 import { withSealed } from "./settings/permission-flags.ts";
 import { type ReloadSettings, runningSettings } from "./settings/running-settings.ts";
 import { SETTING_ARGS, SETTINGS_REPEAT, settingArgs } from "./settings/settings.ts";
+import { rejectLimitsUnlessTemporary, runTemporaryWorker } from "./temporary-worker.ts";
 
 export const agent = command({
   name: "agent",
@@ -34,6 +36,7 @@ export const agent = command({
     "nl agent --join TOKEN --addr 10.0.0.1:7181",
     "nl agent --join TOKEN --addr 10.0.0.1:7181 --dir /var/lib/nl/n2 --listen 10.0.0.2:7171",
     "nl agent --dir /var/lib/nl/n1 --listen 10.1.0.1:7171 --addr 10.1.0.2:7171,10.1.0.3:7171",
+    "nl agent --roles worker --join TOKEN --addr 10.0.0.1:7181 --idle-exit 10m --lifetime 4h",
     "nl agent --config /etc/nl/node.yaml --profile production",
     "nl agent --ephemeral",
   ],
@@ -125,12 +128,18 @@ async function serve(options: Serving): Promise<number> {
   const { directory, isEphemeral, config, logger, world } = options;
   const reload = withLoggedResult(options.reload, logger);
   const stopping = world.interrupted;
+  rejectLimitsUnlessTemporary(directory, config);
   const start = isWorkerOnly(directory) ? startWorking : startServing;
-  const { node, opened } = await start({ ...options, reload });
+  const { node, opened, temporary } = await start({ ...options, reload });
   writeProcessFile(join(directory, "agent.json"), process.pid);
   // On a terminal, SIGHUP means that the window was closed, and the node should exit too.
   if (!world.inIsTerminal) process.on("SIGHUP", () => void reload());
   logger.log("info", "serving", { node: opened.identity.nodeId, address: opened.rpcAddress });
+  if (temporary !== undefined) {
+    const leaving = { ...temporary, directory, config, stopping, logger };
+    const failure = await Promise.race([runTemporaryWorker(node, leaving), bug()]);
+    return failure === null ? 0 : reportFailure({ reason: failure, error: null }, options);
+  }
   const connect = connectAsNode(opened, config);
   const own = { nodeId: opened.identity.nodeId, directory, connect, logger };
   const shutdown = untilShutdown(own, { config, stopping }).then(() => "shutdown" as const);
@@ -143,6 +152,10 @@ async function serve(options: Serving): Promise<number> {
     await node.stop();
     return 0;
   }
+  return reportFailure(end, options);
+}
+
+function reportFailure(end: Awaited<RunningNode["failed"]>, { logger, world }: Serving): number {
   logger.log("error", end.reason);
   world.err(`error: ${end.reason}\n`);
   return end.error === null ? EXIT_FAILED : EXIT_DISK;
@@ -166,7 +179,7 @@ async function startServing(options: Serving) {
   const minFreeBytes = () => config.minFreeBytes;
   const disk = diskOf({ directory: isEphemeral ? null : directory, minFreeBytes, logger });
   const parts = { ...opened, disk, worker, config, reload, version: VERSION, logger };
-  return { opened, node: orFail(await startNode(parts)) };
+  return { opened, node: orFail(await startNode(parts)), temporary: undefined };
 }
 
 /** Starts a worker node, whatever roles are configured: it has no Raft log. */
@@ -180,7 +193,8 @@ async function startWorking(options: Serving) {
   const worker = await createTaskHosts(options, opened.identity.nodeId);
   const disk = diskOf({ directory, minFreeBytes: () => config.minFreeBytes, logger });
   const parts = { ...opened, disk, worker, config, reload, version: VERSION, logger };
-  return { opened, node: orFail(await startWorker(parts)) };
+  const node = orFail(await startWorker(parts));
+  return { opened, node, temporary: node.temporary };
 }
 
 /** A signal has no reply, so the result is logged. */

@@ -67,6 +67,10 @@ export async function untilShutdown(
   if (drainOnExitMillis !== null) await drainBeforeEnd(node, drainOnExitMillis, undrained);
 }
 
+/** The time that running jobs get in a drain that must end within `millis`. */
+export const jobDeadlineMillis = (millis: number): number =>
+  Math.ceil(millis - Math.min(ENDING_MILLIS, millis / 2));
+
 /** Waits until the node is empty, the drain fails, or `millis` have passed. */
 async function drainBeforeEnd(
   node: OwnNode,
@@ -103,7 +107,7 @@ const withRetries = (client: Draining, over: AbortSignal): Pick<Client, "listNod
 async function startDrain(client: Draining, node: OwnNode, millis: number): Promise<void> {
   const { nodeId, directory } = node;
   const { drain, drainDeadlineAt } = findNode(orFail(await client.listNodes()).nodes, nodeId);
-  const deadlineMillis = Math.ceil(millis - Math.min(ENDING_MILLIS, millis / 2));
+  const deadlineMillis = jobDeadlineMillis(millis);
   if (drain === undefined) writeFileSync(markerPath(directory), "", { mode: 0o600 });
   else if (drainDeadlineAt <= Date.now() + deadlineMillis) return;
   // Another user's drain keeps its message, so the next start does not undo it.

@@ -35,6 +35,8 @@ export const JOIN_ARGS = {
   ...LISTEN_ARGS,
 } as const;
 
+const DEPARTURE_FLAGS = ["idle-exit", "lifetime"];
+
 /**
  * Joins a cluster as a new node in `directory`, or changes the address of the node already there.
  * An existing node, as after a restart, needs the token only if its address changes before any
@@ -90,6 +92,7 @@ async function planJoin(
     name: invocation.text("name") ?? "",
     learner: invocation.isSet("learner"),
     isWorker: readSetting(invocation, "roles") === "worker",
+    requiresTemporary: DEPARTURE_FLAGS.some((flag) => invocation.text(flag) !== null),
   };
 }
 

@@ -1,7 +1,7 @@
 import { isLoopback } from "../../engine/model/node/is-loopback.ts";
 import { command } from "../cli/command.ts";
 import { durationFlag } from "../cli/input/duration-flag.ts";
-import { orFail } from "../cli/nl-failure.ts";
+import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import { asTyped, programName } from "../cli/program-name.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import { usingClient } from "../connection/with-client.ts";
@@ -16,6 +16,7 @@ export const clusterJoin = command({
   examples: [
     "nl cluster join",
     "nl cluster join --worker --uses 20",
+    "nl cluster join --worker --temporary --uses 1000 --expires 30d",
     "nl cluster join --expires 24h --uses 2",
     "nl cluster join --revoke 01j9xk5a",
   ],
@@ -33,6 +34,10 @@ export const clusterJoin = command({
     worker: {
       type: "boolean",
       description: "Create a token for worker nodes, which do not vote or replicate the log",
+    },
+    temporary: {
+      type: "boolean",
+      description: "With --worker: the workers come and go, and are removed when they stay lost",
     },
     revoke: {
       type: "string",
@@ -53,8 +58,18 @@ export const clusterJoin = command({
       throw new UsageError("--expires must be greater than zero", "for example: 10m, 1h");
     }
     const role = invocation.isSet("worker") ? "worker" : "server";
+    const temporary = invocation.isSet("temporary");
+    if (temporary && role !== "worker") {
+      throw new UsageError("only workers can be temporary", "add --worker");
+    }
     const uses = invocation.integer("uses", 1, 1_000) ?? 1;
-    const made = orFail(await client.createJoinToken({ lifetimeMillis, uses, role }));
+    const made = orFail(await client.createJoinToken({ lifetimeMillis, uses, role, temporary }));
+    // A server of an earlier version ignores the request, and would add permanent workers.
+    if (temporary && made.temporary !== true) {
+      await client.revokeJoinToken(made.tokenId);
+      const sentence = "this cluster's version has no temporary workers";
+      throw nlFailure("refused", sentence, "upgrade every node: nl help upgrades");
+    }
     const addresses = joinAddresses(made.addresses);
     const line = `${programName(world.env)} ${joining({ ...made, addresses }, role)}`;
     const isLocal = addresses.every(isLoopback);

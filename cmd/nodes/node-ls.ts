@@ -60,7 +60,10 @@ const nodePrinting: Printing<Node> = {
       value: ({ running, assigned, slots }) => `${running + assigned}/${slots}`,
       alignRight: true,
     },
-    { title: "ROLES", value: ({ roles }) => roles.join(",") },
+    {
+      title: "ROLES",
+      value: ({ roles, temporary }) => [...roles, ...(temporary ? ["temporary"] : [])].join(","),
+    },
     { title: "DRIVERS", value: ({ drivers }) => drivers.join(",") },
     { title: "ADDRESS", value: ({ rpcAddress }) => rpcAddress },
     { title: "HOST", value: (node) => hostNameOf(node) || "-" },

@@ -16,6 +16,8 @@ export type JoinOptions = {
   readonly rpcAddress: string;
   readonly httpAddress: string;
   readonly learner: boolean;
+  /** The cluster rejects the request unless the token is for temporary workers. */
+  readonly requiresTemporary?: boolean;
   readonly featureLevel: number;
   readonly version: string;
 };
@@ -32,6 +34,7 @@ export type Joined = {
   readonly caKeyPem?: string;
   /** The servers that a worker node connects to. Older members omit them. */
   readonly servers?: readonly { readonly nodeId: string; readonly rpcAddress: string }[];
+  readonly temporary?: boolean;
 };
 
 /**

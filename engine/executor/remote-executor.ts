@@ -9,6 +9,7 @@ import type { Logger } from "../platform/logger.ts";
 import type { TaskHost, TaskHostEvent, TaskStatus } from "../platform/task-host.ts";
 import type { Timers } from "../platform/timers.ts";
 import type { RegisterNode } from "../state/command.ts";
+import type { Departure } from "./departure.ts";
 import { EarlyStarts } from "./early-starts.ts";
 import { HostLease } from "./host-lease.ts";
 import { PendingStarts } from "./pending-starts.ts";
@@ -34,6 +35,8 @@ export type RemoteExecutorOptions = {
   readonly onServers: (servers: readonly LinkedNode[]) => void;
   /** Called if the cluster permanently rejects this node, because it was removed or is too old. */
   readonly onRejected: (rejection: NlError) => void;
+  /** Only for a temporary worker. */
+  readonly departure?: Departure | undefined;
   readonly settings: ExecutorSettings;
 };
 
@@ -60,6 +63,8 @@ export class RemoteExecutor {
   #isListening = false;
   #isReporting = false;
   #hasChanges = false;
+  /** Whether the last orders had starts. A start that fetches its inputs is no task yet. */
+  #hasStarts = false;
   #removing = 0;
   /** The reloadable settings, as last reported to the leader. */
   #reportedSettings = "";
@@ -96,6 +101,16 @@ export class RemoteExecutor {
     return clock.monotonicMillis() - this.#ledAtMillis < settings.termAfterMillis;
   }
 
+  /** Whether the node has an attempt that the cluster has not recorded as finished. */
+  get isBusy(): boolean {
+    return this.#tasks.open.size > 0 || this.#hasStarts;
+  }
+
+  /** Sends a heartbeat without waiting for the next one. */
+  reportSoon(): void {
+    this.#report();
+  }
+
   /** The attempt of a job that is running on this node, or null. */
   runningAttempt(jobId: string): AttemptId | null {
     const running = [...this.#tasks.open.values()].find(
@@ -128,7 +143,9 @@ export class RemoteExecutor {
     const usable = drivers.filter((driver) => driver.usable).map((driver) => driver.name);
     this.#isRegistering = true;
     this.#reportedSettings = changeableOf(registration);
-    controlLink.register({ ...registration, nodeId, drivers: usable }, (registered) => {
+    const timeLeftMillis = this.#options.departure?.timeLeftMillis;
+    const node = { ...registration, nodeId, drivers: usable, timeLeftMillis };
+    controlLink.register(node, (registered) => {
       this.#isRegistering = false;
       this.#isRegistered = registered.ok;
       if (registered.ok) {
@@ -182,18 +199,20 @@ export class RemoteExecutor {
 
   /** `done` is passed whether there were new orders, or none after the full wait. */
   #beat(waitMillis: number, done: (isNew: boolean) => void): void {
-    const { clock, link, nodeId, registration, stats } = this.#options;
+    const { clock, link, nodeId, registration, stats, departure } = this.#options;
     const sentAtMillis = clock.monotonicMillis();
     const rejected = this.#rejected;
     this.#rejected = [];
     if (rejected.length > 0) this.#gaveUpAtMillis = sentAtMillis;
     const tasks = [...rejected, ...this.#tasks.open.values()].slice(0, TASKS_REPORTED_MAX);
+    departure?.review(this.isBusy);
     const agent = {
       ...stats(),
       version: registration.version,
       waitMillis,
       queued: this.#queued.attemptIds(),
       leaseBoundIndex: this.#hostLease.boundIndex,
+      leaveWithinMillis: departure?.leaveWithinMillis,
     };
     link.holdTasks({ nodeId, tasks, agent }, (answer) => {
       if (!this.#isRunning) return;
@@ -210,6 +229,7 @@ export class RemoteExecutor {
 
   /** The lease has expired, so the cluster may give these attempts to other nodes. */
   #withdrawStarts(): void {
+    this.#hasStarts = false;
     this.#queued.clear();
     this.#pendingStarts.withdraw(() => true);
   }
@@ -225,6 +245,7 @@ export class RemoteExecutor {
     const { termAfterMillis } = settings;
     const { servers, stops, declines, settled, starts } = orders;
     onServers(servers);
+    this.#hasStarts = starts.length > 0;
     this.#hostLease.observe(orders.exemption);
     this.#hostLease.renew(sentAtMillis, servers);
     for (const stop of stops) taskHost.stopTask(stop, () => {});

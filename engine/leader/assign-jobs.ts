@@ -3,6 +3,7 @@ import type { UnixMillis } from "../model/ids.ts";
 import { PLAN_LIMITS, type PlanInput, plan } from "../scheduler/plan.ts";
 import { STORE_SHORTAGE } from "../state/blobs/store-shortage.ts";
 import type { Assignment, CommandBody } from "../state/command.ts";
+import { JOB_DEFAULTS } from "../state/defaults/job-defaults.ts";
 import type { Fact } from "../state/fact.ts";
 import { LEASE_EXEMPTION } from "../state/nodes/lease-exemption.ts";
 import { QUOTA } from "../state/quotas/quota.ts";
@@ -132,7 +133,7 @@ function concernsPlacement(fact: Fact): boolean {
     case "stale-ignored":
       return true;
     case "record-changed":
-      return [QUOTA, RESOURCE, STORE_SHORTAGE, LEASE_EXEMPTION].some(
+      return [QUOTA, RESOURCE, STORE_SHORTAGE, LEASE_EXEMPTION, JOB_DEFAULTS].some(
         ({ name }) => name === fact.recordKind,
       );
     case "attempt-recalled":

@@ -62,6 +62,10 @@ export class Heartbeats {
     this.#take({ nodeId, done, isUrgent });
   }
 
+  onNodeRemoved(nodeId: NodeId): void {
+    this.#granted.delete(nodeId);
+  }
+
   /** Called when leadership ends. The new leader must answer pending calls. */
   end(): void {
     const all = [...this.#waiting, ...[...this.#reviving.values()].flat()];

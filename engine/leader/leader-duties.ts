@@ -17,6 +17,7 @@ import { CollectJobs } from "./collect-jobs.ts";
 import { HandOver } from "./hand-over.ts";
 import { Heartbeats, noLeader } from "./heartbeats.ts";
 import { type LeaderDutiesOptions, Leadership } from "./leadership.ts";
+import { RemoveTemporaryWorkers } from "./leases/remove-temporary-workers.ts";
 import { SleepLog } from "./leases/sleep-log.ts";
 import { NodeDisks } from "./node-disks.ts";
 import { NotifyDuty } from "./notify.ts";
@@ -59,6 +60,7 @@ export function createLeaderDuties(options: LeaderDutiesOptions): LeaderDuties {
 type Duties = {
   readonly leadership: Leadership;
   readonly nodes: WatchNodes;
+  readonly temporary: RemoveTemporaryWorkers;
   readonly disks: NodeDisks;
   readonly heartbeats: Heartbeats;
   readonly lowOnDisk: () => ReadonlySet<NodeId>;
@@ -113,6 +115,7 @@ class RunningDuties implements LeaderDuties {
       return;
     }
     if (beat.agent !== null) this.hearDisk(beat.nodeId, beat.agent.lowDisk);
+    this.#duties.temporary.onHeartbeat(beat);
     this.#duties.workerSessions.receive(beat, done);
   }
 
@@ -160,7 +163,7 @@ class RunningDuties implements LeaderDuties {
   }
 
   hearDisk(nodeId: NodeId, isLow: boolean): void {
-    this.#duties?.disks.hear(nodeId, isLow);
+    if (this.#options.replica.view.nodes.has(nodeId)) this.#duties?.disks.hear(nodeId, isLow);
   }
 
   considerHandOver(): void {
@@ -171,7 +174,8 @@ class RunningDuties implements LeaderDuties {
   #begin(term: Term): void {
     this.#end();
     const leadership = new Leadership(term, this.#options);
-    const nodes = new WatchNodes(leadership, () => placing.planSoon());
+    const temporary = new RemoveTemporaryWorkers(leadership);
+    const nodes = new WatchNodes(leadership, temporary, () => placing.planSoon());
     const disks = new NodeDisks(() => placing.planSoon());
     const { nodeId, isDiskLow } = this.#options;
     const lowOnDisk = () => (isDiskLow() ? new Set([...disks.low, nodeId]) : disks.low);
@@ -203,7 +207,7 @@ class RunningDuties implements LeaderDuties {
     blobs.start();
     const notifying = new NotifyDuty(leadership);
     const workerSessions = new WorkerSessions(leadership, heartbeats, reports);
-    const watching = { nodes, disks, lowOnDisk, heartbeats, reports, workerSessions };
+    const watching = { nodes, temporary, disks, lowOnDisk, heartbeats, reports, workerSessions };
     const others = { handOver, members, level, notifying, backfills, schedules };
     this.#duties = { leadership, ...watching, placing, fanOut, feed, inputs, blobs, ...others };
     schedules.start();
@@ -236,6 +240,11 @@ class RunningDuties implements LeaderDuties {
     duties.schedules.onFacts(facts);
     duties.backfills.onFacts(facts);
     for (const fact of facts) {
+      if (fact.kind === "node-removed") {
+        for (const duty of [duties.nodes, duties.disks, duties.heartbeats, duties.blobs]) {
+          duty.onNodeRemoved(fact.nodeId);
+        }
+      }
       if (fact.kind !== "node-changed") continue;
       duties.nodes.onNodeChanged(fact.nodeId);
       if (fact.nodeId === this.#options.nodeId) duties.handOver.consider();

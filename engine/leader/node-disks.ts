@@ -20,6 +20,11 @@ export class NodeDisks {
     return this.#isLow.get(nodeId) === false;
   }
 
+  onNodeRemoved(nodeId: NodeId): void {
+    this.hear(nodeId, false);
+    this.#isLow.delete(nodeId);
+  }
+
   hear(nodeId: NodeId, isLow: boolean): void {
     const wasLow = this.#isLow.get(nodeId) ?? false;
     this.#isLow.set(nodeId, isLow);

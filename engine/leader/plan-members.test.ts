@@ -24,6 +24,8 @@ const node = (id: number, seat: RaftRole, change: Partial<NodeRecord> = {}): Nod
   featureLevel: 1,
   version: "",
   registered: true,
+  isTemporary: false,
+  endsAt: 0,
   ...change,
 });
 

@@ -73,7 +73,9 @@ function dueFor(node: NodeRecord, now: MembersNow): Due {
 
 function dueForLeaving(node: NodeRecord, now: MembersNow): Due {
   const { id: nodeId, peerId: id, liveness } = node;
-  const mayRunWork = liveness === "alive" && now.liveAttemptCount(nodeId) > 0;
+  // The removal of a lost node fails the jobs that outlive its lease. Only a user decides that.
+  const isAutomatic = node.isTemporary && node.drain?.principal.startsWith("node/") === true;
+  const mayRunWork = (liveness === "alive" || isAutomatic) && now.liveAttemptCount(nodeId) > 0;
   if (mayRunWork || now.hasDataToCopy?.(node)) return "wait";
   const { voters, learners } = now.conf;
   if (!voters.includes(id) && !learners.includes(id)) return "forget";

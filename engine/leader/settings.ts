@@ -11,6 +11,8 @@ export type LeaderSettings = {
    * Time without a heartbeat after which a node is lost. Its jobs rerun or fail, per their spec.
    */
   readonly lostMillis: number;
+  /** Time for which a temporary worker stays lost before it is removed. */
+  readonly temporaryKeptMillis: number;
   /** Time without a heartbeat after which a node terminates its tasks, unless they set their own. */
   readonly leaseMillis: number;
   /** Interval between checks for silent nodes. */
@@ -44,6 +46,7 @@ export type LeaderSettings = {
 export const LEADER_DEFAULTS: LeaderSettings = {
   suspectMillis: 10_000,
   lostMillis: 30_000,
+  temporaryKeptMillis: 3_600_000,
   leaseMillis: 15_000,
   watchMillis: 1_000,
   ownStallMillis: 1_000,

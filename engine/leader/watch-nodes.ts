@@ -3,6 +3,7 @@ import type { Index, NodeId } from "../model/ids.ts";
 import type { Heartbeat } from "../platform/control-link.ts";
 import type { NodeRecord } from "../state/cluster-state.ts";
 import type { Leadership } from "./leadership.ts";
+import type { RemoveTemporaryWorkers } from "./leases/remove-temporary-workers.ts";
 import { StoppedAttempts } from "./leases/stopped-attempts.ts";
 
 type Heard = {
@@ -25,11 +26,13 @@ export class WatchNodes {
   /** The index up to which a proposed `lost` may still be applied; null if not known yet. */
   readonly #lostProposed = new Map<NodeId, Index | null>();
   readonly #stopped: StoppedAttempts;
+  readonly #temporary: RemoveTemporaryWorkers;
   #suspects: ReadonlySet<NodeId> = new Set();
   #checkedAtMillis: number;
 
   /** `onChange` is called when the set of suspects changes. */
-  constructor(leadership: Leadership, onChange: () => void) {
+  constructor(leadership: Leadership, temporary: RemoveTemporaryWorkers, onChange: () => void) {
+    this.#temporary = temporary;
     this.#leadership = leadership;
     this.#onChange = onChange;
     this.#stopped = new StoppedAttempts(leadership);
@@ -55,6 +58,7 @@ export class WatchNodes {
 
   /** A registration also counts as contact. */
   hearRegistration(nodeId: NodeId): void {
+    if (!this.#leadership.options.replica.view.nodes.has(nodeId)) return;
     const beat = this.#heard.get(nodeId)?.beat ?? null;
     this.#heard.set(nodeId, { atMillis: this.#now(), beat, isAgentDown: false });
     if (this.#suspects.has(nodeId)) this.#refreshSuspects();
@@ -91,12 +95,18 @@ export class WatchNodes {
     this.#refreshSuspects();
   }
 
+  onNodeRemoved(nodeId: NodeId): void {
+    this.#heard.delete(nodeId);
+    this.#lostProposed.delete(nodeId);
+  }
+
   #check(): void {
     const { watchMillis, lostMillis } = this.#leadership.options.settings;
     this.#leadership.after(pollDelayMillis(this.#now(), watchMillis), () => this.#check());
     this.#discountOwnStall();
     for (const node of this.#leadership.options.replica.view.nodes.values()) {
       if (node.registered && this.#silentMillis(node.id) >= lostMillis) this.#lose(node);
+      if (node.isTemporary) this.#temporary.onSilence(node, this.#silentMillis(node.id));
     }
     this.#refreshSuspects();
   }

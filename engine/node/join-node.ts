@@ -25,7 +25,7 @@ import {
   stagingOf,
 } from "../storage/data-directory.ts";
 import { syncPath } from "../storage/node-files.ts";
-import { isWorkerOnly, rememberServers } from "./known-servers.ts";
+import { isWorkerOnly, markTemporary, rememberServers } from "./known-servers.ts";
 import { type NodeAddresses, readNodeAddresses, writeNodeAddresses } from "./node-addresses.ts";
 
 /** Creates the directory of a node that joins a cluster, and changes a node's address. */
@@ -42,6 +42,8 @@ export type JoinPlan = {
   readonly learner: boolean;
   /** Join as a worker node, without a vote or a copy of the replicated state. */
   readonly isWorker: boolean;
+  /** The node has limits that only a temporary worker may have. */
+  readonly requiresTemporary?: boolean;
   readonly version: string;
   readonly random: Random;
 };
@@ -141,6 +143,7 @@ async function requestJoin(
     secret: token.secret,
     name: plan.name,
     learner: plan.learner,
+    requiresTemporary: plan.requiresTemporary ?? false,
     featureLevel: FEATURE_LEVEL,
     version: plan.version,
   };
@@ -250,6 +253,7 @@ async function makeDirectory(
       if (!kept.ok) return err(joinRejection(`cannot write ${kept.error.path}`));
     }
     writeNodeAddresses(staging, plan.addresses);
+    if (joined.temporary === true) markTemporary(staging);
     if (plan.isWorker) {
       const servers = joined.servers ?? [];
       rememberServers(

@@ -8,6 +8,15 @@ const serversFile = (directory: string): string => join(directory, "servers.json
 /** Only a worker node has to store the list of servers. */
 export const isWorkerOnly = (directory: string): boolean => existsSync(serversFile(directory));
 
+/** Whether the node joined with a token for temporary workers. The cluster's record decides its rights. */
+export const isTemporaryWorker = (directory: string): boolean =>
+  existsSync(temporaryFile(directory));
+
+export const markTemporary = (directory: string): void =>
+  writeFileSync(temporaryFile(directory), "", { mode: 0o600, flush: true });
+
+const temporaryFile = (directory: string): string => join(directory, "temporary");
+
 /** The servers of the cluster, as a worker node last learned them. */
 export class KnownServers {
   readonly #path: string;

@@ -12,6 +12,7 @@ import { type Authority, madeAt } from "../security/certificates/certificates.ts
 import { ownerRights } from "../state/access/owner-rights.ts";
 import { BLOB } from "../state/blobs/blob.ts";
 import { objectStoreOf } from "../state/blobs/object-store.ts";
+import { wasRemoved } from "../state/cluster/worker-names.ts";
 import type { ClusterView } from "../state/cluster-state.ts";
 import type { Bootstrap } from "../state/command.ts";
 import type { ClusterState } from "../state/create-state.ts";
@@ -115,9 +116,10 @@ export function authorityOf(
   servers: readonly NodeId[],
 ): Result<Authority, NlError> {
   // The worker's certificate is still valid, and the node table decides who is a server.
-  const worker = servers.find(
-    (id) => (state.nodes.get(id) ?? state.formerNodes.get(id))?.peerId === NOBODY,
-  );
+  const worker = servers.find((id) => {
+    const known = state.nodes.get(id) ?? state.formerNodes.get(id);
+    return known === undefined ? wasRemoved(state, id) : known.peerId === NOBODY;
+  });
   if (worker !== undefined) {
     const message = `${worker} was a worker node, so a restored server cannot have that name`;
     return failWith("invalid_argument", message, "choose other names: --node ID=HOST:PORT");

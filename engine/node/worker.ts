@@ -7,6 +7,7 @@ import type { Api } from "../api/pipeline/api.ts";
 import { CallLog } from "../api/pipeline/call-log.ts";
 import { createWorkerApi, type WorkerApiOptions } from "../api/pipeline/worker-api.ts";
 import { preferRelay } from "../blobs/prefer-relay.ts";
+import { Departure } from "../executor/departure.ts";
 import { RemoteExecutor } from "../executor/remote-executor.ts";
 import { err, ok, type Result } from "../lib/result.ts";
 import type { NlError } from "../model/error-code.ts";
@@ -24,7 +25,7 @@ import { GrpcServer } from "../transport/grpc/grpc-server.ts";
 import { TunnelDialler } from "../transport/grpc/tunnel-dialler.ts";
 import { bunClock, bunRandom, bunTimers } from "./bun-platform.ts";
 import { executorSettings, machineLoad } from "./executor-config.ts";
-import { KnownServers } from "./known-servers.ts";
+import { isTemporaryWorker, KnownServers } from "./known-servers.ts";
 import { WEB_OFFSET } from "./listeners.ts";
 import { localUsageReader } from "./local-usage.ts";
 import { memoryBytes, memoryLabels } from "./machine-memory.ts";
@@ -39,13 +40,20 @@ export type WorkerParts = Omit<NodeParts, "logStore" | "snapshots" | "worker"> &
   readonly worker: TaskHosts;
 };
 
+export type TemporaryWorker = {
+  readonly departure: Departure;
+  readonly executor: Pick<RemoteExecutor, "isLed" | "isBusy" | "reportSoon">;
+};
+
+type RunningWorker = RunningNode & { readonly temporary: TemporaryWorker | undefined };
+
 type Platform = { readonly clock: Clock; readonly timers: Timers; readonly random: Random };
 
 /** Longer than the leader's long-poll timeout. */
 const CALL_MILLIS = 5_000;
 const DRAIN_CALLS_MILLIS = 1_000;
 
-export async function startWorker(parts: WorkerParts): Promise<Result<RunningNode, NlError>> {
+export async function startWorker(parts: WorkerParts): Promise<Result<RunningWorker, NlError>> {
   const { config, directory, disk } = parts;
   const platform = { clock: bunClock(), timers: bunTimers(), random: bunRandom() };
   const tls = holdCertificates(parts, platform.clock);
@@ -72,7 +80,9 @@ export async function startWorker(parts: WorkerParts): Promise<Result<RunningNod
   });
   const server = new GrpcServer({ tls, timers: platform.timers });
   const tunnels = new TunnelDialler({ ...platform, tls, serve: (one) => server.serveDialled(one) });
+  const departure = createDeparture(parts, platform);
   const executor = new RemoteExecutor({
+    departure,
     ...executing(parts, call),
     taskHost: store.withJobData(parts.worker),
     ...platform,
@@ -108,6 +118,7 @@ export async function startWorker(parts: WorkerParts): Promise<Result<RunningNod
   store.keeper.start();
   return ok({
     failed: failed.promise,
+    temporary: departure && { departure, executor },
     async stop() {
       executor.stop();
       store.keeper.stop();
@@ -121,6 +132,9 @@ export async function startWorker(parts: WorkerParts): Promise<Result<RunningNod
     },
   });
 }
+
+const createDeparture = ({ directory, config }: WorkerParts, { clock }: Platform) =>
+  isTemporaryWorker(directory) ? new Departure(clock, config) : undefined;
 
 /** The port only serves other workers and older servers, so the node also runs without it. */
 async function serve(

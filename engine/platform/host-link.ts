@@ -27,6 +27,8 @@ export type WorkerBeat = {
   readonly queued: readonly AttemptId[];
   /** The index of the newest lease without an exemption that the task hosts have applied. */
   readonly leaseBoundIndex?: number;
+  /** A temporary worker requests its removal, and allows its jobs this time to finish. */
+  readonly leaveWithinMillis?: number | undefined;
 };
 
 export type TaskStart = { readonly request: TaskRequest; readonly secrets: readonly TaskSecret[] };

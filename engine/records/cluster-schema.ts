@@ -92,6 +92,8 @@ export const node = z.strictObject({
   unreachable: text
     .optional()
     .describe("For a worker node that the responding server cannot connect to: the remedy"),
+  temporary: boolean.optional().describe("Set for a temporary worker"),
+  endsAt: number.optional().describe("When a temporary worker's lifetime ends, if it has one"),
 } satisfies ShapeOf<Node>);
 
 export const status = z.strictObject({

@@ -2,6 +2,7 @@ import type { NodeId } from "../model/ids.ts";
 import { memoryPoolId } from "../model/node/machine-id.ts";
 import type { ClusterView, Job, NodeRecord } from "../state/cluster-state.ts";
 import type { Assignment } from "../state/command.ts";
+import { CLUSTER_DEFAULTS, JOB_DEFAULTS } from "../state/defaults/job-defaults.ts";
 import { awaitsExemptionEnd } from "../state/nodes/lease-exemption.ts";
 import type { Demand } from "../state/store/demand.ts";
 
@@ -11,6 +12,10 @@ export type Capacity = {
   readonly isSuspect: boolean;
   readonly isLowOnDisk: boolean;
   readonly awaitsExemptionEnd: boolean;
+  /** Infinite, except for a temporary worker with a lifetime. */
+  readonly timeLeftMillis: number;
+  /** The cluster's own default, or 0. */
+  readonly defaultTimeoutMillis: number;
   freeSlots: number;
   freeCpuMillis: number;
   /** As if the node were alone on its machine. It ranks nodes; `memory` decides what fits. */
@@ -30,11 +35,14 @@ export const demandOf = ({ spec, principal }: Job): Demand => spec.demandOf(prin
 /** Every node's capacity after live attempts and pending assignments, ordered by node ID. */
 export function capacitiesOf(input: {
   readonly view: ClusterView;
+  /** Defaults to the time of the last applied entry. */
+  readonly now?: number;
   readonly suspects: ReadonlySet<NodeId>;
   readonly lowOnDisk: ReadonlySet<NodeId>;
   readonly inFlight: readonly Assignment[];
 }): readonly Capacity[] {
-  const { view, suspects, lowOnDisk, inFlight } = input;
+  const { view, suspects, lowOnDisk, inFlight, now = view.appliedAt } = input;
+  const defaultTimeoutMillis = view.records(JOB_DEFAULTS).get(CLUSTER_DEFAULTS)?.timeoutMillis ?? 0;
   const nodes = [...view.nodes.values()].sort((a, b) => (a.id < b.id ? -1 : 1));
   const pools = new Map<string, MemoryPool>();
   const capacities = nodes.map((node): Capacity => {
@@ -47,6 +55,8 @@ export function capacitiesOf(input: {
       isSuspect: suspects.has(node.id),
       isLowOnDisk: lowOnDisk.has(node.id),
       awaitsExemptionEnd: awaitsExemptionEnd(view, node.id),
+      timeLeftMillis: node.endsAt === 0 ? Number.POSITIVE_INFINITY : Math.max(0, node.endsAt - now),
+      defaultTimeoutMillis,
       freeSlots: node.slots - held.slots,
       freeCpuMillis: node.cpuMillis - held.cpuMillis,
       freeMemoryBytes: node.memoryBytes - held.memoryBytes,

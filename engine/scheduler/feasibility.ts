@@ -4,6 +4,7 @@ import type { NodeRecord } from "../state/cluster-state.ts";
 import type { Demand, NodeRequirements } from "../state/store/demand.ts";
 import type { Capacity } from "./capacity.ts";
 import type { UnitObstacle } from "./missing-units.ts";
+import { type TenureObstacle, tenureObstacle } from "./tenure-obstacle.ts";
 
 /** Why a job cannot start on a node now. The first three groups need a change, not just time. */
 export type Obstacle =
@@ -17,6 +18,7 @@ export type Obstacle =
   | { readonly kind: "too-small"; readonly missing: Missing }
   | { readonly kind: "full"; readonly missing: Missing }
   | UnitObstacle
+  | TenureObstacle
   | { readonly kind: "reserved" };
 
 /** The missing amount, in the resource's unit. */
@@ -58,7 +60,8 @@ export function unsuitedFor(capacity: Capacity, requirements: NodeRequirements):
   const need = firstLack(requirements.needs, capacity.node.labels, requirements.principal);
   if (need !== null) return { kind: "lacks", need };
   const label = requirements.requires.find((required) => !hasLabel(capacity.node, required));
-  return label === undefined ? null : { kind: "unlabelled", label };
+  if (label !== undefined) return { kind: "unlabelled", label };
+  return tenureObstacle(capacity, requirements.tenure);
 }
 
 /** `KEY=VALUE`, or `KEY` with any value. */

@@ -34,6 +34,7 @@ const isAsBefore = (before: readonly Capacity[], capacities: readonly Capacity[]
       capacity.node === other?.node &&
       capacity.isSuspect === other.isSuspect &&
       capacity.awaitsExemptionEnd === other.awaitsExemptionEnd &&
+      capacity.defaultTimeoutMillis === other.defaultTimeoutMillis &&
       capacity.isLowOnDisk === other.isLowOnDisk
     );
   });

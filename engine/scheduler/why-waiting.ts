@@ -29,6 +29,7 @@ import { HeldBackJobs } from "./inputs/held-back-jobs.ts";
 import { inputObstacle } from "./inputs/input-obstacle.ts";
 import { machineSlots } from "./machine-slots.ts";
 import { MissingUnits } from "./missing-units.ts";
+import { tenureCause, tenureReason } from "./tenure-obstacle.ts";
 
 /** Why a job is waiting: a summary, and the obstacle on each node. */
 export type Waiting = {
@@ -205,7 +206,10 @@ function reasonsFor(capacities: readonly Capacity[], demand: Demand, units: Miss
     if (found && "summary" in found) return { isForCapacity, words: found.summary, nodes };
   }
   const gaps = obstacles.map(({ gap }) => gap);
-  const { words, remedy } = causeFor(gaps, demand);
+  const [temporary] = open.flatMap(({ obstacle, gap }) =>
+    obstacle?.kind === "temporary" && !gap.isTooSmall ? [tenureCause(obstacle)] : [],
+  );
+  const { words, remedy }: Cause = temporary ?? causeFor(gaps, demand);
   if (remedy === undefined) return { isForCapacity, words, nodes };
   return { isForCapacity, words: `${words}: ${remedy}`, remedy, nodes };
 }
@@ -279,6 +283,8 @@ export function reasonFor(obstacle: Obstacle): string {
     case "units-held":
     case "too-few-units":
       return obstacle.reason;
+    case "temporary":
+      return tenureReason(obstacle);
     case "reserved":
       return "is reserved for a job ahead in the queue";
     default:

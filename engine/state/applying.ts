@@ -6,6 +6,7 @@ import { EVACUATION } from "./blobs/evacuation.ts";
 import { STORE_SHORTAGE } from "./blobs/store-shortage.ts";
 import { FORMER_NODE } from "./cluster/former-node.ts";
 import { JOIN_TOKEN } from "./cluster/join-token.ts";
+import { isCountedName } from "./cluster/worker-names.ts";
 import type { Attempt, JoinToken, NodeRecord } from "./cluster-state.ts";
 import type { Outcome } from "./command.ts";
 import type { ClusterState } from "./create-state.ts";
@@ -138,7 +139,9 @@ export class Applying {
     this.remove(EVACUATION, id);
     this.remove(STORE_SHORTAGE, id);
     const { at: removedAt, principal } = this;
-    this.state.table(FORMER_NODE).put({ id, peerId, removedAt, principal });
+    if (!node.isTemporary || !isCountedName(this.state, id)) {
+      this.state.table(FORMER_NODE).put({ id, peerId, removedAt, principal });
+    }
     this.facts.push({ ...this.#position(), kind: "node-removed", nodeId: id });
   }
 

@@ -174,6 +174,10 @@ export type NodeRecord = {
   readonly version: string;
   /** False until the node has registered itself: initial members are recorded before they start. */
   readonly registered: boolean;
+  /** A worker that may remove itself, and that the leader removes when it stays lost. */
+  readonly isTemporary: boolean;
+  /** When a temporary worker's lifetime ends; 0 = it has none. */
+  readonly endsAt: number;
 };
 
 export type DrainIntent = {
@@ -194,6 +198,8 @@ export type JoinToken = {
   readonly usesLeft: number;
   readonly revoked: boolean;
   readonly principal: string;
+  /** Whether the workers that join with it are temporary. */
+  readonly isTemporary: boolean;
 };
 
 /** A removed member, recorded so that its name is not reused. */

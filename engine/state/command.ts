@@ -80,6 +80,8 @@ export type RegisterNode = {
   readonly labels: Readonly<Record<string, string>>;
   readonly featureLevel: number;
   readonly version: string;
+  /** The rest of a temporary worker's lifetime. */
+  readonly timeLeftMillis?: number | undefined;
 };
 
 /** A node that requests to join. Its ids are chosen at apply; `storeId` makes a retry safe. */

@@ -46,6 +46,8 @@ export function addInitialVoters(state: ClusterState, members: Bootstrap["member
       featureLevel: 0,
       version: "",
       registered: false,
+      isTemporary: false,
+      endsAt: 0,
     });
   }
 }

@@ -5,6 +5,8 @@ import { STORE_MINIMA, type StoreCounter } from "./store/store-coverage.ts";
 
 /** How often each fault and situation occurred in one run. Too little coverage fails a batch. */
 export type Coverage = Record<Fault | StoreCounter | BucketCounter | LeaseCounter, number> & {
+  /** Jobs that completed on a temporary worker. */
+  temporaryRuns: number;
   elections: number;
   crashes: number;
   torn: number;
@@ -88,6 +90,7 @@ export const noCoverage = (): Coverage => ({
   ...zeros(Object.keys(STORE_MINIMA) as StoreCounter[]),
   ...zeros(Object.keys(BUCKET_MINIMA) as BucketCounter[]),
   ...zeros(Object.keys(LEASE_MINIMA) as LeaseCounter[]),
+  temporaryRuns: 0,
   elections: 0,
   crashes: 0,
   torn: 0,

@@ -4,6 +4,7 @@ import { bucketProfile, storeProfile } from "./node/node-profile.ts";
 import { NodeSimulation } from "./node/node-simulation.ts";
 import { type CreateWorld, type Limits, NO_LIMITS, type Trace, type World } from "./run.ts";
 import { SqliteSimulation } from "./sqlite/sqlite-simulation.ts";
+import { temporaryProfile } from "./temporary/temporary-profile.ts";
 import { triggerProfile } from "./triggers/trigger-profile.ts";
 
 const LYING_DISKS = { lostSyncChance: 0.05 };
@@ -15,6 +16,7 @@ const LAYERS: Readonly<Record<string, CreateWorld>> = {
   bucket: (seed, trace, limits) => new NodeSimulation(seed, trace, limits, bucketProfile),
   lease: (seed, trace, limits) => new NodeSimulation(seed, trace, limits, leaseProfile),
   triggers: (seed, trace, limits) => new NodeSimulation(seed, trace, limits, triggerProfile),
+  temporary: (seed, trace, limits) => new NodeSimulation(seed, trace, limits, temporaryProfile),
   // Must fail: it shows that the checkers detect lost fsyncs.
   lying: (seed, trace, limits) => new CoreSimulation(seed, trace, { ...limits, ...LYING_DISKS }),
   sqlite: (seed, trace, limits) => new SqliteSimulation(seed, trace, limits),

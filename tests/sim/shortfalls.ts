@@ -133,6 +133,7 @@ const MINIMA: Readonly<Record<string, Minima>> = {
   },
   bucket: { seedMillis: 10_000, medians: { storedObjects: 5 }, totals: BUCKET_MINIMA },
   lease: { seedMillis: 10_000, medians: { finished: 8 }, totals: LEASE_MINIMA },
+  temporary: { seedMillis: 20_000, medians: { joins: 200, temporaryRuns: 100 }, totals: {} },
   sqlite: {
     seedMillis: 7_000,
     medians: { elections: 2, crashes: 2, acked: 30, reads: 5 },

@@ -37,6 +37,8 @@ export const CUSTOM_READERS: {
   }),
   minFreeBytes: readMinFree,
   drainOnExitMillis: readDrainOnExit,
+  idleExitMillis: (given) => readDepartureLimit(given, "idle-exit"),
+  lifetimeMillis: (given) => readDepartureLimit(given, "lifetime"),
   objectStore: objectStoreFlags,
   labels: labelFlags,
   campaigns: (given) => !given.isSet("no-campaign"),
@@ -94,6 +96,14 @@ function readDrainOnExit(given: Invocation): number | null {
     `--drain-on-exit "${text}" is too long`,
     "the maximum is 7d; 0 disables the drain",
   );
+}
+
+/** Zero could mean "at once" as well as "never". */
+function readDepartureLimit(given: Invocation, flag: string): number | null {
+  const text = given.text(flag);
+  const millis = text === null ? null : durationFlag(flag, text);
+  if (millis !== 0) return millis;
+  throw new UsageError(`--${flag} must be greater than zero`, "for no limit, omit the flag");
 }
 
 const RECORD_SIZE = "256Mi";

@@ -1,7 +1,7 @@
 import type { JoinRequest } from "../../../proto/gen/nl/v1/cluster.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError, nlError } from "../../model/error-code.ts";
-import { WORKERS_LEVEL } from "../../model/feature-level.ts";
+import { V1_LEVEL, WORKERS_LEVEL } from "../../model/feature-level.ts";
 import type { NodeId } from "../../model/ids.ts";
 import { isName } from "../../security/identity.ts";
 import {
@@ -10,7 +10,7 @@ import {
   isSameHash,
   mintJoinToken,
 } from "../../security/tokens/join-token.ts";
-import type { NodeRecord } from "../../state/cluster-state.ts";
+import type { NodeRecord, NodeRole } from "../../state/cluster-state.ts";
 import type { JoiningNode } from "../../state/command.ts";
 import { rejectionError } from "../../state/rejection-table.ts";
 import { grantCredential } from "../access/credential-grant.ts";
@@ -31,12 +31,9 @@ export const createJoinToken: Handler<"createJoinToken"> = async (context, calle
   if (role !== "server" && role !== "worker") {
     return failWith("invalid_argument", "role: must be server or worker");
   }
-  // An older server would treat a worker's certificate as that of a new server, which may become
-  // the leader.
-  if (role === "worker" && context.replica.view.featureLevel < WORKERS_LEVEL) {
-    const sentence = `worker nodes require feature level ${WORKERS_LEVEL}`;
-    return failWith("refused", sentence, "upgrade every node: nl help upgrades");
-  }
+  const temporary = request.temporary || undefined;
+  const rejection = rejectRole(role, temporary === true, context.replica.view.featureLevel);
+  if (rejection !== null) return err(rejection);
   if (request.lifetimeMillis > LIFETIME_MILLIS_MAX || uses > USES_MAX) {
     return failWith("invalid_argument", `a join token is limited to 30 days and ${USES_MAX} uses`);
   }
@@ -54,6 +51,7 @@ export const createJoinToken: Handler<"createJoinToken"> = async (context, calle
       role,
       lifetimeMillis,
       uses,
+      temporary,
     },
     subject: `join token ${token.id}`,
   });
@@ -62,12 +60,27 @@ export const createJoinToken: Handler<"createJoinToken"> = async (context, calle
   return ok({
     token: formatJoinToken(token),
     tokenId: token.id,
+    temporary,
     expiresAt: view.joinTokens.get(token.id)?.expiresAt ?? 0,
     addresses: [...view.nodes.values()].flatMap(({ roles, httpAddress, liveness }) =>
       roles.includes("server") && httpAddress !== "" && liveness === "alive" ? [httpAddress] : [],
     ),
   });
 };
+
+function rejectRole(role: NodeRole, isTemporary: boolean, featureLevel: number): NlError | null {
+  if (role === "server") {
+    if (!isTemporary) return null;
+    return nlError("invalid_argument", "only workers can be temporary", "set role to worker");
+  }
+  // An older server would treat a worker's certificate as that of a new server, which may become
+  // the leader.
+  const level = isTemporary ? V1_LEVEL : WORKERS_LEVEL;
+  if (featureLevel >= level) return null;
+  const nodes = isTemporary ? "temporary workers" : "worker nodes";
+  const sentence = `${nodes} require feature level ${level}`;
+  return nlError("refused", sentence, "upgrade every node: nl help upgrades");
+}
 
 export const revokeJoinToken: Handler<"revokeJoinToken"> = async (context, caller, request) => {
   if (!context.replica.view.joinTokens.has(request.tokenId)) {
@@ -95,6 +108,7 @@ export const join: Handler<"join"> = async (context, caller, request) => {
   if (token === undefined || !isSameHash(token.secretHash, secretHash)) {
     return err(rejectionError({ kind: "bad-token", why: "unknown" }));
   }
+  if (request.requiresTemporary && !token.isTemporary) return err(NOT_TEMPORARY);
   const redeemed = await proposeOne(context, caller, {
     body: { kind: "redeem-join-token", tokenId, secretHash, node: node.value },
     subject: "joining",
@@ -113,8 +127,15 @@ export const join: Handler<"join"> = async (context, caller, request) => {
     nodeId: id,
     rpcAddress: address,
   }));
-  return ok({ nodeId, peerId, role: token.role, clusterId, clusterName, servers });
+  const temporary = joined.isTemporary || undefined;
+  return ok({ nodeId, peerId, role: token.role, clusterId, clusterName, servers, temporary });
 };
+
+const NOT_TEMPORARY = nlError(
+  "forbidden",
+  "--idle-exit and --lifetime need a token for temporary workers",
+  "create one: nl cluster join --worker --temporary",
+);
 
 /** This has its own error code: a node that used the data of an earlier attempt must start over. */
 const USED_HERE = nlError(

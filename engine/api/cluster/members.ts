@@ -5,6 +5,7 @@ import { NOBODY, type NodeId, type PeerId } from "../../model/ids.ts";
 import { answersNow } from "../../replica/answers.ts";
 import type { ConfState } from "../../replica/replica.ts";
 import { dataOnlyOn } from "../../state/blobs/uncopied-data.ts";
+import { wasRemoved } from "../../state/cluster/worker-names.ts";
 import type { ClusterView, NodeRecord } from "../../state/cluster-state.ts";
 import { unknownNode } from "../../state/nodes/rejection.ts";
 import type { Handler } from "../operations/handler.ts";
@@ -108,10 +109,10 @@ const ANOTHER_LEAVES = nlError(
 );
 
 function findNode(context: ApiContext, name: string): Result<NodeRecord, NlError> {
-  const { nodes, formerNodes } = context.replica.view;
-  const node = nodes.get(name as NodeId);
+  const { view } = context.replica;
+  const node = view.nodes.get(name as NodeId);
   if (node !== undefined) return ok(node);
-  if (formerNodes.has(name as NodeId)) {
+  if (wasRemoved(view, name as NodeId)) {
     const sentence = `node ${name} has already left the cluster`;
     return failWith("not_found", sentence, "list members with nl cluster members");
   }

@@ -57,8 +57,14 @@ export const CLUSTER_OPERATIONS: readonly Operation[] = [
       expires: duration.default(JOIN_TOKEN_MILLIS),
       uses: z.number().int().min(1).max(USES_MAX, `must be at most ${USES_MAX}`).default(1),
       role: z.enum(["server", "worker"]).default("server").describe("a worker does not vote"),
+      temporary: z.boolean().default(false).describe("for workers that come and go"),
     }),
-    request: ({ body }) => ({ role: body.role, lifetimeMillis: body.expires, uses: body.uses }),
+    request: ({ body }) => ({
+      role: body.role,
+      lifetimeMillis: body.expires,
+      uses: body.uses,
+      temporary: body.temporary,
+    }),
     response: z.looseObject({ token: z.string(), tokenId: z.string(), expiresAt: z.number() }),
   }),
   idempotentWrite(ClusterService.revokeJoinToken, revokeJoinToken, {

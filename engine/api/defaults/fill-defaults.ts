@@ -1,6 +1,10 @@
 import { validateSpec } from "../../documents/jobs/spec-rules.ts";
 import type { JobId } from "../../model/ids.ts";
-import { acceptsDefault, type Defaultable } from "../../model/job-fields/explicit-fields.ts";
+import {
+  acceptsDefault,
+  type Defaultable,
+  hasBuiltInValue,
+} from "../../model/job-fields/explicit-fields.ts";
 import { DRIVERS, type JobSpec, ON_LOST } from "../../model/job-spec.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import {
@@ -11,25 +15,39 @@ import {
 } from "../../state/defaults/job-defaults.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 
+/** `dropsExplicit`: a job with this id exists, and was stored without its `explicit` timeout. */
+export type SubmissionDefaults = DefaultValues & { readonly dropsExplicit?: boolean };
+
 /**
  * The defaults for a submission. If they changed after a job with its id was created, they are that
  * job's values, so that a repeated submission is still recognized.
  */
-export function defaultsFor(view: ClusterView, jobId?: JobId): DefaultValues {
+export function defaultsFor(view: ClusterView, jobId?: JobId): SubmissionDefaults {
   const current = view.records(JOB_DEFAULTS).get(CLUSTER_DEFAULTS);
-  if (current === undefined) return NO_DEFAULTS;
   const job = jobId === undefined ? undefined : view.jobs.get(jobId);
-  if (job === undefined || job.submittedAt > current.updatedAt) return current;
+  if (job === undefined) return current ?? NO_DEFAULTS;
   const spec = specOf(job.spec);
-  return { ...spec, memoryBytes: spec.submittedMemoryBytes || spec.resources.memoryBytes };
+  const dropsExplicit = spec.explicit.length === 0;
+  if (current === undefined || job.submittedAt > current.updatedAt) {
+    return { ...(current ?? NO_DEFAULTS), dropsExplicit };
+  }
+  const memoryBytes = spec.submittedMemoryBytes || spec.resources.memoryBytes;
+  return { ...spec, memoryBytes, dropsExplicit };
 }
 
 /**
  * The spec to store. A default that conflicts with the job's own fields, such as an image with
  * `driver: process`, is left out. A job with `here` has no limits unless it sets them.
+ * With `keepsExplicit`, the spec still shows a timeout that was set to the built-in default, because
+ * it then counts on temporary workers.
  */
-export function fillDefaults(submitted: JobSpec, defaults: DefaultValues): JobSpec {
-  let spec: JobSpec = { ...submitted, explicit: [], isOnLostExplicit: false };
+export function fillDefaults(
+  submitted: JobSpec,
+  defaults: DefaultValues,
+  keepsExplicit = false,
+): JobSpec {
+  const explicit = keepsExplicit ? explicitTimeout(submitted) : [];
+  let spec: JobSpec = { ...submitted, explicit, isOnLostExplicit: false };
   for (const [field, change] of changesOf(submitted, defaults)) {
     if (!acceptsDefault(submitted, field)) continue;
     if (change.driver === "process" && needsContainer(spec)) continue;
@@ -39,6 +57,9 @@ export function fillDefaults(submitted: JobSpec, defaults: DefaultValues): JobSp
   }
   return spec;
 }
+
+const explicitTimeout = (spec: JobSpec): readonly string[] =>
+  spec.explicit.includes("timeout") && hasBuiltInValue(spec, "timeout") ? ["timeout"] : [];
 
 /** Such a job is valid with any driver, but a process sandbox rejects it when it starts. */
 const needsContainer = ({ devices, user }: JobSpec): boolean =>

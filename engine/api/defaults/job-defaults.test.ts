@@ -35,10 +35,10 @@ test("a job gets the defaults for the fields that it omits", async () => {
   expect(await admitted({})).toMatchObject({ ...DEFAULTS, driver: "auto" });
 });
 
-test("a job keeps what it sets, also a built-in value, and the marker is not stored", async () => {
+test("a job keeps what it sets, also a built-in value, and only timeout stays marked", async () => {
   const spec = await admitted({ image: "", timeout: "1h", resources: { memory: "256Mi" } });
 
-  expect(spec).toMatchObject({ ...BUILT_IN, explicit: [] });
+  expect(spec).toMatchObject({ ...BUILT_IN, explicit: ["timeout"] });
 });
 
 test("a default that conflicts with the job is left out, and here gets none", async () => {

@@ -178,6 +178,7 @@ function readJoinFields(body: unknown): JoinFields | null {
   const isWhole =
     TEXTS.every((name) => typeof fields[name] === "string") &&
     typeof fields["learner"] === "boolean" &&
+    typeof (fields["requiresTemporary"] ?? false) === "boolean" &&
     Number.isSafeInteger(fields["featureLevel"]);
   return isWhole ? (fields as JoinFields) : null;
 }

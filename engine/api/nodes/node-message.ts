@@ -34,6 +34,8 @@ export function nodeMessage(
     lowDisk: contact?.lowOnDisk ?? false,
     drain: node.drain ?? undefined,
     uncopiedData: uncopiedData(view, node) || undefined,
+    temporary: node.isTemporary || undefined,
+    endsAt: node.endsAt || undefined,
     lastHeardMillis: Math.max(0, Math.round(contact?.lastHeardMillis ?? 0)),
   };
 }

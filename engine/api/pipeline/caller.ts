@@ -6,6 +6,7 @@ import type { Principal } from "../../security/identity.ts";
 import { type Actor, mayAccess, type Owned } from "../../security/ownership.ts";
 import type { PresentedCredential } from "../../security/presented-credential.ts";
 import { accessOf } from "../../security/roles.ts";
+import { wasRemoved } from "../../state/cluster/worker-names.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { rejectionError } from "../../state/rejection-table.ts";
 import { permissionDenied } from "./permission-denied.ts";
@@ -82,7 +83,7 @@ export function rejectFormer(
   path: string,
   view: ClusterView,
 ): NlError | null {
-  if (principal.kind !== "node" || !view.formerNodes.has(principal.nodeId)) return null;
+  if (principal.kind !== "node" || !wasRemoved(view, principal.nodeId)) return null;
   const { nodeId } = principal;
   const code = RELAYED.get(path);
   if (code === undefined) return rejectionError({ kind: "removed-node", nodeId });

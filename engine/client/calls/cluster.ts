@@ -29,6 +29,8 @@ export function clusterCalls(calls: UnaryCalls) {
       readonly uses: number;
       /** Defaults to `server`. */
       readonly role?: "server" | "worker";
+      /** For workers that come and go. */
+      readonly temporary?: boolean;
     }) => calls.call(ClusterService.createJoinToken, { role: "server", ...request }),
     revokeJoinToken: (tokenId: string) => calls.call(ClusterService.revokeJoinToken, { tokenId }),
     promoteMember: (nodeId: string) => calls.call(ClusterService.promoteMember, { nodeId }),

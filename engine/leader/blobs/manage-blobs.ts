@@ -74,6 +74,13 @@ export class ManageBlobs {
     }
   }
 
+  onNodeRemoved(holder: Holder): void {
+    this.#audits.delete(holder);
+    this.#recording.delete(holder);
+    this.#tickets.forget(holder);
+    this.#suspectCopies.forget(holder);
+  }
+
   /** A deposed leader must not answer: it would order the removal of blobs that it does not know. */
   sync(report: BlobReport, done: Done<BlobOrders, NlError>): void {
     const { replica } = this.#leadership.options;

@@ -36,6 +36,10 @@ export class ReportTickets {
     });
   }
 
+  forget(holder: Holder): void {
+    this.#counts.delete(holder);
+  }
+
   #current(holder: Holder): string {
     return `${this.#term}.${this.#counts.get(holder) ?? 0}`;
   }

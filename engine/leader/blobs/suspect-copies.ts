@@ -26,6 +26,10 @@ export class SuspectCopies {
     for (const id of taken) own.delete(id);
     return taken;
   }
+
+  forget(holder: Holder): void {
+    this.#byHolder.delete(holder);
+  }
 }
 
 /**

@@ -51,6 +51,10 @@ export type NodeConfig = {
   readonly slots: number;
   /** On shutdown, the node drains for at most this long. If null, its tasks keep running. */
   readonly drainOnExitMillis: number | null;
+  /** A temporary worker leaves the cluster after this time without a job. */
+  readonly idleExitMillis: number | null;
+  /** A temporary worker leaves the cluster this long after its agent has started. */
+  readonly lifetimeMillis: number | null;
   /** Used while leading: the retention time of finished jobs, unless a limit is reached first. */
   readonly keepJobsMillis: number;
   /** Larger output and artifacts get no second copy. The leader's value counts. */

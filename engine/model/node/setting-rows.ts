@@ -136,6 +136,18 @@ export const SETTING_ROWS = {
     default: null,
     reloads: true,
   },
+  idleExitMillis: {
+    flag: "idle-exit",
+    valueHint: "TIME",
+    description: "Leave the cluster and exit after this time without a job (temporary workers)",
+    default: null,
+  },
+  lifetimeMillis: {
+    flag: "lifetime",
+    valueHint: "TIME",
+    description: "Leave the cluster and exit after this time (temporary workers)",
+    default: null,
+  },
   keepJobsMillis: {
     flag: "keep-jobs",
     valueHint: "TIME",

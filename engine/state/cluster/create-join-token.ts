@@ -1,3 +1,4 @@
+import { V1_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import type { Applying } from "../applying.ts";
 import type { NodeRole } from "../cluster-state.ts";
@@ -14,6 +15,7 @@ type CreateJoinToken = {
   readonly role: NodeRole;
   readonly lifetimeMillis: number;
   readonly uses: number;
+  readonly temporary?: boolean | undefined;
 };
 
 export const CREATE_JOIN_TOKEN: LogCommand<CreateJoinToken, "createJoinToken"> = {
@@ -53,6 +55,7 @@ function applyCreateJoinToken(applying: Applying, command: CreateJoinToken): Out
     usesLeft: uses,
     revoked: false,
     principal,
+    isTemporary: command.temporary === true && role === "worker" && state.featureLevel >= V1_LEVEL,
   });
   return applying.done();
 }

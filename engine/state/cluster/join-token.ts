@@ -1,6 +1,7 @@
+import { V1_LEVEL } from "../../model/feature-level.ts";
 import type { JoinToken } from "../cluster-state.ts";
 import { NODE_ROLE } from "../nodes/node-role.ts";
-import { flag, number, text, word } from "../store/record-fields.ts";
+import { flag, later, number, text, word } from "../store/record-fields.ts";
 import { recordKind } from "../store/record-kind.ts";
 
 export const JOIN_TOKEN = recordKind<JoinToken>({
@@ -18,6 +19,7 @@ export const JOIN_TOKEN = recordKind<JoinToken>({
     usesLeft: number(),
     revoked: flag(),
     principal: word(),
+    isTemporary: later(V1_LEVEL, false, flag()),
   },
   hashedAs: {
     tag: 7,

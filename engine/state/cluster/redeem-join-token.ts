@@ -4,6 +4,7 @@ import type { JoinToken, NodeRecord } from "../cluster-state.ts";
 import type { JoiningNode, Outcome, Rejection } from "../command.ts";
 import type { ClusterState } from "../create-state.ts";
 import type { LogCommand } from "../log-command.ts";
+import { lastWorkerNumber, noteWorkerName, wasRemoved } from "./worker-names.ts";
 
 type RedeemJoinToken = {
   readonly kind: "redeem-join-token";
@@ -78,7 +79,7 @@ function rejectionForNode(state: ClusterState, node: RedeemJoinToken["node"]): R
     return { kind: "feature-level", featureLevel: state.featureLevel };
   }
   if (node.name === "") return null;
-  if (state.formerNodes.has(node.name)) return { kind: "removed-node", nodeId: node.name };
+  if (wasRemoved(state, node.name)) return { kind: "removed-node", nodeId: node.name };
   return state.nodes.has(node.name) ? { kind: "name-taken", nodeId: node.name } : null;
 }
 
@@ -92,8 +93,13 @@ function addNode(applying: Applying, token: JoinToken, node: RedeemJoinToken["no
   const isServer = token.role === "server";
   const peerId = isServer ? state.nextPeerId : NOBODY;
   if (isServer) state.setNextPeerId((peerId + 1) as PeerId);
+  const { isTemporary } = token;
+  const id =
+    node.name ||
+    (isServer ? freeName(state, "n", peerId) : freeName(state, "w", lastWorkerNumber(state) + 1));
+  if (isTemporary && node.name === "") noteWorkerName(applying, id);
   applying.putNode({
-    id: node.name === "" ? freeName(state, isServer ? "n" : "w", peerId) : node.name,
+    id,
     peerId,
     seat: isServer ? node.seat : "none",
     storeId: node.storeId,
@@ -110,12 +116,14 @@ function addNode(applying: Applying, token: JoinToken, node: RedeemJoinToken["no
     featureLevel: node.featureLevel,
     version: node.version,
     registered: false,
+    isTemporary,
+    endsAt: 0,
   });
 }
 
 /** `n4` for peer 4, unless that name is or was in use. */
-function freeName(state: ClusterState, letter: string, peerId: PeerId): NodeId {
-  for (let number = Math.max(peerId, 1); ; number++) {
+function freeName(state: ClusterState, letter: string, first: number): NodeId {
+  for (let number = Math.max(first, 1); ; number++) {
     const name = `${letter}${number}` as NodeId;
     if (!state.nodes.has(name) && !state.formerNodes.has(name)) return name;
   }

@@ -1,5 +1,5 @@
 import { DRIVERS, type DriverChoice } from "../../model/job-spec.ts";
-import { SPEC_FIELD, VARINT, varintAt } from "./spec-wire-fields.ts";
+import { isWordAt, SPEC_FIELD, VARINT, varintAt } from "./spec-wire-fields.ts";
 
 /** The fields of a spec that the scheduler needs. */
 export type Placement = {
@@ -26,7 +26,8 @@ export function placementOf(bytes: Uint8Array): Placement {
         if (value.value > 0) driver = "docker";
         break;
       case SPEC_FIELD.driver:
-        if (driver === "auto") driver = driverAt(bytes, value);
+        if (driver === "auto")
+          driver = DRIVERS.find((word) => isWordAt(bytes, value, word)) ?? "auto";
         break;
       case SPEC_FIELD.cpuMillis:
         cpuMillis = value.value;
@@ -52,17 +53,4 @@ export function placementOf(bytes: Uint8Array): Placement {
     position = (tag.value & 7) === VARINT ? value.end : value.end + value.value;
   }
   return { cpuMillis, memoryBytes, driver, isPlain };
-}
-
-const driverAt = (
-  bytes: Uint8Array,
-  { value: length, end: start }: { readonly value: number; readonly end: number },
-): DriverChoice =>
-  DRIVERS.find((word) => word.length === length && isWordAt(bytes, start, word)) ?? "auto";
-
-function isWordAt(bytes: Uint8Array, start: number, word: string): boolean {
-  for (let i = 0; i < word.length; i++) {
-    if (bytes[start + i] !== word.charCodeAt(i)) return false;
-  }
-  return true;
 }

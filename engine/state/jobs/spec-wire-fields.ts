@@ -9,6 +9,8 @@ export const SPEC_FIELD = {
   driver: 4,
   cpuMillis: 6,
   memoryBytes: 7,
+  timeoutMillis: 9,
+  onLost: 13,
   priority: 15,
   labels: 16,
   user: 20,
@@ -25,12 +27,15 @@ export const SPEC_FIELD = {
   memoryMaxBytes: 38,
   shmBytes: 39,
   here: 40,
+  givenLimits: 42,
   reserve: 43,
+  explicit: 46,
   submittedMemoryBytes: 47,
   notify: 49,
   after: 50,
   array: 51,
   isFinally: 61,
+  lostAfterMillis: 100,
 } as const;
 
 /**
@@ -71,4 +76,13 @@ export function varintAt(bytes: Uint8Array, start: number): Varint {
     if (byte < 0x80) return { value, end: end + 1 };
   }
   return { value: 0, end: bytes.length };
+}
+
+/** Whether the string that follows its `length` is this ASCII word. */
+export function isWordAt(bytes: Uint8Array, length: Varint, word: string): boolean {
+  if (length.value !== word.length) return false;
+  for (let i = 0; i < word.length; i++) {
+    if (bytes[length.end + i] !== word.charCodeAt(i)) return false;
+  }
+  return true;
 }

@@ -1,5 +1,15 @@
+import { V1_LEVEL } from "../../model/feature-level.ts";
 import type { DrainIntent, NodeRecord, NodeRole } from "../cluster-state.ts";
-import { choice, type Field, flag, list, number, text, word } from "../store/record-fields.ts";
+import {
+  choice,
+  type Field,
+  flag,
+  later,
+  list,
+  number,
+  text,
+  word,
+} from "../store/record-fields.ts";
 import { recordKind } from "../store/record-kind.ts";
 import { NODE_ROLE } from "./node-role.ts";
 
@@ -73,6 +83,8 @@ export const NODE = recordKind<NodeRecord>({
     featureLevel: number(),
     version: word(),
     registered: flag(),
+    isTemporary: later(V1_LEVEL, false, flag()),
+    endsAt: later(V1_LEVEL, 0, number()),
   },
   hashedAs: {
     tag: 3,

@@ -1,5 +1,6 @@
 import { NOBODY, type NodeId, type PeerId } from "../../model/ids.ts";
 import type { Applying } from "../applying.ts";
+import { wasRemoved } from "../cluster/worker-names.ts";
 import type { Outcome, RegisterNode, Rejection } from "../command.ts";
 import type { ClusterState } from "../create-state.ts";
 import type { LogCommand, WireMessage } from "../log-command.ts";
@@ -29,6 +30,8 @@ function applyRegisterNode(applying: Applying, command: RegisterNodeBody): Outco
   if (rejection !== null) return { kind: "refused", rejection };
 
   const known = applying.state.nodes.get(node.nodeId);
+  const isTemporary = known?.isTemporary ?? false;
+  const { timeLeftMillis } = node;
   applying.putNode({
     id: node.nodeId,
     peerId: known?.peerId ?? node.peerId,
@@ -47,6 +50,8 @@ function applyRegisterNode(applying: Applying, command: RegisterNodeBody): Outco
     featureLevel: node.featureLevel,
     version: node.version,
     registered: true,
+    isTemporary,
+    endsAt: isTemporary && timeLeftMillis !== undefined ? applying.at + timeLeftMillis : 0,
   });
   reviewExemption(applying);
   return applying.done(known?.registered ?? false);
@@ -67,7 +72,7 @@ function rejectionForUnknown(
   state: ClusterState,
   { nodeId, peerId }: RegisterNode,
 ): Rejection | null {
-  if (state.formerNodes.has(nodeId)) return { kind: "removed-node", nodeId };
+  if (wasRemoved(state, nodeId)) return { kind: "removed-node", nodeId };
   if (peerId === NOBODY) return null;
   for (const other of state.nodes.values()) {
     if (other.peerId === peerId) return { kind: "wrong-store", nodeId };

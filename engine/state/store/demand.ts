@@ -3,6 +3,7 @@ import { hereNeeds } from "../../model/here.ts";
 import type { DriverChoice, JobSpec, Placement } from "../../model/job-spec.ts";
 import { PLAIN_FOR_EVERYONE } from "../../model/node/plain-access.ts";
 import { isRestrictedSpec } from "../access/restricted-spec.ts";
+import { readTenure, type Tenure } from "../jobs/node-tenure.ts";
 import { placementOf } from "../jobs/placement.ts";
 import { decodeSpec } from "../jobs/spec-codec.ts";
 import { type Claim, claimsOf } from "../resources/claims.ts";
@@ -34,7 +35,11 @@ export type NodeRequirements = {
   readonly prefers: readonly string[];
   /** Empty means the cluster's default. */
   readonly placement: Placement | "";
+  /** Only temporary workers can fail to meet it. */
+  readonly tenure: Tenure | null;
 };
+
+type KeyedRequirements = { readonly requirements: NodeRequirements; readonly key: string };
 
 const SANDBOXES = ["process", "bubblewrap", "unshare"];
 
@@ -47,6 +52,7 @@ const NOTHING: NodeRequirements = {
   requires: [],
   prefers: [],
   placement: "",
+  tenure: null,
 };
 
 const DRIVER_REQUIREMENTS: Readonly<Record<DriverChoice, NodeRequirements>> = {
@@ -70,15 +76,27 @@ const recentRequirements = new RecentMap<string, NodeRequirements>(1_024);
 /** Runs for every submitted job, so it avoids decoding the spec where possible. */
 export function readDemand(spec: Uint8Array, principal: string): Demand {
   const { cpuMillis, memoryBytes, driver, isPlain } = placementOf(spec);
-  const resources = `${cpuMillis} ${memoryBytes}`;
-  if (isPlain) {
-    const isRestricted = isRestrictedSpec(spec);
-    const requirements = (isRestricted ? RESTRICTED_REQUIREMENTS : DRIVER_REQUIREMENTS)[driver];
-    const key = `${driver}${isRestricted ? " restricted" : ""} ${resources}`;
-    return remembered(key, cpuMillis, memoryBytes, requirements);
-  }
-  const { requirements, key } = readRequirements(spec, driver, principal);
-  return remembered(`${key} ${resources}`, cpuMillis, memoryBytes, requirements);
+  const read = isPlain
+    ? plainRequirements(spec, driver)
+    : readRequirements(spec, driver, principal);
+  const { requirements, key } = withTenure(read, readTenure(spec));
+  return remembered(`${key} ${cpuMillis} ${memoryBytes}`, cpuMillis, memoryBytes, requirements);
+}
+
+function plainRequirements(spec: Uint8Array, driver: DriverChoice): KeyedRequirements {
+  return isRestrictedSpec(spec)
+    ? { requirements: RESTRICTED_REQUIREMENTS[driver], key: `${driver} restricted` }
+    : { requirements: DRIVER_REQUIREMENTS[driver], key: driver };
+}
+
+function withTenure(read: KeyedRequirements, tenure: Tenure | null): KeyedRequirements {
+  if (tenure === null) return read;
+  const key = `${read.key} ${tenure.kind} ${"millis" in tenure ? tenure.millis : ""}`;
+  const known = recentRequirements.get(key);
+  if (known !== undefined) return { requirements: known, key };
+  const requirements = { ...read.requirements, tenure };
+  recentRequirements.set(key, requirements);
+  return { requirements, key };
 }
 
 function remembered(
@@ -98,7 +116,7 @@ function readRequirements(
   bytes: Uint8Array,
   driver: DriverChoice,
   submitter: string,
-): { readonly requirements: NodeRequirements; readonly key: string } {
+): KeyedRequirements {
   // Copied, because decoding attaches an ArrayBuffer to the bytes that would outlive the result.
   const decoded = decodeSpec(new Uint8Array(bytes));
   if (!decoded.ok) return { requirements: DRIVER_REQUIREMENTS[driver], key: driver };

@@ -8,6 +8,7 @@ import { OBJECT_STORE_STATE } from "../blobs/object-store.ts";
 import { STORE_SHORTAGE } from "../blobs/store-shortage.ts";
 import { FORMER_NODE } from "../cluster/former-node.ts";
 import { JOIN_TOKEN } from "../cluster/join-token.ts";
+import { WORKER_NAMES } from "../cluster/worker-names.ts";
 import { JOB_DEFAULTS } from "../defaults/job-defaults.ts";
 import { FLOW, RUNNING_FLOW } from "../flows/flow.ts";
 import { DEAD_LETTER } from "../jobs/dead-letter.ts";
@@ -57,4 +58,5 @@ export const RECORD_KINDS: readonly RecordKind[] = [
   OBJECT_STORE_STATE,
   STORE_SHORTAGE,
   LEASE_EXEMPTION,
+  WORKER_NAMES,
 ];

@@ -117,6 +117,7 @@ const DEMAND: Demand = {
     isRestricted: false,
     requires: [],
     prefers: [],
+    tenure: null,
     placement: "",
   },
 };

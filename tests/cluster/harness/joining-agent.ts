@@ -20,7 +20,8 @@ export function startJoining(
 ): JoiningAgent {
   started += 1;
   const logPath = lab.path(`agent-${started}.log`);
-  const words = ["agent", "--dir", directory, "--roles", "server", ...flags];
+  const roles = flags.includes("--roles") ? [] : ["--roles", "server"];
+  const words = ["agent", "--dir", directory, ...roles, ...flags];
   const child = Bun.spawn([...program(...words)], {
     env: lab.env,
     stdin: "ignore",

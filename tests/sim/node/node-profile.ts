@@ -43,6 +43,10 @@ export type NodeProfile = Pick<CoreProfile, "disk" | "network"> & {
   /** Task hosts speak for agents that are away; those of older versions do not. */
   readonly hasLeaseProxies: boolean;
   readonly workerCount: number;
+  /** Workers that come and go during the faults. Their jobs replace most others. */
+  readonly temporaryWorkerCount?: number;
+  /** Replaces the usual duration of the faults. */
+  readonly faultyMillis?: number;
   /** False: all jobs run on worker nodes. */
   readonly serversRunJobs: boolean;
   /** Short jobs replace most others, which would keep them from being assigned ahead. */

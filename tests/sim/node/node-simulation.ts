@@ -17,8 +17,10 @@ import { SharedMachine } from "../lease/shared-machine.ts";
 import { Nemesis } from "../nemesis.ts";
 import { Observer } from "../observer.ts";
 import { Quorums } from "../quorums.ts";
+import { recoveryMillisMax } from "../recovery-time.ts";
 import type { Limits, RunReport, Trace, World } from "../run.ts";
 import { SimStore } from "../store/sim-store.ts";
+import { TemporaryWorkers } from "../temporary/temporary-workers.ts";
 import { TriggeredRuns } from "../triggers/triggered-runs.ts";
 import { latestMillisOf, SimNetwork } from "../world/network.ts";
 import { EPOCH_MILLIS, type SimProcess } from "../world/sim-process.ts";
@@ -36,27 +38,16 @@ import { longArray } from "./short-jobs.ts";
 import { leaderCalls, simControlLink } from "./sim-control-link.ts";
 import { simHostLink } from "./sim-host-link.ts";
 import { ELECTION_TICKS, SimNode } from "./sim-node.ts";
-import { SimWorker, workerIds } from "./sim-worker.ts";
+import { SimWorker, type TemporaryParts, workerIds } from "./sim-worker.ts";
 import { isKnown, Workload } from "./workload.ts";
 
 const FAULTY_MILLIS = 8_000;
 const RECOVERY_MILLIS_MIN = 2_000;
-/** By then every job must be finished on every node. */
-const RECOVERY_MILLIS_MAX = 25_000;
-/** Their jobs may all have to pass through one slot, with slow disks. */
-const QUEUES_RECOVERY_MILLIS_MAX = 120_000;
-/** A leave waits for ten lost-node timeouts if the node does not store the data of its tasks. */
-const DATA_RECOVERY_MILLIS_MAX = 45_000;
 const STEP_MILLIS = 250;
 const RAISE_MILLIS = 700;
 const READ_MILLIS_MAX = 2_000;
 /** Of the time that most clocks show, which are a little off themselves. */
 const LOG_AHEAD_MILLIS_MAX = 10_000 + CLOCK_JUMP_MILLIS_MAX + 1_000;
-
-function recoveryMillisMax({ isAboutQueues, isAboutData }: NodeProfile): number {
-  if (isAboutQueues) return QUEUES_RECOVERY_MILLIS_MAX;
-  return isAboutData ? DATA_RECOVERY_MILLIS_MAX : RECOVERY_MILLIS_MAX;
-}
 
 /** Whole nodes with real parts, on machines with tasks, under clients and a nemesis. */
 export class NodeSimulation implements World {
@@ -73,6 +64,7 @@ export class NodeSimulation implements World {
   /** Null in a cluster that stays below its feature level. */
   readonly #store: SimStore | null;
   readonly #workers: readonly SimWorker[];
+  readonly #temporary: TemporaryWorkers | null;
   readonly #queueFaults: QueueFaults;
   readonly #alerts: AlertReceiver;
   readonly #shared: SharedMachine;
@@ -87,8 +79,9 @@ export class NodeSimulation implements World {
 
   constructor(seed: number, trace: Trace, limits: Limits, drawProfile = nodeProfile) {
     this.#seed = seed;
-    this.#faultyMillis = Math.min(FAULTY_MILLIS, limits.untilMillis ?? FAULTY_MILLIS);
     this.#profile = drawProfile(new SimRandom(seed, "profile"));
+    const { faultyMillis = FAULTY_MILLIS } = this.#profile;
+    this.#faultyMillis = Math.min(faultyMillis, limits.untilMillis ?? faultyMillis);
     this.observer = this.#observe(trace);
     this.#alerts = new AlertReceiver(this.#time, new SimRandom(seed, "alerts"));
     const bootstrap = bootstrapBytes(this.#profile.nodeCount, this.#profile.featureLevel);
@@ -116,6 +109,7 @@ export class NodeSimulation implements World {
     this.#workload = new Workload(this.#cluster, new SimRandom(seed, "workload"));
     this.#store = this.#createStore(new SimRandom(seed, "store"));
     this.#workers = this.#createWorkers(new SimRandom(seed, "worker"));
+    this.#temporary = this.#createTemporaryWorkers(new SimRandom(seed, "temporary"));
     this.#queueFaults = new QueueFaults({
       cluster: this.#cluster,
       machines: this.#machines,
@@ -196,6 +190,12 @@ export class NodeSimulation implements World {
       this.#triggers.start();
       return;
     }
+    if (this.#temporary !== null) {
+      const workerCount = this.#profile.temporaryWorkerCount ?? 0;
+      this.#temporary.start(workerCount, this.#faultyMillis - 1_000, this.#workers);
+      this.#store?.start(workload);
+      return;
+    }
     if (this.#profile.isAboutData) {
       this.#store?.startUsersAndFaults(workload, this.#workers);
       return;
@@ -268,14 +268,26 @@ export class NodeSimulation implements World {
   }
 
   #createWorkers(random: SimRandom): readonly SimWorker[] {
-    const [cluster, store] = [this.#cluster, this.#store];
-    if (store === null) return [];
-    return Array.from({ length: this.#profile.workerCount }, (_, index) => {
-      const ids = workerIds(index);
-      const [machine, logger] = [this.#machine(ids, null), this.#logger(ids.nodeId)];
-      const labels = this.#shared.labels(ids.nodeId);
-      return new SimWorker({ cluster, peerId: ids.peerId, machine, store, random, logger, labels });
+    const length = this.#store === null ? 0 : this.#profile.workerCount;
+    return Array.from({ length }, (_, index) => this.#worker(workerIds(index), random));
+  }
+
+  #createTemporaryWorkers(random: SimRandom): TemporaryWorkers | null {
+    if (this.#profile.temporaryWorkerCount === undefined) return null;
+    return new TemporaryWorkers({
+      cluster: this.#cluster,
+      workload: this.#workload,
+      random,
+      createWorker: (ids, temporary) => this.#worker(ids, random, temporary),
     });
+  }
+
+  #worker(ids: Pick<Member, "nodeId" | "peerId">, random: SimRandom, temporary?: TemporaryParts) {
+    const [cluster, store] = [this.#cluster, this.#store];
+    assert(store !== null, "a cluster with worker nodes has a data store");
+    const [machine, logger] = [this.#machine(ids, null), this.#logger(ids.nodeId)];
+    const parts = { machine, logger, labels: this.#shared.labels(ids.nodeId), temporary };
+    return new SimWorker({ cluster, peerId: ids.peerId, store, random, ...parts });
   }
 
   #addMachine(): PeerId {
@@ -383,6 +395,7 @@ export class NodeSimulation implements World {
     for (const fact of facts) if (fact.kind === "node-removed") this.#onRemoved(fact.nodeId);
     this.observer.facts(peer, facts, view);
     this.#alerts.onFacts(facts, view);
+    this.#temporary?.onFacts(facts, view);
     this.#shared.onFacts(facts, view);
     this.#triggers?.onFacts(facts, view);
     this.#store?.onFacts(facts, view);
@@ -424,7 +437,7 @@ export class NodeSimulation implements World {
     if (first === undefined || views.length < this.#cluster.peers.length) return "a node is down";
     const stray = this.#cluster.peers.find((peer) => this.#former.has(`n${peer}` as NodeId));
     if (stray !== undefined) return `n${stray} does not know that it was removed`;
-    const change = this.#operator?.unmetCondition(first) ?? "";
+    const change = this.#unmetMemberCondition(first);
     if (change !== "") return change;
     if (this.#workload.unanswered > 0) return `${this.#workload.unanswered} calls have no answer`;
     const open =
@@ -439,6 +452,10 @@ export class NodeSimulation implements World {
     if (held !== undefined) return `${held} still holds units`;
     const behind = views.find((view) => view.stateHash() !== first.stateHash());
     return behind === undefined ? this.#unmetDataCondition(first) : "nodes disagree";
+  }
+
+  #unmetMemberCondition(view: ClusterView): string {
+    return (this.#operator ?? this.#temporary)?.unmetCondition(view) ?? "";
   }
 
   #unmetDataCondition(view: ClusterView): string {

@@ -1,9 +1,11 @@
+import type { Departure } from "../../../engine/executor/departure.ts";
 import { RemoteExecutor } from "../../../engine/executor/remote-executor.ts";
 import { ok } from "../../../engine/lib/result.ts";
 import type { NodeLabels } from "../../../engine/model/constraints.ts";
 import type { NlError } from "../../../engine/model/error-code.ts";
 import { FEATURE_LEVEL } from "../../../engine/model/feature-level.ts";
 import { type AttemptId, NOBODY, type NodeId, type PeerId } from "../../../engine/model/ids.ts";
+import type { Clock } from "../../../engine/platform/clock.ts";
 import type { Done } from "../../../engine/platform/completion.ts";
 import type { HostBeat, HostLink, HostOrders } from "../../../engine/platform/host-link.ts";
 import type { Logger } from "../../../engine/platform/logger.ts";
@@ -26,6 +28,13 @@ export const workerIds = (index: number): Pick<Member, "nodeId" | "peerId"> => (
 
 export const FIRST_WORKER: NodeId = workerIds(0).nodeId;
 
+/** What a worker that joined with a token for temporary workers has in addition. */
+export type TemporaryParts = {
+  readonly storeId: string;
+  readonly createDeparture: (clock: Clock) => Departure;
+  readonly onRejected: () => void;
+};
+
 type Options = {
   readonly cluster: SimCluster<SimNode>;
   readonly peerId: PeerId;
@@ -34,6 +43,7 @@ type Options = {
   readonly random: SimRandom;
   readonly logger: Logger;
   readonly labels: NodeLabels;
+  readonly temporary?: TemporaryParts | undefined;
 };
 
 /** The leader's orders, and what a checker expects the node to learn from them. */
@@ -80,7 +90,7 @@ export class SimWorker {
 
   start(): void {
     if (this.#process !== null || this.#isRetired) return;
-    const { cluster, peerId, machine, store, random, logger } = this.#options;
+    const { cluster, peerId, machine, store, random, logger, temporary } = this.#options;
     const { nodeId, clock } = machine;
     const process = new SimProcess({ time: cluster.time, afterTurn() {}, onSelfKill() {} });
     this.#process = process;
@@ -104,6 +114,7 @@ export class SimWorker {
       ...shared,
       registration: {
         ...registrationOf(nodeId, NOBODY),
+        ...(temporary && { storeId: temporary.storeId }),
         roles: ["worker"],
         labels: this.#options.labels,
         featureLevel: FEATURE_LEVEL,
@@ -115,7 +126,9 @@ export class SimWorker {
       },
       stats: () => ({ memoryUsedBytes: 0, cpuUsedMillis: 0, lowDisk: false }),
       onServers: () => {},
+      departure: temporary?.createDeparture(clock),
       onRejected: ({ message }) => {
+        if (temporary !== undefined) return temporary.onRejected();
         throw new PropertyViolated("members stay", `${nodeId} is rejected: ${message}`);
       },
       settings: EXECUTOR_SETTINGS,

@@ -4,6 +4,7 @@ import { validateSpec } from "../../../documents/jobs/spec-rules.ts";
 import { asBuffer } from "../../../lib/as-buffer.ts";
 import { err, ok, type Result } from "../../../lib/result.ts";
 import { type NlError, nlError } from "../../../model/error-code.ts";
+import { V1_LEVEL } from "../../../model/feature-level.ts";
 import {
   ITEMS_FROM_BYTES_MAX,
   ITEMS_FROM_COUNT_MAX,
@@ -21,7 +22,7 @@ import {
 } from "../../../model/job-spec.ts";
 import { type DefaultValues, NO_DEFAULTS } from "../../../state/defaults/job-defaults.ts";
 import { decodeSpec, encodeSpec } from "../../../state/jobs/spec-codec.ts";
-import { fillDefaults } from "../../defaults/fill-defaults.ts";
+import { fillDefaults, type SubmissionDefaults } from "../../defaults/fill-defaults.ts";
 
 /** Specs remembered as admitted, so that a thousand jobs of one spec are checked once. */
 const REMEMBERED_MAX = 512;
@@ -35,6 +36,7 @@ type Admitted = {
   readonly level: number;
   /** The job defaults that the bytes include. */
   readonly defaults: DefaultValues;
+  readonly keepsExplicit: boolean;
   /** Names of the secrets that the job uses, including those that sign its notifications. */
   readonly secrets: readonly string[];
   /** The recipients of the job's notifications. */
@@ -51,22 +53,26 @@ const remembered = new Map<string, Admitted>();
 export function admitSpec(
   bytes: Uint8Array,
   featureLevel: number,
-  defaults = NO_DEFAULTS,
+  defaults: SubmissionDefaults = NO_DEFAULTS,
 ): Result<Admitted, NlError> {
   const bytesMax = SPEC_BYTES_MAX + indexBytes(ARRAY_COUNT_MAX);
   if (bytes.length > bytesMax) return err(tooLarge(bytes.length));
   const admit = bytes.length > REMEMBERED_BYTES_MAX ? admitUncached : admitSmall;
-  const admitted = admit(bytes, defaults);
+  const admitted = admit(bytes, defaults, featureLevel >= V1_LEVEL && !defaults.dropsExplicit);
   if (!admitted.ok) return admitted;
   const { level } = admitted.value;
   return level > featureLevel ? err(tooNew(level, featureLevel)) : admitted;
 }
 
-function admitSmall(bytes: Uint8Array, defaults: DefaultValues): Result<Admitted, NlError> {
+function admitSmall(
+  bytes: Uint8Array,
+  defaults: DefaultValues,
+  keepsExplicit: boolean,
+): Result<Admitted, NlError> {
   const key = asBuffer(bytes).toString("latin1");
   const known = remembered.get(key);
-  if (known?.defaults === defaults) return ok(known);
-  const admitted = admitUncached(bytes, defaults);
+  if (known?.defaults === defaults && known.keepsExplicit === keepsExplicit) return ok(known);
+  const admitted = admitUncached(bytes, defaults, keepsExplicit);
   if (admitted.ok) remember(key, admitted.value);
   return admitted;
 }
@@ -98,7 +104,11 @@ function remember(key: string, canonical: Admitted): void {
   remembered.set(key, canonical);
 }
 
-function admitUncached(bytes: Uint8Array, defaults: DefaultValues): Result<Admitted, NlError> {
+function admitUncached(
+  bytes: Uint8Array,
+  defaults: DefaultValues,
+  keepsExplicit: boolean,
+): Result<Admitted, NlError> {
   const spec = readSpec(bytes);
   const addedBytes = spec.ok ? rerunBytes(spec.value) : 0;
   const ownBytes = bytes.length - addedBytes;
@@ -106,12 +116,19 @@ function admitUncached(bytes: Uint8Array, defaults: DefaultValues): Result<Admit
   if (!spec.ok) return err(invalid({ field: "", message: spec.error, suggestion: "" }));
   const valid = validateSpec(spec.value);
   if (!valid.ok) return err(invalid(valid.error));
-  const canonical = encodeSpec(fillDefaults(valid.value, defaults));
+  const canonical = encodeSpec(fillDefaults(valid.value, defaults, keepsExplicit));
   const canonicalBytes = canonical.length - addedBytes;
   if (canonicalBytes > SPEC_BYTES_MAX) return err(tooLarge(canonicalBytes));
   const secrets = secretsOf(valid.value);
   const notified = valid.value.notify.map(({ to }) => to);
-  return ok({ canonical, defaults, secrets, notified, level: levelOfSpec(valid.value) });
+  return ok({
+    canonical,
+    defaults,
+    keepsExplicit,
+    secrets,
+    notified,
+    level: levelOfSpec(valid.value),
+  });
 }
 
 /** Third-party clients may omit fields; nl's own client sends all of them. */

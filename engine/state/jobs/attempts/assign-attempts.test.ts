@@ -84,6 +84,8 @@ describe("assign-attempts", () => {
       liveness: "alive",
       drain: null,
       registered: false,
+      isTemporary: false,
+      endsAt: 0,
     });
     cluster.submit(1);
 

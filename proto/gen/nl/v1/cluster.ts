@@ -79,6 +79,8 @@ export interface CreateJoinTokenRequest {
   lifetimeMillis: number;
   /** 0 = one use */
   uses: number;
+  /** The workers that join with it are temporary. Requires feature level 7. */
+  temporary?: boolean | undefined;
 }
 
 export interface CreateJoinTokenResponse {
@@ -88,6 +90,8 @@ export interface CreateJoinTokenResponse {
   expiresAt: number;
   /** Where a node can join: the web addresses of the servers. */
   addresses: string[];
+  /** Set if the token is for temporary workers. */
+  temporary?: boolean | undefined;
 }
 
 export interface RevokeJoinTokenRequest {
@@ -109,6 +113,8 @@ export interface JoinRequest {
   learner: boolean;
   featureLevel: number;
   version: string;
+  /** Reject the request unless the token is for temporary workers. */
+  requiresTemporary?: boolean | undefined;
 }
 
 export interface JoinResponse {
@@ -120,6 +126,7 @@ export interface JoinResponse {
   clusterName: string;
   /** The addresses of the servers, for a worker node. */
   servers: ServerAddress[];
+  temporary?: boolean | undefined;
 }
 
 export interface ServerAddress {
@@ -813,7 +820,7 @@ export const FormerMember: MessageFns<FormerMember> = {
 };
 
 function createBaseCreateJoinTokenRequest(): CreateJoinTokenRequest {
-  return { role: "", lifetimeMillis: 0, uses: 0 };
+  return { role: "", lifetimeMillis: 0, uses: 0, temporary: undefined };
 }
 
 export const CreateJoinTokenRequest: MessageFns<CreateJoinTokenRequest> = {
@@ -826,6 +833,9 @@ export const CreateJoinTokenRequest: MessageFns<CreateJoinTokenRequest> = {
     }
     if (message.uses !== 0) {
       writer.uint32(24).uint32(message.uses);
+    }
+    if (message.temporary !== undefined) {
+      writer.uint32(32).bool(message.temporary);
     }
     return writer;
   },
@@ -867,6 +877,14 @@ export const CreateJoinTokenRequest: MessageFns<CreateJoinTokenRequest> = {
             message.uses = reader.uint32();
             continue;
           }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.temporary = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -887,12 +905,13 @@ export const CreateJoinTokenRequest: MessageFns<CreateJoinTokenRequest> = {
     message.role = object.role ?? "";
     message.lifetimeMillis = object.lifetimeMillis ?? 0;
     message.uses = object.uses ?? 0;
+    message.temporary = object.temporary ?? undefined;
     return message;
   },
 };
 
 function createBaseCreateJoinTokenResponse(): CreateJoinTokenResponse {
-  return { token: "", tokenId: "", expiresAt: 0, addresses: [] };
+  return { token: "", tokenId: "", expiresAt: 0, addresses: [], temporary: undefined };
 }
 
 export const CreateJoinTokenResponse: MessageFns<CreateJoinTokenResponse> = {
@@ -908,6 +927,9 @@ export const CreateJoinTokenResponse: MessageFns<CreateJoinTokenResponse> = {
     }
     for (const v of message.addresses) {
       writer.uint32(34).string(v!);
+    }
+    if (message.temporary !== undefined) {
+      writer.uint32(40).bool(message.temporary);
     }
     return writer;
   },
@@ -957,6 +979,14 @@ export const CreateJoinTokenResponse: MessageFns<CreateJoinTokenResponse> = {
             message.addresses.push(reader.string());
             continue;
           }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.temporary = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -978,6 +1008,7 @@ export const CreateJoinTokenResponse: MessageFns<CreateJoinTokenResponse> = {
     message.tokenId = object.tokenId ?? "";
     message.expiresAt = object.expiresAt ?? 0;
     message.addresses = object.addresses?.map((e) => e) || [];
+    message.temporary = object.temporary ?? undefined;
     return message;
   },
 };
@@ -1103,6 +1134,7 @@ function createBaseJoinRequest(): JoinRequest {
     learner: false,
     featureLevel: 0,
     version: "",
+    requiresTemporary: undefined,
   };
 }
 
@@ -1134,6 +1166,9 @@ export const JoinRequest: MessageFns<JoinRequest> = {
     }
     if (message.version !== "") {
       writer.uint32(74).string(message.version);
+    }
+    if (message.requiresTemporary !== undefined) {
+      writer.uint32(80).bool(message.requiresTemporary);
     }
     return writer;
   },
@@ -1223,6 +1258,14 @@ export const JoinRequest: MessageFns<JoinRequest> = {
             message.version = reader.string();
             continue;
           }
+          case 10: {
+            if (tag !== 80) {
+              break;
+            }
+
+            message.requiresTemporary = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1249,12 +1292,13 @@ export const JoinRequest: MessageFns<JoinRequest> = {
     message.learner = object.learner ?? false;
     message.featureLevel = object.featureLevel ?? 0;
     message.version = object.version ?? "";
+    message.requiresTemporary = object.requiresTemporary ?? undefined;
     return message;
   },
 };
 
 function createBaseJoinResponse(): JoinResponse {
-  return { nodeId: "", peerId: 0, role: "", clusterId: "", clusterName: "", servers: [] };
+  return { nodeId: "", peerId: 0, role: "", clusterId: "", clusterName: "", servers: [], temporary: undefined };
 }
 
 export const JoinResponse: MessageFns<JoinResponse> = {
@@ -1276,6 +1320,9 @@ export const JoinResponse: MessageFns<JoinResponse> = {
     }
     for (const v of message.servers) {
       ServerAddress.encode(v!, writer.uint32(50).fork()).join();
+    }
+    if (message.temporary !== undefined) {
+      writer.uint32(56).bool(message.temporary);
     }
     return writer;
   },
@@ -1341,6 +1388,14 @@ export const JoinResponse: MessageFns<JoinResponse> = {
             message.servers.push(ServerAddress.decode(reader, reader.uint32()));
             continue;
           }
+          case 7: {
+            if (tag !== 56) {
+              break;
+            }
+
+            message.temporary = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1364,6 +1419,7 @@ export const JoinResponse: MessageFns<JoinResponse> = {
     message.clusterId = object.clusterId ?? "";
     message.clusterName = object.clusterName ?? "";
     message.servers = object.servers?.map((e) => ServerAddress.fromPartial(e)) || [];
+    message.temporary = object.temporary ?? undefined;
     return message;
   },
 };

@@ -374,6 +374,8 @@ export interface RegisterNode {
   labels: { [key: string]: string };
   featureLevel: number;
   version: string;
+  /** The rest of a temporary worker's lifetime; absent = unlimited. Since feature level 7. */
+  timeLeftMillis?: number | undefined;
 }
 
 export interface RegisterNode_LabelsEntry {
@@ -421,6 +423,8 @@ export interface CreateJoinToken {
   role: string;
   lifetimeMillis: number;
   uses: number;
+  /** Since feature level 7. */
+  temporary?: boolean | undefined;
 }
 
 export interface RevokeJoinToken {
@@ -4338,6 +4342,7 @@ function createBaseRegisterNode(): RegisterNode {
     labels: {},
     featureLevel: 0,
     version: "",
+    timeLeftMillis: undefined,
   };
 }
 
@@ -4381,6 +4386,9 @@ export const RegisterNode: MessageFns<RegisterNode> = {
     }
     if (message.version !== "") {
       writer.uint32(106).string(message.version);
+    }
+    if (message.timeLeftMillis !== undefined) {
+      writer.uint32(112).uint64(message.timeLeftMillis);
     }
     return writer;
   },
@@ -4505,6 +4513,14 @@ export const RegisterNode: MessageFns<RegisterNode> = {
             message.version = reader.string();
             continue;
           }
+          case 14: {
+            if (tag !== 112) {
+              break;
+            }
+
+            message.timeLeftMillis = longToNumber(reader.uint64());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -4543,6 +4559,7 @@ export const RegisterNode: MessageFns<RegisterNode> = {
     );
     message.featureLevel = object.featureLevel ?? 0;
     message.version = object.version ?? "";
+    message.timeLeftMillis = object.timeLeftMillis ?? undefined;
     return message;
   },
 };
@@ -5005,7 +5022,7 @@ export const RaiseFeatureLevel: MessageFns<RaiseFeatureLevel> = {
 };
 
 function createBaseCreateJoinToken(): CreateJoinToken {
-  return { tokenId: "", secretHash: "", role: "", lifetimeMillis: 0, uses: 0 };
+  return { tokenId: "", secretHash: "", role: "", lifetimeMillis: 0, uses: 0, temporary: undefined };
 }
 
 export const CreateJoinToken: MessageFns<CreateJoinToken> = {
@@ -5024,6 +5041,9 @@ export const CreateJoinToken: MessageFns<CreateJoinToken> = {
     }
     if (message.uses !== 0) {
       writer.uint32(40).uint32(message.uses);
+    }
+    if (message.temporary !== undefined) {
+      writer.uint32(48).bool(message.temporary);
     }
     return writer;
   },
@@ -5081,6 +5101,14 @@ export const CreateJoinToken: MessageFns<CreateJoinToken> = {
             message.uses = reader.uint32();
             continue;
           }
+          case 6: {
+            if (tag !== 48) {
+              break;
+            }
+
+            message.temporary = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -5103,6 +5131,7 @@ export const CreateJoinToken: MessageFns<CreateJoinToken> = {
     message.role = object.role ?? "";
     message.lifetimeMillis = object.lifetimeMillis ?? 0;
     message.uses = object.uses ?? 0;
+    message.temporary = object.temporary ?? undefined;
     return message;
   },
 };

@@ -45,6 +45,8 @@ export interface WorkerBeat {
   queued: string[];
   /** The log index of the newest lease without an exemption that the task hosts have applied. */
   leaseBoundIndex: number;
+  /** A temporary worker requests its removal, and allows its jobs this time to finish. */
+  leaveWithinMillis?: number | undefined;
 }
 
 export interface HoldTasksResponse {
@@ -174,6 +176,7 @@ function createBaseWorkerBeat(): WorkerBeat {
     lowDisk: false,
     queued: [],
     leaseBoundIndex: 0,
+    leaveWithinMillis: undefined,
   };
 }
 
@@ -199,6 +202,9 @@ export const WorkerBeat: MessageFns<WorkerBeat> = {
     }
     if (message.leaseBoundIndex !== 0) {
       writer.uint32(1440).uint64(message.leaseBoundIndex);
+    }
+    if (message.leaveWithinMillis !== undefined) {
+      writer.uint32(1448).uint64(message.leaveWithinMillis);
     }
     return writer;
   },
@@ -272,6 +278,14 @@ export const WorkerBeat: MessageFns<WorkerBeat> = {
             message.leaseBoundIndex = longToNumber(reader.uint64());
             continue;
           }
+          case 181: {
+            if (tag !== 1448) {
+              break;
+            }
+
+            message.leaveWithinMillis = longToNumber(reader.uint64());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -296,6 +310,7 @@ export const WorkerBeat: MessageFns<WorkerBeat> = {
     message.lowDisk = object.lowDisk ?? false;
     message.queued = object.queued?.map((e) => e) || [];
     message.leaseBoundIndex = object.leaseBoundIndex ?? 0;
+    message.leaveWithinMillis = object.leaveWithinMillis ?? undefined;
     return message;
   },
 };

@@ -71,7 +71,15 @@ export interface Node {
    * For a worker node that the responding server cannot connect to: the problem and its remedy, in
    * words. Only `ListNodes` sets it.
    */
-  unreachable?: string | undefined;
+  unreachable?:
+    | string
+    | undefined;
+  /** Set for a temporary worker. */
+  temporary?:
+    | boolean
+    | undefined;
+  /** When a temporary worker's lifetime ends, if it has one. */
+  endsAt?: number | undefined;
 }
 
 export interface Node_LabelsEntry {
@@ -250,6 +258,8 @@ function createBaseNode(): Node {
     uncopiedData: undefined,
     resources: [],
     unreachable: undefined,
+    temporary: undefined,
+    endsAt: undefined,
   };
 }
 
@@ -320,6 +330,12 @@ export const Node: MessageFns<Node> = {
     }
     if (message.unreachable !== undefined) {
       writer.uint32(1178).string(message.unreachable);
+    }
+    if (message.temporary !== undefined) {
+      writer.uint32(1184).bool(message.temporary);
+    }
+    if (message.endsAt !== undefined) {
+      writer.uint32(1192).uint64(message.endsAt);
     }
     return writer;
   },
@@ -516,6 +532,22 @@ export const Node: MessageFns<Node> = {
             message.unreachable = reader.string();
             continue;
           }
+          case 148: {
+            if (tag !== 1184) {
+              break;
+            }
+
+            message.temporary = reader.bool();
+            continue;
+          }
+          case 149: {
+            if (tag !== 1192) {
+              break;
+            }
+
+            message.endsAt = longToNumber(reader.uint64());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -563,6 +595,8 @@ export const Node: MessageFns<Node> = {
     message.uncopiedData = object.uncopiedData ?? undefined;
     message.resources = object.resources?.map((e) => ResourcePool.fromPartial(e)) || [];
     message.unreachable = object.unreachable ?? undefined;
+    message.temporary = object.temporary ?? undefined;
+    message.endsAt = object.endsAt ?? undefined;
     return message;
   },
 };

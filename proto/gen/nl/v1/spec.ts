@@ -85,7 +85,7 @@ export interface JobSpec {
   unsafePlaceholders: boolean;
   /**
    * Fields that keep their built-in default although the cluster has its own: image, driver, memory
-   * or timeout. Only in a submission; it is never stored.
+   * or timeout. Only timeout is stored, since feature level 7.
    */
   explicit: string[];
   /** Set by the cluster once `memory_bytes` has grown: its submitted value. Ignored in a submission. */

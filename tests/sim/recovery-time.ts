@@ -1,0 +1,14 @@
+import type { NodeProfile } from "./node/node-profile.ts";
+
+/** By then every job must be finished on every node. */
+const RECOVERY_MILLIS_MAX = 25_000;
+/** Their jobs may all have to pass through one slot, with slow disks. */
+const QUEUES_RECOVERY_MILLIS_MAX = 120_000;
+/** A leave waits for ten lost-node timeouts if the node does not store the data of its tasks. */
+const DATA_RECOVERY_MILLIS_MAX = 45_000;
+
+export function recoveryMillisMax(profile: NodeProfile): number {
+  const { isAboutQueues, isAboutData, temporaryWorkerCount } = profile;
+  if (isAboutQueues || temporaryWorkerCount !== undefined) return QUEUES_RECOVERY_MILLIS_MAX;
+  return isAboutData ? DATA_RECOVERY_MILLIS_MAX : RECOVERY_MILLIS_MAX;
+}
