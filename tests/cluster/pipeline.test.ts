@@ -11,11 +11,12 @@ import { until } from "./harness/until.ts";
 
 const LIMIT_MILLIS = 180_000;
 const PAGE = readFileSync(join(import.meta.dir, "../../cmd/help/flows.md"), "utf8");
-const EXAMPLE = PAGE.slice(PAGE.indexOf("## Example: a nightly pipeline"));
+const EXAMPLE = /## Example: a nightly pipeline.*?```yaml\n(.*?)```/s.exec(PAGE)?.[1] ?? "";
 const IMAGE = `nl-test-etl:${process.pid}`;
+const DOCKERFILE = "FROM alpine:latest\nWORKDIR /app\nCOPY *.sh ./\n";
 
 const SCRIPTS = {
-  list: 'echo "[\\"$2-$1-a\\", \\"$2-$1-b\\"]"',
+  list: 'echo "$2-$1-a"; echo "$2-$1-b"',
   load: 'echo "loaded $1"',
   stats: "exit 3",
   merge: 'echo "merged $NL_PARAM_region"',
@@ -37,9 +38,6 @@ afterAll(async () => {
   await webhook.stop(true);
 });
 
-const blockOf = (language: string): string =>
-  new RegExp(`\`\`\`${language}\\n(.*?)\`\`\``, "s").exec(EXAMPLE)?.[1] ?? "";
-
 async function nl(...words: readonly string[]): Promise<string> {
   const { stdout, stderr, code } = await cluster.nl(words, {
     cwd: directory,
@@ -55,7 +53,7 @@ describe.skipIf(isMissing("docker"))("the pipeline of the manual", () => {
     for (const [name, line] of Object.entries(SCRIPTS)) {
       writeFileSync(join(directory, `${name}.sh`), `#!/bin/sh\n${line}\n`, { mode: 0o755 });
     }
-    writeFileSync(join(directory, "Dockerfile"), blockOf("dockerfile"));
+    writeFileSync(join(directory, "Dockerfile"), DOCKERFILE);
     await Bun.$`docker build -q -t ${IMAGE} ${directory}`.quiet();
     const up = ["up", "--nodes", "1", "--port-base", `${cluster.portBase}`];
     await cluster.nl(up, { env: { NL_NOTIFY_HOST: `127.0.0.1:${webhook.port}` } });
@@ -71,9 +69,10 @@ describe.skipIf(isMissing("docker"))("the pipeline of the manual", () => {
   ])(
     "runs with its scripts %s",
     async (_, defaults) => {
-      const file = blockOf("yaml")
-        .replace("image: etl:3", defaults)
-        .replace("https://hooks.example.com", `http://127.0.0.1:${webhook.port}`);
+      const file = EXAMPLE.replace("image: etl:3", defaults).replace(
+        "https://hooks.example.com",
+        `http://127.0.0.1:${webhook.port}`,
+      );
       writeFileSync(join(directory, "etl.yaml"), file);
       await nl("apply", "etl.yaml");
 

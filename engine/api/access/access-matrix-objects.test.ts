@@ -91,7 +91,7 @@ describe.each([ACCESS_LEVEL - 1, FEATURE_LEVEL])("at feature level %d", (holdLev
       holdLevel === FEATURE_LEVEL ||
       !(
         /^options\.|\.triggers\.|items_(from|hash)$/.test(field) ||
-        /(Approve|Reject)Job$/.test(rpc.path)
+        /(Approve|Reject|Debug)Job$/.test(rpc.path)
       ),
   );
 

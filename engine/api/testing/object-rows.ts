@@ -175,7 +175,8 @@ const ID_ROWS: readonly Row[] = [
   })),
   row(JobsService.debugJob, "new_job_id", "nobody", async (named, mine) => ({
     jobId: await mine.job(),
-    newJobId: await named.job(),
+    // An ordinary job has another spec than a debug job, so its id conflicts for its owner too.
+    newJobId: named === mine ? newJobId() : await named.job(),
   })),
   row(FlowsService.submitFlow, "flow_id", "nobody", async (named) => ({
     flowId: await named.flow(),
