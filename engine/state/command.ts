@@ -44,6 +44,7 @@ export type SubmittedFlow = {
   readonly graph?: readonly GraphStep[];
   /** The run of a schedule that the jobs belong to. Below `V1_LEVEL` a job inherits its own. */
   readonly run?: FlowRun;
+  readonly isStepTrial?: boolean | undefined;
 };
 
 export type Assignment = {

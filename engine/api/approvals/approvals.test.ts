@@ -1,8 +1,7 @@
-import { afterAll, beforeAll, expect, test } from "bun:test";
-import { RerunOptions } from "../../../proto/gen/nl/v1/flows.ts";
+import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import type { Client, Job } from "../../client/client.ts";
 import { awaitsApproval } from "../../model/approval.ts";
-import { specToMessage } from "../../model/wire/spec-message.ts";
+import type { Dependency } from "../../model/job-spec.ts";
 import { LiveCluster, newJobId, specOf, value } from "../testing/live-cluster.ts";
 
 let cluster: LiveCluster;
@@ -14,7 +13,7 @@ beforeAll(async () => {
 afterAll(() => cluster.stop());
 
 const DEPLOY = { ...specOf("exit", "1"), name: "deploy", approve: "Deploy?" };
-const FIXED = specToMessage({ ...DEPLOY, command: specOf("echo").command });
+const FIXED = { ...DEPLOY, command: specOf("echo").command };
 
 const jobById = async (id: string): Promise<Job> =>
   value(await alice.getJob(id)).job ?? expect.unreachable();
@@ -50,19 +49,15 @@ test("an operator can approve another user's step, and the record names the oper
   });
 });
 
+type Options = Partial<Parameters<Client["rerunFlow"]>[0]>;
 type Ids = Awaited<ReturnType<typeof submitted>>;
 
 async function rerunFlow(
   { flowId: flow }: Ids,
   onlyFailed: boolean,
-  options: Partial<RerunOptions> = {},
+  options: Options = {},
 ): Promise<Job> {
-  const request = {
-    flow,
-    newFlowId: newJobId(),
-    onlyFailed,
-    options: RerunOptions.create(options),
-  };
+  const request = { flow, newFlowId: newJobId(), onlyFailed, ...options };
   return firstStep(value(await alice.rerunFlow(request)).flowId);
 }
 
@@ -88,4 +83,84 @@ test.each<[string, (ids: Ids) => Promise<Job>]>([
   value(await alice.waitJob(ids.jobId, AbortSignal.timeout(50_000)));
 
   expect(awaitsApproval(await rerun(ids))).toBe(true);
+});
+
+describe("the steps after an approval", () => {
+  const step = (name: string, after: string, when: Dependency["when"] = "success") => ({
+    name,
+    spec: { ...specOf("exit", "0"), name, after: [{ job: after, when }] },
+  });
+  const GATE = { name: "gate", spec: { ...specOf("exit", "0"), name: "gate", approve: "Go?" } };
+  const LATER = [
+    step("deploy", "gate"),
+    step("verify", "deploy"),
+    step("alarm", "gate", "failure"),
+  ];
+  const REJECTED = { error: { message: expect.stringMatching(/gate .*which was rejected/) } };
+
+  async function started(jobs = [GATE, ...LATER]) {
+    const flowId = newJobId();
+    const flow = value(await alice.submitFlow({ flowId, name: "gated", jobs }));
+    const id = (name: string): string => flow.jobs.find((job) => job.name === name)?.jobId ?? "";
+    return { flowId, id };
+  }
+  const finished = (id: string) => alice.waitJob(id, AbortSignal.timeout(50_000));
+  const rerun = (jobId: string) =>
+    alice.rerunJob({ jobId, newJobId: newJobId(), spec: null, onlyFailed: false });
+  const rerunSteps = (flow: string, options: Options) =>
+    alice.rerunFlow({ flow, newFlowId: newJobId(), onlyFailed: false, ...options });
+
+  test("cannot be rerun alone after a rejection, except for an alarm", async () => {
+    const { id } = await started();
+    value(await alice.rejectJob(id("gate")));
+
+    expect(await rerun(id("deploy"))).toMatchObject(REJECTED);
+    expect(await rerun(id("verify"))).toMatchObject(REJECTED);
+    expect(await rerun(id("alarm"))).toMatchObject({ ok: true });
+  });
+
+  test("wait for a new request, or are rejected if they would not", async () => {
+    const { id } = await started();
+    value(await alice.rejectJob(id("gate")));
+    const gate = value(await rerun(id("gate"))).jobId;
+
+    const early = await rerun(id("verify"));
+    const deploy = value(await rerun(id("deploy"))).jobId;
+    value(await alice.rejectJob(gate));
+
+    expect(early).toMatchObject({ error: { hint: `approve it first: nl approve ${gate}` } });
+    expect(await jobById(deploy)).toMatchObject({ state: "failed", reason: "dependency" });
+  });
+
+  test("follow the latest decision, also in a rerun of a rerun", async () => {
+    const { id } = await started();
+    value(await alice.approveJob(id("gate")));
+    value(await finished(id("verify")));
+    const deploy = value(await rerun(id("deploy"))).jobId;
+
+    value(await alice.rejectJob(value(await rerun(id("gate"))).jobId));
+
+    expect(await rerun(deploy)).toMatchObject(REJECTED);
+  });
+
+  test("cannot be rerun in a flow that depends on a rejected job outside it", async () => {
+    const gate = (await started([GATE])).id("gate");
+    const { flowId } = await started([step("deploy", gate)]);
+    value(await alice.rejectJob(gate));
+
+    expect(await rerunSteps(flowId, {})).toMatchObject(REJECTED);
+  });
+
+  test("cannot run alone if the new definition adds the approval", async () => {
+    const { flowId, id } = await started([
+      { ...GATE, spec: { ...GATE.spec, approve: "" } },
+      ...LATER,
+    ]);
+    value(await finished(id("verify")));
+    const jobs = [GATE, ...LATER];
+
+    expect(await rerunSteps(flowId, { onlyStep: "deploy", jobs })).toMatchObject({
+      error: { message: "step deploy comes after gate, which now needs an approval" },
+    });
+  });
 });

@@ -150,6 +150,22 @@ describe("a rerun with a new definition", () => {
     expect(value(await client.getFlow("test")).flow?.id).toBe(flow);
   });
 
+  test.each(["build", "work"])("continues the run, not a later trial of %s", async (onlyStep) => {
+    const flow = await submit({ build: FAILS, work: after({ build: "any" }) });
+    await finished(flow);
+    const jobs = [
+      { name: "build", spec: SUCCEEDS },
+      { name: "work", spec: after({ build: "any" }) },
+    ];
+    const trial = newJobId();
+    value(await client.submitFlow({ flowId: trial, name: "test", jobs, onlyStep }));
+    await finished(trial);
+
+    const request = { flow: "test", newFlowId: newJobId(), onlyFailed: true, dryRun: true };
+
+    expect(value(await client.rerunFlow(request)).plan?.earlierFlowId).toBe(flow);
+  });
+
   test("is rejected if the schedule has a new owner", async () => {
     const jobs = { a: { command: ["echo"] }, b: { command: ["echo"] } };
     const schedule = value(parseSchedule("owned", { every: "1d", jobs }));

@@ -133,7 +133,7 @@ async function submitFirstStep(context: ApiContext, caller: Caller, trial: Trial
   if (needed !== undefined) return err(noEarlierRun(trial, needed.job));
   const bound = bindFlow({ flowId, name, jobs: [step] });
   if (!bound.ok) return err(flowRejection(bound.error));
-  return submitNew(context, caller, withOptions(bound.value, trial));
+  return submitNew(context, caller, { ...withOptions(bound.value, trial), isStepTrial: true });
 }
 
 /** The caller's newest flow with the same name, parameters and scheduled time. */

@@ -20,6 +20,7 @@ import { encodeSpec } from "../../state/jobs/spec-codec.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { asOwner, auditOnBehalf, isOwner, ownerName } from "../access/as-owner.ts";
 import { needsLevel } from "../access/errors.ts";
+import { rejectMissingApproval, requiredJobs } from "../approvals/missing-approval.ts";
 import { rejectUncertainInputs, rerunDependencies } from "../flows/rerun-dependencies.ts";
 import type { Handler } from "../operations/handler.ts";
 import { type Caller, rejectUnlessOwner } from "../pipeline/caller.ts";
@@ -92,8 +93,10 @@ function specBytes(
   if (onlyFailed && isDone) return err(nothingFailed(job));
   // A replacement spec may have dropped the dependency.
   const kept = after.filter((one) => spec?.after.some(({ job: id }) => id === one.job) ?? true);
-  const uncertain = rejectUncertainInputs(view, job, kept);
-  if (uncertain !== null) return err(uncertain);
+  const rejection =
+    rejectUncertainInputs(view, job, kept) ??
+    rejectMissingApproval(view, requiredJobs(view, job), kept);
+  if (rejection !== null) return err(rejection);
   const isPart = onlyFailed || isElement(job);
   return ok(spec === undefined ? encodeSpec(again) : changedSpec(spec, job, { again, isPart }));
 }

@@ -69,11 +69,14 @@ export class RunFinder {
 }
 
 /** The flow of a job, or of the step that it reruns; empty if there is none. */
-export function originalFlow(view: ClusterView, { id, links }: Job): string {
-  if (links === null) return "";
-  if (links.flow !== "") return links.flow;
-  const runs = ancestry(view, (links.array || id) as JobId, (run) => !run.links?.flow);
-  return view.jobs.get(runs.at(-1) ?? id)?.links?.flow ?? "";
+export const originalFlow = (view: ClusterView, job: Job): string =>
+  job.links?.flow || (firstRun(view, job).links?.flow ?? "");
+
+/** The step that a job or its array is or reruns; outside a flow, its oldest stored run. */
+export function firstRun(view: ClusterView, job: Job): Job {
+  if (job.links === null) return job;
+  const ids = ancestry(view, (job.links.array || job.id) as JobId, (run) => !run.links?.flow);
+  return ids.flatMap((id) => view.jobs.get(id) ?? []).at(-1) ?? job;
 }
 
 const isPart = ({ spec }: Job): boolean => (specOf(spec).array?.only.length ?? 0) > 0;

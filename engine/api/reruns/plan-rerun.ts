@@ -15,6 +15,7 @@ import { flowState, newStep, stepsOf } from "../../state/flows/flow-state.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { rejectionError } from "../../state/rejection-table.ts";
 import type { FlowRun } from "../../state/schedules/schedule-link.ts";
+import { needsSuccess } from "../approvals/missing-approval.ts";
 import { flowRejection } from "../flows/flow-rejection.ts";
 import { rerunDependencies } from "../flows/rerun-dependencies.ts";
 import type { Sliced } from "../history/slices.ts";
@@ -31,6 +32,7 @@ import { continuedFlows, type EarlierStep, earlierSteps } from "./earlier-steps.
 import { lastContinuations, latestSteps } from "./latest-steps.ts";
 import {
   lacksStep,
+  newApproval,
   nothingToRun,
   stillRuns,
   timeUnknown,
@@ -101,7 +103,8 @@ export function* planInSlices(
   const wanted = trial ? trialSteps(steps.value, request.onlyStep) : steps.value;
   const chosen = chooseSteps(wanted, request);
   const choice = { wanted, chosen, request };
-  const rejection = rejectChoice(flow, choice) ?? rejectForeignJob(flow, choice);
+  const rejection =
+    rejectChoice(flow, choice) ?? rejectNewApproval(choice) ?? rejectForeignJob(flow, choice);
   if (rejection !== null) return err(rejection);
   yield;
   const submitted = yield* newFlow(view, flow, choice);
@@ -144,6 +147,7 @@ function* newFlow(
   return ok({
     ...submitted,
     description,
+    ...(trial && { isStepTrial: true }),
     ...(keepsSteps && { graph: graphFor(choice.wanted, submitted) }),
     ...(run.value && { run: run.value }),
   });
@@ -244,6 +248,15 @@ function rejectChoice(flow: Flow, { wanted, chosen, request }: Chosen): NlError 
     }
   }
   return null;
+}
+
+/** `--only` keeps changed steps, including one that completed before it needed an approval. */
+function rejectNewApproval({ wanted, request: { onlyStep } }: Chosen): NlError | null {
+  const required = wanted.find(({ name }) => name === onlyStep)?.spec.after.filter(needsSuccess);
+  const gate = wanted
+    .filter(({ definition, changes }) => changes.includes("approve") && definition?.approve)
+    .find(({ name }) => required?.some(({ job }) => job === name));
+  return gate === undefined ? null : newApproval(onlyStep, gate.name);
 }
 
 /** The run of a schedule that the flow is or continues. Its jobs record it. */

@@ -58,6 +58,13 @@ export const lacksStep = ({ id }: Flow, step: string, dependency: string): NlErr
     `run it first: --only ${dependency}`,
   );
 
+export const newApproval = (step: string, dependency: string): NlError =>
+  nlError(
+    "wrong_state",
+    `step ${step} comes after ${dependency}, which now needs an approval`,
+    `run it first: --only ${dependency}`,
+  );
+
 type Unmet = { readonly name: string; readonly dependency: Dependency; readonly step: EarlierStep };
 
 export function unmetCondition({ id }: Flow, { name, dependency, step }: Unmet): NlError {

@@ -9,6 +9,7 @@ import type { NamedSpec } from "../../state/flows/bind-flow.ts";
 import type { Flow } from "../../state/flows/flow.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import type { FlowRun } from "../../state/schedules/schedule-link.ts";
+import { needsSuccess, rejectMissingApproval } from "../approvals/missing-approval.ts";
 import { rejectUncertainInputs, rerunDependencies } from "../flows/rerun-dependencies.ts";
 import { mapInSlices, type Sliced } from "../history/slices.ts";
 import { doneElements } from "../jobs/rerun-job.ts";
@@ -47,8 +48,26 @@ export function* rerunJobs(
     jobs.push({ name, spec, ...(original && { rerunOf: original.jobId }) });
   }
   const outside = jobs.flatMap(({ spec }) => spec.after).filter(({ job }) => !chosen.has(job));
-  const uncertain = rejectUncertainInputs(view, flow, outside);
-  return uncertain === null ? ok(jobs) : err(uncertain);
+  const rejection =
+    rejectUncertainInputs(view, flow, outside) ??
+    rejectMissingApproval(view, keptRequirements(rerun), outside);
+  return rejection === null ? ok(jobs) : err(rejection);
+}
+
+/**
+ * The jobs whose success the chosen steps need, outside the flow or kept as completed. The flow
+ * itself skips a step that needs the success of any other kept step.
+ */
+function keptRequirements({ wanted, chosen }: Rerun): readonly string[] {
+  const steps = new Map(wanted.map(({ name, earlier }) => [name, earlier]));
+  return wanted
+    .flatMap(({ name, definition }) => (chosen.has(name) ? (definition?.after ?? []) : []))
+    .filter((dependency) => needsSuccess(dependency) && !chosen.has(dependency.job))
+    .flatMap(({ job }) => {
+      const step = steps.get(job);
+      if (step === undefined) return job;
+      return step.status === "completed" ? step.jobId : [];
+    });
 }
 
 /** The earlier step, if the new job counts as a rerun of its job. */

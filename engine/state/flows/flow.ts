@@ -2,7 +2,7 @@ import { PIPELINES_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import type { JobId, UnixMillis } from "../../model/ids.ts";
 import type { ClusterView } from "../cluster-state.ts";
 import type { FieldsOf } from "../store/later-fields.ts";
-import { type Field, later, list, number, text, word } from "../store/record-fields.ts";
+import { type Field, flag, later, list, number, text, word } from "../store/record-fields.ts";
 import { recordKind } from "../store/record-kind.ts";
 import { type FlowProgress, PROGRESS_FIELD } from "./flow-progress.ts";
 
@@ -18,6 +18,8 @@ export type Flow = {
   /** Null for a flow that was submitted below `PIPELINES_LEVEL`, which keeps the earlier rules. */
   readonly progress: FlowProgress | null;
   readonly description: string;
+  /** It tries one step, apart from the run that gave it its inputs. */
+  readonly isStepTrial: boolean;
 };
 
 export type FlowMember = { readonly name: string; readonly jobId: JobId };
@@ -44,6 +46,7 @@ const fields: FieldsOf<Flow> = {
   jobs: list(member),
   progress: PROGRESS_FIELD,
   description: later<string>(V1_LEVEL, "", text()),
+  isStepTrial: later<boolean>(V1_LEVEL, false, flag()),
 };
 
 /** The oldest flows are evicted. Their jobs follow the normal retention rules. */

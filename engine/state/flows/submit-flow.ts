@@ -73,6 +73,7 @@ export function submitFlow(
     jobs: membersOf(flow, original),
     progress,
     description: storedDescription(state, flow.description),
+    isStepTrial: state.featureLevel >= V1_LEVEL && flow.isStepTrial === true,
   };
   const missing = rejectMissingDependency(state, record, flow);
   if (missing !== null) return { kind: "refused", rejection: missing };
@@ -173,15 +174,17 @@ export const flowToWire = (flow: SubmittedFlow): WireFlow => ({
   jobs: flow.jobs.map((job) => ({ name: job.name, job: submittedToWire(job) })),
   graph: (flow.graph ?? []).map(graphStepToWire),
   run: flow.run,
+  isStepTrial: flow.isStepTrial || undefined,
 });
 
 export function flowFromWire(message: WireFlow): SubmittedFlow {
-  const { flowId, name, description, jobs, rerunOf, graph, run } = message;
+  const { flowId, name, description, jobs, rerunOf, graph, run, isStepTrial } = message;
   return {
     flowId,
     name,
     ...(description && { description }),
     jobs: jobs.map(stepFromWire),
+    ...(isStepTrial && { isStepTrial }),
     ...(rerunOf !== "" && { rerunOf }),
     ...(graph.length > 0 && { graph: graph.map(graphStepFromWire) }),
     ...(run && {

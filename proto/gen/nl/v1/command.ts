@@ -199,7 +199,11 @@ export interface SubmitFlow {
   /** Every step of a flow that keeps some, each after its dependencies. Since feature level 7. */
   graph: GraphStep[];
   /** The run of a schedule that the jobs belong to. Since feature level 7. */
-  run?: FlowRun | undefined;
+  run?:
+    | FlowRun
+    | undefined;
+  /** It tries one step, apart from the run that gave it its inputs. Since feature level 7. */
+  isStepTrial?: boolean | undefined;
 }
 
 export interface GraphStep {
@@ -2480,6 +2484,7 @@ function createBaseSubmitFlow(): SubmitFlow {
     rerunOf: "",
     graph: [],
     run: undefined,
+    isStepTrial: undefined,
   };
 }
 
@@ -2508,6 +2513,9 @@ export const SubmitFlow: MessageFns<SubmitFlow> = {
     }
     if (message.run !== undefined) {
       FlowRun.encode(message.run, writer.uint32(98).fork()).join();
+    }
+    if (message.isStepTrial !== undefined) {
+      writer.uint32(104).bool(message.isStepTrial);
     }
     return writer;
   },
@@ -2589,6 +2597,14 @@ export const SubmitFlow: MessageFns<SubmitFlow> = {
             message.run = FlowRun.decode(reader, reader.uint32());
             continue;
           }
+          case 13: {
+            if (tag !== 104) {
+              break;
+            }
+
+            message.isStepTrial = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2614,6 +2630,7 @@ export const SubmitFlow: MessageFns<SubmitFlow> = {
     message.rerunOf = object.rerunOf ?? "";
     message.graph = object.graph?.map((e) => GraphStep.fromPartial(e)) || [];
     message.run = (object.run !== undefined && object.run !== null) ? FlowRun.fromPartial(object.run) : undefined;
+    message.isStepTrial = object.isStepTrial ?? undefined;
     return message;
   },
 };

@@ -1,0 +1,75 @@
+import { type NlError, nlError } from "../../model/error-code.ts";
+import type { JobId } from "../../model/ids.ts";
+import type { Dependency } from "../../model/job-spec.ts";
+import type { ClusterView, Job } from "../../state/cluster-state.ts";
+import { flowById } from "../../state/flows/flow.ts";
+import { stepsOf } from "../../state/flows/flow-state.ts";
+import { wasNotNeeded } from "../../state/flows/not-needed.ts";
+import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
+import { specOf } from "../../state/jobs/spec-of.ts";
+import { jobName } from "../history/spec-texts.ts";
+import { firstRun, originalFlow, RunFinder } from "../reruns/latest-runs.ts";
+
+export const needsSuccess = ({ when }: Dependency): boolean =>
+  when === "success" || when === "not_failed";
+
+/**
+ * A rerun starts whatever the outcome of its finished dependencies, but must not bypass an
+ * approval. `required` are the jobs whose success it needs, and `after` is what it will wait for.
+ */
+export function rejectMissingApproval(
+  view: ClusterView,
+  required: readonly string[],
+  after: readonly Dependency[],
+): NlError | null {
+  const awaited = new Set(after.filter(needsSuccess).map(({ job }) => job));
+  const runs = new RunFinder(view);
+  const latestRun = (id: string): Job | undefined => {
+    const job = view.jobs.get(id as JobId);
+    const whole = job?.links?.array ? view.jobs.get(job.links.array) : job;
+    return whole && runs.all(whole).at(-1);
+  };
+  const isCovered = (job: Job): boolean =>
+    job.approval?.decision === "approved" || (!isJobFinished(job) && awaited.has(job.id));
+  const ids = new Set(required);
+  for (const id of ids) {
+    const job = latestRun(id);
+    if (job === undefined || isCovered(job)) continue;
+    if (specOf(job.spec).approve !== "") return notApproved(view, job);
+    if (job.state === "completed") continue;
+    for (const before of requiredJobs(view, job)) ids.add(before);
+  }
+  return null;
+}
+
+/** The jobs whose success a job needs. The spec of a rerun no longer has these conditions. */
+export function requiredJobs(view: ClusterView, job: Job): readonly string[] {
+  const first = firstRun(view, job);
+  const isNeeded = !wasNotNeeded(view, first.id, null);
+  const isOtherBranch = ({ job: id, when }: Dependency): boolean =>
+    isNeeded && when === "not_failed" && wasNotNeeded(view, id as JobId, null);
+  return [...specOf(first.spec).after, ...flowEdges(view, first)]
+    .filter((dependency) => needsSuccess(dependency) && !isOtherBranch(dependency))
+    .map(({ job: id }) => id);
+}
+
+function flowEdges(view: ClusterView, { id, links }: Job): readonly Dependency[] {
+  const flow = flowById(view, links?.flow ?? "");
+  if (flow === undefined) return [];
+  const step = stepsOf(view, flow)[flow.jobs.findIndex(({ jobId }) => jobId === id)];
+  return Object.entries(step?.after ?? {}).flatMap(([when, positions]) =>
+    positions.map((position) => ({ job: flow.jobs[position]?.jobId, when }) as Dependency),
+  );
+}
+
+function notApproved(view: ClusterView, job: Job): NlError {
+  const name = jobName(job);
+  const outcome = job.approval?.decision === "rejected" ? "was rejected" : "has not been approved";
+  const message = `the rerun comes after ${name} (${job.id}), which ${outcome}`;
+  if (!isJobFinished(job)) {
+    return nlError("wrong_state", message, `approve it first: nl approve ${job.id}`);
+  }
+  const flow = originalFlow(view, job);
+  const rerun = flow === "" ? `nl rerun ${job.id}` : `nl flow rerun ${flow} --from-step ${name}`;
+  return nlError("wrong_state", message, `request a new approval: ${rerun}`);
+}
