@@ -1688,6 +1688,12 @@ paths:
             type: integer
             minimum: 0
             maximum: 1000
+        - name: foldArrays
+          in: query
+          required: false
+          description: "without a flow: one row for each array"
+          schema:
+            type: boolean
         - name: buckets
           in: query
           required: false

@@ -54,6 +54,7 @@ export const timeline = command({
       name: invocation.text("name") ?? "",
       nodeId: invocation.text("node") ?? "",
       limit: invocation.integer("limit", 1, LIMIT_MAX) ?? LIMIT_DEFAULT,
+      foldArrays: isChart,
       buckets: isChart ? chartWidth(world.columns) : 0,
     };
     return withClient({ invocation, world }, async (client) => {

@@ -46,7 +46,7 @@ const client: Waiter = {
 async function wait(
   positionals: readonly string[],
   flags: Readonly<Record<string, string | boolean>>,
-  overrides: Partial<Waiter> = {},
+  { outIsTerminal = false, ...overrides }: Partial<Waiter & Pick<World, "outIsTerminal">> = {},
 ) {
   let [out, stderr] = ["", ""];
   const world = {
@@ -54,6 +54,7 @@ async function wait(
       stderr += text;
     },
     env: {},
+    outIsTerminal,
     out(text: string) {
       out += text;
     },
@@ -98,18 +99,22 @@ test("each finished job is printed as a record in the requested format", async (
   expect(await wait([ONE, THREE], {})).toEqual({ code: 0, out, stderr: "" });
 });
 
-test("a skipped step is not called cancelled", async () => {
+test.each([
+  ["such on a terminal", true, "skipped"],
+  ["cancelled to a script", false, "cancelled"],
+])("a skipped step is reported as %s", async (_, outIsTerminal, word) => {
   const { out } = await wait(
     [ONE, TWO],
     {},
     {
+      outIsTerminal,
       async *waitJobs(ids) {
         yield ok(ids.map((id) => ({ ...end(id, 1), state: "cancelled", reason: "skipped" })));
       },
     },
   );
 
-  expect(out).toStartWith(`${ONE} skipped `);
+  expect(out).toStartWith(`${ONE} ${word} `);
 });
 
 test("--any waits for the first job to finish, names it and returns its exit code", async () => {

@@ -173,11 +173,9 @@ function record(jobs: readonly Job[], waiting: Waiting): void {
   const format = outputFormat(waiting.invocation);
   const lines = jobs.map(({ id, state, reason, exitCode = null, signal, detail }) => {
     const data = { id, state, exitCode, reason, signal, detail };
-    return listLine(
-      data,
-      `${id} ${reason === "skipped" ? reason : state} ${exitCode ?? "-"}`,
-      format,
-    );
+    // Scripts read the second word as a state.
+    const outcome = reason === "skipped" && waiting.world.outIsTerminal ? reason : state;
+    return listLine(data, `${id} ${outcome} ${exitCode ?? "-"}`, format);
   });
   waiting.world.out(lines.join(""));
 }

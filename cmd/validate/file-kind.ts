@@ -10,9 +10,8 @@ export function detectFileKind(document: unknown): FileKind {
   const fields = mapping(document);
   const has = (...names: readonly string[]) => names.some((name) => Object.hasOwn(fields, name));
   if (has("schedules", "templates")) return "apply";
-  // A flow with a description is valid as both kinds. Templates seldom have a name.
-  const isTemplate = has("description") && !has("name");
-  if (has("jobs", "finally", "defaults")) return isTemplate ? "template" : "flow";
+  // A flow with a description is valid as both kinds, and released versions report a template.
+  if (has("jobs", "finally", "defaults")) return has("description") ? "template" : "flow";
   if (has("type")) return "job";
   if (has("parameters", "description", "payload")) return "template";
   if (has("run", "command")) return "job";

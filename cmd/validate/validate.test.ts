@@ -14,7 +14,7 @@ test.each([
   ["flow", "parameters: [{name: t}]\njobs: {a: {run: x, timeout: '${t}'}}"],
   ["template", "{parameters: [{name: who}], run: 'echo ${who}'}"],
   ["template", "{description: d, jobs: {a: {run: x}}}"],
-  ["flow", "{name: f, description: d, jobs: {a: {run: x, description: e}}}"],
+  ["template", "{name: f, description: d, jobs: {a: {run: x, description: e}}}"],
   ["apply", "templates: {t: {jobs: {a: {run: x}}}}\nschedules: {s: {every: 1h, type: t}}"],
   ["node", "slots: 4"],
 ])("accepts a %s file: %s", async (kind, text) => {

@@ -15,7 +15,7 @@ import {
   timeline,
 } from "../../records/history-schema.ts";
 import { getChanges } from "../changes/get-changes.ts";
-import { count, since } from "../http/input.ts";
+import { count, flag, since } from "../http/input.ts";
 import { type Operation, read } from "../operations/declare.ts";
 import { USERS } from "../operations/grants.ts";
 import { HISTORY_LIMIT_MAX } from "./job-history.ts";
@@ -68,6 +68,7 @@ export const HISTORY_OPERATIONS: readonly Operation[] = [
       name: text.describe("without a flow: a job name; * matches any text"),
       node: text.describe("without a flow: a node"),
       limit: count(TIMELINE_ROWS_MAX).default(0).describe("without a flow: the number of rows"),
+      foldArrays: flag.default(false).describe("without a flow: one row for each array"),
       buckets,
     }),
     request: ({ query: { node, ...query } }) => ({ ...query, nodeId: node }),

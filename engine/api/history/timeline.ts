@@ -10,6 +10,7 @@ import { compareNaturally } from "../../model/node/compare-naturally.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import type { Flow, FlowMember } from "../../state/flows/flow.ts";
 import { type Step, stepDependencies } from "../../state/flows/flow-progress.ts";
+import { isElement } from "../../state/flows/job-relations.ts";
 import { deletedStepOutcome, infoOf } from "../flows/flows.ts";
 import { jobOrigin } from "../reruns/latest-row.ts";
 import { stepRuns } from "../reruns/latest-runs.ts";
@@ -43,6 +44,7 @@ export function* periodTimeline(view: ClusterView, request: Request): Sliced<Get
   };
   const isVisible = (span: TimeSpan): boolean =>
     span.from < until && span.to >= since && (nodeId === "" || span.nodeId === nodeId);
+  const foldedInto = ({ links }: Job): JobId | "" => (request.foldArrays && links?.array) || "";
   const arrays = new Map<JobId, ArrayRow>();
   const rowFor = (array: JobId): ArrayRow => {
     const row = arrays.get(array) ?? new ArrayRow();
@@ -56,7 +58,7 @@ export function* periodTimeline(view: ClusterView, request: Request): Sliced<Get
     const spans = spansOf(view, job, now).filter(isVisible);
     if (spans.length === 0) return true;
     for (const span of spans) loadOf(span).cover(span.from, span.to);
-    const array = job.links?.array ?? "";
+    const array = foldedInto(job);
     if (array === "") longest.add(job, millisWithin(request, spans));
     else rowFor(array).add(job, spans, now);
     return true;
@@ -74,7 +76,7 @@ export function* periodTimeline(view: ClusterView, request: Request): Sliced<Get
     const spans = array?.spans(job.state === "failed") ?? spansOf(view, job, now).filter(isVisible);
     return {
       jobId: job.id,
-      name: jobName(job),
+      name: isElement(job) ? `${jobName(job)}/${job.links?.index}` : jobName(job),
       state: displayState(job),
       spans: spans.slice(-SPANS_MAX),
       slowest: array?.slowest(),

@@ -294,10 +294,12 @@ describe("tables and timelines", () => {
     const period = { since: 0, until: now + 1, now, limit: 0, buckets: 1, name: "", nodeId: "" };
 
     const [step] = whole(flowTimeline(state, flow(), now)).rows;
-    const { rows } = whole(periodTimeline(state, period));
+    const { rows } = whole(periodTimeline(state, { ...period, foldArrays: true }));
+    const unfolded = whole(periodTimeline(state, period)).rows;
 
     expect(step).toMatchObject({ state: "failed", slowest: { jobId: elementId(job(1), 1) } });
     expect(rows.map(({ jobId }) => jobId).sort()).toEqual([LOAD, job(1)].sort());
     expect(rows.find(({ jobId }) => jobId === job(1))?.slowest).toEqual(step?.slowest);
+    expect(unfolded.find(({ jobId }) => jobId === elementId(LOAD, 0))?.name).toEndWith("/0");
   });
 });

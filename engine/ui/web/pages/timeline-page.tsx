@@ -65,7 +65,7 @@ export function TimelinePage({ query, now }: TimelineProps) {
 }
 
 export function PeriodChart({ query, now }: TimelineProps) {
-  const path = `/v1/timeline${queryString(query)}`;
+  const path = `/v1/timeline${queryString({ ...query, foldArrays: "true" })}`;
   const { value, problem } = useRequest<TimelineRecord>(path, every(REPORT_MILLIS, now));
   if (value === null) return <p className="empty">{placeholderOf(problem)}</p>;
   return (

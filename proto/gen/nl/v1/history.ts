@@ -126,6 +126,8 @@ export interface GetTimelineRequest {
   nodeId: string;
   /** The number of equal intervals in `nodes` and `waiting`; 0 = 96, at most 500. */
   buckets: number;
+  /** Without a flow: one row for an array, instead of one for each element. */
+  foldArrays?: boolean | undefined;
 }
 
 export interface GetTimelineResponse {
@@ -133,7 +135,7 @@ export interface GetTimelineResponse {
   until: number;
   /** The steps of the flow in order, or the jobs that took longest in the period, oldest first. */
   rows: TimelineRow[];
-  /** The number of jobs in the period, including those without a row. An array counts once. */
+  /** The number of jobs in the period, including those without a row. A folded array counts once. */
   total: number;
   /** Without a flow: the average number of jobs running on each node, and waiting, per interval. */
   nodes: NodeLoad[];
@@ -1060,7 +1062,7 @@ export const PastRun: MessageFns<PastRun> = {
 };
 
 function createBaseGetTimelineRequest(): GetTimelineRequest {
-  return { since: 0, until: 0, flow: "", limit: 0, name: "", nodeId: "", buckets: 0 };
+  return { since: 0, until: 0, flow: "", limit: 0, name: "", nodeId: "", buckets: 0, foldArrays: undefined };
 }
 
 export const GetTimelineRequest: MessageFns<GetTimelineRequest> = {
@@ -1085,6 +1087,9 @@ export const GetTimelineRequest: MessageFns<GetTimelineRequest> = {
     }
     if (message.buckets !== 0) {
       writer.uint32(56).uint32(message.buckets);
+    }
+    if (message.foldArrays !== undefined) {
+      writer.uint32(64).bool(message.foldArrays);
     }
     return writer;
   },
@@ -1158,6 +1163,14 @@ export const GetTimelineRequest: MessageFns<GetTimelineRequest> = {
             message.buckets = reader.uint32();
             continue;
           }
+          case 8: {
+            if (tag !== 64) {
+              break;
+            }
+
+            message.foldArrays = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1182,6 +1195,7 @@ export const GetTimelineRequest: MessageFns<GetTimelineRequest> = {
     message.name = object.name ?? "";
     message.nodeId = object.nodeId ?? "";
     message.buckets = object.buckets ?? 0;
+    message.foldArrays = object.foldArrays ?? undefined;
     return message;
   },
 };
