@@ -8,7 +8,7 @@ import { UsageError } from "../cli/usage-error.ts";
 import type { World } from "../cli/world.ts";
 import { usingClient } from "../connection/with-client.ts";
 import { printNotes } from "../jobs/notes/report-end.ts";
-import { resolveLatestRun } from "../jobs/submit/resolve-job-id.ts";
+import { resolveStep, STEP_ARGS } from "../jobs/select/resolve-step.ts";
 import { type Printing, printRows } from "../print/print.ts";
 import { copyArrayArtifacts, listArrayArtifacts } from "./array-artifacts.ts";
 import { noteNewerRun } from "./note-newer-run.ts";
@@ -24,8 +24,10 @@ export const cp = command({
     "nl cp 01j9xk5a:out/report.csv - | head",
     "nl cp --flat 01j9xk5a: results/",
     "nl cp --ls 01j9xk5a:",
+    "nl cp --flow etl merge:report.csv .",
   ],
   args: {
+    ...STEP_ARGS,
     ls: { type: "boolean", description: "List the artifacts without copying them" },
     flat: {
       type: "boolean",
@@ -46,7 +48,7 @@ export const cp = command({
     if (target === undefined && !list) throw new NlFailure(noTarget(from));
     const path = rest.join(":").replace(/^(\.(\/|$))+|\/+$/g, "");
     const attempt = invocation.integer("attempt", 1, 1_000_000) ?? 0;
-    const { id: jobId, isByName } = await resolveLatestRun(client, word);
+    const { id: jobId, isByName } = await resolveStep(client, word, invocation);
     const { job } = orFail(await client.getJob(jobId));
     noteNewerRun(job, world);
     const copying = {
@@ -106,6 +108,11 @@ async function copyArray(copying: Copying, array: Job): Promise<number> {
   const { invocation, world, target } = copying;
   if (invocation.isGiven("attempt")) {
     throw new UsageError("--attempt applies to one element", `nl cp ${array.id}/INDEX: DIR`);
+  }
+  const { count = 0, only = [] } = array.spec?.array ?? {};
+  if (!copying.latestRuns && array.rerunOf !== "" && only.length > 0 && only.length < count) {
+    const part = `job ${array.id} reran only ${only.length} of ${count} elements`;
+    world.err(`nl: ${part}; to copy all, use its name instead of its id\n`);
   }
   if (target !== undefined) {
     return copyArrayArtifacts({ ...copying, array }, { target, isFlat: invocation.isSet("flat") });

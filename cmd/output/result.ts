@@ -5,10 +5,11 @@ import { resultName } from "../../engine/model/artifact-paths.ts";
 import { nlError } from "../../engine/model/error-code.ts";
 import { command } from "../cli/command.ts";
 import { NlFailure, orFail } from "../cli/nl-failure.ts";
+import { UsageError } from "../cli/usage-error.ts";
 import type { World } from "../cli/world.ts";
 import { usingClient } from "../connection/with-client.ts";
 import { printNotes } from "../jobs/notes/report-end.ts";
-import { resolveLatestRun } from "../jobs/submit/resolve-job-id.ts";
+import { resolveStep, STEP_ARGS } from "../jobs/select/resolve-step.ts";
 import { noteNewerRun } from "./note-newer-run.ts";
 
 const BYTES_MAX = 64 * 1024;
@@ -17,10 +18,22 @@ export const result = command({
   name: "result",
   summary: "Print the result of a job",
   operation: "Jobs.ReadArtifacts",
-  examples: ["nl result 01j9xk5a", "nl result 01j9xk5a | jq .rows"],
-  positionals: { name: "ID", min: 1, max: 1 },
+  examples: [
+    "nl result 01j9xk5a",
+    "nl result 01j9xk5a | jq .rows",
+    "nl result --flow etl --name merge",
+  ],
+  args: {
+    ...STEP_ARGS,
+    name: { type: "string", valueHint: "NAME", description: "Name of the job, instead of ID" },
+  },
+  positionals: { name: "ID", min: 1, max: 1, orFlags: ["name"] },
   run: usingClient(async (client, { invocation, world }) => {
-    const { id } = await resolveLatestRun(client, invocation.first());
+    const name = invocation.text("name");
+    if (name !== null && invocation.positionals.length > 0) {
+      throw new UsageError("an id cannot be combined with --name", "use one of them");
+    }
+    const { id } = await resolveStep(client, name ?? invocation.first(), invocation);
     const { job } = orFail(await client.getJob(id));
     noteNewerRun(job, world);
     const path = job?.spec === undefined ? "" : resultName(job.spec);

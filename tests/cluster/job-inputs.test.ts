@@ -222,6 +222,10 @@ test("a fan-out passes each item on, and its reruns keep or reread the list", as
 
   const all = "[3.10,2,12345678901234567890]";
   expect(await gathered("rerun", "--failed", "fan-out")).toBe(`${all}\n${all}`);
+  const kept = await cluster.nl(["result", "--flow", "fan-out", "--name", "part/0"]);
+  expect(kept.stdout).toBe("3.10\n");
+  const files = await cluster.nl(["cp", "--ls", "-q", "--flow", "fan-out", "part:"]);
+  expect(files.stdout.trim().split("\n").sort()).toEqual(["0/r", "1/r", "2/r"]);
   expect(await gathered("rerun", "fan-out")).toBe("[5]\n[5]");
   const part = (await cluster.nl(["ps", "--all", "-q", "--name", "part"])).stdout.split("\n")[0];
   expect((await cluster.nl(["result", `${part}`])).stderr).toContain("is an array");
