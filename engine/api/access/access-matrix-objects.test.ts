@@ -111,6 +111,11 @@ describe.each([ACCESS_LEVEL - 1, FEATURE_LEVEL])("at feature level %d", (holdLev
       rows.map(async (row, i) => ({ row, ...(await call(channel, row.rpc, requests[i] ?? {})) })),
     );
     channel.close();
+    // A debug job idles until it is cancelled, and would keep a slot from later tests.
+    for (const [i, { row, code }] of answers.entries()) {
+      if (row.rpc !== JobsService.debugJob || code !== "") continue;
+      value(await root.cancelJob((requests[i] as { readonly newJobId: string }).newJobId));
+    }
     return answers;
   }
 
