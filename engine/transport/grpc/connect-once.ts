@@ -4,6 +4,9 @@ import type { LinkedNode } from "../../platform/leader-link.ts";
 import { nodeServerName } from "../../security/certificates/server-name.ts";
 
 const RECEIVE_BYTES_MAX = 16 * 1024 * 1024;
+const HOST_AND_PORT = /^[\w.:[\]%-]+:\d+$/;
+/** Nothing listens on port 0. */
+const NO_ADDRESS = "127.0.0.1:0";
 
 type Options = {
   readonly credentials: ChannelCredentials;
@@ -15,7 +18,9 @@ type Options = {
 
 /** A client for one connection to a node. It never reconnects: that is up to its owner. */
 export function connectOnce({ nodeId, address }: LinkedNode, options: Options): Client {
-  const client = new Client(address, options.credentials, {
+  // A worker registers its own address, and gRPC throws for one that it cannot parse.
+  const target = HOST_AND_PORT.test(address) ? address : NO_ADDRESS;
+  const client = new Client(target, options.credentials, {
     ...DIRECT_CHANNEL,
     ...options.settings,
     // Stream resets count against a connection, so do not share this one.
