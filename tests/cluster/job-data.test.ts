@@ -15,15 +15,25 @@ import { AnyServer } from "../../engine/transport/grpc/any-server.ts";
 import { BlobsService } from "../../proto/gen/nl/v1/blobs.ts";
 import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
+import { HUB_ADDRESS, isIsolated, type Machine, Network } from "./harness/network.ts";
 import { program } from "./harness/program.ts";
 import { until } from "./harness/until.ts";
 
-/** Three server-only nodes and two worker nodes. The tests run in order, and remove nodes. */
+/**
+ * Three server-only nodes and two worker nodes. The tests run in order, and remove nodes.
+ * `nat.test.ts` repeats them with each worker behind its own NAT.
+ */
 
 const HTTP_OFFSET = 10;
 const WORKER_OFFSET = 5;
 /** Above the default limit for second copies. */
 const LARGE_BYTES = 70_000_000;
+
+type Joining = {
+  readonly token: string;
+  readonly port: number;
+  readonly machine: Machine | undefined;
+};
 
 const lab = new Lab();
 let cluster: LocalCluster;
@@ -31,14 +41,19 @@ let client: GrpcClient;
 const workers = new Map<string, Bun.Subprocess>();
 
 beforeAll(async () => {
-  cluster = await LocalCluster.serving(lab, "dev");
+  const network = isIsolated ? await Network.create(lab) : null;
+  cluster = await LocalCluster.serving(lab, "dev", isIsolated ? HUB_ADDRESS : undefined);
   client = cluster.client();
   const request = { lifetimeMillis: 0, uses: 2, role: "worker" } as const;
   const token = await until("a join token is issued", async () => {
     const made = await client.createJoinToken(request);
     return made.ok && made.value.token;
   });
-  for (const [at, name] of ["w1", "w2"].entries()) workers.set(name, startWorker(name, token, at));
+  for (const [at, name] of ["w1", "w2"].entries()) {
+    const machine = await network?.addMachineBehindNat();
+    const port = cluster.portBase + WORKER_OFFSET + at;
+    workers.set(name, startWorker(name, { token, port, machine }));
+  }
   await until("both workers have registered", async () => {
     const listed = await client.listNodes();
     return listed.ok && listed.value.nodes.filter(({ drivers }) => drivers.length > 0).length === 2;
@@ -86,8 +101,9 @@ test("a worker cannot read data by its hash, from a server or from another worke
   const ranges = ids.map((id) => ({ id, offset: 0, length: 100 }));
   const request = { ranges, attemptId: `${build}.1`, mayRelay: true, reader: "" };
   const w1 = { nodeId: "w1", address: `127.0.0.1:${cluster.portBase + WORKER_OFFSET}` };
+  const n1 = { nodeId: "n1", address: cluster.addressOf("n1") };
 
-  for (const target of [w1, { nodeId: "n1", address: cluster.addressOf("n1") }]) {
+  for (const target of isIsolated ? [n1] : [w1, n1]) {
     const read = await callAs("w2", target, BlobsService.readBlobs.requestSerialize(request));
 
     expect(read).toMatchObject({ ok: false, error: { code: "forbidden" } });
@@ -172,10 +188,15 @@ async function callAs(
   return caller.call(BlobsService.readBlobs.path, request).finally(() => caller.close());
 }
 
-function startWorker(name: string, token: string, at: number): Bun.Subprocess {
-  const address = (offset: number): string => `127.0.0.1:${cluster.portBase + offset}`;
-  const joining = ["--roles", "worker", "--join", token, "--addr", address(HTTP_OFFSET)];
-  const own = ["--name", name, "--dir", lab.path(name), "--listen", address(WORKER_OFFSET + at)];
-  const command = [...program("agent", ...joining, ...own, "--driver", "process")];
-  return Bun.spawn(command, { env: lab.env, stdout: "ignore", stderr: "ignore" });
+function startWorker(name: string, { token, port, machine }: Joining): Bun.Subprocess {
+  const member = `${cluster.host}:${cluster.portBase + HTTP_OFFSET}`;
+  const listen = `${machine?.address ?? cluster.host}:${port}`;
+  const joining = ["--roles", "worker", "--join", token, "--addr", member];
+  const own = ["--name", name, "--dir", lab.path(name), "--listen", listen];
+  const command = program("agent", ...joining, ...own, "--driver", "process");
+  return Bun.spawn(machine?.namespace.command(...command) ?? [...command], {
+    env: lab.env,
+    stdout: "ignore",
+    stderr: "ignore",
+  });
 }

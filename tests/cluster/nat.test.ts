@@ -20,6 +20,8 @@ import { until } from "./harness/until.ts";
 
 const MIB = 1024 * 1024;
 const HTTP_OFFSET = 10;
+/** About 60 MB, which is more than all buffers and than the output that a job keeps. */
+const DUMP_LINES = 8_000_000;
 /** Half of the artifact. The garbage collector lets about 350 MB pile up, whatever the size. */
 const GROWTH_BYTES_MAX = 512 * MIB;
 
@@ -35,7 +37,7 @@ afterAll(() => lab.close());
 
 if (isIsolated) describe("two workers, each behind its own NAT", twoWorkers);
 else if (!isMissing("root", "ip", "nft")) {
-  test.each(["workers.test.ts", "nat.test.ts"])(
+  test.each(["workers.test.ts", "job-data.test.ts", "nat.test.ts"])(
     "%s passes behind NAT",
     async (file) => {
       const { code, output } = await runIsolated(lab, join(import.meta.dir, file));
@@ -56,12 +58,23 @@ function twoWorkers(): void {
     for (const server of cluster.nodeIds) await cluster.nl(["drain", server]);
   });
 
-  test("one reads the artifacts of the other", async () => {
-    const id = await makeArtifact("echo made >made");
+  test("a reader that pauses gets every byte, and blocks no other call to the worker", async () => {
+    const run = ["run", "--addr", cluster.addressOf("n1")];
+    const dump = cluster.shellCommand(...run, "--require", "node=w1", "--", "seq", `${DUMP_LINES}`);
+    const pause = "{ read first; echo $first; read resume <&3; cksum; }";
+    const reader = Bun.spawn(["sh", "-c", `exec 3<&0; ${dump} | ${pause}`], {
+      env: cluster.env,
+      stdin: "pipe",
+    });
+    const printed = reader.stdout.getReader();
+    await printed.read();
 
-    const ran = await runOn("w2", ["--after", id], "cat /work/make/made");
+    const other = await cluster.nl([...run, "-i", ...on("w1", "cat")], { stdin: "passed" });
+    await reader.stdin.end();
 
-    expect(ran).toMatchObject({ code: 0, stdout: "made\n" });
+    expect(other).toMatchObject({ code: 0, stdout: "passed" });
+    const expected = await Bun.$`sh -c ${`seq 2 ${DUMP_LINES} | cksum`}`.text();
+    expect(Buffer.from((await printed.read()).value ?? []).toString()).toBe(expected);
   });
 
   test("an artifact of 1 GiB passes with flat memory, and delays no heartbeat", async () => {
@@ -79,15 +92,24 @@ function twoWorkers(): void {
     expect(silenceMillis).toBeLessThan(LEADER_DEFAULTS.suspectMillis / 2);
   });
 
-  test("followed output is complete across a new public address and a leader change", async () => {
+  test("input and output are complete across a new public address and a leader change", async () => {
     const script = "echo before; until test -e /tmp/go; do sleep 0.1; done; echo after";
     const id = (await cluster.nl(["submit", ...on("w1", script)])).stdout.trim();
     const following = Bun.spawn([...program("logs", "-f", id)], { env: cluster.env });
     const lines = following.stdout.getReader();
     const first = await lines.read();
+    const echoing = Bun.spawn([...program("run", "-i", ...on("w1", "cat"))], {
+      env: cluster.env,
+      stdin: "pipe",
+    });
+    const echoed = echoing.stdout.getReader();
+    await echoing.stdin.write("one\n");
+    await echoed.read();
 
     w1.machine.changePublicAddress();
     await cluster.kill(await cluster.leader());
+    await echoing.stdin.write("two\n");
+    await echoing.stdin.end();
     await until("exec reaches the job", async () => {
       await cluster.nl(["exec", id, "--", "touch", "/tmp/go"]);
       // The exec ends the job, so its own exit code may be lost.
@@ -98,6 +120,8 @@ function twoWorkers(): void {
       Buffer.from(value ?? []).toString(),
     );
     expect([text, await following.exited]).toEqual([["before\n", "after\n"], 0]);
+    expect(Buffer.from((await echoed.read()).value ?? []).toString()).toBe("two\n");
+    expect(await echoing.exited).toBe(0);
     const found = await client.getJob(id);
     expect(found.ok && found.value.job?.attempts.length).toBe(1);
   });
@@ -110,7 +134,7 @@ function twoWorkers(): void {
 
     expect(renewed).toMatchObject({ code: 0 });
     expect(readFileSync(certificate, "utf8")).not.toBe(before);
-    expect(await runOn("w1", [], "echo renewed")).toMatchObject({ code: 0, stdout: "renewed\n" });
+    expect(await runOn("w1", "echo renewed")).toMatchObject({ code: 0, stdout: "renewed\n" });
   });
 
   test("a worker restarts on a machine that no longer has its address", async () => {
@@ -123,7 +147,7 @@ function twoWorkers(): void {
 
     w2.agent = startWorker(w2.machine, "w2");
 
-    expect(await runOn("w2", [], "echo moved")).toMatchObject({ code: 0, stdout: "moved\n" });
+    expect(await runOn("w2", "echo moved")).toMatchObject({ code: 0, stdout: "moved\n" });
   });
 }
 
@@ -151,8 +175,8 @@ function on(node: string, script: string): readonly string[] {
   return ["--require", `node=${node}`, "--", "sh", "-c", script];
 }
 
-function runOn(node: string, flags: readonly string[], script: string) {
-  return cluster.nl(["run", ...flags, ...on(node, script)]);
+function runOn(node: string, script: string) {
+  return cluster.nl(["run", ...on(node, script)]);
 }
 
 /** Runs a job on w1 that leaves the file `made`, and returns its id. */
