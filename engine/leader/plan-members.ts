@@ -1,6 +1,7 @@
 import type { Index, NodeId, PeerId } from "../model/ids.ts";
 import { answersNow } from "../replica/answers.ts";
 import type { ConfOp, ConfState } from "../replica/replica.ts";
+import { isLeavingAutomatically } from "../state/cluster/leave-node.ts";
 import type { NodeRecord } from "../state/cluster-state.ts";
 
 /** What the leader knows when it compares the desired Raft roles of nodes with the actual ones. */
@@ -74,7 +75,7 @@ function dueFor(node: NodeRecord, now: MembersNow): Due {
 function dueForLeaving(node: NodeRecord, now: MembersNow): Due {
   const { id: nodeId, peerId: id, liveness } = node;
   // The removal of a lost node fails the jobs that outlive its lease. Only a user decides that.
-  const isAutomatic = node.isTemporary && node.drain?.principal.startsWith("node/") === true;
+  const isAutomatic = isLeavingAutomatically(node);
   const mayRunWork = (liveness === "alive" || isAutomatic) && now.liveAttemptCount(nodeId) > 0;
   if (mayRunWork || now.hasDataToCopy?.(node)) return "wait";
   const { voters, learners } = now.conf;

@@ -3,6 +3,7 @@ import type { NodeId } from "../../model/ids.ts";
 import { BLOB, type BlobRecord } from "../../state/blobs/blob.ts";
 import { isObjectStoreWritable } from "../../state/blobs/object-store.ts";
 import { describeData, unsealedOn } from "../../state/blobs/uncopied-data.ts";
+import { isLeavingAutomatically } from "../../state/cluster/leave-node.ts";
 import type { DrainIntent, NodeRecord } from "../../state/cluster-state.ts";
 import type { Leadership } from "../leadership.ts";
 import { takesCopies } from "./copy-need.ts";
@@ -14,6 +15,8 @@ import type { NodeHealth } from "./trim-stores.ts";
 const FAILURES_MAX = 5;
 /** How long past its deadline a drain waits for a node to store its output, in lost-node timeouts. */
 const SEALING_TIMEOUT = 10;
+const STRANDED =
+  "no server can take the data of a temporary worker, so it stays: undrain a server or free its disk";
 
 /** Completes a drain when each blob of its node is with a holder that responds, or cannot be copied. */
 export class EvacuateNodes {
@@ -22,6 +25,8 @@ export class EvacuateNodes {
   readonly #lowOnDisk: () => ReadonlySet<NodeId>;
   readonly #responses: DrainResponses;
   readonly #proposed = new Set<NodeId>();
+  /** The temporary workers whose wait for a holder has been logged. */
+  #stranded: ReadonlySet<NodeId> = new Set();
 
   constructor(leadership: Leadership, repairs: RepairQueue, { suspects, lowOnDisk }: NodeHealth) {
     this.#leadership = leadership;
@@ -40,13 +45,30 @@ export class EvacuateNodes {
     this.#responses.review();
     this.#repairs.discount(this.#responses.unresponsive());
     if (!this.#repairs.isCurrent) return;
+    const stranded = new Set<NodeId>();
     for (const node of view.nodes.values()) {
       const { id, drain } = node;
       if (drain === null || this.#proposed.has(id) || view.liveAttempts(id).length > 0) continue;
       if (!this.#responses.isSettled(id) || this.#isSealing(id, drain) || this.#isCopying(id))
         continue;
-      this.#finish(node, drain);
+      if (this.#isStranded(node)) stranded.add(id);
+      else this.#finish(node, drain);
     }
+    for (const nodeId of stranded.difference(this.#stranded)) {
+      this.#leadership.options.logger.log("warn", STRANDED, { nodeId });
+    }
+    this.#stranded = stranded;
+  }
+
+  /** Only a user may give up data, so a worker that leaves by itself waits for a holder. */
+  #isStranded(node: NodeRecord): boolean {
+    if (!isLeavingAutomatically(node)) return false;
+    const { view } = this.#leadership.options.replica;
+    // Without a possible holder, no blob is queued.
+    const hasTarget = isObjectStoreWritable(view) || view.nodes.values().some(takesCopies);
+    return hasTarget
+      ? this.#repairs.blobs().some((blob) => this.#isAlone(blob, node.id))
+      : view.blobs.heldCount(node.id) > 0;
   }
 
   #isSealing(id: NodeId, { deadlineAt }: DrainIntent): boolean {

@@ -1,8 +1,10 @@
 import { expect, test } from "bun:test";
+import { noChanges } from "../../model/blobs/blob-sync.ts";
 import { V1_LEVEL } from "../../model/feature-level.ts";
 import type { NodeId } from "../../model/ids.ts";
 import type { CommandBody } from "../../state/command.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";
+import { blobId } from "../../state/testing/stored-data.ts";
 import { joinCommands, workerInfo } from "../../state/testing/temporary-worker.ts";
 import { job, reportOf, specWith } from "../../state/testing/test-cluster.ts";
 import { LedCluster, registration } from "../testing/led-cluster.ts";
@@ -84,4 +86,28 @@ test("a worker that is lost while it leaves does not fail a job that outlives th
 
   expect(cluster.nodeIds).toEqual(["n1", "w2"]);
   expect(cluster.view.jobs.get(job(1))?.state).toBe("pending");
+});
+
+test("a worker stays until a server can take its data", () => {
+  const cluster = new Workers();
+  const [n1, w1] = ["n1" as NodeId, "w1" as NodeId];
+  cluster.run({ kind: "submit-jobs", jobs: [{ jobId: job(1), spec: encodeSpec(specWith({})) }] });
+  const attempt = cluster.view.attemptsOf(job(1))[0] ?? expect.unreachable();
+  const blobs = [{ id: blobId(1), sizeBytes: 10, content: "output" } as const];
+  cluster.run(
+    { kind: "report-attempts", reports: [reportOf(attempt, { end: "exited", exitCode: 0 })] },
+    { kind: "record-blobs", ...noChanges(w1), sealed: [{ attemptId: attempt.id, blobs }] },
+    { kind: "drain-node", nodeId: n1, deadlineMillis: MINUTE, message: "" },
+  );
+
+  for (let beat = 0; beat < 6; beat++) cluster.requestLeave("w1");
+  expect(cluster.nodeIds).toContain("w1");
+  expect(cluster.logged.filter((line) => line.startsWith("warn no server"))).toHaveLength(1);
+
+  cluster.run(
+    { kind: "undrain-node", nodeId: n1 },
+    { kind: "record-blobs", ...noChanges(n1), added: [blobId(1)] },
+  );
+  for (let beat = 0; beat < 6; beat++) cluster.requestLeave("w1");
+  expect(cluster.nodeIds).not.toContain("w1");
 });

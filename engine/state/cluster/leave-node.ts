@@ -2,6 +2,7 @@ import { V1_LEVEL } from "../../model/feature-level.ts";
 import type { NodeId, UnixMillis } from "../../model/ids.ts";
 import type { Applying } from "../applying.ts";
 import { EVACUATION } from "../blobs/evacuation.ts";
+import type { NodeRecord } from "../cluster-state.ts";
 import type { Outcome } from "../command.ts";
 import type { LogCommand } from "../log-command.ts";
 
@@ -20,6 +21,10 @@ export const LEAVE_NODE: LogCommand<LeaveNode, "leaveNode"> = {
   describe: ({ nodeId }) => `decommission ${nodeId}`,
   apply: applyLeaveNode,
 };
+
+/** Whether no user has requested the removal of this temporary worker. */
+export const isLeavingAutomatically = ({ isTemporary, drain }: NodeRecord): boolean =>
+  isTemporary && drain?.principal.startsWith("node/") === true;
 
 /**
  * Marks a node as leaving permanently. It drains and keeps its vote until nothing runs on it. This
