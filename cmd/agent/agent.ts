@@ -193,7 +193,7 @@ async function startWorking(options: Serving) {
   const worker = await createTaskHosts(options, opened.identity.nodeId);
   const disk = diskOf({ directory, minFreeBytes: () => config.minFreeBytes, logger });
   const parts = { ...opened, disk, worker, config, reload, version: VERSION, logger };
-  const node = orFail(await startWorker(parts));
+  const node = await startWorker(parts);
   return { opened, node, temporary: node.temporary };
 }
 

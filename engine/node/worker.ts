@@ -9,8 +9,6 @@ import { createWorkerApi, type WorkerApiOptions } from "../api/pipeline/worker-a
 import { preferRelay } from "../blobs/prefer-relay.ts";
 import { Departure } from "../executor/departure.ts";
 import { RemoteExecutor } from "../executor/remote-executor.ts";
-import { err, ok, type Result } from "../lib/result.ts";
-import type { NlError } from "../model/error-code.ts";
 import { FEATURE_LEVEL } from "../model/feature-level.ts";
 import { NOBODY } from "../model/ids.ts";
 import { nodeLabels } from "../model/node/node-labels.ts";
@@ -53,7 +51,7 @@ type Platform = { readonly clock: Clock; readonly timers: Timers; readonly rando
 const CALL_MILLIS = 5_000;
 const DRAIN_CALLS_MILLIS = 1_000;
 
-export async function startWorker(parts: WorkerParts): Promise<Result<RunningWorker, NlError>> {
+export async function startWorker(parts: WorkerParts): Promise<RunningWorker> {
   const { config, directory, disk } = parts;
   const platform = { clock: bunClock(), timers: bunTimers(), random: bunRandom() };
   const tls = holdCertificates(parts, platform.clock);
@@ -108,15 +106,14 @@ export async function startWorker(parts: WorkerParts): Promise<Result<RunningWor
     server.renew();
     tunnels.renew();
   });
-  const listening = await serve(server, api, { ...parts, platform });
-  if (!listening.ok) return listening;
+  await serve(server, api, { ...parts, platform });
   tunnels.setServers(servers.list);
   const health = openHealth(parts, () => executor.isLed);
   // The disk status is sent with the next heartbeat.
   disk.start(() => {});
   executor.start();
   store.keeper.start();
-  return ok({
+  return {
     failed: failed.promise,
     temporary: departure && { departure, executor },
     async stop() {
@@ -130,7 +127,7 @@ export async function startWorker(parts: WorkerParts): Promise<Result<RunningWor
       anyServer.close();
       link.close();
     },
-  });
+  };
 }
 
 const createDeparture = ({ directory, config }: WorkerParts, { clock }: Platform) =>
@@ -141,7 +138,7 @@ async function serve(
   server: GrpcServer,
   api: Api,
   parts: WorkerParts & { readonly platform: Platform },
-): Promise<Result<void, NlError>> {
+): Promise<void> {
   const { identity, logger, platform } = parts;
   const callLog = new CallLog({ ...platform, logger, replica: null });
   registerApi(server.server, {
@@ -154,12 +151,10 @@ async function serve(
   });
   const endpoint = listeningEndpoint(parts.rpcAddress, parts.config);
   const listening = await server.listen(endpoint);
-  if (listening.ok) return ok(undefined);
-  const error = listenError(endpoint, listening.error.kind);
-  if (listening.error.kind === "port-in-use") return err(error);
-  // The machine's address may have changed since the node joined.
-  logger.log("warn", `${error.message}; using only outbound connections`);
-  return ok(undefined);
+  if (listening.ok) return;
+  // The machine's address may have changed, and workers that join together may choose one port.
+  const { message } = listenError(endpoint, listening.error.kind);
+  logger.log("warn", `${message}; using only outbound connections`);
 }
 
 /** Serves health checks on the port where a server has its dashboard. */

@@ -51,6 +51,17 @@ test("a worker rejects longer jobs, and on SIGTERM returns its job and leaves", 
   await cluster.nl(["cancel", long, running]);
 });
 
+test("a worker runs jobs although another one on its machine has taken its port", async () => {
+  const port = cluster.portBase + WORKER_OFFSET;
+  using _other = Bun.listen({ hostname: cluster.host, port, socket: { data: () => {} } });
+  const id = await submit("--", "echo", "without a port");
+
+  const worker = startWorker(token, "--idle-exit", "1s");
+
+  expect(await worker.exited).toBe(0);
+  expect((await cluster.nl(["logs", id])).stdout).toBe("without a port\n");
+});
+
 test("the manual's script starts a worker, which runs a job, hands over its output and exits", async () => {
   const burst = ["--require", "pool=burst"];
   await submit(...burst, "--memory", "1Ti", "--", "true");
