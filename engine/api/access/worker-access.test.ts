@@ -3,7 +3,7 @@ import { Client, credentials, type ServiceError } from "@grpc/grpc-js";
 import { ClusterService } from "../../../proto/gen/nl/v1/cluster.ts";
 import { RegisterNode } from "../../../proto/gen/nl/v1/command.ts";
 import { ForwardService } from "../../../proto/gen/nl/v1/forward.ts";
-import { HoldTasksRequest, HostsService } from "../../../proto/gen/nl/v1/hosts.ts";
+import { HostsService } from "../../../proto/gen/nl/v1/hosts.ts";
 import { Failure, GetJobRequest } from "../../../proto/gen/nl/v1/jobs.ts";
 import { DrainNodeRequest, NodesService } from "../../../proto/gen/nl/v1/nodes.ts";
 import { UpkeepService } from "../../../proto/gen/nl/v1/upkeep.ts";
@@ -19,6 +19,7 @@ const WORKER = "w1" as NodeId;
 let cluster: LiveCluster;
 let alice: GrpcClient;
 let worker: Client;
+let registration: Uint8Array;
 
 beforeAll(async () => {
   cluster = await LiveCluster.start(1);
@@ -44,7 +45,8 @@ beforeAll(async () => {
     featureLevel: FEATURE_LEVEL,
     version: "test",
   });
-  expect(await call(WorkerService.register, RegisterNode.encode(node).finish())).toBe("");
+  registration = RegisterNode.encode(node).finish();
+  expect(await call(WorkerService.register, registration)).toBe("");
 }, 60_000);
 afterAll(async () => {
   worker.close();
@@ -96,9 +98,9 @@ test("a worker reads the upload of an attempt that is assigned to it, and no oth
   const jobId = newJobId();
   const spec = { ...specOf("hold"), upload: own, require: ["site=far"] };
   value(await alice.submitJob({ jobId, spec }));
-  const beat = HoldTasksRequest.encode(HoldTasksRequest.fromPartial({ nodeId: WORKER })).finish();
+  // It gets jobs once the server's lease exemption has ended, and must not seem silent by then.
   while (value(await alice.getJob(jobId)).job?.nodeId !== WORKER) {
-    expect(await call(HostsService.holdTasks, beat)).toBe("");
+    expect(await call(WorkerService.register, registration)).toBe("");
   }
 
   expect([await readUpload(own), await readUpload(other)]).toEqual(["", "forbidden"]);
