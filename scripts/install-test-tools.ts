@@ -35,7 +35,8 @@ function unpackDebian(): boolean {
     return true;
   }
   console.log(`unpacking ${packages.join(" ")} in ${ENVIRONMENTS.unpacked}`);
-  const script = `mkdir -p "$0" && cd "$0" && apt-get download -qq "$@" &&
+  const script = `mkdir -p "$0" && cd "$0" &&
+    { apt-get download -qq "$@" || { apt-get update -qq && apt-get download -qq "$@"; }; } &&
     for file in *.deb; do dpkg-deb --extract "$file" . && rm "$file" || exit; done`;
   return run("sh", "-c", script, ENVIRONMENTS.unpacked, ...packages);
 }
