@@ -163,11 +163,11 @@ export class DriverLadder {
 
   /** Returns null if the operator allows the driver. */
   #rejection(name: DriverName): string | null {
-    const { choice, plainFor } = this.#policy;
+    const { choice } = this.#policy;
     if (!allowedBy(choice).includes(name)) {
       return `this node is configured to run jobs with the driver ${choice} only`;
     }
-    if (name === "plain" && plainFor === "nobody") {
+    if (name === "plain" && this.#policy.plainFor === "nobody") {
       return "jobs without a sandbox are not allowed by this node's configuration: nl agent --allow plain";
     }
     return null;

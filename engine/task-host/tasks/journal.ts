@@ -113,7 +113,7 @@ export class Journal {
       // A line without a newline may be intact, with only the newline corrupted.
       const isEnd = number === lines.length - 1;
       const records = parseLine(line) ?? (isEnd ? parseLine(line.slice(0, -1)) : null);
-      if (records !== null) for (const record of records) note(tasks, record);
+      if (records !== null) for (const record of records) note(tasks, completed(record));
       else if (!isTorn(lines, number)) return err(damagedAt(path, number + 1));
     }
     return ok(new Journal(path, tasks));
@@ -205,8 +205,7 @@ export class Journal {
 function note(tasks: Map<AttemptId, JournalledTask>, record: JournalRecord): void {
   switch (record.kind) {
     case "intent": {
-      const request = completed(record.request);
-      const acceptedAt = record.at;
+      const { request, at: acceptedAt } = record;
       const task = { kind: "unfinished", request, acceptedAt, started: null } as const;
       tasks.set(request.attemptId, task);
       break;
@@ -215,16 +214,11 @@ function note(tasks: Map<AttemptId, JournalledTask>, record: JournalRecord): voi
       const { kind: _, attemptId, ...started } = record;
       const task = tasks.get(attemptId);
       if (task?.kind !== "unfinished") break;
-      // Older builds recorded no boot time. Time their tasks from now instead of ending them.
-      tasks.set(attemptId, { ...task, started: { ...beganNow(record.at), ...started } });
+      tasks.set(attemptId, { ...task, started });
       break;
     }
     case "exit":
-      // Older hosts measured no times.
-      tasks.set(record.status.attemptId, {
-        kind: "finished",
-        status: { ...NOT_MEASURED, ...record.status },
-      });
+      tasks.set(record.status.attemptId, { kind: "finished", status: record.status });
       break;
     case "removed":
       tasks.delete(record.attemptId);
@@ -234,12 +228,25 @@ function note(tasks: Map<AttemptId, JournalledTask>, record: JournalRecord): voi
   }
 }
 
-/** Fills in defaults for the spec fields that an older host did not know. */
-const completed = (request: TaskRequest): TaskRequest => ({
-  ...request,
-  principal: request.principal ?? "",
-  spec: { ...SPEC_DEFAULTS, ...request.spec },
-});
+/** Fills in the fields that an older host did not write. */
+function completed(record: JournalRecord): JournalRecord {
+  switch (record.kind) {
+    case "intent": {
+      const { request } = record;
+      const spec = { ...SPEC_DEFAULTS, ...request.spec };
+      return { ...record, request: { ...request, principal: request.principal ?? "", spec } };
+    }
+    case "started":
+      // A task without a boot time is timed from now instead of being ended.
+      return { ...beganNow(record.at), ...record };
+    case "exit":
+      return { ...record, status: { ...NOT_MEASURED, ...record.status } };
+    case "removed":
+      return record;
+    default:
+      return unreachable(record);
+  }
+}
 
 function journalRecords(task: JournalledTask): readonly JournalRecord[] {
   if (task.kind === "finished") return [{ kind: "exit", status: task.status }];

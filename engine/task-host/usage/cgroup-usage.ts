@@ -17,20 +17,20 @@ const MICROS_PER_MILLI = 1_000;
 const NANOS_PER_MILLI = 1_000_000;
 
 /** The totals since the cgroup was created: two reads with version 2, three with version 1. */
-export function cgroupTotals(paths: CgroupPaths): MeasuredUse {
+export function cgroupTotals(paths: CgroupPaths, read = readKernelFile): MeasuredUse {
   if (paths.kind === "v2") {
-    const cpu = readKernelFile(`${paths.directory}/cpu.stat`);
+    const cpu = read(`${paths.directory}/cpu.stat`);
     return {
       // The file exists since Linux 5.19.
-      peakMemoryBytes: numberIn(`${paths.directory}/memory.peak`) ?? 0,
+      peakMemoryBytes: numberOf(read(`${paths.directory}/memory.peak`)) ?? 0,
       cpuTimeMillis: millisOf(fieldOf(cpu, "usage_usec"), MICROS_PER_MILLI),
       throttledMillis: millisOf(fieldOf(cpu, "throttled_usec"), MICROS_PER_MILLI),
     };
   }
-  const cpu = readKernelFile(`${paths.cpu}/cpu.stat`);
+  const cpu = read(`${paths.cpu}/cpu.stat`);
   return {
-    peakMemoryBytes: numberIn(`${paths.memory}/memory.max_usage_in_bytes`) ?? 0,
-    cpuTimeMillis: millisOf(numberIn(`${paths.cpuacct}/cpuacct.usage`), NANOS_PER_MILLI),
+    peakMemoryBytes: numberOf(read(`${paths.memory}/memory.max_usage_in_bytes`)) ?? 0,
+    cpuTimeMillis: millisOf(numberOf(read(`${paths.cpuacct}/cpuacct.usage`)), NANOS_PER_MILLI),
     throttledMillis: millisOf(fieldOf(cpu, "throttled_time"), NANOS_PER_MILLI),
   };
 }
@@ -56,9 +56,7 @@ function workingSetBytes(paths: CgroupPaths): number | null {
     paths.kind === "v2"
       ? [paths.directory, "memory.current", "inactive_file"]
       : [paths.memory, "memory.usage_in_bytes", "total_inactive_file"];
-  const used = numberIn(`${directory}/${file}`);
+  const used = numberOf(readKernelFile(`${directory}/${file}`));
   if (used === null) return null;
   return Math.max(0, used - (fieldOf(readKernelFile(`${directory}/memory.stat`), cache) ?? 0));
 }
-
-const numberIn = (path: string): number | null => numberOf(readKernelFile(path));

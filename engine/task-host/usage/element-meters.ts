@@ -1,7 +1,7 @@
 import { closeSync, openSync, readSync, writeSync } from "node:fs";
 import { type MeasuredUse, NOT_MEASURED } from "../../model/usage/measured-use.ts";
 import { type CgroupPaths, cgroupSample, cgroupTotals } from "./cgroup-usage.ts";
-import { numberOf, readKernelFile } from "./kernel-files.ts";
+import { numberOf, OpenKernelFiles } from "./kernel-files.ts";
 import type { MeteredCgroup } from "./process-meter.ts";
 import { treeSample } from "./tree-usage.ts";
 import { type LiveUse, UsageMeter } from "./usage-meter.ts";
@@ -22,6 +22,7 @@ const LEFTOVER_BYTES_MAX = 16 * 1024 * 1024;
 /** Measures each of the elements that use one cgroup in turn as if it had its own. */
 export class ElementMeters {
   readonly #paths: CgroupPaths | null;
+  readonly #files = new OpenKernelFiles();
   readonly #buffer = Buffer.alloc(32);
   /** Version 2 resets the peak only for the descriptor that was written to. Null if it cannot. */
   #peakFd: number | null;
@@ -40,7 +41,7 @@ export class ElementMeters {
   reset(): void {
     this.#startedAtMillis = performance.now();
     if (this.#paths === null) return;
-    this.#before ??= cgroupTotals(this.#paths);
+    this.#before ??= cgroupTotals(this.#paths, this.#files.read);
     if (this.#peakFd !== null) writeSync(this.#peakFd, "0");
     const usedBytes = this.#usedBytes();
     this.#emptyBytes ??= usedBytes;
@@ -62,7 +63,7 @@ export class ElementMeters {
       startedAtMillis: this.#startedAtMillis,
     });
     const finish = (reaped: Reaped | null): MeasuredUse => {
-      const totals = paths && cgroupTotals(paths);
+      const totals = paths && cgroupTotals(paths, this.#files.read);
       const use = largerUse(meter.stop(), totals === null ? NOT_MEASURED : this.#own(totals));
       this.#before = totals;
       const isExact = this.#peakFd !== null && use.cpuTimeMillis !== null;
@@ -77,6 +78,7 @@ export class ElementMeters {
   }
 
   close(): void {
+    this.#files.close();
     if (this.#peakFd !== null) closeSync(this.#peakFd);
     this.#peakFd = null;
   }
@@ -109,7 +111,7 @@ export class ElementMeters {
       paths.kind === "v2"
         ? `${paths.directory}/memory.current`
         : `${paths.memory}/memory.usage_in_bytes`;
-    return numberOf(readKernelFile(file)) ?? 0;
+    return numberOf(this.#files.read(file)) ?? 0;
   }
 }
 

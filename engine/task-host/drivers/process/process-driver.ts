@@ -27,6 +27,8 @@ export class ProcessDriver implements TaskDriver {
   readonly #cgroups: Cgroups | null;
   readonly #hostDirectory: string;
   readonly #warm: WarmSandboxes;
+  /** These have no cgroup of their own to remove. */
+  readonly #warmAttempts = new Set<AttemptId>();
 
   constructor(options: {
     readonly sandbox: Sandbox;
@@ -71,6 +73,7 @@ export class ProcessDriver implements TaskDriver {
       if (foreign !== null) return err(foreign);
     }
     const warm = await this.#warm.start(launch, gate);
+    if (warm?.ok) this.#warmAttempts.add(launch.attemptId);
     if (warm !== null) return warm;
     const cgroup = this.#limit(launch.attemptId, launch);
     if (!cgroup.ok) return cgroup;
@@ -107,7 +110,7 @@ export class ProcessDriver implements TaskDriver {
   }
 
   async remove(attemptId: AttemptId): Promise<void> {
-    await this.#cgroups?.find(attemptId)?.remove();
+    if (!this.#warmAttempts.delete(attemptId)) await this.#cgroups?.find(attemptId)?.remove();
     await this.#sandbox.remove?.(attemptId);
   }
 
