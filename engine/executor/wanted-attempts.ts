@@ -16,14 +16,16 @@ export function wantedAttempts(
   local: Local,
 ): ReadonlyMap<AttemptId, WantedAttempt> {
   const wanted = new Map<AttemptId, WantedAttempt>();
+  const live = { specOf: local.specOf, isLive: true };
+  const finished = { specOf: local.specOf, isLive: false };
   for (const attempt of view.liveAttempts(local.nodeId)) {
-    const one = wantedAttempt(view, attempt, { ...local, isLive: true });
+    const one = wantedAttempt(view, attempt, live);
     if (one !== undefined) wanted.set(attempt.id, one);
   }
   for (const attemptId of local.tasks.keys()) {
     const attempt = wanted.has(attemptId) ? undefined : view.attempt(attemptId);
     if (attempt === undefined) continue;
-    const one = wantedAttempt(view, attempt, { ...local, isLive: false });
+    const one = wantedAttempt(view, attempt, finished);
     if (one !== undefined) wanted.set(attemptId, one);
   }
   return wanted;
@@ -32,7 +34,7 @@ export function wantedAttempts(
 function wantedAttempt(
   view: ClusterView,
   attempt: Attempt,
-  local: Local & { readonly isLive: boolean },
+  local: Pick<Local, "specOf"> & { readonly isLive: boolean },
 ): WantedAttempt | undefined {
   const job = view.jobs.get(attempt.jobId);
   if (job === undefined) return undefined;

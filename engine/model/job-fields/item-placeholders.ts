@@ -104,7 +104,12 @@ function* filledWords<T>(
     known.set(key, found);
     return found;
   };
-  for (const word of command) yield* fillWord(segments(word, layout), parts, builder);
+  for (const word of command) {
+    // Nearly every word is one of the first two, which need no parsing.
+    if (!word.includes("{")) yield builder.from(word);
+    else if (word === "{}" && values.length > 0) yield* parts({ column: 0, form: "" });
+    else yield* fillWord(segments(word, layout), parts, builder);
+  }
 }
 
 /** Each further value of a placeholder starts a new word, as with `"$@"` in a shell. */

@@ -17,11 +17,14 @@ export class LaterFields<R extends object> {
   readonly #names: readonly (keyof R)[];
   readonly #fields: FieldsOf<R>;
   readonly #absent: R;
+  /** In the order of `#names`, so that hashing a record does not look up each field by name. */
+  readonly #absentValues: readonly unknown[];
 
   constructor(fields: FieldsOf<R>) {
     this.#names = Object.keys(fields) as (keyof R)[];
     this.#fields = fields;
-    const absent = this.#names.map((name) => [name, fields[name].since?.absent]);
+    this.#absentValues = this.#names.map((name) => fields[name].since?.absent);
+    const absent = this.#names.map((name, i) => [name, this.#absentValues[i]]);
     this.#absent = Object.fromEntries(absent) as R;
   }
 
@@ -45,7 +48,7 @@ export class LaterFields<R extends object> {
   feed(hasher: RecordHasher, record: R): void {
     for (let i = 0; i < this.#names.length; i++) {
       const name = this.#names[i];
-      if (name === undefined || !this.#isSet(record, name)) continue;
+      if (name === undefined || record[name] === this.#absentValues[i]) continue;
       hasher.word(i + 1);
       this.#fields[name].feed(hasher, record[name]);
     }
