@@ -71,7 +71,7 @@ let cluster: LiveCluster;
 let stranger: Authority;
 let address: string;
 const jobs: Record<Target, string> = { own: "", other: "" };
-/** Operators remove the other objects, but have limited access to these when others own them. */
+/** Operators remove `jobs`, so calls that are denied to them on other users' jobs name these. */
 const longLived: Record<Target, string> = { own: "", other: "" };
 const tokens: Record<Target, string> = { own: "", other: "" };
 const channels: Client[] = [];
@@ -279,6 +279,7 @@ function requestFor(method: string, target: Target): Uint8Array {
         jobId: newJobId(),
         parameters: {},
       }).finish();
+    case JobsService.debugJob.path:
     case ProgramsService.exchange.path:
       return GetJobRequest.encode({ jobId: longLived[target], stale: false }).finish();
     default:
