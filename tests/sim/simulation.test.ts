@@ -19,7 +19,7 @@ describe("whole nodes", () => {
   });
 
   test("keep inputs and last copies while users fill small stores", async () => {
-    const batch = { layer: "store", from: 0, count: 6 };
+    const batch = { layer: "store", from: 0, count: 10 };
 
     const { reports, failures } = await runInParallel(batch);
 
