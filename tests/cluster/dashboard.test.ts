@@ -302,8 +302,8 @@ describe.skipIf(isMissing("chromium"))("the dashboard", () => {
 
   test("reports an unreachable node and links to another one", async () => {
     await page.getByRole("link", { name: "Overview", exact: true }).click();
-    const serving =
-      /via (n\d)/.exec((await page.locator(".connection").textContent()) ?? "")?.[1] ?? "";
+    const connection = await page.locator(".connection", { hasText: "via" }).textContent();
+    const serving = /via (n\d)/.exec(connection ?? "")?.[1] ?? "";
     expect(consoleErrors).toEqual([]);
 
     await cluster.kill(serving);
