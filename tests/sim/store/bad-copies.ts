@@ -14,6 +14,8 @@ export class BadCopies {
   readonly #disks: Disks;
   readonly #isScrubbed: boolean;
   readonly #read = new Set<string>();
+  /** Concurrent reads of one blob share a download, which would reach only one of its holders. */
+  readonly #reading = new Set<string>();
 
   constructor(cluster: SimCluster<SimNode>, disks: Disks, isScrubbed: boolean) {
     this.#cluster = cluster;
@@ -39,7 +41,7 @@ export class BadCopies {
   /** False if no server would read that copy, because each has its own. */
   #readOnce({ id, sizeBytes }: BlobRecord, holder: NodeId): boolean {
     const key = `${holder} ${id}`;
-    if (this.#read.has(key)) return true;
+    if (this.#read.has(key) || this.#reading.has(id)) return true;
     const { observer } = this.#cluster;
     const servers = observer.members.filter(({ peerId }) => !this.#cluster.isRetired(peerId));
     const reader =
@@ -47,10 +49,11 @@ export class BadCopies {
       servers.find(({ nodeId }) => nodeId === holder);
     if (reader === undefined) return false;
     this.#read.add(key);
+    this.#reading.add(id);
     observer.traceLine(() => `${reader.nodeId} reads ${id} from ${holder}`);
     const location = { id, sizeBytes, sources: [{ nodeId: holder, address: "" }] };
     this.#cluster.within(reader.peerId, ({ keeper }) =>
-      keeper?.fetcher.fetch([location], "", () => {}),
+      keeper?.fetcher.fetch([location], "", () => this.#reading.delete(id)),
     );
     return true;
   }
