@@ -5,6 +5,7 @@ import { MUTANTS } from "./mutants.ts";
 import { OWN_MUTANTS } from "./own-mutants.ts";
 
 const root = join(import.meta.dir, "../..");
+const transpiler = new Bun.Transpiler({ loader: "ts" });
 const TABLE = [1, 2, 4, 5, 6, 7, 9, 10, 13, 14, 15, 17, 18, 19, 20, 23, 25, 26, 27, 29, 30, 32, 34];
 
 describe("the mutants", () => {
@@ -17,14 +18,16 @@ describe("the mutants", () => {
   });
 
   test.each(MUTANTS.map((mutant) => [mutant.id, mutant] as const))(
-    "%s matches the source, and its test file exists",
+    "%s matches the source and parses, and its test file exists",
     async (_, { edits, detectedBy }) => {
       if (typeof detectedBy !== "string") {
         expect(await Bun.file(join(root, detectedBy.tests)).exists()).toBe(true);
       }
       for (const edit of edits) {
         const source = await Bun.file(join(root, edit.file)).text();
-        expect(applyEdit(source, edit)).not.toBe(source);
+        const mutated = applyEdit(source, edit);
+        expect(mutated).not.toBe(source);
+        expect(() => transpiler.scan(mutated)).not.toThrow();
       }
     },
   );

@@ -64,7 +64,7 @@ export const ORDER_MUTANTS: readonly Mutant[] = [
   }),
   order("F5", "a key that is taken keeps nobody", {
     file: "engine/state/flows/follow-jobs.ts",
-    find: "(key !== undefined && state.relations.holderOf(key) !== null)",
+    find: "key !== undefined && state.relations.holderOf(key) !== null",
     replace: "key === null",
   }),
   order("F6", "a key is not passed on", {
