@@ -82,7 +82,8 @@ async function catchesOf(directory: string, { id, detectedBy }: Mutant): Promise
     const firsts = starts.map((start) => String(start + offset));
     return await hunt(directory, [detectedBy, String(seeds), ...firsts]);
   }
-  const child = Bun.spawnSync([process.execPath, "test", `./${detectedBy.tests}`], {
+  // A mutant can make the tests after the first failure very slow.
+  const child = Bun.spawnSync([process.execPath, "test", "--bail", `./${detectedBy.tests}`], {
     cwd: directory,
   });
   const failed = /^\(fail\) (.*)$/m.exec(child.stderr.toString());
