@@ -20,7 +20,7 @@ import { benchTop } from "./bench/top.ts";
 
 const USAGE = `usage: bun run bench submit|raft|up|jobs|map|measuring|snapshot|failover|soak|slow-disk|top|history [options]
 options: --rounds N --seconds S --only TEXT --no-etcd --distinct --binary PATH
-         --profile DIR --data DIR --kills N --minutes N --jobs N`;
+         --baseline PATH --profile DIR --data DIR --kills N --minutes N --jobs N`;
 
 const BENCHES = new Map([
   ["submit", benchSubmit],

@@ -3,7 +3,7 @@ import { FailoverCluster, nodeId, write } from "./lab/failover-cluster.ts";
 import type { Lab } from "./lab/lab.ts";
 import { median, millis, percentile, table } from "./lab/statistics.ts";
 import { Writers } from "./lab/writers.ts";
-import type { BenchOptions } from "./options.ts";
+import { type BenchOptions, isSelected } from "./options.ts";
 
 const CLIENTS = 16;
 /** A freeze takes seconds, so it is repeated less often. */
@@ -30,7 +30,7 @@ type Figure = {
 
 /** Measures write outages when the leader dies, freezes or transfers, and when a follower dies. */
 export async function benchFailover(lab: Lab, options: BenchOptions): Promise<void> {
-  const { kills, binary, only } = options;
+  const { kills, binary } = options;
   const cluster = await FailoverCluster.start(lab, "failover", { binary, profileDirectory: null });
   const cases: readonly (readonly [string, () => Promise<readonly Figure[]>])[] = [
     ["kill", () => killFigures(cluster, kills)],
@@ -40,7 +40,7 @@ export async function benchFailover(lab: Lab, options: BenchOptions): Promise<vo
   ];
   const figures: Figure[] = [];
   for (const [name, measure] of cases) {
-    if (only !== null && !name.includes(only)) continue;
+    if (!isSelected(options, name)) continue;
     const more = await measure();
     for (const figure of more) console.error(`  ${row(figure).join("  ")}`);
     figures.push(...more);

@@ -1,3 +1,4 @@
+import { resolve } from "node:path";
 import { parseNumber, parseWords } from "../command-line.ts";
 
 export type BenchOptions = {
@@ -10,11 +11,13 @@ export type BenchOptions = {
   /** The duration of the soak test; `jobs` is its number of jobs in memory. */
   readonly minutes: number;
   readonly jobs: number;
-  /** Only cases whose name contains this. */
-  readonly only: string | null;
+  /** Only cases whose name contains one of these; empty = all. */
+  readonly only: readonly string[];
   readonly distinct: boolean;
   /** A built nl instead of the source tree. */
   readonly binary: string | null;
+  /** Another built nl, which runs in the same rounds for comparison. */
+  readonly baseline: string | null;
   readonly profileDirectory: string | null;
   /** The parent of the temporary data; null = the system's temporary directory. */
   readonly data: string | null;
@@ -37,9 +40,10 @@ export function parseOptions(words: readonly string[], rounds = DEFAULT_ROUNDS):
       minutes: { type: "string", default: DEFAULT_MINUTES },
       jobs: { type: "string", default: DEFAULT_JOBS },
       "no-etcd": { type: "boolean", default: false },
-      only: { type: "string" },
+      only: { type: "string", multiple: true, default: [] },
       distinct: { type: "boolean", default: false },
       binary: { type: "string" },
+      baseline: { type: "string" },
       profile: { type: "string" },
       data: { type: "string" },
     },
@@ -51,10 +55,18 @@ export function parseOptions(words: readonly string[], rounds = DEFAULT_ROUNDS):
     minutes: parseNumber("minutes", values.minutes, { least: 0.1, most: 24 * 60 }),
     jobs: parseNumber("jobs", values.jobs, { least: 1, most: 1_000_000 }),
     etcd: !values["no-etcd"],
-    only: values.only ?? null,
+    only: values.only,
     distinct: values.distinct,
-    binary: values.binary ?? null,
+    binary: absolute(values.binary),
+    baseline: absolute(values.baseline),
     profileDirectory: values.profile ?? null,
     data: values.data ?? null,
   };
 }
+
+export const isSelected = ({ only }: BenchOptions, name: string): boolean =>
+  only.length === 0 || only.some((text) => name.includes(text));
+
+/** Benchmarks run their programs in the temporary directory. */
+const absolute = (path: string | undefined): string | null =>
+  path === undefined ? null : resolve(path);

@@ -2,7 +2,7 @@ import { batchFigures } from "./batch-sizes.ts";
 import { catchUpFigures } from "./catch-up.ts";
 import type { Lab } from "./lab/lab.ts";
 import { table } from "./lab/statistics.ts";
-import type { BenchOptions } from "./options.ts";
+import { type BenchOptions, isSelected } from "./options.ts";
 import { recoveryFigures } from "./recovery.ts";
 
 /** One line of the table. */
@@ -18,7 +18,7 @@ const PARTS = [
 export async function benchRaft(lab: Lab, options: BenchOptions): Promise<void> {
   const figures: Figure[] = [];
   for (const [name, measure] of PARTS) {
-    if (options.only !== null && !name.includes(options.only)) continue;
+    if (!isSelected(options, name)) continue;
     const measured = await measure(lab, options);
     for (const figure of measured) {
       console.error(`  ${figure.name}: ${figure.value} (${figure.note})`);

@@ -8,7 +8,7 @@ import { fetchStatus, startNl } from "./lab/nl-cluster.ts";
 import { createPayload } from "./lab/payload.ts";
 import type { RunningCluster } from "./lab/running-cluster.ts";
 import { median, millis, rate, ratio, table } from "./lab/statistics.ts";
-import type { BenchOptions } from "./options.ts";
+import { type BenchOptions, isSelected } from "./options.ts";
 
 type Case = {
   readonly name: string;
@@ -61,7 +61,7 @@ export async function benchSubmit(lab: Lab, options: BenchOptions): Promise<void
   const withEtcd = options.etcd && etcdBinary() !== null;
   if (options.etcd && !withEtcd)
     console.log("! etcd is not installed (Debian: etcd-server): no ratios");
-  const cases = CASES.filter(({ name }) => options.only === null || name.includes(options.only));
+  const cases = CASES.filter(({ name }) => isSelected(options, name));
   const rounds: Round[] = [];
   let stage: Stage | null = null;
   for (let round = 1; round <= options.rounds; round++) {
@@ -77,7 +77,7 @@ export async function benchSubmit(lab: Lab, options: BenchOptions): Promise<void
   );
   console.log(table([HEADINGS, ...cases.map((one) => resultRow(one, cases, rounds))]));
   reportFailures(rounds);
-  if (options.only === null) await reportJobRates(lab, options);
+  if (options.only.length === 0) await reportJobRates(lab, options);
 }
 
 /** Both warmed-up clusters and the load generator that they share. */

@@ -1,0 +1,162 @@
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import type { BenchOptions } from "../options.ts";
+import type { Lab } from "./lab.ts";
+import {
+  BARE_BUBBLEWRAP,
+  BARE_DOCKER,
+  gnuParallel,
+  hyperQueue,
+  type Peer,
+  PROGRAMS,
+  type Workload,
+} from "./map-peers.ts";
+import { need } from "./running-cluster.ts";
+import { connectClient, nlCommand, run, type UpCluster, up } from "./up-cluster.ts";
+
+export type Runner = {
+  /** Null for another tool. */
+  readonly cluster: UpCluster | null;
+  /** Runs the jobs and returns the elapsed milliseconds. */
+  readonly run: (jobs: number) => Promise<number>;
+};
+
+export type MapCase = {
+  readonly name: string;
+  readonly workload: Workload;
+  readonly jobs: number;
+  /** How long each job holds its slot without using a core. */
+  readonly sleepMillis?: number;
+  /** A shell command that fails if the case cannot run on this machine. */
+  readonly probe?: string;
+  /** Starts the case's cluster, unless another case has. */
+  readonly open: () => Promise<Runner>;
+};
+
+type Nl = { readonly cluster: UpCluster; readonly command: string; readonly directory: string };
+
+export const JOBS = Number(process.env["NL_BENCH_JOBS"] ?? 2000);
+/** For the slower cases, so that a round takes about a minute and a half. */
+const FEW_JOBS = Math.ceil(JOBS / 4);
+const DOCKER_JOBS = Math.ceil(JOBS / 32);
+/** The concurrency of three two-core nodes when each job reserves half a core. */
+export const SLOTS = 12;
+const SLEEP_MILLIS = 100;
+const POLL_MILLIS = 50;
+
+export const SILENT_MAP = "nl map, silent";
+export const OUTPUT_MAP = "nl map, output";
+export const BASELINE_MAP = "baseline map, silent";
+
+/** The rows of `bench map`, in the order in which a round runs them. */
+export function mapCases(lab: Lab, { binary, baseline }: BenchOptions): readonly MapCase[] {
+  const sandbox = lazyCluster(lab, { name: "sandbox", binary, driver: "process" });
+  const docker = lazyCluster(lab, { name: "docker", binary, driver: "docker" });
+  const earlier = lazyCluster(lab, { name: "baseline", binary: baseline, driver: "process" });
+  const silent = { workload: "silent", jobs: JOBS } as const;
+  const output = { workload: "output", jobs: JOBS } as const;
+  const artifact = silentMap("--artifact '*.txt' -- touch {}.txt");
+  const sleep = `sleep ${SLEEP_MILLIS / 1000}`;
+  const baselines = [
+    { name: BASELINE_MAP, ...silent, open: earlier(silentMap(`-- ${PROGRAMS.silent}`)) },
+    { name: "baseline map, output", ...output, open: earlier(echoMap) },
+  ];
+  return [
+    { name: OUTPUT_MAP, ...output, open: sandbox(echoMap) },
+    { name: SILENT_MAP, ...silent, open: sandbox(silentMap(`-- ${PROGRAMS.silent}`)) },
+    ...(baseline === null ? [] : baselines),
+    peerCase(gnuParallel("output"), JOBS),
+    peerCase(gnuParallel("silent"), JOBS),
+    peerCase(hyperQueue("output"), JOBS),
+    peerCase(hyperQueue("silent"), JOBS),
+    peerCase(BARE_BUBBLEWRAP, FEW_JOBS),
+    { name: "nl map --here", ...silent, open: sandbox(silentMap(`--here -- ${PROGRAMS.silent}`)) },
+    { name: "nl map, artifact", ...silent, jobs: FEW_JOBS, open: sandbox(artifact) },
+    { name: "nl submit --jsonl", ...silent, jobs: FEW_JOBS, open: sandbox(separateJobs) },
+    {
+      name: `nl map, ${sleep}`,
+      ...silent,
+      sleepMillis: SLEEP_MILLIS,
+      open: sandbox(silentMap(`-- ${sleep}`, "yes 0 | head -n")),
+    },
+    { ...peerCase(BARE_DOCKER, DOCKER_JOBS), name: "nl map, Docker", open: docker(echoMap) },
+    peerCase(BARE_DOCKER, DOCKER_JOBS),
+  ];
+}
+
+type TimeJobs = (nl: Nl, jobs: number) => Promise<number>;
+
+function lazyCluster(
+  lab: Lab,
+  options: Parameters<typeof up>[1],
+): (time: TimeJobs) => MapCase["open"] {
+  let started: Promise<UpCluster> | undefined;
+  return (time) => async () => {
+    started ??= up(lab, options);
+    const cluster = await started;
+    const words = nlCommand(options.binary, "--data", cluster.root);
+    const command = words.map((word) => `'${word}'`).join(" ");
+    return { cluster, run: (jobs) => time({ cluster, command, directory: lab.directory }, jobs) };
+  };
+}
+
+const peerCase = ({ script, ...peer }: Peer, jobs: number): MapCase => ({
+  ...peer,
+  jobs,
+  open: async () => ({ cluster: null, run: (count) => timeScript(script(count, SLOTS)) }),
+});
+
+/** `items` is a shell command that prints as many lines as its next argument specifies. */
+const silentMap =
+  (words: string, items = "seq"): TimeJobs =>
+  ({ command, directory }, jobs) =>
+    timeScript(`cd '${directory}' && ${items} ${jobs} | ${command} map -j ${SLOTS} ${words} >out`);
+
+/** A rate counts only if the output is complete. */
+async function echoMap(nl: Nl, jobs: number): Promise<number> {
+  const millis = await silentMap(`-- ${PROGRAMS.output}`)(nl, jobs);
+  if (isSequence(readFileSync(join(nl.directory, "out"), "utf8"), jobs)) return millis;
+  throw new Error(`nl map did not print each of its ${jobs} items once`);
+}
+
+/** Whether the text has the lines of `seq count`, in any order. */
+export function isSequence(text: string, count: number): boolean {
+  const lines = text.split(/^/m).sort((a, b) => Number(a) - Number(b));
+  return lines.length === count && lines.every((line, at) => line === `${at + 1}\n`);
+}
+
+async function separateJobs({ cluster, command, directory }: Nl, jobs: number): Promise<number> {
+  const file = join(directory, "jobs.jsonl");
+  writeFileSync(file, '{"command":["/bin/true"]}\n'.repeat(jobs));
+  const from = performance.now();
+  // Polling from the start would take a tenth of the machine.
+  const waitForLast = `tail -n 1 | xargs ${command} wait >/dev/null`;
+  await timeScript(`${command} submit -q --jsonl -f '${file}' | ${waitForLast}`);
+  await allFinished(cluster);
+  return performance.now() - from;
+}
+
+async function timeScript(script: string): Promise<number> {
+  const ran = await run(["sh", "-c", script], 600_000);
+  if (ran.exitCode !== 0) throw new Error(`${script} failed (${ran.exitCode}):\n${ran.output}`);
+  return Number(ran.output.split("\n").at(-1)) || ran.millis;
+}
+
+async function allFinished(cluster: UpCluster): Promise<void> {
+  const client = connectClient(cluster);
+  try {
+    for (;;) {
+      const {
+        pending = 0,
+        assigned = 0,
+        running = 0,
+        failed = 0,
+      } = need(await client.getStatus()).counts ?? {};
+      if (failed > 0) throw new Error(`${failed} jobs failed`);
+      if (pending + assigned + running === 0) return;
+      await Bun.sleep(POLL_MILLIS);
+    }
+  } finally {
+    client.close();
+  }
+}

@@ -1,0 +1,19 @@
+import { table } from "./statistics.ts";
+
+/** A measurement and the limit that it must keep. */
+export type TargetResult = {
+  readonly name: string;
+  readonly value: string;
+  readonly target: string;
+  readonly holds: boolean;
+};
+
+export function targetTable(results: readonly TargetResult[]): string {
+  const rows = results.map(({ name, value, target, holds }) => [
+    name,
+    value,
+    target,
+    holds ? "yes" : "NO",
+  ]);
+  return table([["", "measured", "target", "holds"], ...rows]);
+}
