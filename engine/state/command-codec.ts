@@ -4,8 +4,7 @@ import { toBytes } from "../lib/to-bytes.ts";
 import { FEATURE_LEVEL } from "../model/feature-level.ts";
 import type { UnixMillis } from "../model/ids.ts";
 import type { Command, CommandBody } from "./command.ts";
-import { COMMANDS, declarationOf } from "./command-table.ts";
-import type { LogCommand, WireCase } from "./log-command.ts";
+import { type AnyLogCommand, COMMANDS, declarationOf } from "./command-table.ts";
 
 export type CommandDecodeError =
   | { readonly kind: "level"; readonly level: number }
@@ -34,12 +33,12 @@ export function decodeCommand(bytes: Uint8Array): Result<Command, CommandDecodeE
 
 function toWire(body: CommandBody): wire.Command["kind"] {
   const { wireCase, encode } = declarationOf(body);
-  return { $case: wireCase, value: encode(body) } as wire.Command["kind"];
+  return { $case: wireCase, value: encode?.(body) ?? body } as wire.Command["kind"];
 }
 
 function fromWire(kind: wire.Command["kind"]): CommandBody {
   if (kind === undefined) throw new Error("unknown command type");
   // The table's type guarantees that the row of a case accepts the message of that case.
-  const { decode } = COMMANDS[kind.$case] as LogCommand<CommandBody, WireCase>;
-  return decode(kind.value);
+  const row = COMMANDS[kind.$case] as AnyLogCommand;
+  return row.decode?.(kind.value) ?? ({ kind: row.kind, ...kind.value } as CommandBody);
 }

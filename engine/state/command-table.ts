@@ -131,8 +131,13 @@ export const COMMANDS = {
   noteMembers: NOTE_MEMBERS,
 } as const satisfies { readonly [Case in WireCase]: { readonly wireCase: Case } };
 
+export type AnyLogCommand = Omit<LogCommand<CommandBody, WireCase>, "encode" | "decode"> & {
+  readonly encode?: (body: CommandBody) => unknown;
+  readonly decode?: (message: unknown) => CommandBody;
+};
+
 const BY_KIND = new Map<string, unknown>(Object.values(COMMANDS).map((row) => [row.kind, row]));
 
 /** The compiler cannot see that the row of a body's `kind` accepts that body, hence the cast. */
-export const declarationOf = ({ kind }: CommandBody): LogCommand<CommandBody, WireCase> =>
-  BY_KIND.get(kind) as LogCommand<CommandBody, WireCase>;
+export const declarationOf = ({ kind }: CommandBody): AnyLogCommand =>
+  BY_KIND.get(kind) as AnyLogCommand;

@@ -18,7 +18,7 @@ export type Command = {
   readonly body: CommandBody;
 };
 
-export type CommandBody = ReturnType<(typeof COMMANDS)[keyof typeof COMMANDS]["decode"]>;
+export type CommandBody = Parameters<(typeof COMMANDS)[keyof typeof COMMANDS]["describe"]>[0];
 
 /** The roles that an operator can assign. The others result from joining and leaving. */
 export type AssignableRaftRole = Extract<RaftRole, "voter" | "learner">;

@@ -1,4 +1,5 @@
 import type * as wire from "../../proto/gen/nl/v1/command.ts";
+import type { Brand } from "../lib/brand.ts";
 import type { Applying } from "./applying.ts";
 import type { Outcome } from "./command.ts";
 
@@ -19,15 +20,39 @@ export type LogCommand<Body extends { readonly kind: string }, Case extends Wire
    * API), because a node that does not know a committed command stops applying.
    */
   readonly level: number;
-  /** May return the body itself if the fields match: protobuf ignores the extra `kind`. */
-  readonly encode: (body: Body) => WireMessage<Case>;
-  /** Throws on a value that this version does not know. */
-  readonly decode: (message: WireMessage<Case>) => Body;
   /** One line for `nl cluster log` and the audit log. */
   readonly describe: (body: Body) => string;
   /** Must be deterministic. Its behavior at a released feature level is frozen. */
   readonly apply: (applying: Applying, body: Body) => Outcome | readonly Outcome[];
-};
+} & Encoding<Body, WireMessage<Case>> &
+  Decoding<Body, WireMessage<Case>>;
+
+/** `encode` may be omitted if the body has the message's fields: protobuf ignores the extra `kind`. */
+type Encoding<Body, Message> = OptionalIf<
+  [Plain<Body>] extends [Message] ? true : false,
+  { readonly encode: (body: Body) => Message }
+>;
+
+/**
+ * `decode` throws on a value that this version does not know. It may be omitted if every message
+ * is a valid body, so not if the body has an enum.
+ */
+type Decoding<Body, Message> = OptionalIf<
+  [Message] extends [Omit<Plain<Body>, "kind">] ? true : false,
+  { readonly decode: (message: Message) => Body }
+>;
+
+type OptionalIf<Condition, T> = Condition extends true ? Partial<T> : T;
+
+/** A type as protobuf would declare it: without brands, and with mutable lists. */
+type Plain<T> =
+  T extends Brand<string, string>
+    ? string
+    : T extends Brand<number, string>
+      ? number
+      : T extends Uint8Array
+        ? T
+        : { -readonly [Key in keyof T]: Plain<T[Key]> };
 
 const LISTED_MAX = 3;
 

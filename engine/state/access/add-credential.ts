@@ -21,7 +21,6 @@ export const ADD_CREDENTIAL: LogCommand<AddCredential, "addCredential"> = {
   kind: "add-credential",
   wireCase: "addCredential",
   level: 2,
-  encode: (body) => body,
   decode: (message) => ({
     kind: "add-credential",
     ...message,

@@ -14,8 +14,6 @@ export const REMOVE_USER: LogCommand<RemoveUser, "removeUser"> = {
   kind: "remove-user",
   wireCase: "removeUser",
   level: 2,
-  encode: (body) => body,
-  decode: (message) => ({ kind: "remove-user", ...message }),
   describe: ({ name }) => `remove user ${name}`,
   apply: applyRemoveUser,
 };

@@ -17,12 +17,6 @@ export const REVOKE_CREDENTIAL: LogCommand<RevokeCredential, "revokeCredential">
   kind: "revoke-credential",
   wireCase: "revokeCredential",
   level: 2,
-  encode: (body) => body,
-  decode: (message) => ({
-    kind: "revoke-credential",
-    ...message,
-    expiresAt: message.expiresAt as UnixMillis,
-  }),
   describe: ({ credentialId }) => `revoke ${credentialId}`,
   apply: applyRevokeCredential,
 };

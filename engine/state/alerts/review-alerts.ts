@@ -18,8 +18,6 @@ export const REVIEW_ALERTS: LogCommand<ReviewAlerts, "reviewAlerts"> = {
   kind: "review-alerts",
   wireCase: "reviewAlerts",
   level: PIPELINES_LEVEL,
-  encode: ({ names }) => ({ names: [...names] }),
-  decode: (message) => ({ kind: "review-alerts", ...message }),
   describe: ({ names }) => `review the alerts of schedules ${summarize(names, String)}`,
   apply: applyReviewAlerts,
 };

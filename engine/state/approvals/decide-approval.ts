@@ -22,12 +22,6 @@ export const DECIDE_APPROVAL: LogCommand<DecideApproval, "decideApproval"> = {
   kind: "decide-approval",
   wireCase: "decideApproval",
   level: V1_LEVEL,
-  encode: (body) => body,
-  decode: ({ jobId, isApproved }) => ({
-    kind: "decide-approval",
-    jobId: jobId as JobId,
-    isApproved,
-  }),
   describe: ({ jobId, isApproved }) => `${isApproved ? "approve" : "reject"} ${jobId}`,
   apply: applyDecideApproval,
 };

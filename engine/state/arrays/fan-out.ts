@@ -22,8 +22,6 @@ export const FAN_OUT: LogCommand<FanOut, "fanOut"> = {
   kind: "fan-out",
   wireCase: "fanOut",
   level: PIPELINES_LEVEL,
-  encode: ({ jobId, items, error }) => ({ jobId, items: [...items], error }),
-  decode: ({ jobId, items, error }) => ({ kind: "fan-out", jobId: jobId as JobId, items, error }),
   describe: ({ jobId, items, error }) =>
     error === "" ? `fan out ${jobId} to ${items.length} elements` : `fail the fan-out of ${jobId}`,
   apply: applyFanOut,

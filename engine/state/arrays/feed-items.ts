@@ -24,8 +24,6 @@ export const FEED_ITEMS: LogCommand<FeedItems, "feedItems"> = {
   kind: "feed-items",
   wireCase: "feedItems",
   level: STORE_LEVEL,
-  encode: (body) => ({ ...body, items: [...body.items] }),
-  decode: (message) => ({ ...message, kind: "feed-items", jobId: message.jobId as JobId }),
   describe: ({ jobId, items, error }) =>
     error === "" ? `feed ${items.length} items to ${jobId}` : `fail to feed items to ${jobId}`,
   apply: applyFeedItems,

@@ -35,13 +35,6 @@ export const FINISH_EVACUATION: LogCommand<FinishEvacuation, "finishEvacuation">
   kind: "finish-evacuation",
   wireCase: "finishEvacuation",
   level: STORE_LEVEL,
-  encode: (body) => body,
-  decode: ({ nodeId, drainStartedAt, remaining }) => ({
-    kind: "finish-evacuation",
-    nodeId: nodeId as NodeId,
-    drainStartedAt: drainStartedAt as UnixMillis,
-    remaining,
-  }),
   describe: ({ nodeId }) => `finish copying the data of ${nodeId}`,
   apply: applyFinishEvacuation,
 };

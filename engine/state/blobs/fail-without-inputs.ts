@@ -19,11 +19,6 @@ export const FAIL_WITHOUT_INPUTS: LogCommand<FailWithoutInputs, "failWithoutInpu
   kind: "fail-without-inputs",
   wireCase: "failWithoutInputs",
   level: STORE_LEVEL,
-  encode: ({ jobs }) => ({ jobs: [...jobs] }),
-  decode: ({ jobs }) => ({
-    kind: "fail-without-inputs",
-    jobs: jobs.map(({ jobId, detail }) => ({ jobId: jobId as JobId, detail })),
-  }),
   describe: ({ jobs }) => `fail without inputs: ${summarize(jobs, ({ jobId }) => jobId)}`,
   apply: applyFailWithoutInputs,
 };

@@ -13,7 +13,6 @@ export const FORGET_UPLOADS: LogCommand<ForgetUploads, "forgetUploads"> = {
   kind: "forget-uploads",
   wireCase: "forgetUploads",
   level: STORE_LEVEL,
-  encode: ({ ids }) => ({ ids: [...ids] }),
   decode: ({ ids }) => ({ kind: "forget-uploads", ids: ids.map(parseBlobId) }),
   describe: ({ ids }) => `delete unused uploads: ${ids.length}`,
   apply: applyForgetUploads,

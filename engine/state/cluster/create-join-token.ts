@@ -22,7 +22,6 @@ export const CREATE_JOIN_TOKEN: LogCommand<CreateJoinToken, "createJoinToken"> =
   kind: "create-join-token",
   wireCase: "createJoinToken",
   level: 1,
-  encode: (body) => body,
   decode: (message) => ({
     kind: "create-join-token",
     ...message,

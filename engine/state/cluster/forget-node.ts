@@ -12,8 +12,6 @@ export const FORGET_NODE: LogCommand<ForgetNode, "forgetNode"> = {
   kind: "forget-node",
   wireCase: "forgetNode",
   level: 1,
-  encode: (body) => body,
-  decode: ({ nodeId }) => ({ kind: "forget-node", nodeId: nodeId as NodeId }),
   describe: ({ nodeId }) => `forget ${nodeId}`,
   apply: applyForgetNode,
 };

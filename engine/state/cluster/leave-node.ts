@@ -16,8 +16,6 @@ export const LEAVE_NODE: LogCommand<LeaveNode, "leaveNode"> = {
   kind: "leave-node",
   wireCase: "leaveNode",
   level: 1,
-  encode: (body) => body,
-  decode: (message) => ({ kind: "leave-node", ...message, nodeId: message.nodeId as NodeId }),
   describe: ({ nodeId }) => `decommission ${nodeId}`,
   apply: applyLeaveNode,
 };

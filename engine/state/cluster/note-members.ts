@@ -13,12 +13,6 @@ export const NOTE_MEMBERS: LogCommand<NoteMembers, "noteMembers"> = {
   kind: "note-members",
   wireCase: "noteMembers",
   level: 1,
-  encode: ({ voters, learners }) => ({ voters: [...voters], learners: [...learners] }),
-  decode: ({ voters, learners }) => ({
-    kind: "note-members",
-    voters: voters as PeerId[],
-    learners: learners as PeerId[],
-  }),
   describe: ({ voters, learners }) =>
     `members are now: ${numbered("voter", voters)}${numbered(", learner", learners)}`,
   apply: applyNoteMembers,

@@ -10,8 +10,6 @@ export const RAISE_FEATURE_LEVEL: LogCommand<RaiseFeatureLevel, "raiseFeatureLev
   kind: "raise-feature-level",
   wireCase: "raiseFeatureLevel",
   level: 1,
-  encode: (body) => body,
-  decode: (message) => ({ kind: "raise-feature-level", ...message }),
   describe: ({ featureLevel }) => `raise the feature level to ${featureLevel}`,
   apply: applyRaiseFeatureLevel,
 };

@@ -8,8 +8,6 @@ export const REVOKE_JOIN_TOKEN: LogCommand<RevokeJoinToken, "revokeJoinToken"> =
   kind: "revoke-join-token",
   wireCase: "revokeJoinToken",
   level: 1,
-  encode: (body) => body,
-  decode: (message) => ({ kind: "revoke-join-token", ...message }),
   describe: ({ tokenId }) => `revoke join token ${tokenId}`,
   apply: applyRevokeJoinToken,
 };

@@ -14,7 +14,6 @@ export const SET_RAFT_ROLE: LogCommand<SetRaftRole, "setSeat"> = {
   kind: "set-seat",
   wireCase: "setSeat",
   level: 1,
-  encode: (body) => body,
   decode: ({ nodeId, seat }) => ({
     kind: "set-seat",
     nodeId: nodeId as NodeId,

@@ -67,8 +67,6 @@ export const SET_JOB_DEFAULTS: LogCommand<SetJobDefaults, "setJobDefaults"> = {
   kind: "set-job-defaults",
   wireCase: "setJobDefaults",
   level: STORE_LEVEL,
-  encode: (body) => body,
-  decode: (message) => ({ kind: "set-job-defaults", ...message }),
   describe: () => "set the job defaults",
   apply: (applying, changes) => {
     const before = applying.state.records(JOB_DEFAULTS).get(CLUSTER_DEFAULTS);

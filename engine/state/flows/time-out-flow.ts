@@ -14,8 +14,6 @@ export const TIME_OUT_FLOW: LogCommand<TimeOutFlow, "timeOutFlow"> = {
   kind: "time-out-flow",
   wireCase: "timeOutFlow",
   level: PIPELINES_LEVEL,
-  encode: (body) => body,
-  decode: ({ flowId }) => ({ kind: "time-out-flow", flowId }),
   describe: ({ flowId }) => `time out flow ${flowId}`,
   apply: applyTimeOutFlow,
 };

@@ -15,8 +15,6 @@ export const CANCEL_JOB: LogCommand<CancelJob, "cancelJob"> = {
   kind: "cancel-job",
   wireCase: "cancelJob",
   level: 1,
-  encode: (body) => body,
-  decode: ({ jobId }) => ({ kind: "cancel-job", jobId: jobId as JobId }),
   describe: ({ jobId }) => `cancel ${jobId}`,
   apply: cancelForUser,
 };

@@ -19,7 +19,6 @@ export const COLLECT_JOBS: LogCommand<CollectJobs, "collectJobs"> = {
   kind: "collect-jobs",
   wireCase: "collectJobs",
   level: 2,
-  encode: ({ jobIds, rule }) => ({ jobIds: [...jobIds], rule }),
   decode: ({ jobIds, rule }) => ({
     kind: "collect-jobs",
     jobIds: jobIds as JobId[],

@@ -12,8 +12,6 @@ export const DROP_DEAD_LETTERS: LogCommand<DropDeadLetters, "dropDeadLetters"> =
   kind: "drop-dead-letters",
   wireCase: "dropDeadLetters",
   level: 3,
-  encode: ({ jobIds }) => ({ jobIds: [...jobIds] }),
-  decode: ({ jobIds }) => ({ kind: "drop-dead-letters", jobIds: jobIds as JobId[] }),
   describe: ({ jobIds }) => `drop dead letters ${summarize(jobIds, String)}`,
   apply: applyDropDeadLetters,
 };

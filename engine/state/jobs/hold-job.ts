@@ -11,8 +11,6 @@ export const HOLD_JOB: LogCommand<HoldJob, "holdJob"> = {
   kind: "hold-job",
   wireCase: "holdJob",
   level: 3,
-  encode: (body) => body,
-  decode: ({ jobId }) => ({ kind: "hold-job", jobId: jobId as JobId }),
   describe: ({ jobId }) => `hold ${jobId}`,
   apply: applyHoldJob,
 };
@@ -23,8 +21,6 @@ export const RELEASE_JOB: LogCommand<ReleaseJob, "releaseJob"> = {
   kind: "release-job",
   wireCase: "releaseJob",
   level: 3,
-  encode: (body) => body,
-  decode: ({ jobId }) => ({ kind: "release-job", jobId: jobId as JobId }),
   describe: ({ jobId }) => `release ${jobId}`,
   apply: applyReleaseJob,
 };

@@ -10,8 +10,6 @@ export const REMOVE_JOB: LogCommand<RemoveJob, "removeJob"> = {
   kind: "remove-job",
   wireCase: "removeJob",
   level: 2,
-  encode: (body) => body,
-  decode: ({ jobId }) => ({ kind: "remove-job", jobId: jobId as JobId }),
   describe: ({ jobId }) => `remove ${jobId}`,
   apply: applyRemoveJob,
 };

@@ -15,11 +15,6 @@ export const TIME_OUT_PENDING: LogCommand<TimeOutPending, "timeOutPending"> = {
   kind: "time-out-pending",
   wireCase: "timeOutPending",
   level: PIPELINES_LEVEL,
-  encode: ({ jobs }) => ({ jobs: [...jobs] }),
-  decode: ({ jobs }) => ({
-    kind: "time-out-pending",
-    jobs: jobs.map(({ jobId, detail }) => ({ jobId: jobId as JobId, detail })),
-  }),
   describe: ({ jobs }) => `time out pending ${summarize(jobs, ({ jobId }) => jobId)}`,
   apply: applyTimeOutPending,
 };

@@ -14,8 +14,6 @@ export const DRAIN_NODE: LogCommand<DrainNode, "drainNode"> = {
   kind: "drain-node",
   wireCase: "drainNode",
   level: 1,
-  encode: (body) => body,
-  decode: (message) => ({ kind: "drain-node", ...message, nodeId: message.nodeId as NodeId }),
   describe: ({ nodeId, deadlineMillis }) =>
     `drain ${nodeId} within ${Math.round(deadlineMillis / 1000)} s`,
   apply: applyDrainNode,

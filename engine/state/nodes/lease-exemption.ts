@@ -43,12 +43,6 @@ export const END_EXEMPTION: LogCommand<EndExemption, "endExemption"> = {
   kind: "end-exemption",
   wireCase: "endExemption",
   level: V1_LEVEL,
-  encode: (body) => body,
-  decode: ({ nodeId, index }) => ({
-    kind: "end-exemption",
-    nodeId: nodeId as NodeId,
-    index: index as Index,
-  }),
   describe: ({ nodeId }) => `end the lease exemption of ${nodeId}`,
   apply: (applying, { nodeId, index }) => {
     if (!confirmsEnd(applying.state, nodeId, index)) return applying.done(true);

@@ -21,7 +21,6 @@ export const MARK_NODE: LogCommand<MarkNode, "markNode"> = {
   kind: "mark-node",
   wireCase: "markNode",
   level: 1,
-  encode: (body) => body,
   decode: ({ nodeId, liveness }) => ({
     kind: "mark-node",
     nodeId: nodeId as NodeId,
@@ -41,12 +40,6 @@ export const LOSE_ATTEMPTS: LogCommand<LoseAttempts, "loseAttempts"> = {
   kind: "lose-attempts",
   wireCase: "loseAttempts",
   level: V1_LEVEL,
-  encode: ({ nodeId, attemptIds }) => ({ nodeId, attemptIds: [...attemptIds] }),
-  decode: ({ nodeId, attemptIds }) => ({
-    kind: "lose-attempts",
-    nodeId: nodeId as NodeId,
-    attemptIds: attemptIds as AttemptId[],
-  }),
   describe: ({ nodeId, attemptIds }) => `lose ${summarize(attemptIds, String)} on ${nodeId}`,
   apply: applyLoseAttempts,
 };

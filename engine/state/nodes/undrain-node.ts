@@ -9,8 +9,6 @@ export const UNDRAIN_NODE: LogCommand<UndrainNode, "undrainNode"> = {
   kind: "undrain-node",
   wireCase: "undrainNode",
   level: 1,
-  encode: (body) => body,
-  decode: ({ nodeId }) => ({ kind: "undrain-node", nodeId: nodeId as NodeId }),
   describe: ({ nodeId }) => `undrain ${nodeId}`,
   apply: applyUndrainNode,
 };

@@ -9,8 +9,6 @@ export const DROP_NOTIFICATIONS: LogCommand<DropNotifications, "dropNotices"> = 
   kind: "drop-notices",
   wireCase: "dropNotices",
   level: 3,
-  encode: ({ ids }) => ({ ids: [...ids] }),
-  decode: (message) => ({ kind: "drop-notices", ...message }),
   describe: ({ ids }) => `drop notifications ${summarize(ids, String)}`,
   apply: applyDropNotifications,
 };

@@ -23,8 +23,6 @@ export const RECORD_DELIVERY: LogCommand<RecordDelivery, "recordDelivery"> = {
   kind: "record-delivery",
   wireCase: "recordDelivery",
   level: PIPELINES_LEVEL,
-  encode: (body) => body,
-  decode: (message) => ({ kind: "record-delivery", ...message }),
   describe: ({ host, problem }) =>
     `record a ${problem === "" ? "successful" : "failed"} notification to ${host}`,
   apply: applyRecordDelivery,

@@ -16,8 +16,6 @@ export const SET_QUOTA: LogCommand<SetQuota, "setQuota"> = {
   kind: "set-quota",
   wireCase: "setQuota",
   level: 3,
-  encode: (body) => body,
-  decode: (message) => ({ kind: "set-quota", ...message }),
   describe: ({ user }) => `set the quota of ${user}`,
   apply: applySetQuota,
 };

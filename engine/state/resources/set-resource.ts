@@ -17,8 +17,6 @@ export const SET_RESOURCE: LogCommand<SetResource, "setResource"> = {
   kind: "set-resource",
   wireCase: "setResource",
   level: STORE_LEVEL,
-  encode: (body) => ({ ...body, changes: [...body.changes] }),
-  decode: (message) => ({ kind: "set-resource", ...message }),
   describe: ({ name }) => `set the resource ${name}`,
   apply: applySetResource,
 };

@@ -56,8 +56,6 @@ export const CANCEL_BACKFILL: LogCommand<CancelBackfill, "cancelBackfill"> = {
   kind: "cancel-backfill",
   wireCase: "cancelBackfill",
   level: PIPELINES_LEVEL,
-  encode: (body) => body,
-  decode: (message) => ({ kind: "cancel-backfill", ...message }),
   describe: ({ name }) => `cancel the backfill of schedule ${name}`,
   apply: applyCancelBackfill,
 };

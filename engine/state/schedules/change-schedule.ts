@@ -17,8 +17,6 @@ export const REMOVE_SCHEDULE: LogCommand<RemoveSchedule, "removeSchedule"> = {
   kind: "remove-schedule",
   wireCase: "removeSchedule",
   level: 3,
-  encode: (body) => body,
-  decode: (message) => ({ kind: "remove-schedule", ...message }),
   describe: ({ name }) => `remove schedule ${name}`,
   apply: applyRemoveSchedule,
 };
@@ -34,8 +32,6 @@ export const PAUSE_SCHEDULE: LogCommand<PauseSchedule, "pauseSchedule"> = {
   kind: "pause-schedule",
   wireCase: "pauseSchedule",
   level: 3,
-  encode: (body) => body,
-  decode: (message) => ({ kind: "pause-schedule", ...message }),
   describe: ({ name, paused }) => `${paused ? "pause" : "resume"} schedule ${name}`,
   apply: applyPauseSchedule,
 };

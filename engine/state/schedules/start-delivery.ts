@@ -30,12 +30,6 @@ export const START_DELIVERY: LogCommand<StartDelivery, "startDelivery"> = {
   wireCase: "startDelivery",
   level: V1_LEVEL,
   encode: (command) => ({ ...command, body: asBuffer(command.body) }),
-  decode: (message) => ({
-    kind: "start-delivery",
-    ...message,
-    revision: message.revision as Index,
-    runId: message.runId as JobId,
-  }),
   describe: ({ name, runId }) => `start run ${runId} of schedule ${name} for a webhook`,
   apply: applyStartDelivery,
 };

@@ -14,8 +14,6 @@ export const REMOVE_SECRET: LogCommand<RemoveSecret, "removeSecret"> = {
   kind: "remove-secret",
   wireCase: "removeSecret",
   level: 2,
-  encode: (body) => body,
-  decode: (message) => ({ kind: "remove-secret", ...message }),
   describe: ({ name }) => `remove secret ${name}`,
   apply: applyRemoveSecret,
 };

@@ -16,8 +16,6 @@ export const RESEAL_SECRET: LogCommand<ResealSecret, "resealSecret"> = {
   kind: "reseal-secret",
   wireCase: "resealSecret",
   level: 3,
-  encode: (body) => body,
-  decode: (message) => ({ kind: "reseal-secret", ...message }),
   describe: ({ name }) => `re-encrypt secret ${name}`,
   apply: applyResealSecret,
 };

@@ -20,8 +20,6 @@ export const SET_SECRET: LogCommand<SetSecret, "setSecret"> = {
   kind: "set-secret",
   wireCase: "setSecret",
   level: 2,
-  encode: (body) => ({ ...body, users: [...body.users] }),
-  decode: (message) => ({ kind: "set-secret", ...message }),
   describe: ({ name }) => `set secret ${name}`,
   apply: applySetSecret,
 };

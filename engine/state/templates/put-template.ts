@@ -13,8 +13,6 @@ export const PUT_TEMPLATE: LogCommand<PutTemplate, "putTemplate"> = {
   kind: "put-template",
   wireCase: "putTemplate",
   level: 3,
-  encode: (body) => body,
-  decode: (message) => ({ kind: "put-template", ...message }),
   describe: ({ name }) => `put template ${name}`,
   apply: applyPutTemplate,
 };

@@ -10,8 +10,6 @@ export const REMOVE_TEMPLATE: LogCommand<RemoveTemplate, "removeTemplate"> = {
   kind: "remove-template",
   wireCase: "removeTemplate",
   level: 3,
-  encode: (body) => body,
-  decode: (message) => ({ kind: "remove-template", ...message }),
   describe: ({ name }) => `remove template ${name}`,
   apply: applyRemoveTemplate,
 };

@@ -13,8 +13,6 @@ export const RECALL_ATTEMPTS: LogCommand<RecallAttempts, "recallAttempts"> = {
   kind: "recall-attempts",
   wireCase: "recallAttempts",
   level: STORE_LEVEL,
-  encode: ({ attemptIds }) => ({ attemptIds: [...attemptIds] }),
-  decode: ({ attemptIds }) => ({ kind: "recall-attempts", attemptIds: attemptIds as AttemptId[] }),
   describe: ({ attemptIds }) => `recall ${summarize(attemptIds, (id) => id)}`,
   apply: applyRecallAttempts,
 };
