@@ -4,8 +4,8 @@ import { isLoopback } from "../../model/node/is-loopback.ts";
 import { credentialOf } from "../../security/presented-credential.ts";
 import { CREDENTIAL } from "../../state/access/credential.ts";
 import type { Handler } from "../operations/handler.ts";
+import { withView } from "../operations/handler.ts";
 import { authorizeCaller } from "../pipeline/authorize-caller.ts";
-import { readView } from "../pipeline/read.ts";
 import { grantCredential, ONLY_USERS } from "./credential-grant.ts";
 import { readUser } from "./read-user.ts";
 import { readNote, recordCredential } from "./record-credential.ts";
@@ -79,10 +79,8 @@ export const createLogin: Handler<"createLogin"> = (context, caller) => {
 };
 
 /** Returns the caller's identity after a linearizable read, so every node gives the same answer. */
-export const describeCaller: Handler<"whoAmI"> = async (context, caller) => {
-  const reading = await readView(context, caller, false);
-  if (!reading.ok) return reading;
-  const authorized = authorizeCaller(caller, reading.value.view, context.platform.clock.now());
+export const describeCaller = withView<"whoAmI">(({ context, caller, view }) => {
+  const authorized = authorizeCaller(caller, view, context.platform.clock.now());
   if (!authorized.ok) return authorized;
   const { principal, credential } = authorized.value;
   if (principal.kind !== "user" || credential === null) return err(ONLY_USERS);
@@ -94,4 +92,4 @@ export const describeCaller: Handler<"whoAmI"> = async (context, caller) => {
     shownId: credential.id,
     shownRole: credential.role,
   });
-};
+});

@@ -15,10 +15,10 @@ import { accessOf } from "../../security/roles.ts";
 import { CREDENTIAL, type CredentialRecord } from "../../state/access/credential.ts";
 import { USER } from "../../state/access/user.ts";
 import type { Handler } from "../operations/handler.ts";
+import { withView } from "../operations/handler.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { proposeOne } from "../pipeline/propose.ts";
-import { readView } from "../pipeline/read.ts";
 import {
   type CredentialRequest,
   grantCredential,
@@ -92,10 +92,7 @@ async function certify(
 }
 
 /** Lists the credentials that the caller may revoke. */
-export const listCredentials: Handler<"listCredentials"> = async (context, caller) => {
-  const reading = await readView(context, caller, false);
-  if (!reading.ok) return reading;
-  const { view } = reading.value;
+export const listCredentials = withView<"listCredentials">(({ context, caller, view }) => {
   const now = context.platform.clock.now();
   const { trustedSince } = context.certificates;
   const mayManage = managedBy(context, caller, AccessService.listCredentials.path);
@@ -104,7 +101,7 @@ export const listCredentials: Handler<"listCredentials"> = async (context, calle
       createdAt >= trustedSince && expiresAt > now && !id.startsWith("session/") && mayManage(id),
   );
   return ok({ credentials, index: view.appliedIndex });
-};
+});
 
 /** Matches ids issued by the cluster, and serial numbers of certificates issued by other tools. */
 const CREDENTIAL_ID = /^(?:token\/[\w-]{16}|certificate\/[0-9a-f]{16,40}|session\/[0-9a-f]{32})$/;

@@ -8,22 +8,19 @@ import type { ClusterView } from "../../state/cluster-state.ts";
 import { rejectionError } from "../../state/rejection-table.ts";
 import { SCHEDULE, type Schedule } from "../../state/schedules/schedule.ts";
 import type { Handler } from "../operations/handler.ts";
+import { withView } from "../operations/handler.ts";
 import { proposeOne } from "../pipeline/propose.ts";
-import { readView } from "../pipeline/read.ts";
 import { isOwner } from "./as-owner.ts";
 import { needsLevel } from "./errors.ts";
 import { NO_ROLE, rejectUserName } from "./read-user.ts";
 
 /** Lists the users that have a record. Other users get the role in their credential. */
-export const listUsers: Handler<"listUsers"> = async (context, caller) => {
-  const reading = await readView(context, caller, false);
-  if (!reading.ok) return reading;
-  const { view } = reading.value;
+export const listUsers = withView<"listUsers">(({ view }) => {
   const users = [...view.records(USER).values()]
     .sort((a, b) => (a.id < b.id ? -1 : 1))
     .map(({ id: name, ...rest }) => ({ name, ...rest }));
   return ok({ users, index: view.appliedIndex });
-};
+});
 
 export const setUser: Handler<"setUser"> = async (context, caller, request) => {
   const { name, disabled = null } = request;

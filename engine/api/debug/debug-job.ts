@@ -14,19 +14,15 @@ import { situationOf } from "../blobs/get-inputs.ts";
 import { rejectUncertainInputs } from "../flows/rerun-dependencies.ts";
 import { resolveJob } from "../jobs/resolve-job.ts";
 import { admitJob, submission } from "../jobs/submit/submit-job.ts";
-import type { Handler } from "../operations/handler.ts";
+import { withView } from "../operations/handler.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { proposeOne } from "../pipeline/propose.ts";
-import { readView } from "../pipeline/read.ts";
 import { mayUseAll } from "../secrets/secrets.ts";
 import { debugSpec } from "./debug-spec.ts";
 
 /** Submits a debug job with the caller's present rights. It is no rerun, so no flow counts it. */
-export const debugJob: Handler<"debugJob"> = async (context, caller, request) => {
-  const reading = await readView(context, caller, false);
-  if (!reading.ok) return reading;
-  const { view } = reading.value;
+export const debugJob = withView<"debugJob">(async ({ context, caller, view, request }) => {
   const found = resolveJob(view, request.jobId);
   if (!found.ok) return found;
   const job = found.value;
@@ -46,7 +42,7 @@ export const debugJob: Handler<"debugJob"> = async (context, caller, request) =>
   });
   if (!submitted.ok) return submitted;
   return ok({ jobId: debug.jobId, command: [...commandLine(task)] });
-};
+});
 
 function rejectJob(caller: Caller, job: Job): NlError | null {
   const { id } = job;

@@ -12,6 +12,7 @@ import type { CommandBody } from "../../state/command.ts";
 import { unknownJob } from "../../state/jobs/rejection.ts";
 import { needsLevel } from "../access/errors.ts";
 import type { Handler } from "../operations/handler.ts";
+import { withView } from "../operations/handler.ts";
 import { type Caller, rejectUnlessOwner } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { proposeOne } from "../pipeline/propose.ts";
@@ -75,23 +76,22 @@ async function propose(
 /**
  * Drops all the jobs, or none if one does not exist. Skips those that are no longer dead letters.
  */
-export const dropDeadLetters: Handler<"dropDeadLetters"> = async (context, caller, request) => {
-  const reading = await readView(context, caller, false);
-  if (!reading.ok) return reading;
-  const { view } = reading.value;
-  const tooEarly = needsLevel(view, "the dead-letter queue");
-  if (tooEarly !== null) return err(tooEarly);
-  const jobIds = [];
-  for (const id of request.jobIds) {
-    const found = resolveJob(view, id);
-    if (!found.ok) return found;
-    const rejection = rejectUnlessOwner(caller, JobsService.dropDeadLetters.path, found.value);
-    if (rejection !== null) return err(rejection);
-    jobIds.push(found.value.id);
-  }
-  const dropped = await proposeOne(context, caller, {
-    body: { kind: "drop-dead-letters", jobIds },
-    subject: "updating the dead-letter queue",
-  });
-  return dropped.ok ? ok({ index: dropped.value.index }) : dropped;
-};
+export const dropDeadLetters = withView<"dropDeadLetters">(
+  async ({ context, caller, view, request }) => {
+    const tooEarly = needsLevel(view, "the dead-letter queue");
+    if (tooEarly !== null) return err(tooEarly);
+    const jobIds = [];
+    for (const id of request.jobIds) {
+      const found = resolveJob(view, id);
+      if (!found.ok) return found;
+      const rejection = rejectUnlessOwner(caller, JobsService.dropDeadLetters.path, found.value);
+      if (rejection !== null) return err(rejection);
+      jobIds.push(found.value.id);
+    }
+    const dropped = await proposeOne(context, caller, {
+      body: { kind: "drop-dead-letters", jobIds },
+      subject: "updating the dead-letter queue",
+    });
+    return dropped.ok ? ok({ index: dropped.value.index }) : dropped;
+  },
+);

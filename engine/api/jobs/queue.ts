@@ -6,6 +6,7 @@ import type { Job } from "../../state/cluster-state.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { isBefore, type Waiting } from "../../state/store/pending-queue.ts";
 import type { Handler } from "../operations/handler.ts";
+import { withView } from "../operations/handler.ts";
 import { readView } from "../pipeline/read.ts";
 import { notACursor } from "./list-jobs.ts";
 import { resolveJob } from "./resolve-job.ts";
@@ -56,10 +57,8 @@ function rowOf({ id, spec, principal, submittedAt }: Job) {
   return { id, name, priority, principal, submittedAt };
 }
 
-export const explainJob: Handler<"explainJob"> = async (context, caller, request) => {
-  const reading = await readView(context, caller, false);
-  if (!reading.ok) return reading;
-  const job = resolveJob(reading.value.view, request.jobId);
+export const explainJob = withView<"explainJob">(({ context, view, request }) => {
+  const job = resolveJob(view, request.jobId);
   if (!job.ok) return job;
   const { id, state } = job.value;
   const why = whyWaiting(context);
@@ -71,4 +70,4 @@ export const explainJob: Handler<"explainJob"> = async (context, caller, request
     waitingFor: why.inWords(id),
     nodes: [...(waiting?.nodes ?? [])],
   });
-};
+});

@@ -22,10 +22,9 @@ import { asOwner, auditOnBehalf, isOwner, ownerName } from "../access/as-owner.t
 import { needsLevel } from "../access/errors.ts";
 import { rejectMissingApproval, requiredJobs } from "../approvals/missing-approval.ts";
 import { rejectUncertainInputs, rerunDependencies } from "../flows/rerun-dependencies.ts";
-import type { Handler } from "../operations/handler.ts";
+import { withView } from "../operations/handler.ts";
 import { type Caller, rejectUnlessOwner } from "../pipeline/caller.ts";
 import { proposeOne } from "../pipeline/propose.ts";
-import { readView } from "../pipeline/read.ts";
 import type { CurrentRuns } from "../reruns/current-runs.ts";
 import { newerRun, ownRuns } from "../reruns/latest-runs.ts";
 import { mayUseAll } from "../secrets/secrets.ts";
@@ -34,10 +33,7 @@ import { resolveJob } from "./resolve-job.ts";
 import { admitJob, submission } from "./submit/submit-job.ts";
 
 /** The same job once more, for the same owner. Its new id is the idempotency key. */
-export const rerunJob: Handler<"rerunJob"> = async (context, caller, request) => {
-  const reading = await readView(context, caller, false);
-  if (!reading.ok) return reading;
-  const { view } = reading.value;
+export const rerunJob = withView<"rerunJob">(async ({ context, caller, view, request }) => {
   const found = resolveJob(view, request.jobId);
   if (!found.ok) return found;
   const job = found.value;
@@ -67,7 +63,7 @@ export const rerunJob: Handler<"rerunJob"> = async (context, caller, request) =>
   if (!submitted.ok) return submitted;
   auditOnBehalf(context, caller, { owner: job, what: `rerun job ${job.id} as ${newJobId}` });
   return ok({ jobId: newJobId, ...submitted.value });
-};
+});
 
 /** It would run one user's command with another user's rights, whichever of them owned it. */
 function rejectChanged(caller: Caller, job: Job, { spec }: RerunJobRequest): NlError | null {

@@ -9,11 +9,10 @@ import type { AttemptId } from "../../model/ids.ts";
 import { parseSignal, TASK_SIGNALS } from "../../model/task-signals.ts";
 import type { Job } from "../../state/cluster-state.ts";
 import { needsLevel } from "../access/errors.ts";
-import type { Handler } from "../operations/handler.ts";
+import { withView } from "../operations/handler.ts";
 import { callRunningNode } from "../pipeline/call-node.ts";
 import { rejectUnlessOwner } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
-import { readView } from "../pipeline/read.ts";
 import { resolveJob } from "./resolve-job.ts";
 import { taskError } from "./task-error.ts";
 
@@ -21,10 +20,7 @@ import { taskError } from "./task-error.ts";
  * Sends a signal to a job's process on the node that runs it. Nothing is written to the Raft log:
  * the process decides how to react, which may be to exit.
  */
-export const signalJob: Handler<"signalJob"> = async (context, caller, request) => {
-  const reading = await readView(context, caller, false);
-  if (!reading.ok) return reading;
-  const { view } = reading.value;
+export const signalJob = withView<"signalJob">(({ context, caller, view, request }) => {
   const found = resolveJob(view, request.jobId);
   if (!found.ok) return found;
   const job = found.value;
@@ -39,7 +35,7 @@ export const signalJob: Handler<"signalJob"> = async (context, caller, request) 
   const exact = { jobId: job.id, signal };
   if (nodeId === context.nodeId) return signalHere(context, id, exact);
   return callRunningNode(context, caller, { nodeId, rpc, request: exact });
-};
+});
 
 /** Also runs on worker nodes. Null means that no attempt of the job runs here. */
 export async function signalHere(

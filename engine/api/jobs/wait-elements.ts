@@ -10,11 +10,10 @@ import { expiredElement } from "../../state/arrays/displaced-elements.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { isElement } from "../../state/flows/job-relations.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
-import type { Handler } from "../operations/handler.ts";
+import { withView } from "../operations/handler.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { draining, overloaded } from "../pipeline/errors.ts";
-import { readView } from "../pipeline/read.ts";
 import { endMessage, hasFinished, WAITERS_MAX } from "./get-job.ts";
 import { briefJob } from "./redact-job.ts";
 import { resolveJob } from "./resolve-job.ts";
@@ -32,16 +31,14 @@ const OPEN_MAX = 20_000;
  * Follows an array of any size with one call per batch of finished elements. The caller holds the
  * position, so it can continue on any server.
  */
-export const waitElements: Handler<"waitElements"> = async (context, caller, request) => {
-  const reading = await readView(context, caller, false);
-  if (!reading.ok) return reading;
+export const waitElements = withView<"waitElements">(async ({ context, caller, request }) => {
   const first = finishedElements(context, caller, request);
   if (!first.ok || first.value.elements.length > 0 || first.value.done) return first;
   if (context.jobChanges.size >= WAITERS_MAX) return err(overloaded());
   await someEnd(context, first.value.array?.id ?? "");
   if (context.stopping.aborted) return err(draining(context.nodeId));
   return finishedElements(context, caller, request);
-};
+});
 
 function finishedElements(
   context: ApiContext,

@@ -15,7 +15,13 @@ import type { SharesService } from "../../../proto/gen/nl/v1/shares.ts";
 import type { TemplatesService } from "../../../proto/gen/nl/v1/templates.ts";
 import type { UpkeepService } from "../../../proto/gen/nl/v1/upkeep.ts";
 import type { WorkerService } from "../../../proto/gen/nl/v1/worker.ts";
+import type { Result } from "../../lib/result.ts";
+import type { NlError } from "../../model/error-code.ts";
+import type { ClusterView } from "../../state/cluster-state.ts";
+import type { Caller } from "../pipeline/caller.ts";
+import type { ApiContext } from "../pipeline/context.ts";
 import type { RpcHandler } from "../pipeline/method.ts";
+import { readView } from "../pipeline/read.ts";
 
 type Rpcs = AccessService &
   BlobsService &
@@ -35,8 +41,25 @@ type Rpcs = AccessService &
   UpkeepService &
   WorkerService;
 
+type Request<Name extends keyof Rpcs> = ReturnType<Rpcs[Name]["requestDeserialize"]>;
+type Response<Name extends keyof Rpcs> = ReturnType<Rpcs[Name]["responseDeserialize"]>;
+
 /** The handler of a unary RPC. Its request and response types follow from the RPC's name. */
-export type Handler<Name extends keyof Rpcs> = RpcHandler<
-  ReturnType<Rpcs[Name]["requestDeserialize"]>,
-  ReturnType<Rpcs[Name]["responseDeserialize"]>
->;
+export type Handler<Name extends keyof Rpcs> = RpcHandler<Request<Name>, Response<Name>>;
+
+type ViewHandler<Req, Res> = (call: {
+  readonly context: ApiContext;
+  readonly caller: Caller;
+  readonly view: ClusterView;
+  readonly request: Req;
+}) => Result<Res, NlError> | Promise<Result<Res, NlError>>;
+
+/** A handler that starts with a linearizable read: its `view` has all that was acknowledged. */
+export function withView<Name extends keyof Rpcs>(
+  handle: ViewHandler<Request<Name>, Response<Name>>,
+): Handler<Name> {
+  return async (context, caller, request) => {
+    const reading = await readView(context, caller, false);
+    return reading.ok ? handle({ context, caller, view: reading.value.view, request }) : reading;
+  };
+}

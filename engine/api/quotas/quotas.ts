@@ -7,22 +7,20 @@ import { LABEL_USAGE, USAGE, type Usage } from "../../state/quotas/usage.ts";
 import { needsLevel } from "../access/errors.ts";
 import { rejectNewerUser } from "../access/read-user.ts";
 import type { Handler } from "../operations/handler.ts";
+import { withView } from "../operations/handler.ts";
 import { proposeOne } from "../pipeline/propose.ts";
-import { readView } from "../pipeline/read.ts";
 
 const DAY_MILLIS = 86_400_000;
 
 /** Sorted by day, newest first, and within a day by highest usage. */
-export const listUsage: Handler<"listUsage"> = async (context, caller, { since, byLabel }) => {
-  const reading = await readView(context, caller, false);
-  if (!reading.ok) return reading;
-  const { view } = reading.value;
+export const listUsage = withView<"listUsage">(({ view, request }) => {
+  const { since, byLabel } = request;
   const days = [...view.records(byLabel ? LABEL_USAGE : USAGE).values()]
     .map(dayOf)
     .filter(({ day }) => day > since - DAY_MILLIS)
     .sort((a, b) => b.day - a.day || b.coreMillis - a.coreMillis);
   return ok({ days, index: view.appliedIndex });
-};
+});
 
 function dayOf({ id, ...had }: Usage): UsageOfDay {
   const space = id.indexOf(" ");
@@ -30,10 +28,7 @@ function dayOf({ id, ...had }: Usage): UsageOfDay {
 }
 
 /** Includes users with jobs but no quota of their own, to whom the default quota applies. */
-export const listQuotas: Handler<"listQuotas"> = async (context, caller) => {
-  const reading = await readView(context, caller, false);
-  if (!reading.ok) return reading;
-  const { view } = reading.value;
+export const listQuotas = withView<"listQuotas">(({ view }) => {
   const known = view.records(QUOTA);
   const others = [...view.owners.all()]
     .filter((subject) => !isProject(subject))
@@ -48,7 +43,7 @@ export const listQuotas: Handler<"listQuotas"> = async (context, caller) => {
       return { user, running, jobs, share, ...has };
     });
   return ok({ quotas, index: view.appliedIndex });
-};
+});
 
 export const setQuota: Handler<"setQuota"> = async (
   context,

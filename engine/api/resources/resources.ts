@@ -9,14 +9,11 @@ import { Ledger } from "../../state/resources/ledger.ts";
 import { EACH_NODE, RESOURCE, WHOLE_CLUSTER } from "../../state/resources/resource.ts";
 import { needsLevel } from "../access/errors.ts";
 import type { Handler } from "../operations/handler.ts";
+import { withView } from "../operations/handler.ts";
 import { proposeOne } from "../pipeline/propose.ts";
-import { readView } from "../pipeline/read.ts";
 import { clusterPools, nodePools } from "./pool-messages.ts";
 
-export const listResources: Handler<"listResources"> = async (context, caller) => {
-  const reading = await readView(context, caller, false);
-  if (!reading.ok) return reading;
-  const { view } = reading.value;
+export const listResources = withView<"listResources">(({ view }) => {
   const ledger = new Ledger(view);
   const resources = [...view.records(RESOURCE).values()]
     .map(({ id: name, amounts, principal }) => ({ name, amounts: [...amounts], principal }))
@@ -26,7 +23,7 @@ export const listResources: Handler<"listResources"> = async (context, caller) =
     ...[...view.nodes.values()].flatMap((node) => nodePools(view, ledger, node)),
   ].sort((a, b) => (`${a.name} ${a.node}` < `${b.name} ${b.node}` ? -1 : 1));
   return ok({ resources, pools, index: view.appliedIndex });
-};
+});
 
 export const setResource: Handler<"setResource"> = async (context, caller, request) => {
   const { view } = context.replica;

@@ -14,10 +14,10 @@ import { rejectionError } from "../../state/rejection-table.ts";
 import { isUserOf, SECRET } from "../../state/secrets/secret.ts";
 import { rejectNewerUser } from "../access/read-user.ts";
 import type { Handler } from "../operations/handler.ts";
+import { withView } from "../operations/handler.ts";
 import { actorOf, type Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { proposeOne } from "../pipeline/propose.ts";
-import { readView } from "../pipeline/read.ts";
 
 const USERS_MAX = 100;
 
@@ -40,10 +40,7 @@ export const setSecret: Handler<"setSecret"> = async (context, caller, { name, v
   return set.ok ? ok({ index: set.value.index, existed: set.value.existed }) : set;
 };
 
-export const listSecrets: Handler<"listSecrets"> = async (context, caller) => {
-  const reading = await readView(context, caller, false);
-  if (!reading.ok) return reading;
-  const { view } = reading.value;
+export const listSecrets = withView<"listSecrets">(({ caller, view }) => {
   const actor = actorOf(caller, SecretsService.listSecrets.path);
   const secrets = [...view.records(SECRET).values()]
     .filter((one) => mayAccess(actor, one) || isUserOf(one, actor.principal))
@@ -55,7 +52,7 @@ export const listSecrets: Handler<"listSecrets"> = async (context, caller) => {
       users: [...users],
     }));
   return ok({ secrets, index: view.appliedIndex });
-};
+});
 
 export const removeSecret: Handler<"removeSecret"> = async (context, caller, { name }) => {
   if (!isSecretName(name)) return err(NO_NAME);

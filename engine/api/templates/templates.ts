@@ -21,6 +21,7 @@ import { needsLevel } from "../access/errors.ts";
 import { rejectHereInTemplate } from "../access/node-account.ts";
 import { dependencyError } from "../flows/dependency-error.ts";
 import type { Handler } from "../operations/handler.ts";
+import { withView } from "../operations/handler.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { proposeOne } from "../pipeline/propose.ts";
@@ -108,10 +109,7 @@ export async function getTemplate(
     : ok(await templateForCaller(caller, record));
 }
 
-export const listTemplates: Handler<"listTemplates"> = async (context, caller) => {
-  const reading = await readView(context, caller, false);
-  if (!reading.ok) return reading;
-  const { view } = reading.value;
+export const listTemplates = withView<"listTemplates">(async ({ caller, view }) => {
   const own = view.records(TEMPLATE);
   const newest = [...own.values()].filter(({ id }) => !id.includes("@"));
   const records = [...BUILT_IN.values()].filter(({ id }) => !own.has(id)).concat(newest);
@@ -120,7 +118,7 @@ export const listTemplates: Handler<"listTemplates"> = async (context, caller) =
     .map((message) => ({ ...message, definition: "" }))
     .sort((a, b) => (a.name < b.name ? -1 : 1));
   return ok({ templates, index: view.appliedIndex });
-};
+});
 
 export const removeTemplate: Handler<"removeTemplate"> = async (context, caller, { name }) => {
   // A cluster at a lower feature level has no templates and does not know the command.
@@ -143,14 +141,9 @@ const builtIn = (name: string): NlError =>
   );
 
 /** Renders the job spec, with labels for the template's name and version. */
-export const renderTemplate: Handler<"renderTemplate"> = async (
-  context,
-  caller,
-  { name, parameters, payload },
-) => {
-  const reading = await readView(context, caller, false);
-  if (!reading.ok) return reading;
-  const record = find(reading.value.view, name);
+export const renderTemplate = withView<"renderTemplate">(async ({ view, request }) => {
+  const { name, parameters, payload } = request;
+  const record = find(view, name);
   if (record === undefined) return err(unknownTemplate(name));
   const template = await read(record.definition);
   if (!template.ok) return err(wrong(name, template.error));
@@ -167,7 +160,7 @@ export const renderTemplate: Handler<"renderTemplate"> = async (
   const called = isNamed ? spec.value.name : type;
   const message = specToMessage({ ...spec.value, name: called, labels });
   return ok({ spec: message, payloadPlace: template.value.payload });
-};
+});
 
 /** A stored template takes precedence over a built-in one. */
 function find(view: ClusterView, name: string): TemplateRecord | undefined {
