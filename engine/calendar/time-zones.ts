@@ -1,4 +1,5 @@
 import { nearest } from "../lib/nearest.ts";
+import { succeeds } from "../lib/result.ts";
 import type { UnixMillis } from "../model/ids.ts";
 import type { CronError } from "./cron-error.ts";
 import { nextCronTime } from "./cron-times.ts";
@@ -15,13 +16,8 @@ export function timezoneError(name: string): CronError | null {
 }
 
 function isKnown(timeZone: string): boolean {
-  try {
-    new Intl.DateTimeFormat("en", { timeZone });
-    return true;
-  } catch {
-    // Constructing a formatter is the only way to validate a zone.
-    return false;
-  }
+  // Constructing a formatter is the only way to validate a zone.
+  return succeeds(() => new Intl.DateTimeFormat("en", { timeZone }));
 }
 
 /** Usually the name is slightly misspelled or lacks its continent. */

@@ -1,5 +1,6 @@
 import { Metadata, type ServiceError, status } from "@grpc/grpc-js";
 import { Failure } from "../../proto/gen/nl/v1/jobs.ts";
+import { orNull } from "../lib/result.ts";
 import { type ErrorCode, fromFailure, type NlError, nlError } from "../model/error-code.ts";
 
 const FAILURE_TRAILER = "nl-failure-bin";
@@ -14,7 +15,10 @@ export type CallError = { readonly error: NlError; readonly told: boolean };
 export function callError(failure: ServiceError, address: string): CallError {
   const [trailer] =
     failure.metadata instanceof Metadata ? failure.metadata.get(FAILURE_TRAILER) : [];
-  const serverError = Buffer.isBuffer(trailer) ? decode(trailer) : null;
+  // Without a valid trailer, the gRPC status decides.
+  const serverError = Buffer.isBuffer(trailer)
+    ? orNull(() => fromFailure(Failure.decode(trailer)))
+    : null;
   return serverError === null
     ? { error: bareError(failure, address), told: false }
     : { error: serverError, told: true };
@@ -92,12 +96,3 @@ export const withDoubt = (doubt: NlError | null, final: NlError): NlError =>
 /** Whether a retry could succeed. The caller must also check that retrying is safe. */
 export const mayPass = (error: NlError): boolean =>
   hadNoEffect(error) || error.code === "indefinite";
-
-function decode(trailer: Buffer): NlError | null {
-  try {
-    return fromFailure(Failure.decode(trailer));
-  } catch {
-    // Ignore a malformed trailer and fall back to the gRPC status.
-    return null;
-  }
-}

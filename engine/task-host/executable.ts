@@ -1,6 +1,7 @@
 import { existsSync, type Stats, statSync } from "node:fs";
 import { copyFile } from "node:fs/promises";
 import { join } from "node:path";
+import { orNull } from "../lib/result.ts";
 
 /**
  * Where this program was installed when it started. An upgrade may since have put another build
@@ -44,11 +45,7 @@ export const executableCopy = (directory: string): string => join(directory, COP
 
 /** Null if a file is missing or belongs to another user's process. */
 export function tryStat(path: string): Stats | null {
-  try {
-    return statSync(path);
-  } catch {
-    return null;
-  }
+  return orNull(() => statSync(path));
 }
 
 function isSameFile(path: string, otherPath: string): boolean | null {

@@ -1,3 +1,5 @@
+import { orNull } from "../lib/result.ts";
+
 type Environment = Readonly<Record<string, string | undefined>>;
 type Pairs = Readonly<Record<string, string>>;
 
@@ -133,9 +135,5 @@ class Variables {
 }
 
 function decoded(text: string): string {
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    return text;
-  }
+  return orNull(() => decodeURIComponent(text)) ?? text;
 }

@@ -5,6 +5,7 @@ import {
   type PeerStatus,
 } from "../../../proto/gen/nl/v1/cluster.ts";
 import { pollDelayMillis } from "../../lib/poll-delay.ts";
+import { orNull } from "../../lib/result.ts";
 import type { Index, NodeId } from "../../model/ids.ts";
 import type { NodeContact } from "../../platform/leader-calls.ts";
 import { formatPrincipal } from "../../security/identity.ts";
@@ -164,21 +165,12 @@ export class DigestCache {
       },
       (answer) => {
         if (!answer.ok) return;
-        const digest = decodeDigest(answer.value);
+        // A leader of another version may send a digest that this node cannot decode.
+        const digest = orNull(() => Digest.decode(answer.value));
         if (digest === null) return;
         this.#received = { digest, requestedAtMillis: now, leader: route.nodeId };
         this.#noteFreshness();
       },
     );
-  }
-}
-
-function decodeDigest(bytes: Uint8Array): Digest | null {
-  try {
-    return Digest.decode(bytes);
-  } catch {
-    // A leader of another version may send a digest that this node cannot decode: treat it as
-    // unknown.
-    return null;
   }
 }

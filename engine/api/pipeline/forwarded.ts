@@ -1,6 +1,6 @@
 import { ForwardRequest, ForwardResponse } from "../../../proto/gen/nl/v1/forward.ts";
 import { asBuffer } from "../../lib/as-buffer.ts";
-import { ok, type Result } from "../../lib/result.ts";
+import { ok, orNull, type Result } from "../../lib/result.ts";
 import { failWith, type NlError } from "../../model/error-code.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import { parsePrincipal } from "../../security/identity.ts";
@@ -13,7 +13,7 @@ export async function answerForwarded(
   hop: Caller,
   bytes: Buffer,
 ): Promise<Result<Uint8Array, NlError>> {
-  const request = decode(bytes);
+  const request = orNull(() => ForwardRequest.decode(bytes));
   const original = request && callerIn(request);
   if (request === null || original === null) {
     return failWith("invalid_argument", "a forwarded call must specify the caller and the method");
@@ -34,13 +34,4 @@ function callerIn(request: ForwardRequest): Pick<Caller, "principal" | "credenti
   const credential = { ...parsed, maxRole: parseMaxRole(request.shownMaxRole) };
   const { shownEndsWith: endsWith } = request;
   return { principal, credential: endsWith === "" ? credential : { ...credential, endsWith } };
-}
-
-function decode(bytes: Buffer): ForwardRequest | null {
-  try {
-    return ForwardRequest.decode(bytes);
-  } catch {
-    // The caller gets an invalid-request error; a node does not need the details.
-    return null;
-  }
 }

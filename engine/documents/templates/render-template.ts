@@ -1,5 +1,5 @@
 import { parseExactJson } from "../../lib/exact-json.ts";
-import { err, ok, type Result } from "../../lib/result.ts";
+import { err, ok, orNull, type Result } from "../../lib/result.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { parseJobSpec, pathsOfNumbers } from "../jobs/parse-job-spec.ts";
 import { type SpecError, specError } from "../jobs/spec-error.ts";
@@ -124,12 +124,8 @@ const BRACE = 0x7b;
 function objectIn(payload: Uint8Array): object | null {
   const first = payload.find((byte) => byte > 0x20);
   if (first !== BRACE) return null;
-  try {
-    return parseExactJson(payload) as object;
-  } catch {
-    // The payload is not JSON, just data that starts with a brace.
-    return null;
-  }
+  // Data that is not JSON may also start with a brace.
+  return orNull(() => parseExactJson(payload) as object);
 }
 
 function withPayload(

@@ -1,6 +1,7 @@
 import { createHash } from "node:crypto";
 import { createReadStream } from "node:fs";
 import { createInterface } from "node:readline";
+import { orNull } from "../../lib/result.ts";
 
 /** One audit event, as plain data. */
 export type AuditRecord = Readonly<Record<string, string | number>>;
@@ -28,12 +29,8 @@ export function readLine(line: string) {
   const [, head, hash] = LINE.exec(line) ?? [];
   if (head === undefined || hash === undefined) return null;
   const text = `${head}}`;
-  try {
-    return { text, hash, record: JSON.parse(text) as AuditRecord };
-  } catch {
-    // The caller reports the line number, whatever the error.
-    return null;
-  }
+  // The caller reports the line number, whatever the error.
+  return orNull(() => ({ text, hash, record: JSON.parse(text) as AuditRecord }));
 }
 
 export type ChainVerdict =

@@ -1,7 +1,7 @@
 import { createPrivateKey, sign, verify, X509Certificate } from "node:crypto";
 import { chmod, mkdir, open, readFile, rename } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { err, ok, type Result } from "../../lib/result.ts";
+import { err, ok, orNull, type Result } from "../../lib/result.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import type { Authority, KeyedCertificate } from "./certificates.ts";
 
@@ -217,11 +217,7 @@ async function read(path: string): Promise<Result<string, CertificateFileError>>
 }
 
 function parse(certificatePem: string): X509Certificate | null {
-  try {
-    return new X509Certificate(certificatePem);
-  } catch {
-    return null;
-  }
+  return orNull(() => new X509Certificate(certificatePem));
 }
 
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----\n?/g;
@@ -247,11 +243,8 @@ export const isTrusted = (certificate: X509Certificate, caPem: string): boolean 
 
 /** Also returns false if either certificate is too corrupt to parse. */
 function isSignedBy(certificate: X509Certificate, authority: X509Certificate): boolean {
-  try {
-    return certificate.checkIssued(authority) && certificate.verify(authority.publicKey);
-  } catch {
-    return false;
-  }
+  const check = () => certificate.checkIssued(authority) && certificate.verify(authority.publicKey);
+  return orNull(check) ?? false;
 }
 
 export function isPair({ certificatePem, keyPem }: KeyedCertificate): boolean {

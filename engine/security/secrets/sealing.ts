@@ -5,10 +5,9 @@ import {
   createPrivateKey,
   createPublicKey,
   hkdfSync,
-  type KeyObject,
   randomBytes,
 } from "node:crypto";
-import { err, ok, type Result } from "../../lib/result.ts";
+import { err, ok, orNull, type Result } from "../../lib/result.ts";
 
 /** The key that encrypts a cluster's secrets. Every server derives it from the CA key. */
 export type SealingKey = {
@@ -33,7 +32,7 @@ const TAG_BYTES = 16;
 
 /** Returns null if the text is not the private key of a CA. */
 export function deriveSealingKey(keyPem: string, clusterId: string): SealingKey | null {
-  const authority = privateKeyOf(keyPem);
+  const authority = orNull(() => createPrivateKey(keyPem));
   // Use the raw scalar, which does not depend on the encoding of the key file.
   const secret = authority?.export({ format: "jwk" }).d;
   if (authority === null || secret === undefined) return null;
@@ -41,14 +40,6 @@ export function deriveSealingKey(keyPem: string, clusterId: string): SealingKey 
   const id = createHash("sha256").update(publicKey).digest("base64url");
   const key = hkdfSync("sha256", Buffer.from(secret, "base64url"), id, INFO, KEY_BYTES);
   return { id, clusterId, key: new Uint8Array(key) };
-}
-
-function privateKeyOf(pem: string): KeyObject | null {
-  try {
-    return createPrivateKey(pem);
-  } catch {
-    return null;
-  }
 }
 
 /** Binds the ciphertext to this name and cluster: it cannot be decrypted under another name. */

@@ -21,6 +21,7 @@ import {
 } from "node:fs";
 import { chmod, copyFile, lstat, readdir, rename, rmdir, unlink } from "node:fs/promises";
 import { setImmediate } from "node:timers/promises";
+import { orNull } from "../../lib/result.ts";
 
 /** A path or an archive that the job supplied is invalid, so a retry would also fail. */
 export class JobPathError extends Error {}
@@ -350,13 +351,5 @@ function ignoreMissing(error: unknown): void {
 
 const errorCode = (error: unknown): string =>
   error instanceof Error && "code" in error ? String(error.code) : "";
-
-function orNull<T>(attempt: () => T): T | null {
-  try {
-    return attempt();
-  } catch {
-    return null;
-  }
-}
 
 const isRoot = (): boolean => process.getuid?.() === 0;

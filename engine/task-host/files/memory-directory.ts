@@ -1,4 +1,5 @@
 import { statfsSync } from "node:fs";
+import { orNull } from "../../lib/result.ts";
 
 /** Files in it never reach a disk, unless the machine swaps. */
 export const MEMORY_DIRECTORY = "/dev/shm";
@@ -6,9 +7,5 @@ export const MEMORY_DIRECTORY = "/dev/shm";
 const TMPFS = 0x01021994;
 
 export function hasMemoryDirectory(): boolean {
-  try {
-    return statfsSync(MEMORY_DIRECTORY).type === TMPFS;
-  } catch {
-    return false;
-  }
+  return orNull(() => statfsSync(MEMORY_DIRECTORY).type === TMPFS) ?? false;
 }

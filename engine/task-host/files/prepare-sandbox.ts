@@ -1,6 +1,6 @@
 import { realpathSync } from "node:fs";
 import { assert } from "../../lib/assert.ts";
-import { err, ok, type Result } from "../../lib/result.ts";
+import { err, ok, orNull, type Result } from "../../lib/result.ts";
 import { startDirectory, WORK_DIRECTORY } from "../../model/artifact-paths.ts";
 import {
   firstLack,
@@ -234,7 +234,7 @@ function volumeSource(
   const created = isPerUser ? createUserVolume(path, request.principal) : ok(path);
   if (!created.ok)
     return rejected("volumes", created.error, "choose a directory that nl can write to");
-  const real = realPath(created.value);
+  const real = orNull(() => realpathSync(created.value));
   if (real === null) {
     return rejected(
       "volumes",
@@ -269,14 +269,6 @@ function isRedirected(path: string, { folders: directories, volumes }: Permissio
   return [...writable, ...Object.values(volumes)]
     .map(plainPath)
     .some((outer) => path.startsWith(`${outer}/`) && hasLinkBelow(outer, path.slice(outer.length)));
-}
-
-function realPath(path: string): string | null {
-  try {
-    return realpathSync(path);
-  } catch {
-    return null;
-  }
 }
 
 async function uploadOf(

@@ -1,4 +1,5 @@
 import { closeSync, constants, openSync, statfsSync } from "node:fs";
+import { orNull } from "../../lib/result.ts";
 import type { TaskLaunch } from "../drivers/task-driver.ts";
 
 /** A task that ends sooner is unlikely to fill /tmp, so it is not watched. */
@@ -32,9 +33,7 @@ export function watchTmp(
 /** Null if the task has exited, or belongs to a user whose processes nl cannot inspect. */
 function openTmp(pid: number | null): number | null {
   if (pid === null) return null;
-  try {
-    return openSync(`/proc/${pid}/root/tmp`, constants.O_DIRECTORY | constants.O_NOFOLLOW);
-  } catch {
-    return null;
-  }
+  return orNull(() =>
+    openSync(`/proc/${pid}/root/tmp`, constants.O_DIRECTORY | constants.O_NOFOLLOW),
+  );
 }

@@ -1,4 +1,5 @@
 import { existsSync, readFileSync } from "node:fs";
+import { orNull } from "../../lib/result.ts";
 
 /** The hardware clock has a resolution of one second. */
 const PAUSE_MILLIS = 3_000;
@@ -40,9 +41,5 @@ export class PauseWatch {
 function hardwareMillis(): number | null {
   // Some machines have no hardware clock, and an exception at every start of a task is expensive.
   if (!existsSync(HARDWARE_CLOCK)) return null;
-  try {
-    return Number(readFileSync(HARDWARE_CLOCK, "latin1")) * 1000;
-  } catch {
-    return null;
-  }
+  return orNull(() => Number(readFileSync(HARDWARE_CLOCK, "latin1")) * 1000);
 }

@@ -2,7 +2,7 @@ import { JobSpec as SpecMessage } from "../../../../proto/gen/nl/v1/spec.ts";
 import type { SpecError } from "../../../documents/jobs/spec-error.ts";
 import { validateSpec } from "../../../documents/jobs/spec-rules.ts";
 import { asBuffer } from "../../../lib/as-buffer.ts";
-import { err, ok, type Result } from "../../../lib/result.ts";
+import { err, ok, orNull, type Result } from "../../../lib/result.ts";
 import { type NlError, nlError } from "../../../model/error-code.ts";
 import { V1_LEVEL } from "../../../model/feature-level.ts";
 import {
@@ -135,18 +135,9 @@ function admitUncached(
 function readSpec(bytes: Uint8Array): Result<JobSpec, string> {
   const spec = decodeSpec(bytes);
   if (spec.ok) return spec;
-  const message = decodePartial(bytes);
+  const message = orNull(() => SpecMessage.decode(bytes));
   if (message === null || message.driver !== "") return spec;
   return decodeSpec(SpecMessage.encode(withDefaults(message)).finish());
-}
-
-function decodePartial(bytes: Uint8Array): SpecMessage | null {
-  try {
-    return SpecMessage.decode(bytes);
-  } catch {
-    // `decodeSpec` has already reported the error.
-    return null;
-  }
 }
 
 /** Zero means unset where it is not a valid value. Priority 0 is indistinguishable from unset. */

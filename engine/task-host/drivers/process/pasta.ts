@@ -1,5 +1,6 @@
 import { accessSync, constants, mkdirSync } from "node:fs";
 import { join } from "node:path";
+import { succeeds } from "../../../lib/result.ts";
 import type { TaskLaunch } from "../task-driver.ts";
 import { isInstalled, isRoot } from "./sandbox.ts";
 
@@ -89,7 +90,9 @@ cd /; exec "$@"
 export function pastaError({ spec }: TaskLaunch): string | null {
   if (spec.network !== "bridge") return null;
   const lacking = Object.entries(PACKAGES).find(([program]) => !isInstalled(program));
-  if (lacking === undefined) return mayOpen(DEVICE) ? null : CLOSED;
+  if (lacking === undefined) {
+    return succeeds(() => accessSync(DEVICE, constants.R_OK | constants.W_OK)) ? null : CLOSED;
+  }
   const [program, name] = lacking;
   return `--network bridge needs ${program} on this machine: install ${name} (Debian: apt install ${name}), or use --driver docker`;
 }
@@ -97,12 +100,3 @@ export function pastaError({ spec }: TaskLaunch): string | null {
 const PACKAGES = { pasta: "passt", ip: "iproute2" };
 const DEVICE = "/dev/net/tun";
 const CLOSED = `--network bridge needs ${DEVICE}, which nl cannot open: use --driver docker`;
-
-function mayOpen(path: string): boolean {
-  try {
-    accessSync(path, constants.R_OK | constants.W_OK);
-    return true;
-  } catch {
-    return false;
-  }
-}

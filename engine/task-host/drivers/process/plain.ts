@@ -1,6 +1,6 @@
 import { chownSync, lstatSync, mkdirSync, rmdirSync } from "node:fs";
 import { join } from "node:path";
-import { err, ok } from "../../../lib/result.ts";
+import { err, ok, succeeds } from "../../../lib/result.ts";
 import type { AttemptId } from "../../../model/ids.ts";
 import { taskDirectory } from "../../../model/script-file.ts";
 import type { TaskLaunch } from "../task-driver.ts";
@@ -90,18 +90,9 @@ function plainError({ spec, mounts, uid }: TaskLaunch): string | null {
 async function removeDirectory(attemptId: AttemptId): Promise<void> {
   const directory = taskDirectory(attemptId);
   const found = lstatSync(directory, { throwIfNoEntry: false });
-  if (found === undefined || removeIfEmpty(directory)) return;
+  // Saves two programs in the common case, an empty directory. It follows no link.
+  if (found === undefined || succeeds(() => rmdirSync(directory))) return;
   const become = becomeUser({ uid: found.uid, gid: found.gid });
   const env = { PATH: SYSTEM_PATH };
   await Bun.spawn(["setpriv", ...become, "rm", "-rf", "--", directory], { cwd: "/", env }).exited;
-}
-
-/** Saves two programs in the common case. It follows no link. */
-function removeIfEmpty(directory: string): boolean {
-  try {
-    rmdirSync(directory);
-    return true;
-  } catch {
-    return false;
-  }
 }

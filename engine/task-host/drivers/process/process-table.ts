@@ -1,4 +1,5 @@
 import { readdirSync, readlinkSync } from "node:fs";
+import { orNull, succeeds } from "../../../lib/result.ts";
 import { tryReadFile } from "../../../storage/small-files/try-read-file.ts";
 
 /** One process as `/proc` shows it now. */
@@ -60,11 +61,7 @@ export function initBelow(pid: number): number | null {
 
 /** The pid namespace of the process, or null if it has exited or access is denied. */
 export function pidNamespace(pid: number): string | null {
-  try {
-    return readlinkSync(`/proc/${pid}/ns/pid`);
-  } catch {
-    return null;
-  }
+  return orNull(() => readlinkSync(`/proc/${pid}/ns/pid`));
 }
 
 /** The name of the process's program, or null if it has exited. */
@@ -104,10 +101,5 @@ export const limitMark = (marks: readonly string[]): bigint =>
 
 /** Returns false if the process does not exist or belongs to another user. */
 export function sendSignal(pid: number, signal: NodeJS.Signals): boolean {
-  try {
-    process.kill(pid, signal);
-    return true;
-  } catch {
-    return false;
-  }
+  return succeeds(() => process.kill(pid, signal));
 }

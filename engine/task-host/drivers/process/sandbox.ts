@@ -1,6 +1,7 @@
 import { accessSync, constants, fchownSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import type { Result } from "../../../lib/result.ts";
+import { succeeds } from "../../../lib/result.ts";
 import type { AttemptId } from "../../../model/ids.ts";
 import type { JobSpec } from "../../../model/job-spec.ts";
 import type { DriverStatus } from "../../../platform/task-host.ts";
@@ -118,12 +119,7 @@ export const marksOf = (env: Readonly<Record<string, string>>): readonly string[
   MARKS.map((name) => `${name}=${env[name] ?? ""}`);
 
 export function isInstalled(program: string): boolean {
-  return SYSTEM_PATH.split(delimiter).some((directory) => {
-    try {
-      accessSync(join(directory, program), constants.X_OK);
-      return true;
-    } catch {
-      return false;
-    }
-  });
+  return SYSTEM_PATH.split(delimiter).some((directory) =>
+    succeeds(() => accessSync(join(directory, program), constants.X_OK)),
+  );
 }
