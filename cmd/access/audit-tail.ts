@@ -1,6 +1,6 @@
 import { type AuditRecord, readLine } from "../../engine/security/audit/audit-chain.ts";
 import { auditFilesOf } from "../../engine/security/audit/audit-file.ts";
-import { command } from "../cli/command.ts";
+import { command, switchFlag, valueFlag } from "../cli/command.ts";
 import { createWaitLimit } from "../cli/input/wait-timeout.ts";
 import { EXIT_INTERRUPTED } from "../cli/report-error.ts";
 import { outputFormat, PrintedList, type Printing } from "../print/print.ts";
@@ -18,13 +18,8 @@ export const auditTail = command({
   operation: "local",
   examples: ["nl audit tail", "nl audit tail -f", "nl audit tail -n 100 -o jsonl"],
   args: {
-    lines: {
-      type: "string",
-      alias: ["n"],
-      valueHint: "N",
-      description: `Number of most recent entries to show (default ${LINES})`,
-    },
-    follow: { type: "boolean", alias: ["f"], description: "Keep printing new entries" },
+    lines: valueFlag("N", `Number of most recent entries to show (default ${LINES})`, "n"),
+    follow: switchFlag("Keep printing new entries", "f"),
     dir: DIR_FLAG,
   },
   run: async (invocation, world) => {

@@ -1,7 +1,7 @@
 import { createReadStream } from "node:fs";
 import { mkdir } from "node:fs/promises";
 import type { IdentityProvider } from "../../engine/client/log-in.ts";
-import { command } from "../cli/command.ts";
+import { command, switchFlag, valueFlag } from "../cli/command.ts";
 import { Interrupted } from "../cli/interrupted.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { type NlFailure, nlFailure, orFail } from "../cli/nl-failure.ts";
@@ -26,26 +26,16 @@ export const login = command({
     "nl login nl.example.com token.txt",
   ],
   args: {
-    fingerprint: {
-      type: "string",
-      valueHint: "TEXT",
-      description:
-        "Fingerprint of the cluster's CA, if its HTTPS certificate is not publicly trusted",
-    },
-    issuer: {
-      type: "string",
-      valueHint: "NAME",
-      description: "Prefix or URL of the identity provider, if the cluster has several",
-    },
-    "client-secret": {
-      type: "string",
-      valueHint: "TEXT",
-      description: "Secret of the OIDC client, if it has one (or set NL_CLIENT_SECRET)",
-    },
-    browser: {
-      type: "boolean",
-      description: "Log in with a browser on this machine instead of a device code",
-    },
+    fingerprint: valueFlag(
+      "TEXT",
+      "Fingerprint of the cluster's CA, if its HTTPS certificate is not publicly trusted",
+    ),
+    issuer: valueFlag("NAME", "Prefix or URL of the identity provider, if the cluster has several"),
+    "client-secret": valueFlag(
+      "TEXT",
+      "Secret of the OIDC client, if it has one (or set NL_CLIENT_SECRET)",
+    ),
+    browser: switchFlag("Log in with a browser on this machine instead of a device code"),
   },
   positionals: { name: "ADDRESS [FILE]", min: 1, max: 2 },
   run: async (invocation, world) => {

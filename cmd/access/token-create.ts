@@ -1,5 +1,5 @@
 import { ROLES } from "../../engine/security/identity.ts";
-import { command } from "../cli/command.ts";
+import { command, valueFlag } from "../cli/command.ts";
 import { durationFlag } from "../cli/input/duration-flag.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { asTyped } from "../cli/program-name.ts";
@@ -17,26 +17,10 @@ export const tokenCreate = command({
     "nl token create --user ci --role submitter",
   ],
   args: {
-    role: {
-      type: "string",
-      valueHint: "ROLE",
-      description: `Role of the token: ${ROLES.join(", ")} (default: your own)`,
-    },
-    ttl: {
-      type: "string",
-      valueHint: "TIME",
-      description: "Lifetime (default 12h); never longer than your login",
-    },
-    note: {
-      type: "string",
-      valueHint: "TEXT",
-      description: "Description of the token's purpose, shown by nl token ls",
-    },
-    user: {
-      type: "string",
-      valueHint: "NAME",
-      description: "User to create the token for (default: you)",
-    },
+    role: valueFlag("ROLE", `Role of the token: ${ROLES.join(", ")} (default: your own)`),
+    ttl: valueFlag("TIME", "Lifetime (default 12h); never longer than your login"),
+    note: valueFlag("TEXT", "Description of the token's purpose, shown by nl token ls"),
+    user: valueFlag("NAME", "User to create the token for (default: you)"),
   },
   run: async (invocation, world) => {
     const lifetimeMillis = durationFlag("ttl", invocation.text("ttl") ?? "12h");

@@ -1,5 +1,6 @@
 import { readFileSync } from "node:fs";
 import { userInfo } from "node:os";
+import { orNull } from "../../engine/lib/result.ts";
 import type { World } from "../cli/world.ts";
 
 /** The login name, reduced to the characters that a certificate allows. */
@@ -26,11 +27,8 @@ function loginNames(env: World["env"]): readonly string[] {
 }
 
 function fromSystem(): string {
-  try {
-    return userInfo().username;
-  } catch {
-    return ""; // A uid without an entry in the password file.
-  }
+  // A uid may have no entry in the password file.
+  return orNull(() => userInfo().username) ?? "";
 }
 
 function fromPasswordFile(): string {

@@ -1,5 +1,5 @@
 import { ROLES } from "../../engine/security/identity.ts";
-import { command } from "../cli/command.ts";
+import { command, valueFlag } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import { withClient } from "../connection/with-client.ts";
@@ -9,7 +9,7 @@ export const userSet = command({
   summary: "Set a user's role, overriding the role in their certificates",
   operation: "Access.SetUser",
   examples: ["nl user set alice --role operator"],
-  args: { role: { type: "string", valueHint: "ROLE", description: `Role: ${ROLES.join(", ")}` } },
+  args: { role: valueFlag("ROLE", `Role: ${ROLES.join(", ")}`) },
   positionals: { name: "NAME", min: 1, max: 1 },
   run: async (invocation, world) => {
     const role = invocation.text("role");

@@ -5,7 +5,7 @@ import { isNodeEnvironment, nodeEnvironment } from "../../engine/model/node/runt
 import { bunLogger, type NodeLogger } from "../../engine/node/bun-platform.ts";
 import { isWorkerOnly } from "../../engine/node/known-servers.ts";
 import type { RunningNode } from "../../engine/node/server.ts";
-import { command } from "../cli/command.ts";
+import { command, switchFlag, valueFlag } from "../cli/command.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { exemptLoopbackFromProxy } from "../cli/process/loopback-proxy.ts";
@@ -42,15 +42,8 @@ export const agent = command({
   ],
   args: {
     ...settingArgs(["dir"]),
-    config: {
-      type: "string",
-      valueHint: "FILE",
-      description: "YAML configuration file (nl help config)",
-    },
-    ephemeral: {
-      type: "boolean",
-      description: "Keep all state in memory; it is lost when the node stops",
-    },
+    config: valueFlag("FILE", "YAML configuration file (nl help config)"),
+    ephemeral: switchFlag("Keep all state in memory; it is lost when the node stops"),
     ...JOIN_ARGS,
     ...SETTING_ARGS,
   },

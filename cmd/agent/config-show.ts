@@ -1,4 +1,4 @@
-import { command } from "../cli/command.ts";
+import { command, switchFlag, valueFlag } from "../cli/command.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";
@@ -20,12 +20,8 @@ export const configShow = command({
     "nl config show --config /etc/nl/node.yaml --profile production",
   ],
   args: {
-    config: {
-      type: "string",
-      valueHint: "FILE",
-      description: "YAML configuration file (nl help config)",
-    },
-    origin: { type: "boolean", description: "Also show where each value comes from" },
+    config: valueFlag("FILE", "YAML configuration file (nl help config)"),
+    origin: switchFlag("Also show where each value comes from"),
     ...SETTING_ARGS,
   },
   repeat: SETTINGS_REPEAT,

@@ -1,5 +1,5 @@
 import { counted } from "../../engine/ui/view/format.ts";
-import { command } from "../cli/command.ts";
+import { command, valueFlag } from "../cli/command.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import type { World } from "../cli/world.ts";
 import { nodeSettings } from "./settings/node-settings.ts";
@@ -14,11 +14,7 @@ export const configValidate = command({
     "nl config validate node.yaml --profile production",
   ],
   args: {
-    profile: {
-      type: "string",
-      valueHint: "NAME",
-      description: "Validate against this profile instead of the one in the file",
-    },
+    profile: valueFlag("NAME", "Validate against this profile instead of the one in the file"),
   },
   positionals: { name: "FILE", min: 1, max: 1 },
   run: async (invocation, world) => {

@@ -7,6 +7,7 @@ import {
   loadNodeIdentity,
 } from "../../engine/security/certificates/certificate-files.ts";
 import { caFingerprint, parseJoinToken } from "../../engine/security/tokens/join-token.ts";
+import { switchFlag, valueFlag } from "../cli/command.ts";
 import { parseAddresses } from "../cli/input/address-flag.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { nlFailure, orFail } from "../cli/nl-failure.ts";
@@ -17,21 +18,12 @@ import { LISTEN_ARGS, listenAddresses } from "./settings/listen-addresses.ts";
 import { readSetting } from "./settings/read-node-config.ts";
 
 export const JOIN_ARGS = {
-  join: {
-    type: "string",
-    valueHint: "TOKEN",
-    description:
-      "Join a cluster with a token from nl cluster join; --addr lists the web addresses of members",
-  },
-  name: {
-    type: "string",
-    valueHint: "NODE",
-    description: "Node name to join with (default: assigned by the cluster)",
-  },
-  learner: {
-    type: "boolean",
-    description: "Join as a non-voting learner (see nl cluster promote)",
-  },
+  join: valueFlag(
+    "TOKEN",
+    "Join a cluster with a token from nl cluster join; --addr lists the web addresses of members",
+  ),
+  name: valueFlag("NODE", "Node name to join with (default: assigned by the cluster)"),
+  learner: switchFlag("Join as a non-voting learner (see nl cluster promote)"),
   ...LISTEN_ARGS,
 } as const;
 

@@ -1,6 +1,6 @@
 import { existsSync, mkdirSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
-import { command } from "../cli/command.ts";
+import { command, valueFlag } from "../cli/command.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { nlFailure } from "../cli/nl-failure.ts";
 import { selfCommand } from "../cli/process/self-command.ts";
@@ -26,22 +26,12 @@ export const serviceInstall = command({
     "nl service install --join TOKEN --addr 10.0.0.1:7181 --roles worker --label gpu=a100",
   ],
   args: {
-    config: {
-      type: "string",
-      valueHint: "FILE",
-      description: "YAML configuration file of the node (nl help config)",
-    },
-    user: {
-      type: "string",
-      valueHint: "NAME",
-      description: "User that runs a system service (default root)",
-    },
-    "unit-dir": {
-      type: "string",
-      valueHint: "DIR",
-      description:
-        "Directory for the unit file (default /etc/systemd/system; without root, ~/.config/systemd/user)",
-    },
+    config: valueFlag("FILE", "YAML configuration file of the node (nl help config)"),
+    user: valueFlag("NAME", "User that runs a system service (default root)"),
+    "unit-dir": valueFlag(
+      "DIR",
+      "Directory for the unit file (default /etc/systemd/system; without root, ~/.config/systemd/user)",
+    ),
     ...JOIN_ARGS,
     ...SETTING_ARGS,
   },

@@ -1,5 +1,5 @@
 import { DRIVERS } from "../../engine/model/job-spec.ts";
-import { command } from "../cli/command.ts";
+import { command, switchFlag, valueFlag } from "../cli/command.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import { VERSION } from "../cli/version.ts";
 
@@ -10,19 +10,14 @@ export const taskHost = command({
   operation: "local",
   examples: [],
   args: {
-    dir: { type: "string", valueHint: "DIR", description: "Directory for tasks and their output" },
-    node: { type: "string", valueHint: "NODE", description: "Id of the node" },
-    driver: {
-      type: "string",
-      valueHint: "NAME",
-      description: "Task driver: auto, docker, process or plain",
-    },
-    "min-free": {
-      type: "string",
-      valueHint: "BYTES",
-      description: "Stop storing output when free disk space is below this many bytes",
-    },
-    "allow-plain": { type: "boolean", description: "Allow jobs to run without a sandbox" },
+    dir: valueFlag("DIR", "Directory for tasks and their output"),
+    node: valueFlag("NODE", "Id of the node"),
+    driver: valueFlag("NAME", "Task driver: auto, docker, process or plain"),
+    "min-free": valueFlag(
+      "BYTES",
+      "Stop storing output when free disk space is below this many bytes",
+    ),
+    "allow-plain": switchFlag("Allow jobs to run without a sandbox"),
   },
   hidden: true,
   async run(invocation) {

@@ -1,5 +1,5 @@
 import type { Client } from "../../engine/client/client.ts";
-import { command } from "../cli/command.ts";
+import { command, switchFlag, valueFlag } from "../cli/command.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import { withClient } from "../connection/with-client.ts";
 import { warnUnlessAtBoot } from "../dev-cluster/at-boot/boot-state.ts";
@@ -25,18 +25,14 @@ export const apply = command({
   },
   examples: ["nl apply -f jobs.yaml", "nl apply -f jobs.yaml --dry-run"],
   args: {
-    file: {
-      type: "string",
-      alias: ["f"],
-      valueHint: "FILE|-",
-      description: "YAML or JSON file to apply, or - for standard input (nl help schedules)",
-    },
-    "dry-run": { type: "boolean", description: "Show the changes without applying them" },
-    "take-over": {
-      type: "boolean",
-      description: "Replace schedules of other users and become their owner (operators)",
-    },
-    prune: { type: "boolean", description: "Remove your resources that are not in the file" },
+    file: valueFlag(
+      "FILE|-",
+      "YAML or JSON file to apply, or - for standard input (nl help schedules)",
+      "f",
+    ),
+    "dry-run": switchFlag("Show the changes without applying them"),
+    "take-over": switchFlag("Replace schedules of other users and become their owner (operators)"),
+    prune: switchFlag("Remove your resources that are not in the file"),
   },
   positionals: { name: "FILE", min: 0, max: 1 },
   run: async (invocation, world) => {

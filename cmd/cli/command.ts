@@ -1,9 +1,11 @@
 import {
   type ArgsDef,
+  type BooleanArgDef,
   type CommandDef,
   defineCommand,
   type ParsedArgs,
   type Resolvable,
+  type StringArgDef,
 } from "citty";
 import { assert } from "../../engine/lib/assert.ts";
 import type { OperationName } from "../../engine/model/operations.ts";
@@ -147,40 +149,32 @@ export const group = (definition: CommandDef, words: Synonyms = {}): NlGroup => 
 export const commandSynonyms = (definition: CommandDef): Synonyms =>
   "words" in definition ? (definition as NlGroup).words : {};
 
+/** A flag that takes a value, which help shows as `valueHint`. `alias` is its one-letter form. */
+export function valueFlag(valueHint: string, description: string, alias?: string): StringArgDef {
+  return { type: "string", ...(alias && { alias: [alias] }), valueHint, description };
+}
+
+/** A flag without a value. */
+export function switchFlag(description: string, alias?: string): BooleanArgDef {
+  return { type: "boolean", ...(alias && { alias: [alias] }), description };
+}
+
 /** Accepted by every command, before or after its name. */
 export const GLOBAL_ARGS = {
-  addr: {
-    type: "string",
-    alias: ["a"],
-    valueHint: "LIST",
-    description: "Comma-separated node addresses (env NL_ADDR)",
-  },
-  context: {
-    type: "string",
-    valueHint: "NAME",
-    description: "Context to use; see nl context (env NL_CONTEXT)",
-  },
-  output: {
-    type: "string",
-    alias: ["o"],
-    valueHint: "FORMAT",
-    description: "Format: table, wide, json, jsonl, yaml or name",
-  },
-  quiet: { type: "boolean", alias: ["q"], description: "Print only ids" },
-  data: { type: "string", valueHint: "DIR", description: "Directory of the local cluster" },
-  "ca-cert": { type: "string", valueHint: "FILE", description: "The cluster's CA certificate" },
-  cert: { type: "string", valueHint: "FILE", description: "Client certificate" },
-  key: { type: "string", valueHint: "FILE", description: "Private key of the client certificate" },
-  "request-timeout": {
-    type: "string",
-    valueHint: "TIME",
-    description: "How long to retry a request (default 60s)",
-  },
+  addr: valueFlag("LIST", "Comma-separated node addresses (env NL_ADDR)", "a"),
+  context: valueFlag("NAME", "Context to use; see nl context (env NL_CONTEXT)"),
+  output: valueFlag("FORMAT", "Format: table, wide, json, jsonl, yaml or name", "o"),
+  quiet: switchFlag("Print only ids", "q"),
+  data: valueFlag("DIR", "Directory of the local cluster"),
+  "ca-cert": valueFlag("FILE", "The cluster's CA certificate"),
+  cert: valueFlag("FILE", "Client certificate"),
+  key: valueFlag("FILE", "Private key of the client certificate"),
+  "request-timeout": valueFlag("TIME", "How long to retry a request (default 60s)"),
   color: {
     type: "boolean",
     negativeDescription: "Disable colour (env NO_COLOR)",
     description: "Use colour",
   },
-  yes: { type: "boolean", alias: ["y"], description: "Answer yes to all prompts" },
-  help: { type: "boolean", alias: ["h"], description: "Show this help" },
+  yes: switchFlag("Answer yes to all prompts", "y"),
+  help: switchFlag("Show this help", "h"),
 } as const satisfies ArgsDef;

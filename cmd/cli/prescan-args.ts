@@ -39,7 +39,7 @@ const takesValue = (word: string): boolean => VALUED.has(word);
 const VALUED: ReadonlySet<string> = new Set(
   Object.entries(GLOBAL_ARGS).flatMap(([name, definition]) => {
     if (definition.type === "boolean") return [];
-    const aliases: readonly string[] = "alias" in definition ? definition.alias : [];
+    const aliases = [definition.alias ?? []].flat();
     return [`--${name}`, ...aliases.map((alias) => `-${alias}`)];
   }),
 );

@@ -1,5 +1,6 @@
 import { readFileSync } from "node:fs";
 import type { BackupKey } from "../../engine/offline/backup-file.ts";
+import { valueFlag } from "../cli/command.ts";
 import { decodeLossless } from "../cli/input/decode-text.ts";
 import { Interrupted } from "../cli/interrupted.ts";
 import type { Invocation } from "../cli/invocation.ts";
@@ -8,29 +9,22 @@ import type { World } from "../cli/world.ts";
 
 /** No flag takes the passphrase itself: command lines are visible to other users. */
 export const ENCRYPT_ARGS = {
-  "passphrase-file": {
-    type: "string",
-    valueHint: "FILE|-",
-    description: "Save a complete backup, encrypted with the passphrase in this file; - prompts",
-  },
-  recipient: {
-    type: "string",
-    valueHint: "KEY",
-    description: "Save a complete backup, encrypted to this age public key; may be repeated",
-  },
+  "passphrase-file": valueFlag(
+    "FILE|-",
+    "Save a complete backup, encrypted with the passphrase in this file; - prompts",
+  ),
+  recipient: valueFlag(
+    "KEY",
+    "Save a complete backup, encrypted to this age public key; may be repeated",
+  ),
 } as const;
 
 export const DECRYPT_ARGS = {
-  "passphrase-file": {
-    type: "string",
-    valueHint: "FILE|-",
-    description: "File with the passphrase of a complete backup; - prompts",
-  },
-  identity: {
-    type: "string",
-    valueHint: "FILE|-",
-    description: "File with the age private key of a complete backup",
-  },
+  "passphrase-file": valueFlag(
+    "FILE|-",
+    "File with the passphrase of a complete backup; - prompts",
+  ),
+  identity: valueFlag("FILE|-", "File with the age private key of a complete backup"),
 } as const;
 
 const INPUT_BYTES_MAX = 64 * 1024;

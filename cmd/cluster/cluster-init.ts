@@ -5,7 +5,7 @@ import { bunClock, bunRandom } from "../../engine/node/bun-platform.ts";
 import { createCluster } from "../../engine/node/create-cluster.ts";
 import { certificateUser } from "../access/user-name.ts";
 import { LISTEN_ARGS, listenAddresses } from "../agent/settings/listen-addresses.ts";
-import { command } from "../cli/command.ts";
+import { command, valueFlag } from "../cli/command.ts";
 import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import { programName, shellWord } from "../cli/program-name.ts";
 import { UsageError } from "../cli/usage-error.ts";
@@ -19,12 +19,8 @@ export const clusterInit = command({
     "nl cluster init --name prod --dir ./prod --listen 10.0.0.1:7171",
   ],
   args: {
-    dir: {
-      type: "string",
-      valueHint: "DIR",
-      description: "Directory in which to create n1 (node data) and client (credentials)",
-    },
-    name: { type: "string", valueHint: "NAME", description: "Cluster name (default nl)" },
+    dir: valueFlag("DIR", "Directory in which to create n1 (node data) and client (credentials)"),
+    name: valueFlag("NAME", "Cluster name (default nl)"),
     ...LISTEN_ARGS,
   },
   async run(invocation, world) {

@@ -1,5 +1,5 @@
 import { isLoopback } from "../../engine/model/node/is-loopback.ts";
-import { command } from "../cli/command.ts";
+import { command, switchFlag, valueFlag } from "../cli/command.ts";
 import { durationFlag } from "../cli/input/duration-flag.ts";
 import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import { asTyped, programName } from "../cli/program-name.ts";
@@ -21,29 +21,13 @@ export const clusterJoin = command({
     "nl cluster join --revoke 01j9xk5a",
   ],
   args: {
-    expires: {
-      type: "string",
-      valueHint: "TIME",
-      description: "Lifetime of the token (default 1h)",
-    },
-    uses: {
-      type: "string",
-      valueHint: "N",
-      description: "Number of nodes that can join with the token (default 1)",
-    },
-    worker: {
-      type: "boolean",
-      description: "Create a token for worker nodes, which do not vote or replicate the log",
-    },
-    temporary: {
-      type: "boolean",
-      description: "With --worker: the workers come and go, and are removed when they stay lost",
-    },
-    revoke: {
-      type: "string",
-      valueHint: "TOKEN",
-      description: "Revoke this join token",
-    },
+    expires: valueFlag("TIME", "Lifetime of the token (default 1h)"),
+    uses: valueFlag("N", "Number of nodes that can join with the token (default 1)"),
+    worker: switchFlag("Create a token for worker nodes, which do not vote or replicate the log"),
+    temporary: switchFlag(
+      "With --worker: the workers come and go, and are removed when they stay lost",
+    ),
+    revoke: valueFlag("TOKEN", "Revoke this join token"),
   },
   run: usingClient(async (client, { invocation, world }) => {
     const revoked = invocation.text("revoke");

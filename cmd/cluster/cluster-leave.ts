@@ -1,5 +1,5 @@
 import type { ListMembersResponse } from "../../engine/client/client.ts";
-import { command } from "../cli/command.ts";
+import { command, switchFlag, valueFlag } from "../cli/command.ts";
 import { givenDuration } from "../cli/input/duration-flag.ts";
 import { answered, TIMEOUT_ARG, waitLimit } from "../cli/input/wait-timeout.ts";
 import { asTyped, programName } from "../cli/program-name.ts";
@@ -19,16 +19,8 @@ export const clusterLeave = command({
     "nl cluster leave n3 --detach",
   ],
   args: {
-    deadline: {
-      type: "string",
-      valueHint: "TIME",
-      description: "Time allowed for running jobs to finish (default 1h)",
-    },
-    detach: {
-      type: "boolean",
-      alias: ["d"],
-      description: "Start the removal and return without waiting",
-    },
+    deadline: valueFlag("TIME", "Time allowed for running jobs to finish (default 1h)"),
+    detach: switchFlag("Start the removal and return without waiting", "d"),
     timeout: TIMEOUT_ARG,
   },
   positionals: { name: "NODE", min: 1, max: 1 },

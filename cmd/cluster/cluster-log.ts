@@ -1,5 +1,5 @@
 import type { LogEntry } from "../../engine/client/client.ts";
-import { command } from "../cli/command.ts";
+import { command, valueFlag } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { usingClient } from "../connection/with-client.ts";
 import { type Printing, printRows } from "../print/print.ts";
@@ -10,16 +10,8 @@ export const clusterLog = command({
   operation: "Cluster.ListLog",
   examples: ["nl cluster log", "nl cluster log --start 1 --limit 50"],
   args: {
-    start: {
-      type: "string",
-      valueHint: "INDEX",
-      description: "First index to show (default: show the newest entries)",
-    },
-    limit: {
-      type: "string",
-      valueHint: "N",
-      description: "Maximum number of entries (default 20)",
-    },
+    start: valueFlag("INDEX", "First index to show (default: show the newest entries)"),
+    limit: valueFlag("N", "Maximum number of entries (default 20)"),
   },
   run: usingClient(async (client, { invocation, world }) => {
     const startIndex = invocation.integer("start", 1, Number.MAX_SAFE_INTEGER) ?? 0;

@@ -7,7 +7,7 @@ import { type ExaminedNode, examineNode, type Verdict } from "../../engine/offli
 import { type Recovered, recoverNode } from "../../engine/offline/recover-node.ts";
 import { openStoppedNode } from "../../engine/offline/stopped-node.ts";
 import { counted } from "../../engine/ui/view/format.ts";
-import { command } from "../cli/command.ts";
+import { command, valueFlag } from "../cli/command.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { type NlFailure, nlFailure } from "../cli/nl-failure.ts";
 import { EXIT_FAILED } from "../cli/report-error.ts";
@@ -26,7 +26,7 @@ export const clusterRecover = command({
   summary: "Recover from one node after permanent loss of quorum (last resort)",
   operation: "local",
   examples: ["nl cluster recover --dir /var/lib/nl/n1"],
-  args: { dir: { type: "string", valueHint: "DIR", description: "Data directory of the node" } },
+  args: { dir: valueFlag("DIR", "Data directory of the node") },
   run: runRecover,
 });
 

@@ -6,7 +6,7 @@ import {
   type Verdict,
 } from "../../engine/offline/examine-node.ts";
 import { openStoppedNode } from "../../engine/offline/stopped-node.ts";
-import { command } from "../cli/command.ts";
+import { command, switchFlag, valueFlag } from "../cli/command.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { nlFailure } from "../cli/nl-failure.ts";
 import { EXIT_FAILED } from "../cli/report-error.ts";
@@ -27,8 +27,8 @@ export const clusterRepair = command({
   operation: "local",
   examples: ["nl cluster repair --dir /var/lib/nl/n1 --dry-run"],
   args: {
-    dir: { type: "string", valueHint: "DIR", description: "Data directory of the node" },
-    "dry-run": { type: "boolean", description: "Check the data without changing it" },
+    dir: valueFlag("DIR", "Data directory of the node"),
+    "dry-run": switchFlag("Check the data without changing it"),
   },
   run: runRepair,
 });

@@ -8,7 +8,7 @@ import { counted } from "../../engine/ui/view/format.ts";
 import { certificateUser } from "../access/user-name.ts";
 import { HTTP_OFFSET, reachable } from "../agent/settings/listen-addresses.ts";
 import { STORE_ACCESS_ARGS } from "../agent/settings/object-store-flags.ts";
-import { command } from "../cli/command.ts";
+import { command, valueFlag } from "../cli/command.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { programName } from "../cli/program-name.ts";
@@ -31,34 +31,16 @@ export const snapshotRestore = command({
     "nl snapshot restore monday.snap --dir out --node n1=10.0.0.1:7171 --node n2=10.0.0.2:7171",
   ],
   args: {
-    dir: {
-      type: "string",
-      valueHint: "DIR",
-      description: "Directory for the new cluster; must be new or empty",
-    },
-    nodes: {
-      type: "string",
-      valueHint: "1|3|5",
-      description: "Number of nodes on this machine (default 3)",
-    },
-    "port-base": {
-      type: "string",
-      valueHint: "PORT",
-      description: "First gRPC port (default 7171)",
-    },
+    dir: valueFlag("DIR", "Directory for the new cluster; must be new or empty"),
+    nodes: valueFlag("1|3|5", "Number of nodes on this machine (default 3)"),
+    "port-base": valueFlag("PORT", "First gRPC port (default 7171)"),
     ...DECRYPT_ARGS,
     ...STORE_ACCESS_ARGS,
-    "ca-key": {
-      type: "string",
-      valueHint: "FILE",
-      description:
-        "CA key of the old cluster (certs/ca-key.pem), for the secrets of a plain snapshot",
-    },
-    node: {
-      type: "string",
-      valueHint: "ID=HOST:PORT",
-      description: "Node on a separate machine; its web port is PORT + 10",
-    },
+    "ca-key": valueFlag(
+      "FILE",
+      "CA key of the old cluster (certs/ca-key.pem), for the secrets of a plain snapshot",
+    ),
+    node: valueFlag("ID=HOST:PORT", "Node on a separate machine; its web port is PORT + 10"),
   },
   repeat: ["node"],
   positionals: { name: "FILE", min: 1, max: 1 },

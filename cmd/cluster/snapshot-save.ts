@@ -10,7 +10,7 @@ import type { Index, PeerId, Term } from "../../engine/model/ids.ts";
 import { createEncrypter, writeBackupFile } from "../../engine/offline/backup-file.ts";
 import { writeSnapshotFile } from "../../engine/offline/snapshot-file.ts";
 import { counted } from "../../engine/ui/view/format.ts";
-import { command } from "../cli/command.ts";
+import { command, switchFlag } from "../cli/command.ts";
 import { Interrupted } from "../cli/interrupted.ts";
 import { NlFailure, orFail } from "../cli/nl-failure.ts";
 import { EXIT_PARTLY_FAILED } from "../cli/report-error.ts";
@@ -30,7 +30,7 @@ export const snapshotSave = command({
     "nl snapshot save - | ssh backup 'cat >nl.snap'",
   ],
   args: {
-    force: { type: "boolean", description: "Overwrite the file if it exists" },
+    force: switchFlag("Overwrite the file if it exists"),
     ...ENCRYPT_ARGS,
   },
   repeat: ["recipient"],

@@ -1,5 +1,5 @@
 import { cleanLine } from "../../engine/lib/clean-text.ts";
-import { command } from "../cli/command.ts";
+import { command, valueFlag } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { usingClient } from "../connection/with-client.ts";
 
@@ -9,11 +9,7 @@ export const transferLeader = command({
   operation: "Cluster.TransferLeader",
   examples: ["nl transfer-leader", "nl transfer-leader --to n2"],
   args: {
-    to: {
-      type: "string",
-      valueHint: "NODE",
-      description: "Target node (default: the most up-to-date one)",
-    },
+    to: valueFlag("NODE", "Target node (default: the most up-to-date one)"),
   },
   run: usingClient(async (client, { invocation, world }) => {
     const { leaderId, term } = orFail(await client.transferLeader(invocation.text("to") ?? ""));

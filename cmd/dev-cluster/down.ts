@@ -1,5 +1,5 @@
 import { SHUTDOWN_MILLIS_MAX } from "../../engine/model/node/shutdown.ts";
-import { command } from "../cli/command.ts";
+import { command, switchFlag } from "../cli/command.ts";
 import { createWaitLimit } from "../cli/input/wait-timeout.ts";
 import { Interrupted } from "../cli/interrupted.ts";
 import type { Invocation } from "../cli/invocation.ts";
@@ -19,7 +19,7 @@ export const down = command({
   operation: "local",
   examples: ["nl down", "nl down n2", "nl down --now"],
   args: {
-    now: { type: "boolean", description: "Stop running jobs immediately, without a grace period" },
+    now: switchFlag("Stop running jobs immediately, without a grace period"),
   },
   positionals: { name: "NODE", min: 0, max: 1 },
   run: runDown,

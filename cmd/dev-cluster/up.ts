@@ -5,7 +5,7 @@ import { mergeSettings } from "../agent/settings/merge-settings.ts";
 import { nodeSettings } from "../agent/settings/node-settings.ts";
 import { allowFlag } from "../agent/settings/permission-flags.ts";
 import { settingArgs } from "../agent/settings/settings.ts";
-import { command } from "../cli/command.ts";
+import { command, switchFlag, valueFlag } from "../cli/command.ts";
 import { Interrupted, ignoringClosedPipe } from "../cli/interrupted.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { nlFailure, orFail } from "../cli/nl-failure.ts";
@@ -50,32 +50,22 @@ export const up = command({
     "nl up --listen 10.0.0.1",
   ],
   args: {
-    nodes: { type: "string", valueHint: "1|3|5", description: "Number of nodes (default 3)" },
-    "port-base": {
-      type: "string",
-      valueHint: "PORT",
-      description: "First gRPC port (default 7171); also changes the ports of a stopped cluster",
-    },
-    listen: {
-      type: "string",
-      valueHint: "ADDRESS",
-      description: "Accept other machines at this address of this machine (default 127.0.0.1)",
-    },
-    driver: {
-      type: "string",
-      valueHint: "NAME",
-      description: "Task driver: auto, docker, process or plain (default auto)",
-    },
+    nodes: valueFlag("1|3|5", "Number of nodes (default 3)"),
+    "port-base": valueFlag(
+      "PORT",
+      "First gRPC port (default 7171); also changes the ports of a stopped cluster",
+    ),
+    listen: valueFlag(
+      "ADDRESS",
+      "Accept other machines at this address of this machine (default 127.0.0.1)",
+    ),
+    driver: valueFlag("NAME", "Task driver: auto, docker, process or plain (default auto)"),
     ...settingArgs(["allow", "gpu"]),
-    "at-boot": {
-      type: "boolean",
-      description: "Also start at boot and keep running after logout; --no-at-boot undoes this",
-    },
-    upgrade: {
-      type: "boolean",
-      description: "Restart running nodes one by one with this binary; jobs keep running",
-    },
-    fresh: { type: "boolean", description: "Move existing data aside and start a new cluster" },
+    "at-boot": switchFlag(
+      "Also start at boot and keep running after logout; --no-at-boot undoes this",
+    ),
+    upgrade: switchFlag("Restart running nodes one by one with this binary; jobs keep running"),
+    fresh: switchFlag("Move existing data aside and start a new cluster"),
   },
   repeat: ["allow", "gpu"],
   takesCommand: true,

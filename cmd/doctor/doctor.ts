@@ -1,6 +1,6 @@
 import { cleanLine } from "../../engine/lib/clean-text.ts";
 import { tryDrivers } from "../../engine/task-host/server/run-task-host.ts";
-import { command } from "../cli/command.ts";
+import { command, valueFlag } from "../cli/command.ts";
 import { asTyped } from "../cli/program-name.ts";
 import { EXIT_FAILED } from "../cli/report-error.ts";
 import type { CommandContext } from "../cli/world.ts";
@@ -21,11 +21,7 @@ export const doctor = command({
   operation: "local",
   examples: ["nl doctor", "nl doctor -o json", "nl doctor --bundle nl-report.txt"],
   args: {
-    bundle: {
-      type: "string",
-      valueHint: "FILE",
-      description: "Also write a support bundle, without secrets, to this file",
-    },
+    bundle: valueFlag("FILE", "Also write a support bundle, without secrets, to this file"),
   },
   async run(invocation, world) {
     const root = dataRoot(invocation.text("data"), world.env);

@@ -1,5 +1,6 @@
 import { readdirSync } from "node:fs";
 import { basename } from "node:path";
+import { orNull } from "../../engine/lib/result.ts";
 import { hostRank } from "../../engine/model/node/host-directories.ts";
 import type { DriverStatus } from "../../engine/platform/task-host.ts";
 import { hostDrivers, scopedHostDrivers } from "../../engine/task-host/client/host-drivers.ts";
@@ -24,7 +25,8 @@ export async function realDrivers(root: string): Promise<readonly (readonly Driv
 }
 
 function currentHosts(root: string): readonly string[] {
-  return nodeNames(root).flatMap((id) => {
+  const nodeIds = orNull(() => readdirSync(root)) ?? [];
+  return nodeIds.flatMap((id) => {
     try {
       const directories = taskHosts(root, id).map(({ directory }) => directory);
       return directories.sort((a, b) => hostRank(basename(a)) - hostRank(basename(b))).slice(-1);
@@ -32,12 +34,4 @@ function currentHosts(root: string): readonly string[] {
       return []; // Not a directory, or another user's.
     }
   });
-}
-
-function nodeNames(root: string): readonly string[] {
-  try {
-    return readdirSync(root);
-  } catch {
-    return [];
-  }
 }

@@ -1,6 +1,6 @@
 import type { Client } from "../../engine/client/client.ts";
 import { flowParameters, parametersUnknown } from "../../engine/model/run-parameters.ts";
-import { command } from "../cli/command.ts";
+import { command, switchFlag, valueFlag } from "../cli/command.ts";
 import { NlFailure, orFail } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { CommandContext } from "../cli/world.ts";
@@ -28,27 +28,19 @@ export const flowRerun = command({
   ],
   args: {
     ...START_ARGS,
-    failed: {
-      type: "boolean",
-      description: "Rerun only unsuccessful steps, the steps after them and finally steps",
-    },
-    "from-step": {
-      type: "string",
-      valueHint: "STEP",
-      description: "Rerun this step, the steps after it and finally steps; may be repeated",
-    },
-    only: { type: "string", valueHint: "STEP", description: "Rerun only this step" },
-    file: {
-      type: "string",
-      alias: ["f"],
-      valueHint: "FILE",
-      description: "Use this flow or schedule file; steps that it adds or changes run too",
-    },
-    current: {
-      type: "boolean",
-      description: "Like -f, with the present definition of the flow's schedule or template",
-    },
-    "dry-run": { type: "boolean", description: "Show which steps would run and why" },
+    failed: switchFlag("Rerun only unsuccessful steps, the steps after them and finally steps"),
+    "from-step": valueFlag(
+      "STEP",
+      "Rerun this step, the steps after it and finally steps; may be repeated",
+    ),
+    only: valueFlag("STEP", "Rerun only this step"),
+    file: valueFlag(
+      "FILE",
+      "Use this flow or schedule file; steps that it adds or changes run too",
+      "f",
+    ),
+    current: switchFlag("Like -f, with the present definition of the flow's schedule or template"),
+    "dry-run": switchFlag("Show which steps would run and why"),
   },
   repeat: ["from-step"],
   positionals: { name: "FLOW", min: 1, max: 1 },

@@ -1,5 +1,5 @@
 import type { UnixMillis } from "../../engine/model/ids.ts";
-import { command } from "../cli/command.ts";
+import { command, valueFlag } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { withClient } from "../connection/with-client.ts";
 import {
@@ -28,22 +28,12 @@ export const flowRun = command({
     ...START_ARGS,
     type: { ...TYPE_ARGS.type, description: "Run this template instead of a file" },
     param: { ...TYPE_ARGS.param, description: "Set a parameter; may be repeated" },
-    date: {
-      type: "string",
-      valueHint: "DATE",
-      description: "Scheduled date or time, in the schedule's time zone (default: now)",
-    },
-    only: {
-      type: "string",
-      valueHint: "STEP",
-      description:
-        "Run only this step, with inputs from your latest run of the same date and parameters",
-    },
-    id: {
-      type: "string",
-      valueHint: "ID",
-      description: "Flow id; reuse it to retry the same submission safely",
-    },
+    date: valueFlag("DATE", "Scheduled date or time, in the schedule's time zone (default: now)"),
+    only: valueFlag(
+      "STEP",
+      "Run only this step, with inputs from your latest run of the same date and parameters",
+    ),
+    id: valueFlag("ID", "Flow id; reuse it to retry the same submission safely"),
   },
   repeat: TYPE_REPEAT,
   positionals: { name: "FILE", min: 0, max: 1 },

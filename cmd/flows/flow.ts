@@ -5,7 +5,7 @@ import { changesRecord } from "../../engine/records/history-record.ts";
 import { versioned } from "../../engine/records/versioned.ts";
 import { flowCounts } from "../../engine/ui/view/flow-steps.ts";
 import { runDate, runDuration } from "../../engine/ui/view/runs/run-text.ts";
-import { command } from "../cli/command.ts";
+import { command, valueFlag } from "../cli/command.ts";
 import { TIMEOUT_ARG, waitLimit } from "../cli/input/wait-timeout.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { EXIT_NOT_MET } from "../cli/report-error.ts";
@@ -31,7 +31,7 @@ export const flowLs = command({
   operation: "Flows.ListFlows",
   examples: ["nl flow ls", "nl flow ls --name 'nightly*' -o json"],
   args: {
-    name: { type: "string", valueHint: "NAME", description: "Filter by name; * matches any text" },
+    name: valueFlag("NAME", "Filter by name; * matches any text"),
   },
   run: usingClient(async (client, { invocation, world }) => {
     const { flows } = orFail(await client.listFlows(invocation.text("name") ?? ""));

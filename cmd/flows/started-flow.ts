@@ -1,4 +1,5 @@
 import type { Client } from "../../engine/client/client.ts";
+import { switchFlag, valueFlag } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import type { CommandContext } from "../cli/world.ts";
 import { followFlow } from "./follow-flow.ts";
@@ -6,20 +7,12 @@ import { flowExitCode, waitForFlow } from "./wait-for-flow.ts";
 
 /** The flags of the commands that start a flow. */
 export const START_ARGS = {
-  wait: { type: "boolean", description: "Wait for the flow to finish; exit 0 if it completed" },
-  follow: {
-    type: "boolean",
-    description: "Like --wait, and print the output of the steps in order of time",
-  },
-  here: {
-    type: "boolean",
-    description: "Run the steps in the current directory as your Unix account, without a sandbox",
-  },
-  schedule: {
-    type: "string",
-    valueHint: "NAME",
-    description: "The schedule to use, if the file has several",
-  },
+  wait: switchFlag("Wait for the flow to finish; exit 0 if it completed"),
+  follow: switchFlag("Like --wait, and print the output of the steps in order of time"),
+  here: switchFlag(
+    "Run the steps in the current directory as your Unix account, without a sandbox",
+  ),
+  schedule: valueFlag("NAME", "The schedule to use, if the file has several"),
 } as const;
 
 type Started = { readonly flowId: string; readonly onlyStep: string | undefined };

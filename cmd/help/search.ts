@@ -1,5 +1,5 @@
 import type { CommandDef } from "citty";
-import { command, GLOBAL_ARGS, type NlCommand, resolve } from "../cli/command.ts";
+import { command, GLOBAL_ARGS, type NlCommand, resolve, valueFlag } from "../cli/command.ts";
 import { nlFailure } from "../cli/nl-failure.ts";
 import { asTyped } from "../cli/program-name.ts";
 import { UsageError } from "../cli/usage-error.ts";
@@ -21,7 +21,7 @@ export const searchCommand = (root: CommandDef): NlCommand =>
     operation: "local",
     examples: ["nl help --search webhook", "nl help --search 'exit code'"],
     args: {
-      search: { type: "string", valueHint: "WORD", description: "Text to find, in any case" },
+      search: valueFlag("WORD", "Text to find, in any case"),
     },
     ignoresContext: true,
     async run(invocation, world) {

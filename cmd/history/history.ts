@@ -3,7 +3,7 @@ import { cleanLine } from "../../engine/lib/clean-text.ts";
 import { changesRecord, historyRecord } from "../../engine/records/history-record.ts";
 import { versioned } from "../../engine/records/versioned.ts";
 import { namedLines, rankingLines } from "../../engine/ui/view/history/history-lines.ts";
-import { command } from "../cli/command.ts";
+import { command, valueFlag } from "../cli/command.ts";
 import { periodFlags, timeArg } from "../cli/input/time-flags.ts";
 import { type NlFailure, nlFailure, orFail } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";
@@ -27,11 +27,10 @@ export const history = command({
   args: {
     since: timeArg("Count jobs submitted since this time"),
     until: timeArg("Count jobs submitted before this time"),
-    limit: {
-      type: "string",
-      valueHint: "N",
-      description: `Maximum rows in each table (default ${RANKING_LIMIT_DEFAULT}, with a name ${LIMIT_MAX})`,
-    },
+    limit: valueFlag(
+      "N",
+      `Maximum rows in each table (default ${RANKING_LIMIT_DEFAULT}, with a name ${LIMIT_MAX})`,
+    ),
   },
   positionals: { name: "NAME", min: 0, max: 1 },
   run: (invocation, world) => {

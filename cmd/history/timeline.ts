@@ -1,7 +1,7 @@
 import { timelineRecord } from "../../engine/records/history-record.ts";
 import { versioned } from "../../engine/records/versioned.ts";
 import { chartWidth, timelineLines } from "../../engine/ui/view/history/timeline-lines.ts";
-import { command } from "../cli/command.ts";
+import { command, valueFlag } from "../cli/command.ts";
 import { periodFlags, timeArg } from "../cli/input/time-flags.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { orFail } from "../cli/nl-failure.ts";
@@ -23,18 +23,10 @@ export const timeline = command({
   args: {
     since: timeArg("Start the chart at this time"),
     until: timeArg("End the chart at this time"),
-    by: {
-      type: "string",
-      valueHint: "KEY",
-      description: "Arrange by node or by step (default: node, or step for a flow)",
-    },
-    name: { type: "string", valueHint: "NAME", description: "Filter by name; * matches any text" },
-    node: { type: "string", valueHint: "NODE", description: "Filter by node" },
-    limit: {
-      type: "string",
-      valueHint: "N",
-      description: `Show the N jobs that took longest (default ${LIMIT_DEFAULT})`,
-    },
+    by: valueFlag("KEY", "Arrange by node or by step (default: node, or step for a flow)"),
+    name: valueFlag("NAME", "Filter by name; * matches any text"),
+    node: valueFlag("NODE", "Filter by node"),
+    limit: valueFlag("N", `Show the N jobs that took longest (default ${LIMIT_DEFAULT})`),
   },
   positionals: { name: "FLOW", min: 0, max: 1 },
   run: (invocation, world) => {

@@ -1,21 +1,14 @@
 import type { ArgsDef } from "citty";
 import type { CallResult, Client, ExecProgram } from "../../engine/client/client.ts";
+import { switchFlag } from "../cli/command.ts";
 import type { World } from "../cli/world.ts";
 
 /** Prefers bash and falls back to sh. */
 export const SHELL = ["sh", "-c", "command -v bash >/dev/null && exec bash; exec sh"];
 
 export const TERMINAL_ARGS = {
-  interactive: {
-    type: "boolean",
-    alias: ["i"],
-    description: "Attach standard input (default on a terminal)",
-  },
-  tty: {
-    type: "boolean",
-    alias: ["t"],
-    description: "Allocate a pseudo-terminal (default on a terminal)",
-  },
+  interactive: switchFlag("Attach standard input (default on a terminal)", "i"),
+  tty: switchFlag("Allocate a pseudo-terminal (default on a terminal)", "t"),
 } as const satisfies ArgsDef;
 
 type Wanted = Pick<ExecProgram, "jobId" | "command"> & {

@@ -1,7 +1,7 @@
 import type { Client, Job, JobSelection } from "../../engine/client/client.ts";
 import { pause } from "../../engine/client/pause.ts";
 import { UNKNOWN_AGE_MILLIS } from "../../engine/model/unknown-age.ts";
-import { command } from "../cli/command.ts";
+import { command, switchFlag, valueFlag } from "../cli/command.ts";
 import { timeArg, timeFlag } from "../cli/input/time-flags.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { programName } from "../cli/program-name.ts";
@@ -35,23 +35,15 @@ export const ps = command({
   ],
   args: {
     ...SELECT_ARGS,
-    all: { type: "boolean", description: "Include finished jobs (also -a)" },
+    all: switchFlag("Include finished jobs (also -a)"),
     at: timeArg("List the jobs that ran or waited at this time"),
-    limit: {
-      type: "string",
-      valueHint: "N",
-      description: `Maximum number of jobs (default ${LIMIT_DEFAULT} in a table on a terminal, otherwise all)`,
-    },
-    sort: {
-      type: "string",
-      valueHint: "KEY",
-      description: "Sort by id, name, state, node, age or took; -KEY reverses the order",
-    },
-    watch: { type: "boolean", description: "Refresh the list every 2 seconds" },
-    stale: {
-      type: "boolean",
-      description: "Read from the contacted node without a quorum; results may be stale",
-    },
+    limit: valueFlag(
+      "N",
+      `Maximum number of jobs (default ${LIMIT_DEFAULT} in a table on a terminal, otherwise all)`,
+    ),
+    sort: valueFlag("KEY", "Sort by id, name, state, node, age or took; -KEY reverses the order"),
+    watch: switchFlag("Refresh the list every 2 seconds"),
+    stale: switchFlag("Read from the contacted node without a quorum; results may be stale"),
   },
   repeat: SELECT_REPEAT,
   alone: { "-a": "all" },

@@ -1,6 +1,6 @@
 import type { Client, QueuedJob } from "../../engine/client/client.ts";
 import { formatDuration } from "../../engine/lib/format-duration.ts";
-import { command } from "../cli/command.ts";
+import { command, valueFlag } from "../cli/command.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";
@@ -17,11 +17,10 @@ export const queue = command({
   operation: "Queue.ListQueue",
   examples: ["nl queue", "nl queue --limit 10 -o json"],
   args: {
-    limit: {
-      type: "string",
-      valueHint: "N",
-      description: `Maximum number of jobs (default ${LIMIT_DEFAULT} in a table on a terminal, otherwise all)`,
-    },
+    limit: valueFlag(
+      "N",
+      `Maximum number of jobs (default ${LIMIT_DEFAULT} in a table on a terminal, otherwise all)`,
+    ),
   },
   run: (invocation, world) =>
     withClient({ invocation, world }, (client) => listQueue(client, invocation, world)),

@@ -6,6 +6,7 @@ import { type JobId, mintJobId } from "../../engine/model/ids.ts";
 import { ARRAY_COUNT_MAX } from "../../engine/model/job-spec.ts";
 import { bunRandom } from "../../engine/node/bun-platform.ts";
 import { definitionOf } from "../../engine/records/definition.ts";
+import { switchFlag, valueFlag } from "../cli/command.ts";
 import { createWaitLimit } from "../cli/input/wait-timeout.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { orFail } from "../cli/nl-failure.ts";
@@ -31,21 +32,11 @@ const RERUN = {
     "nl rerun 01j9xk5a --failed --upload . -e DEBUG=1 -j 4 --wait",
   ],
   args: {
-    set: {
-      type: "string",
-      valueHint: "FIELD=VALUE",
-      description: "Override a field of the job file; may be repeated",
-    },
-    failed: {
-      type: "boolean",
-      description:
-        "Rerun only failed jobs not yet rerun; in an array, elements that did not complete",
-    },
-    upload: {
-      type: "string",
-      valueHint: "DIR",
-      description: "Upload this directory instead of using the earlier upload",
-    },
+    set: valueFlag("FIELD=VALUE", "Override a field of the job file; may be repeated"),
+    failed: switchFlag(
+      "Rerun only failed jobs not yet rerun; in an array, elements that did not complete",
+    ),
+    upload: valueFlag("DIR", "Upload this directory instead of using the earlier upload"),
     env: {
       type: "string",
       alias: "e",
@@ -58,7 +49,7 @@ const RERUN = {
       valueHint: "N",
       description: "For an array, run at most N elements at a time; 0 = no limit",
     },
-    wait: { type: "boolean", description: "Wait for the new jobs, and exit as nl wait does" },
+    wait: switchFlag("Wait for the new jobs, and exit as nl wait does"),
   },
   repeat: ["set", "env"],
   selecting: ["failed"],

@@ -1,4 +1,4 @@
-import { command } from "../cli/command.ts";
+import { command, switchFlag } from "../cli/command.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import { TYPE_ARGS, TYPE_REPEAT } from "../templates/type-flags.ts";
 import { runJob } from "./submit/run-job.ts";
@@ -37,16 +37,8 @@ export const run = command({
   args: {
     ...SPEC_ARGS,
     ...TYPE_ARGS,
-    interactive: {
-      type: "boolean",
-      alias: ["i"],
-      description: "Forward standard input to the job",
-    },
-    detach: {
-      type: "boolean",
-      alias: ["d"],
-      description: "Print the job id and return without waiting",
-    },
+    interactive: switchFlag("Forward standard input to the job", "i"),
+    detach: switchFlag("Print the job id and return without waiting", "d"),
   },
   repeat: [...SPEC_REPEAT, ...TYPE_REPEAT],
   foreign: FOREIGN,

@@ -1,4 +1,5 @@
 import { TASK_SIGNALS } from "../../engine/model/task-signals.ts";
+import { valueFlag } from "../cli/command.ts";
 import { changeCommand } from "./select/change-jobs.ts";
 import { SELECT_ARGS } from "./select/selection.ts";
 
@@ -12,12 +13,7 @@ export const signal = changeCommand({
     "nl signal -s STOP --array 01j9xk5a",
   ],
   args: {
-    signal: {
-      type: "string",
-      alias: ["s"],
-      valueHint: "NAME",
-      description: `Signal to send: ${TASK_SIGNALS.join(", ")} (default TERM)`,
-    },
+    signal: valueFlag("NAME", `Signal to send: ${TASK_SIGNALS.join(", ")} (default TERM)`, "s"),
     // Elsewhere -s means --state. Here all jobs are running, and users know -s from kill.
     state: { ...SELECT_ARGS.state, alias: [] },
   },

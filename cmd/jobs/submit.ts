@@ -1,6 +1,6 @@
 import type { SpecDocument } from "../../engine/documents/document-error.ts";
 import type { JobSpec } from "../../engine/model/job-spec.ts";
-import { command } from "../cli/command.ts";
+import { command, switchFlag, valueFlag } from "../cli/command.ts";
 import { Interrupted } from "../cli/interrupted.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { orFail } from "../cli/nl-failure.ts";
@@ -34,14 +34,13 @@ export const submit = command({
   args: {
     ...SPEC_ARGS,
     ...TYPE_ARGS,
-    file: {
-      type: "string",
-      alias: ["f"],
-      valueHint: "FILE|-",
-      description: "Job file (YAML or JSON) or sbatch script; - for standard input",
-    },
-    jsonl: { type: "boolean", description: "Submit many jobs, one JSON spec per line" },
-    wait: { type: "boolean", description: "Wait for the job to finish and return its exit code" },
+    file: valueFlag(
+      "FILE|-",
+      "Job file (YAML or JSON) or sbatch script; - for standard input",
+      "f",
+    ),
+    jsonl: switchFlag("Submit many jobs, one JSON spec per line"),
+    wait: switchFlag("Wait for the job to finish and return its exit code"),
   },
   repeat: [...SPEC_REPEAT, ...TYPE_REPEAT],
   takesCommand: true,

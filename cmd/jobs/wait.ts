@@ -1,7 +1,7 @@
 import type { Client, Job } from "../../engine/client/client.ts";
 import { isJobId } from "../../engine/model/ids.ts";
 import { formatCount } from "../../engine/ui/view/format.ts";
-import { command } from "../cli/command.ts";
+import { command, switchFlag, valueFlag } from "../cli/command.ts";
 import { type WaitLimit, waitLimit } from "../cli/input/wait-timeout.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { orFail } from "../cli/nl-failure.ts";
@@ -35,15 +35,8 @@ export const wait = command({
   ],
   args: {
     ...SELECT_ARGS,
-    any: {
-      type: "boolean",
-      description: "Wait only for the first job to finish and return its exit code",
-    },
-    timeout: {
-      type: "string",
-      valueHint: "TIME",
-      description: "Stop waiting after this time and exit 9",
-    },
+    any: switchFlag("Wait only for the first job to finish and return its exit code"),
+    timeout: valueFlag("TIME", "Stop waiting after this time and exit 9"),
   },
   repeat: SELECT_REPEAT,
   positionals: SOME_JOBS.positionals,

@@ -1,5 +1,5 @@
 import type { Client, Node } from "../../engine/client/client.ts";
-import { command } from "../cli/command.ts";
+import { command, switchFlag, valueFlag } from "../cli/command.ts";
 import { givenDuration } from "../cli/input/duration-flag.ts";
 import { answered, TIMEOUT_ARG, type WaitLimit, waitLimit } from "../cli/input/wait-timeout.ts";
 import { nlFailure, orFail } from "../cli/nl-failure.ts";
@@ -18,21 +18,9 @@ export const drain = command({
   operation: "Nodes.DrainNode",
   examples: ["nl drain n3", "nl drain n3 --deadline 5m", "nl drain n3 --detach"],
   args: {
-    deadline: {
-      type: "string",
-      valueHint: "TIME",
-      description: "Time allowed for running jobs to finish (default 1h)",
-    },
-    message: {
-      type: "string",
-      valueHint: "TEXT",
-      description: "Reason for the drain, shown to other users",
-    },
-    detach: {
-      type: "boolean",
-      alias: ["d"],
-      description: "Start the drain and return without waiting",
-    },
+    deadline: valueFlag("TIME", "Time allowed for running jobs to finish (default 1h)"),
+    message: valueFlag("TEXT", "Reason for the drain, shown to other users"),
+    detach: switchFlag("Start the drain and return without waiting", "d"),
     timeout: TIMEOUT_ARG,
   },
   positionals: { name: "NODE", min: 1, max: 1 },

@@ -1,5 +1,5 @@
 import { NOTIFICATION_FORMATS } from "../../engine/model/notifications/notification-format.ts";
-import { command } from "../cli/command.ts";
+import { command, valueFlag } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { usingClient } from "../connection/with-client.ts";
 import { type Printing, printRows } from "../print/print.ts";
@@ -13,12 +13,11 @@ export const notifyTest = command({
     "nl notify test https://chat.example.com/hooks/x --format mattermost",
   ],
   args: {
-    format: {
-      type: "string",
-      valueHint: "NAME",
-      description: `Message format: ${NOTIFICATION_FORMATS.join(", ")}; by default it follows from the URL`,
-    },
-    secret: { type: "string", valueHint: "NAME", description: "Secret to sign the request with" },
+    format: valueFlag(
+      "NAME",
+      `Message format: ${NOTIFICATION_FORMATS.join(", ")}; by default it follows from the URL`,
+    ),
+    secret: valueFlag("NAME", "Secret to sign the request with"),
   },
   positionals: { name: "URL", min: 1, max: 1 },
   run: usingClient(async (client, { invocation, world }) => {

@@ -1,7 +1,7 @@
 import type { ArtifactPiece, Client, Job } from "../../engine/client/client.ts";
 import { cleanLine } from "../../engine/lib/clean-text.ts";
 import { nlError } from "../../engine/model/error-code.ts";
-import { command } from "../cli/command.ts";
+import { command, switchFlag, valueFlag } from "../cli/command.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { NlFailure, orFail } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
@@ -28,16 +28,9 @@ export const cp = command({
   ],
   args: {
     ...STEP_ARGS,
-    ls: { type: "boolean", description: "List the artifacts without copying them" },
-    flat: {
-      type: "boolean",
-      description: "For an array: copy all files into DEST, instead of into DEST/INDEX",
-    },
-    attempt: {
-      type: "string",
-      valueHint: "N",
-      description: "Attempt number (default: the latest finished attempt)",
-    },
+    ls: switchFlag("List the artifacts without copying them"),
+    flat: switchFlag("For an array: copy all files into DEST, instead of into DEST/INDEX"),
+    attempt: valueFlag("N", "Attempt number (default: the latest finished attempt)"),
   },
   positionals: { name: "JOB:PATH DEST", min: 1, max: 2 },
   run: usingClient(async (client, { invocation, world }) => {

@@ -1,4 +1,4 @@
-import { command } from "../cli/command.ts";
+import { command, switchFlag, valueFlag } from "../cli/command.ts";
 import { timeArg, timeFlag } from "../cli/input/time-flags.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { UsageError } from "../cli/usage-error.ts";
@@ -36,29 +36,12 @@ export const logs = command({
     "nl logs -f -l batch=nightly --since 10m",
   ],
   args: {
-    follow: {
-      type: "boolean",
-      alias: ["f"],
-      description: "Follow the output until the job finishes",
-    },
-    lines: {
-      type: "string",
-      alias: ["n"],
-      valueHint: "N",
-      description: "Show only the last N lines",
-    },
+    follow: switchFlag("Follow the output until the job finishes", "f"),
+    lines: valueFlag("N", "Show only the last N lines", "n"),
     since: timeArg("Show only output since this time"),
-    times: { type: "boolean", alias: ["t"], description: "Show a timestamp on each line" },
-    attempt: {
-      type: "string",
-      valueHint: "N",
-      description: "Attempt number (default: the latest)",
-    },
-    tail: {
-      type: "string",
-      valueHint: "BYTES",
-      description: "Show only the last BYTES bytes (approximate)",
-    },
+    times: switchFlag("Show a timestamp on each line", "t"),
+    attempt: valueFlag("N", "Attempt number (default: the latest)"),
+    tail: valueFlag("BYTES", "Show only the last BYTES bytes (approximate)"),
     ...WHICH_ARGS,
   },
   repeat: SELECT_REPEAT,

@@ -3,7 +3,7 @@ import type { Client } from "../../engine/client/client.ts";
 import { isJson } from "../../engine/lib/try-parse-json.ts";
 import { resultName } from "../../engine/model/artifact-paths.ts";
 import { nlError } from "../../engine/model/error-code.ts";
-import { command } from "../cli/command.ts";
+import { command, valueFlag } from "../cli/command.ts";
 import { NlFailure, orFail } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { World } from "../cli/world.ts";
@@ -25,7 +25,7 @@ export const result = command({
   ],
   args: {
     ...STEP_ARGS,
-    name: { type: "string", valueHint: "NAME", description: "Name of the job, instead of ID" },
+    name: valueFlag("NAME", "Name of the job, instead of ID"),
   },
   positionals: { name: "ID", min: 1, max: 1, orFlags: ["name"] },
   run: usingClient(async (client, { invocation, world }) => {

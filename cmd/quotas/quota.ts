@@ -1,5 +1,5 @@
 import type { QuotaInfo } from "../../engine/client/client.ts";
-import { command } from "../cli/command.ts";
+import { command, valueFlag } from "../cli/command.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
@@ -30,21 +30,9 @@ export const quotaSet = command({
     "nl quota set project=web --running 8",
   ],
   args: {
-    running: {
-      type: "string",
-      valueHint: "N",
-      description: "Maximum running jobs; 0 for no limit",
-    },
-    jobs: {
-      type: "string",
-      valueHint: "N",
-      description: "Maximum unfinished jobs; 0 for no limit",
-    },
-    share: {
-      type: "string",
-      valueHint: "N",
-      description: "Fair-share weight when the cluster is full; 0 for none",
-    },
+    running: valueFlag("N", "Maximum running jobs; 0 for no limit"),
+    jobs: valueFlag("N", "Maximum unfinished jobs; 0 for no limit"),
+    share: valueFlag("N", "Fair-share weight when the cluster is full; 0 for none"),
   },
   positionals: { name: "USER", min: 1, max: 1 },
   run: (invocation, world) => {

@@ -1,7 +1,7 @@
 import type { NodeUsage } from "../../engine/client/client.ts";
 import { nodeUsageRecord } from "../../engine/records/live-usage-record.ts";
 import { usageRecord } from "../../engine/records/usage-record.ts";
-import { command } from "../cli/command.ts";
+import { command, switchFlag } from "../cli/command.ts";
 import { timeArg, timeFlag } from "../cli/input/time-flags.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
@@ -16,8 +16,8 @@ export const usage = command({
   examples: ["nl usage", "nl usage --since 7d --labels", "nl usage --nodes", "nl usage -o json"],
   args: {
     since: timeArg("Start from the day of this time"),
-    labels: { type: "boolean", description: "Group by label instead of by user" },
-    nodes: { type: "boolean", description: "Show what each node has reserved and uses now" },
+    labels: switchFlag("Group by label instead of by user"),
+    nodes: switchFlag("Show what each node has reserved and uses now"),
   },
   run: (invocation, world) => {
     const since = timeFlag("since", invocation, world);

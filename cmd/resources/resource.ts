@@ -1,6 +1,6 @@
 import type { ResourcePool } from "../../engine/client/client.ts";
 import { RESOURCE_AMOUNT_MAX } from "../../engine/documents/jobs/resource-rules.ts";
-import { command } from "../cli/command.ts";
+import { command, valueFlag } from "../cli/command.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
@@ -24,11 +24,7 @@ export const resourceSet = command({
   operation: "Shares.SetResource",
   examples: ["nl resource set db=10", "nl resource set licence=4 --node n1"],
   args: {
-    node: {
-      type: "string",
-      valueHint: "NAME",
-      description: "Set the amount on this node, or on each node with *",
-    },
+    node: valueFlag("NAME", "Set the amount on this node, or on each node with *"),
   },
   positionals: { name: "NAME=AMOUNT", min: 1, max: 1 },
   run: (invocation, world) => {
@@ -54,7 +50,7 @@ export const resourceRm = command({
   operation: "Shares.SetResource",
   examples: ["nl resource rm db", "nl resource rm licence --node n1"],
   args: {
-    node: { type: "string", valueHint: "NAME", description: "Remove only this node's amount" },
+    node: valueFlag("NAME", "Remove only this node's amount"),
   },
   positionals: { name: "NAME", min: 1, max: 1 },
   run: (invocation, world) => {

@@ -2,9 +2,10 @@ import type { ArgsDef } from "citty";
 import { SCHEDULE_DESCRIPTIONS } from "../../engine/documents/schedules/field-descriptions.ts";
 import { expandTimeWords } from "../../engine/documents/time-words.ts";
 import { localTime, utcTime } from "../../engine/lib/local-time.ts";
+import { orNull } from "../../engine/lib/result.ts";
 import type { JobSpec } from "../../engine/model/job-spec.ts";
 import { SCHEDULE_DEFAULTS, type ScheduleDefinition } from "../../engine/model/schedule.ts";
-import { command } from "../cli/command.ts";
+import { command, switchFlag, valueFlag } from "../cli/command.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
@@ -37,7 +38,7 @@ const flagName = (field: string): string => field.replaceAll("_", "-");
 const TIMING_ARGS: ArgsDef = Object.fromEntries(
   TIMING_FIELDS.map((field) => {
     const description = SCHEDULE_DESCRIPTIONS[field].replaceAll("`", "");
-    return [flagName(field), { type: "string", valueHint: TIMING[field], description }];
+    return [flagName(field), valueFlag(TIMING[field], description)];
   }),
 );
 
@@ -51,12 +52,8 @@ export const scheduleAdd = command({
   ],
   args: {
     ...TIMING_ARGS,
-    notify: {
-      type: "string",
-      valueHint: "URL",
-      description: "Webhook to call when a run fails; may be repeated",
-    },
-    replace: { type: "boolean", description: "Replace the schedule if it already exists" },
+    notify: valueFlag("URL", "Webhook to call when a run fails; may be repeated"),
+    replace: switchFlag("Replace the schedule if it already exists"),
     ...FIELD_ARGS,
     ...TYPE_ARGS,
   },
@@ -112,7 +109,9 @@ async function readTiming(
   if (!["cron", "every", "at"].some((flag) => invocation.isGiven(flag))) {
     throw new UsageError("one of --cron, --every and --at is required", "--cron '15 2 * * *'");
   }
-  const clock = clockIn(invocation.text("timezone") ?? SCHEDULE_DEFAULTS.timezone, now);
+  const zone = invocation.text("timezone") ?? SCHEDULE_DEFAULTS.timezone;
+  // An unknown zone is reported with the other fields.
+  const clock = orNull(() => localTime(now, zone)) ?? utcTime(now);
   const fields = TIMING_FIELDS.flatMap((field) => {
     const text = invocation.text(flagName(field));
     if (text === null) return [];
@@ -128,13 +127,4 @@ async function readTiming(
   const parsed = parseSchedule(name, document);
   if (!parsed.ok) throw rejection(parsed.error);
   return { schedule: parsed.value, notify: parsed.value.jobs.flatMap(({ spec }) => spec.notify) };
-}
-
-function clockIn(timezone: string, now: number): string {
-  try {
-    return localTime(now, timezone);
-  } catch {
-    // The unknown zone is reported with the other fields.
-    return utcTime(now);
-  }
 }

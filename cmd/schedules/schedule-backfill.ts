@@ -4,7 +4,7 @@ import { BACKFILL_PARALLEL_MAX } from "../../engine/model/schedule.ts";
 import { bunRandom } from "../../engine/node/bun-platform.ts";
 import { backfillRecord } from "../../engine/records/schedule-record.ts";
 import { backfillText } from "../../engine/ui/view/schedule-text.ts";
-import { command } from "../cli/command.ts";
+import { command, switchFlag, valueFlag } from "../cli/command.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import { asTyped } from "../cli/program-name.ts";
@@ -29,34 +29,18 @@ export const scheduleBackfill = command({
     "nl schedule backfill etl --cancel",
   ],
   args: {
-    from: {
-      type: "string",
-      valueHint: "DATE",
-      description: "First date or time, in the schedule's time zone",
-    },
-    to: { type: "string", valueHint: "DATE", description: "Last date or time, inclusive" },
-    "max-parallel": {
-      type: "string",
-      valueHint: "N",
-      description: "Maximum number of runs at a time (default 1)",
-    },
-    rerun: { type: "boolean", description: "Also run the times that have already succeeded" },
-    "from-step": {
-      type: "string",
-      valueHint: "STEP",
-      description: "In the latest run of each time, rerun this step and all steps after it",
-    },
-    only: {
-      type: "string",
-      valueHint: "STEP",
-      description: "In the latest run of each time, rerun only this step",
-    },
-    "dry-run": { type: "boolean", description: "List the times without starting anything" },
-    wait: {
-      type: "boolean",
-      description: "Show progress until the end; exit 1 unless all runs succeed",
-    },
-    cancel: { type: "boolean", description: "Stop the backfill and cancel its unfinished runs" },
+    from: valueFlag("DATE", "First date or time, in the schedule's time zone"),
+    to: valueFlag("DATE", "Last date or time, inclusive"),
+    "max-parallel": valueFlag("N", "Maximum number of runs at a time (default 1)"),
+    rerun: switchFlag("Also run the times that have already succeeded"),
+    "from-step": valueFlag(
+      "STEP",
+      "In the latest run of each time, rerun this step and all steps after it",
+    ),
+    only: valueFlag("STEP", "In the latest run of each time, rerun only this step"),
+    "dry-run": switchFlag("List the times without starting anything"),
+    wait: switchFlag("Show progress until the end; exit 1 unless all runs succeed"),
+    cancel: switchFlag("Stop the backfill and cancel its unfinished runs"),
   },
   positionals: { name: "NAME", min: 1, max: 1 },
   run: (invocation, world) => {

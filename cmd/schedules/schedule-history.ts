@@ -3,7 +3,7 @@ import { HISTORY_PAGE_MAX } from "../../engine/model/schedule.ts";
 import { firingRecord } from "../../engine/records/schedule-record.ts";
 import { runDuration } from "../../engine/ui/view/runs/run-text.ts";
 import { firingText } from "../../engine/ui/view/schedule-text.ts";
-import { command } from "../cli/command.ts";
+import { command, valueFlag } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { usingClient } from "../connection/with-client.ts";
 import { type Printing, printRows } from "../print/print.ts";
@@ -15,7 +15,7 @@ export const scheduleHistory = command({
   operation: "Schedules.GetSchedule",
   examples: ["nl schedule history nightly", "nl schedule history nightly -o json"],
   args: {
-    limit: { type: "string", valueHint: "N", description: "Show only the latest N runs" },
+    limit: valueFlag("N", "Show only the latest N runs"),
   },
   positionals: { name: "NAME", min: 1, max: 1 },
   run: usingClient(async (client, { invocation, world }) => {

@@ -2,7 +2,7 @@ import { hostname } from "node:os";
 import { resolve } from "node:path";
 import { cleanLine } from "../../engine/lib/clean-text.ts";
 import { ownUser } from "../agent/settings/account-flags.ts";
-import { command } from "../cli/command.ts";
+import { command, switchFlag, valueFlag } from "../cli/command.ts";
 import { EXIT_FAILED, EXIT_PARTLY_FAILED } from "../cli/report-error.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import { withChange } from "../jobs/rerun.ts";
@@ -23,19 +23,14 @@ export const scheduleImport = command({
     "crontab -l | nl schedule import --set network=bridge - | nl apply -f -",
   ],
   args: {
-    here: {
-      type: "boolean",
-      description: "Run your entries as cron did: as you, in your home directory on this machine",
-    },
-    set: {
-      type: "string",
-      valueHint: "FIELD=VALUE",
-      description: "Set a field on every schedule (nl help schedules); may be repeated",
-    },
-    system: {
-      type: "boolean",
-      description: "Expect a user column, as in /etc/crontab (default: detect)",
-    },
+    here: switchFlag(
+      "Run your entries as cron did: as you, in your home directory on this machine",
+    ),
+    set: valueFlag(
+      "FIELD=VALUE",
+      "Set a field on every schedule (nl help schedules); may be repeated",
+    ),
+    system: switchFlag("Expect a user column, as in /etc/crontab (default: detect)"),
   },
   repeat: ["set"],
   positionals: { name: "FILE", min: 1, max: 1_000 },

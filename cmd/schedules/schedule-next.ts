@@ -1,6 +1,6 @@
 import { parseDate } from "../../engine/documents/since.ts";
 import { expandTimeWords } from "../../engine/documents/time-words.ts";
-import { command } from "../cli/command.ts";
+import { command, valueFlag } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import { withClient } from "../connection/with-client.ts";
@@ -16,11 +16,7 @@ export const scheduleNext = command({
   operation: "Schedules.GetSchedule",
   examples: ["nl schedule next nightly", "nl schedule next nightly 3 --after 2027-03-27"],
   args: {
-    after: {
-      type: "string",
-      valueHint: "DATE",
-      description: "Show run times after this date (UTC)",
-    },
+    after: valueFlag("DATE", "Show run times after this date (UTC)"),
   },
   positionals: { name: "NAME [N]", min: 1, max: 2 },
   run: (invocation, world) => {

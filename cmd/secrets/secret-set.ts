@@ -1,6 +1,6 @@
 import { createReadStream } from "node:fs";
 import { SECRET_BYTES_MAX } from "../../engine/model/job-spec.ts";
-import { command } from "../cli/command.ts";
+import { command, valueFlag } from "../cli/command.ts";
 import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import { programName } from "../cli/program-name.ts";
 import type { World } from "../cli/world.ts";
@@ -16,11 +16,10 @@ export const secretSet = command({
     "nl secret set deploy-key ~/.ssh/id_deploy --users alice,ci",
   ],
   args: {
-    users: {
-      type: "string",
-      valueHint: "NAMES",
-      description: "Users whose jobs can use the secret (default: unchanged, or only you)",
-    },
+    users: valueFlag(
+      "NAMES",
+      "Users whose jobs can use the secret (default: unchanged, or only you)",
+    ),
   },
   positionals: { name: "NAME [FILE]", min: 1, max: 2 },
   run: async (invocation, world) => {

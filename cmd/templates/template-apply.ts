@@ -1,7 +1,7 @@
 import { basename } from "node:path";
 import { mapping } from "../../engine/documents/flows/each-job.ts";
 import { withWrittenValues } from "../../engine/documents/templates/written-values.ts";
-import { command } from "../cli/command.ts";
+import { command, valueFlag } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { programName } from "../cli/program-name.ts";
 import { UsageError } from "../cli/usage-error.ts";
@@ -20,11 +20,7 @@ export const templateApply = command({
     "nl template apply --name resize - < job.yaml",
   ],
   args: {
-    name: {
-      type: "string",
-      valueHint: "NAME",
-      description: "Template name (default: taken from the file name)",
-    },
+    name: valueFlag("NAME", "Template name (default: taken from the file name)"),
   },
   positionals: { name: "FILE", min: 1, max: 1_000 },
   run: (invocation, world) => {

@@ -3,6 +3,7 @@ import type { ArgsDef } from "citty";
 import type { Client } from "../../engine/client/client.ts";
 import { type JobSpec, SPEC_FILES_BYTES_MAX } from "../../engine/model/job-spec.ts";
 import { specFromMessage } from "../../engine/model/wire/spec-message.ts";
+import { valueFlag } from "../cli/command.ts";
 import { describeSystemError } from "../cli/fs-failure.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { nlFailure, orFail } from "../cli/nl-failure.ts";
@@ -13,22 +14,9 @@ import type { UploadContext } from "../uploads/uploads.ts";
 
 /** Flags that create a job from a template. */
 export const TYPE_ARGS = {
-  type: {
-    type: "string",
-    valueHint: "NAME",
-    description: "Create the job from this template (nl template ls)",
-  },
-  param: {
-    type: "string",
-    alias: ["p"],
-    valueHint: "NAME=VALUE",
-    description: "Set a template parameter; may be repeated",
-  },
-  payload: {
-    type: "string",
-    valueHint: "FILE|-|TEXT",
-    description: "Data passed unchanged to the template's job",
-  },
+  type: valueFlag("NAME", "Create the job from this template (nl template ls)"),
+  param: valueFlag("NAME=VALUE", "Set a template parameter; may be repeated", "p"),
+  payload: valueFlag("FILE|-|TEXT", "Data passed unchanged to the template's job"),
 } as const satisfies ArgsDef;
 
 export const TYPE_REPEAT: readonly string[] = ["param"];

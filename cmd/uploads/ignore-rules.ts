@@ -1,3 +1,5 @@
+import { orNull } from "../../engine/lib/result.ts";
+
 /** The patterns of gitignore(5). nl reads them itself, so that they hold with or without git. */
 export type IgnoreRule = {
   /** The directory that the pattern is relative to, with a trailing slash. */
@@ -37,11 +39,7 @@ const TOKENS = /(?<=^|\/)\*{2,}(?:\/|$)|\*+|\\.|\[[!^]?\]?(?:\[:\w+:\]|\\.|[^\]\
 function compile(glob: string, ignoreCase: boolean): RegExp | null {
   const anywhere = glob.includes("/") ? "^" : "(?:^|/)";
   const parts = (glob.replace(/^\//, "").match(TOKENS) ?? []).map(translate);
-  try {
-    return new RegExp(`${anywhere}${parts.join("")}$`, ignoreCase ? "sui" : "su");
-  } catch {
-    return null;
-  }
+  return orNull(() => new RegExp(`${anywhere}${parts.join("")}$`, ignoreCase ? "sui" : "su"));
 }
 
 function translate(token: string, index: number, tokens: readonly string[]): string {

@@ -1,6 +1,6 @@
 import { cleanLine } from "../../engine/lib/clean-text.ts";
 import { versioned } from "../../engine/records/versioned.ts";
-import { command } from "../cli/command.ts";
+import { command, valueFlag } from "../cli/command.ts";
 import { report } from "../cli/report-error.ts";
 import { inputName } from "../jobs/submit/spec-file.ts";
 import { oneOf } from "../jobs/submit/spec-values.ts";
@@ -17,11 +17,7 @@ export const validate = command({
     "nl validate --kind node n1.yaml",
   ],
   args: {
-    kind: {
-      type: "string",
-      valueHint: "KIND",
-      description: `One of ${KINDS.join(", ")} (default: detected from the fields)`,
-    },
+    kind: valueFlag("KIND", `One of ${KINDS.join(", ")} (default: detected from the fields)`),
   },
   positionals: { name: "FILE", min: 1, max: 1_000 },
   run: async (invocation, world) => {

@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import type { NodeId } from "../../../engine/model/ids.ts";
 import { bunClock } from "../../../engine/node/bun-platform.ts";
-import { command } from "../../cli/command.ts";
+import { command, valueFlag } from "../../cli/command.ts";
 import { nlFailure, orFail } from "../../cli/nl-failure.ts";
 import { UsageError } from "../../cli/usage-error.ts";
 
@@ -12,21 +12,9 @@ export const certsInit = command({
   operation: "local",
   examples: ["nl certs init --cluster prod --node n1=10.0.0.1 --node n2=10.0.0.2 ./certs"],
   args: {
-    cluster: {
-      type: "string",
-      valueHint: "ID",
-      description: "Cluster id to issue the certificates for",
-    },
-    node: {
-      type: "string",
-      valueHint: "ID=HOST",
-      description: "Node id and its address; may be repeated",
-    },
-    user: {
-      type: "string",
-      valueHint: "NAME",
-      description: "Name of the administrator (default admin)",
-    },
+    cluster: valueFlag("ID", "Cluster id to issue the certificates for"),
+    node: valueFlag("ID=HOST", "Node id and its address; may be repeated"),
+    user: valueFlag("NAME", "Name of the administrator (default admin)"),
   },
   repeat: ["node"],
   positionals: { name: "DIR", min: 1, max: 1 },

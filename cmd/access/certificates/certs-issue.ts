@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { mkdir } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { ROLES } from "../../../engine/security/identity.ts";
-import { command } from "../../cli/command.ts";
+import { command, valueFlag } from "../../cli/command.ts";
 import { type NlFailure, nlFailure, orFail } from "../../cli/nl-failure.ts";
 import { programName } from "../../cli/program-name.ts";
 import { UsageError } from "../../cli/usage-error.ts";
@@ -17,18 +17,10 @@ export const certsIssue = command({
     "nl certs issue --user ci --role submitter --out ci-certs --note 'build server'",
   ],
   args: {
-    user: { type: "string", valueHint: "NAME", description: "User to issue the certificate for" },
-    role: { type: "string", valueHint: "ROLE", description: `Role: ${ROLES.join(", ")}` },
-    out: {
-      type: "string",
-      valueHint: "DIR",
-      description: "Output directory (default: the user's name)",
-    },
-    note: {
-      type: "string",
-      valueHint: "TEXT",
-      description: "Description of the certificate's purpose",
-    },
+    user: valueFlag("NAME", "User to issue the certificate for"),
+    role: valueFlag("ROLE", `Role: ${ROLES.join(", ")}`),
+    out: valueFlag("DIR", "Output directory (default: the user's name)"),
+    note: valueFlag("TEXT", "Description of the certificate's purpose"),
   },
   run: async (invocation, world) => {
     const user = invocation.text("user");

@@ -1,6 +1,6 @@
 import { X509Certificate } from "node:crypto";
 import type { Client } from "../../../engine/client/client.ts";
-import { command } from "../../cli/command.ts";
+import { command, switchFlag, valueFlag } from "../../cli/command.ts";
 import type { Invocation } from "../../cli/invocation.ts";
 import { nlFailure, orFail } from "../../cli/nl-failure.ts";
 import { asTyped } from "../../cli/program-name.ts";
@@ -26,19 +26,9 @@ export const certsRotate = command({
     "nl certs rotate --authority --finish",
   ],
   args: {
-    node: {
-      type: "string",
-      valueHint: "ID",
-      description: "Rotate this node's certificate without a restart; may be repeated",
-    },
-    authority: {
-      type: "boolean",
-      description: "Start a CA rotation; both CAs are trusted until --finish",
-    },
-    finish: {
-      type: "boolean",
-      description: "With --authority: finish the rotation and stop trusting the old CA",
-    },
+    node: valueFlag("ID", "Rotate this node's certificate without a restart; may be repeated"),
+    authority: switchFlag("Start a CA rotation; both CAs are trusted until --finish"),
+    finish: switchFlag("With --authority: finish the rotation and stop trusting the old CA"),
   },
   repeat: ["node"],
   run: (invocation, world) => {

@@ -1,4 +1,5 @@
 import type { NodeAddresses } from "../../../engine/node/node-addresses.ts";
+import { valueFlag } from "../../cli/command.ts";
 import { parseAddress } from "../../cli/input/address-flag.ts";
 import type { Invocation } from "../../cli/invocation.ts";
 import { UsageError } from "../../cli/usage-error.ts";
@@ -7,16 +8,11 @@ import { UsageError } from "../../cli/usage-error.ts";
 export const HTTP_OFFSET = 10;
 
 export const LISTEN_ARGS = {
-  listen: {
-    type: "string",
-    valueHint: "HOST:PORT",
-    description: "gRPC address of this node; a new value changes an existing node's address",
-  },
-  http: {
-    type: "string",
-    valueHint: "HOST:PORT",
-    description: "HTTPS address (default: the --listen port + 10)",
-  },
+  listen: valueFlag(
+    "HOST:PORT",
+    "gRPC address of this node; a new value changes an existing node's address",
+  ),
+  http: valueFlag("HOST:PORT", "HTTPS address (default: the --listen port + 10)"),
 } as const;
 
 /** Null when `--listen` is not given. */

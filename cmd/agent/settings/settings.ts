@@ -5,6 +5,7 @@ import {
   type SettingFlag,
   type SettingRow,
 } from "../../../engine/model/node/setting-rows.ts";
+import { switchFlag, valueFlag } from "../../cli/command.ts";
 
 /** One flag, with what it inherits from its row. */
 export type Setting = SettingFlag & Pick<SettingRow, "reloads"> & { readonly field: SettingField };
@@ -30,9 +31,7 @@ export function settingArgs(names: readonly string[]): ArgsDef {
     .filter(([name]) => names.includes(name))
     .map(([name, { valueHint, description }]): [string, ArgDef] => [
       name,
-      valueHint === undefined
-        ? { type: "boolean", description }
-        : { type: "string", description, valueHint },
+      valueHint === undefined ? switchFlag(description) : valueFlag(valueHint, description),
     ]);
   return Object.fromEntries(args);
 }

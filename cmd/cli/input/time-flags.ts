@@ -1,16 +1,13 @@
 import { parseSince } from "../../../engine/documents/since.ts";
 import { isTimeOfDay } from "../../../engine/documents/time-words.ts";
+import { valueFlag } from "../command.ts";
 import type { Invocation } from "../invocation.ts";
 import { UsageError } from "../usage-error.ts";
 import type { World } from "../world.ts";
 
 /** A flag that takes a point in time. */
 export const timeArg = (purpose: string) =>
-  ({
-    type: "string",
-    valueHint: "TIME",
-    description: `${purpose} (2h, 03:00, yesterday or a date)`,
-  }) as const;
+  valueFlag("TIME", `${purpose} (2h, 03:00, yesterday or a date)`);
 
 /** Unix milliseconds; 0 if the flag was not given. */
 export function timeFlag(flag: string, invocation: Invocation, world: Pick<World, "now">): number {

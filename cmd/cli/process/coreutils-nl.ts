@@ -1,5 +1,6 @@
 import { fstatSync, readFileSync, type Stats, statSync } from "node:fs";
 import { basename, join } from "node:path";
+import { orNull } from "../../../engine/lib/result.ts";
 import { tree } from "../../tree.ts";
 
 /**
@@ -122,10 +123,7 @@ function isAnotherProgram(path: string): boolean {
   return other !== null && !own.some((one) => one?.ino === other.ino && one.dev === other.dev);
 }
 
+/** Null if the path is missing, too long, or behind a directory that cannot be searched. */
 function statOf(path: string | Buffer): Stats | null {
-  try {
-    return statSync(path);
-  } catch {
-    return null; // Missing, too long, or behind a directory that cannot be searched.
-  }
+  return orNull(() => statSync(path));
 }

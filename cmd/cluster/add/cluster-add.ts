@@ -1,5 +1,5 @@
 import { SETTING_ARGS, SETTINGS_REPEAT } from "../../agent/settings/settings.ts";
-import { command } from "../../cli/command.ts";
+import { command, switchFlag, valueFlag } from "../../cli/command.ts";
 import { givenDuration } from "../../cli/input/duration-flag.ts";
 import type { Invocation } from "../../cli/invocation.ts";
 import { nlFailure, orFail } from "../../cli/nl-failure.ts";
@@ -25,13 +25,9 @@ const PARALLEL_HOSTS = 8;
 
 /** Passed to the host, which validates them. */
 const NODE_ARGS = {
-  name: { type: "string", valueHint: "NODE", description: "Name of the new node (one host only)" },
-  listen: {
-    type: "string",
-    valueHint: "HOST:PORT",
-    description: "gRPC address of the new node (one host only)",
-  },
-  config: { type: "string", valueHint: "FILE", description: "Configuration file on the host" },
+  name: valueFlag("NODE", "Name of the new node (one host only)"),
+  listen: valueFlag("HOST:PORT", "gRPC address of the new node (one host only)"),
+  config: valueFlag("FILE", "Configuration file on the host"),
   ...SETTING_ARGS,
 } as const;
 
@@ -46,17 +42,9 @@ export const clusterAdd = command({
     "nl cluster add --binary nl-linux-arm64 pi@raspberry",
   ],
   args: {
-    server: { type: "boolean", description: "Add servers, which vote, instead of worker nodes" },
-    binary: {
-      type: "string",
-      valueHint: "FILE",
-      description: "Binary of nl to install (default: this one)",
-    },
-    timeout: {
-      type: "string",
-      valueHint: "TIME",
-      description: "Time for a node to run its test job (default 2m)",
-    },
+    server: switchFlag("Add servers, which vote, instead of worker nodes"),
+    binary: valueFlag("FILE", "Binary of nl to install (default: this one)"),
+    timeout: valueFlag("TIME", "Time for a node to run its test job (default 2m)"),
     ...NODE_ARGS,
   },
   repeat: SETTINGS_REPEAT,

@@ -1,7 +1,7 @@
 import type { Client, Job } from "../../../engine/client/client.ts";
 import { cleanLine, clip } from "../../../engine/lib/clean-text.ts";
 import { quoteWord } from "../../../engine/model/job-fields/item-values.ts";
-import { command } from "../../cli/command.ts";
+import { command, switchFlag } from "../../cli/command.ts";
 import { orFail } from "../../cli/nl-failure.ts";
 import { EXIT_INTERRUPTED } from "../../cli/report-error.ts";
 import type { CommandContext } from "../../cli/world.ts";
@@ -26,7 +26,7 @@ export const debug = command({
     "nl debug --secrets 01j9xk5a/3 -- sh -x ./load.sh",
   ],
   args: {
-    secrets: { type: "boolean", description: "Provide the job's secrets" },
+    secrets: switchFlag("Provide the job's secrets"),
     ...TERMINAL_ARGS,
     ...FILTER_ARGS,
   },

@@ -1,6 +1,7 @@
 import type { ArgsDef } from "citty";
 import type { Client } from "../../../engine/client/client.ts";
 import { cleanLine } from "../../../engine/lib/clean-text.ts";
+import { valueFlag } from "../../cli/command.ts";
 import type { Invocation } from "../../cli/invocation.ts";
 import { nlFailure, orFail } from "../../cli/nl-failure.ts";
 import { type ResolvedJob, resolveLatestRun } from "../submit/resolve-job-id.ts";
@@ -9,11 +10,7 @@ import { jobPages } from "./job-pages.ts";
 type Finder = Pick<Client, "listJobs" | "getFlow" | "getJob">;
 
 export const STEP_ARGS = {
-  flow: {
-    type: "string",
-    valueHint: "FLOW",
-    description: "Use the latest run of the step with that name in this flow",
-  },
+  flow: valueFlag("FLOW", "Use the latest run of the step with that name in this flow"),
 } as const satisfies ArgsDef;
 
 /** Like `resolveLatestRun`. With `--flow`, the word is a step's name, or `STEP/INDEX`. */

@@ -1,6 +1,7 @@
 import type { ArgsDef } from "citty";
 import type { Client, Job, JobSelection } from "../../../engine/client/client.ts";
 import { JOB_STATES } from "../../../engine/model/run-facts.ts";
+import { switchFlag, valueFlag } from "../../cli/command.ts";
 import { idArguments } from "../../cli/input/id-arguments.ts";
 import { periodFlags, timeArg } from "../../cli/input/time-flags.ts";
 import type { Invocation } from "../../cli/invocation.ts";
@@ -11,30 +12,16 @@ import { jobPages } from "./job-pages.ts";
 
 /** The flags that select jobs, shared by every command that takes a set of jobs. */
 export const SELECT_ARGS = {
-  all: { type: "boolean", description: "Select all jobs that the command applies to" },
-  state: {
-    type: "string",
-    alias: ["s"],
-    valueHint: "STATE",
-    description: "Filter by state; may be repeated",
-  },
-  node: { type: "string", valueHint: "NODE", description: "Filter by node" },
-  name: { type: "string", valueHint: "NAME", description: "Filter by name; * matches any text" },
-  label: {
-    type: "string",
-    alias: ["l"],
-    valueHint: "KEY=VALUE",
-    description: "Filter by label; may be repeated",
-  },
+  all: switchFlag("Select all jobs that the command applies to"),
+  state: valueFlag("STATE", "Filter by state; may be repeated", "s"),
+  node: valueFlag("NODE", "Filter by node"),
+  name: valueFlag("NAME", "Filter by name; * matches any text"),
+  label: valueFlag("KEY=VALUE", "Filter by label; may be repeated", "l"),
   since: timeArg("Select jobs submitted since this time"),
   until: timeArg("Select jobs submitted before this time"),
-  command: {
-    type: "string",
-    valueHint: "TEXT",
-    description: "Filter by text in the command line",
-  },
-  flow: { type: "string", valueHint: "FLOW", description: "Select the jobs of this flow" },
-  array: { type: "string", valueHint: "ID", description: "Select the elements of this array" },
+  command: valueFlag("TEXT", "Filter by text in the command line"),
+  flow: valueFlag("FLOW", "Select the jobs of this flow"),
+  array: valueFlag("ID", "Select the elements of this array"),
 } as const satisfies ArgsDef;
 
 export const SELECT_REPEAT: readonly string[] = ["state", "label"];

@@ -16,6 +16,7 @@ import {
   withValue,
 } from "../../../engine/model/job-fields/field-list.ts";
 import { describeField } from "../../../engine/model/job-fields/format-value.ts";
+import { valueFlag } from "../../cli/command.ts";
 import type { Invocation } from "../../cli/invocation.ts";
 import { type Caller, customFlags } from "./custom-flags.ts";
 import { oneOf, orReject, pairs, rejection, type SpecChange } from "./spec-values.ts";
@@ -43,16 +44,11 @@ for (const { field } of ALL_FIELDS) {
 /** The flags of the table of job fields, and those that choose the job's id. */
 export const SPEC_ARGS: ArgsDef = {
   ...FIELD_ARGS,
-  id: {
-    type: "string",
-    valueHint: "ID",
-    description: "Job id; reuse it to retry the same submission safely",
-  },
-  "idempotency-key": {
-    type: "string",
-    valueHint: "KEY",
-    description: "Submissions with the same key create only one job, from any machine",
-  },
+  id: valueFlag("ID", "Job id; reuse it to retry the same submission safely"),
+  "idempotency-key": valueFlag(
+    "KEY",
+    "Submissions with the same key create only one job, from any machine",
+  ),
 };
 
 export const SPEC_REPEAT: readonly string[] = REPEATABLE;
