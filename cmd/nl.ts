@@ -4,7 +4,7 @@ import { prescanArgs } from "./cli/prescan-args.ts";
 import { handOverToCoreutils } from "./cli/process/coreutils-nl.ts";
 import { asTyped, impliedCommand } from "./cli/program-name.ts";
 import { report } from "./cli/report-error.ts";
-import { VERSION } from "./cli/version.ts";
+import { versionLine } from "./cli/version.ts";
 import type { World } from "./cli/world.ts";
 import { inContext } from "./connection/contexts.ts";
 import { TOPICS } from "./help/topics.ts";
@@ -13,16 +13,12 @@ import { tree } from "./tree.ts";
 
 const commandLine = [...impliedCommand(process.argv0, process.env), ...process.argv.slice(2)];
 await handOverToCoreutils(commandLine);
-if (isVersionRequest(commandLine)) printVersion();
+if (isVersionRequest(commandLine)) console.log(versionLine());
 else await start(commandLine);
 
 /** Scripts call this often, so it is answered before anything else is loaded. */
 function isVersionRequest(words: readonly string[]): boolean {
   return words.length === 1 && words[0] === "version";
-}
-
-function printVersion(): void {
-  console.log(`nl ${VERSION}`);
 }
 
 async function start(words: readonly string[]): Promise<never> {

@@ -1,27 +1,17 @@
-import { copyFileSync, existsSync, mkdirSync, rmSync } from "node:fs";
+import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import type { BunPlugin, CompileBuildOptions } from "bun";
+import { sourceCommit } from "../cmd/cli/source-commit.ts";
 import { bundlePage } from "../engine/ui/web/bundle.ts";
 import { nativeWidth } from "../tui/native-width.ts";
-import { parseWords, reject } from "./command-line.ts";
+import { parseWords } from "./command-line.ts";
 
 /**
- * Builds a self-contained binary at dist/nl, or at the given path. `--all` builds dist/release: a
- * binary for each platform, the install script and the checksums. Never `strip` a binary: its code
- * is appended to the executable.
+ * Builds a self-contained binary at dist/nl, or at the given path. `--target` and `--runtime` build
+ * for another platform. Never `strip` a binary: its code is appended to the executable.
  */
 
 const root = join(import.meta.dir, "..");
-
-/** Named as in `scripts/install.sh`. The macOS binaries are clients only. */
-const PLATFORMS = [
-  "linux-x64",
-  "linux-x64-musl",
-  "linux-arm64",
-  "linux-arm64-musl",
-  "darwin-x64",
-  "darwin-arm64",
-] as const;
 
 /** Stubs Ink's import of the React developer tools, which are not part of a release. */
 const withoutDevtools: BunPlugin = {
@@ -77,45 +67,24 @@ const pageIsMade: BunPlugin = {
   },
 };
 
+const fixedCommit: BunPlugin = {
+  name: "fixed-commit",
+  setup(build) {
+    build.onLoad({ filter: /cmd\/cli\/source-commit\.ts$/ }, () => ({
+      contents: `export const sourceCommit = () => ${JSON.stringify(sourceCommit())};`,
+      loader: "js",
+    }));
+  },
+};
+
 const { values, positionals } = parseWords({
-  options: { all: { type: "boolean" } },
+  options: { target: { type: "string" }, runtime: { type: "string" } },
   allowPositionals: true,
 });
-if (values.all !== true) await build(positionals[0] ?? join(root, "dist", "nl"), {});
-else if (positionals.length > 0) reject("--all takes no file argument: it writes to dist/release");
-else await buildAll(join(root, "dist", "release"));
-
-async function buildAll(directory: string): Promise<void> {
-  rmSync(directory, { recursive: true, force: true });
-  const files = PLATFORMS.map((platform) => `nl-${platform}`);
-  for (const platform of PLATFORMS) {
-    const target = `bun-${platform}` as const;
-    await build(join(directory, `nl-${platform}`), {
-      target,
-      executablePath: runtimeFor(platform),
-    });
-  }
-  copyFileSync(join(root, "scripts", "install.sh"), join(directory, "install.sh"));
-  const sums = files.map(async (file) => `${await sha256(join(directory, file))}  ${file}\n`);
-  await Bun.write(join(directory, "SHA256SUMS"), (await Promise.all(sums)).join(""));
-}
-
-/** The Bun runtime for this platform's binary, downloaded once and verified. */
-function runtimeFor(platform: (typeof PLATFORMS)[number]): string {
-  const name = platform.replace("arm64", "aarch64");
-  const file = join(root, ".bun", Bun.version, `bun-${name}`);
-  if (existsSync(file)) return file;
-  const fetch = [join(import.meta.dir, "fetch-bun"), name, file];
-  const { exitCode } = Bun.spawnSync(fetch, { stdout: "inherit", stderr: "inherit" });
-  if (exitCode !== 0) process.exit(exitCode);
-  return file;
-}
-
-async function sha256(file: string): Promise<string> {
-  const hasher = new Bun.CryptoHasher("sha256");
-  for await (const part of Bun.file(file).stream()) hasher.update(part);
-  return hasher.digest("hex");
-}
+await build(positionals[0] ?? join(root, "dist", "nl"), {
+  ...(values.target && { target: values.target as Bun.Build.CompileTarget }),
+  ...(values.runtime && { executablePath: values.runtime }),
+});
 
 type Runtime = Pick<CompileBuildOptions, "target" | "executablePath">;
 
@@ -133,9 +102,14 @@ async function build(outfile: string, runtime: Runtime): Promise<void> {
     minify: { whitespace: true, syntax: true, identifiers: false },
     bytecode: true,
     splitting: true,
-    define: { "process.env.NODE_ENV": '"production"' },
+    define: {
+      "process.env.NODE_ENV": '"production"',
+      // Otherwise the paths of the build machine remain in dependencies, and builds differ.
+      __dirname: '"/$bunfs/root"',
+      __filename: '"/$bunfs/root/nl"',
+    },
     compile: { outfile, autoloadDotenv: false, autoloadBunfig: false, ...runtime },
-    plugins: [withoutDevtools, nativeWidth, lightGrpc, pageIsMade],
+    plugins: [withoutDevtools, nativeWidth, lightGrpc, pageIsMade, fixedCommit],
   });
   for (const log of result.logs) console.error(log);
   if (!result.success) process.exit(1);

@@ -56,12 +56,17 @@ work=$(mktemp -d "$to/.nl-install.XXXXXX") ||
 trap 'rm -rf "$work"' EXIT
 trap 'exit 130' INT TERM
 get SHA256SUMS "$work/sums"
-get "$name" "$work/nl"
-wanted=$(awk -v name="$name" '$2 == name { print $1 }' "$work/sums")
-[ -n "$wanted" ] || fail "SHA256SUMS in $from has no entry for $name"
-actual=$(sha256 "$work/nl")
-[ "$actual" = "$wanted" ] ||
-  fail "$name in $from is damaged (sha256 $actual)" "download it again; nothing was installed"
+listed() { awk -v name="$1" '$2 == name { print $1 }' "$work/sums"; }
+# Releases before 1.0 are not compressed.
+file=$name.gz
+[ -n "$(listed "$file")" ] || file=$name
+[ -n "$(listed "$file")" ] || fail "SHA256SUMS in $from has no entry for $name"
+get "$file" "$work/$file"
+actual=$(sha256 "$work/$file")
+[ "$actual" = "$(listed "$file")" ] ||
+  fail "$file in $from is damaged (sha256 $actual)" "download it again; nothing was installed"
+[ "$file" = "$name" ] || gzip -d "$work/$file" || fail "cannot unpack $file in $to"
+mv -- "$work/$name" "$work/nl"
 chmod 755 "$work/nl"
 version=$("$work/nl" version) || {
   case $name in

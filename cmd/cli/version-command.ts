@@ -1,6 +1,7 @@
 import { outputFormat, printRecord } from "../print/print.ts";
 import { command } from "./command.ts";
-import { VERSION } from "./version.ts";
+import { sourceCommit } from "./source-commit.ts";
+import { VERSION, versionLine } from "./version.ts";
 
 export const version = command({
   name: "version",
@@ -8,12 +9,13 @@ export const version = command({
   operation: "local",
   examples: ["nl version", "nl version -o json"],
   run: (invocation, world) => {
-    const data = { version: VERSION, bun: Bun.version };
-    const format = outputFormat(invocation);
-    if (format === "table") world.out(`nl ${VERSION}\n`);
+    if (outputFormat(invocation) === "table") world.out(`${versionLine()}\n`);
     else {
+      const commit = sourceCommit();
+      const data = { version: VERSION, commit, bun: Bun.version };
       const fields = [
         ["nl", VERSION],
+        ["commit", commit ?? "unknown"],
         ["bun", Bun.version],
       ] as const;
       printRecord({ fields, data, name: VERSION }, { invocation, world });

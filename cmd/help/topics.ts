@@ -57,6 +57,7 @@ export const TOPICS: ReadonlyMap<string, Page> = new Map([
   ["object-storage", page(() => import("./object-storage.md", { with: { type: "text" } }))],
   ["upgrades", page(() => import("./upgrades.md", { with: { type: "text" } }))],
   ["guarantees", page(() => import("./guarantees.md", { with: { type: "text" } }))],
+  ["testing", page(() => import("./testing.md", { with: { type: "text" } }))],
   ["troubleshooting", page(() => import("./troubleshooting.md", { with: { type: "text" } }))],
   ["migration", page(() => import("./migration.md", { with: { type: "text" } }))],
   ["nomad-lite", page(() => import("./nomad-lite.md", { with: { type: "text" } }))],

@@ -1,6 +1,6 @@
 #!/bin/sh
 # Installs, removes and purges an nl package in a temporary overlay of this machine:
-#   unshare --mount sh scripts/debian/try-package.sh DIRECTORY PACKAGE
+#   unshare --mount sh scripts/debian/try-package.sh DIRECTORY PACKAGE PORT
 set -eu
 mount -t tmpfs tmpfs "$1"
 mkdir "$1/upper" "$1/work" "$1/root"
@@ -8,9 +8,12 @@ mount -t overlay overlay -o "lowerdir=/,upperdir=$1/upper,workdir=$1/work" "$1/r
 mount -t proc proc "$1/root/proc"
 mount --rbind /dev "$1/root/dev"
 cp "$2" "$1/root/root/nl.deb"
-exec chroot "$1/root" sh -euc '
+exec env HOME=/root/empty chroot "$1/root" sh -euc '
   dpkg --install --force-depends /root/nl.deb
-  /usr/local/bin/nl version
+  /usr/local/bin/nl up --nodes 1 --port-base "$0" --driver process
+  job=$(/usr/local/bin/nl run --here -- echo hello) || true
+  /usr/local/bin/nl down --now
+  test "$job" = hello
   test "$(echo a | /usr/local/bin/nl)" = "$(echo a | /usr/bin/nl)"
   test "$(stat -c %U:%a /var/lib/nl)" = nl:700
   ! command -v systemd-analyze || test -z "$(systemd-analyze verify --man=no nl.service 2>&1 | grep nl.service)"
@@ -24,4 +27,4 @@ exec chroot "$1/root" sh -euc '
   dpkg --purge nl
   test -z "$(getent passwd nl)"
   test ! -e /var/lib/nl
-  echo clean'
+  echo clean' "$3"

@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { VERSION } from "../../cmd/cli/version.ts";
 import { isMissing } from "../support/requirements.ts";
 import { Lab } from "./harness/lab.ts";
 import { installBinary } from "./harness/program.ts";
@@ -56,9 +57,9 @@ test.each([
   ["nl </dev/null", "job scheduler"],
   ["nl --help <text", "job scheduler"],
   ["nl -h <text", "job scheduler"],
-  ["nl --version <text", "nl 0."],
-  ["nl -v", "nl 0."],
-  ["nl version", "nl 0."],
+  ["nl --version <text", `nl ${VERSION}`],
+  ["nl -v", `nl ${VERSION}`],
+  ["nl version", `nl ${VERSION}`],
   ["nl -h list", "nl ps"],
   ["nl -ba version", "unknown flag -ba"],
   ["nl text missing", "unknown command"],

@@ -1,11 +1,12 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { copyFileSync, mkdirSync, readFileSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
+import { $ } from "bun";
 import { parse } from "yaml";
+import { VERSION } from "../../cmd/cli/version.ts";
 import { isMissing } from "../support/requirements.ts";
 import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
-import { installBinary } from "./harness/program.ts";
 import { until } from "./harness/until.ts";
 
 /** Tests the release artifacts outside the repository, with an empty home directory. */
@@ -13,21 +14,56 @@ import { until } from "./harness/until.ts";
 const root = join(import.meta.dir, "..", "..");
 const lab = new Lab();
 const release = lab.path("release");
-const binary = join(release, "nl-linux-x64");
+const binary = lab.path("nl-linux-x64");
 const installed = lab.path("bin", "nl");
 const cluster = await LocalCluster.allocate(lab, "dev", [installed]);
 const IMAGE = `nl-test-${process.pid}`;
 const BASE = `${IMAGE}-base`;
 
+/** The working tree as a commit, so that uncommitted changes are tested too. */
+const identity = ["-c", "user.name=nl", "-c", "user.email=nl@example.invalid"];
+const git = (...words: readonly string[]) => $`git -C ${root} ${identity} ${words}`.text();
+const commit = ((await git("stash", "create")) || (await git("rev-parse", "HEAD"))).trim();
+
+const buildRelease = (out: string): Promise<string> =>
+  run(
+    process.execPath,
+    "scripts/release.ts",
+    "--platform=linux-x64",
+    `--commit=${commit}`,
+    `--out=${out}`,
+  );
+
 beforeAll(async () => {
-  await installBinary(binary);
-  const [sum] = (await run("sha256sum", binary)).split(" ");
-  await Bun.write(join(release, "SHA256SUMS"), `${sum}  nl-linux-x64\n`);
-}, 120_000);
+  await buildRelease(release);
+  await $`gzip -dc ${release}/nl-linux-x64.gz > ${binary} && chmod 755 ${binary}`;
+}, 300_000);
 afterAll(async () => {
   if (!isMissing("docker")) await attempt("docker", "rm", "-f", IMAGE);
   if (!isMissing("docker")) await attempt("docker", "rmi", IMAGE, BASE);
   await lab.close();
+});
+
+describe("a release", () => {
+  test("has a checksum for every file, and a second build has the same", async () => {
+    await buildRelease(lab.path("again"));
+
+    const sums = readFileSync(join(release, "SHA256SUMS"), "utf8");
+    expect([...(sums.match(/\S+$/gm) ?? [])]).toEqual([
+      ...["LICENSE", "THIRD-PARTY-LICENSES.txt", "install.sh"],
+      ...[`nl-${VERSION}.tgz`, "nl-linux-x64.gz", `nl_${VERSION}_amd64.deb`],
+    ]);
+    expect(readFileSync(lab.path("again", "SHA256SUMS"), "utf8")).toBe(sums);
+    expect(readFileSync(binary).includes(join(root, "node_modules"))).toBe(false);
+  }, 300_000);
+
+  test("has the licences of the runtime, and of direct and indirect dependencies", () => {
+    const text = readFileSync(join(release, "THIRD-PARTY-LICENSES.txt"), "utf8");
+
+    expect(text).toContain("JavaScriptCore");
+    expect(text).toMatch(/^@grpc\/grpc-js \S+ \(Apache-2.0\)\n=+\nApache License/m);
+    expect(text).toMatch(/^docker-modem /m);
+  });
 });
 
 describe.skipIf(process.arch !== "x64")("the binary", () => {
@@ -35,12 +71,20 @@ describe.skipIf(process.arch !== "x64")("the binary", () => {
     const damaged = lab.path("damaged");
     mkdirSync(damaged);
     copyFileSync(join(release, "SHA256SUMS"), join(damaged, "SHA256SUMS"));
-    await Bun.write(join(damaged, "nl-linux-x64"), "half of it");
+    await Bun.write(join(damaged, "nl-linux-x64.gz"), "half of it");
 
     const { code, stderr } = await install(damaged, lab.path("bin"));
 
     expect([code, stderr]).toEqual([1, expect.stringContaining("is damaged")]);
     expect(await Bun.file(installed).exists()).toBe(false);
+  });
+
+  test("is also installed from the uncompressed files of an earlier release", async () => {
+    await $`sha256sum nl-linux-x64 > SHA256SUMS`.cwd(lab.directory);
+
+    const { code, stdout } = await install(lab.directory, lab.path("earlier"));
+
+    expect([code, stdout]).toEqual([0, expect.stringContaining("installed in")]);
   });
 
   test("runs a job from its install location, and its support bundle has no secret", async () => {
@@ -54,6 +98,7 @@ describe.skipIf(process.arch !== "x64")("the binary", () => {
     await cluster.nl(["down", "--now"]);
 
     expect([done.code, job.code, job.stdout]).toEqual([0, 0, "hello\n"]);
+    expect(done.stdout).toStartWith(`nl ${VERSION} (commit ${commit.slice(0, 12)}) installed`);
     expect([secretive.code, secretive.stdout]).toEqual([127, "hunter2\n"]);
     expect(JSON.parse(doctor.stdout)).toMatchObject({ canRunJobs: true });
     const text = readFileSync(report, "utf8");
@@ -63,11 +108,11 @@ describe.skipIf(process.arch !== "x64")("the binary", () => {
 });
 
 test("the npm package has everything needed to run a job", async () => {
-  const packed = (await run("npm", "pack", "--silent", "--pack-destination", lab.directory)).trim();
+  const packed = join(release, `nl-${VERSION}.tgz`);
   // The layout of a package manager: dependencies next to the package, and no repository files.
   const modules = lab.path("node_modules");
   mkdirSync(join(modules, "nl"), { recursive: true });
-  await run("tar", "-xzf", lab.path(packed), "-C", join(modules, "nl"), "--strip-components=1");
+  await run("tar", "-xzf", packed, "-C", join(modules, "nl"), "--strip-components=1");
   symlinkSync(join(root, "node_modules"), join(modules, "nl", "node_modules"));
   const program = [join(modules, "nl", "scripts", "nl")];
   const other = await LocalCluster.allocate(lab, "from-npm", program);
@@ -76,19 +121,21 @@ test("the npm package has everything needed to run a job", async () => {
   const up = ["up", "--nodes", "1", "--driver", "process", "--port-base", String(other.portBase)];
   const job = await other.nl([...up, "--", "echo", "hello"], { env: { PATH } });
   await other.nl(["down", "--now"], { env: { PATH } });
+  const version = await other.nl(["version", "-o", "json"], { env: { PATH } });
 
+  expect(JSON.parse(version.stdout)).toMatchObject({ version: VERSION, commit });
   expect([job.code, job.stdout]).toEqual([0, "hello\n"]);
 });
 
 test.skipIf(isMissing("root") || Bun.which("dpkg-deb") === null)(
-  "the Debian package is installed, removed and purged without a trace",
+  "the Debian package is installed, runs a job, and is purged without a trace",
   async () => {
-    const file = lab.path("nl.deb");
+    const file = join(release, `nl_${VERSION}_amd64.deb`);
+    const port = String((await LocalCluster.allocate(lab, "from-deb", [binary])).portBase);
     mkdirSync(lab.path("machine"));
 
-    await run(join(root, "scripts/debian/build"), binary, "amd64", file);
     const script = join(root, "scripts/debian/try-package.sh");
-    const output = await run("unshare", "--mount", "sh", script, lab.path("machine"), file);
+    const output = await run("unshare", "--mount", "sh", script, lab.path("machine"), file, port);
 
     expect(output).toEndWith("clean\n");
   },
