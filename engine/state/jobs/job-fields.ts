@@ -13,6 +13,7 @@ import {
   later,
   omittable,
   optional,
+  text,
   word,
 } from "../store/record-fields.ts";
 
@@ -69,20 +70,6 @@ const links: Field<JobLinks | null> = {
   since: { level: 3, absent: null },
 };
 
-const item: Field<string | undefined> = {
-  write: (writer, value) => writer.text(value ?? ""),
-  read: (reader) => reader.text(),
-  feed: (hasher, value) => hasher.text(value ?? ""),
-  since: { level: STORE_LEVEL, absent: undefined },
-};
-
-const imageDigest: Field<string | undefined> = {
-  write: (writer, value) => writer.word(value ?? ""),
-  read: (reader) => reader.word(),
-  feed: item.feed,
-  since: { level: V1_LEVEL, absent: undefined },
-};
-
 const countsOf = (elements: Elements | null): readonly number[] =>
   elements === null
     ? []
@@ -113,7 +100,7 @@ export type AttemptFields = {
 export const JOB_FIELDS = new LaterFields<JobFields>({
   links,
   scheduled: SCHEDULE_LINK,
-  item,
+  item: omittable(STORE_LEVEL, text()),
   approval: APPROVAL_FIELD,
   runCause: omittable(V1_LEVEL, word<RunCause>()),
 });
@@ -124,5 +111,5 @@ export const ATTEMPT_FIELDS = new LaterFields<AttemptFields>({
   memoryBytes: later(STORE_LEVEL, null, optional()),
   ahead: later(STORE_LEVEL, "", choice({ "": 0, queued: 1, promoted: 2 })),
   isRecalled: later(STORE_LEVEL, false, flag()),
-  imageDigest,
+  imageDigest: omittable(V1_LEVEL, word()),
 });

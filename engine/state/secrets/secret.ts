@@ -1,6 +1,6 @@
 import { V1_LEVEL } from "../../model/feature-level.ts";
 import type { Index, UnixMillis } from "../../model/ids.ts";
-import { type Field, list, number, text, word } from "../store/record-fields.ts";
+import { list, number, omittable, text, word } from "../store/record-fields.ts";
 import { recordKind } from "../store/record-kind.ts";
 
 /** An encrypted value for jobs. Nothing in `engine/state` can decrypt it. */
@@ -22,15 +22,6 @@ export type Secret = {
   readonly earlierUpdates?: readonly UnixMillis[] | undefined;
 };
 
-const TIMES = list(number<UnixMillis>());
-
-const earlierUpdates: Field<Secret["earlierUpdates"]> = {
-  write: (writer, times = []) => TIMES.write(writer, times),
-  read: TIMES.read,
-  feed: (hasher, times = []) => TIMES.feed(hasher, times),
-  since: { level: V1_LEVEL, absent: undefined },
-};
-
 export const SECRET = recordKind<Secret>({
   name: "secret",
   number: 16,
@@ -45,7 +36,7 @@ export const SECRET = recordKind<Secret>({
     usersSince: number(),
     updatedAt: number(),
     principal: word(),
-    earlierUpdates,
+    earlierUpdates: omittable(V1_LEVEL, list(number<UnixMillis>())),
   },
 });
 
