@@ -21,18 +21,27 @@ export type Figures = {
   >;
 };
 
+/** A gauge without labels, which is read at each scrape. */
+export function scalarGauge(
+  register: Registry,
+  name: string,
+  help: string,
+  read: () => number,
+): void {
+  new Gauge({
+    name,
+    help,
+    registers: [register],
+    collect() {
+      this.set(read());
+    },
+  });
+}
+
 /** Raft and disk gauges, specific to each node. */
 export function nodeGauges(register: Registry, figures: () => Figures): void {
-  const gauge = (name: string, help: string, value: (now: Figures) => number): void => {
-    new Gauge({
-      name,
-      help,
-      registers: [register],
-      collect() {
-        this.set(value(figures()));
-      },
-    });
-  };
+  const gauge = (name: string, help: string, value: (now: Figures) => number): void =>
+    scalarGauge(register, name, help, () => value(figures()));
   gauge("nl_raft_is_leader", "1 if this node is the leader", (now) => Number(now.isLeader));
   gauge("nl_ready", "1 while this node serves reads and writes", (now) => Number(now.isReady));
   gauge("nl_raft_term", "Current Raft term", ({ term }) => term);
@@ -94,23 +103,12 @@ function latencyGauge(register: Registry, figures: () => Figures): void {
 }
 
 function processGauges(register: Registry): void {
-  const registers = [register];
-  new Gauge({
-    name: "nl_process_resident_bytes",
-    help: "Resident memory of the agent in bytes",
-    registers,
-    collect() {
-      this.set(process.memoryUsage.rss());
-    },
-  });
-  new Gauge({
-    name: "nl_process_cpu_seconds",
-    help: "CPU time of the agent in seconds",
-    registers,
-    collect() {
-      const { user, system } = process.cpuUsage();
-      this.set((user + system) / 1e6);
-    },
+  scalarGauge(register, "nl_process_resident_bytes", "Resident memory of the agent in bytes", () =>
+    process.memoryUsage.rss(),
+  );
+  scalarGauge(register, "nl_process_cpu_seconds", "CPU time of the agent in seconds", () => {
+    const { user, system } = process.cpuUsage();
+    return (user + system) / 1e6;
   });
 }
 

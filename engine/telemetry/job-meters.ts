@@ -5,6 +5,7 @@ import type { Attempt, AttemptState, ClusterView, Job } from "../state/cluster-s
 import type { Fact } from "../state/fact.ts";
 import { DEAD_LETTER } from "../state/jobs/dead-letter.ts";
 import { specOf } from "../state/jobs/spec-of.ts";
+import { scalarGauge } from "./gauges.ts";
 
 /** From a second to a day: jobs are scripts, not requests. */
 const JOB_SECONDS = [0.1, 0.5, 1, 5, 15, 60, 300, 1_800, 7_200, 43_200, 86_400];
@@ -137,30 +138,25 @@ export function jobGauges(
   view: () => ClusterView,
   now: () => UnixMillis,
 ): void {
-  const registers = [register];
   new Gauge({
     name: "nl_jobs",
     help: "Job records by state; an array and each of its elements count as one",
-    registers,
+    registers: [register],
     labelNames: ["state"],
     collect() {
       for (const [state, count] of Object.entries(view().counts)) this.set({ state }, count);
     },
   });
-  new Gauge({
-    name: "nl_jobs_runnable",
-    help: "Pending jobs that are not held, blocked by other jobs or waiting for a retry",
-    registers,
-    collect() {
-      this.set(view().countReady(now()));
-    },
-  });
-  new Gauge({
-    name: "nl_dead_letters",
-    help: "Jobs in the dead-letter queue",
-    registers,
-    collect() {
-      this.set(view().records(DEAD_LETTER).size);
-    },
-  });
+  scalarGauge(
+    register,
+    "nl_jobs_runnable",
+    "Pending jobs that are not held, blocked by other jobs or waiting for a retry",
+    () => view().countReady(now()),
+  );
+  scalarGauge(
+    register,
+    "nl_dead_letters",
+    "Jobs in the dead-letter queue",
+    () => view().records(DEAD_LETTER).size,
+  );
 }

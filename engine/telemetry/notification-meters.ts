@@ -1,8 +1,9 @@
-import { Counter, Gauge, type Registry } from "prom-client";
+import { Counter, type Registry } from "prom-client";
 import type { UnixMillis } from "../model/ids.ts";
 import type { ClusterView } from "../state/cluster-state.ts";
 import { failingReceivers } from "../state/notifications/failing-receiver.ts";
 import { NOTIFICATION } from "../state/notifications/notification.ts";
+import { scalarGauge } from "./gauges.ts";
 
 const RESULTS = ["delivered", "failed", "dropped"] as const;
 
@@ -15,22 +16,18 @@ export function notificationMeters(
   now: () => UnixMillis,
 ): CountDeliveries {
   const registers = [register];
-  new Gauge({
-    name: "nl_notifications_pending",
-    help: "Notifications that have not been delivered yet",
-    registers,
-    collect() {
-      this.set(view().records(NOTIFICATION).size);
-    },
-  });
-  new Gauge({
-    name: "nl_notification_receivers_failing",
-    help: "Receivers whose last delivery failed, within the last 24 hours",
-    registers,
-    collect() {
-      this.set(failingReceivers(view(), now()).length);
-    },
-  });
+  scalarGauge(
+    register,
+    "nl_notifications_pending",
+    "Notifications that have not been delivered yet",
+    () => view().records(NOTIFICATION).size,
+  );
+  scalarGauge(
+    register,
+    "nl_notification_receivers_failing",
+    "Receivers whose last delivery failed, within the last 24 hours",
+    () => failingReceivers(view(), now()).length,
+  );
   const deliveries = new Counter({
     name: "nl_notification_deliveries_total",
     help: "Delivery attempts by result: delivered, failed (will be retried), dropped",
