@@ -1,3 +1,4 @@
+import type { SubCommandsDef } from "citty";
 import { group, type NlGroup, type Synonyms } from "./cli/command.ts";
 
 /** Verbs that users expect in these groups, but that belong to other commands. */
@@ -39,6 +40,10 @@ const WORDS: Synonyms = {
     restore: "snapshot restore",
   },
 };
+
+/** A group that is built when it is used. */
+const subGroup = (name: string, description: string, subCommands: SubCommandsDef) => (): NlGroup =>
+  group({ meta: { name, description }, subCommands });
 
 /** The command tree. Subcommands are lazy, so only the command that runs is loaded. */
 export const tree: NlGroup = group(
@@ -97,28 +102,20 @@ export const tree: NlGroup = group(
       approve: async () => (await import("./approvals/approve.ts")).approve,
       reject: async () => (await import("./approvals/approve.ts")).reject,
       release: async () => (await import("./jobs/hold.ts")).release,
-      flow: () =>
-        group({
-          meta: { name: "flow", description: "Run and manage flows of dependent jobs" },
-          subCommands: {
-            run: async () => (await import("./flows/flow-run.ts")).flowRun,
-            ls: async () => (await import("./flows/flow.ts")).flowLs,
-            show: async () => (await import("./flows/flow.ts")).flowShow,
-            wait: async () => (await import("./flows/flow.ts")).flowWait,
-            cancel: async () => (await import("./flows/flow.ts")).flowCancel,
-            rerun: async () => (await import("./flows/flow-rerun.ts")).flowRerun,
-          },
-        }),
-      dlq: () =>
-        group({
-          meta: { name: "dlq", description: "Manage failed jobs in the dead-letter queue" },
-          subCommands: {
-            ls: async () => (await import("./jobs/dlq.ts")).dlqLs,
-            get: async () => (await import("./jobs/dlq.ts")).dlqGet,
-            retry: async () => (await import("./jobs/dlq.ts")).dlqRetry,
-            drop: async () => (await import("./jobs/dlq.ts")).dlqDrop,
-          },
-        }),
+      flow: subGroup("flow", "Run and manage flows of dependent jobs", {
+        run: async () => (await import("./flows/flow-run.ts")).flowRun,
+        ls: async () => (await import("./flows/flow.ts")).flowLs,
+        show: async () => (await import("./flows/flow.ts")).flowShow,
+        wait: async () => (await import("./flows/flow.ts")).flowWait,
+        cancel: async () => (await import("./flows/flow.ts")).flowCancel,
+        rerun: async () => (await import("./flows/flow-rerun.ts")).flowRerun,
+      }),
+      dlq: subGroup("dlq", "Manage failed jobs in the dead-letter queue", {
+        ls: async () => (await import("./jobs/dlq.ts")).dlqLs,
+        get: async () => (await import("./jobs/dlq.ts")).dlqGet,
+        retry: async () => (await import("./jobs/dlq.ts")).dlqRetry,
+        drop: async () => (await import("./jobs/dlq.ts")).dlqDrop,
+      }),
       job: () =>
         group({
           meta: {
@@ -148,159 +145,99 @@ export const tree: NlGroup = group(
         ),
       drain: async () => (await import("./nodes/drain.ts")).drain,
       undrain: async () => (await import("./nodes/undrain.ts")).undrain,
-      cluster: () =>
-        group({
-          meta: { name: "cluster", description: "Manage cluster membership and the Raft log" },
-          subCommands: {
-            status: async () => (await import("./cluster/cluster-status.ts")).clusterStatus,
-            members: async () => (await import("./cluster/cluster-members.ts")).clusterMembers,
-            init: async () => (await import("./cluster/cluster-init.ts")).clusterInit,
-            add: async () => (await import("./cluster/add/cluster-add.ts")).clusterAdd,
-            join: async () => (await import("./cluster/cluster-join.ts")).clusterJoin,
-            leave: async () => (await import("./cluster/cluster-leave.ts")).clusterLeave,
-            promote: async () => (await import("./cluster/cluster-promote.ts")).clusterPromote,
-            log: async () => (await import("./cluster/cluster-log.ts")).clusterLog,
-            repair: async () => (await import("./cluster/cluster-repair.ts")).clusterRepair,
-            recover: async () => (await import("./cluster/cluster-recover.ts")).clusterRecover,
-          },
-        }),
+      cluster: subGroup("cluster", "Manage cluster membership and the Raft log", {
+        status: async () => (await import("./cluster/cluster-status.ts")).clusterStatus,
+        members: async () => (await import("./cluster/cluster-members.ts")).clusterMembers,
+        init: async () => (await import("./cluster/cluster-init.ts")).clusterInit,
+        add: async () => (await import("./cluster/add/cluster-add.ts")).clusterAdd,
+        join: async () => (await import("./cluster/cluster-join.ts")).clusterJoin,
+        leave: async () => (await import("./cluster/cluster-leave.ts")).clusterLeave,
+        promote: async () => (await import("./cluster/cluster-promote.ts")).clusterPromote,
+        log: async () => (await import("./cluster/cluster-log.ts")).clusterLog,
+        repair: async () => (await import("./cluster/cluster-repair.ts")).clusterRepair,
+        recover: async () => (await import("./cluster/cluster-recover.ts")).clusterRecover,
+      }),
       "transfer-leader": async () => (await import("./cluster/transfer-leader.ts")).transferLeader,
-      snapshot: () =>
-        group({
-          meta: { name: "snapshot", description: "Back up and restore the cluster state" },
-          subCommands: {
-            save: async () => (await import("./cluster/snapshot-save.ts")).snapshotSave,
-            inspect: async () => (await import("./cluster/snapshot-inspect.ts")).snapshotInspect,
-            restore: async () => (await import("./cluster/snapshot-restore.ts")).snapshotRestore,
-            resume: async () => (await import("./cluster/snapshot-resume.ts")).snapshotResume,
-          },
-        }),
-      certs: () =>
-        group({
-          meta: { name: "certs", description: "Manage node and user certificates" },
-          subCommands: {
-            init: async () => (await import("./access/certificates/certs-init.ts")).certsInit,
-            issue: async () => (await import("./access/certificates/certs-issue.ts")).certsIssue,
-            show: async () => (await import("./access/certificates/certs-show.ts")).certsShow,
-            rotate: async () => (await import("./access/certificates/certs-rotate.ts")).certsRotate,
-            ls: async () => (await import("./access/certificates/certs-ls.ts")).certsLs,
-            revoke: async () => (await import("./access/certificates/certs-revoke.ts")).certsRevoke,
-          },
-        }),
-      token: () =>
-        group({
-          meta: { name: "token", description: "Manage API tokens" },
-          subCommands: {
-            create: async () => (await import("./access/token-create.ts")).tokenCreate,
-            ls: async () => (await import("./access/token-ls.ts")).tokenLs,
-            revoke: async () => (await import("./access/token-revoke.ts")).tokenRevoke,
-          },
-        }),
-      secret: () =>
-        group({
-          meta: { name: "secret", description: "Manage secrets for jobs" },
-          subCommands: {
-            set: async () => (await import("./secrets/secret-set.ts")).secretSet,
-            ls: async () => (await import("./secrets/secret-ls.ts")).secretLs,
-            rm: async () => (await import("./secrets/secret-rm.ts")).secretRm,
-          },
-        }),
-      notify: () =>
-        group({
-          meta: { name: "notify", description: "Check notification webhooks" },
-          subCommands: {
-            test: async () => (await import("./notifications/notify-test.ts")).notifyTest,
-          },
-        }),
-      template: () =>
-        group({
-          meta: { name: "template", description: "Manage job templates (nl submit --type)" },
-          subCommands: {
-            ls: async () => (await import("./templates/template-ls.ts")).templateLs,
-            get: async () => (await import("./templates/template-get.ts")).templateGet,
-            apply: async () => (await import("./templates/template-apply.ts")).templateApply,
-            render: async () => (await import("./templates/template-render.ts")).templateRender,
-            rm: async () => (await import("./templates/template-rm.ts")).templateRm,
-          },
-        }),
+      snapshot: subGroup("snapshot", "Back up and restore the cluster state", {
+        save: async () => (await import("./cluster/snapshot-save.ts")).snapshotSave,
+        inspect: async () => (await import("./cluster/snapshot-inspect.ts")).snapshotInspect,
+        restore: async () => (await import("./cluster/snapshot-restore.ts")).snapshotRestore,
+        resume: async () => (await import("./cluster/snapshot-resume.ts")).snapshotResume,
+      }),
+      certs: subGroup("certs", "Manage node and user certificates", {
+        init: async () => (await import("./access/certificates/certs-init.ts")).certsInit,
+        issue: async () => (await import("./access/certificates/certs-issue.ts")).certsIssue,
+        show: async () => (await import("./access/certificates/certs-show.ts")).certsShow,
+        rotate: async () => (await import("./access/certificates/certs-rotate.ts")).certsRotate,
+        ls: async () => (await import("./access/certificates/certs-ls.ts")).certsLs,
+        revoke: async () => (await import("./access/certificates/certs-revoke.ts")).certsRevoke,
+      }),
+      token: subGroup("token", "Manage API tokens", {
+        create: async () => (await import("./access/token-create.ts")).tokenCreate,
+        ls: async () => (await import("./access/token-ls.ts")).tokenLs,
+        revoke: async () => (await import("./access/token-revoke.ts")).tokenRevoke,
+      }),
+      secret: subGroup("secret", "Manage secrets for jobs", {
+        set: async () => (await import("./secrets/secret-set.ts")).secretSet,
+        ls: async () => (await import("./secrets/secret-ls.ts")).secretLs,
+        rm: async () => (await import("./secrets/secret-rm.ts")).secretRm,
+      }),
+      notify: subGroup("notify", "Check notification webhooks", {
+        test: async () => (await import("./notifications/notify-test.ts")).notifyTest,
+      }),
+      template: subGroup("template", "Manage job templates (nl submit --type)", {
+        ls: async () => (await import("./templates/template-ls.ts")).templateLs,
+        get: async () => (await import("./templates/template-get.ts")).templateGet,
+        apply: async () => (await import("./templates/template-apply.ts")).templateApply,
+        render: async () => (await import("./templates/template-render.ts")).templateRender,
+        rm: async () => (await import("./templates/template-rm.ts")).templateRm,
+      }),
       usage: async () => (await import("./quotas/usage.ts")).usage,
-      resource: () =>
-        group({
-          meta: { name: "resource", description: "Manage GPUs and named resources" },
-          subCommands: {
-            ls: async () => (await import("./resources/resource.ts")).resourceLs,
-            set: async () => (await import("./resources/resource.ts")).resourceSet,
-            rm: async () => (await import("./resources/resource.ts")).resourceRm,
-          },
-        }),
-      defaults: () =>
-        group({
-          meta: { name: "defaults", description: "Manage the cluster's job defaults" },
-          subCommands: {
-            ls: async () => (await import("./defaults/defaults.ts")).defaultsLs,
-            set: async () => (await import("./defaults/defaults.ts")).defaultsSet,
-            rm: async () => (await import("./defaults/defaults.ts")).defaultsRm,
-          },
-        }),
-      quota: () =>
-        group({
-          meta: { name: "quota", description: "Manage resource quotas" },
-          subCommands: {
-            ls: async () => (await import("./quotas/quota.ts")).quotaLs,
-            set: async () => (await import("./quotas/quota.ts")).quotaSet,
-            rm: async () => (await import("./quotas/quota.ts")).quotaRm,
-          },
-        }),
-      config: () =>
-        group({
-          meta: { name: "config", description: "Show, validate and reload node configuration" },
-          subCommands: {
-            show: async () => (await import("./agent/config-show.ts")).configShow,
-            validate: async () => (await import("./agent/config-validate.ts")).configValidate,
-            reload: async () => (await import("./agent/config-reload.ts")).configReload,
-          },
-        }),
-      user: () =>
-        group({
-          meta: { name: "user", description: "Manage users and their roles" },
-          subCommands: {
-            ls: async () => (await import("./access/user-ls.ts")).userLs,
-            set: async () => (await import("./access/user-set.ts")).userSet,
-            disable: async () => (await import("./access/user-disable.ts")).userDisable,
-            enable: async () => (await import("./access/user-disable.ts")).userEnable,
-            rm: async () => (await import("./access/user-rm.ts")).userRm,
-          },
-        }),
-      audit: () =>
-        group({
-          meta: { name: "audit", description: "Read and verify the audit log" },
-          subCommands: {
-            tail: async () => (await import("./access/audit-tail.ts")).auditTail,
-            verify: async () => (await import("./access/audit-verify.ts")).auditVerify,
-          },
-        }),
-      context: () =>
-        group({
-          meta: { name: "context", description: "Name clusters and switch between them" },
-          subCommands: {
-            ls: async () => (await import("./connection/context.ts")).contextLs,
-            use: async () => (await import("./connection/context.ts")).contextUse,
-            add: async () => (await import("./connection/context.ts")).contextAdd,
-            rm: async () => (await import("./connection/context.ts")).contextRm,
-            current: async () => (await import("./connection/context.ts")).contextCurrent,
-          },
-        }),
+      resource: subGroup("resource", "Manage GPUs and named resources", {
+        ls: async () => (await import("./resources/resource.ts")).resourceLs,
+        set: async () => (await import("./resources/resource.ts")).resourceSet,
+        rm: async () => (await import("./resources/resource.ts")).resourceRm,
+      }),
+      defaults: subGroup("defaults", "Manage the cluster's job defaults", {
+        ls: async () => (await import("./defaults/defaults.ts")).defaultsLs,
+        set: async () => (await import("./defaults/defaults.ts")).defaultsSet,
+        rm: async () => (await import("./defaults/defaults.ts")).defaultsRm,
+      }),
+      quota: subGroup("quota", "Manage resource quotas", {
+        ls: async () => (await import("./quotas/quota.ts")).quotaLs,
+        set: async () => (await import("./quotas/quota.ts")).quotaSet,
+        rm: async () => (await import("./quotas/quota.ts")).quotaRm,
+      }),
+      config: subGroup("config", "Show, validate and reload node configuration", {
+        show: async () => (await import("./agent/config-show.ts")).configShow,
+        validate: async () => (await import("./agent/config-validate.ts")).configValidate,
+        reload: async () => (await import("./agent/config-reload.ts")).configReload,
+      }),
+      user: subGroup("user", "Manage users and their roles", {
+        ls: async () => (await import("./access/user-ls.ts")).userLs,
+        set: async () => (await import("./access/user-set.ts")).userSet,
+        disable: async () => (await import("./access/user-disable.ts")).userDisable,
+        enable: async () => (await import("./access/user-disable.ts")).userEnable,
+        rm: async () => (await import("./access/user-rm.ts")).userRm,
+      }),
+      audit: subGroup("audit", "Read and verify the audit log", {
+        tail: async () => (await import("./access/audit-tail.ts")).auditTail,
+        verify: async () => (await import("./access/audit-verify.ts")).auditVerify,
+      }),
+      context: subGroup("context", "Name clusters and switch between them", {
+        ls: async () => (await import("./connection/context.ts")).contextLs,
+        use: async () => (await import("./connection/context.ts")).contextUse,
+        add: async () => (await import("./connection/context.ts")).contextAdd,
+        rm: async () => (await import("./connection/context.ts")).contextRm,
+        current: async () => (await import("./connection/context.ts")).contextCurrent,
+      }),
       login: async () => (await import("./access/login.ts")).login,
       whoami: async () => (await import("./access/whoami.ts")).whoami,
       ui: async () => (await import("./ui/ui.ts")).ui,
       doctor: async () => (await import("./doctor/doctor.ts")).doctor,
-      service: () =>
-        group({
-          meta: { name: "service", description: "Install a node as a system service" },
-          subCommands: {
-            install: async () => (await import("./agent/service-install.ts")).serviceInstall,
-          },
-        }),
+      service: subGroup("service", "Install a node as a system service", {
+        install: async () => (await import("./agent/service-install.ts")).serviceInstall,
+      }),
       agent: async () => (await import("./agent/agent.ts")).agent,
       "task-host": async () => (await import("./agent/task-host.ts")).taskHost,
       "install-node": async () => (await import("./cluster/add/install-node.ts")).installNode,

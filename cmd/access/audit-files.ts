@@ -1,16 +1,13 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
+import { valueFlag } from "../cli/command.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";
 import { readClusterFile } from "../data-root/cluster-file.ts";
 import { dataRoot } from "../data-root/data-root.ts";
 
-export const DIR_FLAG = {
-  type: "string",
-  valueHint: "DIR",
-  description: "Data directory of a node that was not created by nl up",
-} as const;
+export const DIR_FLAG = valueFlag("DIR", "Data directory of a node that was not created by nl up");
 
 export type NodeAudit = {
   readonly node: string;

@@ -3,7 +3,7 @@ import { auditFilesOf } from "../../engine/security/audit/audit-file.ts";
 import { command, switchFlag, valueFlag } from "../cli/command.ts";
 import { createWaitLimit } from "../cli/input/wait-timeout.ts";
 import { EXIT_INTERRUPTED } from "../cli/report-error.ts";
-import { outputFormat, PrintedList, type Printing } from "../print/print.ts";
+import { numeric, outputFormat, PrintedList, type Printing } from "../print/print.ts";
 import { auditFiles, DIR_FLAG, type NodeAudit } from "./audit-files.ts";
 import { GrowingLines } from "./growing-lines.ts";
 
@@ -112,11 +112,10 @@ function describeOutcome(record: AuditRecord): string {
 const PRINTING: Printing<AuditRecord> = {
   columns: [
     { title: "TIME", value: (one) => recordTime(one).slice(0, 19).replace("T", " ") },
-    { title: "INDEX", value: (one) => fieldText(one, "index"), alignRight: true },
+    numeric("INDEX", (one) => fieldText(one, "index")),
     { title: "BY", value: (one) => fieldText(one, "by").replace("user/", "") },
     { title: "WHAT", value: describeAction, shrinks: true },
     { title: "OUTCOME", value: describeOutcome },
   ],
-  data: (one) => one,
   name: (one) => fieldText(one, "index"),
 };

@@ -2,6 +2,7 @@ import { createReadStream } from "node:fs";
 import { mkdir } from "node:fs/promises";
 import type { IdentityProvider } from "../../engine/client/log-in.ts";
 import { command, switchFlag, valueFlag } from "../cli/command.ts";
+import { readUpTo } from "../cli/input/read-up-to.ts";
 import { Interrupted } from "../cli/interrupted.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { type NlFailure, nlFailure, orFail } from "../cli/nl-failure.ts";
@@ -101,14 +102,8 @@ async function requestIdToken(
 }
 
 async function readToken(file: string, world: World): Promise<string> {
-  const parts: Uint8Array[] = [];
-  let bytes = 0;
-  for await (const part of file === "-" ? world.input() : createReadStream(file)) {
-    parts.push(part);
-    bytes += part.length;
-    if (bytes > TOKEN_BYTES_MAX) break;
-  }
-  const token = Buffer.concat(parts)
+  const input = file === "-" ? world.input() : createReadStream(file);
+  const token = (await readUpTo(input, TOKEN_BYTES_MAX))
     .toString("utf8")
     .replace(/^\uFEFF/, "")
     .trim();

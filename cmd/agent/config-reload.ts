@@ -59,6 +59,5 @@ const PRINTING: Printing<Row> = {
     { title: "CHANGED", value: ({ changed }) => changed.join(" ") || "-" },
     { title: "AFTER A RESTART", value: ({ waiting }) => waiting.join(" ") || "-" },
   ],
-  data: (row) => row,
   name: ({ node }) => node,
 };

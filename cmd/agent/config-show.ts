@@ -64,7 +64,6 @@ const PRINTING: Printing<Row> = {
     { title: "SETTING", value: ({ setting }) => setting },
     { title: "VALUE", value: ({ value }) => value || "-" },
   ],
-  data: (row) => row,
   name: ({ setting }) => setting,
 };
 

@@ -4,6 +4,7 @@ import { escapeControls } from "../../engine/lib/clean-text.ts";
 import { type OutputTarget, positionInFile } from "../print/output-target.ts";
 import { decodeLossless } from "./input/decode-text.ts";
 import { splitLines } from "./input/read-lines.ts";
+import { readUpTo } from "./input/read-up-to.ts";
 import { isUnreadFile } from "./input/unread-file.ts";
 import { UNREAD } from "./interrupted.ts";
 import { nlFailure } from "./nl-failure.ts";
@@ -195,20 +196,13 @@ function isTerminal(fd: number): boolean {
 }
 
 async function readInput(maxBytes: number): Promise<string> {
-  const parts: Buffer[] = [];
-  let size = 0;
-  for await (const part of process.stdin as AsyncIterable<Buffer>) {
-    size += part.length;
-    if (size > maxBytes) {
-      throw nlFailure(
-        "too_large",
-        `standard input is larger than ${maxBytes} bytes`,
-        "split the input into smaller parts",
-      );
-    }
-    parts.push(part);
-  }
-  return decodeLossless(Buffer.concat(parts));
+  const bytes = await readUpTo(process.stdin, maxBytes);
+  if (bytes.length <= maxBytes) return decodeLossless(bytes);
+  throw nlFailure(
+    "too_large",
+    `standard input is larger than ${maxBytes} bytes`,
+    "split the input into smaller parts",
+  );
 }
 
 /** timeout(1) signals a process and its group, so two signals within this time count as one. */

@@ -2,7 +2,7 @@ import type { LogEntry } from "../../engine/client/client.ts";
 import { command, valueFlag } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { usingClient } from "../connection/with-client.ts";
-import { type Printing, printRows } from "../print/print.ts";
+import { numeric, type Printing, printRows } from "../print/print.ts";
 
 export const clusterLog = command({
   name: "log",
@@ -26,13 +26,12 @@ export const clusterLog = command({
 
 const entryPrinting: Printing<LogEntry> = {
   columns: [
-    { title: "INDEX", value: ({ index }) => String(index), alignRight: true },
-    { title: "TERM", value: ({ term }) => String(term), alignRight: true },
+    numeric("INDEX", ({ index }) => String(index)),
+    numeric("TERM", ({ term }) => String(term)),
     { title: "COMMAND", value: ({ kind, command: name }) => (name === "" ? kind : name) },
-    { title: "BYTES", value: ({ bytes }) => String(bytes), alignRight: true },
+    numeric("BYTES", ({ bytes }) => String(bytes)),
     { title: "COMMITTED", value: ({ committed }) => (committed ? "yes" : "no") },
     { title: "WHAT", value: ({ summary }) => summary },
   ],
-  data: (entry) => entry,
   name: ({ index }) => String(index),
 };

@@ -3,7 +3,7 @@ import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { asTyped } from "../cli/program-name.ts";
 import { usingClient } from "../connection/with-client.ts";
-import { outputFormat, type Printing, printRows } from "../print/print.ts";
+import { numeric, outputFormat, type Printing, printRows } from "../print/print.ts";
 
 export const clusterMembers = command({
   name: "members",
@@ -61,12 +61,11 @@ const PRINTING: Printing<Member> = {
     { title: "NODE", value: ({ nodeId }) => nodeId },
     { title: "PEER", value: ({ peerId }) => (peerId === 0 ? "-" : String(peerId)) },
     { title: "ROLE", value: describeRole },
-    { title: "MATCH", value: (member) => known(member, member.matchIndex), alignRight: true },
-    { title: "LAG", value: (member) => known(member, member.lag), alignRight: true },
+    numeric("MATCH", (member) => known(member, member.matchIndex)),
+    numeric("LAG", (member) => known(member, member.lag)),
     { title: "ADDRESS", value: ({ rpcAddress }) => rpcAddress },
     { title: "WEB", value: ({ httpAddress }) => httpAddress, isWide: true },
     { title: "STORE", value: ({ storeId }) => storeId, isWide: true },
   ],
-  data: (member) => member,
   name: ({ nodeId }) => nodeId,
 };

@@ -89,6 +89,5 @@ const printing: Printing<FileFinding> = {
     { title: "STATE", value: ({ state }) => state },
     { title: "DETAIL", value: ({ detail }) => detail },
   ],
-  data: (finding) => finding,
   name: ({ file }) => file,
 };

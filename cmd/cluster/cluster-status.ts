@@ -4,7 +4,7 @@ import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import type { CommandContext } from "../cli/world.ts";
 import { withClient } from "../connection/with-client.ts";
-import { outputFormat, type Printing, printRecord, printRows } from "../print/print.ts";
+import { numeric, outputFormat, type Printing, printRecord, printRows } from "../print/print.ts";
 
 export const clusterStatus = command({
   name: "status",
@@ -75,19 +75,11 @@ const peerPrinting: Printing<PeerStatus> = {
   columns: [
     { title: "NODE", value: ({ nodeId }) => nodeId },
     { title: "ROLE", value: ({ role }) => role },
-    {
-      title: "MATCH",
-      value: ({ known, matchIndex }) => (known ? String(matchIndex) : "-"),
-      alignRight: true,
-    },
-    { title: "LAG", value: ({ known, lag }) => (known ? String(lag) : "-"), alignRight: true },
-    {
-      title: "SENT",
-      value: ({ known, inflight }) => (known ? String(inflight) : "-"),
-      alignRight: true,
-    },
-    { title: "HEARTBEAT", value: ({ heartbeat }) => shortLatency(heartbeat), alignRight: true },
-    { title: "LOG WRITE", value: ({ logWrite }) => shortLatency(logWrite), alignRight: true },
+    numeric("MATCH", ({ known, matchIndex }) => (known ? String(matchIndex) : "-")),
+    numeric("LAG", ({ known, lag }) => (known ? String(lag) : "-")),
+    numeric("SENT", ({ known, inflight }) => (known ? String(inflight) : "-")),
+    numeric("HEARTBEAT", ({ heartbeat }) => shortLatency(heartbeat)),
+    numeric("LOG WRITE", ({ logWrite }) => shortLatency(logWrite)),
     {
       title: "PROGRESS",
       value: ({ progress }) => (progress === "" ? "-" : progress),
@@ -110,6 +102,5 @@ const peerPrinting: Printing<PeerStatus> = {
     { title: "ACTIVE", value: ({ active }) => (active ? "yes" : "no"), isWide: true },
     { title: "ADDRESS", value: ({ address }) => address },
   ],
-  data: (peer) => peer,
   name: ({ nodeId }) => nodeId,
 };

@@ -110,6 +110,5 @@ const PRINTING: Printing<Row> = {
     { title: "VALUE", value: ({ value }) => value || "(the node's)" },
     { title: "SOURCE", value: ({ isSet }) => (isSet ? "cluster" : "built-in") },
   ],
-  data: (row) => row,
   name: ({ name }) => name,
 };

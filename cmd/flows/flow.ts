@@ -13,7 +13,7 @@ import type { World } from "../cli/world.ts";
 import { usingClient, withClient } from "../connection/with-client.ts";
 import { fetchChanges, printChanges } from "../history/changes.ts";
 import { LIVE_STATES } from "../jobs/select/job-states.ts";
-import { isForPeople, outputFormat, type Printing, printRows } from "../print/print.ts";
+import { isForPeople, numeric, outputFormat, type Printing, printRows } from "../print/print.ts";
 import { printData } from "../print/print-data.ts";
 import {
   descriptionLines,
@@ -140,7 +140,7 @@ const printing = (now: number): Printing<FlowInfo> => ({
       value: (flow) => flowRecord(flow).submittedAt.slice(0, 16).replace("T", " "),
     },
     { title: "SCHEDULED", value: ({ scheduledAt, timezone }) => runDate(scheduledAt, timezone) },
-    { title: "TOOK", value: (flow) => runDuration(flow, now), alignRight: true },
+    numeric("TOOK", (flow) => runDuration(flow, now)),
     { title: "BY", value: ({ principal }) => principal, isWide: true },
     {
       title: "DESCRIPTION",

@@ -17,7 +17,6 @@ export const PLAN_PRINTING: Printing<Step> = {
         [reason, olderUpload ? "keeps work from an older upload" : ""].filter(Boolean).join("; "),
     },
   ],
-  data: (step) => step,
   name: ({ name }) => name,
 };
 

@@ -4,6 +4,7 @@ import { jobRecord } from "../../engine/records/job-record.ts";
 import { failureExitCode, jobDisplayName, progressText } from "../../engine/ui/view/job-rows.ts";
 import { detailText } from "../../engine/ui/view/wait-reasons.ts";
 import type { Column, Printing } from "../print/print.ts";
+import { numeric } from "../print/print.ts";
 import { type UsageLookup, usageColumns } from "./usage/usage-columns.ts";
 
 /** How jobs are listed: one definition for `ps` and whatever else prints jobs. */
@@ -17,12 +18,8 @@ export const jobPrinting = (now: number, liveOf: UsageLookup = () => undefined):
     },
     { title: "STATE", value: stateText },
     { title: "NODE", value: ({ nodeId }) => (nodeId === "" ? "-" : nodeId) },
-    {
-      title: "AGE",
-      value: ({ submittedAt }) => formatDuration(now - submittedAt),
-      alignRight: true,
-    },
-    { title: "TOOK", value: (job) => formatRunTime(job, now), alignRight: true },
+    numeric("AGE", ({ submittedAt }) => formatDuration(now - submittedAt)),
+    numeric("TOOK", (job) => formatRunTime(job, now)),
     ...usageColumns(liveOf),
     { title: "WHY", value: waitReason },
     { title: "IMAGE", value: ({ spec }) => spec?.image ?? "", isWide: true },

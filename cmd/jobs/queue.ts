@@ -5,7 +5,7 @@ import type { Invocation } from "../cli/invocation.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";
 import { withClient } from "../connection/with-client.ts";
-import { isForPeople, outputFormat, PrintedList, type Printing } from "../print/print.ts";
+import { isForPeople, numeric, outputFormat, PrintedList, type Printing } from "../print/print.ts";
 
 const LIMIT_DEFAULT = 100;
 const LIMIT_MAX = 1_000_000;
@@ -53,22 +53,13 @@ export async function listQueue(
 
 const queuePrinting = (now: number): Printing<QueuedJob> => ({
   columns: [
-    {
-      title: "PLACE",
-      value: ({ position }) => (position === 0 ? "-" : `${position}`),
-      alignRight: true,
-    },
+    numeric("PLACE", ({ position }) => (position === 0 ? "-" : `${position}`)),
     { title: "ID", value: ({ id }) => id },
     { title: "NAME", value: ({ name }) => name, shrinks: true },
-    { title: "PRIORITY", value: ({ priority }) => `${priority}`, alignRight: true },
-    {
-      title: "AGE",
-      value: ({ submittedAt }) => formatDuration(now - submittedAt),
-      alignRight: true,
-    },
+    numeric("PRIORITY", ({ priority }) => `${priority}`),
+    numeric("AGE", ({ submittedAt }) => formatDuration(now - submittedAt)),
     { title: "BY", value: ({ principal }) => principal, isWide: true },
     { title: "WHY", value: ({ waitingFor }) => waitingFor },
   ],
-  data: (job) => job,
   name: ({ id }) => id,
 });

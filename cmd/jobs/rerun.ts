@@ -37,18 +37,16 @@ const RERUN = {
       "Rerun only failed jobs not yet rerun; in an array, elements that did not complete",
     ),
     upload: valueFlag("DIR", "Upload this directory instead of using the earlier upload"),
-    env: {
-      type: "string",
-      alias: "e",
-      valueHint: "KEY=VALUE",
-      description: "Set an environment variable; KEY alone copies your value; may be repeated",
-    },
-    "max-parallel": {
-      type: "string",
-      alias: "j",
-      valueHint: "N",
-      description: "For an array, run at most N elements at a time; 0 = no limit",
-    },
+    env: valueFlag(
+      "KEY=VALUE",
+      "Set an environment variable; KEY alone copies your value; may be repeated",
+      "e",
+    ),
+    "max-parallel": valueFlag(
+      "N",
+      "For an array, run at most N elements at a time; 0 = no limit",
+      "j",
+    ),
     wait: switchFlag("Wait for the new jobs, and exit as nl wait does"),
   },
   repeat: ["set", "env"],

@@ -3,10 +3,9 @@ import { isJobId } from "../../engine/model/ids.ts";
 import { formatCount } from "../../engine/ui/view/format.ts";
 import { command, switchFlag, valueFlag } from "../cli/command.ts";
 import { type WaitLimit, waitLimit } from "../cli/input/wait-timeout.ts";
-import type { Invocation } from "../cli/invocation.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { EXIT_INTERRUPTED, EXIT_NOT_MET, EXIT_PARTLY_FAILED } from "../cli/report-error.ts";
-import type { World } from "../cli/world.ts";
+import type { CommandContext } from "../cli/world.ts";
 import { withClient } from "../connection/with-client.ts";
 import { outputFormat } from "../print/print.ts";
 import { ProgressLine } from "../print/progress-line.ts";
@@ -50,9 +49,7 @@ export const wait = command({
 
 type Waiter = ElementReader &
   Pick<Client, "waitJob" | "waitJobs" | "getJob" | "listJobs" | "getFlow">;
-type Waiting = {
-  readonly invocation: Invocation;
-  readonly world: World;
+type Waiting = CommandContext & {
   readonly limit: WaitLimit;
 };
 

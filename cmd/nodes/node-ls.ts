@@ -6,7 +6,7 @@ import { problemsFirst } from "../../engine/ui/view/node-order.ts";
 import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { usingClient } from "../connection/with-client.ts";
-import { isForPeople, outputFormat, type Printing, printRows } from "../print/print.ts";
+import { isForPeople, numeric, outputFormat, type Printing, printRows } from "../print/print.ts";
 
 export const nodeLs = command({
   name: "ls",
@@ -55,11 +55,7 @@ const nodePrinting: Printing<Node> = {
       value: ({ eligibility, liveness, lowDisk }) =>
         eligibility === "ready" && (liveness !== "alive" || lowDisk) ? "-" : eligibility,
     },
-    {
-      title: "JOBS",
-      value: ({ running, assigned, slots }) => `${running + assigned}/${slots}`,
-      alignRight: true,
-    },
+    numeric("JOBS", ({ running, assigned, slots }) => `${running + assigned}/${slots}`),
     {
       title: "ROLES",
       value: ({ roles, temporary }) => [...roles, ...(temporary ? ["temporary"] : [])].join(","),
@@ -88,6 +84,5 @@ const nodePrinting: Printing<Node> = {
     { title: "LABELS", value: formatLabels, isWide: true },
     { title: "VERSION", value: ({ version }) => version, isWide: true },
   ],
-  data: (node) => node,
   name: ({ id }) => id,
 };

@@ -40,6 +40,5 @@ const PRINTING: Printing<Row> = {
     { title: "FORMAT", value: ({ format }) => format },
     { title: "SENT BY", value: ({ node }) => node },
   ],
-  data: (row) => row,
   name: ({ result }) => result,
 };

@@ -1,7 +1,7 @@
 import { versioned } from "../../engine/records/versioned.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { UsageError } from "../cli/usage-error.ts";
-import type { World } from "../cli/world.ts";
+import type { CommandContext, World } from "../cli/world.ts";
 import { cut } from "./cut.ts";
 import { displayLine, nameBytes } from "./display-line.ts";
 import { yamlText } from "./yaml-text.ts";
@@ -18,10 +18,17 @@ export type Column<Row> = {
 
 export type Printing<Row> = {
   readonly columns: readonly Column<Row>[];
-  /** The fields of json, jsonl and yaml after the schema version: plain data with stable names. */
-  readonly data: (row: Row) => object;
+  /** The fields of json, jsonl and yaml, which have stable names. By default, the row itself. */
+  readonly data?: (row: Row) => object;
   readonly name: (row: Row) => string;
 };
+
+/** A column of numbers or durations, which is aligned to the right. */
+export const numeric = <Row>(title: string, value: (row: Row) => string): Column<Row> => ({
+  title,
+  value,
+  alignRight: true,
+});
 
 export const FORMATS = ["table", "wide", "json", "jsonl", "yaml", "name"] as const;
 export type Format = (typeof FORMATS)[number];
@@ -44,7 +51,7 @@ export const isForPeople = (format: Format): boolean => format === "table" || fo
 export function printRows<Row>(
   rows: readonly Row[],
   printing: Printing<Row>,
-  { invocation, world }: { readonly invocation: Invocation; readonly world: World },
+  { invocation, world }: CommandContext,
 ): void {
   const list = new PrintedList(printing, outputFormat(invocation), world);
   list.add(rows);
@@ -87,7 +94,7 @@ export class PrintedList<Row> {
       const { outIsTerminal } = this.#world;
       return Buffer.concat(rows.map((row) => nameBytes(name(row), "\n", outIsTerminal)));
     }
-    const records = rows.map((row) => versioned(data(row)));
+    const records = rows.map((row) => versioned(data?.(row) ?? (row as object)));
     if (this.#format === "yaml") return yamlText(records);
     if (this.#format === "jsonl") return records.map((one) => `${JSON.stringify(one)}\n`).join("");
     // Strip this page's brackets: one pair encloses the whole list.
@@ -103,7 +110,7 @@ export function printRecord(
     readonly data: object;
     readonly name: string;
   },
-  { invocation, world }: { readonly invocation: Invocation; readonly world: World },
+  { invocation, world }: CommandContext,
 ): void {
   const format = outputFormat(invocation);
   const data = versioned(record.data);

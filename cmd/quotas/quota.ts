@@ -4,7 +4,7 @@ import type { Invocation } from "../cli/invocation.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import { usingClient, withClient } from "../connection/with-client.ts";
-import { type Printing, printRows } from "../print/print.ts";
+import { numeric, type Printing, printRows } from "../print/print.ts";
 
 const LIMIT_MAX = 1_000_000;
 
@@ -90,18 +90,9 @@ const used = ({ user }: QuotaInfo, now: number, limit: number): string =>
 const PRINTING: Printing<QuotaInfo> = {
   columns: [
     { title: "USER", value: ({ user }) => user, shrinks: true },
-    {
-      title: "RUNNING",
-      value: (quota) => used(quota, quota.runningNow, quota.running),
-      alignRight: true,
-    },
-    {
-      title: "JOBS",
-      value: (quota) => used(quota, quota.jobsNow, quota.jobs),
-      alignRight: true,
-    },
-    { title: "SHARE", value: ({ share }) => formatLimit(share), alignRight: true },
+    numeric("RUNNING", (quota) => used(quota, quota.runningNow, quota.running)),
+    numeric("JOBS", (quota) => used(quota, quota.jobsNow, quota.jobs)),
+    numeric("SHARE", ({ share }) => formatLimit(share)),
   ],
-  data: (quota) => quota,
   name: ({ user }) => user,
 };

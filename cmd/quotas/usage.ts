@@ -6,7 +6,7 @@ import { timeArg, timeFlag } from "../cli/input/time-flags.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import { withClient } from "../connection/with-client.ts";
-import { type Printing, printRows } from "../print/print.ts";
+import { numeric, type Printing, printRows } from "../print/print.ts";
 import { bytesText, coresText, UNKNOWN } from "../print/usage-text.ts";
 
 export const usage = command({
@@ -43,12 +43,6 @@ export const usage = command({
 
 type Day = ReturnType<typeof usageRecord>;
 
-const numeric = <Row>(title: string, value: (row: Row) => string) => ({
-  title,
-  value,
-  alignRight: true,
-});
-
 /** A sum that leaves out some attempts is a lower bound. */
 function usedText(hours: number | null, measuredAttempts: number, { attempts }: Day): string {
   if (hours === null) return UNKNOWN;
@@ -66,7 +60,6 @@ const DAYS: Printing<Day> = {
     numeric("GIB HOURS", ({ gibibyteHours }) => gibibyteHours.toFixed(2)),
     numeric("AT PEAK", (one) => usedText(one.peakGibibyteHours, one.memoryMeasuredAttempts, one)),
   ],
-  data: (one) => one,
   name: ({ subject }) => subject,
 };
 

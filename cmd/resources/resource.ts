@@ -5,7 +5,7 @@ import type { Invocation } from "../cli/invocation.ts";
 import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import { usingClient, withClient } from "../connection/with-client.ts";
-import { type Printing, printRows } from "../print/print.ts";
+import { numeric, type Printing, printRows } from "../print/print.ts";
 
 export const resourceLs = command({
   name: "ls",
@@ -87,13 +87,12 @@ const PRINTING: Printing<ResourcePool> = {
   columns: [
     { title: "RESOURCE", value: ({ name }) => name },
     { title: "NODE", value: ({ node }) => node || "(cluster)" },
-    { title: "USED", value: ({ used, amount }) => `${used}/${amount}`, alignRight: true },
+    numeric("USED", ({ used, amount }) => `${used}/${amount}`),
     {
       title: "HELD BY",
       value: ({ holders }) => holders.map(({ jobId }) => jobId).join(","),
       shrinks: true,
     },
   ],
-  data: (pool) => pool,
   name: ({ name }) => name,
 };

@@ -6,7 +6,7 @@ import { firingText } from "../../engine/ui/view/schedule-text.ts";
 import { command, valueFlag } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { usingClient } from "../connection/with-client.ts";
-import { type Printing, printRows } from "../print/print.ts";
+import { numeric, type Printing, printRows } from "../print/print.ts";
 import { zonedTime } from "../print/zoned-time.ts";
 
 export const scheduleHistory = command({
@@ -43,7 +43,7 @@ const printing = (timezone: string, now: number): Printing<ScheduleFiring> => ({
   columns: [
     { title: "TIME", value: ({ instant }) => zonedTime(instant, timezone) },
     { title: "ID", value: (firing) => firing.flowId ?? (jobIds(firing).join(" ") || "-") },
-    { title: "TOOK", value: (firing) => runDuration(firing, now), alignRight: true },
+    numeric("TOOK", (firing) => runDuration(firing, now)),
     { title: "CAUSE", value: ({ cause }) => cause ?? "-" },
     { title: "WHAT", value: firingText },
     { title: "JOBS", value: (firing) => jobIds(firing).join(" ") || "-", isWide: true },

@@ -1,6 +1,7 @@
 import { createReadStream } from "node:fs";
 import { SECRET_BYTES_MAX } from "../../engine/model/job-spec.ts";
 import { command, valueFlag } from "../cli/command.ts";
+import { readUpTo } from "../cli/input/read-up-to.ts";
 import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import { programName } from "../cli/program-name.ts";
 import type { World } from "../cli/world.ts";
@@ -42,19 +43,13 @@ export const secretSet = command({
 async function readValue(file: string, world: World): Promise<Uint8Array> {
   if (file === "-" && world.inIsTerminal)
     world.err("type the value, then press Ctrl-D on a new line:\n");
-  const parts: Uint8Array[] = [];
-  let bytes = 0;
-  for await (const part of file === "-" ? world.input() : createReadStream(file)) {
-    parts.push(part);
-    bytes += part.length;
-    if (bytes > SECRET_BYTES_MAX) {
-      const sentence = `a secret can be at most ${SECRET_BYTES_MAX / 1024} KiB`;
-      throw nlFailure(
-        "too_large",
-        sentence,
-        "store an encryption key as the secret, and keep the encrypted data elsewhere",
-      );
-    }
-  }
-  return Buffer.concat(parts);
+  const input = file === "-" ? world.input() : createReadStream(file);
+  const value = await readUpTo(input, SECRET_BYTES_MAX);
+  if (value.length <= SECRET_BYTES_MAX) return value;
+  const sentence = `a secret can be at most ${SECRET_BYTES_MAX / 1024} KiB`;
+  throw nlFailure(
+    "too_large",
+    sentence,
+    "store an encryption key as the secret, and keep the encrypted data elsewhere",
+  );
 }

@@ -104,11 +104,7 @@ export async function specOfType(
 const FILE_NAME = /^[^\s{["]*(?:\/[^\s{["]*|\.[A-Za-z]\w{0,4})$/;
 
 async function readPayload(given: string, world: World): Promise<Uint8Array> {
-  if (given === "-") {
-    const parts: Uint8Array[] = [];
-    for await (const part of world.input()) parts.push(part);
-    return Buffer.concat(parts);
-  }
+  if (given === "-") return Buffer.concat(await Array.fromAsync(world.input()));
   try {
     const found = given.includes("\0") ? undefined : statSync(given, { throwIfNoEntry: false });
     if (found !== undefined) return await Bun.file(given).bytes();

@@ -2,6 +2,7 @@ import { isUtf8 } from "node:buffer";
 import { ITEM_BYTES_MAX, ITEMS_BLOB_BYTES_MAX } from "../../engine/model/job-fields/items-from.ts";
 import { ARRAY_COUNT_MAX } from "../../engine/model/job-spec.ts";
 import { decoderForBom } from "../cli/input/decode-text.ts";
+import { readUpTo } from "../cli/input/read-up-to.ts";
 import { type NlFailure, nlFailure } from "../cli/nl-failure.ts";
 
 /** Items as they are stored: each followed by NUL. One buffer is far smaller than many strings. */
@@ -42,14 +43,9 @@ export async function readItems(
 }
 
 export async function readAll(input: AsyncIterable<Uint8Array>, name: string): Promise<Buffer> {
-  const parts: Uint8Array[] = [];
-  let size = 0;
-  for await (const part of input) {
-    size += part.length;
-    checkSize(size, name);
-    parts.push(part);
-  }
-  return Buffer.concat(parts);
+  const bytes = await readUpTo(input, ITEMS_BLOB_BYTES_MAX - 1);
+  checkSize(bytes.length, name);
+  return bytes;
 }
 
 function checkSize(sizeBytes: number, name: string): void {

@@ -1,5 +1,6 @@
 import type { Result } from "../../../engine/lib/result.ts";
 import type { NlError } from "../../../engine/model/error-code.ts";
+import { valueFlag } from "../command.ts";
 import { Interrupted } from "../interrupted.ts";
 import type { Invocation } from "../invocation.ts";
 import { nlFailure, orFail } from "../nl-failure.ts";
@@ -18,11 +19,7 @@ export type WaitLimit = {
   readonly within: <T>(work: Promise<T>) => Promise<T | null>;
 };
 
-export const TIMEOUT_ARG = {
-  type: "string",
-  valueHint: "TIME",
-  description: "Stop waiting after this time and exit 9",
-} as const;
+export const TIMEOUT_ARG = valueFlag("TIME", "Stop waiting after this time and exit 9");
 
 /** Call before any request, so that an invalid timeout is rejected before anything changes. */
 export function waitLimit(invocation: Invocation, world: World): WaitLimit {

@@ -11,7 +11,7 @@ import type { Invocation } from "../../cli/invocation.ts";
 import { NlFailure, orFail } from "../../cli/nl-failure.ts";
 import { EXIT_INTERRUPTED } from "../../cli/report-error.ts";
 import { UsageError } from "../../cli/usage-error.ts";
-import type { World } from "../../cli/world.ts";
+import type { CommandContext, World } from "../../cli/world.ts";
 import { openClient } from "../../connection/connect.ts";
 import { type Format, isJsonFormat, outputFormat } from "../../print/print.ts";
 import { yamlText } from "../../print/yaml-text.ts";
@@ -27,9 +27,7 @@ import { RunOutput } from "./run-output.ts";
 import { sendInput } from "./send-input.ts";
 import { orReject } from "./spec-values.ts";
 
-export type RunJob = {
-  readonly invocation: Invocation;
-  readonly world: World;
+export type RunJob = CommandContext & {
   readonly detach: boolean;
 };
 

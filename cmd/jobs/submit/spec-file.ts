@@ -15,7 +15,7 @@ import { describeSystemError } from "../../cli/fs-failure.ts";
 import { decodeLossless } from "../../cli/input/decode-text.ts";
 import type { Invocation } from "../../cli/invocation.ts";
 import { NlFailure } from "../../cli/nl-failure.ts";
-import type { World } from "../../cli/world.ts";
+import type { CommandContext, World } from "../../cli/world.ts";
 import { withTypes } from "../../templates/typed-jobs.ts";
 import type { Uploads } from "../../uploads/uploads.ts";
 import { readBatchScript } from "./batch/batch-script.ts";
@@ -68,7 +68,7 @@ export async function isBatchScript(text: string): Promise<boolean> {
 export function batchFields(
   text: string,
   file: string,
-  { invocation, world }: { readonly invocation: Invocation; readonly world: World },
+  { invocation, world }: CommandContext,
 ): SpecFields {
   const where = inputName(file);
   const toFailure = (error: SpecError) => locateError({ lineOf: () => 0 }, [], { where, error });
