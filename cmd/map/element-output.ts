@@ -33,6 +33,7 @@ type Options = {
 type Outage = { readonly since: number; seenAt: number };
 
 type Chunks = ReturnType<Client["readOutput"]>;
+type Received = readonly Result<OutputChunk, NlError>[];
 
 /** Prints the output of finished elements, one element after the other. */
 export class ElementOutput {
@@ -47,12 +48,13 @@ export class ElementOutput {
     this.#stderr = options.world.target("stderr");
   }
 
-  /** Makes no call for an element that wrote nothing. */
+  /** Makes no call for an element that wrote nothing, or that came with its output. */
   async print(elements: readonly FinishedElement[], signal: AbortSignal): Promise<void> {
-    const opened: (readonly [Job, Chunks])[] = [];
-    for (const { job, hasOutput } of elements) {
+    const opened: (readonly [Job, Chunks | Received])[] = [];
+    for (const { job, hasOutput, output } of elements) {
       if (job === undefined || !hasOutput || signal.aborted) continue;
       if (job.id === "") this.#options.onGap(job, "it was deleted");
+      else if (output !== undefined) opened.push([job, output.chunks.map(ok)]);
       else opened.push([job, started(this.#read(job, signal))]);
       const first = opened.length === READS_MAX ? opened.shift() : undefined;
       if (first !== undefined) await this.#copy(...first);
@@ -94,7 +96,7 @@ export class ElementOutput {
     return outage;
   }
 
-  async #copy(job: Job, chunks: Chunks | readonly Result<OutputChunk, NlError>[]): Promise<void> {
+  async #copy(job: Job, chunks: Chunks | Received): Promise<void> {
     const { world, isTagged, layout, beforeWrite, onGap } = this.#options;
     const item = splitValues(job.arrayItem ?? `${job.arrayIndex}`, layout).join(" ");
     const tag = (isTerminal: boolean): Buffer =>

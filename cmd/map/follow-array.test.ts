@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { err, ok } from "../../engine/lib/result.ts";
 import { nlError } from "../../engine/model/error-code.ts";
-import { WaitElementsResponse } from "../../proto/gen/nl/v1/calls.ts";
+import { FinishedElement, WaitElementsResponse } from "../../proto/gen/nl/v1/calls.ts";
 import { type Job, OutputChunk } from "../../proto/gen/nl/v1/jobs.ts";
 import type { World } from "../cli/world.ts";
 import { followArray } from "./follow-array.ts";
@@ -93,6 +93,21 @@ test("reads only elements that wrote, a few at a time, and keeps each one's outp
   const outputs = Array.from({ length: 200 }, (_, i) => (i % 2 === 0 ? [] : chunks("(", ")")));
 
   expect(await follow(outputs)).toMatchObject({ out: "()".repeat(100), reads: 100, openMax: 16 });
+});
+
+test("output that comes with its element is not read again, and keeps its turn", async () => {
+  const element = (id: string, output?: { chunks: Partial<OutputChunk>[] }) =>
+    FinishedElement.fromPartial({ job: { id }, hasOutput: true, output });
+  const gap = { skippedBytes: 5, skippedCause: "disk-full" };
+  const elements = [
+    element("1", { chunks: chunks("a") }),
+    element("0"),
+    element("2", { chunks: [...chunks("c"), gap] }),
+  ];
+
+  const followed = await follow([chunks("b")], { before: [{ elements, done: true }] });
+
+  expect(followed).toMatchObject({ out: "abc", reads: 1, ...INCOMPLETE });
 });
 
 test("tags each line once, whatever the chunks, and ends an unfinished line", async () => {

@@ -132,7 +132,8 @@ async function* batches(
   const startedAt = performance.now();
   while (!signal.aborted) {
     const requestedAt = performance.now();
-    const answer = await client.waitElements({ jobId, inOrder, ...position }, signal);
+    const request = { jobId, inOrder, ...position, withOutput: true };
+    const answer = await client.waitElements(request, signal);
     if (signal.aborted) return;
     if (!answer.ok) {
       const { code, hint } = answer.error;

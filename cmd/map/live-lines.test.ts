@@ -25,7 +25,12 @@ test("prints whole lines of each attempt as they come, and leaves exactly the re
     },
     waitElements: async () => {
       await finished.promise;
-      return ok(WaitElementsResponse.fromPartial({ elements: [{ job }], done: true }));
+      return ok(
+        WaitElementsResponse.fromPartial({
+          elements: [{ job, output: { chunks: CHUNKS } }],
+          done: true,
+        }),
+      );
     },
     async *readOutput({ attempt = 0, offset = 0 }) {
       const rest = CHUNKS.filter((one) => one.attempt === attempt && one.offset >= offset);
@@ -38,9 +43,13 @@ test("prints whole lines of each attempt as they come, and leaves exactly the re
   const { signal } = new AbortController();
   using live = new LiveLines({ client, only: [7], print });
 
-  await live.waitElements({ jobId: "array", next: 0, open: [], inOrder: true }, signal);
+  const response = await live.waitElements(
+    { jobId: "array", next: 0, open: [], inOrder: true },
+    signal,
+  );
   const rest = await Array.fromAsync(live.readOutput({ jobId: "element" }, signal));
 
+  expect(response.ok && response.value.elements[0]?.output).toBeUndefined();
   expect(requested).toEqual(["array/7"]);
   expect(printed).toEqual(["a\n", "b", "error\n", "cd\n"]);
   expect(rest.map((chunk) => chunk.ok && `${chunk.value.data}`).join("")).toBe("ef\n");

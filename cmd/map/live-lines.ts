@@ -84,7 +84,7 @@ export class LiveLines implements Pick<Client, "waitElements" | "readOutput"> {
     this.#followers.delete(index);
     if (follower === undefined || follower.attempt === 0) return element;
     this.#finished.set(follower.jobId, follower);
-    return { ...element, hasOutput: true };
+    return { ...element, hasOutput: true, output: undefined };
   };
 
   #start(array: string, index: number): void {

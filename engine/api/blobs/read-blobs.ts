@@ -14,7 +14,7 @@ import type { Handler } from "../operations/handler.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { isServer, jobOfAttempt, manifestFor, notAnInput, situationOf } from "./get-inputs.ts";
 
-const RANGES_MAX = 256;
+export const RANGES_MAX = 256;
 
 /** The inputs of jobs as of their latest change, which spares a scan for each chunk. */
 const readable = new WeakMap<Job, ReadonlySet<BlobId>>();

@@ -11,6 +11,7 @@ import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { isElement } from "../../state/flows/job-relations.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { withView } from "../operations/handler.ts";
+import { withSmallOutputs } from "../output/small-outputs.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { draining, overloaded } from "../pipeline/errors.ts";
@@ -32,13 +33,23 @@ const OPEN_MAX = 20_000;
  * position, so it can continue on any server.
  */
 export const waitElements = withView<"waitElements">(async ({ context, caller, request }) => {
+  const found = await someElements(context, caller, request);
+  if (!found.ok || !request.withOutput) return found;
+  return ok({ ...found.value, elements: await withSmallOutputs(context, caller, found.value) });
+});
+
+async function someElements(
+  context: ApiContext,
+  caller: Caller,
+  request: WaitElementsRequest,
+): Promise<Result<WaitElementsResponse, NlError>> {
   const first = finishedElements(context, caller, request);
   if (!first.ok || first.value.elements.length > 0 || first.value.done) return first;
   if (context.jobChanges.size >= WAITERS_MAX) return err(overloaded());
   await someEnd(context, first.value.array?.id ?? "");
   if (context.stopping.aborted) return err(draining(context.nodeId));
   return finishedElements(context, caller, request);
-});
+}
 
 function finishedElements(
   context: ApiContext,

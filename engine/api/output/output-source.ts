@@ -158,7 +158,7 @@ async function* localOutput(
   }
 }
 
-function* messages(
+export function* messages(
   context: HeldHere,
   chunk: OutputChunk,
   attempt: Pick<Attempt, "number" | "nodeId">,

@@ -18,7 +18,7 @@ import {
   type ServiceError,
   type UntypedServiceImplementation,
 } from "@grpc/grpc-js";
-import { Failure, Job } from "./jobs.ts";
+import { Failure, Job, OutputChunk } from "./jobs.ts";
 
 export const protobufPackage = "nl.v1";
 
@@ -60,6 +60,8 @@ export interface WaitElementsRequest {
   open: number[];
   /** Return no element before all earlier ones have finished. */
   inOrder: boolean;
+  /** Include small outputs, if the caller may read them. */
+  withOutput?: boolean | undefined;
 }
 
 export interface WaitElementsResponse {
@@ -84,6 +86,12 @@ export interface FinishedElement {
     | undefined;
   /** False if its last attempt is known to have written nothing. */
   hasOutput: boolean;
+  /** With `with_output`: all that `Jobs.ReadOutput` would return. If absent, call that instead. */
+  output?: ElementOutput | undefined;
+}
+
+export interface ElementOutput {
+  chunks: OutputChunk[];
 }
 
 function createBaseWaitAnyRequest(): WaitAnyRequest {
@@ -388,7 +396,7 @@ export const ManyAnswer: MessageFns<ManyAnswer> = {
 };
 
 function createBaseWaitElementsRequest(): WaitElementsRequest {
-  return { jobId: "", next: 0, open: [], inOrder: false };
+  return { jobId: "", next: 0, open: [], inOrder: false, withOutput: undefined };
 }
 
 export const WaitElementsRequest: MessageFns<WaitElementsRequest> = {
@@ -408,6 +416,9 @@ export const WaitElementsRequest: MessageFns<WaitElementsRequest> = {
     }
     if (message.inOrder !== false) {
       writer.uint32(32).bool(message.inOrder);
+    }
+    if (message.withOutput !== undefined) {
+      writer.uint32(40).bool(message.withOutput);
     }
     return writer;
   },
@@ -467,6 +478,14 @@ export const WaitElementsRequest: MessageFns<WaitElementsRequest> = {
             message.inOrder = reader.bool();
             continue;
           }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.withOutput = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -488,6 +507,7 @@ export const WaitElementsRequest: MessageFns<WaitElementsRequest> = {
     message.next = object.next ?? 0;
     message.open = object.open?.map((e) => e) || [];
     message.inOrder = object.inOrder ?? false;
+    message.withOutput = object.withOutput ?? undefined;
     return message;
   },
 };
@@ -634,7 +654,7 @@ export const WaitElementsResponse: MessageFns<WaitElementsResponse> = {
 };
 
 function createBaseFinishedElement(): FinishedElement {
-  return { job: undefined, hasOutput: false };
+  return { job: undefined, hasOutput: false, output: undefined };
 }
 
 export const FinishedElement: MessageFns<FinishedElement> = {
@@ -644,6 +664,9 @@ export const FinishedElement: MessageFns<FinishedElement> = {
     }
     if (message.hasOutput !== false) {
       writer.uint32(16).bool(message.hasOutput);
+    }
+    if (message.output !== undefined) {
+      ElementOutput.encode(message.output, writer.uint32(26).fork()).join();
     }
     return writer;
   },
@@ -677,6 +700,14 @@ export const FinishedElement: MessageFns<FinishedElement> = {
             message.hasOutput = reader.bool();
             continue;
           }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.output = ElementOutput.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -696,6 +727,64 @@ export const FinishedElement: MessageFns<FinishedElement> = {
     const message = createBaseFinishedElement();
     message.job = (object.job !== undefined && object.job !== null) ? Job.fromPartial(object.job) : undefined;
     message.hasOutput = object.hasOutput ?? false;
+    message.output = (object.output !== undefined && object.output !== null)
+      ? ElementOutput.fromPartial(object.output)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseElementOutput(): ElementOutput {
+  return { chunks: [] };
+}
+
+export const ElementOutput: MessageFns<ElementOutput> = {
+  encode(message: ElementOutput, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.chunks) {
+      OutputChunk.encode(v!, writer.uint32(10).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ElementOutput {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseElementOutput();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.chunks.push(OutputChunk.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ElementOutput>): ElementOutput {
+    return ElementOutput.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ElementOutput>): ElementOutput {
+    const message = createBaseElementOutput();
+    message.chunks = object.chunks?.map((e) => OutputChunk.fromPartial(e)) || [];
     return message;
   },
 };
