@@ -23,6 +23,9 @@ const LIST_FILE = "results.json";
 /** The list is built in memory. */
 const LIST_BYTES_MAX = 64 * 1024 * 1024;
 
+/** The task host reads only blobs that have a file of their own. These are synced side by side. */
+const UNBUNDLED_AT_ONCE = 64;
+
 /** Of the kernel's limit, for the variables and arguments that the sandbox adds. */
 const RESERVED_BYTES = 100 * 1024;
 
@@ -63,6 +66,10 @@ export async function assembleInputs(assembly: Assembly, manifest: Manifest): Pr
   }
   const env = variablesOf(spec, values);
   if (!unpacked.some(hasRun)) return { inputs: null, env, created };
+  for (let at = 0; at < parts.length; at += UNBUNDLED_AT_ONCE) {
+    const some = parts.slice(at, at + UNBUNDLED_AT_ONCE);
+    await Promise.all(some.map(({ files }) => bytes.unbundle(files)));
+  }
   parts.sort((a, b) => Number(a.isOptional) - Number(b.isOptional));
   const staged: StagedInputs = { upload: manifest.upload?.id ?? null, parts };
   const inputs = await bytes.write(

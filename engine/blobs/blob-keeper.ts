@@ -59,6 +59,7 @@ export class BlobKeeper {
   #seenIndex = 0 as Index;
   #ticket = "";
   #maySeal = false;
+  #mayBundle = false;
   #isRunning = false;
   #isCalling = false;
   #isCopying = false;
@@ -86,6 +87,10 @@ export class BlobKeeper {
 
   get maySeal(): boolean {
     return this.#maySeal;
+  }
+
+  get mayBundle(): boolean {
+    return this.#mayBundle;
   }
 
   start(): void {
@@ -220,6 +225,7 @@ export class BlobKeeper {
   #applyOrders(orders: BlobOrders): void {
     const isNewLevel = orders.maySeal && !this.#maySeal;
     this.#maySeal ||= orders.maySeal;
+    this.#mayBundle ||= orders.mayBundle;
     this.#seenIndex = orders.index;
     for (const id of orders.remove) this.inventory.remove(id);
     this.inventory.checkLater(orders.cached);

@@ -12,7 +12,8 @@ import type { JobSpec } from "../model/job-spec.ts";
 import { blobPath } from "../model/node/host-directories.ts";
 import { NULL_TASK_HOST } from "../node/null-task-host.ts";
 import type { BlobLink, BlobStore } from "../platform/blob-store.ts";
-import { BlobFiles } from "../storage/job-data/blob-files.ts";
+import type { BlobFiles } from "../storage/job-data/blob-files.ts";
+import { openBlobFiles } from "../storage/testing/open-blob-files.ts";
 import { BlobFetcher, type Failures } from "./blob-fetcher.ts";
 import { CopyChecker } from "./copy-checker.ts";
 import { packedFiles, packFiles } from "./formats/files-pack.ts";
@@ -26,12 +27,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(root, { recursive: true, force: true }));
 
-const filesOn = (node: string): BlobFiles =>
-  new BlobFiles({
-    directory: join(root, node),
-    limitBytes: () => 2 ** 30,
-    releaseUpload: () => true,
-  });
+const filesOn = (node: string): BlobFiles => openBlobFiles(join(root, node));
 
 const ignore = (): void => {};
 const INTACT = ok({ damaged: [], unreadable: [] });

@@ -70,7 +70,8 @@ export class NodeBlobStore implements BlobStore {
   receive(...[transfer, done]: Args<"receive">): void {
     const { bytes, link } = this.#options;
     const write: BlobBytes["write"] = async (chunks, expected) => {
-      const blob = await bytes.write(chunks, expected);
+      // Inputs need files of their own.
+      const blob = await bytes.write(chunks, expected, transfer.attemptId ? undefined : "now");
       this.#unreadable.delete(blob.id);
       this.#partlyReadable.delete(blob.id);
       return blob;
@@ -99,11 +100,12 @@ export class NodeBlobStore implements BlobStore {
     const { bytes, tasks } = this.#options;
     const { attemptId, stdoutBytes, stderrBytes } = task;
     const blobs: SealedBlob[] = [];
+    const count = await tasks.countArtifacts(attemptId);
     if (stdoutBytes + stderrBytes > 0) {
       const output = packOutput(attemptId, tasks.readFinishedOutput(task));
-      blobs.push({ ...(await bytes.write(output, "pack")), content: "output" });
+      const blob = await bytes.write(output, "pack", count === null ? "soon" : "now");
+      blobs.push({ ...blob, content: "output" });
     }
-    const count = await tasks.countArtifacts(attemptId);
     if (count === null) return blobs;
     if (count === 0) {
       const id = packBlob(Bun.CryptoHasher.hash("sha256", attemptId, "hex"));

@@ -45,6 +45,7 @@ export type NodeData = {
   /** Reads from the task host, and keeps the task there until the reader is done. */
   readonly outputReader: OutputReader;
   readonly withJobData: (host: TaskHost) => TaskHost;
+  readonly stop: () => void;
 };
 
 /** Wires the data store of a server or a worker node together. */
@@ -56,7 +57,8 @@ export function createNodeData(options: Options): NodeData {
     onEvicted: (hash) => keeper.noteEvicted(uploadBlob(hash)),
   });
   const bytes: BlobFiles = new BlobFiles({
-    directory,
+    ...options,
+    mayBundle: () => keeper.mayBundle,
     limitBytes: () => config.storeLimitBytes,
     releaseUpload: (id) => uploads.release(blobHash(id)),
   });
@@ -85,6 +87,10 @@ export function createNodeData(options: Options): NodeData {
     keeper,
     outputReader,
     withJobData: (host) => new HostWithJobData(host, { ...shared, keeper, isRead }),
+    stop: () => {
+      keeper.stop();
+      bytes.stop();
+    },
   };
 }
 

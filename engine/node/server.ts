@@ -161,7 +161,7 @@ export async function startNode(given: NodeParts): Promise<Result<RunningNode, N
     failed: failed.promise,
     async stop() {
       executor.stop();
-      store.keeper.stop();
+      store.stop();
       objects.stop();
       listeners.stop();
       parts.disk.stop();

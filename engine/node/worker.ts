@@ -118,7 +118,7 @@ export async function startWorker(parts: WorkerParts): Promise<RunningWorker> {
     temporary: departure && { departure, executor },
     async stop() {
       executor.stop();
-      store.keeper.stop();
+      store.stop();
       health?.stop();
       disk.stop();
       stopping.abort();

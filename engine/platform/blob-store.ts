@@ -101,12 +101,24 @@ export type BlobRange = { readonly id: BlobId; readonly offset: number; readonly
 /** `sizeBytes` is that of the whole blob. */
 export type BlobSlice = { readonly sizeBytes: number; readonly data: Uint8Array };
 
+/**
+ * Allows a small pack to share a file with others. `soon` waits briefly for more of them, and `now`
+ * is for data that another job may be waiting for.
+ */
+export type Bundling = "soon" | "now";
+
 /** The bytes under a `BlobStore`. Methods throw on a disk error. */
 export interface BlobBytes extends Pick<BlobStore, "sizeOf" | "remove" | "excessBytes"> {
   /** Null if the blob is not here. */
   read(range: BlobRange): Promise<BlobSlice | null>;
   /** Names the blob by its content. Throws `BadCopyError` if that is not `expected`. */
-  write(chunks: AsyncIterable<Uint8Array>, expected: BlobId | "tar" | "pack"): Promise<StoredBlob>;
+  write(
+    chunks: AsyncIterable<Uint8Array>,
+    expected: BlobId | "tar" | "pack",
+    bundling?: Bundling,
+  ): Promise<StoredBlob>;
+  /** Gives a blob that shares a file one of its own, which the task host can read. */
+  unbundle(id: BlobId): Promise<void>;
   /** Adds a file without copying it, if the disk allows that. The file stays, and must not change. */
   link(file: BlobFile): Promise<StoredBlob>;
   page(cursor: string): Promise<BlobPage>;

@@ -1,16 +1,14 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
-import { basename } from "node:path";
+import { closeSync, mkdirSync, openSync, writeFileSync, writeSync } from "node:fs";
 import { value } from "../../engine/api/testing/live-cluster.ts";
 import type { GrpcClient } from "../../engine/client/grpc-client.ts";
-import type { BlobId } from "../../engine/model/blobs/blob-id.ts";
 import type { NodeId, UnixMillis } from "../../engine/model/ids.ts";
-import { blobPath } from "../../engine/model/node/host-directories.ts";
 import { channelOf } from "../../engine/node/node-links.ts";
 import {
   certificateDirectory,
   loadNodeIdentity,
 } from "../../engine/security/certificates/certificate-files.ts";
+import { storedPacks } from "../../engine/storage/testing/stored-packs.ts";
 import { AnyServer } from "../../engine/transport/grpc/any-server.ts";
 import { BlobsService } from "../../proto/gen/nl/v1/blobs.ts";
 import { Lab } from "./harness/lab.ts";
@@ -112,15 +110,17 @@ test("a worker cannot read data by its hash, from a server or from another worke
 });
 
 test("a damaged copy on a worker is replaced after a server has read it", async () => {
-  const before = blobsOn("w2");
+  // An almost empty store would give the output a file of its own.
+  const filler = await submit("w2", [], "head -c 300000 /dev/zero");
+  await until("w2 has stored it", async () => (await holders(filler, "output")).length > 0);
   const id = await submit("w2", [], "echo precious");
   await until("it has two copies", async () => (await holders(id, "output")).length === 2);
   const [, server = ""] = await holders(id, "output");
-  const blob = blobsOn(`dev/${server}`).find(
-    (one) => !before.includes(one) && blobsOn("w2").includes(one),
-  );
-  const path = blobPath(lab.path("w2"), blob as BlobId);
-  writeFileSync(path, readFileSync(path).reverse());
+  const onWorker = () => storedPacks(lab.path("w2")).find(({ data }) => data.includes(id));
+  const { path, position } = onWorker() ?? expect.unreachable();
+  const file = openSync(path, "r+");
+  writeSync(file, "damage", position);
+  closeSync(file);
 
   const logs = await cluster.nl([
     "logs",
@@ -133,7 +133,8 @@ test("a damaged copy on a worker is replaced after a server has read it", async 
   await until("two servers have it", async () =>
     /^n\d,n\d$/.test(`${await holders(id, "output")}`),
   );
-  expect(existsSync(path)).toBe(false);
+  expect(path).toEndWith(".bundle");
+  await until("the damaged copy is deleted", async () => onWorker() === undefined);
 });
 
 test("a drained worker can be deleted: its data is copied first, whatever its size", async () => {
@@ -172,7 +173,7 @@ async function holders(id: string, content: string): Promise<readonly string[]> 
 }
 
 const blobsOn = (node: string): readonly string[] =>
-  [...new Bun.Glob(`${node}/store/*/*.pack`).scanSync(lab.path())].map((path) => basename(path));
+  storedPacks(lab.path(node)).map(({ id }) => id);
 
 /** Calls `ReadBlobs` with the certificate of a worker node. */
 async function callAs(

@@ -9,7 +9,8 @@ import type { NodeId } from "../../engine/model/ids.ts";
 import { blobPath } from "../../engine/model/node/host-directories.ts";
 import { NULL_TASK_HOST } from "../../engine/node/null-task-host.ts";
 import type { BlobLink } from "../../engine/platform/blob-store.ts";
-import { BlobFiles } from "../../engine/storage/job-data/blob-files.ts";
+import type { BlobFiles } from "../../engine/storage/job-data/blob-files.ts";
+import { openBlobFiles } from "../../engine/storage/testing/open-blob-files.ts";
 import { BlobDisk, packOf } from "../sim/store/blob-disk.ts";
 import { SimBlobStore } from "../sim/store/sim-blob-store.ts";
 import { SimProcess } from "../sim/world/sim-process.ts";
@@ -24,11 +25,7 @@ const ignore = (): void => {};
 describeBlobStore("files", () => {
   const root = mkdtempSync(join(tmpdir(), "nl-blob-store-"));
   const open = (nodeId: NodeId): BlobFiles =>
-    new BlobFiles({
-      directory: join(root, nodeId),
-      limitBytes: () => LIMIT_BYTES,
-      releaseUpload: () => true,
-    });
+    openBlobFiles(join(root, nodeId), { limitBytes: () => LIMIT_BYTES });
   const [own, peer] = [open(OWN), open(PEER)];
   const link: BlobLink = {
     read: async ({ nodeId }, { ranges }) =>

@@ -12,6 +12,7 @@ import type { NodeId } from "../../engine/model/ids.ts";
 import { storedBackups } from "../../engine/offline/stored-backups.ts";
 import type { BlobLink } from "../../engine/platform/blob-store.ts";
 import { S3Storage } from "../../engine/storage/object-store/s3-storage.ts";
+import { storedPacks } from "../../engine/storage/testing/stored-packs.ts";
 import { Lab } from "../cluster/harness/lab.ts";
 import { LocalCluster } from "../cluster/harness/local-cluster.ts";
 import { program } from "../cluster/harness/program.ts";
@@ -248,7 +249,7 @@ describe.skipIf(isMissing("seaweedfs"))("with SeaweedFS", () => {
       await remove();
 
       expect(await urlsIn(`${location}/data`)).toHaveLength(2);
-      expect([...new Bun.Glob("*/*.pack").scanSync(join(cluster.root, "n1", "store"))]).toEqual([]);
+      expect(storedPacks(join(cluster.root, "n1"))).toEqual([]);
       expect((await nl("logs build")).stdout).toBe("building\n");
     });
 

@@ -15,7 +15,7 @@ import { blobPath } from "../../model/node/host-directories.ts";
 import type { KeptBlobs } from "../../platform/blob-store.ts";
 import type { TaskRequest } from "../../platform/task-host.ts";
 import { node, TestCluster } from "../../state/testing/test-cluster.ts";
-import { BlobFiles } from "../../storage/job-data/blob-files.ts";
+import { openBlobFiles } from "../../storage/testing/open-blob-files.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { specOf } from "../testing/live-cluster.ts";
 import { noData } from "../testing/no-data.ts";
@@ -36,7 +36,7 @@ const fileOf = (path: string, text: string) => {
 function server() {
   const cluster = new TestCluster({ nodes: 2 });
   cluster.start(1, { artifacts: ["*"] }, 2);
-  const bytes = new BlobFiles({ directory, limitBytes: () => 2 ** 30, releaseUpload: () => true });
+  const bytes = openBlobFiles(directory);
   const removed: BlobId[] = [];
   const store = { remove: (id: BlobId) => removed.push(id) > 0 } as unknown as KeptBlobs;
   const inventory = new BlobInventory(store, () => {});

@@ -10,7 +10,7 @@ import {
   REPORTED_MAX,
 } from "../../model/blobs/blob-sync.ts";
 import type { NlError } from "../../model/error-code.ts";
-import { STORE_LEVEL } from "../../model/feature-level.ts";
+import { STORE_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import type { Done } from "../../platform/completion.ts";
 import { isReachable } from "../../scheduler/inputs/blob-holders.ts";
 import { BLOB, type BlobRecord } from "../../state/blobs/blob.ts";
@@ -176,6 +176,7 @@ export class ManageBlobs {
       ...NO_ORDERS,
       index: view.appliedIndex,
       maySeal: view.featureLevel >= STORE_LEVEL,
+      mayBundle: view.featureLevel >= V1_LEVEL,
       remove: [...new Set([...unwanted, ...whole, ...report.damaged.filter(isExtra)])],
       cached: extra.filter(isWorthKeeping),
       excerpts: cut.flatMap(({ id, attemptId }) => (attemptId === "" ? [] : { id, attemptId })),

@@ -71,6 +71,8 @@ export type BlobOrders = {
   readonly index: Index;
   /** False until the cluster's feature level supports the store. */
   readonly maySeal: boolean;
+  /** No node can be rolled back to a version that does not read bundles. */
+  readonly mayBundle: boolean;
   readonly remove: readonly BlobId[];
   /** Checked blobs that are worth keeping, although the caller is not one of their holders. */
   readonly cached: readonly BlobId[];
@@ -94,6 +96,7 @@ export type BlobOrders = {
 export const NO_ORDERS: BlobOrders = {
   index: 0 as Index,
   maySeal: false,
+  mayBundle: false,
   remove: [],
   cached: [],
   excerpts: [],

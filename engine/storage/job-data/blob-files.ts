@@ -2,30 +2,44 @@ import { createReadStream, mkdirSync, renameSync, rmSync, statSync } from "node:
 import { link, open, readdir, rename, rm, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { BadCopyError } from "../../model/blobs/bad-copy-error.ts";
-import { type BlobId, isBlobId, isUpload } from "../../model/blobs/blob-id.ts";
+import { type BlobId, isBlobId, isUpload, packBlob } from "../../model/blobs/blob-id.ts";
 import type { StoredBlob, StoreSpace } from "../../model/blobs/blob-sync.ts";
 import { bytesOnDisk } from "../../model/blobs/store-limits.ts";
 import { blobPath, STORE_DIRECTORY, UPLOADS_DIRECTORY } from "../../model/node/host-directories.ts";
 import type { BlobFile } from "../../platform/artifact-reader.ts";
 import type { BlobBytes, BlobPage, BlobRange, BlobSlice } from "../../platform/blob-store.ts";
+import { BlobBundles, type BundleOptions } from "./blob-bundles.ts";
 
 const SHARDS = 256;
+/** A larger pack gets a file of its own. */
+const BUNDLED_BYTES_MAX = 16 * 1024;
+/** A store with less than this has too few files for bundles to save anything. */
+const BUNDLING_FROM_BYTES = 256 * 1024;
 /** Small writes are combined up to this size. */
 const WRITE_BYTES = 256 * 1024;
 
-type Options = {
+type Chunks = AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
+type Expected = Parameters<BlobBytes["write"]>[1];
+
+type Options = Omit<BundleOptions, "directory"> & {
   /** The node's directory. */
   readonly directory: string;
   readonly limitBytes: () => number;
   /** Forgets who sent an upload. False if it is too new to remove. */
   readonly releaseUpload: (id: BlobId) => boolean;
+  /** False while the node may still be rolled back to a version that cannot read bundles. */
+  readonly mayBundle: () => boolean;
 };
 
-/** Blobs as files: `uploads/HASH.tar`, where every version has kept them, and `store/HA/HASH.pack`. */
+/**
+ * Blobs as files: `uploads/HASH.tar`, where every version has kept them, `store/HA/HASH.pack`, and
+ * `store/bundles/N.bundle` for many small packs.
+ */
 export class BlobFiles implements BlobBytes {
   readonly #options: Options;
   /** For files that are being written or deleted. Emptied at startup. */
   readonly #scratch: string;
+  readonly #bundles: BlobBundles;
   readonly #created = new Set<string>();
   /** The bytes in each directory: counted by each listing, and adjusted in between. */
   readonly #usedBytes = new Map<string, number>();
@@ -35,12 +49,18 @@ export class BlobFiles implements BlobBytes {
   constructor(options: Options) {
     this.#options = options;
     this.#scratch = join(options.directory, STORE_DIRECTORY, "tmp");
+    const directory = join(options.directory, STORE_DIRECTORY, "bundles");
+    this.#bundles = new BlobBundles({ ...options, directory });
     try {
       rmSync(this.#scratch, { recursive: true, force: true });
       this.#ensure(join(options.directory, UPLOADS_DIRECTORY));
     } catch {
       // A node with a full disk still starts. Each write reports its own error.
     }
+  }
+
+  stop(): void {
+    this.#bundles.stop();
   }
 
   get excessBytes(): number {
@@ -51,18 +71,14 @@ export class BlobFiles implements BlobBytes {
   space(spareDiskBytes: number): StoreSpace {
     const belowLimitBytes = this.#options.limitBytes() - this.#storedBytes;
     return {
-      usedBytes: this.#storedBytes + this.#deletingBytes,
+      usedBytes: this.#storedBytes + this.#deletingBytes + this.#bundles.removedBytes,
       spareBytes: Math.max(0, Math.min(belowLimitBytes, spareDiskBytes)),
       lackingDiskBytes: Math.max(0, -spareDiskBytes),
     };
   }
 
   sizeOf(id: BlobId): number | null {
-    try {
-      return statSync(this.#path(id), { throwIfNoEntry: false })?.size ?? null;
-    } catch {
-      return null;
-    }
+    return this.#bundles.sizeOf(id) ?? this.#fileSize(id);
   }
 
   /** Counts an upload that was written by `UploadFiles`. */
@@ -82,7 +98,8 @@ export class BlobFiles implements BlobBytes {
 
   /** Removes a blob whoever needs it, because it is damaged. */
   discard(id: BlobId): void {
-    const sizeBytes = this.sizeOf(id);
+    this.#bundles.remove(id);
+    const sizeBytes = this.#fileSize(id);
     if (sizeBytes === null) return;
     try {
       // Deleting a large file blocks for long, and renaming it does not.
@@ -97,6 +114,7 @@ export class BlobFiles implements BlobBytes {
   }
 
   async read({ id, offset, length }: BlobRange): Promise<BlobSlice | null> {
+    if (this.#bundles.sizeOf(id) !== null) return this.#bundles.read({ id, offset, length });
     const file = await open(this.#path(id), "r").catch((error: NodeJS.ErrnoException) => {
       if (error.code === "ENOENT") return null;
       throw error;
@@ -112,17 +130,38 @@ export class BlobFiles implements BlobBytes {
     }
   }
 
-  async write(...[chunks, expected]: Parameters<BlobBytes["write"]>): Promise<StoredBlob> {
+  async write(
+    ...[chunks, expected, bundling]: Parameters<BlobBytes["write"]>
+  ): Promise<StoredBlob> {
+    const mayBundle = this.#options.mayBundle() && this.#storedBytes >= BUNDLING_FROM_BYTES;
+    if (bundling === undefined || !mayBundle || !expected.endsWith("pack"))
+      return this.#writeFile(chunks, expected);
+    const data = await readIfSmall(chunks);
+    if (!Buffer.isBuffer(data)) return this.#writeFile(data, expected);
+    const id = packBlob(Bun.CryptoHasher.hash("sha256", data, "hex"));
+    requireExpected(id, expected);
+    // A task host may be reading the file.
+    if (this.#fileSize(id) !== null) return this.#writeFile([data], id);
+    await this.#bundles.add({ id, data }, bundling === "now");
+    return { id, sizeBytes: data.length };
+  }
+
+  async unbundle(id: BlobId): Promise<void> {
+    const bundled = await this.#bundles.read({ id, offset: 0, length: BUNDLED_BYTES_MAX });
+    if (bundled !== null) await this.#writeFile([bundled.data], id);
+  }
+
+  async #writeFile(chunks: Chunks, expected: Expected): Promise<StoredBlob> {
     const scratch = this.#scratchFile();
     try {
       const { hash, sizeBytes } = await writeDurably(scratch, chunks);
       const id = `${hash}.${expected.split(".").at(-1)}` as BlobId;
-      if (isBlobId(expected) && id !== expected)
-        throw new BadCopyError("the data does not match its hash");
+      requireExpected(id, expected);
       const path = this.#path(id);
-      if (this.sizeOf(id) === null) this.count(id, sizeBytes);
+      if (this.#fileSize(id) === null) this.count(id, sizeBytes);
       // A rename that a power failure undoes is found by the audit at the next start.
       await rename(scratch, join(this.#ensure(dirname(path)), id));
+      this.#bundles.remove(id);
       return { id, sizeBytes };
     } catch (error) {
       this.#created.clear();
@@ -133,7 +172,7 @@ export class BlobFiles implements BlobBytes {
 
   async link({ path, id, sizeBytes }: BlobFile): Promise<StoredBlob> {
     const [scratch, target] = [this.#scratchFile(), this.#path(id)];
-    const isNew = this.sizeOf(id) === null;
+    const isNew = this.#fileSize(id) === null;
     try {
       await link(path, scratch);
       await rename(scratch, join(this.#ensure(dirname(target)), id));
@@ -145,17 +184,20 @@ export class BlobFiles implements BlobBytes {
       await rm(scratch, { force: true });
     }
     if (isNew) this.count(id, sizeBytes);
+    this.#bundles.remove(id);
     return { id, sizeBytes };
   }
 
-  /** One directory per page, skipping empty ones. */
+  /** One directory per page, skipping empty ones, and then one bundle per page. */
   async page(cursor: string): Promise<BlobPage> {
-    for (let shard = cursor === "" ? -1 : Number(cursor); shard < SHARDS; shard++) {
+    const first = cursor === "" ? -1 : Number(cursor);
+    for (let shard = first; shard < SHARDS; shard++) {
       const name = shard < 0 ? UPLOADS_DIRECTORY : join(STORE_DIRECTORY, hex(shard));
       const blobs = await this.#list(join(this.#options.directory, name));
       if (blobs.length > 0) return { blobs, next: `${shard + 1}` };
     }
-    return { blobs: [], next: null };
+    const page = this.#bundles.page(Math.max(0, first - SHARDS));
+    return page === null ? { blobs: [], next: null } : { ...page, next: `${SHARDS + page.next}` };
   }
 
   async #list(directory: string): Promise<readonly StoredBlob[]> {
@@ -172,7 +214,15 @@ export class BlobFiles implements BlobBytes {
   }
 
   get #storedBytes(): number {
-    return this.#usedBytes.values().reduce((sum, bytes) => sum + bytes, 0);
+    return this.#usedBytes.values().reduce((sum, bytes) => sum + bytes, this.#bundles.usedBytes);
+  }
+
+  #fileSize(id: BlobId): number | null {
+    try {
+      return statSync(this.#path(id), { throwIfNoEntry: false })?.size ?? null;
+    } catch {
+      return null;
+    }
   }
 
   async #delete(path: string, sizeBytes: number): Promise<void> {
@@ -196,7 +246,34 @@ export class BlobFiles implements BlobBytes {
   }
 }
 
-async function writeDurably(path: string, chunks: AsyncIterable<Uint8Array>) {
+/** Returns all the bytes if they fit in a bundle, and otherwise the same chunks. */
+async function readIfSmall(
+  chunks: AsyncIterable<Uint8Array>,
+): Promise<Buffer | AsyncIterable<Uint8Array>> {
+  const iterator = chunks[Symbol.asyncIterator]();
+  const head: Uint8Array[] = [];
+  for (let sizeBytes = 0; sizeBytes <= BUNDLED_BYTES_MAX; ) {
+    const next = await iterator.next();
+    if (next.done) return Buffer.concat(head);
+    head.push(next.value);
+    sizeBytes += next.value.length;
+  }
+  return (async function* () {
+    try {
+      yield* head;
+      yield* { [Symbol.asyncIterator]: () => iterator };
+    } finally {
+      await iterator.return?.();
+    }
+  })();
+}
+
+function requireExpected(id: BlobId, expected: Expected): void {
+  if (isBlobId(expected) && id !== expected)
+    throw new BadCopyError("the data does not match its hash");
+}
+
+async function writeDurably(path: string, chunks: Chunks) {
   const hasher = new Bun.CryptoHasher("sha256");
   const file = await open(path, "wx", 0o600);
   try {

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { packBlob } from "../../model/blobs/blob-id.ts";
 import { blobPath } from "../../model/node/host-directories.ts";
-import { BlobFiles } from "./blob-files.ts";
+import { openBlobFiles } from "../testing/open-blob-files.ts";
 
 const id = packBlob(Bun.CryptoHasher.hash("sha256", "data", "hex"));
 const directories: string[] = [];
@@ -18,7 +18,7 @@ function storeAndFile(parent: string) {
     mkdtempSync(join(one, "nl-link-")),
   );
   directories.push(directory, other);
-  const store = new BlobFiles({ directory, limitBytes: () => 0, releaseUpload: () => true });
+  const store = openBlobFiles(directory, { limitBytes: () => 0 });
   const file = { id, sizeBytes: 4, path: join(other, "pack") };
   writeFileSync(file.path, "data");
   return { store, file, stored: blobPath(directory, id) };

@@ -1,28 +1,33 @@
 import { afterEach, beforeEach, expect, test } from "bun:test";
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { Readable } from "node:stream";
 import { assembleInputs } from "../../blobs/assemble-inputs.ts";
 import { packFiles } from "../../blobs/formats/files-pack.ts";
 import type { Input } from "../../model/blobs/manifest.ts";
 import { specWith } from "../../state/testing/test-cluster.ts";
-import { BlobFiles } from "../../storage/job-data/blob-files.ts";
+import type { BlobFiles } from "../../storage/job-data/blob-files.ts";
+import { openBlobFiles } from "../../storage/testing/open-blob-files.ts";
 import { unpackInputs } from "./unpack-inputs.ts";
 
 let root = "";
 let bytes: BlobFiles;
 beforeEach(() => {
   root = mkdtempSync(join(tmpdir(), "nl-inputs-"));
-  bytes = new BlobFiles({ directory: root, limitBytes: () => 2 ** 30, releaseUpload: () => true });
+  bytes = openBlobFiles(root);
 });
-afterEach(() => rmSync(root, { recursive: true, force: true }));
+afterEach(() => {
+  bytes.stop();
+  rmSync(root, { recursive: true, force: true });
+});
 
 /** A dependency named build. Each of its files contains its state. */
 async function dependency(state: "completed" | "failed", ...paths: string[]): Promise<Input> {
   const data = Buffer.from(state);
   const head = { sizeBytes: data.length, executable: false, offset: 0, data };
   const chunks = paths.map((path) => ({ ...head, path }));
-  const files = { ...(await bytes.write(packFiles("a.1", chunks), "pack")), sources: [] };
+  const files = { ...(await bytes.write(packFiles("a.1", chunks), "pack", "now")), sources: [] };
   const isCompleted = state === "completed";
   const parts = [{ directory: "build", files, isCompleted, result: "" }];
   return { directory: "build", parts, isList: false, isRequired: false, isOptional: !isCompleted };
@@ -51,6 +56,16 @@ test("the files of a failed job are left out where their path is taken", async (
 
   expect(unpacked.ok).toBe(true);
   expect(["a", "b", "d"].map(read)).toEqual(["completed", "completed", "failed"]);
+});
+
+test("files that are stored in a bundle are unpacked", async () => {
+  await bytes.write(Readable.from([Buffer.alloc(300_000)]), "pack");
+  const input = await dependency("completed", "a");
+  expect(readdirSync(join(root, "store/bundles"))).toHaveLength(1);
+
+  await unpack(input);
+
+  expect(read("a")).toBe("completed");
 });
 
 test("a path that two completed jobs have is an error", async () => {

@@ -7,6 +7,7 @@ import { connect, type GrpcClient } from "../../../engine/client/grpc-client.ts"
 import type { NodeId } from "../../../engine/model/ids.ts";
 import { bunClock, bunRandom } from "../../../engine/node/bun-platform.ts";
 import { createCluster } from "../../../engine/node/create-cluster.ts";
+import { type StoredPack, storedPacks } from "../../../engine/storage/testing/stored-packs.ts";
 import type { Lab } from "./lab.ts";
 import { allProcesses, argvOf, isAlive, send } from "./processes.ts";
 import { program as currentProgram } from "./program.ts";
@@ -208,18 +209,9 @@ export class LocalCluster {
     }
   }
 
-  /** The files in a node's store that hold a job's output or artifacts. A pack names its attempt. */
-  packsOf(id: string, jobId: string): readonly string[] {
-    const cwd = join(this.root, id);
-    const packs = [...new Bun.Glob("store/??/*.pack").scanSync({ cwd, absolute: true })];
-    return packs.filter((path) => {
-      try {
-        return readFileSync(path).includes(jobId);
-      } catch {
-        // The node deleted it after the scan.
-        return false;
-      }
-    });
+  /** The packs in a node's store that hold a job's output or artifacts. A pack names its attempt. */
+  packsOf(id: string, jobId: string): readonly StoredPack[] {
+    return storedPacks(join(this.root, id)).filter(({ data }) => data.includes(jobId));
   }
 
   tail(id: string): string {

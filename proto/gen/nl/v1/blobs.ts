@@ -91,6 +91,8 @@ export interface SyncBlobsResponse {
   ticket: string;
   /** True if the report had another ticket and was ignored. Only `ticket` is set then. */
   isRejected: boolean;
+  /** False below feature level 7: small blobs may not share a file yet. */
+  mayBundle: boolean;
 }
 
 /** Output to reduce to its head and tail before it is removed. */
@@ -572,6 +574,7 @@ function createBaseSyncBlobsResponse(): SyncBlobsResponse {
     verify: [],
     ticket: "",
     isRejected: false,
+    mayBundle: false,
   };
 }
 
@@ -618,6 +621,9 @@ export const SyncBlobsResponse: MessageFns<SyncBlobsResponse> = {
     }
     if (message.isRejected !== false) {
       writer.uint32(112).bool(message.isRejected);
+    }
+    if (message.mayBundle !== false) {
+      writer.uint32(120).bool(message.mayBundle);
     }
     return writer;
   },
@@ -747,6 +753,14 @@ export const SyncBlobsResponse: MessageFns<SyncBlobsResponse> = {
             message.isRejected = reader.bool();
             continue;
           }
+          case 15: {
+            if (tag !== 120) {
+              break;
+            }
+
+            message.mayBundle = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -778,6 +792,7 @@ export const SyncBlobsResponse: MessageFns<SyncBlobsResponse> = {
     message.verify = object.verify?.map((e) => e) || [];
     message.ticket = object.ticket ?? "";
     message.isRejected = object.isRejected ?? false;
+    message.mayBundle = object.mayBundle ?? false;
     return message;
   },
 };

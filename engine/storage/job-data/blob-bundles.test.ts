@@ -1,0 +1,227 @@
+import { afterEach, beforeEach, expect, test } from "bun:test";
+import {
+  appendFileSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+  truncateSync,
+  writeFileSync,
+} from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { verifyCopy } from "../../blobs/verify-copy.ts";
+import { BadCopyError } from "../../model/blobs/bad-copy-error.ts";
+import { type BlobId, packBlob } from "../../model/blobs/blob-id.ts";
+import { blobPath } from "../../model/node/host-directories.ts";
+import { openBlobFiles } from "../testing/open-blob-files.ts";
+import type { BlobFiles } from "./blob-files.ts";
+import { TABLE_BYTES } from "./bundle-file.ts";
+
+let root = "";
+let store: BlobFiles;
+let large: BlobId;
+beforeEach(async () => {
+  root = mkdtempSync(join(tmpdir(), "nl-bundles-"));
+  store = openBlobFiles(root);
+  large = await write("x".repeat(300_000));
+});
+afterEach(() => {
+  store.stop();
+  rmSync(root, { recursive: true, force: true });
+});
+
+async function* chunksOf(text: string): AsyncGenerator<Uint8Array> {
+  for (let at = 0; at < text.length; at += 5_000) yield Buffer.from(text.slice(at, at + 5_000));
+}
+
+const write = async (text: string): Promise<BlobId> =>
+  (await store.write(chunksOf(text), "pack", "soon")).id;
+
+const idFor = (text: string): BlobId => packBlob(Bun.CryptoHasher.hash("sha256", text, "hex"));
+const read = async (text: string): Promise<string | undefined> =>
+  (await store.read({ id: idFor(text), offset: 0, length: 2 ** 20 }))?.data.toString();
+const texts = (count: number): string[] => Array.from({ length: count }, (_, at) => `<${at}>`);
+
+const bundlePath = (name = ""): string => join(root, "store", "bundles", name);
+const bundles = (): string[] => (existsSync(bundlePath()) ? readdirSync(bundlePath()) : []);
+const isOnDisk = (text: string): boolean =>
+  bundles().some((name) => readFileSync(bundlePath(name)).includes(text));
+
+async function until(isDone: () => boolean): Promise<void> {
+  while (!isDone()) await Bun.sleep(1);
+}
+
+/** Whatever `meanwhile` does is found by the next start. */
+async function restart(meanwhile = (): void => {}, options = {}): Promise<void> {
+  store.stop();
+  meanwhile();
+  store = openBlobFiles(root, options);
+  await listed();
+}
+
+async function listed(): Promise<BlobId[]> {
+  const ids: BlobId[] = [];
+  for (let cursor: string | null = ""; cursor !== null; ) {
+    const { blobs, next } = await store.page(cursor);
+    ids.push(...blobs.map(({ id }) => id));
+    cursor = next;
+  }
+  return ids.filter((id) => id !== large).sort();
+}
+
+function flip(position: number): void {
+  const bytes = readFileSync(bundlePath("1.bundle"));
+  bytes.writeUInt8(bytes.readUInt8(position) ^ 1, position);
+  writeFileSync(bundlePath("1.bundle"), bytes);
+}
+
+test("small packs share files, and are read, listed and counted after a restart", async () => {
+  const ids = await Promise.all(texts(1_100).map(write));
+  const { usedBytes } = store.space(0);
+
+  await restart();
+  ids.push(await write("later"));
+
+  expect(bundles().sort()).toEqual(["1.bundle", "2.bundle"]);
+  expect(await listed()).toEqual(ids.sort());
+  expect([await read("<0>"), await read("<1099>")]).toEqual(["<0>", "<1099>"]);
+  expect(store.space(0).usedBytes).toBe(usedBytes + 4096);
+});
+
+test("a read never returns the bytes of the next blob", async () => {
+  const [id] = await Promise.all([write("mine"), write("theirs")]);
+
+  const slices = [2, 4, 6].map((offset) => store.read({ id, offset, length: 100 }));
+
+  expect((await Promise.all(slices)).map((slice) => `${slice?.data}`)).toEqual(["ne", "", ""]);
+});
+
+test("a removed blob leaves the disk, and the last one takes the file with it", async () => {
+  await Promise.all(["secret", "kept"].map(write));
+
+  store.remove(idFor("secret"));
+  await until(() => `${bundles()}` === "2.bundle");
+
+  expect([isOnDisk("secret"), await read("kept")]).toEqual([false, "kept"]);
+  store.remove(idFor("kept"));
+  await until(() => bundles().length === 0);
+});
+
+test("blobs that are removed while their bundle is compacted stay removed", async () => {
+  const ids = await Promise.all(texts(40).map(write));
+
+  for (const id of ids) {
+    store.remove(id);
+    await Bun.sleep(1);
+  }
+
+  await until(() => bundles().length === 0);
+  expect(await listed()).toEqual([]);
+});
+
+test("removed data is erased even if no new bundle can be written", async () => {
+  await Promise.all(["secret", "kept"].map(write));
+  const compactions: (() => void)[] = [];
+  const after = (_: number, callback: () => void) => {
+    compactions.push(callback);
+    return () => {};
+  };
+  await restart(undefined, { timers: { after, soon: setImmediate } });
+  mkdirSync(bundlePath("2.bundle"));
+
+  store.remove(idFor("secret"));
+  compactions[0]?.();
+  await until(() => compactions.length === 2);
+
+  expect(readFileSync(bundlePath("1.bundle")).includes("secret")).toBe(false);
+  await restart();
+  expect([await read("secret"), await read("kept")]).toEqual([undefined, "kept"]);
+});
+
+test("data that a crash left without an entry is deleted", async () => {
+  await write("kept");
+
+  await restart(() => appendFileSync(bundlePath("1.bundle"), "unfinished"));
+  await until(() => `${bundles()}` === "2.bundle");
+
+  expect([isOnDisk("unfinished"), await read("kept")]).toEqual([false, "kept"]);
+});
+
+test("a blob that a crash left in two bundles is removed from both", async () => {
+  const id = await write("twice");
+
+  await restart(() => writeFileSync(bundlePath("2.bundle"), readFileSync(bundlePath("1.bundle"))));
+  expect(await listed()).toEqual([id]);
+  store.remove(id);
+
+  await until(() => bundles().length === 0);
+});
+
+test.each([
+  ["its entry", () => flip(44 + 3), "missing"],
+  ["its data", () => flip(TABLE_BYTES + 5), "damaged"],
+  ["a truncation", () => truncateSync(bundlePath("1.bundle"), TABLE_BYTES + 5), "missing"],
+])("damage to a blob by %s spares the rest of the bundle", async (_, damage, state) => {
+  await write("kept");
+  const id = await write("hit");
+
+  await restart(damage);
+
+  expect([await verifyCopy(store, id), await read("kept")]).toEqual([state, "kept"]);
+  await write("hit");
+  await restart();
+  expect(await verifyCopy(store, id)).toBe("intact");
+});
+
+test("a bundle that cannot be read is kept, and found again by a later listing", async () => {
+  const id = await write("kept");
+  const [path, aside] = [bundlePath("1.bundle"), join(root, "aside")];
+  renameSync(path, aside);
+
+  await restart(() => symlinkSync(path, path));
+  const other = await write("other");
+
+  expect(await listed()).toEqual([other]);
+  renameSync(aside, path);
+  expect(await listed()).toEqual([id, other].sort());
+});
+
+test("the blobs of a bundle that was deleted by hand are missing, and can be stored again", async () => {
+  const id = await write("lost");
+
+  rmSync(bundlePath(), { recursive: true });
+
+  expect([await listed(), store.sizeOf(id)]).toEqual([[], null]);
+  await write("lost");
+  expect(await read("lost")).toBe("lost");
+});
+
+test("data that does not match its hash is not stored", async () => {
+  const writing = store.write(chunksOf("wrong"), idFor("right"), "now");
+
+  await expect(writing).rejects.toBeInstanceOf(BadCopyError);
+  expect(await listed()).toEqual([]);
+});
+
+test("an unbundled blob has one copy, in its own file, also when it is written again", async () => {
+  const id = await write("input");
+
+  await store.unbundle(id);
+  await write("input");
+  await until(() => bundles().length === 0);
+
+  expect(readFileSync(blobPath(root, id), "utf8")).toBe("input");
+  expect(await listed()).toEqual([id]);
+});
+
+test("a node that may be rolled back writes only files", async () => {
+  await restart(undefined, { mayBundle: () => false });
+
+  expect(existsSync(blobPath(root, await write("small")))).toBe(true);
+  expect(await verifyCopy(store, large)).toBe("intact");
+});
