@@ -1,6 +1,5 @@
 import type { ArgsDef } from "citty";
-import { NUMBER_PARSERS } from "../../../engine/documents/jobs/number-parsers.ts";
-import { specError } from "../../../engine/documents/jobs/spec-error.ts";
+import { parseNumberField } from "../../../engine/documents/jobs/field-rules.ts";
 import { PLAIN_HAS_NETWORK, validateSpec } from "../../../engine/documents/jobs/spec-rules.ts";
 import { withExplicit } from "../../../engine/model/job-fields/explicit-fields.ts";
 import {
@@ -93,9 +92,9 @@ function parseValue({ field, path }: FieldEntry, name: string, invocation: Invoc
   if (text === null) return null;
   if (field.type === "choice") return oneOf(path, text, field.choices.filter(Boolean));
   if (!isNumeric(field)) return text;
-  const number = NUMBER_PARSERS[field.type](text);
+  const number = parseNumberField(path, field, text);
   if (number.ok) return number.value;
-  throw rejection(specError(path, number.error));
+  throw rejection(number.error);
 }
 
 function flagDefinition(field: Field, flag: Flag, repeats: boolean): ArgsDef[string] {

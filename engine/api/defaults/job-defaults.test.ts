@@ -96,6 +96,13 @@ test("on_lost and lost_after apply also with here, unless the job sets its own",
   });
 });
 
+test("rejects a written lost_after of 0, which would not stop the task at once", () => {
+  expect(parseJobSpec({ run: "true", lost_after: "0s" })).toMatchObject({
+    error: { message: expect.stringContaining("from 30s to 1d") },
+  });
+  expect(parseJobSpec({ run: "true", pending_timeout: "0s" })).toMatchObject({ ok: true });
+});
+
 test.each([29_999, 24 * HOUR + 1])("rejects lost_after of %i ms with the range", async (millis) => {
   const message = expect.stringMatching(/30s.*(24h|1d)/);
 

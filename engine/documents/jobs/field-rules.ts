@@ -1,3 +1,4 @@
+import { err, type Result } from "../../lib/result.ts";
 import {
   type Format,
   isNumeric,
@@ -7,6 +8,7 @@ import {
 import { ALL_FIELDS, type FieldEntry, valueIn } from "../../model/job-fields/field-list.ts";
 import { formatNumber } from "../../model/job-fields/format-value.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
+import { NUMBER_PARSERS } from "./number-parsers.ts";
 import { type SpecError, specError } from "./spec-error.ts";
 
 const EXIT_CODE_MAX = 255;
@@ -19,6 +21,18 @@ export function checkFields(spec: JobSpec): SpecError | null {
     if (error !== null) return error;
   }
   return null;
+}
+
+/** Reads a number with its unit, from a file or a flag. `checkFields` checks the range later. */
+export function parseNumberField(
+  path: string,
+  field: NumberField,
+  input: unknown,
+): Result<number, SpecError> {
+  const number = NUMBER_PARSERS[field.type](input);
+  if (!number.ok) return err(specError(path, number.error));
+  const error = field.rejectsZero && number.value === 0 ? checkRange(path, field, 0) : null;
+  return error === null ? number : err(error);
 }
 
 function checkField({ field, path }: FieldEntry, value: unknown): SpecError | null {

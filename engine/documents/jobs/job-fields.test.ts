@@ -59,7 +59,7 @@ describe("the table of job fields", () => {
   test("a documented default, written in a job file, is the default", () => {
     for (const entry of NAMED) {
       const { field, path } = entry;
-      if (!isNumeric(field)) continue;
+      if (!isNumeric(field) || field.rejectsZero) continue;
       const written = formatNumber(field.type, field.default);
       const document = path
         .split(".")

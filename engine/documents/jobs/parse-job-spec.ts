@@ -17,9 +17,9 @@ import type { JobSpec } from "../../model/job-spec.ts";
 import type { Written } from "../document-error.ts";
 import { CUSTOM_SYNTAX } from "./custom-syntax.ts";
 import { FIELD_DESCRIPTIONS } from "./field-descriptions.ts";
+import { parseNumberField } from "./field-rules.ts";
 import { HERE_HAS_NETWORK } from "./here-rules.ts";
 import { jobFileSchema } from "./job-file-schema.ts";
-import { NUMBER_PARSERS } from "./number-parsers.ts";
 import { nameOfProgram } from "./plain-spec.ts";
 import { parseResult } from "./relation-syntax.ts";
 import { notOneOf, type SpecError, specError } from "./spec-error.ts";
@@ -140,8 +140,7 @@ function readField(
   }
   if (!isNumeric(field)) return ok(plainValue(field, input));
   if (input === undefined) return ok(defaultAmong(field, siblings));
-  const number = NUMBER_PARSERS[field.type](input);
-  return number.ok ? number : err(specError(path, number.error));
+  return parseNumberField(path, field, input);
 }
 
 function plainValue(field: Field, input: unknown): unknown {

@@ -39,6 +39,8 @@ export type NumberField = Common<number> & {
   /** The default is always accepted, so 0 can mean "not set". */
   readonly min: number;
   readonly max: number;
+  /** A written 0 is out of range, because it would not mean "not set" to its author. */
+  readonly rejectsZero?: true;
   /** What to write instead of a value that is out of range. */
   readonly hint?: (value: number) => string;
   /** Another field of the group, whose value is this field's default if it is larger. */

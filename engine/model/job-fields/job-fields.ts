@@ -227,6 +227,7 @@ export const JOB_FIELDS = {
     default: 0,
     min: 30 * SECOND,
     max: DAY,
+    rejectsZero: true,
     level: 7,
     description: "How long the task keeps running without contact with a leader; 15s if not set",
     flag: { name: "lost-after", description: "Keep running this long without a leader" },
