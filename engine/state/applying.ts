@@ -1,6 +1,7 @@
 import { assert } from "../lib/assert.ts";
 import { ACCESS_LEVEL } from "../model/feature-level.ts";
 import type { AttemptId, Index, PeerId, UnixMillis } from "../model/ids.ts";
+import { isGated } from "./approvals/is-gated.ts";
 import { forgetData, hasDataRecord } from "./blobs/attempt-data.ts";
 import { EVACUATION } from "./blobs/evacuation.ts";
 import { STORE_SHORTAGE } from "./blobs/store-shortage.ts";
@@ -85,6 +86,7 @@ export class Applying {
     const { id, state, reason, run } = job;
     const { exitCode = null, signal = "", attempt = 0 } = run ?? {};
     const outputs = outputsToRecord(this.state, job);
+    const wasGated = isGated(this.state, job);
     forgetData(this, job);
     assert(!hasDataRecord(this.state, job), "no blob record outlives its job");
     this.state.removeJob(id);
@@ -98,6 +100,7 @@ export class Applying {
       rule,
       principal: this.state.featureLevel >= ACCESS_LEVEL ? job.principal : "",
       outputs,
+      isGated: wasGated,
       removedAt: this.at,
       specHash:
         job.spec.relates || job.spec.hasMemoryMax

@@ -143,6 +143,58 @@ describe("the steps after an approval", () => {
     expect(await rerun(deploy)).toMatchObject(REJECTED);
   });
 
+  test.each(["gate", "gate, deploy", "deploy, gate", "deploy"])(
+    "cannot be rerun after a rejection and the removal of %s",
+    async (removed) => {
+      const { flowId, id } = await started();
+      value(await alice.rejectJob(id("gate")));
+      value(await finished(id("alarm")));
+      const outside = await started([step("publish", id("gate"))]);
+
+      for (const name of removed.split(", ")) value(await alice.removeJob(id(name)));
+
+      const MISSING = { error: { message: expect.stringMatching(/approval|rejected/) } };
+      expect(await rerun(id("verify"))).toMatchObject(MISSING);
+      expect(await rerunSteps(outside.flowId, {})).toMatchObject(MISSING);
+      expect(await rerunSteps(flowId, { onlyStep: "verify" })).toMatchObject({ ok: false });
+      expect(await rerun(id("alarm"))).toMatchObject({ ok: true });
+    },
+  );
+
+  test("can be rerun once a new request replaces the removed one", async () => {
+    const { id } = await started();
+    value(await alice.rejectJob(id("gate")));
+    value(await alice.approveJob(value(await rerun(id("gate"))).jobId));
+
+    value(await alice.removeJob(id("gate")));
+
+    expect(await rerun(id("deploy"))).toMatchObject({ ok: true });
+  });
+
+  test("do not regain an earlier approval when a later rejection is removed", async () => {
+    const { id } = await started();
+    value(await alice.approveJob(id("gate")));
+    value(await finished(id("verify")));
+    const rejected = value(await rerun(id("gate"))).jobId;
+    value(await alice.rejectJob(rejected));
+
+    const early = await alice.removeJob(rejected);
+    for (const job of [id("gate"), rejected]) value(await alice.removeJob(job));
+
+    expect(early).toMatchObject({ error: { hint: `remove that job first: nl rm ${id("gate")}` } });
+    expect(await rerun(id("deploy"))).toMatchObject({ error: { code: "expired" } });
+  });
+
+  test("differ from those after a removed job that needed none, which can be rerun", async () => {
+    const first = { ...GATE, spec: { ...specOf("exit", "1"), name: "gate" } };
+    const { id } = await started([first, ...LATER]);
+    value(await finished(id("alarm")));
+
+    for (const name of ["deploy", "gate"]) value(await alice.removeJob(id(name)));
+
+    expect(await rerun(id("verify"))).toMatchObject({ ok: true });
+  });
+
   test("cannot be rerun in a flow that depends on a rejected job outside it", async () => {
     const gate = (await started([GATE])).id("gate");
     const { flowId } = await started([step("deploy", gate)]);

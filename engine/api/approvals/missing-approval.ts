@@ -1,6 +1,8 @@
 import { type NlError, nlError } from "../../model/error-code.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { Dependency } from "../../model/job-spec.ts";
+import { mayAccess } from "../../security/ownership.ts";
+import { hasStarted } from "../../state/approvals/is-gated.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { flowById } from "../../state/flows/flow.ts";
 import { stepsOf } from "../../state/flows/flow-state.ts";
@@ -25,21 +27,51 @@ export function rejectMissingApproval(
   const awaited = new Set(after.filter(needsSuccess).map(({ job }) => job));
   const runs = new RunFinder(view);
   const latestRun = (id: string): Job | undefined => {
-    const job = view.jobs.get(id as JobId);
+    const job = view.jobs.get(id as JobId) ?? replacement(view, id as JobId);
     const whole = job?.links?.array ? view.jobs.get(job.links.array) : job;
     return whole && runs.all(whole).at(-1);
   };
   const isCovered = (job: Job): boolean =>
-    job.approval?.decision === "approved" || (!isJobFinished(job) && awaited.has(job.id));
-  const ids = new Set(required);
-  for (const id of ids) {
+    isApproved(job) || (!isJobFinished(job) && awaited.has(job.id));
+  const rejectUncovered = (job: Job): NlError | null =>
+    isCovered(job) || specOf(job.spec).approve === "" ? null : notApproved(view, job);
+  // With each id, whether it is a dependency of a job that never started.
+  const ids = new Map(required.map((id) => [id, false]));
+  for (const [id, mayHaveBlocked] of ids) {
     const job = latestRun(id);
-    if (job === undefined || isCovered(job)) continue;
-    if (specOf(job.spec).approve !== "") return notApproved(view, job);
-    if (job.state === "completed") continue;
-    for (const before of requiredJobs(view, job)) ids.add(before);
+    const rejection = job ? rejectUncovered(job) : rejectDeleted(view, id, mayHaveBlocked);
+    if (rejection !== null) return rejection;
+    if (job === undefined || job.state === "completed" || isCovered(job)) continue;
+    for (const before of requiredJobs(view, job)) ids.set(before, !hasStarted(job));
   }
   return null;
+}
+
+function rejectDeleted(view: ClusterView, id: string, mayHaveBlocked: boolean): NlError | null {
+  if (!(view.expired(id as JobId)?.isGated ?? mayHaveBlocked)) return null;
+  return nlError(
+    "expired",
+    `the rerun comes after job ${id}, which has been deleted with the record of any approval`,
+    "request a new approval: submit the jobs, or their flow, again",
+  );
+}
+
+/** Without a run that came after an approval and was not approved, that approval would count again. */
+export function rejectRevivedApproval(view: ClusterView, job: Job): NlError | null {
+  if (specOf(job.spec).approve === "" || !job.links?.rerunOf) return null;
+  const runs = new RunFinder(view).all(job);
+  const earlier = runs.find((run) => isApproved(run) && run.submittedIndex < job.submittedIndex);
+  if (earlier === undefined || isApproved(runs.at(-1))) return null;
+  const message = `job ${job.id} replaces the approval of job ${earlier.id}, which would count again`;
+  return nlError("wrong_state", message, `remove that job first: nl rm ${earlier.id}`);
+}
+
+const isApproved = (job: Job | undefined): boolean => job?.approval?.decision === "approved";
+
+/** A rerun of a deleted job by its owner. */
+function replacement(view: ClusterView, id: JobId): Job | undefined {
+  const expired = view.expired(id);
+  return expired && view.rerunsOf(id).find((run) => mayAccess(expired, run));
 }
 
 /** The jobs whose success a job needs. The spec of a rerun no longer has these conditions. */

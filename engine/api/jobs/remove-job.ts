@@ -7,6 +7,7 @@ import { indexesOf } from "../../state/arrays/element-id.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
+import { rejectRevivedApproval } from "../approvals/missing-approval.ts";
 import type { Handler } from "../operations/handler.ts";
 import { rejectUnlessOwner } from "../pipeline/caller.ts";
 import { proposeOne } from "../pipeline/propose.ts";
@@ -27,7 +28,9 @@ export const removeJob: Handler<"removeJob"> = async (context, caller, request) 
   const found = resolveJob(view, jobId);
   if (!found.ok) return found;
   const { id } = found.value;
-  const rejection = rejectUnlessOwner(caller, JobsService.removeJob.path, found.value);
+  const rejection =
+    rejectUnlessOwner(caller, JobsService.removeJob.path, found.value) ??
+    rejectRevivedApproval(view, found.value);
   if (rejection !== null) return err(rejection);
   const subject = `removing job ${id}`;
   // Remove the elements first: while the array exists, a retry can find the remaining ones.

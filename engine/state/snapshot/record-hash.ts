@@ -143,6 +143,7 @@ export function hashExpired(job: ExpiredJob): HashLanes {
   hasher.number(job.ordinal);
   if (job.principal !== "") hasher.text(job.principal);
   if (job.outputs !== "unknown") hasher.word(OUTPUTS_NUMBERS[job.outputs]);
+  if (job.isGated) hasher.word(1);
   hasher.end();
   return hasher;
 }

@@ -220,6 +220,7 @@ export function writeExpired(writer: ByteWriter, job: ExpiredJob, level: number)
   writer.number(job.ordinal);
   if (level >= ACCESS_LEVEL) writer.word(job.principal);
   if (level >= V1_LEVEL) writer.byte(OUTPUTS_NUMBERS[job.outputs]);
+  if (level >= V1_LEVEL) writer.flag(job.isGated);
 }
 
 export const readExpired = (reader: ByteReader, level: number): ExpiredJob => ({
@@ -234,6 +235,7 @@ export const readExpired = (reader: ByteReader, level: number): ExpiredJob => ({
   ordinal: reader.number(),
   principal: level >= ACCESS_LEVEL ? reader.word() : "",
   outputs: level >= V1_LEVEL ? readEnum(OUTPUTS, reader) : "unknown",
+  isGated: level >= V1_LEVEL && reader.flag(),
 });
 
 /**

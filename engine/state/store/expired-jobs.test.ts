@@ -12,6 +12,7 @@ const expired = (id: JobId, number: number): ExpiredJob => ({
   rule: number % 2 === 0 ? "age" : "request",
   removedAt: (1_800_000_000_000 + number) as UnixMillis,
   outputs: number % 3 === 0 ? "some" : "none",
+  isGated: number % 7 === 0,
   principal: number % 5 === 0 ? "" : "user/alice",
   specHash: ~number,
   ordinal: number * 1_024,

@@ -20,6 +20,8 @@ export type ExpiredJob = {
   /** Its owner; empty if it expired below `ACCESS_LEVEL`. */
   readonly principal: string;
   readonly outputs: Outputs;
+  /** It needed an approval, or was held back by a job that did. */
+  readonly isGated: boolean;
   readonly removedAt: UnixMillis;
   /** Half of the spec's hash, to detect a different spec submitted under the same id. */
   readonly specHash: number;
@@ -103,7 +105,7 @@ export class ExpiredJobs {
     return expiredJobsBetween([...this.#chunks], this.#first, this.#next);
   }
 
-  #shared({ state, reason, exitCode, signal, rule, principal, outputs }: End): End {
+  #shared({ state, reason, exitCode, signal, rule, principal, outputs, isGated }: End): End {
     const last = this.#last;
     // Most jobs end like the previous one, and comparing is much cheaper than a lookup.
     if (
@@ -113,17 +115,18 @@ export class ExpiredJobs {
       last.signal === signal &&
       last.rule === rule &&
       last.principal === principal &&
-      last.outputs === outputs
+      last.outputs === outputs &&
+      last.isGated === isGated
     ) {
       return last;
     }
-    this.#last = this.#find({ state, reason, exitCode, signal, rule, principal, outputs });
+    this.#last = this.#find({ state, reason, exitCode, signal, rule, principal, outputs, isGated });
     return this.#last;
   }
 
   #find(end: End): End {
-    const { state, reason, exitCode, signal, rule, principal, outputs } = end;
-    const key = `${state} ${reason} ${exitCode} ${rule} ${outputs} ${principal} ${signal}`;
+    const { state, reason, exitCode, signal, rule, principal, outputs, isGated } = end;
+    const key = `${state} ${reason} ${exitCode} ${rule} ${outputs} ${isGated} ${principal} ${signal}`;
     const known = this.#ends.get(key);
     if (known !== undefined) return known;
     if (this.#ends.size < ENDS_MAX) this.#ends.set(key, end);
