@@ -205,6 +205,8 @@ export type FlowDocument = {
     readonly stderr?: boolean | Placeholder | number;
     readonly secret?: string;
   }>;
+  /** Parameter values for this run, by name */
+  readonly values?: { readonly [key: string]: unknown };
 };
 
 export type JobWithAttempts = {
@@ -331,6 +333,8 @@ export type Artifact = {
   readonly path: string;
   readonly sizeBytes: number;
   readonly executable: boolean;
+  /** for an array: the index with which `path` starts */
+  readonly element?: number;
 };
 
 /** RFC 9457 */

@@ -492,7 +492,7 @@ paths:
             text/event-stream:
               schema:
                 type: string
-                description: "events: output {attempt, stream, offset, skippedBytes, skippedCause, data} with data in base64; end; or broken with a Problem"
+                description: "events: output {attempt, stream, offset, skippedBytes, skippedCause, data} with data in base64 and, for an array, element; end; or broken with a Problem"
         default:
           description: error
           content:
@@ -621,6 +621,12 @@ paths:
             type: integer
             minimum: 0
             maximum: 1000000
+        - name: partial
+          in: query
+          required: false
+          description: "for an array: report missing elements instead of failing"
+          schema:
+            type: boolean
       responses:
         2XX:
           description: done
@@ -2614,6 +2620,37 @@ paths:
             application/json:
               schema:
                 $ref: "#/components/schemas/DeliverWebhookResponse"
+        default:
+          description: error
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+  "/v1/jobs/{id}/result":
+    get:
+      operationId: getResult
+      tags:
+        - jobs
+      summary: "Get a job's result, or the list of the results of an array's elements"
+      parameters:
+        - name: id
+          in: path
+          required: true
+          schema:
+            type: string
+        - name: partial
+          in: query
+          required: false
+          description: "for an array: a missing element is null, not an error"
+          schema:
+            type: boolean
+      responses:
+        2XX:
+          description: done
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/GetResultResponse"
         default:
           description: error
           content:
@@ -4985,6 +5022,9 @@ components:
           type: number
         executable:
           type: boolean
+        element:
+          description: "for an array: the index with which `path` starts"
+          type: number
       required:
         - path
         - sizeBytes
@@ -4997,6 +5037,20 @@ components:
           type: array
           items:
             $ref: "#/components/schemas/Artifact"
+        missing:
+          description: "for an array: the elements that did not complete, or whose files are lost"
+          type: array
+          items:
+            type: object
+            properties:
+              element:
+                type: number
+              reason:
+                type: string
+            required:
+              - element
+              - reason
+            additionalProperties: {}
       required:
         - artifacts
       additionalProperties: {}
@@ -5125,6 +5179,12 @@ components:
                     required:
                       - to
                     additionalProperties: false
+        values:
+          description: "Parameter values for this run, by name"
+          type: object
+          propertyNames:
+            type: string
+          additionalProperties: {}
       additionalProperties: false
       description: "A flow, with the fields of a flow file"
     ParameterDeclaration:
@@ -6869,6 +6929,51 @@ components:
               - name
               - spec
             additionalProperties: {}
+        source:
+          type: object
+          properties:
+            fields:
+              type: object
+              propertyNames:
+                type: string
+              additionalProperties: {}
+              description: "As in the schedule file, with placeholders"
+            templates:
+              type: object
+              propertyNames:
+                type: string
+              additionalProperties:
+                type: object
+                properties:
+                  definition:
+                    type: object
+                    propertyNames:
+                      type: string
+                    additionalProperties: {}
+                  version:
+                    type: string
+                required:
+                  - definition
+                  - version
+                additionalProperties: {}
+              description: "The templates of the steps, as they were when the schedule was applied"
+            numbers:
+              type: object
+              propertyNames:
+                type: string
+              additionalProperties:
+                type: string
+              description: "Numbers that JSON spells differently, by their path"
+            digest:
+              type: string
+              description: "Detects edits of `jobs`"
+          required:
+            - fields
+            - templates
+            - numbers
+            - digest
+          additionalProperties: {}
+          description: "What `jobs` is rendered from, if there are parameters"
         definition:
           anyOf:
             - type: object
@@ -6876,7 +6981,7 @@ components:
                 type: string
               additionalProperties: {}
             - type: "null"
-          description: "In the fields of a schedule file, with default parameter values; null in a list"
+          description: In the fields of a schedule file; null in a list
         history:
           type: array
           items:
@@ -7186,6 +7291,51 @@ components:
               - name
               - spec
             additionalProperties: {}
+        source:
+          type: object
+          properties:
+            fields:
+              type: object
+              propertyNames:
+                type: string
+              additionalProperties: {}
+              description: "As in the schedule file, with placeholders"
+            templates:
+              type: object
+              propertyNames:
+                type: string
+              additionalProperties:
+                type: object
+                properties:
+                  definition:
+                    type: object
+                    propertyNames:
+                      type: string
+                    additionalProperties: {}
+                  version:
+                    type: string
+                required:
+                  - definition
+                  - version
+                additionalProperties: {}
+              description: "The templates of the steps, as they were when the schedule was applied"
+            numbers:
+              type: object
+              propertyNames:
+                type: string
+              additionalProperties:
+                type: string
+              description: "Numbers that JSON spells differently, by their path"
+            digest:
+              type: string
+              description: "Detects edits of `jobs`"
+          required:
+            - fields
+            - templates
+            - numbers
+            - digest
+          additionalProperties: {}
+          description: "What `jobs` is rendered from, if there are parameters"
         definition:
           anyOf:
             - type: object
@@ -7193,7 +7343,7 @@ components:
                 type: string
               additionalProperties: {}
             - type: "null"
-          description: "In the fields of a schedule file, with default parameter values; null in a list"
+          description: In the fields of a schedule file; null in a list
         history:
           type: array
           items:
@@ -10323,3 +10473,5 @@ components:
         - outcome
         - runId
       additionalProperties: {}
+    GetResultResponse:
+      description: the JSON value that the job wrote

@@ -1,6 +1,7 @@
 import type { SpecDocument } from "../../engine/documents/document-error.ts";
 import { JOB_PARTS, mapping } from "../../engine/documents/flows/each-job.ts";
 import { FIELD_DESCRIPTIONS } from "../../engine/documents/jobs/field-descriptions.ts";
+import { isScheduleRecord } from "../../engine/documents/returned-records.ts";
 import type { FindTemplate } from "../../engine/documents/templates/typed-jobs.ts";
 import { isMapping } from "../../engine/lib/is-mapping.ts";
 import { nearest } from "../../engine/lib/nearest.ts";
@@ -14,6 +15,7 @@ import { checkParameters } from "../templates/check-parameters.ts";
 import { clusterTemplates, orLocate } from "../templates/typed-jobs.ts";
 import { Uploads } from "../uploads/uploads.ts";
 import type { DesiredResource, Section } from "./desired-resource.ts";
+import { schedules } from "./schedules.ts";
 import { SECTIONS } from "./sections.ts";
 import { parseTemplateIn } from "./templates.ts";
 
@@ -60,6 +62,11 @@ export async function resourcesIn(
     );
     return ok({ template: orLocate(read, document, { where, keyPath }), version: "" });
   };
+  if (isScheduleRecord(document.value)) {
+    const name = String(document.value["name"]);
+    const read = await schedules.read(name, document.value, { written: document.written, find });
+    return [{ section: schedules, name, resource: orLocate(read, document, { where }) }];
+  }
   const resources: NamedResource[] = [];
   const parts = mappingEntries(document.value, where, "schedules:");
   if (parts.some(([part]) => part === "jobs")) throw new NlFailure(aFlow(file, where));

@@ -4,13 +4,13 @@ import { backfillText, firingText } from "../../engine/ui/view/schedule-text.ts"
 import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { usingClient } from "../connection/with-client.ts";
-import { printRecord } from "../print/print.ts";
+import { outputFormat, printRecord } from "../print/print.ts";
 import { zonedTime } from "../print/zoned-time.ts";
 import { alertRulesText, lastSuccessText, whenText } from "./schedule-text.ts";
 
 export const scheduleGet = command({
   name: "get",
-  summary: "Show a schedule; -o yaml includes its job definitions",
+  summary: "Show a schedule; -o yaml prints it in full, for nl apply",
   operation: "Schedules.GetSchedule",
   examples: ["nl schedule get nightly", "nl schedule get nightly -o yaml"],
   positionals: { name: "NAME", min: 1, max: 1 },
@@ -41,7 +41,11 @@ export const scheduleGet = command({
       ["jobs", jobs.map((job) => job.name).join(", ")],
       ["by", principal.replace("user/", "")],
     ] as const;
-    printRecord({ fields, data: scheduleRecord(schedule), name }, { invocation, world });
+    // YAML is for editing and applying, so it has each setting only once.
+    const record = scheduleRecord(schedule);
+    const { definition: _, ...editable } = record;
+    const data = outputFormat(invocation) === "yaml" ? editable : record;
+    printRecord({ fields, data, name }, { invocation, world });
     return 0;
   }),
 });

@@ -1,5 +1,6 @@
 import { mapping } from "../../engine/documents/flows/each-job.ts";
 import { FIELD_DESCRIPTIONS } from "../../engine/documents/jobs/field-descriptions.ts";
+import { isReturnedJob, isScheduleRecord } from "../../engine/documents/returned-records.ts";
 import { SETTINGS } from "../agent/settings/settings.ts";
 
 export const KINDS = ["job", "flow", "apply", "template", "node"] as const;
@@ -9,7 +10,8 @@ export type FileKind = (typeof KINDS)[number];
 export function detectFileKind(document: unknown): FileKind {
   const fields = mapping(document);
   const has = (...names: readonly string[]) => names.some((name) => Object.hasOwn(fields, name));
-  if (has("schedules", "templates")) return "apply";
+  if (isReturnedJob(document)) return "job";
+  if (has("schedules", "templates") || isScheduleRecord(document)) return "apply";
   // A flow with a description is valid as both kinds, and released versions report a template.
   if (has("jobs", "finally", "defaults")) return has("description") ? "template" : "flow";
   if (has("type")) return "job";

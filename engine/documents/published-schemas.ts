@@ -57,10 +57,12 @@ export const flowFile = z.strictObject({
   notify: openFields["notify"] ?? z.never(),
 });
 
-export const flowDocument = flowFile.meta({
-  id: "FlowDocument",
-  description: "A flow, with the fields of a flow file",
-});
+export const flowDocument = flowFile
+  .extend({ values: values.optional().describe("Parameter values for this run, by name") })
+  .meta({
+    id: "FlowDocument",
+    description: "A flow, with the fields of a flow file",
+  });
 
 export const templateFile = z.strictObject({
   parameters: declarations.optional().describe("The values that a submission can set"),

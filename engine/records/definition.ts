@@ -28,7 +28,7 @@ function printFields(fields: Fields, message: Values): Values {
   for (const [key, field] of Object.entries(fields)) {
     if (field.name === undefined) continue;
     const value = printField(key, field, message);
-    if (isEmpty(value)) continue;
+    if (isEmpty(value) && !isExplicit(field, message)) continue;
     printed[key === "command" && typeof value === "string" ? "run" : field.name] = value;
   }
   return printed;

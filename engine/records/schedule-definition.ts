@@ -1,57 +1,86 @@
-import type { Schedule, ScheduleDefinition } from "../../proto/gen/nl/v1/schedules.ts";
+import { withWrittenValues } from "../documents/templates/written-values.ts";
+import { isMapping } from "../lib/is-mapping.ts";
 import type { Values } from "../model/job-fields/field.ts";
 import { formatNumber } from "../model/job-fields/format-value.ts";
-import { PARAMETER_PREFIX } from "../model/run-parameters.ts";
+import { REDACTED } from "../model/redacted.ts";
 import { CATCH_UP_ALL, SCHEDULE_DEFAULTS } from "../model/schedule.ts";
-import { triggersToWire } from "../model/triggers/triggers.ts";
+import { pickTriggers } from "../model/triggers/triggers.ts";
 import { definitionOf, withoutEmpty } from "./definition.ts";
+import type { ScheduleSettings, SourceRecord } from "./schedule-schema.ts";
 
 const CATCH_UPS: Readonly<Record<number, string>> = { 0: "none", 1: "", [CATCH_UP_ALL]: "all" };
 
-/**
- * A schedule in the fields of a schedule file, without default values. Its jobs are as they run with
- * the default parameter values. Null in a list, which has no specs.
- */
-export function scheduleDefinition({ definition, parameters }: Schedule): Values | null {
-  const [first] = definition?.jobs ?? [];
-  if (definition === undefined || first?.spec === undefined) return null;
-  const { description, cron, everyMillis, at, timezone, overlap, catchUpMax = 1 } = definition;
-  const triggers = triggersToWire(definition.triggers);
-  const inheritsTimes = cron === "" && everyMillis === 0 && at === 0 && triggers.needs.length > 0;
+/** A schedule in the fields of a schedule file, without default values. Null in a list. */
+export function scheduleDefinition(schedule: ScheduleSettings): Values | null {
+  const { source, jobs } = schedule;
+  if (jobs.some(({ spec }) => spec === null)) return null;
+  const run = source && (withWrittenValues(source.fields, writtenNumbers(source)) as Values);
+  return { ...timingFields(schedule), ...(run ?? renderedFields(schedule)) };
+}
+
+/** The spelling of each number in a source, unless the number has been edited. */
+export const writtenNumbers =
+  ({ fields, numbers }: SourceRecord) =>
+  (path: readonly string[]): string | null => {
+    const text = numbers[JSON.stringify(path)];
+    const value = path.reduce<unknown>((outer, key) => (outer as Values | null)?.[key], fields);
+    return text !== undefined && Number(text) === value ? text : null;
+  };
+
+/** Covers what a source was rendered to, in any order of keys. */
+export const renderedDigest = ({ jobs, parameters }: Values): string =>
+  Bun.SHA256.hash(JSON.stringify([jobs, parameters], withSortedKeys), "hex").slice(0, 16);
+
+const withSortedKeys = (_key: string, value: unknown): unknown =>
+  isMapping(value)
+    ? Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)))
+    : value;
+
+export function timingFields(schedule: ScheduleSettings): Values {
+  const { description, cron, everyMillis, at, timezone, overlap, catchUpMax } = schedule;
+  const triggers = pickTriggers(schedule);
+  const inheritsTimes = (cron ?? everyMillis ?? at) === null && triggers.needs !== undefined;
+  const isDefaultOverlap = overlap === SCHEDULE_DEFAULTS.overlap && catchUpMax <= 1;
   return withoutEmpty({
     description,
-    cron,
+    cron: cron ?? "",
     every: duration(everyMillis),
-    at: at === 0 ? "" : new Date(at).toISOString(),
+    at: at?.replace(".000Z", "Z") ?? "",
     timezone: inheritsTimes || timezone === SCHEDULE_DEFAULTS.timezone ? "" : timezone,
     ...triggers,
-    overlap: overlap === SCHEDULE_DEFAULTS.overlap ? "" : overlap,
+    overlap: isDefaultOverlap ? "" : overlap,
     catch_up: CATCH_UPS[catchUpMax] ?? catchUpMax,
-    jitter: duration(definition.jitterMillis),
+    jitter: duration(schedule.jitterMillis),
     alert: withoutEmpty({
-      no_success_for: duration(definition.noSuccessForMillis),
-      running_for: duration(definition.runningForMillis),
-      failing: definition.alertFailing || undefined,
+      no_success_for: duration(schedule.noSuccessForMillis),
+      running_for: duration(schedule.runningForMillis),
+      failing: schedule.alertFailing || undefined,
     }),
-    timeout: duration(first.spec.flowTimeoutMillis),
-    parameters: parameters.map(({ required, ...one }) =>
-      withoutEmpty({ ...one, required: required || undefined }),
-    ),
-    jobs: steps(definition, false),
-    finally: steps(definition, true),
+    paused: schedule.paused || undefined,
   });
 }
 
-const duration = (millis = 0): string | number =>
-  millis === 0 ? "" : formatNumber("duration", millis);
+/** Without their source, jobs have lost their placeholders; the hidden defaults make them invalid. */
+function renderedFields({ jobs, parameters }: ScheduleSettings): Values {
+  return withoutEmpty({
+    timeout: duration(jobs[0]?.spec?.flowTimeoutMillis ?? 0),
+    parameters: parameters.map(({ required, ...one }) =>
+      withoutEmpty({ ...one, default: REDACTED, required: required || undefined }),
+    ),
+    jobs: steps(jobs, false),
+    finally: steps(jobs, true),
+  });
+}
 
-/** A step's key gives its name, and the declarations give the variables of the parameters. */
-const steps = ({ jobs }: ScheduleDefinition, isFinally: boolean): Values =>
+const duration = (millis: number | null): string | number =>
+  millis ? formatNumber("duration", millis) : "";
+
+/** A step's key gives its name. */
+const steps = (jobs: ScheduleSettings["jobs"], isFinally: boolean): Values =>
   Object.fromEntries(
-    jobs.flatMap(({ name, spec }) => {
-      if (spec === undefined || spec.isFinally !== isFinally) return [];
-      const own = Object.entries(spec.env).filter(([key]) => !key.startsWith(PARAMETER_PREFIX));
-      const env = Object.fromEntries(own);
-      return [[name, definitionOf({ ...spec, env, name: spec.name === name ? "" : spec.name })]];
-    }),
+    jobs.flatMap(({ name, spec }) =>
+      spec?.isFinally === isFinally
+        ? [[name, definitionOf({ ...spec, name: spec.name === name ? "" : spec.name })]]
+        : [],
+    ),
   );

@@ -1,14 +1,19 @@
 import type { Backfill, Schedule, ScheduleFiring } from "../../proto/gen/nl/v1/schedules.ts";
 import { triggersToWire } from "../model/triggers/triggers.ts";
 import { knownTimes, timeOrNull } from "./job-record.ts";
-import { scheduleDefinition } from "./schedule-definition.ts";
-import type { BackfillRecord, FiringRecord, ScheduleRecord } from "./schedule-schema.ts";
+import { renderedDigest, scheduleDefinition } from "./schedule-definition.ts";
+import type {
+  BackfillRecord,
+  FiringRecord,
+  ScheduleRecord,
+  SourceRecord,
+} from "./schedule-schema.ts";
 
 /** A schedule. Its jobs' specs are included only when a single schedule is requested. */
 export function scheduleRecord(schedule: Schedule): ScheduleRecord {
   const { definition } = schedule;
   const { name = "", description = "" } = definition ?? {};
-  return {
+  const record = {
     name,
     description,
     cron: definition?.cron || null,
@@ -35,12 +40,28 @@ export function scheduleRecord(schedule: Schedule): ScheduleRecord {
       detail,
     })),
     waiting: schedule.waiting.map(timeOrNull),
-    parameters: schedule.parameters.map((one) => ({ ...one })),
-    jobs: (definition?.jobs ?? []).map(({ name, spec }) => ({ name, spec: spec ?? null })),
-    definition: scheduleDefinition(schedule),
+    ...runFields(schedule),
+  };
+  return {
+    ...record,
+    definition: scheduleDefinition(record),
     history: schedule.history.map(firingRecord),
     ...backfillOf(schedule),
   };
+}
+
+function runFields({
+  definition,
+  parameters,
+}: Schedule): Pick<ScheduleRecord, "parameters" | "jobs" | "source"> {
+  const rendered = {
+    parameters: parameters.map((one) => ({ ...one })),
+    jobs: (definition?.jobs ?? []).map(({ name, spec }) => ({ name, spec: spec ?? null })),
+  };
+  if (!definition?.source) return rendered;
+  // The server has validated the source.
+  const source = JSON.parse(definition.source) as SourceRecord;
+  return { ...rendered, source: { ...source, digest: renderedDigest(rendered) } };
 }
 
 const backfillOf = ({ backfill }: Schedule) =>

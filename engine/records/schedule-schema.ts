@@ -41,6 +41,19 @@ export const backfill = z
   })
   .meta({ id: "Backfill" });
 
+const fields = z.record(text, z.unknown());
+
+/** Everything that a server needs to render the jobs again with other values. */
+export const scheduleSource = z.strictObject({
+  fields: fields.describe("As in the schedule file, with placeholders"),
+  templates: z
+    .record(text, z.strictObject({ definition: fields, version: text }))
+    .describe("The templates of the steps, as they were when the schedule was applied"),
+  numbers: z.record(text, text).describe("Numbers that JSON spells differently, by their path"),
+});
+
+const source = scheduleSource.extend({ digest: text.describe("Detects edits of `jobs`") });
+
 const scheduleFields = z.strictObject({
   name: text,
   description: text,
@@ -68,13 +81,28 @@ const scheduleFields = z.strictObject({
   waiting: z.array(time.nullable()).describe("Runs that are queued behind an unfinished run"),
   parameters: z.array(parameter).describe("The parameters that a run can set"),
   jobs: z.array(z.strictObject({ name: text, spec: spec.nullable() })),
-  definition: z
-    .record(text, z.unknown())
-    .nullable()
-    .describe("In the fields of a schedule file, with default parameter values; null in a list"),
+  source: source.describe("What `jobs` is rendered from, if there are parameters").exactOptional(),
+  definition: fields.nullable().describe("In the fields of a schedule file; null in a list"),
   history: z.array(firing),
   backfill: backfill.exactOptional(),
 });
+
+/** The fields that a user sets. The others report the schedule's state. */
+export const scheduleSettings = z.object(
+  scheduleFields.omit({
+    by: true,
+    updatedAt: true,
+    nextAt: true,
+    lastAt: true,
+    lastSuccessAt: true,
+    missedRuns: true,
+    alerts: true,
+    waiting: true,
+    definition: true,
+    history: true,
+    backfill: true,
+  }).shape,
+);
 
 export const schedule = scheduleFields.meta({ id: "Schedule" });
 
@@ -82,4 +110,6 @@ export const scheduleWithNextRuns = scheduleFields.extend({ next: z.array(time) 
 
 export type BackfillRecord = z.infer<typeof backfill>;
 export type FiringRecord = z.infer<typeof firing>;
+export type ScheduleSettings = z.infer<typeof scheduleSettings>;
+export type SourceRecord = z.infer<typeof source>;
 export type ScheduleRecord = z.infer<typeof schedule>;

@@ -98,6 +98,14 @@ test("logs resumes with its options if a proxy ends the response early", async (
   expect(requests.at(-1)).toEndWith("attempt=2&stream=stderr&since=2.1");
 });
 
+test("flow parameters that are too long for a query are sent in the body", async () => {
+  responses = [json({ id: "abcd" }), json({ id: "abcd" })];
+
+  for (const ids of ["1", "1".repeat(5_000)]) await nl.submitFlow({}, { parameters: { ids } });
+
+  expect(requests.slice(-2)).toEqual(["/v1/flows?ids=1", "/v1/flows"]);
+});
+
 test("run reports a lost node as the job's failure, without waiting for that node", async () => {
   const attempts = [{ state: "lost", startedAt: "2026-01-01T00:00:00Z" }];
   const lost = { id: "abcd", state: "failed", reason: "node-lost", exitCode: null, attempts };

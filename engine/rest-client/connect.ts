@@ -11,7 +11,7 @@ import {
   upload,
   waitJob,
 } from "./jobs.ts";
-import { readJobLogs } from "./logs.ts";
+import { readLogs } from "./logs.ts";
 import { flowNotes, notesWithElements } from "./notes.ts";
 import { callOptions, connectOptions } from "./options.ts";
 import { mapItems, runJob } from "./run.ts";
@@ -44,7 +44,7 @@ export function connect(options?: ConnectOptions): Client {
       return { ...job, notes: await notesWithElements(servers, { job }, options) };
     },
     cancel: async (id, given) => cancelJob(servers, id, callOptions(given)),
-    logs: (id, given) => readJobLogs(servers, id, callOptions(given)),
+    logs: (id, given) => readLogs(servers, id, callOptions(given)),
     artifacts: async (id, given) => listArtifacts(servers, id, callOptions(given)),
     artifact: async (id, path, given) => readArtifact(servers, { id, path }, callOptions(given)),
     result: async (id, given) => readResult(servers, id, callOptions(given)),

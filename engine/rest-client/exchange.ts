@@ -45,6 +45,8 @@ const TRANSIENT_CODES: readonly ErrorCode[] = [
 /** Statuses with which a reverse proxy reports that the server behind it is unavailable. */
 const PROXY_STATUSES = [429, 502, 503, 504];
 
+const TOO_LARGE_STATUSES = [413, 414, 431];
+
 /** A longer timer would fire at once. */
 const TIMER_MILLIS_MAX = 2 ** 31 - 1;
 
@@ -121,6 +123,12 @@ const unreachable = (url: URL, cause: string): TransientError =>
 function responseError(url: URL, status: number, text: string): NlError {
   const problem = parseProblem(text);
   if (problem !== null) return problemError(problem);
+  if (TOO_LARGE_STATUSES.includes(status)) {
+    return new NlError(
+      "too_large",
+      `${url.origin}: the request is too large (HTTP status ${status})`,
+    );
+  }
   return PROXY_STATUSES.includes(status)
     ? unreachable(url, `HTTP status ${status}`)
     : new NlError("refused", `${url.origin}: HTTP status ${status}, not from nl`, "check the URL");

@@ -4,6 +4,8 @@ import { isFinished, waitJob } from "./jobs.ts";
 import { type Servers, segment, sleep } from "./servers.ts";
 
 const POLL_MILLIS = 200;
+/** Common reverse proxies reject a request line above 8 KiB. */
+const QUERY_BYTES_MAX = 4_000;
 
 export function submitFlow(servers: Servers, flow: FlowDocument, options: FlowOptions) {
   const query = new URLSearchParams();
@@ -15,7 +17,11 @@ export function submitFlow(servers: Servers, flow: FlowDocument, options: FlowOp
     }
     query.set(name, `${value}`);
   }
-  return servers.create(`/v1/flows?${query}`, flow, options);
+  // Servers of earlier versions read values only from the query.
+  if (`${query}`.length <= QUERY_BYTES_MAX)
+    return servers.create(`/v1/flows?${query}`, flow, options);
+  const values = { ...flow.values, ...Object.fromEntries(query) };
+  return servers.create("/v1/flows", { ...flow, values }, options);
 }
 
 export async function getFlow(servers: Servers, name: string, options: CallOptions) {

@@ -55,10 +55,11 @@ export type Client = {
   cancel(id: string, options?: CallOptions): Promise<void>;
   /** Reads a job's output. An interrupted read resumes on another server at the same byte. */
   logs(id: string, options?: LogOptions): AsyncIterableIterator<LogChunk>;
+  /** For an array, the paths are `INDEX/PATH`, and every element must have completed. */
   artifacts(id: string, options?: CallOptions): Promise<readonly Artifact[]>;
   /** Downloads one artifact into memory. */
   artifact(id: string, path: string, options?: CallOptions): Promise<Uint8Array>;
-  /** The JSON value that the job wrote to its `result` file. */
+  /** The JSON value that the job wrote to its `result` file; for an array, the list of them. */
   result(id: string, options?: CallOptions): Promise<unknown>;
   /** Uploads a tar archive and returns the value for a job's `upload`. */
   upload(tar: Uint8Array, options?: CallOptions): Promise<string>;
@@ -112,6 +113,8 @@ export type LogOptions = CallOptions & {
 };
 
 export type LogChunk = {
+  /** The index of the element, in the output of an array. */
+  readonly element?: number;
   readonly attempt: number;
   readonly stream: "stdout" | "stderr";
   readonly data: Uint8Array;

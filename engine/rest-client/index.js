@@ -76,6 +76,7 @@ var TRANSIENT_CODES = [
   "disk_failed"
 ];
 var PROXY_STATUSES = [429, 502, 503, 504];
+var TOO_LARGE_STATUSES = [413, 414, 431];
 var TIMER_MILLIS_MAX = 2 ** 31 - 1;
 var UNSENT = /^(?:ECONNREFUSED|ENOTFOUND|EAI_AGAIN|E(?:HOST|NET)UNREACH|EPROTO)$|CERT|TLS|SSL|VERIFY/;
 async function* exchange(target, request) {
@@ -143,6 +144,9 @@ function responseError(url, status, text) {
   const problem = parseProblem(text);
   if (problem !== null)
     return problemError(problem);
+  if (TOO_LARGE_STATUSES.includes(status)) {
+    return new NlError("too_large", `${url.origin}: the request is too large (HTTP status ${status})`);
+  }
   return PROXY_STATUSES.includes(status) ? unreachable(url, `HTTP status ${status}`) : new NlError("refused", `${url.origin}: HTTP status ${status}, not from nl`, "check the URL");
 }
 function parseProblem(text) {
@@ -276,6 +280,7 @@ async function* concatenated(body) {
 
 // engine/rest-client/jobs.ts
 var LONG_POLL_MILLIS = 30000;
+var ELEMENT_MILLIS = 20;
 var UPLOAD_BYTES_PER_MILLI = 100;
 var jobPath = (id, rest = "") => `/v1/jobs/${segment(id)}${rest}`;
 var isFinished = ({ state }) => state === "completed" || state === "failed" || state === "cancelled";
@@ -300,18 +305,29 @@ async function cancelJob(servers, id, { signal }) {
       throw error;
   }
 }
+var isArray = (job) => Boolean(job.spec?.array) && job.array === undefined;
+var reading = (path, job, { signal }) => ({
+  method: "GET",
+  path,
+  pausesMillis: (job.elements?.total ?? 0) * ELEMENT_MILLIS,
+  signal
+});
 async function listArtifacts(servers, id, options) {
   const path = jobPath(id, "/artifacts");
-  return (await servers.get(path, options)).artifacts;
+  const request = reading(path, await getJob(servers, id, options), options);
+  return (await servers.json(request)).artifacts;
 }
 async function readArtifact(servers, { id, path }, { signal }) {
   return servers.bytes({ method: "GET", path: jobPath(id, `/artifacts/${segment(path)}`), signal });
 }
 async function readResult(servers, id, options) {
-  const { spec } = await getJob(servers, id, options);
-  const path = spec === null ? "" : resultName(spec);
+  const job = await getJob(servers, id, options);
+  const path = job.spec === null ? "" : resultName(job.spec);
   if (path === "")
     throw new NlError("wrong_state", `job ${id} has no result`, "set result: FILE");
+  if (isArray(job)) {
+    return servers.json(reading(jobPath(id, "/result"), job, options));
+  }
   const text = (await readArtifact(servers, { id, path }, options)).toString();
   try {
     return JSON.parse(text);
@@ -339,6 +355,7 @@ async function upload(servers, body, { signal }) {
 
 // engine/rest-client/flows.ts
 var POLL_MILLIS = 200;
+var QUERY_BYTES_MAX = 4000;
 function submitFlow(servers, flow, options) {
   const query = new URLSearchParams;
   for (const [name, value] of Object.entries(options.parameters ?? {})) {
@@ -350,7 +367,10 @@ function submitFlow(servers, flow, options) {
     }
     query.set(name, `${value}`);
   }
-  return servers.create(`/v1/flows?${query}`, flow, options);
+  if (`${query}`.length <= QUERY_BYTES_MAX)
+    return servers.create(`/v1/flows?${query}`, flow, options);
+  const values = { ...flow.values, ...Object.fromEntries(query) };
+  return servers.create("/v1/flows", { ...flow, values }, options);
 }
 async function getFlow(servers, name, options) {
   return servers.get(`/v1/flows/${segment(name)}`, options);
@@ -378,20 +398,6 @@ async function cancelFlow(servers, name, options) {
 import { StringDecoder } from "node:string_decoder";
 var BEAT_MILLIS = 1e4;
 var NO_GAP = { skippedBytes: 0, skippedCause: "" };
-async function* readJobLogs(servers, id, options) {
-  let isEmpty = true;
-  for await (const chunk of readLogs(servers, id, options)) {
-    isEmpty = false;
-    yield chunk;
-  }
-  if (!isEmpty)
-    return;
-  const job = await getJob(servers, id, options);
-  if (!job.spec?.array || job.array !== undefined)
-    return;
-  const hint = `read each element, such as ${job.id}/0`;
-  throw new NlError("invalid_argument", `job ${job.id} is an array, and has no output`, hint);
-}
 async function* readLogs(servers, id, { follow = false, stream, attempt = 0, signal }) {
   const query = new URLSearchParams({ follow: `${follow}`, attempt: `${attempt}` });
   if (stream !== undefined)
@@ -419,12 +425,14 @@ async function* readLogs(servers, id, { follow = false, stream, attempt = 0, sig
   }
 }
 function toLogChunk(output, decoders) {
-  const { attempt, skippedBytes, skippedCause = "" } = output;
+  const { element, attempt, skippedBytes, skippedCause = "" } = output;
   const stream = output.stream === "stderr" ? "stderr" : "stdout";
   const data = Buffer.from(output.data, "base64");
-  const decoder = decoders.get(`${attempt} ${stream}`)?.decoder ?? new StringDecoder("utf8");
-  decoders.set(`${attempt} ${stream}`, { attempt, stream, decoder });
-  return { attempt, stream, data, text: decoder.write(data), skippedBytes, skippedCause };
+  const source = { ...element !== undefined && { element }, attempt, stream };
+  const key = `${element} ${attempt} ${stream}`;
+  const decoder = decoders.get(key)?.decoder ?? new StringDecoder("utf8");
+  decoders.set(key, { ...source, decoder });
+  return { ...source, data, text: decoder.write(data), skippedBytes, skippedCause };
 }
 async function* eventsUntilEnd(body, follow) {
   let hasEnded = false;
@@ -880,7 +888,7 @@ function connect(options) {
       return { ...job, notes: await notesWithElements(servers, { job }, options) };
     },
     cancel: async (id, given) => cancelJob(servers, id, callOptions(given)),
-    logs: (id, given) => readJobLogs(servers, id, callOptions(given)),
+    logs: (id, given) => readLogs(servers, id, callOptions(given)),
     artifacts: async (id, given) => listArtifacts(servers, id, callOptions(given)),
     artifact: async (id, path, given) => readArtifact(servers, { id, path }, callOptions(given)),
     result: async (id, given) => readResult(servers, id, callOptions(given)),

@@ -1,11 +1,14 @@
 import { createHash } from "node:crypto";
 import { resultName } from "../model/artifact-paths.ts";
 import { hasCode, NlError } from "./errors.ts";
+import type { Request } from "./exchange.ts";
 import type { Artifact, CallOptions, Job } from "./index.d.ts";
 import { type Servers, segment } from "./servers.ts";
 
 /** How long a server holds a request that waits for a job. */
 const LONG_POLL_MILLIS = 30_000;
+/** How long a server may take for each element of an array. */
+const ELEMENT_MILLIS = 20;
 /** The slowest upload that does not time out. */
 const UPLOAD_BYTES_PER_MILLI = 100;
 
@@ -38,9 +41,19 @@ export async function cancelJob(servers: Servers, id: string, { signal }: CallOp
   }
 }
 
+const isArray = (job: Job): boolean => Boolean(job.spec?.array) && job.array === undefined;
+
+const reading = (path: string, job: Job, { signal }: CallOptions): Request => ({
+  method: "GET",
+  path,
+  pausesMillis: (job.elements?.total ?? 0) * ELEMENT_MILLIS,
+  signal,
+});
+
 export async function listArtifacts(servers: Servers, id: string, options: CallOptions) {
   const path = jobPath(id, "/artifacts");
-  return (await servers.get<{ artifacts: readonly Artifact[] }>(path, options)).artifacts;
+  const request = reading(path, await getJob(servers, id, options), options);
+  return (await servers.json<{ artifacts: readonly Artifact[] }>(request)).artifacts;
 }
 
 export async function readArtifact(
@@ -52,9 +65,12 @@ export async function readArtifact(
 }
 
 export async function readResult(servers: Servers, id: string, options: CallOptions) {
-  const { spec } = await getJob(servers, id, options);
-  const path = spec === null ? "" : resultName(spec);
+  const job = await getJob(servers, id, options);
+  const path = job.spec === null ? "" : resultName(job.spec);
   if (path === "") throw new NlError("wrong_state", `job ${id} has no result`, "set result: FILE");
+  if (isArray(job)) {
+    return servers.json<unknown>(reading(jobPath(id, "/result"), job, options));
+  }
   const text = (await readArtifact(servers, { id, path }, options)).toString();
   try {
     return JSON.parse(text) as unknown;

@@ -1,41 +1,28 @@
 import { StringDecoder } from "node:string_decoder";
 import type { Problem } from "../../proto/openapi.js";
-import { NlError } from "./errors.ts";
 import { problemError, type Request, TransientError } from "./exchange.ts";
 import type { LogChunk, LogOptions } from "./index.d.ts";
-import { getJob, jobPath } from "./jobs.ts";
+import { jobPath } from "./jobs.ts";
 import type { Servers } from "./servers.ts";
 
 /** A server-sent event. A keep-alive comment is an event without a name. */
 type SentEvent = { readonly id?: string; readonly event?: string; readonly data?: string };
 
-type OutputEvent = Pick<LogChunk, "attempt" | "skippedBytes"> & {
+type OutputEvent = Pick<LogChunk, "element" | "attempt" | "skippedBytes"> & {
   /** Absent on servers of earlier versions. */
   readonly skippedCause?: string;
   readonly stream: string;
   readonly data: string;
 };
 
-type Decoding = Pick<LogChunk, "attempt" | "stream"> & { readonly decoder: StringDecoder };
+type Decoding = Pick<LogChunk, "element" | "attempt" | "stream"> & {
+  readonly decoder: StringDecoder;
+};
 
 /** The interval of a server's keep-alive comments. */
 const BEAT_MILLIS = 10_000;
 
 const NO_GAP = { skippedBytes: 0, skippedCause: "" } as const;
-
-/** Like `readLogs`, but rejects an array, whose own output is always empty. */
-export async function* readJobLogs(servers: Servers, id: string, options: LogOptions) {
-  let isEmpty = true;
-  for await (const chunk of readLogs(servers, id, options)) {
-    isEmpty = false;
-    yield chunk;
-  }
-  if (!isEmpty) return;
-  const job = await getJob(servers, id, options);
-  if (!job.spec?.array || job.array !== undefined) return;
-  const hint = `read each element, such as ${job.id}/0`;
-  throw new NlError("invalid_argument", `job ${job.id} is an array, and has no output`, hint);
-}
 
 export async function* readLogs(
   servers: Servers,
@@ -68,12 +55,14 @@ export async function* readLogs(
 }
 
 function toLogChunk(output: OutputEvent, decoders: Map<string, Decoding>): LogChunk {
-  const { attempt, skippedBytes, skippedCause = "" } = output;
+  const { element, attempt, skippedBytes, skippedCause = "" } = output;
   const stream = output.stream === "stderr" ? "stderr" : "stdout";
   const data = Buffer.from(output.data, "base64");
-  const decoder = decoders.get(`${attempt} ${stream}`)?.decoder ?? new StringDecoder("utf8");
-  decoders.set(`${attempt} ${stream}`, { attempt, stream, decoder });
-  return { attempt, stream, data, text: decoder.write(data), skippedBytes, skippedCause };
+  const source = { ...(element !== undefined && { element }), attempt, stream } as const;
+  const key = `${element} ${attempt} ${stream}`;
+  const decoder = decoders.get(key)?.decoder ?? new StringDecoder("utf8");
+  decoders.set(key, { ...source, decoder });
+  return { ...source, data, text: decoder.write(data), skippedBytes, skippedCause };
 }
 
 /** Only the event `end` proves that the output is complete. */

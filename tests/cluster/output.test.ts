@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { readFileSync, writeFileSync } from "node:fs";
+import { value } from "../../engine/api/testing/live-cluster.ts";
 import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
 import { until } from "./harness/until.ts";
@@ -24,6 +25,46 @@ function shell(line: string, addr = cluster.addresses.join()) {
   const env = { ...cluster.env, NL_ADDR: addr };
   return Bun.spawn(["sh", "-c", line.replace("RUN", run)], { env, stdout: "pipe", stderr: "pipe" });
 }
+
+test("REST returns an array's output, results and artifacts, and names missing elements", async () => {
+  const client = cluster.client();
+  const web = value(await client.getStatus()).webAddress;
+  const get = async (path: string, { user = "", accept = "*/*" } = {}): Promise<string> => {
+    const wanted = { user, role: user && "submitter", lifetimeMillis: 0 };
+    const authorization = `Bearer ${value(await client.createToken(wanted)).token}`;
+    const response = await fetch(`${web}/v1/jobs/${path}`, { headers: { authorization, accept } });
+    return `${response.status} ${await response.text()}`;
+  };
+  const run = "echo 1234567890123456789$NL_ARRAY_INDEX; [ $NL_ARRAY_INDEX != 5 ]";
+  const array = { count: 9, only: [1, 2, 3, 5, 8], max_parallel: 1, max_failures: 1 };
+  writeFileSync(lab.path("array.json"), JSON.stringify({ run, array, result: { from: "stdout" } }));
+  const id = (await cluster.nl(["submit", "-f", lab.path("array.json")])).stdout.trim();
+  const line = (index: number): string => `1234567890123456789${index}`;
+  const gap = (index: number, cause: string): string =>
+    `\n[nl: parts of the output of element ${index} are missing (${cause})]\n`;
+
+  const followed = await get(`${id}/output?follow`);
+  await cluster.nl(["rm", `${id}/2`]);
+
+  const last = `${line(3)}\n${line(5)}\n${gap(8, "not-started")}`;
+  expect(followed).toBe(`200 ${line(1)}\n${line(2)}\n${last}`);
+  expect(await get(`${id}/output`)).toBe(`200 ${line(1)}\n${gap(2, "unavailable")}${last}`);
+  expect(await get(`${id}/output?stream=stdout`)).toMatch(/element 2 .*element 8 /s);
+  const resumed = await get(`${id}/output?since=2.1.21`, { accept: "text/event-stream" });
+  expect(resumed.match(/"element":\d/g)).toEqual(['"element":5', '"element":8']);
+  expect(await get(`${id}%2F3/result`)).toBe(`200 ${line(3)}\n`);
+  expect(await get(`${id}/result?partial`)).toBe(`200 [${line(1)},null,${line(3)},null,null]\n`);
+  expect(await get(`${id}/artifacts?partial`)).toMatch(
+    /"1\/\/stdout.json".*"3\/\/stdout.json".*"element":8/,
+  );
+  expect(await get(`${id}/artifacts/3//stdout.json`)).toBe(`200 ${line(3)}`);
+  for (const part of ["result", "artifacts"]) {
+    expect(await get(`${id}/${part}`)).toMatch(/^409 .*2 \(.*5 \(failed\), 8 \(not-started\)/s);
+  }
+  for (const part of ["output", "result?partial", "artifacts?partial", "artifacts/3/a"]) {
+    expect(await get(`${id}/${part}`, { user: "eve" })).toStartWith("403 ");
+  }
+}, 120_000);
 
 test("a slow reader on another node gets every byte, with bounded memory", async () => {
   const expected = new Bun.CryptoHasher("sha1");

@@ -39,13 +39,16 @@ async function runsJobs(): Promise<void> {
 
 async function readsAllOutput(): Promise<void> {
   const cut = await nl.run({ ...small, run: String.raw`printf 'a\342\202'` });
-  const array = await nl.submit({ ...small, run: "echo a", array: { count: 1 } });
+  const array = await nl.submit({ ...small, run: "echo $NL_ARRAY_INDEX", result: { from: "stdout" }, array: { count: 2 } });
 
   let read = "";
   for await (const { text } of nl.logs(cut.id)) read += text;
 
   assert.equal(read, "a\ufffd");
-  await assert.rejects(nl.logs(array, { follow: true }).next(), /is an array/);
+  const chunks: string[] = [];
+  for await (const { element, text } of nl.logs(array, { follow: true })) chunks.push(`${element}: ${text}`);
+  assert.deepEqual(chunks, ["0: 0\n", "1: 1\n"]);
+  assert.deepEqual(await nl.result(array), [0, 1]);
 }
 
 async function mapsItems(): Promise<void> {

@@ -2,6 +2,7 @@ import { createReadStream, statSync } from "node:fs";
 import type { Submission } from "../../../engine/client/client.ts";
 import type { SpecDocument } from "../../../engine/documents/document-error.ts";
 import { specLineError, withoutComma } from "../../../engine/documents/jobs/spec-line.ts";
+import { splitJobId } from "../../../engine/documents/returned-records.ts";
 import { isMapping } from "../../../engine/lib/is-mapping.ts";
 import { err, ok, type Result } from "../../../engine/lib/result.ts";
 import { ERROR_CODES, nlError } from "../../../engine/model/error-code.ts";
@@ -79,7 +80,7 @@ export async function parseLine(
   const document = await parseSpecDocument(withoutComma(text));
   if (!document.ok) return err(withHint(document.error.sentence, document.error.suggestion));
   if (!isMapping(document.value.value)) return err("a job spec must be a mapping of fields");
-  const { id, ...fields } = document.value.value;
+  const { id, fields } = splitJobId(document.value.value);
   if (id !== undefined && !(typeof id === "string" && isJobId(id))) {
     return err("id: must be 12 characters of 0-9 a-z without i, l, o, u");
   }

@@ -14,6 +14,8 @@ import {
   selectSchedule,
 } from "../../documents/flows/read-run.ts";
 import { flowDocument } from "../../documents/published-schemas.ts";
+import { givenTexts } from "../../documents/templates/typed-jobs.ts";
+import { isMapping } from "../../lib/is-mapping.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
 import { V1_LEVEL } from "../../model/feature-level.ts";
@@ -116,17 +118,18 @@ async function respond(responding: Responding, status: number): Promise<Response
 }
 
 async function submit(call: Call): Responding {
-  const document = await readSpecDocument(call.request, FLOW_BYTES_MAX);
-  if (!document.ok) return document;
   const {
     "only-step": onlyStep,
     "scheduled-date": date = null,
     "schedule-name": schedule = "",
-    ...given
+    ...inQuery
   } = queryOf(call.request.url);
   if (onlyStep === "") return err(invalid("only-step: must be the name of a step"));
+  const body = await readFlowBody(call, inQuery);
+  if (!body.ok) return body;
+  const { document, given } = body.value;
   const choice = { name: schedule, isRequired: schedule !== "" };
-  const run = await readSteps(call, document.value, { given, choice });
+  const run = await readSteps(call, document, { given, choice });
   if (!run.ok) return run;
   const scheduled = scheduledTime(run.value, { date, now: call.deps.platform.clock.now() });
   if (!scheduled.ok) return scheduled;
@@ -143,7 +146,26 @@ async function submit(call: Call): Responding {
     onlyStep,
   });
   if (!response.ok) return response;
-  return ok({ ...responseRecord(response.value), ...documentWarnings(document.value.value) });
+  return ok({ ...responseRecord(response.value), ...documentWarnings(document.value) });
+}
+
+/** Separates the flow from its `values`, which are added to those of the query. */
+async function readFlowBody(
+  call: Call,
+  inQuery: Values["given"],
+): Promise<Result<Pick<Values, "given"> & { readonly document: Document }, NlError>> {
+  const read = await readSpecDocument(call.request, FLOW_BYTES_MAX);
+  if (!read.ok) return read;
+  const { value, written } = read.value;
+  if (!isMapping(value)) return ok({ document: read.value, given: inQuery });
+  const { values = {}, ...flow } = value;
+  if (!isMapping(values)) return err(invalid("values: must be a mapping", "values: {region: eu}"));
+  const twice = Object.keys(values).find((name) => Object.hasOwn(inQuery, name));
+  if (twice !== undefined) {
+    return err(invalid(`values.${twice}: is also in the query`, "remove one of them"));
+  }
+  const inBody = givenTexts(values, ([, ...path]) => written(["values", ...path]));
+  return ok({ document: { value: flow, written }, given: { ...inQuery, ...inBody } });
 }
 
 async function rerun(call: Call): Responding {

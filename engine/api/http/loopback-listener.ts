@@ -1,6 +1,7 @@
 import { nlError } from "../../model/error-code.ts";
 import { overloaded } from "../pipeline/errors.ts";
 import { Gate } from "../pipeline/gate.ts";
+import { raiseHeaderLimit } from "./header-limits.ts";
 import { problemResponse } from "./problem.ts";
 import type { WebApp } from "./web-app.ts";
 
@@ -28,6 +29,7 @@ export function listenOnLoopback(
   port: number,
   loadApp: () => Promise<WebApp>,
 ): LoopbackListener | null {
+  raiseHeaderLimit();
   for (const candidate of candidates(port)) {
     const server = tryServe(candidate, loadApp);
     if (server === null) continue;

@@ -13,6 +13,7 @@ import { isServerNameOfCluster } from "../../security/certificates/server-name.t
 import { HANDSHAKE_MILLIS, HandshakeGuard } from "../../security/handshake-guard.ts";
 import { HandshakeLimits } from "../../security/handshake-limits.ts";
 import { neededClaims } from "../../security/tokens/issuer-claims.ts";
+import { raiseHeaderLimit } from "./header-limits.ts";
 import { ANSWER_MILLIS, type JoinReply, Joins, type JoinsOptions } from "./joins.ts";
 import { serveIncoming } from "./serve-incoming.ts";
 import type { WebApp } from "./web-app.ts";
@@ -53,6 +54,7 @@ export function listenSecurely(
     return { cert, key, minVersion: "TLSv1.2" as const };
   };
   const connections = new Connections(options.connectionMillis ?? CONNECTION_MILLIS);
+  raiseHeaderLimit();
   const http = createHttpServer(answering(options, connections));
   const listener = createServer({
     ...tlsOptions(),

@@ -6,6 +6,7 @@ import { nlError } from "../../model/error-code.ts";
 import { serveCompat } from "../compat/rest.ts";
 import { internalError } from "../grpc/status.ts";
 import { ROUTES } from "../operations/registry.ts";
+import { rejectLongUrl } from "./header-limits.ts";
 import { health } from "./health.ts";
 import { DEADLINE_MILLIS, identify, requestTraceId, type WebCaller } from "./identify.ts";
 import { rejectInvalidUtf8 } from "./input.ts";
@@ -63,7 +64,9 @@ export function createWebApp(deps: WebDeps): WebApp {
     const { proxyUrl } = deps;
     const { onLoopback } = arrival;
     const rejection =
-      rejectOtherSites(request, { onLoopback, proxyUrl }) ?? rejectInvalidUtf8(request);
+      rejectOtherSites(request, { onLoopback, proxyUrl }) ??
+      rejectLongUrl(request) ??
+      rejectInvalidUtf8(request);
     let isIdentified = false;
     const identified = (): void => {
       isIdentified = true;

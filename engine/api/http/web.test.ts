@@ -310,3 +310,45 @@ describe("browsers", () => {
     expect((await callApi("/v1/status", { headers: { origin: address } })).status).toBe(200);
   });
 });
+
+describe("flow parameters", () => {
+  const FLOW = "parameters: [{name: ids}]\njobs: {count: {command: [echo]}}\n";
+  const submit = (query: string, values = "") =>
+    callApi(`/v1/flows${query}`, { method: "POST", body: FLOW + values });
+
+  async function valueIn(response: Response): Promise<string | undefined> {
+    const { steps } = value(await (await cluster.client()).getFlow((await read(response)).id));
+    return steps[0]?.job?.spec?.env["NL_PARAM_ids"];
+  }
+
+  test("are read from the body as they were written, or from a long query", async () => {
+    const long = "1,".repeat(12_000);
+
+    expect(await valueIn(await submit("", "values: {ids: 3.10}"))).toBe("3.10");
+    expect(await valueIn(await submit("", `values: {ids: "${long}"}`))).toBe(long);
+    expect(await valueIn(await submit(`?ids=${long}`))).toBe(long);
+  });
+
+  test.each([
+    ["the URL with its query is too long", `?ids=${"1".repeat(200_000)}`, ""],
+    ["values.ids: is also in the query", "?ids=1", "values: {ids: 2}"],
+    ["values: must be a mapping", "", "values: [1]"],
+  ])("are rejected with: %s", async (detail, query, values) => {
+    expect((await read(await submit(query, values))).detail).toStartWith(detail);
+  });
+});
+
+test("a job, its record and its spec can be submitted again, but not with hidden values", async () => {
+  const id = await submitted([], post({ command: ["echo"], env: { A: "1" } }));
+  const get = async (one: string, more: RequestOptions = {}) =>
+    (await (await callApi(`/v1/jobs/${one}`, more)).json()) as { job: { spec: object } };
+  const returned = await get(id);
+  const hidden = await get(id, { role: "submitter", user: "bob" });
+
+  for (const body of [returned, returned.job, returned.job.spec]) {
+    const copy = await submitted([], post(body));
+    expect(copy).not.toBe(id);
+    expect((await get(copy)).job.spec).toEqual(returned.job.spec);
+  }
+  expect((await read(await callApi("/v1/jobs", post(hidden)))).detail).toContain("was hidden");
+});

@@ -1,10 +1,13 @@
 import { z } from "zod";
 import { asBuffer } from "../../lib/as-buffer.ts";
+import { ok, type Result } from "../../lib/result.ts";
+import type { NlError } from "../../model/error-code.ts";
 import { begin } from "../http/begin.ts";
-import { count, invalid, queryOf, validate } from "../http/input.ts";
+import { count, flag, invalid, queryOf, validate } from "../http/input.ts";
 import { problemResponse } from "../http/problem.ts";
 import { type Call, json, type RouteDeclaration } from "../http/route.ts";
 import { streamOf } from "../http/stream-of.ts";
+import { collectElements, type Element, findJob, isWholeArray } from "./array-elements.ts";
 import { downloadHeaders } from "./download-headers.ts";
 import { storedPath } from "./read-artifacts.ts";
 
@@ -12,21 +15,34 @@ const QUERY = z.strictObject({
   attempt: count(1_000_000).default(0).describe("default: the latest finished attempt"),
 });
 
+const LIST_QUERY = QUERY.extend({
+  partial: flag.default(false).describe("for an array: report missing elements instead of failing"),
+});
+
 const artifact = z
   .looseObject({
     path: z.string().describe("absolute, or relative to the job's working directory"),
     sizeBytes: z.number(),
     executable: z.boolean(),
+    element: z.number().optional().describe("for an array: the index with which `path` starts"),
   })
   .meta({ id: "Artifact" });
+
+const listing = z.looseObject({
+  artifacts: z.array(artifact),
+  missing: z
+    .array(z.looseObject({ element: z.number(), reason: z.string() }))
+    .optional()
+    .describe("for an array: the elements that did not complete, or whose files are lost"),
+});
 
 export const ARTIFACT_ROUTES: readonly RouteDeclaration[] = [
   {
     route: "GET /v1/jobs/{id}/artifacts",
     operationId: "listArtifacts",
-    query: QUERY,
+    query: LIST_QUERY,
     summary: "List a job's artifacts",
-    response: { "application/json": z.looseObject({ artifacts: z.array(artifact) }) },
+    response: { "application/json": listing },
     handle: list,
   },
   {
@@ -35,21 +51,55 @@ export const ARTIFACT_ROUTES: readonly RouteDeclaration[] = [
     query: QUERY,
     summary: "Download an artifact",
     response: { "application/octet-stream": z.string().describe("the file's contents") },
-    handle: file,
+    handle: download,
   },
 ];
 
+type Artifact = z.output<typeof artifact>;
+
 async function list(call: Call): Promise<Response> {
-  const query = validate(QUERY, queryOf(call.request.url));
+  const query = validate(LIST_QUERY, queryOf(call.request.url));
   if (!query.ok) return problemResponse(query.error);
-  const request = { jobId: call.id, attempt: query.value.attempt, path: "", list: true };
-  const artifacts: z.output<typeof artifact>[] = [];
-  for await (const chunk of call.deps.api.readArtifacts(call.caller, request)) {
-    if (!chunk.ok) return problemResponse(chunk.error);
+  const { attempt, partial } = query.value;
+  const job = await findJob(call);
+  if (!job.ok) return problemResponse(job.error);
+  if (!isWholeArray(job.value)) {
+    const own = await listFiles(call, job.value.id, attempt);
+    return own.ok ? json({ artifacts: own.value }) : problemResponse(own.error);
+  }
+  const read = async ({ id, index }: Element): Promise<Result<Artifact[], NlError>> => {
+    const own = await listFiles(call, id, attempt);
+    if (!own.ok) return own;
+    return ok(own.value.map((one) => ({ ...one, path: `${index}/${one.path}`, element: index })));
+  };
+  const all = await collectElements(call, job.value, { read, partial });
+  if (!all.ok) return problemResponse(all.error);
+  const { values, missing } = all.value;
+  return json({ artifacts: values.flatMap((files) => files ?? []), missing });
+}
+
+async function listFiles(
+  { deps, caller }: Call,
+  jobId: string,
+  attempt: number,
+): Promise<Result<Artifact[], NlError>> {
+  const request = { jobId, attempt, path: "", list: true };
+  const artifacts: Artifact[] = [];
+  for await (const chunk of deps.api.readArtifacts(caller, request)) {
+    if (!chunk.ok) return chunk;
     const { path, sizeBytes, executable } = chunk.value;
     artifacts.push({ path, sizeBytes, executable });
   }
-  return json({ artifacts });
+  return ok(artifacts);
+}
+
+/** The artifacts of an array are those of its elements, as `INDEX/PATH`. */
+async function download(call: Call): Promise<Response> {
+  const [, index, path] = /^(\d+)\/(.+)$/s.exec(call.path) ?? [];
+  if (path === undefined) return file(call);
+  const job = await findJob(call);
+  if (!job.ok) return problemResponse(job.error);
+  return file(isWholeArray(job.value) ? { ...call, id: `${job.value.id}/${index}`, path } : call);
 }
 
 async function file(call: Call): Promise<Response> {

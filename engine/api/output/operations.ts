@@ -4,6 +4,7 @@ import { type Operation, servedByTransport } from "../operations/declare.ts";
 import { OWNERS, SERVERS } from "../operations/grants.ts";
 import { ARTIFACT_ROUTES } from "./artifact-routes.ts";
 import { outputRoute } from "./output-route.ts";
+import { resultRoute } from "./result-route.ts";
 
 export const OUTPUT_OPERATIONS: readonly Operation[] = [
   // Output and artifacts may contain secrets, so viewers cannot read them.
@@ -15,7 +16,7 @@ export const OUTPUT_OPERATIONS: readonly Operation[] = [
   servedByTransport(JobsService.readArtifacts, {
     roles: OWNERS,
     retry: "safe",
-    routes: ARTIFACT_ROUTES,
+    routes: [...ARTIFACT_ROUTES, resultRoute],
   }),
   servedByTransport(WorkerService.readLocalOutput, { roles: SERVERS, retry: "safe" }),
   servedByTransport(WorkerService.readLocalArtifacts, { roles: SERVERS, retry: "safe" }),

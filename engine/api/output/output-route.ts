@@ -1,6 +1,8 @@
 import { z } from "zod";
-import { JobsService, type OutputChunk } from "../../../proto/gen/nl/v1/jobs.ts";
+import { type Job, JobsService, OutputChunk } from "../../../proto/gen/nl/v1/jobs.ts";
 import { asBuffer } from "../../lib/as-buffer.ts";
+import { ok, type Result } from "../../lib/result.ts";
+import type { NlError } from "../../model/error-code.ts";
 import { begin } from "../http/begin.ts";
 import { count, flag, invalid, queryOf, validate } from "../http/input.ts";
 import { problemResponse, toProblem } from "../http/problem.ts";
@@ -8,6 +10,14 @@ import { type Call, callApi, LAST_EVENT_ID, type RouteDeclaration } from "../htt
 import { EVENT_HEADERS, EVENTS_TYPE, resumePoint, sentEvent } from "../http/sent-event.ts";
 import { streamOf } from "../http/stream-of.ts";
 import { withBeats } from "../http/with-beats.ts";
+import {
+  arrayElements,
+  type Element,
+  findJob,
+  isPermanent,
+  isWholeArray,
+  NOT_STARTED,
+} from "./array-elements.ts";
 import { downloadHeaders } from "./download-headers.ts";
 
 const TAIL_BYTES_MAX = 64 * 1024 * 1024;
@@ -36,7 +46,7 @@ export const outputRoute: RouteDeclaration = {
       .string()
       .describe(
         "events: output {attempt, stream, offset, skippedBytes, skippedCause, data} " +
-          "with data in base64; end; or broken with a Problem",
+          "with data in base64 and, for an array, element; end; or broken with a Problem",
       ),
   },
   async handle(call) {
@@ -47,39 +57,101 @@ export const outputRoute: RouteDeclaration = {
   },
 };
 
+/** A position in a job's output: an attempt, and an offset in it. An array has one per element. */
+type Position = { readonly element: number; readonly attempt: number; readonly offset: number };
+
+const START: Position = { element: 0, attempt: 0, offset: 0 };
+
+/** The output of one job: the one that was requested, or an element of it. */
+type Source = {
+  readonly id: string;
+  readonly element: Element | null;
+  readonly chunks: Stream<OutputChunk>;
+};
+
+type Stream<T> = AsyncIterable<Result<T, NlError>> | Iterable<Result<T, NlError>>;
+
 /** Reads from that position on; an early error is returned before the stream starts. */
-function read(call: Call, query: Query, at: Position) {
+async function read(
+  call: Call,
+  query: Query,
+  at: Position,
+): Promise<Result<Stream<Source>, NlError>> {
+  const job = await findJob(call);
+  if (!job.ok) return job;
+  if (isWholeArray(job.value)) return begin(call, elementSources(call, job.value, { query, at }));
+  const chunks = await begin(call, readJob(call, query, at));
+  return chunks.ok ? ok([ok({ id: call.id, element: null, chunks: chunks.value })]) : chunks;
+}
+
+function readJob(
+  call: Call,
+  query: Query,
+  at: Position,
+): AsyncIterable<Result<OutputChunk, NlError>> {
   const { follow } = query;
   const tailBytes = at === START ? query.tail : 0;
   const position = { attempt: at.attempt || query.attempt, offset: at.offset, tailBytes };
   const untilJobOver = query.attempt === 0;
   const request = { jobId: call.id, ...position, follow, untilJobOver, holds: false };
-  return begin(call, call.deps.api.readOutput(call.caller, request));
+  return call.deps.api.readOutput(call.caller, request);
 }
 
-/** A position in a job's output: an attempt, and an offset in it. */
-type Position = { readonly attempt: number; readonly offset: number };
+/** Each element is read when it has finished, so that their outputs do not mix. */
+async function* elementSources(
+  call: Call,
+  array: Job,
+  { query, at }: { readonly query: Query; readonly at: Position },
+): AsyncGenerator<Result<Source, NlError>> {
+  for await (const one of arrayElements(call, array, { follow: query.follow, from: at.element })) {
+    if (!one.ok) return yield one;
+    const element = one.value;
+    const { id, position, outcome } = element;
+    if (!element.mayHaveOutput) continue;
+    const from = position === at.element ? at : START;
+    const chunks =
+      outcome === NOT_STARTED
+        ? [ok(gapChunk(NOT_STARTED))]
+        : withLossAsGap(readJob({ ...call, id }, { ...query, follow: false }, from));
+    yield ok({ id, element, chunks });
+  }
+}
 
-const START: Position = { attempt: 0, offset: 0 };
+async function* withLossAsGap(
+  chunks: Stream<OutputChunk>,
+): AsyncGenerator<Result<OutputChunk, NlError>> {
+  for await (const chunk of chunks) {
+    yield !chunk.ok && isPermanent(chunk.error) ? ok(gapChunk("unavailable")) : chunk;
+  }
+}
+
+const gapChunk = (skippedCause: string): OutputChunk => OutputChunk.fromPartial({ skippedCause });
 
 async function bytes(call: Call, query: Query): Promise<Response> {
-  const chunks = await read(call, query, START);
-  if (!chunks.ok) return problemResponse(chunks.error);
+  const sources = await read(call, query, START);
+  if (!sources.ok) return problemResponse(sources.error);
   call.lastsLong();
   const wanted = async function* (): AsyncGenerator<Uint8Array> {
-    const sent = { attempt: 0, bytes: 0, hasGap: false };
-    for await (const chunk of chunks.value) {
-      // Abort the connection, so that the client cannot mistake partial output for all of it.
-      if (!chunk.ok) throw new Error(chunk.error.message);
-      yield* encodeChunk(chunk.value, query, sent);
+    for await (const source of sources.value) {
+      const { id, element, chunks } = orAbort(source);
+      const subject = element === null ? "this output" : `the output of element ${element.index}`;
+      const sent = { subject, attempt: 0, bytes: 0, hasGap: false };
+      for await (const chunk of chunks) yield* encodeChunk(orAbort(chunk), query, sent);
+      const isComplete = !sent.hasGap || (await isStreamComplete({ ...call, id }, query, sent));
+      if (!isComplete) yield gapMark("parts", sent);
     }
-    if (sent.hasGap && !(await isStreamComplete(call, query, sent))) yield gapMark("parts");
   };
   const headers = downloadHeaders(`${call.id}.log`);
   return new Response(streamOf(wanted()), { headers });
 }
 
-type Sent = { attempt: number; bytes: number; hasGap: boolean };
+/** Aborts the connection, so that the client cannot mistake partial output for all of it. */
+function orAbort<T>(item: Result<T, NlError>): T {
+  if (!item.ok) throw new Error(item.error.message);
+  return item.value;
+}
+
+type Sent = { readonly subject: string; attempt: number; bytes: number; hasGap: boolean };
 
 /** The headers are gone by the time a gap is found, so it is marked in the body. */
 function* encodeChunk(chunk: OutputChunk, query: Query, sent: Sent): Generator<Uint8Array> {
@@ -88,7 +160,7 @@ function* encodeChunk(chunk: OutputChunk, query: Query, sent: Sent): Generator<U
   // With one stream, the gap may belong to the other.
   if (query.stream !== undefined) sent.hasGap ||= isGap(chunk);
   else if (isGap(chunk))
-    yield gapMark(skippedBytes > 0 ? `${skippedBytes} bytes` : "parts", skippedCause);
+    yield gapMark(skippedBytes > 0 ? `${skippedBytes} bytes` : "parts", sent, skippedCause);
   if (data.length === 0 || (query.stream ?? STREAMS[stream]) !== STREAMS[stream]) return;
   sent.bytes += data.length;
   yield data;
@@ -96,8 +168,8 @@ function* encodeChunk(chunk: OutputChunk, query: Query, sent: Sent): Generator<U
 
 const isGap = (chunk: OutputChunk): boolean => chunk.skippedBytes > 0 || chunk.skippedCause !== "";
 
-const gapMark = (amount: string, cause = ""): Uint8Array =>
-  Buffer.from(`\n[nl: ${amount} of this output are missing${cause && ` (${cause})`}]\n`);
+const gapMark = (amount: string, { subject }: Sent, cause = ""): Uint8Array =>
+  Buffer.from(`\n[nl: ${amount} of ${subject} are missing${cause && ` (${cause})`}]\n`);
 
 async function isStreamComplete(call: Call, query: Query, sent: Sent): Promise<boolean> {
   const got = await callApi(call, JobsService.getJob, { jobId: call.id, stale: false });
@@ -113,32 +185,44 @@ async function events(call: Call, query: Query): Promise<Response> {
   if (since === ENDED) return new Response(null, { status: 204 });
   const position = parsePosition(since);
   if (position === null) return problemResponse(invalid("since: invalid event id"));
-  const chunks = await read(call, query, position);
-  if (!chunks.ok) return problemResponse(chunks.error);
-  const eventStream = async function* (): AsyncGenerator<string> {
-    for await (const chunk of chunks.value) {
-      if (!chunk.ok) return yield sentEvent("broken", toProblem(chunk.error));
-      yield* eventsOf(chunk.value, query);
-    }
-    yield sentEvent("end", {}, ENDED);
-  };
-  const body = streamOf(withBeats(eventStream(), call.deps.platform.timers));
+  const sources = await read(call, query, position);
+  if (!sources.ok) return problemResponse(sources.error);
+  const body = streamOf(withBeats(eventStream(sources.value, query), call.deps.platform.timers));
   return new Response(body, { headers: EVENT_HEADERS });
 }
 
+async function* eventStream(sources: Stream<Source>, query: Query): AsyncGenerator<string> {
+  for await (const source of sources) {
+    if (!source.ok) return yield brokenEvent(source.error);
+    for await (const chunk of source.value.chunks) {
+      if (!chunk.ok) return yield brokenEvent(chunk.error);
+      yield* eventsOf(chunk.value, query, source.value.element);
+    }
+  }
+  yield sentEvent("end", {}, ENDED);
+}
+
+const brokenEvent = (error: NlError): string => sentEvent("broken", toProblem(error));
+
 /** A gap may belong to either stream, so a reader of one stream gets every gap. */
-function* eventsOf(chunk: OutputChunk, query: Query): Generator<string> {
+function* eventsOf(chunk: OutputChunk, query: Query, element: Element | null): Generator<string> {
   const { attempt, offset, skippedBytes, skippedCause } = chunk;
   const stream = query.stream ?? STREAMS[chunk.stream] ?? "";
   const data = asBuffer(stream === STREAMS[chunk.stream] ? chunk.data : Buffer.alloc(0));
   if (data.length === 0 && !isGap(chunk)) return;
   const gap = { skippedBytes, skippedCause };
   const record = { attempt, stream, offset, ...gap, data: data.toString("base64") };
-  yield sentEvent("output", record, `${attempt}.${offset + data.length}`);
+  const id = `${attempt}.${offset + data.length}`;
+  yield element === null
+    ? sentEvent("output", record, id)
+    : sentEvent("output", { element: element.index, ...record }, `${element.position}.${id}`);
 }
 
 function parsePosition(text: string): Position | null {
   if (text === "") return START;
-  const [, attempt, offset] = /^(\d{1,7})\.(\d{1,15})$/.exec(text) ?? [];
-  return attempt === undefined ? null : { attempt: Number(attempt), offset: Number(offset) };
+  const [, element = 0, attempt, offset] =
+    /^(?:(\d{1,7})\.)?(\d{1,7})\.(\d{1,15})$/.exec(text) ?? [];
+  return attempt === undefined
+    ? null
+    : { element: Number(element), attempt: Number(attempt), offset: Number(offset) };
 }

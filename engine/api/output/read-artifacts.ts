@@ -12,6 +12,7 @@ import { attemptId, isJobId } from "../../model/ids.ts";
 import type { ArtifactChunk, ArtifactRequest } from "../../platform/artifact-reader.ts";
 import { hasCollectedFiles } from "../../state/blobs/attempt-data.ts";
 import type { Attempt, ClusterView, Job } from "../../state/cluster-state.ts";
+import { isArray } from "../../state/flows/job-relations.ts";
 import { notAnId, resolveJob } from "../jobs/resolve-job.ts";
 import { type Caller, rejectUnlessOwner } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
@@ -153,6 +154,10 @@ export function endedAttempt(
   const isWanted = (one: Attempt): boolean => number === 0 || one.number === number;
   const found = attempts.findLast((one) => one.state === "exited" && isWanted(one));
   if (found !== undefined) return ok(found);
+  if (isArray(job)) {
+    const message = `job ${job.id} is an array: each element has its own artifacts`;
+    return failWith("wrong_state", message, `use the id of an element: ${job.id}/INDEX`);
+  }
   const what = number === 0 ? `no attempt of job ${job.id}` : `attempt ${number} of job ${job.id}`;
   const sentence =
     `${what} has ${number === 0 ? "" : "not "}finished: artifacts are collected when an ` +

@@ -220,7 +220,7 @@ async function handleRun(call: Call): Promise<Response> {
 
 /** A schedule without parameters ignores any other body, because webhooks send their own. */
 async function valuesInBody(call: Call): Promise<Result<Record<string, string>, NlError>> {
-  const body = await readBody(call.request, runBody);
+  const body = await readBody(call.request, runBody, DOCUMENT_BYTES_MAX);
   if (body.ok)
     return ok(givenTexts(runBody.parse(body.value.value).parameters, body.value.written));
   const request = { name: call.id, nextCount: 0, after: 0 };

@@ -61,7 +61,7 @@ function definitionMessage(schedule: Schedule, detail: Detail): DefinitionMessag
     alertFailing: schedule.alertFailing,
     paused,
     description: schedule.description || undefined,
-    source: "",
+    source: detail === "all" ? schedule.source : "",
     ...whenToWire(declaredTiming(schedule).when),
     ...(hasTriggers(schedule) && { triggers: triggersToWire(schedule) }),
     jobs: jobs.map((job) => ({ name: job.name, spec: specMessage(job, detail) })),

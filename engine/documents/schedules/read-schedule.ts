@@ -1,13 +1,15 @@
-import { z } from "zod";
+import type { z } from "zod";
 import { isMapping } from "../../lib/is-mapping.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { tryParseJson } from "../../lib/try-parse-json.ts";
 import type { ScheduleDefinition } from "../../model/schedule.ts";
+import { scheduleSource } from "../../records/schedule-schema.ts";
 import type { Written } from "../document-error.ts";
 import { STEP_PARTS } from "../flows/each-job.ts";
 import { expandFlow, type FlowReading, invalid, pick } from "../flows/expand-flow.ts";
 import { withFlowTemplate } from "../flows/flow-template.ts";
 import { specError } from "../jobs/spec-error.ts";
+import { isScheduleRecord } from "../returned-records.ts";
 import {
   definitionOfTemplate,
   type Parameter,
@@ -15,6 +17,7 @@ import {
   parseTemplate,
 } from "../templates/template.ts";
 import { type FindTemplate, type TemplateTypeError, typedJob } from "../templates/typed-jobs.ts";
+import { returnedScheduleFile } from "./returned-schedule.ts";
 import { parseSchedule } from "./schedule-document.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -24,19 +27,7 @@ type Read<T> = Promise<Result<T, TemplateTypeError>>;
 /** The fields that the jobs of a run are rendered from. */
 const RUN_FIELDS = ["parameters", "defaults", "notify", "timeout", ...STEP_PARTS];
 
-/** Everything that a server needs to render the jobs again with other values. */
-const sourceSchema = z.strictObject({
-  fields: z.record(z.string(), z.unknown()),
-  /** The templates of the steps, as they were when the schedule was applied. */
-  templates: z.record(
-    z.string(),
-    z.strictObject({ definition: z.record(z.string(), z.unknown()), version: z.string() }),
-  ),
-  /** Numbers that JSON spells differently, such as 3.10, by their path. */
-  numbers: z.record(z.string(), z.string()),
-});
-
-type Source = z.infer<typeof sourceSchema>;
+type Source = z.infer<typeof scheduleSource>;
 
 /** Reads one schedule of a file, with its parameters, defaults and templates. */
 export async function readSchedule(
@@ -45,6 +36,7 @@ export async function readSchedule(
   reading: Reading,
 ): Read<ScheduleDefinition> {
   if (!isMapping(document)) return parsed(name, document, reading.written);
+  if (isScheduleRecord(document)) return readReturned(name, document, reading);
   const whole = await withFlowTemplate(document, { ...reading, noun: "schedule" });
   if (!whole.ok) return whole;
   const { fields: all, written } = whole.value;
@@ -68,6 +60,31 @@ export async function readSchedule(
   return ok({ ...schedule, source: JSON.stringify({ fields, templates, numbers }) });
 }
 
+async function readReturned(
+  name: string,
+  record: Fields,
+  reading: Reading,
+): Read<ScheduleDefinition> {
+  const file = returnedScheduleFile(record);
+  if (!file.ok) return invalid(file.error);
+  const { fields, written, templates } = file.value;
+  const find: FindTemplate = (type) =>
+    Object.hasOwn(templates, type) ? storedTemplates(templates)(type) : reading.find(type);
+  return readSchedule(name, fields, { written, find });
+}
+
+const storedTemplates =
+  (templates: Source["templates"]): FindTemplate =>
+  (type) => {
+    const one = Object.hasOwn(templates, type) ? templates[type] : undefined;
+    const template = one === undefined ? null : parseTemplate(one.definition);
+    return Promise.resolve(
+      one !== undefined && template?.ok === true
+        ? ok({ template: template.value, version: one.version })
+        : invalid(specError("source", `lacks the template ${type}`)),
+    );
+  };
+
 type Rendered = {
   readonly schedule: ScheduleDefinition;
   readonly parameters: readonly Parameter[];
@@ -81,21 +98,13 @@ export async function renderSource(
   const stored = parseSource(source);
   if (stored === null) return invalid(specError("source", "is not the source of a schedule"));
   const { fields, templates, numbers } = stored;
-  const find: FindTemplate = (type) => {
-    const one = Object.hasOwn(templates, type) ? templates[type] : undefined;
-    const template = one === undefined ? null : parseTemplate(one.definition);
-    return Promise.resolve(
-      one !== undefined && template?.ok === true
-        ? ok({ template: template.value, version: one.version })
-        : invalid(specError("source", `lacks the template ${type}`)),
-    );
-  };
+  const find = storedTemplates(templates);
   const written: Written = (path) => numbers[JSON.stringify(path)] ?? null;
   return render(name, { ...pick(fields, RUN_FIELDS), every: "1h" }, { written, find, given });
 }
 
 function parseSource(source: string): Source | null {
-  return sourceSchema.safeParse(tryParseJson(source)).data ?? null;
+  return scheduleSource.safeParse(tryParseJson(source)).data ?? null;
 }
 
 async function render(

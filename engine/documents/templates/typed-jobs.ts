@@ -7,6 +7,7 @@ import { definitionOf } from "../../records/definition.ts";
 import { type SpecDocument, type Written, writtenUnder } from "../document-error.ts";
 import { mapping } from "../flows/each-job.ts";
 import { type SpecError, specError } from "../jobs/spec-error.ts";
+import { isReturnedJob } from "../returned-records.ts";
 import type { Template } from "./template.ts";
 import { valueText } from "./written-values.ts";
 
@@ -58,13 +59,23 @@ export function templatesBy(fetchTemplate: FetchTemplate): FindTemplate {
 const unreadable = (name: string, { field, message, suggestion }: SpecError): NlError =>
   nlError("invalid_spec", `template ${name}: ${field} ${message}`, suggestion);
 
-/** Expands a job file that has `type: NAME`. Any other document is returned unchanged. */
+/**
+ * Expands a job file that has `type: NAME`, and converts a job or a spec that nl returned. Any other
+ * document is returned unchanged.
+ */
 export async function withTypes(
   document: SpecDocument,
   find: FindTemplate,
 ): Promise<Result<SpecDocument, TemplateTypeError>> {
   const { value, written } = document;
-  if (!isMapping(value) || value["type"] === undefined) return ok(document);
+  if (!isMapping(value)) return ok(document);
+  if (isReturnedJob(value)) {
+    const { returnedJobFile } = await import("../jobs/returned-spec.ts");
+    const file = returnedJobFile(value);
+    if (!file.ok) return err({ kind: "written", path: [], cause: file.error });
+    return ok({ ...document, value: file.value });
+  }
+  if (value["type"] === undefined) return ok(document);
   const typed = await typedJob(value, { written, path: [], find, hasName: false });
   return typed.ok ? ok({ ...document, value: typed.value }) : typed;
 }

@@ -6,6 +6,7 @@ import {
 } from "../../../../proto/gen/nl/v1/jobs.ts";
 import { parseJobSpec } from "../../../documents/jobs/parse-job-spec.ts";
 import { parseSpecDocument } from "../../../documents/jobs/spec-document.ts";
+import { splitJobId } from "../../../documents/returned-records.ts";
 import type { FindTemplate } from "../../../documents/templates/typed-jobs.ts";
 import { isMapping } from "../../../lib/is-mapping.ts";
 import { err, ok, type Result } from "../../../lib/result.ts";
@@ -36,7 +37,7 @@ export async function readSubmission(
   const document = await parseSpecDocument(text);
   if (!document.ok) return err(badDocument(document.error));
   const { value } = document.value;
-  const { id, ...fields } = isMapping(value) ? value : { id: undefined };
+  const { id, fields } = splitJobId(isMapping(value) ? value : {});
   const own = { ...document.value, value: isMapping(value) ? fields : value };
   const typed = await typedDocument(own, find);
   if (!typed.ok) return typed;

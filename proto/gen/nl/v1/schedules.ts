@@ -55,7 +55,7 @@ export interface ScheduleDefinition {
   jobs: ScheduledJob[];
   /**
    * For a schedule with parameters: JSON from which the server renders the jobs, in place of
-   * `jobs`. Empty in responses. Requires feature level 5.
+   * `jobs`. Returned only with values that are not hidden. Requires feature level 5.
    */
   source: string;
   /** Requires feature level 7. */

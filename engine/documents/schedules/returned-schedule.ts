@@ -1,0 +1,84 @@
+import { err, ok, type Result } from "../../lib/result.ts";
+import type { Values } from "../../model/job-fields/field.ts";
+import {
+  renderedDigest,
+  scheduleDefinition,
+  timingFields,
+  writtenNumbers,
+} from "../../records/schedule-definition.ts";
+import {
+  type ScheduleSettings,
+  type SourceRecord,
+  scheduleSettings,
+  scheduleWithNextRuns,
+} from "../../records/schedule-schema.ts";
+import type { Written } from "../document-error.ts";
+import { mapping } from "../flows/each-job.ts";
+import { firstIssue } from "../jobs/parse-job-spec.ts";
+import { definitionDiffers, parseReturnedSpec } from "../jobs/returned-spec.ts";
+import { type SpecError, specError } from "../jobs/spec-error.ts";
+
+type ScheduleFile = {
+  readonly fields: Values;
+  readonly written: Written;
+  /** The templates as they were when the schedule was applied. */
+  readonly templates: SourceRecord["templates"];
+};
+
+/** The fields that earlier versions do not return. */
+const LATER_FIELDS = { description: "", needs: [], except: [], alertFailing: false };
+
+/** The schedule file for a record that nl returned. Fields that report its state are ignored. */
+export function returnedScheduleFile(record: Values): Result<ScheduleFile, SpecError> {
+  const parsed = parseSettings(record);
+  if (!parsed.ok) return parsed;
+  const settings = parsed.value;
+  const { source, paused } = settings;
+  const error = rejectRendered(record, settings);
+  if (error !== null) return err(error);
+  const derived = scheduleDefinition(settings);
+  const { definition = derived } = record;
+  if (!Bun.deepEquals(definition, derived)) return err(definitionDiffers("the other fields"));
+  return ok({
+    fields: { ...(source ? { ...timingFields(settings), ...source.fields } : derived), paused },
+    written: source ? writtenNumbers(source) : () => null,
+    templates: source?.templates ?? {},
+  });
+}
+
+function parseSettings(record: Values): Result<ScheduleSettings, SpecError> {
+  const known = ["api", ...Object.keys(scheduleWithNextRuns.shape)];
+  const unknown = Object.keys(record).find((field) => !known.includes(field));
+  if (unknown !== undefined) {
+    const hint = `fields: ${Object.keys(scheduleSettings.shape).join(", ")}`;
+    return err(specError(unknown, "is not a field of a printed schedule", hint));
+  }
+  const jobs: Values[] = [];
+  for (const [position, job] of [record["jobs"]].flat().map(mapping).entries()) {
+    const field = `jobs.${position}.spec`;
+    if (!job["spec"])
+      return err(specError(field, "is missing", `nl schedule get ${record["name"]}`));
+    const spec = parseReturnedSpec(job["spec"]);
+    if (!spec.ok) return err({ ...spec.error, field: `${field}.${spec.error.field}` });
+    jobs.push({ ...job, spec: spec.value });
+  }
+  const whole = { ...LATER_FIELDS, ...record, jobs };
+  const parsed = scheduleSettings.safeParse(whole, { reportInput: true });
+  return parsed.success ? ok(parsed.data) : err(firstIssue(parsed.error.issues, () => null));
+}
+
+/** With parameters, `jobs` only shows what the source gives with the default values. */
+function rejectRendered(record: Values, settings: ScheduleSettings): SpecError | null {
+  const { source, parameters, jobs } = settings;
+  if (source !== undefined) {
+    if (source.digest === renderedDigest(record)) return null;
+    const message = "and parameters are rendered from source, and cannot be edited";
+    return specError("jobs", message, "make the change in source.fields");
+  }
+  if (parameters.length > 0) {
+    const hint = "get the schedule as its owner, or apply the file that it came from";
+    return specError("source", "is missing, and a schedule with parameters needs it", hint);
+  }
+  const names = new Set(jobs.map(({ name }) => name));
+  return names.size === jobs.length ? null : specError("jobs", "must have different names");
+}
