@@ -44,8 +44,8 @@ async function create(verify: string, schedule = hooked(verify)): Promise<string
   return schedule.name;
 }
 
-async function post(name: string, headers: Record<string, string>, body = BODY) {
-  const response = await fetch(`${address}/v1/hooks/${name}`, { method: "POST", headers, body });
+async function post(name: string, headers: Record<string, string>, body = BODY, to = address) {
+  const response = await fetch(`${to}/v1/hooks/${name}`, { method: "POST", headers, body });
   const reply = (await response.json()) as { readonly outcome?: string; readonly runId: string };
   return { ...reply, status: response.status };
 }
@@ -171,11 +171,30 @@ describe("unverified calls", () => {
     const index = async () => value(await owner.getSchedule(name)).index;
     const before = await index();
 
-    for (let i = 0; i < 2; i++)
-      await Promise.all(Array.from({ length: 100 }, () => post(name, {})));
+    const forged = await github("another body");
+    // The leader counts the signed calls, so only a flood that it receives could use up their rate.
+    const leader = await cluster.client({ addresses: [(await cluster.leader(admin)).address] });
+    const { webAddress } = value(await leader.getStatus());
+    const flood = () =>
+      Promise.all(
+        Array.from({ length: 200 }, (_, i) =>
+          post(name, i % 2 === 0 ? {} : forged, BODY, webAddress),
+        ),
+      );
+    const bodies = Array.from({ length: 60 }, (_, i) => `${i}`);
+    const signatures = await Promise.all(bodies.map((body) => github(body)));
 
-    expect(await index()).toBe(before);
-    expect((await post(name, await github())).status).toBe(202);
+    const rejected = await flood();
+    const after = await index();
+    // More than the rate refills while calls are delayed, and fewer than its burst.
+    const [, ...signed] = await Promise.all([
+      flood(),
+      ...bodies.map((body, i) => post(name, signatures[i] ?? {}, body)),
+    ]);
+
+    expect(new Set(rejected.map(({ status }) => status))).toEqual(new Set([401]));
+    expect(after).toBe(before);
+    expect(signed.filter(({ outcome }) => outcome !== "started")).toEqual([]);
   });
 
   test("that end in the middle of the body do not stop the server", async () => {
