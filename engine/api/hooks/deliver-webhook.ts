@@ -66,7 +66,7 @@ const startDelivery: Handler<"deliverWebhook"> = async (context, caller, request
   const rejection = rejectSize(schedule, request.body) ?? rejectRate(context, name);
   if (rejection !== null) return err(rejection);
   const started = await proposeOne(context, caller, {
-    body: { kind: "start-delivery", name, revision, runId, body: request.body },
+    body: { kind: "start-delivery", name, revision, runId, body: request.body, cause: "webhook" },
     subject: `starting schedule ${name}`,
   });
   if (!started.ok) return started;

@@ -1,6 +1,7 @@
 import { asBuffer } from "../../lib/as-buffer.ts";
 import { V1_LEVEL } from "../../model/feature-level.ts";
 import type { Index, JobId, UnixMillis } from "../../model/ids.ts";
+import type { RunCause } from "../../model/triggers/triggers.ts";
 import { rejectFlowIds } from "../access/id-owners.ts";
 import type { Applying } from "../applying.ts";
 import { elementId } from "../arrays/element-id.ts";
@@ -15,7 +16,7 @@ import { SCHEDULE, type Schedule, type ScheduledJob } from "./schedule.ts";
 import { firingIds, scheduledSpecs, startRun } from "./start-run.ts";
 import { keepUnstartedRuns } from "./unstarted-run.ts";
 
-/** Starts the run of a webhook call that the leader verified against this revision. */
+/** Starts the run for an event, such as a webhook call, that the leader checked against this revision. */
 type StartDelivery = {
   readonly kind: "start-delivery";
   readonly name: string;
@@ -23,6 +24,7 @@ type StartDelivery = {
   /** Derived from the key of the delivery, so a repetition has the same id. */
   readonly runId: JobId;
   readonly body: Uint8Array;
+  readonly cause: RunCause;
 };
 
 export const START_DELIVERY: LogCommand<StartDelivery, "startDelivery"> = {
@@ -30,7 +32,8 @@ export const START_DELIVERY: LogCommand<StartDelivery, "startDelivery"> = {
   wireCase: "startDelivery",
   level: V1_LEVEL,
   encode: (command) => ({ ...command, body: asBuffer(command.body) }),
-  describe: ({ name, runId }) => `start run ${runId} of schedule ${name} for a webhook`,
+  decode: (message) => ({ kind: "start-delivery", ...message }) as StartDelivery,
+  describe: ({ name, runId, cause }) => `start run ${runId} of schedule ${name} (${cause})`,
   apply: applyStartDelivery,
 };
 
@@ -44,7 +47,7 @@ export const isDelivered = (view: ClusterView, { principal }: Schedule, runId: J
 /** The overlap policy does not apply: it could drop a delivery that was acknowledged. */
 function applyStartDelivery(applying: Applying, command: StartDelivery): Outcome {
   const { state } = applying;
-  const { name, revision, runId, body } = command;
+  const { name, revision, runId, body, cause } = command;
   const schedule = state.records(SCHEDULE).get(name);
   if (schedule?.revision !== revision) return rejected({ kind: "firing-outdated", name });
   if (isDelivered(state, schedule, runId)) return applying.done(true);
@@ -54,7 +57,7 @@ function applyStartDelivery(applying: Applying, command: StartDelivery): Outcome
   const at = unusedInstant(applying, schedule);
   const rejection = startRun(applying, {
     definition: schedule,
-    cause: "webhook",
+    cause,
     key: { at, runId, jobIds },
     parameters: { jobs: withInput(schedule.jobs, asBuffer(body).toString("base64")) },
   });
@@ -83,5 +86,8 @@ function unusedInstant({ state, at }: Applying, schedule: Schedule): UnixMillis 
 
 const withInput = (jobs: readonly ScheduledJob[], stdin: string): readonly ScheduledJob[] =>
   jobs.flatMap((job) =>
-    scheduledSpecs([job]).map(({ spec }) => ({ ...job, spec: encodeSpec({ ...spec, stdin }) })),
+    scheduledSpecs([job]).map(({ spec }) => ({
+      ...job,
+      spec: encodeSpec({ ...spec, stdin: stdin || spec.stdin }),
+    })),
   );

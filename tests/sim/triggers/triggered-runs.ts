@@ -96,7 +96,7 @@ export class TriggeredRuns {
       runId,
       body: Buffer.from(runId),
     };
-    this.#commands.until({ kind: "start-delivery", ...delivery }, ({ kind }) => {
+    this.#commands.until({ kind: "start-delivery", cause: "webhook", ...delivery }, ({ kind }) => {
       // It is rejected if a repetition of `put-schedule` has changed the revision.
       if (kind === "ok") this.#delivered.add(runId);
       else this.#time.after(100, () => this.#deliver(runId));

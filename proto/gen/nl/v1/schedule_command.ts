@@ -152,13 +152,15 @@ export interface CancelBackfill {
   mayChangeAny: boolean;
 }
 
-/** Starts the run of a verified webhook call, unless it exists. Since feature level 7. */
+/** Starts the run for an event, such as a verified webhook call, unless it exists. Since feature level 7. */
 export interface StartDelivery {
   name: string;
   revision: number;
   /** Derived from the key of the delivery. */
   runId: string;
   body: Uint8Array;
+  /** The trigger, such as "webhook". */
+  cause: string;
 }
 
 function createBasePutSchedule(): PutSchedule {
@@ -1461,7 +1463,7 @@ export const CancelBackfill: MessageFns<CancelBackfill> = {
 };
 
 function createBaseStartDelivery(): StartDelivery {
-  return { name: "", revision: 0, runId: "", body: new Uint8Array(0) };
+  return { name: "", revision: 0, runId: "", body: new Uint8Array(0), cause: "" };
 }
 
 export const StartDelivery: MessageFns<StartDelivery> = {
@@ -1477,6 +1479,9 @@ export const StartDelivery: MessageFns<StartDelivery> = {
     }
     if (message.body.length !== 0) {
       writer.uint32(34).bytes(message.body);
+    }
+    if (message.cause !== "") {
+      writer.uint32(42).string(message.cause);
     }
     return writer;
   },
@@ -1526,6 +1531,14 @@ export const StartDelivery: MessageFns<StartDelivery> = {
             message.body = reader.bytes();
             continue;
           }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.cause = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1547,6 +1560,7 @@ export const StartDelivery: MessageFns<StartDelivery> = {
     message.revision = object.revision ?? 0;
     message.runId = object.runId ?? "";
     message.body = object.body ?? new Uint8Array(0);
+    message.cause = object.cause ?? "";
     return message;
   },
 };
