@@ -19,6 +19,7 @@ import { Link } from "../parts/link.tsx";
 import { flowTimeTexts, jobFromRecord } from "../records.ts";
 import { relativeTime } from "../times.ts";
 import { every, placeholderOf, useRequest } from "../use-request.ts";
+import { EmptyPage } from "./empty-page.tsx";
 import type { DetailPageProps } from "./job-page.tsx";
 
 type FlowPageProps = DetailPageProps & {
@@ -36,12 +37,7 @@ export function FlowPage({ model, id, step, now, onPrompt }: FlowPageProps) {
     steps.some(({ job }) => job?.finishedAt === 0 && job.spec) ? every(TIMELINE_MILLIS, now) : mark,
   );
   if (flow === null) {
-    return (
-      <>
-        <h1>Flow {id}</h1>
-        <p className="empty">{placeholderOf(problem)}</p>
-      </>
-    );
+    return <EmptyPage title={`Flow ${id}`}>{placeholderOf(problem)}</EmptyPage>;
   }
   const rows = stepRows(steps, now).map((row, at) => ({
     ...row,

@@ -5,6 +5,7 @@ import { formatCount } from "../../view/format.ts";
 import { stateTone } from "../../view/job-rows.ts";
 import type { Model } from "../../view/model.ts";
 import { Link } from "../parts/link.tsx";
+import { TableHead } from "../parts/table-head.tsx";
 import { flowTimeTexts } from "../records.ts";
 import { go } from "../route.ts";
 import { clockTime, relativeTime } from "../times.ts";
@@ -87,15 +88,7 @@ function FlowTable({
     <div className="wide card">
       <table className="named">
         <caption className="hidden">Flows</caption>
-        <thead>
-          <tr>
-            {TITLES.map((title) => (
-              <th key={title} scope="col">
-                {title}
-              </th>
-            ))}
-          </tr>
-        </thead>
+        <TableHead titles={TITLES} />
         <tbody>
           {flows.map((flow) => (
             <FlowLine key={flow.id} flow={flow} now={now} />

@@ -2,6 +2,7 @@ import { useEffect, useState } from "react";
 import { type Block, blocksOf } from "../../../lib/markdown.ts";
 import { withBasePath } from "../base-path.ts";
 import { Link } from "../parts/link.tsx";
+import { TableHead } from "../parts/table-head.tsx";
 
 /** The manual, with the same pages as `nl help`. */
 export function HelpPage({ topic }: { readonly topic: string }) {
@@ -69,15 +70,7 @@ function BlockView({ block }: { readonly block: Block }) {
 function Table({ rows: [head = [], ...rows] }: { readonly rows: readonly (readonly string[])[] }) {
   return (
     <table>
-      <thead>
-        <tr>
-          {head.map((title) => (
-            <th key={title} scope="col">
-              {title}
-            </th>
-          ))}
-        </tr>
-      </thead>
+      <TableHead titles={head} />
       <tbody>
         {rows.map((cells) => (
           <tr key={cells.join("|")}>

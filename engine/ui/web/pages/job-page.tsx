@@ -29,6 +29,7 @@ import type { Route } from "../route.ts";
 import { relativeTime } from "../times.ts";
 import { bytesText, Usage, usageTexts } from "../usage.ts";
 import { useRequest } from "../use-request.ts";
+import { EmptyPage } from "./empty-page.tsx";
 
 export type DetailPageProps = {
   readonly model: Model;
@@ -43,10 +44,9 @@ export function JobPage({ model, id, now, onPrompt }: DetailPageProps) {
   const { job, definition, problem } = useWhole(id, row);
   if (job === null) {
     return (
-      <>
-        <h1>Job {id}</h1>
-        <p className="empty">{problem === null ? "Loading …" : problemMessage(problem)}</p>
-      </>
+      <EmptyPage title={`Job ${id}`}>
+        {problem === null ? "Loading …" : problemMessage(problem)}
+      </EmptyPage>
     );
   }
   // An array's result is already shown next to its name.

@@ -6,6 +6,7 @@ import { JobTable } from "../parts/job-table.tsx";
 import { Link } from "../parts/link.tsx";
 import { NodeUsage } from "../parts/node-usage.tsx";
 import { NodeActions } from "../parts/peer-table.tsx";
+import { EmptyPage } from "./empty-page.tsx";
 import type { DetailPageProps } from "./job-page.tsx";
 import { PeriodChart } from "./timeline-page.tsx";
 
@@ -14,12 +15,9 @@ export function NodePage({ model, id, now, onPrompt }: DetailPageProps) {
   const row = peerRows(model).find((one) => one.id === id);
   if (row === undefined) {
     return (
-      <>
-        <h1>Node {id}</h1>
-        <p className="empty">
-          {model.connection.kind === "attached" ? "The cluster has no such node." : "Loading …"}
-        </p>
-      </>
+      <EmptyPage title={`Node ${id}`}>
+        {model.connection.kind === "attached" ? "The cluster has no such node." : "Loading …"}
+      </EmptyPage>
     );
   }
   const { node } = row;

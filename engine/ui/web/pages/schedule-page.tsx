@@ -10,6 +10,7 @@ import { Copied } from "../parts/copied.tsx";
 import { RunGrid, RunList } from "../parts/run-grid.tsx";
 import { clockTime } from "../times.ts";
 import { every, placeholderOf, useRequest } from "../use-request.ts";
+import { EmptyPage } from "./empty-page.tsx";
 import { ScheduleActions, ScheduleStatus, timingText } from "./schedules-page.tsx";
 
 const POLL_MILLIS = 3_000;
@@ -27,12 +28,7 @@ export function SchedulePage({ name, now }: SchedulePageProps) {
   const { value: schedule, problem } = useRequest<ScheduleRecord>(path, change);
   const runs = useRequest<ScheduleRunsRecord>(`${path}/runs?limit=${RUNS}`, change);
   if (schedule === null) {
-    return (
-      <>
-        <h1>Schedule {name}</h1>
-        <p className="empty">{placeholderOf(problem)}</p>
-      </>
-    );
+    return <EmptyPage title={`Schedule ${name}`}>{placeholderOf(problem)}</EmptyPage>;
   }
   return (
     <>

@@ -16,6 +16,7 @@ import { Link } from "../parts/link.tsx";
 import { problemMessage } from "../request.ts";
 import { relativeTime, timeIn } from "../times.ts";
 import { useRequest } from "../use-request.ts";
+import { EmptyPage } from "./empty-page.tsx";
 
 type SchedulesPageProps = { readonly model: Model; readonly now: number };
 
@@ -40,14 +41,14 @@ export function SchedulesPage({ model, now }: SchedulesPageProps) {
   if (next !== dueAt) setDueAt(next);
   if (schedules === null) {
     const words = response.problem === null ? "Loading …" : problemMessage(response.problem);
-    return <Frame>{words}</Frame>;
+    return <EmptyPage title="Schedules">{words}</EmptyPage>;
   }
   if (schedules.length === 0) {
     return (
-      <Frame>
+      <EmptyPage title="Schedules">
         No schedules yet.{" "}
         <Link to={{ view: "help", topic: "schedules" }}>Learn how to create one</Link>
-      </Frame>
+      </EmptyPage>
     );
   }
   return (
@@ -86,13 +87,6 @@ const LATE_MILLIS = 3_000;
 
 const nextDueMillis = ({ nextAt, paused }: ScheduleRecord): number =>
   nextAt === null || paused ? Number.POSITIVE_INFINITY : Date.parse(nextAt);
-
-const Frame = ({ children }: { readonly children: React.ReactNode }) => (
-  <>
-    <h1>Schedules</h1>
-    <p className="empty">{children}</p>
-  </>
-);
 
 type ItemProps = {
   readonly schedule: ScheduleRecord;

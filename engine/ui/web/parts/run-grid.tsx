@@ -8,6 +8,7 @@ import { firingText } from "../../view/schedule-text.ts";
 import type { Route } from "../route.ts";
 import { relativeTime, timeIn } from "../times.ts";
 import { Link } from "./link.tsx";
+import { TableHead } from "./table-head.tsx";
 import { useFirstRows } from "./use-first-rows.tsx";
 
 type Run = ScheduleRunsRecord["runs"][number];
@@ -72,17 +73,9 @@ export function RunList({ grid, timezone, now }: RunListProps) {
       <div className="wide card">
         <table className="named">
           <caption className="hidden">Runs</caption>
-          <thead>
-            <tr>
-              {[`Scheduled (${timezone})`, "State", "Took", "Age", "Cause", "Details"].map(
-                (title) => (
-                  <th key={title} scope="col">
-                    {title}
-                  </th>
-                ),
-              )}
-            </tr>
-          </thead>
+          <TableHead
+            titles={[`Scheduled (${timezone})`, "State", "Took", "Age", "Cause", "Details"]}
+          />
           <tbody>
             {rows.map((run) => (
               <RunLine key={runKey(run)} run={run} timezone={timezone} now={now} />
