@@ -29,11 +29,10 @@ export const setUser: Handler<"setUser"> = async (context, caller, request) => {
   if (rejection !== null) return err(rejection);
   const role = (["", ...ROLES] as const).find((known) => known === request.role);
   if (role === undefined) return err(NO_ROLE);
-  const set = await proposeOne(context, caller, {
+  return proposeOne(context, caller, {
     body: { kind: "set-user", name, role, disabled },
     subject: `updating user ${name}`,
   });
-  return set.ok ? ok({ index: set.value.index }) : set;
 };
 
 export const removeUser: Handler<"removeUser"> = async (context, caller, { name }) => {
@@ -53,11 +52,10 @@ export const removeUser: Handler<"removeUser"> = async (context, caller, { name 
     const paused = await proposeOne(context, caller, { body, subject });
     if (!paused.ok) return paused;
   }
-  const removed = await proposeOne(context, caller, {
+  return proposeOne(context, caller, {
     body: { kind: "remove-user", name },
     subject,
   });
-  return removed.ok ? ok({ index: removed.value.index }) : removed;
 };
 
 /**

@@ -91,11 +91,10 @@ export const revokeJoinToken: Handler<"revokeJoinToken"> = async (context, calle
       "it cannot be used to join, so there is nothing to revoke",
     );
   }
-  const revoked = await proposeOne(context, caller, {
+  return proposeOne(context, caller, {
     body: { kind: "revoke-join-token", tokenId: request.tokenId },
     subject: `revoking join token ${request.tokenId.slice(0, 64)}`,
   });
-  return revoked.ok ? ok({ index: revoked.value.index }) : revoked;
 };
 
 /** Runs on the leader, on behalf of the server that received the join request. */

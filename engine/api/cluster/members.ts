@@ -63,11 +63,10 @@ export const listMembers: Handler<"listMembers"> = async (context, _caller, { fo
 export const promoteMember: Handler<"promoteMember"> = async (context, caller, request) => {
   const node = findNode(context, request.nodeId);
   if (!node.ok) return node;
-  const promoted = await proposeOne(context, caller, {
+  return proposeOne(context, caller, {
     body: { kind: "set-seat", nodeId: node.value.id, seat: "voter" },
     subject: `promoting node ${node.value.id}`,
   });
-  return promoted.ok ? ok({ index: promoted.value.index }) : promoted;
 };
 
 /** Marks the node for removal. The leader, or its successor, performs the remaining steps. */

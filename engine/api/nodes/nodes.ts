@@ -38,7 +38,7 @@ export const drainNode: Handler<"drainNode"> = async (context, caller, request) 
   const rejection =
     rejectNode(caller, NodesService.drainNode.path, nodeId.value) ?? rejectDrain(request);
   if (rejection !== null) return err(rejection);
-  const drained = await proposeOne(context, caller, {
+  return proposeOne(context, caller, {
     body: {
       kind: "drain-node",
       nodeId: nodeId.value,
@@ -47,7 +47,6 @@ export const drainNode: Handler<"drainNode"> = async (context, caller, request) 
     },
     subject: `draining node ${nodeId.value}`,
   });
-  return drained.ok ? ok({ index: drained.value.index }) : drained;
 };
 
 export const undrainNode: Handler<"undrainNode"> = async (context, caller, request) => {
@@ -55,11 +54,10 @@ export const undrainNode: Handler<"undrainNode"> = async (context, caller, reque
   if (!nodeId.ok) return nodeId;
   const rejection = rejectNode(caller, NodesService.undrainNode.path, nodeId.value);
   if (rejection !== null) return err(rejection);
-  const undrained = await proposeOne(context, caller, {
+  return proposeOne(context, caller, {
     body: { kind: "undrain-node", nodeId: nodeId.value },
     subject: `undraining node ${nodeId.value}`,
   });
-  return undrained.ok ? ok({ index: undrained.value.index }) : undrained;
 };
 
 /** Checks only the name's syntax; whether the node exists is decided at apply. */

@@ -56,11 +56,10 @@ export const setQuota: Handler<"setQuota"> = async (
     const rejection = isUserName(user) ? rejectNewerUser(context.replica.view, user) : NO_NAME;
     if (rejection !== null) return err(rejection);
   }
-  const set = await proposeOne(context, caller, {
+  return proposeOne(context, caller, {
     body: { kind: "set-quota", user, running, jobs, share },
     subject: `setting the quota of ${user}`,
   });
-  return set.ok ? ok({ index: set.value.index, existed: set.value.existed }) : set;
 };
 
 const NO_LIMITS = { running: 0, jobs: 0, share: 0 };

@@ -32,11 +32,10 @@ export const setResource: Handler<"setResource"> = async (context, caller, reque
     needsLevel(view, "a named resource", { level: STORE_LEVEL }) ?? requestError(view, request);
   if (error !== null) return err(error);
   if (dryRun) return ok({ index: view.appliedIndex, existed: view.records(RESOURCE).has(name) });
-  const set = await proposeOne(context, caller, {
+  return proposeOne(context, caller, {
     body: { kind: "set-resource", name, changes, replace },
     subject: `setting the resource ${name}`,
   });
-  return set.ok ? ok({ index: set.value.index, existed: set.value.existed }) : set;
 };
 
 function requestError(view: ClusterView, { name, changes }: SetResourceRequest): NlError | null {

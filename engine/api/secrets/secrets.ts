@@ -33,11 +33,10 @@ export const setSecret: Handler<"setSecret"> = async (context, caller, { name, v
   const sealed = await context.vault.seal(name, value);
   if (!sealed.ok) return sealed;
   const mayChangeAny = mayUseAll(caller);
-  const set = await proposeOne(context, caller, {
+  return proposeOne(context, caller, {
     body: { kind: "set-secret", name, users, mayChangeAny, ...sealed.value },
     subject: `setting secret ${name}`,
   });
-  return set.ok ? ok({ index: set.value.index, existed: set.value.existed }) : set;
 };
 
 export const listSecrets = withView<"listSecrets">(({ caller, view }) => {
@@ -60,11 +59,10 @@ export const removeSecret: Handler<"removeSecret"> = async (context, caller, { n
   if (!context.replica.view.records(SECRET).has(name)) {
     return err(rejectionError({ kind: "unknown-secret", name }));
   }
-  const removed = await proposeOne(context, caller, {
+  return proposeOne(context, caller, {
     body: { kind: "remove-secret", name, mayChangeAny: mayUseAll(caller) },
     subject: `removing secret ${name}`,
   });
-  return removed.ok ? ok({ index: removed.value.index }) : removed;
 };
 
 const NO_NAME = nlError(

@@ -126,11 +126,10 @@ export const removeTemplate: Handler<"removeTemplate"> = async (context, caller,
     const isBuiltIn = BUILT_IN.has(name);
     return err(isBuiltIn ? builtIn(name) : unknownTemplate(name));
   }
-  const removed = await proposeOne(context, caller, {
+  return proposeOne(context, caller, {
     body: { kind: "remove-template", name },
     subject: `removing template ${name}`,
   });
-  return removed.ok ? ok({ index: removed.value.index }) : removed;
 };
 
 const builtIn = (name: string): NlError =>
