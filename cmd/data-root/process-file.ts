@@ -1,4 +1,5 @@
-import { linkSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { linkSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { tryParseJson } from "../../engine/lib/try-parse-json.ts";
 import { replaceFile } from "../../engine/storage/small-files/replace-file.ts";
 import { tryReadFile } from "../../engine/storage/small-files/try-read-file.ts";
 
@@ -83,29 +84,22 @@ export function livingProcess(path: string): number | null {
 }
 
 function readRecord(path: string): ProcessRecord | null {
-  try {
-    const parsed: unknown = JSON.parse(readFileSync(path, "utf8"));
-    if (typeof parsed !== "object" || parsed === null) return null;
-    const { pid, startedTicks, bootId = "" } = parsed as Partial<ProcessRecord>;
-    return typeof pid === "number" && typeof startedTicks === "string"
-      ? { pid, startedTicks, bootId }
-      : null;
-  } catch {
-    return null; // Missing or partly written: no process is recorded.
-  }
+  // A missing or partly written file records no process.
+  const parsed = tryParseJson(tryReadFile(path) ?? "");
+  const { pid, startedTicks, bootId = "" } = Object(parsed) as Partial<ProcessRecord>;
+  return typeof pid === "number" && typeof startedTicks === "string"
+    ? { pid, startedTicks, bootId }
+    : null;
 }
 
 const bootId = (): string => tryReadFile("/proc/sys/kernel/random/boot_id")?.trim() ?? "";
 
 /** Field 22 of /proc/PID/stat; null when the process is gone or a zombie. */
 function startTicks(pid: number): string | null {
-  try {
-    const text = readFileSync(`/proc/${pid}/stat`, "utf8");
-    const fields = text.slice(text.lastIndexOf(")") + 2).split(" ");
-    return fields[0] === "Z" ? null : (fields[19] ?? null);
-  } catch {
-    return null;
-  }
+  const text = tryReadFile(`/proc/${pid}/stat`);
+  if (text === null) return null;
+  const fields = text.slice(text.lastIndexOf(")") + 2).split(" ");
+  return fields[0] === "Z" ? null : (fields[19] ?? null);
 }
 
 /** Resolves true once the process is gone, false when it outlives `millis`. */

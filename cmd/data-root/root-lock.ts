@@ -1,6 +1,7 @@
 import { accessSync, constants } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { succeeds } from "../../engine/lib/result.ts";
 import { Interrupted } from "../cli/interrupted.ts";
 import type { World } from "../cli/world.ts";
 import { livingProcess, releaseProcessFile, tryHoldProcessFile } from "./process-file.ts";
@@ -31,14 +32,9 @@ export async function withRootLock<T>(
 const lockPath = (root: string): string =>
   join(lockDirectory(), `nl-${process.getuid?.() ?? 0}-${Bun.hash(root).toString(36)}.lock`);
 
-function lockDirectory(): string {
-  try {
-    accessSync(SHARED_DIRECTORY, constants.W_OK);
-    return SHARED_DIRECTORY;
-  } catch {
-    return tmpdir(); // This machine keeps temporary files elsewhere.
-  }
-}
+/** Some machines keep temporary files elsewhere. */
+const lockDirectory = (): string =>
+  succeeds(() => accessSync(SHARED_DIRECTORY, constants.W_OK)) ? SHARED_DIRECTORY : tmpdir();
 
 async function take(path: string, world: World): Promise<void> {
   let isReported = false;

@@ -84,16 +84,12 @@ export class Latencies {
   }
 
   #tripsOf(peer: PeerId, nowMillis: number): RoundTrips {
-    const known = this.#peers.get(peer);
-    if (known !== undefined) return known;
-    const trips: RoundTrips = {
+    return this.#peers.getOrInsertComputed(peer, () => ({
       window: new LatencyWindow(),
       unanswered: 0,
       measuredFrom: null,
       sentAt: nowMillis,
       answeredAt: nowMillis,
-    };
-    this.#peers.set(peer, trips);
-    return trips;
+    }));
   }
 }

@@ -34,13 +34,11 @@ const read = new WeakMap<Uint8Array, Dates & Pick<PresentedCredential, "maxRole"
 
 /** The credential of a DER certificate that TLS has verified. */
 export function presentedCertificate(der: Uint8Array, role: Role): PresentedCredential {
-  let fields = read.get(der);
-  if (fields === undefined) {
+  const fields = read.getOrInsertComputed(der, () => {
     const certificate = new X509Certificate(der);
     const maxRole = /^title=max-role:(.*)$/m.exec(certificate.subject)?.[1];
-    fields = { ...datesOf(certificate), maxRole: parseMaxRole(maxRole) };
-    read.set(der, fields);
-  }
+    return { ...datesOf(certificate), maxRole: parseMaxRole(maxRole) };
+  });
   return { kind: "certificate", role, ...fields };
 }
 

@@ -24,8 +24,7 @@ export async function compareUploads(
   after: string,
 ): Promise<readonly Change[]> {
   if (before === after) return [];
-  const cache = caches.get(context) ?? new Map<string, Comparison>();
-  caches.set(context, cache);
+  const cache = caches.getOrInsertComputed(context, () => new Map<string, Comparison>());
   const key = `${before} ${after}`;
   const known = cache.get(key);
   if (known !== undefined) return known.changes;

@@ -38,18 +38,14 @@ export function* periodTimeline(view: ClusterView, request: Request): Sliced<Get
   const nodes = new Map<string, Buckets>();
   const loadOf = (span: TimeSpan): Buckets => {
     if (span.kind === "waiting") return waiting;
-    const load = nodes.get(span.nodeId) ?? new Buckets(request, buckets);
-    nodes.set(span.nodeId, load);
-    return load;
+    return nodes.getOrInsertComputed(span.nodeId, () => new Buckets(request, buckets));
   };
   const isVisible = (span: TimeSpan): boolean =>
     span.from < until && span.to >= since && (nodeId === "" || span.nodeId === nodeId);
   const foldedInto = ({ links }: Job): JobId | "" => (request.foldArrays && links?.array) || "";
   const arrays = new Map<JobId, ArrayRow>();
   const rowFor = (array: JobId): ArrayRow => {
-    const row = arrays.get(array) ?? new ArrayRow();
-    arrays.set(array, row);
-    return row;
+    return arrays.getOrInsertComputed(array, () => new ArrayRow());
   };
   // A job of any age may have run in the period, so the scan cannot stop early.
   yield* scanJobs(view, (job) => {

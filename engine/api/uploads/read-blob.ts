@@ -13,8 +13,7 @@ export async function readBlob(
   context: ApiContext,
   { hash, offset }: BlobRequest,
 ): Promise<Result<BlobPart, string>> {
-  const recent = verified.get(context) ?? new Set();
-  verified.set(context, recent);
+  const recent = verified.getOrInsertComputed(context, () => new Set());
   if (offset === 0 || !recent.has(hash)) await fetchUpload(context, hash).catch(() => {});
   const part = await context.uploads.read(hash, offset).catch(() => null);
   if (part === null) {

@@ -120,12 +120,10 @@ class Reader implements WatchSink {
 const written = new WeakMap<SharedFrame, string>();
 
 function frameText(frame: SharedFrame, isDetailed: boolean): string {
-  const known = written.get(frame);
-  if (known !== undefined) return known;
-  const { kind, revision } = frame.message;
-  const text = kind === undefined ? "" : sentEvent(kind.$case, dataOf(kind, isDetailed), revision);
-  written.set(frame, text);
-  return text;
+  return written.getOrInsertComputed(frame, () => {
+    const { kind, revision } = frame.message;
+    return kind === undefined ? "" : sentEvent(kind.$case, dataOf(kind, isDetailed), revision);
+  });
 }
 
 /** Jobs with the same submission time are distinguished by their order. */

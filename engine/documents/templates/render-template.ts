@@ -87,8 +87,7 @@ export function fillJob(
   const guarded = isUnsafe ? [] : parameters;
   const freeTexts = new Set(guarded.filter(isFreeText).map(({ name }) => name));
   const scanned = isUnsafe ? uncheckedScripts : checkedScripts;
-  const scripts = scanned.get(parameters) ?? new Map();
-  scanned.set(parameters, scripts);
+  const scripts = scanned.getOrInsertComputed(parameters, () => new Map());
   const filling = { values, freeTexts, whole, scripts };
   try {
     // Every value starts as a string, and becomes a number where the schema requires one.
