@@ -7,6 +7,8 @@ import { Lab } from "./bench/lab/lab.ts";
 import { runLoadProgram } from "./bench/lab/load-program.ts";
 import { benchMap } from "./bench/map.ts";
 import { benchMeasuring } from "./bench/measuring.ts";
+import { benchNodes } from "./bench/nodes/nodes.ts";
+import { benchWorkers } from "./bench/nodes/workers.ts";
 import { parseOptions } from "./bench/options.ts";
 import { benchRaft } from "./bench/raft.ts";
 import { benchSlowDisk } from "./bench/slow-disk.ts";
@@ -18,15 +20,17 @@ import { benchTop } from "./bench/top.ts";
 
 /** `bun run bench submit`, `bun run bench up`, …: see scripts/bench/README.md. */
 
-const USAGE = `usage: bun run bench submit|raft|up|jobs|map|measuring|snapshot|failover|soak|slow-disk|top|history [options]
+const USAGE = `usage: bun run bench submit|raft|up|jobs|map|nodes|workers|measuring|snapshot|failover|soak|slow-disk|top|history [options]
 options: --rounds N --seconds S --only TEXT --no-etcd --distinct --binary PATH
-         --baseline PATH --profile DIR --data DIR --kills N --minutes N --jobs N`;
+         --baseline PATH --profile DIR --data DIR --kills N --minutes N --jobs N --workers N`;
 
 const BENCHES = new Map([
   ["submit", benchSubmit],
   ["raft", benchRaft],
   ["jobs", reportJobRates],
   ["map", benchMap],
+  ["nodes", benchNodes],
+  ["workers", benchWorkers],
   ["measuring", benchMeasuring],
   ["up", benchUp],
   ["snapshot", benchSnapshot],
@@ -35,6 +39,12 @@ const BENCHES = new Map([
   ["slow-disk", benchSlowDisk],
   ["top", benchTop],
   ["history", benchHistory],
+]);
+
+/** The benchmarks whose rounds are too long for the usual number. */
+const ROUNDS = new Map([
+  ["map", "1"],
+  ["nodes", "3"],
 ]);
 
 // Give in-process replicas the same runtime settings as a real node.
@@ -53,7 +63,7 @@ async function main(): Promise<number> {
     console.error(USAGE);
     return 2;
   }
-  const options = parseOptions(words, what === "map" ? "1" : undefined);
+  const options = parseOptions(words, ROUNDS.get(what));
   const lab = new Lab(options.data);
   try {
     await bench(lab, options);

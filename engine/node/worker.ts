@@ -14,8 +14,10 @@ import { NOBODY } from "../model/ids.ts";
 import { nodeLabels } from "../model/node/node-labels.ts";
 import type { Clock } from "../platform/clock.ts";
 import type { Random } from "../platform/random.ts";
+import type { TaskAccess } from "../platform/task-access.ts";
+import type { TaskHost } from "../platform/task-host.ts";
 import type { Timers } from "../platform/timers.ts";
-import type { TaskHosts } from "../task-host/client/task-hosts.ts";
+import type { RegisterNode } from "../state/command.ts";
 import { machineLabels } from "../task-host/lease/machine-labels.ts";
 import { AnyServer } from "../transport/grpc/any-server.ts";
 import { GrpcBlobLink } from "../transport/grpc/grpc-blob-link.ts";
@@ -35,8 +37,12 @@ import { listenError, type NodeParts, type RunningNode } from "./server.ts";
 /** Wires a worker node together: a task host and a link to any reachable server. */
 
 export type WorkerParts = Omit<NodeParts, "logStore" | "snapshots" | "worker"> & {
-  readonly worker: TaskHosts;
+  readonly worker: TaskHost & TaskAccess;
+  /** Defaults to the machine that this process runs on. */
+  readonly machine?: Machine;
 };
+
+type Machine = Pick<RegisterNode, "cpuMillis" | "memoryBytes" | "labels">;
 
 export type TemporaryWorker = {
   readonly departure: Departure;
@@ -171,7 +177,7 @@ function executing(parts: WorkerParts, call: CallServer) {
   const { identity, config, disk, logger } = parts;
   return {
     nodeId: identity.nodeId,
-    registration: registrationOf(parts),
+    registration: registrationOf(parts, parts.machine ?? describeMachine(parts.directory)),
     link: createHostLink(call),
     controlLink: createControlLink(call),
     logger,
@@ -203,20 +209,29 @@ const workerApi = (
     isServer: (nodeId) => servers.list.some((server) => server.nodeId === nodeId),
   });
 
-const registrationOf = ({ identity, config, rpcAddress, version, directory }: WorkerParts) => ({
+const describeMachine = (directory: string): Machine => ({
+  cpuMillis: availableParallelism() * 1000,
+  memoryBytes: memoryBytes(),
+  labels: { ...machineLabels(directory), ...memoryLabels() },
+});
+
+const registrationOf = (
+  { identity, config, rpcAddress, version }: WorkerParts,
+  machine: Machine,
+) => ({
   peerId: NOBODY,
   storeId: identity.storeId,
   roles: ["worker"] as const,
   // A worker node has no dashboard.
   rpcAddress,
   httpAddress: "",
-  cpuMillis: availableParallelism() * 1000,
-  memoryBytes: memoryBytes(),
+  cpuMillis: machine.cpuMillis,
+  memoryBytes: machine.memoryBytes,
   get slots() {
     return config.slots;
   },
   get labels() {
-    return { ...nodeLabels(config), ...machineLabels(directory), ...memoryLabels() };
+    return { ...nodeLabels(config), ...machine.labels };
   },
   featureLevel: FEATURE_LEVEL,
   version,

@@ -1,5 +1,5 @@
 import { resolve } from "node:path";
-import { parseNumber, parseWords } from "../command-line.ts";
+import { parseCount, parseNumber, parseWords } from "../command-line.ts";
 
 export type BenchOptions = {
   readonly rounds: number;
@@ -11,6 +11,8 @@ export type BenchOptions = {
   /** The duration of the soak test; `jobs` is its number of jobs in memory. */
   readonly minutes: number;
   readonly jobs: number;
+  /** Numbers of worker nodes; empty = the benchmark's own. */
+  readonly workers: readonly number[];
   /** Only cases whose name contains one of these; empty = all. */
   readonly only: readonly string[];
   readonly distinct: boolean;
@@ -39,6 +41,7 @@ export function parseOptions(words: readonly string[], rounds = DEFAULT_ROUNDS):
       kills: { type: "string", default: DEFAULT_KILLS },
       minutes: { type: "string", default: DEFAULT_MINUTES },
       jobs: { type: "string", default: DEFAULT_JOBS },
+      workers: { type: "string", multiple: true, default: [] },
       "no-etcd": { type: "boolean", default: false },
       only: { type: "string", multiple: true, default: [] },
       distinct: { type: "boolean", default: false },
@@ -54,6 +57,7 @@ export function parseOptions(words: readonly string[], rounds = DEFAULT_ROUNDS):
     kills: parseNumber("kills", values.kills, { least: 1, most: 1_000 }),
     minutes: parseNumber("minutes", values.minutes, { least: 0.1, most: 24 * 60 }),
     jobs: parseNumber("jobs", values.jobs, { least: 1, most: 1_000_000 }),
+    workers: values.workers.map((text) => parseCount("workers", text)),
     etcd: !values["no-etcd"],
     only: values.only,
     distinct: values.distinct,

@@ -62,6 +62,7 @@ export class FakeTaskHost implements TaskHost, TaskAccess {
   limits: DriverStatus["limits"] = ["memory"];
   /** Called before a task starts, so it may set the fields above. */
   onStart: (request: TaskRequest) => void = () => {};
+  onLease: (lease: Lease) => void = () => {};
   readonly starts: AttemptId[] = [];
   readonly stops: { readonly attemptId: AttemptId; readonly reason: string }[] = [];
   readonly declined: Declined[] = [];
@@ -157,6 +158,7 @@ export class FakeTaskHost implements TaskHost, TaskAccess {
 
   renewLease(lease: Lease, onApplied?: () => void): void {
     this.leases.push(lease);
+    this.onLease(lease);
     onApplied?.();
   }
 

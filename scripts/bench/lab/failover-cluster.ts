@@ -1,3 +1,4 @@
+import { join } from "node:path";
 import { connect, type GrpcClient } from "../../../engine/client/grpc-client.ts";
 import type { ClusterStatus } from "../../../proto/gen/nl/v1/cluster.ts";
 import type { Lab, Started } from "./lab.ts";
@@ -76,7 +77,17 @@ export class FailoverCluster {
   }
 
   async stop(): Promise<void> {
-    await this.#lab.stop(this.#processes);
+    // A profile is written only on a clean exit.
+    const signal = this.#options.profileDirectory === null ? "SIGKILL" : "SIGTERM";
+    await this.#lab.stop(this.#processes, signal);
+  }
+
+  get root(): string {
+    return join(this.#lab.directory, this.#name);
+  }
+
+  get addresses(): readonly string[] {
+    return this.#cluster.targets.map(({ address }) => address);
   }
 
   pidOf(at: number): number {

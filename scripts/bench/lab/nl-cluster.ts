@@ -14,7 +14,7 @@ import { call, openClient, type Target } from "./raw-client.ts";
 import { need, pollUntil, type RunningCluster } from "./running-cluster.ts";
 
 const NODES = ["n1", "n2", "n3"];
-const FIRST_PORT = 21_170;
+const FIRST_PORT = 23_170;
 const PORT_STEP = 10;
 const START_MILLIS_MAX = 20_000;
 const CALL_MILLIS = 1_000;

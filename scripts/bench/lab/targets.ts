@@ -17,3 +17,10 @@ export function targetTable(results: readonly TargetResult[]): string {
   ]);
   return table([["", "measured", "target", "holds"], ...rows]);
 }
+
+/** Prints the table, and fails the run unless every target holds. */
+export function requireTargets(results: readonly TargetResult[]): void {
+  console.log(`\n${targetTable(results)}`);
+  const missed = results.filter(({ holds }) => !holds).map(({ name }) => name);
+  if (missed.length > 0) throw new Error(`missed targets: ${missed.join("; ")}`);
+}
