@@ -1,5 +1,8 @@
 import { err, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
+import type { NodeId } from "../../model/ids.ts";
+import { wasRemoved } from "../../state/cluster/worker-names.ts";
+import type { ClusterView } from "../../state/cluster-state.ts";
 import { authorizeCaller } from "./authorize-caller.ts";
 import { authorOf, type Caller, operationName, rejectFormer, rejectMethod } from "./caller.ts";
 import type { ApiContext } from "./context.ts";
@@ -19,17 +22,27 @@ export function admitCaller<C extends Caller>(
 
 /**
  * Retries `admitCaller` after a read barrier, for a caller rejected by a node that may be behind.
- * A permission must take effect as soon as its grant is acknowledged.
+ * A permission must take effect as soon as its grant is acknowledged. A server whose log is being
+ * repaired knows no nodes, so it denies an unknown one nothing until it has caught up.
  */
 export async function admitAfterAll<C extends Caller>(
   context: ApiContext,
   caller: C,
   path: string,
 ): Promise<Result<C, NlError>> {
-  const isBehind = caller.principal.kind === "user" && !context.leadership.leads;
-  if (isBehind && !context.stopping.aborted) await readView(context, caller, false);
+  const { principal } = caller;
+  const isUnknownNode =
+    principal.kind === "node" && isUnknown(context.replica.view, principal.nodeId);
+  const isBehind = (principal.kind === "user" || isUnknownNode) && !context.leadership.leads;
+  if (isBehind && !context.stopping.aborted) {
+    const reading = await readView(context, caller, false);
+    if (!reading.ok && isUnknownNode) return reading;
+  }
   return admitCaller(context, caller, path);
 }
+
+const isUnknown = (view: ClusterView, nodeId: NodeId): boolean =>
+  !view.nodes.has(nodeId) && !wasRemoved(view, nodeId);
 
 export function authorize<C extends Caller>(
   context: ApiContext,

@@ -179,7 +179,6 @@ function operations(
   context: ApiContext & { readonly hub: WatchHub },
   longLived: LongLivedCalls,
 ): Omit<Api, "start" | "stop"> {
-  const admit = <C extends Caller>(caller: C, path: string) => admitCaller(context, caller, path);
   const waits = new UserGate(USER_LIMITS.waits, "calls that wait for jobs");
   const userStreams = new UserGate(USER_LIMITS.streams, "open streams");
   const methods = new Map([...METHODS].map(([path, one]) => [path, noted(counted(one, waits))]));
@@ -208,10 +207,11 @@ function operations(
       const admitted = await admitAfterAll(context, caller, path);
       return admitted.ok ? null : admitted.error;
     },
-    forwarded: (hop, request) => {
-      const caller = admit(hop, ForwardService.call.path);
-      if (!caller.ok) return Promise.resolve(caller);
-      return answerForwarded(call, hop, request);
+    forwarded: async (hop, request) => {
+      const { path } = ForwardService.call;
+      const early = authorize(context, hop, path);
+      const admitted = early.ok ? early : await admitAfterAll(context, hop, path);
+      return admitted.ok ? answerForwarded(call, hop, request) : admitted;
     },
     ...longLivedOperations(context, longLived, userStreams),
     saveTimedBackup: (signal) => saveTimedBackup(context, signal),
@@ -221,7 +221,7 @@ function operations(
     readStderr: (request) => readStderr(context, request),
     readChanges: (owner, ids) => readChanges(context, owner, ids),
     submitStream: (original, channel) => {
-      const admitted = admit(original, JobsService.submitStream.path);
+      const admitted = admitCaller(context, original, JobsService.submitStream.path);
       if (!admitted.ok) return admitted;
       const left = enterBoth(admitted.value, userStreams, streams);
       if (!left.ok) return left;
