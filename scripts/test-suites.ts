@@ -43,13 +43,16 @@ const ONLY_LONG = [
 /** Each is a suite. All other test files are divided by their `TestKind`. */
 const SUITE_DIRECTORY = /^tests\/(sim|scenarios|contracts|cluster|integrations|vm)\//;
 
+/** The other tests in its directory are unit tests. */
+const FAULT_SEEDS = "tests/faults/seeds.test.ts";
+
 const root = join(import.meta.dir, "..");
 const files = ["cmd", "engine", "tests", "tui"].flatMap((directory) => [
   ...new Bun.Glob(`${directory}/**/*.test.{ts,tsx}`).scanSync(root),
 ]);
 const classify = createClassifier(root);
 const byKind = Map.groupBy(
-  files.filter((path) => !SUITE_DIRECTORY.test(path)),
+  files.filter((path) => !SUITE_DIRECTORY.test(path) && path !== FAULT_SEEDS),
   classify,
 );
 
@@ -96,6 +99,14 @@ export const SUITES: readonly Suite[] = [
     limit: 2400,
     ...WITH_BINARY,
     env: { NL_TEST_LONG: "1" },
+    isOptional: true,
+  },
+  {
+    name: "faults",
+    paths: [FAULT_SEEDS],
+    limit: 2400,
+    lanes: 1,
+    usesBinary: true,
     isOptional: true,
   },
   { name: "vm", paths: filesIn("vm"), limit: 5400, lanes: 1, usesBinary: true, isOptional: true },

@@ -27,10 +27,17 @@ for (let round = 0; round < ROUNDS_MAX; round++) {
 for (const clusterId of clusterIds()) removeContainers(clusterId);
 for (const journal of found("tasks.journal")) await removeHomes(journal);
 for (const lock of found("task-host.lock")) removeCgroups(hostKeyOf(dirname(lock)));
+for (const mount of mountPoints()) Bun.spawnSync(["umount", "--lazy", mount]);
 rmSync(directory, { recursive: true, force: true });
 
 function found(name: string): readonly string[] {
   return [...new Bun.Glob(`**/${name}`).scanSync(directory)].map((file) => join(directory, file));
+}
+
+function mountPoints(): readonly string[] {
+  const lines = readFileSync("/proc/self/mounts", "utf8").split("\n");
+  const paths = lines.map((line) => line.split(" ")[1] ?? "");
+  return paths.filter((path) => path.startsWith(`${directory}/`));
 }
 
 function clusterIds(): readonly string[] {

@@ -33,6 +33,13 @@ export async function runIsolated(
   return { code, output };
 }
 
+/** The argv that runs a command as the hub of a `Network`, with mounts that no other process sees. */
+export function isolatedCommand(...words: readonly string[]): string[] {
+  const script = `${toolPath("ip")} link set lo up
+    export ${ISOLATED_VARIABLE}="$(readlink /proc/self/ns/net)"; exec "$@"`;
+  return ["unshare", "--net", "--mount", "sh", "-ec", script, "sh", ...words];
+}
+
 /**
  * Machines around a hub, each a network namespace. It needs root, `ip` and `nft`, and never touches
  * the network of the host. The namespaces end with the lab.

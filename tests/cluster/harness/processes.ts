@@ -18,6 +18,17 @@ export function allProcesses(): readonly number[] {
     .filter((pid) => pid !== process.pid);
 }
 
+/** These processes, their children, and so on. */
+export function withDescendants(pids: readonly number[]): readonly number[] {
+  const children = Map.groupBy(allProcesses(), (pid) =>
+    Number(/^PPid:\s*(\d+)/m.exec(read(`/proc/${pid}/status`))?.[1]),
+  );
+  const found = new Set(pids);
+  // Iterating over a set also visits what is added meanwhile.
+  for (const pid of found) for (const child of children.get(pid) ?? []) found.add(child);
+  return [...found];
+}
+
 /** A zombie counts as dead, since it holds no resources. */
 export function isAlive(pid: number): boolean {
   const stat = read(`/proc/${pid}/stat`);

@@ -1,0 +1,28 @@
+import { Lab } from "../tests/cluster/harness/lab.ts";
+import { installBinary } from "../tests/cluster/harness/program.ts";
+import { launch } from "../tests/faults/launch.ts";
+import { parseCount, parseWords, reject } from "./command-line.ts";
+
+/** Runs the workload of the fault tests without faults, and fails unless usage levels off. */
+
+/** In a shorter run, the first jobs expire too late for a comparison. */
+const MINUTES_MIN = 8;
+
+const { values } = parseWords({
+  options: {
+    minutes: { type: "string", default: "60" },
+    seed: { type: "string", default: "1" },
+  },
+});
+const seconds = parseCount("minutes", values.minutes, MINUTES_MIN) * 60;
+const seed = parseCount("seed", values.seed, 0);
+if (process.getuid?.() !== 0) reject("network namespaces and mounts need root");
+
+const lab = new Lab();
+const program = lab.path("nl");
+await installBinary(program);
+const run = { kind: "soak", seed, seconds, program } as const;
+const hasPassed = await launch(run, (text) => process.stdout.write(text));
+await lab.close();
+console.log(hasPassed ? "✓ usage levelled off" : "✗ the soak failed");
+process.exit(hasPassed ? 0 : 1);

@@ -1,0 +1,356 @@
+import { describe, expect, test } from "bun:test";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import type {
+  AttemptView,
+  DriverEvent,
+  Fault,
+  HistoryEvent,
+  JobView,
+  Operation,
+  Reply,
+  TaskEvent,
+  TaskStart,
+} from "../history.ts";
+import { CHECKS, checkHistory, type Violation } from "./check-history.ts";
+import { countCoverage } from "./count-coverage.ts";
+
+type Lines = readonly (DriverEvent | TaskEvent)[];
+
+/** Two histories that differ as little as possible. Only `spoiled` breaks a guarantee. */
+type Pair = { readonly title: string; readonly sound: Lines[]; readonly spoiled: Lines[] };
+
+const OK = { outcome: "ok" } as const;
+const UNKNOWN = { outcome: "unknown", message: "timed out" } as const;
+const GAP = "\n[nl: 4 bytes of this output are missing]\n";
+
+let calls = 0;
+
+const rejected = (code: string, retryAfterMillis = 0): Reply => ({
+  ...{ outcome: "rejected", code, message: code },
+  retryAfterMillis,
+});
+
+function call(operation: Operation, reply: Reply = OK): Lines {
+  calls += 1;
+  return [
+    { kind: "call", call: calls, operation },
+    { kind: "reply", call: calls, reply },
+  ];
+}
+
+const start = (task: string, fields: Partial<TaskStart> = {}): Lines => [
+  {
+    ...{ kind: "start", task, job: "j", attempt: 1, fence: 1, node: "n1", request: "r", unit: "r" },
+    ...{ repeats: "job", group: "", limit: 1, after: "", needs: "", needsApproval: false },
+    ...fields,
+  },
+];
+const end = (task: string, code = 0): Lines => [{ kind: "end", task, code, lines: 1 }];
+const run = (task: string, fields: Partial<TaskStart> = {}, code = 0): Lines => [
+  ...start(task, fields),
+  ...end(task, code),
+];
+const SECOND: Partial<TaskStart> = { attempt: 2, fence: 2 };
+const OTHER = { job: "k", request: "s", unit: "s" };
+
+const submit = (reply: Reply = { outcome: "ok", id: "j" }, mayFail = false): Lines =>
+  call({ name: "submit", request: "r", units: ["r"], mayFail }, reply);
+const finished = (state = "completed"): Lines => [{ kind: "finished", request: "r", state }];
+const SUCCESS = [submit(), run("a"), finished()].flat();
+
+function view(state: string, ...attempts: readonly Partial<AttemptView>[]): JobView {
+  const first = { nodeId: "n1", state: "running", cause: "first", end: "", exitCode: null };
+  return {
+    ...{ state, reason: "", detail: "", exitCode: null, finishedAt: null },
+    attempts: attempts.map((attempt, at) => ({ ...first, number: at + 1, ...attempt })),
+  };
+}
+const RUNNING = view("running", {});
+const COMPLETED = view("completed", { state: "exited", end: "exited", exitCode: 0 });
+const CANCELLED = view("cancelled");
+const read = (job: JobView): Lines => call({ name: "read", job: "j" }, { outcome: "ok", job });
+const readNothing = (): Lines => call({ name: "read", job: "j" }, rejected("not_found"));
+const readStale = (reply: Reply): Lines => call({ name: "read-stale", job: "j" }, reply);
+const output = (text: string): Lines =>
+  call({ name: "read-output", job: "j" }, { outcome: "ok", text });
+const act = (name: "cancel" | "remove", reply: Reply = OK): Lines =>
+  call({ name, job: "j" }, reply);
+
+const fault = (name: Fault, node = "n1"): Lines => [
+  { kind: "inject", node, fault: name },
+  { kind: "heal", node, fault: name },
+];
+const exit = (code: number, error: string): Lines => [{ kind: "exit", node: "n1", code, error }];
+const timed = (second: number, job: string): Lines =>
+  run(job, { job, unit: `r@2026-01-01T00:00:0${second}Z` });
+const EVERY_SECOND: Lines = [{ kind: "scheduled", request: "r", everyMillis: 1_000 }];
+
+const pair = (title: string, sound: Lines[], spoiled: Lines[]): Pair => ({ title, sound, spoiled });
+
+/** A pair that differs in one value. */
+const vary = <T>(title: string, [sound, spoiled]: [T, T], build: (value: T) => Lines[]): Pair =>
+  pair(title, build(sound), build(spoiled));
+
+/** A pair whose last two parts are swapped. */
+const swap = (title: string, before: Lines[], [first, second]: [Lines, Lines]): Pair =>
+  pair(title, [...before, first, second], [...before, second, first]);
+
+const PAIRS: Record<Violation["check"], readonly Pair[]> = {
+  submissionsSurvive: [
+    pair("an acknowledged job that vanishes", [submit(UNKNOWN)], [submit()]),
+    pair("a completed job that never ran", [SUCCESS], [submit(), finished()]),
+    vary("a failure without a cause", [1, 0], (code) => [
+      submit(),
+      run("a", {}, code),
+      finished("failed"),
+    ]),
+  ],
+  idsAreStable: [
+    vary("another id for a repeated request", ["j", "k"], (id) => [
+      SUCCESS,
+      submit({ outcome: "ok", id }),
+    ]),
+    vary<Reply>("another spec under a used id", [rejected("job_conflict"), OK], (reply) => [
+      call({ name: "submit-conflicting", request: "s" }, reply),
+    ]),
+    vary<TaskStart["repeats"]>("two jobs for one request", ["jobs", "job"], (repeats) => [
+      run("a", { repeats }),
+      run("b", { repeats, job: "k" }),
+    ]),
+  ],
+  resultsAreFinal: [
+    vary("a job whose result changes", ["failed", "cancelled"], (state) => [
+      read(view("failed")),
+      read(view(state)),
+    ]),
+    vary("an attempt whose result changes", ["lost", "exited"], (state) => [
+      read(view("pending", { state: "lost" })),
+      read(view("pending", { state })),
+    ]),
+  ],
+  resultsAreTrue: [
+    vary("a failure that is recorded as a success", [0, 1], (code) => [
+      run("a", {}, code),
+      read(COMPLETED),
+    ]),
+  ],
+  cancellationsHold: [
+    vary<Reply>("a cancelled job that completes", [UNKNOWN, OK], (reply) => [
+      run("a"),
+      act("cancel", reply),
+      read(COMPLETED),
+    ]),
+  ],
+  readsAreCurrent: [
+    pair("a read that misses a submission", [readNothing(), SUCCESS], [SUCCESS, readNothing()]),
+    vary<Reply>(
+      "a job that is missing without a removal",
+      [OK, rejected("wrong_state")],
+      (reply) => [SUCCESS, act("remove", reply), readNothing()],
+    ),
+    swap("a read that misses a removal", [], [read(CANCELLED), act("remove")]),
+    swap("a read that goes back in time", [run("a")], [read(RUNNING), read(COMPLETED)]),
+  ],
+  staleReadsHaveAge: [
+    vary("a stale read that waits for a leader", ["not_found", "no_leader"], (code) => [
+      readStale(rejected(code)),
+    ]),
+    vary("a stale read without an age", [{ ageMillis: 0 }, {}], (age) => [
+      readStale({ outcome: "ok", job: RUNNING, ...age }),
+    ]),
+    vary("a stale read that understates its age", [5_000, 10], (ageMillis) => [
+      read(CANCELLED),
+      readStale({ outcome: "ok", job: RUNNING, ageMillis }),
+    ]),
+  ],
+  rejectionsHaveNoEffect: [
+    vary<Reply>("a rejected job that runs", [UNKNOWN, rejected("no_leader")], (reply) => [
+      submit(reply),
+      run("a"),
+    ]),
+    vary<Reply>("a rejected cancellation that works", [UNKNOWN, rejected("no_leader")], (reply) => [
+      act("cancel", reply),
+      read(CANCELLED),
+    ]),
+  ],
+  attemptsStartOnce: [
+    vary("two starts of an attempt", [SECOND, {}], (fields) => [run("a"), run("b", fields)]),
+  ],
+  attemptsNeverOverlap: [
+    swap("overlapping attempts", [start("a")], [end("a"), run("b", SECOND)]),
+    vary("a fence that falls", [2, 0], (fence) => [run("a"), run("b", { attempt: 2, fence })]),
+  ],
+  attemptsHaveReasons: [
+    vary("an attempt without a reason", ["retry", ""], (cause) => [
+      read(view("running", {}, { cause })),
+    ]),
+    vary("a task without an attempt", [{}, SECOND], (fields) => [run("a", fields), read(RUNNING)]),
+  ],
+  finishedMeansStopped: [
+    swap(
+      "a task that outlives its attempt",
+      [start("a")],
+      [end("a"), read(view("pending", { state: "lost" }))],
+    ),
+  ],
+  limitsHold: [
+    vary("too many tasks of a group", [2, 1], (limit) => [
+      start("a", { group: "g", limit }),
+      run("b", { ...OTHER, group: "g", limit }),
+      end("a"),
+    ]),
+  ],
+  dependenciesHold: [
+    swap(
+      "a start while a dependency runs",
+      [start("a")],
+      [end("a"), run("b", { ...OTHER, after: "r" })],
+    ),
+    vary("a start after a needed run failed", [0, 1], (code) => [
+      run("a", {}, code),
+      run("b", { ...OTHER, needs: "r" }),
+    ]),
+    swap(
+      "a start before the approval",
+      [],
+      [call({ name: "approve", request: "r" }), run("a", { needsApproval: true })],
+    ),
+  ],
+  declinedNeverStarted: [
+    vary("a declined attempt that ran", ["lost", "declined"], (state) => [
+      run("a"),
+      read(view("pending", { state })),
+    ]),
+  ],
+  onceMeansOnce: [
+    vary<TaskStart["repeats"]>("a second attempt with once", ["job", "once"], (repeats) => [
+      run("a", { repeats }),
+      run("b", { repeats, ...SECOND }),
+    ]),
+  ],
+  runsStartOnce: [
+    vary("a time that runs twice", [2, 1], (second) => [timed(1, "j"), timed(second, "k")]),
+    vary("a time that is left out", [2, 3], (second) => [
+      EVERY_SECOND,
+      timed(1, "j"),
+      timed(second, "k"),
+    ]),
+  ],
+  drainedMeansEmpty: [
+    swap(
+      "a drain that ends too early",
+      [start("a")],
+      [end("a"), call({ name: "drain", node: "n1" })],
+    ),
+    swap(
+      "a start on a drained node",
+      [call({ name: "drain", node: "n1" })],
+      [call({ name: "undrain", node: "n1" }), run("a")],
+    ),
+  ],
+  tasksSurviveTheAgent: [
+    vary<Fault>("a task that dies with its agent", ["crash", "kill-agent"], (name) => [
+      start("a"),
+      fault(name),
+    ]),
+    vary("a task that dies while there is a leader", [10, 2], (seconds) => [
+      read(RUNNING),
+      start("a"),
+      ...Array.from({ length: seconds / 2 }, () =>
+        call({ name: "read", job: "j" }, rejected("no_leader")),
+      ),
+      read(RUNNING),
+    ]),
+    vary("a task that dies with another node", ["n1", "n2"], (node) => [
+      start("a"),
+      fault("crash", node),
+    ]),
+  ],
+  outputIsWhole: [
+    vary("other output", ["a 1\n", "a 1\na 1\n"], (text) => [run("a"), output(text)]),
+    vary<Fault>("a gap after an upgrade", ["fill-disk", "upgrade"], (name) => [
+      run("a"),
+      fault(name),
+      output(GAP),
+    ]),
+    vary("a gap that is not reported", [GAP, ""], (text) => [
+      run("a"),
+      fault("fill-disk"),
+      output(text),
+    ]),
+    vary("output that has disappeared", ["unreachable", "expired"], (code) => [
+      run("a"),
+      call({ name: "read-output", job: "j" }, rejected(code)),
+    ]),
+    vary("a map that omits an item", ["1 2", "1"], (text) => [
+      [{ kind: "printed", text, expected: "1 2" }],
+    ]),
+  ],
+  filesAreIntact: [
+    vary("a damaged file that is delivered", ["good", "bad"], (hash) => [
+      [{ kind: "wrote", file: "f", hash: "good" }],
+      [{ kind: "received", file: "f", hash }],
+    ]),
+  ],
+  serversAgree: [
+    vary("servers that diverge", ["same", "other"], (hash) => [
+      [{ kind: "state", node: "n1", index: 1, hash: "same" }],
+      [{ kind: "state", node: "n2", index: 1, hash }],
+    ]),
+  ],
+  agentsStopOnlyForTheirDisk: [
+    vary<Fault>("an exit with a sound disk", ["fill-disk", "partition"], (name) => [
+      fault(name),
+      exit(74, "error: full"),
+    ]),
+    vary("an exit without a message", ["error: full", ""], (error) => [
+      fault("fill-disk"),
+      exit(74, error),
+    ]),
+    vary("an exit for a bug", [74, 70], (code) => [fault("fill-disk"), exit(code, "error: full")]),
+  ],
+  limitsGiveRetryTimes: [
+    vary("a limit without a time to retry", [1_000, 0], (millis) => [
+      submit(rejected("overloaded", millis)),
+    ]),
+    vary("an internal error", ["no_leader", "internal"], (code) => [submit(rejected(code))]),
+  ],
+};
+
+/** One line each second. */
+const toHistory = (parts: readonly Lines[]): readonly HistoryEvent[] =>
+  parts.flat().map((event, at) => ({ ...event, atMillis: at * 1_000 }));
+
+describe.each(Object.entries(PAIRS))("%s", (name, pairs) => {
+  test.each([...pairs])("detects $title", ({ sound, spoiled }) => {
+    const detected = checkHistory(toHistory(spoiled)).map(({ check }): string => check);
+
+    expect(checkHistory(toHistory(sound))).toEqual([]);
+    expect(detected).toContain(name);
+  });
+});
+
+test("a history in which little happened has too little coverage", () => {
+  const required = countCoverage(toHistory([SUCCESS])).filter(({ least }) => least > 0);
+
+  expect(required.length).toBeGreaterThan(10);
+  expect(required.filter(({ count, least }) => count >= least)).toEqual([]);
+});
+
+test("the README has a row for each guarantee, and names every check", () => {
+  const text = (path: string): string => readFileSync(join(import.meta.dir, path), "utf8");
+  const [promised = ""] = text("../../../cmd/help/guarantees.md").split(
+    "## What is not guaranteed",
+  );
+  const guarantees = promised.split("\n- ").slice(1);
+  const rows = [...text("../README.md").matchAll(/^\| (.+) … \|(.+)\|$/gm)];
+
+  const named = rows.flatMap(
+    ([, , checks = ""]) => checks.match(/(?<=`)[a-z]+[A-Z]\w+(?=`)/g) ?? [],
+  );
+  const beginnings = rows.map(([, beginning = ""]) => beginning);
+
+  expect(guarantees.map((line, at) => line.slice(0, beginnings[at]?.length))).toEqual(beginnings);
+  expect(new Set(named)).toEqual(new Set(Object.keys(CHECKS)));
+});

@@ -1,0 +1,84 @@
+import type { HistoryEvent } from "../history.ts";
+import { isAcknowledged, type Task, Timeline } from "./timeline.ts";
+
+type Measure = {
+  readonly count: (timeline: Timeline) => number;
+  /** A run with faults that has fewer proves too little. */
+  readonly least: number;
+};
+
+const MEASURES: Readonly<Record<string, Measure>> = {
+  faults: { least: 5, count: ({ faults }) => faults.length },
+  submissions: { least: 40, count: (all) => all.calls("submit").filter(isAcknowledged).length },
+  tasks: { least: 100, count: ({ tasks }) => tasks.length },
+  "nodes with tasks": {
+    least: 5,
+    count: ({ tasks }) => new Set(tasks.map(({ node }) => node)).size,
+  },
+  reads: { least: 200, count: ({ reads }) => reads.length },
+  "outputs read": {
+    least: 10,
+    count: (all) => all.calls("read-output").filter(isAcknowledged).length,
+  },
+  "files received": { least: 5, count: (all) => all.events("received").length },
+  "scheduled runs": { least: 10, count: ({ tasks }) => tasks.filter(isScheduled).length },
+  "runs with needs": {
+    least: 1,
+    count: ({ tasks }) => tasks.filter((task) => isScheduled(task) && task.needs !== "").length,
+  },
+  "rejections at a limit": {
+    least: 1,
+    count: (all) =>
+      all.calls().filter(({ reply }) => reply.outcome === "rejected" && reply.retryAfterMillis > 0)
+        .length,
+  },
+  "tasks moved from a lost node": { least: 1, count: countMovedTasks },
+  "tasks that outlived an agent": { least: 1, count: countSurvivors },
+  "unknown outcomes": {
+    least: 0,
+    count: (all) => all.calls("submit").filter(({ reply }) => reply.outcome === "unknown").length,
+  },
+  "declined attempts": { least: 0, count: (all) => countAttempts(all, "declined") },
+  "agents that stopped": { least: 0, count: (all) => all.events("exit").length },
+};
+
+export type Coverage = { readonly name: string; readonly count: number; readonly least: number };
+
+/** Measures how much a run exercised. */
+export function countCoverage(history: readonly HistoryEvent[]): readonly Coverage[] {
+  const timeline = new Timeline(history);
+  return Object.entries(MEASURES).map(([name, { count, least }]) => ({
+    name,
+    count: count(timeline),
+    least,
+  }));
+}
+
+function isScheduled({ unit }: Task): boolean {
+  return unit.includes("@");
+}
+
+function countMovedTasks({ reads, tasksByJob }: Timeline): number {
+  const moved = reads.filter(({ id, job }) =>
+    job.attempts.some(
+      ({ cause }) => cause === "node-lost" && (tasksByJob.get(id)?.length ?? 0) > 1,
+    ),
+  );
+  return new Set(moved.map(({ id }) => id)).size;
+}
+
+function countSurvivors({ tasks, faults }: Timeline): number {
+  const restarts = faults.filter(({ fault }) => fault === "kill-agent" || fault === "upgrade");
+  return tasks.filter((task) =>
+    restarts.some(({ node, from, to }) => node === task.node && task.from < from && task.to > to),
+  ).length;
+}
+
+function countAttempts({ reads }: Timeline, state: string): number {
+  const ids = reads.flatMap(({ id, job }) =>
+    job.attempts
+      .filter((attempt) => attempt.state === state)
+      .map(({ number }) => `${id}.${number}`),
+  );
+  return new Set(ids).size;
+}

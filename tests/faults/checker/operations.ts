@@ -1,0 +1,144 @@
+import { ERROR_CODES } from "../../../engine/model/error-code.ts";
+import type { Fault, Reply } from "../history.ts";
+import { type Check, describeTask, isAcknowledged, type Task, type Timeline } from "./timeline.ts";
+
+/** These leave the task host running and in contact with the cluster. */
+const HARMLESS_TO_TASKS: readonly Fault[] = [
+  ...(["kill-agent", "freeze-agent", "upgrade"] as const),
+  ...(["damage-copies", "corrupt-log"] as const),
+];
+
+/** These can destroy the only copy of a task's output. */
+const HARMFUL_TO_OUTPUT: readonly Fault[] = [
+  "fill-disk",
+  "damage-copies",
+  "crash",
+  "kill-task-host",
+];
+
+const GAP = /\n\[nl: .* of this output are missing(?: \((.*)\))?\]\n/;
+
+/**
+ * Every node stops its tasks after 15 to 25 s without a leader. A lease is already some seconds old
+ * when the leader disappears, and is not renewed the moment that there is a new one.
+ */
+const LEADERLESS_MILLIS = 8_000;
+const LEASE_END_MILLIS = 30_000;
+
+/** An agent may act on a failed write only after the disk has space again. */
+const EXIT_DELAY_MILLIS = 15_000;
+
+export const drainedMeansEmpty: Check = (timeline) =>
+  timeline
+    .calls("drain")
+    .filter(isAcknowledged)
+    .flatMap(({ operation: { node }, to: drainedAt }) => {
+      const undrain = timeline
+        .calls("undrain")
+        .find(({ operation, from }) => operation.node === node && from > drainedAt);
+      return timeline.tasks
+        .filter((task) => task.node === node)
+        .filter(({ from, to }) => to > drainedAt && from < (undrain?.from ?? Infinity))
+        .map((task) => `${describeTask(task)} ran on a drained node`);
+    });
+
+export const tasksSurviveTheAgent: Check = (timeline) => {
+  const cancelled = new Set(timeline.calls("cancel").map(({ operation }) => operation.job));
+  const leaderless = leaderlessPeriods(timeline);
+  const isEndangered = (task: Task): boolean => {
+    const { lastMillis } = task;
+    if (leaderless.some(([from, to]) => from <= lastMillis && lastMillis < to + LEASE_END_MILLIS))
+      return true;
+    const next = timeline.tasksByJob.get(task.job)?.find(({ from }) => from > task.from);
+    return faultsSince(timeline, task).some(
+      ({ fault, from }) => !HARMLESS_TO_TASKS.includes(fault) && from < (next?.from ?? Infinity),
+    );
+  };
+  return timeline.tasks
+    .filter((task) => task.end === null && !cancelled.has(task.job) && !isEndangered(task))
+    .map((task) => `${describeTask(task)} was stopped without a cause`);
+};
+
+export const outputIsWhole: Check = (timeline) => {
+  const reads = timeline.calls("read-output").flatMap(({ operation, reply, to }) => {
+    const task = timeline.tasksByJob.get(operation.job)?.at(-1);
+    if (task === undefined) return [];
+    const mayBeLost = faultsSince(timeline, task).some(
+      ({ fault, from }) => HARMFUL_TO_OUTPUT.includes(fault) && from < to,
+    );
+    const defect = findDefect(task, reply);
+    const isAccepted = defect === null || (defect !== "wrong" && mayBeLost);
+    return isAccepted ? [] : [`the output of ${describeTask(task)} is ${defect} (line ${to + 1})`];
+  });
+  const commands = timeline
+    .events("printed")
+    .filter(({ text, expected }) => text !== expected)
+    .map(({ position }) => `a command succeeded with the wrong output (line ${position + 1})`);
+  return [...reads, ...commands];
+};
+
+export const filesAreIntact: Check = (timeline) => {
+  const written = new Set(timeline.events("wrote").map(({ file, hash }) => `${file} ${hash}`));
+  return timeline
+    .events("received")
+    .filter(({ file, hash }) => !written.has(`${file} ${hash}`))
+    .map(({ file, position }) => `${file} arrived with other content (line ${position + 1})`);
+};
+
+export const serversAgree: Check = (timeline) =>
+  [...Map.groupBy(timeline.events("state"), ({ index }) => index)]
+    .filter(([, states]) => new Set(states.map(({ hash }) => hash)).size > 1)
+    .map(([index]) => `the servers have different states at index ${index}`);
+
+export const agentsStopOnlyForTheirDisk: Check = (timeline) =>
+  timeline.events("exit").flatMap(({ node, code, error, position, atMillis }) => {
+    const hasCause = timeline.faults.some(
+      (span) =>
+        span.node === node &&
+        ["fill-disk", "corrupt-log"].includes(span.fault) &&
+        span.from < position &&
+        atMillis < span.healedMillis + EXIT_DELAY_MILLIS,
+    );
+    const isReported = error !== "" && code !== 0 && code !== ERROR_CODES.internal.exit;
+    return hasCause && isReported
+      ? []
+      : [`${node} exited with ${code} (line ${position + 1}) ${error}`];
+  });
+
+export const limitsGiveRetryTimes: Check = (timeline) =>
+  timeline.calls().flatMap(({ reply, to }) => {
+    if (reply.outcome !== "rejected") return [];
+    const rejection = `"${reply.message}" (line ${to + 1})`;
+    if (reply.code === "internal") return [`a call failed with the internal error ${rejection}`];
+    const isAtLimit = httpStatus(reply.code) === 429;
+    return isAtLimit && reply.retryAfterMillis === 0 ? [`${rejection} has no time to retry`] : [];
+  });
+
+/** `missing` is a loss that nl reports. Trimming is none, because the store limit demands it. */
+function findDefect({ task, end }: Task, reply: Reply): "wrong" | "missing" | null {
+  if (reply.outcome === "unknown") return null;
+  if (reply.outcome === "rejected") {
+    return [429, 503].includes(httpStatus(reply.code)) ? null : "missing";
+  }
+  const lines = Array.from({ length: end?.lines ?? 0 }, (_, at) => `${task} ${at + 1}\n`);
+  if (reply.text === lines.join("")) return null;
+  const gap = GAP.exec(reply.text ?? "");
+  if (gap === null) return "wrong";
+  return /trim/.test(gap[1] ?? "") ? null : "missing";
+}
+
+/** The long periods in which no read was confirmed by a leader, as on an overloaded machine. */
+function leaderlessPeriods(timeline: Timeline): readonly (readonly [number, number])[] {
+  const confirmed = timeline.calls("read").filter(isAcknowledged);
+  const times = confirmed.map(({ repliedMillis }) => repliedMillis).sort((a, b) => a - b);
+  return times
+    .map((to, at) => [times[at - 1] ?? to, to] as const)
+    .filter(([from, to]) => to - from >= LEADERLESS_MILLIS);
+}
+
+/** The faults of the task's node that were not yet healed when it started. */
+const faultsSince = ({ faults }: Timeline, task: Task) =>
+  faults.filter(({ node, to }) => node === task.node && to > task.from);
+
+const httpStatus = (code: string): number =>
+  Object.entries(ERROR_CODES).find(([name]) => name === code)?.[1].http ?? 0;

@@ -1,0 +1,27 @@
+import { expect, test } from "bun:test";
+import { findGrowth, RESOURCES, type Usage } from "./level-off.ts";
+
+const LEVEL: Usage = {
+  ...{ "memory MiB": 100, "disk MiB": 10, inodes: 200 },
+  ...{ "open files": 60, cgroups: 20, processes: 10 },
+};
+
+const hour = (usage: (minute: number) => Partial<Usage>): readonly Usage[] =>
+  Array.from({ length: 60 }, (_, minute) => ({ ...LEVEL, ...usage(minute) }));
+
+test.each([...RESOURCES])("reports %s that keeps growing", (name) => {
+  const samples = hour((minute) => ({ [name]: LEVEL[name] + 2 * minute }));
+
+  expect(findGrowth(samples)).toEqual([expect.stringContaining(`${name} grew from`)]);
+});
+
+test("accepts growth at the start, and single peaks", () => {
+  const samples = hour((minute) => ({ inodes: minute === 58 ? 9_000 : Math.min(minute, 12) * 50 }));
+
+  expect(findGrowth(samples)).toEqual([]);
+});
+
+test("does not accept missing measurements", () => {
+  expect(findGrowth([])).not.toEqual([]);
+  expect(findGrowth(hour(() => ({ inodes: Number.NaN })))).not.toEqual([]);
+});

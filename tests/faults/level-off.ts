@@ -1,0 +1,36 @@
+/** The growth of one node that counts as noise, besides `GROWTH_SHARE_MAX`. */
+const NOISE = {
+  "memory MiB": 8,
+  "disk MiB": 1,
+  inodes: 20,
+  "open files": 10,
+  cgroups: 10,
+  processes: 8,
+} as const;
+
+const GROWTH_SHARE_MAX = 0.1;
+
+export type Resource = keyof typeof NOISE;
+export type Usage = Readonly<Record<Resource, number>>;
+
+export const RESOURCES = Object.keys(NOISE) as readonly Resource[];
+
+/**
+ * Compares the last quarter of a node's samples with the second, by their medians, and describes
+ * each resource that has grown. The first quarter is left for caches and retention to fill.
+ */
+export function findGrowth(samples: readonly Usage[]): readonly string[] {
+  const quarter = Math.floor(samples.length / 4);
+  if (quarter === 0) return ["there are too few samples"];
+  const before = medianUsage(samples.slice(quarter, 2 * quarter));
+  const after = medianUsage(samples.slice(-quarter));
+  return RESOURCES.filter(
+    (name) => !(after[name] <= before[name] * (1 + GROWTH_SHARE_MAX) + NOISE[name]),
+  ).map((name) => `${name} grew from ${before[name].toFixed(1)} to ${after[name].toFixed(1)}`);
+}
+
+export function medianUsage(samples: readonly Usage[]): Usage {
+  const median = (name: Resource): number =>
+    samples.map((sample) => sample[name]).sort((a, b) => a - b)[samples.length >> 1] ?? Number.NaN;
+  return Object.fromEntries(RESOURCES.map((name) => [name, median(name)])) as Usage;
+}

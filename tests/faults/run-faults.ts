@@ -1,0 +1,74 @@
+import type { Lab } from "../cluster/harness/lab.ts";
+import { until } from "../cluster/harness/until.ts";
+import { seeded } from "../support/seeded.ts";
+import { countCoverage } from "./checker/count-coverage.ts";
+import { readHistory } from "./history.ts";
+import { injectFaults } from "./inject-faults.ts";
+import { SERVERS } from "./node-names.ts";
+import { planFaults } from "./plan-faults.ts";
+import { persist } from "./recording-client.ts";
+import { RECOVERY_MILLIS, TestCluster } from "./test-cluster.ts";
+import { Workload } from "./workload.ts";
+
+export type FaultRun = {
+  readonly kind: "faults";
+  readonly seed: number;
+  readonly seconds: number;
+  readonly program: string;
+  readonly oldProgram: string;
+};
+
+/** The long jobs run until the faults have ended. */
+const ENDLESS_BEATS = 1_000_000;
+
+/** Runs the workload under the faults of a seed. Returns what it exercised too little. */
+export async function runFaults(lab: Lab, run: FaultRun): Promise<readonly string[]> {
+  const { seed, program } = run;
+  const plan = planFaults(seed, run.seconds * 1_000);
+  const firstProgram = plan.upgrade.length > 0 ? run.oldProgram : program;
+  const cluster = await TestCluster.start(lab, { program, firstProgram, flags: [] });
+  const draw = seeded(~seed);
+  const workload = new Workload(cluster, {
+    draw,
+    doomed: plan.doomed,
+    longBeats: ENDLESS_BEATS,
+    slowness: 1,
+  });
+
+  await workload.start();
+  await injectFaults(cluster, plan.upgrade, draw);
+  await workload.startTriggers();
+  await Promise.all(plan.lanes.map((steps) => injectFaults(cluster, steps, draw)));
+  await cluster.untilAllAlive();
+  await workload.finish();
+  await readEveryJob(cluster, workload);
+  await recordStates(cluster);
+
+  const coverage = countCoverage(readHistory(cluster.history.path));
+  console.log(`  ${coverage.map(({ name, count }) => `${name}: ${count}`).join(", ")}`);
+  return coverage
+    .filter(({ count, least }) => count < least)
+    .map(({ name, count, least }) => `too few ${name}: ${count} instead of ${least}`);
+}
+
+/** Includes the jobs that no client has followed, such as elements and scheduled runs. */
+async function readEveryJob({ history }: TestCluster, { client }: Workload): Promise<void> {
+  const ids = readHistory(history.path).flatMap((event) => {
+    if (event.kind === "start") return [event.job];
+    return event.kind === "call" && event.operation.name === "read" ? [event.operation.job] : [];
+  });
+  for (const id of new Set(ids)) await persist(() => client.read(id));
+}
+
+async function recordStates(cluster: TestCluster): Promise<void> {
+  const atOneIndex = async () => {
+    const all = await Promise.all(SERVERS.map((server) => cluster.status(server)));
+    return (
+      all.every(({ ready, appliedIndex }) => ready && appliedIndex === all[0]?.appliedIndex) && all
+    );
+  };
+  for (const status of await until("the servers are at one index", atOneIndex, RECOVERY_MILLIS)) {
+    const { nodeId: node, appliedIndex: index, stateHash: hash } = status;
+    cluster.history.record({ kind: "state", node, index, hash });
+  }
+}

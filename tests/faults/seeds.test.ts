@@ -1,0 +1,37 @@
+import { afterAll, beforeAll, describe, expect, test } from "bun:test";
+import { Lab } from "../cluster/harness/lab.ts";
+import { oldBuild, RELEASES } from "../cluster/harness/old-build.ts";
+import { installBinary } from "../cluster/harness/program.ts";
+import { isMissing } from "../support/requirements.ts";
+import { FAULT_SECONDS, launch } from "./launch.ts";
+
+const SEEDS = [1, 2];
+/** Longer than the limit that a run sets itself, so that a failure always keeps its evidence. */
+const SEED_MILLIS = 1_200_000;
+
+describe.skipIf(isMissing("root", "ip", "nft"))("the guarantees hold", () => {
+  let lab: Lab;
+  let oldProgram = "";
+
+  beforeAll(async () => {
+    lab = new Lab();
+    await installBinary(lab.path("nl"));
+    [oldProgram = ""] = await oldBuild(lab, RELEASES[2]);
+  }, SEED_MILLIS);
+
+  afterAll(() => lab.close());
+
+  test.each(SEEDS)(
+    "under the faults of seed %d",
+    async (seed) => {
+      const programs = { program: lab.path("nl"), oldProgram };
+      const output: string[] = [];
+
+      const run = { kind: "faults", seed, seconds: FAULT_SECONDS, ...programs } as const;
+      const hasPassed = await launch(run, (text) => output.push(text));
+
+      expect(hasPassed, output.join("")).toBe(true);
+    },
+    SEED_MILLIS,
+  );
+});
