@@ -17,13 +17,15 @@ import type { Fault } from "./history.ts";
 import { SERVERS } from "./node-names.ts";
 import { PAUSE_MILLIS, pick, type Step } from "./plan-faults.ts";
 import { persist, RecordingClient } from "./recording-client.ts";
-import type { TestCluster } from "./test-cluster.ts";
+import { RECOVERY_MILLIS, type TestCluster } from "./test-cluster.ts";
 import type { TestNode } from "./test-node.ts";
 
 type Target = { readonly cluster: TestCluster; readonly node: TestNode; readonly draw: Draw };
 type Heal = () => void | Promise<void>;
 
 const REFILL_MILLIS = 200;
+/** A drain among other faults is given up after this time. */
+const DRAIN_MILLIS = 6_000;
 
 const INJECTORS: Readonly<Record<Fault, (target: Target) => Heal | Promise<Heal>>> = {
   "kill-agent": ({ node }) => kill(node, []),
@@ -42,7 +44,7 @@ const INJECTORS: Readonly<Record<Fault, (target: Target) => Heal | Promise<Heal>
   "fill-disk": fillDisk,
   "damage-copies": damageCopies,
   "corrupt-log": corruptLog,
-  drain,
+  drain: ({ cluster, node }) => drain(cluster, node.name, DRAIN_MILLIS),
   upgrade: async ({ cluster, node }) => {
     await node.stop("SIGTERM");
     node.program = cluster.program;
@@ -167,16 +169,19 @@ async function corruptLog({ cluster, node, draw }: Target): Promise<Heal> {
   };
 }
 
-async function drain({ cluster, node: { name: node } }: Target): Promise<Heal> {
+/** Drains a node of a healthy cluster, which has to succeed. */
+export async function drainAndUndrain(cluster: TestCluster, node: string): Promise<void> {
+  cluster.history.record({ kind: "inject", node, fault: "drain" });
+  const undrain = await drain(cluster, node, RECOVERY_MILLIS);
+  await Bun.sleep(PAUSE_MILLIS);
+  await undrain();
+  cluster.history.record({ kind: "heal", node, fault: "drain" });
+}
+
+async function drain(cluster: TestCluster, node: string, timeoutMillis: number): Promise<Heal> {
   await cluster.history.call({ name: "drain", node }, async () => {
-    const { code, stderr } = await cluster.nl([
-      "drain",
-      node,
-      "--deadline",
-      "1s",
-      "--timeout",
-      "8s",
-    ]);
+    const flags = ["--deadline", "1s", "--timeout", `${timeoutMillis}ms`];
+    const { code, stderr } = await cluster.nl(["drain", node, ...flags]);
     return code === 0 ? { outcome: "ok" } : { outcome: "unknown", message: stderr };
   });
   const client = new RecordingClient(cluster.api, cluster.history);

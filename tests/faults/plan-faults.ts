@@ -18,6 +18,8 @@ export type Plan = {
   readonly lanes: readonly (readonly Step[])[];
   /** The node that is away for long enough to be declared lost. */
   readonly doomed: string;
+  /** The node that is drained when all faults are healed. */
+  readonly drained: string;
 };
 
 /** The time between two steps of a lane. */
@@ -63,7 +65,12 @@ export function planFaults(seed: number, millis: number): Plan {
     }
     return steps;
   });
-  return { upgrade: seed % 2 === 1 ? planUpgrade(draw) : [], lanes, doomed };
+  return {
+    upgrade: seed % 2 === 1 ? planUpgrade(draw) : [],
+    lanes,
+    doomed,
+    drained: pick(draw, NODES),
+  };
 }
 
 function planUpgrade(draw: Draw): readonly Step[] {

@@ -3,7 +3,7 @@ import { until } from "../cluster/harness/until.ts";
 import { seeded } from "../support/seeded.ts";
 import { countCoverage } from "./checker/count-coverage.ts";
 import { readHistory } from "./history.ts";
-import { injectFaults } from "./inject-faults.ts";
+import { drainAndUndrain, injectFaults } from "./inject-faults.ts";
 import { SERVERS } from "./node-names.ts";
 import { planFaults } from "./plan-faults.ts";
 import { persist } from "./recording-client.ts";
@@ -40,6 +40,7 @@ export async function runFaults(lab: Lab, run: FaultRun): Promise<readonly strin
   await workload.startTriggers();
   await Promise.all(plan.lanes.map((steps) => injectFaults(cluster, steps, draw)));
   await cluster.untilAllAlive();
+  await drainAndUndrain(cluster, plan.drained);
   await workload.finish();
   await readEveryJob(cluster, workload);
   await recordStates(cluster);

@@ -23,7 +23,7 @@ export const FROM_STDIN = "stdin";
 
 export const TASK_COMMAND = ["bash", "/witness/task.sh"];
 export const TASK_VOLUMES = ["witness:/witness", "node:/node:ro"];
-export const TASK_RESOURCES = { cpu: "100m", memory: "32Mi" };
+export const TASK_RESOURCES = { cpu: "250m", memory: "32Mi" };
 
 /** The fields of a job that runs `task.sh`. */
 export function taskSpec(orders: TaskOrders, fields: Fields = {}): Fields {

@@ -9,6 +9,7 @@ import { History } from "./history.ts";
 import { FIREWALLED, NODES, SERVERS } from "./node-names.ts";
 import { RestApi } from "./rest-api.ts";
 import { TestNode } from "./test-node.ts";
+import { watchOverload } from "./watch-overload.ts";
 
 export type ClusterOptions = {
   /** The binary of the clients, and the one with which the nodes start. */
@@ -70,6 +71,7 @@ export class TestCluster {
       );
     }
     const cluster = new TestCluster({ lab, history, program: options.program, nodes });
+    watchOverload(cluster);
     await cluster.#bootstrap();
     return cluster;
   }

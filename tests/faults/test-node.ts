@@ -62,6 +62,8 @@ export class TestNode {
     const agent = Bun.spawn(this.machine.namespace.command(this.program, ...words), {
       env: lab.env,
       stdio: ["ignore", log, log],
+      // In a session of its own, as under `nl up` and systemd.
+      detached: true,
     });
     closeSync(log);
     this.#agent = agent;

@@ -254,14 +254,7 @@ const PAIRS: Record<Violation["check"], readonly Pair[]> = {
       start("a"),
       fault(name),
     ]),
-    vary("a task that dies while there is a leader", [10, 2], (seconds) => [
-      read(RUNNING),
-      start("a"),
-      ...Array.from({ length: seconds / 2 }, () =>
-        call({ name: "read", job: "j" }, rejected("no_leader")),
-      ),
-      read(RUNNING),
-    ]),
+    pair("a task that dies on an idle machine", [start("a"), [{ kind: "overload" }]], [start("a")]),
     vary("a task that dies with another node", ["n1", "n2"], (node) => [
       start("a"),
       fault("crash", node),

@@ -34,11 +34,13 @@ const MEASURES: Readonly<Record<string, Measure>> = {
   },
   "tasks moved from a lost node": { least: 1, count: countMovedTasks },
   "tasks that outlived an agent": { least: 1, count: countSurvivors },
+  drains: { least: 1, count: (all) => all.calls("drain").filter(isAcknowledged).length },
   "unknown outcomes": {
     least: 0,
     count: (all) => all.calls("submit").filter(({ reply }) => reply.outcome === "unknown").length,
   },
   "declined attempts": { least: 0, count: (all) => countAttempts(all, "declined") },
+  overloads: { least: 0, count: (all) => all.events("overload").length },
   "agents that stopped": { least: 0, count: (all) => all.events("exit").length },
 };
 

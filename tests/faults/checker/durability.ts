@@ -15,6 +15,9 @@ const MISSING_CODES = ["not_found", "expired"];
 
 export const submissionsSurvive: Check = (timeline) => {
   const states = new Map(timeline.events("finished").map(({ request, state }) => [request, state]));
+  const lostTooOften = new Set(
+    timeline.reads.filter(({ job }) => job.reason === "lost-too-often").map(({ id }) => id),
+  );
   return [...acknowledgements(timeline).values()].flatMap(({ operation }) => {
     const { request, units, mayFail } = operation;
     const state = states.get(request);
@@ -23,10 +26,9 @@ export const submissionsSurvive: Check = (timeline) => {
       const missing = units.filter((unit) => !timeline.hasSucceeded(unit));
       return missing.map((unit) => `${request} completed, but no task of ${unit} succeeded`);
     }
-    const hasFailedItself = timeline.tasksByRequest.get(request)?.at(-1)?.end?.code;
-    return mayFail || hasFailedItself
-      ? []
-      : [`${request} is ${state}, but its program did not fail`];
+    const tasks = timeline.tasksByRequest.get(request) ?? [];
+    const hasCause = tasks.at(-1)?.end?.code || tasks.some(({ job }) => lostTooOften.has(job));
+    return mayFail || hasCause ? [] : [`${request} is ${state}, but its program did not fail`];
   });
 };
 

@@ -18,12 +18,8 @@ const HARMFUL_TO_OUTPUT: readonly Fault[] = [
 
 const GAP = /\n\[nl: .* of this output are missing(?: \((.*)\))?\]\n/;
 
-/**
- * Every node stops its tasks after 15 to 25 s without a leader. A lease is already some seconds old
- * when the leader disappears, and is not renewed the moment that there is a new one.
- */
-const LEADERLESS_MILLIS = 8_000;
-const LEASE_END_MILLIS = 30_000;
+/** A task can stop this long before or after an overload that cost its lease is recorded. */
+const OVERLOAD_REACH_MILLIS = 30_000;
 
 /** An agent may act on a failed write only after the disk has space again. */
 const EXIT_DELAY_MILLIS = 15_000;
@@ -44,11 +40,9 @@ export const drainedMeansEmpty: Check = (timeline) =>
 
 export const tasksSurviveTheAgent: Check = (timeline) => {
   const cancelled = new Set(timeline.calls("cancel").map(({ operation }) => operation.job));
-  const leaderless = leaderlessPeriods(timeline);
+  const overloads = timeline.events("overload").map(({ atMillis }) => atMillis);
   const isEndangered = (task: Task): boolean => {
-    const { lastMillis } = task;
-    if (leaderless.some(([from, to]) => from <= lastMillis && lastMillis < to + LEASE_END_MILLIS))
-      return true;
+    if (overloads.some((at) => Math.abs(at - task.lastMillis) < OVERLOAD_REACH_MILLIS)) return true;
     const next = timeline.tasksByJob.get(task.job)?.find(({ from }) => from > task.from);
     return faultsSince(timeline, task).some(
       ({ fault, from }) => !HARMLESS_TO_TASKS.includes(fault) && from < (next?.from ?? Infinity),
@@ -125,15 +119,6 @@ function findDefect({ task, end }: Task, reply: Reply): "wrong" | "missing" | nu
   const gap = GAP.exec(reply.text ?? "");
   if (gap === null) return "wrong";
   return /trim/.test(gap[1] ?? "") ? null : "missing";
-}
-
-/** The long periods in which no read was confirmed by a leader, as on an overloaded machine. */
-function leaderlessPeriods(timeline: Timeline): readonly (readonly [number, number])[] {
-  const confirmed = timeline.calls("read").filter(isAcknowledged);
-  const times = confirmed.map(({ repliedMillis }) => repliedMillis).sort((a, b) => a - b);
-  return times
-    .map((to, at) => [times[at - 1] ?? to, to] as const)
-    .filter(([from, to]) => to - from >= LEADERLESS_MILLIS);
 }
 
 /** The faults of the task's node that were not yet healed when it started. */
