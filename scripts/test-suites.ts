@@ -1,6 +1,5 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { SHORT_LIFE_SETTINGS } from "../tests/support/long-run.ts";
 import { BRIEF_RUN_SETTINGS } from "./brief-run.ts";
 import { createClassifier, type TestKind } from "./test-kinds.ts";
 
@@ -84,14 +83,12 @@ export const SUITES: readonly Suite[] = [
     paths: filesIn("cluster").filter((path) => !ONLY_LONG.includes(path)),
     limit: 1200,
     ...WITH_BINARY,
-    env: SHORT_LIFE_SETTINGS,
   },
   {
     name: "integrations",
     paths: filesIn("integrations").filter((path) => !ONLY_LONG.includes(path)),
     limit: 600,
     ...WITH_BINARY,
-    env: SHORT_LIFE_SETTINGS,
   },
   {
     name: "long",

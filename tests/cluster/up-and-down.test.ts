@@ -335,14 +335,13 @@ describe("nl agent --ephemeral", () => {
 
   test("has the runtime settings of a node, however it was started", async () => {
     const words = ["agent", "--ephemeral", "--driver", "plain"];
-    const { child, output } = await printing("by-hand", words, { MIMALLOC_ALLOW_THP: undefined });
+    const { child, output } = await printing("by-hand", words);
     // A signal before this point would hit a process that has no node yet.
     await until("it serves", () => output().includes("serving"));
 
     const settings = readFileSync(`/proc/${child.pid}/environ`, "utf8").split("\0");
 
-    expect(settings).toContain("BUN_GC_TIMER_DISABLE=1");
-    expect(settings).toContain("MIMALLOC_ALLOW_THP=1");
+    expect(settings).toContain("BUN_GC_TIMER_INTERVAL=10000");
     child.kill("SIGINT");
     expect(await child.exited).toBe(0);
   });
@@ -367,11 +366,11 @@ describe("nl agent --ephemeral", () => {
 const pidIn = (file: string): number | null => Number(readFileSync(file, "utf8")) || null;
 
 /** Starts `nl` and waits for its first output. */
-async function printing(name: string, words: readonly string[], env = {}) {
+async function printing(name: string, words: readonly string[]) {
   const file = lab.path(`${name}.out`);
   const output = openSync(file, "a");
   const child = Bun.spawn([...program(...words)], {
-    env: { ...cluster.env, TMPDIR: lab.directory, ...env },
+    env: { ...cluster.env, TMPDIR: lab.directory },
     stdout: output,
     stderr: output,
   });

@@ -2,7 +2,10 @@ import { expect, test } from "bun:test";
 import { isNodeEnvironment, nodeEnvironment, taskHostEnvironment } from "./runtime-environment.ts";
 
 test("nl's processes get the idle settings, unless the user overrides them", () => {
-  expect(nodeEnvironment({ HOME: "/h" })).toMatchObject({ HOME: "/h", BUN_GC_TIMER_DISABLE: "1" });
+  expect(nodeEnvironment({ HOME: "/h" })).toMatchObject({
+    HOME: "/h",
+    MIMALLOC_PURGE_DELAY: "2000",
+  });
   expect(nodeEnvironment({ MIMALLOC_PURGE_DELAY: "10" })["MIMALLOC_PURGE_DELAY"]).toBe("10");
 });
 
@@ -13,13 +16,11 @@ test("the user's Bun options do not apply to nl", () => {
 test("a node trades memory for speed, but its task host does not", () => {
   const ofNode = nodeEnvironment({});
   const ofTaskHost = taskHostEnvironment(ofNode);
-  expect(ofNode["MIMALLOC_ALLOW_THP"]).toBe("1");
-  expect(ofTaskHost["MIMALLOC_ALLOW_THP"]).toBe("0");
   const heapOf = (env: typeof ofNode): number => Number(env["BUN_JSC_largeHeapSize"]);
   expect(heapOf(ofNode)).toBeGreaterThan(heapOf(ofTaskHost));
 });
 
 test("a node detects whether its runtime was started as a node's", () => {
-  expect(isNodeEnvironment({ HOME: "/h", BUN_GC_TIMER_DISABLE: "1" })).toBe(false);
+  expect(isNodeEnvironment({ HOME: "/h", MIMALLOC_PURGE_DELAY: "2000" })).toBe(false);
   expect(isNodeEnvironment(nodeEnvironment({ MIMALLOC_PURGE_DELAY: "10" }))).toBe(true);
 });

@@ -1,10 +1,15 @@
 /**
  * Runtime settings for mostly idle processes. By default the runtime collects garbage every second
  * and scans for pages to release ten times a second, which is a fifth of an idle node's CPU time.
- * Garbage is still collected whenever the heap has grown by its usual share.
+ *
+ * The timer must stay on, because it returns the memory of a burst: once the process is quiet, it
+ * requests a full collection and drops unused compiled code. That collection runs concurrently,
+ * whereas `Bun.gc(true)` would block a node with a million jobs for longer than an election timeout.
+ *
+ * Huge pages stay off, as by default: the kernel refills the gaps in them, and so undoes each release.
  */
 const IDLE_SETTINGS = {
-  BUN_GC_TIMER_DISABLE: "1",
+  BUN_GC_TIMER_INTERVAL: "10000",
   MIMALLOC_PURGE_DELAY: "2000",
   MIMALLOC_PURGE_HOLES_MIN_INTERVAL: "5000",
 } as const;
@@ -12,22 +17,19 @@ const IDLE_SETTINGS = {
 const MEGABYTE = 1024 * 1024;
 
 /**
- * Settings that trade memory for speed. Large pages cut TLB misses after a sleep between small
- * commits, which makes a single client's commit a tenth faster for 10 to 25 MB.
+ * Settings that trade memory under load for speed.
  *
  * Each garbage collection and its sweep block the event loop for several milliseconds. By default
  * a timer collects whenever that takes less than a tenth of the time, which under load is twice a
- * second at almost any heap size. At 0.4 % an idle node still collects often enough to stay small.
+ * second at almost any heap size.
  */
 const SPEED_SETTINGS = {
-  MIMALLOC_ALLOW_THP: "1",
   BUN_JSC_largeHeapSize: String(128 * MEGABYTE),
   BUN_JSC_collectionTimerMaxPercentCPU: "0.004",
 } as const;
 
 /** The runtime's defaults for the same settings. */
 const SIZE_SETTINGS: Record<keyof typeof SPEED_SETTINGS, string> = {
-  MIMALLOC_ALLOW_THP: "0",
   BUN_JSC_largeHeapSize: String(8 * MEGABYTE),
   BUN_JSC_collectionTimerMaxPercentCPU: "0.1",
 };

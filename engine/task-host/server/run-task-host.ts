@@ -52,8 +52,6 @@ export type TaskHostOptions = {
 
 const IDLE_MILLIS = 60_000;
 
-const COLLECT_AFTER_MILLIS = 1000;
-
 const EXIT_DONE = 0;
 const EXIT_DAMAGED = 74;
 /** The exit code if another host already serves the directory, which is what the caller wanted. */
@@ -96,7 +94,6 @@ async function serve({ options, directory, lock, journal }: Serving): Promise<nu
   const outputRetention = new OutputRetention({ directory, settings });
   const tasks = new Tasks({ directory, journal, ladder, leaseFile, outputRetention });
   tasks.recover();
-  collectWhenIdle(tasks);
   const { ended, end } = ending();
   const idle = new IdleEnd(options.idleMillis ?? IDLE_MILLIS, () => tasks.liveCount === 0, end);
   const hasAgent = (): boolean => idle.hasAgent;
@@ -190,16 +187,6 @@ function leaseProxyOf(
     after: afterMillis,
   });
   return leaseProxy;
-}
-
-/** Collects garbage after the last task, so that an idle host uses little memory. */
-function collectWhenIdle(tasks: Tasks): void {
-  let cancel: () => void = () => undefined;
-  tasks.listen(({ phase }) => {
-    cancel();
-    if (phase !== "exited" || tasks.liveCount > 0) return;
-    cancel = afterMillis(COLLECT_AFTER_MILLIS, () => Bun.gc(true));
-  });
 }
 
 function ending(): { readonly ended: Promise<void>; readonly end: () => void } {

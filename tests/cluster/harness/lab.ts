@@ -2,7 +2,6 @@ import { setDefaultTimeout } from "bun:test";
 import { chmodSync, mkdirSync, mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { SHORT_LIFE_SETTINGS } from "../../support/long-run.ts";
 import { isAlive, processesNaming } from "./processes.ts";
 
 /** The test timeout; each wait in a test has its own, shorter deadline. */
@@ -43,7 +42,6 @@ export class Lab {
   get env(): Record<string, string> {
     this.requireOpen();
     return {
-      ...SHORT_LIFE_SETTINGS,
       PATH: process.env["PATH"] ?? "/usr/bin:/bin",
       HOME: this.path("home"),
       LANG: "C.UTF-8",
