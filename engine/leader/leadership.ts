@@ -1,3 +1,4 @@
+import { pollDelayMillis } from "../lib/poll-delay.ts";
 import type { NodeId, Term } from "../model/ids.ts";
 import type { Placement } from "../model/job-spec.ts";
 import type { Clock, SleepStore } from "../platform/clock.ts";
@@ -79,6 +80,11 @@ export class Leadership {
     };
     this.#cancellations.add(cancel);
     return cancel;
+  }
+
+  /** Runs once, together with the node's other polls, so that an idle leader wakes up rarely. */
+  poll(periodMillis: number, callback: () => void): void {
+    this.after(pollDelayMillis(this.options.clock.monotonicMillis(), periodMillis), callback);
   }
 
   soon(callback: () => void): void {

@@ -12,7 +12,7 @@ export function startFlowTimeouts(leadership: Leadership, sleeps: SleepLog): voi
   const { replica } = leadership.options;
   const proposed = new Set<string>();
   const poll = (): void => {
-    leadership.after(POLL_MILLIS, poll);
+    leadership.poll(POLL_MILLIS, poll);
     const flows = replica.view.records(RUNNING_FLOW);
     if (flows.size === 0) return;
     const now = replica.time();
@@ -23,7 +23,7 @@ export function startFlowTimeouts(leadership: Leadership, sleeps: SleepLog): voi
       leadership.propose({ kind: "time-out-flow", flowId }, () => proposed.delete(flowId));
     }
   };
-  leadership.after(POLL_MILLIS, poll);
+  leadership.poll(POLL_MILLIS, poll);
 }
 
 function isOverdue(flow: Flow, now: number, sleeps: SleepLog): boolean {

@@ -1,4 +1,3 @@
-import { pollDelayMillis } from "../lib/poll-delay.ts";
 import type { Index, NodeId } from "../model/ids.ts";
 import type { Heartbeat } from "../platform/control-link.ts";
 import type { NodeRecord } from "../state/cluster-state.ts";
@@ -102,7 +101,7 @@ export class WatchNodes {
 
   #check(): void {
     const { watchMillis, lostMillis } = this.#leadership.options.settings;
-    this.#leadership.after(pollDelayMillis(this.#now(), watchMillis), () => this.#check());
+    this.#leadership.poll(watchMillis, () => this.#check());
     this.#discountOwnStall();
     for (const node of this.#leadership.options.replica.view.nodes.values()) {
       if (node.registered && this.#silentMillis(node.id) >= lostMillis) this.#lose(node);

@@ -19,7 +19,7 @@ export function watchSchedules(leadership: Leadership): void {
     if (health === undefined) return view.featureLevel >= SCHEDULE_HEALTH.level;
     return alertChanges({ view, schedule, health, now: replica.time() }).length > 0;
   };
-  leadership.after(POLL_MILLIS, () => {
+  leadership.poll(POLL_MILLIS, () => {
     const outdated = replica.view.records(SCHEDULE).values().filter(needsReview).take(NAMES_MAX);
     const names = outdated.map(({ id }) => id).toArray();
     if (names.length === 0) watchSchedules(leadership);

@@ -7,11 +7,21 @@ import { tryReadFile } from "../storage/small-files/try-read-file.ts";
 type Limit = { readonly bytes: number; readonly cgroup: string };
 
 const NO_LIMIT: Limit = { bytes: Number.POSITIVE_INFINITY, cgroup: "" };
+const LIMIT_AGE_MILLIS_MAX = 60_000;
+
+let cached: { readonly limitBytes: number; readonly atMillis: number } | null = null;
 
 /** The memory available to this node: the machine's, or a lower container or unit limit. */
 export const memoryBytes = (): number => Math.min(totalmem(), cgroupLimit().bytes);
 
-export const memoryUsedBytes = (): number => Math.min(totalmem() - freemem(), memoryBytes());
+/** Every heartbeat reports this, and finding the limit reads a file for each level of cgroups. */
+export function memoryUsedBytes(): number {
+  const nowMillis = performance.now();
+  if (cached === null || nowMillis - cached.atMillis > LIMIT_AGE_MILLIS_MAX) {
+    cached = { limitBytes: memoryBytes(), atMillis: nowMillis };
+  }
+  return Math.min(totalmem() - freemem(), cached.limitBytes);
+}
 
 /** Nodes with limits of their own do not share their memory, even on one machine. */
 export function memoryLabels(): NodeLabels {

@@ -4,7 +4,7 @@ import type { TLSSocket } from "node:tls";
 import { ok } from "../lib/result.ts";
 import { AcceptedStream } from "./accepted-stream.ts";
 import { encodeHello } from "./frame-codec.ts";
-import { answerTo, HandTimers, hello } from "./testing/transport-lab.ts";
+import { answerTo, HandTimers, hello, STOPPED_CLOCK } from "./testing/transport-lab.ts";
 
 test("any incoming data, even a partial frame, is answered once a second", async () => {
   const { socket, timers, taken } = greeted();
@@ -44,7 +44,8 @@ function greeted() {
   });
   const ignore = () => {};
   const timers = new HandTimers(1_000, 5_000);
-  new AcceptedStream(socket as unknown as TLSSocket, timers, {
+  const ports = { timers, clock: STOPPED_CLOCK };
+  new AcceptedStream(socket as unknown as TLSSocket, ports, {
     onMessage: ignore,
     onRejected: ignore,
     onEnd: ignore,

@@ -1,6 +1,8 @@
 import type { TLSSocket } from "node:tls";
+import { pollDelayMillis } from "../lib/poll-delay.ts";
 import type { Result } from "../lib/result.ts";
 import type { UnixMillis } from "../model/ids.ts";
+import type { Clock } from "../platform/clock.ts";
 import type { Timers } from "../platform/timers.ts";
 import type { Message } from "../raft/types.ts";
 import {
@@ -19,6 +21,8 @@ const HELLO_TIMEOUT_MILLIS = 5000;
 /** The dialler pings twice as often and detects a partition itself; this timeout only cleans up. */
 const SILENT_SECONDS_MAX = 10;
 
+type Ports = { readonly timers: Timers; readonly clock: Clock };
+
 export type AcceptedStreamOwner = {
   /** Admits the peer and returns our hello, or gives the reason for rejecting it. */
   readonly onHello: (hello: Hello) => Result<Hello, HandshakeError>;
@@ -33,6 +37,7 @@ export type AcceptedStreamOwner = {
 export class AcceptedStream {
   readonly #frames: FrameSocket;
   readonly #timers: Timers;
+  readonly #clock: Clock;
   readonly #owner: AcceptedStreamOwner;
   /** Times the hello first, and inactivity after that. */
   #cancelTimeout: () => void;
@@ -41,8 +46,9 @@ export class AcceptedStream {
   #hasRejected = false;
   #hasEnded = false;
 
-  constructor(socket: TLSSocket, timers: Timers, owner: AcceptedStreamOwner) {
+  constructor(socket: TLSSocket, { timers, clock }: Ports, owner: AcceptedStreamOwner) {
     this.#timers = timers;
+    this.#clock = clock;
     this.#owner = owner;
     this.#cancelTimeout = timers.after(HELLO_TIMEOUT_MILLIS, () => {
       this.#reject({ kind: "too-late", detail: "timed out waiting for the hello" });
@@ -87,7 +93,8 @@ export class AcceptedStream {
   }
 
   #awaitSign(): void {
-    this.#cancelTimeout = this.#timers.after(1000, () => {
+    const millis = pollDelayMillis(this.#clock.monotonicMillis(), 1000);
+    this.#cancelTimeout = this.#timers.after(millis, () => {
       this.#silentSeconds += 1;
       if (this.#silentSeconds > SILENT_SECONDS_MAX) this.close();
       else this.#awaitSign();

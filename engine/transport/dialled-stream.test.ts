@@ -16,6 +16,7 @@ import {
   n3,
   open,
   peer2,
+  STOPPED_CLOCK,
   speakFor2,
   startNode,
   turn,
@@ -82,7 +83,8 @@ describe("a peer that stops responding", () => {
 
   test("is dropped after ten seconds by the node that it dialled", async () => {
     const timers = new HandTimers(1_000);
-    const here = await startNode([peer2], { peerId: 1, membersAt: [], timers });
+    const ports = { timers, clock: STOPPED_CLOCK };
+    const here = await startNode([peer2], { peerId: 1, membersAt: [], ...ports });
     const stream = open(here.node, await lab.node("blue", n2));
     stream.write(encodeHello(hello));
     await stream.answered;

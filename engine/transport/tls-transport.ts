@@ -122,7 +122,7 @@ export class TlsTransport implements Transport, Handshake {
     }
     const from = `${socket.remoteAddress}:${socket.remotePort}`;
     let link: PeerLink | null = null;
-    const stream: AcceptedStream = new AcceptedStream(socket, timers, {
+    const stream: AcceptedStream = new AcceptedStream(socket, this.#options, {
       onHello: (hello) => {
         const admitted = this.#accept(hello, principal, stream);
         if (!admitted.ok) return admitted;

@@ -46,7 +46,7 @@ export class AwaitInputs {
   }
 
   start(): void {
-    this.#leadership.after(this.#leadership.options.settings.watchMillis, () => {
+    this.#leadership.poll(this.#leadership.options.settings.watchMillis, () => {
       this.#known.clear();
       this.#review();
       this.start();

@@ -227,7 +227,7 @@ export class ManageBlobs {
 
   #watch(): void {
     this.#evacuations.review();
-    this.#leadership.after(this.#leadership.options.settings.watchMillis, () => this.#watch());
+    this.#leadership.poll(this.#leadership.options.settings.watchMillis, () => this.#watch());
   }
 
   /** Pauses while clocks disagree, because the age of an upload is then unreliable. */

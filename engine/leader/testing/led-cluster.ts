@@ -1,6 +1,7 @@
 import type { JobId, NodeId } from "../../model/ids.ts";
 import type { LocalTasks } from "../../platform/local-tasks.ts";
 import type { ResultReader } from "../../platform/result-reader.ts";
+import type { Timers } from "../../platform/timers.ts";
 import { FakeCluster, type FakeNode } from "../../replica/testing/fake-cluster.ts";
 import type { RegisterNode } from "../../state/command.ts";
 import { createLeaderDuties, type LeaderDuties } from "../leader-duties.ts";
@@ -21,10 +22,20 @@ export class LedCluster extends FakeCluster {
   readonly greeted: NodeId[] = [];
   /** The level and message of each line. */
   readonly logged: string[] = [];
+  /** The times at which a timer of a duty fired. */
+  readonly wakeUps = new Set<number>();
 
   constructor(size: number) {
     super(size);
-    const { clock, timers, random } = this.world;
+    const { clock, random } = this.world;
+    const timers: Timers = {
+      soon: (callback) => this.world.timers.soon(callback),
+      after: (millis, callback) =>
+        this.world.timers.after(millis, () => {
+          this.wakeUps.add(clock.monotonicMillis());
+          callback();
+        }),
+    };
     this.led = this.nodes.map((node) => {
       const { replica, nodeId } = node;
       const logger = {

@@ -30,6 +30,10 @@ export class TimeOutPendingJobs {
     this.#leadership.after(this.#leadership.options.settings.watchMillis, () => this.#check());
   }
 
+  #pollLater(): void {
+    this.#leadership.poll(this.#leadership.options.settings.watchMillis, () => this.#check());
+  }
+
   #check(): void {
     const { replica } = this.#leadership.options;
     const { view } = replica;
@@ -41,7 +45,7 @@ export class TimeOutPendingJobs {
         .take(JOBS_PER_ENTRY_MAX),
     ];
     if (overdue.length === 0 || replica.status().strayClocks.length > 0) {
-      this.start();
+      this.#pollLater();
       return;
     }
     const why = new WhyWaiting({ view, now, ...this.#health() });
@@ -53,7 +57,7 @@ export class TimeOutPendingJobs {
       if (this.#leadership.hasEnded) return;
       const isMore = proposed.ok && jobs.length === JOBS_PER_ENTRY_MAX;
       if (isMore) this.#leadership.soon(() => this.#check());
-      else this.start();
+      else this.#pollLater();
     });
   }
 

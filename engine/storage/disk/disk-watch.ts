@@ -1,5 +1,4 @@
 import { statfsSync } from "node:fs";
-import { statfs } from "node:fs/promises";
 import type { Result } from "../../lib/result.ts";
 import type { DiskSpace } from "../../platform/disk-space.ts";
 import type { StorageError } from "../../platform/log-store.ts";
@@ -46,8 +45,8 @@ export class DiskWatch implements DiskSpace {
 
   /** 0 if the disk cannot be queried, so that nothing is deleted from it or moved to it. */
   spareBytes(): number {
-    const disk = attempt("measuring the free space", () => statfsSync(this.#directory));
-    return disk.ok ? disk.value.bavail * disk.value.bsize - enoughBytes(this.#minFreeBytes()) : 0;
+    const freeBytes = measureFreeBytes(this.#directory);
+    return freeBytes === null ? 0 : freeBytes - enoughBytes(this.#minFreeBytes());
   }
 
   /** Checks immediately, so that a node does not advertise free space before it has measured it. */
@@ -61,16 +60,15 @@ export class DiskWatch implements DiskSpace {
     this.#cancel();
   }
 
-  async #check(onChange: () => void): Promise<void> {
-    const freeBytes = await freeBytesOf(this.#directory);
-    if (this.#isStopped) return;
+  #check(onChange: () => void): void {
+    this.#checkAfter(POLL_MILLIS, onChange);
+    const freeBytes = measureFreeBytes(this.#directory);
     // If the disk cannot be queried, the next write will detect the failure.
     if (freeBytes !== null) this.#assess(freeBytes, onChange);
-    this.#checkAfter(POLL_MILLIS, onChange);
   }
 
   #checkAfter(millis: number, onChange: () => void): void {
-    this.#cancel = this.#timers.after(millis, () => void this.#check(onChange));
+    this.#cancel = this.#timers.after(millis, () => this.#check(onChange));
   }
 
   #assess(freeBytes: number, onChange: () => void): void {
@@ -138,11 +136,8 @@ export function releaseBallastWhenFull(directory: string): void {
   });
 }
 
-async function freeBytesOf(directory: string): Promise<number | null> {
-  try {
-    const { bavail, bsize } = await statfs(directory);
-    return bavail * bsize;
-  } catch {
-    return null;
-  }
+/** Synchronous, because waking the thread pool costs more than the call. */
+function measureFreeBytes(directory: string): number | null {
+  const disk = attempt("measuring the free space", () => statfsSync(directory));
+  return disk.ok ? disk.value.bavail * disk.value.bsize : null;
 }

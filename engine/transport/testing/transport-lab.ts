@@ -15,6 +15,7 @@ import {
   type UnixMillis,
 } from "../../model/ids.ts";
 import { bunClock } from "../../node/bun-platform.ts";
+import type { Clock } from "../../platform/clock.ts";
 import type { Logger } from "../../platform/logger.ts";
 import type { Timers } from "../../platform/timers.ts";
 import type { PeerAddress, TransportEvent } from "../../platform/transport.ts";
@@ -65,12 +66,19 @@ export type Started = {
   readonly peerId: number;
   readonly membersAt: readonly string[];
   readonly timers?: Timers;
+  readonly clock?: Clock;
 };
+
+/** With this clock, every poll is due after exactly its period. */
+export const STOPPED_CLOCK: Clock = { now: () => 0 as UnixMillis, monotonicMillis: () => 0 };
 
 /** A transport with a server of its own, what it reports and what it warns of. */
 export async function startNode(
   peers: readonly PeerAddress[] = [peer2],
-  { peerId, membersAt, timers = realTimers }: Started = { peerId: 1, membersAt: [] },
+  { peerId, membersAt, timers = realTimers, clock = bunClock() }: Started = {
+    peerId: 1,
+    membersAt: [],
+  },
 ) {
   const nodeId = `n${peerId}` as NodeId;
   const tls = await lab.node("blue", nodeId);
@@ -80,7 +88,7 @@ export async function startNode(
   const self = { peerId: peerId as PeerId, nodeId, storeId: `store-${peerId}`, address };
   const warnings: Parameters<Logger["log"]>[2][] = [];
   const logger: Logger = { log: (_level, _message, fields) => warnings.push(fields) };
-  const ports = { clock: bunClock(), timers, random: realRandom, logger, membersAt };
+  const ports = { clock, timers, random: realRandom, logger, membersAt };
   const transport = new TlsTransport({ clusterId: "blue", self, tls, ...ports });
   server.serve(RAFT_PROTOCOL, (socket) => transport.accept(socket));
   const events: TransportEvent[] = [];
