@@ -11,9 +11,12 @@ import { SPEC_DEFAULTS } from "../model/job-fields/spec-defaults.ts";
 import type { JobSpec } from "../model/job-spec.ts";
 import { blobPath } from "../model/node/host-directories.ts";
 import { NULL_TASK_HOST } from "../node/null-task-host.ts";
+import type { ArtifactReader } from "../platform/artifact-reader.ts";
 import type { BlobLink, BlobStore } from "../platform/blob-store.ts";
+import type { TaskStatus } from "../platform/task-host.ts";
 import type { BlobFiles } from "../storage/job-data/blob-files.ts";
 import { openBlobFiles } from "../storage/testing/open-blob-files.ts";
+import { storedPacks } from "../storage/testing/stored-packs.ts";
 import { BlobFetcher, type Failures } from "./blob-fetcher.ts";
 import { CopyChecker } from "./copy-checker.ts";
 import { packedFiles, packFiles } from "./formats/files-pack.ts";
@@ -257,4 +260,30 @@ test("a step that reads a large result from its file starts", async () => {
   const assembled = await assemble([await dependency("make", LARGE)], "cat make/r.json");
 
   expect(assembled.ok && assembled.value.env).toEqual({});
+});
+
+test("the small output and artifacts of a task are sealed into a bundle", async () => {
+  const { access } = node();
+  await stored(["n1"], "filler", "x".repeat(300_000));
+  const data = Buffer.from("small");
+  const tasks: ArtifactReader = {
+    ...NULL_TASK_HOST,
+    artifactSizes: async () => [data.length],
+    async *readArtifacts() {
+      yield { path: "f", sizeBytes: data.length, executable: false, offset: 0, data };
+    },
+    async *readFinishedOutput() {
+      const gap = { skippedBytes: 0, skippedCause: "" } as const;
+      yield { ...gap, stream: "stdout", offset: 0, data, complete: true };
+    },
+  };
+  await access.bytes.page("");
+  const store = new NodeBlobStore({ ...access, tasks, discard: ignore });
+  const task = { attemptId: "a.1", stdoutBytes: data.length, stderrBytes: 0 } as TaskStatus;
+
+  const sealed = await new Promise((done) => store.seal(task, done));
+
+  const bundled = storedPacks(join(root, "n1")).filter(({ path }) => path.endsWith(".bundle"));
+  expect(bundled).toHaveLength(2);
+  expect(sealed).toMatchObject(ok(bundled.map(({ id }) => ({ id }))));
 });

@@ -6,10 +6,14 @@ import type { BlobBytes, BlobStore, Verified } from "../platform/blob-store.ts";
 import type { Done } from "../platform/completion.ts";
 import type { TaskStatus } from "../platform/task-host.ts";
 import { assembleInputs, PermanentError } from "./assemble-inputs.ts";
+import { packFiles } from "./formats/files-pack.ts";
 import { excerptOf, packOutput } from "./formats/output-pack.ts";
 import { type BlobAccess, openPack } from "./open-pack.ts";
 import { receiveBlobs } from "./receive-blobs.ts";
 import { type CopyState, verifyCopy } from "./verify-copy.ts";
+
+/** Copying so few bytes of artifacts is cheaper than moving them, and gives the same pack. */
+const COPIED_BYTES_MAX = 16 * 1024;
 
 type Options = BlobAccess & {
   readonly tasks: ArtifactReader;
@@ -100,18 +104,22 @@ export class NodeBlobStore implements BlobStore {
     const { bytes, tasks } = this.#options;
     const { attemptId, stdoutBytes, stderrBytes } = task;
     const blobs: SealedBlob[] = [];
-    const count = await tasks.countArtifacts(attemptId);
+    const sizes = await tasks.artifactSizes(attemptId);
     if (stdoutBytes + stderrBytes > 0) {
       const output = packOutput(attemptId, tasks.readFinishedOutput(task));
-      const blob = await bytes.write(output, "pack", count === null ? "soon" : "now");
+      const blob = await bytes.write(output, "pack", sizes === null ? "soon" : "now");
       blobs.push({ ...blob, content: "output" });
     }
-    if (count === null) return blobs;
-    if (count === 0) {
+    if (sizes === null) return blobs;
+    if (sizes.length === 0) {
       const id = packBlob(Bun.CryptoHasher.hash("sha256", attemptId, "hex"));
       return [...blobs, { id, sizeBytes: 0, content: "files" }];
     }
-    const files = await bytes.link(await tasks.packArtifacts(attemptId));
+    const isSmall = sizes.reduce((sum, size) => sum + size) <= COPIED_BYTES_MAX;
+    const all = { attemptId, path: "", list: false };
+    const files = isSmall
+      ? await bytes.write(packFiles(attemptId, tasks.readArtifacts(all)), "pack", "now")
+      : await bytes.link(await tasks.packArtifacts(attemptId));
     return [...blobs, { ...files, content: "files" }];
   }
 

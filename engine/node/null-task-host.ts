@@ -9,7 +9,7 @@ export const NULL_TASK_HOST: TaskAccess = {
   readArtifacts: nothingRanHere,
   readFinishedOutput: nothingRanHere,
   packArtifacts: () => Promise.reject(new Error("this node does not run jobs")),
-  countArtifacts: async () => null,
+  artifactSizes: async () => null,
   writeInput: async () => err("this node does not run jobs"),
   signalTask: async () => REJECTED,
   readUsage: async () => [],

@@ -36,8 +36,8 @@ export type BlobFile = StoredBlob & { readonly path: string };
 export interface ArtifactReader {
   /** Throws when the attempt is unknown here, or its files were deleted. */
   readArtifacts(request: ArtifactRequest): AsyncIterable<ArtifactChunk>;
-  /** Null if none were collected. */
-  countArtifacts(attemptId: AttemptId): Promise<number | null>;
+  /** In bytes. Null if none were collected. */
+  artifactSizes(attemptId: AttemptId): Promise<readonly number[] | null>;
   /** Moves the files into a pack, which the task keeps. They can still be read. May be repeated. */
   packArtifacts(attemptId: AttemptId): Promise<BlobFile>;
   readFinishedOutput(task: TaskStatus): AsyncIterable<OutputChunk>;

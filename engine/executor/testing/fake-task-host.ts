@@ -225,8 +225,8 @@ export class FakeTaskHost implements TaskHost, TaskAccess {
     return Promise.reject(new Error("these tasks leave no files"));
   }
 
-  async countArtifacts(attemptId: AttemptId): Promise<number | null> {
-    return this.#withFiles.has(attemptId) ? 0 : null;
+  async artifactSizes(attemptId: AttemptId): Promise<readonly number[] | null> {
+    return this.#withFiles.has(attemptId) ? [] : null;
   }
 
   readFinishedOutput({ attemptId }: TaskStatus): AsyncGenerator<OutputChunk> {

@@ -32,6 +32,7 @@ export async function* readArtifacts(
 }
 
 /** Null if no artifacts were collected, or if they have been deleted. */
-export async function countArtifacts(directory: string): Promise<number | null> {
-  return existsSync(join(directory, ARTIFACTS_INDEX)) ? (await readIndex(directory)).length : null;
+export async function artifactSizes(directory: string): Promise<readonly number[] | null> {
+  if (!existsSync(join(directory, ARTIFACTS_INDEX))) return null;
+  return (await readIndex(directory)).map(({ sizeBytes }) => sizeBytes);
 }

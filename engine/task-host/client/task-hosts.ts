@@ -37,7 +37,7 @@ import type {
   Turn,
 } from "../../platform/task-host.ts";
 import { packArtifacts } from "../artifacts/pack-artifacts.ts";
-import { countArtifacts, readArtifacts } from "../artifacts/read-artifacts.ts";
+import { artifactSizes, readArtifacts } from "../artifacts/read-artifacts.ts";
 import { TaskOutput } from "../output/task-output.ts";
 import { lockDirectory } from "../server/host-lock.ts";
 import type { HostSettings } from "../server/host-settings.ts";
@@ -195,9 +195,9 @@ export class TaskHosts implements TaskHost, TaskAccess {
     return packArtifacts(this.#requireOutput(attemptId), attemptId);
   }
 
-  async countArtifacts(attemptId: AttemptId): Promise<number | null> {
+  async artifactSizes(attemptId: AttemptId): Promise<readonly number[] | null> {
     const directory = this.#outputOf(attemptId);
-    return directory === undefined ? null : countArtifacts(directory);
+    return directory === undefined ? null : artifactSizes(directory);
   }
 
   /** Output that could not be written is one gap. */
