@@ -1,4 +1,5 @@
 import { join } from "node:path";
+import { undecidedInstant } from "../calendar/instants.ts";
 import { ok, type Result } from "../lib/result.ts";
 import { uploadBlob } from "../model/blobs/blob-id.ts";
 import { failWith, type NlError } from "../model/error-code.ts";
@@ -81,8 +82,10 @@ export function restoreCluster(
           jobs: [],
         }
       : suspendAll(state);
-  const isOverdue = (name: string): boolean =>
-    (state.records(SCHEDULE).get(name)?.nextAt ?? Number.POSITIVE_INFINITY) <= bootstrap.at;
+  const isOverdue = (name: string): boolean => {
+    const schedule = state.records(SCHEDULE).get(name);
+    return ((schedule && undecidedInstant(schedule)) ?? Number.POSITIVE_INFINITY) <= bootstrap.at;
+  };
   const report = {
     clusterId: state.clusterId,
     index: state.appliedIndex,

@@ -6,6 +6,7 @@ import type {
 } from "../../../proto/gen/nl/v1/history.ts";
 import type { Job as JobMessage } from "../../../proto/gen/nl/v1/jobs.ts";
 import type { ScheduleAlert } from "../../../proto/gen/nl/v1/schedules.ts";
+import { undecidedInstant } from "../../calendar/instants.ts";
 import { utcTime } from "../../lib/local-time.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { isElement } from "../../state/flows/job-relations.ts";
@@ -225,7 +226,8 @@ function* findLongRuns(view: ClusterView, now: number): Sliced<LongRuns> {
 /** Oldest first. */
 function lateSchedules(view: ClusterView, now: number): ScheduleAlert[] {
   const alerts = [...view.records(SCHEDULE).values()].flatMap((schedule) => {
-    const { id, paused, nextAt, jitterMillis } = schedule;
+    const { id, paused, jitterMillis } = schedule;
+    const nextAt = undecidedInstant(schedule);
     const active = healthMessage(view, id).alerts;
     if (paused || nextAt === null || now < nextAt + jitterMillis + OVERDUE_MILLIS) return active;
     const detail = `the run of ${utcTime(nextAt)} has not started`;

@@ -1,12 +1,13 @@
 import { describe, expect, test } from "bun:test";
 import { ListJobsRequest } from "../../../proto/gen/nl/v1/jobs.ts";
-import { STORE_LEVEL } from "../../model/feature-level.ts";
+import { STORE_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import type { AttemptReport } from "../../state/command.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";
+import { SCHEDULE } from "../../state/schedules/schedule.ts";
 import { job, reportOf, START, specWith, TestCluster } from "../../state/testing/test-cluster.ts";
 import { submitSteps, type TestFlow } from "../../state/testing/test-flow.ts";
-import { minute, TestSchedule } from "../../state/testing/test-schedule.ts";
+import { minute, putNightly, TestSchedule } from "../../state/testing/test-schedule.ts";
 import { jobMatcher } from "../jobs/job-matcher.ts";
 import { jobSummaryMessage } from "../jobs/job-message.ts";
 import { history } from "./job-history.ts";
@@ -273,6 +274,22 @@ test("the overview lists failed, running, overdue and long-waiting jobs, and lat
       { submitted: 0, running: 2, waiting: 1 },
     ],
   });
+});
+
+test("a schedule that has just inherited its times is not late before the first of them", () => {
+  const cluster = new TestSchedule({ when: { kind: "cron", cron: "@yearly" } }, V1_LEVEL);
+  cluster.run({ ...putNightly({ needs: ["nightly"], when: { kind: "none" } }), name: "report" });
+  cluster.wait(600_000);
+  const { state, now: until } = cluster;
+
+  const { lateSchedules } = whole(
+    overview(state, { since: 0, until, limit: 0, buckets: 1 }, (one) =>
+      jobSummaryMessage(one, state),
+    ),
+  );
+
+  expect(state.records(SCHEDULE).get("report")).toMatchObject({ inheritsTimes: true });
+  expect(lateSchedules.map(({ schedule }) => schedule)).not.toContain("report");
 });
 
 test("the runs of a schedule have the state and duration of each step", () => {
