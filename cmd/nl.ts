@@ -2,7 +2,7 @@ import { type Dispatch, dispatch } from "./cli/dispatch.ts";
 import { requireUtf8Arguments } from "./cli/input/invalid-utf8.ts";
 import { prescanArgs } from "./cli/prescan-args.ts";
 import { handOverToCoreutils } from "./cli/process/coreutils-nl.ts";
-import { asTyped, impliedCommand } from "./cli/program-name.ts";
+import { asTyped, impliedCommand, SLURM_COMMANDS } from "./cli/program-name.ts";
 import { report } from "./cli/report-error.ts";
 import { versionLine } from "./cli/version.ts";
 import type { World } from "./cli/world.ts";
@@ -28,6 +28,12 @@ async function start(words: readonly string[]): Promise<never> {
 
 async function main(words: readonly string[], world: World): Promise<number> {
   try {
+    // These commands have Slurm's options, so they are not in the command tree.
+    const slurm = SLURM_COMMANDS.find((name) => words[0] === "slurm" && words[1] === name);
+    if (slurm !== undefined) {
+      const { runSlurmCommand } = await import("./slurm/run-slurm-command.ts");
+      return await runSlurmCommand(slurm, words.slice(2), world);
+    }
     const found = await dispatch(tree, words);
     if (found.kind === "run") {
       return await found.run((command, invocation) => {

@@ -59,6 +59,11 @@ export const tree: NlGroup = group(
       run: async () => (await import("./jobs/run.ts")).run,
       map: async () => (await import("./map/map.ts")).map,
       submit: async () => (await import("./jobs/submit.ts")).submit,
+      slurm: () =>
+        group({
+          meta: { name: "slurm", description: "Install Slurm's commands (nl help slurm)" },
+          subCommands: { link: async () => (await import("./slurm/slurm-link.ts")).slurmLink },
+        }),
       apply: async () => (await import("./apply/apply.ts")).apply,
       validate: async () => (await import("./validate/validate.ts")).validate,
       schema: async () => (await import("./validate/schema.ts")).schema,

@@ -90,6 +90,8 @@ export const OPERATIONS = {
   "Shares.SetJobDefaults": {"roles":{"admin":"all"},"runsOn":"leader","retry":"idempotent"},
   "Shares.SetQuota": {"roles":{"admin":"all","operator":"all"},"runsOn":"leader","retry":"idempotent"},
   "Shares.SetResource": {"roles":{"admin":"all","operator":"all"},"runsOn":"leader","retry":"idempotent"},
+  "Slurm.ListSlurmJobs": {"roles":{"admin":"all","operator":"all","submitter":"all","viewer":"all"},"runsOn":"any","retry":"safe"},
+  "Slurm.ReserveSlurmIds": {"roles":{"admin":"all","operator":"all","submitter":"all"},"runsOn":"leader","retry":"idempotent"},
   "TaskHost.Decline": {"roles":{},"runsOn":"task-host","retry":"never"},
   "TaskHost.Exchange": {"roles":{},"runsOn":"task-host","retry":"never"},
   "TaskHost.Hello": {"roles":{},"runsOn":"task-host","retry":"never"},

@@ -37,6 +37,7 @@ const ONLY_LONG = [
   ...LONG_CLUSTER_TESTS,
   "tests/integrations/openssh.test.ts",
   "tests/integrations/real-programs.test.ts",
+  "tests/integrations/slurm-programs.test.ts",
 ];
 
 /** Each is a suite. All other test files are divided by their `TestKind`. */

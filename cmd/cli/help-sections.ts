@@ -13,6 +13,7 @@ export const SECTIONS: Readonly<Record<string, readonly string[]>> = {
     "apply",
     "validate",
     "schema",
+    "slurm",
   ],
   "Inspect jobs": [
     "ps",

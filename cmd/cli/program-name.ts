@@ -1,12 +1,18 @@
 import { basename } from "node:path";
 import type { World } from "./world.ts";
 
-/** Snakemake takes its cancel command as a program name without arguments. */
-const CANCEL_LINK = "nl-cancel";
+export const SLURM_COMMANDS = ["sbatch", "squeue", "sacct", "scancel", "srun"] as const;
+export type SlurmCommand = (typeof SLURM_COMMANDS)[number];
 
-/** The words that the program's own name stands for: a link named `nl-cancel` is `nl cancel`. */
+/** The words that the name of a link to nl stands for. */
+const LINKS: ReadonlyMap<string, readonly string[]> = new Map([
+  // Snakemake takes its cancel command as a program name without arguments.
+  ["nl-cancel", ["cancel"]],
+  ...SLURM_COMMANDS.map((name): [string, string[]] => [name, ["slurm", name]]),
+]);
+
 export const impliedCommand = (argv0: string, env: World["env"]): readonly string[] =>
-  [argv0, env["NL_PROGRAM"] ?? ""].some((path) => basename(path) === CANCEL_LINK) ? ["cancel"] : [];
+  LINKS.get(basename(argv0)) ?? LINKS.get(basename(env["NL_PROGRAM"] ?? "")) ?? [];
 
 /**
  * The name to print in suggested commands. `scripts/nl` passes on how it was invoked, so that the
@@ -14,7 +20,7 @@ export const impliedCommand = (argv0: string, env: World["env"]): readonly strin
  */
 export function programName(env: World["env"]): string {
   const typed = env["NL_PROGRAM"];
-  if (typed === undefined || typed === "" || basename(typed) === CANCEL_LINK) return "nl";
+  if (typed === undefined || typed === "" || LINKS.has(basename(typed))) return "nl";
   return basename(typed) === "nl" && Bun.which("nl") === typed ? "nl" : shellWord(typed);
 }
 

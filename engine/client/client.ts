@@ -28,6 +28,7 @@ import type { QuotaCalls } from "./calls/quotas.ts";
 import type { ResourceCalls } from "./calls/resources.ts";
 import type { ScheduleCalls } from "./calls/schedules.ts";
 import type { SecretCalls } from "./calls/secrets.ts";
+import type { SlurmCalls } from "./calls/slurm.ts";
 import type { TemplateCalls } from "./calls/templates.ts";
 
 export type { Credential, User } from "../../proto/gen/nl/v1/access.ts";
@@ -58,6 +59,7 @@ export type { Node } from "../../proto/gen/nl/v1/nodes.ts";
 export type { QueuedJob } from "../../proto/gen/nl/v1/queue.ts";
 export type { Backfill, Schedule, ScheduleFiring } from "../../proto/gen/nl/v1/schedules.ts";
 export type { QuotaInfo, ResourcePool, UsageOfDay } from "../../proto/gen/nl/v1/shares.ts";
+export type { SlurmCursor, SlurmJob, SlurmSelector } from "../../proto/gen/nl/v1/slurm.ts";
 export type { Template } from "../../proto/gen/nl/v1/templates.ts";
 export type { JobUsage, NodeUsage } from "../../proto/gen/nl/v1/usage.ts";
 export type { ClusterEvent } from "../../proto/gen/nl/v1/watch.ts";
@@ -103,6 +105,7 @@ export interface Client
     DefaultsCalls,
     ScheduleCalls,
     SecretCalls,
+    SlurmCalls,
     TemplateCalls {
   /**
    * Calls any unary RPC of `proto/gen/nl/v1`, such as `SharesService.setQuota`, and retries it as

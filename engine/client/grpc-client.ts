@@ -14,6 +14,7 @@ import { resourceCalls } from "./calls/resources.ts";
 import { saveSnapshot } from "./calls/save-snapshot.ts";
 import { scheduleCalls } from "./calls/schedules.ts";
 import { secretCalls } from "./calls/secrets.ts";
+import { slurmCalls } from "./calls/slurm.ts";
 import { templateCalls } from "./calls/templates.ts";
 import { waitJob } from "./calls/wait-job.ts";
 import { waitJobs } from "./calls/wait-jobs.ts";
@@ -58,6 +59,7 @@ export function connect(options: ConnectOptions): GrpcClient {
     ...secretCalls(calls),
     ...notificationCalls(calls),
     ...historyCalls(calls),
+    ...slurmCalls(calls),
     ...quotaCalls(calls),
     ...resourceCalls(calls),
     ...defaultsCalls(calls),

@@ -45,4 +45,18 @@ export function mintJobId(below: (n: number) => number): JobId {
   return id as JobId;
 }
 
+/** Jobs from `sbatch` have this prefix, followed by their Slurm id in ten digits. */
+export const SLURM_PREFIX = "sb";
+/** Scripts use their id as a seed, which must fit a signed 32-bit integer. */
+export const SLURM_ID_MAX = 2 ** 31 - 1;
+
+export const slurmJobId = (slurmId: number): JobId =>
+  `${SLURM_PREFIX}${`${slurmId}`.padStart(10, "0")}` as JobId;
+
+/** Null for a job that is not from `sbatch`. */
+export function parseSlurmId(jobId: string): number | null {
+  const slurmId = /^sb\d{10}$/.test(jobId) ? Number(jobId.slice(SLURM_PREFIX.length)) : 0;
+  return slurmId > 0 && slurmId <= SLURM_ID_MAX ? slurmId : null;
+}
+
 export const isJobId = (text: string): text is JobId => JOB_ID.test(text);

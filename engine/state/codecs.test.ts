@@ -227,6 +227,7 @@ const EXAMPLES: readonly (readonly [CommandBody, string])[] = [
     "set secret db",
   ],
   [{ kind: "remove-secret", name: "db", mayChangeAny: false }, "remove secret db"],
+  [{ kind: "reserve-slurm-ids", count: 4 }, "reserve Slurm ids: 4"],
   [{ kind: "put-template", name: "x", definition: "{}" }, "put template x"],
   [{ kind: "remove-template", name: "x" }, "remove template x"],
   [

@@ -54,6 +54,7 @@ import { START_DELIVERY } from "./schedules/start-delivery.ts";
 import { REMOVE_SECRET } from "./secrets/remove-secret.ts";
 import { RESEAL_SECRET } from "./secrets/reseal-secret.ts";
 import { SET_SECRET } from "./secrets/set-secret.ts";
+import { RESERVE_SLURM_IDS } from "./slurm/reserve-slurm-ids.ts";
 import { PUT_TEMPLATE } from "./templates/put-template.ts";
 import { REMOVE_TEMPLATE } from "./templates/remove-template.ts";
 
@@ -108,6 +109,7 @@ export const COMMANDS = {
   setQuota: SET_QUOTA,
   setResource: SET_RESOURCE,
   setJobDefaults: SET_JOB_DEFAULTS,
+  reserveSlurmIds: RESERVE_SLURM_IDS,
 
   setUser: SET_USER,
   removeUser: REMOVE_USER,

@@ -29,7 +29,7 @@ export const ORDER_MUTANTS: readonly Mutant[] = [
   }),
   order("F3", "an array makes as many elements as there are", {
     file: "engine/state/arrays/arrays.ts",
-    find: "liveOf(elements) < (array.maxParallel || Number.POSITIVE_INFINITY) &&",
+    find: "liveOf(elements) - spares < (array.maxParallel || Number.POSITIVE_INFINITY) &&",
     replace: "",
   }),
   order("F4", "an array is over before its last element", {

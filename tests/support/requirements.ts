@@ -54,6 +54,12 @@ export const TOOLS = {
     "snakemake==9.27.2",
     "snakemake-executor-plugin-cluster-generic==1.0.9",
   ),
+  "slurm-libraries": python(
+    "dask",
+    ...["submitit==1.5.4", "hydra-core==1.3.8", "hydra-submitit-launcher==1.2.0"],
+    ...["dask-jobqueue==0.9.0", "dask==2026.11.0", "distributed==2026.11.0"],
+  ),
+  batchtools: debian("/usr/lib/R/site-library/batchtools/bin/linux-helper", "r-cran-batchtools"),
   seaweedfs: { program: "weed", from: "conda", packages: ["seaweedfs=4.18"] },
 } as const satisfies Record<string, Tool>;
 

@@ -20,6 +20,10 @@ export function selfCommand(...words: readonly string[]): readonly string[] {
   ];
 }
 
+/** A file that starts this nl, also through a link. */
+export const selfProgram = (): string =>
+  isCompiled ? EXECUTABLE_PATH : join(import.meta.dir, "../../../scripts/nl");
+
 /** Replaces this process with a new run of nl, keeping its pid and open files. */
 export function reexec(
   env: Readonly<Record<string, string | undefined>>,

@@ -29,7 +29,7 @@ function inheritedVariables(own: World["env"]): Readonly<Record<string, string>>
 }
 
 /** Empty for the default, so that most jobs and their printed definitions do without the field. */
-function ownUmask(): string {
+export function ownUmask(): string {
   const umask = process.umask().toString(8).padStart(3, "0");
   return umask === DEFAULT_UMASK ? "" : umask;
 }

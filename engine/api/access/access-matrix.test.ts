@@ -23,6 +23,7 @@ import {
   SetSecretRequest,
 } from "../../../proto/gen/nl/v1/secrets.ts";
 import { SharesService } from "../../../proto/gen/nl/v1/shares.ts";
+import { SlurmService } from "../../../proto/gen/nl/v1/slurm.ts";
 import { TemplatesService } from "../../../proto/gen/nl/v1/templates.ts";
 import { RotateAuthorityRequest, UpkeepService } from "../../../proto/gen/nl/v1/upkeep.ts";
 import { WatchService } from "../../../proto/gen/nl/v1/watch.ts";
@@ -163,7 +164,7 @@ describe("access matches the role table", () => {
         ...[SchedulesService, SecretsService, SharesService, TemplatesService, UpkeepService],
         ...[HistoryService, NotificationsService, ProgramsService, WatchService, WorkerService],
       ];
-      const methods = [...services, CallsService].flatMap((service) =>
+      const methods = [...services, CallsService, SlurmService].flatMap((service) =>
         Object.values<Rpc>({ ...service }),
       );
       await keepThings();

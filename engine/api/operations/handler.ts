@@ -12,6 +12,7 @@ import type { QueueService } from "../../../proto/gen/nl/v1/queue.ts";
 import type { SchedulesService } from "../../../proto/gen/nl/v1/schedules.ts";
 import type { SecretsService } from "../../../proto/gen/nl/v1/secrets.ts";
 import type { SharesService } from "../../../proto/gen/nl/v1/shares.ts";
+import type { SlurmService } from "../../../proto/gen/nl/v1/slurm.ts";
 import type { TemplatesService } from "../../../proto/gen/nl/v1/templates.ts";
 import type { UpkeepService } from "../../../proto/gen/nl/v1/upkeep.ts";
 import type { WorkerService } from "../../../proto/gen/nl/v1/worker.ts";
@@ -37,6 +38,7 @@ type Rpcs = AccessService &
   SchedulesService &
   SecretsService &
   SharesService &
+  SlurmService &
   TemplatesService &
   UpkeepService &
   WorkerService;

@@ -22,6 +22,7 @@ import { QUOTA_OPERATIONS } from "../quotas/operations.ts";
 import { RESOURCE_OPERATIONS } from "../resources/operations.ts";
 import { SCHEDULE_OPERATIONS } from "../schedules/operations.ts";
 import { SECRET_OPERATIONS } from "../secrets/operations.ts";
+import { SLURM_OPERATIONS } from "../slurm/operations.ts";
 import { TEMPLATE_OPERATIONS } from "../templates/operations.ts";
 import { UPLOAD_OPERATIONS } from "../uploads/operations.ts";
 import { WATCH_OPERATIONS } from "../watch/operations.ts";
@@ -43,6 +44,7 @@ const FEATURE_OPERATIONS: readonly Operation[] = [
   ...QUOTA_OPERATIONS,
   ...RESOURCE_OPERATIONS,
   ...DEFAULTS_OPERATIONS,
+  ...SLURM_OPERATIONS,
   ...NODE_OPERATIONS,
   ...CLUSTER_OPERATIONS,
   ...WATCH_OPERATIONS,

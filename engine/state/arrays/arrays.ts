@@ -1,6 +1,6 @@
 import { assert } from "../../lib/assert.ts";
-import { ACCESS_LEVEL, STORE_LEVEL } from "../../model/feature-level.ts";
-import type { JobId } from "../../model/ids.ts";
+import { ACCESS_LEVEL, STORE_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
+import { type JobId, parseSlurmId } from "../../model/ids.ts";
 import { lacksItems } from "../../model/job-fields/items-from.ts";
 import type { ArraySpec } from "../../model/job-spec.ts";
 import type { Applying } from "../applying.ts";
@@ -38,6 +38,8 @@ const FAN_OUT_WAITING_MAX = 4;
 const WAITING_IN_ALL = 16_384;
 /** The fraction of the remaining overall limit that one array may use. */
 const PART = 1 / 32;
+/** Elements beyond `max_parallel` in an array from `sbatch`: `scancel` needs them to exist. */
+const SLURM_SPARES = 64;
 export const NO_LINKS: JobLinks = { flow: "", rerunOf: "", array: "", index: 0, elements: null };
 const NOTHING_MADE: Elements = { created: 0, completed: 0, failed: 0, cancelled: 0 };
 
@@ -193,10 +195,11 @@ function freeId({ state, index }: Applying, array: JobId, element: number): JobI
 function mayMakeOne(applying: Applying, job: StoredJob, array: ArraySpec): boolean {
   const { state } = applying;
   const elements = elementCounts(job);
+  const spares = state.featureLevel >= V1_LEVEL && parseSlurmId(job.id) !== null ? SLURM_SPARES : 0;
   return (
     hasElementsLeft(job) &&
     (array.itemsHash === undefined || bufferedItem(applying, job) !== undefined) &&
-    liveOf(elements) < (array.maxParallel || Number.POSITIVE_INFINITY) &&
+    liveOf(elements) - spares < (array.maxParallel || Number.POSITIVE_INFINITY) &&
     state.relations.waitingElements(job.id) < waitingMax(state, array)
   );
 }

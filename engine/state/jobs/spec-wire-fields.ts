@@ -7,6 +7,7 @@ export const SPEC_FIELD = {
   command: 2,
   image: 3,
   driver: 4,
+  env: 5,
   cpuMillis: 6,
   memoryBytes: 7,
   timeoutMillis: 9,
@@ -55,6 +56,21 @@ export function wireFields(bytes: Uint8Array, number: number): readonly Uint8Arr
     if (fieldNumber === number && isBytes) found.push(bytes.slice(value.end, position));
   }
   return found;
+}
+
+/** Spec bytes without the fields numbered from `first` to `last`, for decoding the others. */
+export function withoutFields(bytes: Uint8Array, first: number, last: number): Uint8Array {
+  let start = 0;
+  let position = 0;
+  while (position < bytes.length) {
+    const tag = varintAt(bytes, position);
+    const fieldNumber = Math.floor(tag.value / 8);
+    if (fieldNumber > last) break;
+    const value = varintAt(bytes, tag.end);
+    position = (tag.value & 7) === BYTES ? value.end + value.value : value.end;
+    if (fieldNumber < first) start = position;
+  }
+  return Buffer.concat([bytes.slice(0, start), bytes.slice(position)]);
 }
 
 export const VARINT = 0;

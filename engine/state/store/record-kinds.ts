@@ -24,6 +24,7 @@ import { BACKFILL } from "../schedules/backfill.ts";
 import { SCHEDULE } from "../schedules/schedule.ts";
 import { UNSTARTED_RUN } from "../schedules/unstarted-run.ts";
 import { SECRET } from "../secrets/secret.ts";
+import { SLURM_IDS } from "../slurm/slurm-ids.ts";
 import { TEMPLATE } from "../templates/template.ts";
 import type { RecordKind } from "./record-kind.ts";
 
@@ -59,4 +60,5 @@ export const RECORD_KINDS: readonly RecordKind[] = [
   STORE_SHORTAGE,
   LEASE_EXEMPTION,
   WORKER_NAMES,
+  SLURM_IDS,
 ];

@@ -6,7 +6,7 @@ import { formatNumber } from "../../../../engine/model/job-fields/format-value.t
 import { SPEC_DEFAULTS } from "../../../../engine/model/job-fields/spec-defaults.ts";
 import type { JobSpec } from "../../../../engine/model/job-spec.ts";
 import type { World } from "../../../cli/world.ts";
-import { batchOutput, STREAM_VARIABLES } from "./batch-output.ts";
+import { describeOutputFiles, outputCommand, STREAM_VARIABLES } from "./batch-output.ts";
 import { SLURM_ID_FUNCTION } from "./slurm-id.ts";
 
 /** The cluster's job defaults; 0 = the built-in value. */
@@ -43,7 +43,9 @@ export function completeBatchJob(
   { jobId, cluster = { memoryBytes: 0, timeoutMillis: 0 } }: Submission,
 ): JobSpec {
   if (spec.here !== "" && spec.command.includes(START)) {
-    return withOutputFiles(withVariables(spec, world), jobId, world);
+    const whole = withVariables(spec, world);
+    world.err(`${describeOutputFiles(whole, jobId)}\n`);
+    return withOutputFiles(whole);
   }
   if (!isSandboxedBatchJob(spec)) return spec;
   const keepsAll = spec.artifacts.length === 0 && startsInWorkDirectory(spec);
@@ -58,9 +60,9 @@ export function completeBatchJob(
   return { ...withVariables(spec, world), artifacts: keepsAll ? ["**"] : spec.artifacts };
 }
 
-function withOutputFiles(spec: JobSpec, jobId: string, world: Pick<World, "err">): JobSpec {
-  const { command, note } = batchOutput(spec, jobId);
-  world.err(`${note}\n`);
+/** `prefix` is a command that runs its arguments, and sees the job's variables first. */
+export function withOutputFiles(spec: JobSpec, prefix: readonly string[] = []): JobSpec {
+  const command = [...prefix, ...outputCommand(spec)];
   const consumed: readonly string[] = Object.values(STREAM_VARIABLES);
   return {
     ...spec,
@@ -69,10 +71,25 @@ function withOutputFiles(spec: JobSpec, jobId: string, world: Pick<World, "err">
   };
 }
 
-const SET_ON_NODE = /^(?:USER|LOGNAME|SHELL|SHLVL|HOSTNAME|(?:OLD)?PWD|_|NL_\w+|SLURM_\w+)$/;
+export const SET_ON_NODE = /^(?:USER|LOGNAME|SHELL|SHLVL|HOSTNAME|(?:OLD)?PWD|_|NL_\w+|SLURM_\w+)$/;
 
 function withVariables(spec: JobSpec, world: Pick<World, "env" | "err">): JobSpec {
-  const env = { ...slurmVariables(spec), ...spec.env };
+  const whole = withSlurmVariables(spec);
+  const missing = missingVariables(whole, world.env).join(", ");
+  if (missing !== "") {
+    world.err(`the script reads ${missing}, which this job does not have; use --env NAME=VALUE\n`);
+  }
+  return whole;
+}
+
+export const withSlurmVariables = (spec: JobSpec): JobSpec => ({
+  ...spec,
+  env: { ...slurmVariables(spec), ...spec.env },
+});
+
+/** The variables of Slurm and of the caller that the script reads, but the job does not have. */
+export function missingVariables(spec: JobSpec, callerEnv: World["env"]): readonly string[] {
+  const { env } = spec;
   const script = spec.files.find(({ path }) => path === SCRIPT_PATH)?.content;
   const code = atob(script ?? env["SBATCH_SCRIPT"] ?? "").replaceAll(/^[ \t]*#.*/gm, "");
   const isSet = (name: string): boolean =>
@@ -83,14 +100,10 @@ function withVariables(spec: JobSpec, world: Pick<World, "env" | "err">): JobSpe
   const ofSlurm = code.match(/\bSLURMD?_[A-Z_]+\b(?!:?[-=+])/g) ?? [];
   // sbatch passes on all of the caller's variables.
   const ofCaller = (code.match(/(?<=\$\{?)\w+/g) ?? []).filter(
-    (name) => spec.here !== "" && Object.hasOwn(world.env, name) && !SET_ON_NODE.test(name),
+    (name) => spec.here !== "" && Object.hasOwn(callerEnv, name) && !SET_ON_NODE.test(name),
   );
   const read = new Set([...ofSlurm, ...ofCaller]);
-  const missing = [...read].filter((name) => !isSet(name)).join(", ");
-  if (missing !== "") {
-    world.err(`the script reads ${missing}, which this job does not have; use --env NAME=VALUE\n`);
-  }
-  return { ...spec, env };
+  return [...read].filter((name) => !isSet(name));
 }
 
 export const isSandboxedBatchJob = ({ command, here }: JobSpec): boolean =>

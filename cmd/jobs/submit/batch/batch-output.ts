@@ -81,26 +81,34 @@ kill -KILL $nl_idle 2>/dev/null
 wait $nl_copies 2>/dev/null
 exit $nl_code`;
 
-/** Returns a command that runs its arguments with the job's files, and a sentence that names them. */
-export function batchOutput(
-  spec: JobSpec,
-  jobId: string,
-): { readonly command: readonly string[]; readonly note: string } {
-  const given = (option: keyof typeof STREAM_VARIABLES): string =>
-    (spec.env[STREAM_VARIABLES[option]] ?? "").replace(/^none$/i, "/dev/null");
-  const output = given("output") || (spec.array === null ? "slurm-%j.out" : "slurm-%A_%a.out");
-  const error = given("error") || output;
+/** A command that runs its arguments with the job's files. */
+export function outputCommand(spec: JobSpec): readonly string[] {
+  const { output, error } = outputPatterns(spec);
+  const input = streamOption(spec, "input");
   const script = [
-    `nl_out=${shellWord(output)} nl_err=${shellWord(error)}`,
-    `nl_mode=${/^a/i.test(given("open-mode")) ? "append" : "truncate"}`,
-    ...(given("input") === "" ? [] : [`exec <${shellWord(given("input"))}`]),
+    `nl_out=${patternWord(output)} nl_err=${patternWord(error)}`,
+    `nl_mode=${/^a/i.test(streamOption(spec, "open-mode")) ? "append" : "truncate"}`,
+    ...(input === "" ? [] : [`exec <${patternWord(input)}`]),
     RUN,
   ];
+  return ["sh", "-c", script.join("\n"), "nl"];
+}
+
+export function describeOutputFiles(spec: JobSpec, jobId: string): string {
+  const { output, error } = outputPatterns(spec);
   const path = (pattern: string) => resolve(spec.here, knownName(pattern, spec, jobId));
   const errors = error === output ? "" : `, and its errors to ${path(error)}`;
-  const note = cleanLine(`the script writes its output to ${path(output)}${errors}`);
-  return { command: ["sh", "-c", script.join("\n"), "nl"], note };
+  return cleanLine(`the script writes its output to ${path(output)}${errors}`);
 }
+
+function outputPatterns(spec: JobSpec): { readonly output: string; readonly error: string } {
+  const output =
+    streamOption(spec, "output") || (spec.array === null ? "slurm-%j.out" : "slurm-%A_%a.out");
+  return { output, error: streamOption(spec, "error") || output };
+}
+
+const streamOption = ({ env }: JobSpec, option: keyof typeof STREAM_VARIABLES): string =>
+  (env[STREAM_VARIABLES[option]] ?? "").replace(/^none$/i, "/dev/null");
 
 /** A backslash turns all symbols off, and an unknown symbol stands for itself. */
 function parsePattern(pattern: string): readonly Part[] {
@@ -112,8 +120,8 @@ function parsePattern(pattern: string): readonly Part[] {
   });
 }
 
-/** A path with a slash, so that it has a directory and cannot be read as an option. */
-function shellWord(pattern: string): string {
+/** The shell word for a file name pattern. It has a slash, so that it cannot be read as an option. */
+export function patternWord(pattern: string): string {
   const words = parsePattern(pattern.startsWith("/") ? pattern : `./${pattern}`).map((part) => {
     if (part.kind === "text") return shellQuote(part.text);
     const number = NUMBERS[part.letter];

@@ -40,15 +40,24 @@ const FREE_TEXT = ["job-name", "comment"];
 
 const OTHER_DIRECTIVE = /^(#(?:PBS|BSUB|MSUB|OAR|PJM|COBALT|SLURM|flux:|\$))[ \t]+-/m;
 
-/** Converts the `#SBATCH` lines of a script to job fields. `args` are the script's arguments. */
+type Reading = {
+  /** The script's arguments. */
+  readonly args?: readonly string[];
+  readonly isHere?: boolean;
+  /** For the command `sbatch`: adds its options to the script's, and removes those that it applies. */
+  readonly editOptions?: (options: Directives["options"]) => void;
+};
+
+/** Converts the `#SBATCH` lines of a script to job fields. */
 export function readBatchScript(
   written: string,
   scriptName: string,
-  { args = [], isHere = false }: { args?: readonly string[]; isHere?: boolean } = {},
+  { args = [], isHere = false, editOptions }: Reading = {},
 ): Result<BatchScript, SpecError> {
   const text = withUnixLines(written);
   const directives = readDirectives(text);
   const { options } = directives;
+  editOptions?.(options);
   const take: Take = (option, read) => {
     const value = options.get(option);
     const taken = value === undefined ? null : read(value);
@@ -81,7 +90,9 @@ export function readBatchScript(
   const directory = isHere ? take("chdir", String) : undefined;
   const error = errorIn(text, directives);
   if (error !== null) return err(error);
-  return ok({ fields, directory, left: [...notes, ...directiveWarnings(text, directives)] });
+  const lacksSrun = editOptions === undefined && /^[^#\n]*\bsrun\s/m.test(text);
+  const left = [...notes, ...directiveWarnings(text, directives), ...(lacksSrun ? [SRUN] : [])];
+  return ok({ fields, directory, left });
 }
 
 /** A carriage return within a line is data, and so is any in a script with an appended archive. */
@@ -143,7 +154,6 @@ function directiveWarnings(
         `line ${line} is ignored, as in sbatch: it is misspelled, is indented or follows a command`,
     ),
     ...(other === undefined ? [] : [`${other} lines are ignored: use #SBATCH lines`]),
-    ...(/^[^#\n]*\bsrun\s/m.test(text) ? [SRUN] : []),
   ];
 }
 

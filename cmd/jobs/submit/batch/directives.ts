@@ -37,15 +37,26 @@ ntasks-per-core ntasks-per-gpu ntasks-per-node ntasks-per-socket open-mode outpu
 prefer priority profile qos:q reservation signal sockets-per-node switches thread-spec
 threads-per-core time:t time-min tmp tres-per-task uid wait-all-nodes wckey wrap`;
 
-const optionsIn = (table: string, hasValue: boolean) =>
+export type Option = {
+  readonly name: string;
+  readonly letter: string | undefined;
+  readonly hasValue: boolean;
+};
+
+/** Reads a table of `NAME` and `NAME:LETTER`. */
+export const optionsIn = (table: string, hasValue: boolean): readonly Option[] =>
   table.split(/\s/).map((entry) => {
     const [name = "", letter] = entry.split(":");
     return { name, letter, hasValue };
   });
 
-const OPTIONS = [...optionsIn(SWITCHES, false), ...optionsIn(WITH_VALUE, true)];
+export const SBATCH_OPTIONS: readonly Option[] = [
+  ...optionsIn(SWITCHES, false),
+  ...optionsIn(WITH_VALUE, true),
+];
 
-export const isKnownOption = (name: string): boolean => OPTIONS.some((one) => one.name === name);
+export const isKnownOption = (name: string): boolean =>
+  SBATCH_OPTIONS.some((one) => one.name === name);
 
 /** Reads `#SBATCH` lines as sbatch does: unindented, and only before the first command. */
 export function readDirectives(text: string): Directives {
@@ -90,7 +101,10 @@ function readOption(word: string, rest: Word[]): [name: string, value: string] |
   const [, long, letter, attached = ""] = /^-(?:-([^=]+)|(\w))=?(.*)$/.exec(word) ?? [];
   const written = long ?? letter;
   if (written === undefined) return null;
-  const known = long === undefined ? OPTIONS.find((one) => one.letter === letter) : expand(long);
+  const known =
+    long === undefined
+      ? SBATCH_OPTIONS.find((one) => one.letter === letter)
+      : expandOption(long, SBATCH_OPTIONS);
   const { name, hasValue } = known ?? { name: written, hasValue: true };
   if (long === undefined && !hasValue && attached !== "") {
     rest.unshift({ text: `-${attached}`, startsLine: false });
@@ -101,7 +115,7 @@ function readOption(word: string, rest: Word[]): [name: string, value: string] |
 }
 
 /** As with getopt_long, an unambiguous prefix stands for the option. */
-function expand(prefix: string): (typeof OPTIONS)[number] | undefined {
-  const matches = OPTIONS.filter(({ name }) => name.startsWith(prefix));
+export function expandOption(prefix: string, options: readonly Option[]): Option | undefined {
+  const matches = options.filter(({ name }) => name.startsWith(prefix));
   return matches.length === 1 ? matches[0] : matches.find(({ name }) => name === prefix);
 }

@@ -69,6 +69,7 @@ export interface Command {
     | { $case: "addCredential"; value: AddCredential }
     | { $case: "revokeCredential"; value: RevokeCredential }
     | { $case: "setQuota"; value: SetQuota }
+    | { $case: "reserveSlurmIds"; value: ReserveSlurmIds }
     | { $case: "setResource"; value: SetResource }
     | { $case: "setJobDefaults"; value: SetJobDefaults }
     | { $case: "resealSecret"; value: ResealSecret }
@@ -148,6 +149,10 @@ export interface TimeOutPending {
 export interface TimedOutJob {
   jobId: string;
   detail: string;
+}
+
+export interface ReserveSlurmIds {
+  count: number;
 }
 
 /** 0 = no limit. If all three values are 0, the quota is removed. */
@@ -635,6 +640,9 @@ export const Command: MessageFns<Command> = {
       case "setQuota":
         SetQuota.encode(message.kind.value, writer.uint32(274).fork()).join();
         break;
+      case "reserveSlurmIds":
+        ReserveSlurmIds.encode(message.kind.value, writer.uint32(2002).fork()).join();
+        break;
       case "setResource":
         SetResource.encode(message.kind.value, writer.uint32(1002).fork()).join();
         break;
@@ -989,6 +997,14 @@ export const Command: MessageFns<Command> = {
             }
 
             message.kind = { $case: "setQuota", value: SetQuota.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 250: {
+            if (tag !== 2002) {
+              break;
+            }
+
+            message.kind = { $case: "reserveSlurmIds", value: ReserveSlurmIds.decode(reader, reader.uint32()) };
             continue;
           }
           case 125: {
@@ -1435,6 +1451,12 @@ export const Command: MessageFns<Command> = {
       case "setQuota": {
         if (object.kind?.value !== undefined && object.kind?.value !== null) {
           message.kind = { $case: "setQuota", value: SetQuota.fromPartial(object.kind.value) };
+        }
+        break;
+      }
+      case "reserveSlurmIds": {
+        if (object.kind?.value !== undefined && object.kind?.value !== null) {
+          message.kind = { $case: "reserveSlurmIds", value: ReserveSlurmIds.fromPartial(object.kind.value) };
         }
         break;
       }
@@ -2111,6 +2133,61 @@ export const TimedOutJob: MessageFns<TimedOutJob> = {
     const message = createBaseTimedOutJob();
     message.jobId = object.jobId ?? "";
     message.detail = object.detail ?? "";
+    return message;
+  },
+};
+
+function createBaseReserveSlurmIds(): ReserveSlurmIds {
+  return { count: 0 };
+}
+
+export const ReserveSlurmIds: MessageFns<ReserveSlurmIds> = {
+  encode(message: ReserveSlurmIds, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.count !== 0) {
+      writer.uint32(8).uint32(message.count);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ReserveSlurmIds {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseReserveSlurmIds();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.count = reader.uint32();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ReserveSlurmIds>): ReserveSlurmIds {
+    return ReserveSlurmIds.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ReserveSlurmIds>): ReserveSlurmIds {
+    const message = createBaseReserveSlurmIds();
+    message.count = object.count ?? 0;
     return message;
   },
 };

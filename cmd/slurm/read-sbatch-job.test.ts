@@ -1,0 +1,78 @@
+import { expect, test } from "bun:test";
+import type { World } from "../cli/world.ts";
+import { readSbatchJob } from "./read-sbatch-job.ts";
+
+function read(line: string, directives: readonly string[] = [], env: World["env"] = {}, body = "") {
+  const script = ["#!/bin/sh", ...directives.map((one) => `#SBATCH ${one}`), body].join("\n");
+  const world = { env, readInput: () => Promise.resolve(script) } as unknown as World;
+  return readSbatchJob(line.match(/\S+/g) ?? [], world, (id) => Promise.resolve(`sb${id}`));
+}
+
+test("the command line overrides sbatch's variables, which override the script", async () => {
+  const directives = ["-J script", "-t 1", "-c 2", "--mem 1G", "--parsable"];
+  const env = { SBATCH_JOB_NAME: "variable", SBATCH_TIMELIMIT: "2" };
+
+  const { spec, switches, warnings } = await read("-WJline --mem-per-cpu 100", directives, env);
+
+  expect(spec).toMatchObject({ name: "line", timeoutMillis: 120_000, here: process.cwd() });
+  expect(spec.resources).toMatchObject({ cpuMillis: 2_000, memoryBytes: 200 * 2 ** 20 });
+  expect([...switches]).toEqual(["parsable", "wait"]);
+  expect(warnings).toEqual([]);
+});
+
+test("resolves the ids of dependencies", async () => {
+  const { spec } = await read("-d afterok:0000000001:0000000002,afternotok:0000000003");
+
+  expect(spec.after.map(({ job, when }) => `${job} ${when}`)).toEqual([
+    "sb0000000001 success",
+    "sb0000000002 success",
+    "sb0000000003 failure",
+  ]);
+});
+
+test("an array from 0 needs no items, so that it can have the maximum size", async () => {
+  expect((await read("-a 0-99999%5")).spec.array).toMatchObject({ count: 100_000, maxParallel: 5 });
+  expect((await read("-a 3")).spec.array).toMatchObject({ count: 1, items: ["3"] });
+});
+
+const OWN = {
+  LR: "0.1",
+  TOKENIZERS_PARALLELISM: "false",
+  HF_TOKEN: "t",
+  AWS_SECRET_ACCESS_KEY: "k",
+  DATABASE: "postgres://ann:pw@db/x",
+  SLURM_ARRAY_TASK_ID: "7",
+  NL_JOB_ID: "outer",
+};
+
+test.each([
+  ["", { LR: "0.1", TOKENIZERS_PARALLELISM: "false" }],
+  ["--export=LR=2,ALL,HF_TOKEN", { LR: "2", TOKENIZERS_PARALLELISM: "false", HF_TOKEN: "t" }],
+  ["--export=LR", { LR: "0.1" }],
+  ["--export=NONE", {}],
+])("%p passes on the caller's variables, but credentials only by name", async (line, passed) => {
+  const { spec } = await read(line, [], OWN);
+
+  expect(Object.fromEntries(Object.entries(spec.env).filter(([name]) => name in OWN))).toEqual(
+    passed,
+  );
+});
+
+test("reports ignored options, and a withheld variable that the script reads", async () => {
+  const { warnings } = await read("--signal USR1@60", [], OWN, "srun train $LR $HF_TOKEN");
+
+  expect(warnings).toEqual([
+    "--signal=USR1@60 is ignored: nl has no equivalent",
+    "the script reads HF_TOKEN, which this job does not have; use --export=ALL,HF_TOKEN",
+  ]);
+});
+
+test.each([
+  ["--bogus", "the option --bogus is not supported"],
+  ["-t", "the option -t needs a value"],
+  ["--hold", "--hold is not supported"],
+  ["-d after:1", "--dependency=after:1 is not supported"],
+  ["--wrap true job.sh", "--wrap cannot be used with the script job.sh"],
+])("rejects %s", async (line, message) => {
+  await expect(read(line)).rejects.toThrow(message);
+});

@@ -1,0 +1,109 @@
+import { constants } from "node:os";
+import { UsageError } from "../cli/usage-error.ts";
+import { withClient } from "../connection/with-client.ts";
+import { elapsedMillis, formatTime, longDuration } from "./format-time.ts";
+import {
+  collapsePending,
+  formatJobId,
+  listSlurmJobs,
+  parseSelector,
+  type SlurmRow,
+  unixUser,
+} from "./list-slurm-jobs.ts";
+import type { SlurmRun } from "./run-slurm-command.ts";
+import { declareOptions, SlurmOptions, unsupported } from "./slurm-options.ts";
+
+type Value = (row: SlurmRow, now: number) => string;
+
+/** A negative width aligns to the left. */
+type Field = { readonly title: string; readonly width: number; readonly value: Value };
+
+/** `--allocations` changes nothing, because jobs have no steps. */
+const OPTIONS = declareOptions(
+  "allocations:X allusers:a brief:b noheader:n parsable:p parsable2:P",
+  "format:o jobs:j name starttime:S user:u",
+);
+
+const DEFAULT_FIELDS = "JobID,JobName,Partition,Account,AllocCPUS,State,ExitCode".split(",");
+const BRIEF_FIELDS = ["JobID", "State", "ExitCode"];
+
+const field = (title: string, width: number, value: Value): Field => ({ title, width, value });
+
+const timeOrUnknown = (millis: number): string => (millis === 0 ? "Unknown" : formatTime(millis));
+
+const signalNumber = (name: string): number => constants.signals[name as NodeJS.Signals] ?? 0;
+
+const FIELDS: readonly Field[] = [
+  field("JobID", -12, formatJobId),
+  field("JobIDRaw", -12, ({ id }) => `${id}`),
+  field("JobName", 10, ({ name }) => name),
+  field("User", 9, ({ user }) => user),
+  field("Partition", 10, () => "nl"),
+  field("Account", 10, () => ""),
+  field("AllocCPUS", 10, ({ cpuMillis }) => `${Math.ceil(cpuMillis / 1_000)}`),
+  field("State", 10, ({ slurmState }) => slurmState),
+  field("ExitCode", 8, ({ exitCode, signal }) => `${exitCode}:${signalNumber(signal)}`),
+  field("NodeList", 15, ({ nodeId }) => nodeId || "None assigned"),
+  field("Submit", 19, ({ submittedAt }) => timeOrUnknown(submittedAt)),
+  field("Start", 19, ({ startedAt }) => timeOrUnknown(startedAt)),
+  field("End", 19, ({ finishedAt }) => timeOrUnknown(finishedAt)),
+  field("Elapsed", 10, (row, now) => longDuration(elapsedMillis(row, now))),
+  field("Timelimit", 10, (row) =>
+    row.timeoutMillis ? longDuration(row.timeoutMillis) : "UNLIMITED",
+  ),
+];
+
+/** Without ids, lists the caller's jobs since midnight. */
+export const sacct: SlurmRun = async (words, context) => {
+  const { world } = context;
+  const options = new SlurmOptions(words, { options: OPTIONS });
+  if (options.operands.length > 0) throw unsupported(`the argument ${options.operands[0]}`);
+  const usual = options.has("brief") ? BRIEF_FIELDS : DEFAULT_FIELDS;
+  const fields = (options.has("format") ? options.list("format") : usual).map(parseField);
+  const selectors = options.list("jobs").map(parseSelector);
+  const now = world.now();
+  const isOwn = selectors.length === 0 && !options.has("allusers") && !options.has("user");
+  const start = options.last("starttime") ?? (selectors.length === 0 ? "today" : null);
+  const filter = {
+    selectors,
+    users: isOwn ? [unixUser(world.env)] : options.list("user"),
+    names: options.list("name"),
+    finishedSince: start === null ? 0 : parseStart(start, now),
+  };
+  const rows = await withClient(context, (client) => listSlurmJobs(client, filter, world.env));
+  const isParsable = options.has("parsable") || options.has("parsable2");
+  const line = (cell: (field: Field) => string): string =>
+    isParsable
+      ? `${fields.map(cell).join("|")}${options.has("parsable2") ? "" : "|"}\n`
+      : `${fields.map((one) => `${fit(cell(one), one.width)} `).join("")}\n`;
+  const rule = isParsable ? "" : line(({ width }) => "-".repeat(Math.abs(width)));
+  if (!options.has("noheader")) world.out(line(({ title }) => title) + rule);
+  world.out(
+    collapsePending(rows)
+      .map((row) => line(({ value }) => value(row, now)))
+      .join(""),
+  );
+  return 0;
+};
+
+/** `NAME[%[-]WIDTH]`, in any case. */
+function parseField(text: string): Field {
+  const [, name = text, width] = /^(\w+)%(-?[1-9]\d{0,3})$/.exec(text) ?? [];
+  const found = FIELDS.find(({ title }) => title.toLowerCase() === name.toLowerCase());
+  if (found !== undefined) return { ...found, width: Number(width ?? found.width) };
+  throw unsupported(`the field ${text}`, `use ${FIELDS.map(({ title }) => title).join(", ")}`);
+}
+
+function parseStart(text: string, now: number): number {
+  if (text === "today") return new Date(now).setHours(0, 0, 0, 0);
+  const [, date, time = "T00:00"] = /^(\d{4}-\d\d-\d\d)(T\d\d:\d\d(?::\d\d)?)?$/.exec(text) ?? [];
+  const millis = date === undefined ? Number.NaN : new Date(date + time).getTime();
+  if (!Number.isNaN(millis)) return Math.max(0, millis);
+  throw new UsageError(`--starttime=${text} is not supported`, "write YYYY-MM-DD[THH:MM[:SS]]");
+}
+
+function fit(text: string, width: number): string {
+  const length = Math.abs(width);
+  if (text.length > length) return `${text.slice(0, length - 1)}+`;
+  return width < 0 ? text.padEnd(length) : text.padStart(length);
+}

@@ -1,0 +1,68 @@
+import { fstatSync } from "node:fs";
+import type { Client } from "../../engine/client/client.ts";
+import { cleanLine } from "../../engine/lib/clean-text.ts";
+import { slurmJobId } from "../../engine/model/ids.ts";
+import type { JobSpec } from "../../engine/model/job-spec.ts";
+import { NlFailure, nlFailure, orFail } from "../cli/nl-failure.ts";
+import type { World } from "../cli/world.ts";
+import { withClient } from "../connection/with-client.ts";
+import { jobExitCode } from "../jobs/job-exit-code.ts";
+import { withOutputFiles } from "../jobs/submit/batch/batch-job.ts";
+import { setupCommand } from "./job-environment.ts";
+import { listSlurmJobs, parseSelector } from "./list-slurm-jobs.ts";
+import { readSbatchJob } from "./read-sbatch-job.ts";
+import type { SlurmRun } from "./run-slurm-command.ts";
+
+/** An id is taken only if a user has chosen it with `--id`, or after the ids have wrapped around. */
+const TRIES_MAX = 10;
+
+export const sbatch: SlurmRun = async (words, { invocation, world }) => {
+  // batchtools takes the fourth word of both streams as the id, so warnings go to the job's log.
+  const isMerged = sharesOnePipe(world);
+  const quiet = isMerged ? { ...world, err: () => {} } : world;
+  return withClient({ invocation, world: quiet }, async (client) => {
+    const resolveId = (text: string) => resolveDependency(client, text, world);
+    const { spec, warnings, switches } = await readSbatchJob(words, world, resolveId);
+    const lines = warnings.map((warning) => cleanLine(`sbatch: warning: ${warning}`));
+    if (!switches.has("quiet")) quiet.err(lines.map((line) => `${line}\n`).join(""));
+    const setup = setupCommand(world.env, isMerged ? lines : []);
+    const id = await submit(client, withOutputFiles(spec, setup));
+    if (switches.has("parsable")) world.out(`${id}\n`);
+    else if (!switches.has("quiet")) world.out(`Submitted batch job ${id}\n`);
+    if (!switches.has("wait")) return 0;
+    return jobExitCode(orFail(await client.waitJob(slurmJobId(id), new AbortController().signal)));
+  });
+};
+
+function sharesOnePipe({ errIsTerminal }: World): boolean {
+  const [out, err] = [fstatSync(1), fstatSync(2)];
+  return !errIsTerminal && !out.isFile() && out.ino === err.ino && out.dev === err.dev;
+}
+
+async function resolveDependency(client: Client, text: string, world: World): Promise<string> {
+  const selector = parseSelector(text);
+  const [row, other] = await listSlurmJobs(client, { selectors: [selector] }, world.env);
+  if (row?.arrayId === selector.id && selector.tasks.length === 0) return slurmJobId(selector.id);
+  if (row !== undefined && row.jobId !== "" && other === undefined) return row.jobId;
+  throw row === undefined
+    ? nlFailure("not_found", `--dependency: there is no job ${text}`, "list jobs: sacct")
+    : nlFailure(
+        "wrong_state",
+        `--dependency: ${text} is not a single element that has been queued`,
+        `depend on the whole array, ${row.arrayId}`,
+      );
+}
+
+/** The job id is the idempotency key, so the client's retries make one job. */
+async function submit(client: Client, spec: JobSpec): Promise<number> {
+  const count = 1 + (spec.array?.count ?? 0);
+  for (let tries = 1; ; tries++) {
+    const { firstId } = orFail(await client.reserveSlurmIds(count));
+    const result = await client.submitJob({ jobId: slurmJobId(firstId), spec });
+    if (result.ok) return firstId;
+    const { error } = result;
+    if (error.code === "job_conflict" && tries < TRIES_MAX) continue;
+    const hint = `before you submit it again, check with sacct -j ${firstId}`;
+    throw new NlFailure(error.code === "indefinite" ? { ...error, hint } : error);
+  }
+}

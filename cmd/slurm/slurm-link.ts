@@ -1,0 +1,52 @@
+import { lstatSync, mkdirSync, readlinkSync, rmSync, symlinkSync } from "node:fs";
+import { basename, join, resolve } from "node:path";
+import { command } from "../cli/command.ts";
+import { nlFailure } from "../cli/nl-failure.ts";
+import { selfProgram } from "../cli/process/self-command.ts";
+import { SLURM_COMMANDS } from "../cli/program-name.ts";
+
+export const slurmLink = command({
+  name: "link",
+  summary: "Create sbatch, squeue, sacct, scancel and srun as links to nl",
+  operation: "local",
+  examples: ["nl slurm link ~/.local/bin"],
+  positionals: { name: "DIR", min: 1, max: 1 },
+  ignoresContext: true,
+  run(invocation, world) {
+    const directory = resolve(invocation.first());
+    const searched = (world.env["PATH"] ?? "").split(":").map((one) => resolve(one));
+    const slurm = searched.map((one) => join(one, "sbatch")).find(isAnotherProgram);
+    if (slurm !== undefined) {
+      const hint = "remove it from PATH, or use nl submit -f SCRIPT --here";
+      throw nlFailure("refused", `another sbatch is on the PATH: ${slurm}`, hint);
+    }
+    const links = SLURM_COMMANDS.map((name) => join(directory, name));
+    const taken = links.find(isAnotherProgram);
+    if (taken !== undefined) {
+      throw nlFailure(
+        "refused",
+        `${taken} exists and is not a link to nl`,
+        "use another directory",
+      );
+    }
+    mkdirSync(directory, { recursive: true });
+    for (const link of links) {
+      rmSync(link, { force: true });
+      symlinkSync(selfProgram(), link);
+      world.out(`${link}\n`);
+    }
+    if (!searched.includes(directory)) world.err(`add ${directory} to PATH to use them\n`);
+    return Promise.resolve(0);
+  },
+});
+
+/** A link to an nl that has since moved counts as nl's. */
+function isAnotherProgram(path: string): boolean {
+  try {
+    if (!lstatSync(path).isSymbolicLink()) return true;
+    const target = readlinkSync(path);
+    return target !== selfProgram() && !/^nl(?:-|$)/.test(basename(target));
+  } catch {
+    return false; // Missing, or in a directory that cannot be searched.
+  }
+}

@@ -1,0 +1,64 @@
+import { expect, test } from "bun:test";
+import { V1_LEVEL } from "../../model/feature-level.ts";
+import { SLURM_ID_MAX, slurmJobId, type UnixMillis } from "../../model/ids.ts";
+import { encodeSpec } from "../jobs/spec-codec.ts";
+import { restoreState } from "../snapshot/restore-state.ts";
+import { job, nodeInfo, specWith, TestCluster } from "../testing/test-cluster.ts";
+import { LATEST_RESERVATION, SLURM_IDS } from "./slurm-ids.ts";
+
+const MINUTE_AFTER_EPOCH = Date.parse("2026-01-01T00:01:00Z") as UnixMillis;
+
+function newCluster(featureLevel: number = V1_LEVEL): TestCluster {
+  const cluster = new TestCluster({ nodes: 1, featureLevel });
+  cluster.now = MINUTE_AFTER_EPOCH;
+  return cluster;
+}
+
+function reserve(cluster: TestCluster, count: number): number {
+  cluster.run({ kind: "reserve-slurm-ids", count });
+  return cluster.state.records(SLURM_IDS).get(LATEST_RESERVATION)?.first ?? 0;
+}
+
+test("reserves consecutive ids, which keep up with the clock", () => {
+  const cluster = newCluster();
+
+  const atOnce = [reserve(cluster, 1), reserve(cluster, 10), reserve(cluster, 1)];
+  cluster.wait(3_600_000);
+
+  expect([...atOnce, reserve(cluster, 1)]).toEqual([60, 61, 71, 3_660]);
+});
+
+test("a restored cluster skips the ids that were reserved after its backup", () => {
+  const [saved, lost] = [newCluster(), newCluster()];
+  for (const cluster of [saved, lost]) reserve(cluster, 1);
+  const lastLost = reserve(lost, 100_001) + 100_000;
+  const members = [nodeInfo(2, { featureLevel: V1_LEVEL })];
+  const bootstrap = { clusterId: "c2", clusterName: "test", at: saved.now, members };
+  const restored = new TestCluster({ state: restoreState(saved.state, bootstrap) });
+  restored.now = saved.now;
+
+  const first = reserve(restored, 1);
+
+  expect(first).toBeGreaterThan(lastLost);
+  expect(reserve(restored, 1)).toBe(first + 1);
+});
+
+test("ids wrap around within 31 bits", () => {
+  const cluster = newCluster();
+  reserve(cluster, SLURM_ID_MAX - 100);
+
+  expect(reserve(cluster, 100)).toBe(60);
+});
+
+test.each([
+  [V1_LEVEL, slurmJobId(7), 66],
+  [V1_LEVEL, job(7), 2],
+  [V1_LEVEL - 1, slurmJobId(7), 2],
+])("at level %d, the array %s with max_parallel 2 creates %d elements", (level, jobId, created) => {
+  const cluster = newCluster(level);
+  const spec = encodeSpec(specWith({ array: { count: 100, maxParallel: 2, items: [], only: [] } }));
+
+  cluster.run({ kind: "submit-jobs", jobs: [{ jobId, spec }] });
+
+  expect(cluster.state.jobs.get(jobId)?.links?.elements?.created).toBe(created);
+});

@@ -1,0 +1,40 @@
+import { V1_LEVEL } from "../../model/feature-level.ts";
+import { SLURM_ID_MAX } from "../../model/ids.ts";
+import type { Applying } from "../applying.ts";
+import type { Outcome } from "../command.ts";
+import type { LogCommand } from "../log-command.ts";
+import { predatesRestore } from "../snapshot/restore-state.ts";
+import { LATEST_RESERVATION, SLURM_IDS } from "./slurm-ids.ts";
+
+type ReserveSlurmIds = { readonly kind: "reserve-slurm-ids"; readonly count: number };
+
+export const RESERVE_SLURM_IDS: LogCommand<ReserveSlurmIds, "reserveSlurmIds"> = {
+  kind: "reserve-slurm-ids",
+  wireCase: "reserveSlurmIds",
+  level: V1_LEVEL,
+  encode: (body) => body,
+  decode: ({ count }) => ({ kind: "reserve-slurm-ids", count }),
+  describe: ({ count }) => `reserve Slurm ids: ${count}`,
+  apply: applyReserveSlurmIds,
+};
+
+/** 2026-01-01, in Unix seconds. */
+const EPOCH_SECONDS = 1_767_225_600;
+const SKIPPED_AFTER_RESTORE = 10_000_000;
+
+/**
+ * Programs name their files by these ids, so a new or restored cluster should not repeat those of
+ * an earlier one. Ids therefore keep up with the clock, at one a second, and jump after a restore.
+ */
+function applyReserveSlurmIds(applying: Applying, { count }: ReserveSlurmIds): Outcome {
+  const { at, index, state } = applying;
+  const byClock = Math.max(1, Math.floor(at / 1_000) - EPOCH_SECONDS) % SLURM_ID_MAX;
+  const latest = state.records(SLURM_IDS).get(LATEST_RESERVATION);
+  const isRestored = latest !== undefined && predatesRestore(state, latest.index);
+  const unused = Math.max(byClock, latest === undefined ? 0 : latest.first + latest.count);
+  const next = unused + (isRestored ? SKIPPED_AFTER_RESTORE : 0);
+  // As in Slurm, the ids wrap around. A submission under the id of a stored job is rejected.
+  const first = next + count > SLURM_ID_MAX ? byClock : next;
+  applying.put(SLURM_IDS, { id: LATEST_RESERVATION, first, count, index });
+  return applying.done();
+}

@@ -1,0 +1,238 @@
+import { afterAll, beforeAll, describe, expect, test } from "bun:test";
+import { mkdirSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { Lab } from "../cluster/harness/lab.ts";
+import { LocalCluster } from "../cluster/harness/local-cluster.ts";
+import { installBinary } from "../cluster/harness/program.ts";
+import { ENVIRONMENTS, isMissing } from "../support/requirements.ts";
+
+/** The links of `nl slurm link`, called by scripts and by the programs that know Slurm. */
+
+const lab = new Lab();
+const cluster = await LocalCluster.allocate(lab, "dev");
+afterAll(() => lab.close());
+
+type Texts = Readonly<Record<string, string>>;
+
+/** Runs a script in a new directory with these files, and returns its lines. It must succeed. */
+async function run(name: string, script: string, files: Texts = {}): Promise<readonly string[]> {
+  const cwd = lab.path(name);
+  mkdirSync(cwd);
+  for (const [file, text] of Object.entries(files)) writeFileSync(join(cwd, file), text);
+  const PATH = [lab.path("bin"), join(ENVIRONMENTS.python, "bin"), lab.env["PATH"]].join(":");
+  const env = { ...cluster.env, PATH, USER: "ann" };
+  const child = Bun.spawn(["bash", "-e", "-c", HELPERS + script], { cwd, env, stderr: "pipe" });
+  const [stdout, stderr] = await Promise.all([child.stdout.text(), child.stderr.text()]);
+  expect(await child.exited, stdout + stderr).toBe(0);
+  return stdout.trimEnd().split("\n");
+}
+
+const HELPERS = `
+nl_id() { printf sb%010d "$1"; }
+fails() { if "$@" 2>.error; then echo "succeeded: $*"; else head -1 .error; fi; }
+`;
+
+beforeAll(async () => {
+  await installBinary(lab.path("bin", "nl"));
+  expect(await cluster.up("--driver", "process")).toMatchObject({ code: 0 });
+  await run("link", `nl slurm link ${lab.path("bin")}`);
+});
+
+describe("from a script", () => {
+  test("a job has its id, directory, variables, arguments and output files", async () => {
+    const job = `#!/bin/bash
+#SBATCH -a 4,8 -o %A_%a.out
+echo $SLURM_ARRAY_JOB_ID $SLURM_JOB_ID $LR "$1"
+srun -o step-%j.out sh -c 'echo step; exit 3' || echo $?`;
+
+    const lines = await run(
+      "ids",
+      `id=$(LR=0.1 sbatch --parsable --wait job.sh 'a  b'); echo $id
+      cat \${id}_8.out step-$((id + 2)).out
+      sacct -nP -j $id -o JobID,JobIDRaw,JobName,User,State
+      one=$(sbatch --parsable --wait --wrap 'echo $SLURM_JOB_ID; exit 7') || echo $?
+      test "$(cat slurm-$one.out)" = $one
+      nl rm -q $(nl_id $one) >/dev/null; sacct -nP -j $one -o State,ExitCode
+      test "$(sbatch --parsable --wrap true)" -gt $one`,
+      { "job.sh": job },
+    );
+
+    const id = Number(lines[0]);
+    expect(lines.slice(1)).toEqual([
+      ...[`${id} ${id + 2} 0.1 a  b`, "3", "step"],
+      ...[`${id}_4|${id + 1}|job.sh|ann|COMPLETED`, `${id}_8|${id + 2}|job.sh|ann|COMPLETED`],
+      ...["7", "FAILED|7:0"],
+    ]);
+  });
+
+  test("dependencies wait, the lists have Slurm's layout, and elements can be cancelled", async () => {
+    const lines = await run(
+      "queue",
+      `first=$(sbatch --parsable -J queue -a 0-199%1 -t 90 --wrap 'sleep 600')
+      next=$(sbatch --parsable -J queue -d afterok:$first --wrap true); echo $first $next
+      until test "$(squeue -h -j \${first}_0 -o %t)" = R; do sleep 0.1; done
+      scancel \${first}_5 "\${first}_[7-150]"
+      fails scancel \${first}_1 999
+      squeue -n queue -t PD
+      squeue --noheader -o '%i %t %l' -t all -u ann -j \${first}_0,\${first}_5
+      sacct -j $next
+      scancel --me -n queue; nl wait $(nl_id $first) >/dev/null 2>&1 || squeue -h -n queue`,
+    );
+
+    const [first, next] = (lines[0] ?? "").split(" ");
+    expect(lines.slice(1)).toEqual([
+      "error: there is no job 999",
+      "             JOBID PARTITION     NAME     USER ST       TIME  NODES NODELIST(REASON)",
+      `${`${first}_[2-4,6,151-199%1]`.slice(0, 18)}        nl    queue      ann PD       0:00      1 (Resources)`,
+      `${next?.padStart(18)}        nl    queue      ann PD       0:00      1 (Dependency)`,
+      `${first}_0 R 1:30:00`,
+      `${first}_5 CA 1:30:00`,
+      "JobID           JobName  Partition    Account  AllocCPUS      State ExitCode ",
+      "------------ ---------- ---------- ---------- ---------- ---------- -------- ",
+      `${next?.padEnd(12)}      queue         nl                     1    PENDING      0:0`,
+    ]);
+  });
+
+  test("another user sees a job under its owner's name, and cannot cancel it", async () => {
+    const lines = await run(
+      "users",
+      `id=$(sbatch --parsable -J users --wrap 'sleep 600')
+      nl certs issue --user bob --role submitter --out bob >/dev/null
+      bob() { USER=bob NL_CERT=bob/client.pem NL_KEY=bob/client-key.pem "$@"; }
+      test "$(bob squeue -h -n users -o %u)" = "$(nl whoami -o json | grep -Po '"user": *"\\K[^"]+')"
+      bob squeue -h --me; bob scancel -n users; bob fails scancel $id
+      squeue -h --me -n users -o %j; scancel $id`,
+    );
+
+    expect(lines).toEqual([expect.stringMatching(/^error: permission denied/), "users"]);
+  });
+
+  test("rejects by name what it does not support", async () => {
+    const lines = await run(
+      "rejections",
+      `fails squeue --sort=i; fails squeue -o '%i %b'; fails sacct -o JobID,MaxRSS
+      fails squeue -j 999; fails sbatch -d afterok:999 --wrap true
+      fails scancel; fails scancel --user=; fails scancel -s USR1 1; fails srun true
+      sbatch -QW -n 4 -o tasks --wrap 'srun echo once' || head -1 tasks`,
+    );
+
+    expect(lines.map((line) => line.replace("error: ", ""))).toEqual([
+      "the option --sort is not supported",
+      "the format %b is not supported",
+      "the field MaxRSS is not supported",
+      "Invalid job id specified",
+      "--dependency: there is no job 999",
+      "no job is specified",
+      "the option --user needs a value",
+      "--signal without --batch is not supported",
+      "srun outside a batch job is not supported",
+      "srun in a job with --ntasks=4 is not supported",
+    ]);
+  });
+});
+
+describe.skipIf(isMissing("slurm-libraries"))("Python", () => {
+  test("submitit maps a function, and reports a failure, a timeout and a cancellation", async () => {
+    const main = `import submitit, time
+def executor(**parameters):
+    made = submitit.AutoExecutor(folder="logs")
+    made.update_parameters(**{"timeout_min": 5, **parameters})
+    return made
+def divide(a, b):
+    return a // b
+def error_text(job):
+    try:
+        job.result()
+    except Exception as error:
+        return f"{type(error).__name__} {error}"
+print(executor().cluster)
+late = executor(slurm_additional_parameters={"time": "0:02"}).submit(time.sleep, 600)
+cancelled = executor(slurm_array_parallelism=1).map_array(time.sleep, [600] * 3)
+for job in reversed(cancelled):
+    job.cancel()
+failing = executor().submit(divide, 1, 0)
+own_id = executor().submit(lambda: submitit.JobEnvironment().job_id)
+print([job.result() for job in executor().map_array(divide, [10, 20, 30], [2] * 3)])
+print(own_id.result() == own_id.job_id)
+print(all(part in error_text(failing) for part in ["FailedJobError", "in divide", "ZeroDivisionError"]))
+for job in [late, *cancelled]:
+    while not job.done(force_check=True):
+        time.sleep(0.5)
+print(late.state, *[job.state for job in cancelled])
+late._results_timeout_s = 0
+print(error_text(late).split()[0])
+`;
+
+    expect(await run("submitit", "python main.py", { "main.py": main })).toEqual([
+      ...["slurm", "[5, 10, 15]", "True", "True"],
+      ...["TIMEOUT CANCELLED CANCELLED CANCELLED", "UncompletedJobError"],
+    ]);
+  });
+
+  test("Hydra runs a sweep as an array", async () => {
+    const app = `import hydra, os
+@hydra.main(version_base=None)
+def main(config):
+    open(f"rate-{config.rate}", "w").write(f"{config.rate} {os.environ['SLURM_ARRAY_TASK_ID']}\\n")
+if __name__ == "__main__":
+    main()
+`;
+    const sweep =
+      "python app.py --multirun hydra/launcher=submitit_slurm +rate=1,2 >&2; cat rate-*";
+
+    expect(await run("hydra", sweep, { "app.py": app })).toEqual(["1 0", "2 1"]);
+  });
+
+  test("dask-jobqueue starts a worker, computes on it and cancels it", async () => {
+    const main = `import os
+from dask_jobqueue import SLURMCluster
+from distributed import Client
+local = {"host": "127.0.0.1", "dashboard": False, "dashboard_address": "127.0.0.1:0"}
+flags = ["--host 127.0.0.1", "--no-dashboard"]
+with SLURMCluster(cores=1, memory="1GB", scheduler_options=local, worker_extra_args=flags) as cluster:
+    cluster.scale(jobs=1)
+    with Client(cluster) as client:
+        print(client.submit(sum, client.map(abs, [-1, -2, -3])).result())
+        [job_id] = [worker.job_id for worker in cluster.workers.values()]
+        print(client.submit(os.getenv, "SLURM_JOB_ID").result() == job_id)
+`;
+    const script = "python main.py; squeue -h -n dask-worker -t PD,R";
+
+    expect(await run("dask", script, { "main.py": main })).toEqual(["6", "True"]);
+  });
+});
+
+test.skipIf(isMissing("batchtools"))("batchtools maps a function and kills a job", async () => {
+  const main = `library(batchtools)
+options(batchtools.verbose = FALSE, batchtools.progress = FALSE)
+reg <- makeRegistry("registry")
+reg$cluster.functions <- makeClusterFunctionsSlurm("slurm-simple", scheduler.latency = 0)
+batchMap(function(x) { if (x == 4) Sys.sleep(600); x^2 }, x = 1:4)
+# The partition makes sbatch warn.
+resources <- list(walltime = 900, memory = 512, ncpus = 1, partition = "short")
+submitJobs(4, resources)
+submitJobs(data.frame(job.id = 1:3, chunk = 1), c(resources, chunks.as.arrayjobs = TRUE))
+stopifnot(waitForJobs(1:3, sleep = 0.5))
+cat(unlist(reduceResultsList(1:3)), "/", findOnSystem()$job.id, "/", killJobs(4)$killed, "\\n")
+`;
+
+  const lines = await run("batchtools", "Rscript main.R", { "main.R": main });
+
+  expect(lines.at(-1)).toBe("1 4 9 / 4 / TRUE");
+});
+
+test("ids keep growing after a leader change, and nothing is listed without a leader", async () => {
+  const submit = "sbatch --parsable --wrap true";
+  const [before] = await run("before", submit);
+  await cluster.kill(await cluster.leader());
+  const after = await run("after", `for i in 1 2 3; do ${submit} & done; wait`);
+  await cluster.kill(await cluster.leader());
+
+  const lines = await run(
+    "no-leader",
+    "timeout 5 squeue & timeout 5 sacct || echo $?; wait $! || echo $?",
+  );
+
+  expect(new Set(after.map(Number).filter((id) => id > Number(before))).size).toBe(3);
+  expect(lines).toEqual(["124", "124"]);
+});
