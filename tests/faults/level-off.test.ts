@@ -23,5 +23,5 @@ test("accepts growth at the start, and single peaks", () => {
 
 test("does not accept missing measurements", () => {
   expect(findGrowth([])).not.toEqual([]);
-  expect(findGrowth(hour(() => ({ inodes: Number.NaN })))).not.toEqual([]);
+  expect(findGrowth(hour(() => ({ cgroups: 0 })))).not.toEqual([]);
 });

@@ -24,6 +24,8 @@ export function findGrowth(samples: readonly Usage[]): readonly string[] {
   if (quarter === 0) return ["there are too few samples"];
   const before = medianUsage(samples.slice(quarter, 2 * quarter));
   const after = medianUsage(samples.slice(-quarter));
+  const unmeasured = RESOURCES.filter((name) => after[name] === 0);
+  if (unmeasured.length > 0) return unmeasured.map((name) => `${name} could not be measured`);
   return RESOURCES.filter(
     (name) => !(after[name] <= before[name] * (1 + GROWTH_SHARE_MAX) + NOISE[name]),
   ).map((name) => `${name} grew from ${before[name].toFixed(1)} to ${after[name].toFixed(1)}`);

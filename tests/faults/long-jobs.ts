@@ -1,6 +1,6 @@
 import type { Submission } from "./history.ts";
 import { type Context, finishJob, single } from "./scenarios.ts";
-import { type Fields, type TaskOrders, taskSpec } from "./task-spec.ts";
+import type { Fields, TaskOrders } from "./task-spec.ts";
 
 export type LongJobs = {
   readonly node: string;
@@ -19,7 +19,7 @@ const LONGEST_GRACE = "10s";
  * are running, with a function that waits for all results.
  */
 export async function startLongJobs(
-  { client, request: name }: Context,
+  { client, request: name, taskSpec }: Context,
   { node, beats, isDoomed }: LongJobs,
 ): Promise<() => Promise<boolean>> {
   const jobs: Job[] = [];
@@ -37,8 +37,8 @@ export async function startLongJobs(
     await client.pollJob(id, ({ state }) => state === "running");
     return id;
   };
-  const exclusive = async (group: string, fields: Fields): Promise<void> => {
-    await start({ request: group, group }, fields);
+  const exclusive = async (group: string, fields: Fields, isSandboxed = false): Promise<void> => {
+    await start({ request: group, group, isSandboxed }, fields);
     const request = `${group}-next`;
     await submit(single(request), taskSpec({ request, group }, fields));
   };
@@ -54,7 +54,7 @@ export async function startLongJobs(
     ]);
 
   await Promise.all([
-    exclusive(`${name}-key`, { concurrency: node }),
+    exclusive(`${name}-key`, { concurrency: node }, true),
     ...(isDoomed ? [dependency(`${name}-once`), array(`${name}-array`)] : []),
     ...(isDoomed ? [exclusive(`${name}-quota`, { labels: { project: "serial" } })] : []),
   ]);

@@ -41,7 +41,7 @@ export async function runSoak(lab: Lab, run: SoakRun): Promise<readonly string[]
     for (const node of cluster.nodes) samples.get(node.name)?.push(measureUsage(node));
     if (!Number.isInteger(minute)) continue;
     printMinute(minute, samples, REPORT_MINUTES.includes(minute) || minute === minutes);
-    if (minute < minutes) await workload.startLongJobs();
+    if (minute < minutes) void workload.startLongJobs();
   }
   await workload.finish();
 

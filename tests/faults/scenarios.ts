@@ -7,7 +7,7 @@ import {
   TASK_COMMAND,
   TASK_RESOURCES,
   TASK_VOLUMES,
-  taskSpec,
+  type TaskSpec,
   taskVariables,
 } from "./task-spec.ts";
 import type { TestCluster } from "./test-cluster.ts";
@@ -16,6 +16,7 @@ export type Context = {
   readonly cluster: TestCluster;
   readonly client: RecordingClient;
   readonly draw: Draw;
+  readonly taskSpec: TaskSpec;
   /** A new name, which starts with that of the scenario. */
   readonly request: string;
 };
@@ -63,20 +64,20 @@ export async function finishJob(
 }
 
 export const retry: Scenario = async (context) => {
-  const { request, draw } = context;
+  const { request, draw, taskSpec } = context;
   const retries = { count: 1, backoff: "200ms" };
   const spec = taskSpec({ request, beats: 1 + draw(4), failures: draw(2) }, { retries });
   return (await runJob(context, single(request), spec)) !== null;
 };
 
 export const once: Scenario = async (context) => {
-  const { request, draw } = context;
+  const { request, draw, taskSpec } = context;
   const spec = taskSpec({ request, beats: draw(3), repeats: "once" });
   return (await runJob(context, single(request, true), spec)) !== null;
 };
 
 /** The cancellation races with the end of the task. */
-export const cancel: Scenario = async ({ client, request, draw }) => {
+export const cancel: Scenario = async ({ client, request, draw, taskSpec }) => {
   const job = await client.submitJob(single(request, true), taskSpec({ request, beats: draw(5) }));
   if (job === null) return false;
   await Bun.sleep(draw(1_500));
@@ -86,7 +87,7 @@ export const cancel: Scenario = async ({ client, request, draw }) => {
 
 /** Uses the id of a job again: for another spec, and for the same one after the job's removal. */
 export const remove: Scenario = async (context) => {
-  const { client, request } = context;
+  const { client, request, taskSpec } = context;
   const spec = taskSpec({ request, fileBytes: FILE_BYTES });
   const job = await runJob(context, single(request), spec);
   if (job === null) return false;
@@ -104,7 +105,7 @@ export const remove: Scenario = async (context) => {
 };
 
 export const rerun: Scenario = async (context) => {
-  const { client, request } = context;
+  const { client, request, taskSpec } = context;
   const job = await runJob(context, single(request), taskSpec({ request, repeats: "jobs" }));
   if (job === null) return false;
   const again = { request: `${request}-again`, units: [request], mayFail: false };
@@ -117,7 +118,7 @@ export const quota: Scenario = async (context) => {
   const run = (_: unknown, at: number): Promise<string | null> => {
     const request = `${context.request}-${at}`;
     const labels = { project: LIMITED_PROJECT };
-    const spec = taskSpec({ request, beats: 1, group: LIMITED_PROJECT }, { labels });
+    const spec = context.taskSpec({ request, beats: 1, group: LIMITED_PROJECT }, { labels });
     return runJob(context, single(request), spec);
   };
   return (await Promise.all(Array.from({ length: LIMITED_JOBS + 1 }, run))).some(Boolean);
@@ -125,7 +126,7 @@ export const quota: Scenario = async (context) => {
 
 /** An upload goes to the first step, whose file fans out to an array, whose files are merged. */
 export const flow: Scenario = async (context) => {
-  const { client, request, draw } = context;
+  const { client, request, draw, taskSpec } = context;
   const upload = await sendUpload(context, `upload-${draw(UPLOADS)}`);
   if (upload === null) return false;
   const [make, part, merge] = [`${request}/make`, `${request}/part`, `${request}/merge`];
@@ -161,7 +162,7 @@ export const flow: Scenario = async (context) => {
   );
 };
 
-export const approval: Scenario = async ({ client, request, draw }) => {
+export const approval: Scenario = async ({ client, request, draw, taskSpec }) => {
   const deploy = taskSpec({ request, needsApproval: true }, { approve: "Deploy?" });
   const id = await client.submit(single(request), {
     path: "/v1/flows",

@@ -4,6 +4,8 @@ import type { TaskStart } from "./history.ts";
 export type TaskOrders = Pick<TaskStart, "request"> &
   Partial<Pick<TaskStart, "repeats" | "group" | "limit" | "after" | "needs" | "needsApproval">> & {
     readonly step?: string;
+    /** Implied by files. Other tasks run without a sandbox, which takes far less CPU time. */
+    readonly isSandboxed?: boolean;
     /** The unit, and the unit that it needs, end with the scheduled time. */
     readonly isTimed?: boolean;
     /** The task runs for this many half seconds, or until the workload ends. */
@@ -25,20 +27,23 @@ export const TASK_COMMAND = ["bash", "/witness/task.sh"];
 export const TASK_VOLUMES = ["witness:/witness", "node:/node:ro"];
 export const TASK_RESOURCES = { cpu: "250m", memory: "32Mi" };
 
-/** The fields of a job that runs `task.sh`. */
-export function taskSpec(orders: TaskOrders, fields: Fields = {}): Fields {
-  return {
-    command: TASK_COMMAND,
-    driver: "process",
-    volumes: TASK_VOLUMES,
+/** Gives the fields of a job that runs `task.sh`. */
+export type TaskSpec = (orders: TaskOrders, fields?: Fields) => Fields;
+
+/** `witness` is the directory that has `task.sh` and the history. */
+export const createTaskSpec =
+  (witness: string): TaskSpec =>
+  (orders, fields = {}) => ({
+    ...(orders.isSandboxed || orders.fileBytes !== undefined
+      ? { driver: "process", command: TASK_COMMAND, volumes: TASK_VOLUMES }
+      : { driver: "plain", command: ["bash", `${witness}/task.sh`] }),
     resources: TASK_RESOURCES,
     kill_grace: "1s",
     env: taskVariables(orders),
     ...(orders.repeats === "once" && { once: true }),
     ...(orders.fileBytes !== undefined && { artifacts: ["file"] }),
     ...fields,
-  };
-}
+  });
 
 export function taskVariables(orders: TaskOrders): Readonly<Record<string, string>> {
   const inputs = Object.entries(orders.inputs ?? {}).map(([file, path]) => `${file}=${path}`);

@@ -1,7 +1,9 @@
 # The program of every job in the workload. It records its life in the history (history.ts), and
 # takes its orders from the variables that task-spec.ts sets. Waiting starts no process.
 
-record() { printf '%s\n' "$1" >>/witness/history; }
+witness=${0%/*}
+
+record() { printf '%s\n' "$1" >>"$witness/history"; }
 
 record_file() {
   local hash
@@ -19,7 +21,7 @@ trap '' TERM
 
 task=$EPOCHREALTIME-$SRANDOM
 lines=0
-read -r node </node/name
+read -r node <"$witness/../node/name"
 [ "$REQUEST" != stdin ] || read -r REQUEST
 unit=$REQUEST$STEP${NL_ARRAY_INDEX:+/$NL_ARRAY_INDEX}${TIMED:+@$NL_SCHEDULED_AT}
 needs=$NEEDS${NEEDS:+${TIMED:+@$NL_SCHEDULED_AT}}
@@ -30,10 +32,10 @@ record "{\"kind\":\"start\",\"task\":\"$task\",\"job\":\"$NL_JOB_ID\",\"attempt\
 
 for input in $INPUTS; do record_file received "${input%%=*}" "${input#*=}"; done
 
-while [ "$lines" -lt "$BEATS" ] && { [ "$lines" = 0 ] || [ ! -e /witness/release ]; }; do
+while [ "$lines" -lt "$BEATS" ] && { [ "$lines" = 0 ] || [ ! -e "$witness/release" ]; }; do
   lines=$((lines + 1))
   echo "$task $lines"
-  read -r -t 0.5 <>/witness/silence
+  read -r -t 0.5 <>"$witness/silence"
   record "{\"kind\":\"beat\",\"task\":\"$task\"}"
 done
 

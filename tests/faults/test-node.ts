@@ -17,6 +17,8 @@ export type NodeOptions = {
 
 const DISK_OPTIONS = "size=256m,mode=0755";
 const RESTART_MILLIS = 1_000;
+/** One path has a different directory on each machine, from which a task learns where it runs. */
+const BIND_SCRIPT = 'mkdir -p "$1"; mount --bind "$0" "$1"; shift; exec "$@"';
 
 /** A node on its own machine and disk. Like systemd, it restarts an agent that exits by itself. */
 export class TestNode {
@@ -56,11 +58,29 @@ export class TestNode {
   start(...extraFlags: readonly string[]): void {
     if (this.#agent !== null) return;
     const { lab, flags } = this.#options;
-    const volume = `node=${lab.path("names", this.name)}`;
-    const words = ["agent", "--dir", this.directory, "--volume", volume, ...flags, ...extraFlags];
+    const own = lab.path("evidence", "node");
+    const words = [
+      "agent",
+      "--dir",
+      this.directory,
+      "--volume",
+      `node=${own}`,
+      ...flags,
+      ...extraFlags,
+    ];
+    const mount = [
+      "unshare",
+      "--mount",
+      "sh",
+      "-ec",
+      BIND_SCRIPT,
+      lab.path("names", this.name),
+      own,
+    ];
     const log = openSync(this.#log, "a");
-    const agent = Bun.spawn(this.machine.namespace.command(this.program, ...words), {
-      env: lab.env,
+    const agent = Bun.spawn(this.machine.namespace.command(...mount, this.program, ...words), {
+      // No task needs Docker, so the node is kept away from the daemon of this machine.
+      env: { ...lab.env, DOCKER_HOST: `unix://${lab.path("no-docker")}` },
       stdio: ["ignore", log, log],
       // In a session of its own, as under `nl up` and systemd.
       detached: true,

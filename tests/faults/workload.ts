@@ -1,3 +1,4 @@
+import { dirname } from "node:path";
 import { V1_LEVEL } from "../../engine/model/feature-level.ts";
 import { until } from "../cluster/harness/until.ts";
 import type { Draw } from "../support/seeded.ts";
@@ -5,7 +6,7 @@ import { startLongJobs } from "./long-jobs.ts";
 import { NODES } from "./node-names.ts";
 import { RecordingClient } from "./recording-client.ts";
 import * as scenarios from "./scenarios.ts";
-import { type Fields, FROM_STDIN, taskSpec } from "./task-spec.ts";
+import { createTaskSpec, type Fields, FROM_STDIN, type TaskSpec } from "./task-spec.ts";
 import { RECOVERY_MILLIS, type TestCluster } from "./test-cluster.ts";
 
 export type WorkloadOptions = {
@@ -31,7 +32,7 @@ const ROWS: Readonly<Record<string, Row>> = {
   remove: { scenario: scenarios.remove, pauseMillis: 4_000 },
   rerun: { scenario: scenarios.rerun, pauseMillis: 6_000 },
   quota: { scenario: scenarios.quota, pauseMillis: 8_000 },
-  flow: { scenario: scenarios.flow, pauseMillis: 3_500 },
+  flow: { scenario: scenarios.flow, pauseMillis: 5_000 },
   map: { scenario: scenarios.map, pauseMillis: 12_000 },
   approval: { scenario: scenarios.approval, pauseMillis: 5_000, needsV1: true },
   webhook: { scenario: scenarios.webhook, pauseMillis: 3_000, needsV1: true },
@@ -47,6 +48,7 @@ export class Workload {
   readonly client: RecordingClient;
   readonly #cluster: TestCluster;
   readonly #options: WorkloadOptions;
+  readonly #taskSpec: TaskSpec;
   readonly #unfinished = new Map<string, Promise<void>>();
   readonly #succeeded = new Set<string>();
   #requests = 0;
@@ -57,6 +59,7 @@ export class Workload {
     this.client = new RecordingClient(cluster.api, cluster.history);
     this.#cluster = cluster;
     this.#options = options;
+    this.#taskSpec = createTaskSpec(dirname(cluster.history.path));
   }
 
   /** Resolves when the long jobs are running. */
@@ -66,8 +69,8 @@ export class Workload {
     const limited = { running: 1, jobs: scenarios.LIMITED_JOBS };
     await this.#define(`quotas/project=${scenarios.LIMITED_PROJECT}`, limited);
     const serial = { request: "serial", isTimed: true, group: "serial", beats };
-    await this.#defineSchedule("serial", taskSpec(serial, { prefer: { node: doomed } }));
-    const tick = taskSpec({ request: "tick", isTimed: true });
+    await this.#defineSchedule("serial", this.#taskSpec(serial, { prefer: { node: doomed } }));
+    const tick = this.#taskSpec({ request: "tick", isTimed: true });
     await this.#defineSchedule("tick", { ...tick, overlap: "allow", catch_up: "all" });
     this.#cluster.history.record({
       kind: "scheduled",
@@ -78,12 +81,19 @@ export class Workload {
     for (const [name, row] of Object.entries(ROWS)) void this.#repeat(name, row);
   }
 
+  /** Does nothing while earlier long jobs are unfinished. */
   async startLongJobs(): Promise<void> {
+    if (this.#countUnfinished("long") > 0) return;
     const { doomed, longBeats: beats } = this.#options;
     const startOn = async (node: string): Promise<void> => {
       const context = this.#newContext("long");
-      const finish = await startLongJobs(context, { node, beats, isDoomed: node === doomed });
-      this.#track("long", context.request, finish());
+      const started = startLongJobs(context, { node, beats, isDoomed: node === doomed });
+      this.#track(
+        "long",
+        context.request,
+        started.then((finish) => finish()),
+      );
+      await started;
     };
     await Promise.all(NODES.map(startOn));
   }
@@ -95,8 +105,8 @@ export class Workload {
     await until("the feature level has risen", hasLevel, RECOVERY_MILLIS);
     await this.#define("secrets/hook", scenarios.HOOK_SECRET);
     const webhook = { verify: "bearer", secret: "hook" };
-    await this.#define("schedules/hook", taskSpec({ request: FROM_STDIN }, { webhook }));
-    const follower = taskSpec({ request: "follower", isTimed: true, needs: "tick" });
+    await this.#define("schedules/hook", this.#taskSpec({ request: FROM_STDIN }, { webhook }));
+    const follower = this.#taskSpec({ request: "follower", isTimed: true, needs: "tick" });
     await this.#define("schedules/follower", { ...follower, needs: ["tick"], overlap: "allow" });
     this.#hasTriggers = true;
   }
@@ -131,16 +141,26 @@ export class Workload {
     for (;;) {
       await Bun.sleep((pauseMillis / 2 + draw(pauseMillis)) * slowness);
       if (this.#isStopped) return;
-      const waiting = [...this.#unfinished.keys()].filter((key) => key.startsWith(`${name}-`));
-      if (waiting.length >= UNFINISHED_MAX || (needsV1 && !this.#hasTriggers)) continue;
+      if (this.#countUnfinished(name) >= UNFINISHED_MAX || (needsV1 && !this.#hasTriggers))
+        continue;
       const context = this.#newContext(name);
       this.#track(name, context.request, scenario(context));
     }
   }
 
+  #countUnfinished(name: string): number {
+    return [...this.#unfinished.keys()].filter((request) => request.startsWith(`${name}-`)).length;
+  }
+
   #newContext(name: string): scenarios.Context {
     const request = `${name}-${++this.#requests}`;
-    return { cluster: this.#cluster, client: this.client, draw: this.#options.draw, request };
+    return {
+      cluster: this.#cluster,
+      client: this.client,
+      draw: this.#options.draw,
+      taskSpec: this.#taskSpec,
+      request,
+    };
   }
 
   #track(name: string, request: string, running: Promise<boolean>): void {

@@ -26,7 +26,7 @@ for (let round = 0; round < ROUNDS_MAX; round++) {
 }
 for (const clusterId of clusterIds()) removeContainers(clusterId);
 for (const journal of found("tasks.journal")) await removeHomes(journal);
-for (const lock of found("task-host.lock")) removeCgroups(hostKeyOf(dirname(lock)));
+for (const lock of found("task-host.lock")) await removeCgroups(hostKeyOf(dirname(lock)));
 for (const mount of mountPoints()) Bun.spawnSync(["umount", "--lazy", mount]);
 rmSync(directory, { recursive: true, force: true });
 
@@ -55,17 +55,25 @@ async function removeHomes(journal: string): Promise<void> {
   }
 }
 
-/** Removes the empty cgroups of a task host that was killed before it could. */
-function removeCgroups(hostKey: string): void {
+/** Removes the cgroups of a task host that was killed before it could. */
+async function removeCgroups(hostKey: string): Promise<void> {
   const groups = [...new Bun.Glob(`*/nl/${hostKey}/**/cgroup.procs`).scanSync("/sys/fs/cgroup")];
   const directories = groups.map((file) => dirname(join("/sys/fs/cgroup", file)));
+  let rounds = 0;
   // The innermost first.
   for (const directory of directories.sort((a, b) => b.length - a.length)) {
-    try {
-      rmdirSync(directory);
-    } catch {
-      // Not root, or in use again: an empty group left behind costs nothing.
-    }
+    while (isStillInUse(directory) && rounds++ < ROUNDS_MAX) await Bun.sleep(PAUSE_MILLIS);
+  }
+}
+
+/** Tries to remove a cgroup. A killed process stays in it until the kernel has torn it down. */
+function isStillInUse(cgroup: string): boolean {
+  try {
+    rmdirSync(cgroup);
+    return false;
+  } catch (error) {
+    // Any other error means that this is not root: an empty group left behind costs nothing.
+    return (error as NodeJS.ErrnoException).code === "EBUSY";
   }
 }
 
