@@ -1,12 +1,12 @@
 import { describe, expect, test } from "bun:test";
 import { err } from "../lib/result.ts";
 import { FEATURE_LEVEL } from "../model/feature-level.ts";
-import type { JobId } from "../model/ids.ts";
+import { type JobId, NOBODY } from "../model/ids.ts";
 import type { CommandBody } from "../state/command.ts";
 import { encodeSpec } from "../state/jobs/spec-codec.ts";
 import { specWith } from "../state/testing/test-cluster.ts";
 import { LEADER_DEFAULTS } from "./settings.ts";
-import { LedCluster, numbered } from "./testing/led-cluster.ts";
+import { LedCluster, numbered, registration } from "./testing/led-cluster.ts";
 
 describe("a small job", () => {
   test("is placed though thousands of jobs that no node can take are ahead of it", () => {
@@ -27,6 +27,29 @@ describe("a small job", () => {
 
     expect(replica.view.jobs.get(numbered(5_000))?.state).toBe("assigned");
   });
+});
+
+test("jobs that arrive one by one share a plan in a large cluster", () => {
+  const cluster = new LedCluster(1);
+  const { node, duties } = cluster.leading();
+  for (let number = 1; number <= 200; number++) {
+    const worker = { ...registration(`w${number}`), roles: ["worker"], peerId: NOBODY } as const;
+    duties.register({ ...worker, storeId: `store-w${number}` }, () => {});
+  }
+  cluster.world.advance(200);
+  const spec = encodeSpec(specWith({}));
+  const ids = Array.from({ length: 100 }, (_, number) => numbered(number));
+
+  for (const jobId of ids) {
+    const body = { kind: "submit-jobs", jobs: [{ jobId, spec }] } as const;
+    node.replica.propose({ principal: "user/alice", body }, () => {});
+    cluster.world.advance(2);
+  }
+  cluster.world.advance(50);
+
+  const fences = ids.map((id) => node.replica.view.attemptsOf(id)[0]?.fence);
+  expect(fences).not.toContain(undefined);
+  expect(new Set(fences).size).toBeLessThanOrEqual(12);
 });
 
 test("a plan that the log rejected is made again", () => {

@@ -22,6 +22,12 @@ const DUE_MILLIS_MAX = 60_000;
 const RECALLS_MAX = 4_096;
 /** Plans per turnover period while attempts are queued. */
 const QUEUE_CHECKS = 4;
+/**
+ * A plan reads every node, so the least time between plans is a millisecond for each this many
+ * nodes. Its share of the leader's time then does not grow with the cluster.
+ */
+const NODES_PER_PLAN_MILLI = 10;
+const PLAN_INTERVAL_MILLIS_MAX = 100;
 
 /**
  * Runs the scheduler when its inputs change or a retry is due. At most one plan is in flight, and
@@ -36,6 +42,7 @@ export class AssignJobs {
   #uncertainIndex = 0;
   #isPlanDue = false;
   #isDirty = false;
+  #plannedAtMillis = Number.NEGATIVE_INFINITY;
   #cancelDue: () => void = () => {};
 
   constructor(leadership: Leadership, unfit: () => Unfit) {
@@ -56,24 +63,30 @@ export class AssignJobs {
     this.#isDirty = true;
     if (this.#isPlanDue || this.#isInFlight) return;
     this.#isPlanDue = true;
-    this.#leadership.afterAnswers(() => this.#plan());
+    const { replica, clock } = this.#leadership.options;
+    const intervalMillis = Math.floor(replica.view.nodes.size / NODES_PER_PLAN_MILLI);
+    const dueAtMillis = this.#plannedAtMillis + Math.min(intervalMillis, PLAN_INTERVAL_MILLIS_MAX);
+    const waitMillis = dueAtMillis - clock.monotonicMillis();
+    if (waitMillis > 0) this.#leadership.after(waitMillis, () => this.#plan());
+    else this.#leadership.afterAnswers(() => this.#plan());
   }
 
   #plan(): void {
     this.#isPlanDue = false;
     if (!this.#isDirty) return;
-    const { replica, onPlanned, settings } = this.#leadership.options;
+    const { replica, clock, onPlanned, settings } = this.#leadership.options;
     if (replica.view.appliedIndex < this.#uncertainIndex) {
       this.#planAfter(settings.planRetryMillis);
       return;
     }
     this.#isDirty = false;
+    this.#plannedAtMillis = clock.monotonicMillis();
     const made = plan({
       view: replica.view,
       now: this.#now(),
       ...this.#unfit(),
       inFlight: NOTHING,
-      turnover: this.#turnover.at(this.#leadership.options.clock.monotonicMillis()),
+      turnover: this.#turnover.at(this.#plannedAtMillis),
       policy: this.#leadership.options.placement ?? "least-loaded",
       limits: PLAN_LIMITS,
     });

@@ -263,7 +263,7 @@ export interface ClusterView {
   liveAttempts(nodeId: NodeId): readonly Attempt[];
   /** What the live attempts hold. Queued attempts hold nothing. */
   heldOn(nodeId: NodeId): Held;
-  readonly slotQueues: Pick<SlotQueues, "on" | "queuedOn" | "hasQueued">;
+  readonly slotQueues: Pick<SlotQueues, "on" | "queuedOn" | "hasQueued" | "awaitsRecall">;
   /** The records of any kind that has no dedicated accessor. */
   records<R extends SmallRecord>(kind: RecordKind<R>): ReadonlyMap<R["id"], R>;
   /** Pending jobs by priority, then submission order. Waiting time adds to the priority. */

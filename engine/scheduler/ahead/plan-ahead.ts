@@ -1,4 +1,4 @@
-import { type AttemptId, attemptId, type JobId, type NodeId } from "../../model/ids.ts";
+import type { AttemptId, JobId, NodeId } from "../../model/ids.ts";
 import type { QueuedJob } from "../../state/cluster-state.ts";
 import type { Assignment } from "../../state/command.ts";
 import {
@@ -114,14 +114,13 @@ class AheadDraft {
       Math.min(capacity.freeSlots, capacity.freeCpuMillis, capacity.memory.freeBytes) < 0;
     if (isOverfull || shares.isAboveQuota(job)) this.#recall(queue, queued);
     // These would wait behind a long job, while other slots may become free sooner.
-    const isLate = ({ id }: QueueMember): boolean =>
-      now - (view.attempt(id)?.assignedAt ?? now) >= windowMillis;
+    const isLate = ({ assignedAt }: QueueMember): boolean => now - assignedAt >= windowMillis;
     this.#recall(queue, queued.slice(EXCESS * turnover).filter(isLate));
     // The short jobs may all have ended between the plan and its commit.
     const isStuck = now - queue.lastHeldAt >= LONG_HOLD_WINDOWS * windowMillis;
     if (isStuck) this.#recall(queue, queued);
     const isClosed = closedTo(capacity) !== null || unanswering.has(capacity.node.id);
-    const awaitsRecall = queued.some(({ id }) => view.attempt(id)?.isRecalled);
+    const awaitsRecall = view.slotQueues.awaitsRecall(queued);
     const mustEmpty = isOverfull || isStuck || isClosed || awaitsRecall;
     if (mustEmpty || shares.isAboveShare(job)) queue.isOpen = false;
   }
@@ -174,9 +173,9 @@ class AheadDraft {
     const key = slotKeyOf(job, (job.run?.attempt ?? 0) + 1);
     let best: Queue | undefined;
     for (const queue of this.#openTo(job, this.#queues)) {
+      if (best !== undefined && fullness(queue) >= fullness(best)) continue;
       if (queue.key !== key || !this.#hasSpace(queue)) continue;
-      if (permanentObstacle(queue.capacity, demand) !== null) continue;
-      if (best === undefined || fullness(queue) < fullness(best)) best = queue;
+      if (permanentObstacle(queue.capacity, demand) === null) best = queue;
     }
     if (best === undefined) return false;
     const nodeId = best.capacity.node.id;
@@ -262,24 +261,32 @@ function queuesOf(input: PlanInput, filled: Filled): readonly Queue[] {
     const recent = input.turnover?.counts.get(nodeId);
     if (recent === undefined && input.view.slotQueues.queuedOn(nodeId) === 0) return [];
     const existing = input.view.slotQueues.on(nodeId);
-    const holders = [
-      ...existing.values().flatMap((queue) => queue.holders.map(({ job }) => job)),
-      ...(assignedTo.get(nodeId) ?? [])
-        .filter(({ number }) => number === 1)
-        .flatMap(({ jobId }) => filled.placed.get(jobId) ?? []),
-    ];
-    return [...Map.groupBy(holders, (job) => slotKeyOf(job, 1))].flatMap(([key, jobs]) => {
-      const [job] = jobs;
-      if (key === null || job === undefined) return [];
-      const queued = existing.get(key)?.queued ?? [];
-      const turnover = recent?.get(key) ?? 0;
-      if (turnover === 0 && queued.length === 0) return [];
-      const held = { slots: jobs.length, lastHeldAt: lastAssignedAt(input, jobs) };
-      return { capacity, key, job, queued, turnover, ...held, added: 0, isOpen: true };
-    });
+    const placed = (assignedTo.get(nodeId) ?? [])
+      .filter(({ number }) => number === 1)
+      .flatMap(({ jobId }) => filled.placed.get(jobId) ?? []);
+    const placedByKey = Map.groupBy(placed, (job) => slotKeyOf(job, 1));
+    const keys = [...new Set([...existing.keys(), ...placedByKey.keys()])];
+    return keys
+      .filter((key) => key !== null)
+      .flatMap((key) => {
+        const queue = existing.get(key);
+        const held = heldSlots(queue?.holders ?? [], placedByKey.get(key) ?? [], input.now);
+        const queued = queue?.queued ?? [];
+        const turnover = recent?.get(key) ?? 0;
+        if (held === null || turnover + queued.length === 0) return [];
+        return { capacity, key, queued, turnover, ...held, added: 0, isOpen: true };
+      });
   });
 }
 
-/** A job without an attempt is one that this plan assigns. */
-const lastAssignedAt = ({ view, now }: PlanInput, jobs: readonly QueuedJob[]): number =>
-  Math.max(...jobs.map(({ id }) => view.attempt(attemptId(id, 1))?.assignedAt ?? now));
+/** `placed` are the jobs to which this plan gives a slot. Null if the queue has no slot. */
+function heldSlots(
+  holders: readonly QueueMember[],
+  placed: readonly QueuedJob[],
+  now: number,
+): Pick<Queue, "job" | "slots" | "lastHeldAt"> | null {
+  const job = holders[0]?.job ?? placed[0];
+  if (job === undefined) return null;
+  const lastHeldAt = placed.length > 0 ? now : (holders.at(-1)?.assignedAt ?? now);
+  return { job, slots: holders.length + placed.length, lastHeldAt };
+}

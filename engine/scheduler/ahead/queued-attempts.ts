@@ -1,8 +1,13 @@
 import type { ClusterView, QueuedJob } from "../../state/cluster-state.ts";
 import { slotKeyOf } from "../../state/jobs/attempts/assigned-ahead.ts";
 import { byQueuePosition, isBefore } from "../../state/store/pending-queue.ts";
+import type { SlotQueue } from "../../state/store/slot-queues.ts";
 
-type Waiting = { readonly key: string; readonly jobs: QueuedJob[] };
+type Waiting = {
+  readonly queue: SlotQueue;
+  /** Read when the first job with another key needs it. The last is the first in the queue. */
+  jobs?: QueuedJob[];
+};
 
 /**
  * The jobs that wait in slot queues. They keep their position in the cluster's queue: a later job
@@ -10,7 +15,7 @@ type Waiting = { readonly key: string; readonly jobs: QueuedJob[] };
  */
 export class QueuedAttempts {
   readonly #view: ClusterView;
-  /** Read when the first job needs it. The last job of each list is the first in the queue. */
+  /** Read when the first job needs it. */
   #waiting: readonly Waiting[] | null = null;
 
   constructor(view: ClusterView) {
@@ -23,8 +28,10 @@ export class QueuedAttempts {
     this.#waiting ??= waitingIn(this.#view);
     // Jobs with the same key are interchangeable, and a free slot must not stay idle for them.
     const own = slotKeyOf(job, 1);
-    for (const { key, jobs } of this.#waiting) {
-      if (key === own) continue;
+    for (const waiting of this.#waiting) {
+      if (waiting.queue.key === own) continue;
+      waiting.jobs ??= waitingJobs(this.#view, waiting.queue);
+      const { jobs } = waiting;
       for (let next = jobs.at(-1); next !== undefined && isBefore(next, job); next = jobs.at(-1)) {
         if (reserve(next)) jobs.pop();
         else jobs.length = 0;
@@ -35,13 +42,11 @@ export class QueuedAttempts {
 
 function waitingIn(view: ClusterView): readonly Waiting[] {
   const queues = [...view.nodes.keys()].flatMap((id) => [...view.slotQueues.on(id).values()]);
-  return queues
-    .filter(({ queued }) => queued.length > 0)
-    .map(({ key, queued }) => ({
-      key,
-      jobs: queued
-        .filter(({ id }) => view.attempt(id)?.state === "assigned")
-        .map(({ job }) => job)
-        .sort((a, b) => byQueuePosition(b, a)),
-    }));
+  return queues.filter(({ queued }) => queued.length > 0).map((queue) => ({ queue }));
 }
+
+const waitingJobs = (view: ClusterView, { queued }: SlotQueue): QueuedJob[] =>
+  queued
+    .filter(({ id }) => view.attempt(id)?.state === "assigned")
+    .map(({ job }) => job)
+    .sort((a, b) => byQueuePosition(b, a));

@@ -1,4 +1,4 @@
-import type { AttemptId, Index, NodeId } from "../../model/ids.ts";
+import type { AttemptId, Index, NodeId, UnixMillis } from "../../model/ids.ts";
 import type { Attempt, QueuedJob } from "../cluster-state.ts";
 import { isQueued, slotKeyOf } from "../jobs/attempts/assigned-ahead.ts";
 import { isFinished } from "../jobs/attempts/attempt-lifecycle.ts";
@@ -6,6 +6,7 @@ import { isFinished } from "../jobs/attempts/attempt-lifecycle.ts";
 export type QueueMember = {
   readonly id: AttemptId;
   readonly fence: Index;
+  readonly assignedAt: UnixMillis;
   /** As it was at some time since the assignment. Only its constant fields are of use. */
   readonly job: QueuedJob;
 };
@@ -26,6 +27,7 @@ const NONE: ReadonlyMap<string, SlotQueue> = new Map();
 export class SlotQueues {
   readonly #nodes = new Map<NodeId, Map<string, MutableQueue>>();
   readonly #queuedOn = new Map<NodeId, number>();
+  readonly #recalled = new Set<AttemptId>();
 
   /** By slot key. */
   on(nodeId: NodeId): ReadonlyMap<string, SlotQueue> {
@@ -40,16 +42,22 @@ export class SlotQueues {
     return this.#queuedOn.size > 0;
   }
 
+  /** Whether an attempt in this queue has been recalled, but its node has not declined it yet. */
+  awaitsRecall(queued: readonly QueueMember[]): boolean {
+    return this.#recalled.size > 0 && queued.some(({ id }) => this.#recalled.has(id));
+  }
+
   /** `before` is undefined for a new attempt. */
   note(before: Attempt | undefined, attempt: Attempt, job: QueuedJob): void {
     const [from, to] = [listOf(before), listOf(attempt)];
+    this.#noteRecall(attempt);
     const key = from === to ? null : slotKeyOf(job, attempt.number);
     if (key === null) return;
-    const { id, fence, nodeId } = attempt;
+    const { id, fence, nodeId, assignedAt } = attempt;
     const queues = this.#nodes.get(nodeId) ?? new Map<string, MutableQueue>();
     const queue = queues.get(key) ?? { key, holders: [], queued: [] };
     if (from !== null) remove(queue[from], id);
-    if (to !== null) insert(queue[to], { id, fence, job });
+    if (to !== null) insert(queue[to], { id, fence, assignedAt, job });
     if (queue.holders.length + queue.queued.length > 0) queues.set(key, queue);
     else queues.delete(key);
     if (queues.size > 0) this.#nodes.set(nodeId, queues);
@@ -57,6 +65,12 @@ export class SlotQueues {
     const count = this.queuedOn(nodeId) + Number(to === "queued") - Number(from === "queued");
     if (count > 0) this.#queuedOn.set(nodeId, count);
     else this.#queuedOn.delete(nodeId);
+  }
+
+  #noteRecall(attempt: Attempt): void {
+    if (!attempt.isRecalled) return;
+    if (isQueued(attempt)) this.#recalled.add(attempt.id);
+    else this.#recalled.delete(attempt.id);
   }
 }
 
