@@ -96,6 +96,39 @@ test("receives work immediately and reports its end to the log", () => {
   expect(host.starts).toHaveLength(1);
 });
 
+test("a quick job after another costs one call", () => {
+  host.runMillis = 10;
+  const runJob = (number: number): string | undefined => {
+    const jobId = `0123456789${number}`;
+    cluster.submit(jobId);
+    cluster.world.advance(300);
+    return cluster.job(jobId)?.state;
+  };
+  runJob(10);
+  runJob(11);
+  const before = calls;
+
+  const states = [12, 13, 14, 15, 16].map(runJob);
+
+  expect(states).toEqual(Array(5).fill("completed"));
+  expect(calls - before).toBe(5);
+});
+
+test("after a quick job, a long one is reported as running and can be cancelled", () => {
+  host.runMillis = 10;
+  cluster.submit("ba9876543210");
+  cluster.world.advance(300);
+  host.runMillis = 60_000;
+
+  cluster.submit(JOB);
+  cluster.world.advance(EXECUTOR_DEFAULTS.reportDelayMillis + 50);
+  const { state } = cluster.job(JOB) ?? {};
+  cluster.proposeSoon({ kind: "cancel-job", jobId: JOB as JobId });
+  cluster.world.advance(50);
+
+  expect([state, cluster.job(JOB)?.state]).toEqual(["running", "cancelled"]);
+});
+
 test("when idle, it calls about once per heartbeat interval and is not lost", () => {
   const before = calls;
 

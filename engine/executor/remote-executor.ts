@@ -46,8 +46,8 @@ const TASKS_REPORTED_MAX = 500;
 /**
  * The executor of a worker node, which has no replicated state. It reports its tasks to the leader
  * and carries out the orders in the response. One call long-polls for work; others are sent when a
- * task changes. Orders may be duplicated or late: the host starts an attempt only once, and only
- * under a valid lease.
+ * task changes meanwhile. Orders may be duplicated or late: the host starts an attempt only once,
+ * and only under a valid lease.
  */
 export class RemoteExecutor {
   readonly #options: RemoteExecutorOptions;
@@ -65,6 +65,9 @@ export class RemoteExecutor {
   #hasChanges = false;
   /** Whether the last orders had starts. A start that fetches its inputs is no task yet. */
   #hasStarts = false;
+  /** Whether the last task ended so quickly that the next one is worth only one call, at its end. */
+  #expectsQuickExit = false;
+  #cancelExitWait: (() => void) | null = null;
   #removing = 0;
   /** The reloadable settings, as last reported to the leader. */
   #reportedSettings = "";
@@ -126,8 +129,26 @@ export class RemoteExecutor {
     if (event.kind === "listed") this.#listen();
     if (event.kind === "stored") this.#removeReleased();
     if (event.kind !== "task") return;
-    if (event.task.phase === "exited") this.#startQueued();
+    if (event.task.phase === "exited") this.#onExit(event.task);
+    else if (this.#expectsQuickExit) this.#awaitExit();
+    else this.#report();
+  }
+
+  #onExit({ startedAt, finishedAt }: TaskStatus): void {
+    if (startedAt !== null && finishedAt !== null) {
+      this.#expectsQuickExit = finishedAt - startedAt < this.#options.settings.reportDelayMillis;
+    }
+    this.#startQueued();
     this.#report();
+  }
+
+  /** Reports if no task has ended after all. */
+  #awaitExit(): void {
+    const { timers, settings } = this.#options;
+    this.#cancelExitWait ??= timers.after(settings.reportDelayMillis, () => {
+      this.#cancelExitWait = null;
+      this.#report();
+    });
   }
 
   #startQueued(): void {
@@ -170,12 +191,19 @@ export class RemoteExecutor {
     this.#beat(this.#options.settings.heartbeatMillis, (isNew) => {
       this.#isListening = false;
       // An immediate response with nothing new means that its orders are already in progress.
-      if (isNew) this.#listen();
+      if (isNew) this.#listenAgain();
       else this.#later(() => this.#listen());
     });
   }
 
-  /** Reports changes. Those during the call are reported after it. */
+  /** A poll now would only return the starts that the task host has not reported yet. */
+  #listenAgain(): void {
+    if (this.#isListening) return;
+    if (this.#tasks.starting.size > 0 && this.#expectsQuickExit) this.#awaitExit();
+    else this.#listen();
+  }
+
+  /** Reports changes, in the next poll if none is open. Those during a report follow after it. */
   #report(): void {
     this.#hasChanges = true;
     if (this.#isReporting || !this.#isReady()) return;
@@ -184,10 +212,15 @@ export class RemoteExecutor {
     this.#isReporting = true;
     this.#options.timers.soon(() => {
       this.#hasChanges = false;
+      if (!this.#isListening) {
+        this.#isReporting = false;
+        this.#listen();
+        return;
+      }
       this.#beat(0, () => {
         this.#isReporting = false;
         // The reports may free slots, and only a poll learns of new work at once.
-        this.#listen();
+        this.#listenAgain();
         if (this.#hasChanges) this.#report();
       });
     });
@@ -201,6 +234,8 @@ export class RemoteExecutor {
   #beat(waitMillis: number, done: (isNew: boolean) => void): void {
     const { clock, link, nodeId, registration, stats, departure } = this.#options;
     const sentAtMillis = clock.monotonicMillis();
+    this.#cancelExitWait?.();
+    this.#cancelExitWait = null;
     const rejected = this.#rejected;
     this.#rejected = [];
     if (rejected.length > 0) this.#gaveUpAtMillis = sentAtMillis;

@@ -15,7 +15,7 @@ const DELAYS = {
   // meanwhile would get a log entry of its own.
   server: { full: 2.5, low: 1 },
   // A busy worker node learns of a cancellation or a drain only from the reply to a report.
-  worker: { full: 1, low: 0 },
+  worker: { full: 1, low: 0.25 },
 } as const;
 
 /**

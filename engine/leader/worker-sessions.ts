@@ -24,8 +24,6 @@ const NOT_GRANTED: Orders = {
   queues: [],
 };
 
-type Waiting = { readonly beat: HostBeat; readonly finish: () => void };
-
 /**
  * Answers the calls of worker nodes. Like a heartbeat, each response follows its own quorum round.
  * A call may long-poll while there are no orders.
@@ -34,7 +32,8 @@ export class WorkerSessions {
   readonly #leadership: Leadership;
   readonly #heartbeats: Heartbeats;
   readonly #reports: ReportBatcher;
-  readonly #waiting = new Set<Waiting>();
+  /** The functions that end each node's polls. It has several only if it gave up on a call. */
+  readonly #waiting = new Map<NodeId, readonly (() => void)[]>();
 
   constructor(leadership: Leadership, heartbeats: Heartbeats, reports: ReportBatcher) {
     this.#leadership = leadership;
@@ -44,25 +43,34 @@ export class WorkerSessions {
 
   receive(beat: HostBeat, done: Done<Orders, NlError>): void {
     const waitMillis = beat.agent?.waitMillis ?? 0;
-    this.#request(beat, { isUrgent: beat.agent !== null && waitMillis === 0 }, (answer) => {
-      if (answer.ok && waitMillis > 0 && isNothing(answer.value))
-        this.#wait(beat, waitMillis, done);
+    const isUrgent = beat.agent !== null && (waitMillis === 0 || !this.#isSteady(beat));
+    this.#request(beat, { isUrgent }, (answer) => {
+      if (answer.ok && waitMillis > 0 && canWait(answer.value)) this.#wait(beat, waitMillis, done);
       else done(answer);
     });
   }
 
   onFacts(facts: readonly Fact[]): void {
     if (this.#waiting.size === 0) return;
-    const changed = new Set(facts.map((fact) => this.#nodeOf(fact)));
-    const concernsAll = facts.some(changesExemption);
-    for (const waiting of [...this.#waiting]) {
-      if (concernsAll || changed.has(waiting.beat.nodeId)) waiting.finish();
+    if (facts.some(changesExemption)) this.#wakeAll();
+    for (const fact of facts) {
+      const nodeId = this.#orderedNode(fact);
+      if (nodeId !== null) this.#wake(nodeId);
     }
   }
 
   /** Called when leadership ends. The new leader must answer pending calls. */
   end(): void {
-    for (const { finish } of [...this.#waiting]) finish();
+    this.#wakeAll();
+  }
+
+  /** Whether the node and the log agree that all of its attempts are running. */
+  #isSteady({ nodeId, tasks }: HostBeat): boolean {
+    const live = this.#leadership.options.replica.view.liveAttempts(nodeId);
+    return (
+      tasks.every(({ phase }) => phase === "running") &&
+      live.every(({ state }) => state === "running")
+    );
   }
 
   #request(
@@ -86,24 +94,40 @@ export class WorkerSessions {
   }
 
   #wait(beat: HostBeat, millis: number, done: Done<Orders, NlError>): void {
+    const { nodeId } = beat;
+    const cancel = this.#leadership.after(millis, () => this.#wake(nodeId));
     const finish = (): void => {
-      if (!this.#waiting.delete(waiting)) return;
       cancel();
       if (this.#leadership.hasEnded) done(err(noLeader()));
       else this.#request(beat, { isUrgent: true }, done);
     };
-    const waiting = { beat, finish };
-    this.#waiting.add(waiting);
-    const cancel = this.#leadership.after(millis, finish);
+    this.#waiting.set(nodeId, [...(this.#waiting.get(nodeId) ?? []), finish]);
   }
 
-  #nodeOf(fact: Fact): NodeId | null | undefined {
-    if (fact.kind === "attempt-recalled") return fact.nodeId;
-    if (fact.kind === "attempt-changed" || fact.kind === "node-changed") return fact.nodeId;
-    if (fact.kind !== "job-changed") return undefined;
-    return this.#leadership.options.replica.view.jobs.get(fact.jobId)?.run?.nodeId;
+  #wakeAll(): void {
+    for (const nodeId of [...this.#waiting.keys()]) this.#wake(nodeId);
+  }
+
+  #wake(nodeId: NodeId): void {
+    const polls = this.#waiting.get(nodeId) ?? [];
+    this.#waiting.delete(nodeId);
+    for (const finish of polls) finish();
+  }
+
+  /** The node that may have new orders. A node gets none from the progress that it has reported. */
+  #orderedNode(fact: Fact): NodeId | null {
+    if (fact.kind === "attempt-recalled" || fact.kind === "node-changed") return fact.nodeId;
+    if (fact.kind === "attempt-changed") {
+      return fact.state === "assigned" || fact.state === "lost" ? fact.nodeId : null;
+    }
+    if (fact.kind !== "job-changed") return null;
+    const run = this.#leadership.options.replica.view.jobs.get(fact.jobId)?.run;
+    return run && run.cancelRequestedAt !== null ? run.nodeId : null;
   }
 }
 
-const isNothing = ({ granted, starts, stops, declines, settled }: Orders): boolean =>
-  granted && starts.length + stops.length + declines.length + settled.length === 0;
+/** Settled tasks only take up space in the node's calls, so a few of them do not end a poll. */
+const canWait = ({ granted, starts, stops, declines, settled }: Orders): boolean =>
+  granted &&
+  starts.length + stops.length + declines.length === 0 &&
+  settled.length < REPORTS_AT_ONCE;
