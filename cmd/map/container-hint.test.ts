@@ -9,7 +9,7 @@ import { followArray } from "./follow-array.ts";
 
 type Options = {
   readonly count?: number;
-  readonly startMillis?: number;
+  readonly startMillis?: (index: number) => number;
   readonly runMillis?: (index: number) => number;
   readonly driver?: string;
   readonly image?: string;
@@ -17,16 +17,18 @@ type Options = {
   readonly isRemoved?: boolean;
 };
 
-const STARTED_AT = 100_000;
+/** Elements start in waves of four, a second apart. */
+const startedAt = (index: number): number => 100_000 + 1_000 * Math.floor(index / 4);
 
-/** Standard error of a map whose elements all start at once, and are returned one at a time. */
+/** Standard error of a map whose elements are returned one at a time. */
 async function follow(options: Options = {}): Promise<string> {
-  const { count = 60, startMillis = 400, runMillis = () => 50, flags = {} } = options;
+  const { count = 60, startMillis = () => 400, runMillis = () => 50, flags = {} } = options;
   const { driver = "docker", image = "" } = options;
   const open = Array.from({ length: count }, (_, index) => index);
-  const inFinishOrder = open.toSorted((a, b) => runMillis(a) - runMillis(b));
+  const finishedAt = (index: number): number => startedAt(index) + runMillis(index);
+  const inFinishOrder = open.toSorted((a, b) => finishedAt(a) - finishedAt(b));
   const responses = inFinishOrder.map((index, at) => {
-    const times = { startedAt: STARTED_AT, finishedAt: STARTED_AT + runMillis(index) };
+    const times = { startedAt: startedAt(index), finishedAt: finishedAt(index) };
     const unfinished = inFinishOrder.slice(at + 1);
     return WaitElementsResponse.fromPartial({
       array: { id: "array", state: "completed", finishedAt: 1 },
@@ -36,8 +38,15 @@ async function follow(options: Options = {}): Promise<string> {
       done: unfinished.length === 0,
     });
   });
-  const attempts = [{ driver, assignedAt: STARTED_AT - startMillis, startedAt: STARTED_AT }];
-  const element = GetJobResponse.fromPartial({ job: { spec: { image }, attempts } });
+  const element = (index: number): GetJobResponse => {
+    const times = {
+      assignedAt: startedAt(index) - startMillis(index),
+      startedAt: startedAt(index),
+    };
+    return GetJobResponse.fromPartial({
+      job: { spec: { image }, attempts: [{ driver, ...times }] },
+    });
+  };
   const lines: string[] = [];
   const world = {
     env: {},
@@ -47,7 +56,8 @@ async function follow(options: Options = {}): Promise<string> {
   } as unknown as World;
   const client = {
     waitElements: async () => ok(responses.shift()),
-    getJob: async () => (options.isRemoved ? err(nlError("not_found", "no job")) : ok(element)),
+    getJob: async (id: string) =>
+      options.isRemoved ? err(nlError("not_found", "no job")) : ok(element(Number(id))),
   } as unknown as Parameters<typeof followArray>[0]["client"];
   const parsed = { flags: new Map(Object.entries(flags)), positionals: [], command: [] };
   const following = { client, world, invocation: new Invocation(parsed), jobId: "array" };
@@ -74,8 +84,9 @@ test("does not suggest a sandbox for a map that needs its image", async () => {
 
 test.each<[string, Options]>([
   ["runs that are longer than their starts", { runMillis: () => 500 }],
-  ["a slow image pull", { startMillis: 60_000, runMillis: () => 5_000 }],
-  ["long runs that finish after the short ones", { runMillis: (at) => (at % 2 ? 50 : 9_000 - at) }],
+  ["a slow image pull", { startMillis: (at) => (at < 4 ? 60_000 : 10) }],
+  ["elements that wait on their node", { startMillis: (at) => (at < 4 ? 10 : 900) }],
+  ["long runs that finish after the short ones", { runMillis: (at) => (at % 2 ? 50 : 90_000) }],
   ["a sandbox", { driver: "bubblewrap" }],
   ["a few items", { count: 10 }],
   ["a removed element", { isRemoved: true }],

@@ -1,12 +1,10 @@
-import type { Client, WaitElementsResponse } from "../../engine/client/client.ts";
+import type { Client, Job, WaitElementsResponse } from "../../engine/client/client.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import type { World } from "../cli/world.ts";
 import { isForPeople, outputFormat } from "../print/print.ts";
 
 /** A shorter map is not worth changing. */
 const ELEMENTS_MIN = 24;
-/** A longer start has pulled the image or fetched inputs, which later starts do not repeat. */
-const START_MILLIS_MAX = 1_000;
 
 const CAUSE = "starting containers takes most of this map's time";
 const BATCHES = "give each run more work, for example several items with -n N";
@@ -23,8 +21,10 @@ export class ContainerHint {
   readonly #options: Options;
   readonly #beforeWrite: () => void;
   #isDecided: boolean;
-  /** The first element to finish did not wait on its node for a slot. */
-  #firstId: string | undefined;
+  /** The first element to finish did not wait on its node for a slot, but may have for the image. */
+  #first: Job | undefined;
+  /** An element that started on that node afterwards had the image, but may have waited for a slot. */
+  #later: Job | undefined;
   #completedCount = 0;
   #runMillis = 0;
 
@@ -37,29 +37,35 @@ export class ContainerHint {
 
   async review({ elements, next, open }: WaitElementsResponse): Promise<void> {
     if (this.#isDecided) return;
-    for (const { job } of elements) {
-      if (job?.state !== "completed" || job.startedAt === 0) continue;
-      this.#firstId ??= job.id;
-      this.#completedCount += 1;
-      this.#runMillis += job.finishedAt - job.startedAt;
-    }
+    for (const { job } of elements) if (job?.state === "completed") this.#add(job);
     // Short runs finish first, so wait for a sample that has the long ones too.
     const hasSample = Math.min(next, open[0] ?? next, this.#completedCount) >= ELEMENTS_MIN;
-    if (!hasSample || this.#firstId === undefined) return;
+    if (!hasSample || this.#first === undefined || this.#later === undefined) return;
     this.#isDecided = true;
-    const runMillis = this.#runMillis / this.#completedCount;
-    if (runMillis < START_MILLIS_MAX) await this.#compare(this.#firstId, runMillis);
+    const first = await this.#readIfSlowToStart(this.#first);
+    if (first === null || (await this.#readIfSlowToStart(this.#later)) === null) return;
+    const needsContainer = Boolean(first.spec?.image) || first.spec?.driver === "docker";
+    const remedy = needsContainer ? BATCHES : `${SANDBOX}, or ${BATCHES}`;
+    this.#beforeWrite();
+    this.#options.world.err(`hint: ${CAUSE}; ${remedy}\n`);
   }
 
-  async #compare(jobId: string, runMillis: number): Promise<void> {
-    const { client, world } = this.#options;
-    const found = await client.getJob(jobId);
-    const { attempts = [], spec } = (found.ok && found.value.job) || {};
-    const attempt = attempts.at(-1);
-    if (attempt?.driver !== "docker") return;
-    if (attempt.startedAt - attempt.assignedAt <= runMillis) return;
-    const needsContainer = Boolean(spec?.image) || spec?.driver === "docker";
-    this.#beforeWrite();
-    world.err(`hint: ${CAUSE}; ${needsContainer ? BATCHES : `${SANDBOX}, or ${BATCHES}`}\n`);
+  #add(job: Job): void {
+    this.#first ??= job;
+    if (job.nodeId === this.#first.nodeId && job.startedAt > this.#first.finishedAt) {
+      this.#later = job;
+    }
+    this.#completedCount += 1;
+    this.#runMillis += job.finishedAt - job.startedAt;
+  }
+
+  /** The whole element, if its container took longer to start than an average one runs. */
+  async #readIfSlowToStart({ id }: Job): Promise<Job | null> {
+    const found = await this.#options.client.getJob(id);
+    const job = found.ok ? found.value.job : undefined;
+    const attempt = job?.attempts.at(-1);
+    if (job === undefined || attempt?.driver !== "docker") return null;
+    const startMillis = attempt.startedAt - attempt.assignedAt;
+    return startMillis > this.#runMillis / this.#completedCount ? job : null;
   }
 }
