@@ -106,6 +106,13 @@ test("flow parameters that are too long for a query are sent in the body", async
   expect(requests.slice(-2)).toEqual(["/v1/flows?ids=1", "/v1/flows"]);
 });
 
+test("the result of an array is the list that the server returns", async () => {
+  const spec = { result: "r.json", workdir: "", array: { count: 2 } };
+  responses = [json({ job: { id: "abcd", spec } }), "[1,2]\n"];
+
+  expect(await nl.result("abcd")).toEqual([1, 2]);
+});
+
 test("run reports a lost node as the job's failure, without waiting for that node", async () => {
   const attempts = [{ state: "lost", startedAt: "2026-01-01T00:00:00Z" }];
   const lost = { id: "abcd", state: "failed", reason: "node-lost", exitCode: null, attempts };

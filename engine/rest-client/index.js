@@ -326,7 +326,8 @@ async function readResult(servers, id, options) {
   if (path === "")
     throw new NlError("wrong_state", `job ${id} has no result`, "set result: FILE");
   if (isArray(job)) {
-    return servers.json(reading(jobPath(id, "/result"), job, options));
+    const results = await servers.bytes(reading(jobPath(id, "/result"), job, options));
+    return JSON.parse(results.toString());
   }
   const text = (await readArtifact(servers, { id, path }, options)).toString();
   try {

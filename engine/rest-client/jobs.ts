@@ -69,7 +69,8 @@ export async function readResult(servers: Servers, id: string, options: CallOpti
   const path = job.spec === null ? "" : resultName(job.spec);
   if (path === "") throw new NlError("wrong_state", `job ${id} has no result`, "set result: FILE");
   if (isArray(job)) {
-    return servers.json<unknown>(reading(jobPath(id, "/result"), job, options));
+    const results = await servers.bytes(reading(jobPath(id, "/result"), job, options));
+    return JSON.parse(results.toString()) as unknown;
   }
   const text = (await readArtifact(servers, { id, path }, options)).toString();
   try {
