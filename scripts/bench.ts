@@ -7,6 +7,7 @@ import { Lab } from "./bench/lab/lab.ts";
 import { runLoadProgram } from "./bench/lab/load-program.ts";
 import { benchMap } from "./bench/map.ts";
 import { benchMeasuring } from "./bench/measuring.ts";
+import { benchMemory } from "./bench/memory.ts";
 import { benchNodes } from "./bench/nodes/nodes.ts";
 import { benchWorkers } from "./bench/nodes/workers.ts";
 import { parseOptions } from "./bench/options.ts";
@@ -20,7 +21,7 @@ import { benchTop } from "./bench/top.ts";
 
 /** `bun run bench submit`, `bun run bench up`, …: see scripts/bench/README.md. */
 
-const USAGE = `usage: bun run bench submit|raft|up|jobs|map|nodes|workers|measuring|snapshot|failover|soak|slow-disk|top|history [options]
+const USAGE = `usage: bun run bench submit|raft|up|jobs|map|nodes|workers|measuring|memory|snapshot|failover|soak|slow-disk|top|history [options]
 options: --rounds N --seconds S --only TEXT --no-etcd --distinct --binary PATH
          --baseline PATH --profile DIR --data DIR --kills N --minutes N --jobs N --workers N`;
 
@@ -32,6 +33,7 @@ const BENCHES = new Map([
   ["nodes", benchNodes],
   ["workers", benchWorkers],
   ["measuring", benchMeasuring],
+  ["memory", benchMemory],
   ["up", benchUp],
   ["snapshot", benchSnapshot],
   ["failover", benchFailover],
