@@ -3,13 +3,15 @@
  * and scans for pages to release ten times a second, which is a fifth of an idle node's CPU time.
  *
  * The timer must stay on, because it returns the memory of a burst: once the process is quiet, it
- * requests a full collection and drops unused compiled code. That collection runs concurrently,
- * whereas `Bun.gc(true)` would block a node with a million jobs for longer than an election timeout.
+ * runs three full collections, and drops unused compiled code before the last. The pauses between
+ * them (`BUN_IDLE_GC_SECONDS`) add up to ten minutes by default. These collections are concurrent,
+ * whereas `Bun.gc(true)` blocks for as long as it takes to mark every job.
  *
  * Huge pages stay off, as by default: the kernel refills the gaps in them, and so undoes each release.
  */
 const IDLE_SETTINGS = {
   BUN_GC_TIMER_INTERVAL: "10000",
+  BUN_IDLE_GC_SECONDS: "10,30,30",
   MIMALLOC_PURGE_DELAY: "2000",
   MIMALLOC_PURGE_HOLES_MIN_INTERVAL: "5000",
 } as const;
