@@ -98,5 +98,6 @@ function ranLater(dependency: EarlierStep | undefined, step: EarlierStep | undef
 /** Whether the outcome of a kept step lets a step with this dependency on it start. */
 export function meets({ when }: Dependency, step: EarlierStep): boolean {
   if (when === "success") return step.status === "completed";
-  return when === "any" || isUnsuccessful(step) === (when === "failure");
+  if (when === "not_failed") return step.status === "completed" || step.wasNotNeeded;
+  return when === "any" || isUnsuccessful(step);
 }

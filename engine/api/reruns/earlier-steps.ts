@@ -3,6 +3,7 @@ import { renameItemsSource, withoutItems } from "../../model/job-fields/items-fr
 import type { Dependency, JobSpec } from "../../model/job-spec.ts";
 import { mayAccess } from "../../security/ownership.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
+import { stepOutcomes } from "../../state/flows/failed-dependencies.ts";
 import { type Flow, type FlowMember, flowById } from "../../state/flows/flow.ts";
 import type { GraphStep } from "../../state/flows/flow-graph.ts";
 import type { Step } from "../../state/flows/flow-progress.ts";
@@ -21,6 +22,7 @@ export type EarlierStep = Omit<GraphStep, "after"> & {
   readonly definition: JobSpec | null;
   /** False if `definition` has only some elements, because the first run has been deleted. */
   readonly isWhole: boolean;
+  readonly wasNotNeeded: boolean;
 };
 
 /** `steps` are those of the flow, with the outcomes that count. */
@@ -37,7 +39,9 @@ export function earlierSteps(
       .sort((a, b) => a.before - b.before)
       .map(({ before, when }) => ({ job: flow.jobs[before]?.name, when }) as Dependency);
     const job = view.jobs.get(member.jobId);
-    const known = { ...step, ...member, after, job, runs: stepRuns(view, flow, member.jobId) };
+    const wasNotNeeded = stepOutcomes(steps).notNeeded[position] === true;
+    const runs = stepRuns(view, flow, member.jobId);
+    const known = { ...step, ...member, after, job, runs, wasNotNeeded };
     if (job === undefined) return { ...known, definition: null, isWhole: false };
     const spec = specOf(job.spec);
     const outside = spec.after.filter(({ job: id }) => stepName(id) === undefined);

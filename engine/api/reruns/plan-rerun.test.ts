@@ -165,3 +165,23 @@ describe("the run of a schedule", () => {
     expect([...cluster.runJobs()]).toEqual(["b/0"]);
   });
 });
+
+test("the join after a false condition counts as left out, and can run alone", () => {
+  const cluster = new RerunCluster(V1_LEVEL);
+  const joined = ["load", "otherwise"].map((job) => ({ job, when: "not_failed" }) as const);
+  cluster.submitFile([
+    specWith({ name: "check", allowFailure: true }),
+    specWith({ name: "load", after: [{ job: "check", when: "success" }] }),
+    specWith({ name: "otherwise", after: [{ job: "check", when: "failure" }] }),
+    specWith({ name: "join", after: joined }),
+  ]);
+  cluster.runJobs(() => true);
+  cluster.rerun({ onlyStep: "otherwise" });
+  cluster.runJobs();
+  const before = flowState(cluster.state, cluster.flow);
+
+  cluster.rerun({ onlyStep: "join" });
+
+  expect([before, ...cluster.runJobs()]).toEqual(["failed", "join/0"]);
+  expect(flowState(cluster.state, cluster.flow)).toBe("completed");
+});

@@ -3,6 +3,7 @@ import type { Applying } from "../applying.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
 import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
 import type { StoredJob } from "../store/state-store.ts";
+import { failedDependencies, isNotNeeded } from "./failed-dependencies.ts";
 import { FLOW, type Flow, RUNNING_FLOW } from "./flow.ts";
 import {
   type FlowProgress,
@@ -23,6 +24,7 @@ type Earlier = {
   readonly steps: Step[];
   /** By position: the step and everything upstream of it have finished. */
   readonly stopped: boolean[];
+  readonly notNeeded: boolean[];
 };
 
 type Decision =
@@ -38,7 +40,8 @@ export function advanceFlow(
   flow: Flow,
   progress: FlowProgress,
 ): readonly StoredJob[] {
-  const earlier: Earlier = { flow, timedOut: progress.timedOut, steps: [], stopped: [] };
+  const { timedOut } = progress;
+  const earlier: Earlier = { flow, timedOut, steps: [], stopped: [], notNeeded: [] };
   const released: StoredJob[] = [];
   for (const [position, before] of progress.steps.entries()) {
     const jobId = flow.jobs[position]?.jobId as JobId;
@@ -48,6 +51,7 @@ export function advanceFlow(
     if (job && job.reason === "blocked") released.push(job);
     const step = status === before.status ? before : { ...before, status };
     earlier.stopped.push(isStepFinished(step) && isUpstreamStopped(step, earlier));
+    earlier.notNeeded.push(isNotNeeded(step, earlier));
     earlier.steps.push(step);
   }
   const { steps } = earlier;
@@ -91,10 +95,13 @@ function decide(step: Step, earlier: Earlier): Decision {
   }
   const find = (positions: readonly number[], test: (one: Step) => boolean) =>
     positions.find((position) => test(steps[position] as Step));
-  const failed =
-    find(step.after.success, isUnsuccessful) ?? find(step.after.not_failed, isUnsuccessful);
+  const [failed] = failedDependencies(step, earlier);
   if (failed !== undefined) return { status: "upstream-failed", detail: describe(earlier, failed) };
-  if (find(stepDependencies(step), (one) => !isStepFinished(one)) !== undefined) {
+  // Another step before the branch of a false condition may still fail.
+  const mayStillFail = step.after.not_failed.some(
+    (position) => isUnsuccessful(steps[position] as Step) && !earlier.stopped[position],
+  );
+  if (mayStillFail || find(stepDependencies(step), (one) => !isStepFinished(one)) !== undefined) {
     return { status: "waiting" };
   }
   const unmet =

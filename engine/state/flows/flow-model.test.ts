@@ -66,13 +66,15 @@ class Model {
 
   #verdict({ after, isFinally }: ModelStep): End | "wait" | "run" {
     if (isFinally && this.stateOf(this.main) === "running") return "wait";
-    const required = after.filter(({ when }) => when === "success" || when === "not_failed");
-    if (required.some(({ step }) => isBad(step))) return "upstream-failed";
+    if (blockers(after).length > 0) return "upstream-failed";
+    const isOpen = ({ step, when }: ModelStep["after"][number]): boolean =>
+      when === "not_failed" && isBad(step) && !hasStopped(step);
+    if (after.some(isOpen)) return "wait";
     if (after.some(({ step }) => step.end === null)) return "wait";
     if (!after.every(isMet)) return "not-needed";
     const waitsForAll = after.some(({ when }) => when === "any");
     const isUnneeded = ({ step, when }: ModelStep["after"][number]): boolean =>
-      when === "not_failed" && step.end === "not-needed";
+      when === "not_failed" && wasNotNeeded(step);
     if (after.length > 0 && after.every(isUnneeded)) return "not-needed";
     return waitsForAll && !after.every(({ step }) => hasStopped(step)) ? "wait" : "run";
   }
@@ -81,12 +83,28 @@ class Model {
 const isBad = ({ end }: ModelStep): boolean =>
   end === "failed" || end === "cancelled" || end === "upstream-failed";
 
+const blockers = (after: ModelStep["after"]): readonly ModelStep[] =>
+  after
+    .filter(
+      ({ step, when }) => when === "success" || (when === "not_failed" && !wasNotNeeded(step)),
+    )
+    .map(({ step }) => step)
+    .filter(isBad);
+
+function wasNotNeeded({ end, after }: ModelStep): boolean {
+  if (end !== "upstream-failed") return end === "not-needed";
+  const failed = blockers(after);
+  const isAllowed = (step: ModelStep): boolean =>
+    (step.end === "failed" && step.allowFailure) || wasNotNeeded(step);
+  return failed.length > 0 && failed.every(isAllowed);
+}
+
 const isMet = ({ step, when }: ModelStep["after"][number]): boolean =>
   ({
     any: true,
     success: step.end === "completed",
     failure: isBad(step),
-    not_failed: !isBad(step),
+    not_failed: step.end === "completed" || wasNotNeeded(step),
   })[when];
 
 const hasStopped = ({ end, after }: ModelStep): boolean =>

@@ -4,14 +4,9 @@ import type { Condition, JobSpec } from "../../model/job-spec.ts";
 import type { ClusterView } from "../cluster-state.ts";
 import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
 import { specOf } from "../jobs/spec-of.ts";
+import { failedDependencies, stepOutcomes } from "./failed-dependencies.ts";
 import type { Flow, FlowMember } from "./flow.ts";
-import {
-  isStepFinished,
-  isUnsuccessful,
-  type Step,
-  type StepStatus,
-  stepDependencies,
-} from "./flow-progress.ts";
+import { isStepFinished, type Step, type StepStatus } from "./flow-progress.ts";
 import { isSkipped } from "./skip-step.ts";
 
 export type FlowState = "running" | "completed" | "failed" | "cancelled";
@@ -29,10 +24,7 @@ export function flowState(view: ClusterView, flow: Flow): FlowState {
 /** A failure held the step back, and a rerun has fixed that failure without running the step. */
 export function isLeftOut(step: Step, steps: readonly Step[]): boolean {
   if (step.status !== "upstream-failed") return false;
-  const tolerant = new Set([...step.after.failure, ...step.after.any]);
-  return stepDependencies(step).every(
-    (position) => tolerant.has(position) || !isUnsuccessful(steps[position] as Step),
-  );
+  return failedDependencies(step, stepOutcomes(steps)).length === 0;
 }
 
 /** `NL_FLOW_STATE`: the outcome of the flow without its `finally` steps. */

@@ -70,3 +70,29 @@ test("a partial rerun skips a join whose kept and new dependencies were not need
   expect(rerun.words).toMatchObject({ fixRight: "skipped", join: "skipped" });
   expect(rerun.state).toBe("completed");
 });
+
+function ifElse() {
+  return submitSteps(new TestCluster({ nodes: 1, featureLevel: V1_LEVEL }), job(1), {
+    check: { allowFailure: true },
+    build: {},
+    load: after("success", "check", "build"),
+    publish: after("success", "load"),
+    otherwise: after("failure", "check"),
+    join: after("not_failed", "publish", "otherwise"),
+    joinOne: after("not_failed", "publish"),
+  });
+}
+
+test.each([
+  [0, "queued"],
+  [1, "skipped"],
+])("after a false condition and a step that exits with %i, the join is %s", (code, join) => {
+  const flow = ifElse();
+  flow.finish("check", 1);
+  flow.finish("otherwise", 0);
+  const before = flow.words["join"];
+
+  flow.finish("build", code);
+
+  expect([before, flow.words]).toMatchObject(["blocked", { join, joinOne: "skipped" }]);
+});

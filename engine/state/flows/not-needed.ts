@@ -2,20 +2,22 @@ import type { JobId } from "../../model/ids.ts";
 import type { Dependency } from "../../model/job-spec.ts";
 import type { ClusterView } from "../cluster-state.ts";
 import type { RunningStep } from "./advance-flow.ts";
+import { stepOutcomes } from "./failed-dependencies.ts";
 import { flowById } from "./flow.ts";
 import { stepDependencies } from "./flow-progress.ts";
 import { isSkipped } from "./skip-step.ts";
 
 /**
- * Whether a job was skipped for a reason other than a failure. Only its flow records which, so the
- * answer is no once that is unknown. `running` is the dependent's step, if it is one.
+ * Whether a job was skipped for a reason other than a failure that is not allowed. Only its flow
+ * records which, so the answer is no once that is unknown.
+ * `running` is the dependent's step, if it is one.
  */
 export function wasNotNeeded(view: ClusterView, id: JobId, running: RunningStep | null): boolean {
   const job = view.jobs.get(id);
   if (job !== undefined && !job.links?.flow) return isSkipped(job);
   const flow = job === undefined ? running?.flow : flowById(view, job.links?.flow ?? "");
   const position = flow?.jobs.findIndex(({ jobId }) => jobId === id) ?? -1;
-  return flow?.progress?.steps[position]?.status === "skipped";
+  return stepOutcomes(flow?.progress?.steps ?? []).notNeeded[position] === true;
 }
 
 /** Whether all conditions of a job are `not_failed`, and none of its dependencies was needed. */
@@ -33,7 +35,7 @@ export function isInUnneededBranch(
   return (
     joined.length > 0 &&
     joined.length === stepDependencies(step).length &&
-    joined.every((position) => progress.steps[position]?.status === "skipped") &&
+    joined.every((position) => stepOutcomes(progress.steps).notNeeded[position]) &&
     after.every((dependency) => dependency.when === "any" || isUnneeded(dependency))
   );
 }

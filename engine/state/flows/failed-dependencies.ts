@@ -1,0 +1,36 @@
+import { isUnsuccessful, type Step } from "./flow-progress.ts";
+
+/** Steps in topological order. `notNeeded` has `isNotNeeded` for each. */
+export type Outcomes = { readonly steps: readonly Step[]; readonly notNeeded: readonly boolean[] };
+
+/** Callers check each step or dependency of a flow in turn. */
+const known = new WeakMap<readonly Step[], Outcomes>();
+
+export function stepOutcomes(steps: readonly Step[]): Outcomes {
+  const cached = known.get(steps);
+  if (cached !== undefined) return cached;
+  const outcomes = { steps, notNeeded: [] as boolean[] };
+  for (const step of steps) outcomes.notNeeded.push(isNotNeeded(step, outcomes));
+  known.set(steps, outcomes);
+  return outcomes;
+}
+
+/** Also true if only allowed failures held the step back: it is the branch of a false condition. */
+export function isNotNeeded(step: Step, outcomes: Outcomes): boolean {
+  if (step.status !== "upstream-failed") return step.status === "skipped";
+  const isAllowed = (position: number): boolean => {
+    const { status, allowFailure } = outcomes.steps[position] as Step;
+    return status === "failed" ? allowFailure : outcomes.notNeeded[position] === true;
+  };
+  const failed = failedDependencies(step, outcomes);
+  return failed.length > 0 && failed.every(isAllowed);
+}
+
+/** The positions of the dependencies whose failure keeps a step from running. */
+export const failedDependencies = (
+  { after }: Step,
+  { steps, notNeeded }: Outcomes,
+): readonly number[] =>
+  [...after.success, ...after.not_failed.filter((position) => !notNeeded[position])].filter(
+    (position) => isUnsuccessful(steps[position] as Step),
+  );
