@@ -5,7 +5,7 @@ import type { World } from "../cli/world.ts";
 
 /** The login name, reduced to the characters that a certificate allows. */
 export const certificateUser = (env: World["env"]): string =>
-  safeName(loginNames(env).find(isName) ?? `uid-${process.getuid?.() ?? 0}`);
+  safeName(loginNames(env)[0] ?? `uid-${process.getuid?.() ?? 0}`);
 
 /** Lower case letters, digits, dot, dash, underscore; at most 60; "user" when nothing is left. */
 export function safeName(name: string): string {
@@ -22,8 +22,9 @@ const LENGTH_MAX = 60;
 /** With an empty environment the runtime returns "unknown". */
 const isName = (name: string): boolean => name !== "" && name !== "unknown";
 
-function loginNames(env: World["env"]): readonly string[] {
-  return [fromSystem(), env["USER"] ?? "", env["LOGNAME"] ?? "", fromPasswordFile()];
+/** The names that the Unix user may have, the most reliable first. */
+export function loginNames(env: World["env"]): readonly string[] {
+  return [fromSystem(), env["USER"] ?? "", env["LOGNAME"] ?? "", fromPasswordFile()].filter(isName);
 }
 
 function fromSystem(): string {

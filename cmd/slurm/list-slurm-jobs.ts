@@ -1,6 +1,6 @@
-import { userInfo } from "node:os";
 import type { Client, SlurmCursor, SlurmJob, SlurmSelector } from "../../engine/client/client.ts";
 import { SLURM_ID_MAX } from "../../engine/model/ids.ts";
+import { loginNames } from "../access/user-name.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { World } from "../cli/world.ts";
@@ -34,7 +34,8 @@ export function parseSelector(text: string): SlurmSelector {
 }
 
 /** Programs select their own jobs by this name. */
-export const unixUser = (env: World["env"]): string => env["USER"] || userInfo().username;
+export const unixUser = (env: World["env"]): string =>
+  env["USER"] || (loginNames(env)[0] ?? `${process.getuid?.()}`);
 
 export async function listSlurmJobs(
   client: Client,
@@ -42,7 +43,7 @@ export async function listSlurmJobs(
   env: World["env"],
 ): Promise<readonly SlurmRow[]> {
   const ownName = unixUser(env);
-  const ownNames = [ownName, userInfo().username, `${process.getuid?.()}`];
+  const ownNames = [ownName, ...loginNames(env), `${process.getuid?.()}`];
   // Another user of the cluster may have the caller's Unix name.
   const others = users.filter((user) => !ownNames.includes(user));
   const rows: SlurmRow[] = [];

@@ -30,6 +30,10 @@ test("resolves the ids of dependencies", async () => {
   ]);
 });
 
+test("an empty dependency is none", async () => {
+  expect((await read("--dependency=")).spec.after).toEqual([]);
+});
+
 test("an array from 0 needs no items, so that it can have the maximum size", async () => {
   expect((await read("-a 0-99999%5")).spec.array).toMatchObject({ count: 100_000, maxParallel: 5 });
   expect((await read("-a 3")).spec.array).toMatchObject({ count: 1, items: ["3"] });
@@ -70,6 +74,7 @@ test("reports ignored options, and a withheld variable that the script reads", a
 test.each([
   ["--bogus", "the option --bogus is not supported"],
   ["-t", "the option -t needs a value"],
+  ["-a 4294967299", "--array has an index above 2147483647"],
   ["--hold", "--hold is not supported"],
   ["-d after:1", "--dependency=after:1 is not supported"],
   ["--wrap true job.sh", "--wrap cannot be used with the script job.sh"],

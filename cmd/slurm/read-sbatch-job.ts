@@ -1,4 +1,5 @@
 import { nameOfProgram } from "../../engine/documents/jobs/plain-spec.ts";
+import { SLURM_ID_MAX } from "../../engine/model/ids.ts";
 import type { Dependency, JobSpec } from "../../engine/model/job-spec.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { World } from "../cli/world.ts";
@@ -96,6 +97,8 @@ function override(options: Options, line: SlurmOptions, env: World["env"]): void
     if (option.startsWith("mem-per-")) options.delete("mem");
     if (option !== "wrap") options.set(option, value);
   }
+  // Scripts pass an empty variable for the first job of a chain.
+  if (options.get("dependency") === "") options.delete("dependency");
 }
 
 function jobVariables(options: Options, own: World["env"]): Fields {
@@ -111,6 +114,9 @@ type ArrayFields = { readonly items: readonly string[] };
 
 /** A spec has no space for many items, and those from 0 upwards equal the elements' indexes. */
 function withoutPlainItems(array: ArrayFields | undefined): Fields | undefined {
+  if (array?.items.some((item) => Number(item) > SLURM_ID_MAX)) {
+    throw new UsageError(`--array has an index above ${SLURM_ID_MAX}`, "use smaller indexes");
+  }
   if (array === undefined || array.items.some((item, at) => item !== `${at}`)) return array;
   const { items, ...rest } = array;
   return { ...rest, count: items.length };

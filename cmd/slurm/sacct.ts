@@ -31,8 +31,6 @@ const field = (title: string, width: number, value: Value): Field => ({ title, w
 
 const timeOrUnknown = (millis: number): string => (millis === 0 ? "Unknown" : formatTime(millis));
 
-const signalNumber = (name: string): number => constants.signals[name as NodeJS.Signals] ?? 0;
-
 const FIELDS: readonly Field[] = [
   field("JobID", -12, formatJobId),
   field("JobIDRaw", -12, ({ id }) => `${id}`),
@@ -42,7 +40,7 @@ const FIELDS: readonly Field[] = [
   field("Account", 10, () => ""),
   field("AllocCPUS", 10, ({ cpuMillis }) => `${Math.ceil(cpuMillis / 1_000)}`),
   field("State", 10, ({ slurmState }) => slurmState),
-  field("ExitCode", 8, ({ exitCode, signal }) => `${exitCode}:${signalNumber(signal)}`),
+  field("ExitCode", 8, formatExit),
   field("NodeList", 15, ({ nodeId }) => nodeId || "None assigned"),
   field("Submit", 19, ({ submittedAt }) => timeOrUnknown(submittedAt)),
   field("Start", 19, ({ startedAt }) => timeOrUnknown(startedAt)),
@@ -85,6 +83,12 @@ export const sacct: SlurmRun = async (words, context) => {
   );
   return 0;
 };
+
+/** A job that could not start has no exit code, and must not look successful. */
+function formatExit({ exitCode, signal, slurmState }: SlurmRow): string {
+  const number = constants.signals[signal as NodeJS.Signals] ?? 0;
+  return `${slurmState === "FAILED" && number === 0 ? exitCode || 1 : exitCode}:${number}`;
+}
 
 /** `NAME[%[-]WIDTH]`, in any case. */
 function parseField(text: string): Field {

@@ -53,7 +53,8 @@ srun -o step-%j.out sh -c 'echo step; exit 3' || echo $?`;
       one=$(sbatch --parsable --wait --wrap 'echo $SLURM_JOB_ID; exit 7') || echo $?
       test "$(cat slurm-$one.out)" = $one
       nl rm -q $(nl_id $one) >/dev/null; sacct -nP -j $one -o State,ExitCode
-      test "$(sbatch --parsable --wrap true)" -gt $one`,
+      lost=$(sbatch --parsable --wait -D missing --wrap true) || sacct -nP -j $lost -o ExitCode
+      test $lost -gt $one`,
       { "job.sh": job },
     );
 
@@ -61,7 +62,7 @@ srun -o step-%j.out sh -c 'echo step; exit 3' || echo $?`;
     expect(lines.slice(1)).toEqual([
       ...[`${id} ${id + 2} 0.1 a  b`, "3", "step"],
       ...[`${id}_4|${id + 1}|job.sh|ann|COMPLETED`, `${id}_8|${id + 2}|job.sh|ann|COMPLETED`],
-      ...["7", "FAILED|7:0"],
+      ...["7", "FAILED|7:0", "1:0"],
     ]);
   });
 
@@ -189,11 +190,12 @@ from dask_jobqueue import SLURMCluster
 from distributed import Client
 local = {"host": "127.0.0.1", "dashboard": False, "dashboard_address": "127.0.0.1:0"}
 flags = ["--host 127.0.0.1", "--no-dashboard"]
-with SLURMCluster(cores=1, memory="1GB", scheduler_options=local, worker_extra_args=flags) as cluster:
+worker = {"cores": 1, "memory": "1GB", "death_timeout": 600, "worker_extra_args": flags}
+with SLURMCluster(scheduler_options=local, **worker) as cluster:
     cluster.scale(jobs=1)
     with Client(cluster) as client:
         print(client.submit(sum, client.map(abs, [-1, -2, -3])).result())
-        [job_id] = [worker.job_id for worker in cluster.workers.values()]
+        [job_id] = [job.job_id for job in cluster.workers.values()]
         print(client.submit(os.getenv, "SLURM_JOB_ID").result() == job_id)
 `;
     const script = "python main.py; squeue -h -n dask-worker -t PD,R";
