@@ -1,4 +1,5 @@
-import { afterEach, beforeEach, expect, test } from "bun:test";
+import { afterEach, beforeEach, expect, spyOn, test } from "bun:test";
+import * as fs from "node:fs";
 import {
   appendFileSync,
   existsSync,
@@ -12,6 +13,7 @@ import {
   truncateSync,
   writeFileSync,
 } from "node:fs";
+import * as promises from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { verifyCopy } from "../../blobs/verify-copy.ts";
@@ -20,7 +22,9 @@ import { type BlobId, packBlob } from "../../model/blobs/blob-id.ts";
 import { blobPath } from "../../model/node/host-directories.ts";
 import { openBlobFiles } from "../testing/open-blob-files.ts";
 import type { BlobFiles } from "./blob-files.ts";
-import { TABLE_BYTES } from "./bundle-file.ts";
+import * as bundleFile from "./bundle-file.ts";
+
+const { TABLE_BYTES } = bundleFile;
 
 let root = "";
 let store: BlobFiles;
@@ -62,6 +66,20 @@ async function restart(meanwhile = (): void => {}, options = {}): Promise<void> 
   meanwhile();
   store = openBlobFiles(root, options);
   await listed();
+}
+
+/** Returns a function that compacts once, until the first bundle is deleted or a retry is due. */
+async function restartWithManualCompaction(): Promise<() => Promise<void>> {
+  const due: (() => void)[] = [];
+  const after = (_: number, callback: () => void) => {
+    due.push(callback);
+    return () => {};
+  };
+  await restart(undefined, { timers: { after, soon: setImmediate } });
+  return async () => {
+    due.shift()?.();
+    await until(() => due.length > 0 || !bundles().includes("1.bundle"));
+  };
 }
 
 async function listed(): Promise<BlobId[]> {
@@ -126,21 +144,58 @@ test("blobs that are removed while their bundle is compacted stay removed", asyn
 
 test("removed data is erased even if no new bundle can be written", async () => {
   await Promise.all(["secret", "kept"].map(write));
-  const compactions: (() => void)[] = [];
-  const after = (_: number, callback: () => void) => {
-    compactions.push(callback);
-    return () => {};
-  };
-  await restart(undefined, { timers: { after, soon: setImmediate } });
+  const compact = await restartWithManualCompaction();
   mkdirSync(bundlePath("2.bundle"));
 
   store.remove(idFor("secret"));
-  compactions[0]?.();
-  await until(() => compactions.length === 2);
+  await compact();
 
   expect(readFileSync(bundlePath("1.bundle")).includes("secret")).toBe(false);
-  await restart();
+  await restart(() => rmSync(bundlePath("2.bundle"), { recursive: true }));
   expect([await read("secret"), await read("kept")]).toEqual([undefined, "kept"]);
+});
+
+test("a read that ends early, as before a bad sector, destroys no blob", async () => {
+  await Promise.all(["removed", "kept"].map(write));
+  const compact = await restartWithManualCompaction();
+  const path = bundlePath("1.bundle");
+  const [bytes, stats] = [readFileSync(path), fs.statSync(path)];
+  truncateSync(path, bytes.length - 2);
+  using _ = spyOn(fs, "fstatSync").mockReturnValue(stats);
+
+  const state = await verifyCopy(store, idFor("kept"));
+  store.remove(idFor("removed"));
+  await compact();
+  appendFileSync(path, bytes.subarray(-2));
+
+  expect([state, await read("kept")]).toEqual(["unreadable", "kept"]);
+});
+
+test("compaction does not store the result of one wrong read", async () => {
+  await Promise.all(["removed", "kept"].map(write));
+  const compact = await restartWithManualCompaction();
+  const wrong = readFileSync(bundlePath("1.bundle")).fill(1);
+  using _ = spyOn(bundleFile, "readBytes").mockResolvedValueOnce(wrong);
+
+  store.remove(idFor("removed"));
+  await compact();
+
+  expect(await read("kept")).toBe("kept");
+});
+
+test("listings while a bundle is created lose none of its blobs", async () => {
+  const { writeFile } = promises;
+  using _ = spyOn(promises, "writeFile").mockImplementationOnce(async (...args) => {
+    await listed();
+    await writeFile(...args);
+  });
+  await write("first");
+
+  await listed();
+  store.remove(await write("second"));
+  await until(() => !isOnDisk("second"));
+
+  expect(await read("first")).toBe("first");
 });
 
 test("data that a crash left without an entry is deleted", async () => {
@@ -189,6 +244,28 @@ test("a bundle that cannot be read is kept, and found again by a later listing",
   expect(await listed()).toEqual([other]);
   renameSync(aside, path);
   expect(await listed()).toEqual([id, other].sort());
+});
+
+test("the blobs of a bundle that cannot be read are not missing, and return with it", async () => {
+  const id = await write("kept");
+  const [path, aside] = [bundlePath("1.bundle"), join(root, "aside")];
+  renameSync(path, aside);
+
+  await restart(() => symlinkSync(path, path));
+
+  expect(await verifyCopy(store, id)).toBe("unreadable");
+  renameSync(aside, path);
+  await until(() => store.sizeOf(id) !== null);
+  expect(await verifyCopy(store, idFor("never stored"))).toBe("missing");
+});
+
+test("a listing forgets no bundle because of a disk error", async () => {
+  const id = await write("kept");
+  const [path, aside] = [bundlePath("1.bundle"), join(root, "aside")];
+  renameSync(path, aside);
+  symlinkSync(path, path);
+
+  expect([await listed(), await verifyCopy(store, id)]).toEqual([[id], "unreadable"]);
 });
 
 test("the blobs of a bundle that was deleted by hand are missing, and can be stored again", async () => {

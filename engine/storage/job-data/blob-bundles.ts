@@ -1,6 +1,7 @@
-import { existsSync, readdirSync } from "node:fs";
+import { readdirSync, statSync } from "node:fs";
 import { mkdir, rm, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import { orNull } from "../../lib/result.ts";
 import type { BlobId } from "../../model/blobs/blob-id.ts";
 import type { StoredBlob } from "../../model/blobs/blob-sync.ts";
 import { bytesOnDisk } from "../../model/blobs/store-limits.ts";
@@ -26,6 +27,8 @@ const BATCH_MILLIS = 50;
 const BATCH_BLOBS = 16;
 /** Removals are collected for this long before their bundles are rewritten. */
 const COMPACT_MILLIS = 2_000;
+/** The delay before a bundle that could not be loaded is tried again. */
+const RELOAD_MILLIS = 20_000;
 const NAME = /^(\d+)\.bundle$/;
 
 export type BundleOptions = {
@@ -64,6 +67,7 @@ export class BlobBundles {
   /** The end of the queue of changes to the files, which run one at a time. */
   #lastChange: Promise<unknown> = Promise.resolve();
   #isCompactionDue = false;
+  #cancelReload: (() => void) | null = null;
   #isStopped = false;
 
   constructor(options: BundleOptions) {
@@ -81,8 +85,14 @@ export class BlobBundles {
     return this.#stale.values().reduce((sum, { removedBytes }) => sum + removedBytes, 0);
   }
 
+  /** False while a bundle cannot be loaded, which may have any blob that the index lacks. */
+  get isIndexComplete(): boolean {
+    return this.#cancelReload === null;
+  }
+
   stop(): void {
     this.#isStopped = true;
+    this.#cancelReload?.();
   }
 
   sizeOf(id: BlobId): number | null {
@@ -132,20 +142,24 @@ export class BlobBundles {
     const numbers = this.#bundles.keys().filter((number) => number >= from);
     const bundle = this.#bundles.get(numbers.reduce((a, b) => Math.min(a, b), Infinity));
     if (bundle === undefined) return null;
-    if (!existsSync(this.#path(bundle.number))) this.#forget(bundle);
+    // One without entries may have no file yet.
+    if (bundle.entries.length > 0 && this.#isDeleted(bundle)) this.#forget(bundle);
     const blobs = this.#stored(bundle).map(({ id, sizeBytes }) => ({ id, sizeBytes }));
     return { blobs, next: bundle.number + 1 };
   }
 
-  /** A bundle that cannot be read is left alone, and tried again by each listing. */
+  /** A bundle that cannot be read is left alone, and tried again later and by each listing. */
   #load(): void {
-    const { directory, logger } = this.#options;
+    const { directory, logger, timers } = this.#options;
+    this.#cancelReload?.();
+    this.#cancelReload = null;
     const orWarn = (path: string, load: () => void): void => {
       try {
         load();
       } catch (error) {
-        if (!isMissing(error))
-          logger.log("warn", "cannot read job data", { path, why: `${error}` });
+        if (isMissing(error)) return;
+        logger.log("warn", "cannot read job data", { path, why: `${error}` });
+        this.#cancelReload ??= timers.after(RELOAD_MILLIS, () => this.#load());
       }
     };
     orWarn(directory, () => {
@@ -266,7 +280,7 @@ export class BlobBundles {
     try {
       await this.#moveOut(bundle);
     } catch (error) {
-      if (!existsSync(path)) return this.#forget(bundle);
+      if (this.#isDeleted(bundle)) return this.#forget(bundle);
       // On a full disk, removed data must still disappear.
       const stored = new Set(this.#stored(bundle));
       await eraseEntries(path, [...new Set(bundle.entries).difference(stored)]);
@@ -280,7 +294,10 @@ export class BlobBundles {
   async #moveOut(bundle: Bundle): Promise<void> {
     const stored = this.#stored(bundle);
     if (stored.length === 0) return;
-    const bytes = await readBytes(this.#path(bundle.number), 0, bundle.fileBytes);
+    const read = (): Promise<Buffer> => readBytes(this.#path(bundle.number), 0, bundle.fileBytes);
+    const bytes = await read();
+    // The original will be deleted.
+    if (!bytes.equals(await read())) throw new Error("two reads of a bundle disagree");
     const blobs = stored.map(({ id, position, sizeBytes }) => ({
       id,
       data: bytes.subarray(position, position + sizeBytes),
@@ -296,6 +313,11 @@ export class BlobBundles {
     for (const { id } of this.#stored(bundle)) this.remove(id);
     this.#bundles.delete(bundle.number);
     this.#stale.delete(bundle);
+  }
+
+  /** False on a disk error. */
+  #isDeleted({ number }: Bundle): boolean {
+    return orNull(() => statSync(this.#path(number), { throwIfNoEntry: false })) === undefined;
   }
 
   #stored({ entries }: Bundle): readonly Located[] {

@@ -116,8 +116,9 @@ export class BlobFiles implements BlobBytes {
   async read({ id, offset, length }: BlobRange): Promise<BlobSlice | null> {
     if (this.#bundles.sizeOf(id) !== null) return this.#bundles.read({ id, offset, length });
     const file = await open(this.#path(id), "r").catch((error: NodeJS.ErrnoException) => {
-      if (error.code === "ENOENT") return null;
-      throw error;
+      if (error.code !== "ENOENT") throw error;
+      if (isUpload(id) || this.#bundles.isIndexComplete) return null;
+      throw new Error("it may be in a bundle that cannot be read");
     });
     if (file === null) return null;
     try {

@@ -40,11 +40,17 @@ export function readTable(path: string): { entries: BundleEntry[]; fileBytes: nu
   return { entries, fileBytes };
 }
 
-/** Opens the file before it returns, so that the read survives the file's deletion. */
+/**
+ * Returns fewer bytes only at the end of the file. Opens the file before it returns, so that the
+ * read survives the file's deletion.
+ */
 export async function readBytes(path: string, position: number, length: number): Promise<Buffer> {
   using file = openFile(path, constants.O_RDONLY);
   const buffer = Buffer.allocUnsafe(length);
   const { bytesRead } = await readAt(file.fd, buffer, 0, length, position);
+  // A read stops before a bad sector without reporting the error.
+  if (bytesRead < length && position + bytesRead < fstatSync(file.fd).size)
+    throw new Error("the read ended early");
   return buffer.subarray(0, bytesRead);
 }
 
