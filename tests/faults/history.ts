@@ -64,6 +64,8 @@ export type Content = {
   readonly id?: string;
   readonly job?: JobView;
   readonly ageMillis?: number;
+  /** The store limit has cost the job some of its data. */
+  readonly isTrimmed?: boolean;
   readonly text?: string;
 };
 

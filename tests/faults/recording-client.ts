@@ -102,13 +102,14 @@ function parseContent({ name }: Operation, text: string): Content {
   if (name === "read-output") return { text };
   const { id, runId, flowId, job, ageMillis } = JSON.parse(text);
   if (name !== "read" && name !== "read-stale") return { id: id ?? runId ?? flowId };
-  return { job: trimJob(job), ageMillis };
+  const isTrimmed = job.data.some(({ trimmed }: { trimmed: boolean }) => trimmed);
+  return { job: toJobView(job), ageMillis, isTrimmed };
 }
 
-function trimJob({ state, reason, detail, exitCode, finishedAt, attempts }: JobView): JobView {
-  const trimmed = attempts.map(({ number, nodeId, state, cause, end, exitCode }) => ({
+function toJobView({ state, reason, detail, exitCode, finishedAt, attempts }: JobView): JobView {
+  const views = attempts.map(({ number, nodeId, state, cause, end, exitCode }) => ({
     ...{ number, nodeId, state },
     ...{ cause, end, exitCode },
   }));
-  return { state, reason, detail, exitCode, finishedAt, attempts: trimmed };
+  return { state, reason, detail, exitCode, finishedAt, attempts: views };
 }

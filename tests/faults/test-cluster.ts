@@ -25,7 +25,7 @@ export const RECOVERY_MILLIS = 180_000;
 
 /** Low limits, so that a minute sees trimming, snapshots and attempts that are assigned ahead. */
 const NODE_FLAGS = [
-  ...["--allow", "plain", "--slots", "7", "--min-free", "32Mi", "--store-limit", "2Mi"],
+  ...["--allow", "plain", "--slots", "7", "--min-free", "32Mi", "--store-limit", "1Mi"],
   ...["--snapshot-entries", "300", "--snapshot-keep", "50"],
 ];
 

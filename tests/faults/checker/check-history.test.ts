@@ -267,6 +267,10 @@ const PAIRS: Record<Violation["check"], readonly Pair[]> = {
       fault(name),
       output(GAP),
     ]),
+    vary("a gap that the store limit did not cause", ["quota", "corrupt"], (cause) => [
+      run("a"),
+      output(GAP.replace("]", ` (${cause})]`)),
+    ]),
     vary("a gap that is not reported", [GAP, ""], (text) => [
       run("a"),
       fault("fill-disk"),

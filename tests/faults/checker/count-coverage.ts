@@ -34,6 +34,10 @@ const MEASURES: Readonly<Record<string, Measure>> = {
   },
   "tasks moved from a lost node": { least: 1, count: countMovedTasks },
   "tasks that outlived an agent": { least: 1, count: countSurvivors },
+  "reads of trimmed jobs": {
+    least: 1,
+    count: (all) => all.calls("read").filter(({ reply }) => reply.outcome === "ok" && reply.isTrimmed).length,
+  },
   drains: { least: 1, count: (all) => all.calls("drain").filter(isAcknowledged).length },
   "unknown outcomes": {
     least: 0,

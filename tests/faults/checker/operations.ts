@@ -118,7 +118,7 @@ function findDefect({ task, end }: Task, reply: Reply): "wrong" | "missing" | nu
   if (reply.text === lines.join("")) return null;
   const gap = GAP.exec(reply.text ?? "");
   if (gap === null) return "wrong";
-  return /trim/.test(gap[1] ?? "") ? null : "missing";
+  return gap[1] === "quota" ? null : "missing";
 }
 
 /** The faults of the task's node that were not yet healed when it started. */
