@@ -33,8 +33,8 @@ export class PendingStarts {
       if (started.ok) return;
       const { kind, detail } = started.error;
       logger.log("warn", "cannot submit a task to the task host", { ...logFields(), kind, detail });
-      // If the host is unavailable, only its next task list shows whether it has the task.
-      if (kind === "unavailable") return;
+      // An unavailable host may have the task, so this must not count as a rejection.
+      if (kind === "unavailable") return this.#tasks.timeOut(attemptId, call);
       const nowMillis = clock.monotonicMillis();
       const timeoutMillis = spec.startTimeoutMillis;
       this.#tasks.reject({ attemptId, call, detail, nowMillis, timeoutMillis });

@@ -261,3 +261,17 @@ test("a delayed order does not start an abandoned attempt", () => {
   expect(delayed).toHaveLength(1);
   expect(host.starts).not.toContain(`${JOB}.1` as AttemptId);
 });
+
+test("repeats a start that timed out before it reached the task host", () => {
+  const start = host.startTask.bind(host);
+  host.startTask = (_, done) => {
+    host.startTask = start;
+    const timedOut = err({ kind: "unavailable", detail: "no response" } as const);
+    cluster.world.timers.after(100, () => done(timedOut));
+  };
+
+  cluster.submit(JOB as JobId);
+  cluster.world.advance(10_000);
+
+  expect(cluster.attempt(`${JOB}.1`)?.state).toBe("exited");
+});

@@ -30,6 +30,8 @@ export class TaskTable {
   readonly #released = new Set<AttemptId>();
   /** Tasks whose data is in the store, but that are not settled yet. */
   readonly #stored = new Set<AttemptId>();
+  /** Those of `starting` whose latest call timed out. The host may or may not have received it. */
+  readonly #timedOut = new Set<AttemptId>();
   readonly #rejectedSince = new Map<AttemptId, number>();
   #drivers: readonly DriverStatus[] | null = null;
   #isListed = false;
@@ -79,6 +81,7 @@ export class TaskTable {
         break;
       case "task":
         this.starting.delete(event.task.attemptId);
+        this.#timedOut.delete(event.task.attemptId);
         this.#forgetRejection(event.task.attemptId);
         if (!this.settled.has(event.task.attemptId)) {
           this.open.set(event.task.attemptId, event.task);
@@ -99,18 +102,25 @@ export class TaskTable {
 
   /** Whether the host may not have the task yet and might accept it. */
   mayBegin(attemptId: AttemptId): boolean {
-    return !(this.has(attemptId) || this.starting.has(attemptId) || this.givenUp.has(attemptId));
+    const isAwaited = this.starting.has(attemptId) && !this.#timedOut.has(attemptId);
+    return !(this.has(attemptId) || isAwaited || this.givenUp.has(attemptId));
   }
 
   wasRejected(attemptId: AttemptId): boolean {
-    return this.#rejectedSince.has(attemptId);
+    return this.#rejectedSince.has(attemptId) || this.#timedOut.has(attemptId);
   }
 
   /** Returns the number of this call. */
   begin(attemptId: AttemptId): number {
     this.#calls += 1;
     this.starting.set(attemptId, this.#calls);
+    this.#timedOut.delete(attemptId);
     return this.#calls;
+  }
+
+  /** Lets the start be repeated, which changes nothing if the host has received it. */
+  timeOut(attemptId: AttemptId, call: number): void {
+    if (this.starting.get(attemptId) === call) this.#timedOut.add(attemptId);
   }
 
   /**
@@ -184,6 +194,7 @@ export class TaskTable {
     this.#released.clear();
     this.#stored.clear();
     this.starting.clear();
+    this.#timedOut.clear();
     this.givenUp.clear();
     this.#rejectedSince.clear();
   }
