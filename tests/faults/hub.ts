@@ -11,7 +11,7 @@ import { runSoak } from "./run-soak.ts";
 
 /** The process of one run, which `launch.ts` starts in namespaces of its own. */
 
-const PRINTED_MAX = 30;
+const PRINTED_PER_CHECK_MAX = 5;
 /** Time for setup, recovery and the checks, beyond the planned length of a run. */
 const OVERTIME_SECONDS = 900;
 
@@ -28,10 +28,14 @@ const problems = await Promise.race([
   ),
 ]).catch((cause: unknown) => [String(cause)]);
 const violations = existsSync(history) ? checkHistory(readHistory(history)) : [];
-const lines = [...problems, ...violations.map(({ check, detail }) => `${check}: ${detail}`)];
+const lines = [...problems];
+for (const [check, all] of Map.groupBy(violations, ({ check }) => check)) {
+  const rest = all.length - PRINTED_PER_CHECK_MAX;
+  lines.push(...all.slice(0, PRINTED_PER_CHECK_MAX).map(({ detail }) => `${check}: ${detail}`));
+  if (rest > 0) lines.push(`${check}: and ${rest} more`);
+}
 
-for (const line of lines.slice(0, PRINTED_MAX)) console.log(`  ${line}`);
-if (lines.length > PRINTED_MAX) console.log(`  and ${lines.length - PRINTED_MAX} more`);
+for (const line of lines) console.log(`  ${line}`);
 if (lines.length > 0 || process.env["NL_TEST_KEEP"] === "1") {
   const kept = mkdtempSync(join(tmpdir(), `nl-${run.kind}-${run.seed}-`));
   Bun.spawnSync([

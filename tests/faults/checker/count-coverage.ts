@@ -36,7 +36,8 @@ const MEASURES: Readonly<Record<string, Measure>> = {
   "tasks that outlived an agent": { least: 1, count: countSurvivors },
   "reads of trimmed jobs": {
     least: 1,
-    count: (all) => all.calls("read").filter(({ reply }) => reply.outcome === "ok" && reply.isTrimmed).length,
+    count: (all) =>
+      all.calls("read").filter(({ reply }) => reply.outcome === "ok" && reply.isTrimmed).length,
   },
   drains: { least: 1, count: (all) => all.calls("drain").filter(isAcknowledged).length },
   "unknown outcomes": {

@@ -18,7 +18,7 @@ export const submissionsSurvive: Check = (timeline) => {
   const lostTooOften = new Set(
     timeline.reads.filter(({ job }) => job.reason === "lost-too-often").map(({ id }) => id),
   );
-  return [...acknowledgements(timeline).values()].flatMap(({ operation }) => {
+  return [...acknowledgements(timeline).values()].flatMap(({ operation, reply }) => {
     const { request, units, mayFail } = operation;
     const state = states.get(request);
     if (state === undefined) return [`${request} was acknowledged, and never finished`];
@@ -27,7 +27,8 @@ export const submissionsSurvive: Check = (timeline) => {
       return missing.map((unit) => `${request} completed, but no task of ${unit} succeeded`);
     }
     const tasks = timeline.tasksByRequest.get(request) ?? [];
-    const hasCause = tasks.at(-1)?.end?.code || tasks.some(({ job }) => lostTooOften.has(job));
+    const jobs = [...tasks.map(({ job }) => job), (reply.outcome === "ok" && reply.id) || ""];
+    const hasCause = tasks.at(-1)?.end?.code || jobs.some((job) => lostTooOften.has(job));
     return mayFail || hasCause ? [] : [`${request} is ${state}, but its program did not fail`];
   });
 };
