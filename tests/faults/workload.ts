@@ -1,5 +1,6 @@
 import { dirname } from "node:path";
 import { V1_LEVEL } from "../../engine/model/feature-level.ts";
+import type { JobRecord } from "../../engine/records/job-schema.ts";
 import { until } from "../cluster/harness/until.ts";
 import type { Draw } from "../support/seeded.ts";
 import { startLongJobs } from "./long-jobs.ts";
@@ -126,8 +127,9 @@ export class Workload {
     await untilNone("every request has finished", () => [...this.#unfinished.keys()]);
     const isIdle = async (): Promise<boolean> => {
       const path = "/v1/jobs?state=pending,assigned,running";
-      const { jobs } = await this.#cluster.api.get<{ jobs: readonly unknown[] }>(path, "n1");
-      return jobs.length === 0 || Promise.reject(JSON.stringify(jobs[0]));
+      const { jobs } = await this.#cluster.api.get<{ jobs: readonly JobRecord[] }>(path, "n1");
+      const left = jobs.map(({ id, name, state, node }) => `${name} ${id} is ${state} on ${node}`);
+      return left.length === 0 || Promise.reject(left.join(", "));
     };
     await until("every job has finished", isIdle, RECOVERY_MILLIS);
   }
