@@ -24,7 +24,7 @@ export async function getChanges(
 ): Promise<Result<GetChangesResponse, NlError>> {
   const reading = await readView(context, caller, false);
   if (!reading.ok) return reading;
-  const jobs = requestedJobs(reading.value.view, request);
+  const jobs = requestedJobs(reading.value.view, caller, request);
   if (!jobs.ok) return jobs;
   const found = await findChanges(context, caller, jobs.value);
   if (!found.ok) return found;
@@ -53,13 +53,14 @@ export async function readChanges(
 
 function requestedJobs(
   view: ClusterView,
+  caller: Caller,
   { flow: name, jobIds }: GetChangesRequest,
 ): Result<readonly Job[], NlError> {
   if ((name === "") === (jobIds.length === 0) || jobIds.length > COMPARED_JOBS_MAX) {
     return failWith("invalid_argument", `specify a flow, or 1 to ${COMPARED_JOBS_MAX} jobs`);
   }
   if (name !== "") {
-    const flow = findFlow(view, name);
+    const flow = findFlow(view, caller, name);
     if (!flow.ok) return flow;
     return ok(
       flow.value.jobs.flatMap(({ jobId }) => stepRuns(view, flow.value, jobId)?.latest ?? []),

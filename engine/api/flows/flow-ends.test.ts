@@ -44,6 +44,23 @@ async function rerun(flow: string, onlyFailed: boolean) {
   return { id: newFlowId, names: jobs.map(({ name }) => name) };
 }
 
+test("a name means the caller's own flow, even if another user's is newer", async () => {
+  const own = await submit({ work: FAILS });
+  await finished(own);
+  const other = newJobId();
+  const ann = await cluster.client({ user: "ann" });
+  const bob = await cluster.client({ user: "bob" });
+  const jobs = [{ name: "work", spec: SUCCEEDS }];
+
+  value(await ann.submitFlow({ flowId: other, name: "test", jobs }));
+
+  const request = { flow: "test", newFlowId: newJobId(), onlyFailed: true, dryRun: true };
+  expect(value(await client.getFlow("test")).flow?.id).toBe(own);
+  expect(value(await client.rerunFlow(request)).plan?.earlierFlowId).toBe(own);
+  expect(value(await ann.getFlow("test")).flow?.id).toBe(other);
+  expect(value(await bob.getFlow("test")).flow?.id).toBe(other);
+});
+
 describe("a rerun of the failed steps", () => {
   const steps = {
     build: SUCCEEDS,
@@ -164,6 +181,8 @@ describe("a rerun with a new definition", () => {
     const request = { flow: "test", newFlowId: newJobId(), onlyFailed: true, dryRun: true };
 
     expect(value(await client.rerunFlow(request)).plan?.earlierFlowId).toBe(flow);
+    expect(value(await client.getFlow("test")).flow?.id).toBe(flow);
+    expect(value(await client.getFlow(trial)).flow?.id).toBe(trial);
   });
 
   test("is rejected if the schedule has a new owner", async () => {

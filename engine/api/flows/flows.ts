@@ -10,6 +10,7 @@ import { type Step, stepDependencies } from "../../state/flows/flow-progress.ts"
 import { failedStep, positionsOf, stepsOf } from "../../state/flows/flow-state.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
+import { isOwner } from "../access/as-owner.ts";
 import { jobMessage } from "../jobs/job-message.ts";
 import { redactJob } from "../jobs/redact-job.ts";
 import { whyWaiting } from "../jobs/why-waiting.ts";
@@ -35,7 +36,7 @@ export const getFlow: Handler<"getFlow"> = async (context, caller, request) => {
   const reading = await readView(context, caller, request.stale);
   if (!reading.ok) return reading;
   const { view } = reading.value;
-  const found = findFlow(view, request.flow);
+  const found = findFlow(view, caller, request.flow);
   if (!found.ok) return found;
   const flow = found.value;
   const steps = stepMessages(context, caller, flow);
@@ -118,13 +119,19 @@ export function deletedStepOutcome(
 
 const PREFIX = /^[0-9a-hjkmnp-tv-z]{4,12}$/;
 
-/** Finds a flow by id, id prefix or name. A name selects the newest flow. */
-export function findFlow(view: ClusterView, text: string): Result<Flow, NlError> {
+/**
+ * Finds a flow by id, id prefix or name. A name selects the newest flow, preferably the caller's
+ * own, and a run rather than a later trial of one of its steps.
+ */
+export function findFlow(view: ClusterView, caller: Caller, text: string): Result<Flow, NlError> {
   const known = flowById(view, text);
   if (known !== undefined) return ok(known);
   const newestFirst = allFlows(view);
-  const named = newestFirst.find(({ name }) => name === text);
-  if (named !== undefined) return ok(named);
+  const named = newestFirst.filter(({ name }) => name === text);
+  const own = named.filter((flow) => isOwner(caller, flow));
+  const candidates = own.length > 0 ? own : named;
+  const chosen = candidates.find(({ isStepTrial }) => !isStepTrial) ?? candidates[0];
+  if (chosen !== undefined) return ok(chosen);
   const found = PREFIX.test(text) ? newestFirst.filter(({ id }) => id.startsWith(text)) : [];
   const [first] = found;
   if (found.length === 1 && first !== undefined) return ok(first);

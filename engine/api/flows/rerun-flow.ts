@@ -12,7 +12,7 @@ import { rerunLevel } from "../../model/wire/rerun-level.ts";
 import { mayAccess } from "../../security/ownership.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { bindFlow, type NamedSpec } from "../../state/flows/bind-flow.ts";
-import { allFlows, type Flow, flowById } from "../../state/flows/flow.ts";
+import { type Flow, flowById } from "../../state/flows/flow.ts";
 import { asOwner, auditOnBehalf, isOwner, ownerName, type Submitter } from "../access/as-owner.ts";
 import { needsLevel } from "../access/errors.ts";
 import { runInSlices, type Sliced } from "../history/slices.ts";
@@ -49,7 +49,7 @@ export async function rerunFlow(
     newFlowId: options.dryRun ? DRY_RUN_ID : message.newFlowId,
     hasChanges: options.jobs.length > 0 || options.current,
   };
-  const found = findRun(view, request.flow);
+  const found = findFlow(view, caller, request.flow);
   const made = request.dryRun ? undefined : flowById(view, request.newFlowId);
   if (made !== undefined && isRepeat(caller, made, found.ok ? found.value : null)) {
     return ok(existingFlow(view, made));
@@ -61,16 +61,6 @@ export async function rerunFlow(
     rejectChanges(caller, flow, request) ??
     rejectOptions(view, request);
   return rejection === null ? submitRerun(context, caller, flow, request) : err(rejection);
-}
-
-/** A name means the run that a trial of one step was meant to fix, rather than that trial. */
-function findRun(view: ClusterView, text: string): Result<Flow, NlError> {
-  const found = findFlow(view, text);
-  if (!found.ok || !found.value.isStepTrial || found.value.name !== text) return found;
-  const trial = found.value;
-  const isRun = (flow: Flow): boolean =>
-    flow.name === text && !flow.isStepTrial && mayAccess(trial, flow);
-  return ok(allFlows(view).find(isRun) ?? trial);
 }
 
 async function submitRerun(

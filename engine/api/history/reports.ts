@@ -63,11 +63,11 @@ export function* getHistory(
 }
 
 export function* getTimeline(
-  { view, now }: Reading,
+  { caller, view, now }: Reading,
   request: GetTimelineRequest,
 ): Sliced<Result<GetTimelineResponse, NlError>> {
   if (request.flow !== "") {
-    const flow = findFlow(view, request.flow);
+    const flow = findFlow(view, caller, request.flow);
     if (!flow.ok) return flow;
     const whole = yield* flowTimeline(view, flow.value, now);
     const period = periodOf(request.since || whole.since, request.until || whole.until);

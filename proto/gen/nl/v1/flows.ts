@@ -140,7 +140,10 @@ export interface FlowInfo_CountsEntry {
 }
 
 export interface GetFlowRequest {
-  /** A full id, a unique prefix of four or more characters, or a name (selects the newest flow). */
+  /**
+   * A full id, a unique prefix of four or more characters, or a name (selects the newest flow,
+   * preferably the caller's own).
+   */
   flow: string;
   stale: boolean;
 }
