@@ -1,4 +1,5 @@
 import type { Client } from "../../engine/client/client.ts";
+import { cleanLine } from "../../engine/lib/clean-text.ts";
 import { flowParameters, parametersUnknown } from "../../engine/model/run-parameters.ts";
 import { command, switchFlag, valueFlag } from "../cli/command.ts";
 import { NlFailure, orFail } from "../cli/nl-failure.ts";
@@ -7,6 +8,7 @@ import type { CommandContext } from "../cli/world.ts";
 import { usingClient } from "../connection/with-client.ts";
 import { newId } from "../jobs/rerun.ts";
 import { printId } from "../jobs/submit/run-job.ts";
+import { inputName } from "../jobs/submit/spec-file.ts";
 import { isForPeople, outputFormat, printRows } from "../print/print.ts";
 import { readNewDefinition } from "./flow-file.ts";
 import { noteChangedSteps, noteKeptSteps, PLAN_PRINTING } from "./plan-lines.ts";
@@ -87,6 +89,10 @@ async function flowWithDefinition(client: Client, context: CommandContext): Prom
   const specs = steps.flatMap(({ job }) => job?.spec ?? []);
   if (specs.length === 0) throw new NlFailure(parametersUnknown({ name }));
   const read = await readNewDefinition(file, context, { name, parameters: flowParameters(specs) });
+  if (read.name !== name && !invocation.isGiven("schedule")) {
+    const message = cleanLine(`${inputName(file)} defines ${read.name}, not ${name}`);
+    throw new UsageError(message, "pass the flow's own file, or change the name in this one");
+  }
   // A forgotten flag would change every step, and so run all of them again.
   const leavesHere = specs.every(({ here }) => here) && read.jobs.every(({ spec }) => !spec.here);
   if (leavesHere && invocation.toggle("here") === null) {

@@ -228,6 +228,9 @@ test("a fan-out passes each item on, and its reruns keep or reread the list", as
   const files = await cluster.nl(["cp", "--ls", "-q", "--flow", "fan-out", "part:"]);
   expect(files.stdout.trim().split("\n").sort()).toEqual(["0/r", "1/r", "2/r"]);
   expect(await gathered("rerun", "fan-out")).toBe("[5]\n[5]");
+  const stdin = JSON.stringify({ name: "other", jobs });
+  const other = await cluster.nl(["flow", "rerun", "fan-out", "--dry-run", "-f", "-"], { stdin });
+  expect(other).toMatchObject({ code: 2, stderr: expect.stringContaining("other, not fan-out") });
   const part = (await cluster.nl(["ps", "--all", "-q", "--name", "part"])).stdout.split("\n")[0];
   expect((await cluster.nl(["result", `${part}`])).stderr).toContain("is an array");
 });
