@@ -8,7 +8,7 @@ import { LogPrinter } from "../output/log-printer.ts";
 import { reportStalledSteps } from "./report-stalled-steps.ts";
 import { TimedLines } from "./timed-lines.ts";
 
-type Reader = Pick<Client, "listJobs" | "getFlow" | "readOutput">;
+type Reader = Pick<Client, "listJobs" | "getFlow" | "getJob" | "readOutput">;
 
 const POLL_MILLIS = 200;
 /** Each job uses one stream of a single connection. Further jobs are read when they finish. */
@@ -162,7 +162,7 @@ class FlowOutput {
     let at = 0;
     const options = { jobId, label, showsTimes: false, since: 0, isChosen: false };
     const printer = new LogPrinter(
-      options,
+      { ...options, client: this.#client },
       world,
       this.lines.targets(() => at),
     );

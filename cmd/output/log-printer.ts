@@ -1,13 +1,15 @@
-import type { OutputChunk } from "../../engine/client/client.ts";
+import type { Client, OutputChunk } from "../../engine/client/client.ts";
 import { cleanLine } from "../../engine/lib/clean-text.ts";
 import { programName } from "../cli/program-name.ts";
 import type { World } from "../cli/world.ts";
 import { type LineOptions, LogLines, type Targets } from "./log-lines.ts";
 import { gapSentence, hasGap } from "./output-gap.ts";
+import { previousAttempt } from "./previous-attempt.ts";
 
 const STDERR_STREAM = 2;
 
 type PrinterOptions = LineOptions & {
+  readonly client: Pick<Client, "getJob">;
   readonly jobId: string;
   /** The user requested this attempt, so other attempts are not mentioned. */
   readonly isChosen: boolean;
@@ -41,7 +43,7 @@ export class LogPrinter {
     if (chunk.data.length === 0) return;
     if (chunk.attempt > this.#attempt) {
       await this.#lines?.end();
-      this.#noteAttempt(chunk.attempt);
+      await this.#noteAttempt(chunk.attempt);
     }
     const { stdout, stderr } = this.#targets;
     if (this.#lines !== null) await this.#lines.take(chunk);
@@ -54,14 +56,15 @@ export class LogPrinter {
     this.#note(`${this.#id}: some lines have no timestamp because an older nl version ran the job`);
   }
 
-  #noteAttempt(attempt: number): void {
+  async #noteAttempt(attempt: number): Promise<void> {
+    const { client, jobId, isChosen } = this.#options;
     const isFirst = this.#attempt === 0;
     this.#attempt = attempt;
-    if (!isFirst) this.#note(`${this.#id} was restarted: this is attempt ${attempt}`);
-    else if (attempt > 1 && !this.#options.isChosen) {
-      const before = `${programName(this.#world.env)} logs --attempt ${attempt - 1} ${this.#id}`;
-      this.#note(`${this.#id}: this is attempt ${attempt}; for the previous one: ${before}`);
-    }
+    if (!isFirst) return this.#note(`${this.#id} was restarted: this is attempt ${attempt}`);
+    const previous = isChosen ? 0 : await previousAttempt(client, jobId, attempt);
+    if (previous === 0) return;
+    const before = `${programName(this.#world.env)} logs --attempt ${previous} ${this.#id}`;
+    this.#note(`${this.#id}: this is attempt ${attempt}; for the previous one: ${before}`);
   }
 
   #note(sentence: string): void {

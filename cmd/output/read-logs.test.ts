@@ -2,6 +2,7 @@ import { describe, expect, test } from "bun:test";
 import type { Client, OutputChunk } from "../../engine/client/client.ts";
 import { err, ok } from "../../engine/lib/result.ts";
 import { nlError } from "../../engine/model/error-code.ts";
+import { GetJobResponse } from "../../proto/gen/nl/v1/jobs.ts";
 import type { World } from "../cli/world.ts";
 import { type LoggedJob, type LogOptions, readLogs } from "./read-logs.ts";
 
@@ -18,8 +19,14 @@ const ALL: LogOptions = {
 type Wrote = { readonly text: string; readonly at?: number; readonly attempt?: number };
 
 /** Serves a job's chunks as a node does: from an offset, or only the last bytes. */
-function fakeClient(jobs: Readonly<Record<string, readonly Wrote[]>>): Pick<Client, "readOutput"> {
+function fakeClient(
+  jobs: Readonly<Record<string, readonly Wrote[]>>,
+): Pick<Client, "readOutput" | "getJob"> {
   return {
+    getJob: async (id) => {
+      const attempts = [{ number: 1, state: id === "recalled" ? "declined" : "exited" }];
+      return ok(GetJobResponse.fromPartial({ job: { attempts } }));
+    },
     async *readOutput({ jobId, offset = 0, tailBytes = 0 }) {
       const chunks = jobs[jobId];
       if (chunks === undefined) return yield err(nlError("not_found", `no job ${jobId}`));
@@ -120,4 +127,10 @@ test("the start of another attempt is reported", async () => {
   const later = await printed({ a: [{ text: "x", attempt: 3 }] });
   expect(later.err).toBe("nl: a: this is attempt 3; for the previous one: nl logs --attempt 2 a\n");
   expect((await printed({ a: [{ text: "x", attempt: 3 }] }, { attempt: 3 })).err).toBe("");
+});
+
+test("an attempt that was recalled before it started is not mentioned", async () => {
+  const jobs = { recalled: [{ text: "x", attempt: 2 }] };
+
+  expect((await printed(jobs, {}, [{ id: "recalled", label: "" }])).err).toBe("");
 });

@@ -25,7 +25,7 @@ export type LogOptions = {
 /** `label` is the prefix of each line. */
 export type LoggedJob = { readonly id: string; readonly label: string };
 
-type Reader = Pick<Client, "readOutput">;
+type Reader = Pick<Client, "readOutput" | "getJob">;
 type Reading = { readonly options: LogOptions; readonly format: Format; readonly world: World };
 
 /** Each followed job uses one stream of a single connection. */
@@ -47,7 +47,8 @@ export async function readLogs(
   const codes = new Set<number>();
   const isChosen = options.attempt !== null;
   const print = async ({ id, label }: LoggedJob, chunks: Chunks): Promise<void> => {
-    const printer = new LogPrinter({ ...options, jobId: id, label, isChosen }, world, targets);
+    const printing = { ...options, client, jobId: id, label, isChosen };
+    const printer = new LogPrinter(printing, world, targets);
     const error = await printAll(chunks, printer);
     if (error !== null) reportError(error, world, format);
     codes.add(error === null ? 0 : ERROR_CODES[error.code].exit);

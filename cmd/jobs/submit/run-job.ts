@@ -67,7 +67,7 @@ export async function runJob({ invocation, world, detach }: RunJob): Promise<num
       return await followNodes(client, jobId, { invocation, world });
     }
     const mayRepeat = invocation.isGiven("retries") || invocation.isGiven("on-lost");
-    const output = new RunOutput({ jobId, world, mayRepeat });
+    const output = new RunOutput({ client, jobId, world, mayRepeat });
     const job = await follow({ client, jobId, world, output, interactive, invocation });
     const code = await reportExit(job, client, world);
     if (!interrupted.aborted) output.end();
@@ -202,7 +202,7 @@ async function follow(following: Following): Promise<Job> {
         hint: `to keep waiting for the job: nl wait ${jobId}`,
       });
     await copying;
-    output.beginAttempt(lastStarted(ended.value));
+    await output.beginAttempt(lastStarted(ended.value));
     return ended.value;
   } finally {
     hasStarted();

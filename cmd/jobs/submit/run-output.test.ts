@@ -1,5 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import type { OutputChunk } from "../../../engine/client/client.ts";
+import { ok } from "../../../engine/lib/result.ts";
+import { GetJobResponse } from "../../../proto/gen/nl/v1/jobs.ts";
 import type { World } from "../../cli/world.ts";
 import type { OutputTarget } from "../../print/output-target.ts";
 import { RunOutput } from "./run-output.ts";
@@ -19,7 +21,7 @@ const chunk = (attempt: number, text: string, gap: Partial<OutputChunk> = {}): O
 });
 
 /** A run whose stdout is a truncatable file or a pipe. */
-function runInto(kind: "file" | "pipe", mayRepeat = false) {
+function runInto(kind: "file" | "pipe", mayRepeat = false, firstState = "lost") {
   const seen = { stdout: "", stderr: "" };
   const target = (stream: "stdout" | "stderr"): OutputTarget => ({
     write: async (bytes) => {
@@ -31,7 +33,9 @@ function runInto(kind: "file" | "pipe", mayRepeat = false) {
     },
   });
   const world = { target, err: (text: string) => (seen.stderr += text) } as unknown as World;
-  return { seen, output: new RunOutput({ jobId: "aaaaaaaaaaaa", world, mayRepeat }) };
+  const job = { attempts: [{ number: 1, state: firstState }] };
+  const client = { getJob: async () => ok(GetJobResponse.fromPartial({ job })) };
+  return { seen, output: new RunOutput({ client, jobId: "aaaaaaaaaaaa", world, mayRepeat }) };
 }
 
 describe("output of a restarted job", () => {
@@ -50,7 +54,7 @@ describe("output of a restarted job", () => {
     const { seen, output } = runInto("file");
     await output.pass(chunk(1, "half of the du"));
 
-    output.beginAttempt(2);
+    await output.beginAttempt(2);
 
     expect(seen.stdout).toBe("");
   });
@@ -68,6 +72,14 @@ describe("output of a restarted job", () => {
     expect(seen.stdout).toBe("half of the du");
     expect(explicit.seen.stdout).toBe("one two");
   });
+});
+
+test("a job that was recalled before it started is not reported as restarted", async () => {
+  const { seen, output } = runInto("pipe", false, "declined");
+
+  await output.pass(chunk(2, "the dump"));
+
+  expect(seen).toEqual({ stdout: "the dump", stderr: "" });
 });
 
 test("missing output fails the run with its cause", async () => {

@@ -1,9 +1,10 @@
-import type { OutputChunk } from "../../../engine/client/client.ts";
+import type { Client, OutputChunk } from "../../../engine/client/client.ts";
 import { cleanLine } from "../../../engine/lib/clean-text.ts";
 import { type NlError, nlError } from "../../../engine/model/error-code.ts";
 import { NlFailure } from "../../cli/nl-failure.ts";
 import type { World } from "../../cli/world.ts";
 import { gapSentence, hasGap } from "../../output/output-gap.ts";
+import { previousAttempt } from "../../output/previous-attempt.ts";
 import type { OutputTarget } from "../../print/output-target.ts";
 
 const STDERR_STREAM = 2;
@@ -15,6 +16,7 @@ type Passed = { readonly target: OutputTarget; hasBytes: boolean };
  * previous attempt is discarded where possible.
  */
 export class RunOutput {
+  readonly #client: Pick<Client, "getJob">;
   readonly #jobId: string;
   readonly #world: World;
   /** The user asked for retries, and so expects the output of every attempt. */
@@ -27,11 +29,13 @@ export class RunOutput {
   #skippedBytes = 0;
 
   constructor(options: {
+    readonly client: Pick<Client, "getJob">;
     readonly jobId: string;
     readonly world: World;
     readonly mayRepeat: boolean;
   }) {
-    const { jobId, world, mayRepeat } = options;
+    const { client, jobId, world, mayRepeat } = options;
+    this.#client = client;
     this.#jobId = jobId;
     this.#world = world;
     this.#mayRepeat = mayRepeat;
@@ -42,7 +46,7 @@ export class RunOutput {
   async pass(chunk: OutputChunk): Promise<void> {
     // The final, empty chunk may name an attempt that never started.
     if (chunk.data.length === 0 && !hasGap(chunk)) return;
-    this.beginAttempt(chunk.attempt);
+    await this.beginAttempt(chunk.attempt);
     if (hasGap(chunk)) {
       this.#skippedBytes += chunk.skippedBytes;
       this.#gap = gapSentence({ ...chunk, skippedBytes: this.#skippedBytes });
@@ -59,7 +63,7 @@ export class RunOutput {
   }
 
   /** Throws if the output of the previous attempt cannot be discarded. */
-  beginAttempt(attempt: number): void {
+  async beginAttempt(attempt: number): Promise<void> {
     if (attempt <= this.#attempt) return;
     this.#attempt = attempt;
     const id = cleanLine(this.#jobId);
@@ -72,6 +76,7 @@ export class RunOutput {
     // The new attempt writes all output again.
     this.#gap = null;
     this.#skippedBytes = 0;
+    if ((await previousAttempt(this.#client, this.#jobId, attempt)) === 0) return;
     this.#world.err(`nl: ${id} was restarted: this is attempt ${attempt}\n`);
   }
 
