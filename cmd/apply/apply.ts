@@ -24,6 +24,7 @@ export const apply = command({
     "--take-over": "Schedules.RemoveSchedule",
   },
   examples: ["nl apply -f jobs.yaml", "nl apply -f jobs.yaml --dry-run"],
+  foreign: { "--here": "in the file, write here: ." },
   args: {
     file: valueFlag(
       "FILE|-",

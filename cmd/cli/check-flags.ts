@@ -137,7 +137,9 @@ function unknownFlag(
   const words = isLong(written) ? known.map(([word]) => word) : [];
   // Two edits turn a name of two letters into an unrelated one, so it can only be incomplete.
   const isTiny = written.length <= "--at".length;
-  const guess = nearest(written, isTiny ? words.filter((word) => word.startsWith(written)) : words);
+  const completed = words.filter((word) => word.startsWith(written));
+  const similar = isTiny || completed.length > 0 ? completed : words;
+  const guess = nearest(written, similar) ?? (isTiny ? null : (completed[0] ?? null));
   const hint =
     strict.takesCommand && !hasSeparator ? "flags of your command go after --" : "see --help";
   const instead = guess === null ? hint : `did you mean ${guess}?`;

@@ -120,6 +120,7 @@ test.each([
   [["lgos"], 'unknown command "lgos"', 'did you mean "logs"?'],
   [["cluster", "statsu"], 'unknown command "cluster statsu"', 'did you mean "status"?'],
   [["logs", "--folow"], "unknown flag --folow", "did you mean --follow?"],
+  [["logs", "--fol"], "unknown flag --fol", "did you mean --follow?"],
   [["logs", "--caCert=x"], "unknown flag --caCert", "did you mean --ca-cert?"],
   [["logs", "-ojson"], "unknown flag -ojson", "see --help"],
   [["logs", "--no-image"], "unknown flag --no-image", "did you mean --image?"],

@@ -119,7 +119,8 @@ async function* here(
   } catch (error) {
     if (error instanceof InvariantError) throw error;
     const what = `cannot read the artifacts of attempt ${request.attemptId}`;
-    yield failWith("not_found", `${what} on node ${context.nodeId}`, String(error));
+    const cause = error instanceof Error ? error.message : String(error);
+    yield failWith("not_found", `${what} on node ${context.nodeId}`, cause);
   }
 }
 

@@ -171,6 +171,7 @@ describe("parseJobSpec", () => {
     [{ run: "x", toString: "y" }, "toString", "known fields: "],
     [{ run: "x", driver: "dokcer" }, "driver", "did you mean docker?"],
     [{ run: "x", here: false }, "here", "leave it out"],
+    [{ run: "x", here: true }, "here", "name a directory"],
     [{ run: "x", image: null }, "image", "leave it out"],
     [{ run: "x", env: { DEBUG: false } }, "env.DEBUG", 'quote it: "false"'],
     [{ command: ["sleep", 30] }, "command.1", 'quote it: "30"'],

@@ -226,6 +226,8 @@ const FREE_TEXT = /^(?:run|command|entrypoint|name|description|stdin|env|labels|
 function wrongType(field: string, expected: string, input: Input): SpecError {
   const { value } = input;
   const message = `must be a ${TYPE_NAMES[expected] ?? expected}, not ${typeName(value)}`;
+  if (field === "here" && value === true)
+    return specError(field, message, "name a directory: here: .");
   const isUnset = (value === null || value === false) && !FREE_TEXT.test(field);
   const hint = expected === "string" && isUnset && input.text !== "" ? "leave it out" : "";
   return specError(field, message, hint || suggestionFor(expected, input));
