@@ -9,6 +9,13 @@ const FINISHED_STATES = ["completed", "failed", "cancelled"];
 /** Rejections that a later call or another server can overcome. */
 const TEMPORARY_CODES = ["no_leader", "unreachable", "overloaded", "low_disk", "draining"];
 
+/** A key determines the job's id, which must differ between runs that share a machine. */
+const KEY_PREFIX = crypto.randomUUID();
+
+export const idempotencyHeader = (request: string): Readonly<Record<string, string>> => ({
+  "idempotency-key": `${KEY_PREFIX}-${request}`,
+});
+
 /** What a careful user does with the REST API. The calls that the checker reads are recorded. */
 export class RecordingClient {
   readonly #api: RestApi;
@@ -33,7 +40,7 @@ export class RecordingClient {
    * the call until it is acknowledged.
    */
   async submit(submission: Submission, request: Omit<Request, "method">): Promise<string | null> {
-    const headers = { "idempotency-key": submission.request, ...request.headers };
+    const headers = { ...idempotencyHeader(submission.request), ...request.headers };
     const send = (): Promise<Reply> =>
       this.call({ name: "submit", ...submission }, { ...request, method: "POST", headers });
     const first = await send();

@@ -1,7 +1,7 @@
 import { writeFileSync } from "node:fs";
 import type { Draw } from "../support/seeded.ts";
 import type { Submission } from "./history.ts";
-import { persist, type RecordingClient } from "./recording-client.ts";
+import { idempotencyHeader, persist, type RecordingClient } from "./recording-client.ts";
 import {
   type Fields,
   TASK_COMMAND,
@@ -92,7 +92,7 @@ export const remove: Scenario = async (context) => {
   const job = await runJob(context, single(request), spec);
   if (job === null) return false;
   const other = { request: `${request}-other` };
-  const headers = { "idempotency-key": request };
+  const headers = idempotencyHeader(request);
   await client.call(
     { name: "submit-conflicting", ...other },
     { method: "POST", path: "/v1/jobs", body: taskSpec(other), headers },

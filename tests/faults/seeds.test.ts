@@ -19,7 +19,7 @@ describe.skipIf(isMissing("root", "ip", "nft"))("the guarantees hold", () => {
     [oldProgram = ""] = await oldBuild(lab, RELEASES[2]);
   }, SEED_MILLIS);
 
-  afterAll(() => lab.close());
+  afterAll(() => lab.close(), SEED_MILLIS);
 
   test.each(SEEDS)(
     "under the faults of seed %d",
