@@ -236,3 +236,36 @@ test("does not repeat a probe that has just timed out, which would delay every r
 
   expect(probeCount).toBe(1);
 });
+
+describe("a sandbox whose probe timed out", () => {
+  function slowLadder(onProbe: () => boolean): DriverLadder {
+    const [working, failing] = [driver("bubblewrap", true), driver("bubblewrap", false)];
+    const probe = async () =>
+      onProbe() ? working.probe() : { ...(await failing.probe()), hasTimedOut: true };
+    return new DriverLadder([{ ...working, probe }, driver("unshare", true)], ALLOWED);
+  }
+
+  test("is probed again, and the job neither fails nor gets a weaker one", async () => {
+    let probes = 0;
+
+    const name = await chosen(
+      slowLadder(() => ++probes > 2),
+      job({ driver: "process" }),
+    );
+
+    expect(name).toBe("bubblewrap");
+  });
+
+  test("is no longer probed once the start is aborted", async () => {
+    const start = new AbortController();
+    let probes = 0;
+    const steps = slowLadder(() => {
+      if (++probes === 2) start.abort();
+      return false;
+    });
+
+    await steps.choose(byAlice(job({ driver: "process" })), start.signal);
+
+    expect(probes).toBe(2);
+  });
+});

@@ -85,7 +85,7 @@ export class DriverLadder {
    */
   async choose(job: Chooser, signal: AbortSignal): Promise<Result<TaskDriver, StartFailure>> {
     const { spec } = job;
-    if (spec.here !== "") return this.#withoutSandbox();
+    if (spec.here !== "") return this.#withoutSandbox(signal);
     const steps = stepsFor(spec);
     if (spec.image !== "" && !steps.includes("docker")) {
       const detail = `an image requires Docker, but the job specifies the driver ${spec.driver}`;
@@ -94,7 +94,7 @@ export class DriverLadder {
     const reported = await this.#awaitFirstOf(steps, job, signal);
     // The report can be out of date, and another driver is better than a failure.
     const mayFallBack = !reported.ok && steps.length > 1 && !signal.aborted;
-    const tried = mayFallBack ? await this.#firstOf(steps, job) : reported;
+    const tried = mayFallBack ? await this.#firstOf(steps, job, signal) : reported;
     return tried.ok ? tried : err(summaryOf(tried.error));
   }
 
@@ -105,7 +105,7 @@ export class DriverLadder {
   ): Promise<Result<TaskDriver, readonly StartFailure[]>> {
     const until = performance.now() + DOCKER_TIMEOUT_MILLIS;
     for (;;) {
-      const tried = await this.#firstOf(this.#asReported(steps), job);
+      const tried = await this.#firstOf(this.#asReported(steps), job, signal);
       if (tried.ok) return tried;
       const isWorthWaiting = this.#isDockerUnavailable(tried.error) && performance.now() < until;
       if (!isWorthWaiting || signal.aborted) return tried;
@@ -126,9 +126,9 @@ export class DriverLadder {
   }
 
   /** A job with `here` needs an account instead of a driver permission: see `prepareSandbox`. */
-  async #withoutSandbox(): Promise<Result<TaskDriver, StartFailure>> {
+  async #withoutSandbox(signal: AbortSignal): Promise<Result<TaskDriver, StartFailure>> {
     const driver = this.#drivers.get("plain");
-    const { status } = await this.#probe("plain");
+    const { status } = await this.#probeUntilKnown("plain", signal);
     if (driver !== undefined && status.usable) return ok(driver);
     return err({ kind: "not-started", detail: `here: ${status.detail}` });
   }
@@ -137,17 +137,22 @@ export class DriverLadder {
   async #firstOf(
     steps: readonly DriverName[],
     job: Chooser,
+    signal: AbortSignal,
   ): Promise<Result<TaskDriver, readonly StartFailure[]>> {
     const failures: StartFailure[] = [];
     for (const name of steps) {
-      const tried = await this.#try(name, job);
+      const tried = await this.#try(name, job, signal);
       if (tried.ok) return tried;
       failures.push(tried.error);
     }
     return err(failures);
   }
 
-  async #try(name: DriverName, job: Chooser): Promise<Result<TaskDriver, StartFailure>> {
+  async #try(
+    name: DriverName,
+    job: Chooser,
+    signal: AbortSignal,
+  ): Promise<Result<TaskDriver, StartFailure>> {
     const { spec } = job;
     const kind = name === "docker" ? "no-docker" : "not-started";
     const rejection =
@@ -155,7 +160,7 @@ export class DriverLadder {
     if (rejection !== null) return err({ kind, detail: rejection });
     const driver = this.#drivers.get(name);
     if (driver === undefined) return err({ kind, detail: `this node has no driver ${name}` });
-    const { status, runsUnnamed } = await this.#probe(name);
+    const { status, runsUnnamed } = await this.#probeUntilKnown(name, signal);
     if (!status.usable) return err({ kind, detail: `${name}: ${status.detail}` });
     if (spec.image !== "" || runsUnnamed) return ok(driver);
     return err({ kind: "no-image", detail: status.detail });
@@ -186,6 +191,14 @@ export class DriverLadder {
     return isMissed && this.#hasDockerWorked && this.#rejection("docker") === null;
   }
 
+  /** A busy machine must neither fail a job nor give it a weaker sandbox. */
+  async #probeUntilKnown(name: DriverName, signal: AbortSignal): Promise<DriverProbe> {
+    for (;;) {
+      const probe = await this.#probe(name);
+      if (!probe.hasTimedOut || signal.aborted) return probe;
+    }
+  }
+
   async #probe(name: DriverName): Promise<DriverProbe> {
     const known = this.#known.get(name);
     if (known !== undefined) {
@@ -193,7 +206,9 @@ export class DriverLadder {
       const ageMillis = performance.now() - at;
       // A working sandbox keeps working, but a daemon can stop at any time.
       const isValid = last.status.usable ? name !== "docker" : ageMillis < PROBE_VALID_MILLIS;
-      if (isValid) return last;
+      if (isValid && !last.hasTimedOut) return last;
+      // Callers that waited together share the next probe too.
+      if (last.hasTimedOut && this.#known.get(name) !== known) return this.#probe(name);
     }
     const probing = this.#drivers.get(name)?.probe() ?? Promise.resolve(absent(name));
     const next = probing.then((probe) => ({ probe, at: performance.now() }));

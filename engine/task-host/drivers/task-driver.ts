@@ -166,6 +166,8 @@ export type DriverProbe = {
   readonly status: DriverStatus;
   /** Whether the driver can run a job that specifies no image. */
   readonly runsUnnamed: boolean;
+  /** The machine was too busy to tell whether the driver works. */
+  readonly hasTimedOut?: boolean;
 };
 
 /**

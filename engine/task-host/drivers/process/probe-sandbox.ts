@@ -9,6 +9,8 @@ import type { Sandbox } from "./sandbox.ts";
 /** Shorter than the time that an agent waits for its host's driver statuses. */
 const PROBE_MILLIS = 10_000;
 
+export const PROBE_TIMED_OUT = `the sandbox did not start within ${PROBE_MILLIS / 1000} s`;
+
 /** Runs `true` in the sandbox. Returns an empty string on success, or else the reason. */
 export async function probeSandbox(sandbox: Sandbox, hostDirectory: string): Promise<string> {
   try {
@@ -24,7 +26,7 @@ async function enterOnce(sandbox: Sandbox, directory: string): Promise<string> {
   try {
     const launch = probeLaunch(directory);
     const started = await launchProcess({ sandbox, launch, cgroup: null, signal });
-    if (signal.aborted) return `the sandbox did not start within ${PROBE_MILLIS / 1000} s`;
+    if (signal.aborted) return PROBE_TIMED_OUT;
     if (!started.ok) return `${started.error.detail}${adviceFor(started.error.detail)}`;
     const exit = await started.value.exited;
     return exit.exitCode === 0 ? "" : `\`true\` exited with code ${exit.exitCode} in the sandbox`;

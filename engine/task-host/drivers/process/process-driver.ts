@@ -15,7 +15,7 @@ import { isOwnWarmName, isWarmName, WarmSandboxes } from "../warm/warm-sandboxes
 import type { Cgroups, TaskCgroup } from "./cgroups.ts";
 import { execInTask } from "./exec.ts";
 import { launchProcess } from "./launch-process.ts";
-import { probeSandbox } from "./probe-sandbox.ts";
+import { PROBE_TIMED_OUT, probeSandbox } from "./probe-sandbox.ts";
 import { markedProcesses, sendSignal } from "./process-table.ts";
 import { isInstalled, isRoot, marksOf, type Sandbox } from "./sandbox.ts";
 
@@ -54,7 +54,8 @@ export class ProcessDriver implements TaskDriver {
     const usable = failure === "";
     const limits = this.#cgroups?.limits ?? this.#sandbox.ownLimits;
     const detail = usable ? this.#describe(limits) : failure;
-    return { status: { name: this.name, usable, detail, limits }, runsUnnamed: usable };
+    const status = { name: this.name, usable, detail, limits };
+    return { status, runsUnnamed: usable, hasTimedOut: failure === PROBE_TIMED_OUT };
   }
 
   async start(
