@@ -116,6 +116,9 @@ function splitAtLists(all: readonly string[]): readonly (readonly string[])[] {
   return groups;
 }
 
+/** GNU parallel knows these, and JavaScript would read them as plain letters. */
+const PERL_ESCAPE = /\\(?![bBcdDfnrsStvwW]|[xu][\da-fA-F]{2})[a-zA-Z]/;
+
 function parseSeparator(text: string | null): string | RegExp | null {
   if (text === "\\t") return "\t";
   if (text === null || text.length === 1) return text;
@@ -125,6 +128,8 @@ function parseSeparator(text: string | null): string | RegExp | null {
       "use a character, '\\t', or a pattern like '\\s+'",
     );
   if (/\[:\w+:\]/.test(text)) throw rejected("has a POSIX character class");
+  const [perlEscape] = PERL_ESCAPE.exec(text.replaceAll("\\\\", "")) ?? [];
+  if (perlEscape !== undefined) throw rejected(`has the unsupported escape ${perlEscape}`);
   let pattern: RegExp;
   try {
     pattern = new RegExp(text, "g");

@@ -31,6 +31,7 @@ test.each([
   ["echo¦s={1}¦{2/.}¦:::¦a¦b¦:::¦d/x y.z", "", "echo s=a 'x y'\necho s=b 'x y'\n"],
   ["--colsep¦|¦echo¦{-1}", "a|b\n", "echo b\n"],
   ["--colsep¦(,|;) *¦echo", "a; b\n", "echo a b\n"],
+  ["--colsep¦\\x1f|\\\\h¦echo", "a\x1fb\\hc\n", "echo a b c\n"],
   ["--header¦echo¦{a.b}¦{a.b.}¦{c d/}", "a.b\tc d\nx.y\t{a.b}/z\n", "echo x.y x z\n"],
   [
     "--csv¦echo",
@@ -78,6 +79,8 @@ test.each(
     ["--csv¦--header¦echo", "Title,,\na,b,c\n", "remove the lines above the header"],
     ["--csv¦--header¦echo¦{a}", "a,a\n1,2\n", "{a} could be column 1 or 2"],
     ["--colsep¦,*¦echo", "a\n", "matches between any two characters"],
+    ["--colsep¦\\h+¦echo", "ah b\n", "has the unsupported escape \\h"],
+    ["--colsep¦\\x{a7}¦echo", "a§b\n", "has the unsupported escape \\x"],
     [`echo¦:::¦${THOUSAND}¦:::¦${THOUSAND}`, "", "1000000 combinations"],
     ["-n¦2¦--csv¦echo", "a\n", "-n cannot be used with columns"],
     ["-n¦9¦echo", `${"a".repeat(9_000)}\n`.repeat(9), "use a smaller -n"],
