@@ -6,7 +6,7 @@ test("matches the unit file in the repository", async () => {
   const command = ["/usr/local/bin/nl", "agent", "--dir", "/var/lib/nl/n1"];
   const file = await Bun.file(join(import.meta.dir, "../../scripts/nl.service")).text();
 
-  const unit = serviceUnit({ command, user: null });
+  const unit = serviceUnit({ command, user: null, hasSelinux: false });
 
   expect(file.replace(/^#.*\n#.*\n/, "")).toBe(unit);
 });
@@ -20,9 +20,23 @@ test("extends the stop timeout for --drain-on-exit", () => {
 test("sets the user, and quotes words that systemd would split or expand", () => {
   const command = ["/opt/my nl/nl", "agent", "--name", 'a"b', "100%", "$HOME"];
 
-  const unit = serviceUnit({ command, user: "nl" });
+  const unit = serviceUnit({ command, user: "nl", hasSelinux: false });
 
   expect(unit).toContain('User=nl\nExecStart="/opt/my nl/nl" agent --name "a\\"b" 100%% $$HOME\n');
+});
+
+test("with SELinux, a shell starts a system service and opens its log", () => {
+  const node = { command: ["/root/nl", "agent"], user: null, log: "/root/my data/nl.log" };
+
+  const unit = serviceUnit({ ...node, hasSelinux: true });
+
+  expect(unit).toContain(
+    `\nExecStart=/bin/sh -c "exec \\"$$@\\" >>'/root/my data/nl.log' 2>&1" nl /root/nl agent\n`,
+  );
+  expect(unit).not.toContain("StandardOutput");
+  expect(serviceUnit({ ...node, manager: "user", hasSelinux: true })).toContain(
+    "\nExecStart=/root/nl agent\nStandardOutput=append:/root/my data/nl.log\n",
+  );
 });
 
 test("an unprivileged unit, also the Debian package's, starts the user's service manager", async () => {

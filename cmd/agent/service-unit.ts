@@ -1,5 +1,7 @@
+import { existsSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
+import { shellWord } from "../cli/program-name.ts";
 import type { World } from "../cli/world.ts";
 
 /** A systemd instance: the system's, or that of one user. */
@@ -15,6 +17,9 @@ export type ServiceUnit = {
   readonly uid?: number | null;
   /** Maximum drain time on shutdown; null = no drain. */
   readonly drainMillis?: number | null;
+  /** The file for the agent's output; null = the journal. */
+  readonly log?: string | null;
+  readonly hasSelinux?: boolean;
 };
 
 /** Time for the agent to shut down after its drain. */
@@ -40,11 +45,13 @@ export const serviceUnit = ({
   user,
   uid = null,
   drainMillis = null,
+  log = null,
+  hasSelinux = existsSync("/sys/fs/selinux/enforce"),
 }: ServiceUnit): string => `[Unit]
 Description=nl, a distributed job scheduler
 ${manager === "system" ? SYSTEM_DEPENDENCIES : ""}
 [Service]
-${user === null ? "" : `User=${user}\n`}ExecStart=${command.map(quoted).join(" ")}
+${user === null ? "" : `User=${user}\n`}${execStart(command, log, hasSelinux && manager === "system")}
 ExecReload=/bin/kill -HUP $MAINPID
 Restart=on-failure
 ${manager === "user" ? USER_RESTART : ""}${drainMillis === null ? "" : stopTimeout(drainMillis)}# Tasks outlive the agent: a restart or an upgrade stops only the agent.
@@ -56,6 +63,17 @@ LimitNOFILE=65536
 [Install]
 WantedBy=${manager === "system" ? "multi-user" : "default"}.target
 ${uid === null || uid === 0 ? "" : `\n${userManager(uid)}`}`;
+
+/**
+ * SELinux confines the system's manager, which can neither run a program nor open a log in a home
+ * directory. A shell that it starts is not confined.
+ */
+function execStart(command: readonly string[], log: string | null, isConfined: boolean): string {
+  const script = `exec "$@"${log === null ? "" : ` >>${shellWord(log)} 2>&1`}`;
+  const words = isConfined ? ["/bin/sh", "-c", script, "nl", ...command] : command;
+  const output = log === null || isConfined ? "" : `\nStandardOutput=append:${literal(log)}`;
+  return `ExecStart=${words.map(quoted).join(" ")}${output}`;
+}
 
 /**
  * An unprivileged task host gets its cgroups from the user's own service manager. Below the unit's
@@ -83,3 +101,6 @@ export function quoted(word: string): string {
   if (/^[\w%$@:,./=+-]+$/.test(plain)) return plain;
   return `"${plain.replaceAll("\\", "\\\\").replaceAll('"', '\\"').replaceAll("\n", "\\n")}"`;
 }
+
+/** A path in a setting that takes no quotes. */
+export const literal = (path: string): string => path.replaceAll("%", "%%");

@@ -2,7 +2,13 @@ import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from "node:
 import { basename, join } from "node:path";
 import type { Result } from "../../../engine/lib/result.ts";
 import { tryReadFile } from "../../../engine/storage/small-files/try-read-file.ts";
-import { type Manager, quoted, serviceUnit, unitDirectory } from "../../agent/service-unit.ts";
+import {
+  literal,
+  type Manager,
+  quoted,
+  serviceUnit,
+  unitDirectory,
+} from "../../agent/service-unit.ts";
 import { selfCommand } from "../../cli/process/self-command.ts";
 import type { World } from "../../cli/world.ts";
 import { nodeDirectory, nodeLog } from "../../data-root/cluster-file.ts";
@@ -88,7 +94,7 @@ export class NodeUnits {
     const command = selfCommand("node", "run", id, "--data", root);
     const isSystem = manager === "system";
     // Only a unit that names its user gets HOME.
-    return `${serviceUnit({ manager, command, user: isSystem ? "root" : null })}
+    return `${serviceUnit({ manager, command, user: isSystem ? "root" : null, log: nodeLog(root, id) })}
 # Written by nl up --at-boot, and removed by nl up --no-at-boot.
 [Unit]
 Description=nl, node ${id} of the cluster in ${literal(root)}/
@@ -100,9 +106,6 @@ StartLimitBurst=60
 
 [Service]
 RestartSec=5
-StandardOutput=append:${literal(nodeLog(root, id))}
 `;
   }
 }
-
-const literal = (path: string): string => path.replaceAll("%", "%%");
