@@ -68,11 +68,14 @@ function standard({ headers, body }: Delivery, secret: Buffer, now: number): Ver
 
 function bearer({ headers }: Delivery, secret: Buffer): Verified | null {
   const [, token = ""] = /^Bearer +(.+)$/i.exec(headers["authorization"] ?? "") ?? [];
-  return isEqual(token, secret) ? { key: headers["idempotency-key"] || null } : null;
+  // A header has one character for each byte.
+  return isEqual(token, secret.toString("latin1"))
+    ? { key: headers["idempotency-key"] || null }
+    : null;
 }
 
 /** Compares hashes, so that the time does not depend on the length of the secret either. */
-const isEqual = (given: string, expected: string | Buffer): boolean =>
+const isEqual = (given: string, expected: string): boolean =>
   timingSafeEqual(sha256(given), sha256(expected));
 
 const sha256 = (data: string | Buffer): Buffer => createHash("sha256").update(data).digest();

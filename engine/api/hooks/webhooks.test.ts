@@ -115,6 +115,16 @@ describe("a delivery", () => {
     expect(await runs(name)).toHaveLength(3);
   });
 
+  test("may have a bearer secret that is not ASCII", async () => {
+    const secret = Buffer.from("sécret");
+    value(await admin.setSecret({ name: "accent", value: secret, users: ["olga"] }));
+    const name = await create("bearer", hooked("bearer", "accent"));
+
+    const reply = await post(name, { authorization: `Bearer ${secret.toString("latin1")}` });
+
+    expect(reply.status).toBe(202);
+  });
+
   test("keeps its body when its flow is rerun with the present definition", async () => {
     const schedule = hooked("bearer");
     const more = schedule.jobs.map((job) => ({ ...job, name: "second" }));
