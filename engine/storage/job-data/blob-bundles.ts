@@ -44,6 +44,7 @@ type Bundle = {
   fileBytes: number;
   /** What its removed blobs counted against the limit. */
   removedBytes: number;
+  hasWarned?: boolean;
 };
 
 type Located = BundleEntry & { readonly bundle: Bundle };
@@ -181,7 +182,10 @@ export class BlobBundles {
       this.#publish(located);
     }
     const listedBytes = entries.reduce((sum, { sizeBytes }) => sum + sizeBytes, TABLE_BYTES);
-    if (listedBytes !== fileBytes) this.#compactLater(bundle);
+    if (listedBytes === fileBytes) return;
+    const fields = { path: this.#path(number), bytes: Math.max(0, fileBytes - listedBytes) };
+    this.#options.logger.log("warn", "dropping interrupted or damaged writes of job data", fields);
+    this.#compactLater(bundle);
   }
 
   #publish(entry: Located): void {
@@ -268,7 +272,12 @@ export class BlobBundles {
     );
     for (const [bundle] of counted.sort(([, a], [, b]) => a - b)) {
       // A bundle stays stale until that succeeds.
-      await this.#inTurn(() => this.#compact(bundle)).catch(() => undefined);
+      await this.#inTurn(() => this.#compact(bundle)).catch((error: unknown) => {
+        const fields = { path: this.#path(bundle.number), why: `${error}` };
+        if (!bundle.hasWarned && !this.#isStopped)
+          this.#options.logger.log("warn", "cannot compact job data", fields);
+        bundle.hasWarned = true;
+      });
     }
     this.#isCompactionDue = false;
     const [left] = this.#stale;

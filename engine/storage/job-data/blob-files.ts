@@ -8,6 +8,7 @@ import { bytesOnDisk } from "../../model/blobs/store-limits.ts";
 import { blobPath, STORE_DIRECTORY, UPLOADS_DIRECTORY } from "../../model/node/host-directories.ts";
 import type { BlobFile } from "../../platform/artifact-reader.ts";
 import type { BlobBytes, BlobPage, BlobRange, BlobSlice } from "../../platform/blob-store.ts";
+import { syncDirectory } from "../small-files/sync-directory.ts";
 import { BlobBundles, type BundleOptions } from "./blob-bundles.ts";
 
 const SHARDS = 256;
@@ -162,6 +163,8 @@ export class BlobFiles implements BlobBytes {
       if (this.#fileSize(id) === null) this.count(id, sizeBytes);
       // A rename that a power failure undoes is found by the audit at the next start.
       await rename(scratch, join(this.#ensure(dirname(path)), id));
+      // It must not take the bundled copy with it.
+      if (this.#bundles.sizeOf(id) !== null) await syncDirectory(dirname(path));
       this.#bundles.remove(id);
       return { id, sizeBytes };
     } catch (error) {
