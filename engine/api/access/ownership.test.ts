@@ -340,6 +340,18 @@ describe.each([ACCESS_LEVEL - 1, ACCESS_LEVEL])("at feature level %d", (level) =
     expect(cluster.nodes[0]?.tasks.secretsOf(jobId)).toMatchObject([{ kind: "refused" }]);
   });
 
+  test("an owner who is demoted to viewer no longer sees the job's variables", async () => {
+    const alice = await newUser();
+    const spec = { ...specOf("hold"), env: { PASSWORD: "hunter2" } };
+    const { jobId, tasks, attemptId } = await running(alice.client, spec);
+    tasks.exit(attemptId, 0);
+
+    value(await root.setUser({ name: alice.name, role: "viewer" }));
+
+    const { job } = value(await alice.client.getJob(jobId));
+    expect(job?.spec?.env).toEqual({ PASSWORD: "(hidden)" });
+  });
+
   test("a viewer sees no values and no webhook paths of a template", async () => {
     const definition = JSON.stringify({
       run: "true",

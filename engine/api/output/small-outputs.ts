@@ -1,5 +1,5 @@
 import type { FinishedElement, WaitElementsResponse } from "../../../proto/gen/nl/v1/calls.ts";
-import { type OutputChunk as ChunkMessage, JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
+import type { OutputChunk as ChunkMessage } from "../../../proto/gen/nl/v1/jobs.ts";
 import { unpackOutput } from "../../blobs/formats/output-pack.ts";
 import { areBlocksIntact, BLOCK_BYTES, PackReader } from "../../blobs/formats/pack.ts";
 import { type Holder, OBJECT_STORE } from "../../model/blobs/blob-id.ts";
@@ -10,7 +10,7 @@ import type { Attempt } from "../../state/cluster-state.ts";
 import { RANGES_MAX } from "../blobs/read-blobs.ts";
 import { hasFinished } from "../jobs/get-job.ts";
 import { maySeeValues } from "../jobs/redact-job.ts";
-import { type Caller, rejectMethod } from "../pipeline/caller.ts";
+import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { messages } from "./output-source.ts";
 
@@ -37,7 +37,6 @@ export async function withSmallOutputs(
   caller: Caller,
   { array, elements }: WaitElementsResponse,
 ): Promise<FinishedElement[]> {
-  if (rejectMethod(caller, JobsService.readOutput.path) !== null) return elements;
   const attempts = elements.flatMap((element) => readableAttempt(context, caller, element) ?? []);
   await untilStored(context, array?.id as JobId, attempts);
   const outputs = new Map<string, ChunkMessage[]>();
