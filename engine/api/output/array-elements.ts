@@ -22,6 +22,8 @@ export type MissingElement = { readonly element: number; readonly reason: string
 export const NOT_STARTED = "not-started";
 
 const READS_MAX = 8;
+/** Uncreated elements need no I/O, so a long run of them would block the event loop. */
+const UNCREATED_PER_TURN = 500;
 /** Of a response that is assembled in memory. */
 const COLLECTED_BYTES_MAX = 32 * 1024 * 1024;
 const NAMED_MAX = 5;
@@ -95,6 +97,9 @@ async function* uncreatedElements(
   }
   for (const [offset, index] of indexes.slice(from).entries()) {
     const position = from + offset;
+    if (offset % UNCREATED_PER_TURN === 0) {
+      await new Promise<void>((resume) => call.deps.platform.timers.soon(resume));
+    }
     yield ok({ id: `${id}/${index}`, index, position, outcome: NOT_STARTED, mayHaveOutput: true });
   }
 }
