@@ -59,12 +59,13 @@ export async function readSbatchJob(
   if (!script.ok) throw rejection(script.error);
   const { fields, directory, left } = script.value;
   const env = { ...jobVariables(all, world.env), ...(fields["env"] as Fields) };
-  const after = await Promise.all(
+  const resolved = await Promise.all(
     ((fields["after"] ?? []) as readonly Dependency[]).map(async ({ job, when }) => ({
       job: await resolveId(job),
       when,
     })),
   );
+  const after = [...new Map(resolved.map((one) => [`${one.job} ${one.when}`, one])).values()];
   const array = withoutPlainItems(fields["array"] as ArrayFields | undefined);
   const here = batchScriptHere({ ...fields, env, after, array }, world.env, directory);
   const spec = withSlurmVariables({ ...(await parseSpec(here, () => null)), umask: ownUmask() });

@@ -2,14 +2,14 @@ import { fstatSync } from "node:fs";
 import type { Client } from "../../engine/client/client.ts";
 import { cleanLine } from "../../engine/lib/clean-text.ts";
 import { slurmJobId } from "../../engine/model/ids.ts";
-import type { JobSpec } from "../../engine/model/job-spec.ts";
+import { DEPENDENCIES_MAX, type Dependency, type JobSpec } from "../../engine/model/job-spec.ts";
 import { NlFailure, nlFailure, orFail } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";
 import { withClient } from "../connection/with-client.ts";
 import { jobExitCode } from "../jobs/job-exit-code.ts";
 import { withOutputFiles } from "../jobs/submit/batch/batch-job.ts";
 import { setupCommand } from "./job-environment.ts";
-import { listSlurmJobs, parseSelector } from "./list-slurm-jobs.ts";
+import { listSlurmJobs, parseSelector, unixUser } from "./list-slurm-jobs.ts";
 import { readSbatchJob } from "./read-sbatch-job.ts";
 import type { SlurmRun } from "./run-slurm-command.ts";
 
@@ -26,7 +26,8 @@ export const sbatch: SlurmRun = async (words, { invocation, world }) => {
     const lines = warnings.map((warning) => cleanLine(`sbatch: warning: ${warning}`));
     if (!switches.has("quiet")) quiet.err(lines.map((line) => `${line}\n`).join(""));
     const setup = setupCommand(world.env, isMerged ? lines : []);
-    const id = await submit(client, withOutputFiles(spec, setup));
+    const after = [...spec.after, ...(await singletonDependencies(client, spec, world))];
+    const id = await submit(client, withOutputFiles({ ...spec, after }, setup));
     if (switches.has("parsable")) world.out(`${id}\n`);
     else if (!switches.has("quiet")) world.out(`Submitted batch job ${id}\n`);
     if (!switches.has("wait")) return 0;
@@ -53,11 +54,41 @@ async function resolveDependency(client: Client, text: string, world: World): Pr
       );
 }
 
+/** A singleton's concurrency key excludes only other singletons, not all jobs of its name. */
+async function singletonDependencies(
+  client: Client,
+  { after, concurrency, name }: JobSpec,
+  { env }: World,
+): Promise<readonly Dependency[]> {
+  if (concurrency === null) return [];
+  const filter = { users: [unixUser(env)], names: [name], finishedSince: Number.MAX_SAFE_INTEGER };
+  const rows = await listSlurmJobs(client, filter, env);
+  const earlier = new Set<string>(rows.map(({ id, arrayId }) => slurmJobId(arrayId || id)));
+  for (const { job } of after) earlier.delete(job);
+  if (after.length + earlier.size <= DEPENDENCIES_MAX) {
+    return [...earlier].map((job) => ({ job, when: "any" }));
+  }
+  const message = `--dependency=singleton would wait for more than ${DEPENDENCIES_MAX} jobs`;
+  throw nlFailure(
+    "too_large",
+    message,
+    "submit them as an array, or retry when some have finished",
+  );
+}
+
 /** The job id is the idempotency key, so the client's retries make one job. */
 async function submit(client: Client, spec: JobSpec): Promise<number> {
   const count = 1 + (spec.array?.count ?? 0);
   for (let tries = 1; ; tries++) {
-    const { firstId } = orFail(await client.reserveSlurmIds(count));
+    const reserved = await client.reserveSlurmIds(count);
+    if (!reserved.ok && reserved.error.code === "indefinite") {
+      throw nlFailure(
+        "no_leader",
+        "the cluster gave no job id, so nothing was submitted",
+        "nl status",
+      );
+    }
+    const { firstId } = orFail(reserved);
     const result = await client.submitJob({ jobId: slurmJobId(firstId), spec });
     if (result.ok) return firstId;
     const { error } = result;

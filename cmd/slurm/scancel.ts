@@ -61,11 +61,8 @@ export const scancel: SlurmRun = (words, context) => {
 
 /** An empty shell variable must not select every job. */
 function checkSelection(options: SlurmOptions, selectors: readonly SlurmSelector[]): void {
-  const filters = ["name", "state", "user"].filter((name) => options.has(name));
-  const empty = filters.find((name) => options.list(name).length === 0);
-  if (empty !== undefined) throw new UsageError(`the option --${empty} needs a value`);
-  if (selectors.length > 0) return;
-  if (options.operands.length === 0 && (filters.length > 0 || options.has("me"))) return;
+  const hasFilter = ["me", "name", "state", "user"].some((name) => options.has(name));
+  if (selectors.length > 0 || (options.operands.length === 0 && hasFilter)) return;
   throw new UsageError("no job is specified", "give job ids, --me, --user, --name or --state");
 }
 

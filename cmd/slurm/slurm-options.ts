@@ -43,9 +43,16 @@ export class SlurmOptions {
     return this.given.findLast(([option]) => option === name)?.[1];
   }
 
-  /** The comma-separated items of all values. A comma within brackets is part of an item. */
+  /**
+   * The comma-separated items of all values. A comma within brackets is part of an item. An option
+   * without items is rejected, so that an empty shell variable does not select every job, or none.
+   */
   list(name: string): readonly string[] {
-    return this.given.flatMap(([option, value]) => (option === name ? splitList(value) : []));
+    const items = this.given.flatMap(([option, value]) =>
+      option === name ? splitList(value) : [],
+    );
+    if (items.length > 0 || !this.has(name)) return items;
+    throw new UsageError(`the option --${name} needs a value`);
   }
 }
 

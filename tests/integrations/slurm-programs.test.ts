@@ -94,6 +94,19 @@ srun -o step-%j.out sh -c 'echo step; exit 3' || echo $?`;
     ]);
   });
 
+  test("a singleton waits for all earlier jobs of its name", async () => {
+    const lines = await run(
+      "singleton",
+      `first=$(sbatch --parsable -J single --wrap 'sleep 600')
+      last=$(sbatch --parsable -J single -d singleton --wrap true)
+      both=$(sbatch --parsable -J single -d singleton,afterok:$first:$first --wrap true)
+      squeue -h -j $last -o %r; scancel $first
+      nl wait $(nl_id $last) $(nl_id $both) >/dev/null 2>&1 || sacct -nP -j $last,$both -o State`,
+    );
+
+    expect(lines).toEqual(["Dependency", "COMPLETED", "CANCELLED"]);
+  });
+
   test("another user sees a job under its owner's name, and cannot cancel it", async () => {
     const lines = await run(
       "users",
@@ -113,6 +126,7 @@ srun -o step-%j.out sh -c 'echo step; exit 3' || echo $?`;
       "rejections",
       `fails squeue --sort=i; fails squeue -o '%i %b'; fails sacct -o JobID,MaxRSS
       fails squeue -j 999; fails sbatch -d afterok:999 --wrap true
+      fails sacct -j ''; fails squeue -t ''
       fails scancel; fails scancel --user=; fails scancel -s USR1 1; fails srun true
       sbatch -QW -n 4 -o tasks --wrap 'srun echo once' || head -1 tasks`,
     );
@@ -123,6 +137,8 @@ srun -o step-%j.out sh -c 'echo step; exit 3' || echo $?`;
       "the field MaxRSS is not supported",
       "Invalid job id specified",
       "--dependency: there is no job 999",
+      "the option --jobs needs a value",
+      "the option --states needs a value",
       "no job is specified",
       "the option --user needs a value",
       "--signal without --batch is not supported",

@@ -301,7 +301,7 @@ const INSTEAD: Readonly<Record<string, string>> = {
   reservation: "remove it; use a schedule for its time, and --require for its nodes",
   "test-only": "remove it to run the script",
   wrap: "put the command in the script",
-  array: "write indexes such as 0-99%10 or 1,3,5-9:2 (nl help arrays)",
+  array: "write indexes such as 0-99%10 or 1,3,5-9:2, at most 100,000 (nl help arrays)",
   dependency: "use afterok, afternotok, afterany or singleton, joined by commas",
   wait: "use nl submit --wait",
   nice: "use --priority 0-100",
