@@ -4,6 +4,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Result } from "../../lib/result.ts";
 import type { LocalStop } from "../../platform/local-tasks.ts";
+import { readProcess } from "../drivers/process/process-table.ts";
+import { hostKeyOf } from "../server/host-key.ts";
 import { localTasks } from "./local-tasks.ts";
 import { machineLabels } from "./machine-labels.ts";
 
@@ -32,8 +34,8 @@ async function spawn(script: string, words: readonly string[], env = {}): Promis
 const host = (nodeId: string): Promise<Bun.Subprocess> =>
   spawn("exec 3>tasks-6/task-host.lock", ["task-host", "--node", nodeId]);
 
-const task = (attempt: number): Promise<Bun.Subprocess> =>
-  spawn("trap '' TERM", [], { NL_JOB_ID: JOB_ID, NL_ATTEMPT: `${attempt}`, NL_FENCE: "9" });
+const task = (attempt: number, env = {}): Promise<Bun.Subprocess> =>
+  spawn("trap '' TERM", [], { NL_JOB_ID: JOB_ID, NL_ATTEMPT: `${attempt}`, NL_FENCE: "9", ...env });
 
 function stopper(mayStopHost: boolean): () => Promise<Result<void, string>> {
   const node = { id: "n2", drivers: [], labels: machineLabels(directory) };
@@ -62,4 +64,14 @@ test("confirms nothing while a task host runs that must be spared", async () => 
 
   expect(stopped.ok).toBe(false);
   expect([own.signalCode, due.signalCode]).toEqual([null, null]);
+});
+
+test("spares the same attempt on a node of another cluster", async () => {
+  const own = await task(1, { NL_NODE_KEY: hostKeyOf(directory) });
+  const foreign = await task(1, { NL_NODE_KEY: hostKeyOf(`${directory}-restored`) });
+
+  await stopper(true)();
+
+  await own.exited;
+  expect(readProcess(foreign.pid)?.isZombie).toBe(false);
 });

@@ -12,7 +12,7 @@ import {
   readProcesses,
   sendSignal,
 } from "../drivers/process/process-table.ts";
-import { marksOf } from "../drivers/process/sandbox.ts";
+import { NODE_MARK, possibleMarks } from "../drivers/process/sandbox.ts";
 import { hostKeyOf } from "../server/host-key.ts";
 import { hasRebooted } from "./machine-labels.ts";
 
@@ -42,8 +42,13 @@ async function stopTasks(clusterId: string, stop: LocalStop): Promise<Result<voi
   for (const pid of hosts) sendSignal(pid, "SIGTERM");
   await awaitExit(living);
   if (!(await awaitExit(living, "SIGKILL"))) return err("its task host survived SIGKILL");
-  const marks = attempts.map(({ jobId, number, fence }) =>
-    marksOf({ NL_JOB_ID: jobId, NL_ATTEMPT: `${number}`, NL_FENCE: `${fence}` }),
+  const marks = attempts.flatMap(({ jobId, number, fence }) =>
+    possibleMarks({
+      NL_JOB_ID: jobId,
+      NL_ATTEMPT: `${number}`,
+      NL_FENCE: `${fence}`,
+      [NODE_MARK]: hostKeyOf(directory),
+    }),
   );
   const left = (): number[] => [...cgroupMembers(directory), ...markedProcesses(...marks)];
   if (!(await awaitExit(left, "SIGKILL"))) return err("a process of a task survived SIGKILL");

@@ -132,6 +132,7 @@ function prepared(spec: Partial<JobSpec> = {}, world: World = {}) {
     world: {
       ladder: new DriverLadder([driver], { choice: "plain", plainFor: "everyone" }),
       now: () => Date.now() as UnixMillis,
+      nodeKey: "key",
       leaseHolds: world.leaseHolds ?? (() => true),
       hasFreeSpace: world.hasFreeSpace ?? (() => true),
       prepare: async ({ spec: wanted }) => ok({ ...EMPTY_SANDBOX, variables: {}, spec: wanted }),
@@ -156,12 +157,13 @@ async function started(spec: Partial<JobSpec> = {}) {
 }
 
 test("S5: a task gets its job, attempt and fence, regardless of its spec", () => {
-  const { task } = prepared({ env: { NL_FENCE: "8", A: "1" } });
+  const { task } = prepared({ env: { NL_FENCE: "8", NL_NODE_KEY: "other", A: "1" } });
 
   expect(task.launch().env).toMatchObject({
     NL_JOB_ID: "testtesttest",
     NL_ATTEMPT: "1",
     NL_FENCE: "7",
+    NL_NODE_KEY: "key",
     A: "1",
   });
 });

@@ -15,6 +15,7 @@ import { collectArtifacts } from "../artifacts/collect-artifacts.ts";
 import { stdoutResult } from "../artifacts/stdout-result.ts";
 import { watchDisk } from "../artifacts/watch-disk.ts";
 import type { DriverLadder } from "../drivers/driver-ladder.ts";
+import { NODE_MARK } from "../drivers/process/sandbox.ts";
 import {
   EMPTY_SANDBOX,
   type ExecLaunch,
@@ -68,6 +69,8 @@ const DEFAULT_VARIABLES = { PYTHONUNBUFFERED: "1" } as const;
 
 export type TaskWorld = {
   readonly ladder: DriverLadder;
+  /** The value of `NODE_MARK`. */
+  readonly nodeKey: string;
   readonly now: () => UnixMillis;
   readonly leaseHolds: () => boolean;
   /** Returns false if the disk is low on space. */
@@ -182,6 +185,7 @@ export class Task {
       NL_JOB_ID: jobId,
       NL_ATTEMPT: `${number}`,
       NL_FENCE: `${fence}`,
+      [NODE_MARK]: this.#world.nodeKey,
       [TRACE_VARIABLE]: traceParentOf(traceIdOf(jobId, spec.env), attemptId),
     };
     return {

@@ -1,5 +1,5 @@
 import { existsSync, readdirSync, renameSync } from "node:fs";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { AttemptId, UnixMillis } from "../../model/ids.ts";
 import {
@@ -35,6 +35,7 @@ import { LeaseGuard } from "../lease/lease-guard.ts";
 import type { OutputRetention } from "../output/output-retention.ts";
 import { ReaderHold } from "../output/reader-hold.ts";
 import { TaskOutput } from "../output/task-output.ts";
+import { hostKeyOf } from "../server/host-key.ts";
 import { beginsOnlyHere } from "../server/other-hosts.ts";
 import { readPermissions } from "../server/permissions-file.ts";
 import { findRunning } from "./find-running.ts";
@@ -340,6 +341,7 @@ export class Tasks {
     return {
       ladder,
       now: () => Date.now() as UnixMillis,
+      nodeKey: hostKeyOf(dirname(this.#options.directory)),
       leaseHolds: () => this.#lease.mayRun(task()),
       hasFreeSpace: this.#options.outputRetention.hasFreeSpace,
       prepare: (...args) => this.#prepare(...args),

@@ -178,3 +178,17 @@ test("a terminal that is not being read buffers little input", async () => {
   await started.value.kill();
   await started.value.exited;
 });
+
+test("kills what a task left behind, also under an earlier release, but not on another node", async () => {
+  const marks = { NL_JOB_ID: crypto.randomUUID(), NL_ATTEMPT: "1", NL_FENCE: "9" };
+  const [own, earlier, foreign] = [{ NL_NODE_KEY: "a" }, {}, { NL_NODE_KEY: "b" }].map((key) =>
+    Bun.spawn(["/bin/sleep", "60"], { env: { ...marks, ...key } }),
+  );
+
+  await driverOf([]).adopt({ ...launch(), env: { ...marks, NL_NODE_KEY: "a" } });
+  foreign?.kill("SIGTERM");
+
+  const processes = [own, earlier, foreign];
+  await Promise.all(processes.map((child) => child?.exited));
+  expect(processes.map((child) => child?.signalCode)).toEqual(["SIGKILL", "SIGKILL", "SIGTERM"]);
+});

@@ -17,7 +17,7 @@ import { execInTask } from "./exec.ts";
 import { launchProcess } from "./launch-process.ts";
 import { PROBE_TIMED_OUT, probeSandbox } from "./probe-sandbox.ts";
 import { markedProcesses, sendSignal } from "./process-table.ts";
-import { isInstalled, isRoot, marksOf, type Sandbox } from "./sandbox.ts";
+import { isInstalled, isRoot, possibleMarks, type Sandbox } from "./sandbox.ts";
 
 /** Runs tasks as host processes in one kind of sandbox, limited by cgroups if available. */
 export class ProcessDriver implements TaskDriver {
@@ -100,7 +100,7 @@ export class ProcessDriver implements TaskDriver {
     if (launch.array) await this.#sweep((name) => !isWarmName(name));
     const cgroup = this.#cgroups?.find(launch.attemptId) ?? null;
     for (let round = 0; round < 100; round++) {
-      const marked = markedProcesses(marksOf(launch.env));
+      const marked = markedProcesses(...possibleMarks(launch.env));
       const left = new Set([...(cgroup?.processes() ?? []), ...marked]);
       if (left.size === 0) break;
       for (const pid of left) sendSignal(pid, "SIGKILL");

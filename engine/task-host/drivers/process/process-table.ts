@@ -1,6 +1,7 @@
 import { readdirSync, readlinkSync } from "node:fs";
 import { orNull, succeeds } from "../../../lib/result.ts";
 import { tryReadFile } from "../../../storage/small-files/try-read-file.ts";
+import { NODE_MARK } from "./sandbox.ts";
 
 /** One process as `/proc` shows it now. */
 export type ProcessEntry = {
@@ -79,14 +80,20 @@ export function mayHaveOpen(pid: number, files: readonly string[]): boolean {
   }
 }
 
-/** Processes that started with all marks of a task in their environment, or have its `limitMark`. */
+/**
+ * Processes that started with all marks of a task in their environment, and with no other node's
+ * mark, or that have its `limitMark`.
+ */
 export function markedProcesses(...tasks: readonly (readonly string[])[]): readonly number[] {
   const limit = new RegExp(`^Max file locks +(?:${tasks.map(limitMark).join("|")}) `, "m");
   return readProcesses()
     .filter(({ pid, isZombie }) => {
       if (isZombie) return false;
       const environment = tryReadFile(`/proc/${pid}/environ`, "latin1")?.split("\0") ?? [];
-      if (tasks.some((marks) => marks.every((mark) => environment.includes(mark)))) return true;
+      const node = environment.find((entry) => entry.startsWith(`${NODE_MARK}=`));
+      const candidates = tasks.filter((marks) => node === undefined || marks.includes(node));
+      if (candidates.some((marks) => marks.every((mark) => environment.includes(mark))))
+        return true;
       return limit.test(tryReadFile(`/proc/${pid}/limits`, "latin1") ?? "");
     })
     .map(({ pid }) => pid);

@@ -112,11 +112,23 @@ export const GIVE_UP = [
   ...["--no-new-privs", "--bounding-set=-all", "--inh-caps=-all", "--ambient-caps=-all"],
 ];
 
-export const MARKS: readonly string[] = ["NL_JOB_ID", "NL_ATTEMPT", "NL_FENCE"];
+/**
+ * Distinguishes the clusters of one machine, whose job ids and fences can be equal. It is derived
+ * from the node's directory, because a restored backup keeps the cluster's id.
+ */
+export const NODE_MARK = "NL_NODE_KEY";
+
+export const MARKS: readonly string[] = ["NL_JOB_ID", "NL_ATTEMPT", "NL_FENCE", NODE_MARK];
 
 /** The environment entries that identify the processes of one attempt on this machine. */
-export const marksOf = (env: Readonly<Record<string, string>>): readonly string[] =>
+export const marksOf = (env: TaskLaunch["env"]): readonly string[] =>
   MARKS.map((name) => `${name}=${env[name] ?? ""}`);
+
+/** For a task of another host, which sets no `NODE_MARK` if it is of an earlier release. */
+export const possibleMarks = (env: TaskLaunch["env"]): readonly (readonly string[])[] => [
+  marksOf(env),
+  marksOf(env).filter((mark) => !mark.startsWith(NODE_MARK)),
+];
 
 export function isInstalled(program: string): boolean {
   return SYSTEM_PATH.split(delimiter).some((directory) =>
