@@ -81,6 +81,8 @@ const fault = (name: Fault, node = "n1"): Lines => [
   { kind: "inject", node, fault: name },
   { kind: "heal", node, fault: name },
 ];
+const idle = (seconds: number): Lines =>
+  Array.from({ length: seconds }, () => ({ kind: "printed", text: "", expected: "" }));
 const exit = (code: number, error: string): Lines => [{ kind: "exit", node: "n1", code, error }];
 const timed = (second: number, job: string): Lines =>
   run(job, { job, unit: `r@2026-01-01T00:00:0${second}Z` });
@@ -100,7 +102,7 @@ const PAIRS: Record<Violation["check"], readonly Pair[]> = {
   submissionsSurvive: [
     pair("an acknowledged job that vanishes", [submit(UNKNOWN)], [submit()]),
     pair("a completed job that never ran", [SUCCESS], [submit(), finished()]),
-    vary("a failure without a cause", [1, 0], (code) => [
+    vary("a failure without a cause", [2, 0], (code) => [
       submit(),
       run("a", {}, code),
       finished("failed"),
@@ -254,7 +256,23 @@ const PAIRS: Record<Violation["check"], readonly Pair[]> = {
       start("a"),
       fault(name),
     ]),
-    pair("a task that dies on an idle machine", [start("a"), [{ kind: "overload" }]], [start("a")]),
+    vary<Lines>("a task that dies on an idle machine", [[{ kind: "overload" }], []], (load) => [
+      start("a"),
+      load,
+      read(view("pending", { state: "lost" })),
+    ]),
+    vary("a task that is killed on a busy machine", ["lease-lost", "signalled"], (end) => [
+      start("a"),
+      [{ kind: "overload" }],
+      read(view("pending", { state: "exited", end })),
+    ]),
+    swap("a task that dies before the fault", [start("a")], [fault("crash"), idle(10)]),
+    vary("a task that dies long after the fault", [1, 40], (seconds) => [
+      start("a"),
+      fault("partition"),
+      idle(seconds),
+      [{ kind: "beat", task: "a" }],
+    ]),
     vary("a task that dies with another node", ["n1", "n2"], (node) => [
       start("a"),
       fault("crash", node),
@@ -270,6 +288,11 @@ const PAIRS: Record<Violation["check"], readonly Pair[]> = {
     vary("a gap that the store limit did not cause", ["quota", "corrupt"], (cause) => [
       run("a"),
       output(GAP.replace("]", ` (${cause})]`)),
+    ]),
+    vary("other output next to a gap", ["a 1\n", "b 1\n"], (text) => [
+      run("a"),
+      fault("fill-disk"),
+      output(text + GAP),
     ]),
     vary("a gap that is not reported", [GAP, ""], (text) => [
       run("a"),

@@ -11,6 +11,9 @@ import {
 /** The age of a stale read and the client's clock are each rounded. */
 const AGE_TOLERANCE_MILLIS = 50;
 
+/** Of `task.sh`. Its other failures always have a retry left. */
+const DISK_FULL_EXIT_CODE = 2;
+
 const MISSING_CODES = ["not_found", "expired"];
 
 export const submissionsSurvive: Check = (timeline) => {
@@ -28,7 +31,8 @@ export const submissionsSurvive: Check = (timeline) => {
     }
     const tasks = timeline.tasksByRequest.get(request) ?? [];
     const jobs = [...tasks.map(({ job }) => job), (reply.outcome === "ok" && reply.id) || ""];
-    const hasCause = tasks.at(-1)?.end?.code || jobs.some((job) => lostTooOften.has(job));
+    const hasCause =
+      tasks.at(-1)?.end?.code === DISK_FULL_EXIT_CODE || jobs.some((job) => lostTooOften.has(job));
     return mayFail || hasCause ? [] : [`${request} is ${state}, but its program did not fail`];
   });
 };

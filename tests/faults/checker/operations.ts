@@ -16,10 +16,13 @@ const HARMFUL_TO_OUTPUT: readonly Fault[] = [
   "kill-task-host",
 ];
 
-const GAP = /\n\[nl: .* of this output are missing(?: \((.*)\))?\]\n/;
+const GAP = /\n\[nl: .* of this output are missing.*\]\n/g;
 
-/** A task can stop this long before or after an overload that cost its lease is recorded. */
-const OVERLOAD_REACH_MILLIS = 30_000;
+/** A task can stop this long after the fault or overload that cost its lease. */
+const REACH_MILLIS = 30_000;
+
+/** A living task writes a line within this time, so a later fault cannot have stopped it. */
+const SILENCE_MILLIS = 5_000;
 
 /** An agent may act on a failed write only after the disk has space again. */
 const EXIT_DELAY_MILLIS = 15_000;
@@ -41,11 +44,19 @@ export const drainedMeansEmpty: Check = (timeline) =>
 export const tasksSurviveTheAgent: Check = (timeline) => {
   const cancelled = new Set(timeline.calls("cancel").map(({ operation }) => operation.job));
   const overloads = timeline.events("overload").map(({ atMillis }) => atMillis);
+  const hasLostLease = (task: Task): boolean =>
+    timeline.reads.some(({ id, job }) => {
+      const attempt = id === task.job ? job.attempts[task.attempt - 1] : undefined;
+      return attempt?.state === "lost" || attempt?.end === "lease-lost";
+    });
   const isEndangered = (task: Task): boolean => {
-    if (overloads.some((at) => Math.abs(at - task.lastMillis) < OVERLOAD_REACH_MILLIS)) return true;
-    const next = timeline.tasksByJob.get(task.job)?.find(({ from }) => from > task.from);
+    const isOverloaded = overloads.some((at) => Math.abs(at - task.lastMillis) < REACH_MILLIS);
+    if (isOverloaded && hasLostLease(task)) return true;
     return faultsSince(timeline, task).some(
-      ({ fault, from }) => !HARMLESS_TO_TASKS.includes(fault) && from < (next?.from ?? Infinity),
+      ({ fault, injectedMillis, healedMillis }) =>
+        !HARMLESS_TO_TASKS.includes(fault) &&
+        injectedMillis < task.lastMillis + SILENCE_MILLIS &&
+        task.lastMillis < healedMillis + REACH_MILLIS,
     );
   };
   return timeline.tasks
@@ -115,10 +126,15 @@ function findDefect({ task, end }: Task, reply: Reply): "wrong" | "missing" | nu
     return [429, 503].includes(httpStatus(reply.code)) ? null : "missing";
   }
   const lines = Array.from({ length: end?.lines ?? 0 }, (_, at) => `${task} ${at + 1}\n`);
-  if (reply.text === lines.join("")) return null;
-  const gap = GAP.exec(reply.text ?? "");
-  if (gap === null) return "wrong";
-  return gap[1] === "quota" ? null : "missing";
+  const { text = "" } = reply;
+  if (text === lines.join("")) return null;
+  const gaps = text.match(GAP) ?? [];
+  // In the output of a single stream, the mark of a gap comes last, wherever the gap is.
+  const kept = text.replace(GAP, "").match(/.*\n|.+/g) ?? [];
+  const positions = kept.map((line) => lines.indexOf(line));
+  const isInOrder = positions.every((position, at) => position > (positions[at - 1] ?? -1));
+  if (gaps.length === 0 || !isInOrder) return "wrong";
+  return gaps.every((gap) => gap.includes("(quota)")) ? null : "missing";
 }
 
 /** The faults of the task's node that were not yet healed when it started. */

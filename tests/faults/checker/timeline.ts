@@ -21,6 +21,7 @@ export type Call<Name extends Operation["name"] = Operation["name"]> = Span & {
 export type FaultSpan = Span & {
   readonly node: string;
   readonly fault: Fault;
+  readonly injectedMillis: number;
   healedMillis: number;
 };
 
@@ -136,7 +137,14 @@ function joinFaults(history: readonly HistoryEvent[]): readonly FaultSpan[] {
     if (event.kind !== "inject" && event.kind !== "heal") continue;
     const { node, fault, kind, atMillis } = event;
     if (kind === "inject")
-      spans.push({ node, fault, from: at, to: Infinity, healedMillis: Infinity });
+      spans.push({
+        node,
+        fault,
+        from: at,
+        to: Infinity,
+        injectedMillis: atMillis,
+        healedMillis: Infinity,
+      });
     const span = spans.findLast((other) => other.node === node && other.fault === fault);
     if (kind === "heal" && span) Object.assign(span, { to: at, healedMillis: atMillis });
   }
