@@ -42,6 +42,8 @@ export class DigestCache {
   readonly #reports = new Map<NodeId, LatencyReport>();
   /** Null if this node's state has not been confirmed since it started. */
   #freshAtMillis: number | null = null;
+  /** The commit index in the log at the start; infinite if that log was damaged or empty. */
+  readonly #recoveredIndex: number;
   #usedAtMillis: number;
   #requestedAtMillis = Number.NEGATIVE_INFINITY;
   #cancelPoll: (() => void) | null = null;
@@ -49,6 +51,9 @@ export class DigestCache {
   constructor(deps: ApiDeps, leadership: Leadership) {
     this.#deps = deps;
     this.#leadership = leadership;
+    const { damaged, conf, id, commit } = deps.replica.status().raft;
+    const isMember = [...conf.voters, ...conf.votersOutgoing, ...conf.learners].includes(id);
+    this.#recoveredIndex = damaged || !isMember ? Number.POSITIVE_INFINITY : commit;
     this.#usedAtMillis = deps.platform.clock.monotonicMillis();
   }
 
@@ -74,6 +79,12 @@ export class DigestCache {
     const now = this.#noteUse();
     this.#noteFreshness();
     return this.#freshAtMillis === null ? null : Math.max(0, Math.round(now - this.#freshAtMillis));
+  }
+
+  /** False while the state may lack entries that were committed before this node last ran. */
+  hasRecovered(): boolean {
+    if (this.#freshAtMillis !== null) return true;
+    return this.#deps.replica.view.appliedIndex >= this.#recoveredIndex;
   }
 
   /** A quorum has confirmed that this node's state holds all that was committed at `millis`. */

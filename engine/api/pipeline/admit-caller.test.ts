@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import { WorkerService } from "../../../proto/gen/nl/v1/worker.ts";
-import type { NodeId } from "../../model/ids.ts";
+import { NOBODY, type NodeId } from "../../model/ids.ts";
 import { FakeNode } from "../testing/fake-node.ts";
 import { admitAfterAll } from "./admit-caller.ts";
 import type { Caller } from "./caller.ts";
@@ -16,13 +16,13 @@ const callerFor = (node: FakeNode, nodeId: string): Caller => ({
 describe("a server that does not know the calling node", () => {
   test("admits it after catching up with its registration", async () => {
     const node = new FakeNode({ size: 3, follows: true });
-    const leader = node.cluster.leader();
+    const joined = { nodeId: "n4" as NodeId, peerId: NOBODY };
     node.cluster.network.cut(node.peerId);
-    node.register(leader);
+    node.register(joined);
     node.cluster.network.heal();
-    expect(node.context.replica.view.nodes.has(leader.nodeId)).toBe(false);
+    expect(node.context.replica.view.nodes.has(joined.nodeId)).toBe(false);
 
-    const admitting = admitAfterAll(node.context, callerFor(node, leader.nodeId), path);
+    const admitting = admitAfterAll(node.context, callerFor(node, joined.nodeId), path);
 
     expect(await node.settle(admitting)).toMatchObject({ ok: true });
   });

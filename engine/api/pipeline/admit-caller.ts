@@ -1,3 +1,4 @@
+import { ClusterService } from "../../../proto/gen/nl/v1/cluster.ts";
 import { err, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
 import type { NodeId } from "../../model/ids.ts";
@@ -6,7 +7,7 @@ import type { ClusterView } from "../../state/cluster-state.ts";
 import { authorizeCaller } from "./authorize-caller.ts";
 import { authorOf, type Caller, operationName, rejectFormer, rejectMethod } from "./caller.ts";
 import type { ApiContext } from "./context.ts";
-import { draining } from "./errors.ts";
+import { catchingUp, draining } from "./errors.ts";
 import { readView } from "./read.ts";
 
 /** The entry check of every call: returns the caller with their current role, if authorized. */
@@ -33,8 +34,8 @@ export async function admitAfterAll<C extends Caller>(
   const { principal } = caller;
   const isUnknownNode =
     principal.kind === "node" && isUnknown(context.replica.view, principal.nodeId);
-  const isBehind = (principal.kind === "user" || isUnknownNode) && !context.leadership.leads;
-  if (isBehind && !context.stopping.aborted) {
+  const isBehind = !context.leadership.leads || !context.digests.hasRecovered();
+  if ((principal.kind === "user" || isUnknownNode) && isBehind && !context.stopping.aborted) {
     const reading = await readView(context, caller, false);
     if (!reading.ok && isUnknownNode) return reading;
   }
@@ -49,8 +50,12 @@ export function authorize<C extends Caller>(
   caller: C,
   path: string,
 ): Result<C, NlError> {
-  const { stopping, nodeId } = context;
-  return stopping.aborted ? err(draining(nodeId)) : reauthorize(context, caller, path);
+  const { stopping, nodeId, digests } = context;
+  if (stopping.aborted) return err(draining(nodeId));
+  // Revocations and roles are in the log. The status is needed to find out why a repair is stuck.
+  const needsLog = caller.principal.kind === "user" && path !== ClusterService.getStatus.path;
+  if (needsLog && !digests.hasRecovered()) return err(catchingUp(nodeId));
+  return reauthorize(context, caller, path);
 }
 
 /** Rechecks an open stream, which may last for days and continues while the node stops. */

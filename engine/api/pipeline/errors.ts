@@ -17,6 +17,14 @@ export const noLeader = (): NlError =>
 export const draining = (nodeId: string): NlError =>
   nlError("draining", `node ${nodeId} is stopping`, "try another node", RETRY_SOON_MILLIS);
 
+export const catchingUp = (nodeId: string): NlError =>
+  nlError(
+    "unreachable",
+    `node ${nodeId} is still catching up, and cannot check your permissions`,
+    "try again, or try another node",
+    RETRY_SOON_MILLIS,
+  );
+
 /** The error for an expired job that is still remembered. */
 export const expiredJob = ({ id, removedAt, rule }: ExpiredJob): NlError =>
   nlError(

@@ -1,10 +1,12 @@
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import { UNKNOWN_AGE_MILLIS } from "../../model/unknown-age.ts";
+import { outranks } from "../../security/identity.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
+import { authorizeCaller } from "./authorize-caller.ts";
 import type { Caller } from "./caller.ts";
 import type { ApiContext } from "./context.ts";
-import { noLeader } from "./errors.ts";
+import { catchingUp, noLeader } from "./errors.ts";
 
 /** How long a call waits for a leader before it fails. */
 export const LEADER_WAIT_MILLIS = 2_000;
@@ -42,12 +44,25 @@ export async function readView(
   for (;;) {
     const { version } = context.leadership;
     const failure = await barrier(context);
-    if (failure === null) return ok({ view: replica.view, ageMillis: 0 });
+    if (failure === null) {
+      const rejection = rejectOutdated(context, caller);
+      return rejection === null ? ok({ view: replica.view, ageMillis: 0 }) : err(rejection);
+    }
     if (failure === "stopped") return err(stoppedHere());
     const left = giveUpAt - clock.monotonicMillis();
     if (left <= 0) return err(noLeader());
     await context.leadership.changed(version, Math.min(left, LEADER_POLL_MILLIS));
   }
+}
+
+/** The caller was admitted before the barrier, by a state that may have lacked a revocation. */
+function rejectOutdated({ replica, platform, nodeId }: ApiContext, caller: Caller): NlError | null {
+  const { principal, credential } = caller;
+  if (principal.kind !== "user" || credential === null) return null;
+  const current = authorizeCaller(caller, replica.view, platform.clock.now());
+  if (!current.ok) return current.error;
+  const now = current.value.principal;
+  return now.kind === "user" && outranks(principal.role, now.role) ? catchingUp(nodeId) : null;
 }
 
 async function ageOfState(context: ApiContext): Promise<number> {

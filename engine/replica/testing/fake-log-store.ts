@@ -31,6 +31,8 @@ export class FakeLogStore implements LogStore {
   recordFailure: StorageError | null = null;
   /** Set to simulate a lack of space for local snapshots. */
   isFull = false;
+  /** Set to make the next boot report a damaged log. */
+  isDamaged = false;
 
   /** `begin` null: the log of a node that has joined. */
   constructor(world: FakeWorld, begin: FakeBootstrap | null) {
@@ -62,7 +64,7 @@ export class FakeLogStore implements LogStore {
       confEntries: this.#confEntries(),
       tail: this.#entries.slice(-2),
       lastIndex: this.#entries.at(-1)?.index ?? this.#snapshotIndex,
-      damaged: false,
+      damaged: this.isDamaged,
     });
   }
 
