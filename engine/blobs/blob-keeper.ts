@@ -273,13 +273,16 @@ export class BlobKeeper {
         this.#options.logger.log("warn", "cannot copy job data", { blobs: failures.size, why });
       }
       this.#isCopying = false;
-      // A full order suggests a backlog.
-      if (blobs.length > 1 && why === undefined)
+      if (suggestsBacklog(blobs) && why === undefined)
         this.#syncWithin(this.#options.settings.batchMillis / 4);
       else this.syncSoon();
     });
   }
 }
+
+/** A few small blobs do not, and an earlier call would only make the next batch smaller. */
+const suggestsBacklog = (blobs: readonly BlobLocation[]): boolean =>
+  blobs.length >= 128 || (blobs.length > 1 && blobs.some(({ sizeBytes }) => sizeBytes > 16 * 1024));
 
 const heldAfter = ({ sealed, added }: BlobChanges): readonly BlobId[] => [
   ...sealed.flatMap(({ blobs }) => blobs.map(({ id }) => id)),

@@ -37,7 +37,6 @@ export async function benchMap(lab: Lab, options: BenchOptions): Promise<void> {
   const rows = await openRows(lab, options);
   const clusters = [...new Set(rows.flatMap(({ cluster }) => cluster ?? []))];
   const memory = [["at the start", ...clusters.map(agentMegabytes)]];
-  for (const row of rows) await row.run(Math.ceil(row.jobs / 4));
   for (let round = 1; round <= options.rounds; round++) {
     for (const row of rows) row.samples.push(await measure(row, { clusters, meter }));
     memory.push([`after round ${round}`, ...clusters.map(agentMegabytes)]);
@@ -73,6 +72,8 @@ async function openRows(lab: Lab, options: BenchOptions): Promise<readonly Row[]
 type Meters = { readonly clusters: readonly UpCluster[]; readonly meter: CpuMeter };
 
 async function measure({ cluster, jobs, run }: Row, meters: Meters): Promise<Sample> {
+  // In every round, or the first row of a cluster would alone pay for the end of its idle time.
+  await run(Math.ceil(jobs / 4));
   const before = readCpu(cluster, meters);
   const perSecond = (jobs * 1000) / (await run(jobs));
   const after = readCpu(cluster, meters);

@@ -23,7 +23,7 @@ import {
 /** Limits what the removal of one blob rewrites. */
 const BUNDLE_BYTES_MAX = 2 * 1024 * 1024;
 /** A write waits this long for others to share its sync, unless this many are waiting. */
-const BATCH_MILLIS = 50;
+const BATCH_MILLIS = 120;
 const BATCH_BLOBS = 16;
 /** Removals are collected for this long before their bundles are rewritten. */
 const COMPACT_MILLIS = 2_000;
@@ -106,7 +106,9 @@ export class BlobBundles {
     const { bundle, position, sizeBytes } = entry;
     const wanted = Math.max(0, Math.min(length, sizeBytes - offset));
     try {
-      const data = await readBytes(this.#path(bundle.number), position + offset, wanted);
+      const isCached = bundle.number === this.#lastNumber;
+      const range = { position: position + offset, length: wanted, isCached };
+      const data = await readBytes(this.#path(bundle.number), range);
       // A bundle that was truncated has a shorter blob, which is damage and not a read error.
       return { sizeBytes: data.length < wanted ? offset + data.length : sizeBytes, data };
     } catch (error) {
@@ -303,7 +305,8 @@ export class BlobBundles {
   async #moveOut(bundle: Bundle): Promise<void> {
     const stored = this.#stored(bundle);
     if (stored.length === 0) return;
-    const read = (): Promise<Buffer> => readBytes(this.#path(bundle.number), 0, bundle.fileBytes);
+    const all = { position: 0, length: bundle.fileBytes, isCached: false };
+    const read = (): Promise<Buffer> => readBytes(this.#path(bundle.number), all);
     const bytes = await read();
     // The original will be deleted.
     if (!bytes.equals(await read())) throw new Error("two reads of a bundle disagree");

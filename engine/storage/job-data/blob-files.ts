@@ -1,5 +1,5 @@
 import { createReadStream, mkdirSync, renameSync, rmSync, statSync } from "node:fs";
-import { link, open, readdir, rename, rm, stat } from "node:fs/promises";
+import { type FileHandle, link, open, readdir, rename, rm, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { BadCopyError } from "../../model/blobs/bad-copy-error.ts";
 import { type BlobId, isBlobId, isUpload, packBlob } from "../../model/blobs/blob-id.ts";
@@ -116,12 +116,11 @@ export class BlobFiles implements BlobBytes {
 
   async read({ id, offset, length }: BlobRange): Promise<BlobSlice | null> {
     if (this.#bundles.sizeOf(id) !== null) return this.#bundles.read({ id, offset, length });
-    const file = await open(this.#path(id), "r").catch((error: NodeJS.ErrnoException) => {
-      if (error.code !== "ENOENT") throw error;
+    const file = await openIfPresent(this.#path(id));
+    if (file === null) {
       if (isUpload(id) || this.#bundles.isIndexComplete) return null;
       throw new Error("it may be in a bundle that cannot be read");
-    });
-    if (file === null) return null;
+    }
     try {
       const { size: sizeBytes } = await file.stat();
       const buffer = Buffer.allocUnsafe(Math.max(0, Math.min(length, sizeBytes - offset)));
@@ -248,6 +247,15 @@ export class BlobFiles implements BlobBytes {
   #path(id: BlobId): string {
     return blobPath(this.#options.directory, id);
   }
+}
+
+async function openIfPresent(path: string): Promise<FileHandle | null> {
+  // Every fetch begins by reading a blob that is absent, and a failed `open` costs ten times this.
+  if (statSync(path, { throwIfNoEntry: false }) === undefined) return null;
+  return open(path, "r").catch((error: NodeJS.ErrnoException) => {
+    if (error.code !== "ENOENT") throw error;
+    return null;
+  });
 }
 
 /** Returns all the bytes if they fit in a bundle, and otherwise the same chunks. */

@@ -42,12 +42,17 @@ export function readTable(path: string): { entries: BundleEntry[]; fileBytes: nu
 
 /**
  * Returns fewer bytes only at the end of the file. Opens the file before it returns, so that the
- * read survives the file's deletion.
+ * read survives the file's deletion. For cached bytes, a blocking read is cheaper than a thread.
  */
-export async function readBytes(path: string, position: number, length: number): Promise<Buffer> {
+export async function readBytes(
+  path: string,
+  { position, length, isCached }: { position: number; length: number; isCached: boolean },
+): Promise<Buffer> {
   using file = openFile(path, constants.O_RDONLY);
   const buffer = Buffer.allocUnsafe(length);
-  const { bytesRead } = await readAt(file.fd, buffer, 0, length, position);
+  const bytesRead = isCached
+    ? readSync(file.fd, buffer, 0, length, position)
+    : (await readAt(file.fd, buffer, 0, length, position)).bytesRead;
   // A read stops before a bad sector without reporting the error.
   if (bytesRead < length && position + bytesRead < fstatSync(file.fd).size)
     throw new Error("the read ended early");

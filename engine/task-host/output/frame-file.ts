@@ -113,14 +113,13 @@ export class FrameFile {
     return { frame, next: position + HEADER_BYTES + length };
   }
 
-  /** Opens a file of a previous process for reading. Returns the first frame. */
-  find(): Frame | null {
+  /** Opens a file of a previous process for reading. */
+  find(): void {
     try {
       this.size = fstatSync(this.#open()).size;
     } catch {
       this.size = 0;
     }
-    return this.frameAt(0)?.frame ?? null;
   }
 
   /**

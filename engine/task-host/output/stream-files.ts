@@ -75,15 +75,16 @@ export class StreamFiles {
     return [this.#head, ...this.#tails];
   }
 
-  /** Opens the files of a previous process for reading. */
-  find(): void {
-    this.#head.find();
+  /** Opens the files of a previous process for reading. `names` are those in the directory. */
+  find(names = listOutput(this.#directory)): void {
+    if (names.includes(`${this.stream}.head`)) this.#head.find();
     const prefix = `${this.stream}.tail-`;
     const found: { readonly file: FrameFile; readonly offset: number }[] = [];
-    for (const name of existsSync(this.#directory) ? readdirSync(this.#directory) : []) {
+    for (const name of names) {
       if (!name.startsWith(prefix)) continue;
       const file = new FrameFile(join(this.#directory, name), 0);
-      found.push({ file, offset: file.find()?.offset ?? -1 });
+      file.find();
+      found.push({ file, offset: file.frameAt(0)?.frame.offset ?? -1 });
       this.#lastName = Math.max(this.#lastName, Number(name.slice(prefix.length)));
     }
     found.sort((a, b) => a.offset - b.offset);
@@ -144,5 +145,8 @@ export class StreamFiles {
     return new FrameFile(join(this.#directory, name), ++this.#lastFill);
   }
 }
+
+export const listOutput = (directory: string): readonly string[] =>
+  existsSync(directory) ? readdirSync(directory) : [];
 
 export const frameEnd = (frame: Frame): number => frame.offset + frame.data.length;

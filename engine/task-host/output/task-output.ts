@@ -2,8 +2,8 @@ import type { OutputChunk, SkipCause } from "../../platform/output-reader.ts";
 import type { OutputStream } from "../drivers/task-driver.ts";
 import { FrameReader } from "./read-frames.ts";
 import type { HeldPosition, ReaderHold } from "./reader-hold.ts";
-import { type OutputDisk, StreamFiles } from "./stream-files.ts";
-import { isTrimmed } from "./trim-output.ts";
+import { listOutput, type OutputDisk, StreamFiles } from "./stream-files.ts";
+import { TRIMMED_MARK } from "./trim-output.ts";
 
 export type ReadRequest = {
   readonly offset: number;
@@ -67,9 +67,10 @@ export class TaskOutput {
   /** Opens the output of a finished task that wrote `totalBytes`. */
   find(totalBytes: number): void {
     if (totalBytes > 0) {
-      if (isTrimmed(this.directory)) this.#usualCause = "quota";
-      this.#streams.stdout.find();
-      this.#streams.stderr.find();
+      const names = listOutput(this.directory);
+      if (names.includes(TRIMMED_MARK)) this.#usualCause = "quota";
+      this.#streams.stdout.find(names);
+      this.#streams.stderr.find(names);
     }
     this.#totalBytes = totalBytes;
     this.complete();

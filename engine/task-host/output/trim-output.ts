@@ -5,10 +5,10 @@ import { FRAME_BYTES_MAX } from "./frame-file.ts";
 import { type OutputDisk, StreamFiles } from "./stream-files.ts";
 
 /** A marker file in the directory of a trimmed output. */
-const MARK = "trimmed";
+export const TRIMMED_MARK = "trimmed";
 
 /** Whether parts of this output were deleted to free disk space. */
-export const isTrimmed = (directory: string): boolean => existsSync(join(directory, MARK));
+export const isTrimmed = (directory: string): boolean => existsSync(join(directory, TRIMMED_MARK));
 
 /**
  * Keeps the first and last `keepBytes` of each stream of a finished output; 0 keeps nothing. The
@@ -18,7 +18,7 @@ export function trimOutput(directory: string, keepBytes: number): void {
   const [next, discarded] = [`${directory}.next`, `${directory}.gone`];
   rmSync(next, { recursive: true, force: true });
   mkdirSync(next, { recursive: true, mode: 0o700 });
-  writeFileSync(join(next, MARK), "");
+  writeFileSync(join(next, TRIMMED_MARK), "");
   if (keepBytes > 0) for (const stream of STREAMS) copyEnds({ directory, next, stream, keepBytes });
   renameSync(directory, discarded);
   renameSync(next, directory);
