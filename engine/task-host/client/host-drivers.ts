@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { credentials } from "@grpc/grpc-js";
+import { status as Code, credentials, Metadata } from "@grpc/grpc-js";
 import { TaskHostClient } from "../../../proto/gen/nl/v1/task_host.ts";
 import type { DriverStatus } from "../../platform/task-host.ts";
 import { tryScope } from "../drivers/process/host-scope.ts";
@@ -12,17 +12,23 @@ import { spawnTaskHost } from "./spawn-task-host.ts";
 
 const START_MILLIS_MAX = 30_000;
 const POLL_MILLIS = 50;
+const RESPONSE_MILLIS = 1_000;
 
 /** The drivers as the host of this directory reports them; null if none responds. */
 export async function hostDrivers(directory: string): Promise<readonly DriverStatus[] | null> {
-  const address = socketAddress(directory);
-  const wire = new TaskHostClient(address.target, credentials.createInsecure(), {
-    "grpc.use_local_subchannel_pool": 1,
-  });
-  const response = await hello(wire);
-  wire.close();
-  address.close();
+  const response = await callOnce(directory, hello);
   return response.ok ? response.value.drivers.map(decodeDriver) : null;
+}
+
+/** Whether the host of this directory responds promptly. An older one may reject the call. */
+export function hostResponds(directory: string): Promise<boolean> {
+  return callOnce(directory, (wire) => {
+    const { promise, resolve } = Promise.withResolvers<boolean>();
+    wire.readUsage({}, new Metadata(), { deadline: Date.now() + RESPONSE_MILLIS }, (error) =>
+      resolve(error?.code !== Code.DEADLINE_EXCEEDED && error?.code !== Code.UNAVAILABLE),
+    );
+    return promise;
+  });
 }
 
 /**
@@ -51,4 +57,15 @@ export async function scopedHostDrivers(
     }
     rmSync(directory, { recursive: true, force: true });
   }
+}
+
+function callOnce<T>(directory: string, call: (wire: TaskHostClient) => Promise<T>): Promise<T> {
+  const address = socketAddress(directory);
+  const wire = new TaskHostClient(address.target, credentials.createInsecure(), {
+    "grpc.use_local_subchannel_pool": 1,
+  });
+  return call(wire).finally(() => {
+    wire.close();
+    address.close();
+  });
 }

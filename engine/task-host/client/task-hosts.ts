@@ -38,10 +38,12 @@ import type {
 } from "../../platform/task-host.ts";
 import { packArtifacts } from "../artifacts/pack-artifacts.ts";
 import { artifactSizes, readArtifacts } from "../artifacts/read-artifacts.ts";
+import { LeaseBackstop } from "../lease/lease-backstop.ts";
 import { TaskOutput } from "../output/task-output.ts";
 import { lockDirectory } from "../server/host-lock.ts";
 import type { HostSettings } from "../server/host-settings.ts";
 import { Journal } from "../tasks/journal.ts";
+import { hostResponds } from "./host-drivers.ts";
 import { RetiringHost } from "./retiring-host.ts";
 import { TaskHostClient } from "./task-host-client.ts";
 import { type HostChecks, watchHost } from "./watch-host.ts";
@@ -75,6 +77,7 @@ export class TaskHosts implements TaskHost, TaskAccess {
   readonly #options: TaskHostsOptions;
   /** Starts that the current host has not responded to. */
   readonly #starts = new Set<Promise<void>>();
+  readonly #backstop: LeaseBackstop;
   #ownName: string;
   #own: TaskHostClient;
   #replacementCount = 0;
@@ -88,12 +91,20 @@ export class TaskHosts implements TaskHost, TaskAccess {
 
   constructor(options: TaskHostsOptions) {
     this.#options = options;
-    this.#ownName = currentHostDirectory(hostDirectories(options.directory));
+    const { directory, logger } = options;
+    const directories = (): readonly string[] =>
+      hostDirectories(directory).map((name) => join(directory, name));
+    this.#backstop = new LeaseBackstop({ directories, responds: hostResponds, logger });
+    this.#ownName = currentHostDirectory(hostDirectories(directory));
     this.#own = this.#connectOwn();
   }
 
   start(onEvent: (event: TaskHostEvent) => void): void {
-    this.#onEvent = onEvent;
+    this.#onEvent = (event) =>
+      onEvent(
+        event.kind === "task" ? { ...event, task: this.#backstop.withCause(event.task) } : event,
+      );
+    this.#backstop.start();
     this.#ready = this.#start();
   }
 
@@ -135,6 +146,7 @@ export class TaskHosts implements TaskHost, TaskAccess {
   }
 
   removeTask(attemptId: AttemptId, done: Done<void, TaskHostError>): void {
+    this.#backstop.forget(attemptId);
     (this.#holderOf(attemptId) ?? this.#own).removeTask(attemptId, done);
   }
 
@@ -155,6 +167,7 @@ export class TaskHosts implements TaskHost, TaskAccess {
   }
 
   renewLease(lease: Lease, onApplied?: () => void): void {
+    this.#backstop.renew(lease);
     const waiting = new Set([this.#own, ...this.#ending]);
     for (const host of [...waiting]) {
       host.renewLease(lease, () => {
@@ -166,6 +179,7 @@ export class TaskHosts implements TaskHost, TaskAccess {
 
   stop(): void {
     this.#isStopped = true;
+    this.#backstop.stop();
     this.#stopWatching();
     for (const host of [this.#own, ...this.#ending]) host.stop();
   }

@@ -3,6 +3,9 @@ import type { Lease } from "../../platform/task-host.ts";
 import { replaceFile } from "../../storage/small-files/replace-file.ts";
 import { bootId } from "./boot-clock.ts";
 
+/** Relative to the host's directory. */
+export const LEASE_FILE = "lease.json";
+
 /**
  * Stores the latest lease for the next host after a crash: containers outlive their host, so their
  * deadline must too. Not synced, because no container survives a power failure.

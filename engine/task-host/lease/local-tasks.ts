@@ -1,6 +1,7 @@
 import { existsSync, readdirSync, readlinkSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { err, ok, type Result } from "../../lib/result.ts";
+import type { AttemptId } from "../../model/ids.ts";
 import { hostDirectory } from "../../model/node/host-directories.ts";
 import { nodeDirectory } from "../../model/node/machine-id.ts";
 import type { LocalStop, LocalTasks } from "../../platform/local-tasks.ts";
@@ -15,6 +16,21 @@ import {
 import { NODE_MARK, possibleMarks } from "../drivers/process/sandbox.ts";
 import { hostKeyOf } from "../server/host-key.ts";
 import { hasRebooted } from "./machine-labels.ts";
+
+type Kill = {
+  readonly clusterId: string;
+  /** The node's directory. */
+  readonly directory: string;
+  readonly attempts: readonly {
+    readonly id: AttemptId;
+    readonly jobId: string;
+    readonly number: number;
+    readonly fence: number;
+    readonly hasContainer: boolean;
+  }[];
+  /** Processes to kill in addition to those that have the marks of an attempt. */
+  readonly members: () => readonly number[];
+};
 
 /** How long processes get to exit after each signal. A host uses it to terminate its tasks. */
 const SIGNAL_MILLIS = 5_000;
@@ -42,6 +58,22 @@ async function stopTasks(clusterId: string, stop: LocalStop): Promise<Result<voi
   for (const pid of hosts) sendSignal(pid, "SIGTERM");
   await awaitExit(living);
   if (!(await awaitExit(living, "SIGKILL"))) return err("its task host survived SIGKILL");
+  const names = [hostDirectory(), ...(existsSync(directory) ? readdirSync(directory) : [])];
+  return killAttempts({
+    clusterId,
+    directory,
+    attempts: attempts.map((attempt) => ({
+      ...attempt,
+      // Until an attempt's node has reported it, its driver is unknown.
+      hasContainer: (attempt.driver === "" ? node.drivers : [attempt.driver]).includes("docker"),
+    })),
+    members: () => cgroupMembers(names.map((name) => join(directory, name))),
+  });
+}
+
+/** Kills the processes and removes the containers of attempts, without their task host. */
+export async function killAttempts(kill: Kill): Promise<Result<void, string>> {
+  const { clusterId, directory, attempts, members } = kill;
   const marks = attempts.flatMap(({ jobId, number, fence }) =>
     possibleMarks({
       NL_JOB_ID: jobId,
@@ -50,17 +82,33 @@ async function stopTasks(clusterId: string, stop: LocalStop): Promise<Result<voi
       [NODE_MARK]: hostKeyOf(directory),
     }),
   );
-  const left = (): number[] => [...cgroupMembers(directory), ...markedProcesses(...marks)];
-  if (!(await awaitExit(left, "SIGKILL"))) return err("a process of a task survived SIGKILL");
-  // Until an attempt's node has reported it, its driver is unknown.
-  const containers = attempts.filter(({ driver }) =>
-    driver === "" ? node.drivers.includes("docker") : driver === "docker",
-  );
-  if (containers.length === 0) return ok(undefined);
-  const { DockerDriver } = await import("../drivers/docker/docker-driver.ts");
-  const docker = new DockerDriver({ hostKey: "", directory });
-  for (const { id: attemptId } of containers) await docker.destroy({ clusterId, attemptId });
-  return ok(undefined);
+  const left = (): number[] => [...members(), ...markedProcesses(...marks)];
+  // Otherwise a script could see its child die, continue, and exit with 0.
+  for (const pid of left()) sendSignal(pid, "SIGSTOP");
+  const exited = awaitExit(left, "SIGKILL");
+  const containers = attempts.filter(({ hasContainer }) => hasContainer);
+  if (containers.length > 0) {
+    const { DockerDriver } = await import("../drivers/docker/docker-driver.ts");
+    const docker = new DockerDriver({ hostKey: "", directory });
+    await Promise.all(containers.map(({ id }) => docker.destroy({ clusterId, attemptId: id })));
+  }
+  return (await exited) ? ok(undefined) : err("a process of a task survived SIGKILL");
+}
+
+/** The processes in the cgroups of these hosts' tasks, or of some, wherever they are mounted. */
+export function cgroupMembers(
+  hosts: readonly string[],
+  isIncluded: (cgroup: string) => boolean = () => true,
+): readonly number[] {
+  const pattern = new RegExp(`/nl/(?:${hosts.map(hostKeyOf).join("|")})/([^/\n]+)`, "g");
+  const isWanted = ([, name = ""]: RegExpMatchArray): boolean =>
+    name !== HOST_CGROUP && isIncluded(name);
+  return readProcesses()
+    .filter(({ isZombie }) => !isZombie)
+    .map(({ pid }) => pid)
+    .filter((pid) =>
+      (tryReadFile(`/proc/${pid}/cgroup`, "latin1") ?? "").matchAll(pattern).some(isWanted),
+    );
 }
 
 /** A host is recognized by its open lock file, which also works after its directory is deleted. */
@@ -89,17 +137,6 @@ function openFiles(pid: number): readonly string[] {
   };
   const fds = `/proc/${pid}/fd`;
   return read(() => readdirSync(fds)).flatMap((fd) => read(() => [readlinkSync(join(fds, fd))]));
-}
-
-/** The processes in the cgroups of the node's tasks, wherever these are mounted. */
-function cgroupMembers(directory: string): readonly number[] {
-  const names = [hostDirectory(), ...(existsSync(directory) ? readdirSync(directory) : [])];
-  const keys = names.map((name) => hostKeyOf(join(directory, name)));
-  const pattern = new RegExp(`/nl/(?:${keys.join("|")})/(?!${HOST_CGROUP}$)`, "m");
-  return readProcesses()
-    .filter(({ isZombie }) => !isZombie)
-    .map(({ pid }) => pid)
-    .filter((pid) => pattern.test(tryReadFile(`/proc/${pid}/cgroup`, "latin1") ?? ""));
 }
 
 /** Repeats the signal. Returns false if a process is still listed after `SIGNAL_MILLIS`. */

@@ -21,7 +21,7 @@ import { isInstalled, isRoot } from "../drivers/process/sandbox.ts";
 import { unshareSandbox } from "../drivers/process/unshare.ts";
 import { executableCopy } from "../executable.ts";
 import { bootMillis } from "../lease/boot-clock.ts";
-import { LeaseFile } from "../lease/lease-file.ts";
+import { LEASE_FILE, LeaseFile } from "../lease/lease-file.ts";
 import { LeaseProxy } from "../lease/lease-proxy.ts";
 import { OutputRetention } from "../output/output-retention.ts";
 import { socketAddress, socketFile } from "../socket-path.ts";
@@ -90,7 +90,7 @@ async function serve({ options, directory, lock, journal }: Serving): Promise<nu
   const cgroups = cgroupRoot === null ? null : Cgroups.open(hostKey, cgroupRoot);
   const settings = currentSettings(directory, { ...options, choice: options.driver });
   const ladder = ladderOf(settings, { directory, hostKey, cgroups });
-  const leaseFile = new LeaseFile(join(directory, "lease.json"));
+  const leaseFile = new LeaseFile(join(directory, LEASE_FILE));
   const outputRetention = new OutputRetention({ directory, settings });
   const tasks = new Tasks({ directory, journal, ladder, leaseFile, outputRetention });
   tasks.recover();
