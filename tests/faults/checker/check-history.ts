@@ -1,16 +1,65 @@
 import type { HistoryEvent } from "../history.ts";
-import * as durability from "./durability.ts";
-import * as execution from "./execution.ts";
-import * as operations from "./operations.ts";
+import {
+  cancellationsHold,
+  idsAreStable,
+  readsAreCurrent,
+  rejectionsHaveNoEffect,
+  resultsAreFinal,
+  resultsAreTrue,
+  staleReadsHaveAge,
+  submissionsSurvive,
+} from "./durability.ts";
+import {
+  attemptsHaveReasons,
+  attemptsNeverOverlap,
+  attemptsStartOnce,
+  declinedNeverStarted,
+  dependenciesHold,
+  finishedMeansStopped,
+  limitsHold,
+  onceMeansOnce,
+  runsStartOnce,
+} from "./execution.ts";
+import {
+  agentsStopOnlyForTheirDisk,
+  drainedMeansEmpty,
+  filesAreIntact,
+  limitsGiveRetryTimes,
+  outputIsWhole,
+  serversAgree,
+  tasksSurviveTheAgent,
+} from "./operations.ts";
 import { type Check, Timeline } from "./timeline.ts";
 
 export type Violation = { readonly check: keyof typeof CHECKS; readonly detail: string };
 
 /** The README maps each line of `nl help guarantees` to these. */
-export const CHECKS = { ...durability, ...execution, ...operations } satisfies Record<
-  string,
-  Check
->;
+export const CHECKS = {
+  submissionsSurvive,
+  idsAreStable,
+  resultsAreFinal,
+  resultsAreTrue,
+  cancellationsHold,
+  readsAreCurrent,
+  staleReadsHaveAge,
+  rejectionsHaveNoEffect,
+  attemptsStartOnce,
+  attemptsNeverOverlap,
+  attemptsHaveReasons,
+  finishedMeansStopped,
+  limitsHold,
+  dependenciesHold,
+  declinedNeverStarted,
+  onceMeansOnce,
+  runsStartOnce,
+  drainedMeansEmpty,
+  tasksSurviveTheAgent,
+  outputIsWhole,
+  filesAreIntact,
+  serversAgree,
+  agentsStopOnlyForTheirDisk,
+  limitsGiveRetryTimes,
+} satisfies Record<string, Check>;
 
 /** Finds what contradicts the guarantees in the history of a run whose jobs have all finished. */
 export function checkHistory(history: readonly HistoryEvent[]): readonly Violation[] {
