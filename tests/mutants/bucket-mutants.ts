@@ -17,11 +17,20 @@ export const BUCKET_MUTANTS: readonly Mutant[] = [
     find: " && awaited.isOnNode(id)",
     replace: "",
   }),
-  mutant("OS2", "one server turns object storage off", {
-    file: `${DIRECTORY}/object-store-term.ts`,
-    find: 'store === "off" && remaining.length === 0',
-    replace: 'store === "off"',
-  }),
+  mutant(
+    "OS2",
+    "one server turns object storage off",
+    {
+      file: `${DIRECTORY}/object-store-term.ts`,
+      find: 'store === "off" && remaining.length === 0',
+      replace: 'store === "off"',
+    },
+    {
+      file: "engine/state/blobs/object-store.ts",
+      find: " && isStillUsed(applying.state)",
+      replace: " && false",
+    },
+  ),
   mutant("OS3", "a former location is given up after one search", {
     file: `${DIRECTORY}/store-session.ts`,
     find: "awaited.isEmpty ?",

@@ -8,6 +8,7 @@ import type { LogCommand } from "../log-command.ts";
 import { flag, later, list, number, text } from "../store/record-fields.ts";
 import { recordKind } from "../store/record-kind.ts";
 import { BLOB } from "./blob.ts";
+import { publishedSettings } from "./store-settings.ts";
 
 /** The cluster's object storage, as the leader last saw it. */
 export type ObjectStoreState = {
@@ -118,6 +119,9 @@ function applySetObjectStore(applying: Applying, { state }: SetObjectStore): Out
     applying.put(OBJECT_STORE_STATE, { ...stored, id: OBJECT_STORE });
     return applying.done();
   }
+  // A server may have registered since the leader decided.
+  if (applying.state.featureLevel >= V1_LEVEL && isStillUsed(applying.state))
+    return applying.done();
   applying.remove(OBJECT_STORE_STATE, OBJECT_STORE);
   for (const blob of [...applying.state.records(BLOB).values()]) {
     const holders = blob.holders.filter((holder) => holder !== OBJECT_STORE);
@@ -125,3 +129,7 @@ function applySetObjectStore(applying: Applying, { state }: SetObjectStore): Out
   }
   return applying.done();
 }
+
+const isStillUsed = (view: ClusterView): boolean =>
+  readableLocations(view).length > 0 &&
+  publishedSettings(view).some(({ store }) => store !== "off");

@@ -4,7 +4,7 @@ import { noChanges } from "../../model/blobs/blob-sync.ts";
 import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import { BLOB } from "../blobs/blob.ts";
 import { objectStoreOf, UNUSED_OBJECT_STORE } from "../blobs/object-store.ts";
-import { job, node, START, TestCluster } from "../testing/test-cluster.ts";
+import { job, node, nodeInfo, START, TestCluster } from "../testing/test-cluster.ts";
 import { readNextToBackup } from "./restore-objects.ts";
 import { restoreState } from "./restore-state.ts";
 
@@ -70,8 +70,28 @@ test("a plain restore has no object storage, and repeats the jobs whose files we
   expect(state.jobs.get(job(1))?.state).toBe("pending");
 });
 
+function publishSetting(cluster: TestCluster, number: number, store: string): void {
+  const labels = { "nl.store": store };
+  cluster.run({
+    kind: "register-node",
+    node: nodeInfo(number, { labels, featureLevel: FEATURE_LEVEL }),
+  });
+}
+
+test("object storage stays on if a server that uses it has registered since the decision", () => {
+  const cluster = halfStored();
+  publishSetting(cluster, 1, "off");
+  publishSetting(cluster, 2, "s3://bucket/prefix");
+
+  cluster.run({ kind: "set-object-store", state: null });
+
+  expect(objectStoreOf(cluster.state)?.location).toBe(location);
+  expect(cluster.state.records(BLOB).get(blobOf(1))?.holders).toContain(OBJECT_STORE);
+});
+
 test("turning object storage off forgets its copies, and keeps those of nodes", () => {
   const cluster = halfStored();
+  publishSetting(cluster, 1, "off");
 
   cluster.run({ kind: "set-object-store", state: null });
 
