@@ -47,7 +47,7 @@ test("a single stream has a mark only if the gap took some of its own bytes", as
 
   expect(await bodyOf("?stream=stdout", [out("ab"), stderr, out("cd")])).toBe("abcd");
   expect(await bodyOf("?stream=stdout", [out("ab"), stderr, out("d")])).toBe(
-    "abd\n[nl: parts of this output are missing]\n",
+    "abd\n[nl: parts of this output are missing (limit)]\n",
   );
 });
 

@@ -135,10 +135,10 @@ async function bytes(call: Call, query: Query): Promise<Response> {
     for await (const source of sources.value) {
       const { id, element, chunks } = orAbort(source);
       const subject = element === null ? "this output" : `the output of element ${element.index}`;
-      const sent = { subject, attempt: 0, bytes: 0, hasGap: false };
+      const sent: Sent = { subject, attempt: 0, bytes: 0, gapCause: null };
       for await (const chunk of chunks) yield* encodeChunk(orAbort(chunk), query, sent);
-      const isComplete = !sent.hasGap || (await isStreamComplete({ ...call, id }, query, sent));
-      if (!isComplete) yield gapMark("parts", sent);
+      if (sent.gapCause !== null && !(await isStreamComplete({ ...call, id }, query, sent)))
+        yield gapMark("parts", sent, sent.gapCause);
     }
   };
   const headers = downloadHeaders(`${call.id}.log`);
@@ -151,14 +151,20 @@ function orAbort<T>(item: Result<T, NlError>): T {
   return item.value;
 }
 
-type Sent = { readonly subject: string; attempt: number; bytes: number; hasGap: boolean };
+type Sent = {
+  readonly subject: string;
+  attempt: number;
+  bytes: number;
+  /** Null without a gap. */
+  gapCause: string | null;
+};
 
 /** The headers are gone by the time a gap is found, so it is marked in the body. */
 function* encodeChunk(chunk: OutputChunk, query: Query, sent: Sent): Generator<Uint8Array> {
   const { attempt, stream, data, skippedBytes, skippedCause } = chunk;
   if (attempt !== sent.attempt && data.length > 0) Object.assign(sent, { attempt, bytes: 0 });
   // With one stream, the gap may belong to the other.
-  if (query.stream !== undefined) sent.hasGap ||= isGap(chunk);
+  if (isGap(chunk) && query.stream !== undefined) sent.gapCause ||= skippedCause;
   else if (isGap(chunk))
     yield gapMark(skippedBytes > 0 ? `${skippedBytes} bytes` : "parts", sent, skippedCause);
   if (data.length === 0 || (query.stream ?? STREAMS[stream]) !== STREAMS[stream]) return;
@@ -168,7 +174,7 @@ function* encodeChunk(chunk: OutputChunk, query: Query, sent: Sent): Generator<U
 
 const isGap = (chunk: OutputChunk): boolean => chunk.skippedBytes > 0 || chunk.skippedCause !== "";
 
-const gapMark = (amount: string, { subject }: Sent, cause = ""): Uint8Array =>
+const gapMark = (amount: string, { subject }: Sent, cause: string): Uint8Array =>
   Buffer.from(`\n[nl: ${amount} of ${subject} are missing${cause && ` (${cause})`}]\n`);
 
 async function isStreamComplete(call: Call, query: Query, sent: Sent): Promise<boolean> {
