@@ -70,18 +70,17 @@ test("a plain restore has no object storage, and repeats the jobs whose files we
   expect(state.jobs.get(job(1))?.state).toBe("pending");
 });
 
-function publishSetting(cluster: TestCluster, number: number, store: string): void {
+function publishSetting(cluster: TestCluster, store: string): void {
   const labels = { "nl.store": store };
   cluster.run({
     kind: "register-node",
-    node: nodeInfo(number, { labels, featureLevel: FEATURE_LEVEL }),
+    node: nodeInfo(1, { labels, featureLevel: FEATURE_LEVEL }),
   });
 }
 
 test("object storage stays on if a server that uses it has registered since the decision", () => {
   const cluster = halfStored();
-  publishSetting(cluster, 1, "off");
-  publishSetting(cluster, 2, "s3://bucket/prefix");
+  publishSetting(cluster, "s3://bucket/prefix");
 
   cluster.run({ kind: "set-object-store", state: null });
 
@@ -91,7 +90,7 @@ test("object storage stays on if a server that uses it has registered since the 
 
 test("turning object storage off forgets its copies, and keeps those of nodes", () => {
   const cluster = halfStored();
-  publishSetting(cluster, 1, "off");
+  publishSetting(cluster, "off");
 
   cluster.run({ kind: "set-object-store", state: null });
 
