@@ -9,12 +9,13 @@ import { FakeTaskHost } from "./fake-task-host.ts";
 import type { WorkCluster } from "./work-cluster.ts";
 
 const HOP_MILLIS = 1;
+const UNREACHABLE = err(nlError("unreachable", "no server answers"));
 
 /** A worker node of a `WorkCluster`, as large as its servers. */
 export class WorkWorker {
   readonly nodeId: NodeId;
   readonly host: FakeTaskHost;
-  /** If false, the node's calls to the leader fail. */
+  /** If false, the node's calls to the leader fail, also a poll that is open. */
   isLinked = true;
   readonly #cluster: WorkCluster;
   #executor: RemoteExecutor;
@@ -66,14 +67,16 @@ export class WorkWorker {
 
   #holdTasks(...[beat, done]: Parameters<HostLink["holdTasks"]>): void {
     if (!this.isLinked) {
-      done(err(nlError("unreachable", "no server answers")));
+      done(UNREACHABLE);
       return;
     }
     this.#cluster.leadingNode().duties.holdTasks(beat, (orders) => {
       if (!orders.ok) return done(orders);
       const starts = orders.value.starts.map((request) => ({ request, secrets: [] }));
       const answer = ok({ ...orders.value, starts, servers: [] });
-      this.#cluster.world.timers.after(HOP_MILLIS, () => done(answer));
+      this.#cluster.world.timers.after(HOP_MILLIS, () =>
+        done(this.isLinked ? answer : UNREACHABLE),
+      );
     });
   }
 }
