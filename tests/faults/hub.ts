@@ -21,7 +21,7 @@ const lab = new Lab();
 const history = lab.path("evidence", "witness", "history");
 
 const problems = await Promise.race([
-  run.kind === "faults" ? runFaults(lab, run) : runSoak(lab, run),
+  run.kind === "faults" ? runFaults(lab, run).then(() => []) : runSoak(lab, run),
   Bun.sleep((run.seconds + OVERTIME_SECONDS) * 1_000).then(() => ["the run did not end"]),
   new Promise<never>((_, reject) =>
     process.on("unhandledRejection", reject).on("uncaughtException", reject),

@@ -10,10 +10,13 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { send } from "../cluster/harness/processes.ts";
+import { until } from "../cluster/harness/until.ts";
 import { cutOff, flipped, zeroedSector } from "../support/corruption.ts";
 import { toolPath } from "../support/requirements.ts";
 import type { Draw } from "../support/seeded.ts";
-import type { Fault } from "./history.ts";
+import { countMovedTasks } from "./checker/count-coverage.ts";
+import { Timeline } from "./checker/timeline.ts";
+import { type Fault, readHistory } from "./history.ts";
 import { SERVERS } from "./node-names.ts";
 import { PAUSE_MILLIS, pick, type Step } from "./plan-faults.ts";
 import { persist, RecordingClient } from "./recording-client.ts";
@@ -24,6 +27,8 @@ type Target = { readonly cluster: TestCluster; readonly node: TestNode; readonly
 type Heal = () => void | Promise<void>;
 
 const REFILL_MILLIS = 200;
+/** Reading the history blocks the clients, so it is polled rarely. */
+const HISTORY_POLL_MILLIS = 1_000;
 /** A drain among other faults is given up after this time. */
 const DRAIN_MILLIS = 6_000;
 
@@ -58,20 +63,32 @@ export async function injectFaults(
   steps: readonly Step[],
   draw: Draw,
 ): Promise<void> {
-  for (const { node, faults, millis, isLeader } of steps) {
-    await Bun.sleep(PAUSE_MILLIS);
-    const body = { to: node };
-    if (isLeader) await cluster.api.send({ method: "POST", path: "/v1/transfer-leader", body });
-    const heals: Heal[] = [];
-    for (const fault of faults) {
-      cluster.history.record({ kind: "inject", node, fault });
-      heals.push(await INJECTORS[fault]({ cluster, node: cluster.node(node), draw }));
-    }
-    await Bun.sleep(millis);
-    for (const heal of heals) await heal();
-    if (SERVERS.includes(node)) await cluster.untilInSync(node);
-    for (const fault of faults) cluster.history.record({ kind: "heal", node, fault });
+  for (const step of steps) await runStep(cluster, step, draw);
+}
+
+async function runStep(cluster: TestCluster, step: Step, draw: Draw): Promise<void> {
+  const { node, faults, millis, isLeader, awaitsLoss } = step;
+  await Bun.sleep(PAUSE_MILLIS);
+  const body = { to: node };
+  if (isLeader) await cluster.api.send({ method: "POST", path: "/v1/transfer-leader", body });
+  const heals: Heal[] = [];
+  for (const fault of faults) {
+    cluster.history.record({ kind: "inject", node, fault });
+    heals.push(await INJECTORS[fault]({ cluster, node: cluster.node(node), draw }));
   }
+  await Bun.sleep(millis);
+  if (awaitsLoss) await untilJobMoved(cluster, node);
+  for (const heal of heals) await heal();
+  if (SERVERS.includes(node)) await cluster.untilInSync(node);
+  for (const fault of faults) cluster.history.record({ kind: "heal", node, fault });
+}
+
+async function untilJobMoved({ history }: TestCluster, node: string): Promise<void> {
+  const hasMoved = async (): Promise<boolean> => {
+    await Bun.sleep(HISTORY_POLL_MILLIS);
+    return countMovedTasks(new Timeline(readHistory(history.path)), node) > 0;
+  };
+  await until(`a job of ${node} has started on another node`, hasMoved, RECOVERY_MILLIS);
 }
 
 async function kill(node: TestNode, others: readonly number[]): Promise<Heal> {

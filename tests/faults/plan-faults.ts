@@ -9,6 +9,8 @@ export type Step = {
   readonly millis: number;
   /** The server is made the leader first. */
   readonly isLeader: boolean;
+  /** The faults last beyond `millis`, until a job of the node has started on another one. */
+  readonly awaitsLoss?: boolean;
 };
 
 export type Plan = {
@@ -25,7 +27,7 @@ export type Plan = {
 /** The time between two steps of a lane. */
 export const PAUSE_MILLIS = 1_500;
 
-/** Longer than the 30 s after which a node is lost. */
+/** Longer than the 30 s after which a node is lost, unless a new leader counts them again. */
 const OUTAGE_MILLIS = 35_000;
 
 /** An outage leaves the agent or the task host working, or stops the tasks too. */
@@ -50,14 +52,14 @@ const MIXED_VERSION_FAULTS: readonly Fault[] = ["kill-agent", "partition", "free
 export function planFaults(seed: number, millis: number): Plan {
   const draw = seeded(seed);
   const doomed = pick(draw, [pick(draw, SERVERS), ...WORKERS]);
-  const outage = step(draw, doomed, pick(draw, OUTAGES), OUTAGE_MILLIS);
+  const outage = { ...step(draw, doomed, pick(draw, OUTAGES), OUTAGE_MILLIS), awaitsLoss: true };
   const absent = pick(
     draw,
     WORKERS.filter((name) => name !== doomed),
   );
   const absence = step(draw, absent, ["kill-agent"], draw(3) === 0 ? OUTAGE_MILLIS : 3_000);
   const lanes = [SERVERS, ...WORKERS.map((name) => [name])].map((nodes) => {
-    const steps = [outage, absence].filter(({ node }) => nodes.includes(node));
+    const steps: Step[] = [outage, absence].filter(({ node }) => nodes.includes(node));
     const faults = shuffle(draw, nodes === SERVERS ? SERVER_FAULTS : WORKER_FAULTS);
     while (duration(steps) < millis) {
       const fault = faults[steps.length % faults.length] ?? "crash";

@@ -8,7 +8,7 @@ import { SERVERS } from "./node-names.ts";
 import { planFaults } from "./plan-faults.ts";
 import { persist } from "./recording-client.ts";
 import { RECOVERY_MILLIS, TestCluster } from "./test-cluster.ts";
-import { Workload } from "./workload.ts";
+import { untilNone, Workload } from "./workload.ts";
 
 export type FaultRun = {
   readonly kind: "faults";
@@ -21,8 +21,8 @@ export type FaultRun = {
 /** The long jobs run until the faults have ended. */
 const ENDLESS_BEATS = 1_000_000;
 
-/** Runs the workload under the faults of a seed. Returns what it exercised too little. */
-export async function runFaults(lab: Lab, run: FaultRun): Promise<readonly string[]> {
+/** Runs the workload under the faults of a seed, and then until it has exercised enough. */
+export async function runFaults(lab: Lab, run: FaultRun): Promise<void> {
   const { seed, program } = run;
   const plan = planFaults(seed, run.seconds * 1_000);
   const firstProgram = plan.upgrade.length > 0 ? run.oldProgram : program;
@@ -41,15 +41,27 @@ export async function runFaults(lab: Lab, run: FaultRun): Promise<readonly strin
   await Promise.all(plan.lanes.map((steps) => injectFaults(cluster, steps, draw)));
   await cluster.untilAllAlive();
   await drainAndUndrain(cluster, plan.drained);
+  cluster.releaseTasks();
+  await untilNone("the run has exercised enough", () => findShortfalls(cluster, workload));
   await workload.finish();
   await readEveryJob(cluster, workload);
   await recordStates(cluster);
 
   const coverage = countCoverage(readHistory(cluster.history.path));
   console.log(`  ${coverage.map(({ name, count }) => `${name}: ${count}`).join(", ")}`);
-  return coverage
+}
+
+/** Describes what the run has exercised too little so far. */
+async function findShortfalls(
+  cluster: TestCluster,
+  workload: Workload,
+): Promise<readonly string[]> {
+  const shortfalls = countCoverage(readHistory(cluster.history.path))
     .filter(({ count, least }) => count < least)
     .map(({ name, count, least }) => `too few ${name}: ${count} instead of ${least}`);
+  // Only a read reveals that an old job has been trimmed.
+  if (shortfalls.length > 0) await readEveryJob(cluster, workload);
+  return shortfalls;
 }
 
 /** Includes the jobs that no client has followed, such as elements and scheduled runs. */

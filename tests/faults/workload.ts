@@ -115,8 +115,6 @@ export class Workload {
   /** Continues until each scenario has succeeded once, and then waits for every result. */
   async finish(): Promise<void> {
     this.#cluster.releaseTasks();
-    const untilNone = (what: string, list: () => readonly string[]): Promise<boolean> =>
-      until(what, () => list().length === 0 || Promise.reject(list().join(", ")), RECOVERY_MILLIS);
     await untilNone("every scenario has succeeded", () =>
       Object.keys(ROWS).filter((name) => !this.#succeeded.has(name)),
     );
@@ -125,13 +123,11 @@ export class Workload {
       await this.client.persist({ method: "DELETE", path: `/v1/schedules/${name}` });
     }
     await untilNone("every request has finished", () => [...this.#unfinished.keys()]);
-    const isIdle = async (): Promise<boolean> => {
+    await untilNone("every job has finished", async () => {
       const path = "/v1/jobs?state=pending,assigned,running";
       const { jobs } = await this.#cluster.api.get<{ jobs: readonly JobRecord[] }>(path, "n1");
-      const left = jobs.map(({ id, name, state, node }) => `${name} ${id} is ${state} on ${node}`);
-      return left.length === 0 || Promise.reject(left.join(", "));
-    };
-    await until("every job has finished", isIdle, RECOVERY_MILLIS);
+      return jobs.map(({ id, name, state, node }) => `${name} ${id} is ${state} on ${node}`);
+    });
   }
 
   get #tickMillis(): number {
@@ -181,4 +177,16 @@ export class Workload {
     const response = await this.client.persist({ method: "POST", path: `/v1/${path}`, body });
     if (response.outcome !== "ok") throw new Error(`${path}: ${response.message}`);
   }
+}
+
+/** Waits until the list is empty. On timeout, the error names what is left. */
+export async function untilNone(
+  what: string,
+  list: () => readonly string[] | Promise<readonly string[]>,
+): Promise<void> {
+  const isEmpty = async (): Promise<boolean> => {
+    const left = await list();
+    return left.length === 0 || Promise.reject(left.join(", "));
+  };
+  await until(what, isEmpty, RECOVERY_MILLIS);
 }

@@ -65,12 +65,13 @@ function isScheduled({ unit }: Task): boolean {
   return unit.includes("@");
 }
 
-function countMovedTasks({ reads, tasksByJob }: Timeline): number {
-  const moved = reads.filter(({ id, job }) =>
-    job.attempts.some(
-      ({ cause }) => cause === "node-lost" && (tasksByJob.get(id)?.length ?? 0) > 1,
-    ),
-  );
+/** The jobs that started again because this node, or any node, was lost. */
+export function countMovedTasks({ reads, tasksByJob }: Timeline, node?: string): number {
+  const moved = reads.filter(({ id, job }) => {
+    const replaced = (tasksByJob.get(id) ?? []).slice(0, -1);
+    const wasLost = job.attempts.some(({ cause }) => cause === "node-lost");
+    return wasLost && replaced.some((task) => node === undefined || task.node === node);
+  });
   return new Set(moved.map(({ id }) => id)).size;
 }
 
