@@ -46,7 +46,7 @@ export type Submission = {
   readonly request: string;
   /** The units that have succeeded when the request has completed. */
   readonly units: readonly string[];
-  /** A fault or a cancellation may end it early. */
+  /** A fault may end it early. */
   readonly mayFail: boolean;
 };
 

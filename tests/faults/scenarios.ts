@@ -78,7 +78,7 @@ export const once: Scenario = async (context) => {
 
 /** The cancellation races with the end of the task. */
 export const cancel: Scenario = async ({ client, request, draw, taskSpec }) => {
-  const job = await client.submitJob(single(request, true), taskSpec({ request, beats: draw(5) }));
+  const job = await client.submitJob(single(request), taskSpec({ request, beats: draw(5) }));
   if (job === null) return false;
   await Bun.sleep(draw(1_500));
   await client.call({ name: "cancel", job }, { method: "POST", path: `/v1/jobs/${job}/cancel` });

@@ -57,6 +57,7 @@ const OTHER = { job: "k", request: "s", unit: "s" };
 const submit = (reply: Reply = { outcome: "ok", id: "j" }, mayFail = false): Lines =>
   call({ name: "submit", request: "r", units: ["r"], mayFail }, reply);
 const finished = (state = "completed"): Lines => [{ kind: "finished", request: "r", state }];
+const submitFragile = (): Lines => submit({ outcome: "ok", id: "j" }, true);
 const SUCCESS = [submit(), run("a"), finished()].flat();
 
 function view(state: string, ...attempts: readonly Partial<AttemptView>[]): JobView {
@@ -68,6 +69,7 @@ function view(state: string, ...attempts: readonly Partial<AttemptView>[]): JobV
 }
 const RUNNING = view("running", {});
 const COMPLETED = view("completed", { state: "exited", end: "exited", exitCode: 0 });
+const LOST = view("failed", { state: "lost" });
 const CANCELLED = view("cancelled");
 const read = (job: JobView): Lines => call({ name: "read", job: "j" }, { outcome: "ok", job });
 const readNothing = (): Lines => call({ name: "read", job: "j" }, rejected("not_found"));
@@ -77,12 +79,14 @@ const output = (text: string): Lines =>
 const act = (name: "cancel" | "remove", reply: Reply = OK): Lines =>
   call({ name, job: "j" }, reply);
 
-const fault = (name: Fault, node = "n1"): Lines => [
+const fault = (name: Fault, node = "n1", meanwhile: Lines = []): Lines => [
   { kind: "inject", node, fault: name },
+  ...meanwhile,
   { kind: "heal", node, fault: name },
 ];
 const idle = (seconds: number): Lines =>
   Array.from({ length: seconds }, () => ({ kind: "printed", text: "", expected: "" }));
+const OVERLOAD: Lines = [{ kind: "overload" }];
 const exit = (code: number, error: string): Lines => [{ kind: "exit", node: "n1", code, error }];
 const timed = (second: number, job: string): Lines =>
   run(job, { job, unit: `r@2026-01-01T00:00:0${second}Z` });
@@ -107,6 +111,31 @@ const PAIRS: Record<Violation["check"], readonly Pair[]> = {
       run("a", {}, code),
       finished("failed"),
     ]),
+    vary<Reply>("a job that is cancelled by nobody", [UNKNOWN, rejected("no_leader")], (reply) => [
+      submit(),
+      act("cancel", reply),
+      finished("cancelled"),
+    ]),
+    swap(
+      "a flow that fails before any fault",
+      [submitFragile()],
+      [fault("fill-disk"), finished("failed")],
+    ),
+    vary("a job with once that fails with another node", ["n1", "n2"], (node) => [
+      submitFragile(),
+      fault("crash", node),
+      read(LOST),
+      finished("failed"),
+    ]),
+    ...Object.entries({ "a fault": fault("crash"), "an overload": OVERLOAD }).map(([name, cause]) =>
+      vary(`a job with once that fails long after ${name}`, [1, 40], (seconds) => [
+        cause,
+        idle(seconds),
+        submitFragile(),
+        read(LOST),
+        finished("failed"),
+      ]),
+    ),
   ],
   idsAreStable: [
     vary("another id for a repeated request", ["j", "k"], (id) => [
@@ -256,22 +285,26 @@ const PAIRS: Record<Violation["check"], readonly Pair[]> = {
       start("a"),
       fault(name),
     ]),
-    vary<Lines>("a task that dies on an idle machine", [[{ kind: "overload" }], []], (load) => [
+    vary<Lines>("a task that dies on an idle machine", [OVERLOAD, []], (load) => [
       start("a"),
       load,
       read(view("pending", { state: "lost" })),
     ]),
     vary("a task that is killed on a busy machine", ["lease-lost", "signalled"], (end) => [
       start("a"),
-      [{ kind: "overload" }],
+      OVERLOAD,
       read(view("pending", { state: "exited", end })),
     ]),
     swap("a task that dies before the fault", [start("a")], [fault("crash"), idle(10)]),
     vary("a task that dies long after the fault", [1, 40], (seconds) => [
       start("a"),
-      fault("partition"),
+      fault("partition", "n1", idle(10)),
       idle(seconds),
       [{ kind: "beat", task: "a" }],
+    ]),
+    vary("a task that dies in a short partition", [15, 3], (seconds) => [
+      start("a"),
+      fault("partition", "n1", idle(seconds)),
     ]),
     vary("a task that dies with another node", ["n1", "n2"], (node) => [
       start("a"),
@@ -285,6 +318,11 @@ const PAIRS: Record<Violation["check"], readonly Pair[]> = {
       fault(name),
       output(GAP),
     ]),
+    pair(
+      "a gap that remains when a crashed node is back",
+      [run("a"), fault("crash", "n1", output(GAP))],
+      [run("a"), fault("crash"), output(GAP)],
+    ),
     vary("a gap that the store limit did not cause", ["quota", "corrupt"], (cause) => [
       run("a"),
       output(GAP.replace("]", ` (${cause})]`)),

@@ -2,8 +2,10 @@ import {
   type Call,
   type Check,
   describeTask,
+  type FaultSpan,
   isAcknowledged,
   isFinished,
+  REACH_MILLIS,
   repeatedUnits,
   type Timeline,
 } from "./timeline.ts";
@@ -17,23 +19,29 @@ const DISK_FULL_EXIT_CODE = 2;
 const MISSING_CODES = ["not_found", "expired"];
 
 export const submissionsSurvive: Check = (timeline) => {
-  const states = new Map(timeline.events("finished").map(({ request, state }) => [request, state]));
+  const ends = new Map(timeline.events("finished").map((event) => [event.request, event]));
+  const cancels = timeline.calls("cancel").filter(({ reply }) => reply.outcome !== "rejected");
   const lostTooOften = new Set(
     timeline.reads.filter(({ job }) => job.reason === "lost-too-often").map(({ id }) => id),
   );
-  return [...acknowledgements(timeline).values()].flatMap(({ operation, reply }) => {
-    const { request, units, mayFail } = operation;
-    const state = states.get(request);
-    if (state === undefined) return [`${request} was acknowledged, and never finished`];
+  return [...acknowledgements(timeline).values()].flatMap((call) => {
+    const { request, units, mayFail } = call.operation;
+    const end = ends.get(request);
+    if (end === undefined) return [`${request} was acknowledged, and never finished`];
+    const { state } = end;
     if (state === "completed") {
       const missing = units.filter((unit) => !timeline.hasSucceeded(unit));
       return missing.map((unit) => `${request} completed, but no task of ${unit} succeeded`);
     }
+    const id = submittedId(call);
     const tasks = timeline.tasksByRequest.get(request) ?? [];
-    const jobs = [...tasks.map(({ job }) => job), (reply.outcome === "ok" && reply.id) || ""];
     const hasCause =
-      tasks.at(-1)?.end?.code === DISK_FULL_EXIT_CODE || jobs.some((job) => lostTooOften.has(job));
-    return mayFail || hasCause ? [] : [`${request} is ${state}, but its program did not fail`];
+      state === "cancelled"
+        ? cancels.some(({ operation }) => operation.job === id)
+        : tasks.at(-1)?.end?.code === DISK_FULL_EXIT_CODE ||
+          [id, ...tasks.map(({ job }) => job)].some((job) => lostTooOften.has(job)) ||
+          (mayFail && wasDisturbed(timeline, call, end.atMillis));
+    return hasCause ? [] : [`${request} is ${state} without a cause`];
   });
 };
 
@@ -159,13 +167,34 @@ export const rejectionsHaveNoEffect: Check = (timeline) => {
   ];
 };
 
+/**
+ * Whether a fault or an overload can explain a failure. For a job, that is a recent fault of its
+ * node. A flow depends on stored files, which any earlier fault may have destroyed.
+ */
+function wasDisturbed(timeline: Timeline, call: Call<"submit">, endMillis: number): boolean {
+  const sinceMillis = call.sentMillis - REACH_MILLIS;
+  const isOverloaded = timeline
+    .events("overload")
+    .some(({ atMillis }) => sinceMillis < atMillis && atMillis < endMillis + REACH_MILLIS);
+  const read = timeline.reads.findLast(({ id, isStale }) => id === submittedId(call) && !isStale);
+  const isRelevant = ({ node, healedMillis }: FaultSpan): boolean =>
+    read === undefined || (node === read.job.attempts.at(-1)?.nodeId && sinceMillis < healedMillis);
+  return (
+    isOverloaded ||
+    timeline.faults.some((fault) => fault.injectedMillis < endMillis && isRelevant(fault))
+  );
+}
+
+const submittedId = ({ reply }: Call<"submit">): string =>
+  (reply.outcome === "ok" && reply.id) || "";
+
 /** The first acknowledged call of each request. */
 function acknowledgements(timeline: Timeline): ReadonlyMap<string, Call<"submit">> {
   const calls = timeline.calls("submit").filter(isAcknowledged).toReversed();
   return new Map(calls.map((call) => [call.operation.request, call]));
 }
 
-function submissionsById(timeline: Timeline): ReadonlyMap<string | undefined, Call<"submit">> {
+function submissionsById(timeline: Timeline): ReadonlyMap<string, Call<"submit">> {
   const calls = [...acknowledgements(timeline).values()];
-  return new Map(calls.map((call) => [call.reply.outcome === "ok" ? call.reply.id : "", call]));
+  return new Map(calls.map((call) => [submittedId(call), call]));
 }

@@ -1,25 +1,30 @@
 import { ERROR_CODES } from "../../../engine/model/error-code.ts";
 import type { Fault, Reply } from "../history.ts";
-import { type Check, describeTask, isAcknowledged, type Task, type Timeline } from "./timeline.ts";
+import {
+  type Check,
+  describeTask,
+  isAcknowledged,
+  REACH_MILLIS,
+  type Task,
+  type Timeline,
+} from "./timeline.ts";
 
-/** These leave the task host running and in contact with the cluster. */
-const HARMLESS_TO_TASKS: readonly Fault[] = [
-  ...(["kill-agent", "freeze-agent", "upgrade"] as const),
-  ...(["damage-copies", "corrupt-log"] as const),
+/** These can stop a task at once. */
+const HARMFUL_TO_TASKS: readonly Fault[] = ["kill-task-host", "crash", "fill-disk", "drain"];
+
+/** These stop a task only by costing its lease. All other faults leave the lease intact. */
+const INTERRUPTIONS: readonly Fault[] = [
+  ...(["partition", "partition-inbound", "partition-from-one"] as const),
+  ...(["freeze-task-host", "freeze-machine"] as const),
 ];
+
+/** The lease is 15 s, of which an election and reconnecting may take the rest. */
+const INTERRUPTED_MILLIS_MAX = 5_000;
 
 /** These can destroy the only copy of a task's output. */
-const HARMFUL_TO_OUTPUT: readonly Fault[] = [
-  "fill-disk",
-  "damage-copies",
-  "crash",
-  "kill-task-host",
-];
+const HARMFUL_TO_OUTPUT: readonly Fault[] = ["fill-disk", "damage-copies"];
 
 const GAP = /\n\[nl: .* of this output are missing.*\]\n/g;
-
-/** A task can stop this long after the fault or overload that cost its lease. */
-const REACH_MILLIS = 30_000;
 
 /** A living task writes a line within this time, so a later fault cannot have stopped it. */
 const SILENCE_MILLIS = 5_000;
@@ -52,11 +57,17 @@ export const tasksSurviveTheAgent: Check = (timeline) => {
   const isEndangered = (task: Task): boolean => {
     const isOverloaded = overloads.some((at) => Math.abs(at - task.lastMillis) < REACH_MILLIS);
     if (isOverloaded && hasLostLease(task)) return true;
-    return faultsSince(timeline, task).some(
-      ({ fault, injectedMillis, healedMillis }) =>
-        !HARMLESS_TO_TASKS.includes(fault) &&
+    const recent = faultsSince(timeline, task).filter(
+      ({ injectedMillis, healedMillis }) =>
         injectedMillis < task.lastMillis + SILENCE_MILLIS &&
         task.lastMillis < healedMillis + REACH_MILLIS,
+    );
+    const interruptedMillis = recent
+      .filter(({ fault }) => INTERRUPTIONS.includes(fault))
+      .reduce((sum, { injectedMillis, healedMillis }) => sum + healedMillis - injectedMillis, 0);
+    return (
+      interruptedMillis > INTERRUPTED_MILLIS_MAX ||
+      recent.some(({ fault }) => HARMFUL_TO_TASKS.includes(fault))
     );
   };
   return timeline.tasks
@@ -65,11 +76,14 @@ export const tasksSurviveTheAgent: Check = (timeline) => {
 };
 
 export const outputIsWhole: Check = (timeline) => {
-  const reads = timeline.calls("read-output").flatMap(({ operation, reply, to }) => {
+  const reads = timeline.calls("read-output").flatMap(({ operation, reply, from, to }) => {
     const task = timeline.tasksByJob.get(operation.job)?.at(-1);
     if (task === undefined) return [];
     const mayBeLost = faultsSince(timeline, task).some(
-      ({ fault, from }) => HARMFUL_TO_OUTPUT.includes(fault) && from < to,
+      (span) =>
+        span.from < to &&
+        // A crash keeps the disk, so the output is back when the node is.
+        (HARMFUL_TO_OUTPUT.includes(span.fault) || (span.fault === "crash" && span.to > from)),
     );
     const defect = findDefect(task, reply);
     const isAccepted = defect === null || (defect !== "wrong" && mayBeLost);

@@ -37,6 +37,9 @@ type Positioned<Kind> = HistoryEvent & { readonly kind: Kind; readonly position:
 /** A check returns one sentence for each violation. */
 export type Check = (timeline: Timeline) => readonly string[];
 
+/** A task can stop this long after the fault or overload that cost its lease. */
+export const REACH_MILLIS = 30_000;
+
 const NO_REPLY: Reply = { outcome: "unknown", message: "no reply" };
 
 /** A history, with the lines of each task, call and fault joined. */
