@@ -1,11 +1,13 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { Lab } from "../cluster/harness/lab.ts";
-import { oldBuild, RELEASES } from "../cluster/harness/old-build.ts";
+import { isInHistory, oldBuild, RELEASES } from "../cluster/harness/old-build.ts";
 import { installBinary } from "../cluster/harness/program.ts";
 import { isMissing } from "../support/requirements.ts";
 import { FAULT_SECONDS, launch } from "./launch.ts";
 
-const SEEDS = [1, 2];
+const hasOldRelease = await isInHistory(RELEASES[2]);
+/** An odd seed starts on the last release, which is built from the git history. */
+const SEEDS = hasOldRelease ? [1, 2] : [2, 4];
 /** Longer than the limit that a run sets itself, so that a failure always keeps its evidence. */
 const SEED_MILLIS = 1_200_000;
 
@@ -16,7 +18,7 @@ describe.skipIf(isMissing("root", "ip", "nft"))("the guarantees hold", () => {
   beforeAll(async () => {
     lab = new Lab();
     await installBinary(lab.path("nl"));
-    [oldProgram = ""] = await oldBuild(lab, RELEASES[2]);
+    if (hasOldRelease) [oldProgram = ""] = await oldBuild(lab, RELEASES[2]);
   }, SEED_MILLIS);
 
   afterAll(() => lab.close(), SEED_MILLIS);

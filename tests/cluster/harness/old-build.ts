@@ -26,15 +26,17 @@ export const RELEASES = [
 
 const repository = join(import.meta.dir, "..", "..", "..");
 
+/** False in a shallow clone, and without a repository. */
+export const isInHistory = async ({ commit }: Release): Promise<boolean> =>
+  (await run(["git", "cat-file", "-e", `${commit}^{commit}`], repository)).ok;
+
 /** Builds a release from the git history in the lab, and returns its argv. */
-export async function oldBuild(lab: Lab, { commit }: Release): Promise<readonly string[]> {
+export async function oldBuild(lab: Lab, release: Release): Promise<readonly string[]> {
+  const { commit } = release;
   const directory = lab.path("old-nl");
   mkdirSync(directory);
-  const inHistory = await run(["git", "cat-file", "-e", `${commit}^{commit}`], repository);
-  if (!inHistory.ok) {
-    throw new Error(
-      `this clone lacks commit ${commit}: git fetch --unshallow (${inHistory.output})`,
-    );
+  if (!(await isInHistory(release))) {
+    throw new Error(`git cannot read commit ${commit} in this clone: git fetch --unshallow`);
   }
   const archive = join(directory, "nl.tar");
   await must(["git", "archive", "--output", archive, commit], repository);
