@@ -93,6 +93,12 @@ test("Podman gets the seccomp profile as a file, and a log driver that it suppor
   expect(await probed()).toMatchObject({ usable: true, limits: ["memory", "cpu", "pids"] });
 });
 
+test("a trial container does not run the entrypoint of the image that it borrows", async () => {
+  await probed();
+
+  expect(made.Entrypoint).toEqual(["/nl-trial"]);
+});
+
 test("concurrent probes share one trial container", async () => {
   const driver = new DockerDriver({ hostKey: "test", directory });
 

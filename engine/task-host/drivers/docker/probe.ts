@@ -168,14 +168,22 @@ async function tryCapabilities(trial: Trial): Promise<string | null> {
   }
 }
 
-/** The command does not exist. The container's init reports that, which proves that it started. */
+/** The program does not exist. The container's init reports that, which proves that it started. */
 const trialLaunch = (directory: string, image: string): TaskLaunch => ({
   attemptId: "trialtrial00.1" as AttemptId,
   fence: 0,
   clusterId: "",
   directory,
   env: {},
-  spec: { ...SPEC_DEFAULTS, name: "", command: ["/nl-trial"], image, env: {}, labels: {} },
+  spec: {
+    ...SPEC_DEFAULTS,
+    name: "",
+    entrypoint: ["/nl-trial"],
+    command: [],
+    image,
+    env: {},
+    labels: {},
+  },
   onOutput: () => undefined,
   ...EMPTY_SANDBOX,
 });
