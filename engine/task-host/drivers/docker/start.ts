@@ -2,6 +2,7 @@ import type Dockerode from "dockerode";
 import { err, ok, type Result } from "../../../lib/result.ts";
 import type { RunningTask, StartFailure, StartGate } from "../task-driver.ts";
 import { unlessAborted } from "../unless-aborted.ts";
+import { attach } from "./attach.ts";
 import { type ContainerPlan, containerOptions } from "./container.ts";
 import { createContainer, discard, discardForSure, discardQuietly } from "./create.ts";
 import { httpStatus } from "./failure.ts";
@@ -36,9 +37,7 @@ export async function startContainer(starting: Starting): Promise<Result<Started
   const output = new ContainerOutput(container, launch.onOutput);
   output.read(await attach(container, { stdout: true, stderr: true }, abortSignal));
   const input =
-    launch.stdin === null
-      ? null
-      : await attach(container, { stdin: true, hijack: true }, abortSignal);
+    launch.stdin === null ? null : await attach(container, { stdin: true }, abortSignal);
   if (abortSignal.aborted || !gate.mayStart()) {
     await discardQuietly(container);
     return aborted();
@@ -91,23 +90,6 @@ async function createChecked(
   if (weaknesses.length === 0) return ok(container);
   const detail = `Docker does not enforce the requested isolation: ${weaknesses.join(", ")}`;
   return reject({ kind: "not-started", detail });
-}
-
-/** `signal` aborts attaching only. A later stop must not interrupt the streams. */
-async function attach(
-  container: Dockerode.Container,
-  streams: Dockerode.ContainerAttachOptions,
-  signal: AbortSignal,
-): Promise<NodeJS.ReadWriteStream> {
-  const attaching = new AbortController();
-  const giveUp = (): void => attaching.abort();
-  signal.addEventListener("abort", giveUp, { once: true });
-  try {
-    const abortSignal = attaching.signal;
-    return await container.attach({ stream: true, ...streams, abortSignal });
-  } finally {
-    signal.removeEventListener("abort", giveUp);
-  }
 }
 
 export const aborted = (): Result<never, StartFailure> => err({ kind: "aborted", detail: "" });
