@@ -148,6 +148,26 @@ describe("other data", () => {
     expect(choose(cluster, { lackingDiskBytes: 3 * MIB, excessBytes: 1 }).trimmed).toEqual([1]);
   });
 
+  test("is kept on a low disk if only whole blocks would end the shortage, because it may be bundled", () => {
+    const cluster = new StoredData();
+    for (const number of [1, 2, 3]) cluster.store(number, 300);
+
+    expect(choose(cluster, { lackingDiskBytes: 900 }).trimmed).toEqual([1]);
+    expect(choose(cluster, { lackingDiskBytes: 901 }).trimmed).toEqual([]);
+  });
+
+  test("is kept on a disk that something else has filled, however many blobs there are", () => {
+    const cluster = new StoredData();
+    cluster.store(1, MIB / 8, { content: "output" });
+    const holdings = new Holdings(cluster.state, node(1));
+    const [user] = holdings.users();
+    for (let number = 2; number <= 10_240; number++)
+      user?.blobs.put(cluster.state, { ...cluster.blob(1), id: blobId(number) });
+
+    expect(choose(cluster, { holdings, lackingDiskBytes: 1280 * MIB }).trimmed).toHaveLength(250);
+    expect(choose(cluster, { holdings, lackingDiskBytes: 1281 * MIB }).trimmed).toHaveLength(0);
+  });
+
   test("is moved to a server that has space for it, if it is the last copy", () => {
     const cluster = new StoredData();
     for (const number of [1, 2]) cluster.store(number, MIB);

@@ -1,6 +1,6 @@
 import { Heap } from "../../lib/heap.ts";
 import type { BlobId } from "../../model/blobs/blob-id.ts";
-import { bytesOnDisk } from "../../model/blobs/store-limits.ts";
+import { BUNDLED_BYTES_MAX, bytesOnDisk } from "../../model/blobs/store-limits.ts";
 import { V1_LEVEL } from "../../model/feature-level.ts";
 import type { NodeId, UnixMillis } from "../../model/ids.ts";
 import type { BlobRecord } from "../../state/blobs/blob.ts";
@@ -96,7 +96,8 @@ class Draft {
   }
 
   get endsShortage(): boolean {
-    return this.#isFull || this.#lackingBytes + this.#exemptBytes <= 0;
+    const mayEnd = this.#isFull || this.#lackingBytes + this.#exemptBytes <= 0;
+    return mayEnd && this.#canFreeDisk();
   }
 
   trimming(): Trimming {
@@ -120,6 +121,20 @@ class Draft {
 
   get #wantsMore(): boolean {
     return this.#lackingBytes > 0 && !this.#isFull;
+  }
+
+  /** Counts beyond the limits of one decision, and no whole block for a blob that may be bundled. */
+  #canFreeDisk(): boolean {
+    const { view, holdings, lackingDiskBytes } = this.#input;
+    const bundledBytesMax = view.featureLevel >= V1_LEVEL ? BUNDLED_BYTES_MAX : 0;
+    const blobs = Iterator.from(holdings.users()).flatMap((user) => user.blobs.values());
+    let bytes = 0;
+    for (const blob of blobs) {
+      if (this.#lifetime.isNeeded(blob) && !this.#redundant.has(blob)) continue;
+      bytes += blob.sizeBytes <= bundledBytesMax ? blob.sizeBytes : bytesOnDisk(blob.sizeBytes);
+      if (bytes >= lackingDiskBytes) return true;
+    }
+    return false;
   }
 
   #dropRedundant(mayDrop: (blob: BlobRecord) => boolean): void {

@@ -12,6 +12,9 @@ export const READ_BYTES_MAX = 2 * MIB;
 /** A new upload stays this long, so that its sender has time to submit the job. */
 export const NEW_UPLOAD_MILLIS = 3_600_000;
 
+/** A larger pack gets a file of its own. */
+export const BUNDLED_BYTES_MAX = 16 * 1024;
+
 const BLOCK_BYTES = 4096;
 
 /** What a blob of this size counts against the limit: a file takes whole blocks. */

@@ -4,7 +4,7 @@ import { dirname, join } from "node:path";
 import { BadCopyError } from "../../model/blobs/bad-copy-error.ts";
 import { type BlobId, isBlobId, isUpload, packBlob } from "../../model/blobs/blob-id.ts";
 import type { StoredBlob, StoreSpace } from "../../model/blobs/blob-sync.ts";
-import { bytesOnDisk } from "../../model/blobs/store-limits.ts";
+import { BUNDLED_BYTES_MAX, bytesOnDisk } from "../../model/blobs/store-limits.ts";
 import { blobPath, STORE_DIRECTORY, UPLOADS_DIRECTORY } from "../../model/node/host-directories.ts";
 import type { BlobFile } from "../../platform/artifact-reader.ts";
 import type { BlobBytes, BlobPage, BlobRange, BlobSlice } from "../../platform/blob-store.ts";
@@ -12,8 +12,6 @@ import { syncDirectory } from "../small-files/sync-directory.ts";
 import { BlobBundles, type BundleOptions } from "./blob-bundles.ts";
 
 const SHARDS = 256;
-/** A larger pack gets a file of its own. */
-const BUNDLED_BYTES_MAX = 16 * 1024;
 /** A store with less than this has too few files for bundles to save anything. */
 const BUNDLING_FROM_BYTES = 256 * 1024;
 /** Small writes are combined up to this size. */
