@@ -857,6 +857,8 @@ export type Flow = {
   readonly rerunOf: string;
   /** The last of the partial reruns that continue it */
   readonly newerRun?: string;
+  /** It tries one step (nl flow run --only) */
+  readonly isStepTrial?: boolean;
   readonly by: string;
   readonly submittedAt: string;
   /** The time that a scheduled run stands for */

@@ -5920,6 +5920,9 @@ components:
         newerRun:
           type: string
           description: The last of the partial reruns that continue it
+        isStepTrial:
+          type: boolean
+          description: It tries one step (nl flow run --only)
         by:
           type: string
         submittedAt:

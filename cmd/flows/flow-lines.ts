@@ -26,7 +26,8 @@ export async function laterRunNote(
 ): Promise<string> {
   const listed = flow.scheduledAt === undefined ? null : await client.listFlows(flow.name);
   const latest = (listed?.ok ? listed.value.flows : [])
-    .filter(({ schedule }) => schedule === flow.schedule)
+    .filter(({ schedule, isStepTrial }) => schedule === flow.schedule && !isStepTrial)
+    .filter(({ principal }) => principal === flow.principal)
     .reduce((a, b) => ((b.scheduledAt ?? 0) > (a.scheduledAt ?? 0) ? b : a), flow);
   const date = runDate(latest.scheduledAt, latest.timezone);
   return latest === flow

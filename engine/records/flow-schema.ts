@@ -14,6 +14,7 @@ export const flow = z
     timedOut: z.boolean().describe("The flow was stopped by its timeout"),
     rerunOf: text.describe("For a partial rerun, the flow whose other steps it keeps"),
     newerRun: text.describe("The last of the partial reruns that continue it").optional(),
+    isStepTrial: z.boolean().describe("It tries one step (nl flow run --only)").optional(),
     by: text,
     submittedAt: time,
     scheduledAt: time.describe("The time that a scheduled run stands for").exactOptional(),

@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
+import { ReadArtifactsRequest } from "../../../proto/gen/nl/v1/jobs.ts";
 import type { Client } from "../../client/client.ts";
 import { parseSchedule } from "../../documents/schedules/schedule-document.ts";
 import { assert } from "../../lib/assert.ts";
@@ -148,6 +149,32 @@ test("the preview of a schedule names a changed timeout and a changed finally st
   expect(fields).toEqual(["timeout", "finally.cleanup.run"]);
 });
 
+test("a schedule's history names the newest flow of a run after its steps were rerun alone", async () => {
+  const jobs = { a: { command: ["echo"] }, b: { command: ["echo"], after: "a" } };
+  value(await client.putSchedule(value(parseSchedule("daily", { every: "1d", jobs })), false));
+  value(await client.runSchedule("daily", newJobId()));
+  await finished("daily");
+  const newFlowId = newJobId();
+  value(await client.rerunFlow({ flow: "daily", newFlowId, onlyFailed: false, onlyStep: "b" }));
+  const jobId = (await finished(newFlowId)).steps[1]?.job?.id ?? "";
+
+  value(await client.rerunJob({ jobId, newJobId: newJobId(), spec: null, onlyFailed: false }));
+
+  const { schedule } = value(await client.getSchedule("daily"));
+  expect(schedule?.history.map(({ flowId }) => flowId)).toEqual([newFlowId]);
+});
+
+test("a request for the artifacts of a skipped step does not suggest waiting", async () => {
+  const { steps } = await finished(await submit({ a: FAILS, b: after({ a: "success" }) }));
+  const request = ReadArtifactsRequest.fromPartial({ jobId: steps[1]?.job?.id ?? "" });
+
+  const chunks = await Array.fromAsync(client.readArtifacts(request, AbortSignal.timeout(50_000)));
+
+  expect(chunks).toMatchObject([
+    { error: { code: "wrong_state", hint: `to see why: nl inspect ${request.jobId}` } },
+  ]);
+});
+
 describe("a rerun with a new definition", () => {
   const fixed = [{ name: "work", spec: { ...SUCCEEDS, name: "work" } }];
 
@@ -182,7 +209,7 @@ describe("a rerun with a new definition", () => {
 
     expect(value(await client.rerunFlow(request)).plan?.earlierFlowId).toBe(flow);
     expect(value(await client.getFlow("test")).flow?.id).toBe(flow);
-    expect(value(await client.getFlow(trial)).flow?.id).toBe(trial);
+    expect(value(await client.getFlow(trial)).flow).toMatchObject({ id: trial, isStepTrial: true });
   });
 
   test("is rejected if the schedule has a new owner", async () => {

@@ -101,6 +101,7 @@ export function infoOf(view: ClusterView, flow: Flow): FlowInfo {
     failedStep: failedStep(view, flow, steps)?.name ?? "",
     timedOut: progress?.timedOut ?? false,
     rerunOf: progress?.rerunOf ?? "",
+    isStepTrial: flow.isStepTrial || undefined,
   };
 }
 

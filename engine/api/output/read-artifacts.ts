@@ -13,6 +13,7 @@ import type { ArtifactChunk, ArtifactRequest } from "../../platform/artifact-rea
 import { hasCollectedFiles } from "../../state/blobs/attempt-data.ts";
 import type { Attempt, ClusterView, Job } from "../../state/cluster-state.ts";
 import { isArray } from "../../state/flows/job-relations.ts";
+import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
 import { notAnId, resolveJob } from "../jobs/resolve-job.ts";
 import { type Caller, rejectUnlessOwner } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
@@ -158,6 +159,10 @@ export function endedAttempt(
   if (isArray(job)) {
     const message = `job ${job.id} is an array: each element has its own artifacts`;
     return failWith("wrong_state", message, `use the id of an element: ${job.id}/INDEX`);
+  }
+  if (attempts.length === 0 && isJobFinished(job)) {
+    const message = `job ${job.id} never ran, so it has no artifacts`;
+    return failWith("wrong_state", message, `to see why: nl inspect ${job.id}`);
   }
   const what = number === 0 ? `no attempt of job ${job.id}` : `attempt ${number} of job ${job.id}`;
   const sentence =

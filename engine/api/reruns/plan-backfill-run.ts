@@ -17,12 +17,7 @@ export function backfillPlan(
   schedule: Schedule,
   { at, flowId, fromStep, onlyStep }: BackfillRun,
 ): Result<Plan, NlError> {
-  const runId = runsAt(view, schedule, at).at(-1)?.id;
-  const jobs = [...(view.scheduledJobs(schedule).byTime.get(at) ?? [])].map((id) =>
-    view.jobs.get(id),
-  );
-  const newest = jobs.findLast((job) => job?.scheduled?.runId === runId && job?.links?.flow);
-  const flow = flowById(view, newest?.links?.flow ?? "");
+  const flow = flowById(view, runsAt(view, schedule, at).at(-1)?.flowId ?? "");
   const time = localTime(at, schedule.timezone);
   if (flow === undefined) {
     const hint = "choose another range, or backfill that time with all steps first";

@@ -68,7 +68,8 @@ export function firingMessage(
     instant,
     jobs,
     cause: run?.cause,
-    flowId: newestFirst.find(({ links }) => links?.flow)?.links?.flow,
+    // The jobs of earlier versions are not linked to a run.
+    flowId: run?.flowId ?? newestFirst.find(({ links }) => links?.flow)?.links?.flow,
     ...(stored.length === ids.length && { ...runTimes(stored), idleMillis: idleMillis(stored) }),
   };
   // The states of the jobs do not show it: a flow completes in spite of skipped steps.

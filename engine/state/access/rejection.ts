@@ -18,7 +18,11 @@ export const ACCESS_REJECTIONS = {
       "use another id or idempotency key",
     ),
   "unknown-user": ({ name }: Named) =>
-    nlError("not_found", `user ${name} not found`, "list users with nl user ls"),
+    nlError(
+      "not_found",
+      `user ${name} not found`,
+      `list users with nl user ls; to block a certificate or token of that name: nl user disable ${name}`,
+    ),
   "too-many-users": limitReached("users", "remove a user first: nl user rm NAME"),
   "too-many-credentials": limitReached(
     "tokens and certificates",

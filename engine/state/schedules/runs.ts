@@ -19,6 +19,8 @@ export type Run = {
   readonly state: RunState;
   /** Unknown for a run that started below `V1_LEVEL`. */
   readonly cause: RunCause | undefined;
+  /** Its newest flow, which a rerun replaces; undefined for the run of a single job. */
+  readonly flowId: string | undefined;
   /** The newest job of each step: a rerun replaces its original. */
   readonly jobs: readonly Job[];
 };
@@ -32,7 +34,8 @@ export function runsAt(view: ClusterView, schedule: Named, at: UnixMillis): read
   return [...Map.groupBy(jobs, ({ scheduled }) => scheduled?.runId ?? "")].map(([id, all]) => {
     const steps = new Map<JobId, Job>();
     for (const job of all) if (job.scheduled?.step) steps.set(job.scheduled.step, job);
-    const rerun = lastRerun(view, id, all);
+    const flowId = all.findLast(({ links }) => links?.flow)?.links?.flow;
+    const rerun = lastRerun(view, id, flowId);
     // A rerun may have removed steps.
     const present =
       rerun &&
@@ -43,14 +46,14 @@ export function runsAt(view: ClusterView, schedule: Named, at: UnixMillis): read
       at,
       cause: all.find(({ runCause }) => runCause)?.runCause,
       state: all.every(isJobFinished) ? resultOf(view, newest, rerun) : "running",
+      flowId,
       jobs: newest,
     };
   });
 }
 
 /** The newest flow of a run, unless that is its first. From `V1_LEVEL` on it may have other steps. */
-function lastRerun(view: ClusterView, runId: string, jobs: readonly Job[]): Flow | undefined {
-  const id = jobs.findLast(({ links }) => links?.flow)?.links?.flow ?? runId;
+function lastRerun(view: ClusterView, runId: string, id = runId): Flow | undefined {
   return id === runId || view.featureLevel < V1_LEVEL ? undefined : flowById(view, id);
 }
 

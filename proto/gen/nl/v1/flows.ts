@@ -131,7 +131,11 @@ export interface FlowInfo {
     | number
     | undefined;
   /** The last of the partial reruns that continue it. */
-  newerRun?: string | undefined;
+  newerRun?:
+    | string
+    | undefined;
+  /** It was submitted with `only_step`, and is no run of the whole flow. */
+  isStepTrial?: boolean | undefined;
 }
 
 export interface FlowInfo_CountsEntry {
@@ -957,6 +961,7 @@ function createBaseFlowInfo(): FlowInfo {
     startedAt: undefined,
     finishedAt: undefined,
     newerRun: undefined,
+    isStepTrial: undefined,
   };
 }
 
@@ -1009,6 +1014,9 @@ export const FlowInfo: MessageFns<FlowInfo> = {
     }
     if (message.newerRun !== undefined) {
       writer.uint32(274).string(message.newerRun);
+    }
+    if (message.isStepTrial !== undefined) {
+      writer.uint32(280).bool(message.isStepTrial);
     }
     return writer;
   },
@@ -1157,6 +1165,14 @@ export const FlowInfo: MessageFns<FlowInfo> = {
             message.newerRun = reader.string();
             continue;
           }
+          case 35: {
+            if (tag !== 280) {
+              break;
+            }
+
+            message.isStepTrial = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1198,6 +1214,7 @@ export const FlowInfo: MessageFns<FlowInfo> = {
     message.startedAt = object.startedAt ?? undefined;
     message.finishedAt = object.finishedAt ?? undefined;
     message.newerRun = object.newerRun ?? undefined;
+    message.isStepTrial = object.isStepTrial ?? undefined;
     return message;
   },
 };
