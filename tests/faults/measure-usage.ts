@@ -17,7 +17,7 @@ export function measureUsage(node: TestNode): Usage {
   return {
     "memory MiB": sumExisting(own, anonymousBytes) / MIB,
     "disk MiB": ((blocks - bfree) * bsize - ballast) / MIB,
-    inodes: files - ffree,
+    inodes: files - ffree - sumExisting([join(node.directory, "store")], countShards),
     "open files": sumExisting(own, (pid) => readdirSync(`/proc/${pid}/fd`).length),
     cgroups: sumExisting(cgroupRoots(node), countDirectories),
     processes: withDescendants(own).length,
@@ -26,7 +26,7 @@ export function measureUsage(node: TestNode): Usage {
 
 export const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0);
 
-/** Leaves out the processes and cgroups that do not exist, or end while they are measured. */
+/** Leaves out the processes and directories that do not exist, or end while they are measured. */
 function sumExisting<T>(items: readonly T[], measure: (item: T) => number): number {
   const measureOrZero = (item: T): number => {
     try {
@@ -37,6 +37,10 @@ function sumExisting<T>(items: readonly T[], measure: (item: T) => number): numb
   };
   return sum(items.map(measureOrZero));
 }
+
+/** The store creates its 256 directories as blobs arrive, which takes hours at this rate. */
+const countShards = (store: string): number =>
+  readdirSync(store).filter((name) => /^[0-9a-f]{2}$/.test(name)).length;
 
 function anonymousBytes(pid: number): number {
   const status = readFileSync(`/proc/${pid}/status`, "utf8");
