@@ -112,7 +112,7 @@ export type DriverEvent =
   /** Every time of this schedule is due to run, however late. */
   | { readonly kind: "scheduled"; readonly request: string; readonly everyMillis: number }
   | { readonly kind: "inject" | "heal"; readonly node: string; readonly fault: Fault }
-  /** The machine that runs the test has kept an agent from running. */
+  /** The machine that runs the test has kept an agent or a task host from running. */
   | { readonly kind: "overload" }
   /** An agent ended, although no signal was sent to it. */
   | { readonly kind: "exit"; readonly node: string; readonly code: number; readonly error: string }

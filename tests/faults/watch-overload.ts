@@ -2,14 +2,17 @@ import { readFileSync } from "node:fs";
 import type { TestCluster } from "./test-cluster.ts";
 
 const PERIOD_MILLIS = 5_000;
-/** An agent that waits for a CPU for this share of a period may not renew its lease in time. */
+/** A process that waits for a CPU for this share of a period may not renew its lease in time. */
 const WAITING_SHARE_MAX = 0.7;
 
-/** Records when the test's machine starves an agent: a fault that the seed did not plan. */
+/**
+ * Records when the test's machine starves an agent or a task host: a fault that the seed did not plan.
+ * Task hosts are in the cgroup of nl, so they can starve while the agents do not.
+ */
 export function watchOverload({ nodes, history }: TestCluster): void {
   let before = new Map<number, number>();
   setInterval(() => {
-    const pids = nodes.flatMap((node) => node.agents());
+    const pids = nodes.flatMap((node) => [...node.agents(), ...node.taskHosts()]);
     const now = new Map(pids.map((pid) => [pid, waitedMillis(pid)]));
     const waits = [...now].map(([pid, millis]) => millis - (before.get(pid) ?? 0));
     if (Math.max(...waits) > PERIOD_MILLIS * WAITING_SHARE_MAX)
