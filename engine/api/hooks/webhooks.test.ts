@@ -235,3 +235,19 @@ test("a webhook needs a secret that its owner may use, also later", async () => 
   expect(foreign).toMatchObject({ error: { code: "forbidden" } });
   expect((await post(name, BEARER)).status).toBe(401);
 });
+
+test("another user cannot take the name of a webhook's removed secret", async () => {
+  const secret = { name: "removed", value: Buffer.from(SECRET), users: ["olga"] };
+  const other = await cluster.client({ role: "operator", user: "eve" });
+  value(await owner.setSecret(secret));
+  const name = await create("bearer", hooked("bearer", "removed"));
+  value(await owner.removeSecret("removed"));
+
+  expect(await other.setSecret(secret)).toMatchObject({ error: { code: "forbidden" } });
+  expect((await post(name, BEARER)).status).toBe(401);
+  for (const allowed of [owner, admin]) {
+    value(await allowed.setSecret(secret));
+    expect((await post(name, BEARER)).status).toBe(202);
+    value(await allowed.removeSecret("removed"));
+  }
+});

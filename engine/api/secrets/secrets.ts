@@ -11,7 +11,9 @@ import { isUserName } from "../../security/user-name.ts";
 import { mayStillUse } from "../../state/access/owner-rights.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { rejectionError } from "../../state/rejection-table.ts";
+import { SCHEDULE } from "../../state/schedules/schedule.ts";
 import { isUserOf, SECRET } from "../../state/secrets/secret.ts";
+import { isOwner, ownerName } from "../access/as-owner.ts";
 import { rejectNewerUser } from "../access/read-user.ts";
 import type { Handler } from "../operations/handler.ts";
 import { withView } from "../operations/handler.ts";
@@ -27,6 +29,7 @@ export const setSecret: Handler<"setSecret"> = async (context, caller, { name, v
   const rejection =
     rejectLevel(view) ??
     rejectSetting(name, value, users) ??
+    rejectReservedName(view, caller, name) ??
     users.map((user) => rejectNewerUser(view, user)).find(Boolean) ??
     null;
   if (rejection !== null) return err(rejection);
@@ -38,6 +41,21 @@ export const setSecret: Handler<"setSecret"> = async (context, caller, { name, v
     subject: `setting secret ${name}`,
   });
 };
+
+/** Whoever sets the secret of a webhook can start its schedule, so a removal does not free the name. */
+function rejectReservedName(view: ClusterView, caller: Caller, name: string): NlError | null {
+  const known = view.records(SECRET).get(name);
+  if (mayUseAll(caller) || (known !== undefined && isOwner(caller, known))) return null;
+  const schedule = [...view.records(SCHEDULE).values()].find(
+    (one) => one.webhook?.secret === name && !isOwner(caller, one),
+  );
+  if (schedule === undefined) return null;
+  return nlError(
+    "forbidden",
+    `secret ${name} verifies the webhook of schedule ${schedule.id}, which belongs to ${ownerName(schedule)}`,
+    "use another name, or have an administrator set it",
+  );
+}
 
 export const listSecrets = withView<"listSecrets">(({ caller, view }) => {
   const actor = actorOf(caller, SecretsService.listSecrets.path);
