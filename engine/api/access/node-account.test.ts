@@ -1,6 +1,7 @@
 import { expect, test } from "bun:test";
 import { ExchangeRequest } from "../../../proto/gen/nl/v1/programs.ts";
 import { PutScheduleRequest } from "../../../proto/gen/nl/v1/schedules.ts";
+import { V1_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { isRestricted } from "../../model/restricted.ts";
@@ -17,6 +18,7 @@ import { jobMessage } from "../jobs/job-message.ts";
 import { rerunJob } from "../jobs/rerun-job.ts";
 import { submitJob } from "../jobs/submit/submit-job.ts";
 import { writeInput } from "../jobs/write-input.ts";
+import type { Caller } from "../pipeline/caller.ts";
 import { runSchedule } from "../schedules/change-schedule.ts";
 import { putSchedule } from "../schedules/put-schedule.ts";
 import { FakeNode } from "../testing/fake-node.ts";
@@ -25,15 +27,15 @@ const id = (number: number) => `${number}`.padStart(12, "0") as JobId;
 const PLAIN = specWith({ name: "a", driver: "plain", labels: { team: "x" } });
 const CACHE = [{ source: "cache", target: "/c", readOnly: false }];
 
-/** One node at feature level 3 that alice owns. She calls with credentials of different roles. */
-function machine() {
+/** One node that alice owns. She calls with credentials of different roles. */
+function machine(featureLevel = 3) {
   const fake = new FakeNode();
   const { context } = fake;
   const labels = { "nl.owner": "user/alice", "nl.plain": "user/alice", "nl.volume/cache": "" };
   const { nodeId } = context;
-  const node = { nodeId, peerId: fake.peerId, labels, drivers: ["plain"], featureLevel: 3 };
+  const node = { nodeId, peerId: fake.peerId, labels, drivers: ["plain"], featureLevel };
   fake.apply({ kind: "register-node", node: nodeInfo(1, node) });
-  fake.apply({ kind: "raise-feature-level", featureLevel: 3 });
+  fake.apply({ kind: "raise-feature-level", featureLevel });
   const { view } = context.replica;
   const as = (role: Role) => ({
     ...fake.caller,
@@ -145,6 +147,32 @@ test("a submitter's schedule that was stored without the mark is restricted, too
   const started = await start("admin");
 
   expect(started.ok && started.value.jobIds.map(runsRestricted)).toEqual([true, true]);
+});
+
+test("only a caller that may start a schedule changes the times that it inherits", async () => {
+  const { fake, context, as } = machine(V1_LEVEL);
+  const put = (caller: Caller, name: string, spec: JobSpec, fields: object) => {
+    const schedule = { name, jobs: [{ name, spec: specToMessage(spec) }], ...fields };
+    return fake.settle(putSchedule(context, caller, PutScheduleRequest.fromPartial({ schedule })));
+  };
+  const sandboxed = specWith({ driver: "process" });
+  const first = (caller: Caller, everyMillis: number, spec = sandboxed) =>
+    put(caller, "first", spec, { everyMillis });
+  const otherAdmin = { ...as("admin"), principal: { ...as("admin").principal, name: "bob" } };
+  const forbidden = { error: { code: "forbidden", message: expect.stringContaining("third") } };
+  const changed = { value: { change: "changed" } };
+  await first(as("admin"), 3_600_000);
+  await put(as("admin"), "second", sandboxed, { triggers: { needs: ["first"] } });
+  await put(as("admin"), "third", PLAIN, { triggers: { needs: ["second"] } });
+
+  expect(await first(as("submitter"), 60_000)).toMatchObject(forbidden);
+  expect(await first(as("submitter"), 3_600_000, { ...sandboxed, name: "b" })).toMatchObject(
+    changed,
+  );
+  expect(await first(as("admin"), 60_000)).toMatchObject(changed);
+
+  await put(as("admin"), "third", specWith({ here: "/a" }), { triggers: { needs: ["second"] } });
+  expect(await first(otherAdmin, 3_600_000)).toMatchObject(forbidden);
 });
 
 test("a job loses the owner's rights when its user is demoted before it starts", async () => {

@@ -26,7 +26,7 @@ import { bindFlow, type NamedSpec } from "../../state/flows/bind-flow.ts";
 import { decodeSpec } from "../../state/jobs/spec-codec.ts";
 import { rejectSecrets } from "../../state/jobs/submit-jobs.ts";
 import { rejectionError } from "../../state/rejection-table.ts";
-import { declaredTiming, rejectNeeds } from "../../state/schedules/needs-graph.ts";
+import { allHeirs, declaredTiming, rejectNeeds } from "../../state/schedules/needs-graph.ts";
 import type { PutSchedule } from "../../state/schedules/put-schedule.ts";
 import { SCHEDULE, type Schedule, type ScheduledJob } from "../../state/schedules/schedule.ts";
 import { scheduledSpecs } from "../../state/schedules/start-run.ts";
@@ -78,7 +78,7 @@ export const putSchedule: Handler<"putSchedule"> = async (
   if (rejection !== null) return err(rejection);
   const principal = authorOf(owner.principal);
   const { change, fields } = compared(known, body, principal);
-  const foreign = rejectTiming(view, caller, { known, principal, fields });
+  const foreign = rejectTiming(view, caller, { id: body.name, known, principal, fields });
   if (foreign !== null) return err(foreign);
   const previousOwner = change === "same" ? "" : previousOwnerOf(known, principal);
   const answer = { change, fields, previousOwner, nextAt: firstTime(context, body) };
@@ -124,23 +124,33 @@ function rejectTriggers(
 
 /** `principal` owns the schedule after the change. */
 type Change = Pick<Wanted, "known"> & {
+  readonly id: string;
   readonly principal: string;
   readonly fields: readonly string[];
 };
 
-/** Changing when another user's schedule runs starts it as surely as running it does. */
-function rejectTiming(
-  view: ClusterView,
-  caller: Caller,
-  { known, principal, fields }: Change,
-): NlError | null {
+/** The fields that decide the times of the schedules that inherit them. */
+const INHERITED_FIELDS: ReadonlySet<string> = new Set(["cron", "every", "at", "timezone", "needs"]);
+
+/** Changing when a schedule runs, without defining its jobs, starts it as surely as running it does. */
+function rejectTiming(view: ClusterView, caller: Caller, change: Change): NlError | null {
+  const { known, principal, fields } = change;
   const isTiming = (field: string): boolean =>
     field !== "paused" && field !== "description" && !field.startsWith("alert.");
-  if (known?.principal !== principal || isOwner(caller, known)) return null;
-  if (!fields.some(isTiming)) return null;
-  const { id, jobs } = known;
-  const specs = jobs.map(({ spec }) => spec);
-  return rejectStart(caller, view, { subject: `schedule ${id}`, principal, specs });
+  const isForeign = known?.principal === principal && !isOwner(caller, known);
+  const isInherited = known === undefined || fields.some((field) => INHERITED_FIELDS.has(field));
+  const retimed = [
+    ...(isForeign && fields.some(isTiming) ? [known] : []),
+    ...(isInherited ? allHeirs(view, change) : []),
+  ];
+  for (const { id, jobs } of retimed) {
+    const heir = id === change.id ? "" : `, which takes its times from ${change.id},`;
+    const specs = jobs.map(({ spec }) => spec);
+    const subject = `schedule ${id}${heir}`;
+    const rejection = rejectStart(caller, view, { subject, principal, specs });
+    if (rejection !== null) return rejection;
+  }
+  return null;
 }
 
 const previousOwnerOf = (known: Schedule | undefined, owner: string): string =>

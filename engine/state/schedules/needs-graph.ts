@@ -6,7 +6,8 @@ import type { ClusterView } from "../cluster-state.ts";
 import type { Rejection } from "../command.ts";
 import { SCHEDULE, type Schedule } from "./schedule.ts";
 
-type Wanted = Pick<Schedule, "id" | "principal" | "when" | "needs">;
+type Named = Pick<Schedule, "id" | "principal">;
+type Wanted = Named & Pick<Schedule, "when" | "needs">;
 
 /** Checks a new definition against the other schedules. Those in `planned` count as valid. */
 export function rejectNeeds(
@@ -38,7 +39,7 @@ export function rejectNeeds(
 }
 
 /** The schedules that need this one. Those of a former owner do not count. */
-export const dependents = (view: ClusterView, { id, principal }: Wanted): readonly Schedule[] =>
+export const dependents = (view: ClusterView, { id, principal }: Named): readonly Schedule[] =>
   [...view.records(SCHEDULE).values()].filter(
     (other) => other.principal === principal && other.needs?.includes(id),
   );
@@ -80,7 +81,11 @@ function withInheritedTimes({ state, at }: Applying, schedule: Schedule): Schedu
   return { ...copy, lastAt, nextAt: lastAt };
 }
 
-const heirs = (view: ClusterView, schedule: Wanted): readonly Schedule[] =>
+/** The schedules that take their times from this one, also through others. */
+export const allHeirs = (view: ClusterView, schedule: Named): readonly Schedule[] =>
+  heirs(view, schedule).flatMap((heir) => [heir, ...allHeirs(view, heir)]);
+
+const heirs = (view: ClusterView, schedule: Named): readonly Schedule[] =>
   dependents(view, schedule).filter(
     ({ inheritsTimes, needs }) => inheritsTimes && needs?.[0] === schedule.id,
   );
