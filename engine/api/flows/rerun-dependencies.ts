@@ -17,10 +17,12 @@ export function rerunDependencies<When extends string>(
   view: ClusterView,
   after: readonly { readonly job: string; readonly when: When }[],
   principal: string,
+  counts: (rerun: Job) => boolean = () => true,
 ): { readonly job: string; readonly when: When | "any" }[] {
   const again = new Map<string, { readonly job: string; readonly when: When | "any" }>();
+  const accepts = (rerun: Job): boolean => mayAccess({ principal }, rerun) && counts(rerun);
   for (const { job, when } of after) {
-    for (const run of currentRuns(view, runsOf(view, job as JobId, principal), when)) {
+    for (const run of currentRuns(view, runsOf(view, job as JobId, accepts), when)) {
       again.set(run, { job: run, when: isFinished(view, run) ? "any" : when });
     }
   }
@@ -55,13 +57,16 @@ function currentRuns(view: ClusterView, all: readonly JobId[], when: string): re
   );
 }
 
-/** The job and all its reruns, oldest first. */
-function runsOf(view: ClusterView, first: JobId, principal: string): readonly JobId[] {
+/** The job and its accepted reruns, oldest first. */
+function runsOf(
+  view: ClusterView,
+  first: JobId,
+  accepts: (rerun: Job) => boolean,
+): readonly JobId[] {
   const runs = new Set([first]);
   // Runs added during the loop are visited too, because a rerun can itself be rerun.
   for (const run of runs) {
-    for (const again of rerunsOf(view, run))
-      if (mayAccess({ principal }, again)) runs.add(again.id);
+    for (const again of rerunsOf(view, run)) if (accepts(again)) runs.add(again.id);
   }
   const order = (id: JobId): number => (view.jobs.has(id) ? view.orderOf(id) : -1);
   return [...runs].sort((a, b) => order(a) - order(b));

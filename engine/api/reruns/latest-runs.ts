@@ -1,4 +1,5 @@
 import type { JobId } from "../../model/ids.ts";
+import { hasOtherItems } from "../../model/job-fields/items-from.ts";
 import { mayAccess, type Owned } from "../../security/ownership.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { isElement } from "../../state/flows/job-relations.ts";
@@ -140,5 +141,9 @@ function currentRuns(view: ClusterView, runs: readonly Job[]): CurrentRuns | nul
   // The first run is the fallback, so a job without reruns costs no decoding of its spec.
   const lastFull = runs.findLastIndex((run, i) => i === 0 || !isPart(run));
   const [full, ...parts] = runs.slice(lastFull);
-  return full === undefined ? null : new CurrentRuns(view, full, parts);
+  if (full === undefined) return null;
+  const own = parts.filter(
+    ({ spec }) => !hasOtherItems(specOf(spec).array, specOf(full.spec).array),
+  );
+  return new CurrentRuns(view, full, own);
 }

@@ -1,6 +1,10 @@
 import { describe, expect, test } from "bun:test";
 import { V1_LEVEL } from "../../model/feature-level.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
+import { jobInputs } from "../../scheduler/inputs/job-inputs.ts";
+import { lostWork } from "../../scheduler/inputs/lost-work.ts";
+import { elementId } from "../../state/arrays/element-id.ts";
+import type { Job } from "../../state/cluster-state.ts";
 import { flowState } from "../../state/flows/flow-state.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
@@ -12,6 +16,7 @@ import { job, specWith } from "../../state/testing/test-cluster.ts";
 import { minute, putNightly, scheduledJob } from "../../state/testing/test-schedule.ts";
 import { value } from "../testing/live-cluster.ts";
 import { rejectMissingFiles } from "./kept-files.ts";
+import { ownRuns } from "./latest-runs.ts";
 import { planBackfillRun } from "./plan-backfill-run.ts";
 import { RerunCluster } from "./testing/rerun-cluster.ts";
 
@@ -184,4 +189,80 @@ test("the join after a false condition counts as left out, and can run alone", (
 
   expect([before, ...cluster.runJobs()]).toEqual(["failed", "join/0"]);
   expect(flowState(cluster.state, cluster.flow)).toBe("completed");
+});
+
+describe("after a full rerun, the earlier flow keeps its own inputs", () => {
+  const named = (cluster: RerunCluster, name: string): Job =>
+    cluster.state.jobs.get(cluster.flow.jobs.find((one) => one.name === name)?.jobId ?? job(0)) ??
+    expect.unreachable();
+  const sources = (cluster: RerunCluster, name: string) =>
+    jobInputs(cluster.state, named(cluster, name)).flatMap(({ runs }) => runs.map(({ id }) => id));
+
+  function rerunInFull(cluster: RerunCluster): void {
+    const { flowId } = cluster;
+    cluster.rerun({});
+    cluster.runJobs();
+    cluster.flowId = flowId;
+  }
+
+  test("for a step that has not started", () => {
+    const cluster = failedAt("", [A, { ...B, held: true }]);
+
+    rerunInFull(cluster);
+
+    expect(sources(cluster, "b")).toEqual([named(cluster, "a").id]);
+  });
+
+  test("and recomputes them if they are lost", () => {
+    const cluster = failedAt("", [A, { ...B, held: true }]);
+    rerunInFull(cluster);
+    const { id } = named(cluster, "a");
+    const lost = new Set(cluster.state.attemptsOf(id));
+
+    const work = lostWork(cluster.state, { waiting: [named(cluster, "b")], lost });
+
+    expect(work.map(({ rerunOf }) => rerunOf)).toEqual([id]);
+  });
+
+  test("for a step that is rerun", () => {
+    const cluster = failedAt("b");
+    rerunInFull(cluster);
+
+    cluster.rerun({ onlyFailed: true });
+
+    expect(sources(cluster, "b")).toEqual([named(cluster, "a").id]);
+  });
+
+  test("for the elements that are kept", () => {
+    const array = { count: 2, maxParallel: 0, items: [], only: [] };
+    const cluster = failedAt("a", [{ ...A, array }, B]);
+    const first = named(cluster, "a").id;
+    rerunInFull(cluster);
+
+    cluster.rerun({ onlyFailed: true });
+
+    expect(sources(cluster, "b")).toEqual([first, named(cluster, "a").id]);
+  });
+});
+
+test.each([
+  ["another item replaces no element", "q", 1],
+  ["the same item replaces its element", "l", 2],
+])("the rerun of an element with %s", (_, item, expected) => {
+  const cluster = new RerunCluster(V1_LEVEL);
+  const listed = { count: 2, maxParallel: 0, itemsFrom: job(9) };
+  const spec = (items: readonly string[], only: readonly number[]) =>
+    encodeSpec(step("part", "", { array: { ...listed, items, only } }));
+  const jobs = [
+    { jobId: job(1), spec: spec(["k", "l"], []) },
+    { jobId: job(2), spec: spec(["p", item], [1]), rerunOf: job(1) },
+    { jobId: job(3), spec: encodeSpec(step("merge", job(1))) },
+  ];
+  for (const one of jobs) cluster.run({ kind: "submit-jobs", jobs: [one] });
+  cluster.runJobs();
+
+  const [input] = jobInputs(cluster.state, cluster.job(3));
+
+  expect(input?.parts[1]?.jobId).toBe(elementId(job(expected), 1));
+  expect(ownRuns(cluster.state, cluster.job(1)).runWith(1).id).toBe(job(expected));
 });

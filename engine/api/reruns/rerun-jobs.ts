@@ -4,7 +4,7 @@ import type { JobId } from "../../model/ids.ts";
 import { renameItemsSource } from "../../model/job-fields/items-from.ts";
 import type { ArraySpec, Dependency, JobSpec } from "../../model/job-spec.ts";
 import { indexesOf } from "../../state/arrays/element-id.ts";
-import type { ClusterView } from "../../state/cluster-state.ts";
+import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import type { NamedSpec } from "../../state/flows/bind-flow.ts";
 import type { Flow } from "../../state/flows/flow.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
@@ -153,7 +153,9 @@ class Dependencies {
     // The condition also makes a missing result an error, so it stays where it is already met.
     const isMet = (id: string): boolean =>
       when === "success" && view.jobs.get(id as JobId)?.state === "completed";
-    return rerunDependencies(view, after, this.#flow.principal).map((one) =>
+    // The reruns of a kept step in another flow belong to that flow.
+    const counts = ({ links }: Job): boolean => step === undefined || !links?.flow;
+    return rerunDependencies(view, after, this.#flow.principal, counts).map((one) =>
       step !== undefined && isMet(one.job) ? { ...one, when } : one,
     );
   }

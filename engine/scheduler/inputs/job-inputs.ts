@@ -1,8 +1,8 @@
 import { leavesFiles, resultName } from "../../model/artifact-paths.ts";
 import type { Input, StdoutInput } from "../../model/blobs/manifest.ts";
 import type { JobId } from "../../model/ids.ts";
-import { isListedAtStart, lacksItems } from "../../model/job-fields/items-from.ts";
-import { type Dependency, STDOUT_RESULT } from "../../model/job-spec.ts";
+import { hasOtherItems, isListedAtStart, lacksItems } from "../../model/job-fields/items-from.ts";
+import { type ArraySpec, type Dependency, STDOUT_RESULT } from "../../model/job-spec.ts";
 import { mayAccess, type Owned } from "../../security/ownership.ts";
 import { expiredElement } from "../../state/arrays/displaced-elements.ts";
 import { elementId, indexesOf } from "../../state/arrays/element-id.ts";
@@ -32,6 +32,8 @@ export type JobInput = Input<Producer> & {
   readonly runs: readonly Job[];
 };
 
+type Dependent = Owned & Partial<Pick<Job, "links">>;
+
 type Source = Omit<JobInput, "directory" | "isRequired">;
 
 /** What a job receives from the dependencies that still exist (see `removed-input.ts`). */
@@ -56,7 +58,7 @@ export function jobInputs(view: ClusterView, job: Job): readonly JobInput[] {
           isJobFinished(source) && source.state !== "completed" && !awaited.has(source.id),
       }));
     const arrays = groupReruns(view, sources.filter(isArray));
-    inputs.push(...arrays.map((runs) => elementSource(view, runs)));
+    inputs.push(...arrays.map((runs) => elementSource(view, withoutOtherLists(runs))));
     const isAwaited = required.has(directory);
     return inputs.map((one) => ({
       ...one,
@@ -87,13 +89,21 @@ function stdoutInput({ runs }: Source, itemsSource: Job | undefined): StdoutInpu
  * The runs whose files stand for a dependency, oldest first: the job and its completed reruns. For
  * a single job, only the last counts. The files of another user's job are private.
  */
-export function dependencyRuns(view: ClusterView, owner: Owned, id: JobId): readonly Job[] {
+export function dependencyRuns(view: ClusterView, owner: Dependent, id: JobId): readonly Job[] {
   const job = view.jobs.get(id);
   if (job !== undefined && !mayAccess(owner, job)) return [];
-  const again = view.rerunsOf(id).filter((run) => mayAccess(owner, run) && isCompleted(run));
+  const again = replacingRuns(view, owner, id);
   // The reruns of a removed job take its place, so their own reruns count too.
   const runs = job ? [job, ...again] : again.flatMap((run) => dependencyRuns(view, owner, run.id));
   return runs[0] !== undefined && isArray(runs[0]) ? runs : runs.slice(-1);
+}
+
+/** For a step of a flow, reruns in another flow do not count: their code or data may differ. */
+export function replacingRuns(view: ClusterView, owner: Dependent, id: JobId): readonly Job[] {
+  const isForeign = ({ links }: Job): boolean => Boolean(owner.links?.flow && links?.flow);
+  return view
+    .rerunsOf(id)
+    .filter((run) => mayAccess(owner, run) && isCompleted(run) && !isForeign(run));
 }
 
 /** A rerun waits for `any` outcome of finished jobs, so the conditions of earlier runs count. */
@@ -109,6 +119,16 @@ function requiredDirectories(view: ClusterView, job: Job): ReadonlySet<string> {
     if (earlier !== undefined) seen.add(earlier);
   }
   return directories;
+}
+
+/** Drops the partial runs that repeat elements of another list than the full run before them. */
+function withoutOtherLists(runs: readonly Job[]): readonly Job[] {
+  let full: ArraySpec | null = null;
+  return runs.filter(({ spec }) => {
+    const { array } = specOf(spec);
+    if (array?.only.length === 0) full = array;
+    return !hasOtherItems(array, full);
+  });
 }
 
 /**

@@ -7,6 +7,7 @@ import type { Attempt, ClusterView, Job } from "../../state/cluster-state.ts";
 import { isElement } from "../../state/flows/job-relations.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { rerunObstacle } from "../rerun-admission.ts";
+import { replacingRuns } from "./job-inputs.ts";
 
 /** A job to submit on behalf of the user whose artifacts were lost. */
 export type LostWork = {
@@ -31,8 +32,14 @@ export function lostWork(view: ClusterView, { waiting, lost }: Losses): readonly
   if (lost.size === 0) return [];
   const lostJobs = new Map([...lost].map(({ jobId, nodeId }) => [jobId, nodeId]));
   // Check each job once, however many wait for it: scanning a large array takes the leader 0.1 s.
-  const awaited = new Set(waiting.flatMap((job) => dependencyJobs(view, job)));
-  return [...awaited].flatMap((job) => lostOf(view, job, lostJobs));
+  // Steps are checked apart from other jobs, because fewer reruns count for them.
+  const work = Map.groupBy(waiting, ({ links }) => Boolean(links?.flow))
+    .values()
+    .flatMap(
+      (jobs) => new Map(jobs.flatMap((job) => dependencyJobs(view, job).map((one) => [one, job]))),
+    )
+    .flatMap(([job, dependent]) => lostOf(view, { job, dependent }, lostJobs));
+  return [...new Map(work.map((one) => [one.jobId, one])).values()];
 }
 
 export const mayRecompute = ({ once, interactive, onLost, approve }: JobSpec): boolean =>
@@ -41,10 +48,7 @@ export const mayRecompute = ({ once, interactive, onLost, approve }: JobSpec): b
 function dependencyJobs(view: ClusterView, job: Job): readonly Job[] {
   return specOf(job.spec).after.flatMap(({ job: id }) => {
     const before = view.jobs.get(id as JobId);
-    if (before === undefined)
-      return view
-        .rerunsOf(id as JobId)
-        .filter((run) => mayAccess(job, run) && run.state === "completed");
+    if (before === undefined) return replacingRuns(view, job, id as JobId);
     // A job does not receive the artifacts of another user's job.
     return mayAccess(job, before) ? [before] : [];
   });
@@ -52,13 +56,14 @@ function dependencyJobs(view: ClusterView, job: Job): readonly Job[] {
 
 function lostOf(
   view: ClusterView,
-  job: Job,
+  { job, dependent }: { readonly job: Job; readonly dependent: Job },
   lostJobs: ReadonlyMap<JobId, NodeId>,
 ): readonly LostWork[] {
   const spec = specOf(job.spec);
   if (!mayRecompute(spec) || (spec.artifacts.length === 0 && spec.result === "")) return [];
   if (rerunObstacle(view, job) !== null) return [];
-  const runs = runsOf(view, job);
+  // Newest first.
+  const runs = [job, ...replacingRuns(view, dependent, job.id)].map(({ id }) => id).reverse();
   return [...new Set(lostJobs.values())].flatMap((nodeId) => {
     const jobId = ownId(view, job, `${runs[0]} ${nodeId}`);
     if (view.jobs.has(jobId) || view.expired(jobId)) return [];
@@ -95,16 +100,6 @@ function ownId(view: ClusterView, { principal }: Job, seed: string): JobId {
     if (rejectJobIds(view, principal, [id]) === null) return id;
   }
 }
-
-/** Artifacts of a rerun replace the earlier ones (`job-inputs.ts`). Newest first. */
-const runsOf = (view: ClusterView, { id, principal }: Job): readonly JobId[] => [
-  ...view
-    .rerunsOf(id)
-    .filter((again) => mayAccess({ principal }, again) && again.state === "completed")
-    .map((again) => again.id)
-    .reverse(),
-  id,
-];
 
 /**
  * The rerun serves the waiting job: it may run while that job holds the key, and replaces no job.
