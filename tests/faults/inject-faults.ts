@@ -49,7 +49,10 @@ const INJECTORS: Readonly<Record<Fault, (target: Target) => Heal | Promise<Heal>
   "fill-disk": fillDisk,
   "damage-copies": damageCopies,
   "corrupt-log": corruptLog,
-  drain: ({ cluster, node }) => drain(cluster, node.name, DRAIN_MILLIS),
+  drain: async ({ cluster, node }) => {
+    await drain(cluster, node.name, DRAIN_MILLIS);
+    return () => undrain(cluster, node.name);
+  },
   upgrade: async ({ cluster, node }) => {
     await node.stop("SIGTERM");
     node.program = cluster.program;
@@ -186,26 +189,29 @@ async function corruptLog({ cluster, node, draw }: Target): Promise<Heal> {
   };
 }
 
-/** Drains a node of a healthy cluster, which has to succeed. */
+/** Drains a node of a healthy cluster, which has to succeed, if need be after an election. */
 export async function drainAndUndrain(cluster: TestCluster, node: string): Promise<void> {
   cluster.history.record({ kind: "inject", node, fault: "drain" });
-  const undrain = await drain(cluster, node, RECOVERY_MILLIS);
+  await until(`${node} is drained`, () => drain(cluster, node, RECOVERY_MILLIS), RECOVERY_MILLIS);
   await Bun.sleep(PAUSE_MILLIS);
-  await undrain();
+  await undrain(cluster, node);
   cluster.history.record({ kind: "heal", node, fault: "drain" });
 }
 
-async function drain(cluster: TestCluster, node: string, timeoutMillis: number): Promise<Heal> {
-  await cluster.history.call({ name: "drain", node }, async () => {
+/** Returns whether the drain completed. */
+async function drain(cluster: TestCluster, node: string, timeoutMillis: number): Promise<boolean> {
+  const reply = await cluster.history.call({ name: "drain", node }, async () => {
     const flags = ["--deadline", "1s", "--timeout", `${timeoutMillis}ms`];
     const { code, stderr } = await cluster.nl(["drain", node, ...flags]);
     return code === 0 ? { outcome: "ok" } : { outcome: "unknown", message: stderr };
   });
+  return reply.outcome === "ok";
+}
+
+async function undrain(cluster: TestCluster, node: string): Promise<void> {
   const client = new RecordingClient(cluster.api, cluster.history);
   const request = { method: "POST", path: `/v1/nodes/${node}/undrain` } as const;
-  return async () => {
-    await persist(() => client.call({ name: "undrain", node }, request));
-  };
+  await persist(() => client.call({ name: "undrain", node }, request));
 }
 
 const find = ({ directory }: TestNode, glob: string): readonly string[] =>
