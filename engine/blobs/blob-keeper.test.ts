@@ -22,7 +22,9 @@ function startNode({ excessBytes = 0 } = {}) {
   const reports: BlobReport[] = [];
   const writes: (() => void)[] = [];
   const due = new Set<() => void>();
-  const after = (_millis: number, callback: () => void) => {
+  const delays: number[] = [];
+  const after = (millis: number, callback: () => void) => {
+    delays.push(millis);
     due.add(callback);
     return () => void due.delete(callback);
   };
@@ -73,7 +75,7 @@ function startNode({ excessBytes = 0 } = {}) {
   };
   keeper.start();
   sync();
-  return { blobs, unreadable, dropped, reports, keeper, sealer, sync, failWrites };
+  return { blobs, unreadable, dropped, reports, delays, keeper, sealer, sync, failWrites };
 }
 
 test.each([
@@ -138,4 +140,18 @@ test("a full store recovers the removals of a response that it has missed", () =
   sync();
 
   expect([...blobs]).toEqual([]);
+});
+
+test("during a burst, output is reported in larger batches, but files at once", () => {
+  const { keeper, delays, sync } = startNode();
+  const delayAfter = (count: number, content: "output" | "files"): number | undefined => {
+    for (let done = 0; done < count; done++) keeper.noteSealed({ attemptId, blobs: [] }, () => {});
+    sync();
+    keeper.noteSealed({ attemptId, blobs: [{ ...OUTPUT, content }] }, () => {});
+    return delays.at(-1);
+  };
+
+  expect(delayAfter(20, "output")).toBe(800);
+  expect(delayAfter(20, "files")).toBe(0);
+  expect(delayAfter(1, "output")).toBe(200);
 });

@@ -1,11 +1,12 @@
 import type { BlobId, Holder } from "../model/blobs/blob-id.ts";
-import type {
-  BlobChanges,
-  BlobOrders,
-  BlobReport,
-  SealedAttempt,
-  StoredBlob,
-  StoreSpace,
+import {
+  type BlobChanges,
+  type BlobOrders,
+  type BlobReport,
+  REPORTED_MAX,
+  type SealedAttempt,
+  type StoredBlob,
+  type StoreSpace,
 } from "../model/blobs/blob-sync.ts";
 import type { BlobLocation, BlobSource } from "../model/blobs/manifest.ts";
 import type { Index } from "../model/ids.ts";
@@ -19,6 +20,10 @@ import { CopyChecker } from "./copy-checker.ts";
 import { Scrub } from "./scrub.ts";
 import type { BlobSettings } from "./settings.ts";
 import { UnreportedChanges } from "./unreported-changes.ts";
+
+/** After a report with this many changes, the next ones are collected this many times as long. */
+const BUSY_CHANGES = 16;
+const BUSY_FACTOR = 4;
 
 export type BlobKeeperOptions = {
   readonly holder: Holder;
@@ -63,6 +68,7 @@ export class BlobKeeper {
   #isRunning = false;
   #isCalling = false;
   #isCopying = false;
+  #isBusy = false;
   #dueAtMillis = Number.POSITIVE_INFINITY;
   #cachesDueAtMillis = 0;
   #auditDueAtMillis = 0;
@@ -108,7 +114,12 @@ export class BlobKeeper {
 
   /** Call it when the leader may have new orders. */
   syncSoon(): void {
-    this.#syncWithin(this.#options.settings.batchMillis);
+    this.#syncWithin(this.#batchMillis);
+  }
+
+  /** Each report costs a log entry and calls between the holders, however little it contains. */
+  get #batchMillis(): number {
+    return this.#options.settings.batchMillis * (this.#isBusy ? BUSY_FACTOR : 1);
   }
 
   /** The blobs must be in the store. */
@@ -156,6 +167,8 @@ export class BlobKeeper {
     this.#dueAtMillis = Number.POSITIVE_INFINITY;
     this.#startPeriodicChecks();
     const [changes, confirm] = this.#changes.take(holder, (id) => store.sizeOf(id) !== null);
+    const count = changes.sealed.length + changes.added.length;
+    this.#isBusy = count >= BUSY_CHANGES && count < REPORTED_MAX;
     const [findings, confirmFindings] = this.checker.takeReport();
     const report: BlobReport = {
       ...findings,
@@ -219,7 +232,7 @@ export class BlobKeeper {
       this.inventory.hasUnchecked ||
       this.#audit !== "" ||
       (orders.remove.length > 0 && this.#options.store.excessBytes > 0);
-    this.#syncWithin(Math.min(requested, hasMore ? settings.batchMillis : settings.pollMillis));
+    this.#syncWithin(Math.min(requested, hasMore ? this.#batchMillis : settings.pollMillis));
   }
 
   #applyOrders(orders: BlobOrders): void {
@@ -282,7 +295,8 @@ export class BlobKeeper {
 
 /** A few small blobs do not, and an earlier call would only make the next batch smaller. */
 const suggestsBacklog = (blobs: readonly BlobLocation[]): boolean =>
-  blobs.length >= 128 || (blobs.length > 1 && blobs.some(({ sizeBytes }) => sizeBytes > 16 * 1024));
+  blobs.length === REPORTED_MAX ||
+  (blobs.length > 1 && blobs.some(({ sizeBytes }) => sizeBytes > 16 * 1024));
 
 const heldAfter = ({ sealed, added }: BlobChanges): readonly BlobId[] => [
   ...sealed.flatMap(({ blobs }) => blobs.map(({ id }) => id)),

@@ -10,6 +10,7 @@ import { packFiles } from "./formats/files-pack.ts";
 import { excerptOf, packOutput } from "./formats/output-pack.ts";
 import { type BlobAccess, openPack } from "./open-pack.ts";
 import { receiveBlobs } from "./receive-blobs.ts";
+import { RecentOutputs } from "./recent-outputs.ts";
 import { type CopyState, verifyCopy } from "./verify-copy.ts";
 
 /** Copying so few bytes of artifacts is cheaper than moving them, and gives the same pack. */
@@ -26,6 +27,7 @@ type Args<Method extends "list" | "seal" | "excerpt" | "receive" | "verify" | "a
 
 /** The store of one node: its files, its task host's finished tasks, and links to other holders. */
 export class NodeBlobStore implements BlobStore {
+  readonly recentOutputs = new RecentOutputs();
   readonly #options: Options;
   /** Attempts that start together share one read. An earlier result is never trusted. */
   readonly #verifying = new Map<BlobId, Promise<CopyState | "partly-readable">>();
@@ -106,7 +108,8 @@ export class NodeBlobStore implements BlobStore {
     const blobs: SealedBlob[] = [];
     const sizes = await tasks.artifactSizes(attemptId);
     if (stdoutBytes + stderrBytes > 0) {
-      const output = packOutput(attemptId, tasks.readFinishedOutput(task));
+      const pack = packOutput(attemptId, tasks.readFinishedOutput(task));
+      const output = this.recentOutputs.record(attemptId, pack);
       const blob = await bytes.write(output, "pack", sizes === null ? "soon" : "now");
       blobs.push({ ...blob, content: "output" });
     }

@@ -7,7 +7,8 @@ import type { Timers } from "../platform/timers.ts";
 import type { BlobKeeper } from "./blob-keeper.ts";
 import type { BlobSettings } from "./settings.ts";
 
-const SEALING_MAX = 16;
+/** As many as fill a batch of small blobs, which are stored together. */
+const SEALING_MAX = 64;
 /** The delay after a failure, as a multiple of that after a failed call. */
 const RETRY_FACTOR = 10;
 

@@ -82,7 +82,7 @@ export function createNodeData(options: Options): NodeData {
   const legacyCopies = new LegacyCopies(join(directory, COPIES_DIRECTORY));
   const { outputReader, isRead } = countReaders(tasks);
   return {
-    data: { ...access, keeper, stager, legacyCopies },
+    data: { ...access, keeper, stager, legacyCopies, recentOutputs: store.recentOutputs },
     uploads,
     keeper,
     outputReader,

@@ -126,6 +126,8 @@ export interface BlobBytes extends Pick<BlobStore, "sizeOf" | "remove" | "excess
 
 export type BlobRead = Pick<Transfer, "attemptId" | "mayRelay"> & {
   readonly ranges: readonly BlobRange[];
+  /** Attempts whose output may not be recorded yet. Their slices follow, unless the holder is older. */
+  readonly recentOutputs?: readonly AttemptId[];
   /** Another holder can be tried next, so this one gets less time. */
   readonly hasAlternative?: boolean;
 };

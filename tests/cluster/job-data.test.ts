@@ -10,7 +10,7 @@ import {
 } from "../../engine/security/certificates/certificate-files.ts";
 import { storedPacks } from "../../engine/storage/testing/stored-packs.ts";
 import { AnyServer } from "../../engine/transport/grpc/any-server.ts";
-import { BlobsService } from "../../proto/gen/nl/v1/blobs.ts";
+import { BlobsService, ReadBlobsRequest } from "../../proto/gen/nl/v1/blobs.ts";
 import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
 import { HUB_ADDRESS, isIsolated, type Machine, Network } from "./harness/network.ts";
@@ -94,18 +94,26 @@ test("an input with the path of an uploaded file fails the step once, with the c
   expect(await holders(id, "upload")).toHaveLength(2);
 });
 
-test("a worker cannot read data by its hash, from a server or from another worker", async () => {
+test("a worker cannot read data by its hash or attempt, from a server or from another worker", async () => {
   const ids = blobsOn("w1");
   const ranges = ids.map((id) => ({ id, offset: 0, length: 100 }));
-  const request = { ranges, attemptId: `${build}.1`, mayRelay: true, reader: "" };
+  const own = await submit("w2", [], "until false; do sleep 1; done");
+  await until("it runs", async () => (await cluster.nl(["ps"])).stdout.includes("running"));
+  const requests = [
+    { ranges, attemptId: `${build}.1`, mayRelay: true },
+    { recentOutputs: [`${build}.1`], attemptId: `${own}.1` },
+  ].map((fields) => ReadBlobsRequest.fromPartial(fields));
   const w1 = { nodeId: "w1", address: `127.0.0.1:${cluster.portBase + WORKER_OFFSET}` };
   const n1 = { nodeId: "n1", address: cluster.addressOf("n1") };
 
   for (const target of isIsolated ? [n1] : [w1, n1]) {
-    const read = await callAs("w2", target, BlobsService.readBlobs.requestSerialize(request));
+    for (const request of requests) {
+      const read = await callAs("w2", target, BlobsService.readBlobs.requestSerialize(request));
 
-    expect(read).toMatchObject({ ok: false, error: { code: "forbidden" } });
+      expect(read).toMatchObject({ ok: false, error: { code: "forbidden" } });
+    }
   }
+  await cluster.nl(["cancel", own]);
   expect(ids).not.toEqual([]);
 });
 

@@ -6,7 +6,7 @@ import { type BlobId, isBlobId } from "../../model/blobs/blob-id.ts";
 import { blobsOf } from "../../model/blobs/manifest.ts";
 import { READ_BYTES_MAX } from "../../model/blobs/store-limits.ts";
 import { failWith, type NlError } from "../../model/error-code.ts";
-import type { NodeId } from "../../model/ids.ts";
+import type { AttemptId, NodeId } from "../../model/ids.ts";
 import type { BlobRange, BlobSlice } from "../../platform/blob-store.ts";
 import { blobLocation } from "../../scheduler/inputs/manifest-of.ts";
 import type { Job } from "../../state/cluster-state.ts";
@@ -16,40 +16,44 @@ import { isServer, jobOfAttempt, manifestFor, notAnInput, situationOf } from "./
 
 export const RANGES_MAX = 256;
 
+type Wanted = { readonly ranges: readonly BlobRange[]; readonly recentOutputs: readonly string[] };
+
 /** The inputs of jobs as of their latest change, which spares a scan for each chunk. */
 const readable = new WeakMap<Job, ReadonlySet<BlobId>>();
 
 /** `Blobs.ReadBlobs` on a server. A hash is no permission: a worker must name its attempt. */
 export const readBlobs: Handler<"readBlobs"> = async (context, caller, request) => {
-  const ranges = rangesOf(request);
-  if (!ranges.ok) return ranges;
+  const wanted = parseRequest(request);
+  if (!wanted.ok) return wanted;
   const self = caller.principal.kind === "node" ? caller.principal.nodeId : null;
   const nodeId = request.reader === "" ? self : (request.reader as NodeId);
   if (!isServer(context, nodeId)) {
     const job = await jobOfAttempt(context, caller, { attemptId: request.attemptId, nodeId });
     if (!job.ok) return job;
-    if (!areInputs(context, job.value, ranges.value)) return err(notAnInput(nodeId));
+    if (!areInputs(context, job.value, wanted.value)) return err(notAnInput(nodeId));
   }
   if (request.reader !== "") return ok({ slices: [] });
   const failures: NlError[] = [];
   const relay = (range: BlobRange) => readElsewhere(context, range, failures);
-  const read = await readSlices(context.data, ranges.value, request.mayRelay ? relay : null);
+  const read = await readSlices(context.data, wanted.value, request.mayRelay ? relay : null);
   // An empty slice means that the data is missing, which a holder's silence does not show.
   const [failure] = read.slices.some(({ sizeBytes }) => sizeBytes > 0) ? [] : failures;
   return failure === undefined ? ok(read) : err(failure);
 };
 
-export function rangesOf({ ranges }: ReadBlobsRequest): Result<readonly BlobRange[], NlError> {
+export function parseRequest(request: ReadBlobsRequest): Result<Wanted, NlError> {
+  const { ranges, recentOutputs } = request;
   const valid = ranges.filter((range): range is BlobRange => isBlobId(range.id));
   const bytes = valid.reduce((sum, { length }) => sum + length, 0);
-  const isValid = valid.length === ranges.length && valid.length <= RANGES_MAX;
-  if (isValid && bytes <= READ_BYTES_MAX) return ok(valid);
+  const isValid =
+    valid.length === ranges.length && valid.length + recentOutputs.length <= RANGES_MAX;
+  if (isValid && bytes <= READ_BYTES_MAX) return ok({ ranges: valid, recentOutputs });
   return failWith("invalid_argument", "a blob id is invalid, or the request is too large");
 }
 
 export async function readSlices(
-  { nodeId, bytes, onBadCopy }: Pick<LocalData, "nodeId" | "bytes" | "onBadCopy">,
-  ranges: readonly BlobRange[],
+  { nodeId, bytes, onBadCopy, recentOutputs }: LocalData,
+  wanted: Wanted,
   relay: ((range: BlobRange) => Promise<BlobSlice | null>) | null,
 ): Promise<ReadBlobsResponse> {
   const read = async (range: BlobRange) => {
@@ -58,10 +62,15 @@ export async function readSlices(
     const { sizeBytes = 0, data = new Uint8Array() } = local ?? (await relay?.(range)) ?? {};
     return { sizeBytes, data: asBuffer(data) };
   };
-  return { slices: await Promise.all(ranges.map(read)) };
+  const recent = wanted.recentOutputs.map((attemptId) => {
+    const data = recentOutputs.get(attemptId as AttemptId) ?? Buffer.alloc(0);
+    return { sizeBytes: data.length, data };
+  });
+  return { slices: [...(await Promise.all(wanted.ranges.map(read))), ...recent] };
 }
 
-function areInputs(context: ApiContext, job: Job, ranges: readonly BlobRange[]): boolean {
+function areInputs(context: ApiContext, job: Job, { ranges, recentOutputs }: Wanted): boolean {
+  if (recentOutputs.length > 0) return false;
   const areKnown = (): boolean => ranges.every(({ id }) => readable.get(job)?.has(id));
   if (areKnown()) return true;
   const answer = manifestFor(context, job);

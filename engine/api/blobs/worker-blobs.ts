@@ -7,7 +7,7 @@ import type { CallServer } from "../nodes/control-link.ts";
 import { readWire } from "../nodes/worker.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import { notAnInput } from "./get-inputs.ts";
-import { rangesOf, readSlices } from "./read-blobs.ts";
+import { parseRequest, readSlices } from "./read-blobs.ts";
 
 export type WorkerBlobs = {
   readonly data: LocalData;
@@ -25,12 +25,14 @@ export async function readWorkerBlobs(
   if (principal.kind !== "node") return err(notAnInput(null));
   const request = readWire(() => requestDeserialize(bytes));
   if (!request.ok) return request;
-  const ranges = rangesOf(request.value);
-  if (!ranges.ok) return ranges;
+  const wanted = parseRequest(request.value);
+  if (!wanted.ok) return wanted;
   if (!isServer(principal.nodeId)) {
     const reader = principal.nodeId;
+    // A server of an older version would ignore them, and allow the read.
+    if (request.value.recentOutputs.length > 0) return err(notAnInput(reader));
     const allowed = await callServer(path, requestSerialize({ ...request.value, reader }));
     if (!allowed.ok) return allowed;
   }
-  return ok(responseSerialize(await readSlices(data, ranges.value, null)));
+  return ok(responseSerialize(await readSlices(data, wanted.value, null)));
 }

@@ -137,6 +137,7 @@ test("a relay reports a holder's silence, and not that the data is missing", asy
 
   const read = await readBlobs(context, caller, {
     ranges,
+    recentOutputs: [],
     attemptId: "",
     mayRelay: true,
     reader: "",

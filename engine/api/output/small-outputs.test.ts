@@ -14,7 +14,6 @@ import type { ApiContext } from "../pipeline/context.ts";
 import { noData } from "../testing/no-data.ts";
 import { withSmallOutputs } from "./small-outputs.ts";
 
-/** Stands for an array that is still running. */
 const ARRAY = 1_000;
 
 async function* written(text: string): AsyncGenerator<OutputChunk> {
@@ -34,29 +33,28 @@ async function server(texts: readonly string[]) {
     cluster.report(at, { phase: "running", startedAt: cluster.now });
     cluster.finish(at, 0);
   }
-  const record = (): void => {
-    const sealed = [...packs].map(([id, { length: sizeBytes }], at) => ({
-      attemptId: cluster.newest(at).id,
-      blobs: [{ id, sizeBytes, content: "output" } as const],
-    }));
+  const recent = new Map([...packs.values()].map((pack, at) => [cluster.newest(at).id, pack]));
+  const record = (positions = [...texts.keys()]): void => {
+    const sealed = [...packs]
+      .map(([id, { length: sizeBytes }], at) => ({
+        attemptId: cluster.newest(at).id,
+        blobs: [{ id, sizeBytes, content: "output" } as const],
+      }))
+      .filter((_, at) => positions.includes(at));
     cluster.run({ kind: "record-blobs", ...noChanges(node(1)), sealed });
   };
-  const seen = { calls: 0, waitedMillis: 0, badCopies: [] as BlobId[] };
+  const seen = { calls: 0, badCopies: [] as BlobId[] };
   const link: BlobLink = {
-    async read(_source, { ranges }) {
+    async read(_source, { ranges, recentOutputs = [] }) {
       seen.calls += 1;
       const slice = (data?: Buffer) => (data ? { sizeBytes: data.length, data } : null);
-      return ok(ranges.map(({ id }) => slice(packs.get(id))));
+      const stored = ranges.map(({ id }) => packs.get(id));
+      return ok([...stored, ...recentOutputs.map((id) => recent.get(id))].map(slice));
     },
   };
-  const hooks = { onPoll: (): void => {}, timeOut: (): void => {} };
-  const after = (millis: number, callback: () => void) => {
-    if (millis >= 1_000) hooks.timeOut = callback;
-    else {
-      seen.waitedMillis += millis;
-      hooks.onPoll();
-      callback();
-    }
+  const hooks = { timeOut: (): void => {} };
+  const after = (_millis: number, callback: () => void) => {
+    hooks.timeOut = callback;
     return () => {};
   };
   const onBadCopy = (id: BlobId): void => void seen.badCopies.push(id);
@@ -73,7 +71,7 @@ async function server(texts: readonly string[]) {
     const added = await withSmallOutputs(context, caller, response);
     return added.map(({ output }) => output?.chunks.map(({ data }) => `${data}`).join(""));
   };
-  return { cluster, packs, link, hooks, seen, record, read };
+  return { cluster, packs, recent, link, hooks, seen, record, read };
 }
 
 const numbers = (count: number): string[] => Array.from({ length: count }, (_, at) => `${at}`);
@@ -83,7 +81,7 @@ test("many outputs take few calls to their holder", async () => {
   record();
 
   expect(await read()).toEqual(numbers(300));
-  expect(seen).toMatchObject({ calls: 2, waitedMillis: 0 });
+  expect(seen).toMatchObject({ calls: 2 });
 });
 
 test.each([
@@ -130,20 +128,21 @@ test("a large output is left out, and so is what exceeds the limit of a response
   expect(included).toBe(`-${"+".repeat(17)}---`);
 });
 
-test("many outputs of a running array are awaited, for a limited time", async () => {
-  const { hooks, record, read, seen } = await server(numbers(8));
+test("outputs that are not recorded yet are read from their node, in the same call", async () => {
+  const { recent, record, read, seen, cluster } = await server(numbers(5));
+  record([1, 3]);
+  recent.delete(cluster.newest(2).id);
 
-  expect([(await read()).join(""), seen.waitedMillis]).toEqual(["", 500]);
-  hooks.onPoll = record;
-  expect([await read(), seen.waitedMillis]).toEqual([numbers(8), 520]);
+  expect(await read()).toEqual(["0", "1", undefined, "3", "4"]);
+  expect(seen).toEqual({ calls: 1, badCopies: [] });
 });
 
-test("a few outputs are not awaited, and neither are those of a finished array", async () => {
-  const [few, finished] = [await server(numbers(7)), await server(numbers(8))];
-  finished.cluster.assign(ARRAY);
-  finished.cluster.finish(ARRAY, 0);
+test("a node of an older version returns only recorded outputs", async () => {
+  const { link, record, read, seen } = await server(numbers(3));
+  record([1]);
+  const current = link.read;
+  link.read = (source, request) => current(source, { ...request, recentOutputs: [] });
 
-  await Promise.all([few.read(), finished.read()]);
-
-  expect([few.seen.waitedMillis, finished.seen.waitedMillis]).toEqual([0, 0]);
+  expect(await read()).toEqual([undefined, "1", undefined]);
+  expect(seen.badCopies).toEqual([]);
 });

@@ -7,8 +7,7 @@ import type { JobId } from "../../model/ids.ts";
 import { blobSource, isReachable } from "../../scheduler/inputs/blob-holders.ts";
 import type { BlobRecord } from "../../state/blobs/blob.ts";
 import type { Attempt } from "../../state/cluster-state.ts";
-import { RANGES_MAX } from "../blobs/read-blobs.ts";
-import { hasFinished } from "../jobs/get-job.ts";
+import { RANGES_MAX, readSlices } from "../blobs/read-blobs.ts";
 import { maySeeValues } from "../jobs/redact-job.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
@@ -17,39 +16,42 @@ import { messages } from "./output-source.ts";
 /** Limits on one stored output, and on all those of a response. */
 const OUTPUT_BYTES_MAX = BLOCK_BYTES;
 const RESPONSE_BYTES_MAX = 1024 * 1024;
-/** Fewer outputs are cheap enough to read one by one, and are not waited for. */
-const AWAITED_MIN = 8;
-/** Nodes report what they have stored in batches, a few times a second. */
-const AWAIT_MILLIS_MAX = 500;
-const POLL_MILLIS = 20;
 /** A holder that is slower than this does not hold up the response. */
 const READ_MILLIS_MAX = 2_000;
 
-type Stored = { readonly attempt: Attempt; readonly blob: BlobRecord; readonly holder: Holder };
+type Located = {
+  readonly attempt: Attempt;
+  /** Undefined until the output is recorded. */
+  readonly blob: BlobRecord | undefined;
+  readonly holder: Holder;
+};
 
 /**
- * Adds the small outputs that are in the store to their elements, with one call to each holder. It
+ * Adds small outputs to their elements, with one call to each holder. It
  * only saves calls: the client reads whatever is left out with `Jobs.ReadOutput`, which tries other
  * copies and explains failures.
  */
 export async function withSmallOutputs(
   context: ApiContext,
   caller: Caller,
-  { array, elements }: WaitElementsResponse,
+  { elements }: WaitElementsResponse,
 ): Promise<FinishedElement[]> {
   const attempts = elements.flatMap((element) => readableAttempt(context, caller, element) ?? []);
-  await untilStored(context, array?.id as JobId, attempts);
   const outputs = new Map<string, ChunkMessage[]>();
-  const groups = Map.groupBy(chooseStored(context, attempts), ({ holder }) => holder);
+  const groups = Map.groupBy(locate(context, attempts), ({ holder }) => holder);
+  let bytes = 0;
+  const add = async (located: Located, pack: Uint8Array | undefined): Promise<void> => {
+    // The size of an output that is not recorded yet is known only now.
+    bytes += pack?.length ?? 0;
+    const chunks = bytes > RESPONSE_BYTES_MAX ? null : await unpack(context, located, pack);
+    if (chunks !== null) outputs.set(located.attempt.jobId, chunks);
+  };
   const reads = [...groups].map(async ([holder, all]) => {
     for (let at = 0; at < all.length; at += RANGES_MAX) {
       const some = all.slice(at, at + RANGES_MAX);
       const packs = await readPacks(context, holder, some);
       if (packs === null) return;
-      for (const [index, stored] of some.entries()) {
-        const chunks = await unpack(context, stored, packs[index]);
-        if (chunks !== null) outputs.set(stored.attempt.jobId, chunks);
-      }
+      for (const [index, located] of some.entries()) await add(located, packs[index]);
     }
   });
   await new Promise((resolve, reject) => {
@@ -75,62 +77,56 @@ function readableAttempt(
   return last.stdoutBytes + last.stderrBytes <= OUTPUT_BYTES_MAX ? last : null;
 }
 
-/** Waiting delays nothing but the printing, as long as the array is still running. */
-async function untilStored(
-  { replica, platform }: ApiContext,
-  arrayId: JobId,
-  attempts: readonly Attempt[],
-): Promise<void> {
-  let awaited = attempts;
-  for (let waitedMillis = 0; waitedMillis < AWAIT_MILLIS_MAX; waitedMillis += POLL_MILLIS) {
-    const array = replica.view.jobs.get(arrayId);
-    awaited = awaited.filter(({ id }) => replica.view.blobs.of(id, "output") === undefined);
-    if (awaited.length < AWAITED_MIN || array === undefined || hasFinished(array)) return;
-    await new Promise<void>((resolve) => platform.timers.after(POLL_MILLIS, resolve));
-  }
-}
-
-/** Prefers this node, and then the latest holder: copies are on a few servers, so calls are few. */
-function chooseStored({ replica, nodeId }: ApiContext, attempts: readonly Attempt[]): Stored[] {
+/**
+ * Prefers this node, and then the latest holder: copies are on a few servers, so calls are few. An
+ * output that is not recorded yet is only on the node that ran the attempt.
+ */
+function locate({ replica, nodeId }: ApiContext, attempts: readonly Attempt[]): Located[] {
   const { view } = replica;
-  const chosen: Stored[] = [];
+  const chosen: Located[] = [];
   let bytes = 0;
   for (const attempt of attempts) {
     const blob = view.blobs.of(attempt.id, "output");
-    if (blob === undefined || blob.sizeBytes > OUTPUT_BYTES_MAX) continue;
-    const nodes = blob.holders.filter((one) => one !== OBJECT_STORE && isReachable(view, one));
+    const sizeBytes = blob?.sizeBytes ?? attempt.stdoutBytes + attempt.stderrBytes;
+    const holders = blob?.holders ?? [attempt.nodeId];
+    const nodes = holders.filter((one) => one !== OBJECT_STORE && isReachable(view, one));
     const holder = nodes.includes(nodeId) ? nodeId : nodes.at(-1);
-    if (holder === undefined) continue;
-    bytes += blob.sizeBytes;
+    if (holder === undefined || sizeBytes > OUTPUT_BYTES_MAX) continue;
+    bytes += sizeBytes;
     if (bytes > RESPONSE_BYTES_MAX) break;
     chosen.push({ attempt, blob, holder });
   }
-  return chosen;
+  // The order of the slices in a response.
+  return chosen.sort((a, b) => Number(a.blob === undefined) - Number(b.blob === undefined));
 }
 
 /** Null if the holder does not respond. */
 async function readPacks(
   { data, replica }: ApiContext,
   holder: Holder,
-  stored: readonly Stored[],
+  outputs: readonly Located[],
 ): Promise<readonly (Uint8Array | undefined)[] | null> {
-  const ranges = stored.map(({ blob }) => ({ id: blob.id, offset: 0, length: blob.sizeBytes }));
+  const ranges = outputs.flatMap(({ blob }) =>
+    blob ? { id: blob.id, offset: 0, length: blob.sizeBytes } : [],
+  );
+  const recentOutputs = outputs.slice(ranges.length).map(({ attempt }) => attempt.id);
   if (holder === data.nodeId) {
-    const reads = ranges.map((range) => data.bytes.read(range).catch(() => null));
-    return (await Promise.all(reads)).map((slice) => slice?.data);
+    const { slices } = await readSlices(data, { ranges, recentOutputs }, null);
+    return slices.map((slice) => slice.data);
   }
-  const request = { ranges, attemptId: "", mayRelay: false, hasAlternative: true } as const;
-  const read = await data.link.read(blobSource(replica.view, holder), request);
+  const request = { ranges, recentOutputs, attemptId: "", mayRelay: false } as const;
+  const source = blobSource(replica.view, holder);
+  const read = await data.link.read(source, { ...request, hasAlternative: true });
   return read.ok ? read.value.map((slice) => slice?.data) : null;
 }
 
 /** Null if the copy is missing or damaged. */
 async function unpack(
   context: ApiContext,
-  { attempt, blob, holder }: Stored,
+  { attempt, blob, holder }: Located,
   bytes: Uint8Array | undefined,
 ): Promise<ChunkMessage[] | null> {
-  const { id, sizeBytes } = blob;
+  const sizeBytes = blob?.sizeBytes ?? bytes?.length ?? 0;
   try {
     if (bytes?.length !== sizeBytes || !areBlocksIntact(bytes)) throw new Error("a bad copy");
     // It has only one block.
@@ -142,7 +138,7 @@ async function unpack(
       );
     return chunks;
   } catch {
-    context.data.onBadCopy(id, holder);
+    if (blob !== undefined) context.data.onBadCopy(blob.id, holder);
     return null;
   }
 }

@@ -37,6 +37,7 @@ export function noData(): LocalData {
     ...access,
     keeper: { fetcher, inventory, noteUpload: ignore, syncSoon: ignore },
     stager: { stage: (request, done) => done({ kind: "ready", request, release: ignore }) },
+    recentOutputs: store.recentOutputs,
     legacyCopies: new LegacyCopies("/nonexistent"),
   };
 }

@@ -23,8 +23,8 @@ import {
 /** Limits what the removal of one blob rewrites. */
 const BUNDLE_BYTES_MAX = 2 * 1024 * 1024;
 /** A write waits this long for others to share its sync, unless this many are waiting. */
-const BATCH_MILLIS = 120;
-const BATCH_BLOBS = 16;
+const BATCH_MILLIS = 300;
+const BATCH_BLOBS = 64;
 /** Removals are collected for this long before their bundles are rewritten. */
 const COMPACT_MILLIS = 2_000;
 /** The delay before a bundle that could not be loaded is tried again. */

@@ -38,7 +38,8 @@ export class GrpcBlobLink implements BlobLink {
   async read(source: BlobSource, read: BlobRead): Promise<Slices> {
     const { ranges, attemptId, mayRelay, hasAlternative } = read;
     const callMillis = hasAlternative ? CALL_WITH_ALTERNATIVE_MILLIS : CALL_MILLIS;
-    const request = { ranges: [...ranges], attemptId, mayRelay, reader: "" };
+    const recentOutputs = [...(read.recentOutputs ?? [])];
+    const request = { ranges: [...ranges], recentOutputs, attemptId, mayRelay, reader: "" };
     const answer = await this.#call(source, BlobsService.readBlobs, { request, callMillis });
     if (answer.ok) return ok(answer.value.slices.map((one) => (one.sizeBytes > 0 ? one : null)));
     if (hasStatus(answer.error, status.UNIMPLEMENTED)) return this.#readUploads(source, ranges);

@@ -164,6 +164,11 @@ export interface ReadBlobsRequest {
   mayRelay: boolean;
   /** Only checks that this other node may read the ranges. A worker node asks before it serves them. */
   reader: string;
+  /**
+   * For a server: attempts whose small output this node has just packed. Their slices follow those
+   * of the ranges.
+   */
+  recentOutputs: string[];
 }
 
 export interface BlobRange {
@@ -1472,7 +1477,7 @@ export const InputPart: MessageFns<InputPart> = {
 };
 
 function createBaseReadBlobsRequest(): ReadBlobsRequest {
-  return { ranges: [], attemptId: "", mayRelay: false, reader: "" };
+  return { ranges: [], attemptId: "", mayRelay: false, reader: "", recentOutputs: [] };
 }
 
 export const ReadBlobsRequest: MessageFns<ReadBlobsRequest> = {
@@ -1488,6 +1493,9 @@ export const ReadBlobsRequest: MessageFns<ReadBlobsRequest> = {
     }
     if (message.reader !== "") {
       writer.uint32(34).string(message.reader);
+    }
+    for (const v of message.recentOutputs) {
+      writer.uint32(42).string(v!);
     }
     return writer;
   },
@@ -1537,6 +1545,14 @@ export const ReadBlobsRequest: MessageFns<ReadBlobsRequest> = {
             message.reader = reader.string();
             continue;
           }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.recentOutputs.push(reader.string());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1558,6 +1574,7 @@ export const ReadBlobsRequest: MessageFns<ReadBlobsRequest> = {
     message.attemptId = object.attemptId ?? "";
     message.mayRelay = object.mayRelay ?? false;
     message.reader = object.reader ?? "";
+    message.recentOutputs = object.recentOutputs?.map((e) => e) || [];
     return message;
   },
 };
