@@ -9,14 +9,23 @@ const KIB = 1024;
 const MIB = 1024 * KIB;
 const CGROUP_ROOT = "/sys/fs/cgroup";
 
-/** Memory and open files are those of the agent and the task host. The disk excludes the ballast. */
+/**
+ * The ballast, and the files that take about an hour or more to reach their size limits. Only what
+ * exceeds a limit counts as usage.
+ */
+const FILE_LIMITS: Readonly<Record<string, number>> = {
+  ballast: Infinity,
+  "audit/*": 16 * MIB,
+  "tasks*/tasks.journal": 4 * MIB,
+};
+
+/** Memory and open files are those of the agent and the task host. */
 export function measureUsage(node: TestNode): Usage {
   const own = [...node.agents(), ...node.taskHosts()];
   const { blocks, bfree, bsize, files, ffree } = statfsSync(node.disk);
-  const ballast = statSync(join(node.directory, "ballast"), { throwIfNoEntry: false })?.size ?? 0;
   return {
     "memory MiB": sumExisting(own, anonymousBytes) / MIB,
-    "disk MiB": ((blocks - bfree) * bsize - ballast) / MIB,
+    "disk MiB": ((blocks - bfree) * bsize - bytesWithinLimits(node)) / MIB,
     inodes: files - ffree - sumExisting([join(node.directory, "store")], countShards),
     "open files": sumExisting(own, (pid) => readdirSync(`/proc/${pid}/fd`).length),
     cgroups: sumExisting(cgroupRoots(node), countDirectories),
@@ -26,7 +35,7 @@ export function measureUsage(node: TestNode): Usage {
 
 export const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0);
 
-/** Leaves out the processes and directories that do not exist, or end while they are measured. */
+/** Leaves out the processes and files that do not exist, or end while they are measured. */
 function sumExisting<T>(items: readonly T[], measure: (item: T) => number): number {
   const measureOrZero = (item: T): number => {
     try {
@@ -36,6 +45,13 @@ function sumExisting<T>(items: readonly T[], measure: (item: T) => number): numb
     }
   };
   return sum(items.map(measureOrZero));
+}
+
+function bytesWithinLimits({ directory }: TestNode): number {
+  return sumExisting(Object.entries(FILE_LIMITS), ([glob, limit]) => {
+    const paths = [...new Bun.Glob(glob).scanSync({ cwd: directory, absolute: true })];
+    return sumExisting(paths, (path) => Math.min(limit, statSync(path).size));
+  });
 }
 
 /** The store creates its 256 directories as blobs arrive, which takes hours at this rate. */
