@@ -201,6 +201,22 @@ describe("spared data", () => {
     expect(choose(cluster, { excessBytes: 25 * MIB }).trimmed).toEqual([1]);
   });
 
+  test("costs its owner nothing on a low disk that only other users' data could free", () => {
+    const cluster = withLargeUser();
+    for (const number of [5, 6]) cluster.store(number, 300, BOB);
+    cluster.consume("bob", 7, [2, 3, 4]);
+
+    expect(choose(cluster, { lackingDiskBytes: 600 }).trimmed).toEqual([5]);
+    expect(choose(cluster, { lackingDiskBytes: 601 }).trimmed).toEqual([]);
+  });
+
+  test("does not keep a low disk from being freed by a user who stores more", () => {
+    const cluster = withLargeUser();
+    cluster.consume("bob", 5, [2]);
+
+    expect(choose(cluster, { lackingDiskBytes: 26 * MIB }).trimmed).toEqual([3, 4, 1]);
+  });
+
   test("holds back no user while its owner has enough other data", () => {
     const cluster = withLargeUser();
     cluster.consume("bob", 5, [2, 3]);

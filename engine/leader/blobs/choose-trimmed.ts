@@ -123,18 +123,35 @@ class Draft {
     return this.#lackingBytes > 0 && !this.#isFull;
   }
 
-  /** Counts beyond the limits of one decision, and no whole block for a blob that may be bundled. */
+  /**
+   * Plays through the decisions that would follow, which stop when the largest user has only needed
+   * data left. It counts no whole block for a blob that may be bundled.
+   */
   #canFreeDisk(): boolean {
-    const { view, holdings, lackingDiskBytes } = this.#input;
+    const { view, holdings } = this.#input;
     const bundledBytesMax = view.featureLevel >= V1_LEVEL ? BUNDLED_BYTES_MAX : 0;
-    const blobs = Iterator.from(holdings.users()).flatMap((user) => user.blobs.values());
-    let bytes = 0;
-    for (const blob of blobs) {
-      if (this.#lifetime.isNeeded(blob) && !this.#redundant.has(blob)) continue;
-      bytes += blob.sizeBytes <= bundledBytesMax ? blob.sizeBytes : bytesOnDisk(blob.sizeBytes);
-      if (bytes >= lackingDiskBytes) return true;
+    const diskBytes = ({ sizeBytes }: BlobRecord): number =>
+      sizeBytes <= bundledBytesMax ? sizeBytes : bytesOnDisk(sizeBytes);
+    const mayTake = (blob: BlobRecord): boolean =>
+      !this.#redundant.has(blob) && !this.#lifetime.isNeeded(blob);
+    const shares = new Heap<Share>(
+      storesMore,
+      [...holdings.users()].map((user) => ({
+        ...this.#share(user),
+        candidates: user.blobs.values().filter(mayTake),
+      })),
+    );
+    let lackingBytes = this.#input.lackingDiskBytes;
+    for (const blob of this.#redundant) lackingBytes -= diskBytes(blob);
+    while (lackingBytes > 0) {
+      const share = shares.pop();
+      const blob: BlobRecord | undefined = share?.candidates.next().value;
+      if (share === undefined || blob === undefined) return false;
+      lackingBytes -= diskBytes(blob);
+      share.bytes -= bytesOnDisk(blob.sizeBytes);
+      shares.push(share);
     }
-    return false;
+    return true;
   }
 
   #dropRedundant(mayDrop: (blob: BlobRecord) => boolean): void {
@@ -149,7 +166,7 @@ class Draft {
 
   #takeFromLargestUsers(): void {
     const shares = new Heap<Share>(
-      (a, b) => (a.bytes === b.bytes ? a.principal < b.principal : a.bytes > b.bytes),
+      storesMore,
       [...this.#input.holdings.users()].map((user) => this.#share(user)),
     );
     for (let share = shares.pop(); share !== undefined && this.#wantsMore; share = shares.pop()) {
@@ -214,6 +231,9 @@ class Draft {
     return otherCopies(view, blob, { holder: holdings.holder, suspects });
   }
 }
+
+const storesMore = (a: Share, b: Share): boolean =>
+  a.bytes === b.bytes ? a.principal < b.principal : a.bytes > b.bytes;
 
 function* largeOutputsFirst(user: Readonly<UserHoldings>): Generator<BlobRecord> {
   yield* user.largeOutputs.values();
