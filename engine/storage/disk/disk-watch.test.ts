@@ -12,6 +12,25 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(directory, { recursive: true }));
 
+test("a shortage names the free space that ends it", () => {
+  const checks: (() => void)[] = [];
+  const after = (_millis: number, check: () => void) => {
+    checks.push(check);
+    return () => {};
+  };
+  const watch = new DiskWatch({
+    directory,
+    minFreeBytes: () => 2 ** 50,
+    timers: { after, soon: () => {} },
+    logger: { log: () => {} },
+  });
+
+  watch.start(() => {});
+  checks[0]?.();
+
+  expect(watch.shortage()).toEndWith(`until ${Math.ceil(1.1 * 2 ** 30)} MiB are free`);
+});
+
 test("ballast creation that fails is not retried on every poll", async () => {
   const warnings: string[] = [];
   const warned = Promise.withResolvers<void>();

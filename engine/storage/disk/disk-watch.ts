@@ -86,12 +86,11 @@ export class DiskWatch implements DiskSpace {
   }
 
   #sentence(freeBytes: number): string {
-    const [free, wanted] = [freeBytes, this.#minFreeBytes()].map((bytes) =>
-      Math.floor(bytes / MIB),
-    );
+    const free = Math.floor(freeBytes / MIB);
+    const wanted = Math.ceil(enoughBytes(this.#minFreeBytes()) / MIB);
     return (
       `only ${free} MiB free on the disk of ${this.#directory}: the node accepts no new jobs ` +
-      `and stores no new output until more than ${wanted} MiB are free`
+      `and stores no new output until ${wanted} MiB are free`
     );
   }
 
