@@ -11,7 +11,7 @@ import { printId } from "../jobs/submit/run-job.ts";
 import { inputName } from "../jobs/submit/spec-file.ts";
 import { isForPeople, outputFormat, printRows } from "../print/print.ts";
 import { readNewDefinition } from "./flow-file.ts";
-import { noteChangedSteps, noteKeptSteps, PLAN_PRINTING } from "./plan-lines.ts";
+import { noteChangedSteps, noteKeptSteps, noteOlderItems, PLAN_PRINTING } from "./plan-lines.ts";
 import { awaitStarted, START_ARGS } from "./started-flow.ts";
 import { stepFlag } from "./step-flag.ts";
 
@@ -69,6 +69,7 @@ export const flowRerun = command({
       noteChangedSteps(plan, world);
       noteKeptSteps(plan, world);
     }
+    if (plan !== undefined) noteOlderItems(plan, world);
     return awaitStarted(client, { flowId: options.newFlowId, onlyStep }, context);
   }),
 });

@@ -1,5 +1,6 @@
 import type { RerunPlan } from "../../engine/client/client.ts";
 import { cleanLine } from "../../engine/lib/clean-text.ts";
+import { OLDER_ITEMS_REASON } from "../../engine/model/job-fields/items-from.ts";
 import type { World } from "../cli/world.ts";
 import type { Printing } from "../print/print.ts";
 
@@ -39,6 +40,16 @@ export function noteKeptSteps({ steps }: RerunPlan, world: World): void {
   const doubtful = steps.filter(({ action, reason }) => action === "keep" && reason !== "");
   for (const [reason, same] of Map.groupBy(doubtful, (step) => step.reason)) {
     note(`not rerunning ${same.map(({ name }) => name).join(", ")} (${reason})`, world);
+  }
+}
+
+/** Names the arrays whose list has run again since they read it. */
+export function noteOlderItems({ steps }: RerunPlan, world: World): void {
+  for (const { name, reason } of steps) {
+    const start = reason.indexOf(OLDER_ITEMS_REASON);
+    if (start < 0) continue;
+    const hint = `if the list has changed, rerun with --from-step ${name}`;
+    note(`step ${name} ${reason.slice(start)}; ${hint}`, world);
   }
 }
 

@@ -1,4 +1,4 @@
-import type { Client } from "../../engine/client/client.ts";
+import type { Client, Job } from "../../engine/client/client.ts";
 import type { Result } from "../../engine/lib/result.ts";
 import { tryParseJson } from "../../engine/lib/try-parse-json.ts";
 import { failWith, type NlError } from "../../engine/model/error-code.ts";
@@ -69,7 +69,8 @@ export const rerun = selectingCommand(RERUN, async (client, context) => {
     if (submitted.ok) ids.push(submitted.value.jobId);
     return submitted;
   };
-  const code = await changeJobs(client, context, { ...RERUN, call });
+  const note = (job: Job) => (invocation.isSet("failed") ? null : partialRunNote(job));
+  const code = await changeJobs(client, context, { ...RERUN, call, note });
   if (!invocation.isSet("wait") || ids.length === 0) return code;
   // Standard output has only the new ids.
   const waited = await waitForIds(client, ids, {
@@ -79,6 +80,14 @@ export const rerun = selectingCommand(RERUN, async (client, context) => {
   });
   return code || waited;
 });
+
+/** A name or a flow can select a partial rerun, which is easily taken for the whole array. */
+export function partialRunNote({ id, spec, array, rerunOf, flow }: Job): string | null {
+  const { only = [], count = 0 } = spec?.array ?? {};
+  if (array || !rerunOf || only.length === 0 || only.length === count) return null;
+  const hint = flow ? `nl flow rerun ${flow} --only ${spec?.name}` : "rerun the original array";
+  return `job ${id} has only ${only.length} of ${count} elements, and so does its rerun; to run all: ${hint}`;
+}
 
 export const newId = (): JobId => mintJobId((n) => bunRandom().below(n));
 

@@ -38,7 +38,7 @@ export async function inWaves(
 /**
  * Fetches the jobs that were given only by id. A missing job is reported later, by its rerun call.
  */
-async function withJobs(
+export async function withJobs(
   client: Pick<Client, "getJob">,
   selected: readonly Selected[],
 ): Promise<readonly Selected[]> {

@@ -1,6 +1,7 @@
 import type { ArgsDef } from "citty";
 import type { Client, Job, JobSelection } from "../../../engine/client/client.ts";
-import { inWaves } from "../../../engine/client/in-waves.ts";
+import { inWaves, withJobs } from "../../../engine/client/in-waves.ts";
+import { cleanLine } from "../../../engine/lib/clean-text.ts";
 import type { Result } from "../../../engine/lib/result.ts";
 import type { ErrorCode, NlError } from "../../../engine/model/error-code.ts";
 import type { OperationName } from "../../../engine/model/operations.ts";
@@ -10,7 +11,7 @@ import { interruptible } from "../../cli/input/wait-timeout.ts";
 import type { Invocation } from "../../cli/invocation.ts";
 import { EXIT_FAILED, EXIT_PARTLY_FAILED } from "../../cli/report-error.ts";
 import { UsageError } from "../../cli/usage-error.ts";
-import type { CommandContext } from "../../cli/world.ts";
+import type { CommandContext, World } from "../../cli/world.ts";
 import { withClient } from "../../connection/with-client.ts";
 import { outputFormat } from "../../print/print.ts";
 import { callEach, listLine } from "./call-each.ts";
@@ -22,6 +23,8 @@ import {
   SOME_JOBS,
   selectedJobs,
 } from "./selection.ts";
+
+type Note = (job: Job) => string | null;
 
 type ChangeOptions<T> = {
   /** Also the verb of the prompt: "cancel 312 jobs?" */
@@ -50,6 +53,8 @@ type ChangeOptions<T> = {
     id: string,
     context: CommandContext,
   ) => Promise<Result<T, NlError>>;
+  /** A remark on a job that is about to be changed, for standard error. */
+  readonly note?: Note;
   /** The machine-readable result; tables show the id and `word`. */
   readonly record: (answer: T) => { readonly id: string };
   readonly word: (answer: T) => string;
@@ -105,11 +110,24 @@ export async function changeJobs<T>(
   const codes = new Set<number>();
   const waves = options.inOrder === true ? await inWaves(client, selected) : [selected];
   for (const wave of waves) {
+    await printNotes(client, wave, { note: options.note, world });
     const ids = wave.map(({ id }) => id);
     codes.add(await callEach({ ids, call, line, movedOn, format, world }));
   }
   const [only = 0] = codes;
   return codes.size <= 1 ? only : EXIT_PARTLY_FAILED;
+}
+
+async function printNotes(
+  client: Client,
+  selected: readonly Selected[],
+  { note, world }: { readonly note: Note | undefined; readonly world: World },
+): Promise<void> {
+  if (note === undefined) return;
+  for (const { job } of await withJobs(client, selected)) {
+    const text = job && note(job);
+    if (text) world.err(`nl: ${cleanLine(text)}\n`);
+  }
 }
 
 async function jobsToChange<T>(

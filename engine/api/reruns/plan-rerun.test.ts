@@ -266,3 +266,29 @@ test.each([
   expect(input?.parts[1]?.jobId).toBe(elementId(job(expected), 1));
   expect(ownRuns(cluster.state, cluster.job(1)).runWith(1).id).toBe(job(expected));
 });
+
+describe("an array that keeps its items", () => {
+  function reasons(failing: string, rerunsList: boolean, request = {}): readonly string[] {
+    const array = { count: 2, maxParallel: 0, items: ["p", "q"], only: [], itemsFrom: "a" };
+    const cluster = failedAt(failing, [{ ...A, result: "list.json" }, { ...B, array }, C]);
+    const list = cluster.state.jobs.get(cluster.flow.jobs[0]?.jobId ?? job(0));
+    if (rerunsList && list !== undefined) {
+      const again = { jobId: job(90), spec: encodeSpec(specOf(list.spec)), rerunOf: list.id };
+      cluster.run({ kind: "submit-jobs", jobs: [again] });
+      cluster.runJobs();
+    }
+    return value(cluster.plan({ onlyFailed: true, ...request })).steps.map(({ reason }) => reason);
+  }
+
+  test.each([
+    ["b", "elements that did not complete; keeps the items of an earlier run of a"],
+    ["c", "keeps the items of an earlier run of a"],
+  ])("is marked if its list has run again and %s failed", (failing, reason) => {
+    expect(reasons(failing, true)[1]).toBe(reason);
+  });
+
+  test("is not marked if its list is current, or is read again", () => {
+    expect(reasons("c", false)[1]).toBe("");
+    expect(reasons("b", true, { fromSteps: ["b"] })[1]).toBe("selected");
+  });
+});

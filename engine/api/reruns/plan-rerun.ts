@@ -3,6 +3,7 @@ import { err, ok, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
 import { PIPELINES_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
+import { lacksItems, OLDER_ITEMS_REASON } from "../../model/job-fields/items-from.ts";
 import type { Dependency } from "../../model/job-spec.ts";
 import { mayAccess } from "../../security/ownership.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
@@ -113,7 +114,11 @@ export function* planInSlices(
   const removed = earlier
     .filter(({ name }) => !names.has(name))
     .map(({ name }) => ({ name, action: "remove", reason: "", olderUpload: false }));
-  const listed = wanted.map((step) => plannedStep(step, chosen.get(step.name), request));
+  const byName = new Map(earlier.map((step) => [step.name, step]));
+  const listed = wanted.map((step) => {
+    const source = byName.get(step.earlier?.definition?.array?.itemsFrom ?? "");
+    return plannedStep(step, chosen.get(step.name), { request, source });
+  });
   return ok({
     earlier: flow,
     flow: submitted.value,
@@ -287,10 +292,11 @@ function graphFor(wanted: readonly WantedStep[], { jobs }: SubmittedFlow): reado
   });
 }
 
+/** `source` is the step that lists the items of this one. */
 function plannedStep(
   step: WantedStep,
   choice: Choice | undefined,
-  request: RerunRequest,
+  { request, source }: { readonly request: RerunRequest; readonly source: EarlierStep | undefined },
 ): PlannedStep {
   const { name, earlier, definition } = step;
   const runs = earlier?.runs?.all ?? [];
@@ -302,11 +308,22 @@ function plannedStep(
     keepsWork &&
     request.definition !== null &&
     runs.some(({ spec }) => specOf(spec).upload !== definition?.upload);
-  if (choice === undefined) {
-    return { name, action: "keep", reason: caveat(step, request), olderUpload };
-  }
-  const reason = keepsWork ? "elements that did not complete" : choice.reason;
-  return { name, action: "run", reason, olderUpload };
+  const runReason = keepsWork ? "elements that did not complete" : choice?.reason;
+  const reasons = [
+    choice === undefined ? caveat(step, request) : runReason,
+    (choice?.keepsElements ?? keepsWork) && olderItems(earlier, source),
+  ];
+  const action = choice === undefined ? "keep" : "run";
+  return { name, action, reason: reasons.filter(Boolean).join("; "), olderUpload };
+}
+
+/** Later steps receive the newest list, which may no longer match the elements. */
+function olderItems(array: EarlierStep | undefined, source: EarlierStep | undefined): string {
+  const full = array?.runs?.full;
+  if (full === undefined || lacksItems(specOf(full.spec).array) || !source?.runs) return "";
+  const { state, submittedIndex } = source.runs.latest;
+  const isNewer = state === "completed" && submittedIndex > full.submittedIndex;
+  return isNewer ? `${OLDER_ITEMS_REASON} ${source.name}` : "";
 }
 
 function caveat(step: WantedStep, { definition }: RerunRequest): string {

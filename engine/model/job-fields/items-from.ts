@@ -8,6 +8,9 @@ export const ITEM_BYTES_MAX = 64 * 1024;
 /** Of the blob that `items_hash` names. Each item ends up in its element's record. */
 export const ITEMS_BLOB_BYTES_MAX = 32 * 1024 * 1024;
 
+/** In the plan of a rerun, followed by the name of the step that lists the items. */
+export const OLDER_ITEMS_REASON = "keeps the items of an earlier run of";
+
 /** Whether the leader lists the items when the array starts: from a result, or the nodes. */
 export const isListedAtStart = (array: Pick<ArraySpec, "itemsFrom" | "allNodes">): boolean =>
   array.itemsFrom !== undefined || array.allNodes === true;
