@@ -1,5 +1,8 @@
+import type { Client } from "../../engine/client/client.ts";
 import { command, type NlCommand } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
+import { asTyped } from "../cli/program-name.ts";
+import type { World } from "../cli/world.ts";
 import { withClient } from "../connection/with-client.ts";
 
 const switching = (
@@ -16,9 +19,27 @@ const switching = (
         const name = invocation.first();
         orFail(await client.setUser({ name, role: "", disabled }));
         world.err(`${name} ${message}\n`);
+        if (disabled) await reportStoppedSchedules(client, name, world);
         return 0;
       }),
   });
+
+/** The change has succeeded, even if the caller has just lost the right to list schedules. */
+export async function reportStoppedSchedules(
+  client: Pick<Client, "listSchedules">,
+  name: string,
+  world: Pick<World, "err" | "env">,
+): Promise<void> {
+  const listed = await client.listSchedules();
+  const names = (listed.ok ? listed.value.schedules : []).flatMap(({ principal, definition }) =>
+    principal === `user/${name}` ? (definition?.name ?? []) : [],
+  );
+  if (names.length === 0) return;
+  world.err(
+    `warning: these schedules of ${name} start no more runs: ${names.join(", ")}; ` +
+      `to run them as your own: ${asTyped("nl apply --take-over -f FILE", world.env)}\n`,
+  );
+}
 
 export const userDisable = switching(
   {
