@@ -5,6 +5,8 @@ import { checkHost, splitListenFlag } from "./listen-host.ts";
 const given = (flags: Readonly<Record<string, string>>): Invocation =>
   new Invocation({ flags: new Map(Object.entries(flags)), positionals: [], command: [] });
 
+const NO_WARNING = { err: (): never => expect.unreachable("a warning was printed") };
+
 test.each([
   ["10.0.0.1", "10.0.0.1", null],
   ["box.example.com:8171", "box.example.com", "8171"],
@@ -12,7 +14,7 @@ test.each([
   ["[fd00::1]:8171", "[fd00::1]", "8171"],
   ["localhost", "127.0.0.1", null],
 ])("--listen %s is host %s and port %s", (listen, host, port) => {
-  const split = splitListenFlag(given({ listen }));
+  const split = splitListenFlag(given({ listen }), NO_WARNING);
 
   expect([split.text("listen"), split.text("port-base")]).toEqual([host, port]);
 });
@@ -23,7 +25,15 @@ test.each([
   [{ listen: "http://box" }, "is not an address"],
   [{ listen: "box:8171", "port-base": "9171" }, "different ports"],
 ])("rejects %j", (flags, message) => {
-  expect(() => splitListenFlag(given(flags))).toThrow(message);
+  expect(() => splitListenFlag(given(flags), NO_WARNING)).toThrow(message);
+});
+
+test.each(["127.0.0.2", "[::1]"])("--listen %s becomes 127.0.0.1, with a warning", (listen) => {
+  const warnings: unknown[] = [];
+  const split = splitListenFlag(given({ listen }), { err: (text) => void warnings.push(text) });
+
+  expect(split.text("listen")).toBe("127.0.0.1");
+  expect(warnings).toEqual([expect.stringContaining(`not on ${listen}`)]);
 });
 
 test("an address of another machine is accepted only behind NAT", async () => {

@@ -5,6 +5,7 @@ import { isWildcard } from "../agent/settings/listen-addresses.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { nlFailure } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
+import type { World } from "../cli/world.ts";
 import { expireMembers } from "../connection/known-members.ts";
 import {
   LOOPBACK_HOST,
@@ -19,7 +20,7 @@ import type { Starting } from "./start-nodes.ts";
 const STOP_LIMIT_MILLIS = 8_000;
 
 /** `--listen HOST:PORT` as `--listen HOST --port-base PORT`. An IPv6 host gets its brackets. */
-export function splitListenFlag(invocation: Invocation): Invocation {
+export function splitListenFlag(invocation: Invocation, world: Pick<World, "err">): Invocation {
   const text = invocation.text("listen");
   if (text === null) return invocation;
   const address = /^[\da-f]*:[\da-f]*:[\da-f:]*$/i.test(text) ? `[${text}]` : text;
@@ -31,7 +32,11 @@ export function splitListenFlag(invocation: Invocation): Invocation {
   if (port !== undefined && (invocation.text("port-base") ?? port) !== port) {
     throw new UsageError("--listen and --port-base specify different ports", "remove one of them");
   }
-  const flags = new Map([["listen", isLoopback(host) ? LOOPBACK_HOST : host]]);
+  const used = isLoopback(host) ? LOOPBACK_HOST : host;
+  if (used !== host && host !== "localhost") {
+    world.err(`warning: on loopback, the cluster listens on ${used}, not on ${host}\n`);
+  }
+  const flags = new Map([["listen", used]]);
   return invocation.with(port === undefined ? flags : flags.set("port-base", port));
 }
 

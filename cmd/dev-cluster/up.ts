@@ -78,7 +78,7 @@ const MOVED_AWAY =
 
 async function runUp(typed: Invocation, world: World): Promise<number> {
   requireLinux();
-  const invocation = splitListenFlag(typed);
+  const invocation = splitListenFlag(typed, world);
   checkFlags(invocation);
   const root = dataRoot(invocation.text("data"), world.env);
   const starting = ignoringClosedPipe(world);
