@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import type { Job } from "../../engine/client/client.ts";
+import type { FlowInfo, FlowStep, Job } from "../../engine/client/client.ts";
 import { err, ok } from "../../engine/lib/result.ts";
 import { nlError } from "../../engine/model/error-code.ts";
 import { WaitElementsResponse } from "../../proto/gen/nl/v1/calls.ts";
@@ -77,6 +77,33 @@ async function wait(
 test("a missing job is reported immediately, without waiting for the others", async () => {
   await expect(wait([ONE, "zzzzzzzzzzzz"], {})).rejects.toBeInstanceOf(NlFailure);
 });
+
+/** A flow with the array step `part`, in which no filter but the array matches a job. */
+const FAN_OUT: Partial<Waiter> = {
+  getFlow: async () => {
+    const steps = [{ name: "part", job: { id: ONE } } as FlowStep];
+    return ok({ flow: { id: TWO } as FlowInfo, steps, index: 1 });
+  },
+  listJobs: async ({ array }) => {
+    const jobs = array === ONE ? [{ id: `${ONE}/1`, arrayIndex: 1 } as Job] : [];
+    return ok({ jobs, nextCursor: "", total: 0, index: 1, ageMillis: 0, filtered: true });
+  },
+};
+
+test.each([
+  ["prat", "flow etl has no step prat"],
+  ["part/7", "has no element 7"],
+  ["part/1", `its id is ${ONE}/1`],
+])("--name %s is rejected, because the flow has no such step", async (name, message) => {
+  await expect(wait([], { flow: "etl", name }, FAN_OUT)).rejects.toThrow(message);
+});
+
+test.each([{ flow: "etl", name: "part" }, { flow: "etl", name: "x*" }, { name: "prat" }])(
+  "the empty selection %j is reported, and succeeds",
+  async (flags: Readonly<Record<string, string>>) => {
+    expect(await wait([], flags, FAN_OUT)).toEqual({ code: 0, out: "", stderr: "no jobs match\n" });
+  },
+);
 
 test("--timeout also applies while ids are still being read", async () => {
   expect(await wait(["-"], { timeout: "10ms" })).toMatchObject({ code: EXIT_NOT_MET });

@@ -13,8 +13,10 @@ import { jobExitCode } from "./job-exit-code.ts";
 import { type ElementReader, NotePrinter } from "./notes/note-printer.ts";
 import { reportEnd } from "./notes/report-end.ts";
 import { listLine } from "./select/call-each.ts";
+import { checkStepName } from "./select/resolve-step.ts";
 import {
   isOneWord,
+  isSelection,
   SELECT_ARGS,
   SELECT_REPEAT,
   SOME_JOBS,
@@ -83,6 +85,10 @@ async function idsToWaitFor(client: Waiter, context: Waiting): Promise<readonly 
   const ids: string[] = [];
   for await (const page of selectedJobs(client, context, { states: [] }))
     ids.push(...page.map(({ id }) => id));
+  if (ids.length === 0 && isSelection(context.invocation)) {
+    await checkStepName(client, context.invocation);
+    context.world.err("no jobs match\n");
+  }
   if (ids.length <= 1) return ids;
   // Standard input may contain id prefixes.
   const whole = ids.map(async (id) =>

@@ -5,6 +5,7 @@ import { UsageError } from "../cli/usage-error.ts";
 import type { World } from "../cli/world.ts";
 import { usingClient } from "../connection/with-client.ts";
 import { FINISHED_STATES, LIVE_STATES } from "../jobs/select/job-states.ts";
+import { checkStepName } from "../jobs/select/resolve-step.ts";
 import {
   SELECT_ARGS,
   SELECT_REPEAT,
@@ -75,7 +76,10 @@ export const logs = command({
     }
     // Lists start with the newest job, but a flow is read from its first step.
     const jobs = (flow === "" ? groups : groups.toReversed()).flat();
-    if (jobs.length === 0) world.err("no jobs match\n");
+    if (jobs.length === 0) {
+      await checkStepName(client, invocation);
+      world.err("no jobs match\n");
+    }
     if (options.follow && jobs.some(({ job }) => (job?.array ?? "") !== "")) {
       world.err("nl: array elements that start later are not followed\n");
     }

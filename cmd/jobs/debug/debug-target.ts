@@ -3,6 +3,7 @@ import { cleanLine } from "../../../engine/lib/clean-text.ts";
 import { nlFailure, orFail } from "../../cli/nl-failure.ts";
 import type { CommandContext } from "../../cli/world.ts";
 import { jobPages } from "../select/job-pages.ts";
+import { checkStepName } from "../select/resolve-step.ts";
 import { isSelection, selectionOf } from "../select/selection.ts";
 import { resolveLatestRun } from "../submit/resolve-job-id.ts";
 
@@ -14,15 +15,21 @@ const NAMES_MAX = 5;
 
 /** The job that the command line specifies. A failed element stands for its array. */
 export async function debugTarget(client: Finder, context: CommandContext): Promise<Job> {
-  const { invocation, world } = context;
+  const { invocation } = context;
   const id = isSelection(invocation)
-    ? chooseJob(await newestJobs(client, selectionOf(invocation, world, []))).id
+    ? (await selectedJob(client, context)).id
     : (await resolveLatestRun(client, invocation.first())).id;
   const job = await wholeJob(client, id);
   if (job.elements === undefined) return job;
   const failed = await newestJobs(client, { array: job.id, states: ["failed"] });
   const element = failed.at(-1);
   return element === undefined ? job : wholeJob(client, element.id);
+}
+
+async function selectedJob(client: Finder, { invocation, world }: CommandContext): Promise<Job> {
+  const jobs = await newestJobs(client, selectionOf(invocation, world, []));
+  if (jobs.length === 0) await checkStepName(client, invocation);
+  return chooseJob(jobs);
 }
 
 /** The newest job, if all have one name; otherwise the newest failed one, if those have. */

@@ -4,6 +4,7 @@ import { cleanLine } from "../../../engine/lib/clean-text.ts";
 import { valueFlag } from "../../cli/command.ts";
 import type { Invocation } from "../../cli/invocation.ts";
 import { nlFailure, orFail } from "../../cli/nl-failure.ts";
+import { UsageError } from "../../cli/usage-error.ts";
 import { type ResolvedJob, resolveLatestRun } from "../submit/resolve-job-id.ts";
 import { jobPages } from "./job-pages.ts";
 
@@ -21,6 +22,28 @@ export async function resolveStep(
 ): Promise<ResolvedJob> {
   const flow = invocation.text("flow");
   if (flow === null) return resolveLatestRun(client, word);
+  const { id } = await findStep(client, flow, word);
+  return { id, isByName: true };
+}
+
+/** For an empty selection: rejects a `--name` that can never match, as `--flow` has no such step. */
+export async function checkStepName(client: Finder, invocation: Invocation): Promise<void> {
+  const flow = invocation.text("flow") ?? "";
+  const word = invocation.text("name") ?? "";
+  if (flow === "" || word === "" || word.includes("*")) return;
+  const { id, isElement } = await findStep(client, flow, word);
+  if (!isElement) return;
+  throw new UsageError(
+    cleanLine(`--name cannot select the element ${word}; its id is ${id}`),
+    "use the id instead of --flow and --name",
+  );
+}
+
+async function findStep(
+  client: Finder,
+  flow: string,
+  word: string,
+): Promise<{ readonly id: string; readonly isElement: boolean }> {
   const [, name = word, index] = /^(.+)\/(\d+)$/.exec(word) ?? [];
   const { steps } = orFail(await client.getFlow(flow));
   const id = steps.find((step) => step.name === name)?.job?.id;
@@ -28,7 +51,8 @@ export async function resolveStep(
     const message = cleanLine(`flow ${flow} has no step ${name}`);
     throw nlFailure("not_found", message, cleanLine(`to list its steps: nl flow show ${flow}`));
   }
-  return { id: index === undefined ? id : await latestElement(client, id, index), isByName: true };
+  if (index === undefined) return { id, isElement: false };
+  return { id: await latestElement(client, id, index), isElement: true };
 }
 
 /** The latest run of an array may have only some of its elements. */
