@@ -93,17 +93,30 @@ export function dependencyRuns(view: ClusterView, owner: Dependent, id: JobId): 
   const job = view.jobs.get(id);
   if (job !== undefined && !mayAccess(owner, job)) return [];
   const again = replacingRuns(view, owner, id);
-  // The reruns of a removed job take its place, so their own reruns count too.
-  const runs = job ? [job, ...again] : again.flatMap((run) => dependencyRuns(view, owner, run.id));
+  const runs = job ? [job, ...again] : again;
   return runs[0] !== undefined && isArray(runs[0]) ? runs : runs.slice(-1);
 }
 
-/** For a step of a flow, reruns in another flow do not count: their code or data may differ. */
+/**
+ * The completed reruns of a job and of its reruns, oldest first. For a step of a flow, reruns in
+ * another flow do not count: their code or data may differ.
+ */
 export function replacingRuns(view: ClusterView, owner: Dependent, id: JobId): readonly Job[] {
   const isForeign = ({ links }: Job): boolean => Boolean(owner.links?.flow && links?.flow);
-  return view
-    .rerunsOf(id)
-    .filter((run) => mayAccess(owner, run) && isCompleted(run) && !isForeign(run));
+  const isPartial = ({ spec }: Job): boolean => (specOf(spec).array?.only.length ?? 0) > 0;
+  const runs: Job[] = [];
+  // Whether each run counts. A map's iterator also visits what is added meanwhile.
+  const reached = new Map([[id, true]]);
+  for (const [earlier, isCounted] of reached) {
+    for (const run of view.rerunsOf(earlier)) {
+      if (reached.has(run.id) || !mayAccess(owner, run) || isForeign(run)) continue;
+      // Some elements are of no use without the run that has the others.
+      const counts = isCompleted(run) && (isCounted || !isPartial(run));
+      reached.set(run.id, counts);
+      if (counts) runs.push(run);
+    }
+  }
+  return runs.sort((a, b) => view.orderOf(a.id) - view.orderOf(b.id));
 }
 
 /** A rerun waits for `any` outcome of finished jobs, so the conditions of earlier runs count. */

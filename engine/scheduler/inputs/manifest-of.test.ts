@@ -16,6 +16,7 @@ import { encodeState } from "../../state/snapshot/state-walk.ts";
 import { job, node, nodeInfo, specWith, TestCluster } from "../../state/testing/test-cluster.ts";
 import { itemsSource } from "../items-source.ts";
 import { inputObstacle } from "./input-obstacle.ts";
+import { jobInputs } from "./job-inputs.ts";
 import { lostWork } from "./lost-work.ts";
 import { manifestOf } from "./manifest-of.ts";
 
@@ -419,4 +420,46 @@ test("files that object storage does not find are computed again without waiting
 
   expect(obstacle).toMatchObject({ kind: "away", isNotFound: true });
   expect(cluster.recomputed()).toEqual([job(1)]);
+});
+
+describe("a rerun of a rerun", () => {
+  const usedRuns = (cluster: Cluster): readonly JobId[] =>
+    jobInputs(cluster.state, cluster.job(DEPENDENT)).flatMap(({ runs }) =>
+      runs.map(({ id }) => id),
+    );
+
+  function withChain(middleExitCode: number, cluster = new Cluster()): Cluster {
+    cluster.produce(1, BUILD);
+    cluster.depend("success", 1);
+    cluster.produce(2, BUILD, [middleExitCode], job(1));
+    cluster.produce(3, BUILD, [0], job(2));
+    return cluster;
+  }
+
+  test.each([0, 1])("replaces both for a waiting job, if the first exited with %i", (exitCode) => {
+    expect(usedRuns(withChain(exitCode))).toEqual([job(3)]);
+  });
+
+  test("is kept for the waiting job, except at an earlier feature level", () => {
+    const clusters = [withChain(0), withChain(0, new Cluster(STORE_LEVEL))];
+
+    expect(clusters.map((one) => one.state.neededBy(one.job(3)))).toEqual([job(DEPENDENT), null]);
+  });
+
+  test("is computed again once if its files are lost", () => {
+    const cluster = withChain(0);
+    cluster.loseData();
+
+    expect(cluster.recomputed()).toHaveLength(1);
+  });
+
+  test("does not mix the elements of an array with those that complete a failed rerun", () => {
+    const cluster = new Cluster();
+    cluster.produce(1, shards(), [0, 0, 0]);
+    cluster.depend("success", 1);
+    cluster.produce(2, shards(), [0, 1, 0], job(1));
+    cluster.produce(3, shards(1), [0], job(2));
+
+    expect(usedRuns(cluster)).toEqual([job(1)]);
+  });
 });

@@ -1,3 +1,4 @@
+import { V1_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { Job } from "../cluster-state.ts";
 import { specOf } from "../jobs/spec-of.ts";
@@ -9,13 +10,16 @@ import type { StateStore } from "../store/state-store.ts";
  * another user's job, so such a job does not count.
  */
 export function neededBy(
-  { jobs, relations }: Pick<StateStore, "jobs" | "relations">,
+  { jobs, relations, featureLevel }: Pick<StateStore, "jobs" | "relations" | "featureLevel">,
   job: Job,
 ): JobId | null {
-  // An element's files belong to its array, and a rerun replaces the original run.
+  // An element's files belong to its array, and a rerun replaces the runs before it.
   const array = job.links?.array ? jobs.get(job.links.array) : undefined;
-  for (const run of [job.id, array?.id, (array ?? job).links?.rerunOf]) {
-    const follower = run ? relations.followerOf(run, job.principal) : undefined;
+  const runs = new Set([job.id, array?.id, (array ?? job).links?.rerunOf]);
+  for (const run of runs) {
+    if (!run) continue;
+    if (featureLevel >= V1_LEVEL) runs.add(jobs.get(run)?.links?.rerunOf);
+    const follower = relations.followerOf(run, job.principal);
     if (follower === undefined) continue;
     const { artifacts, result } = specOf(job.spec);
     return artifacts.length > 0 || result !== "" ? follower : null;
