@@ -64,7 +64,9 @@ export function inputObstacle(situation: Situation, job: Job): InputObstacle | n
       : [];
   });
   const producers = new Set(problems.flatMap(({ attempt }) => producerOf(view, attempt) ?? []));
-  const reruns = [...producers].flatMap((producer) => unfinishedRuns(view, producer));
+  const lostRuns = recomputable.flatMap(({ jobId }) => view.jobs.get(jobId) ?? []);
+  const repeated = withEarlierRuns(view, [...producers, ...lostRuns]);
+  const reruns = [...new Set(repeated.flatMap((run) => unfinishedRuns(view, run)))];
   const producer = worst.kind === "sealing" ? undefined : producerOf(view, worst.attempt);
   const rejection = producer === undefined ? null : rerunObstacle(view, producer);
   const words = wordsFor(view, worst, rejection);
@@ -141,6 +143,16 @@ function producerOf(view: ClusterView, attempt: Attempt | null): Job | undefined
   const job = attempt === null ? undefined : view.jobs.get(attempt.jobId);
   const run = job?.links?.array ? view.jobs.get(job.links.array as JobId) : job;
   return (run?.links?.rerunOf && view.jobs.get(run.links.rerunOf as JobId)) || run;
+}
+
+/** Lost files are computed again by their own run, or by one that it repeats. */
+function withEarlierRuns(view: ClusterView, runs: readonly Job[]): readonly Job[] {
+  const all = new Set(runs);
+  for (const { links } of all) {
+    const earlier = view.jobs.get((links?.rerunOf ?? "") as JobId);
+    if (earlier !== undefined) all.add(earlier);
+  }
+  return [...all];
 }
 
 const unfinishedRuns = (view: ClusterView, producer: Job): readonly Job[] =>

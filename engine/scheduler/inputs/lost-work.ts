@@ -5,6 +5,7 @@ import { rejectJobIds } from "../../state/access/id-owners.ts";
 import { elementId, indexesOf } from "../../state/arrays/element-id.ts";
 import type { Attempt, ClusterView, Job } from "../../state/cluster-state.ts";
 import { isElement } from "../../state/flows/job-relations.ts";
+import { encodeSpec } from "../../state/jobs/spec-codec.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { rerunObstacle } from "../rerun-admission.ts";
 import { replacingRuns } from "./job-inputs.ts";
@@ -59,11 +60,13 @@ function lostOf(
   { job, dependent }: { readonly job: Job; readonly dependent: Job },
   lostJobs: ReadonlyMap<JobId, NodeId>,
 ): readonly LostWork[] {
-  const spec = specOf(job.spec);
+  const reruns = replacingRuns(view, dependent, job.id);
+  const source = runToRepeat(job, reruns.at(-1) ?? job);
+  const spec = specOf(source.spec);
   if (!mayRecompute(spec) || (spec.artifacts.length === 0 && spec.result === "")) return [];
-  if (rerunObstacle(view, job) !== null) return [];
+  if (rerunObstacle(view, source) !== null) return [];
   // Newest first.
-  const runs = [job, ...replacingRuns(view, dependent, job.id)].map(({ id }) => id).reverse();
+  const runs = [job, ...reruns].map(({ id }) => id).reverse();
   return [...new Set(lostJobs.values())].flatMap((nodeId) => {
     const jobId = ownId(view, job, `${runs[0]} ${nodeId}`);
     if (view.jobs.has(jobId) || view.expired(jobId)) return [];
@@ -86,11 +89,19 @@ function lostOf(
     const others = { after, array, concurrency: keyFor(view, job.id, spec) };
     return {
       jobId,
-      rerunOf: job.id,
-      principal: job.principal,
+      rerunOf: source.id,
+      principal: source.principal,
       spec: { ...spec, held: false, notify: [], ...others },
     };
   });
+}
+
+/** The first run of a single job would not produce the files of a rerun with changes. */
+function runToRepeat(first: Job, newest: Job): Job {
+  if (first === newest || specOf(first.spec).array !== null) return first;
+  const work = ({ spec }: Job): Uint8Array =>
+    encodeSpec({ ...specOf(spec), after: [], notify: [], held: false, concurrency: null });
+  return Buffer.compare(work(first), work(newest)) === 0 ? first : newest;
 }
 
 /** The first id derived from `seed` that no other user has taken. */

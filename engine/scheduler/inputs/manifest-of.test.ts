@@ -446,11 +446,14 @@ describe("a rerun of a rerun", () => {
     expect(clusters.map((one) => one.state.neededBy(one.job(3)))).toEqual([job(DEPENDENT), null]);
   });
 
-  test("is computed again once if its files are lost", () => {
+  test("is computed again once if its files are lost, and that is awaited", () => {
     const cluster = withChain(0);
     cluster.loseData();
 
-    expect(cluster.recomputed()).toHaveLength(1);
+    expect(cluster.recomputed()).toEqual([job(1)]);
+    cluster.produce(4, BUILD, [], job(1));
+    const situation = { view: cluster.state, now: cluster.now, suspects: new Set<NodeId>() };
+    expect(inputObstacle(situation, cluster.job(DEPENDENT))?.reruns).toEqual([cluster.job(4)]);
   });
 
   test("does not mix the elements of an array with those that complete a failed rerun", () => {
@@ -462,4 +465,20 @@ describe("a rerun of a rerun", () => {
 
     expect(usedRuns(cluster)).toEqual([job(1)]);
   });
+});
+
+test("the lost files of a changed rerun are computed again by that rerun, and awaited", () => {
+  const cluster = new Cluster();
+  cluster.produce(1, BUILD);
+  cluster.depend("success", 1);
+  const changed = { ...BUILD, artifacts: ["out/*"] };
+  cluster.produce(2, changed, [0], job(1));
+  cluster.loseData();
+  const recomputed = cluster.recomputed();
+
+  cluster.produce(3, changed, [], job(2));
+
+  const situation = { view: cluster.state, now: cluster.now, suspects: new Set<NodeId>() };
+  expect(recomputed).toEqual([job(2)]);
+  expect(inputObstacle(situation, cluster.job(DEPENDENT))?.reruns).toEqual([cluster.job(3)]);
 });
