@@ -1,5 +1,5 @@
 import { existsSync } from "node:fs";
-import { FLOWS_LEVEL } from "../engine/model/feature-level.ts";
+import { FLOWS_LEVEL, V1_LEVEL } from "../engine/model/feature-level.ts";
 import type { CommandBody } from "../engine/state/command.ts";
 import { declarationOf } from "../engine/state/command-table.ts";
 import { encodeState } from "../engine/state/snapshot/state-walk.ts";
@@ -12,9 +12,11 @@ import {
   goldenLogPath,
 } from "../tests/golden/logs/golden-log.ts";
 import { CLUSTER_GENERATORS, USERS } from "../tests/golden/logs/random-cluster-commands.ts";
-import { JOB_GENERATORS } from "../tests/golden/logs/random-job-commands.ts";
+import { type Generator, JOB_GENERATORS } from "../tests/golden/logs/random-job-commands.ts";
 import { PIPELINE_GENERATORS } from "../tests/golden/logs/random-pipeline-commands.ts";
 import { STORE_GENERATORS } from "../tests/golden/logs/random-store-commands.ts";
+import { V1_CLUSTER_GENERATORS } from "../tests/golden/logs/random-v1-cluster-commands.ts";
+import { V1_JOB_GENERATORS } from "../tests/golden/logs/random-v1-job-commands.ts";
 import { SimRandom } from "../tests/sim/world/sim-random.ts";
 import { reject } from "./command-line.ts";
 
@@ -36,7 +38,9 @@ if (existsSync(path)) reject(`${path} exists, and a released level is never reco
 const random = new SimRandom(featureLevel, "golden log");
 const generators = [JOB_GENERATORS, CLUSTER_GENERATORS, PIPELINE_GENERATORS, STORE_GENERATORS]
   .flat()
-  .flatMap(([weight, generator]) => Array.from({ length: weight }, () => generator));
+  .flatMap(repeatByWeight);
+/** These also use new fields of earlier commands, which the level of a command does not reveal. */
+const v1Generators = [...V1_JOB_GENERATORS, ...V1_CLUSTER_GENERATORS].flatMap(repeatByWeight);
 const cluster = new TestCluster({ nodes: 3, featureLevel: FLOWS_LEVEL });
 const { state } = cluster;
 const coverage = new LogCoverage(featureLevel);
@@ -59,9 +63,14 @@ const log: GoldenLog = { commit, before, after: encodeState(state).toBase64(), e
 await Bun.write(path, Bun.gzipSync(JSON.stringify(log), { level: 9 }));
 console.log(`recorded ${entries.length} entries in ${path}`, state.counts);
 
+function repeatByWeight([weight, generator]: readonly [number, Generator]): readonly Generator[] {
+  return Array.from({ length: weight }, () => generator);
+}
+
 function randomCommand(): CommandBody {
+  const usable = state.featureLevel < V1_LEVEL ? generators : [...generators, ...v1Generators];
   for (;;) {
-    const body = random.pick(generators)(random, cluster);
+    const body = random.pick(usable)(random, cluster);
     if (body !== null && declarationOf(body).level <= state.featureLevel) return body;
   }
 }

@@ -36,7 +36,7 @@ export const STORE_LEVEL = 6;
 /** Earlier versions would run a job with `here` without keeping it to its GPUs. */
 export const GPUS_HERE_LEVEL = 6;
 
-/** The level of version 1.0. It is the only one whose rules may still change. */
+/** The level of version 1.0. */
 export const V1_LEVEL = 7;
 
 /** The highest feature level that this version supports. */

@@ -1,10 +1,14 @@
 import { isBlobId, OBJECT_STORE } from "../../../engine/model/blobs/blob-id.ts";
+import { parseSlurmId } from "../../../engine/model/ids.ts";
+import { SHUTDOWN_DETAIL } from "../../../engine/model/node/shutdown.ts";
 import type { Change } from "../../../engine/state/apply.ts";
 import { BLOB } from "../../../engine/state/blobs/blob.ts";
 import type { Attempt, ClusterView, Job } from "../../../engine/state/cluster-state.ts";
 import { COMMANDS } from "../../../engine/state/command-table.ts";
 import type { Fact } from "../../../engine/state/fact.ts";
 import { FLOW } from "../../../engine/state/flows/flow.ts";
+import { LEASE_EXEMPTION } from "../../../engine/state/nodes/lease-exemption.ts";
+import type { ExpiredJob } from "../../../engine/state/store/expired-jobs.ts";
 import { RECORD_KINDS } from "../../../engine/state/store/record-kinds.ts";
 
 /** Cases within a command or a record kind, by the first level whose log must have them. */
@@ -21,6 +25,31 @@ const CASES: Readonly<Record<number, readonly string[]>> = {
     "recalled attempt",
     "attempt out-of-memory",
     "element with a fed item",
+  ],
+  7: [
+    ...["approved", "rejected"].map((decision) => `${decision} job`),
+    ...["time", "manual", "backfill", "needs", "webhook"].map((cause) => `run cause ${cause}`),
+    ...["none", "some"].map((outputs) => `removed outputs ${outputs}`),
+    "removed gate",
+    "stopped array",
+    "Slurm array",
+    "attempt ended by a shutdown",
+    "attempt with an image digest",
+    "step after not_failed",
+    "rerun of a scheduled flow",
+    "granted exemption",
+    "revoked exemption",
+    "ended exemption",
+    ...fields("node", ["isTemporary", "endsAt"]),
+    ...fields("secret", ["earlierUpdates"]),
+    ...fields("flow", ["description", "isStepTrial"]),
+    ...fields("schedule", ["alertFailing", "description", "manualWaiting", "inheritsTimes"]),
+    ...fields("schedule", ["needs", "except", "blocked", "webhook"]),
+    ...fields("schedule-health", ["succeededFor"]),
+    ...fields("backfill", ["fromStep", "onlyStep"]),
+    ...fields("job-defaults", ["onLost", "lostAfterMillis"]),
+    ...fields("object-store", ["settingError", "formerError", "missingCount", "missingIds"]),
+    ...fields("store-shortage", ["deletedCount"]),
   ],
 };
 
@@ -59,12 +88,28 @@ export class LogCoverage {
   }
 }
 
+/** The cases in which these fields of a record are set. */
+function fields(kind: string, names: readonly string[]): readonly string[] {
+  return names.map((name) => `field ${kind}.${name}`);
+}
+
+function describeFields(kind: string, record: object | undefined): readonly string[] {
+  const set = Object.entries(record ?? {}).flatMap(([name, value]) => (value ? [name] : []));
+  return fields(kind, set);
+}
+
 function describeFact(view: ClusterView, fact: Fact): readonly string[] {
   if (fact.kind === "job-changed") return describeJob(view.jobs.get(fact.jobId));
   if (fact.kind === "attempt-changed") return describeAttempt(view.attempt(fact.attemptId));
-  if (fact.kind === "record-changed") return describeRecord(view, fact.recordKind, fact.id);
+  if (fact.kind === "node-changed") return describeFields("node", view.nodes.get(fact.nodeId));
+  if (fact.kind === "record-changed") {
+    const { recordKind, id } = fact;
+    const kind = RECORD_KINDS.find(({ name }) => name === recordKind);
+    const record = kind && view.records(kind).get(id);
+    return [...describeRecord(view, recordKind, id), ...describeFields(recordKind, record)];
+  }
+  if (fact.kind === "job-removed") return describeRemoval(view.expired(fact.jobId));
   return namesThatHold({
-    "removed job": fact.kind === "job-removed",
     "recalled attempt": fact.kind === "attempt-recalled",
     "raised level": fact.kind === "feature-level-raised",
   });
@@ -77,19 +122,47 @@ function describeJob(job: Job | undefined): readonly string[] {
     rerun: (job.links?.rerunOf ?? "") !== "",
     "scheduled job": job.scheduled !== null,
     "element with a fed item": job.item !== undefined,
+    [`${job.approval?.decision} job`]: true,
+    [`run cause ${job.runCause}`]: true,
+    "stopped array": isArray(job) && job.state === "running" && job.reason === "not-started",
+    "Slurm array": isArray(job) && parseSlurmId(job.id) !== null,
   });
 }
 
-const describeAttempt = (attempt: Attempt | undefined): readonly string[] =>
-  attempt === undefined ? [] : [`attempt ${attempt.cause}`, `${attempt.ahead} attempt`];
+const isArray = ({ links }: Job): boolean => Boolean(links?.elements);
+
+const describeRemoval = (expired: ExpiredJob | undefined): readonly string[] =>
+  namesThatHold({
+    "removed job": true,
+    [`removed outputs ${expired?.outputs}`]: true,
+    "removed gate": expired?.isGated === true,
+  });
+
+function describeAttempt(attempt: Attempt | undefined): readonly string[] {
+  if (attempt === undefined) return [];
+  return namesThatHold({
+    [`attempt ${attempt.cause}`]: true,
+    [`${attempt.ahead} attempt`]: true,
+    "attempt ended by a shutdown": attempt.detail === SHUTDOWN_DETAIL,
+    "attempt with an image digest": attempt.imageDigest !== undefined,
+  });
+}
 
 function describeRecord(view: ClusterView, kind: string, id: string): readonly string[] {
   if (kind === FLOW.name) {
-    const progress = view.records(FLOW).get(id)?.progress;
+    const { progress, schedule } = view.records(FLOW).get(id) ?? {};
     return namesThatHold({
       "partial rerun": (progress?.rerunOf ?? "") !== "",
       "timed-out flow": progress?.timedOut === true,
+      "step after not_failed":
+        progress?.steps.some(({ after }) => after.not_failed.length > 0) === true,
+      "rerun of a scheduled flow": Boolean(schedule && progress?.rerunOf),
     });
+  }
+  if (kind === LEASE_EXEMPTION.name) {
+    const exemption = view.records(LEASE_EXEMPTION).get(id);
+    if (exemption === undefined) return ["ended exemption"];
+    return [exemption.revokedIndex === 0 ? "granted exemption" : "revoked exemption"];
   }
   if (kind !== BLOB.name || !isBlobId(id)) return [];
   const blob = view.records(BLOB).get(id);

@@ -1,6 +1,12 @@
-import { FLOWS_LEVEL, PIPELINES_LEVEL, STORE_LEVEL } from "../../../engine/model/feature-level.ts";
+import {
+  FLOWS_LEVEL,
+  PIPELINES_LEVEL,
+  STORE_LEVEL,
+  V1_LEVEL,
+} from "../../../engine/model/feature-level.ts";
 import { type JobId, mintJobId, type UnixMillis } from "../../../engine/model/ids.ts";
-import { secretsOf, WHENS } from "../../../engine/model/job-spec.ts";
+import { CONDITIONS, secretsOf, WHENS } from "../../../engine/model/job-spec.ts";
+import { SHUTDOWN_DETAIL } from "../../../engine/model/node/shutdown.ts";
 import type { AttemptEnd } from "../../../engine/model/run-facts.ts";
 import { OVERLAPS } from "../../../engine/model/schedule.ts";
 import type { AttemptReport, CommandBody, SubmittedJob } from "../../../engine/state/command.ts";
@@ -63,9 +69,10 @@ const submitJobs: Generator = (random, cluster) => ({
 
 export function randomSteps(random: SimRandom, level: number, count: number): readonly NamedSpec[] {
   const names = ["a", "b", "c"].slice(0, count);
+  const conditions = level < V1_LEVEL ? WHENS : CONDITIONS;
   return names.map((name, i) => {
     const before = names.slice(0, i).filter(() => random.chance(0.7));
-    const after = before.map((job) => ({ job, when: random.pick(WHENS) }));
+    const after = before.map((job) => ({ job, when: random.pick(conditions) }));
     const spec = { ...randomSpec(random, Math.max(level, FLOWS_LEVEL), []), after };
     if (level < PIPELINES_LEVEL) return { name, spec };
     const isFinally = i > 0 && i === count - 1 && random.chance(0.3);
@@ -77,7 +84,13 @@ export function randomSteps(random: SimRandom, level: number, count: number): re
 const submitFlow: Generator = (random, { state }) => {
   const jobs = randomSteps(random, state.featureLevel, 3);
   const flow = bindFlow({ flowId: mint(random), name: "flow", jobs });
-  return flow.ok ? { kind: "submit-flow", flow: flow.value, mayUseAll: random.chance(0.2) } : null;
+  if (!flow.ok) return null;
+  const described = { ...flow.value, description: pickOrOmit(random, ["Loads the data"]) };
+  return {
+    kind: "submit-flow",
+    flow: state.featureLevel < V1_LEVEL ? flow.value : described,
+    mayUseAll: random.chance(0.2),
+  };
 };
 
 const release: Generator = (random, cluster) => {
@@ -117,6 +130,7 @@ const report: Generator = (random, cluster) => {
     { ...times, end: random.pick(ENDS), signal: "KILL" },
     { end: random.pick(ENDS) },
     ...(cluster.state.featureLevel < STORE_LEVEL ? [] : measuredEnds(random, times)),
+    ...(cluster.state.featureLevel < V1_LEVEL ? [] : v1Ends(times)),
   ]);
   return { kind: "report-attempts", reports: [reportOf(random.pick(attempts), change)] };
 };
@@ -132,7 +146,12 @@ function measuredEnds(
   ];
 }
 
-const putSchedule: Generator = (random, { state, now }) => ({
+const v1Ends = (times: Partial<AttemptReport>): readonly Partial<AttemptReport>[] => [
+  { ...times, end: "exited", exitCode: 0, imageDigest: `sha256:${"e".repeat(64)}` },
+  { ...times, end: "drained", detail: SHUTDOWN_DETAIL },
+];
+
+export const putSchedule: Generator = (random, { state, now }) => ({
   kind: "put-schedule",
   name: random.pick(SCHEDULE_NAMES),
   order: {

@@ -48,7 +48,7 @@ const rerunSteps: Generator = (random, { state }) => {
   return { kind: "submit-flow", flow: { ...flow.value, rerunOf: original.id }, mayUseAll: true };
 };
 
-const startBackfill: Generator = (random, { state, now }) => {
+export const startBackfill: Generator = (random, { state, now }) => {
   const schedule = state.records(SCHEDULE).get(random.pick(SCHEDULE_NAMES));
   if (schedule === undefined) return null;
   const { id: name, revision, when, timezone, startsAt, history } = schedule;

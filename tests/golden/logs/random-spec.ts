@@ -1,10 +1,11 @@
-import { PIPELINES_LEVEL, STORE_LEVEL } from "../../../engine/model/feature-level.ts";
+import { PIPELINES_LEVEL, STORE_LEVEL, V1_LEVEL } from "../../../engine/model/feature-level.ts";
 import type { JobId } from "../../../engine/model/ids.ts";
 import {
   type ArraySpec,
   type JobSpec,
   ON_LOST,
   OVERLAPS,
+  STDOUT_RESULT,
   WHENS,
 } from "../../../engine/model/job-spec.ts";
 import { specWith } from "../../../engine/state/testing/test-cluster.ts";
@@ -59,7 +60,9 @@ export function randomSpec(random: SimRandom, level: number, others: readonly Jo
   };
   if (level < PIPELINES_LEVEL) return related;
   const piped = withPipelineFields(random, related);
-  return level < STORE_LEVEL ? piped : withStoreFields(random, piped);
+  if (level < STORE_LEVEL) return piped;
+  const stored = withStoreFields(random, piped);
+  return level < V1_LEVEL ? stored : withV1Fields(random, stored);
 }
 
 function withPipelineFields(random: SimRandom, spec: JobSpec): JobSpec {
@@ -87,5 +90,24 @@ function withStoreFields(random: SimRandom, spec: JobSpec): JobSpec {
     ...(random.chance(0.08) && { array }),
     ...(random.chance(0.2) && { resources: growing }),
     ...(random.chance(0.1) && { reserve: [`${random.pick(RESOURCE_NAMES)}=${1 + maxParallel}`] }),
+  };
+}
+
+function withV1Fields(random: SimRandom, spec: JobSpec): JobSpec {
+  const pairs = { ...UNLISTED, count: 2, items: ["a 1", "b 2"], placeholders: true };
+  const layout = random.pick([{ columns: 2 }, { batch: 2 }]);
+  const after = spec.after.map((one) =>
+    random.chance(0.3) ? { ...one, when: "not_failed" as const } : one,
+  );
+  return {
+    ...spec,
+    after,
+    ...(random.chance(0.1) && { approve: "Deploy?" }),
+    ...(random.chance(0.1) && { description: "Builds the report" }),
+    ...(random.chance(0.1) && { lostAfterMillis: random.pick([60_000, 3_600_000]) }),
+    ...(random.chance(0.05) && { onLost: "wait" }),
+    ...(random.chance(0.05) && { explicit: ["timeout"] }),
+    ...(random.chance(0.05) && { result: STDOUT_RESULT, resultFormat: "lines" }),
+    ...(random.chance(0.03) && { array: { ...pairs, ...layout } }),
   };
 }

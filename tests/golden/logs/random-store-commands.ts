@@ -24,7 +24,7 @@ const UPLOADS = UPLOAD_HASHES.map(uploadBlob);
 const randomHolder = (random: SimRandom): Holder =>
   random.pick<Holder>([initialMember(random), initialMember(random), node(4), OBJECT_STORE]);
 
-const recordBlobs = (holder: Holder, changes: Partial<BlobChanges>): CommandBody => ({
+export const recordBlobs = (holder: Holder, changes: Partial<BlobChanges>): CommandBody => ({
   kind: "record-blobs",
   ...noChanges(holder),
   ...changes,

@@ -25,6 +25,7 @@ describe.each([
   { level: 4, commandCount: 37 },
   { level: 5, commandCount: 45 },
   { level: 6, commandCount: 54 },
+  { level: 7, commandCount: 61 },
 ])("the golden log of feature level $level", ({ level, commandCount }) => {
   test("replays every command and record kind to the same outcomes, hashes and snapshot", async () => {
     const log = await readGoldenLog(level);
