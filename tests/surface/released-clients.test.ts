@@ -4,6 +4,7 @@ import { attemptId, type JobId, type UnixMillis } from "../../engine/model/ids.t
 import { issueClientCertificate } from "../../engine/security/certificates/certificates.ts";
 import { until } from "../cluster/harness/until.ts";
 import * as first from "./client-0f29857.ts";
+import * as fourth from "./client-1.0.0.ts";
 import * as second from "./client-a5f305d4.ts";
 import * as third from "./client-e7a266bd.ts";
 
@@ -65,4 +66,20 @@ test("a program written against the clients of e7a266bd keeps working", async ()
     state: "cancelled",
     missing: "not_found",
   });
+});
+
+test("a program written against the clients of 1.0.0 keeps working", async () => {
+  expect(await fourth.approveAndRerun(options)).toEqual({
+    description: "Deploys the site",
+    lostAfterMillis: 600_000,
+    rejectedState: "cancelled",
+    actions: ["keep", "run"],
+  });
+  expect(await fourth.useTriggers(options)).toEqual({ needs: ["extract"], except: ["2030-01-01"] });
+  expect(await fourth.administer(options)).toEqual({
+    onLost: "wait",
+    slurmJobs: 0,
+    hasNewIds: true,
+  });
+  expect(await fourth.useRest(options)).toEqual({ state: "cancelled", noteCount: 1 });
 });
