@@ -16,10 +16,10 @@ const fakeInvocation = (flags: Flags): Invocation =>
   new Invocation({ flags: new Map(Object.entries(flags)), positionals: ["-"], command: [] });
 
 /** Runs the command with a crontab on standard input. */
-async function imported(crontab: string, flags: Flags = {}) {
+async function imported(crontab: string, flags: Flags = {}, env: World["env"] = {}) {
   const printed: Record<"out" | "err", string[]> = { out: [], err: [] };
   const world = {
-    env: {},
+    env,
     readInput: async () => crontab,
     out: (text: string) => void printed.out.push(text),
     err: (text: string) => void printed.err.push(text),
@@ -130,6 +130,16 @@ describe("an entry keeps its cron semantics:", () => {
 
     expect(a).not.toHaveProperty("timezone", "Asia/Tokyo");
     expect(b).toHaveProperty("timezone", "Asia/Tokyo");
+  });
+
+  test("an entry is rejected if the machine's zone has no name, unless one is set", async () => {
+    const env = { TZ: "JST-9" };
+
+    const unnamed = await imported("@daily a", {}, env);
+    const named = await imported("@daily a", { set: ["timezone=Asia/Tokyo"] }, env);
+
+    expect(unnamed.err).toContain('"JST-9" is not a time zone');
+    expect([unnamed.code, named.code]).toEqual([1, 0]);
   });
 
   test.each([

@@ -10,6 +10,7 @@ import { inputName, readText } from "../jobs/submit/spec-file.ts";
 import { rejection } from "../jobs/submit/spec-values.ts";
 import { isJsonFormat, outputFormat } from "../print/print.ts";
 import { asSchedules, errorIn } from "./crontab/as-schedules.ts";
+import { machineTimezone } from "./crontab/machine-timezone.ts";
 import { type Crontab, type Fields, readCrontab } from "./crontab/read-crontab.ts";
 import { runHere } from "./crontab/run-here.ts";
 
@@ -42,7 +43,7 @@ export const scheduleImport = command({
     }
     const error = errorIn("sample", sample);
     if (error !== null) throw rejection(error);
-    const timezone = new Intl.DateTimeFormat().resolvedOptions().timeZone;
+    const timezone = machineTimezone(world.env["TZ"]);
     const hasUsers = invocation.toggle("system");
     const crontabs: Crontab[] = [];
     for (const file of invocation.positionals) {
