@@ -95,5 +95,5 @@ function pullSource(image: string): { readonly fromImage: string; readonly tag?:
 }
 
 const loginAdvice = (image: string): string =>
-  "check its name; if it is private, run " +
+  "check its name and that the node can reach its registry; if it is private, run " +
   `\`docker login ${registryOf(image)}\` on that node as the user that runs nl`;
