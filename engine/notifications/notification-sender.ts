@@ -1,6 +1,7 @@
 import { createHmac } from "node:crypto";
 import { ok, type Result } from "../lib/result.ts";
 import type { UnixMillis } from "../model/ids.ts";
+import { describeFetchError } from "../model/node/describe-fetch-error.ts";
 import { createMask, type Mask } from "../model/notifications/mask-values.ts";
 import { isDiscord } from "../model/notifications/notification-format.ts";
 import {
@@ -18,6 +19,7 @@ import {
 import { bodyOf } from "./formats.ts";
 import { maskJob } from "./mask-job.ts";
 import { failedFirst, type Report } from "./report.ts";
+import { runCommand } from "./run-command.ts";
 
 const TIMEOUT_MILLIS = 10_000;
 /** A client waits only 7 seconds for the result of a test. */
@@ -77,8 +79,11 @@ export class NotificationSender implements Notifier {
       this.#readChanges(message),
     ]);
     const body = bodyOf({ ...message, jobs, dashboard, stderrByJob, changesByJob });
-    const timeout = message.event === "test" ? TEST_TIMEOUT_MILLIS : TIMEOUT_MILLIS;
-    if (url.value === null) return runCommand(settings.command ?? "", body, timeout);
+    const isTest = message.event === "test";
+    const timeoutMillis = isTest ? TEST_TIMEOUT_MILLIS : TIMEOUT_MILLIS;
+    if (url.value === null) {
+      return runCommand(settings.command ?? "", body, { timeoutMillis, capturesStderr: isTest });
+    }
     const signature = await this.#sign(message, body);
     if (!signature.ok) return temporaryError(signature.error);
     const response = await fetch(url.value, {
@@ -86,7 +91,7 @@ export class NotificationSender implements Notifier {
       body,
       headers: { "content-type": "application/json", ...signature.value },
       redirect: "manual",
-      signal: AbortSignal.timeout(timeout),
+      signal: AbortSignal.timeout(timeoutMillis),
     });
     await response.body?.cancel();
     if (response.ok) return null;
@@ -160,27 +165,10 @@ function retryAfterMillis(header: string, now: UnixMillis): number | null {
   return Number.isNaN(at) ? null : Math.max(0, at - now);
 }
 
-async function runCommand(
-  command: string,
-  body: string,
-  timeout: number,
-): Promise<DeliveryError | null> {
-  const child = Bun.spawn(["sh", "-c", command], {
-    stdin: new Blob([body]),
-    stdout: "ignore",
-    stderr: "ignore",
-    timeout,
-    // A command that ignored SIGTERM would block all later notifications of its user.
-    killSignal: "SIGKILL",
-  });
-  const code = await child.exited;
-  return code === 0 ? null : temporaryError(`the notification command exited with code ${code}`);
-}
-
 /** Omits the URL, which may contain a token. */
 function connectionProblem(cause: unknown): string {
   const isTimeout = cause instanceof Error && cause.name === "TimeoutError";
   if (isTimeout) return "the webhook timed out";
-  const code = cause instanceof Error && "code" in cause ? `: ${String(cause.code)}` : "";
-  return `cannot connect to the webhook${code}`;
+  if (!(cause instanceof Error && "code" in cause)) return "cannot connect to the webhook";
+  return `cannot connect to the webhook: ${describeFetchError(String(cause.code))}`;
 }

@@ -39,6 +39,8 @@ export type DeliveryError = {
   readonly isPermanent: boolean;
   /** The receiver's `Retry-After`; 0 if it sent none. */
   readonly retryAfterMillis: number;
+  /** The end of the command's standard error, for a test. It may contain the node's credentials. */
+  readonly stderr?: string;
 };
 
 export const temporaryError = (problem: string): DeliveryError => ({

@@ -36,7 +36,11 @@ beforeAll(async () => {
   const up = ["up", "--nodes", "1", "--driver", "plain", "--port-base", `${cluster.portBase}`];
   // A receiver on loopback must be reached directly; nothing listens on the proxy's port.
   const proxy = `http://127.0.0.1:${cluster.portBase + 9}`;
-  const env = { NL_CONFIG: lab.path("node.yaml"), HTTP_PROXY: proxy };
+  const env = {
+    NL_CONFIG: lab.path("node.yaml"),
+    NL_NOTIFY_COMMAND: "echo no relay >&2; exit 3",
+    HTTP_PROXY: proxy,
+  };
   expect((await cluster.nl(up, { env })).code).toBe(0);
 }, LIMIT_MILLIS);
 
@@ -66,6 +70,17 @@ test(
 
     expect(code).not.toBe(0);
     expect(stderr).toContain("the webhook returned status 400");
+  },
+  LIMIT_MILLIS,
+);
+
+test(
+  "a test of a failing command shows its standard error to an admin",
+  async () => {
+    const { stderr } = await nl("notify test command");
+
+    expect(stderr).toContain("the notification command exited with code 3");
+    expect(stderr).toContain("its standard error: no relay");
   },
   LIMIT_MILLIS,
 );

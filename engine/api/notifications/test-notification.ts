@@ -9,6 +9,7 @@ import { FAILING_RECEIVER, receiverId } from "../../state/notifications/failing-
 import { successfulDelivery } from "../../state/notifications/record-delivery.ts";
 import { rejectionError } from "../../state/rejection-table.ts";
 import { isUserOf, SECRET } from "../../state/secrets/secret.ts";
+import { isAdmin } from "../access/node-account.ts";
 import type { Handler } from "../operations/handler.ts";
 import { authorOf, type Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
@@ -42,13 +43,23 @@ export const testNotification: Handler<"testNotification"> = async (context, cal
   });
   if (error !== null) {
     const hint = `check the URL, and that the receiver accepts the format ${formatOfTarget(target)}`;
-    return failWith("refused", error.problem, allowed.value === null ? "" : hint);
+    return failWith(
+      "refused",
+      error.problem,
+      allowed.value === null ? commandHint(caller, error) : hint,
+    );
   }
   const id = receiverId(authorOf(caller.principal), target);
   const failing = view.records(FAILING_RECEIVER).get(id);
   if (failing !== undefined) await propose(context, caller, successfulDelivery(failing));
   return ok({ format: formatOfTarget(target), nodeId: context.nodeId });
 };
+
+function commandHint(caller: Caller, { stderr = "" }: DeliveryError): string {
+  if (stderr === "") return "";
+  if (isAdmin(caller)) return `its standard error: ${stderr}`;
+  return "an admin can see its standard error with nl notify test command";
+}
 
 function secretFor(
   { replica }: ApiContext,

@@ -2,6 +2,7 @@ import { stringify } from "node:querystring";
 import { AwsV4Signer } from "aws4fetch";
 import { backoffMillis } from "../../lib/backoff.ts";
 import { cleanLine, clip } from "../../lib/clean-text.ts";
+import { describeFetchError } from "../../model/node/describe-fetch-error.ts";
 import { isRegionName, type ObjectStoreAccess } from "../../model/node/object-store-settings.ts";
 import { bucketAddress, type Environment, type SigningKeys, s3Options } from "./s3-options.ts";
 import { xmlText } from "./xml-elements.ts";
@@ -95,7 +96,9 @@ export class S3Requests {
     const response = await fetchWhole(url, { method, headers, body: body ?? null, signal }).catch(
       (error: { readonly code?: unknown }) => {
         const late = `no response within ${timeoutMillis / 1000}s`;
-        const why = signal.aborted ? late : String(error.code ?? "request failed");
+        const why = signal.aborted
+          ? late
+          : describeFetchError(String(error.code ?? "request failed"));
         throw new S3Error(`cannot ${action}: ${why}`, 0);
       },
     );
