@@ -179,7 +179,7 @@ export class BlobFiles implements BlobBytes {
       await rename(scratch, join(this.#ensure(dirname(target)), id));
     } catch {
       // The store may be on another file system, or on one without hard links.
-      return await this.write(createReadStream(path), id);
+      return await this.write(readChunks(path), id);
     } finally {
       // Renaming a link to another link of the same file keeps both.
       await rm(scratch, { force: true });
@@ -281,6 +281,11 @@ async function readIfSmall(
 function requireExpected(id: BlobId, expected: Expected): void {
   if (isBlobId(expected) && id !== expected)
     throw new BadCopyError("the data does not match its hash");
+}
+
+/** Opens the file on the first read: the error of a stream that has no reader yet ends the process. */
+async function* readChunks(path: string): AsyncGenerator<Uint8Array> {
+  yield* createReadStream(path);
 }
 
 async function writeDurably(path: string, chunks: Chunks) {

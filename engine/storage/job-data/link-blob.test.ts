@@ -41,3 +41,15 @@ test("a file of another file system is stored too", async () => {
   expect(await store.link(file)).toEqual({ id, sizeBytes: 4 });
   expect(readFileSync(stored, "utf8")).toBe("data");
 });
+
+test("a file that was removed with its task is an error of the call, not of the process", async () => {
+  const { store, file } = storeAndFile(tmpdir());
+  rmSync(file.path);
+
+  // Many at once, so that some fail to open the file before their copy has begun.
+  const results = await Promise.allSettled(Array.from({ length: 50 }, () => store.link(file)));
+
+  const failure = { status: "rejected", reason: { code: "ENOENT" } };
+  expect(results).toMatchObject(results.map(() => failure));
+  expect(store.excessBytes).toBe(0);
+});
