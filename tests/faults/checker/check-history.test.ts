@@ -155,9 +155,13 @@ const PAIRS: Record<Violation["check"], readonly Pair[]> = {
       read(view("failed")),
       read(view(state)),
     ]),
-    vary("an attempt whose result changes", ["lost", "exited"], (state) => [
-      read(view("pending", { state: "lost" })),
-      read(view("pending", { state })),
+    vary("an attempt whose result changes", [1, 2], (exitCode) => [
+      read(view("pending", { state: "exited", exitCode: 1 })),
+      read(view("pending", { state: "exited", exitCode })),
+    ]),
+    vary("a late result after the next attempt", [[], [{ cause: "node-lost" }]], (next) => [
+      read(view("pending", { state: "lost" }, ...next)),
+      read(view("pending", { state: "exited" }, ...next)),
     ]),
   ],
   resultsAreTrue: [

@@ -68,9 +68,11 @@ export const resultsAreFinal: Check = (timeline) => {
     return results.get(key) !== JSON.stringify(result);
   };
   return timeline.reads.flatMap(({ id, job, to }) => {
+    // The result of a lost attempt can still arrive while its job waits for the next one.
+    const isOpen = job.state === "pending" && job.attempts.at(-1)?.state === "lost";
     const changes = [
       isFinished(job.state) && isChanged(id, [job.state, job.exitCode, job.finishedAt]),
-      ...job.attempts.map(
+      ...(isOpen ? job.attempts.slice(0, -1) : job.attempts).map(
         ({ number, state, end, exitCode }) =>
           isFinished(state) && isChanged(`${id}.${number}`, [state, end, exitCode]),
       ),
