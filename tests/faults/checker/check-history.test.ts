@@ -393,6 +393,14 @@ describe.each(Object.entries(PAIRS))("%s", (name, pairs) => {
   });
 });
 
+test("a fault explains a task's end although the clients were blocked before it", () => {
+  const lines = [idle(1), start("a"), fault("crash")].flat();
+
+  const history = lines.map((event, at) => ({ ...event, atMillis: at < 2 ? 0 : 20_000 }));
+
+  expect(checkHistory(history)).toEqual([]);
+});
+
 test("a history in which little happened has too little coverage", () => {
   const required = countCoverage(toHistory([SUCCESS])).filter(({ least }) => least > 0);
 

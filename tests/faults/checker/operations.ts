@@ -59,7 +59,7 @@ export const tasksSurviveTheAgent: Check = (timeline) => {
     if (isOverloaded && hasLostLease(task)) return true;
     const recent = faultsSince(timeline, task).filter(
       ({ injectedMillis, healedMillis }) =>
-        injectedMillis < task.lastMillis + SILENCE_MILLIS &&
+        injectedMillis < task.nextMillis + SILENCE_MILLIS &&
         task.lastMillis < healedMillis + REACH_MILLIS,
     );
     const interruptedMillis = recent

@@ -9,6 +9,8 @@ export type Task = TaskStart &
     end: { code: number; lines: number } | null;
     /** The time of the last line of a client before the task's last line. */
     lastMillis: number;
+    /** The time of the next line of a client, which is much later if the clients were blocked. */
+    nextMillis: number;
   };
 
 export type Call<Name extends Operation["name"] = Operation["name"]> = Span & {
@@ -105,18 +107,28 @@ export function repeatedUnits({ tasksByUnit }: Timeline, isScheduled: boolean): 
 
 function joinTasks(history: readonly HistoryEvent[]): readonly Task[] {
   const tasks = new Map<string, Task>();
+  const nextTimes = findNextTimes(history);
   let lastMillis = 0;
   for (const [at, event] of history.entries()) {
     if ("atMillis" in event) lastMillis = event.atMillis;
-    if (event.kind === "start")
-      tasks.set(event.task, { ...event, from: at, to: at, end: null, lastMillis });
-    if (event.kind !== "beat" && event.kind !== "end") continue;
+    if (!("task" in event)) continue;
+    const last = { to: at, lastMillis, nextMillis: nextTimes[at] ?? Infinity };
+    if (event.kind === "start") tasks.set(event.task, { ...event, ...last, from: at, end: null });
     const task = tasks.get(event.task);
     if (task === undefined) throw new Error(`line ${at + 1} belongs to no task`);
-    Object.assign(task, { to: at, lastMillis });
+    Object.assign(task, last);
     if (event.kind === "end") task.end = event;
   }
   return [...tasks.values()];
+}
+
+/** For each line, the time of the first line of a client after it. */
+function findNextTimes(history: readonly HistoryEvent[]): readonly number[] {
+  const times: number[] = [];
+  for (const [at, event] of history.entries()) {
+    while ("atMillis" in event && times.length < at) times.push(event.atMillis);
+  }
+  return times;
 }
 
 function joinCalls(history: readonly HistoryEvent[]): readonly Call[] {
