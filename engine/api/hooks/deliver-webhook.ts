@@ -20,6 +20,7 @@ import type { ApiContext } from "../pipeline/context.ts";
 import { method } from "../pipeline/method.ts";
 import { proposeOne } from "../pipeline/propose.ts";
 import { readView } from "../pipeline/read.ts";
+import { deliveryCost, rejectBacklog } from "./delivery-limits.ts";
 import { type Verified, verifyDelivery } from "./verify-delivery.ts";
 
 const RPC = SchedulesService.deliverWebhook;
@@ -63,7 +64,10 @@ const startDelivery: Handler<"deliverWebhook"> = async (context, caller, request
       : idFromKey(`schedule/${name}/${createdIndex}`, key);
   // Before the rate limit, which a replayed call must not use up.
   if (isDelivered(context.replica.view, schedule, runId)) return ok({ outcome: "repeated", runId });
-  const rejection = rejectSize(schedule, request.body) ?? rejectRate(context, name);
+  const rejection =
+    rejectSize(schedule, request.body) ??
+    rejectRate(context, name, deliveryCost(schedule, request.body)) ??
+    rejectBacklog(context.replica.view, schedule);
   if (rejection !== null) return err(rejection);
   const started = await proposeOne(context, caller, {
     body: { kind: "start-delivery", name, revision, runId, body: request.body, cause: "webhook" },
@@ -112,8 +116,8 @@ function rejectSize({ jobs }: Schedule, body: Uint8Array): NlError | null {
   return nlError("too_large", message, "move the files of the schedule's jobs to an upload");
 }
 
-function rejectRate({ webhookRates }: ApiContext, name: string): NlError | null {
-  const waitMillis = webhookRates.take(name);
+function rejectRate({ webhookRates }: ApiContext, name: string, calls: number): NlError | null {
+  const waitMillis = webhookRates.take(name, calls);
   if (waitMillis === 0) return null;
   const message = `schedule ${name} receives too many deliveries`;
   return nlError("overloaded", message, "send this one again later", waitMillis);

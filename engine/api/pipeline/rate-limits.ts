@@ -40,11 +40,11 @@ export class CallRates {
     );
   }
 
-  /** Counts one call and returns 0, or returns the milliseconds until one is allowed. */
-  take(name: string): number {
+  /** Counts the calls and returns 0, or returns the milliseconds until one is allowed. */
+  take(name: string, calls = 1): number {
     const bucket = this.#bucketOf(name);
     if (bucket.calls < 1) return Math.ceil(((1 - bucket.calls) * 1_000) / this.#perSecond());
-    bucket.calls -= 1;
+    bucket.calls -= calls;
     return 0;
   }
 
