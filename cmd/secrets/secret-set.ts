@@ -1,5 +1,4 @@
 import { createReadStream } from "node:fs";
-import type { Client } from "../../engine/client/client.ts";
 import { SECRET_BYTES_MAX } from "../../engine/model/job-spec.ts";
 import { command, valueFlag } from "../cli/command.ts";
 import { readUpTo } from "../cli/input/read-up-to.ts";
@@ -35,24 +34,10 @@ export const secretSet = command({
         `secret ${name} is ${existed ? "updated for jobs that start from now on" : "set"}: ` +
           `${use}\n`,
       );
-      const others = existed && users.length === 0 ? await otherUsers(client, name) : [];
-      if (others.length > 0) {
-        world.err(
-          `warning: the jobs of ${others.join(", ")} can read the new value; ` +
-            "to change that, set it again with --users\n",
-        );
-      }
       return 0;
     });
   },
 });
-
-/** Names are shared, so an administrator may have replaced another user's secret without knowing. */
-async function otherUsers(client: Client, name: string): Promise<readonly string[]> {
-  const listed = await client.listSecrets();
-  const secret = listed.ok ? listed.value.secrets.find((one) => one.name === name) : undefined;
-  return secret?.users.filter((user) => `user/${user}` !== secret.principal) ?? [];
-}
 
 /** Reads the value byte for byte. A pipe has no size, so the bytes are counted while reading. */
 async function readValue(file: string, world: World): Promise<Uint8Array> {

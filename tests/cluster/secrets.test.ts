@@ -50,20 +50,6 @@ describe.skipIf(isMissing("bubblewrap"))("a secret", () => {
   );
 
   test(
-    "that gets a new value names the other users who keep their access",
-    async () => {
-      await cluster.nl(["secret", "set", "shared", "--users", "bob"], { stdin: "a" });
-
-      const shared = await cluster.nl(["secret", "set", "shared"], { stdin: "b" });
-      const own = await cluster.nl(["secret", "set", "db"], { stdin: VALUE });
-
-      expect(shared.stderr).toContain("the jobs of bob can read the new value");
-      expect(own.stderr).not.toContain("can read");
-    },
-    LIMIT_MILLIS,
-  );
-
-  test(
     "that was removed before the start fails its job with that reason",
     async () => {
       await cluster.nl(["drain", "n1"]);

@@ -2,6 +2,7 @@ import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import type { GrpcClient } from "../../client/grpc-client.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { LiveCluster, newJobId, specOf, value } from "../testing/live-cluster.ts";
+import { scheduleOf } from "../testing/user-objects.ts";
 
 /** Permissions to set, use and list a secret, and what a starting job receives. */
 
@@ -100,5 +101,52 @@ describe("a secret", () => {
     expect(cluster.nodes[0]?.tasks.secretsOf(jobId)).toEqual([
       { kind: "refused", name: "late", why },
     ]);
+  });
+});
+
+describe("the name of a secret", () => {
+  const listed = async (name: string) =>
+    value(await admin.listSecrets()).secrets.find((one) => one.name === name);
+
+  test("that a user took first gets an administrator's value only with a list of users", async () => {
+    const weaker = await cluster.client({ user: "root", role: "submitter" });
+    for (const [name, first] of Object.entries({ taken: bob, namesake: weaker })) {
+      value(await set(first, name, "bait", ["bob"]));
+      const before = await listed(name);
+
+      expect(await set(admin, name, "hunter2")).toMatchObject({
+        error: { code: "refused", hint: expect.stringContaining(`set ${name} --users root`) },
+      });
+      expect(await listed(name)).toEqual(before);
+      value(await set(admin, name, "hunter2", ["root"]));
+      expect((await listed(name))?.users).toEqual(["root"]);
+    }
+  });
+
+  test("keeps the users that any administrator listed", async () => {
+    const ada = await cluster.client({ user: "ada", role: "admin" });
+    value(await set(bob, "rotated", "one"));
+    value(await set(admin, "rotated", "two", ["bob"]));
+
+    for (const client of [admin, ada, admin]) value(await set(client, "rotated", "three"));
+
+    expect((await listed("rotated"))?.users).toEqual(["bob"]);
+  });
+
+  test("that a user takes during an administrator's request gives that user nothing", async () => {
+    await Promise.all([set(bob, "raced", "bait"), set(admin, "raced", "hunter2")]);
+
+    expect(await listed("raced")).not.toMatchObject({ principal: "user/root", users: ["bob"] });
+  });
+
+  test("stays reserved after removal while another user's schedule uses it", async () => {
+    value(await set(alice, "nightly", "one"));
+    value(await alice.putSchedule(scheduleOf("nightly", wanting("nightly", "echo")), false));
+    value(await alice.removeSecret("nightly"));
+
+    expect(await set(bob, "nightly", "his", ["alice"])).toMatchObject({
+      error: { code: "forbidden" },
+    });
+    value(await set(alice, "nightly", "two"));
   });
 });

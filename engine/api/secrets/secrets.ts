@@ -11,51 +11,38 @@ import { isUserName } from "../../security/user-name.ts";
 import { mayStillUse } from "../../state/access/owner-rights.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { rejectionError } from "../../state/rejection-table.ts";
-import { SCHEDULE } from "../../state/schedules/schedule.ts";
 import { isUserOf, SECRET } from "../../state/secrets/secret.ts";
-import { isOwner, ownerName } from "../access/as-owner.ts";
 import { rejectNewerUser } from "../access/read-user.ts";
 import type { Handler } from "../operations/handler.ts";
 import { withView } from "../operations/handler.ts";
 import { actorOf, type Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { proposeOne } from "../pipeline/propose.ts";
+import { defaultAdminUsers, rejectReservedName } from "./shared-names.ts";
 
 const USERS_MAX = 100;
 
 /** Runs on the leader. The plaintext value does not leave this function. */
 export const setSecret: Handler<"setSecret"> = async (context, caller, { name, value, users }) => {
   const { view } = context.replica;
+  const mayChangeAny = mayUseAll(caller);
   const rejection =
     rejectLevel(view) ??
     rejectSetting(name, value, users) ??
-    rejectReservedName(view, caller, name) ??
+    (mayChangeAny ? null : rejectReservedName(view, caller, name)) ??
     users.map((user) => rejectNewerUser(view, user)).find(Boolean) ??
     null;
   if (rejection !== null) return err(rejection);
+  const listed =
+    mayChangeAny && users.length === 0 ? defaultAdminUsers(context, caller, name) : ok(users);
+  if (!listed.ok) return listed;
   const sealed = await context.vault.seal(name, value);
   if (!sealed.ok) return sealed;
-  const mayChangeAny = mayUseAll(caller);
   return proposeOne(context, caller, {
-    body: { kind: "set-secret", name, users, mayChangeAny, ...sealed.value },
+    body: { kind: "set-secret", name, users: listed.value, mayChangeAny, ...sealed.value },
     subject: `setting secret ${name}`,
   });
 };
-
-/** Whoever sets the secret of a webhook can start its schedule, so a removal does not free the name. */
-function rejectReservedName(view: ClusterView, caller: Caller, name: string): NlError | null {
-  const known = view.records(SECRET).get(name);
-  if (mayUseAll(caller) || (known !== undefined && isOwner(caller, known))) return null;
-  const schedule = [...view.records(SCHEDULE).values()].find(
-    (one) => one.webhook?.secret === name && !isOwner(caller, one),
-  );
-  if (schedule === undefined) return null;
-  return nlError(
-    "forbidden",
-    `secret ${name} verifies the webhook of schedule ${schedule.id}, which belongs to ${ownerName(schedule)}`,
-    "use another name, or have an administrator set it",
-  );
-}
 
 export const listSecrets = withView<"listSecrets">(({ caller, view }) => {
   const actor = actorOf(caller, SecretsService.listSecrets.path);

@@ -1,6 +1,6 @@
 import { V1_LEVEL } from "../../model/feature-level.ts";
 import type { Index, UnixMillis } from "../../model/ids.ts";
-import { list, number, omittable, text, word } from "../store/record-fields.ts";
+import { flag, list, number, omittable, text, word } from "../store/record-fields.ts";
 import { recordKind } from "../store/record-kind.ts";
 
 /** An encrypted value for jobs. Nothing in `engine/state` can decrypt it. */
@@ -20,6 +20,8 @@ export type Secret = {
   readonly principal: string;
   /** The last few values of `updatedAt` before the current one, oldest first. */
   readonly earlierUpdates?: readonly UnixMillis[] | undefined;
+  /** Whether the owner set it with the admin role. Unknown if that was below `V1_LEVEL`. */
+  readonly isSetByAdmin?: boolean | undefined;
 };
 
 export const SECRET = recordKind<Secret>({
@@ -37,6 +39,7 @@ export const SECRET = recordKind<Secret>({
     updatedAt: number(),
     principal: word(),
     earlierUpdates: omittable(V1_LEVEL, list(number<UnixMillis>())),
+    isSetByAdmin: omittable(V1_LEVEL, flag()),
   },
 });
 

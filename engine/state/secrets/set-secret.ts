@@ -53,6 +53,7 @@ function applySetSecret(applying: Applying, command: SetSecret): Outcome {
     usersSince: isSame ? known.usersSince : index,
     updatedAt: at,
     earlierUpdates: updates?.slice(-EARLIER_UPDATES_MAX),
+    isSetByAdmin: state.featureLevel >= V1_LEVEL ? command.mayChangeAny : undefined,
   });
   return applying.done(known !== undefined);
 }

@@ -1,0 +1,65 @@
+import { err, ok, type Result } from "../../lib/result.ts";
+import { type NlError, nlError } from "../../model/error-code.ts";
+import { credentialRights } from "../../state/access/owner-rights.ts";
+import { USER } from "../../state/access/user.ts";
+import type { ClusterView } from "../../state/cluster-state.ts";
+import { SCHEDULE, type Schedule } from "../../state/schedules/schedule.ts";
+import { SECRET, type Secret } from "../../state/secrets/secret.ts";
+import { isOwner, ownerName } from "../access/as-owner.ts";
+import { authorOf, type Caller } from "../pipeline/caller.ts";
+import type { ApiContext } from "../pipeline/context.ts";
+
+/** All users share the names of secrets, so taking a name first must give nothing away. */
+
+/** The value of a secret starts a schedule or reaches its jobs, so a removal does not free the name. */
+export function rejectReservedName(
+  view: ClusterView,
+  caller: Caller,
+  name: string,
+): NlError | null {
+  const known = view.records(SECRET).get(name);
+  if (known !== undefined && isOwner(caller, known)) return null;
+  const usesName = ({ webhook, jobs }: Schedule): boolean =>
+    webhook?.secret === name || jobs.some(({ secrets }) => secrets.includes(name));
+  const schedule = [...view.records(SCHEDULE).values()].find(
+    (one) => !isOwner(caller, one) && usesName(one),
+  );
+  if (schedule === undefined) return null;
+  return nlError(
+    "forbidden",
+    `secret ${name} is used by schedule ${schedule.id}, which belongs to ${ownerName(schedule)}`,
+    "use another name, or have an administrator set it",
+  );
+}
+
+/**
+ * The users to propose for an administrator who lists none. An empty list keeps those that the
+ * secret has at apply, so it is returned only if no ordinary user can change them until then.
+ */
+export function defaultAdminUsers(
+  { replica }: ApiContext,
+  caller: Caller,
+  name: string,
+): Result<readonly string[], NlError> {
+  const known = replica.view.records(SECRET).get(name);
+  const self = ownerName({ principal: authorOf(caller.principal) });
+  if (known === undefined) return ok([self]);
+  const isTrusted = known.isSetByAdmin ?? (isOwner(caller, known) || hasAdminOwner(replica, known));
+  if (isTrusted) return ok([]);
+  if (known.users.every((user) => user === self)) return ok(known.users);
+  const command = `nl secret set ${name} --users`;
+  return err(
+    nlError(
+      "refused",
+      `secret ${name} was set by ${ownerName(known)}, so an administrator's new value must list the users who may read it`,
+      `only you: ${command} ${self}; as before: ${command} ${known.users.join(",")}`,
+    ),
+  );
+}
+
+/** For a secret that does not record the role that it was set with. */
+function hasAdminOwner(replica: ApiContext["replica"], secret: Secret): boolean {
+  const name = ownerName(secret);
+  const role = replica.view.records(USER).get(name)?.role;
+  return role ? role === "admin" : credentialRights(replica.view, name, replica.time()).mayBeAdmin;
+}
