@@ -1,7 +1,7 @@
 import { existsSync, fstatSync, write as writeLater, writeSync } from "node:fs";
 import { asBuffer } from "../../engine/lib/as-buffer.ts";
 import { escapeControls } from "../../engine/lib/clean-text.ts";
-import { type OutputTarget, positionInFile } from "../print/output-target.ts";
+import { type OutputTarget, type OwnWrites, positionInFile } from "../print/output-target.ts";
 import { decodeLossless } from "./input/decode-text.ts";
 import { splitLines } from "./input/read-lines.ts";
 import { readUpTo } from "./input/read-up-to.ts";
@@ -114,7 +114,10 @@ function write(fd: number, text: string | Uint8Array): void {
 
 function tryWrite(fd: number, bytes: Buffer): number {
   try {
-    return writeSync(fd, bytes);
+    const written = writeSync(fd, bytes);
+    const own = ownWrites.get(fd);
+    if (own !== undefined) own.bytes += written;
+    return written;
   } catch (error) {
     if (!isFull(fd, error)) return discard(bytes.length);
     Bun.sleepSync(FULL_MILLIS);
@@ -133,12 +136,19 @@ function isFull(fd: number, error: unknown): boolean {
   return code === "EAGAIN";
 }
 
+/** By descriptor. After `>FILE 2>&1`, both have the same entry. */
+const ownWrites = new Map<number, OwnWrites & { readonly file: string }>();
+
 function outputTargetForFd(fd: number): OutputTarget {
+  const stats = fstatSync(fd, { bigint: true });
+  const file = `${stats.dev}:${stats.ino}`;
+  const own = [...ownWrites.values()].find((entry) => entry.file === file) ?? { file, bytes: 0 };
+  ownWrites.set(fd, own);
   // A file has no slow reader, and a synchronous write costs less than a hop to another thread.
-  const isFile = fstatSync(fd).isFile();
+  const isFile = stats.isFile();
   return {
     write: async (bytes) => (isFile ? write(fd, bytes) : writeAll(fd, bytes)),
-    truncate: positionInFile(fd),
+    truncate: positionInFile(fd, own),
   };
 }
 

@@ -1,5 +1,6 @@
 import { expect, test } from "bun:test";
 import {
+  appendFileSync,
   closeSync,
   mkdtempSync,
   openSync,
@@ -22,8 +23,9 @@ test.each([
   writeFileSync(path, before);
   const fd = openSync(path, flags);
   if (flags === "r+") writeSync(fd, "early\n");
-  const truncate = positionInFile(fd);
-  writeSync(fd, "first, and longer\n");
+  const own = { bytes: 0 };
+  const truncate = positionInFile(fd, own);
+  own.bytes += writeSync(fd, "first, and longer\n");
 
   const isCut = truncate();
   writeSync(fd, "second\n");
@@ -31,5 +33,43 @@ test.each([
   closeSync(fd);
   expect(isCut).toBe(true);
   expect(readFileSync(path, "utf8")).toBe(after);
+  rmSync(directory, { recursive: true });
+});
+
+test.each([
+  ["as with >>", "a"],
+  ["through the same descriptor, as under make -j >log", "w"],
+])("a file is left whole if another program wrote to it %s", (_how, flags) => {
+  const directory = mkdtempSync(join(tmpdir(), "nl-target-"));
+  const path = join(directory, "out");
+  const fd = openSync(path, flags);
+  const own = { bytes: 0 };
+  const truncate = positionInFile(fd, own);
+  own.bytes += writeSync(fd, "own\n");
+  appendFileSync(flags === "a" ? path : fd, "other\n");
+
+  const isCut = truncate();
+
+  closeSync(fd);
+  expect(isCut).toBe(false);
+  expect(readFileSync(path, "utf8")).toBe("own\nother\n");
+  rmSync(directory, { recursive: true });
+});
+
+test("a file that has both streams is rewritten for every attempt", () => {
+  const directory = mkdtempSync(join(tmpdir(), "nl-target-"));
+  const path = join(directory, "out");
+  const fd = openSync(path, "w");
+  const own = { bytes: 0 };
+  const streams = [positionInFile(fd, own), positionInFile(fd, own)];
+
+  const cuts = ["first\n", "second\n"].flatMap((text) => {
+    own.bytes += writeSync(fd, text);
+    return streams.map((truncate) => truncate());
+  });
+
+  closeSync(fd);
+  expect(cuts).toEqual([true, true, true, true]);
+  expect(readFileSync(path, "utf8")).toBe("");
   rmSync(directory, { recursive: true });
 });

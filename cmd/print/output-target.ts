@@ -14,8 +14,14 @@ export type OutputTarget = {
 const O_APPEND = 0o2000;
 const SEEK_SET = 0;
 
-/** Truncates a regular file to its original end and rewinds the offset that its writers share. */
-export function positionInFile(fd: number): () => boolean {
+/** How much this process has added to one file, through any descriptor. */
+export type OwnWrites = { bytes: number };
+
+/**
+ * Truncates a regular file to its original end and rewinds the offset that its writers share. A
+ * file that another program has written to in the meantime is left whole.
+ */
+export function positionInFile(fd: number, own: OwnWrites): () => boolean {
   const stats = fstatSync(fd);
   // Output to /dev/null leaves nothing to discard.
   if (stats.isCharacterDevice()) return () => true;
@@ -23,8 +29,11 @@ export function positionInFile(fd: number): () => boolean {
   const info = readFileSync(`/proc/self/fdinfo/${fd}`, "utf8");
   const isAppending = (Number.parseInt(fdInfoField(info, "flags"), 8) & O_APPEND) !== 0;
   const start = isAppending ? stats.size : Number(fdInfoField(info, "pos"));
+  const ownAtStart = own.bytes;
   return () => {
+    if (fstatSync(fd).size !== start + own.bytes - ownAtStart) return false;
     ftruncateSync(fd, start);
+    own.bytes = ownAtStart;
     return isAppending || seek(fd, start);
   };
 }

@@ -93,7 +93,7 @@ const tornOutput = (id: string): NlFailure =>
     nlError(
       "output_incomplete",
       `${id} was restarted, and output of the previous attempt that was written to a pipe ` +
-        "cannot be discarded",
+        "or a shared file cannot be discarded",
       `the job continues: nl wait ${id}, then nl logs ${id}; use --retries or --on-lost to ` +
         "print the output of every attempt",
     ),
