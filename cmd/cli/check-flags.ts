@@ -50,6 +50,10 @@ export function checkFlags(leaf: NlCommand, words: readonly string[]): CheckedLi
       break;
     } else positionals.push(word);
   }
+  const commandHint = leaf.strict.foreign["--"];
+  if (commandHint !== undefined && positionals.length > 0 && rest.length > 0) {
+    throw new UsageError("unexpected command after --", commandHint);
+  }
   const all = takesCommand ? positionals : [...positionals, ...rest];
   return {
     rawArgs: [...flags, "--", ...all],

@@ -37,7 +37,7 @@ export type CommandOptions = {
   readonly positionals?: Positionals;
   /** Short flags that mean a boolean flag unless an address follows: `-a` is `--all` in `nl ps`. */
   readonly alone?: Readonly<Record<string, string>>;
-  /** Flags of other tools that this command rejects, each with a hint. */
+  /** Flags of other tools that this command rejects, each with a hint. `--` is `ID -- CMD`. */
   readonly foreign?: Readonly<Record<string, string>>;
   /** Words after `--` (or after the first positional) are a command to run. */
   readonly takesCommand?: boolean;

@@ -27,6 +27,11 @@ const root = group(
       logs: () => leaf("logs"),
       run: () =>
         leaf("run", { ...RUN, takesCommand: true, positionals: { name: "", min: 0, max: 0 } }),
+      rerun: () =>
+        leaf("rerun", {
+          foreign: { "--": "use --set" },
+          positionals: { name: "ID", min: 1, max: 9 },
+        }),
       cluster: () => group({ subCommands: { status: () => leaf("status") } }),
       quota: () => group({ subCommands: { ls: () => leaf("ls"), set: () => leaf("set") } }),
     },
@@ -193,4 +198,10 @@ test("parsing adds no spellings to a flag's declaration", async () => {
 
   expect(given.kind === "run" && given.invocation.isGiven("dry-run")).toBe(true);
   expect(args["dry-run"].alias).toEqual(["n"]);
+});
+
+test("a command after an id is rejected, and not read as more ids", async () => {
+  await expect(parse("rerun", "a", "--", "make")).rejects.toThrow("unexpected command after --");
+  expect((await parse("rerun", "--", "a", "b")).positionals).toEqual(["a", "b"]);
+  expect((await parse("rerun", "a", "--")).positionals).toEqual(["a"]);
 });

@@ -50,6 +50,7 @@ const RERUN = {
     wait: switchFlag("Wait for the new jobs, and exit as nl wait does"),
   },
   repeat: ["set", "env"],
+  foreign: { "--": "to change the command: nl rerun ID --set run='CMD'; for several ids, omit --" },
   selecting: ["failed"],
   selects: (invocation: Invocation) => (invocation.isSet("failed") ? { deadLetters: true } : {}),
   states: FINISHED_STATES,

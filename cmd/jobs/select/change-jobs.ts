@@ -34,6 +34,7 @@ type ChangeOptions<T> = {
   readonly examples: readonly string[];
   readonly args?: ArgsDef;
   readonly repeat?: readonly string[];
+  readonly foreign?: Readonly<Record<string, string>>;
   /** The states that the command applies to; the default filter when --state is not given. */
   readonly states: readonly string[];
   /** An additional server-side filter for selections. */
@@ -80,6 +81,7 @@ export function selectingCommand<T>(options: Omit<ChangeOptions<T>, "call">, run
     positionals: { ...positionals, orFlags: [...positionals.orFlags, ...selecting] },
     args: { ...args, ...SELECT_ARGS, ...args },
     repeat: [...repeat, ...SELECT_REPEAT],
+    foreign: options.foreign ?? {},
     run: (invocation, world) =>
       withClient({ invocation, world }, (client) =>
         interruptible(run(client, { invocation, world }), world),
