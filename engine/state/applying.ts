@@ -12,6 +12,7 @@ import type { Attempt, JoinToken, NodeRecord } from "./cluster-state.ts";
 import type { Outcome } from "./command.ts";
 import type { ClusterState } from "./create-state.ts";
 import type { Fact } from "./fact.ts";
+import { linkToRecord } from "./flows/rerun-links.ts";
 import { assertAttemptChange } from "./jobs/attempts/attempt-invariants.ts";
 import { isFinished, isJobFinished } from "./jobs/attempts/attempt-lifecycle.ts";
 import { DEAD_LETTER } from "./jobs/dead-letter.ts";
@@ -87,6 +88,7 @@ export class Applying {
     const { exitCode = null, signal = "", attempt = 0 } = run ?? {};
     const outputs = outputsToRecord(this.state, job);
     const wasGated = isGated(this.state, job);
+    const rerunOf = linkToRecord(this.state, job);
     forgetData(this, job);
     assert(!hasDataRecord(this.state, job), "no blob record outlives its job");
     this.state.removeJob(id);
@@ -101,6 +103,7 @@ export class Applying {
       principal: this.state.featureLevel >= ACCESS_LEVEL ? job.principal : "",
       outputs,
       isGated: wasGated,
+      ...(rerunOf && { rerunOf }),
       removedAt: this.at,
       specHash:
         job.spec.relates || job.spec.hasMemoryMax

@@ -1,19 +1,17 @@
 import type { JobId } from "../../model/ids.ts";
 import { hasOtherItems } from "../../model/job-fields/items-from.ts";
+import { directReruns } from "../../scheduler/inputs/replacing-runs.ts";
 import { mayAccess, type Owned } from "../../security/ownership.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { isElement } from "../../state/flows/job-relations.ts";
+import { isPartialRun } from "../../state/flows/rerun-links.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { jobName } from "../history/spec-texts.ts";
 import { CurrentRuns } from "./current-runs.ts";
 
-type Index = { readonly appliedIndex: number; readonly byArray: ReadonlyMap<string, Job[]> };
-
-const indexes = new WeakMap<ClusterView, Index>();
-
 /** The current runs of a flow's step. Reruns in a later flow belong to that flow. */
 export function stepRuns(view: ClusterView, flow: Owned, step: JobId): CurrentRuns | null {
-  const chain = ancestry(view, step, isPart);
+  const chain = ancestry(view, step, isPartialRun);
   const runs = descendants(view, chain, (run) => mayAccess(flow, run) && !run.links?.flow);
   return currentRuns(view, runs);
 }
@@ -27,7 +25,7 @@ export function namedRuns(view: ClusterView, job: Job): CurrentRuns {
 
 /** The current runs of the work of one job: a run that it replaced in full does not count. */
 export function ownRuns(view: ClusterView, job: Job): CurrentRuns {
-  const chain = ancestry(view, job.id, isPart);
+  const chain = ancestry(view, job.id, isPartialRun);
   const runs = descendants(view, chain, (run) => mayAccess(job, run));
   return currentRuns(view, runs) ?? new CurrentRuns(view, job, []);
 }
@@ -80,8 +78,6 @@ export function firstRun(view: ClusterView, job: Job): Job {
   return ids.flatMap((id) => view.jobs.get(id) ?? []).at(-1) ?? job;
 }
 
-const isPart = ({ spec }: Job): boolean => (specOf(spec).array?.only.length ?? 0) > 0;
-
 function hasIndex({ spec }: Job, index: number): boolean {
   const { array } = specOf(spec);
   if (array === null) return false;
@@ -113,33 +109,15 @@ function descendants(
 ): readonly Job[] {
   const ids = new Set(first);
   for (const id of ids) {
-    const hasElements = view.jobs.get(id)?.links?.elements != null;
-    const reruns = [...view.rerunsOf(id), ...(hasElements ? elementReruns(view, id) : [])];
-    for (const run of reruns) if (accepts(run)) ids.add(run.id);
+    for (const run of directReruns(view, id)) if (accepts(run)) ids.add(run.id);
   }
   const runs = [...ids].flatMap((id) => view.jobs.get(id) ?? []);
   return runs.sort((a, b) => view.orderOf(a.id) - view.orderOf(b.id));
 }
 
-/** Indexed once per state of the view, because one listing may contain thousands of arrays. */
-function elementReruns(view: ClusterView, array: JobId): readonly Job[] {
-  const known = indexes.get(view);
-  if (known?.appliedIndex === view.appliedIndex) return known.byArray.get(array) ?? [];
-  const byArray = new Map<string, Job[]>();
-  for (const id of view.reranJobs()) {
-    const parent = view.jobs.get(id)?.links?.array;
-    if (!parent) continue;
-    const reruns = byArray.get(parent) ?? [];
-    for (const run of view.rerunsOf(id)) reruns.push(run);
-    byArray.set(parent, reruns);
-  }
-  indexes.set(view, { appliedIndex: view.appliedIndex, byArray });
-  return byArray.get(array) ?? [];
-}
-
 function currentRuns(view: ClusterView, runs: readonly Job[]): CurrentRuns | null {
   // The first run is the fallback, so a job without reruns costs no decoding of its spec.
-  const lastFull = runs.findLastIndex((run, i) => i === 0 || !isPart(run));
+  const lastFull = runs.findLastIndex((run, i) => i === 0 || !isPartialRun(run));
   const [full, ...parts] = runs.slice(lastFull);
   if (full === undefined) return null;
   const own = parts.filter(

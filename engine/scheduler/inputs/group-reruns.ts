@@ -1,5 +1,6 @@
 import type { JobId } from "../../model/ids.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
+import { earlierRun } from "../../state/flows/rerun-links.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 
 /**
@@ -29,8 +30,7 @@ export const isOrphan = (view: ClusterView, run: Job): boolean =>
 function firstRun(view: ClusterView, run: Job): JobId {
   const ids = new Set([run.id]);
   for (const id of ids) {
-    const links = view.jobs.get(id)?.links;
-    const earlier = links?.array || links?.rerunOf;
+    const earlier = earlierRun(view, id);
     if (earlier) ids.add(earlier);
   }
   return [...ids].at(-1) ?? run.id;

@@ -3,6 +3,7 @@ import { omissionNote } from "../../model/blobs/omitted-artifacts.ts";
 import type { JobId } from "../../model/ids.ts";
 import { BLOB } from "../../state/blobs/blob.ts";
 import type { Attempt, ClusterView, Job } from "../../state/cluster-state.ts";
+import { earlierRun } from "../../state/flows/rerun-links.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { rerunObstacle } from "../rerun-admission.ts";
@@ -148,8 +149,8 @@ function producerOf(view: ClusterView, attempt: Attempt | null): Job | undefined
 /** Lost files are computed again by their own run, or by one that it repeats. */
 function withEarlierRuns(view: ClusterView, runs: readonly Job[]): readonly Job[] {
   const all = new Set(runs);
-  for (const { links } of all) {
-    const earlier = view.jobs.get((links?.rerunOf ?? "") as JobId);
+  for (const { id } of all) {
+    const earlier = view.jobs.get((earlierRun(view, id) ?? "") as JobId);
     if (earlier !== undefined) all.add(earlier);
   }
   return [...all];

@@ -3,7 +3,7 @@ import type { Input, StdoutInput } from "../../model/blobs/manifest.ts";
 import type { JobId } from "../../model/ids.ts";
 import { hasOtherItems, isListedAtStart, lacksItems } from "../../model/job-fields/items-from.ts";
 import { type ArraySpec, type Dependency, STDOUT_RESULT } from "../../model/job-spec.ts";
-import { mayAccess, type Owned } from "../../security/ownership.ts";
+import { mayAccess } from "../../security/ownership.ts";
 import { expiredElement } from "../../state/arrays/displaced-elements.ts";
 import { elementId, indexesOf } from "../../state/arrays/element-id.ts";
 import type { Attempt, ClusterView, Job } from "../../state/cluster-state.ts";
@@ -13,6 +13,7 @@ import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { withElementReruns } from "./element-reruns.ts";
 import { groupReruns } from "./group-reruns.ts";
+import { type Dependent, replacingRuns } from "./replacing-runs.ts";
 
 /** A job or element whose files a dependent job finds in `directory`. */
 export type Producer = {
@@ -31,8 +32,6 @@ export type JobInput = Input<Producer> & {
   /** The job, or an array and its reruns, oldest first. */
   readonly runs: readonly Job[];
 };
-
-type Dependent = Owned & Partial<Pick<Job, "links">>;
 
 type Source = Omit<JobInput, "directory" | "isRequired">;
 
@@ -97,28 +96,6 @@ export function dependencyRuns(view: ClusterView, owner: Dependent, id: JobId): 
   return runs[0] !== undefined && isArray(runs[0]) ? runs : runs.slice(-1);
 }
 
-/**
- * The completed reruns of a job and of its reruns, oldest first. For a step of a flow, reruns in
- * another flow do not count: their code or data may differ.
- */
-export function replacingRuns(view: ClusterView, owner: Dependent, id: JobId): readonly Job[] {
-  const isForeign = ({ links }: Job): boolean => Boolean(owner.links?.flow && links?.flow);
-  const isPartial = ({ spec }: Job): boolean => (specOf(spec).array?.only.length ?? 0) > 0;
-  const runs: Job[] = [];
-  // Whether each run counts. A map's iterator also visits what is added meanwhile.
-  const reached = new Map([[id, true]]);
-  for (const [earlier, isCounted] of reached) {
-    for (const run of view.rerunsOf(earlier)) {
-      if (reached.has(run.id) || !mayAccess(owner, run) || isForeign(run)) continue;
-      // Some elements are of no use without the run that has the others.
-      const counts = isCompleted(run) && (isCounted || !isPartial(run));
-      reached.set(run.id, counts);
-      if (counts) runs.push(run);
-    }
-  }
-  return runs.sort((a, b) => view.orderOf(a.id) - view.orderOf(b.id));
-}
-
 /** A rerun waits for `any` outcome of finished jobs, so the conditions of earlier runs count. */
 function requiredDirectories(view: ClusterView, job: Job): ReadonlySet<string> {
   const directories = new Set<string>();
@@ -154,8 +131,9 @@ function elementSource(view: ClusterView, runs: readonly Job[]): Source {
   for (const run of runs) {
     const { array, result } = specOf(run.spec);
     if (array === null) continue;
-    // A full run that read its items again may have fewer of them.
-    if (isListedAtStart(array) && array.only.length === 0) byIndex.clear();
+    // A full run may have fewer elements, or other items.
+    if (array.only.length === 0 && (isListedAtStart(array) || array.count < byIndex.size))
+      byIndex.clear();
     isList = result !== "" && (!lacksItems(array) || isSkipped(run));
     for (const [position, index] of indexesOf(array).entries()) {
       const part = elementPart(view, run, { position, index });

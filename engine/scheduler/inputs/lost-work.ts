@@ -5,10 +5,11 @@ import { rejectJobIds } from "../../state/access/id-owners.ts";
 import { elementId, indexesOf } from "../../state/arrays/element-id.ts";
 import type { Attempt, ClusterView, Job } from "../../state/cluster-state.ts";
 import { isElement } from "../../state/flows/job-relations.ts";
+import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { rerunObstacle } from "../rerun-admission.ts";
-import { replacingRuns } from "./job-inputs.ts";
+import { mayReplace, replacingRuns } from "./replacing-runs.ts";
 
 /** A job to submit on behalf of the user whose artifacts were lost. */
 export type LostWork = {
@@ -23,6 +24,9 @@ type Losses = {
   /** The attempts whose files those jobs cannot get. */
   readonly lost: ReadonlySet<Attempt>;
 };
+
+/** A run of which files were lost on a node: for an array, those of the element `index`. */
+type Loss = { readonly run: Job; readonly nodeId: NodeId; readonly index: number };
 
 /**
  * The jobs to run again because others need their artifacts, which no reachable node has. For an
@@ -60,48 +64,84 @@ function lostOf(
   { job, dependent }: { readonly job: Job; readonly dependent: Job },
   lostJobs: ReadonlyMap<JobId, NodeId>,
 ): readonly LostWork[] {
-  const reruns = replacingRuns(view, dependent, job.id);
-  const source = runToRepeat(job, reruns.at(-1) ?? job);
-  const spec = specOf(source.spec);
-  if (!mayRecompute(spec) || (spec.artifacts.length === 0 && spec.result === "")) return [];
-  if (rerunObstacle(view, source) !== null) return [];
-  // Newest first.
-  const runs = [job, ...reruns].map(({ id }) => id).reverse();
-  return [...new Set(lostJobs.values())].flatMap((nodeId) => {
-    const jobId = ownId(view, job, `${runs[0]} ${nodeId}`);
+  const runs = [job, ...replacingRuns(view, dependent, job.id)];
+  const losses = lossesIn(view, runs, lostJobs);
+  if (losses.length === 0) return [];
+  // A rerun with changes has other files, so only a run with the same work is repeated in its place.
+  const work = new Map(runs.map((run) => [run, workKey(run)]));
+  const isComing = (run: Job): boolean => isUnderWay(run) && mayReplace(dependent, run);
+  const groups = Map.groupBy(losses, ({ run, nodeId }) => `${nodeId} ${work.get(run)}`);
+  return [...groups.values()].flatMap((group) => {
+    const { run, nodeId } = group[0] as Loss;
+    const alike = runs.filter((one) => work.get(one) === work.get(run));
+    const source = alike.includes(job) ? job : run;
+    // A newer run counts for more, so this one would undo the changes of a rerun in progress.
+    const coming = [job, run].flatMap(({ id }) => view.rerunsOf(id)).filter(isComing);
+    if (coming.some((one) => workKey(one) !== work.get(run))) return [];
+    if (!mayRepeat(view, source)) return [];
+    const jobId = ownId(view, job, `${alike.at(-1)?.id} ${nodeId}`);
     if (view.jobs.has(jobId) || view.expired(jobId)) return [];
-    const isLost = (jobIn: (run: JobId) => Job | undefined): boolean => {
-      const newest = runs.map(jobIn).find((one) => one !== undefined);
-      return newest !== undefined && lostJobs.get(newest.id) === nodeId;
-    };
-    // An element that a job depends on by itself is its own first run.
-    const elementIn = (run: JobId, index: number): Job | undefined =>
-      run === job.id && isElement(job) && job.links?.index === index
-        ? job
-        : view.element(run, index);
-    const array = spec.array && {
-      ...spec.array,
-      only: indexesOf(spec.array).filter((index) => isLost((run) => elementIn(run, index))),
-    };
-    if (array === null ? !isLost((run) => view.jobs.get(run)) : array.only.length === 0) return [];
-    // Its dependencies have finished, and its notifications were already sent.
-    const after = spec.after.map((dependency) => ({ ...dependency, when: "any" as const }));
-    const others = { after, array, concurrency: keyFor(view, job.id, spec) };
-    return {
-      jobId,
-      rerunOf: source.id,
-      principal: source.principal,
-      spec: { ...spec, held: false, notify: [], ...others },
-    };
+    const only = group.map(({ index }) => index).sort((a, b) => a - b);
+    const spec = repeatedSpec(view, specOf(source.spec), { dependency: job.id, only });
+    return { jobId, rerunOf: source.id, principal: source.principal, spec };
   });
 }
 
-/** The first run of a single job would not produce the files of a rerun with changes. */
-function runToRepeat(first: Job, newest: Job): Job {
-  if (first === newest || specOf(first.spec).array !== null) return first;
-  const work = ({ spec }: Job): Uint8Array =>
-    encodeSpec({ ...specOf(spec), after: [], notify: [], held: false, concurrency: null });
-  return Buffer.compare(work(first), work(newest)) === 0 ? first : newest;
+function mayRepeat(view: ClusterView, job: Job): boolean {
+  const spec = specOf(job.spec);
+  const hasFiles = spec.artifacts.length > 0 || spec.result !== "";
+  return hasFiles && mayRecompute(spec) && rerunObstacle(view, job) === null;
+}
+
+/** Its dependencies have finished, and its notifications were already sent. */
+const repeatedSpec = (
+  view: ClusterView,
+  spec: JobSpec,
+  { dependency, only }: { readonly dependency: JobId; readonly only: readonly number[] },
+): JobSpec => ({
+  ...spec,
+  held: false,
+  notify: [],
+  after: spec.after.map((one) => ({ ...one, when: "any" })),
+  array: spec.array && { ...spec.array, only },
+  concurrency: keyFor(view, dependency, spec),
+});
+
+/** Only the newest completed run of a job or an element counts. `runs` is oldest first. */
+function lossesIn(
+  view: ClusterView,
+  runs: readonly Job[],
+  lostJobs: ReadonlyMap<JobId, NodeId>,
+): readonly Loss[] {
+  const newest = new Map<number, { readonly run: Job; readonly id: JobId }>();
+  for (const run of runs) {
+    for (const { id, state, links } of producersIn(view, run)) {
+      if (state === "completed") newest.set(links?.index ?? 0, { run, id });
+    }
+  }
+  return [...newest].flatMap(([index, { run, id }]) => {
+    const nodeId = lostJobs.get(id);
+    return nodeId === undefined ? [] : { run, nodeId, index };
+  });
+}
+
+/** An element that a job depends on by itself is its own first run. */
+function producersIn(view: ClusterView, run: Job): readonly Job[] {
+  const { array } = specOf(run.spec);
+  if (array === null || isElement(run)) return [run];
+  return indexesOf(array).flatMap((index) => view.element(run.id, index) ?? []);
+}
+
+/** A run that is held or blocked may itself wait for the job that needs the files. */
+const isUnderWay = (run: Job): boolean =>
+  !isJobFinished(run) && run.reason !== "held" && run.reason !== "blocked";
+
+/** Equal for runs that produce the same files. */
+function workKey(job: Job): string {
+  const spec = specOf(job.spec);
+  const array = spec.array && { ...spec.array, only: [] };
+  const ignored = { after: [], notify: [], held: false, concurrency: null };
+  return encodeSpec({ ...spec, ...ignored, array }).toBase64();
 }
 
 /** The first id derived from `seed` that no other user has taken. */

@@ -1,111 +1,25 @@
 import { describe, expect, test } from "bun:test";
-import { OBJECT_STORE, packBlob } from "../../model/blobs/blob-id.ts";
-import { blobsOf } from "../../model/blobs/manifest.ts";
+import { OBJECT_STORE } from "../../model/blobs/blob-id.ts";
 import { FEATURE_LEVEL, STORE_LEVEL } from "../../model/feature-level.ts";
 import type { JobId, NodeId } from "../../model/ids.ts";
-import type { Dependency, JobSpec } from "../../model/job-spec.ts";
 import { elementId } from "../../state/arrays/element-id.ts";
 import { BLOB } from "../../state/blobs/blob.ts";
 import { UNUSED_OBJECT_STORE } from "../../state/blobs/object-store.ts";
-import type { ClusterState } from "../../state/create-state.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";
 import { NODE } from "../../state/nodes/node.ts";
-import { restoreState } from "../../state/snapshot/restore-state.ts";
 import { decodeState } from "../../state/snapshot/state-loader.ts";
 import { encodeState } from "../../state/snapshot/state-walk.ts";
-import { job, node, nodeInfo, specWith, TestCluster } from "../../state/testing/test-cluster.ts";
+import { job, node, specWith } from "../../state/testing/test-cluster.ts";
 import { itemsSource } from "../items-source.ts";
 import { inputObstacle } from "./input-obstacle.ts";
-import { jobInputs } from "./job-inputs.ts";
-import { lostWork } from "./lost-work.ts";
-import { manifestOf } from "./manifest-of.ts";
-
-const BUILD = { name: "build", artifacts: ["*"], result: "r.json" };
-const DEPENDENT = 99;
-const shards = (...only: number[]): Partial<JobSpec> => ({
-  ...BUILD,
-  array: { count: 3, maxParallel: 0, items: [], only },
-});
-
-class Cluster extends TestCluster {
-  /** What the node reports with the end of each attempt. */
-  detail = "";
-  #blobs = 0;
-
-  constructor(featureLevel = FEATURE_LEVEL, state?: ClusterState) {
-    super({ nodes: 2, featureLevel, ...(state && { state }) });
-  }
-
-  restored(): Cluster {
-    const bootstrap = {
-      clusterId: "c2",
-      clusterName: "test",
-      at: this.now,
-      members: [nodeInfo(1)],
-    };
-    return new Cluster(FEATURE_LEVEL, restoreState(this.state, bootstrap));
-  }
-
-  /** Runs a job, or each element of an array, on n1 and stores its files. */
-  produce(number: number, change: Partial<JobSpec>, exitCodes = [0], rerunOf?: JobId): void {
-    const spec = encodeSpec(specWith(change));
-    const submitted = { jobId: job(number), spec, ...(rerunOf && { rerunOf }) };
-    this.run({ kind: "submit-jobs", jobs: [submitted] });
-    for (const [position, exitCode] of exitCodes.entries()) {
-      const index = change.array?.only[position] ?? position;
-      this.#finish(change.array ? elementId(job(number), index) : job(number), exitCode);
-    }
-  }
-
-  remove(...jobIds: JobId[]): void {
-    this.change({ kind: "collect-jobs", jobIds, rule: "request" });
-  }
-
-  /** No holder is left for any blob. */
-  loseData(isTrimmed = false): void {
-    for (const blob of [...this.state.records(BLOB).values()]) {
-      this.state.table(BLOB).put({ ...blob, holders: [], isTrimmed });
-    }
-  }
-
-  depend(when: Dependency["when"], ...numbers: number[]): void {
-    this.submit(DEPENDENT, { after: numbers.map((number) => ({ job: job(number), when })) });
-  }
-
-  /** The files that the dependent starts with, or why it does not start. */
-  inputs(suspects: readonly NodeId[] = []): readonly string[] | string {
-    const situation = { view: this.state, now: this.now, suspects: new Set(suspects) };
-    const answer = manifestOf(situation, this.job(DEPENDENT), () => expect.unreachable());
-    if (answer.status !== "ready") return `${answer.status}: ${answer.detail}`;
-    return [...blobsOf(answer.manifest).values()].map((name) => name.replace("the files of ", ""));
-  }
-
-  recomputed(): readonly JobId[] {
-    const situation = { view: this.state, now: this.now, suspects: new Set<NodeId>() };
-    const waiting = this.job(DEPENDENT);
-    const lost = new Set(inputObstacle(situation, waiting)?.recomputable);
-    return lostWork(this.state, { waiting: [waiting], lost }).map(({ rerunOf }) => rerunOf);
-  }
-
-  #finish(jobId: JobId, exitCode: number): void {
-    const assignment = { jobId, number: 1, nodeId: node(1), cause: "first" } as const;
-    this.change({ kind: "assign-attempts", assignments: [assignment] });
-    const attempt = this.state.attemptsOf(jobId)[0] ?? expect.unreachable();
-    this.reportAttempt(attempt, { end: "exited", exitCode, detail: this.detail });
-    const id = packBlob(String(++this.#blobs).padStart(64, "0"));
-    const blobs = [{ id, content: "files", sizeBytes: 1 }] as const;
-    const others = { uploads: [], added: [], dropped: [], trimmed: [] };
-    const sealed = [{ attemptId: attempt.id, blobs }];
-    this.run({ kind: "record-blobs", holder: node(1), sealed, ...others });
-  }
-}
+import { BUILD, DEPENDENT, InputsCluster, shards } from "./testing/inputs-cluster.ts";
 
 const deleted = (id: JobId) =>
   expect.stringMatching(new RegExp(`^missing: job ${id} .*has been deleted`));
 
 describe.each(["success", "any"] as const)("a completed dependency, when: %s,", (when) => {
   test("fails the job by name once it is removed, and is not computed again", () => {
-    const cluster = new Cluster();
+    const cluster = new InputsCluster();
     cluster.produce(1, BUILD);
     cluster.remove(job(1));
     cluster.depend(when, 1);
@@ -115,7 +29,7 @@ describe.each(["success", "any"] as const)("a completed dependency, when: %s,", 
   });
 
   test("fails the job if one element is removed", () => {
-    const cluster = new Cluster();
+    const cluster = new InputsCluster();
     cluster.produce(1, shards(), [0, 0, 0]);
     cluster.remove(elementId(job(1), 1));
     cluster.depend(when, 1);
@@ -124,7 +38,7 @@ describe.each(["success", "any"] as const)("a completed dependency, when: %s,", 
   });
 
   test("is computed again if its files are lost", () => {
-    const cluster = new Cluster();
+    const cluster = new InputsCluster();
     cluster.produce(1, BUILD);
     cluster.depend(when, 1);
     cluster.loseData();
@@ -140,7 +54,7 @@ describe("a removed dependency", () => {
     ["failed", FEATURE_LEVEL, BUILD, 1],
     ["has an older record", STORE_LEVEL, BUILD, 0],
   ])("does not stop a job if it %s", (_case, level, spec, exitCode) => {
-    const cluster = new Cluster(level);
+    const cluster = new InputsCluster(level);
     cluster.produce(1, spec, [exitCode]);
     cluster.remove(job(1));
     cluster.depend("any", 1);
@@ -149,7 +63,7 @@ describe("a removed dependency", () => {
   });
 
   test("does not stop the job of another user, who never receives its files", () => {
-    const cluster = new Cluster();
+    const cluster = new InputsCluster();
     cluster.produce(1, BUILD);
     cluster.remove(job(1));
     const spec = encodeSpec(specWith({ after: [{ job: job(1), when: "success" }] }));
@@ -160,7 +74,7 @@ describe("a removed dependency", () => {
   });
 
   test("is replaced by its completed rerun, which can be computed again", () => {
-    const cluster = new Cluster();
+    const cluster = new InputsCluster();
     cluster.produce(1, BUILD);
     cluster.produce(2, BUILD, [0], job(1));
     cluster.remove(job(1));
@@ -178,7 +92,7 @@ describe("a removed dependency", () => {
   test.each([STORE_LEVEL, FEATURE_LEVEL])(
     "at level %i prevents the recomputation of its reader",
     (level) => {
-      const cluster = new Cluster(level);
+      const cluster = new InputsCluster(level);
       cluster.produce(1, BUILD);
       cluster.produce(2, { ...BUILD, after: [{ job: job(1), when: "success" }] });
       cluster.remove(job(1));
@@ -191,7 +105,7 @@ describe("a removed dependency", () => {
   );
 
   test("keeps in a snapshot whether it had files", () => {
-    const cluster = new Cluster(STORE_LEVEL);
+    const cluster = new InputsCluster(STORE_LEVEL);
     for (const number of [1, 2, 3]) cluster.produce(number, number === 3 ? {} : BUILD);
     cluster.remove(job(1));
     for (const number of [1, 2]) {
@@ -208,8 +122,8 @@ describe("a removed dependency", () => {
 });
 
 describe("an array that partial reruns have completed", () => {
-  function completedInParts(level = FEATURE_LEVEL): Cluster {
-    const cluster = new Cluster(level);
+  function completedInParts(level = FEATURE_LEVEL): InputsCluster {
+    const cluster = new InputsCluster(level);
     cluster.produce(1, shards(), [0, 1, 1]);
     cluster.produce(2, shards(1, 2), [0, 1], job(1));
     cluster.produce(3, shards(2), [0], job(2));
@@ -256,7 +170,7 @@ describe("an array that partial reruns have completed", () => {
   });
 
   test("fails the job if only its last partial rerun is left", () => {
-    const cluster = new Cluster();
+    const cluster = new InputsCluster();
     cluster.produce(1, shards(), [0, 1, 1]);
     cluster.produce(2, shards(1, 2), [0, 1], job(1));
     cluster.produce(3, shards(2), [0], job(2));
@@ -267,7 +181,7 @@ describe("an array that partial reruns have completed", () => {
   });
 
   test("does not need a removed run whose every element was replaced", () => {
-    const cluster = new Cluster();
+    const cluster = new InputsCluster();
     cluster.produce(1, shards(), [1, 1, 1]);
     cluster.produce(2, shards(0, 1, 2), [0, 0, 0], job(1));
     cluster.remove(job(1));
@@ -280,8 +194,8 @@ describe("an array that partial reruns have completed", () => {
 describe("a job that depends on one element", () => {
   const element = elementId(job(1), 1);
 
-  function withDependent(...after: JobId[]): Cluster {
-    const cluster = new Cluster();
+  function withDependent(...after: JobId[]): InputsCluster {
+    const cluster = new InputsCluster();
     cluster.produce(1, shards(), [0, 0, 0]);
     if (after.length > 1) cluster.produce(2, shards(1), [0], element);
     cluster.submit(DEPENDENT, { after: after.map((id) => ({ job: id, when: "any" })) });
@@ -308,8 +222,8 @@ describe.each([
   ["job", BUILD, [1], ["build"]],
   ["array", shards(), [0, 1, 0], ["build/0", "build/1", "build/2"]],
 ])("the files of a failed %s", (_kind, spec, exitCodes, files) => {
-  function alarm(): Cluster {
-    const cluster = new Cluster();
+  function alarm(): InputsCluster {
+    const cluster = new InputsCluster();
     cluster.produce(1, spec, exitCodes);
     cluster.depend("failure", 1);
     return cluster;
@@ -331,7 +245,7 @@ describe.each([
 
 describe("after a restore", () => {
   test("a job waits for a dependency that runs again, and causes no second run", () => {
-    const saved = new Cluster();
+    const saved = new InputsCluster();
     saved.produce(1, BUILD);
     saved.depend("any", 1);
 
@@ -342,7 +256,7 @@ describe("after a restore", () => {
   });
 
   test("lost files that the restore did not repeat are computed again", () => {
-    const saved = new Cluster();
+    const saved = new InputsCluster();
     saved.produce(1, shards(), [0, 0, 0]);
     saved.depend("success", 1);
 
@@ -350,7 +264,7 @@ describe("after a restore", () => {
   });
 
   test("a job whose own dependency was deleted is not repeated", () => {
-    const saved = new Cluster(STORE_LEVEL);
+    const saved = new InputsCluster(STORE_LEVEL);
     saved.produce(1, BUILD);
     saved.produce(2, { ...BUILD, after: [{ job: job(1), when: "success" }] });
     saved.remove(job(1));
@@ -366,8 +280,8 @@ describe.each([
   "artifacts: cannot save them: Error: ENOSPC",
   "artifacts: they cannot be kept: Error: ENOSPC",
 ])("a dependency that ended with '%s'", (note) => {
-  function produced(exitCode: number): Cluster {
-    const cluster = new Cluster();
+  function produced(exitCode: number): InputsCluster {
+    const cluster = new InputsCluster();
     cluster.detail = `artifacts: no files match x; ${note}`;
     cluster.produce(1, BUILD, [exitCode]);
     cluster.depend("any", 1);
@@ -387,7 +301,7 @@ describe.each([
 });
 
 test("a pattern that matched no files does not stop a dependent job", () => {
-  const cluster = new Cluster();
+  const cluster = new InputsCluster();
   cluster.detail = "artifacts: no files match *.gz";
   cluster.produce(1, BUILD);
   cluster.depend("success", 1);
@@ -396,7 +310,7 @@ test("a pattern that matched no files does not stop a dependent job", () => {
 });
 
 test("two arrays with the same name each pass all of their elements", () => {
-  const cluster = new Cluster();
+  const cluster = new InputsCluster();
   cluster.produce(1, shards(), [0, 0, 0]);
   cluster.produce(2, shards(), [0, 0, 0]);
   cluster.produce(3, shards(1), [0], job(1));
@@ -407,7 +321,7 @@ test("two arrays with the same name each pass all of their elements", () => {
 });
 
 test("files that object storage does not find are computed again without waiting for a node", () => {
-  const cluster = new Cluster();
+  const cluster = new InputsCluster();
   cluster.produce(1, BUILD);
   cluster.depend("success", 1);
   const [blob = expect.unreachable()] = cluster.state.records(BLOB).values();
@@ -420,65 +334,4 @@ test("files that object storage does not find are computed again without waiting
 
   expect(obstacle).toMatchObject({ kind: "away", isNotFound: true });
   expect(cluster.recomputed()).toEqual([job(1)]);
-});
-
-describe("a rerun of a rerun", () => {
-  const usedRuns = (cluster: Cluster): readonly JobId[] =>
-    jobInputs(cluster.state, cluster.job(DEPENDENT)).flatMap(({ runs }) =>
-      runs.map(({ id }) => id),
-    );
-
-  function withChain(middleExitCode: number, cluster = new Cluster()): Cluster {
-    cluster.produce(1, BUILD);
-    cluster.depend("success", 1);
-    cluster.produce(2, BUILD, [middleExitCode], job(1));
-    cluster.produce(3, BUILD, [0], job(2));
-    return cluster;
-  }
-
-  test.each([0, 1])("replaces both for a waiting job, if the first exited with %i", (exitCode) => {
-    expect(usedRuns(withChain(exitCode))).toEqual([job(3)]);
-  });
-
-  test("is kept for the waiting job, except at an earlier feature level", () => {
-    const clusters = [withChain(0), withChain(0, new Cluster(STORE_LEVEL))];
-
-    expect(clusters.map((one) => one.state.neededBy(one.job(3)))).toEqual([job(DEPENDENT), null]);
-  });
-
-  test("is computed again once if its files are lost, and that is awaited", () => {
-    const cluster = withChain(0);
-    cluster.loseData();
-
-    expect(cluster.recomputed()).toEqual([job(1)]);
-    cluster.produce(4, BUILD, [], job(1));
-    const situation = { view: cluster.state, now: cluster.now, suspects: new Set<NodeId>() };
-    expect(inputObstacle(situation, cluster.job(DEPENDENT))?.reruns).toEqual([cluster.job(4)]);
-  });
-
-  test("does not mix the elements of an array with those that complete a failed rerun", () => {
-    const cluster = new Cluster();
-    cluster.produce(1, shards(), [0, 0, 0]);
-    cluster.depend("success", 1);
-    cluster.produce(2, shards(), [0, 1, 0], job(1));
-    cluster.produce(3, shards(1), [0], job(2));
-
-    expect(usedRuns(cluster)).toEqual([job(1)]);
-  });
-});
-
-test("the lost files of a changed rerun are computed again by that rerun, and awaited", () => {
-  const cluster = new Cluster();
-  cluster.produce(1, BUILD);
-  cluster.depend("success", 1);
-  const changed = { ...BUILD, artifacts: ["out/*"] };
-  cluster.produce(2, changed, [0], job(1));
-  cluster.loseData();
-  const recomputed = cluster.recomputed();
-
-  cluster.produce(3, changed, [], job(2));
-
-  const situation = { view: cluster.state, now: cluster.now, suspects: new Set<NodeId>() };
-  expect(recomputed).toEqual([job(2)]);
-  expect(inputObstacle(situation, cluster.job(DEPENDENT))?.reruns).toEqual([cluster.job(3)]);
 });

@@ -4,6 +4,7 @@ import type { Owned } from "../../security/ownership.ts";
 import { elementId } from "../../state/arrays/element-id.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { isArray } from "../../state/flows/job-relations.ts";
+import { earlierRun } from "../../state/flows/rerun-links.ts";
 import { removedOutputs } from "../../state/jobs/removed-outputs.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { isOrphan } from "./group-reruns.ts";
@@ -58,14 +59,14 @@ function possibleSuccessor(
 
 /** Whether `run` descends from the removed job, or from one of its elements. */
 function isRerun(view: ClusterView, run: Job, removed: JobId): boolean {
-  const seen = new Set([run]);
-  for (const { spec, links } of seen) {
-    const earlier = (links?.array || links?.rerunOf || "") as JobId;
-    const [index] = specOf(spec).array?.only ?? [];
+  const seen = new Set([run.id]);
+  for (const id of seen) {
+    const earlier = earlierRun(view, id);
+    const job = view.jobs.get(id);
+    const [index] = (job && specOf(job.spec).array?.only) ?? [];
     if (earlier === removed) return true;
     if (index !== undefined && earlier === elementId(removed, index)) return true;
-    const known = view.jobs.get(earlier);
-    if (known !== undefined) seen.add(known);
+    if (earlier !== undefined) seen.add(earlier);
   }
   return false;
 }

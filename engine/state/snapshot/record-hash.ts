@@ -144,6 +144,7 @@ export function hashExpired(job: ExpiredJob): HashLanes {
   if (job.principal !== "") hasher.text(job.principal);
   if (job.outputs !== "unknown") hasher.word(OUTPUTS_NUMBERS[job.outputs]);
   if (job.isGated) hasher.word(1);
+  if (job.rerunOf !== undefined) hasher.text(job.rerunOf);
   hasher.end();
   return hasher;
 }

@@ -221,6 +221,7 @@ export function writeExpired(writer: ByteWriter, job: ExpiredJob, level: number)
   if (level >= ACCESS_LEVEL) writer.word(job.principal);
   if (level >= V1_LEVEL) writer.byte(OUTPUTS_NUMBERS[job.outputs]);
   if (level >= V1_LEVEL) writer.flag(job.isGated);
+  if (level >= V1_LEVEL) writer.text(job.rerunOf ?? "");
 }
 
 export const readExpired = (reader: ByteReader, level: number): ExpiredJob => ({
@@ -236,7 +237,13 @@ export const readExpired = (reader: ByteReader, level: number): ExpiredJob => ({
   principal: level >= ACCESS_LEVEL ? reader.word() : "",
   outputs: level >= V1_LEVEL ? readEnum(OUTPUTS, reader) : "unknown",
   isGated: level >= V1_LEVEL && reader.flag(),
+  ...(level >= V1_LEVEL && readRerunOf(reader)),
 });
+
+function readRerunOf(reader: ByteReader): Pick<ExpiredJob, "rerunOf"> {
+  const rerunOf = reader.text();
+  return rerunOf === "" ? {} : { rerunOf: rerunOf as JobId };
+}
 
 /**
  * Exit codes can be negative, so the sign is written separately: 0 none, 1 non-negative, 2

@@ -22,6 +22,8 @@ export type ExpiredJob = {
   readonly outputs: Outputs;
   /** It needed an approval, or was held back by a job that did. */
   readonly isGated: boolean;
+  /** The run that it repeated, if it had reruns itself: they still replace that run. */
+  readonly rerunOf?: JobId;
   readonly removedAt: UnixMillis;
   /** Half of the spec's hash, to detect a different spec submitted under the same id. */
   readonly specHash: number;
@@ -30,7 +32,7 @@ export type ExpiredJob = {
 };
 
 /** There are few distinct values, so each is stored once. */
-type End = Omit<ExpiredJob, "id" | "removedAt" | "specHash" | "ordinal">;
+type End = Omit<ExpiredJob, "id" | "rerunOf" | "removedAt" | "specHash" | "ordinal">;
 
 const CHUNK_BITS = 9;
 const CHUNK_SIZE = 2 ** CHUNK_BITS;
@@ -46,6 +48,8 @@ type Chunk = {
   readonly removedAt: Float64Array;
   readonly ordinals: Float64Array;
   readonly ends: End[];
+  /** By position in the chunk; few tombstones have one. */
+  readonly rerunOf: Map<number, JobId>;
 };
 
 /**
@@ -57,6 +61,7 @@ export class ExpiredJobs {
   readonly #chunks: (Chunk | undefined)[] = [];
   readonly #index: SlotIndex;
   readonly #ends = new Map<string, End>();
+  readonly #reruns = new Map<JobId, readonly JobId[]>();
   #last: End | null = null;
   #first = 0;
   #next = 0;
@@ -74,6 +79,11 @@ export class ExpiredJobs {
     return slot === null ? undefined : recordAt(this.#chunks, slot);
   }
 
+  /** The tombstones whose `rerunOf` is this job. */
+  rerunsOf(id: JobId): readonly JobId[] {
+    return this.#reruns.get(id) ?? [];
+  }
+
   /** The job must not be present. */
   add(job: ExpiredJob): void {
     const slot = this.#next % SLOTS;
@@ -86,6 +96,10 @@ export class ExpiredJobs {
     chunk.removedAt[at] = job.removedAt;
     chunk.ordinals[at] = job.ordinal;
     chunk.ends[at] = this.#shared(job);
+    if (job.rerunOf !== undefined) {
+      chunk.rerunOf.set(at, job.rerunOf);
+      this.#reruns.set(job.rerunOf, [...this.rerunsOf(job.rerunOf), job.id]);
+    }
     this.#next += 1;
     this.#index.add(job.id, slot);
   }
@@ -95,6 +109,11 @@ export class ExpiredJobs {
     const slot = this.#first % SLOTS;
     const job = recordAt(this.#chunks, slot);
     this.#index.remove(job.id);
+    if (job.rerunOf !== undefined) {
+      const others = this.rerunsOf(job.rerunOf).slice(1);
+      if (others.length === 0) this.#reruns.delete(job.rerunOf);
+      else this.#reruns.set(job.rerunOf, others);
+    }
     this.#first += 1;
     if ((slot & CHUNK_MASK) === CHUNK_MASK) this.#chunks[slot >>> CHUNK_BITS] = undefined;
     return job;
@@ -140,6 +159,7 @@ const newChunk = (): Chunk => ({
   removedAt: new Float64Array(CHUNK_SIZE),
   ordinals: new Float64Array(CHUNK_SIZE),
   ends: [],
+  rerunOf: new Map(),
 });
 
 type Chunks = readonly (Chunk | undefined)[];
@@ -159,8 +179,10 @@ function recordAt(chunks: Chunks, slot: number): ExpiredJob {
   const at = slot & CHUNK_MASK;
   const end = chunk.ends[at];
   assert(end !== undefined, "a slot in use has its record");
+  const rerunOf = chunk.rerunOf.get(at);
   return {
     ...end,
+    ...(rerunOf && { rerunOf }),
     id: idAt(chunks, slot),
     removedAt: (chunk.removedAt[at] ?? 0) as UnixMillis,
     specHash: chunk.specHashes[at] ?? 0,

@@ -18,6 +18,7 @@ import type {
 } from "../cluster-state.ts";
 import { JobRelations } from "../flows/job-relations.ts";
 import { neededBy } from "../flows/needed-by.ts";
+import { storedReruns } from "../flows/rerun-links.ts";
 import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
 import { JobWaits } from "../jobs/job-waits.ts";
 import { NODE } from "../nodes/node.ts";
@@ -66,8 +67,7 @@ const NO_ATTEMPTS: readonly Attempt[] = [];
 
 /**
  * The replicated state, writable. Only `apply` and `createState` hold it as such. Jobs and attempts
- * go through `addJob`, `putJob`, `putAttempt` and `removeJob`, which keep the indexes, counts and
- * hash; records of every other kind through the `table` of their kind.
+ * change through methods that keep the indexes, counts and hash; other records through `table`.
  */
 export class StateStore implements ClusterView {
   readonly clusterId: string;
@@ -298,7 +298,7 @@ export class StateStore implements ClusterView {
   }
 
   rerunsOf(id: JobId): readonly Job[] {
-    return [...this.relations.rerunsOf(id)].map((again) => this.#known(again));
+    return storedReruns(this, this.#expired, id).map((again) => this.#known(again));
   }
 
   reranJobs(): Iterable<JobId> {

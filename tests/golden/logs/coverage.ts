@@ -31,6 +31,7 @@ const CASES: Readonly<Record<number, readonly string[]>> = {
     ...["time", "manual", "backfill", "needs", "webhook"].map((cause) => `run cause ${cause}`),
     ...["none", "some"].map((outputs) => `removed outputs ${outputs}`),
     "removed gate",
+    "removed rerun with reruns",
     "stopped array",
     "Slurm array",
     "attempt ended by a shutdown",
@@ -136,6 +137,7 @@ const describeRemoval = (expired: ExpiredJob | undefined): readonly string[] =>
     "removed job": true,
     [`removed outputs ${expired?.outputs}`]: true,
     "removed gate": expired?.isGated === true,
+    "removed rerun with reruns": expired?.rerunOf !== undefined,
   });
 
 function describeAttempt(attempt: Attempt | undefined): readonly string[] {

@@ -46,6 +46,20 @@ const rerunFlow: Generator = (random, { state }) => {
   return plan.ok ? { kind: "submit-flow", flow: plan.value.flow, mayUseAll: true } : null;
 };
 
+const removeRerunInChain: Generator = (_, { state }) => {
+  const job = [...state.finished()].findLast(
+    ({ id, links }) => links?.rerunOf && !links.flow && state.rerunsOf(id).length > 0,
+  );
+  return job === undefined ? null : { kind: "remove-job", jobId: job.id };
+};
+
+const rerunAgain: Generator = (random, { state }) => {
+  const job = [...state.finished()].findLast(({ links }) => links?.rerunOf && !links.flow);
+  if (job === undefined) return null;
+  const again = { jobId: mint(random), spec: job.spec.bytes, rerunOf: job.id };
+  return { kind: "submit-jobs", jobs: [again] };
+};
+
 const failWithoutInputs: Generator = (_, { state }) => {
   const array = [...state.jobs.values()].findLast(
     (job) => job.state === "running" && job.links?.elements,
@@ -155,6 +169,8 @@ const backfillSteps: Generator = (random, { state }) => {
 export const V1_JOB_GENERATORS: readonly (readonly [number, Generator])[] = [
   [8, decideApproval],
   [8, rerunFlow],
+  [1, rerunAgain],
+  [1, removeRerunInChain],
   [1, failWithoutInputs],
   [1, (random) => ({ kind: "reserve-slurm-ids", count: 4 + random.below(100) })],
   [1, submitSlurmArray],

@@ -1,0 +1,182 @@
+import { describe, expect, test } from "bun:test";
+import { STORE_LEVEL } from "../../model/feature-level.ts";
+import type { JobId, NodeId } from "../../model/ids.ts";
+import { elementId } from "../../state/arrays/element-id.ts";
+import { decodeState } from "../../state/snapshot/state-loader.ts";
+import { encodeState } from "../../state/snapshot/state-walk.ts";
+import { job } from "../../state/testing/test-cluster.ts";
+import { inputObstacle } from "./input-obstacle.ts";
+import { jobInputs } from "./job-inputs.ts";
+import { lostWork } from "./lost-work.ts";
+import { BUILD, DEPENDENT, InputsCluster, shards } from "./testing/inputs-cluster.ts";
+
+const usedRuns = (cluster: InputsCluster): readonly JobId[] =>
+  jobInputs(cluster.state, cluster.job(DEPENDENT)).flatMap(({ runs }) => runs.map(({ id }) => id));
+
+describe("a rerun of a rerun", () => {
+  function withChain(middleExitCode: number, cluster = new InputsCluster()): InputsCluster {
+    cluster.produce(1, BUILD);
+    cluster.depend("success", 1);
+    cluster.produce(2, BUILD, [middleExitCode], job(1));
+    cluster.produce(3, BUILD, [0], job(2));
+    return cluster;
+  }
+
+  test.each([0, 1])("replaces both for a waiting job, if the first exited with %i", (exitCode) => {
+    expect(usedRuns(withChain(exitCode))).toEqual([job(3)]);
+  });
+
+  test("is kept for the waiting job, except at an earlier feature level", () => {
+    const clusters = [withChain(0), withChain(0, new InputsCluster(STORE_LEVEL))];
+
+    expect(clusters.map((one) => one.state.neededBy(one.job(3)))).toEqual([job(DEPENDENT), null]);
+  });
+
+  test("is computed again once if its files are lost, and that is awaited", () => {
+    const cluster = withChain(0);
+    cluster.loseData();
+
+    expect(cluster.recomputed()).toEqual([job(1)]);
+    cluster.produce(4, BUILD, [], job(1));
+    const situation = { view: cluster.state, now: cluster.now, suspects: new Set<NodeId>() };
+    expect(inputObstacle(situation, cluster.job(DEPENDENT))?.reruns).toEqual([cluster.job(4)]);
+  });
+
+  test("replaces the first run after the runs between them are removed", () => {
+    const cluster = new InputsCluster();
+    cluster.produce(1, BUILD);
+    for (const number of [2, 3, 4]) cluster.produce(number, BUILD, [0], job(number - 1));
+    cluster.remove(job(3), job(2));
+    cluster.depend("success", 1);
+
+    const loaded = decodeState(encodeState(cluster.state));
+
+    expect(usedRuns(cluster)).toEqual([job(4)]);
+    expect(cluster.state.neededBy(cluster.job(4))).toBe(job(DEPENDENT));
+    expect(loaded.ok && loaded.value.rerunsOf(job(1)).map(({ id }) => id)).toEqual([job(4)]);
+  });
+
+  test("replaces a removed first run after the run between them is removed", () => {
+    const cluster = new InputsCluster();
+    cluster.produce(1, BUILD);
+    for (const number of [2, 3]) cluster.produce(number, BUILD, [0], job(number - 1));
+    cluster.remove(job(1), job(2));
+    cluster.depend("success", 1);
+
+    expect(cluster.inputs()).toEqual(["build"]);
+  });
+});
+
+describe("a job that waits for an array", () => {
+  function withArray(): InputsCluster {
+    const cluster = new InputsCluster();
+    cluster.produce(1, shards(), [0, 0, 0]);
+    return cluster;
+  }
+
+  /** `runs` has the number of the run that each element is expected from. */
+  function expectElements(cluster: InputsCluster, runs: readonly number[]): void {
+    const parts = jobInputs(cluster.state, cluster.job(DEPENDENT)).flatMap((one) => one.parts);
+    expect(parts.map(({ jobId }) => jobId)).toEqual(runs.map((run, i) => elementId(job(run), i)));
+  }
+
+  test("gets a failed rerun once partial reruns have completed it, and no part of it before", () => {
+    const cluster = withArray();
+    cluster.depend("success", 1);
+    cluster.produce(2, shards(), [0, 1, 1], job(1));
+    cluster.produce(3, shards(1), [0], job(2));
+    expectElements(cluster, [1, 1, 1]);
+
+    cluster.produce(4, shards(2), [0], elementId(job(2), 2));
+
+    expectElements(cluster, [2, 3, 4]);
+  });
+
+  test("gets the elements of a failed partial rerun that another one has completed", () => {
+    const cluster = withArray();
+    cluster.depend("success", 1);
+    cluster.produce(2, shards(), [0, 1, 1], job(1));
+    cluster.produce(3, shards(1, 2), [0, 1], job(2));
+    cluster.produce(4, shards(2), [0], job(3));
+
+    expectElements(cluster, [2, 3, 4]);
+  });
+
+  test("gets no element that a full rerun no longer has", () => {
+    const cluster = withArray();
+    cluster.depend("success", 1);
+    const array = { count: 2, maxParallel: 0, items: [], only: [] };
+    cluster.produce(2, { ...BUILD, array }, [0, 0], job(1));
+
+    expectElements(cluster, [2, 2]);
+  });
+
+  test("gets the rerun of one element, which is kept for it", () => {
+    const cluster = withArray();
+    cluster.depend("success", 1);
+    cluster.produce(2, shards(1), [0], elementId(job(1), 1));
+
+    expectElements(cluster, [1, 2, 1]);
+    expect(cluster.state.neededBy(cluster.job(2))).toBe(job(DEPENDENT));
+  });
+
+  test.each([
+    [shards(), 3],
+    [shards(1), 1],
+  ])("gets only a full rerun of a removed rerun (%#)", (spec, expected) => {
+    const cluster = withArray();
+    cluster.produce(2, shards(), [0, 0, 0], job(1));
+    cluster.produce(3, spec, expected === 3 ? [0, 0, 0] : [0], job(2));
+    cluster.remove(job(2));
+    cluster.depend("success", 1);
+
+    expectElements(cluster, [expected, expected, expected]);
+  });
+
+  test("has each lost element computed again as its latest run was, and awaits that", () => {
+    const cluster = withArray();
+    cluster.depend("success", 1);
+    const changed = { ...shards(1), artifacts: ["out/*"] };
+    cluster.produce(2, changed, [0], job(1));
+    cluster.loseData();
+    const situation = { view: cluster.state, now: cluster.now, suspects: new Set<NodeId>() };
+    const waiting = cluster.job(DEPENDENT);
+    const lost = new Set(inputObstacle(situation, waiting)?.recomputable);
+
+    const work = lostWork(cluster.state, { waiting: [waiting], lost });
+    cluster.produce(3, changed, [], job(2));
+
+    expect(work.map(({ rerunOf, spec }) => [rerunOf, spec.artifacts, spec.array?.only])).toEqual([
+      [job(1), ["*"], [0, 2]],
+      [job(2), ["out/*"], [1]],
+    ]);
+    expect(inputObstacle(situation, waiting)?.reruns).toEqual([cluster.job(3)]);
+  });
+});
+
+test("the lost files of a changed rerun are computed again by that rerun, and awaited", () => {
+  const cluster = new InputsCluster();
+  cluster.produce(1, BUILD);
+  cluster.depend("success", 1);
+  const changed = { ...BUILD, artifacts: ["out/*"] };
+  cluster.produce(2, changed, [0], job(1));
+  cluster.loseData();
+  const recomputed = cluster.recomputed();
+
+  cluster.produce(3, changed, [], job(2));
+
+  const situation = { view: cluster.state, now: cluster.now, suspects: new Set<NodeId>() };
+  expect(recomputed).toEqual([job(2)]);
+  expect(inputObstacle(situation, cluster.job(DEPENDENT))?.reruns).toEqual([cluster.job(3)]);
+});
+
+test("lost files are not computed again while a rerun with changes is about to replace them", () => {
+  const cluster = new InputsCluster();
+  cluster.produce(1, BUILD);
+  cluster.depend("success", 1);
+  cluster.loseData();
+  cluster.produce(2, { ...BUILD, artifacts: ["out/*"] }, [], job(1));
+
+  expect(cluster.recomputed()).toEqual([]);
+  expect(cluster.inputs()).toStartWith("unavailable");
+});
