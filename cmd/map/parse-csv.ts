@@ -13,8 +13,8 @@ const LINE_END = /\r\n?|\n/g;
 const DECLARATION = /^sep=(.)(?:\r\n?|\n)/;
 
 /**
- * The records of RFC 4180, with any line ends. Spaces around a value count only inside quotes. Rows
- * without any text are left out, because spreadsheets export them.
+ * The records of RFC 4180, with any line ends. Spaces around a value count only inside quotes. Blank
+ * lines are left out.
  */
 export function* parseCsv(text: string, options: Options): Generator<Row> {
   const [declaration = "", declared] = DECLARATION.exec(text) ?? [];
@@ -26,7 +26,7 @@ export function* parseCsv(text: string, options: Options): Generator<Row> {
     values.push(value);
     at = end + (text.startsWith("\r\n", end) ? 2 : 1);
     if (text[end] === separator) continue;
-    if (values.some((one) => one !== "")) yield { values, line };
+    if (/[^ ]/.test(text.slice(start, end))) yield nonEmpty({ values, line });
     line += text.slice(start, at).match(LINE_END)?.length ?? 0;
     values = [];
     start = at;
@@ -76,6 +76,15 @@ function fieldEnd(text: string, from: number, separator: string): number {
   let end = from;
   while (end < text.length && text[end] !== separator && !"\r\n".includes(text.charAt(end))) end++;
   return end;
+}
+
+/** A row of empty values may be an item, or the padding that spreadsheets export. */
+function nonEmpty(row: Row): Row {
+  if (row.values.some((one) => one !== "")) return row;
+  throw invalid(
+    `the row at line ${row.line} of standard input has only empty values`,
+    `give it a value, or remove such rows: grep -v '^[,;|"[:space:]]*$' FILE | nl map --csv`,
+  );
 }
 
 const invalid = (problem: string, hint: string): NlFailure =>

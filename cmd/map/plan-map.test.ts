@@ -35,7 +35,7 @@ test.each([
   ["--header¦echo¦{a.b}¦{a.b.}¦{c d/}", "a.b\tc d\nx.y\t{a.b}/z\n", "echo x.y x z\n"],
   [
     "--csv¦echo",
-    '\uFEFFa, "b,""c"" "\r\n\r\n,\r\n"d\ne",5" x',
+    '\uFEFFa, "b,""c"" "\r\n\r\n \r\n"d\ne",5" x',
     `echo a 'b,"c" '\necho 'd\ne' '5" x'\n`,
   ],
   ["--csv¦echo¦{2}", "sep=;\na;1,5\rb;\r", "echo 1,5\necho ''\n"],
@@ -74,6 +74,8 @@ test.each(
     ["--colsep¦,¦echo", "a,b\nc\n", "line 2 of standard input has 1 column, but line 1"],
     ["--csv¦echo", '"a\n",b\nc,d,e\n', "line 3 of standard input has 3 columns"],
     ["--csv¦echo", 'a,b\n"c,d\n', "line 2 of standard input has a quote that is never closed"],
+    ["--csv¦echo", "a,b\n\n,\nc,d\n", "line 3 of standard input has only empty values"],
+    ["--csv¦echo", 'a\n""', "line 2 of standard input has only empty values"],
     ["--csv¦echo", "a;1,5\n", "--colsep ';'"],
     ["--csv¦echo", Buffer.from("a\n\xe9\n", "latin1"), "line 2 of standard input is not UTF-8"],
     ["--csv¦--header¦echo", "Title,,\na,b,c\n", "remove the lines above the header"],
