@@ -26,7 +26,7 @@ const MEGABYTE = 1024 * 1024;
  * second at almost any heap size.
  */
 const SPEED_SETTINGS = {
-  BUN_JSC_largeHeapSize: String(128 * MEGABYTE),
+  BUN_JSC_largeHeapSize: String(48 * MEGABYTE),
   BUN_JSC_collectionTimerMaxPercentCPU: "0.004",
 } as const;
 
