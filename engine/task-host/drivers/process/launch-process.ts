@@ -145,8 +145,9 @@ function spawn(entry: SandboxEntry, start: Start): Result<Spawned, StartFailure>
   const input = openInput(launch);
   const own = [input.readFd, stdout.writeFd, stderr.writeFd] as const;
   const given = [...own, status.writeFd, ...entry.fds] as const;
+  let child: Spawned["child"] | undefined;
   try {
-    const child = Bun.spawn([...limited(entry, start)], {
+    child = Bun.spawn([...limited(entry, start)], {
       cwd: entry.cwd,
       env: entry.env,
       stdio: [...given],
@@ -155,8 +156,11 @@ function spawn(entry: SandboxEntry, start: Start): Result<Spawned, StartFailure>
     input.feed(child.exited);
     return ok(watch(child, [stdout.readFd, stderr.readFd, status.readFd], { launch, entry }));
   } catch (error) {
-    for (const { readFd } of [stdout, stderr, status]) closeSync(readFd);
-    input.feed(Promise.resolve());
+    // Once there is a child, readers own the descriptors. A second close could hit another task's.
+    if (child === undefined) {
+      for (const { readFd } of [stdout, stderr, status]) closeSync(readFd);
+      input.feed(Promise.resolve());
+    } else child.kill("SIGKILL");
     // Too many processes or too little memory is a node failure, not a job failure.
     return err({ kind: "aborted", detail: `cannot start the task's process: ${String(error)}` });
   } finally {
