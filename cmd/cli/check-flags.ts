@@ -1,5 +1,6 @@
 import type { ArgsDef } from "citty";
 import { nearest } from "../../engine/lib/nearest.ts";
+import { isJobId } from "../../engine/model/ids.ts";
 import type { CheckedLine, NlCommand } from "./command.ts";
 import { UsageError } from "./usage-error.ts";
 
@@ -51,7 +52,7 @@ export function checkFlags(leaf: NlCommand, words: readonly string[]): CheckedLi
     } else positionals.push(word);
   }
   const commandHint = leaf.strict.foreign["--"];
-  if (commandHint !== undefined && positionals.length > 0 && rest.length > 0) {
+  if (commandHint !== undefined && positionals.length > 0 && !rest.every(isJobId)) {
     throw new UsageError("unexpected command after --", commandHint);
   }
   const all = takesCommand ? positionals : [...positionals, ...rest];

@@ -203,5 +203,6 @@ test("parsing adds no spellings to a flag's declaration", async () => {
 test("a command after an id is rejected, and not read as more ids", async () => {
   await expect(parse("rerun", "a", "--", "make")).rejects.toThrow("unexpected command after --");
   expect((await parse("rerun", "--", "a", "b")).positionals).toEqual(["a", "b"]);
+  expect((await parse("rerun", "a", "--", "p5d8cp9gagmj")).positionals).toHaveLength(2);
   expect((await parse("rerun", "a", "--")).positionals).toEqual(["a"]);
 });
