@@ -42,7 +42,7 @@ const CASES: Readonly<Record<number, readonly string[]>> = {
     "revoked exemption",
     "ended exemption",
     ...fields("node", ["isTemporary", "endsAt"]),
-    ...fields("secret", ["earlierUpdates"]),
+    ...fields("secret", ["earlierUpdates", "isSetByAdmin"]),
     ...fields("flow", ["description", "isStepTrial"]),
     ...fields("schedule", ["alertFailing", "description", "manualWaiting", "inheritsTimes"]),
     ...fields("schedule", ["needs", "except", "blocked", "webhook"]),
