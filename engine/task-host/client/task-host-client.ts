@@ -104,6 +104,7 @@ const CHANNEL: ChannelOptions = {
 };
 
 const NOT_CONNECTED = "the task host of this node is not connected";
+const SLOW_HOST = "the task host has not reported its drivers in time: is the machine overloaded?";
 const NO_METADATA = new Metadata();
 const TASK_INPUT_BYTES = withDataBytes(WriteTaskInputRequest);
 
@@ -362,7 +363,9 @@ export class TaskHostClient implements TaskHost, OutputReader, TaskControl {
     if (this.#stopped.signal.aborted || !answer.ok) {
       connection.wire.close();
       connection.address.close();
-      if (!answer.ok && answer.error === Code.UNAVAILABLE) this.#spawn();
+      const code = answer.ok ? null : answer.error;
+      if (code === Code.UNAVAILABLE) this.#spawn();
+      if (code === Code.DEADLINE_EXCEEDED) this.#options.logger.log("warn", SLOW_HOST);
       return null;
     }
     this.#connection = connection;
