@@ -8,7 +8,7 @@ const NAME = "finally runs last";
 
 /**
  * A `finally` step starts only after every other step of its flow has finished, array elements
- * included. It is cancelled only after that too, and never skipped: the workload gives it no
+ * included. It is cancelled only after that too, and never skipped unless it has a
  * condition. That it starts once and finishes is checked as for every job.
  */
 export function finallyRunsLast(): Checker {
@@ -23,7 +23,8 @@ export function finallyRunsLast(): Checker {
       others.add(job.id);
     } else if (state !== "pending") {
       must(others.size === 0, NAME, () => `${job.id} is ${state} before ${[...others]} finished`);
-      must(job.reason !== "skipped", NAME, () => `${job.id} is skipped`);
+      const hasCondition = specOf(job.spec).after.some(({ when }) => when !== "any");
+      must(hasCondition || job.reason !== "skipped", NAME, () => `${job.id} is skipped`);
     }
   };
   return {
