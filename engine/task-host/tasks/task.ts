@@ -408,7 +408,14 @@ export class Task {
     this.input?.close();
     this.output.complete();
     const finishedAt = this.#world.now();
-    const status = { ...this.status, ...outcome, phase: "exited", finishedAt } as const;
+    const { inlineOutput } = this.output;
+    const status = {
+      ...this.status,
+      ...outcome,
+      phase: "exited",
+      finishedAt,
+      inlineOutput,
+    } as const;
     await this.#world.onEnd(status);
     this.#status = status;
     this.#world.onChange();
