@@ -42,8 +42,6 @@ export type TaskStatus = RunFacts & {
   readonly attemptId: AttemptId;
   readonly fence: number;
   readonly phase: TaskPhase;
-  /** Of an exited task whose standard output has no file: that file's content, in base64. */
-  readonly inlineOutput?: string | undefined;
 };
 
 export type DriverStatus = {

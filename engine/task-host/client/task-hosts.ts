@@ -216,16 +216,14 @@ export class TaskHosts implements TaskHost, TaskAccess {
 
   /** Output that could not be written is one gap. */
   async *readFinishedOutput(task: TaskStatus): AsyncGenerator<OutputChunk> {
-    const own = outputDirectory(join(this.#options.directory, this.#ownName), task.attemptId);
-    // Inline output usually has no directory.
-    const directory = this.#outputOf(task.attemptId) ?? (task.inlineOutput ? own : undefined);
+    const directory = this.#outputOf(task.attemptId);
     const offset = task.stdoutBytes + task.stderrBytes;
     if (directory === undefined) {
       const gap = { offset, skippedBytes: offset, skippedCause: "disk-full" } as const;
       return yield { ...gap, stream: "none", data: new Uint8Array(), complete: true };
     }
     const output = new TaskOutput(directory, { keepBytes: 0 });
-    output.find(task);
+    output.find(offset);
     const { signal } = new AbortController();
     yield* output.read({ offset: 0, tailBytes: 0, follow: false, holds: false, signal });
   }

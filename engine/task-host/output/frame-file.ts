@@ -30,8 +30,6 @@ export type Frame = {
 };
 
 export const FRAME_BYTES_MAX = 64 * 1024;
-/** A file that starts in memory is created when it grows beyond this. */
-const BUFFERED_BYTES_MAX = 1024;
 const CHECK_AT = 16;
 const HEADER_BYTES = CHECK_AT + 4;
 
@@ -53,29 +51,10 @@ export class FrameFile {
   /** The time in the file's last mark. */
   #markedAt = 0;
   #fd: number | null = null;
-  #buffered: Buffer | null = null;
 
   constructor(path: string, fill: number) {
     this.#path = path;
     this.fill = fill;
-  }
-
-  /** The content while there is no file, or else null. */
-  get buffered(): Buffer | null {
-    return this.#buffered;
-  }
-
-  /** Keeps the content in memory while it is small. Call it before any write. */
-  buffer(content: Buffer = Buffer.alloc(0)): void {
-    this.#buffered = content;
-    this.size = content.length;
-  }
-
-  /** Moves buffered content to the file. If that fails, it stays in memory. */
-  flush(): void {
-    const content = this.#buffered;
-    if (content === null) return;
-    if (content.length === 0 || this.#write([content], 0)) this.#buffered = null;
   }
 
   /** Returns false if the write failed. The file is then unchanged. */
@@ -84,14 +63,15 @@ export class FrameFile {
     const header = this.#header;
     encodeHeader(frame, header);
     const parts = [...this.#markOf(frame), header, frame.data];
-    const size = this.size + totalLength(parts);
-    if (size > BUFFERED_BYTES_MAX) this.flush();
-    if (this.#buffered === null) {
+    const length = parts.reduce((sum, part) => sum + part.length, 0);
+    try {
       // What a short write left behind lies beyond `size`, so the next frame overwrites it.
-      if (!this.#write(parts, this.size)) return false;
-    } else if (size > BUFFERED_BYTES_MAX) return false;
-    else this.#buffered = Buffer.concat([this.#buffered, ...parts]);
-    this.size = size;
+      if (writevSync(this.#create(), parts, this.size) !== length) return false;
+    } catch {
+      // A full or failing disk costs output, never the task.
+      return false;
+    }
+    this.size += length;
     this.#markedAt = frame.writtenAt;
     this.dataBytes += frame.data.length;
     this.end = frame.offset + frame.data.length;
@@ -179,15 +159,6 @@ export class FrameFile {
     return [this.#mark];
   }
 
-  #write(parts: readonly Uint8Array[], position: number): boolean {
-    try {
-      return writevSync(this.#create(), parts, position) === totalLength(parts);
-    } catch {
-      // A full or failing disk costs output, never the task.
-      return false;
-    }
-  }
-
   #open(): number {
     this.#fd ??= openSync(this.#path, constants.O_RDWR);
     return this.#fd;
@@ -203,7 +174,6 @@ export class FrameFile {
 
   #read(position: number, length: number): Uint8Array | null {
     if (length > FRAME_BYTES_MAX) return null;
-    if (this.#buffered !== null) return this.#buffered.subarray(position, position + length);
     const bytes = Buffer.allocUnsafe(length);
     try {
       return readSync(this.#open(), bytes, 0, length, position) === length ? bytes : null;
@@ -213,9 +183,6 @@ export class FrameFile {
     }
   }
 }
-
-const totalLength = (parts: readonly Uint8Array[]): number =>
-  parts.reduce((sum, part) => sum + part.length, 0);
 
 type Found = { readonly frame: Frame; readonly next: number };
 

@@ -25,9 +25,9 @@ export class StreamFiles {
   readonly stream: OutputStream;
   /** Bytes the task has written to this stream, kept or not. */
   totalBytes = 0;
-  readonly head: FrameFile;
   readonly #directory: string;
   readonly #disk: OutputDisk;
+  readonly #head: FrameFile;
   /** Oldest first; the last one is being filled. */
   #tails: FrameFile[] = [];
   #lastFill = 0;
@@ -37,7 +37,7 @@ export class StreamFiles {
     this.stream = stream;
     this.#directory = directory;
     this.#disk = disk;
-    this.head = new FrameFile(join(directory, `${stream}.head`), 0);
+    this.#head = new FrameFile(join(directory, `${stream}.head`), 0);
   }
 
   /**
@@ -72,12 +72,12 @@ export class StreamFiles {
 
   /** The kept files in the order they were written. */
   files(): readonly FrameFile[] {
-    return [this.head, ...this.#tails];
+    return [this.#head, ...this.#tails];
   }
 
   /** Opens the files of a previous process for reading. `names` are those in the directory. */
   find(names = listOutput(this.#directory)): void {
-    if (names.includes(`${this.stream}.head`)) this.head.find();
+    if (names.includes(`${this.stream}.head`)) this.#head.find();
     const prefix = `${this.stream}.tail-`;
     const found: { readonly file: FrameFile; readonly offset: number }[] = [];
     for (const name of names) {
@@ -108,8 +108,8 @@ export class StreamFiles {
   #target(): { readonly file: FrameFile; readonly freeBytes: number } {
     const { keepBytes } = this.#disk;
     const newest = this.#tails.at(-1);
-    if (newest === undefined && this.head.dataBytes < keepBytes) {
-      return { file: this.head, freeBytes: keepBytes - this.head.dataBytes };
+    if (newest === undefined && this.#head.dataBytes < keepBytes) {
+      return { file: this.#head, freeBytes: keepBytes - this.#head.dataBytes };
     }
     if (newest !== undefined && newest.dataBytes < keepBytes) {
       return { file: newest, freeBytes: keepBytes - newest.dataBytes };

@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, describe, expect, jest, test } from "bun:test";
+import { afterEach, beforeEach, describe, expect, test } from "bun:test";
 import {
   mkdirSync,
   mkdtempSync,
@@ -85,7 +85,7 @@ test("reports when each chunk was written, even after trimming", async () => {
 
   trimOutput(directory, 64);
   const found = new TaskOutput(directory, { keepBytes: 64 });
-  found.find({ stdoutBytes: 4, stderrBytes: 0 });
+  found.find(4);
 
   expect((await collect(found.read(all)))[0]?.written).toEqual(times);
 });
@@ -372,7 +372,7 @@ function outputInFiles(): string {
 /** As the next host reads it. */
 async function recovered(writtenBytes: number): Promise<readonly OutputChunk[]> {
   const output = new TaskOutput(directory, { keepBytes: 0 });
-  output.find({ stdoutBytes: writtenBytes, stderrBytes: 0 });
+  output.find(writtenBytes);
   return await collect(output.read(all));
 }
 
@@ -392,50 +392,3 @@ function findWrong(written: string, chunks: readonly OutputChunk[]): string {
   }
   return position === written.length ? "" : `ends at ${position}`;
 }
-
-describe("buffered output", () => {
-  const open = () => new TaskOutput(directory, { keepBytes: 4096, isBuffered: true });
-  const reopened = async ({ totals, inlineOutput }: TaskOutput): Promise<string[]> => {
-    const found = new TaskOutput(directory, { keepBytes: 0 });
-    found.find({ stdoutBytes: totals.stdout, stderrBytes: totals.stderr, inlineOutput });
-    return text(await collect(found.read(all)));
-  };
-  afterEach(() => jest.useRealTimers());
-
-  test("a line needs no file, and is readable before and after the exit", async () => {
-    const output = open();
-    void output.write("stdout", bytes("one "));
-    void output.write("stdout", bytes("two"));
-    expect(text(await collect(output.read(all)))).toEqual(["stdout:one two", "none:"]);
-    output.complete();
-
-    expect(readdirSync(directory)).toEqual([]);
-    expect(await reopened(output)).toEqual(["stdout:one two", "none:"]);
-  });
-
-  test.each([
-    ["more of it", "stdout", "x".repeat(1024), [`stdout:one${"x".repeat(1024)}`, "none:"]],
-    ["standard error", "stderr", "oops", ["stdout:one", "stderr:oops", "none:"]],
-  ] as const)("%s moves it to its file", async (_cause, stream, more, expected) => {
-    const output = open();
-    void output.write("stdout", bytes("one"));
-    void output.write(stream, bytes(more));
-    output.complete();
-
-    expect(output.inlineOutput).toBeUndefined();
-    expect(await reopened(output)).toEqual([...expected]);
-  });
-
-  test("that of a task which keeps running survives its host", async () => {
-    jest.useFakeTimers();
-    void open().write("stdout", bytes("one"));
-    jest.advanceTimersByTime(100);
-
-    const adopted = open();
-    adopted.recover();
-    void adopted.write("stdout", bytes(" two"));
-    adopted.complete();
-
-    expect(await reopened(adopted)).toEqual(["stdout:one two", "none:"]);
-  });
-});

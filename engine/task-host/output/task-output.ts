@@ -1,13 +1,9 @@
 import type { OutputChunk, SkipCause } from "../../platform/output-reader.ts";
-import type { TaskStatus } from "../../platform/task-host.ts";
 import type { OutputStream } from "../drivers/task-driver.ts";
 import { FrameReader } from "./read-frames.ts";
 import type { HeldPosition, ReaderHold } from "./reader-hold.ts";
 import { listOutput, type OutputDisk, StreamFiles } from "./stream-files.ts";
 import { TRIMMED_MARK } from "./trim-output.ts";
-
-/** How long buffered output of a running task may wait for its file. It would die with the host. */
-const BUFFER_MILLIS = 100;
 
 export type ReadRequest = {
   readonly offset: number;
@@ -25,8 +21,6 @@ export type OutputOptions = {
   readonly hasFreeSpace?: () => boolean;
   /** Block the task for one reader, so that the reader loses no output. */
   readonly hold?: ReaderHold | null;
-  /** A little standard output of a short task gets no file, and ends up in `inlineOutput`. */
-  readonly isBuffered?: boolean;
   /** Unix milliseconds. */
   readonly now?: () => number;
 };
@@ -42,7 +36,6 @@ export class TaskOutput {
   #totalBytes = 0;
   #isComplete = false;
   #readers = 0;
-  #flushTimer: Timer | null = null;
   #waiting: (() => void)[] = [];
 
   constructor(directory: string, options: OutputOptions) {
@@ -56,7 +49,6 @@ export class TaskOutput {
       stdout: new StreamFiles(directory, "stdout", disk),
       stderr: new StreamFiles(directory, "stderr", disk),
     };
-    if (options.isBuffered) this.#streams.stdout.head.buffer();
   }
 
   get totals(): Readonly<Record<OutputStream, number>> {
@@ -64,31 +56,22 @@ export class TaskOutput {
     return { stdout: stdout.totalBytes, stderr: stderr.totalBytes };
   }
 
-  /** The buffered frames in base64, which the caller must store once the output is complete. */
-  get inlineOutput(): string | undefined {
-    return this.#streams.stdout.head.buffered?.toString("base64") || undefined;
-  }
-
   /** Reopens the output of a previous host for writing. */
   recover(): void {
     const { stdout, stderr } = this.#streams;
-    stdout.head.flush();
     this.#totalBytes = Math.max(stdout.recover(), stderr.recover());
     stdout.close();
     stderr.close();
   }
 
-  /** Opens the output of a finished task. */
-  find(task: Pick<TaskStatus, "stdoutBytes" | "stderrBytes" | "inlineOutput">): void {
-    const totalBytes = task.stdoutBytes + task.stderrBytes;
+  /** Opens the output of a finished task that wrote `totalBytes`. */
+  find(totalBytes: number): void {
     if (totalBytes > 0) {
       const names = listOutput(this.directory);
       if (names.includes(TRIMMED_MARK)) this.#usualCause = "quota";
       this.#streams.stdout.find(names);
       this.#streams.stderr.find(names);
     }
-    if (task.inlineOutput)
-      this.#streams.stdout.head.buffer(Buffer.from(task.inlineOutput, "base64"));
     this.#totalBytes = totalBytes;
     this.complete();
   }
@@ -96,11 +79,7 @@ export class TaskOutput {
   /** If a promise is returned, the task may write more once it resolves. */
   write(stream: OutputStream, bytes: Uint8Array): void | Promise<void> {
     if (bytes.length === 0) return;
-    const { head } = this.#streams.stdout;
-    // After a crash of the host, the files must have the start of the output.
-    if (stream === "stderr") head.flush();
     this.#streams[stream].write(this.#totalBytes, bytes, this.#now());
-    if (head.buffered !== null) this.#flushTimer ??= setTimeout(() => head.flush(), BUFFER_MILLIS);
     this.#totalBytes += bytes.length;
     this.#wake();
     return this.#hold?.untilDrained(this.#totalBytes);
@@ -109,7 +88,6 @@ export class TaskOutput {
   /** Ends the output and notifies its followers. */
   complete(): void {
     this.#isComplete = true;
-    clearTimeout(this.#flushTimer ?? undefined);
     this.#hold?.release();
     this.#wake();
     this.#closeWhenUnused();

@@ -13,7 +13,7 @@ const DEFER_MILLIS = 50;
 
 /** Together they keep a batch below the agent's limit for a message. */
 const ITEMS_PER_BATCH_MAX = 500;
-const TEXT_LENGTH_MAX = 64 * 1024;
+const DETAILS_LENGTH_MAX = 64 * 1024;
 
 type Write = (events: WireEvents, done: () => void) => void;
 
@@ -61,13 +61,13 @@ export class SessionEvents {
     const statuses: WireEvents["statuses"] = [];
     let length = 0;
     for (const status of this.#statuses.values()) {
-      if (statuses.length === ITEMS_PER_BATCH_MAX || length > TEXT_LENGTH_MAX) {
+      if (statuses.length === ITEMS_PER_BATCH_MAX || length > DETAILS_LENGTH_MAX) {
         this.#writer.soon();
         return { statuses, replies: [] };
       }
       this.#statuses.delete(status.attemptId);
       statuses.push(encodeStatus(status));
-      length += status.detail.length + (status.inlineOutput?.length ?? 0);
+      length += status.detail.length;
     }
     if (this.#isListEndDue) statuses.push(SNAPSHOT_DONE);
     this.#isListEndDue = false;

@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, expect, jest, test } from "bun:test";
+import { afterEach, beforeEach, expect, test } from "bun:test";
 import {
   appendFileSync,
   mkdtempSync,
@@ -267,20 +267,4 @@ test("a request from an older host gets the defaults of all later fields", async
 
   const found = (await opened()).tasks.get(whole.attemptId);
   expect(found).toMatchObject({ request: { principal: "", spec: { command, volumes: [] } } });
-});
-
-test("inline output is durable, and leaves the disk soon after its task", async () => {
-  const journal = await opened();
-  await journal.append({ kind: "exit", status: { ...exited("a.1"), inlineOutput: "secret" } });
-  await journal.append({ kind: "exit", status: { ...exited("b.1"), inlineOutput: "kept" } });
-  jest.useFakeTimers();
-  const removal = journal.appendDeferred({ kind: "removed", attemptId: "a.1" as AttemptId });
-  jest.advanceTimersByTime(10_000);
-  jest.useRealTimers();
-  await removal;
-
-  expect(readFileSync(path, "utf8")).not.toContain("secret");
-  expect([...(await opened()).tasks.values()]).toMatchObject([
-    { status: { inlineOutput: "kept" } },
-  ]);
 });

@@ -68,9 +68,6 @@ export const JOURNAL_FILE = "tasks.journal";
  */
 const COMPACT_BYTES = 4 * 1024 * 1024;
 
-/** The file is rewritten this long after the removal of a task whose output it contains. */
-const ERASE_MILLIS = 10_000;
-
 /** How long a deferred record waits for another one whose sync it can share. */
 const DEFER_MILLIS = 20;
 
@@ -89,7 +86,6 @@ export class Journal {
   #addedBytes = 0;
   #rewrittenBytes = 0;
   #deferral: Timer | null = null;
-  #erasure: Timer | null = null;
   #mustRewrite = true;
   #waiting: Waiting[] = [];
   /** Whether the waiting records must be written without further delay. */
@@ -137,7 +133,6 @@ export class Journal {
   }
 
   async close(): Promise<void> {
-    if (this.#erasure !== null) this.#erase();
     if (this.#waiting.length > 0) this.#startWriting();
     await this.#writing;
     await this.#file?.close();
@@ -146,18 +141,8 @@ export class Journal {
   }
 
   #enqueue(record: JournalRecord): Promise<boolean> {
-    const removed = record.kind === "removed" ? this.tasks.get(record.attemptId) : undefined;
-    if (removed?.kind === "finished" && removed.status.inlineOutput)
-      this.#erasure ??= setTimeout(() => this.#erase(), ERASE_MILLIS);
     note(this.tasks, record);
     return new Promise((done) => this.#waiting.push({ record, done }));
-  }
-
-  #erase(): void {
-    clearTimeout(this.#erasure ?? undefined);
-    this.#erasure = null;
-    this.#mustRewrite = true;
-    this.#startWriting();
   }
 
   #startWriting(): void {
@@ -195,8 +180,6 @@ export class Journal {
 
   /** Pending records are already applied to `tasks`, so the new file contains them. */
   async #rewrite(): Promise<boolean> {
-    // Set first, because a task may be removed during the rewrite. A failure sets it again.
-    this.#mustRewrite = false;
     await this.#file?.close();
     this.#file = null;
     const lines = [...this.tasks.values()].map((task) => formatLine(journalRecords(task)));
@@ -214,6 +197,7 @@ export class Journal {
     this.#file = await open(this.#path, "a", 0o600);
     this.#addedBytes = 0;
     this.#rewrittenBytes = Buffer.byteLength(text);
+    this.#mustRewrite = false;
     return true;
   }
 }

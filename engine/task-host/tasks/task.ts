@@ -408,14 +408,7 @@ export class Task {
     this.input?.close();
     this.output.complete();
     const finishedAt = this.#world.now();
-    const { inlineOutput } = this.output;
-    const status = {
-      ...this.status,
-      ...outcome,
-      phase: "exited",
-      finishedAt,
-      inlineOutput,
-    } as const;
+    const status = { ...this.status, ...outcome, phase: "exited", finishedAt } as const;
     await this.#world.onEnd(status);
     this.#status = status;
     this.#world.onChange();

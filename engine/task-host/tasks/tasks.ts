@@ -259,7 +259,7 @@ export class Tasks {
     if (entry === undefined) return null;
     if (entry.kind === "live") return entry.task.output;
     const output = new TaskOutput(this.#outputOf(attemptId), { keepBytes: 0 });
-    output.find(entry.status);
+    output.find(entry.status.stdoutBytes + entry.status.stderrBytes);
     return output;
   }
 
@@ -329,7 +329,6 @@ export class Tasks {
       keepBytes,
       hasFreeSpace,
       hold,
-      isBuffered: Boolean(request.array),
     });
     const task: Task = new Task({ request, directory, output, world: this.#worldOf(() => task) });
     this.#entries.set(request.attemptId, { kind: "live", task });

@@ -12,9 +12,6 @@ sub STARTED () { 0 }
 sub EXITED () { 3 }
 sub BACKGROUND () { 4 }
 sub CHUNK_BYTES () { 65536 }
-# So little output waits this long for the element's exit, which saves the host a wakeup.
-sub DEFERRED_BYTES () { 1024 }
-sub DEFER_SECONDS () { 0.005 }
 
 sub SIGKILL () { 9 }
 sub SIGCHLD () { 17 }
@@ -183,20 +180,16 @@ sub become {
 # While the host accepts nothing, the pipes are not read, which blocks the element.
 sub relay {
   my ($pipes) = @_;
-  my ($unsent, $has_children, $is_released, $reported, $may_defer) = ("", 1, 0, -1, 1);
+  my ($unsent, $has_children, $is_released, $reported) = ("", 1, 0, -1);
   until (defined $status && ($is_released || !$has_children && $reported < 0)) {
     my $holds_output = %$pipes ? 1 : 0;
     $unsent .= header(BACKGROUND, $reported = $holds_output)
       if defined $status && $holds_output != $reported;
     my ($readable, $writable) = ("", "");
     vec($readable, $_, 1) = 1 for fileno STDIN, fileno $signals;
-    $may_defer = 0 if length $unsent > DEFERRED_BYTES;
-    my $timeout = $may_defer && length $unsent ? DEFER_SECONDS : undef;
-    if (!$timeout && send_some($unsent)) { vec($writable, fileno $host, 1) = 1 }
+    if (send_some($unsent)) { vec($writable, fileno $host, 1) = 1 }
     else { vec($readable, fileno $_, 1) = 1 for values %$pipes }
-    my $ready = select $readable, $writable, undef, $timeout;
-    $may_defer = 0 if $ready == 0;
-    next if $ready < 1;
+    next if select($readable, $writable, undef, undef) < 1;
     # During an element, the input is either its release or ends, because the host has died.
     $is_released = read_request(\*STDIN) || exit 1 if vec $readable, fileno STDIN, 1;
     for my $stream (sort keys %$pipes) {

@@ -183,11 +183,7 @@ export interface TaskStatus {
   snapshotDone: boolean;
   cpuTimeMillis?: number | undefined;
   throttledMillis?: number | undefined;
-  imageDigest?:
-    | string
-    | undefined;
-  /** Of an exited task whose standard output has no file: that file's content, in base64. */
-  inlineOutput?: string | undefined;
+  imageDigest?: string | undefined;
 }
 
 export interface RenewLeaseRequest {
@@ -1771,7 +1767,6 @@ function createBaseTaskStatus(): TaskStatus {
     cpuTimeMillis: undefined,
     throttledMillis: undefined,
     imageDigest: undefined,
-    inlineOutput: undefined,
   };
 }
 
@@ -1830,9 +1825,6 @@ export const TaskStatus: MessageFns<TaskStatus> = {
     }
     if (message.imageDigest !== undefined) {
       writer.uint32(978).string(message.imageDigest);
-    }
-    if (message.inlineOutput !== undefined) {
-      writer.uint32(986).string(message.inlineOutput);
     }
     return writer;
   },
@@ -1994,14 +1986,6 @@ export const TaskStatus: MessageFns<TaskStatus> = {
             message.imageDigest = reader.string();
             continue;
           }
-          case 123: {
-            if (tag !== 986) {
-              break;
-            }
-
-            message.inlineOutput = reader.string();
-            continue;
-          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2037,7 +2021,6 @@ export const TaskStatus: MessageFns<TaskStatus> = {
     message.cpuTimeMillis = object.cpuTimeMillis ?? undefined;
     message.throttledMillis = object.throttledMillis ?? undefined;
     message.imageDigest = object.imageDigest ?? undefined;
-    message.inlineOutput = object.inlineOutput ?? undefined;
     return message;
   },
 };
