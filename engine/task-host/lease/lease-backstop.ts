@@ -5,7 +5,7 @@ import { err } from "../../lib/result.ts";
 import { type AttemptId, parseAttemptId } from "../../model/ids.ts";
 import type { Logger } from "../../platform/logger.ts";
 import type { Lease, TaskStatus } from "../../platform/task-host.ts";
-import { sendSignal } from "../drivers/process/process-table.ts";
+import { descendantsOf, processName, sendSignal } from "../drivers/process/process-table.ts";
 import { isWarmName } from "../drivers/warm/warm-sandboxes.ts";
 import { servingHostPid } from "../server/task-host-file.ts";
 import { JOURNAL_FILE, Journal, type JournalledTask } from "../tasks/journal.ts";
@@ -28,6 +28,8 @@ type Moment = { readonly lease: Lease | null; readonly atMillis: number };
 type Unfinished = Extract<JournalledTask, { kind: "unfinished" }>;
 
 const POLL_MILLIS = 1_000;
+/** As set in `starter.pl`. */
+const STARTER_NAME = "nl-starter";
 
 /**
  * The agent's enforcement of the lease, for a task host that is frozen or stalled (ADR 67). It kills
@@ -105,11 +107,11 @@ export class LeaseBackstop {
     const message = "the lease has expired and the task host does not respond: killing its tasks";
     this.#options.logger.log("warn", message, { pid, tasks: due.length, spared: spared.length });
     if (spared.length === 0) sendSignal(pid, "SIGKILL");
-    await this.#kill(realpathSync(directory), due, spared);
+    await this.#kill({ directory: realpathSync(directory), pid }, due, spared);
   }
 
   async #kill(
-    directory: string,
+    { directory, pid }: { readonly directory: string; readonly pid: number },
     tasks: readonly Unfinished[],
     spared: readonly Unfinished[],
   ): Promise<void> {
@@ -128,13 +130,23 @@ export class LeaseBackstop {
       clusterId: tasks[0]?.request.clusterId ?? "",
       directory: dirname(directory),
       attempts,
-      members: () => cgroupMembers([directory], isDue),
+      members: () => [
+        ...cgroupMembers([directory], isDue),
+        ...(killsWarm ? warmProcesses(pid) : []),
+      ],
     }).catch((error: unknown) => err(String(error)));
     if (killed.ok) return;
     for (const { id } of attempts) this.#killed.set(id, false);
     throw new Error(killed.error);
   }
 }
+
+/** Without cgroups, only its starter identifies an element that has cleared its environment. */
+const warmProcesses = (hostPid: number): readonly number[] =>
+  descendantsOf(hostPid)
+    .filter(({ pid }) => processName(pid) === STARTER_NAME)
+    .flatMap((starter) => [starter, ...descendantsOf(starter.pid)])
+    .map(({ pid }) => pid);
 
 /** The host's stored lease is the newer one if the host renewed it while the agent was down. */
 function expiredTasks(

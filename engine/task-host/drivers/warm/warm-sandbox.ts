@@ -222,8 +222,13 @@ export class WarmSandbox {
         return tree.killBelowRoot();
       },
       signal: async (signal) => !hasEnded && tree.signal(signal),
-      open: (program) =>
-        execInTask({ sandbox, launch, cgroup, mainPid: spend() ? tree.mainPid() : null }, program),
+      open: async (program) => {
+        const target = { sandbox, launch, cgroup, mainPid: spend() ? tree.mainPid() : null };
+        const opened = await execInTask(target, program);
+        // Without a namespace or a cgroup, nothing else ends it with the element.
+        if (opened.ok) void exited.then(opened.value.kill);
+        return opened;
+      },
     };
   }
 
