@@ -50,6 +50,7 @@ test("single sign-on admits a user with the role that the cluster assigns", asyn
   expect(again.stderr).toContain("alice (submitter)");
 
   // A local cluster can still be started, and then takes precedence over the login.
-  expect(await nl("up", "--nodes", "1")).toMatchObject({ code: 0 });
+  const { portBase } = await LocalCluster.allocate(lab, "ports");
+  expect(await nl("up", "--nodes", "1", "--port-base", `${portBase}`)).toMatchObject({ code: 0 });
   expect((await nl("whoami")).stdout).not.toContain("alice");
 }, 120_000);

@@ -21,7 +21,7 @@ import { DockerDriver } from "../../engine/task-host/drivers/docker/docker-drive
 import { bubblewrapSandbox } from "../../engine/task-host/drivers/process/bubblewrap.ts";
 import { plainSandbox } from "../../engine/task-host/drivers/process/plain.ts";
 import { ProcessDriver } from "../../engine/task-host/drivers/process/process-driver.ts";
-import type { Sandbox } from "../../engine/task-host/drivers/process/sandbox.ts";
+import { isRoot, type Sandbox } from "../../engine/task-host/drivers/process/sandbox.ts";
 import { unshareSandbox } from "../../engine/task-host/drivers/process/unshare.ts";
 import type { TaskDriver } from "../../engine/task-host/drivers/task-driver.ts";
 import { JobDirectory } from "../../engine/task-host/files/job-directory.ts";
@@ -128,7 +128,8 @@ function launchOf(lab: DriverLab, wanted: Job) {
     upload: members === null ? "" : HASH,
     files: files.map((path) => ({ path: `/work/${path}`, content: "eA==", executable: false })),
     artifacts,
-    user,
+    // It would reject every other user, and nearly every job with it.
+    user: lab.driver.name === "plain" && !isRoot() ? "" : user,
   };
   return { output, launch: lab.launch(["sh", "-c", script], spec, output) };
 }

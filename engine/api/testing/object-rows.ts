@@ -277,6 +277,7 @@ const RECORD_ROWS: readonly Row[] = [
   row(SecretsService.setSecret, "name", "admin", async (named) => ({
     name: await named.secret(),
     value: Buffer.from("new"),
+    users: [named.user],
   })),
   row(SecretsService.removeSecret, "name", "admin", async (named) => ({
     name: await named.secret(),

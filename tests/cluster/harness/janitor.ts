@@ -2,6 +2,7 @@ import { readFileSync, rmdirSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { AttemptId } from "../../../engine/model/ids.ts";
 import { plainSandbox } from "../../../engine/task-host/drivers/process/plain.ts";
+import { isRoot } from "../../../engine/task-host/drivers/process/sandbox.ts";
 import { hostKeyOf } from "../../../engine/task-host/server/host-key.ts";
 import { isAlive, processesNaming, send } from "./processes.ts";
 
@@ -57,6 +58,8 @@ async function removeHomes(journal: string): Promise<void> {
 
 /** Removes the cgroups of a task host that was killed before it could. */
 async function removeCgroups(hostKey: string): Promise<void> {
+  // Only root's hosts have cgroups here, and other users may not even list them.
+  if (!isRoot()) return;
   const groups = [...new Bun.Glob(`*/nl/${hostKey}/**/cgroup.procs`).scanSync("/sys/fs/cgroup")];
   const directories = groups.map((file) => dirname(join("/sys/fs/cgroup", file)));
   let rounds = 0;
