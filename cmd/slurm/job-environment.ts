@@ -4,6 +4,7 @@ import { isShellName } from "../../engine/model/variable-name.ts";
 import { inheritedValue } from "../cli/input/invalid-utf8.ts";
 import type { World } from "../cli/world.ts";
 import { SET_ON_NODE } from "../jobs/submit/batch/batch-job.ts";
+import { splitExport } from "../jobs/submit/batch/directives.ts";
 
 /** The variables of a job from `sbatch`. */
 
@@ -18,6 +19,7 @@ export const IGNORED_TASKS = "SBATCH_IGNORED_TASKS";
 const CREDENTIAL_NAME =
   /TOKEN(?!IZ)|SECRET|PASS(?:W|PHRASE|_|$)|KEY(?:S?$|_)|CREDENTIAL|AUTH(?!OR_)|COOKIE|WEBHOOK|PRIVATE|_(?:PWD|PAT|DSN)$/i;
 const CREDENTIAL_VALUE = /:\/\/[^\s/@]+@|PRIVATE KEY|password=/i;
+const TOKEN_COUNT = /^\w*TOKENS\w*=\d{1,9}$/i;
 
 const NOT_INHERITED = /^(?:SBATCH_\w+|CUDA_VISIBLE_DEVICES|TRACEPARENT|__proto__)$/;
 
@@ -35,8 +37,8 @@ esac`;
 
 /** The variables for a value of `--export`, such as `ALL,NAME,NAME=VALUE`. */
 export function exportedVariables(option: string, own: World["env"]): Variables {
-  const parts = option.split(",").filter((part) => !/^(?:ALL|NONE|NIL|)$/i.test(part));
-  const inheritsAll = /(?:^|,)ALL(?:,|$)/i.test(option);
+  const parts = splitExport(option).filter((part) => !/^(?:ALL|NONE|NIL)$/i.test(part));
+  const inheritsAll = splitExport(option).some((part) => /^ALL$/i.test(part));
   const inherited = Object.keys(own).filter((name) => inheritsAll && isInherited(name, own));
   const entries = [...inherited, ...parts].flatMap((part) => {
     const [, name = part, value = inheritedValue(name, own)] = /^([^=]+)=(.*)$/s.exec(part) ?? [];
@@ -49,7 +51,7 @@ const isInherited = (name: string, own: World["env"]): boolean =>
   isShellName(name) &&
   !NOT_INHERITED.test(name) &&
   !SET_ON_NODE.test(name) &&
-  !CREDENTIAL_NAME.test(name) &&
+  (!CREDENTIAL_NAME.test(name) || TOKEN_COUNT.test(`${name}=${own[name]}`)) &&
   !CREDENTIAL_VALUE.test(own[name] ?? "");
 
 /** A command that sets the remaining variables, logs `warnings`, and runs its arguments. */

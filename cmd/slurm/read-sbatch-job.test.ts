@@ -71,6 +71,29 @@ test("reports ignored options, and a withheld variable that the script reads", a
   ]);
 });
 
+test.each([`HF_TOKEN=\${HF_TOKEN:-none}`, "echo HF_TOKEN=$HF_TOKEN", "MY_HF_TOKEN=1; a $HF_TOKEN"])(
+  "reports a withheld variable that %p only seems to set",
+  async (body) => {
+    const { warnings } = await read("", [], OWN, body);
+
+    expect(warnings).toEqual([expect.stringContaining("the script reads HF_TOKEN")]);
+  },
+);
+
+test("a number of tokens is not a credential", async () => {
+  const { spec } = await read("", [], { MAX_TOKENS: "512", API_TOKENS: "a1,b2" });
+
+  expect(spec.env["MAX_TOKENS"]).toBe("512");
+  expect(spec.env).not.toHaveProperty("API_TOKENS");
+});
+
+test("--export does not split at a quoted comma", async () => {
+  const { spec } = await read(`--export='A=1,ALL,2',"B=3,4",C='5,6',D=it's`, [], OWN);
+
+  expect(spec.env).toMatchObject({ A: "1,ALL,2", B: "3,4", C: "'5,6'", D: "it's" });
+  expect(spec.env).not.toHaveProperty("LR");
+});
+
 test.each([
   ["--bogus", "the option --bogus is not supported"],
   ["-t", "the option -t needs a value"],

@@ -92,10 +92,15 @@ export function missingVariables(spec: JobSpec, callerEnv: World["env"]): readon
   const { env } = spec;
   const script = spec.files.find(({ path }) => path === SCRIPT_PATH)?.content;
   const code = atob(script ?? env["SBATCH_SCRIPT"] ?? "").replaceAll(/^[ \t]*#.*/gm, "");
+  // `NAME=${NAME:-…}` still needs the caller's value.
+  const isAssigned = (name: string): boolean =>
+    name.startsWith("SLURM")
+      ? code.includes(`${name}=`)
+      : new RegExp(`\\b${name}=(?![^\\s;]*\\$\\{?${name}\\b)`).test(code);
   const isSet = (name: string): boolean =>
     name in env ||
-    code.includes(`${name}=`) ||
-    (START.includes(`${name}=`) && (spec.array !== null || !name.includes("_ARRAY_")));
+    isAssigned(name) ||
+    (START.includes(` ${name}=`) && (spec.array !== null || !name.includes("_ARRAY_")));
   // `${NAME:-…}` has a default.
   const ofSlurm = code.match(/\bSLURMD?_[A-Z_]+\b(?!:?[-=+])/g) ?? [];
   // sbatch passes on all of the caller's variables.

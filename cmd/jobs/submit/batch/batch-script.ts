@@ -5,7 +5,13 @@ import { encodeLossless } from "../../../cli/input/decode-text.ts";
 import { parseArrayIndexes } from "../array-indexes.ts";
 import { batchCommand, SCRIPT_PATH } from "./batch-job.ts";
 import { STREAM_VARIABLES } from "./batch-output.ts";
-import { type Directives, hasDirectives, isKnownOption, readDirectives } from "./directives.ts";
+import {
+  type Directives,
+  hasDirectives,
+  isKnownOption,
+  readDirectives,
+  splitExport,
+} from "./directives.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -216,7 +222,7 @@ function takeResources(take: Take, gpus: number): Fields {
 
 /** `ALL,NAME=VALUE`. The caller's own variables are not copied: they may hold credentials. */
 function parseExport(text: string, notes: string[]): Fields {
-  const entries = text.split(",").flatMap((part) => {
+  const entries = splitExport(text).flatMap((part) => {
     const [, name, value] = /^([^=]+)=(.*)$/.exec(part) ?? [];
     if (name !== undefined) return [[name, value] as const];
     if (!/^(?:NONE|NIL)$/i.test(part)) notes.push(`--export=${part} is ignored: use --env NAME`);

@@ -114,6 +114,12 @@ function readOption(word: string, rest: Word[]): [name: string, value: string] |
   return [name, isSeparate ? (rest.shift()?.text ?? "") : attached];
 }
 
+/** Splits `--export` as sbatch does: not within quotes, which it removes only around a whole part. */
+export const splitExport = (text: string): readonly string[] =>
+  (text.match(/(?:"[^"]*"|'[^']*'|[^,])+/g) ?? []).map((part) =>
+    part.replace(/^(["'])(.*)\1$/s, "$2"),
+  );
+
 /** As with getopt_long, an unambiguous prefix stands for the option. */
 export function expandOption(prefix: string, options: readonly Option[]): Option | undefined {
   const matches = options.filter(({ name }) => name.startsWith(prefix));
