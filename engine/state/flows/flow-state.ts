@@ -22,7 +22,7 @@ export function flowState(view: ClusterView, flow: Flow): FlowState {
 }
 
 /** A failure held the step back, and a rerun has fixed that failure without running the step. */
-export function isLeftOut(step: Step, steps: readonly Step[]): boolean {
+function isLeftOut(step: Step, steps: readonly Step[]): boolean {
   if (step.status !== "upstream-failed") return false;
   return failedDependencies(step, stepOutcomes(steps)).length === 0;
 }

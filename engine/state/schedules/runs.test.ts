@@ -1,10 +1,10 @@
 import { describe, expect, test } from "bun:test";
-import { ACCESS_LEVEL } from "../../model/feature-level.ts";
+import { ACCESS_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
 import { elementId } from "../arrays/element-id.ts";
 import { specOf } from "../jobs/spec-of.ts";
 import { taskSpec } from "../jobs/task-spec.ts";
-import { job } from "../testing/test-cluster.ts";
+import { job, node, reportOf } from "../testing/test-cluster.ts";
 import { minute, putNightly, scheduledJob, TestSchedule } from "../testing/test-schedule.ts";
 import { runsAt } from "./runs.ts";
 
@@ -15,6 +15,25 @@ function envOf({ state }: TestSchedule, id: JobId) {
 
 const statesAt = ({ state, schedule }: TestSchedule, number: number) =>
   runsAt(state, schedule, minute(number)).map((run) => run.state);
+
+function failFirstStep({ allowFailure }: { readonly allowFailure: boolean }): TestSchedule {
+  const jobs = [
+    scheduledJob({ name: "extract", allowFailure }),
+    scheduledJob({ name: "load", after: [{ job: "extract", when: "success" }] }),
+  ];
+  const cluster = new TestSchedule({ jobs }, V1_LEVEL);
+  cluster.fire(1);
+  const jobId = elementId(job(1), 0);
+  cluster.run({
+    kind: "assign-attempts",
+    assignments: [{ jobId, number: 1, nodeId: node(1), cause: "first" }],
+  });
+  const reports = cluster.state
+    .attemptsOf(jobId)
+    .map((attempt) => reportOf(attempt, { end: "exited", exitCode: 1 }));
+  cluster.run({ kind: "report-attempts", reports });
+  return cluster;
+}
 
 describe("the environment of a scheduled job", () => {
   const timezone = "America/St_Johns";
@@ -69,6 +88,23 @@ describe("the state of a run", () => {
 
     cluster.exit(2);
     expect(statesAt(cluster, 1)).toEqual(["completed"]);
+  });
+
+  test("stays failed until the steps that a failure held back have run too", () => {
+    const cluster = failFirstStep({ allowFailure: false });
+
+    cluster.rerun(elementId(job(1), 0), 3);
+    cluster.exit(3);
+    expect(statesAt(cluster, 1)).toEqual(["failed"]);
+
+    const jobs = [{ jobId: job(4), spec: scheduledJob().spec, rerunOf: elementId(job(1), 1) }];
+    cluster.run({ kind: "submit-jobs", jobs });
+    cluster.exit(4);
+    expect(statesAt(cluster, 1)).toEqual(["completed"]);
+  });
+
+  test("is completed if only an allowed failure held a step back", () => {
+    expect(statesAt(failFirstStep({ allowFailure: true }), 1)).toEqual(["completed"]);
   });
 
   test("does not carry over to a new schedule with the same name", () => {

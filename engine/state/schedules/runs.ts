@@ -2,8 +2,9 @@ import { V1_LEVEL } from "../../model/feature-level.ts";
 import type { JobId, UnixMillis } from "../../model/ids.ts";
 import type { RunCause } from "../../model/triggers/triggers.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
+import { stepOutcomes } from "../flows/failed-dependencies.ts";
 import { type Flow, flowById } from "../flows/flow.ts";
-import { flowState, isLeftOut, stepsOf } from "../flows/flow-state.ts";
+import { flowState, stepsOf } from "../flows/flow-state.ts";
 import { isSkipped } from "../flows/skip-step.ts";
 import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
 import { specOf } from "../jobs/spec-of.ts";
@@ -27,6 +28,9 @@ export type Run = {
 
 type Named = Pick<Schedule, "id" | "createdIndex">;
 
+/** From `V1_LEVEL` on, the newest flow of a run. It is also `rerun`, unless it is the first. */
+type Flows = Readonly<Record<"latest" | "rerun", Flow | undefined>>;
+
 /** The runs for one scheduled time, oldest first. Only a backfill starts more than one. */
 export function runsAt(view: ClusterView, schedule: Named, at: UnixMillis): readonly Run[] {
   const ids = view.scheduledJobs(schedule).byTime.get(at) ?? [];
@@ -35,7 +39,8 @@ export function runsAt(view: ClusterView, schedule: Named, at: UnixMillis): read
     const steps = new Map<JobId, Job>();
     for (const job of all) if (job.scheduled?.step) steps.set(job.scheduled.step, job);
     const flowId = all.findLast(({ links }) => links?.flow)?.links?.flow;
-    const rerun = lastRerun(view, id, flowId);
+    const latest = latestFlow(view, flowId);
+    const rerun = latest?.id === id ? undefined : latest;
     // A rerun may have removed steps.
     const present =
       rerun &&
@@ -45,30 +50,30 @@ export function runsAt(view: ClusterView, schedule: Named, at: UnixMillis): read
       id,
       at,
       cause: all.find(({ runCause }) => runCause)?.runCause,
-      state: all.every(isJobFinished) ? resultOf(view, newest, rerun) : "running",
+      state: all.every(isJobFinished) ? resultOf(view, newest, { latest, rerun }) : "running",
       flowId,
       jobs: newest,
     };
   });
 }
 
-/** The newest flow of a run, unless that is its first. From `V1_LEVEL` on it may have other steps. */
-function lastRerun(view: ClusterView, runId: string, id = runId): Flow | undefined {
-  return id === runId || view.featureLevel < V1_LEVEL ? undefined : flowById(view, id);
-}
+const latestFlow = (view: ClusterView, id = ""): Flow | undefined =>
+  view.featureLevel < V1_LEVEL ? undefined : flowById(view, id);
 
-function resultOf(view: ClusterView, jobs: readonly Job[], rerun: Flow | undefined): RunState {
+function resultOf(view: ClusterView, jobs: readonly Job[], { latest, rerun }: Flows): RunState {
   if (jobs.some((job) => job.state === "failed" && !specOf(job.spec).allowFailure)) return "failed";
   if (jobs.some((job) => job.state === "cancelled" && !isSkipped(job))) return "cancelled";
-  if (rerun !== undefined && hasLeftOutStep(view, rerun, jobs)) return "failed";
+  if (latest !== undefined && hasHeldBackStep(view, latest, jobs)) return "failed";
   if (jobs.length === (rerun?.jobs.length ?? jobs[0]?.scheduled?.jobCount)) return "completed";
   const flow = rerun ?? flowById(view, jobs.at(-1)?.links?.flow ?? "");
   return flow !== undefined && flowState(view, flow) === "completed" ? "completed" : "expired";
 }
 
-function hasLeftOutStep(view: ClusterView, flow: Flow, jobs: readonly Job[]): boolean {
-  const steps = stepsOf(view, flow);
+/** The rerun of a failed step does not run the steps that its failure has skipped. */
+function hasHeldBackStep(view: ClusterView, flow: Flow, jobs: readonly Job[]): boolean {
+  const { steps, notNeeded } = stepOutcomes(stepsOf(view, flow));
+  const isNewest = (i: number): boolean => jobs.some(({ id }) => id === flow.jobs[i]?.jobId);
   return steps.some(
-    (step, i) => isLeftOut(step, steps) && jobs.some(({ id }) => id === flow.jobs[i]?.jobId),
+    ({ status }, i) => status === "upstream-failed" && !notNeeded[i] && isNewest(i),
   );
 }
