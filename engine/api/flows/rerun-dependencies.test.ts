@@ -2,6 +2,7 @@ import { expect, spyOn, test } from "bun:test";
 import { STORE_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
 import { SPEC_DEFAULTS } from "../../model/job-fields/spec-defaults.ts";
+import { InputsCluster, shards } from "../../scheduler/inputs/testing/inputs-cluster.ts";
 import { elementId } from "../../state/arrays/element-id.ts";
 import { bindFlow } from "../../state/flows/bind-flow.ts";
 import { flowById } from "../../state/flows/flow.ts";
@@ -58,6 +59,26 @@ test.each([
   const after = rerunDependencies(cluster.state, [{ job: job(1), when }], "user/alice");
 
   expect(after).toEqual([{ job: job(expected), when: "any" }]);
+});
+
+test.each([
+  [[1], [0], [1]],
+  [[1], [], [1]],
+  [
+    [1, 2],
+    [0, 0],
+    [2, 3],
+  ],
+  [[1, 2], [], [2, 3]],
+])("a failed rerun of an array counts only if no gap is left (%#)", (only, exitCodes, expected) => {
+  const cluster = new InputsCluster();
+  cluster.produce(1, shards(), [0, 0, 0]);
+  cluster.produce(2, shards(), [0, 1, 1], job(1));
+  cluster.produce(3, shards(...only), exitCodes, job(2));
+
+  const after = rerunDependencies(cluster.state, [{ job: job(1), when: "success" }], "user/alice");
+
+  expect(after.map((one) => one.job)).toEqual(expected.map((number) => job(number)));
 });
 
 test.each([

@@ -7,6 +7,7 @@ import { elementId } from "../../state/arrays/element-id.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
+import { CurrentRuns } from "../reruns/current-runs.ts";
 
 /**
  * The dependencies of a rerun job. If the same user has rerun a dependency since, its newest run
@@ -46,15 +47,23 @@ export function rejectUncertainInputs(
 
 /** The last full run and the partial runs since. Only an alarm prefers an unsuccessful rerun. */
 function currentRuns(view: ClusterView, all: readonly JobId[], when: string): readonly JobId[] {
-  const usable = when === "failure" ? -1 : all.findLastIndex((run) => mayComplete(view, run));
-  const superseding = usable < 0 ? -1 : all.findIndex((run, i) => i > usable && isWhole(view, run));
-  const runs = superseding < 0 ? all : all.slice(0, superseding);
-  return runs.slice(
-    Math.max(
-      0,
-      runs.findLastIndex((run) => isWhole(view, run)),
-    ),
-  );
+  const starts = all.flatMap((run, i) => (i === 0 || isWhole(view, run) ? i : []));
+  const groups = starts.map((start, i) => all.slice(start, starts[i + 1]));
+  const candidates = when === "failure" || groups.length === 1 ? [] : groups;
+  const usable =
+    candidates.findLast((runs) => mayCompleteTogether(view, runs)) ??
+    candidates.findLast((runs) => runs.some((run) => mayComplete(view, run)));
+  return usable ?? groups.at(-1) ?? [];
+}
+
+/** False for an unsuccessful full run in which the partial runs after it leave a gap. */
+function mayCompleteTogether(view: ClusterView, runs: readonly JobId[]): boolean {
+  if (runs[0] !== undefined && mayComplete(view, runs[0])) return true;
+  const [full, ...parts] = runs.flatMap((id) => view.jobs.get(id) ?? []);
+  if (full === undefined) return false;
+  const current = new CurrentRuns(view, full, parts);
+  if (isJobFinished(current.latest)) return current.state === "completed";
+  return current.progress.failed === 0;
 }
 
 /** The job and its accepted reruns, oldest first. */
