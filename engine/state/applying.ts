@@ -88,7 +88,7 @@ export class Applying {
     const { exitCode = null, signal = "", attempt = 0 } = run ?? {};
     const outputs = outputsToRecord(this.state, job);
     const wasGated = isGated(this.state, job);
-    const rerunOf = linkToRecord(this.state, job);
+    const link = linkToRecord(this.state, job);
     forgetData(this, job);
     assert(!hasDataRecord(this.state, job), "no blob record outlives its job");
     this.state.removeJob(id);
@@ -103,7 +103,7 @@ export class Applying {
       principal: this.state.featureLevel >= ACCESS_LEVEL ? job.principal : "",
       outputs,
       isGated: wasGated,
-      ...(rerunOf && { rerunOf }),
+      ...(link && { link }),
       removedAt: this.at,
       specHash:
         job.spec.relates || job.spec.hasMemoryMax

@@ -292,7 +292,7 @@ export interface ClusterView {
   dependentsOf(id: JobId): readonly Job[];
   /** The element of an array with this index, while its record exists. */
   element(array: JobId, index: number): Job | undefined;
-  /** The reruns of this job, oldest first. A deleted one is replaced by its own full reruns. */
+  /** The reruns of this job, oldest first. A deleted rerun or element is replaced by its own. */
   rerunsOf(id: JobId): readonly Job[];
   /** Jobs that have a rerun, including deleted ones. */
   reranJobs(): Iterable<JobId>;

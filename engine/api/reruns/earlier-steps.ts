@@ -95,7 +95,7 @@ function stepNames(view: ClusterView, flow: Flow): (id: string) => string | unde
 }
 
 const earlierRun = (view: ClusterView, id: string): string =>
-  view.jobs.get(id as JobId)?.links?.rerunOf ?? "";
+  view.jobs.get(id as JobId)?.links?.rerunOf ?? view.expired(id as JobId)?.link?.earlier ?? "";
 
 /** The `only` that the user wrote. Null if the run that had it has been deleted. */
 function definedIndexes(view: ClusterView, job: Job): readonly number[] | null {

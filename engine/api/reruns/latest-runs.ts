@@ -4,7 +4,7 @@ import { directReruns } from "../../scheduler/inputs/replacing-runs.ts";
 import { mayAccess, type Owned } from "../../security/ownership.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { isElement } from "../../state/flows/job-relations.ts";
-import { isPartialRun } from "../../state/flows/rerun-links.ts";
+import { isPartialRun, withEarlierRuns } from "../../state/flows/rerun-links.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { jobName } from "../history/spec-texts.ts";
 import { CurrentRuns } from "./current-runs.ts";
@@ -90,11 +90,13 @@ function ancestry(
   id: JobId,
   continues: (run: Job, earlier: Job | undefined) => boolean,
 ): readonly JobId[] {
+  const isRun = (one: JobId): boolean =>
+    !view.jobs.get(one)?.links?.array && !view.expired(one)?.link?.isPartial;
   const ids = new Set([id]);
   for (const one of ids) {
     const run = view.jobs.get(one);
     if (!run?.links?.rerunOf) continue;
-    const earlier = (view.jobs.get(run.links.rerunOf)?.links?.array || run.links.rerunOf) as JobId;
+    const earlier = withEarlierRuns(view, [run.links.rerunOf]).find(isRun) ?? one;
     const job = view.jobs.get(earlier);
     if ((job === undefined || mayAccess(run, job)) && continues(run, job)) ids.add(earlier);
   }

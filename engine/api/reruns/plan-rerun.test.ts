@@ -60,6 +60,22 @@ test("a full rerun after a fix runs the fixed definition", () => {
   expect(jobs.map(({ spec }) => specOf(spec).command[0])).toEqual(["true", "fixed", "true"]);
 });
 
+test("a flow is resumed twice after a run in the middle of a step's reruns is removed", () => {
+  const cluster = failedAt("b", [A, B]);
+  const spec = encodeSpec(A);
+  const first = { jobId: job(50), rerunOf: elementId(cluster.flowId, 0), spec };
+  cluster.run({ kind: "submit-jobs", jobs: [first] });
+  cluster.run({ kind: "submit-jobs", jobs: [{ jobId: job(51), rerunOf: job(50), spec }] });
+  cluster.runJobs();
+  cluster.run({ kind: "remove-job", jobId: job(50) });
+
+  value(cluster.rerun({ onlyFailed: true }));
+  cluster.runJobs();
+  const plan = value(cluster.plan({ fromSteps: ["a"] }));
+
+  expect(plan.wanted[1]?.definition?.after).toEqual(B.after);
+});
+
 test("a flow stays failed until the steps after a step that ran alone have run", () => {
   const cluster = failedAt("b");
   cluster.rerun({ onlyStep: "b" });

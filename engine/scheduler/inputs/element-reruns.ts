@@ -2,6 +2,7 @@ import type { JobId } from "../../model/ids.ts";
 import type { Dependency } from "../../model/job-spec.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { isArray, isElement } from "../../state/flows/job-relations.ts";
+import { withEarlierRuns } from "../../state/flows/rerun-links.ts";
 
 /**
  * The rerun of an element is an array of one. A job that depends on the element alone still expects
@@ -18,7 +19,9 @@ export function withElementReruns(
     const { links } = element;
     if (links === null || !isElement(element) || named.has(links.array)) continue;
     const again = [...runs]
-      .filter((run) => isArray(run) && descendsFrom(view, run, element.id))
+      .filter(
+        (run) => isArray(run) && withEarlierRuns(view, [run.id]).some((id) => id === element.id),
+      )
       .sort((a, b) => view.orderOf(a.id) - view.orderOf(b.id));
     const candidates = [element, ...again.flatMap(({ id }) => view.element(id, links.index) ?? [])];
     const newest = candidates.findLast(({ state }) => state === "completed");
@@ -27,14 +30,4 @@ export function withElementReruns(
     result.add(newest);
   }
   return [...result];
-}
-
-function descendsFrom(view: ClusterView, run: Job, ancestor: JobId): boolean {
-  const seen = new Set([run]);
-  for (const { links } of seen) {
-    const earlier = view.jobs.get((links?.array || links?.rerunOf || "") as JobId);
-    if (earlier?.id === ancestor) return true;
-    if (earlier !== undefined) seen.add(earlier);
-  }
-  return false;
 }

@@ -1,6 +1,6 @@
 import type { JobId } from "../../model/ids.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
-import { earlierRun } from "../../state/flows/rerun-links.ts";
+import { withEarlierRuns } from "../../state/flows/rerun-links.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 
 /**
@@ -27,11 +27,5 @@ export const isOrphan = (view: ClusterView, run: Job): boolean =>
   (specOf(run.spec).array?.only.length ?? 0) > 0 && !view.jobs.has(firstRun(view, run));
 
 /** The earliest known run that this one descends from. It may have been removed. */
-function firstRun(view: ClusterView, run: Job): JobId {
-  const ids = new Set([run.id]);
-  for (const id of ids) {
-    const earlier = earlierRun(view, id);
-    if (earlier) ids.add(earlier);
-  }
-  return [...ids].at(-1) ?? run.id;
-}
+const firstRun = (view: ClusterView, run: Job): JobId =>
+  [...withEarlierRuns(view, [run.id])].at(-1) ?? run.id;

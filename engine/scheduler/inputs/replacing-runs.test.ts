@@ -133,6 +133,34 @@ describe("a job that waits for an array", () => {
     expectElements(cluster, [expected, expected, expected]);
   });
 
+  test.each([
+    ["the array", "the rerun", job(1), job(2)],
+    ["an element", "the rerun", elementId(job(1), 1), job(2)],
+    ["an element", "its element", elementId(job(1), 1), elementId(job(2), 1)],
+  ])("gets what follows a removed partial rerun of %s, through %s", (_, __, first, second) => {
+    const cluster = withArray();
+    cluster.produce(2, shards(1), [1], first);
+    cluster.produce(3, shards(1), [0], second);
+    cluster.remove(elementId(job(2), 1), job(2));
+    cluster.depend("success", 1);
+
+    const loaded = decodeState(encodeState(cluster.state));
+
+    expectElements(cluster, [1, 3, 1]);
+    expect(cluster.state.neededBy(cluster.job(3))).toBe(job(DEPENDENT));
+    expect(loaded.ok && loaded.value.rerunsOf(first).map(({ id }) => id)).toEqual([job(3)]);
+  });
+
+  test("gets the rerun of a failed element that has been removed", () => {
+    const cluster = new InputsCluster();
+    cluster.produce(1, shards(), [0, 1, 0]);
+    cluster.produce(2, shards(1), [0], elementId(job(1), 1));
+    cluster.remove(elementId(job(1), 1));
+    cluster.depend("any", 1);
+
+    expectElements(cluster, [1, 2, 1]);
+  });
+
   test("has each lost element computed again as its latest run was, and awaits that", () => {
     const cluster = withArray();
     cluster.depend("success", 1);

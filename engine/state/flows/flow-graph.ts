@@ -1,10 +1,10 @@
 import { V1_LEVEL } from "../../model/feature-level.ts";
-import type { JobId } from "../../model/ids.ts";
 import type { Rejection, SubmittedFlow } from "../command.ts";
 import type { ClusterState } from "../create-state.ts";
 import { specOf } from "../jobs/spec-of.ts";
 import type { Flow, FlowMember } from "./flow.ts";
 import { type Step, stepDependencies } from "./flow-progress.ts";
+import { withEarlierRuns } from "./rerun-links.ts";
 
 /** A step of a flow that keeps steps of an earlier one. It is `waiting` if it runs. */
 export type GraphStep = FlowMember & Step;
@@ -34,22 +34,14 @@ export function rejectMissingDependency(
     const spec = specs.get(jobId);
     if (spec === undefined) continue;
     const ids = specOf(state.internSpec(spec)).after.map(({ job }) => job);
-    const named = withEarlierRuns(state, ids);
+    const named = new Set(withEarlierRuns(state, ids));
     const isNamed = ({ jobId: id }: FlowMember): boolean =>
-      named.has(id) || (!specs.has(id) && !named.isDisjointFrom(withEarlierRuns(state, [id])));
+      named.has(id) ||
+      (!specs.has(id) && withEarlierRuns(state, [id]).some((run) => named.has(run)));
     const missing = stepDependencies(step)
       .map((before) => members[before] as FlowMember)
       .find((member) => !isNamed(member));
     if (missing !== undefined) return { kind: "missing-dependency", name, after: missing.name };
   }
   return null;
-}
-
-function withEarlierRuns(state: ClusterState, runs: readonly string[]): ReadonlySet<string> {
-  const ids = new Set(runs);
-  for (const id of ids) {
-    const links = state.jobs.get(id as JobId)?.links;
-    if (links?.array || links?.rerunOf) ids.add(links.array || links.rerunOf);
-  }
-  return ids;
 }

@@ -144,7 +144,8 @@ export function hashExpired(job: ExpiredJob): HashLanes {
   if (job.principal !== "") hasher.text(job.principal);
   if (job.outputs !== "unknown") hasher.word(OUTPUTS_NUMBERS[job.outputs]);
   if (job.isGated) hasher.word(1);
-  if (job.rerunOf !== undefined) hasher.text(job.rerunOf);
+  if (job.link !== undefined) hasher.text(job.link.earlier);
+  if (job.link?.isPartial) hasher.word(1);
   hasher.end();
   return hasher;
 }

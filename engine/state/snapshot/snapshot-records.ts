@@ -221,7 +221,8 @@ export function writeExpired(writer: ByteWriter, job: ExpiredJob, level: number)
   if (level >= ACCESS_LEVEL) writer.word(job.principal);
   if (level >= V1_LEVEL) writer.byte(OUTPUTS_NUMBERS[job.outputs]);
   if (level >= V1_LEVEL) writer.flag(job.isGated);
-  if (level >= V1_LEVEL) writer.text(job.rerunOf ?? "");
+  if (level >= V1_LEVEL) writer.text(job.link?.earlier ?? "");
+  if (level >= V1_LEVEL && job.link) writer.flag(job.link.isPartial);
 }
 
 export const readExpired = (reader: ByteReader, level: number): ExpiredJob => ({
@@ -237,12 +238,12 @@ export const readExpired = (reader: ByteReader, level: number): ExpiredJob => ({
   principal: level >= ACCESS_LEVEL ? reader.word() : "",
   outputs: level >= V1_LEVEL ? readEnum(OUTPUTS, reader) : "unknown",
   isGated: level >= V1_LEVEL && reader.flag(),
-  ...(level >= V1_LEVEL && readRerunOf(reader)),
+  ...(level >= V1_LEVEL && readLink(reader)),
 });
 
-function readRerunOf(reader: ByteReader): Pick<ExpiredJob, "rerunOf"> {
-  const rerunOf = reader.text();
-  return rerunOf === "" ? {} : { rerunOf: rerunOf as JobId };
+function readLink(reader: ByteReader): Pick<ExpiredJob, "link"> {
+  const earlier = reader.text();
+  return earlier === "" ? {} : { link: { earlier: earlier as JobId, isPartial: reader.flag() } };
 }
 
 /**

@@ -22,8 +22,8 @@ export type ExpiredJob = {
   readonly outputs: Outputs;
   /** It needed an approval, or was held back by a job that did. */
   readonly isGated: boolean;
-  /** The run that it repeated, if it had reruns itself: they still replace that run. */
-  readonly rerunOf?: JobId;
+  /** Set if it had reruns: they still replace the earlier run. */
+  readonly link?: RunLink;
   readonly removedAt: UnixMillis;
   /** Half of the spec's hash, to detect a different spec submitted under the same id. */
   readonly specHash: number;
@@ -31,8 +31,11 @@ export type ExpiredJob = {
   readonly ordinal: number;
 };
 
+/** The run that a job repeated, or the array of an element. A partial job had only some elements. */
+export type RunLink = { readonly earlier: JobId; readonly isPartial: boolean };
+
 /** There are few distinct values, so each is stored once. */
-type End = Omit<ExpiredJob, "id" | "rerunOf" | "removedAt" | "specHash" | "ordinal">;
+type End = Omit<ExpiredJob, "id" | "link" | "removedAt" | "specHash" | "ordinal">;
 
 const CHUNK_BITS = 9;
 const CHUNK_SIZE = 2 ** CHUNK_BITS;
@@ -49,7 +52,7 @@ type Chunk = {
   readonly ordinals: Float64Array;
   readonly ends: End[];
   /** By position in the chunk; few tombstones have one. */
-  readonly rerunOf: Map<number, JobId>;
+  readonly links: Map<number, RunLink>;
 };
 
 /**
@@ -79,9 +82,13 @@ export class ExpiredJobs {
     return slot === null ? undefined : recordAt(this.#chunks, slot);
   }
 
-  /** The tombstones whose `rerunOf` is this job. */
+  /** The tombstones that link to this job. */
   rerunsOf(id: JobId): readonly JobId[] {
     return this.#reruns.get(id) ?? [];
+  }
+
+  reranJobs(): Iterable<JobId> {
+    return this.#reruns.keys();
   }
 
   /** The job must not be present. */
@@ -96,9 +103,9 @@ export class ExpiredJobs {
     chunk.removedAt[at] = job.removedAt;
     chunk.ordinals[at] = job.ordinal;
     chunk.ends[at] = this.#shared(job);
-    if (job.rerunOf !== undefined) {
-      chunk.rerunOf.set(at, job.rerunOf);
-      this.#reruns.set(job.rerunOf, [...this.rerunsOf(job.rerunOf), job.id]);
+    if (job.link !== undefined) {
+      chunk.links.set(at, job.link);
+      this.#reruns.set(job.link.earlier, [...this.rerunsOf(job.link.earlier), job.id]);
     }
     this.#next += 1;
     this.#index.add(job.id, slot);
@@ -109,10 +116,10 @@ export class ExpiredJobs {
     const slot = this.#first % SLOTS;
     const job = recordAt(this.#chunks, slot);
     this.#index.remove(job.id);
-    if (job.rerunOf !== undefined) {
-      const others = this.rerunsOf(job.rerunOf).slice(1);
-      if (others.length === 0) this.#reruns.delete(job.rerunOf);
-      else this.#reruns.set(job.rerunOf, others);
+    if (job.link !== undefined) {
+      const others = this.rerunsOf(job.link.earlier).slice(1);
+      if (others.length === 0) this.#reruns.delete(job.link.earlier);
+      else this.#reruns.set(job.link.earlier, others);
     }
     this.#first += 1;
     if ((slot & CHUNK_MASK) === CHUNK_MASK) this.#chunks[slot >>> CHUNK_BITS] = undefined;
@@ -159,7 +166,7 @@ const newChunk = (): Chunk => ({
   removedAt: new Float64Array(CHUNK_SIZE),
   ordinals: new Float64Array(CHUNK_SIZE),
   ends: [],
-  rerunOf: new Map(),
+  links: new Map(),
 });
 
 type Chunks = readonly (Chunk | undefined)[];
@@ -179,10 +186,10 @@ function recordAt(chunks: Chunks, slot: number): ExpiredJob {
   const at = slot & CHUNK_MASK;
   const end = chunk.ends[at];
   assert(end !== undefined, "a slot in use has its record");
-  const rerunOf = chunk.rerunOf.get(at);
+  const link = chunk.links.get(at);
   return {
     ...end,
-    ...(rerunOf && { rerunOf }),
+    ...(link && { link }),
     id: idAt(chunks, slot),
     removedAt: (chunk.removedAt[at] ?? 0) as UnixMillis,
     specHash: chunk.specHashes[at] ?? 0,

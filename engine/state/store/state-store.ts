@@ -302,7 +302,7 @@ export class StateStore implements ClusterView {
   }
 
   reranJobs(): Iterable<JobId> {
-    return this.relations.reranJobs();
+    return new Set([...this.relations.reranJobs(), ...this.#expired.reranJobs()]);
   }
 
   findByPrefix(prefix: string, limit: number): readonly Job[] {

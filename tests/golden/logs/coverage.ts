@@ -137,7 +137,7 @@ const describeRemoval = (expired: ExpiredJob | undefined): readonly string[] =>
     "removed job": true,
     [`removed outputs ${expired?.outputs}`]: true,
     "removed gate": expired?.isGated === true,
-    "removed rerun with reruns": expired?.rerunOf !== undefined,
+    "removed rerun with reruns": expired?.link !== undefined,
   });
 
 function describeAttempt(attempt: Attempt | undefined): readonly string[] {
