@@ -92,7 +92,7 @@ export class ElementOutput {
     this.#outages.set(nodeId, outage);
     beforeWrite();
     const wait = `waiting up to ${NODE_TIMEOUT_MILLIS / 1000} s`;
-    world.err(`nl: ${wait} for output on ${cleanLine(nodeId)}, which is unreachable\n`);
+    world.err(`nl: ${wait} for a readable copy of output from ${cleanLine(nodeId)}\n`);
     return outage;
   }
 
