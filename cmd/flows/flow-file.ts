@@ -10,10 +10,12 @@ import { clusterTemplates, orLocate } from "../templates/typed-jobs.ts";
 import { Uploads } from "../uploads/uploads.ts";
 
 /** `uploads` must be sent before the steps are submitted. */
-export type FlowFile = RunDocument & { readonly uploads: Uploads };
+export type FlowFile = RunDocument & Pick<Source, "uploads" | "whole">;
 
 type Source = {
   readonly document: SpecDocument;
+  /** The file with all its schedules, of which `document` has one. */
+  readonly whole?: unknown;
   readonly where: string;
   readonly uploads: Uploads;
 };
@@ -45,14 +47,14 @@ export async function readNewDefinition(
 }
 
 async function readSource(
-  { document, where, uploads }: Source,
+  { document, where, uploads, whole }: Source,
   context: CommandContext,
   values: { readonly given: Earlier["parameters"]; readonly kept?: Earlier["parameters"] },
 ): Promise<FlowFile> {
   const { readRun } = await import("../../engine/documents/flows/read-run.ts");
   const { value, written } = document;
   const run = await readRun(value, { ...values, written, find: clusterTemplates(context) });
-  return { ...orLocate(run, document, { where }), uploads };
+  return { ...orLocate(run, document, { where }), uploads, whole };
 }
 
 function templateSource(context: CommandContext): Source {
@@ -86,5 +88,5 @@ async function fileSource(file: string, context: CommandContext, flow: string): 
   // As for `nl apply`, so that an unchanged directory has the hash that the schedule has.
   const uploads = new Uploads(context, "fixed-times");
   const document = await uploads.packDocument(one, file, ["templates", ...JOB_PARTS]);
-  return { document, where, uploads };
+  return { document, where, uploads, whole: read.value };
 }

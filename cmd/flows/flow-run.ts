@@ -43,8 +43,12 @@ export const flowRun = command({
     const file = await readFlowFile(context);
     const { name, description, jobs, uploads } = file;
     const { scheduledTime } = await import("../../engine/documents/flows/read-run.ts");
+    const { withInheritedTimes } = await import("../../engine/documents/flows/inherited-times.ts");
+    const timed = await withInheritedTimes(file, file.whole, (needed) =>
+      withClient(context, (client) => client.getSchedule(needed)),
+    );
     const time = { date: invocation.text("date"), now: world.now() as UnixMillis };
-    const scheduled = orFail(scheduledTime(file, time));
+    const scheduled = orFail(scheduledTime(orFail(timed), time));
     return withClient(context, async (client) => {
       const flowId = chosenId(invocation);
       await uploads.send(client);

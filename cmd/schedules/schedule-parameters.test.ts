@@ -309,3 +309,33 @@ test("below feature level 5, a schedule with parameters is rejected", async () =
     await older.stop();
   }
 });
+
+const TOKYO = { cron: "0 2 * * *", timezone: "Asia/Tokyo", run: "true" };
+const needing = (name: string) => ({ needs: [name], run: "true" });
+
+test.each([
+  ["the cluster", {}, "2026-12-01T02:00+09:00"],
+  ["the file", { middle: { ...TOKYO, cron: "0 5 * * *" } }, "2026-12-01T05:00+09:00"],
+  ["both", { middle: needing("source") }, "2026-12-01T02:00+09:00"],
+])("a flow from a schedule without times takes those in %s", async (_, others, time) => {
+  await sam("apply -", { schedules: { source: TOKYO, middle: needing("source") } });
+  const document = { schedules: { ...others, last: needing("middle") } };
+
+  const { out } = await sam("flow run - --schedule last --date 2026-12-01", document);
+  const posted = await post("/v1/flows?schedule-name=last&scheduled-date=2026-12-01", document);
+
+  for (const id of [out.trim(), ((await posted.json()) as { id: string }).id]) {
+    const flow = JSON.parse((await alice(`flow show ${id} -o json`)).out);
+    expect(new Date(flow.scheduledAt)).toEqual(new Date(time));
+  }
+});
+
+test.each([
+  [{}, "takes its times from other: schedule other not found"],
+  [{ other: { ...TOKYO, timezone: "Mars" } }, "takes its times from other: timezone"],
+  [{ other: needing("last") }, "cycle"],
+])("a flow from a schedule whose times are unknown is rejected: %j", async (others, message) => {
+  const document = { schedules: { ...others, last: needing("other") } };
+
+  expect((await sam("flow run - --schedule last", document)).err).toContain(message);
+});

@@ -5,7 +5,9 @@ import {
   type RerunOptions,
   type SubmitFlowResponse,
 } from "../../../proto/gen/nl/v1/flows.ts";
+import { SchedulesService } from "../../../proto/gen/nl/v1/schedules.ts";
 import type { SpecDocument } from "../../documents/document-error.ts";
+import { withInheritedTimes } from "../../documents/flows/inherited-times.ts";
 import {
   hasSchedules,
   type RunDocument,
@@ -131,7 +133,11 @@ async function submit(call: Call): Responding {
   const choice = { name: schedule, isRequired: schedule !== "" };
   const run = await readSteps(call, document, { given, choice });
   if (!run.ok) return run;
-  const scheduled = scheduledTime(run.value, { date, now: call.deps.platform.clock.now() });
+  const timed = await withInheritedTimes(run.value, document.value, (name) =>
+    callApi(call, SchedulesService.getSchedule, { name, nextCount: 0, after: 0 }),
+  );
+  if (!timed.ok) return timed;
+  const scheduled = scheduledTime(timed.value, { date, now: call.deps.platform.clock.now() });
   if (!scheduled.ok) return scheduled;
   const flowId = chosenId(call, "");
   if (!flowId.ok) return flowId;

@@ -30,7 +30,7 @@ type Reading = Omit<FlowReading, "noun"> & {
 
 /** `timing` is null for a flow file. */
 export type RunDocument = FlowDocument & {
-  readonly timing: Pick<ScheduleDefinition, "when" | "timezone"> | null;
+  readonly timing: Pick<ScheduleDefinition, "when" | "timezone" | "needs"> | null;
 };
 
 export const hasSchedules = (document: unknown): document is Fields =>
@@ -89,12 +89,12 @@ async function readScheduledRun(document: Fields, reading: Reading): Read<RunDoc
   if (!read.ok) return err(inSchedule(read.error, path));
   const jobs = await withValues(read.value, reading);
   if (!jobs.ok) return err(inSchedule(jobs.error, path));
-  const { when, timezone, description } = read.value;
+  const { when, timezone, needs = [], description } = read.value;
   return ok({
     name,
     ...(description && { description }),
     jobs: jobs.value,
-    timing: { when, timezone },
+    timing: { when, timezone, needs },
   });
 }
 
