@@ -1,6 +1,9 @@
 import { Cron } from "croner";
 import type { UnixMillis } from "../model/ids.ts";
 
+/** Null is UTC without the time zone database, which is much faster. */
+type Zone = string | null;
+
 /** Caches parsed expressions, because parsing costs as much as finding a time. */
 const READ_MAX = 1_024;
 const read = new Map<string, Cron>();
@@ -9,14 +12,14 @@ const MINUTES = 60;
 const HOURS = 24;
 
 /** The next time after `after`; null if there is none. */
-export function nextCronTime(cron: string, timezone: string, after: UnixMillis): UnixMillis | null {
+export function nextCronTime(cron: string, timezone: Zone, after: UnixMillis): UnixMillis | null {
   const next = cronOf(cron, timezone).nextRun(new Date(after));
   return next === null ? null : (next.getTime() as UnixMillis);
 }
 
 /** The last times up to and including `until`, newest first. */
 export const lastCronTimes = (
-  { cron, timezone }: { readonly cron: string; readonly timezone: string },
+  { cron, timezone }: { readonly cron: string; readonly timezone: Zone },
   until: UnixMillis,
   count: number,
 ): readonly UnixMillis[] =>
@@ -27,14 +30,14 @@ export const lastCronTimes = (
     .filter((at) => at <= until)
     .slice(0, count);
 
-function cronOf(cron: string, timezone: string): Cron {
+function cronOf(cron: string, timezone: Zone): Cron {
   const key = `${timezone} ${cron}`;
   const known = read.get(key);
   if (known !== undefined) return known;
   if (read.size >= READ_MAX) read.clear();
   const made = new Cron(withFixedHours(cron), {
     mode: "5-part",
-    timezone,
+    ...(timezone === null ? { utcOffset: 0 } : { timezone }),
     fixedTimeRule: "no-wildcard",
   });
   read.set(key, made);

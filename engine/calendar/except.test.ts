@@ -1,7 +1,7 @@
-import { expect, test } from "bun:test";
+import { expect, spyOn, test } from "bun:test";
 import type { UnixMillis } from "../model/ids.ts";
 import type { When } from "../model/schedule.ts";
-import { lastInstants, nextInstants } from "./instants.ts";
+import { lastInstants, nextInstant, nextInstants, undecidedInstant } from "./instants.ts";
 
 const at = (text: string): UnixMillis => Date.parse(`2026-12-${text}:00+01:00`) as UnixMillis;
 
@@ -15,4 +15,56 @@ test.each<When>([
 
   expect(nextInstants(calendar, at("24T22:30"), 3)).toEqual(around);
   expect(lastInstants(calendar, at("27T01:30"), 3)).toEqual(around.toReversed());
+});
+
+const DAY_MILLIS = 86_400_000;
+const SUNDAY = at("27T12:00");
+
+/** Excepts 400 dates from `SUNDAY` on, `days` apart. */
+const excepting = (when: When, days: number) => ({
+  when,
+  timezone: "Etc/GMT-1",
+  startsAt: SUNDAY,
+  except: Array.from({ length: 400 }, (_, i) =>
+    new Date(SUNDAY + i * days * DAY_MILLIS).toISOString().slice(0, 10),
+  ),
+});
+
+const spyOnConversions = () => spyOn(Intl.DateTimeFormat.prototype, "formatToParts");
+
+test.each<[When, number]>([
+  [{ kind: "cron", cron: "* * * * *" }, 1],
+  [{ kind: "cron", cron: "@weekly" }, 7],
+  [{ kind: "every", everyMillis: 1_000 }, 1],
+])("skips excepted dates without a time zone conversion for each: %j", (when, days) => {
+  using conversions = spyOnConversions();
+
+  const next = nextInstant(excepting(when, days), SUNDAY);
+
+  expect<number | null>(next).toBe(at("27T00:00") + 400 * days * DAY_MILLIS);
+  expect(conversions.mock.calls.length).toBeLessThan(50);
+});
+
+test("searches for the instant of inherited times again only when they change", () => {
+  const calendar = excepting({ kind: "every", everyMillis: 2 * DAY_MILLIS }, 2);
+  const heir = { ...calendar, nextAt: SUNDAY, lastAt: SUNDAY };
+  undecidedInstant(heir);
+  using conversions = spyOnConversions();
+
+  expect<number | null>(undecidedInstant({ ...heir })).toBe(SUNDAY + 800 * DAY_MILLIS);
+  expect(conversions).not.toHaveBeenCalled();
+  expect(undecidedInstant({ ...heir, when: { kind: "cron", cron: "@daily" } })).toBe(
+    at("28T00:00"),
+  );
+});
+
+test("counts back over excepted dates without listing the instants of each", () => {
+  const calendar = excepting({ kind: "cron", cron: "* * * * *" }, 1);
+  const resumed = (at("27T00:00") + 400 * DAY_MILLIS) as UnixMillis;
+  using conversions = spyOnConversions();
+
+  const instants = lastInstants(calendar, resumed, 2);
+
+  expect(instants).toEqual([resumed, at("26T23:59")]);
+  expect(conversions.mock.calls.length).toBeLessThan(100);
 });

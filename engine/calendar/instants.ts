@@ -1,6 +1,6 @@
 import { localDate } from "../lib/local-time.ts";
 import type { UnixMillis } from "../model/ids.ts";
-import type { Timing } from "../model/schedule.ts";
+import type { Timing, When } from "../model/schedule.ts";
 import type { Triggers } from "../model/triggers/triggers.ts";
 import { lastCronTimes, nextCronTime } from "./cron-times.ts";
 import { instantOf } from "./time-zones.ts";
@@ -9,11 +9,15 @@ export type Calendar = Timing & Pick<Triggers, "except">;
 
 const DAY_MILLIS = 86_400_000;
 
+/** By the `except` of a schedule. The leader and every list need this until its first run. */
+const undecided = new WeakMap<object, { readonly key: string; readonly at: UnixMillis | null }>();
+
 /** The first instant after `after`; null if there are no more. */
 export function nextInstant(calendar: Calendar, after: UnixMillis): UnixMillis | null {
   let at = nextRegular(calendar, after);
   while (at !== null && isExcepted(calendar, at)) {
-    at = nextRegular(calendar, Math.max(at, midnight(calendar, at, 1) - 1) as UnixMillis);
+    const end = pastExcepted(calendar, at, 1);
+    at = end === null ? null : nextRegular(calendar, Math.max(at, end - 1) as UnixMillis);
   }
   return at;
 }
@@ -28,7 +32,9 @@ export function lastInstants(
   const excepted = instants.find((at) => isExcepted(calendar, at));
   if (excepted === undefined) return instants;
   const later = instants.filter((at) => at > excepted);
-  const dayBefore = (Math.min(excepted, midnight(calendar, excepted, 0)) - 1) as UnixMillis;
+  const start = pastExcepted(calendar, excepted, -1);
+  if (start === null) return later;
+  const dayBefore = (Math.min(excepted, start) - 1) as UnixMillis;
   return [...later, ...lastInstants(calendar, dayBefore, count - later.length)];
 }
 
@@ -42,8 +48,14 @@ export const isExcepted = ({ except, timezone }: Calendar, at: UnixMillis): bool
 export function undecidedInstant(
   schedule: Calendar & { readonly nextAt: UnixMillis | null; readonly lastAt: UnixMillis },
 ): UnixMillis | null {
-  const { nextAt, lastAt } = schedule;
-  return nextAt !== null && nextAt <= lastAt ? nextInstant(schedule, lastAt) : nextAt;
+  const { nextAt, lastAt, when, timezone, startsAt, except } = schedule;
+  if (nextAt === null || nextAt > lastAt) return nextAt;
+  const key = JSON.stringify([lastAt, when, timezone, startsAt]);
+  const known = except && undecided.get(except);
+  if (known?.key === key) return known.at;
+  const at = nextInstant(schedule, lastAt);
+  if (except !== undefined) undecided.set(except, { key, at });
+  return at;
 }
 
 /** The first `count` instants after `after`. */
@@ -115,10 +127,30 @@ function lastRegular(
   }
 }
 
-/** The start of the local day that is `days` after that of `at`. */
-function midnight({ timezone }: Timing, at: UnixMillis, days: number): UnixMillis {
-  const [date] = new Date(Date.parse(localDate(at, timezone)) + days * DAY_MILLIS)
-    .toISOString()
-    .split("T");
-  return instantOf(`${date} 00:00`, timezone) ?? at;
+/**
+ * The time from which a search continues after the excepted instant `at`, or null if no date
+ * follows in that direction. It steps through dates without the zone, because conversions are slow.
+ */
+function pastExcepted(
+  { when, timezone, except }: Calendar,
+  at: UnixMillis,
+  direction: 1 | -1,
+): UnixMillis | null {
+  if (when.kind === "every" && when.everyMillis >= DAY_MILLIS) return at;
+  const excepted = new Set(except?.map(Date.parse));
+  let day: number | null = Date.parse(localDate(at, timezone));
+  while (day !== null && excepted.has(day)) day = adjacentDay(when, day, direction);
+  if (day === null) return null;
+  const [date] = new Date(direction > 0 ? day : day + DAY_MILLIS).toISOString().split("T");
+  return instantOf(`${date} 00:00`, timezone);
+}
+
+/** The next or previous date that can have instants. Dates are their midnight in UTC. */
+function adjacentDay(when: When, day: number, direction: 1 | -1): number | null {
+  if (when.kind !== "cron") return day + direction * DAY_MILLIS;
+  const [at = null] =
+    direction > 0
+      ? [nextCronTime(when.cron, null, (day + DAY_MILLIS - 1) as UnixMillis)]
+      : lastCronTimes({ cron: when.cron, timezone: null }, (day - 1) as UnixMillis, 1);
+  return at === null ? null : Math.floor(at / DAY_MILLIS) * DAY_MILLIS;
 }

@@ -50,8 +50,9 @@ export function nextFiring(schedule: Watched, now: UnixMillis, isIdle: boolean):
 
 function due(schedule: Watched, nextAt: UnixMillis, now: UnixMillis): NextFiring {
   const { catchUpMax, jitterMillis } = schedule;
-  const newest =
-    catchUpMax === CATCH_UP_ALL ? [] : lastInstants(schedule, now, Math.max(catchUpMax, 1));
+  const following = nextInstant(schedule, nextAt);
+  const maySkip = catchUpMax !== CATCH_UP_ALL && following !== null && following <= now;
+  const newest = maySkip ? lastInstants(schedule, now, Math.max(catchUpMax, 1)) : [];
   const instant = newest.findLast((at) => at >= nextAt) ?? nextAt;
   const isLate = now - instant > LATE_MILLIS_MAX + jitterMillis;
   const starts = catchUpMax > 0 || !(isLate || wasPausedAt(schedule, instant));
@@ -61,7 +62,7 @@ function due(schedule: Watched, nextAt: UnixMillis, now: UnixMillis): NextFiring
     starts,
     cause: "due",
     instant,
-    nextAt: nextInstant(schedule, instant),
+    nextAt: instant === nextAt ? following : nextInstant(schedule, instant),
     missedAt: instant > nextAt || !starts ? nextAt : null,
     ...(missedCount > 1 && { missedCount }),
   };
