@@ -19,10 +19,18 @@ const FIELDS = [
 type CronField = (typeof FIELDS)[number];
 
 const FIVE = "five: minute hour day month weekday";
+/** Enough to list every value of every field. */
+const LENGTH_MAX = 500;
 
 /** Null when the expression is valid. */
 export function cronError(cron: string): CronError | null {
-  if (isRight(cron)) return null;
+  if (cron.length > LENGTH_MAX) {
+    return { message: `is longer than ${LENGTH_MAX} characters`, suggestion: "use ranges: 0-30" };
+  }
+  return isRight(cron) ? null : syntaxError(cron);
+}
+
+function syntaxError(cron: string): CronError {
   const own = ownField(cron.trim());
   if (own !== null) return { message: `"${cron}" is not standard cron syntax`, suggestion: own };
   if (cron.trim().startsWith("@")) {
