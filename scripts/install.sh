@@ -26,10 +26,10 @@ platform() {
 }
 
 sha256() {
-  if command -v sha256sum >/dev/null 2>&1; then sha256sum "$1"
-  elif command -v shasum >/dev/null 2>&1; then shasum -a 256 "$1"
-  else openssl dgst -sha256 -r "$1"
-  fi | cut -d' ' -f1
+  if command -v sha256sum >/dev/null 2>&1; then sha256sum
+  elif command -v shasum >/dev/null 2>&1; then shasum -a 256
+  else openssl dgst -sha256 -r
+  fi <"$1" | cut -d' ' -f1
 }
 
 # $1 = name, $2 = file
