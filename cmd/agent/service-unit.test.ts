@@ -25,6 +25,15 @@ test("sets the user, and quotes words that systemd would split or expand", () =>
   expect(unit).toContain('User=nl\nExecStart="/opt/my nl/nl" agent --name "a\\"b" 100%% $$HOME\n');
 });
 
+test.each(["/home/o'brien/nl", "/home/CORP\\ann/nl", "/home/pc$/nl"])(
+  "a shell starts %s, which systemd cannot",
+  (program) => {
+    const unit = serviceUnit({ manager: "user", command: [program, "agent"], user: null });
+
+    expect(unit).toContain("\nExecStart=/bin/sh -c ");
+  },
+);
+
 test("with SELinux, a shell starts a system service and opens its log", () => {
   const node = { command: ["/root/nl", "agent"], user: null, log: "/root/my data/nl.log" };
 

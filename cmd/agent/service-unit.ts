@@ -1,6 +1,7 @@
 import { existsSync } from "node:fs";
-import { homedir } from "node:os";
+import { homedir, hostname } from "node:os";
 import { join } from "node:path";
+import { tryReadFile } from "../../engine/storage/small-files/try-read-file.ts";
 import { shellWord } from "../cli/program-name.ts";
 import type { World } from "../cli/world.ts";
 
@@ -33,6 +34,8 @@ const USER_RESTART = `# A user's unit cannot wait for the network. With this del
 RestartSec=5
 `;
 
+export const machineName = (): string => tryReadFile("/etc/machine-id")?.trim() || hostname();
+
 export function unitDirectory(manager: Manager, env: World["env"]): string {
   if (manager === "system") return "/etc/systemd/system";
   return join(env["XDG_CONFIG_HOME"] || join(env["HOME"] || homedir(), ".config"), "systemd/user");
@@ -49,7 +52,7 @@ export const serviceUnit = ({
   hasSelinux = existsSync("/sys/fs/selinux/enforce"),
 }: ServiceUnit): string => `[Unit]
 Description=nl, a distributed job scheduler
-${manager === "system" ? SYSTEM_DEPENDENCIES : ""}
+${manager === "system" ? SYSTEM_DEPENDENCIES : hostCondition()}
 [Service]
 ${user === null ? "" : `User=${user}\n`}${execStart(command, log, hasSelinux && manager === "system")}
 ExecReload=/bin/kill -HUP $MAINPID
@@ -64,14 +67,22 @@ LimitNOFILE=65536
 WantedBy=${manager === "system" ? "multi-user" : "default"}.target
 ${uid === null || uid === 0 ? "" : `\n${userManager(uid)}`}`;
 
+/** One match is enough, because DHCP may change the hostname, and a diskless boot the id. */
+const hostCondition = (): string => `# Other machines may share this home directory.
+ConditionHost=|${machineName()}
+ConditionHost=|${hostname()}
+`;
+
 /**
  * SELinux confines the system's manager, which can neither run a program nor open a log in a home
- * directory. A shell that it starts is not confined.
+ * directory. A shell that it starts is not confined. systemd also rejects quotes and backslashes in
+ * the path of a program, and does not undo the doubling of a `$` there.
  */
 function execStart(command: readonly string[], log: string | null, isConfined: boolean): string {
   const script = `exec "$@"${log === null ? "" : ` >>${shellWord(log)} 2>&1`}`;
-  const words = isConfined ? ["/bin/sh", "-c", script, "nl", ...command] : command;
-  const output = log === null || isConfined ? "" : `\nStandardOutput=append:${literal(log)}`;
+  const needsShell = isConfined || /['"\\$]/.test(command[0] ?? "");
+  const words = needsShell ? ["/bin/sh", "-c", script, "nl", ...command] : command;
+  const output = log === null || needsShell ? "" : `\nStandardOutput=append:${literal(log)}`;
   return `ExecStart=${words.map(quoted).join(" ")}${output}`;
 }
 
