@@ -56,9 +56,13 @@ describe.skipIf(isMissing("root", "ip", "ssh", "sshd", "crontab"))("a local clus
   const nodeIn = ({ stdout }: Outcome, host: string): string =>
     new RegExp(`^${host} +(\\S+)`, "m").exec(stdout)?.[1] ?? "";
 
-  async function startHost(name: string, manager: HostOptions["manager"]): Promise<SshHost> {
+  async function startHost(
+    name: string,
+    manager: HostOptions["manager"],
+    shared: Pick<HostOptions, "home"> = {},
+  ): Promise<SshHost> {
     const machine = await network.addMachine();
-    const host = await SshHost.start(lab, { name, machine, publicKey, manager });
+    const host = await SshHost.start(lab, { name, machine, publicKey, manager, ...shared });
     appendFileSync(lab.path("known_hosts"), `${host.address} ${host.read("host-key.pub")}`);
     appendFileSync(lab.path("ssh_config"), `Host ${name} ${name}-*\nHostName ${host.address}\n`);
     return host;
@@ -217,6 +221,23 @@ Host *-dropping\nProxyCommand ${SHORT_PROXY}\n`,
     expect(await adding.stderr.text()).toMatch(/root@systemd: cannot [\w ]+: interrupted/);
     expect(await members()).toEqual(["n1", "n2", "n3"]);
     await until("the host has deleted the binary", () => !existsSync(systemd.path("lib/nl/nl")));
+  });
+
+  test("hosts that share a home directory keep their own units, also if one fails", async () => {
+    const gpu = await startHost("gpu", "systemd");
+    const cpu = await startHost("cpu", "systemd", { home: gpu.path("ann") });
+    for (const host of [gpu, cpu]) host.run("mkdir -m 777 /run/local");
+    const add = ["cluster", "add", "--dir", "/run/local/node"];
+    const units = "ann/.config/systemd/user";
+    const added = await nl(...add, "--label", "gpu=a100", "ann@gpu");
+
+    const failed = await run([...add, "--driver", "docker", "--timeout", "1s", "ann@cpu"]);
+    await until("the host has deleted the node", () => cpu.run("ls /run/local") === "");
+    const left = readdirSync(gpu.path(units)).map((name) => gpu.read(units, name));
+    await nl("cluster", "leave", nodeIn(added, "ann@gpu"));
+
+    expect(failed.stderr).toContain("ann@cpu: cannot run a job: ");
+    expect(left).toEqual([expect.stringMatching(/ConditionHost=\|gpu\n.*gpu=a100/s)]);
   });
 
   let worker = "";

@@ -19,18 +19,21 @@ export type HostOptions = {
   readonly publicKey: string;
   /** `systemd` is a script that logs its calls and starts the command of the unit. */
   readonly manager: "systemd" | "cron" | "none";
+  /** The home of `ann`, if it is that of another host. */
+  readonly home?: string;
 };
 
 const ANN = 61_234;
 
 const SYSTEMCTL = `#!/bin/sh
 echo "$*" >>"$HOME/systemctl.log"
-unit=/etc/systemd/system/nl.service
-[ "$1" = --system ] || unit=$HOME/.config/systemd/user/nl.service
-pid=$(cat "$HOME/unit.pid" 2>/dev/null)
+for name; do :; done
+unit=/etc/systemd/system/$name
+[ "$1" = --system ] || unit=$HOME/.config/systemd/user/$name
+pid=$(cat "$HOME/$(hostname).pid" 2>/dev/null)
 case $2 in
   enable) setsid $(sed -n 's/^ExecStart=//p' "$unit") </dev/null >>"$HOME/journal" 2>&1 &
-    echo $! >"$HOME/unit.pid" ;;
+    echo $! >"$HOME/$(hostname).pid" ;;
   stop | disable) kill "$pid"; while kill -0 "$pid"; do sleep 0.1; done 2>/dev/null ;;
   is-active) kill -0 "$pid" ;;
   is-enabled) [ -e "$unit" ] ;;
@@ -102,7 +105,7 @@ export function createKey(path: string): string {
   return readFileSync(`${path}.pub`, "utf8");
 }
 
-function writeFiles(directory: string, { name, publicKey, manager }: HostOptions): void {
+function writeFiles(directory: string, { name, publicKey, manager, home }: HostOptions): void {
   for (const one of ["root", "ann", "lib", "units", "bin"]) {
     mkdirSync(join(directory, one), { recursive: true });
   }
@@ -111,7 +114,7 @@ function writeFiles(directory: string, { name, publicKey, manager }: HostOptions
   const session = join(ENVIRONMENTS.unpacked, "usr/lib/openssh/sshd-session");
   const files: Record<string, string> = {
     passwd: `root:*:0:0::${directory}/root:/bin/sh
-ann:*:${ANN}:${ANN}::${directory}/ann:/bin/sh
+ann:*:${ANN}:${ANN}::${home ?? join(directory, "ann")}:/bin/sh
 sshd:*:101:65534::/run/sshd:/bin/false
 nobody:*:65534:65534::/:/bin/false\n`,
     "machine-id": `${name}\n`,

@@ -1,5 +1,4 @@
 import { existsSync, linkSync, readdirSync, renameSync, rmSync, statfsSync } from "node:fs";
-import { hostname } from "node:os";
 import { join, resolve } from "node:path";
 import { tryParseJson } from "../../../engine/lib/try-parse-json.ts";
 import { isWorkerOnly, KnownServers } from "../../../engine/node/known-servers.ts";
@@ -8,6 +7,7 @@ import { replaceFile } from "../../../engine/storage/small-files/replace-file.ts
 import { tryReadFile } from "../../../engine/storage/small-files/try-read-file.ts";
 import { joinedDirectory, ownAddresses } from "../../agent/join-defaults.ts";
 import { joinOrMove } from "../../agent/join-or-move.ts";
+import { machineName } from "../../agent/service-unit.ts";
 import { listenAddresses } from "../../agent/settings/listen-addresses.ts";
 import { nodeSettings } from "../../agent/settings/node-settings.ts";
 import { Invocation } from "../../cli/invocation.ts";
@@ -121,7 +121,7 @@ export class HostNode {
   async remove(): Promise<void> {
     await this.#service.remove();
     rmSync(this.directory, { recursive: true, force: true });
-    if (!this.#hadProgram) rmSync(this.#program, { force: true });
+    if (!this.#hadProgram && !this.#service.mayShareHome) rmSync(this.#program, { force: true });
   }
 
   /** Returns whether the node had lost all servers. Otherwise it learns the others by itself. */
@@ -170,8 +170,6 @@ export class HostNode {
     replaceFile(join(this.directory, "added.json"), `${JSON.stringify(installation, null, 2)}\n`);
   }
 }
-
-const machineName = (): string => tryReadFile("/etc/machine-id")?.trim() || hostname();
 
 const withoutEmpty = (flags: NodeFlags): NodeFlags =>
   Object.fromEntries(Object.entries(flags).filter(([, value]) => String(value) !== ""));

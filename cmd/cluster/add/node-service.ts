@@ -1,10 +1,21 @@
-import { closeSync, existsSync, openSync, rmSync, statSync } from "node:fs";
+import {
+  closeSync,
+  existsSync,
+  mkdirSync,
+  openSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from "node:fs";
 import { basename, dirname, join } from "node:path";
 import type { Result } from "../../../engine/lib/result.ts";
 import { tryReadFile } from "../../../engine/storage/small-files/try-read-file.ts";
-import { type Manager, quoted, unitDirectory } from "../../agent/service-unit.ts";
+import { joinedDirectory } from "../../agent/join-defaults.ts";
+import { type Manager, machineName, quoted, unitDirectory } from "../../agent/service-unit.ts";
 import { nlFailure } from "../../cli/nl-failure.ts";
 import { nodeLog } from "../../data-root/cluster-file.ts";
+import { withoutLinks } from "../../data-root/data-root.ts";
 import { agentPid, logBytes, logSince, stopAgent } from "../../data-root/node-process.ts";
 import { cronWord, setRebootLine } from "../../dev-cluster/at-boot/cron-line.ts";
 import { enableLingering, isLingering } from "../../dev-cluster/at-boot/lingering.ts";
@@ -25,14 +36,21 @@ type Started = Pick<Replies["started"], "how" | "warning">;
  * background process that cron starts again at boot.
  */
 export class NodeService {
+  /** Nodes of other hosts may then use the same program and directory of units. */
+  readonly mayShareHome: boolean;
   readonly #program: string;
   readonly #directory: string;
   readonly #manager: Manager = process.getuid?.() === 0 ? "system" : "user";
-  readonly #unit = join(unitDirectory(this.#manager, process.env), UNIT);
+  readonly #name: string;
+  readonly #unit: string;
 
   constructor(program: string, directory: string) {
     this.#program = program;
     this.#directory = directory;
+    this.mayShareHome =
+      this.#manager === "user" && directory !== withoutLinks(joinedDirectory(process.env));
+    this.#name = this.mayShareHome ? `nl-${machineName()}.service` : UNIT;
+    this.#unit = join(unitDirectory(this.#manager, process.env), this.#name);
   }
 
   get #agentPid(): number | null {
@@ -49,10 +67,10 @@ export class NodeService {
   requireOwnUnit(): void {
     if (this.#hasOwnUnit()) return;
     // The unit of the Debian package is in another directory.
-    if (!existsSync(this.#unit) && !this.#systemctl("is-enabled", UNIT).ok) return;
+    if (!existsSync(this.#unit) && !this.#systemctl("is-enabled", this.#name).ok) return;
     throw nlFailure(
       "wrong_state",
-      `the service ${UNIT} belongs to another node`,
+      `the service ${this.#name} belongs to another node`,
       "to upgrade that node: nl help upgrades; to replace it, remove it and its unit",
     );
   }
@@ -62,7 +80,7 @@ export class NodeService {
     const words = ["--dir", this.#directory, ...flagWords(flags)];
     const pid = this.#agentPid;
     const hasSystemd = this.#hasSystemd();
-    if (hasSystemd && this.#hasOwnUnit()) this.#systemctl("stop", UNIT);
+    if (hasSystemd && this.#hasOwnUnit()) this.#systemctl("stop", this.#name);
     if (pid !== null && this.#agentPid === pid) await stopAgent(pid, STOP_LIMIT_MILLIS);
     return hasSystemd ? this.#startUnit(words) : this.#startInBackground(words);
   }
@@ -70,7 +88,7 @@ export class NodeService {
   /** Stops the node with its tasks, and removes what `start` installed. */
   async remove(): Promise<void> {
     if (this.#hasOwnUnit()) {
-      this.#systemctl("disable", "--now", UNIT);
+      this.#systemctl("disable", "--now", this.#name);
       rmSync(this.#unit);
       this.#systemctl("daemon-reload");
     }
@@ -93,14 +111,27 @@ export class NodeService {
   }
 
   async #startUnit(words: readonly string[]): Promise<Started> {
-    requireSuccess(run([this.#program, "service", "install", ...words]));
+    const staging = join(this.#directory, "systemd", this.#manager);
+    requireSuccess(run([this.#program, "service", "install", "--unit-dir", staging, ...words]));
+    mkdirSync(dirname(this.#unit), { recursive: true });
+    writeFileSync(this.#unit, readFileSync(join(staging, UNIT)), { mode: 0o644 });
+    rmSync(dirname(staging), { recursive: true });
     requireSuccess(this.#systemctl("daemon-reload"));
-    this.#systemctl("reset-failed", UNIT);
-    requireSuccess(this.#systemctl("enable", "--now", UNIT));
+    this.#systemctl("reset-failed", this.#name);
+    requireSuccess(this.#systemctl("enable", "--now", this.#name));
     this.#setRebootLine(null);
-    const journal = ["journalctl", `--${this.#manager}`, "--unit", UNIT, "-o", "cat", "-n", "20"];
+    const journal = [
+      "journalctl",
+      `--${this.#manager}`,
+      "--unit",
+      this.#name,
+      "-o",
+      "cat",
+      "-n",
+      "20",
+    ];
     await this.#untilServing({
-      isRunning: () => this.#systemctl("is-active", UNIT).ok,
+      isRunning: () => this.#systemctl("is-active", this.#name).ok,
       log: () => {
         const read = run(journal);
         return read.ok ? read.value.trimEnd().split("\n") : [];
