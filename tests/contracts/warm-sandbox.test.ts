@@ -82,6 +82,25 @@ if (!isMissing("bubblewrap")) {
     expect(names?.join(" ")).toBe("HOME NL_ATTEMPT NL_FENCE NL_JOB_ID PATH PWD");
   });
 
+  test("an element runs the first usable program on its PATH", async () => {
+    const source = join(lab.directory, "programs");
+    const programs = { a: ["", 0o644], b: ["", 0o755], c: ["#!/bin/sh\n", 0o755] } as const;
+    for (const [name, [head, mode]] of Object.entries(programs)) {
+      mkdirSync(join(source, name), { recursive: true });
+      writeFileSync(join(source, name, "7"), `${head}echo ${name} $# "$V"`, { mode });
+    }
+    const mounts = [{ source, target: "/p", readOnly: true }];
+    const run = async (path: string) => {
+      const env = { PATH: path, V: "x=y" };
+      const { stdout, exit } = await lab.run(["7", "", "0"], {}, { mounts, env });
+      return stdout || exit.exitCode;
+    };
+
+    const results = await Array.fromAsync(["/x:/p/c:/p/b", "/p/b:/p/c", "/p/a:/p/c", "/x"], run);
+
+    expect(results).toEqual(["c 2 x=y\n", "b 2 x=y\n", "c 2 x=y\n", 127]);
+  });
+
   test("elements that run at once do not share a sandbox", async () => {
     const running = await lab.start(sh(`${SANDBOX_ID}; sleep 1000`));
     await firstOutput(running);

@@ -4,8 +4,9 @@ import { type ArgumentRule, EPERM } from "../seccomp/seccomp-rules.ts";
 import { ALLOWED_CALLS } from "../seccomp/system-calls.ts";
 import program from "./starter.pl" with { type: "text" };
 
-/** The calls that only the starter makes. */
+/** The starter's calls that a task may not make, or not with every argument. */
 const PRIVILEGED_CALLS = [
+  { name: "clone", x64: 56, arm64: 220 },
   { name: "mount", x64: 165, arm64: 40 },
   { name: "umount2", x64: 166, arm64: 39 },
   { name: "unshare", x64: 272, arm64: 97 },
@@ -26,13 +27,15 @@ const STARTER_RULES: readonly ArgumentRule[] = ALLOWED_CALLS.flatMap(({ name, x6
     : [],
 );
 
+const PROGRAM_WORDS = new Set(program.match(/(?<=["{])\w+(?=["}])/g));
+
 /** The command line of a starter. Its settings are pairs of a name and a value. */
 export function starterCommand(
   machine: FilterMachine,
   isolation: Isolation | null,
 ): readonly string[] {
   const calls = [...ALLOWED_CALLS, ...PRIVILEGED_CALLS]
-    .filter(({ name }) => program.includes(`"${name}"`) || program.includes(`{${name}}`))
+    .filter(({ name }) => PROGRAM_WORDS.has(name))
     .flatMap((call) => [call.name, `${call[machine]}`]);
   const settings = isolation === null ? [] : isolationSettings(machine, isolation);
   return ["perl", "-f", "-e", program, "--", ...calls, ...settings];

@@ -5,14 +5,19 @@ BEGIN { @INC = () }
 
 my %setting = @ARGV;
 my $is_isolated = exists $setting{filter};
-my $filter = pack "H*", $setting{filter};
+my $filter = pack "H*", delete $setting{filter};
+# A system call would get the address of a string.
+$_ += 0 for values %setting;
+my ($uid, $gid) = @setting{qw(uid gid)};
 $0 = "nl-starter";
 
+sub HEADER () { "V5" }
 sub STARTED () { 0 }
 sub EXITED () { 3 }
 sub BACKGROUND () { 4 }
 sub CHUNK_BYTES () { 65536 }
 
+sub ENOENT () { 2 }
 sub SIGKILL () { 9 }
 sub SIGCHLD () { 17 }
 sub SIG_BLOCK () { 0 }
@@ -24,6 +29,7 @@ sub O_NONBLOCK () { 04000 }
 sub O_CLOEXEC () { 02000000 }
 sub WNOHANG () { 1 }
 sub WAIT_ALL () { 0x40000000 }
+sub CLONE_VFORK () { 0x4000 }
 sub CLONE_NEWNS () { 0x20000 }
 sub CLONE_NEWIPC () { 0x8000000 }
 sub MS_NOSUID_NODEV () { 6 }
@@ -40,6 +46,7 @@ sub PR_SET_NO_NEW_PRIVS () { 38 }
 sub SECCOMP_MODE_FILTER () { 2 }
 sub CAPABILITY_VERSION () { 0x20080522 }
 
+my $clone_flags = SIGCHLD | CLONE_VFORK | ($is_isolated ? CLONE_NEWIPC : 0);
 my $child_signal = pack "Q", 1 << (SIGCHLD - 1);
 my $no_capabilities = pack "L6";
 my $capability_header = pack "L2", CAPABILITY_VERSION, 0;
@@ -63,6 +70,8 @@ sub call {
 }
 
 sub set_up {
+  # Perl ignores this signal, which the elements would inherit.
+  $SIG{FPE} = "DEFAULT";
   call "prctl", PR_SET_PDEATHSIG, SIGKILL;
   call "prctl", PR_SET_DUMPABLE, 0;
   call "prctl", PR_SET_CHILD_SUBREAPER, 1;
@@ -77,7 +86,7 @@ sub set_up {
   mount_scratch($_) for keys %scratch_bytes;
   $terminal_modes = terminal_modes();
   # An ordinary user's elements could change the settings of the namespaces, such as pid_max.
-  unless ($setting{uid}) {
+  unless ($uid) {
     call "mount", "/proc/sys", "/proc/sys", 0, MS_BIND, 0;
     call "mount", 0, "/proc/sys", 0, MS_BIND | MS_REMOUNT_RDONLY_NOEXEC | MS_NOSUID_NODEV, 0;
   }
@@ -92,38 +101,27 @@ sub set_up {
 
 # A request with its length, or an empty string at the end of the input.
 sub read_request {
-  my ($from) = @_;
   my $request = "";
   while (length($request) < 4 || length($request) < 4 + unpack "V", $request) {
-    sysread $from, $request, CHUNK_BYTES, length $request or return "";
+    sysread STDIN, $request, CHUNK_BYTES, length $request or return "";
   }
   return $request;
 }
 
-sub header { pack "V5", @_ }
+sub header { pack HEADER, @_ }
 
-# The child is prepared while the host and the agent choose the next element. Its request passes
-# through the starter, so that no other child can take it if this one fails.
 sub run {
   pipe my $stdout, my $to_stdout and pipe my $stderr, my $to_stderr or die "pipe: $!\n";
-  pipe my $requests, my $to_child or die "pipe: $!\n";
   # The element may reopen them as /dev/stdout and /dev/stderr.
-  chmod 0666, $to_stdout, $to_stderr if $setting{uid};
-  ($status, $cpu_micros, $peak_kibibytes) = (undef, 0, 0);
-  $main = fork // die "fork: $!\n";
-  if ($main == 0) {
-    close $to_child;
-    # Each element opens its own, because flags and locks stay with an open file.
-    open my $empty, "<", "/dev/null" or die "/dev/null: $!\n";
-    isolate() if $is_isolated;
-    become(read_request($requests) || exit, $empty, $to_stdout, $to_stderr);
-  }
-  close $_ for $to_stdout, $to_stderr, $requests;
-  my $request = read_request(\*STDIN);
+  chmod 0666, $to_stdout, $to_stderr if $uid;
+  # Each element gets its own, because flags and locks stay with an open file.
+  open my $empty, "<", "/dev/null" or die "/dev/null: $!\n";
+  my $request = read_request();
   # A release that came after its element has no content. The host is discarding the sandbox.
   return 0 if length $request <= 4;
-  print $to_child $request;
-  close $to_child;
+  ($status, $cpu_micros, $peak_kibibytes) = (undef, 0, 0);
+  $main = spawn($request, map { fileno $_ } $empty, $to_stdout, $to_stderr);
+  close $_ for $empty, $to_stdout, $to_stderr;
   my %pipes = (1 => $stdout, 2 => $stderr);
   my $unsent = relay(\%pipes);
   my $is_full = $is_isolated && $status && is_full("/tmp");
@@ -142,37 +140,64 @@ sub run {
   return 1;
 }
 
-# Leaves the child with the identity, capabilities and filter of a task in a new sandbox.
-sub isolate {
-  call "unshare", CLONE_NEWIPC;
-  if (my $uid = 0 + $setting{uid}) {
-    my $gid = 0 + $setting{gid};
-    call "setgroups", 0, 0;
-    call "setresgid", $gid, $gid, $gid;
-    call "setresuid", $uid, $uid, $uid;
-    $< == $uid && $> == $uid && $( == $gid && $) == $gid or die "did not become $uid:$gid\n";
-  }
-  call "capset", $capability_header, $no_capabilities;
-  call "prctl", PR_SET_SECCOMP, SECCOMP_MODE_FILTER, $filter_program;
-}
-
-# The child itself reports the start, so an element that was not reported has not run.
-sub become {
-  my ($request, $empty, $stdout, $stderr) = @_;
+# Returns the element's process. Each page that the child touches costs a page fault, so its
+# arguments are prepared here, and it makes plain system calls. The starter waits meanwhile.
+sub spawn {
+  my ($request, $stdin, $stdout, $stderr) = @_;
   my ($directory, $count, @words) = split /\0/, substr($request, 4), -1;
-  call "prctl", PR_SET_PDEATHSIG, SIGKILL;
-  call "setsid";
-  call "rt_sigprocmask", SIG_UNBLOCK, $child_signal, 0, 8;
-  chdir $directory or die "$directory: $!\n";
-  call "dup3", fileno $empty, 0, 0;
-  call "dup3", fileno $stdout, 1, 0;
-  call "dup3", fileno $stderr, 2, 0;
-  %ENV = splice @words, 0, $count;
-  syswrite $host, header(STARTED, $$) or exit 1;
+  my @pairs = splice @words, 0, $count;
+  my @variables = map { "$pairs[2 * $_]=$pairs[2 * $_ + 1]" } 0 .. $count / 2 - 1;
+  my @programs = program_paths($words[0], \@variables);
+  my ($argv, $envp) = (pack("p*", @words, undef), pack("p*", @variables, undef));
+  my $host_fd = fileno $host;
+  my $pid = syscall $setting{clone}, $clone_flags, 0, 0, 0, 0;
+  die "fork: $!\n" if $pid == -1;
+  return $pid if $pid;
+  isolate() if $is_isolated;
+  syscall($setting{chdir}, $directory) == 0 or die "$directory: $!\n";
+  syscall($setting{prctl}, PR_SET_PDEATHSIG, SIGKILL) == 0
+    and ($pid = syscall $setting{setsid}) > 0
+    and syscall($setting{rt_sigprocmask}, SIG_UNBLOCK, $child_signal, 0, 8) == 0
+    and syscall($setting{dup3}, $stdin, 0, 0) == 0
+    and syscall($setting{dup3}, $stdout, 1, 0) == 1
+    and syscall($setting{dup3}, $stderr, 2, 0) == 2
+    or die "cannot set up the process: $!\n";
+  # The child itself reports the start, so an element that was not reported has not run.
+  my $started = pack HEADER, STARTED, $pid;
+  syscall($setting{write}, $host_fd, $started, length $started) > 0 or exit 1;
+  for my $program (@programs) {
+    syscall $setting{execve}, $program, $argv, $envp;
+    last if $! != ENOENT;
+  }
+  # The C library handles the rare cases, such as a script without an interpreter line.
+  %ENV = @pairs;
   exec { $words[0] } @words;
   # A shell reports why the command cannot run, and exits with 126 or 127.
   exec "/bin/sh", "-c", 'exec "$@"', "nl", @words;
   exit 126;
+}
+
+# In the order of execvp(3).
+sub program_paths {
+  my ($name, $variables) = @_;
+  return $name if index($name, "/") >= 0;
+  my ($path) = grep { index($_, "PATH=") == 0 } @$variables or return;
+  return map { length $_ ? "$_/$name" : $name } split /:/, substr($path, 5), -1;
+}
+
+# Leaves the child with the identity, capabilities and filter of a task in a new sandbox.
+sub isolate {
+  if ($uid) {
+    syscall($setting{setgroups}, 0, 0) == 0
+      and syscall($setting{setresgid}, $gid, $gid, $gid) == 0
+      and syscall($setting{setresuid}, $uid, $uid, $uid) == 0
+      and syscall($setting{getegid}) == $gid
+      and syscall($setting{geteuid}) == $uid
+      or die "did not become $uid:$gid: $!\n";
+  }
+  syscall($setting{capset}, $capability_header, $no_capabilities) == 0 or die "capset: $!\n";
+  syscall($setting{prctl}, PR_SET_SECCOMP, SECCOMP_MODE_FILTER, $filter_program) == 0
+    or die "seccomp: $!\n";
 }
 
 # Copies output until the main process exits or, if it leaves others running, until the host
@@ -191,7 +216,7 @@ sub relay {
     else { vec($readable, fileno $_, 1) = 1 for values %$pipes }
     next if select($readable, $writable, undef, undef) < 1;
     # During an element, the input is either its release or ends, because the host has died.
-    $is_released = read_request(\*STDIN) || exit 1 if vec $readable, fileno STDIN, 1;
+    $is_released = read_request() || exit 1 if vec $readable, fileno STDIN, 1;
     for my $stream (sort keys %$pipes) {
       $unsent .= chunk($pipes, $stream, CHUNK_BYTES) if vec $readable, fileno $pipes->{$stream}, 1;
     }
