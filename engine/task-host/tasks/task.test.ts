@@ -18,7 +18,7 @@ import {
 } from "../drivers/task-driver.ts";
 import { TaskOutput } from "../output/task-output.ts";
 import { beganNow } from "./journal.ts";
-import { Task } from "./task.ts";
+import { Task, type TaskWorld } from "./task.ts";
 
 /** Tests the races of one task, with a driver that the test controls. */
 
@@ -115,7 +115,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
-type World = { readonly leaseHolds?: () => boolean; readonly hasFreeSpace?: () => boolean };
+type World = Partial<Pick<TaskWorld, "leaseHolds" | "hasFreeSpace" | "onEnd">>;
 
 function prepared(spec: Partial<JobSpec> = {}, world: World = {}) {
   const driver = new FakeDriver();
@@ -138,7 +138,7 @@ function prepared(spec: Partial<JobSpec> = {}, world: World = {}) {
       prepare: async ({ spec: wanted }) => ok({ ...EMPTY_SANDBOX, variables: {}, spec: wanted }),
       onStarted: async () => true,
       onChange: () => undefined,
-      onEnd: async () => undefined,
+      onEnd: world.onEnd ?? (async () => undefined),
     },
   });
   return { task, driver, running: driver.running };
@@ -189,6 +189,18 @@ test("the detail of a task that succeeds has all its notes", async () => {
   await run;
 
   expect(task.status.detail).toStartWith(`${note}; killed 1 background process (sort)`);
+});
+
+test("a stop between the exit and its record sends no signal", async () => {
+  const onEnd = async (): Promise<void> => task.stop("cancelled", 0);
+  const { task, driver, running, run } = create({ driver: "plain" }, { onEnd });
+
+  driver.go();
+  running.exit({ exitCode: 4 });
+  await run;
+
+  expect(running.signals).toEqual([]);
+  expect(task.status).toMatchObject({ phase: "exited", end: "exited", exitCode: 4 });
 });
 
 test("an exit before the first signal is the task's own", async () => {

@@ -321,6 +321,8 @@ export class Task {
     cancelTimeout();
     await this.#awaitShutdown(exit);
     this.#cancelKill();
+    // A later stop would repeat its KILL forever, to process ids that may be reused.
+    this.#running = null;
     const wasStopped = began.ending !== null || ((await this.#firstSignal) ?? false);
     const outcome = taskOutcome(exit, wasStopped ? this.#ending : null, this.request.spec);
     const hint = await failureHint({
