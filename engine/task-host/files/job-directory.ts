@@ -80,9 +80,12 @@ export class JobDirectory {
   /** Removes `path` and everything that a job left in it. A missing path is not an error. */
   static async remove(path: string): Promise<void> {
     if (await unlinkUnlessDirectory(path)) return;
-    using root = new JobDirectory(path);
-    // Each pass moves directories that are nested too deeply up to the root.
-    while (await root.#empty(root, 0));
+    {
+      using root = new JobDirectory(path);
+      // Each pass moves directories that are nested too deeply up to the root.
+      while (await root.#empty(root, 0));
+    }
+    // Closing a directory after its removal would wait for the disk on this thread.
     await rmdir(path).catch(ignoreMissing);
   }
 
@@ -219,15 +222,19 @@ export class JobDirectory {
   }
 
   async #removeDirectory(entry: Buffer, depth: number): Promise<boolean> {
+    const hasLifted = await this.#emptyOrLift(entry, depth);
+    await rmdir(entry).catch(ignoreMissing);
+    return hasLifted;
+  }
+
+  async #emptyOrLift(entry: Buffer, depth: number): Promise<boolean> {
     using child = new JobDirectory(entry);
     if (depth >= DEPTH_MAX) {
       await chmod(child.#self(), 0o700).catch(() => undefined);
       await rename(entry, this.#entry(crypto.randomUUID()));
       return true;
     }
-    const hasLifted = await child.#empty(this, depth + 1);
-    await rmdir(entry).catch(ignoreMissing);
-    return hasLifted;
+    return await child.#empty(this, depth + 1);
   }
 
   #replace<T>(path: Path, creation: Creation, create: (entry: Buffer) => T): T {

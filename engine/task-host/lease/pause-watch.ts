@@ -38,8 +38,11 @@ export class PauseWatch {
   }
 }
 
+let hasHardwareClock: boolean | undefined;
+
 function hardwareMillis(): number | null {
   // Some machines have no hardware clock, and an exception at every start of a task is expensive.
-  if (!existsSync(HARDWARE_CLOCK)) return null;
+  hasHardwareClock ??= existsSync(HARDWARE_CLOCK);
+  if (!hasHardwareClock) return null;
   return orNull(() => Number(readFileSync(HARDWARE_CLOCK, "latin1")) * 1000);
 }

@@ -33,6 +33,9 @@ export const FRAME_BYTES_MAX = 64 * 1024;
 const CHECK_AT = 16;
 const HEADER_BYTES = CHECK_AT + 4;
 
+/** Shared by all files, whose writes are synchronous. */
+const [frameHeader, markHeader] = [Buffer.alloc(HEADER_BYTES), Buffer.alloc(HEADER_BYTES)];
+
 /**
  * An append-only file of frames that can be emptied and reused. `fill` is a generation number
  * across all files of a stream: a file with a higher `fill` was written later.
@@ -46,8 +49,6 @@ export class FrameFile {
   /** Offset after its last byte in the attempt's combined output. */
   end = 0;
   readonly #path: string;
-  readonly #header = Buffer.alloc(HEADER_BYTES);
-  readonly #mark = Buffer.alloc(HEADER_BYTES);
   /** The time in the file's last mark. */
   #markedAt = 0;
   #fd: number | null = null;
@@ -60,9 +61,8 @@ export class FrameFile {
   /** Returns false if the write failed. The file is then unchanged. */
   append(frame: Frame): boolean {
     assert(frame.data.length <= FRAME_BYTES_MAX, "a frame fits its length field");
-    const header = this.#header;
-    encodeHeader(frame, header);
-    const parts = [...this.#markOf(frame), header, frame.data];
+    encodeHeader(frame, frameHeader);
+    const parts = [...this.#markOf(frame), frameHeader, frame.data];
     const length = parts.reduce((sum, part) => sum + part.length, 0);
     try {
       // What a short write left behind lies beyond `size`, so the next frame overwrites it.
@@ -155,8 +155,8 @@ export class FrameFile {
   #markOf(frame: Frame): readonly Uint8Array[] {
     if (frame.writtenAt === this.#markedAt) return [];
     const fields = { streamOffset: frame.writtenAt, followsLoss: false };
-    encodeHeader({ ...frame, ...fields, data: NO_DATA }, this.#mark);
-    return [this.#mark];
+    encodeHeader({ ...frame, ...fields, data: NO_DATA }, markHeader);
+    return [markHeader];
   }
 
   #open(): number {

@@ -75,7 +75,7 @@ export class OutputRetention {
     const bytes = directoryBytes(directory);
     this.#whole.set(directory, bytes);
     this.#bytes += bytes;
-    this.#freeSpace();
+    if (bytes > LITTLE_BYTES || this.#bytes > this.#quotaBytes) this.#freeSpace();
   }
 
   /** Called when the output is removed with its task. */

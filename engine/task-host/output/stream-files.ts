@@ -37,7 +37,7 @@ export class StreamFiles {
     this.stream = stream;
     this.#directory = directory;
     this.#disk = disk;
-    this.#head = new FrameFile(join(directory, `${stream}.head`), 0);
+    this.#head = new FrameFile(headPath(directory, stream), 0);
   }
 
   /**
@@ -145,6 +145,9 @@ export class StreamFiles {
     return new FrameFile(join(this.#directory, name), ++this.#lastFill);
   }
 }
+
+export const headPath = (directory: string, stream: OutputStream): string =>
+  `${directory}/${stream}.head`;
 
 export const listOutput = (directory: string): readonly string[] =>
   existsSync(directory) ? readdirSync(directory) : [];

@@ -9,7 +9,7 @@ import { BatchWriter } from "../batch-writer.ts";
 import { encodeStatus, SNAPSHOT_DONE } from "../wire.ts";
 
 /** Most short tasks end within this time, so that only their last status is sent. */
-const DEFER_MILLIS = 50;
+const DEFER_MILLIS = 100;
 
 /** Together they keep a batch below the agent's limit for a message. */
 const ITEMS_PER_BATCH_MAX = 500;

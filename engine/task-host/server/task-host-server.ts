@@ -191,9 +191,8 @@ export class TaskHostServer {
     const { tasks } = this.#options;
     const events = new SessionEvents((batch, done) => call.write(batch, done));
     const cancel = tasks.listen((status) => {
-      const isAwaited = status.phase === "exited" || !tasks.isElement(status.attemptId);
-      // While starts are waiting here, the next slot to become free does not need the agent.
-      events.addStatus(status, isAwaited && !tasks.hasWaitingStarts);
+      const mayBeShort = tasks.hasWaitingStarts || tasks.isElement(status.attemptId);
+      events.addStatus(status, status.phase === "exited" || !mayBeShort);
     });
     const onLeave = (): void => {
       cancel();
@@ -209,7 +208,8 @@ export class TaskHostServer {
   async #perform(call: SessionCall, events: SessionEvents): Promise<void> {
     try {
       const result = await this.#resultOf(call);
-      events.addReply(call.id, result, call.remove !== "" || !result.ok);
+      const isAwaited = call.remove !== "" && !this.#options.tasks.hasWaitingStarts;
+      events.addReply(call.id, result, isAwaited || !result.ok);
     } catch (error) {
       events.addReply(call.id, err({ kind: "unavailable", detail: String(error) }), true);
     }

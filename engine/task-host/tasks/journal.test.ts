@@ -221,6 +221,19 @@ test("a deferred record becomes durable even if no other follows", async () => {
   expect((await opened()).tasks.size).toBe(1);
 });
 
+test.each(["expedited", "followed by one that is due sooner"])(
+  "a deferred record is written early if it is %s",
+  async (how) => {
+    const journal = await opened();
+    const written = journal.appendDeferred({ kind: "exit", status: exited("a.1") }, 3_600_000);
+
+    if (how === "expedited") journal.expedite(written);
+    else void journal.appendDeferred({ kind: "exit", status: exited("b.1") }, 1);
+
+    expect(await written).toBe(true);
+  },
+);
+
 test("stays small however many tasks come and go", async () => {
   const journal = await opened();
   const padding = "x".repeat(64 * 1024);

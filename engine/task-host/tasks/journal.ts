@@ -71,7 +71,11 @@ const COMPACT_BYTES = 4 * 1024 * 1024;
 /** How long a deferred record waits for another one whose sync it can share. */
 const DEFER_MILLIS = 20;
 
-type Waiting = { readonly record: JournalRecord; readonly done: (written: boolean) => void };
+type Waiting = {
+  readonly record: JournalRecord;
+  readonly written: Promise<boolean>;
+  readonly done: (written: boolean) => void;
+};
 
 /**
  * The host's durable state: one file of checksummed lines. Pending records are written as one line
@@ -85,7 +89,8 @@ export class Journal {
   /** Bytes appended since the last rewrite. */
   #addedBytes = 0;
   #rewrittenBytes = 0;
-  #deferral: Timer | null = null;
+  #deferral: Timer | undefined;
+  #deferredUntilMillis = Number.POSITIVE_INFINITY;
   #mustRewrite = true;
   #waiting: Waiting[] = [];
   /** Whether the waiting records must be written without further delay. */
@@ -126,10 +131,20 @@ export class Journal {
     return written;
   }
 
-  /** Like `append`, for a record that neither a start nor a report waits for. */
+  /** Like `append`, for a record that can wait to share the sync of a later one. */
   appendDeferred(record: JournalRecord, millis = DEFER_MILLIS): Promise<boolean> {
-    this.#deferral ??= setTimeout(() => this.#startWriting(), millis);
+    const untilMillis = performance.now() + millis;
+    if (untilMillis < this.#deferredUntilMillis) {
+      this.#deferredUntilMillis = untilMillis;
+      clearTimeout(this.#deferral);
+      this.#deferral = setTimeout(() => this.#startWriting(), millis);
+    }
     return this.#enqueue(record);
+  }
+
+  /** Writes the deferred records now if this is one of them. */
+  expedite(written: Promise<boolean>): void {
+    if (this.#waiting.some((one) => one.written === written)) this.#startWriting();
   }
 
   async close(): Promise<void> {
@@ -142,7 +157,9 @@ export class Journal {
 
   #enqueue(record: JournalRecord): Promise<boolean> {
     note(this.tasks, record);
-    return new Promise((done) => this.#waiting.push({ record, done }));
+    const { promise: written, resolve: done } = Promise.withResolvers<boolean>();
+    this.#waiting.push({ record, written, done });
+    return written;
   }
 
   #startWriting(): void {
@@ -157,8 +174,8 @@ export class Journal {
       const batch = this.#waiting;
       this.#waiting = [];
       this.#isDue = false;
-      clearTimeout(this.#deferral ?? undefined);
-      this.#deferral = null;
+      clearTimeout(this.#deferral);
+      this.#deferredUntilMillis = Number.POSITIVE_INFINITY;
       const written = await this.#write(batch).catch(() => false);
       if (!written) this.#mustRewrite = true;
       for (const { done } of batch) done(written);

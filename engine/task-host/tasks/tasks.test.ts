@@ -138,26 +138,32 @@ test("an attempt that has started is not declined", async () => {
 
 test.skipIf(isMissing("bubblewrap")).each([
   ["true", []],
+  ["echo x", ["output", "output/stdout.head"]],
   ["echo x >&2", ["output", "output/stderr.head"]],
-])("a sandboxed `%s` creates only the files that it needs", async (script, expected) => {
-  const sandbox = bubblewrapSandbox();
-  const driver = new ProcessDriver({ sandbox, cgroups: null, hostDirectory: directory });
-  const { tasks } = await opened([driver]);
-  const ended = new Promise<TaskStatus>((resolve) => {
-    tasks.listen((status) => status.phase === "exited" && resolve(status));
-  });
+])(
+  "a sandboxed `%s` has only the files that it needs, until its removal",
+  async (script, expected) => {
+    const sandbox = bubblewrapSandbox();
+    const driver = new ProcessDriver({ sandbox, cgroups: null, hostDirectory: directory });
+    const { tasks } = await opened([driver]);
+    const ended = new Promise<TaskStatus>((resolve) => {
+      tasks.listen((status) => status.phase === "exited" && resolve(status));
+    });
 
-  await tasks.start({ ...request, spec: { ...spec, command: ["sh", "-c", script] } });
-  const { exitCode } = await ended;
-  tasks.output(request.attemptId);
+    await tasks.start({ ...request, spec: { ...spec, command: ["sh", "-c", script] } });
+    const { exitCode } = await ended;
+    tasks.output(request.attemptId);
 
-  const own = attemptDirectory(directory, request.attemptId);
-  expect(exitCode).toBe(0);
-  expect(existsSync(own)).toBe(expected.length > 0);
-  expect(
-    [...new Bun.Glob("tasks/*/**").scanSync({ cwd: directory, onlyFiles: false })].sort(),
-  ).toEqual(expected.map((name) => `tasks/${request.attemptId}/${name}`));
-});
+    const own = attemptDirectory(directory, request.attemptId);
+    expect(exitCode).toBe(0);
+    expect(existsSync(own)).toBe(expected.length > 0);
+    expect(
+      [...new Bun.Glob("tasks/*/**").scanSync({ cwd: directory, onlyFiles: false })].sort(),
+    ).toEqual(expected.map((name) => `tasks/${request.attemptId}/${name}`));
+    await tasks.remove(request.attemptId);
+    expect(existsSync(own)).toBe(false);
+  },
+);
 
 test("an attempt about to start when its host died ends, even without Docker", async () => {
   const { tasks, journal } = await opened([absentDocker]);

@@ -41,6 +41,7 @@ import { readPermissions } from "../server/permissions-file.ts";
 import { findRunning } from "./find-running.ts";
 import { beganNow, type Journal, type JournalledTask, type JournalRecord } from "./journal.ts";
 import { Leftovers } from "./leftovers.ts";
+import { removeTaskFiles } from "./remove-task-files.ts";
 import { Task, type TaskWorld } from "./task.ts";
 import type { TaskInput } from "./task-input.ts";
 import { WaitingStarts } from "./waiting-starts.ts";
@@ -48,6 +49,8 @@ import { WaitingStarts } from "./waiting-starts.ts";
 const RETRY_MILLIS = 1000;
 /** Long enough for a record to share the sync of the next exit of a short task. */
 const NEXT_EXIT_MILLIS = 200;
+/** While starts are waiting, the exits of elements within this time share a sync and a report. */
+const EXIT_BATCH_MILLIS = 50;
 
 type Entry =
   | { readonly kind: "live"; readonly task: Task }
@@ -166,6 +169,7 @@ export class Tasks {
     if (!this.#lease.holds()) return err(rejected("this node has no valid lease"));
     const task = this.#create(request);
     const writing = intent ?? this.#options.journal.append(intentOf(request));
+    this.#options.journal.expedite(writing);
     if (!(await this.#write(request.attemptId, writing))) {
       return err(rejected("cannot write the task journal of this node: is its disk full?"));
     }
@@ -245,7 +249,7 @@ export class Tasks {
     }
     this.#entries.delete(attemptId);
     this.#options.outputRetention.forget(this.#outputOf(attemptId));
-    await JobDirectory.remove(this.#directoryOf(attemptId));
+    await removeTaskFiles(this.#options.directory, entry.status);
     return ok(undefined);
   }
 
@@ -380,10 +384,12 @@ export class Tasks {
 
   async #onEnd(status: TaskStatus): Promise<void> {
     this.#secrets.remove(status.attemptId);
-    const record = (): Promise<boolean> => this.#options.journal.append({ kind: "exit", status });
-    const recording = record();
+    const { journal } = this.#options;
+    const record = { kind: "exit", status } as const;
+    const recording = journal.appendDeferred(record, EXIT_BATCH_MILLIS);
     this.#waiting.releaseDue();
-    for (let isDurable = await recording; !isDurable; isDurable = await record()) {
+    if (!(this.hasWaitingStarts && this.isElement(status.attemptId))) journal.expedite(recording);
+    for (let isDurable = await recording; !isDurable; isDurable = await journal.append(record)) {
       await Bun.sleep(RETRY_MILLIS);
     }
     this.#entries.set(status.attemptId, { kind: "finished", status });

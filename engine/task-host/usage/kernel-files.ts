@@ -38,8 +38,11 @@ export class OpenKernelFiles {
 export const numberOf = (text: string): number | null =>
   /^\d+\s*$/.test(text) ? Number(text) : null;
 
+const fieldPatterns = new Map<string, RegExp>();
+
 /** The number in the line `NAME VALUE` or `NAME: VALUE kB`, or null. */
 export function fieldOf(text: string, name: string): number | null {
-  const value = new RegExp(`^${name}:?\\s+(\\d+)`, "m").exec(text)?.[1];
+  const create = (): RegExp => new RegExp(`^${name}:?\\s+(\\d+)`, "m");
+  const value = fieldPatterns.getOrInsertComputed(name, create).exec(text)?.[1];
   return value === undefined ? null : Number(value);
 }

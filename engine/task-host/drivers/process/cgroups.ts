@@ -5,6 +5,7 @@ import { join } from "node:path";
 import type { Resources } from "../../../model/job-spec.ts";
 import { tryReadFile } from "../../../storage/small-files/try-read-file.ts";
 import { type CgroupPaths, hasAllTotals } from "../../usage/cgroup-usage.ts";
+import { fieldOf, readKernelFile } from "../../usage/kernel-files.ts";
 import type { MeteredCgroup } from "../../usage/process-meter.ts";
 import { sendSignal } from "./process-table.ts";
 
@@ -15,9 +16,9 @@ export type TaskCgroup = {
   /** The current members, including children that left their session. */
   processes(): readonly number[];
   kill(): void;
-  oomKills(): number;
+  oomKills(read?: typeof readKernelFile): number;
   /** How often the process limit has rejected a new process or thread. */
-  rejectedForks(): number;
+  rejectedForks(read?: typeof readKernelFile): number;
   readonly metered: MeteredCgroup | null;
   /** Waits briefly for the cgroup to empty. The next host sweeps any that remain. */
   remove(): Promise<void>;
@@ -164,8 +165,8 @@ export class Cgroups {
       kill: () => {
         for (const pid of new Set(directories.flatMap(processesIn))) sendSignal(pid, "SIGKILL");
       },
-      oomKills: () => counter(readLines(events), "oom_kill"),
-      rejectedForks: () => counter(readLines(join(pids, "pids.events")), "max"),
+      oomKills: (read = readKernelFile) => fieldOf(read(events), "oom_kill") ?? 0,
+      rejectedForks: (read = readKernelFile) => fieldOf(read(`${pids}/pids.events`), "max") ?? 0,
       metered: { paths: cgroupPaths(directories, this.#isUnified), isComplete: this.#hasAllTotals },
       remove: () => removeAll(directories),
     };
@@ -217,11 +218,6 @@ const hasSeparateAccounting = (root: string): boolean =>
 function cgroupPaths(directories: readonly string[], isUnified: boolean): CgroupPaths {
   const [memory = "", cpu = "", , cpuacct = cpu] = directories;
   return isUnified ? { kind: "v2", directory: memory } : { kind: "v1", memory, cpu, cpuacct };
-}
-
-function counter(lines: readonly string[], name: string): number {
-  const line = lines.find((candidate) => candidate.startsWith(`${name} `));
-  return Number(line?.slice(name.length + 1) ?? 0);
 }
 
 function readLines(path: string): readonly string[] {

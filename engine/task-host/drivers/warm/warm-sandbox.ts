@@ -1,6 +1,7 @@
 import { err, ok, type Result } from "../../../lib/result.ts";
 import { Changes } from "../../tasks/changes.ts";
 import { ElementMeters } from "../../usage/element-meters.ts";
+import { OpenKernelFiles } from "../../usage/kernel-files.ts";
 import { signalName, signalOf } from "../exit-signal.ts";
 import type { TaskCgroup } from "../process/cgroups.ts";
 import { execInTask } from "../process/exec.ts";
@@ -57,6 +58,7 @@ export class WarmSandbox {
   readonly #requests: Uint8Array[] = [];
   readonly #requested = new Changes();
   readonly #meters: ElementMeters;
+  readonly #counters = new OpenKernelFiles();
   #starter: LaunchedProcess | null = null;
   #listener = NO_LISTENER;
   /** Receives the starter's exit, if that comes before the end of the current element. */
@@ -192,9 +194,9 @@ export class WarmSandbox {
       hasEnded = true;
       const isOwn = "waitStatus" in end;
       const use = meter.finish(isOwn ? end : null);
-      const oomKilled = (cgroup?.oomKills() ?? 0) > 0;
+      const oomKilled = (cgroup?.oomKills(this.#counters.read) ?? 0) > 0;
       const isClean = isOwn && end.isReusable && !oomKilled && this.#meters.isClean();
-      const hasHitPids = (cgroup?.rejectedForks() ?? 0) > 0;
+      const hasHitPids = (cgroup?.rejectedForks(this.#counters.read) ?? 0) > 0;
       if (!isClean || hasHitPids || !this.isReusable) await this.discard();
       const exit = isOwn ? this.#exitOf(end) : exitWithStarter(end);
       const hasFilledTmp = isOwn && end.hasFilledTmp;
@@ -251,6 +253,7 @@ export class WarmSandbox {
       await starter.exited;
     }
     this.#meters.close();
+    this.#counters.close();
     await cgroup?.remove();
   }
 }
