@@ -48,10 +48,9 @@ export class PendingStarts {
 
   /** Declines each attempt with a pending start that `isStale` selects, once. */
   withdraw(isStale: (attemptId: AttemptId) => boolean): void {
-    const declines = new Map(this.#calls.values().map((call) => [call.attemptId, call]));
-    for (const [attemptId, declined] of declines) {
-      if (isStale(attemptId)) this.#options.taskHost.decline(declined, () => {});
-    }
+    const declines = new Map<AttemptId, Declined>();
+    for (const call of this.#calls) if (isStale(call.attemptId)) declines.set(call.attemptId, call);
+    for (const declined of declines.values()) this.#options.taskHost.decline(declined, () => {});
   }
 
   has(attemptId: AttemptId): boolean {

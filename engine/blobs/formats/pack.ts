@@ -100,6 +100,9 @@ export class PackReader {
   }
 
   async read(offset: number, length: number): Promise<Buffer> {
+    const { offset: start, bytes } = this.#window;
+    const [from, to] = [offset - start, offset + length - start];
+    if (from >= 0 && to <= bytes.length) return bytes.subarray(from, to);
     return Buffer.concat(await Array.fromAsync(this.chunks(offset, length)));
   }
 

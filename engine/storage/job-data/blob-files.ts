@@ -42,6 +42,8 @@ export class BlobFiles implements BlobBytes {
   readonly #created = new Set<string>();
   /** The bytes in each directory: counted by each listing, and adjusted in between. */
   readonly #usedBytes = new Map<string, number>();
+  /** Their sum. */
+  #fileBytes = 0;
   /** Of the blobs that have left the store, but not yet the disk. */
   #deletingBytes = 0;
 
@@ -84,7 +86,7 @@ export class BlobFiles implements BlobBytes {
   count(id: BlobId, sizeBytes: number, by: 1 | -1 = 1): void {
     const directory = dirname(this.#path(id));
     const bytes = (this.#usedBytes.get(directory) ?? 0) + by * bytesOnDisk(sizeBytes);
-    this.#usedBytes.set(directory, Math.max(0, bytes));
+    this.#setUsedBytes(directory, Math.max(0, bytes));
   }
 
   remove(id: BlobId): boolean {
@@ -210,12 +212,17 @@ export class BlobFiles implements BlobBytes {
     };
     const blobs = (await Promise.all(ids.map(sized))).flat();
     const usedBytes = blobs.reduce((sum, { sizeBytes }) => sum + bytesOnDisk(sizeBytes), 0);
-    this.#usedBytes.set(directory, usedBytes);
+    this.#setUsedBytes(directory, usedBytes);
     return blobs;
   }
 
   get #storedBytes(): number {
-    return this.#usedBytes.values().reduce((sum, bytes) => sum + bytes, this.#bundles.usedBytes);
+    return this.#fileBytes + this.#bundles.usedBytes;
+  }
+
+  #setUsedBytes(directory: string, bytes: number): void {
+    this.#fileBytes += bytes - (this.#usedBytes.get(directory) ?? 0);
+    this.#usedBytes.set(directory, bytes);
   }
 
   #fileSize(id: BlobId): number | null {
