@@ -20,6 +20,10 @@ test("names ownership as the cause when the role allows the action on the user's
   });
 });
 
+test("names the roles for an action that every user may take only on their own jobs", () => {
+  expect(denied("viewer", "Jobs/DebugJob").hint).toStartWith("this requires the role submitter");
+});
+
 test("suggests no role for a call that only nodes may make", () => {
   expect(denied("admin", "Forward/Call").hint).toBe("this call is internal to the cluster");
 });

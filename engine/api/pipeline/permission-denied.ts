@@ -29,9 +29,10 @@ export function permissionDenied(principal: Principal, method: string): NlError 
       : `${principal.name} (${principal.role})`;
   const denied = (action: string, hint: string): NlError =>
     nlError("forbidden", `permission denied: ${subject} may not ${action}`, hint);
-  const roles = ROLES.filter(
-    (role) => accessOf({ kind: "user", name: "", role }, method) === "all",
-  );
+  const rolesWith = (access: ReturnType<typeof accessOf>) =>
+    ROLES.filter((role) => accessOf({ kind: "user", name: "", role }, method) === access);
+  const isOnlyOwn = rolesWith("all").length === 0 && accessOf(principal, method) !== "own";
+  const roles = rolesWith(isOnlyOwn ? "own" : "all");
   const internal = `call ${method.slice(method.lastIndexOf(".") + 1)}`;
   if (principal.kind === "node") return denied(internal, "use a user's certificate or token");
   if (roles.length === 0) return denied(internal, "this call is internal to the cluster");
