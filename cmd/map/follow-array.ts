@@ -35,8 +35,10 @@ import { LiveLines } from "./live-lines.ts";
  * shortest near the start and near the expected end, which it would otherwise delay.
  */
 const BATCH_MILLIS_MIN = 25;
-const BATCH_MILLIS_MAX = 250;
+const BATCH_MILLIS_MAX = 500;
 const BATCH_SHARE = 1 / 4;
+/** After a batch this large, waiting would only build a backlog. */
+const LARGE_BATCH = 500;
 
 type Following = {
   readonly client: Pick<Client, "waitElements" | "readOutput" | "getJob" | "cancelJob">;
@@ -144,12 +146,12 @@ async function* batches(
       const again = `the array was not cancelled; to follow it again: nl map --attach ${jobId}`;
       throw new NlFailure({ ...answer.error, hint: isFinal ? hint : again });
     }
-    const { next, open, array } = answer.value;
+    const { next, open, array, elements } = answer.value;
     position = { next, open };
     yield answer.value;
     const restMillis =
       requestedAt + batchMillis(array, requestedAt - startedAt) - performance.now();
-    if (restMillis > 0) await pause(restMillis, signal);
+    if (restMillis > 0 && elements.length < LARGE_BATCH) await pause(restMillis, signal);
   }
 }
 

@@ -30,25 +30,17 @@ export async function* writePack(
   content: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
   index: () => unknown,
 ): AsyncGenerator<Uint8Array> {
-  let [filled, check] = [0, 0];
-  const endBlock = (): Buffer => {
-    const bytes = uint32(check);
-    [filled, check] = [0, 0];
-    return bytes;
-  };
-  function* cut(bytes: Uint8Array): Generator<Uint8Array> {
-    for (let rest = bytes; rest.length > 0; ) {
-      const part = rest.subarray(0, BLOCK_BYTES - filled);
-      rest = rest.subarray(part.length);
-      check = crc32c(check, part);
-      filled += part.length;
-      yield part;
-      if (filled === BLOCK_BYTES) yield endBlock();
-    }
+  let [parts, length]: [Uint8Array[], number] = [[], 0];
+  for await (const part of content) {
+    parts.push(part);
+    length += part.length;
+    if (length < BLOCK_BYTES) continue;
+    const bytes = Buffer.concat(parts);
+    length %= BLOCK_BYTES;
+    parts = [bytes.subarray(bytes.length - length)];
+    yield withChecksums(bytes.subarray(0, bytes.length - length));
   }
-  for await (const bytes of content) yield* cut(bytes);
-  yield* cut(packTrailer(index()));
-  if (filled > 0) yield endBlock();
+  yield withChecksums(Buffer.concat([...parts, packTrailer(index())]));
 }
 
 /** What follows the content. */

@@ -239,7 +239,7 @@ export class TaskHosts implements TaskHost, TaskAccess {
     const { directory } = this.#options;
     this.#directories ??= [...new Set([this.#ownName, ...hostDirectories(directory)])];
     return this.#directories
-      .map((name) => outputDirectory(join(directory, name), attemptId))
+      .map((name) => outputDirectory(`${directory}/${name}`, attemptId))
       .find((path) => existsSync(path));
   }
 

@@ -52,6 +52,8 @@ export class FrameFile {
   /** The time in the file's last mark. */
   #markedAt = 0;
   #fd: number | null = null;
+  /** All of a small file that no longer changes. */
+  #content: Uint8Array | null = null;
 
   constructor(path: string, fill: number) {
     this.#path = path;
@@ -122,6 +124,11 @@ export class FrameFile {
     }
   }
 
+  /** Reads a small file with one call instead of two for each frame. It must be complete. */
+  preload(): void {
+    if (this.size > 0) this.#content = this.#read(0, this.size);
+  }
+
   /**
    * Reopens the file for writing and truncates a torn last frame. Returns the last complete frame.
    */
@@ -174,6 +181,8 @@ export class FrameFile {
 
   #read(position: number, length: number): Uint8Array | null {
     if (length > FRAME_BYTES_MAX) return null;
+    if (this.#content !== null && position + length <= this.#content.length)
+      return this.#content.subarray(position, position + length);
     const bytes = Buffer.allocUnsafe(length);
     try {
       return readSync(this.#open(), bytes, 0, length, position) === length ? bytes : null;

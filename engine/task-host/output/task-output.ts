@@ -69,8 +69,10 @@ export class TaskOutput {
     if (totalBytes > 0) {
       const names = listOutput(this.directory);
       if (names.includes(TRIMMED_MARK)) this.#usualCause = "quota";
-      this.#streams.stdout.find(names);
-      this.#streams.stderr.find(names);
+      for (const stream of Object.values(this.#streams)) {
+        stream.find(names);
+        stream.files()[0]?.preload();
+      }
     }
     this.#totalBytes = totalBytes;
     this.complete();
