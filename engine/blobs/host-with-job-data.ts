@@ -10,6 +10,7 @@ export type JobDataOptions = InputStagerOptions &
   Omit<TaskSealerOptions, "onStored"> & {
     /** On a worker node, the servers. Empty on a server, whose requests always have a manifest. */
     readonly servers: () => readonly BlobSource[];
+    readonly onRemoved?: (attemptId: AttemptId) => void;
   };
 
 type Start = Parameters<TaskHost["startTask"]>;
@@ -80,6 +81,7 @@ export class HostWithJobData implements TaskHost {
 
   removeTask(...[attemptId, done]: Parameters<TaskHost["removeTask"]>): void {
     this.#sealer.forget(attemptId);
+    this.#options.onRemoved?.(attemptId);
     this.#host.removeTask(attemptId, done);
   }
 

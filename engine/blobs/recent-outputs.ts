@@ -30,19 +30,19 @@ export class RecentOutputs {
     if (sizeBytes <= BLOCK_BYTES) this.#add(attemptId, Buffer.concat(chunks));
   }
 
+  delete(attemptId: AttemptId): void {
+    const pack = this.#packs.get(attemptId);
+    if (pack !== undefined) this.#bytes -= pack.length + OVERHEAD_BYTES;
+    this.#packs.delete(attemptId);
+  }
+
   #add(attemptId: AttemptId, pack: Buffer): void {
-    this.#delete(attemptId);
+    this.delete(attemptId);
     this.#packs.set(attemptId, pack);
     this.#bytes += pack.length + OVERHEAD_BYTES;
     for (const oldest of this.#packs.keys()) {
       if (this.#bytes <= BYTES_MAX) return;
-      this.#delete(oldest);
+      this.delete(oldest);
     }
-  }
-
-  #delete(attemptId: AttemptId): void {
-    const pack = this.#packs.get(attemptId);
-    if (pack !== undefined) this.#bytes -= pack.length + OVERHEAD_BYTES;
-    this.#packs.delete(attemptId);
   }
 }

@@ -86,7 +86,13 @@ export function createNodeData(options: Options): NodeData {
     uploads,
     keeper,
     outputReader,
-    withJobData: (host) => new HostWithJobData(host, { ...shared, keeper, isRead }),
+    withJobData: (host) =>
+      new HostWithJobData(host, {
+        ...shared,
+        keeper,
+        isRead,
+        onRemoved: (id) => store.recentOutputs.delete(id),
+      }),
     stop: () => {
       keeper.stop();
       bytes.stop();

@@ -25,6 +25,15 @@ describe("the ring of changes", () => {
     expect(ring.since({ index: 14, ordinal: 0 })).toEqual([]);
   });
 
+  test("returns the same changes after a compaction", () => {
+    const ring = filled(3, 11, 12, 13, 14);
+
+    ring.compact();
+    ring.push(change(15));
+
+    expect(ring.since(lastRevisionAt(12))).toEqual([change(13), change(14), change(15)]);
+  });
+
   test("distinguishes the changes of one entry", () => {
     const ring = new ChangeRing(10, lastRevisionAt(10));
     for (const ordinal of [0, 1, 2]) ring.push(change(11, ordinal));

@@ -50,6 +50,14 @@ export class ChangeRing {
     return newestFirst.reverse();
   }
 
+  /**
+   * Replaces the changes with copies. The ids of deleted records are scattered over the heap, where
+   * each keeps an otherwise empty page in use, because the collector does not move objects.
+   */
+  compact(): void {
+    this.#changes = JSON.parse(JSON.stringify(this.#changes));
+  }
+
   /** Forgets everything: the state was replaced. */
   reset(start: Revision): void {
     this.#changes = [];

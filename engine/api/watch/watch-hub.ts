@@ -17,6 +17,9 @@ import { WatchedRuns } from "./watched-runs.ts";
 
 /** The number of changes kept for readers that reconnect. */
 const RING_CAPACITY = 10_000;
+/** The ring is compacted once this many jobs have been removed, and then none for this long. */
+const COMPACT_REMOVALS = 1_000;
+const COMPACT_AFTER_MILLIS = 2_000;
 const SUBSCRIBERS_MAX = 1_000;
 /** Changes within this window form one frame, with the latest state of each row. */
 const WINDOW_MILLIS = 100;
@@ -48,6 +51,8 @@ export class WatchHub {
   readonly #ring: ChangeRing;
   #count = 0;
   #cancelBeat: (() => void) | null = null;
+  #removals = 0;
+  #cancelCompaction: (() => void) | null = null;
 
   constructor(context: ApiContext) {
     this.#context = context;
@@ -94,15 +99,19 @@ export class WatchHub {
   /** To be called with every batch of facts, on the replica's turn. */
   onFacts(facts: readonly Fact[], view: ClusterView): void {
     const urgent = new Set<Group>();
+    const removalsBefore = this.#removals;
     for (const fact of facts) {
       const change: Change = { fact, at: view.appliedAt as UnixMillis };
       this.#ring.push(change);
+      if (fact.kind === "job-removed") this.#removals += 1;
       if (this.#count > 0) this.#note(change, urgent);
     }
     for (const group of urgent) this.#flush(group);
+    if (this.#removals > Math.max(removalsBefore, COMPACT_REMOVALS)) this.#compactLater();
   }
 
   stop(): void {
+    this.#cancelCompaction?.();
     this.#cancelBeat?.();
     this.#cancelBeat = null;
     const error = draining(this.#context.nodeId);
@@ -112,6 +121,14 @@ export class WatchHub {
         subscriber.end(error);
       }
     }
+  }
+
+  #compactLater(): void {
+    this.#cancelCompaction?.();
+    this.#cancelCompaction = this.#context.platform.timers.after(COMPACT_AFTER_MILLIS, () => {
+      this.#removals = 0;
+      this.#ring.compact();
+    });
   }
 
   #note(change: Change, urgent: Set<Group>): void {

@@ -67,11 +67,14 @@ export class ManageBlobs {
     const records = this.#leadership.options.replica.view.records(BLOB);
     this.#repairs.onFacts(facts);
     this.#trimming.onFacts(facts);
+    const deleted = new Map<Fact["index"], BlobId[]>();
     for (const fact of facts) {
       if (fact.kind === "node-changed") this.#leadership.after(1, () => this.#evacuations.review());
       if (fact.kind !== "record-changed" || fact.recordKind !== BLOB.name) continue;
-      if (!records.has(fact.id as BlobId)) this.#deleted.add(fact.id as BlobId, fact.index);
+      const id = fact.id as BlobId;
+      if (!records.has(id)) deleted.getOrInsert(fact.index, []).push(id);
     }
+    for (const [index, ids] of deleted) this.#deleted.add(ids, index);
   }
 
   onNodeRemoved(holder: Holder): void {
