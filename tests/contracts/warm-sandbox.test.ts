@@ -101,6 +101,25 @@ if (!isMissing("bubblewrap")) {
     expect(results).toEqual(["c 2 x=y\n", "b 2 x=y\n", "c 2 x=y\n", 127]);
   });
 
+  test.each([
+    ["an element", {}],
+    ["a single job", { array: "" }],
+  ])("%s runs a program with = in its path, and no binary as a script", async (_, kind) => {
+    const source = join(lab.directory, "unusual");
+    mkdirSync(source, { recursive: true });
+    writeFileSync(join(source, "n=1"), "#!/bin/cat /proc/self/environ\n", { mode: 0o755 });
+    writeFileSync(join(source, "foreign"), "\x7fELF\0\ntrue\n", { mode: 0o755 });
+    const launch = { ...kind, mounts: [{ source, target: "/p", readOnly: true }] };
+
+    const dotted = await lab.run(["/p/n=1"], {}, { ...launch, env: { "a.b": "1", PATH: "/x" } });
+    const dashed = await lab.run(["env"], {}, { ...launch, env: { "-a": "1" } });
+    const foreign = await lab.run(["/p/foreign"], {}, launch);
+
+    expect(dotted.stdout.split("\0")).toContain("a.b=1");
+    expect(dashed.stdout).toContain("-a=1\n");
+    expect(foreign.exit.exitCode).toBe(126);
+  });
+
   test("elements that run at once do not share a sandbox", async () => {
     const running = await lab.start(sh(`${SANDBOX_ID}; sleep 1000`));
     await firstOutput(running);

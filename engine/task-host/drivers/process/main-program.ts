@@ -82,8 +82,11 @@ export function openEnvironment(launch: TaskLaunch, home: string): number {
   const others = given.filter(([name]) => !isShellName(name));
   if (others.length > 0) {
     const words = others.map(([name, value]) => quoted(`${name}=${value}`)).join(" ");
+    // env takes a program with = in its path for a variable, and a shell would drop these names.
+    const nice = Bun.which("nice", { PATH: SYSTEM_PATH }) ?? "nice";
+    lines.push(`case $1 in *=*) set -- ${nice} -n 0 "$@";; esac\n`);
     // The shell sources this file, so these arguments are prepended to the command that it execs.
-    lines.push(`set -- /usr/bin/env ${words} "$@"\n`);
+    lines.push(`set -- /usr/bin/env -- ${words} "$@"\n`);
   }
   return openContent(lines.join(""));
 }

@@ -17,7 +17,7 @@ sub EXITED () { 3 }
 sub BACKGROUND () { 4 }
 sub CHUNK_BYTES () { 65536 }
 
-sub ENOENT () { 2 }
+sub ENOEXEC () { 8 }
 sub SIGKILL () { 9 }
 sub SIGCHLD () { 17 }
 sub SIG_BLOCK () { 0 }
@@ -167,12 +167,11 @@ sub spawn {
   syscall($setting{write}, $host_fd, $started, length $started) > 0 or exit 1;
   for my $program (@programs) {
     syscall $setting{execve}, $program, $argv, $envp;
-    last if $! != ENOENT;
+    last if $! == ENOEXEC;
   }
-  # The C library handles the rare cases, such as a script without an interpreter line.
+  # A shell runs a script without an interpreter line, or reports why the command cannot run.
+  # execvp(3) would also run a binary for another architecture as a script.
   %ENV = @pairs;
-  exec { $words[0] } @words;
-  # A shell reports why the command cannot run, and exits with 126 or 127.
   exec "/bin/sh", "-c", 'exec "$@"', "nl", @words;
   exit 126;
 }
