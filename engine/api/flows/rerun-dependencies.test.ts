@@ -82,6 +82,22 @@ test.each([
 });
 
 test.each([
+  { only: [1], expected: [1] },
+  { only: [0, 1], expected: [1] },
+  { only: [1, 2], expected: [2, 3] },
+])("a running repair must cover the cancelled elements too (%#)", ({ only, expected }) => {
+  const cluster = new InputsCluster();
+  cluster.produce(1, shards(), [0, 0, 0]);
+  cluster.produce(2, shards(), [0], job(1));
+  cluster.cancel(2);
+  cluster.produce(3, shards(...only), [], job(2));
+
+  const after = rerunDependencies(cluster.state, [{ job: job(1), when: "success" }], "user/alice");
+
+  expect(after.map((one) => one.job)).toEqual(expected.map((number) => job(number)));
+});
+
+test.each([
   [STORE_LEVEL, { ok: false, error: { code: "expired" } }],
   [V1_LEVEL, { ok: true }],
 ])("a rerun needs to know whether a step deleted at level %i had files", (level, expected) => {

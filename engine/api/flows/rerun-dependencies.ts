@@ -63,7 +63,12 @@ function mayCompleteTogether(view: ClusterView, runs: readonly JobId[]): boolean
   if (full === undefined) return false;
   const current = new CurrentRuns(view, full, parts);
   if (isJobFinished(current.latest)) return current.state === "completed";
-  return current.progress.failed === 0;
+  const awaited = current.all
+    .filter((run) => !isJobFinished(run))
+    .flatMap((run) => specOf(run.spec).array?.only.filter((i) => current.runWith(i) === run) ?? [])
+    .filter((index) => current.elementState(index) !== "completed");
+  const { total, completed, failed, cancelled } = current.progress;
+  return failed + cancelled === 0 && completed + awaited.length === total;
 }
 
 /** The job and its accepted reruns, oldest first. */
