@@ -60,7 +60,8 @@ const NO_HOME =
   "uses the home directory, which is an empty /tmp in a job; mount it with `volumes:`, and set `workdir:` and `env.HOME`";
 
 /** Cron sets HOME to the owner's home directory, and starts the command there. */
-function lacksHome(command: string, { env, workdir }: Fields): boolean {
+function lacksHome(command: string, { env, workdir, here }: Fields): boolean {
+  if (here !== undefined) return false;
   const usesHome = /\$\{?HOME\b|(?:^|[\s=<>])~(?:[\w-]*\/|\s|$)/.test(command);
   const isRelative = /^(?:cd\s+)?[\w.-]+\/|^cd\s+[\w.]/.test(command);
   return (usesHome && !Object.hasOwn(env ?? {}, "HOME")) || (isRelative && workdir === undefined);

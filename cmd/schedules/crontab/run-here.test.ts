@@ -1,4 +1,5 @@
 import { expect, test } from "bun:test";
+import { asSchedules } from "./as-schedules.ts";
 import { readCrontab } from "./read-crontab.ts";
 import { runHere } from "./run-here.ts";
 
@@ -16,4 +17,13 @@ test.each([
   const entries = runHere(items, { path, importer }).filter((item) => item.kind === "entry");
 
   expect(entries.map(({ fields }) => fields["here"])).toEqual([here]);
+});
+
+test("an entry with here gets no warning about a relative path", () => {
+  const path = "/tmp/crontab";
+  const items = readCrontab({ file: path, text: "@daily ./a", hasUsers: false, timezone: "UTC" });
+
+  const imported = asSchedules(runHere(items, { path, importer }), (fields) => fields);
+
+  expect(imported).toMatchObject({ rejected: [], warnings: [] });
 });
