@@ -11,6 +11,7 @@ import { printId } from "../jobs/submit/run-job.ts";
 import { inputName } from "../jobs/submit/spec-file.ts";
 import { isForPeople, outputFormat, printRows } from "../print/print.ts";
 import { readNewDefinition } from "./flow-file.ts";
+import { noteSingleJobRun } from "./note-single-job-run.ts";
 import { noteChangedSteps, noteKeptSteps, noteOlderItems, PLAN_PRINTING } from "./plan-lines.ts";
 import { awaitStarted, START_ARGS } from "./started-flow.ts";
 import { stepFlag } from "./step-flag.ts";
@@ -58,6 +59,7 @@ export const flowRerun = command({
       dryRun: invocation.isSet("dry-run"),
     };
     const target = await flowWithDefinition(client, context);
+    await noteSingleJobRun(client, invocation.first(), world);
     const { plan } = orFail(await client.rerunFlow({ ...options, ...target }));
     const format = outputFormat(invocation);
     if (options.dryRun) printRows(plan?.steps ?? [], PLAN_PRINTING, context);

@@ -23,6 +23,7 @@ import {
   parameterLines,
   scheduleLines,
 } from "./flow-lines.ts";
+import { noteSingleJobRun } from "./note-single-job-run.ts";
 import { finishedFlow, flowExitCode } from "./wait-for-flow.ts";
 
 export const flowLs = command({
@@ -47,6 +48,7 @@ export const flowShow = command({
   examples: ["nl flow show nightly", "nl flow show 01j9xk5a -o json"],
   positionals: { name: "FLOW", min: 1, max: 1 },
   run: usingClient(async (client, { invocation, world }) => {
+    await noteSingleJobRun(client, invocation.first(), world);
     const { flow, steps } = orFail(await client.getFlow(invocation.first()));
     if (flow === undefined) return 0;
     const hasFailure = steps.some(({ job }) => job?.state === "failed");
@@ -90,6 +92,7 @@ export const flowWait = command({
   run: (invocation, world) => {
     const limit = waitLimit(invocation, world);
     return withClient({ invocation, world }, async (client) => {
+      await limit.within(noteSingleJobRun(client, invocation.first(), world));
       const flow = await finishedFlow(client, invocation.first(), { world, limit });
       if (flow === null) {
         world.err(`nl: not finished after ${invocation.text("timeout")}\n`);
@@ -110,6 +113,7 @@ export const flowCancel = command({
   examples: ["nl flow cancel nightly"],
   positionals: { name: "FLOW", min: 1, max: 1 },
   run: usingClient(async (client, { invocation, world }) => {
+    await noteSingleJobRun(client, invocation.first(), world);
     const { steps } = orFail(await client.getFlow(invocation.first()));
     const live = steps.filter(({ job }) => LIVE_STATES.includes(job?.state ?? ""));
     // Cancel in reverse order, or cancelling one job could start its dependents.

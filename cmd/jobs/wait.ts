@@ -7,6 +7,7 @@ import { orFail } from "../cli/nl-failure.ts";
 import { EXIT_INTERRUPTED, EXIT_NOT_MET, EXIT_PARTLY_FAILED } from "../cli/report-error.ts";
 import type { CommandContext } from "../cli/world.ts";
 import { withClient } from "../connection/with-client.ts";
+import { noteSingleJobRun } from "../flows/note-single-job-run.ts";
 import { outputFormat } from "../print/print.ts";
 import { ProgressLine } from "../print/progress-line.ts";
 import { jobExitCode } from "./job-exit-code.ts";
@@ -43,9 +44,10 @@ export const wait = command({
   positionals: SOME_JOBS.positionals,
   async run(invocation, world) {
     const limit = waitLimit(invocation, world);
-    return withClient({ invocation, world }, (client) =>
-      waitForJobs(client, { invocation, world, limit }),
-    );
+    return withClient({ invocation, world }, async (client) => {
+      await limit.within(noteSingleJobRun(client, invocation.text("flow"), world));
+      return waitForJobs(client, { invocation, world, limit });
+    });
   },
 });
 

@@ -4,6 +4,7 @@ import type { Invocation } from "../cli/invocation.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { World } from "../cli/world.ts";
 import { usingClient } from "../connection/with-client.ts";
+import { noteSingleJobRun } from "../flows/note-single-job-run.ts";
 import { FINISHED_STATES, LIVE_STATES } from "../jobs/select/job-states.ts";
 import { checkStepName } from "../jobs/select/resolve-step.ts";
 import {
@@ -65,6 +66,7 @@ export const logs = command({
     } = selectionOf(context.invocation, world, states);
     const isNamed = (flow !== "" || name !== "") && array === "";
     const selects = { latestRuns: isNamed || invocation.positionals.length > 0 };
+    await noteSingleJobRun(client, flow, world);
     for await (const page of selectedJobs(client, context, { states, selects })) {
       const writers = page.map((one) => {
         const latestRuns = one.isByName ?? isNamed;

@@ -5,6 +5,7 @@ import { command, valueFlag } from "../cli/command.ts";
 import { NlFailure, orFail } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import { usingClient } from "../connection/with-client.ts";
+import { noteSingleJobRun } from "../flows/note-single-job-run.ts";
 import { printNotes } from "../jobs/notes/report-end.ts";
 import { resolveStep, STEP_ARGS } from "../jobs/select/resolve-step.ts";
 import { noteNewerRun } from "./note-newer-run.ts";
@@ -28,6 +29,7 @@ export const result = command({
     if (name !== null && invocation.positionals.length > 0) {
       throw new UsageError("an id cannot be combined with --name", "use one of them");
     }
+    await noteSingleJobRun(client, invocation.text("flow"), world);
     const { id } = await resolveStep(client, name ?? invocation.first(), invocation);
     const { job } = orFail(await client.getJob(id));
     noteNewerRun(job, world);
