@@ -27,26 +27,80 @@ afterAll(async () => {
   rmSync(directory, { recursive: true });
 });
 
-test("a rejected schedule is not reported as created, and those before it are", async () => {
-  const file = join(directory, "schedules.json");
-  const plain = { every: "24h", run: "true" };
-  const schedules = { first: plain, second: { ...plain, upload: "0".repeat(64) }, third: plain };
-  writeFileSync(file, JSON.stringify({ schedules }));
-  const printed: string[] = [];
+const plain = { every: "24h", run: "true" };
+
+/** A failure is appended to `err`. */
+async function nl(...words: readonly string[]): Promise<{ out: string; err: string }> {
+  const out: string[] = [];
+  const err: string[] = [];
   const world = {
-    out: (text: string) => printed.push(text),
-    err: () => {},
+    out: (text: string) => out.push(text),
+    err: (text: string) => err.push(text),
     env: {},
+    now: Date.now,
     interrupted: new AbortController().signal,
   } as unknown as World;
-  const connectionFlags = ["-a", cluster.addresses.join(), "--data", directory];
-  const found = await dispatch(tree, [...connectionFlags, "apply", "-f", file]);
-  if (found.kind !== "run") throw new Error("apply is a command");
+  const found = await dispatch(tree, ["-a", `${cluster.addresses}`, "--data", directory, ...words]);
+  if (found.kind !== "run") throw new Error(`${words} is not a command`);
+  await found.command.start(found.invocation, world).catch((failure) => err.push(`${failure}`));
+  return { out: out.join(""), err: err.join("") };
+}
 
-  const failure = await found.command.start(found.invocation, world).catch(String);
+function apply(schedules: object, ...flags: readonly string[]): ReturnType<typeof nl> {
+  const file = join(directory, "schedules.json");
+  writeFileSync(file, JSON.stringify({ schedules }));
+  return nl("apply", "-f", file, ...flags);
+}
 
-  expect(failure).toContain("you have not uploaded");
-  expect(printed.join("").match(/created.*(first|second|third)/g)).toEqual([
-    expect.stringContaining("first"),
-  ]);
+test("a rejected schedule is not reported as created, and those before it are", async () => {
+  const second = { ...plain, upload: "0".repeat(64) };
+
+  const { out, err } = await apply({ first: plain, second, third: plain });
+
+  expect(err).toContain("you have not uploaded");
+  expect(out.match(/created.*(first|second|third)/g)).toEqual([expect.stringContaining("first")]);
+}, 60_000);
+
+test("--prune changes nothing if it would remove a schedule that a kept one needs", async () => {
+  const report = { ...plain, needs: ["load"] };
+  await apply({ audit: plain, load: plain, report });
+  const rejected = { out: "", err: expect.stringContaining("load, which report needs") };
+
+  expect(await apply({ report }, "--prune", "--dry-run")).toEqual(rejected);
+  expect(await apply({ report }, "--prune")).toEqual(rejected);
+  expect((await apply({ report: plain }, "--prune")).out).toMatch(/removed +schedule +load/);
+}, 60_000);
+
+test("a schedule that is or stays paused has no next time", async () => {
+  expect((await apply({ idle: { ...plain, paused: true } })).out).toMatch(/idle +paused$/m);
+  expect((await apply({ idle: plain })).out).toMatch(/idle +paused$/m);
+  const added = await nl("schedule", "add", "idle", "--replace", "--every", "1h", "--", "true");
+  expect(added.out).toMatch(/idle +paused$/m);
+  expect((await apply({ idle: { ...plain, paused: false } })).out).toContain("next ");
+}, 60_000);
+
+test("after a schedule is cut to one job, its flow's name notes the newer run", async () => {
+  const step = { run: "true" };
+  const timing = { every: "24h", overlap: "allow" };
+  await apply({ etl: { ...timing, jobs: { a: step, b: step } } });
+  await nl("schedule", "run", "etl");
+  expect((await nl("flow", "cancel", "etl")).err).not.toContain("newer run");
+
+  await apply({ etl: { ...timing, jobs: { a: step } } });
+  const id = (await nl("schedule", "run", "etl")).out.trim();
+
+  const commands = [
+    "flow show",
+    "flow wait",
+    "flow cancel",
+    "flow rerun --dry-run",
+    "logs --flow",
+    "wait --flow",
+    "result a --flow",
+    "cp a:x - --flow",
+  ];
+  for (const command of commands) {
+    const { err } = await nl(...command.split(" "), "etl");
+    expect(err, command).toContain(`schedule etl has a newer run without a flow: job ${id}`);
+  }
 }, 60_000);

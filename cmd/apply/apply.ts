@@ -1,5 +1,6 @@
 import type { Client } from "../../engine/client/client.ts";
 import { command, switchFlag, valueFlag } from "../cli/command.ts";
+import { nlFailure } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import { withClient } from "../connection/with-client.ts";
 import { warnUnlessAtBoot } from "../dev-cluster/at-boot/boot-state.ts";
@@ -111,11 +112,14 @@ async function pruned(
 ): Promise<readonly Step[]> {
   const steps: Step[] = [];
   for (const section of SECTIONS.values()) {
-    const wanted = new Set(
-      resources.filter((one) => one.section === section).map(({ name }) => name),
-    );
+    const wanted = resources.filter((one) => one.section === section);
     for (const name of await section.ownNames(client)) {
-      if (wanted.has(name)) continue;
+      if (wanted.some((one) => one.name === name)) continue;
+      const dependent = wanted.find(({ resource }) => resource.needs?.includes(name));
+      if (dependent !== undefined) {
+        const message = `--prune would remove ${section.noun} ${name}, which ${dependent.name} needs`;
+        throw nlFailure("wrong_state", message, `add ${name} to the file, or remove it from needs`);
+      }
       const take = (): Promise<void> => section.remove(client, name);
       steps.push({ change: "removed", fields: [], note: "", kind: section.noun, name, take });
     }

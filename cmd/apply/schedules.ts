@@ -1,3 +1,4 @@
+import type { Client } from "../../engine/client/client.ts";
 import { ok } from "../../engine/lib/result.ts";
 import type { ScheduleDefinition } from "../../engine/model/schedule.ts";
 import { orderByNeeds } from "../../engine/model/triggers/order-by-needs.ts";
@@ -33,6 +34,16 @@ export const schedules: Section = {
   },
 };
 
+/** A definition that does not set `paused` keeps the stored value. */
+export async function willBePaused(
+  client: Client,
+  { name, paused }: ScheduleDefinition,
+): Promise<boolean> {
+  if (paused !== null) return paused;
+  const stored = await client.getSchedule(name);
+  return stored.ok && stored.value.schedule?.definition?.paused === true;
+}
+
 const desiredFor = (schedule: ScheduleDefinition): DesiredResource => ({
   needs: schedule.needs,
   plan: async (client, options) => {
@@ -40,7 +51,9 @@ const desiredFor = (schedule: ScheduleDefinition): DesiredResource => ({
     const { fields, nextAt, previousOwner } = planned;
     const change = planned.change as Change["change"];
     const time = nextAt === 0 ? "no future runs" : `next ${zonedTime(nextAt, schedule.timezone)}`;
-    const next = withTriggers(schedule.when.kind === "none" ? "" : time, schedule);
+    const next = (await willBePaused(client, schedule))
+      ? "paused"
+      : withTriggers(schedule.when.kind === "none" ? "" : time, schedule);
     if (change === "same" || previousOwner === "") return { change, fields, note: next };
     const { user } = orFail(await client.whoAmI());
     const note = `from ${previousOwner.replace(/^user\//, "")} to ${user}; ${next}`;

@@ -5,6 +5,7 @@ import { localTime, utcTime } from "../../engine/lib/local-time.ts";
 import { orNull } from "../../engine/lib/result.ts";
 import type { JobSpec } from "../../engine/model/job-spec.ts";
 import { SCHEDULE_DEFAULTS, type ScheduleDefinition } from "../../engine/model/schedule.ts";
+import { willBePaused } from "../apply/schedules.ts";
 import { command, switchFlag, valueFlag } from "../cli/command.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { nlFailure, orFail } from "../cli/nl-failure.ts";
@@ -81,7 +82,8 @@ export const scheduleAdd = command({
       }
       await uploads.send(client);
       const { change, nextAt } = orFail(await client.putSchedule(whole, false));
-      const next = nextAt === 0 ? "never" : zonedTime(nextAt, schedule.timezone);
+      const time = nextAt === 0 ? "never" : zonedTime(nextAt, schedule.timezone);
+      const next = (await willBePaused(client, schedule)) ? "paused" : time;
       const columns = [
         { title: "CHANGE", value: () => (change === "same" ? "-" : change) },
         { title: "NAME", value: () => name },
