@@ -2,11 +2,13 @@ import { type NlError, nlError } from "../../model/error-code.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { uncertainDependency } from "../../scheduler/inputs/removed-input.ts";
+import { directReruns } from "../../scheduler/inputs/replacing-runs.ts";
 import { mayAccess, type Owned } from "../../security/ownership.ts";
 import { elementId } from "../../state/arrays/element-id.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
+import { perState } from "../../state/per-state.ts";
 import { CurrentRuns } from "../reruns/current-runs.ts";
 
 /**
@@ -93,19 +95,20 @@ function runsOf(
 function rerunsOf(view: ClusterView, id: JobId): readonly Job[] {
   const job = view.jobs.get(id);
   const isArray = job !== undefined && specOf(job.spec).array !== null;
-  const elements = isArray ? [...view.reranJobs()].filter((one) => isElementOf(view, id, one)) : [];
-  return [id, ...elements].flatMap((one) => view.rerunsOf(one));
+  const removed = isArray ? [...removedIndexes(view)] : [];
+  const elements = removed
+    .map((index) => elementId(id, index))
+    .filter((one) => !view.jobs.has(one));
+  return [...directReruns(view, id), ...elements.flatMap((one) => view.rerunsOf(one))];
 }
 
 /** A removed element is identified by its index, which its rerun keeps. */
-function isElementOf(view: ClusterView, array: JobId, id: JobId): boolean {
-  const job = view.jobs.get(id);
-  if (job !== undefined) return job.links?.array === array;
-  return view.rerunsOf(id).some(({ spec }) => {
-    const [index] = specOf(spec).array?.only ?? [];
-    return index !== undefined && elementId(array, index) === id;
-  });
-}
+const removedIndexes = perState((view): ReadonlySet<number> => {
+  const reruns = [...view.reranJobs()].flatMap((id) =>
+    view.jobs.has(id) ? [] : view.rerunsOf(id),
+  );
+  return new Set(reruns.flatMap(({ spec }) => specOf(spec).array?.only[0] ?? []));
+});
 
 function isWhole(view: ClusterView, id: JobId): boolean {
   const job = view.jobs.get(id);

@@ -5,7 +5,7 @@ import { flowById } from "../../state/flows/flow.ts";
 import { isElement } from "../../state/flows/job-relations.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
 import type { CurrentRuns } from "./current-runs.ts";
-import { namedRuns, stepRuns } from "./latest-runs.ts";
+import { currentRuns, namedRuns, stepRuns } from "./latest-runs.ts";
 
 type Selection = Pick<ListJobsRequest, "flow" | "array" | "states">;
 
@@ -29,8 +29,8 @@ export function latestRunFilter(view: ClusterView, selection: Selection): (job: 
 
 function runFinder(view: ClusterView, flowId: string): (job: Job) => CurrentRuns | undefined {
   const known = new Map<JobId, CurrentRuns>();
-  const remember = (runs: CurrentRuns | null): void => {
-    if (runs !== null) for (const { id } of runs.all) known.set(id, runs);
+  const remember = (runs: CurrentRuns | null, jobs = runs?.all ?? []): void => {
+    if (runs !== null) for (const { id } of jobs) known.set(id, runs);
   };
   const flow = flowById(view, flowId);
   if (flow !== undefined) {
@@ -42,7 +42,10 @@ function runFinder(view: ClusterView, flowId: string): (job: Job) => CurrentRuns
     if (flowId !== "") {
       return job.links?.flow === flowId ? (stepRuns(view, job, job.id) ?? undefined) : undefined;
     }
-    if (!known.has(job.id)) remember(namedRuns(view, job));
+    if (!known.has(job.id)) {
+      const runs = namedRuns(view, job);
+      remember(currentRuns(view, runs), runs);
+    }
     return known.get(job.id);
   };
 }

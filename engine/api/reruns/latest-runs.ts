@@ -6,8 +6,12 @@ import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { isElement } from "../../state/flows/job-relations.ts";
 import { isPartialRun, withEarlierRuns } from "../../state/flows/rerun-links.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
+import { perState } from "../../state/per-state.ts";
 import { jobName } from "../history/spec-texts.ts";
 import { CurrentRuns } from "./current-runs.ts";
+
+/** Lists need the first run of every job in a chain. */
+const firstRuns = perState(() => new Map<JobId, Job>());
 
 /** The current runs of a flow's step. Reruns in a later flow belong to that flow. */
 export function stepRuns(view: ClusterView, flow: Owned, step: JobId): CurrentRuns | null {
@@ -16,11 +20,11 @@ export function stepRuns(view: ClusterView, flow: Owned, step: JobId): CurrentRu
   return currentRuns(view, runs);
 }
 
-/** The current runs among a job, the runs that it repeats and all their reruns of the same name. */
-export function namedRuns(view: ClusterView, job: Job): CurrentRuns {
+/** A job, the runs that it repeats and all their reruns of the same name, oldest first. */
+export function namedRuns(view: ClusterView, job: Job): readonly Job[] {
   const isAlike = (run: Job): boolean => mayAccess(job, run) && jobName(run) === jobName(job);
   const chain = ancestry(view, job.id, (_, earlier) => earlier === undefined || isAlike(earlier));
-  return currentRuns(view, descendants(view, chain, isAlike)) ?? new CurrentRuns(view, job, []);
+  return relatedRuns(view, chain, isAlike);
 }
 
 /** The current runs of the work of one job: a run that it replaced in full does not count. */
@@ -48,7 +52,7 @@ export class RunFinder {
     const known = this.#known.get(job.id);
     if (known !== undefined) return known;
     const chain = ancestry(this.#view, job.id, () => true);
-    const runs = descendants(this.#view, chain, (run) => mayAccess(job, run));
+    const runs = relatedRuns(this.#view, chain, (run) => mayAccess(job, run));
     if (runs.length > 1) for (const { id } of runs) this.#known.set(id, runs);
     return runs;
   }
@@ -74,8 +78,14 @@ export const originalFlow = (view: ClusterView, job: Job): string =>
 /** The step that a job or its array is or reruns; outside a flow, its oldest stored run. */
 export function firstRun(view: ClusterView, job: Job): Job {
   if (job.links === null) return job;
-  const ids = ancestry(view, (job.links.array || job.id) as JobId, (run) => !run.links?.flow);
-  return ids.flatMap((id) => view.jobs.get(id) ?? []).at(-1) ?? job;
+  const known = firstRuns(view);
+  const continues = ({ id, links }: Job): boolean => !links?.flow && !known.has(id);
+  const ids = ancestry(view, (job.links.array || job.id) as JobId, continues);
+  const runs = ids.flatMap((id) => view.jobs.get(id) ?? []);
+  const oldest = runs.at(-1) ?? job;
+  const first = known.get(oldest.id) ?? oldest;
+  for (const { id } of runs.slice(0, -1)) known.set(id, first);
+  return first;
 }
 
 function hasIndex({ spec }: Job, index: number): boolean {
@@ -103,6 +113,27 @@ function ancestry(
   return [...ids];
 }
 
+/** Like `descendants`, but also from before deleted runs, so that one walk serves a whole chain. */
+function relatedRuns(
+  view: ClusterView,
+  chain: readonly JobId[],
+  accepts: (run: Job) => boolean,
+): readonly Job[] {
+  let root: JobId | undefined;
+  for (const id of withEarlierRuns(view, chain.slice(-1)).drop(1)) {
+    const run = view.jobs.get(id);
+    if (run !== undefined && isElement(run)) continue;
+    if (run !== undefined && !accepts(run)) break;
+    root = id;
+  }
+  const own = descendants(view, chain, accepts);
+  if (root === undefined) return own;
+  const all = descendants(view, [root], accepts);
+  const ids = new Set(all.map(({ id }) => id));
+  // The partial reruns of a deleted full run do not continue the runs before it.
+  return own.every(({ id }) => ids.has(id)) ? all : own;
+}
+
 /** The stored jobs among `first` and their accepted reruns, oldest first. */
 function descendants(
   view: ClusterView,
@@ -117,7 +148,7 @@ function descendants(
   return runs.sort((a, b) => view.orderOf(a.id) - view.orderOf(b.id));
 }
 
-function currentRuns(view: ClusterView, runs: readonly Job[]): CurrentRuns | null {
+export function currentRuns(view: ClusterView, runs: readonly Job[]): CurrentRuns | null {
   // The first run is the fallback, so a job without reruns costs no decoding of its spec.
   const lastFull = runs.findLastIndex((run, i) => i === 0 || !isPartialRun(run));
   const [full, ...parts] = runs.slice(lastFull);

@@ -3,6 +3,7 @@ import type { ClusterView } from "../../state/cluster-state.ts";
 import { allFlows, type Flow } from "../../state/flows/flow.ts";
 import { isStepFinished, type Step } from "../../state/flows/flow-progress.ts";
 import { type FlowState, flowOutcome, flowState, stepsOf } from "../../state/flows/flow-state.ts";
+import { perState } from "../../state/per-state.ts";
 import { stepRuns } from "./latest-runs.ts";
 
 /** The steps of a flow, each with the outcome of its latest run once that has finished. */
@@ -30,17 +31,11 @@ export function latestFlowState(
   return outcome === "completed" && isHeldBack ? recorded : outcome;
 }
 
-type Continuations = { readonly appliedIndex: number; readonly last: (flow: Flow) => Flow };
-
-const continuations = new WeakMap<ClusterView, Continuations>();
+const continuations = perState(lastContinuations);
 
 /** The id of the last partial rerun of a flow. Indexed once per state, because lists need many. */
 export function newerFlow(view: ClusterView, flow: Flow): string | undefined {
-  const { appliedIndex } = view;
-  if (continuations.get(view)?.appliedIndex !== appliedIndex) {
-    continuations.set(view, { appliedIndex, last: lastContinuations(view) });
-  }
-  const id = continuations.get(view)?.last(flow).id;
+  const { id } = continuations(view)(flow);
   return id === flow.id ? undefined : id;
 }
 

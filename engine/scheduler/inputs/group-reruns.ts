@@ -2,6 +2,9 @@ import type { JobId } from "../../model/ids.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { withEarlierRuns } from "../../state/flows/rerun-links.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
+import { perState } from "../../state/per-state.ts";
+
+const firstRuns = perState(() => new Map<JobId, JobId>());
 
 /**
  * Groups arrays with their reruns, each group oldest first. Arrays that only share a name stay
@@ -27,5 +30,13 @@ export const isOrphan = (view: ClusterView, run: Job): boolean =>
   (specOf(run.spec).array?.only.length ?? 0) > 0 && !view.jobs.has(firstRun(view, run));
 
 /** The earliest known run that this one descends from. It may have been removed. */
-const firstRun = (view: ClusterView, run: Job): JobId =>
-  [...withEarlierRuns(view, [run.id])].at(-1) ?? run.id;
+function firstRun(view: ClusterView, run: Job): JobId {
+  const known = firstRuns(view);
+  let first = run.id;
+  for (const id of withEarlierRuns(view, [run.id])) {
+    first = known.get(id) ?? id;
+    if (known.has(id)) break;
+  }
+  known.set(run.id, first);
+  return first;
+}

@@ -42,7 +42,7 @@ export function jobInputs(view: ClusterView, job: Job): readonly JobInput[] {
   const withFiles = withElementReruns(view, after, all).filter(({ spec }) =>
     leavesFiles(specOf(spec)),
   );
-  const required = requiredDirectories(view, job);
+  const unawaited = unawaitedDirectories(view, job, withFiles);
   const awaited = new Set(after.flatMap((one) => (needsSuccess(view, one) ? one.job : [])));
   const itemsSource = dependencyRuns(view, job, (array?.itemsFrom ?? "") as JobId).at(-1);
   return [...Map.groupBy(withFiles, inputDirectoryName)].flatMap(([directory, sources]) => {
@@ -58,7 +58,7 @@ export function jobInputs(view: ClusterView, job: Job): readonly JobInput[] {
       }));
     const arrays = groupReruns(view, sources.filter(isArray));
     inputs.push(...arrays.map((runs) => elementSource(view, withoutOtherLists(runs))));
-    const isAwaited = required.has(directory);
+    const isAwaited = !unawaited.has(directory);
     return inputs.map((one) => ({
       ...one,
       directory,
@@ -97,16 +97,20 @@ export function dependencyRuns(view: ClusterView, owner: Dependent, id: JobId): 
 }
 
 /** A rerun waits for `any` outcome of finished jobs, so the conditions of earlier runs count. */
-function requiredDirectories(view: ClusterView, job: Job): ReadonlySet<string> {
-  const directories = new Set<string>();
+function unawaitedDirectories(
+  view: ClusterView,
+  job: Job,
+  sources: readonly Job[],
+): ReadonlySet<string> {
+  const directories = new Set(sources.map(inputDirectoryName));
   const seen = new Set([job]);
   for (const { spec, links } of seen) {
-    for (const one of specOf(spec).after) {
-      const runs = needsSuccess(view, one) ? dependencyRuns(view, job, one.job as JobId) : [];
-      for (const run of runs) directories.add(inputDirectoryName(run));
+    for (const one of specOf(spec).after.filter((edge) => needsSuccess(view, edge))) {
+      const runs = dependencyRuns(view, job, one.job as JobId);
+      for (const run of runs) directories.delete(inputDirectoryName(run));
     }
     const earlier = view.jobs.get((links?.array || links?.rerunOf || "") as JobId);
-    if (earlier !== undefined) seen.add(earlier);
+    if (earlier !== undefined && directories.size > 0) seen.add(earlier);
   }
   return directories;
 }

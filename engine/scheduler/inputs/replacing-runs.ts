@@ -6,12 +6,9 @@ import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { isPartialRun } from "../../state/flows/rerun-links.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
+import { perState } from "../../state/per-state.ts";
 
 export type Dependent = Owned & Partial<Pick<Job, "links">>;
-
-type Index = { readonly appliedIndex: number; readonly byArray: ReadonlyMap<string, Job[]> };
-
-const indexes = new WeakMap<ClusterView, Index>();
 
 /**
  * The completed reruns of a job and of its reruns, oldest first. An array counts as completed when
@@ -47,7 +44,7 @@ export const mayReplace = (owner: Dependent, rerun: Job): boolean =>
 /** The reruns of a job and of its elements. */
 export function directReruns(view: ClusterView, id: JobId): readonly Job[] {
   const hasElements = view.jobs.get(id)?.links?.elements != null;
-  return [...view.rerunsOf(id), ...(hasElements ? elementReruns(view, id) : [])];
+  return [...view.rerunsOf(id), ...(hasElements ? (elementReruns(view).get(id) ?? []) : [])];
 }
 
 /** The partial reruns that together complete an unsuccessful array; none while they leave a gap. */
@@ -79,9 +76,7 @@ function runIndexes({ spec }: Job): readonly number[] {
 }
 
 /** Indexed once per state of the view, because one listing may contain thousands of arrays. */
-function elementReruns(view: ClusterView, array: JobId): readonly Job[] {
-  const known = indexes.get(view);
-  if (known?.appliedIndex === view.appliedIndex) return known.byArray.get(array) ?? [];
+const elementReruns = perState((view): ReadonlyMap<string, readonly Job[]> => {
   const byArray = new Map<string, Job[]>();
   for (const id of view.reranJobs()) {
     const parent = view.jobs.get(id)?.links?.array;
@@ -90,6 +85,5 @@ function elementReruns(view: ClusterView, array: JobId): readonly Job[] {
     for (const run of view.rerunsOf(id)) reruns.push(run);
     byArray.set(parent, reruns);
   }
-  indexes.set(view, { appliedIndex: view.appliedIndex, byArray });
-  return byArray.get(array) ?? [];
-}
+  return byArray;
+});
